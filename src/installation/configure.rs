@@ -3,9 +3,9 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use serde::Serialize;
 use serde_json::{Value, json};
 
+use super::file::pretty;
 use super::{configure_client, record};
 use crate::shell::{print, warn};
 use crate::tools::cloudhsm_mgmt_util::config_file;
@@ -184,15 +184,4 @@ fn change(file: &Path, pointer: &str, name: &str, value: Value) -> Result<(), St
     object.ok_or_else(missing)?.insert(name.to_owned(), value);
     record::configure(file, pretty(&content).as_bytes())
         .map_err(|error| format!("{}: {error}", file.display()))
-}
-
-/// Formats JSON like the real program: names in order, four blanks for each level.
-pub fn pretty(content: &Value) -> String {
-    let mut text = Vec::new();
-    let formatter = serde_json::ser::PrettyFormatter::with_indent(b"    ");
-    let mut serializer = serde_json::Serializer::with_formatter(&mut text, formatter);
-    // Writing a value to memory can't fail.
-    let _ = content.serialize(&mut serializer);
-    text.push(b'\n');
-    String::from_utf8_lossy(&text).into_owned()
 }

@@ -11,7 +11,7 @@ use super::client_content;
 use super::client_options::{
     CERTIFICATE_STORAGE, CLEAR_EXTRACTION, CLUSTER, CLUSTER_ID, ClientOption, OPTIONS,
 };
-use super::configure::pretty;
+use super::file::pretty;
 use super::record;
 use crate::tools::configuration_directory;
 use cluster_setup::client_file::NO_ADDRESS;

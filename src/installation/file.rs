@@ -5,6 +5,8 @@ use std::io::{self, Write};
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
 
+use serde::Serialize;
+use serde_json::Value;
 use sha2::{Digest, Sha256};
 use tempfile::NamedTempFile;
 
@@ -98,4 +100,15 @@ pub fn create_directory(path: &Path) -> io::Result<()> {
 /// Lets all users create files in a directory, as in `/tmp`.
 pub fn share(directory: &Path) -> io::Result<()> {
     fs::set_permissions(directory, PermissionsExt::from_mode(0o1777))
+}
+
+/// Formats JSON like the real program: names in order, four blanks for each level.
+pub fn pretty(content: &Value) -> String {
+    let mut text = Vec::new();
+    let formatter = serde_json::ser::PrettyFormatter::with_indent(b"    ");
+    let mut serializer = serde_json::Serializer::with_formatter(&mut text, formatter);
+    // Writing a value to memory can't fail.
+    let _ = content.serialize(&mut serializer);
+    text.push(b'\n');
+    String::from_utf8_lossy(&text).into_owned()
 }

@@ -3,9 +3,9 @@
 use serde_json::{Value, json};
 
 use super::Package;
-use super::configure::{pretty, server};
+use super::configure::server;
 use super::configure_client::TOOLS;
-use super::file::{File, PROGRAM};
+use super::file::{File, PROGRAM, pretty};
 use hsm::crypto::pem;
 use hsm::settings::Settings;
 use hsm::store::Store;
