@@ -54,7 +54,7 @@ pub fn translate(
     }
     let source = Recording::read(file).map_err(|problem| problem.to_string())?;
     script.begin(file);
-    if recorded::has_prompts(&source) {
+    if prompts::are_in(&source) {
         recorded::translate(&mut script, &source);
     } else {
         table::translate_lines(&mut script, source.lines());

@@ -2,6 +2,7 @@
 //! others that people write in their notes, such as `> `, `cloudhsm> ` and `* Command: `.
 
 use super::table;
+use crate::replay::{LineKind, Recording};
 use crate::tools::cloudhsm_mgmt_util::wording;
 use crate::tools::key_mgmt_util;
 
@@ -10,6 +11,21 @@ pub fn after_prompt(line: &str) -> Option<&str> {
     key_mgmt_util::tool::after_prompt(line)
         .or_else(|| wording::after_prompt(line))
         .or_else(|| after_other_prompt(line))
+}
+
+/// The lines of a session, also if its prompts aren't those of the old tools.
+pub fn lines(source: &Recording) -> impl Iterator<Item = LineKind> {
+    source.kinds().map(|line| match &line {
+        LineKind::Output(text) => match after_prompt(text) {
+            Some(typed) => LineKind::Prompt(typed.to_owned()),
+            None => line,
+        },
+        _ => line,
+    })
+}
+
+pub fn are_in(source: &Recording) -> bool {
+    lines(source).any(|line| matches!(line, LineKind::Prompt(_)))
 }
 
 /// An item of a list, without the bullet or the number before it.

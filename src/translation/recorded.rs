@@ -19,26 +19,11 @@ const ANNOUNCEMENTS: [(&str, &str); 3] = [
     ("private key handle: ", ".data.private_key"),
 ];
 
-/// The lines of a session, also if its prompts aren't those of the old tools.
-fn lines(source: &Recording) -> impl Iterator<Item = LineKind> {
-    source.kinds().map(|line| match &line {
-        LineKind::Output(text) => match prompts::after_prompt(text) {
-            Some(typed) => LineKind::Prompt(typed.to_owned()),
-            None => line,
-        },
-        _ => line,
-    })
-}
-
-pub fn has_prompts(source: &Recording) -> bool {
-    lines(source).any(|line| matches!(line, LineKind::Prompt(_)))
-}
-
 /// Translates the commands. Where a later command uses a new key, a variable holds its reference.
 pub fn translate(script: &mut Script<'_>, source: &Recording) {
     let is_question = |line: &str| line.ends_with(QUESTION);
     let mut commands: Vec<(String, Vec<(String, &str)>)> = Vec::new();
-    for line in lines(source) {
+    for line in prompts::lines(source) {
         match line {
             LineKind::Prompt(line) => commands.push((line, Vec::new())),
             // The command was cancelled.

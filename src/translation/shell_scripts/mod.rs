@@ -21,7 +21,7 @@ use notes::Notes;
 
 use super::script::Script;
 use super::syntax::Tree;
-use super::{recorded, table};
+use super::{prompts, table};
 use crate::replay::Recording;
 use readers::Usage;
 pub use starts::session_tool;
@@ -44,9 +44,8 @@ pub fn is_one(file: &[u8]) -> bool {
     let first_word = code.next().and_then(|line| line.split(' ').next());
     let is_for_the_tool = first_word.is_some_and(table::is_known);
     let starts_a_tool = || starts::names_tool(&text) || text.contains("singlecmd ");
-    let is_recorded = || {
-        !notes::are_in(&text) && Recording::parse(file).is_ok_and(|it| recorded::has_prompts(&it))
-    };
+    let is_recorded =
+        || !notes::are_in(&text) && Recording::parse(file).is_ok_and(|it| prompts::are_in(&it));
     text.starts_with("#!") || !is_for_the_tool && starts_a_tool() && !is_recorded()
 }
 
