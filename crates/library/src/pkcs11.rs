@@ -5,9 +5,10 @@
 //! - `Slots` has a `Slot` for each cluster, with its token, its sessions and their login.
 //! - `search`, `digest`, `signing`, `encryption`, `wrapping`, `deriving`, `new_keys`, `attributes` and
 //!   `stored_objects` are the functions.
-//! - `mechanisms` has a row for each mechanism; `rules` says which attributes the real library accepts
-//!   and shows.
+//! - `mechanisms` has a row for each mechanism; `rules` says how the real libraries differ, and
+//!   `attribute_tables` which attributes they accept and show.
 
+mod attribute_tables;
 mod attributes;
 #[allow(unsafe_code)]
 pub mod border;

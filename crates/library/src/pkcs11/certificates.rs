@@ -5,12 +5,13 @@ use hsm::StoredCertificate;
 use hsm::crypto::signature::Hash;
 use hsm::names::Handle;
 
+use super::attribute_tables;
 use super::objects::Value;
 use super::refusal::{Outcome, Refusal};
-use super::rules::{self, Rules};
+use super::rules::Rules;
 use super::template::TemplateAttribute;
 
-/// An attribute with its sign as in `rules`, and the maximum length of its value.
+/// An attribute with its sign as in `attribute_tables`, and the maximum length of its value.
 pub type Row = (CK_ATTRIBUTE_TYPE, u8, usize);
 
 /// The attributes of a certificate. On a plain token, booleans can have any value.
@@ -174,7 +175,7 @@ pub fn kept<'a>(
     let mut kept = Vec::new();
     for given in template {
         let refused = |code, reason: &str| {
-            Refusal::new(code, format!("{} {reason}", rules::name(given.attribute)))
+            Refusal::new(code, format!("{} {reason}", attribute_tables::name(given.attribute)))
         };
         let row = rows(class).iter().find(|(known, ..)| *known == given.attribute);
         let Some((attribute, sign, most)) = row else {

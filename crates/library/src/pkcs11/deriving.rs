@@ -12,6 +12,7 @@ use hsm::key::{Class, Key, KeyType};
 use hsm::names::Handle;
 use hsm::return_code::ReturnCode;
 
+use super::attribute_tables::Use;
 use super::call::Call;
 use super::key_check;
 use super::kinds::Kind;
@@ -19,7 +20,6 @@ use super::mechanisms::{self, Signs};
 use super::new_keys::{self, kind_of};
 use super::parameter::{self, Parameter, RequestedMechanism, invalid};
 use super::refusal::{Outcome, Refusal};
-use super::rules::Use;
 use super::template::{self, TemplateAttribute};
 use super::token::Token;
 use super::vendor;

@@ -11,7 +11,7 @@ use super::mechanisms::Mechanism;
 use super::refusal::{Outcome, Refusal};
 use super::template::BOOLEANS;
 use super::token::Token;
-use super::{objects, rules};
+use super::{attribute_tables, objects};
 
 /// Checks that a program can use keys. A plain token has some for everybody.
 pub fn check_login(token: &Token) -> Outcome<()> {
@@ -58,7 +58,8 @@ pub fn check_key_with(
     }
     if !key.booleans.has(ability) {
         let row = BOOLEANS.iter().find(|(_, known)| *known == ability);
-        let name = row.map_or_else(String::new, |(attribute, _)| rules::name(*attribute));
+        let name =
+            row.map_or_else(String::new, |(attribute, _)| attribute_tables::name(*attribute));
         let reason = format!("{name} of the key is CK_FALSE: new keys need it in the template");
         return Err(Refusal::new(CKR_KEY_FUNCTION_NOT_PERMITTED, reason));
     }

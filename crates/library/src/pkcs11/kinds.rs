@@ -5,7 +5,7 @@ use hsm::key::{Class, Key, KeyType};
 
 use super::vendor;
 
-/// The kinds of keys, in the order of the signs in `rules`.
+/// The kinds of keys, in the order of the signs in `attribute_tables`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     EcPrivate,

@@ -9,11 +9,12 @@ use hsm::key::{Class, KeyType};
 use hsm::names::Handle;
 use hsm::{PairKind, StoredCertificate};
 
+use super::attribute_tables::{self, Use};
 use super::call::Call;
 use super::kinds::Kind;
 use super::parameter::RequestedMechanism;
 use super::refusal::{Outcome, Refusal};
-use super::rules::{self, Rules, Use};
+use super::rules::Rules;
 use super::template::{self, TemplateAttribute};
 use super::token::Token;
 use super::vendor;
@@ -196,7 +197,8 @@ fn makes_none(what: &str) -> Refusal {
 /// The kind of the key that a template describes.
 pub fn kind_of(rules: &Rules, given: &[TemplateAttribute<'_>]) -> Outcome<Kind> {
     let code = |attribute| {
-        let reason = format!("{} is missing: CloudHSM has only keys", rules::name(attribute));
+        let reason =
+            format!("{} is missing: CloudHSM has only keys", attribute_tables::name(attribute));
         let given = template::find(given, attribute);
         let given = given.ok_or_else(|| Refusal::new(CKR_TEMPLATE_INCOMPLETE, reason))?;
         let number = given.number()?;

@@ -11,9 +11,10 @@ use hsm::crypto::curve::ED25519;
 use hsm::key::Key;
 use hsm::names::Handle;
 
+use super::attribute_tables::Use;
 use super::kinds::Kind;
 use super::mechanisms;
-use super::rules::{Rules, Use};
+use super::rules::Rules;
 use super::template::BOOLEANS;
 
 /// The numbers that a program has for certificates and, until the logout, for keys.

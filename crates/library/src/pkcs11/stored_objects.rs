@@ -8,13 +8,13 @@ use hsm::names::Handle;
 use hsm::user::LoginType;
 use hsm::{Admitted, StoredCertificate};
 
+use super::attribute_tables;
 use super::call::Call;
 use super::certificates::{self, Row, class, is_of_session, is_set, kept, rows};
 use super::key_check;
 use super::log::FACE;
 use super::objects::Value;
 use super::refusal::{Outcome, Refusal};
-use super::rules;
 use super::template::{self, TemplateAttribute};
 use super::token::Token;
 
@@ -95,7 +95,7 @@ pub fn create(call: Call<'_>, given: &[TemplateAttribute<'_>]) -> Outcome<CK_OBJ
     let is_missing =
         |(attribute, sign, _): &&Row| *sign == b'!' && template::find(given, *attribute).is_none();
     if let Some((attribute, ..)) = rows(class).iter().find(is_missing) {
-        let reason = format!("{} is missing", rules::name(*attribute));
+        let reason = format!("{} is missing", attribute_tables::name(*attribute));
         return Err(Refusal::new(CKR_TEMPLATE_INCOMPLETE, reason));
     }
     store(call, token, &kept(class, given, is_standard)?)
@@ -153,7 +153,7 @@ pub fn change(call: Call<'_>, handle: Handle, given: &[TemplateAttribute<'_>]) -
             _ => &[CKA_CLASS, CKA_CERTIFICATE_TYPE, CKA_VALUE, CKA_SUBJECT],
         };
         if let Some(given) = given.iter().find(|given| lasting.contains(&given.attribute)) {
-            let reason = format!("{} never changes", rules::name(given.attribute));
+            let reason = format!("{} never changes", attribute_tables::name(given.attribute));
             return Err(Refusal::new(CKR_ATTRIBUTE_READ_ONLY, reason));
         }
         let kept = kept(class, given, call.token.rules.is_standard)?;
@@ -187,7 +187,7 @@ fn changeable(
     attribute: CK_ATTRIBUTE_TYPE,
 ) -> Outcome<StoredCertificate> {
     let found = one(token, request, handle)?;
-    let reason = || format!("{} is FALSE", rules::name(attribute));
+    let reason = || format!("{} is FALSE", attribute_tables::name(attribute));
     let allowed = is_set(&found, attribute);
     if allowed { Ok(found) } else { Err(Refusal::new(CKR_ACTION_PROHIBITED, reason())) }
 }

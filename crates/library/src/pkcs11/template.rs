@@ -7,10 +7,11 @@ use hsm::key::{Class, Key};
 use hsm::names::{KeyId, Label};
 use hsm::{AttributeTemplate, KeyTemplate};
 
+use super::attribute_tables::{self, Use};
 use super::kinds::Kind;
 use super::log::FACE;
 use super::refusal::{Outcome, Refusal};
-use super::rules::{self, Rules, Use};
+use super::rules::Rules;
 
 /// An attribute as the program gives it.
 #[derive(Clone)]
@@ -51,7 +52,7 @@ const HISTORY: usize = 13;
 
 impl TemplateAttribute<'_> {
     fn invalid(&self, expected: &str) -> Refusal {
-        let name = rules::name(self.attribute);
+        let name = attribute_tables::name(self.attribute);
         Refusal::new(CKR_ATTRIBUTE_VALUE_INVALID, format!("{name} must be {expected}"))
     }
 
@@ -102,7 +103,7 @@ pub fn read(
     check(rules, what, kind, template)?;
     let missing = |required: &CK_ATTRIBUTE_TYPE| find(template, *required).is_none();
     if let Some(attribute) = rules.required(what, kind).find(missing) {
-        let reason = format!("{} is missing", rules::name(attribute));
+        let reason = format!("{} is missing", attribute_tables::name(attribute));
         return Err(Refusal::new(CKR_TEMPLATE_INCOMPLETE, reason));
     }
     let (class, _) = kind.class_and_type();
@@ -136,7 +137,7 @@ pub fn change(
     // A copy can have another `CKA_TOKEN` and `CKA_PRIVATE`.
     let lasting = if is_copy { &[CKA_CLASS, CKA_KEY_TYPE] } else { rules.lasting };
     if let Some(given) = template.iter().find(|given| lasting.contains(&given.attribute)) {
-        let reason = format!("{} of a key never changes", rules::name(given.attribute));
+        let reason = format!("{} of a key never changes", attribute_tables::name(given.attribute));
         return Err(Refusal::new(CKR_ATTRIBUTE_READ_ONLY, reason));
     }
     let kind = Kind::of_key(key).ok_or(CKR_ATTRIBUTE_READ_ONLY)?;
@@ -197,7 +198,7 @@ pub fn check_against(
         if !value && let Some((number, _)) = row.filter(|row| must_be_true(row.0)) {
             let reason = format!(
                 "CKA_UNWRAP_TEMPLATE of the unwrapping key has {} = CK_FALSE, which no such key can have",
-                rules::name(*number)
+                attribute_tables::name(*number)
             );
             return Err(Refusal::new(CKR_ATTRIBUTE_VALUE_INVALID, reason));
         }
@@ -205,7 +206,7 @@ pub fn check_against(
         if let Some(given) = given.filter(|given| given.boolean().ok() != Some(value)) {
             let reason = format!(
                 "CKA_UNWRAP_TEMPLATE of the unwrapping key has another {}",
-                rules::name(given.attribute)
+                attribute_tables::name(given.attribute)
             );
             return Err(Refusal::new(CKR_TEMPLATE_INCONSISTENT, reason));
         }
@@ -217,7 +218,7 @@ pub fn check_against(
 fn check(rules: &Rules, what: Use, kind: Kind, template: &[TemplateAttribute<'_>]) -> Outcome<()> {
     let (class, _) = kind.class_and_type();
     for (at, given) in template.iter().enumerate() {
-        let name = || rules::name(given.attribute);
+        let name = || attribute_tables::name(given.attribute);
         if template[..at].iter().any(|before| before.attribute == given.attribute) {
             let reason = format!("{} is given twice", name());
             return Err(Refusal::new(CKR_TEMPLATE_INCONSISTENT, reason));

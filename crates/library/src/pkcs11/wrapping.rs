@@ -12,6 +12,7 @@ use hsm::names::Handle;
 use hsm::return_code::ReturnCode;
 use hsm::{BareKey, Reason, WrapKey, WrapMechanism};
 
+use super::attribute_tables::Use;
 use super::call::Call;
 use super::encryption::{Output, drawn_gcm, gcm_vector, oaep_hash};
 use super::key_check;
@@ -19,7 +20,6 @@ use super::mechanisms::{Mechanism, Wraps};
 use super::new_keys::kind_of;
 use super::parameter::{Parameter, RequestedMechanism, invalid};
 use super::refusal::{Outcome, Refusal};
-use super::rules::Use;
 use super::template::{self, TemplateAttribute};
 use super::token::Token;
 

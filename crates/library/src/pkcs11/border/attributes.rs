@@ -3,9 +3,9 @@
 use cryptoki_sys::*;
 
 use super::arguments::number;
+use crate::pkcs11::attribute_tables;
 use crate::pkcs11::objects::Value;
 use crate::pkcs11::refusal::{Outcome, Refusal};
-use crate::pkcs11::rules;
 
 /// Writes the values, or the codes for them. The first refusal counts.
 ///
@@ -20,8 +20,11 @@ pub unsafe fn fill_all(
         // SAFETY: the caller's place, with its buffer.
         let filled = value.and_then(|value| unsafe { fill(place, &value) });
         place.ulValueLen = filled.unwrap_or(CK_UNAVAILABLE_INFORMATION);
-        result = result
-            .and(filled.map(drop).map_err(|code| Refusal::new(code, rules::name(place.type_))));
+        result = result.and(
+            filled
+                .map(drop)
+                .map_err(|code| Refusal::new(code, attribute_tables::name(place.type_))),
+        );
     }
     result
 }

@@ -1,0 +1,172 @@
+//! The attributes that libraries accept and show: tables with a row for each attribute and a sign
+//! for each kind of key.
+//!
+//! In templates, `+` is accepted, `!` must be there, `1` may only be true and `0` false or empty,
+//! `r` is read-only, `i` is ignored, `a` is a bad argument, and `-` is accepted only with the value
+//! that such a key has anyhow. Where attributes are read, `v` is visible, `s` secret, `x` visible
+//! unless the key is sensitive, and `-` unknown.
+
+use cryptoki_sys::*;
+
+use super::vendor::PARAMETER_SET;
+
+/// The use of an attribute.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Use {
+    /// It is in the template of `C_GenerateKey` or `C_GenerateKeyPair`.
+    Generate,
+    /// It is in the template of `C_CreateObject`.
+    Create,
+    /// It is in the template of `C_UnwrapKey`.
+    Unwrap,
+    /// It is in the template of `C_DeriveKey`.
+    Derive,
+    /// It is read.
+    Read,
+}
+
+/// An attribute with its signs.
+pub struct Row {
+    pub attribute: CK_ATTRIBUTE_TYPE,
+    name: &'static str,
+    pub signs: [&'static [u8; 9]; 5],
+}
+
+/// The name of an attribute, or its number if no library knows it.
+pub fn name(attribute: CK_ATTRIBUTE_TYPE) -> String {
+    let row = COMMON.iter().chain(PLAIN).find(|row| row.attribute == attribute);
+    row.map_or_else(|| format!("attribute {attribute:#x}"), |row| row.name.to_owned())
+}
+
+macro_rules! rows {
+    ($($name:ident $generate:literal $create:literal $unwrap:literal $derive:literal $read:literal)*) => {
+        &[$(Row {
+            attribute: $name,
+            name: stringify!($name),
+            signs: [$generate, $create, $unwrap, $derive, $read],
+        }),*]
+    };
+}
+
+/// The attributes that all libraries treat alike. The kinds are: EC private and public, RSA private
+/// and public, AES, Triple DES, generic secret, ML-DSA private and public.
+#[rustfmt::skip]
+pub const COMMON: &[Row] = rows! {
+    //                    generate     create       unwrap       derive       read
+    CKA_CLASS             b"+++++++++" b"!!!!!!!--" b"!-!-!!!--" b"----!!!--" b"vvvvvvvvv"
+    CKA_KEY_TYPE          b"+++++++++" b"!!!!!!!--" b"!-!-!!!--" b"----!!!--" b"vvvvvvvvv"
+    CKA_LABEL             b"+++++++++" b"+++++++--" b"+-+-+++--" b"----+++--" b"vvvvvvvvv"
+    CKA_ID                b"+++++++++" b"+++++++--" b"+-+-+++--" b"----+++--" b"vvvvvvvvv"
+    CKA_LOCAL             b"rrrrrrrrr" b"rrrrrrr--" b"r-r-rrr--" b"----rrr--" b"vvvvvvvvv"
+    CKA_TOKEN             b"+++++++++" b"+++++++--" b"+-+-+++--" b"----+++--" b"vvvvvvvvv"
+    CKA_DERIVE            b"+++++++--" b"+++++++--" b"+-+-+++--" b"----+++--" b"vvvvvvv--"
+    CKA_MODIFIABLE        b"+++++++++" b"+++++++--" b"+-+-+++--" b"----+++--" b"vvvvvvvvv"
+    CKA_DESTROYABLE       b"+++++++++" b"+++++++--" b"+-+-+++--" b"----+++--" b"vvvvvvvvv"
+    CKA_MODULUS           b"---------" b"--!!-----" b"---------" b"---------" b"--vv-----"
+    CKA_MODULUS_BITS      b"---!-----" b"---------" b"---------" b"---------" b"---v-----"
+    CKA_PRIVATE_EXPONENT  b"---------" b"--!------" b"---------" b"---------" b"--s------"
+    CKA_PRIME_1           b"---------" b"--+------" b"---------" b"---------" b"--s------"
+    CKA_PRIME_2           b"---------" b"--+------" b"---------" b"---------" b"--s------"
+    CKA_EXPONENT_1        b"---------" b"--+------" b"---------" b"---------" b"--s------"
+    CKA_EXPONENT_2        b"---------" b"--+------" b"---------" b"---------" b"--s------"
+    CKA_COEFFICIENT       b"---------" b"--+------" b"---------" b"---------" b"--s------"
+    CKA_EC_PARAMS         b"-!-------" b"!!-------" b"---------" b"---------" b"vv-------"
+    CKA_EC_POINT          b"---------" b"-!-------" b"---------" b"---------" b"vv-------"
+    CKA_VALUE             b"---------" b"!---!!!--" b"---------" b"---------" b"s---xxx--"
+    PARAMETER_SET         b"-------!!" b"---------" b"---------" b"---------" b"---------"
+    CKA_WRAP_TEMPLATE     b"-+-+++---" b"-+-+++---" b"---------" b"----++---" b"-v-vvv---"
+    CKA_UNWRAP_TEMPLATE   b"+-+-++---" b"+-+-++---" b"---------" b"----++---" b"v-v-vv---"
+};
+
+/// The other attributes of AWS's clients, for the same kinds.
+#[rustfmt::skip]
+pub const AWS: &[Row] = rows! {
+    //                    generate     create       unwrap       derive       read
+    CKA_PRIVATE           b"111111111" b"1111111--" b"1-1-111--" b"----111--" b"vvvvvvvvv"
+    CKA_ENCRYPT           b"-+-+++---" b"---+++---" b"----++---" b"----++---" b"---vvv---"
+    CKA_WRAP              b"-+-+++---" b"---+++---" b"----++---" b"----++---" b"---vvv---"
+    CKA_DECRYPT           b"+-+-++---" b"--+-++---" b"--+-++---" b"----++---" b"--v-vv---"
+    CKA_UNWRAP            b"+-+-++---" b"--+-++---" b"--+-++---" b"----++---" b"--v-vv---"
+    CKA_SIGN              b"+-+-++++-" b"+-+-+++--" b"+-+-+++--" b"----+++--" b"v-v-vvvv-"
+    CKA_VERIFY            b"-+-++++-+" b"-+-++++--" b"----+++--" b"----+++--" b"-v-vvvv-v"
+    CKA_TRUSTED           b"-+-+++--+" b"-+-++++--" b"---------" b"----++---" b"-v-vvvv-v"
+    CKA_WRAP_WITH_TRUSTED b"+-+-++++-" b"+-+-+++--" b"---------" b"----+++--" b"v-v-vvvv-"
+    CKA_SENSITIVE         b"1-1-111+-" b"+-+-111--" b"+-+-111--" b"----111--" b"v-v-vvvv-"
+    CKA_EXTRACTABLE       b"+-+-++++-" b"+-+-+++--" b"+-+-+++--" b"----111--" b"v-v-vvvv-"
+    CKA_ALWAYS_SENSITIVE  b"r-r------" b"r-r-rrr--" b"---------" b"---------" b"vvvvvvvvv"
+    CKA_NEVER_EXTRACTABLE b"r-r-rrr--" b"r-r-rrr--" b"---------" b"----rrr--" b"v-v-vvvv-"
+    CKA_SIGN_RECOVER      b"---------" b"---------" b"---------" b"---------" b"--v------"
+    CKA_VERIFY_RECOVER    b"---------" b"---------" b"---------" b"---------" b"---v-----"
+    CKA_PUBLIC_EXPONENT   b"---!-----" b"--!!-----" b"---------" b"---------" b"--vv-----"
+    CKA_VALUE_LEN         b"----!-!--" b"---------" b"---------" b"----!-!--" b"----v-v--"
+    CKA_CHECK_VALUE       b"rrrrrrr--" b"rrrrrrr--" b"---------" b"----rrr--" b"vvvvvv---"
+};
+
+/// The attributes that AWS's client 3 and Azure treat in another way.
+#[rustfmt::skip]
+pub const OLDER: &[Row] = rows! {
+    //                 generate     create       unwrap       derive       read
+    CKA_MODIFIABLE     b"1111111++" b"1111111--" b"1-1-111--" b"----111--" b"vvvvvvvvv"
+    CKA_SENSITIVE      b"1-1-111+-" b"1-1-111--" b"1-1-111--" b"----111--" b"v-v-vvvv-"
+    CKA_SIGN_RECOVER   b"--+------" b"--+------" b"--+------" b"---------" b"--v------"
+    CKA_VERIFY_RECOVER b"---+-----" b"---+-----" b"---------" b"---------" b"---v-----"
+};
+
+/// The attributes that only AWS's client 3 treats so.
+#[rustfmt::skip]
+pub const OF_CLIENT_3: &[Row] = rows! {
+    //                 generate     create       unwrap       derive       read
+    CKA_ENCRYPT        b"-+-+++a--" b"---+++a--" b"----++a--" b"----++a--" b"---vvv---"
+    CKA_DECRYPT        b"+-+-++a--" b"--+-++a--" b"--+-++a--" b"----++a--" b"--v-vv---"
+};
+
+/// `CKA_MODIFIABLE` if any value is accepted. Keys stay modifiable.
+#[rustfmt::skip]
+pub const ANY_MODIFIABLE: &[Row] = rows! {
+    //                 generate     create       unwrap       derive       read
+    CKA_MODIFIABLE     b"iiiiiii++" b"iiiiiii--" b"i-i-iii--" b"----iii--" b"vvvvvvvvv"
+};
+
+/// The attributes that only Azure treats so. It doesn't keep all of them.
+#[rustfmt::skip]
+pub const OF_AZURE: &[Row] = rows! {
+    //                 generate     create       unwrap       derive       read
+    CKA_DERIVE         b"+0+0+++--" b"+0+0+++--" b"+-+-+++--" b"----+++--" b"vvvvvvv--"
+    CKA_MODIFIABLE     b"1111111++" b"1111111--" b"1-1-111--" b"----111--" b"-------vv"
+    CKA_PRIME_1        b"---------" b"--+------" b"---------" b"---------" b"---------"
+    CKA_PRIME_2        b"---------" b"--+------" b"---------" b"---------" b"---------"
+    CKA_EXPONENT_1     b"---------" b"--+------" b"---------" b"---------" b"---------"
+    CKA_EXPONENT_2     b"---------" b"--+------" b"---------" b"---------" b"---------"
+    CKA_COEFFICIENT    b"---------" b"--+------" b"---------" b"---------" b"---------"
+};
+
+/// The other attributes of a plain token, for the same kinds.
+#[rustfmt::skip]
+pub const PLAIN: &[Row] = rows! {
+    //                      generate     create       unwrap       derive       read
+    CKA_PRIVATE             b"+++++++11" b"+++++++--" b"+-+-+++--" b"----+++--" b"vvvvvvvvv"
+    CKA_ENCRYPT             b"0+0++++--" b"0+0++++--" b"0-0-+++--" b"----+++--" b"-v-vvvv--"
+    CKA_WRAP                b"0+0++++--" b"0+0++++--" b"0-0-+++--" b"----+++--" b"-v-vvvv--"
+    CKA_DECRYPT             b"+0+0+++--" b"+0+0+++--" b"+-+-+++--" b"----+++--" b"v-v-vvv--"
+    CKA_UNWRAP              b"+0+0+++--" b"+0+0+++--" b"+-+-+++--" b"----+++--" b"v-v-vvv--"
+    CKA_SIGN                b"+0+0++++-" b"+0+0+++--" b"+-+-+++--" b"----+++--" b"v-v-vvvv-"
+    CKA_VERIFY              b"0+0++++-+" b"0+0++++--" b"0-0-+++--" b"----+++--" b"-v-vvvv-v"
+    CKA_SIGN_RECOVER        b"0-0------" b"0-0------" b"0-0------" b"---------" b"v-v------"
+    CKA_VERIFY_RECOVER      b"-0-0-----" b"-0-0-----" b"---------" b"---------" b"-v-v-----"
+    CKA_TRUSTED             b"-+-++++-+" b"-+-++++--" b"----+++--" b"----+++--" b"-v-vvvv-v"
+    CKA_WRAP_WITH_TRUSTED   b"+-+-++++-" b"+-+-+++--" b"+-+-+++--" b"----+++--" b"v-v-vvvv-"
+    CKA_ALLOWED_MECHANISMS  b"+++++++++" b"+++++++--" b"+-+-+++--" b"----+++--" b"vvvvvvvvv"
+    CKA_COPYABLE            b"1111111--" b"1111111--" b"1-1-111--" b"----111--" b"vvvvvvv--"
+    CKA_SENSITIVE           b"+-+-++++-" b"+-+-+++--" b"+-+-+++--" b"----+++--" b"v-v-vvvv-"
+    CKA_EXTRACTABLE         b"+-+-++++-" b"+-+-+++--" b"+-+-+++--" b"----+++--" b"v-v-vvvv-"
+    CKA_ALWAYS_SENSITIVE    b"r-r-rrr--" b"r-r-rrr--" b"r-r-rrr--" b"----rrr--" b"v-v-vvvvv"
+    CKA_NEVER_EXTRACTABLE   b"r-r-rrr--" b"r-r-rrr--" b"r-r-rrr--" b"----rrr--" b"v-v-vvvv-"
+    CKA_ALWAYS_AUTHENTICATE b"0-0------" b"0-0------" b"0-0------" b"---------" b"v-v------"
+    CKA_KEY_GEN_MECHANISM   b"rrrrrrr--" b"rrrrrrr--" b"r-r-rrr--" b"----rrr--" b"vvvvvvv--"
+    CKA_START_DATE          b"0000000--" b"0000000--" b"0-0-000--" b"----000--" b"vvvvvvv--"
+    CKA_END_DATE            b"0000000--" b"0000000--" b"0-0-000--" b"----000--" b"vvvvvvv--"
+    CKA_SUBJECT             b"0000-----" b"0000-----" b"0-0------" b"---------" b"vvvv-----"
+    CKA_PUBLIC_EXPONENT     b"---+-----" b"--!!-----" b"---------" b"---------" b"--vv-----"
+    CKA_VALUE_LEN           b"----!-!--" b"----+-+--" b"----+-+--" b"----!++--" b"----v-v--"
+    CKA_CHECK_VALUE         b"rrrrrrr--" b"rrrrrrr--" b"r-r-rrr--" b"----rrr--" b"----vvv--"
+};
