@@ -155,6 +155,13 @@ fn openssl_says_why_a_reference_fails() {
     assert!(machine.0.read("log").ends_with("C_Sign: CKR_OK\n"));
     machine.0.write("faults", "C_Sign: code CKR_DEVICE_ERROR\n");
     machine.fails(sign, "C_Sign: CKR_DEVICE_ERROR");
+    // The engine logs in again by itself: the second file is signed.
+    machine.0.write("faults", "C_Sign: session lost\n");
+    let both = machine.shell(&format!("{} faults 2>&1 || true", sign.replace("dgst", "dgst -hex")));
+    assert!(
+        both.contains("C_Sign: CKR_SESSION_HANDLE_INVALID") && both.contains("(faults)= 30"),
+        "{both}"
+    );
     machine.0.write("faults", "");
     // The same handle belongs to another key there.
     machine.shell("mv prime256v1.key kept; rm -r state");

@@ -304,6 +304,32 @@ fn a_fault_that_no_request_has_met_fails_a_strict_run() {
 }
 
 #[test]
+fn a_lost_session_takes_the_login_and_the_session_keys_along() {
+    let scratch = Scratch::new();
+    let options = ["--ephemeral", "--fault", "findKey: session lost"];
+    let mut live = Live::logged_in(&scratch, &options, "example_user");
+    assert_eq!((code(&live.say(MADE)), code(&live.say(&format!("{MADE} -sess")))), (0, 0));
+    assert_eq!(["findKey", "findKey", LOGIN].map(|line| code(&live.say(line))), [0x90, 0xa0, 0]);
+    assert_eq!(found(&live.say("findKey")), [6]);
+    assert!(live.finish().starts_with("kmu: a fault line has ended the session: log in again\n"));
+}
+
+#[test]
+fn cloudhsm_mgmt_util_loses_its_sessions_with_all_servers() {
+    let (login, create) = ("loginHSM CO admin admin_pwd\n", "createUser CU carol carol_pwd\ny\n");
+    let options = ["--ephemeral", "--fault", "createUser: session lost", "cloudhsm_mgmt_util"];
+    let printed =
+        Scratch::new().run(&options, format!("{login}{create}I\nA\n{login}{create}")).stdout();
+    let count = |text| printed.matches(text).count();
+    assert_eq!(
+        (count("Invalid session handle"), count("No user is logged in")),
+        (1, 1),
+        "{printed}"
+    );
+    assert_eq!((count("loginHSM success"), count("createUser success")), (6, 3), "{printed}");
+}
+
+#[test]
 fn a_fault_of_the_login_meets_singlecmd() {
     let finished = Scratch::new().run(
         &[&["--ephemeral", "--fault", "login: down", "singlecmd"][..], &words(LOGIN), &["findKey"]]

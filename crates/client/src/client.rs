@@ -138,6 +138,14 @@ impl Client {
         session.set_patience(if self.sdk() == ClientSdk::Five { self.patience } else { 0 });
     }
 
+    /// Opens a session without the login. A fault that ends the client's sessions ends it, too.
+    pub fn new_session(&self) -> Result<Session, Error> {
+        let mut session = self.cluster.session()?;
+        self.introduce(&mut session);
+        session.join(&lock(&self.first));
+        Ok(session)
+    }
+
     /// The session that logs in, for a face with one thread.
     pub fn session(&mut self) -> &mut Session {
         self.first.get_mut().unwrap_or_else(PoisonError::into_inner)
@@ -153,8 +161,7 @@ impl Client {
     /// # Errors
     /// If the state can't be opened again.
     pub fn abandon_login(&self) -> Result<(), Error> {
-        let mut new = self.cluster.session()?;
-        self.introduce(&mut new);
+        let new = self.new_session()?;
         let mut login = self.login();
         *login = new;
         login.renew();

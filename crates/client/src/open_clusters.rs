@@ -2,9 +2,11 @@
 //! each has an SQLite of its own, and the system drops all locks of a process on a file when one of
 //! them closes it.
 
+use std::collections::HashMap;
 use std::sync::Mutex;
 
 use cluster_setup::{Opened, Options, own};
+use hsm::fault::LostSessions;
 use hsm::store::{self, Store};
 
 use crate::error::Error;
@@ -13,8 +15,9 @@ use crate::process::{PerProcess, lock};
 /// Opens a cluster. All faces of this copy of the library may open the same one.
 pub fn open(options: Options) -> Result<Opened, Error> {
     /// One thread opens at a time, so that no other one takes its files for a foreign copy's.
-    static OPENING: PerProcess<Mutex<()>> = PerProcess::new();
-    let _opening = lock(OPENING.get());
+    /// It has the lost sessions of each cluster that this process has opened.
+    static OPENED: PerProcess<Mutex<HashMap<Option<String>, LostSessions>>> = PerProcess::new();
+    let mut earlier = lock(OPENED.get());
     let closed = |reason: String| Error::Closed(reason);
     store::close_inherited().map_err(|error| closed(error.to_string()))?;
     if !options.ephemeral && is_foreign(&options) == Some(true) {
@@ -22,7 +25,10 @@ pub fn open(options: Options) -> Result<Opened, Error> {
             "this process has loaded two copies of the library: load the same file each time",
         )));
     }
-    cluster_setup::open(options).map_err(|error| closed(error.to_string()))
+    let opened = cluster_setup::open(options).map_err(|error| closed(error.to_string()))?;
+    let place = opened.location.as_ref().map(ToString::to_string);
+    opened.cluster.remember(earlier.entry(place).or_default());
+    Ok(opened)
 }
 
 /// Whether this process has the database open, but not through this copy of the library.

@@ -108,7 +108,7 @@ fn target(word: &str, find_command: FindCommand) -> Result<Target, String> {
 /// # Errors
 /// If a word or a value is invalid.
 pub(super) fn fault(on: &str, words: &str, find_command: FindCommand) -> Result<Fault, String> {
-    let (mut pass, mut always, mut times) = (false, false, None);
+    let (mut pass, mut always, mut lost, mut times) = (false, false, false, None);
     let (node, user, code, stop) = (None, None, None, None);
     let target = target(on, find_command)?;
     let mut fault = Fault { target, node, user, times, code, delay: 0, down: false, stop };
@@ -128,6 +128,7 @@ pub(super) fn fault(on: &str, words: &str, find_command: FindCommand) -> Result<
                     }
                 });
             }
+            "session" if words.next() == Some("lost") => lost = true,
             "times" => times = Some(number(word, &mut words)?),
             "down" => fault.down = true,
             "pass" => pass = true,
@@ -135,7 +136,7 @@ pub(super) fn fault(on: &str, words: &str, find_command: FindCommand) -> Result<
             _ => {
                 return Err(format!(
                     "unknown word {word:?}; expected node, user, code, delay, stop, times, down, \
-                     pass or always"
+                     session lost, pass or always"
                 ));
             }
         }
@@ -148,8 +149,14 @@ pub(super) fn fault(on: &str, words: &str, find_command: FindCommand) -> Result<
         return Err(String::from("times can't be combined with always"));
     }
     fault.times = if always { None } else { Some(times.unwrap_or(1)) };
+    if lost && (pass || fault.node.is_some() || fault.down || fault.stop.is_some()) {
+        return Err(String::from("session lost can't be combined with node, down, stop or pass"));
+    }
+    if fault.loses_session() {
+        return Err(String::from("down can't be combined with stop"));
+    }
     fault.check()?;
-    Ok(fault)
+    Ok(if lost { fault.losing_session() } else { fault })
 }
 
 /// The code after the word, which is one of PKCS#11 if the fault is for a function of it.
@@ -217,6 +224,9 @@ mod tests {
         let always = read("any: stop after code 5 always");
         assert_eq!((always.target, always.times), (Target::Any, None));
         assert_eq!((always.stop, always.code), (Some(Stop::After), Some(ReturnCode(5))));
+        let lost = read("sign: session lost code 5 times 2");
+        assert_eq!(lost, read("sign: times 2 code 5").losing_session());
+        assert!(lost.loses_session() && lost.check().is_ok() && !down.loses_session());
     }
 
     #[test]
@@ -270,6 +280,11 @@ mod tests {
             ("sign: pass node 1", "pass can't be combined with node, code, delay, down or stop"),
             ("sign: down times 2 always", "times can't be combined with always"),
             ("sign: down code 5", "neither answers nor stops"),
+            ("sign: down stop before", "down can't be combined with stop"),
+            ("sign: session", "down, session lost, pass or always"),
+            ("sign: lost", "down, session lost, pass or always"),
+            ("sign: session lost node 1", "session lost can't be combined with node, down, stop"),
+            ("sign: stop after session lost", "session lost can't be combined with"),
             ("sign: fall", "unknown word \"fall\"; expected node"),
             (": down", "unknown command \"\""),
             ("node 9 down", "there is no node 9"),
@@ -285,7 +300,7 @@ mod tests {
     fn word() -> impl Strategy<Value = String> {
         let known = "node user code delay stop times down pass always up read_only writable \
                      up_after down_after synchronization_delay max_keys unreachable reachable : # \
-                     sign: any: create: before after 0 1 0x 0xbc 18446744073709551616 -1 alice";
+                     sign: any: create: before after session lost 0 1 0x 0xbc 18446744073709551616 -1 alice";
         let known: Vec<_> = known.split_whitespace().map(str::to_owned).collect();
         prop_oneof![9 => proptest::sample::select(known), 1 => "\\PC{0,8}"]
     }

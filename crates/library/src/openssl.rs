@@ -123,8 +123,8 @@ fn run<T>(name: &'static str, run: impl FnOnce(&Client) -> Outcome<T>) -> Result
     let result = client::call(|| {
         let client = log_in()?;
         run(&client).inspect_err(|refusal: &Refusal| {
-            if refusal.code == CKR_USER_NOT_LOGGED_IN {
-                // The user was deleted. Perhaps there is a new one at the next call.
+            if refusal.code == CKR_USER_NOT_LOGGED_IN || client.role().is_none() {
+                // The user was deleted, or the session was lost. The next call logs in again.
                 lock(LOGIN.get()).client = None;
             }
         })

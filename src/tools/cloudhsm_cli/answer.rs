@@ -125,6 +125,9 @@ const WRONG_CREDENTIALS: &str = "Incorrect credentials: no user has this name, r
 
 impl From<Status> for Failure {
     fn from(status: Status) -> Self {
+        if status.reason() == Some(Reason::SessionLost) {
+            return Self::advised("HSM is disconnected", "a fault line has ended the session");
+        }
         if let Some(text) = status.reason().and_then(explain) {
             return Self::new(text);
         }

@@ -68,8 +68,9 @@ impl Servers {
         for (number, node) in cluster.nodes().into_iter().enumerate() {
             let entry = entries.get(number).cloned();
             let mut session = cluster.session_on(node)?;
-            if number == 0 {
-                is_new = is_unencrypted(&mut session);
+            match list.first() {
+                None => is_new = is_unencrypted(&mut session),
+                Some(Server { session: first, .. }) => session.join(first),
             }
             list.push(Server {
                 // Azure starts the other servers once the first one has been set up.

@@ -35,6 +35,25 @@ fn a_command_is_one_request_whatever_it_is_called() {
 }
 
 #[test]
+fn a_session_that_is_lost_in_any_command_needs_a_new_login() {
+    let login = "login --username admin --role admin --password admin_pwd\n";
+    let create = "user create --role crypto-user --password long_enough --username dan\n";
+    for (fault, losing) in [("user create", create), ("user list", "user list\n")] {
+        let fault = format!("{fault}: session lost");
+        let options = ["--fault", &fault, "cloudhsm-cli", "interactive"];
+        let text = Cluster::new()
+            .scratch
+            .run(&options, [login, losing, create, login, create].concat())
+            .stdout();
+        let answers: Vec<_> =
+            text.split_inclusive("\n}\n").map(|text| Answer::new(text.to_owned()).json).collect();
+        assert_eq!(answers[1]["data"], "HSM is disconnected", "{text}");
+        assert!(answers[2]["data"].as_str().unwrap().starts_with("Login is required"), "{text}");
+        assert_eq!([3, 4].map(|at| answers[at]["error_code"].as_u64()), [Some(0); 2], "{text}");
+    }
+}
+
+#[test]
 fn a_request_to_all_nodes_fails_on_all_or_on_one() {
     let cluster = Cluster::new();
     let create = "user create --role crypto-user --password long_enough --username";

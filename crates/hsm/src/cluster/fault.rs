@@ -1,5 +1,8 @@
 //! Injected faults: an ordered list. A request uses up the first fault that matches it.
 
+use std::sync::{Arc, Mutex};
+
+use crate::cluster::locked;
 use crate::types::{Milliseconds, NodeId, ReturnCode};
 
 /// The kinds of requests that a fault can be limited to.
@@ -93,12 +96,26 @@ pub struct Fault {
 }
 
 impl Fault {
+    /// The same fault, which also ends the session: its login and its session keys are gone.
+    #[must_use]
+    pub fn losing_session(self) -> Self {
+        // Other programs construct this struct, so it can't get a new field. These two values mean
+        // nothing else together.
+        Self { down: true, stop: Some(Stop::Before), ..self }
+    }
+
+    /// Whether the fault ends the session.
+    #[must_use]
+    pub fn loses_session(&self) -> bool {
+        self.down && self.stop == Some(Stop::Before)
+    }
+
     /// Checks that the fault's settings make sense together.
     ///
     /// # Errors
     /// A message for the user that says what is wrong.
     pub fn check(&self) -> Result<(), &'static str> {
-        let answers = self.code.is_some() || self.stop.is_some();
+        let answers = !self.loses_session() && (self.code.is_some() || self.stop.is_some());
         match self {
             Self { times: Some(0), .. } => Err("times begins at 1"),
             Self { code: Some(ReturnCode::SUCCESS), .. } => {
@@ -112,14 +129,19 @@ impl Fault {
     }
 
     /// The return code for the whole request and the moment at which it ends, if the fault makes
-    /// the request fail. By default, the code says that the cluster is unreachable.
+    /// the request fail. By default, the code says that the cluster is unreachable, or that the
+    /// session is gone.
     pub(crate) fn refusal(&self, session_node: NodeId) -> Option<(ReturnCode, Stop)> {
         let refuses = match self.node {
             None => self.code.is_some() || self.down || self.stop.is_some(),
             Some(node) => self.code.is_some() && node == session_node,
         };
-        let code = self.code.unwrap_or(ReturnCode::DAEMON_UNREACHABLE);
-        refuses.then_some((code, self.stop.unwrap_or(Stop::Before)))
+        let usual = if self.loses_session() {
+            ReturnCode::INVALID_SESSION
+        } else {
+            ReturnCode::DAEMON_UNREACHABLE
+        };
+        refuses.then_some((self.code.unwrap_or(usual), self.stop.unwrap_or(Stop::Before)))
     }
 }
 
@@ -169,7 +191,13 @@ pub(crate) enum Asked {
 #[derive(Debug, Default)]
 pub(crate) struct Queue {
     entries: Vec<(Fault, u32)>,
+    lost: LostSessions,
 }
+
+/// The faults that end sessions, each with the number of requests that it has met. A program may
+/// repair its session by opening the cluster again, so this outlives the cluster.
+#[derive(Clone, Debug, Default)]
+pub struct LostSessions(Arc<Mutex<Vec<(Fault, u32)>>>);
 
 impl Queue {
     /// Replaces the list. Faults that were in the old list keep their counts, so that adding a
@@ -181,6 +209,20 @@ impl Queue {
             let count = known.map_or(0, |at| old.remove(at).1);
             self.entries.push((fault, count));
         }
+        self.note_losses();
+    }
+
+    /// Goes on counting the faults that end sessions where another queue has stopped.
+    pub fn continue_from(&mut self, lost: LostSessions) {
+        let counted = locked(&lost.0).clone();
+        let faults = std::mem::replace(&mut self.entries, counted);
+        self.lost = lost;
+        self.replace(faults.into_iter().map(|(fault, _)| fault).collect());
+    }
+
+    fn note_losses(&self) {
+        let losing = self.entries.iter().filter(|(fault, _)| fault.loses_session());
+        *locked(&self.lost.0) = losing.cloned().collect();
     }
 
     /// The faults that haven't met any request.
@@ -196,7 +238,9 @@ impl Queue {
         };
         let (fault, count) = self.entries.iter_mut().find(fits)?;
         *count = count.saturating_add(1);
-        Some(fault.clone())
+        let fault = fault.clone();
+        self.note_losses();
+        Some(fault)
     }
 }
 

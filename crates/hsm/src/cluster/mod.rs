@@ -19,7 +19,7 @@ use crate::crypto::random::{self, Random};
 use crate::store::{self, Place, Store};
 use crate::types::clock::instant;
 use crate::types::{Clock, FipsState, Handle, NodeId};
-use fault::{Asked, Fault, Queue, RequestInfo};
+use fault::{Asked, Fault, LostSessions, Queue, RequestInfo};
 use log::Log;
 use settings::Settings;
 use timeline::Timeline;
@@ -192,6 +192,12 @@ impl Cluster {
     /// Takes the first fault that matches a request.
     pub(crate) fn take_fault(&self, request: RequestInfo<'_>, asked: Asked) -> Option<Fault> {
         locked(&self.changing).faults.take(request, asked)
+    }
+
+    /// Doesn't repeat the faults that have ended sessions of the same program, and adds its own to
+    /// them. Call this before the first request.
+    pub fn remember(&self, lost: &LostSessions) {
+        locked(&self.changing).faults.continue_from(lost.clone());
     }
 
     /// The faults that haven't met any request.

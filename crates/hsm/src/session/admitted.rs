@@ -9,7 +9,7 @@ use crate::session::Session;
 use crate::session::announced::Announced;
 use crate::session::login::{CryptoUser, Login};
 use crate::types::{
-    Answer, LoginType, NodeStatus, Outcome, Refusal, ReturnCode, Status, UserId, UserType,
+    Answer, LoginType, NodeStatus, Outcome, Reason, Refusal, ReturnCode, Status, UserId, UserType,
 };
 
 /// A request that the cluster has accepted. All operations on the cluster are methods of this type,
@@ -63,7 +63,13 @@ impl Session {
         // The nodes answer in parallel, so wait only once.
         let others = fault.clone().filter(|fault| fault.node.is_none());
         *common = others.map(|fault| Fault { delay: 0, ..fault });
-        let waited = self.wait("the answer of the cluster", delay);
+        let mut waited = self.wait("the answer of the cluster", delay);
+        if let Some((code, _)) = refusal
+            && fault.as_ref().is_some_and(Fault::loses_session)
+        {
+            self.lose();
+            waited = Err(Refusal { code, ..Reason::SessionLost.into() });
+        }
         self.admit(nodes.with_fault(fault), request.operation, waited)
     }
 
@@ -95,6 +101,7 @@ impl Session {
     /// The current nodes. If the session's node has gone down, the session switches to another one,
     /// stays there, and loses the session keys of the old node.
     fn find_nodes(&mut self) -> Nodes {
+        self.notice_loss();
         let nodes = self.nodes();
         self.node = nodes.session_node();
         self.forget_lost_keys(&nodes);

@@ -35,6 +35,7 @@ impl Session {
             session.upgrade(&login.cluster_key).map_err(failed)?;
         }
         session.login = self.login.as_ref().map(Login::again);
+        session.losses = self.losses.clone();
         session.client = self.client;
         session.logged = Logged { is_companion: true, ..self.logged };
         session.allows_same_ids = self.allows_same_ids;

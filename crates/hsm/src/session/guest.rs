@@ -17,7 +17,7 @@ use crate::store::{Store, UserRow};
 use crate::types::{Answer, Attribute, Handle, OpenKey, Outcome, UserId, UserType};
 
 /// The number of the user who owns such keys. No cluster has that many users.
-const GUEST: UserId = UserId::MAX;
+pub(super) const GUEST: UserId = UserId::MAX;
 
 /// The serial number before that of the first such key. No cluster has that many keys, so the keys
 /// can keep their handles when a user takes them over.

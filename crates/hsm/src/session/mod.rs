@@ -9,6 +9,7 @@ mod guest;
 pub(crate) mod keys;
 pub(crate) mod logged;
 pub(crate) mod login;
+mod loss;
 mod memory;
 pub(crate) mod permit;
 mod progress;
@@ -35,6 +36,7 @@ use crate::types::{
 };
 use logged::Logged;
 use login::Login;
+use loss::Losses;
 use memory::Memory;
 
 pub use admitted::Admitted;
@@ -64,6 +66,7 @@ pub struct Session {
     pub(crate) patience: Milliseconds,
     progress: Option<ProgressHook>,
     logged: Logged,
+    losses: Losses,
 }
 
 /// Handles for future session keys.
@@ -120,6 +123,7 @@ impl Cluster {
             patience: 0,
             progress: None,
             logged,
+            losses: Losses::default(),
         })
     }
 }
@@ -166,7 +170,8 @@ impl Session {
     /// The user who is logged in.
     #[must_use]
     pub fn user(&self) -> Option<(UserType, &str)> {
-        self.login.as_ref().map(|login| (login.user_type(), login.name()))
+        let login = self.login.as_ref().filter(|_| !self.is_lost())?;
+        Some((login.user_type(), login.name()))
     }
 
     /// Fills a buffer with random bytes.

@@ -70,6 +70,9 @@ pub enum Reason {
     /// The state of the cluster, at this location, was deleted while it was open.
     #[error("the cluster's state {0} was deleted")]
     StateDeleted(String),
+    /// A fault has ended the session.
+    #[error("a fault line has ended the session: log in again")]
+    SessionLost,
 }
 
 impl Reason {
@@ -100,6 +103,7 @@ impl Status {
             Reason::UnrelatedCluster,
             Reason::NotEverywhere,
             Reason::OtherVersion,
+            Reason::SessionLost,
         ];
         name("the account of ", " is locked")
             .map(Reason::AccountLocked)
@@ -146,6 +150,7 @@ impl From<Reason> for Refusal {
             Reason::LongChain => ReturnCode::INVALID_PARAMETERS,
             Reason::TooFewApprovals { .. } => ReturnCode::QUORUM_NOT_MET,
             Reason::StateDeleted(_) => ReturnCode::STORAGE_FAILURE,
+            Reason::SessionLost => ReturnCode::INVALID_SESSION,
             Reason::FipsMode(_) => ReturnCode::POLICY_VIOLATION,
         };
         Self::explained(code, reason.to_string())
@@ -171,6 +176,7 @@ mod tests {
             Reason::UnrelatedCluster,
             Reason::NotEverywhere,
             Reason::OtherVersion,
+            Reason::SessionLost,
             Reason::NotTrusted(Handle(262_177)),
             Reason::OtherAttributes(Handle(6)),
             Reason::NoWrappingKey(Handle(6)),

@@ -68,7 +68,7 @@ const ADVICE: [(CK_RV, &str); 29] = [
     ),
     (CKR_RANDOM_SEED_NOT_SUPPORTED, "the HSM's random numbers need no seed: go on"),
     (CKR_SESSION_COUNT, "the program has too many sessions: close some"),
-    (CKR_SESSION_HANDLE_INVALID, "the session was closed, or belongs to another process"),
+    (CKR_SESSION_HANDLE_INVALID, "the session was closed or lost, or belongs to another process"),
     (CKR_SESSION_PARALLEL_NOT_SUPPORTED, "the flags must have CKF_SERIAL_SESSION"),
     (CKR_SESSION_READ_ONLY, "open the session with CKF_RW_SESSION"),
     (CKR_SESSION_READ_ONLY_EXISTS, "close all read-only sessions before an officer logs in"),
@@ -128,7 +128,13 @@ impl From<client::Error> for Refusal {
 
 impl From<Status> for Refusal {
     fn from(status: Status) -> Self {
-        if let Some(code) = cryptoki::code_of(status.code) {
+        let of_fault = cryptoki::code_of(status.code);
+        if status.reason() == Some(Reason::SessionLost) {
+            let reason = "a fault line has ended all sessions: open a new one, log in, and search for \
+                          the keys again";
+            return Self::new(of_fault.map_or(CKR_SESSION_HANDLE_INVALID, CK_RV::from), reason);
+        }
+        if let Some(code) = of_fault {
             return Self::new(code.into(), "a fault line says so");
         }
         let code = match status.reason() {

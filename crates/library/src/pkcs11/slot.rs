@@ -29,6 +29,8 @@ pub struct Slot {
     pub token: Token,
     sessions: Mutex<Sessions>,
     last_session: AtomicU64,
+    /// The number of times that a fault has closed all sessions.
+    losses: AtomicU64,
     /// Calls share this lock while they work, so that the login stays. A login and a logout need it
     /// alone, and take it before any other lock.
     login: RwLock<()>,
@@ -43,6 +45,7 @@ impl Slot {
             id: token.rules.first_slot + place,
             sessions: Mutex::default(),
             last_session: AtomicU64::new(last),
+            losses: AtomicU64::new(0),
             login: RwLock::default(),
             token,
         })
@@ -109,8 +112,9 @@ impl Slot {
         for (number, (_, session)) in closed {
             ended = ended.and(self.end_session(number, &session));
         }
-        self.end_unused_login("C_CloseAllSessions")?;
-        ended
+        let logged_out = self.end_unused_login("C_CloseAllSessions");
+        self.close_lost_sessions()?;
+        logged_out.and(ended)
     }
 
     /// Ends a closed session with its objects, after the call that is working in it.
@@ -151,9 +155,54 @@ impl Slot {
         self.end_login(Some(call.function))
     }
 
+    /// Finds out whether a call has failed because its session or its user is gone, and ends what
+    /// was theirs. Returns the refusal for the program.
+    pub fn after_failure(&self, call: Call<'_>, refusal: Refusal) -> Refusal {
+        // The program needs the first refusal more than one of the cleaning.
+        let _ = self.close_lost_sessions();
+        // Without a login, no key is found either.
+        let codes = [CKR_USER_NOT_LOGGED_IN, CKR_KEY_HANDLE_INVALID, CKR_OBJECT_HANDLE_INVALID];
+        if codes.contains(&refusal.code)
+            && let Err(lost) = self.check_session(call)
+        {
+            return lost;
+        }
+        if refusal.code == CKR_USER_NOT_LOGGED_IN {
+            let _ = self.end_lost_login();
+        }
+        refusal
+    }
+
+    /// Checks that no other thread has closed or lost the session since the call began.
+    fn check_session(&self, call: Call<'_>) -> Outcome<()> {
+        let is_lost = self.losses.load(Ordering::Relaxed) < self.token.client.login().losses();
+        let is_open = !is_lost && lock(&self.sessions).contains_key(&call.session);
+        if is_open { Ok(()) } else { Err(CKR_SESSION_HANDLE_INVALID.into()) }
+    }
+
+    /// Closes all sessions with their objects if a fault has ended them. The HSMs aren't asked.
+    fn close_lost_sessions(&self) -> Outcome<()> {
+        let losses = self.token.client.login().losses();
+        if self.losses.load(Ordering::Relaxed) >= losses {
+            return Ok(());
+        }
+        let _login = take(&self.login);
+        if self.losses.fetch_max(losses, Ordering::Relaxed) >= losses {
+            return Ok(());
+        }
+        let closed = std::mem::take(&mut *lock(&self.sessions));
+        for (number, (_, session)) in closed {
+            *lock(&session) = None;
+            lock(&self.token.certificates).end(number);
+        }
+        lock(&self.token.objects).clear();
+        self.token.end_guests();
+        Ok(self.token.client.abandon_login()?)
+    }
+
     /// Ends the login of a user who was deleted.
-    pub fn end_lost_login(&self) -> Outcome<()> {
-        if !self.token.has_lost_login() {
+    fn end_lost_login(&self) -> Outcome<()> {
+        if !self.token.has_deleted_user() {
             return Ok(());
         }
         let _login = take(&self.login);
@@ -234,6 +283,7 @@ impl Slot {
         let parts = name_and_password(pin).map_err(|refusal| Refusal { code, ..refusal });
         let (name, password) = parts?;
         let _login = take(&self.login);
+        self.check_session(call)?;
         self.check_login(login)?;
         self.token
             .log_in(call.function, login, name, password)

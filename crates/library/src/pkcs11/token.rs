@@ -56,7 +56,10 @@ impl Token {
         let id = client.cluster_id.as_deref().unwrap_or("kmu");
         let guests = rules.is_standard.then(|| client.cluster.guest_session()).transpose();
         let mut guests = guests.map_err(|error| failed(error.to_string()))?;
-        guests.iter_mut().for_each(|guests| guests.set_client(client.sdk()));
+        if let Some(guests) = &mut guests {
+            guests.set_client(client.sdk());
+            guests.join(&client.login());
+        }
         let mapped = (settings.key_wrap_mapping == Some(true)).then_some(KEY_WRAPS_OF_CLIENT_3);
         Ok(Self {
             serial: id.strip_prefix("cluster-").unwrap_or(id).to_owned(),
@@ -106,8 +109,8 @@ impl Token {
     }
 
     /// Whether the user who is logged in was deleted.
-    pub fn has_lost_login(&self) -> bool {
-        is_lost(&mut self.client.login())
+    pub fn has_deleted_user(&self) -> bool {
+        is_deleted(&mut self.client.login())
     }
 
     /// Logs a user in.
@@ -146,7 +149,7 @@ impl Token {
                 login.begin(request(function, Operation::Logout)).log_out()
             }
             None => {
-                if !is_lost(&mut login) {
+                if !is_deleted(&mut login) {
                     return Ok(());
                 }
                 login.begin_without_fault().log_out()
@@ -194,8 +197,7 @@ impl Token {
         old: &str,
         new: &str,
     ) -> Outcome<()> {
-        let mut session = self.client.cluster.session().map_err(client::Error::from)?;
-        session.set_client(self.client.sdk());
+        let mut session = self.client.new_session()?;
         let request = session.begin_without_fault().log_in(LoginType::CryptoUser, name, old);
         request.into_result()?;
         self.set_password_with(&mut session, function, name, new)
@@ -224,7 +226,7 @@ impl Token {
 }
 
 /// Whether the user of a session was deleted.
-fn is_lost(session: &mut Session) -> bool {
+fn is_deleted(session: &mut Session) -> bool {
     session.user().is_some() && session.begin_without_fault().login_status().value == Some(None)
 }
 

@@ -10,6 +10,7 @@ mod guest;
 mod java;
 mod keys;
 mod library;
+mod lost_sessions;
 mod openssl;
 mod plain;
 mod promises;

@@ -38,12 +38,7 @@ fn find_session(
     with_slots(name, |slots| {
         let slot = slots.of_session(number)?;
         let (call, session) = slot.call(name, number)?;
-        run(slot, call, &session).inspect_err(|refusal| {
-            if refusal.code == CKR_USER_NOT_LOGGED_IN {
-                // Perhaps the user was deleted.
-                let _ = slot.end_lost_login();
-            }
-        })
+        run(slot, call, &session).map_err(|refusal| slot.after_failure(call, refusal))
     })
 }
 

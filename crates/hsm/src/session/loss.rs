@@ -1,0 +1,100 @@
+//! Sessions that a fault ends. A client has many sessions, for its threads or for the nodes, and all
+//! of them lose their login together.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use crate::session::Session;
+use crate::session::guest::GUEST;
+
+/// The number of times that a client has lost its sessions.
+#[derive(Clone, Default)]
+pub(super) struct Losses {
+    all: Arc<AtomicU64>,
+    /// Those after which this session has ended its login.
+    noticed: u64,
+}
+
+impl Session {
+    /// Makes this session one of the same client as another: a fault that ends one ends both.
+    pub fn join(&mut self, other: &Self) {
+        self.losses = Losses { all: Arc::clone(&other.losses.all), noticed: other.losses() };
+    }
+
+    /// The number of times that a fault has ended the sessions of this client.
+    #[must_use]
+    pub fn losses(&self) -> u64 {
+        self.losses.all.load(Ordering::Relaxed)
+    }
+
+    /// Whether a fault has ended the session since its last request.
+    pub(super) fn is_lost(&self) -> bool {
+        self.losses.noticed != self.losses()
+    }
+
+    /// Ends all sessions of this client. The others notice it at their next request.
+    pub(super) fn lose(&mut self) {
+        self.losses.all.fetch_add(1, Ordering::Relaxed);
+        self.notice_loss();
+    }
+
+    /// Ends the login if the session was lost.
+    pub(super) fn notice_loss(&mut self) {
+        let losses = self.losses();
+        let is_new = std::mem::replace(&mut self.losses.noticed, losses) != losses;
+        // A guest has no password with which to come back.
+        if is_new && self.login.as_ref().is_some_and(|login| login.user != GUEST) {
+            self.log_end();
+            // The login ends even if there is no memory for a new store of session keys.
+            let _ = self.end_login();
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cluster::Cluster;
+    use crate::cluster::fault::{Fault, Operation, Target};
+    use crate::cluster::settings::Settings;
+    use crate::store::Store;
+    use crate::types::{Class, Clock, KeyTemplate, KeyType, LoginType, Reason, ReturnCode};
+
+    fn log_in(session: &mut Session) {
+        let mut request = session.begin(Operation::Login);
+        request.log_in(LoginType::CryptoUser, "alice", "example_pwd").into_result().unwrap();
+    }
+
+    #[test]
+    fn the_sessions_of_one_client_are_lost_together_and_no_others() {
+        let (node, user, code, stop) = (None, None, None, None);
+        let target = Target::Operation(Operation::Find);
+        let fault = Fault { target, node, user, times: Some(1), code, delay: 0, down: false, stop };
+        let settings = Settings { faults: vec![fault.losing_session()], ..Settings::default() };
+        let store = Store::in_memory().unwrap();
+        let cluster = Cluster::open(settings, store, Clock::new_virtual(), None).unwrap();
+        let [mut first, mut joined, mut other] = [(); 3].map(|()| cluster.session().unwrap());
+        joined.join(&first);
+        [&mut first, &mut joined, &mut other].into_iter().for_each(log_in);
+        let mut template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
+        template.token = false;
+        let made = first.begin(Operation::Create).generate_key(KeyType::Aes, 16, &template);
+        let key = made.into_result().unwrap();
+
+        let mut thread = first.another().unwrap();
+        let status = thread.begin(Operation::Find).find_single_key(key).status;
+        assert_eq!(status.code, ReturnCode::INVALID_SESSION);
+        assert_eq!(status.reason(), Some(Reason::SessionLost));
+        let mut later = first.another().unwrap();
+        for session in [&mut first, &mut joined, &mut thread, &mut later] {
+            assert_eq!(session.user(), None);
+            let status = session.begin(Operation::Find).find_single_key(key).status;
+            assert_eq!(status.code, ReturnCode::NOT_LOGGED_IN);
+        }
+        assert!(other.user().is_some());
+
+        log_in(&mut first);
+        let status = first.begin(Operation::Find).find_single_key(key).status;
+        assert_eq!((status.code, first.losses()), (ReturnCode::INVALID_HANDLE, 1));
+    }
+}

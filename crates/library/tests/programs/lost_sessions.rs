@@ -1,0 +1,193 @@
+//! A fault ends the sessions of a program, which then repairs itself.
+
+use std::io::Write;
+use std::ptr::null_mut;
+use std::thread;
+
+use crate::library::{self, Library, attributes, call, mechanism, run};
+use cryptoki_sys::*;
+
+const PROGRAMS: [(&str, fn()); 4] = [
+    ("everything", everything_is_gone),
+    ("initialize", repair_by_initializing),
+    ("functions", lose_in_each_function),
+    ("threads", threads_repair_together),
+];
+
+#[test]
+fn host() {
+    library::host(&PROGRAMS);
+}
+
+fn run_with_each_library(program: &str) {
+    for behaviour in ["aws-5", "aws-3", "azure", "standard"] {
+        let home = tempfile::tempdir().unwrap();
+        std::fs::write(home.path().join("faults"), "").unwrap();
+        assert_eq!(run(program, home.path(), behaviour), "done", "{behaviour}");
+    }
+}
+
+fn add_fault(line: &str) {
+    let file = std::fs::File::options().append(true).open(std::env::var("KMU_FAULTS").unwrap());
+    writeln!(file.unwrap(), "{line}").unwrap();
+}
+
+fn state(library: Library, session: CK_SESSION_HANDLE) -> Result<CK_STATE, CK_RV> {
+    let mut info = CK_SESSION_INFO::default();
+    library::checked(call!(library, C_GetSessionInfo(session, &mut info))).map(|()| info.state)
+}
+
+fn log_in(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+    let (pin, length) = (library::PIN.as_ptr().cast_mut(), library::PIN.len());
+    call!(library, C_Login(session, CKU_USER, pin, length.try_into().unwrap()))
+}
+
+fn make_session_key(library: Library, session: CK_SESSION_HANDLE, private: CK_BBOOL) -> CK_RV {
+    let (length, private) = (CK_ULONG::to_ne_bytes(32), [private]);
+    let template =
+        [(CKA_VALUE_LEN, &length[..]), (CKA_TOKEN, &[CK_FALSE]), (CKA_PRIVATE, &private)];
+    let (mut template, mut how) =
+        (attributes(&template), mechanism(CKM_AES_KEY_GEN, &mut [0_u8; 0]));
+    call!(library, C_GenerateKey(session, &mut how, template.as_mut_ptr(), 3, &mut 0))
+}
+
+fn sign(library: Library, session: CK_SESSION_HANDLE, key: CK_OBJECT_HANDLE) -> Result<(), CK_RV> {
+    library.sign_data(session, mechanism(CKM_ECDSA, &mut [0_u8; 0]), key, &[7; 32]).map(drop)
+}
+
+/// Searches for the private key, and signs with it.
+fn find_and_sign(library: Library, session: CK_SESSION_HANDLE) -> Result<(), CK_RV> {
+    let class = CKO_PRIVATE_KEY.to_ne_bytes();
+    let (mut wanted, mut key) = (attributes(&[(CKA_CLASS, &class)]), 0);
+    library::checked(call!(library, C_FindObjectsInit(session, wanted.as_mut_ptr(), 1)))?;
+    library::checked(call!(library, C_FindObjects(session, &mut key, 1, &mut 0)))?;
+    library::checked(call!(library, C_FindObjectsFinal(session)))?;
+    sign(library, session, key)
+}
+
+#[test]
+fn sessions_handles_session_keys_and_the_login_are_gone_and_a_new_login_works() {
+    run_with_each_library("everything");
+}
+
+fn everything_is_gone() {
+    let (library, session) = Library::begin();
+    let behaviour = std::env::var("KMU_PKCS11").unwrap();
+    let (other, key) = (library.open_session(), library.make_pair(session).unwrap());
+    assert_eq!((make_session_key(library, other, CK_TRUE), library.count(other)), (CKR_OK, 3));
+    add_fault("C_Sign: session lost");
+    assert_eq!(sign(library, session, key), Err(CKR_SESSION_HANDLE_INVALID));
+    for old in [session, other] {
+        assert_eq!(state(library, old), Err(CKR_SESSION_HANDLE_INVALID));
+        assert_eq!(log_in(library, old), CKR_SESSION_HANDLE_INVALID);
+        assert_eq!(call!(library, C_CloseSession(old)), CKR_SESSION_HANDLE_INVALID);
+    }
+    let new = library.open_session();
+    assert_eq!((state(library, new), log_in(library, new)), (Ok(CKS_RW_PUBLIC_SESSION), CKR_OK));
+    // Client 3 gives programs the handles of the HSM, which last.
+    let lasts = behaviour == "aws-3" || behaviour == "azure";
+    assert_eq!(sign(library, new, key), if lasts { Ok(()) } else { Err(CKR_KEY_HANDLE_INVALID) });
+    assert_eq!((find_and_sign(library, new), library.count(new)), (Ok(()), 2));
+
+    add_fault("use: session lost user bob");
+    add_fault("C_SignInit: session lost code CKR_DEVICE_REMOVED");
+    assert_eq!(find_and_sign(library, new), Err(CKR_DEVICE_REMOVED));
+    assert_eq!(state(library, new), Err(CKR_SESSION_HANDLE_INVALID));
+
+    if behaviour == "standard" {
+        let guest = library.open_session();
+        assert_eq!(make_session_key(library, guest, CK_FALSE), CKR_OK);
+        add_fault("C_GenerateKey: session lost");
+        assert_eq!(make_session_key(library, guest, CK_FALSE), CKR_SESSION_HANDLE_INVALID);
+        let guest = library.open_session();
+        assert_eq!((make_session_key(library, guest, CK_FALSE), library.count(guest)), (CKR_OK, 1));
+    }
+    println!("host: done");
+}
+
+#[test]
+fn a_program_that_initializes_the_library_again_does_not_meet_the_fault_again() {
+    run_with_each_library("initialize");
+}
+
+fn repair_by_initializing() {
+    let (library, mut session) = Library::begin();
+    library.make_pair(session).unwrap();
+    add_fault("C_Sign: session lost times 2");
+    let lost = Err(CKR_SESSION_HANDLE_INVALID);
+    for expected in [lost, lost, Ok(()), Ok(())] {
+        assert_eq!(find_and_sign(library, session), expected);
+        assert_eq!(
+            (call!(library, C_Finalize(null_mut())), library.initialize()),
+            (CKR_OK, CKR_OK)
+        );
+        session = library.log_in();
+    }
+    add_fault("C_Sign: session lost times 2");
+    assert_eq!(find_and_sign(library, session), lost);
+    println!("host: done");
+}
+
+#[test]
+fn each_kind_of_function_can_lose_the_session() {
+    run_with_each_library("functions");
+}
+
+fn lose_in_each_function() {
+    let (library, session) = Library::begin();
+    library.make_pair(session).unwrap();
+    let slot = library.slots()[0];
+    assert_eq!(call!(library, C_CloseSession(session)), CKR_OK);
+    let functions: [(&str, &dyn Fn(CK_SESSION_HANDLE) -> CK_RV); 5] = [
+        ("C_Logout", &|session| call!(library, C_Logout(session))),
+        ("C_CloseSession", &|session| call!(library, C_CloseSession(session))),
+        ("C_CloseAllSessions", &|_| call!(library, C_CloseAllSessions(slot))),
+        ("C_FindObjectsInit", &|session| call!(library, C_FindObjectsInit(session, null_mut(), 0))),
+        ("C_GenerateKeyPair", &|session| library.make_pair(session).unwrap_err()),
+    ];
+    for (name, function) in functions {
+        let session = library.log_in();
+        assert_eq!(library.count(session), 2);
+        add_fault(&format!("{name}: session lost"));
+        assert_eq!(function(session), CKR_SESSION_HANDLE_INVALID, "{name}");
+        assert_eq!(state(library, session), Err(CKR_SESSION_HANDLE_INVALID), "{name}");
+    }
+    add_fault("C_Login: session lost");
+    let session = library.open_session();
+    assert_eq!([(); 2].map(|()| log_in(library, session)), [CKR_SESSION_HANDLE_INVALID; 2]);
+    assert_eq!(library.count(library.log_in()), 2);
+    println!("host: done");
+}
+
+#[test]
+fn threads_that_repair_at_the_same_time_all_go_on() {
+    run_with_each_library("threads");
+}
+
+fn threads_repair_together() {
+    const LOSSES: usize = 10;
+    let (library, session) = Library::begin();
+    library.make_pair(session).unwrap();
+    add_fault(&["C_Sign: pass times 5\nC_Sign: session lost"; LOSSES].join("\n"));
+    let work = move || {
+        let (mut session, mut signed, mut repairs) = (library.open_session(), 0, 0);
+        while signed < 100 {
+            let result = match log_in(library, session) {
+                CKR_OK | CKR_USER_ALREADY_LOGGED_IN => find_and_sign(library, session),
+                code => Err(code),
+            };
+            match result {
+                Ok(()) => signed += 1,
+                Err(code) => {
+                    assert_eq!(code, CKR_SESSION_HANDLE_INVALID);
+                    (session, repairs) = (library.open_session(), repairs + 1);
+                }
+            }
+        }
+        repairs
+    };
+    let repairs = [(); 4].map(|()| thread::spawn(work)).map(|thread| thread.join().unwrap());
+    assert!(repairs.iter().all(|repairs| *repairs <= LOSSES), "{repairs:?}");
+    assert!(repairs.iter().sum::<usize>() >= LOSSES, "{repairs:?}");
+    println!("host: done");
+}
