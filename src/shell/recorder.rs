@@ -155,7 +155,7 @@ mod tests {
         assert_eq!(std::fs::read(&path).unwrap(), b"kept");
         let mut recorder = Recorder::create(&path, true, "", AFTER_PROMPT).unwrap();
         let secrecy = |_: &[Word]| Some(vec![Secrecy::Plain, Secrecy::Plain, Secrecy::Secret]);
-        recorder.command("loginHSM -p secret", "\n> ", secrecy).unwrap();
+        recorder.command("loginHSM -p my_secret", "\n> ", secrecy).unwrap();
         recorder.print("# no comment\nplain\n");
         recorder.leave_out("why").unwrap();
         recorder.print("not kept\n");

@@ -1,6 +1,7 @@
 //! Lines without their passwords, for the history and for recordings.
 
 use super::words::{self, Word};
+use hsm::user::PASSWORD_LENGTH;
 
 /// The text in place of a password in a recording.
 pub const MASK: &str = "********";
@@ -66,9 +67,20 @@ pub fn masked(line: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> 
             masked.push(' ');
         }
         match secrecy {
-            Secrecy::Secret => masked.push_str(MASK),
+            Secrecy::Secret => masked.push_str(&words::quoted(&mask(word))),
             _ => masked.push_str(&words::quoted(word)),
         }
     }
     Some(masked)
+}
+
+/// The text in place of a password. What is too short or too long to be one stays so: in a replay, it
+/// must neither count as a wrong password nor become a new one.
+fn mask(password: &str) -> String {
+    match password.len() {
+        0 => String::new(),
+        length if length < *PASSWORD_LENGTH.start() => "*".repeat(3),
+        length if length > *PASSWORD_LENGTH.end() => "*".repeat(PASSWORD_LENGTH.end() + 1),
+        _ => MASK.to_owned(),
+    }
 }

@@ -452,6 +452,26 @@ fn a_recording_has_no_password_and_replays() {
 }
 
 #[test]
+fn what_can_not_be_a_password_is_none_in_the_replay() {
+    let scratch = Scratch::new();
+    for password in ["\"\"", "tiny", &"long".repeat(9)] {
+        let keys = format!("loginHSM -u CU -s example_user -p {password}\n").repeat(5);
+        let users = format!("loginHSM CU alice {password}\nA\n");
+        let new = format!("loginHSM CO admin admin_pwd\ncreateUser CU carol {password}\ny\nA\n");
+        for (tool, lines) in [("key_mgmt_util", keys + LOGIN), ("cloudhsm_mgmt_util", users + &new)]
+        {
+            let record = ["--ephemeral", "record", "--force", "s.txt", tool];
+            scratch.run(&record, lines + "\nlistUsers\nquit\n");
+            let recording = scratch.read("s.txt");
+            assert!(!recording.contains("tiny") && !recording.contains("longlong"), "{recording}");
+            assert!(recording.contains("LoginFailureCnt"), "{recording}");
+            let replayed = scratch.run(&["replay", "s.txt"], "");
+            assert_eq!(replayed.status(), 0, "{}{}", replayed.stdout(), replayed.stderr());
+        }
+    }
+}
+
+#[test]
 fn a_recording_takes_no_mode() {
     let scratch = Scratch::new();
     let finished =

@@ -80,7 +80,7 @@ mod tests {
         ] {
             assert_eq!(kept(line, secrecy).as_deref(), expected, "{line}");
         }
-        let line = "login --password secret --username a";
+        let line = "login --password my_secret --username a";
         assert_eq!(
             masked(line, secrecy).unwrap().as_str(),
             "login --password ******** --username a"

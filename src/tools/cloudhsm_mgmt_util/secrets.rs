@@ -41,8 +41,8 @@ mod tests {
     #[test]
     fn passwords_are_masked() {
         for (line, expected) in [
-            ("loginHSM CO admin secret", "loginHSM CO admin ********"),
-            ("login CO admin secret -2fa f", "login CO admin ******** -2fa f"),
+            ("loginHSM CO admin my_secret", "loginHSM CO admin ********"),
+            ("login CO admin my_secret -2fa f", "login CO admin ******** -2fa f"),
             ("changePswd CU alice -hpswd", "changePswd CU alice -hpswd"),
             ("deleteUser CU alice", "deleteUser CU alice"),
             ("help loginHSM", "help loginHSM"),

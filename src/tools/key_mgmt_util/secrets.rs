@@ -67,9 +67,9 @@ mod tests {
     #[test]
     fn a_password_is_masked_and_the_rest_of_the_line_stays() {
         for (line, expected) in [
-            ("loginHSM -u CU -p secret -s 'a b'", "loginHSM -u CU -p ******** -s 'a b'"),
+            ("loginHSM -u CU -p my_secret -s 'a b'", "loginHSM -u CU -p ******** -s 'a b'"),
             ("loginHSM -p 'two words' -s x", "loginHSM -p ******** -s x"),
-            ("genPBEKey -l x -p secret", "genPBEKey -l x -p ********"),
+            ("genPBEKey -l x -p my_secret", "genPBEKey -l x -p ********"),
             ("loginHSM -p", "loginHSM -p"),
             ("loginHSM -h", "loginHSM -h"),
             ("findKey  -l x", "findKey  -l x"),
