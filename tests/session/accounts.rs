@@ -53,7 +53,7 @@ fn what_can_not_be_a_password_locks_no_account() {
     let scratch = Scratch::new();
     assert_eq!(code(&scratch.run(&[], LOGIN).stdout()), 0);
     let too_long = "x".repeat(33);
-    for password in ["", "short", &too_long] {
+    for password in ["", "short", &too_long, "example_pwd\n", "example_pwd\r\n", "example_pwd\r"] {
         for _ in 0..5 {
             let words = ["singlecmd", "loginHSM", "-u", "CU", "-s", "example_user", "-p", password];
             scratch.run(&[&words[..], &["findKey"]].concat(), "");
@@ -70,4 +70,19 @@ fn what_can_not_be_a_password_locks_no_account() {
         scratch.run(&[], "loginHSM -u CU -s example_user -p possible\n");
     }
     assert_eq!(code(&scratch.run(&[], LOGIN).stdout()), 0xa5);
+}
+
+#[test]
+fn a_line_end_is_named_and_opens_an_account_that_has_it() {
+    let scratch = Scratch::new();
+    let run = |role, pin, words: &[&str]| {
+        let mut command = scratch.command(&[&["cloudhsm-cli"], words].concat());
+        Finished(command.envs([("CLOUDHSM_ROLE", role), ("CLOUDHSM_PIN", pin)]).output().unwrap())
+    };
+    let list = || run("crypto-user", "alice:example_pwd\n", &["key", "list"]);
+    assert!(list().stdout().contains("it has a line end"));
+    let change =
+        "user change-password --username alice --role crypto-user --password example_pwd\n";
+    assert_eq!(run("admin", "admin:admin_pwd", &change.split(' ').collect::<Vec<_>>()).status(), 0);
+    assert_eq!(list().status(), 0);
 }

@@ -12,8 +12,8 @@ use crate::session::memory::Memory;
 use crate::session::signing_keys::SigningKeys;
 use crate::store::{self, Change, Store, UserRow, View};
 use crate::types::{
-    LoginType, MAX_LOGIN_FAILURES, NodeId, Outcome, PASSWORD_LENGTH, Reason, ReturnCode, SessionId,
-    UserId, UserType,
+    LoginType, MAX_LOGIN_FAILURES, NodeId, Outcome, PASSWORD_LENGTH, Reason, Refusal, ReturnCode,
+    SessionId, UserId, UserType,
 };
 
 pub(crate) struct Login {
@@ -141,7 +141,7 @@ impl Session {
         Ok((login, users))
     }
 
-    /// Checks a password, and counts a wrong one, unless no password can have its length.
+    /// Checks a password, and counts a wrong one, unless it is no guess.
     fn check_password(
         &mut self,
         login_type: LoginType,
@@ -163,6 +163,12 @@ impl Session {
             return Err(ReturnCode::LOGIN_FAILURE.into());
         }
         let opened = users::open_slot(&user, password)?;
+        // Secrets of CI often come with a line end, and nobody can type one. So this is no guess
+        // either, though an account that has such a password opens with it.
+        if opened.is_none() && password.contains(['\n', '\r']) {
+            let detail = String::from("the password is wrong: it has a line end");
+            return Err(Refusal::explained(ReturnCode::LOGIN_FAILURE, detail));
+        }
         if opened.is_some() || !is_repeated {
             self.count_login(&user, opened.is_some())?;
         }
