@@ -359,6 +359,30 @@ fn notes_are_translated_however_they_are_written() {
     assert!(text.contains("CLOUDHSM_PIN=\"$APP_USER\":\"$PASSWORD\"\n"), "{text}");
 }
 
+#[test]
+fn sentences_of_notes_become_comments_and_commands_stay() {
+    let clusters = Clusters::new();
+    let translated = |line: &str, between: &str| {
+        let session = format!("key_mgmt_util\n{between}{LOGIN}\n{between}findKey\nexit\n");
+        let translation = clusters.translate(&format!("{line}\n{session}"));
+        assert_eq!(translation.status(), 0, "{line}\n{}", translation.stdout());
+        translation.stdout()
+    };
+    for sentence in [
+        "then make a key", "make a key", "create users", "keys:", "- log in as alice",
+        "don't forget this.", "2. now go on", "wait for the client",
+    ] {
+        let text = translated(sentence, &format!("{sentence}\n"));
+        assert!(text.contains(&format!("# {sentence}\n")) && text.contains("key list"), "{text}");
+    }
+    for command in [
+        "echo this is the end", "cp a backup", "make install", "service nginx start", "mytool a b",
+        "du .", "check --all", "sudo make a key",
+    ] {
+        assert!(translated(command, "").lines().any(|line| line == command), "{command}");
+    }
+}
+
 /// Who does what a comment says must not lose what the command did.
 #[test]
 fn no_comment_advises_to_remove_a_call() {

@@ -33,6 +33,17 @@ const PLACEHOLDER: &str = r"<([A-Za-z][A-Za-z0-9 _-]*)>";
 /// The answers to questions of the tools.
 const ANSWERS: [&str; 2] = ["y", "n"];
 
+/// Words of the shell, and programs, that can take any words.
+const SHELL_WORDS: &str = "aws case cat cd cp do docker echo else for git grep if kubectl logger ls mkdir \
+                           mv printf read rm set ssh sudo touch unset until while";
+
+/// Words with which sentences begin, and that name no program.
+const FIRST_WORDS: &str = "add after afterwards before change check create delete finally first generate \
+                           list log next note now open please run start step then use";
+
+const LITTLE_WORDS: &str =
+    "a an and are as for from in into is of on our that the this to with your";
+
 impl Notes {
     /// Reads a text. It stays as it is if it has no lines for a tool's prompt.
     pub fn read(source: &str) -> Self {
@@ -69,10 +80,7 @@ impl Notes {
 
     fn add_session(&mut self, call: &str, lines: &[&str]) {
         // Comments aren't needed, and the shell would read their signs.
-        let typed = lines.iter().map(|line| typed(line)).map(|line| match line.starts_with('#') {
-            true => "",
-            false => line,
-        });
+        let typed = lines.iter().map(|line| if is_comment(line) { "" } else { typed(line) });
         let mut typed = typed.collect::<Vec<_>>().join("\n");
         if let Ok(placeholder) = Regex::new(PLACEHOLDER) {
             let replaced = placeholder.replace_all(&typed, |found: &Captures<'_>| {
@@ -122,11 +130,33 @@ fn is_prose(line: &str) -> bool {
     let is_plain = |letter: char| letter.is_alphabetic() || "'’,:-".contains(letter);
     let first = sentence.split_once(' ').map(|(first, _)| first);
     sentence.starts_with(char::is_uppercase) && first.is_some_and(|it| it.chars().all(is_plain))
+        || is_remark(sentence)
+}
+
+/// Whether a text has only plain words, and something that sentences have and commands don't.
+fn is_remark(text: &str) -> bool {
+    let is_plain = |letter: char| letter.is_alphanumeric() || " '’,:".contains(letter);
+    let is_among = |list: &str, word: &str| list.split(' ').any(|it| it.eq_ignore_ascii_case(word));
+    let words: Vec<_> = text.split([' ', ',', ':', '.']).filter(|it| !it.is_empty()).collect();
+    let Some(first) = words.first() else { return false };
+    let is_command = is_among(SHELL_WORDS, first)
+        || table::is_known(first)
+        || *first == "then" && words.get(1).is_some_and(|next| is_among(SHELL_WORDS, next));
+    let is_sentence = text.ends_with(|it: char| ".:".contains(it)) && !text.ends_with(" .")
+        || is_among(FIRST_WORDS, first) && words.len() > 1
+        || words.windows(2).any(|pair| is_among(LITTLE_WORDS, pair[0]) && pair[1].len() > 1);
+    text.trim_end_matches(['.', '!']).chars().all(is_plain) && !is_command && is_sentence
 }
 
 /// A line for a tool, without its prompt.
 fn typed(line: &str) -> &str {
     prompts::after_prompt(trimmed(line)).unwrap_or(trimmed(line))
+}
+
+/// Whether a line among those for a tool is meant for people.
+fn is_comment(line: &str) -> bool {
+    let text = typed(line);
+    text.starts_with('#') || is_remark(prompts::after_bullet(text).unwrap_or(text))
 }
 
 /// A command for the shell, without its prompt.
@@ -138,7 +168,8 @@ fn after_shell_prompt(line: &str) -> &str {
 /// The number of lines that are typed at the tool's prompt.
 fn session_length(tool: Tool, lines: &[&str]) -> usize {
     let name = |line: &&str| typed(line).split(' ').next().unwrap_or_default().to_owned();
-    let first = lines.iter().map(name).find(|name| !name.is_empty() && !name.starts_with('#'));
+    let first =
+        lines.iter().filter(|line| !is_comment(line)).map(name).find(|name| !name.is_empty());
     // The shell has commands such as `exit` and `sign`, too.
     let is_clear = |name: &String| name.contains(|it: char| it == '_' || it.is_uppercase());
     if !first.is_some_and(|name| is_clear(&name) && table::is_known(&name)) {
@@ -148,6 +179,9 @@ fn session_length(tool: Tool, lines: &[&str]) -> usize {
     for (at, line) in lines.iter().enumerate() {
         if session_tool(after_shell_prompt(line)).is_some() {
             break;
+        }
+        if is_comment(line) {
+            continue;
         }
         let name = name(line);
         let is_end = ["exit", "quit"].contains(&&*name);
