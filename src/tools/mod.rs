@@ -13,6 +13,7 @@ pub mod hexadecimal;
 pub mod key_mgmt_util;
 pub mod refusals;
 pub mod start;
+mod unknown;
 
 pub use start::configuration_directory;
 

@@ -110,10 +110,55 @@ fn both_wrong_values_are_named_with_the_right_ones() {
             "key generate-symmetric aes --label x --key-length-bytes 256 --attributes sign=7",
             ["16, 24 or 32", "sign is true or false"],
         ),
+        (
+            "key_mgmt_util",
+            "wrapKey -k 98 -w 99 -out f",
+            ["-k 98: there is no", "-w 99: there is no"],
+        ),
+        (
+            "key_mgmt_util",
+            "exSymKey -k 98 -w 99 -out f",
+            ["-k 98: there is no", "-w 99: there is no"],
+        ),
+        (
+            "key_mgmt_util",
+            "genSymKey -t 31 -s 32 -l x -u 4,98,99",
+            ["-u 98: there", "-u 99: there"],
+        ),
+        (
+            "cloudhsm_mgmt_util",
+            "loginHSM CU alice example_pwd\nshareKey 98 99 1\ny\nA",
+            ["98: there is no such key", "99: there is no such user"],
+        ),
+        (
+            "cloudhsm-cli",
+            "key wrap aes-no-pad --payload-filter attr.label=a --wrapping-filter attr.label=b",
+            ["\"Key selection criteria matched 0", "--wrapping-filter is wrong, too"],
+        ),
+        (
+            "cloudhsm-cli",
+            "key share --filter attr.label=a --username nobody --role crypto-user",
+            ["matched 0 keys", "no crypto user \"nobody\""],
+        ),
+        (
+            "cloudhsm-cli",
+            "key generate-symmetric aes --label x --key-length-bytes 16 --share-crypto-users ann bob eve",
+            ["\"ann\"", "\"eve\""],
+        ),
+        (
+            "cloudhsm-cli",
+            "user create --username a-b --role admin --password short",
+            ["A username has", "8 to 32 characters"],
+        ),
+        (
+            "cloudhsm-cli",
+            "user change-password --username nobody --role admin --password short",
+            ["--username is wrong", "8 to 32 characters"],
+        ),
         ("cloudhsm-cli", "login --username x --role co --passwort y", ["'admin'", "'--password'"]),
     ] {
         let (words, login) = match tool {
-            "key_mgmt_util" if line.starts_with("gen") => (&[][..], format!("{LOGIN}\n")),
+            "key_mgmt_util" if !line.starts_with("login") => (&[][..], format!("{LOGIN}\n")),
             "key_mgmt_util" => (&[][..], String::new()),
             "cloudhsm-cli" => (&[tool, "interactive"][..], cli.to_owned()),
             _ => (&[tool][..], String::new()),

@@ -56,6 +56,22 @@ impl Context<'_> {
         succeeded
     }
 
+    /// The values of two options. If both are wrong, the answer has the first reason, as that of the real
+    /// tool, and standard error has the reason for the `second` option.
+    pub fn both<A, B>(
+        &mut self,
+        first: Result<A, Failure>,
+        (option, second): (&str, Result<B, Failure>),
+    ) -> Result<(A, B), Failure> {
+        match (first, second) {
+            (Err(first), Err(second)) if self.connection.client.role().is_some() => {
+                self.console.warn(&format!("{option} is wrong, too: {}", second.reason()));
+                Err(first)
+            }
+            (first, second) => Ok((first?, second?)),
+        }
+    }
+
     pub fn is_admin(&self) -> bool {
         self.connection.client.role() == Some(LoginType::CryptoOfficer)
     }
@@ -97,11 +113,14 @@ impl Context<'_> {
             let fits = |user: &&User| {
                 user.name.eq_ignore_ascii_case(name) && user.user_type == UserType::CryptoUser
             };
-            let user = users.iter().find(fits);
-            user.map(|user| user.id)
-                .ok_or_else(|| Failure::new(format!("There is no crypto user {name:?}.")))
+            users.iter().find(fits).map(|user| user.id)
         };
-        let mut ids: Vec<_> = names.iter().map(id).collect::<Result<_, _>>()?;
+        let unknown = names.iter().filter(|name| id(name).is_none());
+        let unknown: Vec<_> = unknown.map(|name| format!("{name:?}")).collect();
+        if !unknown.is_empty() {
+            return Err(Failure::new(format!("There is no crypto user {}.", unknown.join(" or "))));
+        }
+        let mut ids: Vec<_> = names.iter().filter_map(id).collect();
         ids.sort_unstable();
         ids.dedup();
         Ok(ids)

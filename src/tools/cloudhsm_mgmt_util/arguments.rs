@@ -8,8 +8,10 @@ use super::commands::{login_type, service};
 use super::secrets;
 use crate::shell::secrets::Secrecy;
 use crate::shell::words::Word;
+use crate::tools::unknown::{is_unknown_key, is_unknown_user};
+use hsm::Session;
 use hsm::attribute::{ALL_ATTRIBUTES, Attribute};
-use hsm::names::UserId;
+use hsm::names::{Handle, UserId};
 use hsm::user::PASSWORD_LENGTH;
 
 /// A place in the syntax, whether a word fits there, and the words that do.
@@ -94,6 +96,22 @@ pub fn mistakes(command: &Command, words: &[Word], servers: usize) -> Vec<String
         Some(format!("{}: must be {takes}", what.join(" ")))
     };
     places(command).into_iter().zip(words).filter_map(mistake).collect()
+}
+
+/// Names each key and user in these words that doesn't exist.
+pub fn unknown(command: &Command, words: &[Word], session: &mut Session) -> Vec<String> {
+    let unknown = |(place, word): (&str, &Word)| match place {
+        // 0 stands for all users.
+        "user id" if is_unknown_user(session, word.parse().ok().filter(|id| *id != 0)?) => {
+            Some(format!("{place} {}: there is no such user", **word))
+        }
+        "key handle" | "key-handle" if is_unknown_key(session, Handle(word.parse().ok()?)) => {
+            Some(format!("{place} {}: there is no such key", **word))
+        }
+        _ => None,
+    };
+    let words = words.iter().filter(|word| word.as_str() != "-k");
+    places(command).into_iter().zip(words).filter_map(unknown).collect()
 }
 
 #[cfg(test)]

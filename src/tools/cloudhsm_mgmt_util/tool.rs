@@ -157,7 +157,9 @@ impl Tool for CloudhsmMgmtUtil {
             }
         };
         if !outcome.is_success() {
-            mistakes.iter().for_each(|mistake| console.warn(mistake));
+            let server = self.servers.list.get_mut(self.servers.selected.unwrap_or(0));
+            let unknown = server.map(|it| arguments::unknown(command, words, &mut it.session));
+            mistakes.iter().chain(unknown.iter().flatten()).for_each(|it| console.warn(it));
         }
         outcome
     }

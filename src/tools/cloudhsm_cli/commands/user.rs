@@ -103,31 +103,15 @@ impl NewPassword {
         // command.
         let password = context.password(password, true)?;
         let name = username.to_lowercase();
-        let allowed = |letter: char| letter.is_ascii_alphanumeric() || letter == '_';
-        if !(1..=MAX_NAME_LENGTH).contains(&name.len()) || !name.chars().all(allowed) {
-            let reason = "A username has up to 31 letters, digits and underscores.";
-            return Err(Failure::new(reason));
-        }
+        let roles = known_roles(known, &name, role);
+        let credentials = context.connection.session().new_credentials(&password, None);
+        let credentials = credentials.into_result().map_err(Failure::from);
+        let (roles, credentials) = context.both(roles, ("the password", credentials))?;
+        context.approve_admins(approval.as_deref())?;
         let user_type = match role {
             Role::CryptoUser => UserType::CryptoUser,
             Role::Admin => UserType::CryptoOfficer,
         };
-        // Nodes that lack the user get the same one now, but the role can't differ.
-        let same = |users: &Vec<User>| {
-            users
-                .iter()
-                .find(|user| user.name.eq_ignore_ascii_case(&name))
-                .map(|user| LoginType::of(user.user_type))
-        };
-        let roles: Vec<_> = known?.iter().map(same).collect();
-        let is_missing = roles.iter().all(|known| known.is_none_or(|it| it == role.login_type()))
-            && roles.contains(&None);
-        if !is_missing {
-            return Err(Status::local(ReturnCode::USER_EXISTS).into());
-        }
-        context.approve_admins(approval.as_deref())?;
-        let credentials =
-            context.connection.session().new_credentials(&password, None).into_result()?;
         let mut lacks_user = roles.iter().map(Option::is_none);
         let mut is_late = false;
         context.connection.ask_each(Operation::Create, |request| {
@@ -144,13 +128,39 @@ impl NewPassword {
     }
 }
 
+/// The role that a new user has on each node already, if any. Nodes that lack the user get the same one
+/// now, but the role can't differ.
+fn known_roles(
+    known: Result<Vec<Vec<User>>, Failure>,
+    name: &str,
+    role: Role,
+) -> Result<Vec<Option<LoginType>>, Failure> {
+    let allowed = |letter: char| letter.is_ascii_alphanumeric() || letter == '_';
+    if !(1..=MAX_NAME_LENGTH).contains(&name.len()) || !name.chars().all(allowed) {
+        return Err(Failure::new("A username has up to 31 letters, digits and underscores."));
+    }
+    let same = |users: &Vec<User>| {
+        let user = users.iter().find(|user| user.name.eq_ignore_ascii_case(name));
+        user.map(|user| LoginType::of(user.user_type))
+    };
+    let roles: Vec<_> = known?.iter().map(same).collect();
+    let is_missing = roles.iter().all(|known| known.is_none_or(|it| it == role.login_type()))
+        && roles.contains(&None);
+    if is_missing { Ok(roles) } else { Err(Status::local(ReturnCode::USER_EXISTS).into()) }
+}
+
 impl ChangedPassword {
     fn change(self, context: &mut Context<'_>) -> CommandResult {
         let NewPassword { account: Account { username, role, approval }, password } = self.new;
         let password = context.password(password, true)?;
         context.approve_admins(approval.as_deref())?;
-        let mut credentials =
-            context.connection.session().new_credentials(&password, None).into_result()?;
+        let credentials = context.connection.session().new_credentials(&password, None);
+        let mut credentials = credentials.into_result().inspect_err(|_| {
+            let is_it = |user: &User| user.name.eq_ignore_ascii_case(&username);
+            if context.users().is_ok_and(|users| !users.iter().any(is_it)) {
+                context.console.warn("--username is wrong, too: user list shows the users");
+            }
+        })?;
         if !self.deregister_mfa.unwrap_or_default() {
             credentials = credentials.with_old_factor();
         }

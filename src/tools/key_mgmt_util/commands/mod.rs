@@ -46,10 +46,13 @@ use crate::shell::suggest::nearest;
 use crate::shell::tool::{Outcome, asks_for_help};
 use crate::shell::words::Word;
 use crate::tools::key_mgmt_util::console::{Console, Context};
-use crate::tools::key_mgmt_util::language::{Command, PartitionQuery, parse};
+use crate::tools::key_mgmt_util::language::{Arguments, Command, PartitionQuery, parse};
 use crate::tools::key_mgmt_util::reply::Reply;
+use crate::tools::unknown::{is_unknown_key, is_unknown_user};
 use hsm::Session;
 use hsm::fault::{Operation, RequestInfo};
+use hsm::names::{Handle, UserId};
+use hsm::return_code::ReturnCode;
 use hsm::settings::Vendor;
 pub use unsupported::unsupported;
 
@@ -139,8 +142,11 @@ pub fn run(session: &mut Session, console: &mut dyn Console, words: &[Word]) -> 
         // A search for what can't exist succeeds, and finds nothing.
         let searches = command.operation == Operation::Find;
         match (command.run)(context, &arguments) {
-            Ok(code) if !doubts.is_empty() && (!code.is_success() || searches) => {
-                context.show(&Reply::Doubts(doubts.to_vec()));
+            Ok(code) if !code.is_success() || searches => {
+                let doubts = [doubts, &unknown_values(context.session, &arguments, code)].concat();
+                if !doubts.is_empty() {
+                    context.show(&Reply::Doubts(doubts));
+                }
                 Ok(code)
             }
             Err(mut usage) => {
@@ -168,6 +174,27 @@ pub fn run(session: &mut Session, console: &mut dyn Console, words: &[Word]) -> 
             outcome
         }
     }
+}
+
+/// Names the keys and users of a failed command that don't exist, unless its `code` says it all.
+fn unknown_values(session: &mut Session, arguments: &Arguments, code: ReturnCode) -> Vec<String> {
+    let mut unknown = Vec::new();
+    let is_clear = code == ReturnCode::INVALID_HANDLE && arguments.all::<Handle>().count() == 1;
+    if is_clear || code.is_success() {
+        return unknown;
+    }
+    for (flag, key) in arguments.all::<Handle>() {
+        if is_unknown_key(session, *key) {
+            unknown.push(format!("{flag} {key}: there is no such key"));
+        }
+    }
+    for (flag, users) in arguments.all::<Vec<UserId>>() {
+        for user in users.iter().filter(|user| is_unknown_user(session, **user)) {
+            unknown
+                .push(format!("{flag} {user}: there is no such user; listUsers shows the numbers"));
+        }
+    }
+    unknown
 }
 
 /// The reply to `help`, given the word after it. The real program ignores that word.

@@ -96,6 +96,11 @@ impl Arguments {
         self.help_due
     }
 
+    /// The flags that were given with a value of this type, and their values.
+    pub fn all<T: 'static>(&self) -> impl Iterator<Item = (&'static str, &T)> {
+        self.values.iter().filter_map(|(flag, value)| Some((*flag, value.downcast_ref()?)))
+    }
+
     pub(super) fn value(&self, name: &str) -> Option<&dyn Any> {
         let given = self.values.iter().find(|(given, _)| *given == name);
         given.map(|(_, value)| value.as_ref())

@@ -27,8 +27,9 @@ impl Share {
         if !matches!(self.role, Role::CryptoUser) {
             return Err(Failure::new("Keys can be shared with crypto users only."));
         }
-        let key = context.select(&self.key.filter)?;
-        for user in context.user_ids(&[self.username])? {
+        let (key, users) = (context.select(&self.key.filter), context.user_ids(&[self.username]));
+        let (key, users) = context.both(key, ("--username", users))?;
+        for user in users {
             context.approve(self.key.approval.as_deref())?;
             context.begin(Operation::Set).share_key(key.handle, user, is_shared).into_result()?;
         }

@@ -118,12 +118,14 @@ impl Wrap {
 
 impl Keys {
     fn wrap(self, context: &mut Context<'_>, how: WrapMechanism) -> CommandResult {
-        let payload = context.select(&self.payload_filter)?;
-        if payload.parameter_set().is_some() {
-            return Err(Failure::new("An ML-DSA key can't be wrapped."));
-        }
-        let payload = payload.handle;
-        let wrapping = context.select_for(&self.wrapping_filter, Attribute::Wrap)?.handle;
+        let payload =
+            context.select(&self.payload_filter).and_then(|key| match key.parameter_set() {
+                Some(_) => Err(Failure::new("An ML-DSA key can't be wrapped.")),
+                None => Ok(key.handle),
+            });
+        let wrapping = context.select_for(&self.wrapping_filter, Attribute::Wrap);
+        let wrapping = ("--wrapping-filter", wrapping.map(|key| key.handle));
+        let (payload, wrapping) = context.both(payload, wrapping)?;
         context.approve(self.wrapping_approval.as_deref())?;
         context.approve(self.payload_approval.as_deref())?;
         let has_oaep = matches!(how.mechanism, Mechanism::RsaAes | Mechanism::RsaOaep);

@@ -1,0 +1,17 @@
+//! Keys and users that a failed command has named, and that don't exist. The HSM refuses the first one
+//! only; people want to know about all. No fault meets these requests.
+
+use hsm::Session;
+use hsm::names::{Handle, KEY_ENCRYPTION_KEY, UserId};
+use hsm::return_code::ReturnCode;
+
+/// Whether the user who is logged in has no such key.
+pub fn is_unknown_key(session: &mut Session, key: Handle) -> bool {
+    let code = session.begin_without_fault().describe_key(key).status.code;
+    code == ReturnCode::INVALID_HANDLE && key != KEY_ENCRYPTION_KEY
+}
+
+pub fn is_unknown_user(session: &mut Session, id: UserId) -> bool {
+    let users = session.begin_without_fault().list_users().value;
+    users.is_some_and(|users| users.iter().all(|user| user.id != id))
+}
