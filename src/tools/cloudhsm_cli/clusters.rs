@@ -2,11 +2,12 @@
 
 use std::io;
 
+use client::{Client, Configured};
 use cluster_setup::Options;
 
 use super::answer::Failure;
 use super::commands::Command;
-use super::configuration;
+use super::configuration::{self, related_cluster};
 use super::connection::Connection;
 use super::context::Context;
 use crate::shell::tool::TextConsole;
@@ -38,7 +39,7 @@ impl Clusters {
 
     /// Makes the cluster with this ID the current one.
     pub fn choose(&mut self, id: &str) -> Result<(), Failure> {
-        self.current = self.place(id)?;
+        self.current = self.place(id, |options, id| configuration::cluster(options, Some(id)))?;
         Ok(())
     }
 
@@ -47,7 +48,7 @@ impl Clusters {
         first: &str,
         second: &str,
     ) -> Result<(&mut Connection, Option<&mut Connection>), Failure> {
-        let places = [self.place(first)?, self.place(second)?];
+        let places = [self.place(first, related_cluster)?, self.place(second, related_cluster)?];
         match self.all.get_disjoint_mut(places) {
             Ok([first, second]) => Ok((first, Some(second))),
             Err(_) => Err(Failure::new("The source and the destination are the same cluster.")),
@@ -87,16 +88,20 @@ impl Clusters {
         all.try_for_each(|connection| connection.session().sync()).map_err(io::Error::other)
     }
 
-    fn place(&mut self, id: &str) -> Result<usize, Failure> {
+    /// The index of the cluster with this ID. If it isn't open yet, `find` says where it is.
+    fn place(
+        &mut self,
+        id: &str,
+        find: fn(Options, &str) -> Result<Configured, String>,
+    ) -> Result<usize, Failure> {
         // A cluster that was configured by address has an unknown ID, so every ID fits it.
         let is_it =
             |known: &Connection| known.client.cluster_id.as_deref().is_none_or(|known| known == id);
         if let Some(place) = self.all.iter().position(is_it) {
             return Ok(place);
         }
-        let cluster = configuration::cluster(self.options.clone(), Some(id));
-        let cluster = cluster.map_err(Failure::new)?;
-        let client = client::Client::open(&cluster, configuration::TOOL)?;
+        let cluster = find(self.options.clone(), id).map_err(Failure::new)?;
+        let client = Client::open(&cluster, configuration::TOOL)?;
         self.all.push(Connection::new(client));
         Ok(self.all.len() - 1)
     }

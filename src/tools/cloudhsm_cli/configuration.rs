@@ -42,3 +42,21 @@ pub fn cluster(options: Options, id: Option<&str>) -> Result<Configured, String>
         ))),
     }
 }
+
+/// Like [`cluster`], for a command that replicates. A new cluster is no copy of the other one, and would
+/// be in the way of the copy, so none is created.
+pub fn related_cluster(options: Options, id: &str) -> Result<Configured, String> {
+    let found = cluster(options, Some(id))?;
+    let Options { cluster_id, ephemeral, lock_timeout, .. } = &found.options;
+    if cluster_id.is_none() || *ephemeral {
+        return Ok(found);
+    }
+    let location = found.options.location()?;
+    match location.exists(*lock_timeout).map_err(|error| error.to_string())? {
+        true => Ok(found),
+        false => Err(format!(
+            "the cluster {id} doesn't exist yet: make it a copy of the other one, with kmu cluster copy \
+             FROM {location}"
+        )),
+    }
+}

@@ -48,8 +48,10 @@ pub fn run(start: &Start, arguments: Arguments) -> io::Result<Ended> {
     let (command, name) = command_of(&matches).unwrap_or_else(|error| exit_with(&error));
     let is_interactive = matches!(command, Command::Interactive);
     let id = matches.get_one::<String>("cluster_id").map(String::as_str);
-    let id = command.replication().map(|clusters| clusters.source_cluster_id.as_str()).or(id);
-    let cluster = configuration::cluster(start.cluster.clone(), id);
+    let cluster = match command.replication() {
+        Some(ids) => configuration::related_cluster(start.cluster.clone(), &ids.source_cluster_id),
+        None => configuration::cluster(start.cluster.clone(), id),
+    };
     let opened = cluster.map_err(Error::Invalid).and_then(|cluster| {
         let options = cluster.options.clone();
         let start = Start { cluster: options, shell: start.shell, recording: None };

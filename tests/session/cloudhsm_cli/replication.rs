@@ -21,6 +21,7 @@ fn clusters() -> Cluster {
     cluster.configure("--cluster-id cluster-1");
     cluster.configure("add-cluster --cluster-id cluster-2");
     cluster.configure("add-cluster --cluster-id cluster-3");
+    cluster.run(None, "user list --cluster-id cluster-3");
     cluster
 }
 
@@ -70,6 +71,24 @@ fn users_and_keys_go_to_a_copy_of_the_cluster() {
             cluster.fail(Some(user), &format!("{line} cluster-4")).contains("no cluster cluster-4")
         );
     }
+}
+
+#[test]
+fn a_try_before_the_copy_leaves_no_cluster_in_its_way() {
+    let cluster = clusters();
+    cluster.configure("add-cluster --cluster-id cluster-4");
+    let (state, copy) = (".local/share/kmu", ".local/share/kmu/clusters/cluster-4");
+    let user = "user replicate --username alice --role crypto-user";
+    for command in [user, "key replicate --filter attr.label=k"] {
+        let back = "--source-cluster-id cluster-4 --destination-cluster-id cluster-1";
+        for ids in [&format!("{BETWEEN} cluster-4"), back] {
+            let reason = cluster.fail(Some(ADMIN), &format!("{command} {ids}"));
+            assert!(reason.contains("kmu cluster copy") && reason.ends_with(copy), "{reason}");
+            assert!(!cluster.scratch.path(copy).exists());
+        }
+    }
+    assert_eq!(cluster.scratch.run(&["cluster", "copy", state, copy], "").status(), 0);
+    cluster.succeed(ADMIN, &format!("{user} {BETWEEN} cluster-4"));
 }
 
 #[test]
