@@ -101,8 +101,7 @@ impl Clusters {
             return Ok(place);
         }
         let cluster = find(self.options.clone(), id).map_err(Failure::new)?;
-        let client = Client::open(&cluster, configuration::TOOL)?;
-        self.all.push(Connection::new(client));
+        self.all.push(Connection::new(Client::open(&cluster, configuration::TOOL))?);
         Ok(self.all.len() - 1)
     }
 }

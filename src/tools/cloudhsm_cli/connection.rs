@@ -2,7 +2,8 @@
 
 use super::answer::Failure;
 use super::fault_names;
-use client::{Client, request};
+use crate::shell::warn;
+use client::{Client, Error, request};
 use hsm::fault::{Operation, RequestInfo};
 use hsm::names::NodeId;
 use hsm::return_code::ReturnCode;
@@ -25,8 +26,13 @@ pub struct Connection {
 const DONE: [ReturnCode; 2] = [ReturnCode::USER_EXISTS, ReturnCode::UNKNOWN_USER];
 
 impl Connection {
-    pub fn new(client: Client) -> Self {
-        Self { client, nodes: Vec::new(), command: "", missed: Vec::new() }
+    /// Takes the result of opening a cluster. The real tool doesn't say why HSMs refuse a client, so
+    /// standard error does.
+    pub fn new(opened: Result<Client, Error>) -> Result<Self, Failure> {
+        if let Err(Error::Unadmitted(cause)) = &opened {
+            warn(cause);
+        }
+        Ok(Self { client: opened?, nodes: Vec::new(), command: "", missed: Vec::new() })
     }
 
     /// The session for requests about keys.

@@ -56,9 +56,8 @@ pub fn run(start: &Start, arguments: Arguments) -> io::Result<Ended> {
         let options = cluster.options.clone();
         let start = Start { cluster: options, shell: start.shell, recording: None };
         start.open(is_interactive.then_some(&LOGIN), |opened| {
-            let client = Client::of(&cluster, opened, configuration::TOOL).map_err(Failure::from);
-            let client = client.map_err(|failure| Error::Invalid(failure.reason()))?;
-            Ok(Connection::new(client))
+            let connection = Connection::new(Client::of(&cluster, opened, configuration::TOOL));
+            connection.map_err(|failure| Error::Invalid(failure.reason()))
         })
     });
     let (clusters, opened) = match opened {

@@ -128,6 +128,10 @@ fn once_mutual_tls_is_enforced_clients_need_a_certificate() {
     assert!(cluster.fail(Some(ADMIN), last).contains("Then no client could connect"));
     scratch.write("client.crt", certificate("alice", "bob"));
     assert_eq!(cluster.fail(Some(OWNER), "key list"), "HSM is disconnected");
+    for line in ["key list", "interactive"] {
+        let cause = cluster.run(Some(OWNER), line).stderr();
+        assert!(cause.contains("demand mutual TLS") && cause.contains("configure-cli"), "{cause}");
+    }
     scratch.write("client.key", keys::file("bob.pem"));
     assert!(cluster.fail(Some(OWNER), "key list").contains("the client's certificate"));
     std::fs::remove_file(scratch.path("client.crt")).unwrap();
