@@ -7,6 +7,8 @@ pub mod forks;
 mod operations;
 mod session;
 pub mod store;
+#[cfg(test)]
+mod test_support;
 mod types;
 
 pub use cluster::{Cluster, StartError, Watch, fault, set_up, settings};

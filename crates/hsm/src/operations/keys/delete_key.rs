@@ -82,30 +82,17 @@ impl Admitted<'_> {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-    use std::time::Duration;
 
     use super::*;
-    use crate::cluster::Cluster;
     use crate::cluster::fault::Operation;
-    use crate::cluster::settings::Settings;
-    use crate::store::Store;
     use crate::store::races::{self, Moment};
-    use crate::types::{Class, Clock, KeyTemplate, KeyType, LoginType};
+    use crate::test_support::{logged_in, on_disk};
+    use crate::types::{Class, KeyTemplate, KeyType};
 
     #[test]
     fn a_key_that_is_protected_during_its_deletion_remains() {
-        let directory = tempfile::tempdir().unwrap();
-        let store = Store::open(&directory.path().join("s"), Duration::from_secs(10)).unwrap();
-        let cluster = Cluster::open(Settings::default(), store, Clock::new_virtual(), None);
-        let cluster = cluster.unwrap();
-        let log_in = |cluster: &Arc<Cluster>| {
-            let mut session = cluster.session().unwrap();
-            let mut request = session.begin(Operation::Login);
-            request.log_in(LoginType::CryptoUser, "alice", "example_pwd").into_result().unwrap();
-            session
-        };
-        let [mut session, mut other] = [log_in(&cluster), log_in(&cluster)];
+        let (_directory, cluster) = on_disk(None);
+        let [mut session, mut other] = ["alice"; 2].map(|name| logged_in(&cluster, name));
         let mut request = session.begin(Operation::Delete);
         let template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
         let key = request.generate_key(KeyType::Aes, 32, &template).into_result().unwrap();

@@ -93,27 +93,13 @@ fn edit(key: &mut Key, template: &KeyTemplate) -> Outcome<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::Cluster;
     use crate::cluster::fault::Operation;
-    use crate::cluster::settings::Settings;
-    use crate::session::Session;
-    use crate::store::Store;
-    use crate::types::{Class, ClientSdk, Clock, KeyType, Label, LoginType};
-
-    /// A crypto user's session.
-    fn session() -> Session {
-        let store = Store::in_memory().unwrap();
-        let cluster = Cluster::open(Settings::default(), store, Clock::new_virtual(), None);
-        let mut session = cluster.unwrap().session().unwrap();
-        session.set_client(ClientSdk::Five);
-        let mut request = session.begin(Operation::Create);
-        request.log_in(LoginType::CryptoUser, "alice", "example_pwd").into_result().unwrap();
-        session
-    }
+    use crate::test_support::{cluster, with_client_5};
+    use crate::types::{Class, KeyType, Label};
 
     #[test]
     fn a_key_and_its_copy_keep_their_protection() {
-        let mut session = session();
+        let mut session = with_client_5(&cluster());
         let mut request = session.begin(Operation::Create);
         for token in [false, true] {
             let mut template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
@@ -143,7 +129,7 @@ mod tests {
 
     #[test]
     fn an_edit_keeps_what_others_have_changed_meanwhile() {
-        let mut session = session();
+        let mut session = with_client_5(&cluster());
         let own = |key: &Key| KeyTemplate { token: key.token, ..KeyTemplate::new(key.booleans) };
         for token in [false, true] {
             let mut template = KeyTemplate::initial(Class::Secret, KeyType::Aes);

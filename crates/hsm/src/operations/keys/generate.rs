@@ -228,22 +228,17 @@ pub fn dsa_modulus_allowed(fips_mode: bool, bits: u32) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::Cluster;
     use crate::cluster::fault::Operation;
-    use crate::cluster::settings::Settings;
     use crate::crypto::curve;
     use crate::operations::search::find_key::FindKey;
-    use crate::store::Store;
-    use crate::types::{Attribute, Clock, Label, LoginType, Service};
+    use crate::test_support::{cluster, logged_in};
+    use crate::types::{Attribute, Label, LoginType, Service};
 
     #[test]
     fn a_long_computation_can_be_given_up() {
-        let store = Store::in_memory().unwrap();
-        let cluster = Cluster::open(Settings::default(), store, Clock::System, None).unwrap();
-        let mut session = cluster.session().unwrap();
+        let mut session = logged_in(&cluster(), "alice");
         session.on_progress(Box::new(|what| what.is_some()));
         let mut request = session.begin(Operation::Create);
-        request.log_in(LoginType::CryptoUser, "alice", "example_pwd").into_result().unwrap();
         let kind = PairKind::Rsa { modulus_bits: 4096, exponent: 65_539 };
         let [public, private] =
             [Class::Public, Class::Private].map(|class| KeyTemplate::initial(class, KeyType::Rsa));
@@ -254,9 +249,7 @@ mod tests {
 
     #[test]
     fn each_half_of_a_pair_has_its_own_template() {
-        let store = Store::in_memory().unwrap();
-        let cluster = Cluster::open(Settings::default(), store, Clock::new_virtual(), None);
-        let mut session = cluster.unwrap().session().unwrap();
+        let mut session = cluster().session().unwrap();
         let mut request = session.begin(Operation::Create);
         let log_in = |request: &mut Admitted<'_>| {
             request.log_in(LoginType::CryptoUser, "example_user", "example_pwd").into_result()

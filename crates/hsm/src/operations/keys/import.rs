@@ -273,20 +273,15 @@ impl Admitted<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::Cluster;
     use crate::cluster::fault::Operation;
-    use crate::cluster::settings::Settings;
     use crate::crypto::{curve, random};
-    use crate::store::Store;
-    use crate::types::{Clock, LoginType, ReturnCode};
+    use crate::test_support::{cluster, logged_in};
+    use crate::types::ReturnCode;
 
     #[test]
     fn keys_of_each_class_come_in_with_a_template() {
-        let store = Store::in_memory().unwrap();
-        let cluster = Cluster::open(Settings::default(), store, Clock::new_virtual(), None);
-        let mut session = cluster.unwrap().session().unwrap();
+        let mut session = logged_in(&cluster(), "alice");
         let mut request = session.begin(Operation::Create);
-        request.log_in(LoginType::CryptoUser, "alice", "example_pwd").into_result().unwrap();
         let mut random = random::from_system().unwrap();
         let pair = PrivateKey::generate_ec(curve::by_id(2).unwrap(), &mut random).unwrap();
         let aes = |length| KeyMaterial::Secret(KeyType::Aes, vec![7; length].into());

@@ -51,31 +51,15 @@ impl Admitted<'_> {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
     use std::thread;
 
     use super::*;
-    use crate::cluster::Cluster;
     use crate::cluster::fault::Operation;
     use crate::cluster::settings::Settings;
     use crate::operations::search::find_key::FindKey;
     use crate::session::Session;
-    use crate::store::Store;
-    use crate::types::{ClientSdk, Clock, KeyTemplate, KeyType, Label, LoginType};
-
-    fn cluster(max_keys: u64) -> Arc<Cluster> {
-        let settings = Settings { max_keys, ..Settings::default() };
-        let store = Store::in_memory().unwrap();
-        Cluster::open(settings, store, Clock::new_virtual(), None).unwrap()
-    }
-
-    fn begin(cluster: &Arc<Cluster>) -> Session {
-        let mut session = cluster.session().unwrap();
-        session.set_client(ClientSdk::Five);
-        let mut request = session.begin(Operation::Login);
-        request.log_in(LoginType::CryptoUser, "alice", "example_pwd").into_result().unwrap();
-        session
-    }
+    use crate::test_support::{cluster_with, with_client_5};
+    use crate::types::{KeyTemplate, KeyType, Label};
 
     fn make(session: &mut Session) -> Handle {
         let mut template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
@@ -86,8 +70,8 @@ mod tests {
 
     #[test]
     fn a_kept_key_survives_its_session_with_its_handle_and_value() {
-        let cluster = cluster(1);
-        let mut session = begin(&cluster);
+        let cluster = cluster_with(Settings { max_keys: 1, ..Settings::default() });
+        let mut session = with_client_5(&cluster);
         let handle = make(&mut session);
         let mut request = session.begin(Operation::Set);
         let check_value = request.describe_key(handle).into_result().unwrap().check_value;
@@ -102,7 +86,7 @@ mod tests {
         assert_eq!(refused.code, ReturnCode::KEY_STORE_FULL);
         assert!(!request.describe_key(other).into_result().unwrap().token);
         drop(session);
-        let mut session = begin(&cluster);
+        let mut session = with_client_5(&cluster);
         let request = session.begin(Operation::Find);
         let kept = request.describe_key(handle).into_result().unwrap();
         assert_eq!((kept.token, kept.check_value), (true, check_value));
@@ -113,8 +97,8 @@ mod tests {
     /// permanent, too.
     #[test]
     fn threads_that_change_a_key_at_the_same_time_dont_undo_each_other() {
-        let cluster = cluster(1_000);
-        let mut first = begin(&cluster);
+        let cluster = cluster_with(Settings { max_keys: 1_000, ..Settings::default() });
+        let mut first = with_client_5(&cluster);
         let mut second = first.another().unwrap();
         for round in 0..150 {
             let key = make(&mut first);

@@ -291,12 +291,12 @@ mod tests {
     use std::thread;
 
     use super::*;
-    use crate::cluster::Cluster;
     use crate::cluster::fault::Operation;
     use crate::cluster::settings::Settings;
     use crate::operations::keys::new_key::{self, Origin};
     use crate::store::KeyIndex;
-    use crate::types::{Clock, HsmType, KeyId, KeyType, LoginType};
+    use crate::test_support::{cluster_with, logged_in};
+    use crate::types::{HsmType, KeyId, KeyType};
 
     /// A state with this number of keys of each kind. They can't be opened.
     fn state(hsm_type: HsmType, secret: u64, public: u64) -> Store {
@@ -328,14 +328,10 @@ mod tests {
     #[test]
     fn threads_that_make_session_keys_keep_to_the_limits() {
         for (client, id, most) in [(ClientSdk::Three, "same", 1), (ClientSdk::Five, "", 2)] {
-            let settings = Settings { max_keys: 2, ..Settings::default() };
-            let state = Store::in_memory().unwrap();
-            let cluster = Cluster::open(settings, state, Clock::new_virtual(), None).unwrap();
-            let mut first = cluster.session().unwrap();
+            let cluster = cluster_with(Settings { max_keys: 2, ..Settings::default() });
+            let mut first = logged_in(&cluster, "alice");
             first.set_client(client);
             first.reserve_handles(8);
-            let mut request = first.begin(Operation::Login);
-            request.log_in(LoginType::CryptoUser, "alice", "example_pwd").into_result().unwrap();
             let mut template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
             (template.token, template.id) = (false, KeyId::new(id.as_bytes()).unwrap());
             let mut sessions = [(); 4].map(|()| first.another().unwrap());

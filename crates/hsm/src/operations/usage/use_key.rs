@@ -122,20 +122,15 @@ impl Admitted<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::Cluster;
     use crate::cluster::fault::Operation;
-    use crate::cluster::settings::Settings;
-    use crate::store::Store;
-    use crate::types::{Class, Clock, KeyTemplate, LoginType};
+    use crate::test_support::{cluster, logged_in};
+    use crate::types::{Class, KeyTemplate, LoginType};
 
     #[test]
     fn a_key_that_asks_for_a_trusted_one_leaves_under_no_other() {
-        let store = Store::in_memory().unwrap();
-        let cluster = Cluster::open(Settings::default(), store, Clock::new_virtual(), Some(1));
-        let cluster = cluster.unwrap();
-        let mut session = cluster.session().unwrap();
+        let cluster = cluster();
+        let mut session = logged_in(&cluster, "example_user");
         let mut request = session.begin(Operation::Create);
-        request.log_in(LoginType::CryptoUser, "example_user", "example_pwd");
         let mut make = |wrap_with_trusted| {
             let mut template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
             let booleans = template.booleans;

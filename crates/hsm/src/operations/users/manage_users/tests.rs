@@ -8,9 +8,9 @@ use crate::crypto::asymmetric::PublicKey;
 use crate::crypto::{random, rsa};
 use crate::store::Store;
 use crate::store::races::{self, Moment};
+use crate::test_support::{cluster_with, on_disk};
 use crate::types::{Class, Clock, KeyTemplate, KeyType, Service};
 use std::sync::Arc;
-use std::time::Duration;
 
 /// An officer's sessions with the three nodes of a new cluster.
 fn officer() -> (Arc<Cluster>, Vec<Session>) {
@@ -78,9 +78,8 @@ fn a_node_that_missed_a_change_knows_the_user_as_before() {
 
 #[test]
 fn the_first_officer_is_an_officer_in_all_sessions_from_the_new_password_on() {
-    let settings = Settings { users: Vendor::default().first_users(), ..Settings::default() };
-    let store = Store::in_memory().unwrap();
-    let cluster = Cluster::open(settings, store, Clock::new_virtual(), None).unwrap();
+    let users = Vendor::default().first_users();
+    let cluster = cluster_with(Settings { users, ..Settings::default() });
     let first = || {
         let mut session = cluster.session().unwrap();
         let mut request = session.begin(Operation::Login);
@@ -184,14 +183,6 @@ fn a_password_alone_never_replaces_a_second_factor() {
     assert_eq!(log_in(1, "carol_pwd"), ReturnCode::LOGIN_FAILURE);
 }
 
-/// A cluster on disk. Its directory disappears with the first value.
-fn on_disk() -> (tempfile::TempDir, Arc<Cluster>) {
-    let directory = tempfile::tempdir().unwrap();
-    let store = Store::open(&directory.path().join("s"), Duration::from_secs(10)).unwrap();
-    let cluster = Cluster::open(Settings::default(), store, Clock::new_virtual(), Some(1));
-    (directory, cluster.unwrap())
-}
-
 fn session(cluster: &Arc<Cluster>, login_type: LoginType, name: &str) -> Session {
     let mut session = cluster.session().unwrap();
     let password = if name == "admin" { "admin_pwd" } else { "example_pwd" };
@@ -239,7 +230,7 @@ fn a_user_who_is_deleted_during_a_request_changes_nothing() {
         |request| request.add_private_object(&[(17, b"note")]).status.code,
         |request| request.register_own_key(&QuorumKey::from_checked(vec![1])).status.code,
     ];
-    let (_directory, cluster) = on_disk();
+    let (_directory, cluster) = on_disk(Some(1));
     let mut admin = session(&cluster, LoginType::CryptoOfficer, "admin");
     let password = credentials(&mut admin, "example_pwd");
     let requests = of_officers.map(|request| (UserType::CryptoOfficer, request)).into_iter();
@@ -264,7 +255,7 @@ fn a_user_who_is_deleted_during_a_request_changes_nothing() {
 
 #[test]
 fn a_deleted_user_does_not_return_with_a_new_password() {
-    let (_directory, cluster) = on_disk();
+    let (_directory, cluster) = on_disk(Some(1));
     let mut admin = session(&cluster, LoginType::CryptoOfficer, "admin");
     let password = credentials(&mut admin, "example_pwd");
     delete_meanwhile(&cluster, LoginType::CryptoUser, "bob");
@@ -276,7 +267,7 @@ fn a_deleted_user_does_not_return_with_a_new_password() {
 
 #[test]
 fn a_key_keeps_enough_users_when_two_are_deleted_at_the_same_time() {
-    let (_directory, cluster) = on_disk();
+    let (_directory, cluster) = on_disk(Some(1));
     let mut alice = session(&cluster, LoginType::CryptoUser, "alice");
     let mut template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
     (template.m_value, template.shared_with) = (2, vec![5, 6]);

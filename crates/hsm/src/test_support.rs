@@ -1,0 +1,51 @@
+//! Clusters and sessions for the tests of this crate.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use crate::cluster::Cluster;
+use crate::cluster::fault::Operation;
+use crate::cluster::settings::Settings;
+use crate::session::Session;
+use crate::store::Store;
+use crate::types::{ClientSdk, Clock, LoginType};
+
+/// The default cluster, in memory.
+pub fn cluster() -> Arc<Cluster> {
+    cluster_with(Settings::default())
+}
+
+pub fn cluster_with(settings: Settings) -> Arc<Cluster> {
+    Cluster::open(settings, Store::in_memory().unwrap(), Clock::new_virtual(), None).unwrap()
+}
+
+/// The default cluster on disk. Its directory disappears with the first value.
+pub fn on_disk(seed: Option<u64>) -> (tempfile::TempDir, Arc<Cluster>) {
+    let directory = tempfile::tempdir().unwrap();
+    let store = Store::open(&directory.path().join("s"), Duration::from_secs(10)).unwrap();
+    (directory, Cluster::open(Settings::default(), store, Clock::new_virtual(), seed).unwrap())
+}
+
+/// A session of a user who has the default password. Only `admin` is an officer.
+pub fn logged_in(cluster: &Arc<Cluster>, name: &str) -> Session {
+    let (login_type, password) = match name {
+        "admin" => (LoginType::CryptoOfficer, "admin_pwd"),
+        _ => (LoginType::CryptoUser, "example_pwd"),
+    };
+    let mut session = cluster.session().unwrap();
+    session.begin(Operation::Login).log_in(login_type, name, password).into_result().unwrap();
+    session
+}
+
+/// A session of alice with client 5.
+pub fn with_client_5(cluster: &Arc<Cluster>) -> Session {
+    let mut session = logged_in(cluster, "alice");
+    session.set_client(ClientSdk::Five);
+    session
+}
+
+/// Copies a cluster into an empty store.
+pub fn copy_of(original: &Arc<Cluster>, mut store: Store) -> Arc<Cluster> {
+    original.session().unwrap().state.copy_to(&mut store).unwrap();
+    Cluster::open(Settings::default(), store, Clock::new_virtual(), None).unwrap()
+}
