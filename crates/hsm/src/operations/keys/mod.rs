@@ -9,6 +9,7 @@ pub mod import;
 pub mod masked_object;
 pub mod new_key;
 pub mod older_requests;
+mod replicate;
 pub mod set_attribute;
 pub mod store_key;
 pub mod unwrap_key;
