@@ -4,7 +4,7 @@ use zeroize::Zeroizing;
 
 use crate::session::Admitted;
 use crate::types::event::Action;
-use crate::types::{Answer, Attribute, Class, Handle, Key, Outcome, ReturnCode};
+use crate::types::{Answer, Attribute, Class, Handle, Key, ReturnCode};
 
 impl Admitted<'_> {
     /// The bytes of a secret key that isn't sensitive.
@@ -31,25 +31,18 @@ impl Admitted<'_> {
         is_open: impl Fn(&Key) -> bool,
     ) -> Answer<Zeroizing<Vec<u8>>> {
         self.announce(Action::Wrap, [handle, Handle(0)]);
-        let read = self.try_read(handle, is_open);
-        self.answer_alone(read)
-    }
-
-    fn try_read(
-        &mut self,
-        handle: Handle,
-        is_open: impl Fn(&Key) -> bool,
-    ) -> Outcome<Zeroizing<Vec<u8>>> {
-        let open = self.open_own_key(handle)?;
-        if !open.key.token {
-            self.announced.withdraw();
-        }
-        if !(is_open(&open.key) && open.key.can_leave_in_clear()) {
-            return Err(ReturnCode::USE_NOT_PERMITTED.into());
-        }
-        let mut permit = self.permit();
-        permit.ask(&open.key, self.session.client.wrapping_service(&open.key));
-        self.redeem(&mut permit)?;
-        Ok(open.material)
+        self.answering_alone(|hsm| {
+            let open = hsm.open_own_key(handle)?;
+            if !open.key.token {
+                hsm.announced.withdraw();
+            }
+            if !(is_open(&open.key) && open.key.can_leave_in_clear()) {
+                return Err(ReturnCode::USE_NOT_PERMITTED.into());
+            }
+            let mut permit = hsm.permit();
+            permit.ask(&open.key, hsm.session.client.wrapping_service(&open.key));
+            hsm.redeem(&mut permit)?;
+            Ok(open.material)
+        })
     }
 }
