@@ -20,7 +20,7 @@ pub const BLOCKS: [&str; 9] = [
 ];
 
 /// The limit for reading a script again after the grammar has overlooked the end of a line.
-const MOST_TRIES: usize = 20;
+const MAX_TRIES: usize = 20;
 
 /// The limit for the value of a variable. Variables can double each other many times.
 const LONGEST: usize = 4096;
@@ -65,7 +65,7 @@ impl<'a> Tree<'a> {
     pub fn read(source: &'a str) -> Self {
         let mut flat = Flat::new(source);
         let mut tree = Self::parse(source, &flat.text);
-        for _ in 0..MOST_TRIES {
+        for _ in 0..MAX_TRIES {
             let Some((_, rest)) = tree.overlooked_line_end(&flat.text) else { break };
             // A semicolon means the same, and the grammar understands it better.
             flat.text.replace_range(rest.clone(), &format!("{:>1$}", ";", rest.len()));

@@ -10,7 +10,7 @@ use super::readers::{Dependent, Reader, Usage};
 use crate::translation::syntax::Tree;
 
 /// The most commands of a pipeline that are tried together.
-const MOST_FILTERS: usize = 8;
+const MAX_FILTERS: usize = 8;
 
 /// From this length on, a reader has a line of its own.
 const LONG: usize = 60;
@@ -117,7 +117,7 @@ impl<'a> Answers<'a> {
             let words = edits.words(*at).into_iter().map(|word| word.value);
             words.collect::<Option<Vec<_>>>().filter(|_| tree.kind(*at) == "command")
         };
-        let texts: Vec<Vec<String>> = nodes.iter().take(MOST_FILTERS).map_while(values).collect();
+        let texts: Vec<Vec<String>> = nodes.iter().take(MAX_FILTERS).map_while(values).collect();
         // Filters that kmu doesn't understand stay, and read the output of those before them.
         (1..=texts.len()).rev().find_map(|count| {
             let last = nodes[count - 1];

@@ -6,7 +6,7 @@ use crate::store::{self, KeyFilter};
 use crate::types::{Class, Handle, UserId, UserType};
 
 /// The maximum number of keys to suggest.
-const MOST_KEYS: usize = 200;
+const MAX_KEYS: usize = 200;
 
 /// Keys and users that can be suggested.
 #[derive(Clone, Debug, Default)]
@@ -34,13 +34,13 @@ impl Session {
         };
         let filter =
             KeyFilter { visible_to: Some((user, Class::Public.number())), ..KeyFilter::default() };
-        let mut keys = self.state.read().newest_keys(&filter, MOST_KEYS)?;
-        keys.extend(self.session_keys.read().newest_keys(&filter, MOST_KEYS)?);
+        let mut keys = self.state.read().newest_keys(&filter, MAX_KEYS)?;
+        keys.extend(self.session_keys.read().newest_keys(&filter, MAX_KEYS)?);
         let key =
             |(handle, class, label)| Some((Handle(handle), Class::from_number(class)?, label));
         let mut keys: Vec<_> = keys.into_iter().filter_map(key).collect();
         keys.sort_by_key(|(handle, ..)| handle.serial());
-        keys.drain(..keys.len().saturating_sub(MOST_KEYS));
+        keys.drain(..keys.len().saturating_sub(MAX_KEYS));
         Ok(keys)
     }
 }

@@ -26,7 +26,7 @@ pub use url::{FORM, Url};
 const PAUSE: Duration = Duration::from_millis(50);
 
 /// The maximum number of steps that a change collects before it sends them.
-const MOST_STEPS: usize = 500;
+const MAX_STEPS: usize = 500;
 
 /// The location of a cluster, and the time that its clients wait for each other.
 #[derive(Clone)]
@@ -204,7 +204,7 @@ impl Engine for Postgres {
         let mut draft = self.draft.borrow_mut();
         let draft = draft.get_or_insert_default();
         draft.steps.push(step);
-        if draft.steps.len() - draft.done < MOST_STEPS {
+        if draft.steps.len() - draft.done < MAX_STEPS {
             return Ok(());
         }
         self.insist(|| self.catch_up(draft, &[]))
