@@ -16,7 +16,7 @@ import javax.crypto.SecretKey;
  * The HSM is busy each other time. A program that repeats its call gets the same result as without
  * that, and one that goes on with another message gets the signature of that one.
  */
-public class Again {
+public class Again extends Checks {
     private static final byte[] MESSAGE = "a message of 40 bytes, or two and a half".getBytes();
 
     public static void main(String[] arguments) throws Exception {
@@ -90,11 +90,5 @@ public class Again {
     private static byte[] insist(Call call) throws Exception {
         fail(call);
         return call.make();
-    }
-
-    private static void require(boolean condition, String what) {
-        if (!condition) {
-            throw new AssertionError(what);
-        }
     }
 }

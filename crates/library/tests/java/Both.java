@@ -22,7 +22,7 @@ import javax.crypto.KeyGenerator;
 /**
  * A program that migrates: it holds the old and the new provider, and each finds the other's keys.
  */
-public class Both {
+public class Both extends Checks {
     public static void main(String[] arguments) throws Exception {
         boolean isOldFirst = arguments[0].equals("old");
         Security.addProvider(isOldFirst ? new CaviumProvider() : new CloudHsmProvider());
@@ -73,11 +73,5 @@ public class Both {
         cipher = Cipher.getInstance("AES/ECB/NoPadding", other);
         cipher.init(Cipher.DECRYPT_MODE, same);
         require(Arrays.equals(cipher.doFinal(encrypted), new byte[16]), provider);
-    }
-
-    private static void require(boolean condition, String what) {
-        if (!condition) {
-            throw new AssertionError(what);
-        }
     }
 }

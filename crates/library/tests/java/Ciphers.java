@@ -1,3 +1,4 @@
+import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
 import java.io.ByteArrayOutputStream;
 import java.math.BigInteger;
@@ -16,6 +17,7 @@ import java.security.spec.X509EncodedKeySpec;
 import java.util.Arrays;
 import java.util.Random;
 import javax.crypto.Cipher;
+import javax.crypto.IllegalBlockSizeException;
 import javax.crypto.Mac;
 import javax.crypto.SecretKey;
 import javax.crypto.SecretKeyFactory;
@@ -30,7 +32,7 @@ import org.bouncycastle.jce.provider.BouncyCastleProvider;
  * Each cipher, MAC and hash function of the provider gives the same result as another provider,
  * whatever the length of the data, and in whatever parts they come.
  */
-public class Ciphers {
+public class Ciphers extends Checks {
     private static final int ROUNDS = 12;
     private static final String[] HASHES = {"SHA-1", "SHA-224", "SHA-256", "SHA-384", "SHA-512"};
     private static final Random RANDOM = new Random(5);
@@ -221,11 +223,12 @@ public class Ciphers {
         Cipher gcm = Cipher.getInstance("AES/GCM/NoPadding", "CloudHSM");
         gcm.init(Cipher.ENCRYPT_MODE, key);
         gcm.doFinal(new byte[16_000]);
-        refuse(() -> gcm.doFinal(new byte[16_001]));
+        refuse(IllegalBlockSizeException.class, "bytes at most",
+                () -> gcm.doFinal(new byte[16_001]));
         Mac mac = Mac.getInstance("HmacSHA256", "CloudHSM");
         mac.init(imported(new SecretKeySpec(random(32), "GenericSecret")));
         mac.doFinal(new byte[16_288]);
-        refuse(() -> mac.doFinal(new byte[16_289]));
+        refuse(InternalException.class, "bytes at most", () -> mac.doFinal(new byte[16_289]));
     }
 
     private static byte[] inParts(Cipher cipher, byte[] data) throws Exception {
@@ -239,25 +242,5 @@ public class Ciphers {
         }
         output.write(cipher.doFinal(data, at, data.length - at));
         return output.toByteArray();
-    }
-
-    private interface Action {
-        void run() throws Exception;
-    }
-
-    private static void refuse(Action action) {
-        try {
-            action.run();
-        } catch (Exception refused) {
-            require(refused.getMessage().contains("bytes at most"), refused.toString());
-            return;
-        }
-        throw new AssertionError("too many bytes");
-    }
-
-    private static void require(boolean condition, String what) {
-        if (!condition) {
-            throw new AssertionError(what);
-        }
     }
 }

@@ -56,7 +56,7 @@ import javax.crypto.spec.IvParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /** The classes of client 3: keys, their attributes, and what Java's own providers say to them. */
-public class Client3 {
+public class Client3 extends Checks {
     private static final BigInteger EXPONENT = BigInteger.valueOf(65537);
 
     public static void main(String[] arguments) throws Exception {
@@ -359,26 +359,5 @@ public class Client3 {
         store.load(new ByteArrayInputStream(file.toByteArray()), password);
         require(store.getCertificate("web").equals(certificate), "the file has the certificate");
         require(((CaviumKey) store.getKey("web", null)).isPersistent(), "the key is permanent");
-    }
-
-    private interface Action {
-        void run() throws Exception;
-    }
-
-    private static <E extends Exception> E refuse(Class<E> expected, String reason, Action action) {
-        try {
-            action.run();
-        } catch (Exception refused) {
-            require(refused.getClass() == expected && refused.getMessage().contains(reason),
-                    refused.toString());
-            return expected.cast(refused);
-        }
-        throw new AssertionError(reason);
-    }
-
-    private static void require(boolean condition, String what) {
-        if (!condition) {
-            throw new AssertionError(what);
-        }
     }
 }

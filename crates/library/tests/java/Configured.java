@@ -18,7 +18,7 @@ import java.security.Security;
 import java.security.Signature;
 
 /** Two clusters that the program itself configures, faults, and attributes that are wrong. */
-public class Configured {
+public class Configured extends Checks {
     public static void main(String[] arguments) throws Exception {
         for (String name : new String[] {"first", "second"}) {
             String address = name.equals("first") ? "10.0.0.1" : "10.0.0.2";
@@ -64,39 +64,19 @@ public class Configured {
         Signature signature = Signature.getInstance("SHA256withECDSA", "first");
         signature.initSign(pair.getPrivate());
         // A busy HSM, no free session, and a lost connection.
-        refuse(signature::sign, InternalException.class);
-        refuse(signature::sign, InternalException.class);
-        refuse(signature::sign, ProviderException.class);
+        refuse(InternalException.class, signature::sign);
+        refuse(InternalException.class, signature::sign);
+        refuse(ProviderException.class, signature::sign);
         signature.sign();
 
         pairs.initialize(new KeyPairAttributesMap(new KeyAttributesMap(), label));
-        refuse(pairs::generateKeyPair, AttributeException.class);
-        refuse(() -> label.put(KeyAttribute.LABEL, 7), AddAttributeException.class);
-        refuse(() -> label.put(KeyAttribute.TOKEN, "true"), AddAttributeException.class);
+        refuse(AttributeException.class, pairs::generateKeyPair);
+        refuse(AddAttributeException.class, () -> label.put(KeyAttribute.LABEL, 7));
+        refuse(AddAttributeException.class, () -> label.put(KeyAttribute.TOKEN, "true"));
         System.out.println("done");
     }
 
     private static Object curveOf(KeyPair pair) {
         return ((java.security.interfaces.ECPublicKey) pair.getPublic()).getParams();
-    }
-
-    private interface Action {
-        void run() throws Exception;
-    }
-
-    private static void refuse(Action action, Class<?> exception) {
-        try {
-            action.run();
-        } catch (Exception refused) {
-            require(exception.isInstance(refused), refused.toString());
-            return;
-        }
-        throw new AssertionError(exception.getName());
-    }
-
-    private static void require(boolean condition, String what) {
-        if (!condition) {
-            throw new AssertionError(what);
-        }
     }
 }

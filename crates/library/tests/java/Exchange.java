@@ -39,7 +39,7 @@ import org.bouncycastle.jce.provider.BouncyCastleProvider;
  * The keys that the HSM derives, wraps and unwraps in each of its ways are those that other
  * providers get. The configuration lets the program see their bytes.
  */
-public class Exchange {
+public class Exchange extends Checks {
     private static final int ROUNDS = 6;
     private static final String[] HASHES = {"SHA-1", "SHA-224", "SHA-256", "SHA-384", "SHA-512"};
     private static final Random RANDOM = new Random(7);
@@ -331,11 +331,5 @@ public class Exchange {
 
     private static void compare(Key key, byte[] expected, String what) {
         require(Arrays.equals(key.getEncoded(), expected), what);
-    }
-
-    private static void require(boolean condition, String what) {
-        if (!condition) {
-            throw new AssertionError(what);
-        }
     }
 }

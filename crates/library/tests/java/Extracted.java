@@ -17,7 +17,7 @@ import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 
 /** Keys that the HSM gives out, because the configuration allows it. */
-public class Extracted {
+public class Extracted extends Checks {
     public static void main(String[] arguments) throws Exception {
         Security.addProvider(new CloudHsmProvider());
         SecretKey key = secret(KeyAttribute.EXTRACTABLE, true);
@@ -72,11 +72,5 @@ public class Extracted {
         Signature inside = Signature.getInstance(algorithm, "CloudHSM");
         inside.initVerify(pair.getPublic());
         require(inside.verify(signed), algorithm);
-    }
-
-    private static void require(boolean condition, String what) {
-        if (!condition) {
-            throw new AssertionError(what);
-        }
     }
 }

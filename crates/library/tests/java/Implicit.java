@@ -13,7 +13,7 @@ import javax.crypto.KeyGenerator;
  * What client 3 does without being asked: it logs in at the first request, and imports keys of
  * other providers, until the HSM is full.
  */
-public class Implicit {
+public class Implicit extends Checks {
     public static void main(String[] arguments) throws Exception {
         Security.addProvider(new CaviumProvider());
         refuse("could not find credentials", 0);
@@ -61,11 +61,5 @@ public class Implicit {
             return;
         }
         throw new AssertionError(reason);
-    }
-
-    private static void require(boolean condition, Object what) {
-        if (!condition) {
-            throw new AssertionError(what);
-        }
     }
 }

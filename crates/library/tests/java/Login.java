@@ -24,7 +24,7 @@ import javax.security.auth.callback.UnsupportedCallbackException;
 import javax.security.auth.login.LoginException;
 
 /** All ways to log in, and the exceptions for those that fail. */
-public class Login {
+public class Login extends Checks {
     public static void main(String[] arguments) throws Exception {
         logInTwoUsers();
         CloudHsmProvider provider = new CloudHsmProvider();
@@ -34,7 +34,8 @@ public class Login {
             throw new AssertionError("a key without a login");
         } catch (AuthenticationException expected) {
             require(expected.getCloudHsmExceptionCause()
-                    == AuthenticationExceptionCause.UNAUTHENTICATED);
+                            == AuthenticationExceptionCause.UNAUTHENTICATED,
+                    expected);
         }
         refuse(provider, "alice:wrong-password", FailedLoginException.class);
         refuse(provider, "nobody:example_pwd", FailedLoginException.class);
@@ -108,7 +109,8 @@ public class Login {
             KeyStore store = KeyStore.getInstance("CloudHSM", providers[at]);
             store.load(null, null);
             require(Collections.list(store.aliases())
-                            .equals(Collections.singletonList("key of " + users[at])));
+                            .equals(Collections.singletonList("key of " + users[at])),
+                    users[at]);
             providers[at].logout();
         }
     }
@@ -139,11 +141,5 @@ public class Login {
             return;
         }
         throw new AssertionError(pin);
-    }
-
-    private static void require(boolean condition) {
-        if (!condition) {
-            throw new AssertionError();
-        }
     }
 }

@@ -32,7 +32,7 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.security.auth.Destroyable;
 
 /** Empty and missing values get the exceptions that Java declares, and long ones are accepted. */
-public class Mistakes {
+public class Mistakes extends Checks {
     public static void main(String[] arguments) throws Exception {
         Security.addProvider(new CloudHsmProvider());
         KeyFactory keys = KeyFactory.getInstance("RSA", "CloudHSM");
@@ -112,25 +112,5 @@ public class Mistakes {
         }
         require(last != 0, "all bytes are random");
         System.out.println("done");
-    }
-
-    private interface Action {
-        void run() throws Exception;
-    }
-
-    private static void refuse(Class<? extends Exception> expected, Action action) {
-        try {
-            action.run();
-        } catch (Exception refused) {
-            require(refused.getClass() == expected, refused.toString());
-            return;
-        }
-        throw new AssertionError(expected.getSimpleName());
-    }
-
-    private static void require(boolean condition, String what) {
-        if (!condition) {
-            throw new AssertionError(what);
-        }
     }
 }

@@ -15,7 +15,7 @@ import java.security.spec.PSSParameterSpec;
 import java.security.spec.X509EncodedKeySpec;
 
 /** The HSM signs with each algorithm, and Java's own providers accept it. */
-public class Signatures {
+public class Signatures extends Checks {
     private static final byte[] MESSAGE = new byte[1000];
 
     public static void main(String[] arguments) throws Exception {
@@ -121,11 +121,5 @@ public class Signatures {
         software.initVerify(keys.generatePublic(encoded));
         software.update(MESSAGE);
         require(software.verify(signed), algorithm + " verified by Java");
-    }
-
-    private static void require(boolean condition, String what) {
-        if (!condition) {
-            throw new AssertionError(what);
-        }
     }
 }

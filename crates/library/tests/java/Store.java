@@ -30,7 +30,7 @@ import javax.crypto.SecretKey;
 import javax.security.auth.Destroyable;
 
 /** The key store: keys by their labels, certificates in a file, and what CloudHSM refuses. */
-public class Store {
+public class Store extends Checks {
     private static final char[] PASSWORD = "secret1".toCharArray();
 
     public static void main(String[] arguments) throws Exception {
@@ -70,7 +70,8 @@ public class Store {
         Certificate[] chain = {other.getCertificate("other")};
         Key software = other.getKey("other", PASSWORD);
         store.setKeyEntry("kept", software, PASSWORD, chain);
-        refuse(() -> store.setKeyEntry("kept", pair.getPrivate(), null, chain), "another key");
+        refuse(KeyStoreException.class, "another key",
+                () -> store.setKeyEntry("kept", pair.getPrivate(), null, chain));
         PrivateKey before = (PrivateKey) store.getKey("kept", null);
         store.store(new FileOutputStream("store"), PASSWORD);
         sign((PrivateKey) store.getKey("kept", null), chain[0]);
@@ -106,7 +107,7 @@ public class Store {
                                           .put(KeyAttribute.SIGN, true)
                                           .build();
         require(finder.getKeys(wanted).size() == 2, "both are found");
-        refuse(() -> finder.getKey(wanted), "only one key");
+        refuse(KeyStoreException.class, "only one key", () -> finder.getKey(wanted));
         wanted.put(KeyAttribute.SIGN, false);
         require(finder.getKey(wanted) == null, "none is found");
 
@@ -115,15 +116,20 @@ public class Store {
         Certificate[] wrong = {chain[0], chain[0]};
         String tooLong = String.join("", Collections.nCopies(1000, "x"));
         for (Key key : new Key[] {pair.getPrivate(), software}) {
-            refuse(() -> store.setKeyEntry("refused", key, null, wrong), "chain");
-            refuse(() -> store.setKeyEntry(tooLong, key, null, chain), "too long");
+            refuse(KeyStoreException.class, "chain",
+                    () -> store.setKeyEntry("refused", key, null, wrong));
+            refuse(KeyStoreException.class, "too long",
+                    () -> store.setKeyEntry(tooLong, key, null, chain));
         }
-        refuse(() -> store.setCertificateEntry("refused", null), "null");
-        refuse(() -> store.setKeyEntry("", pair.getPrivate(), null, chain), "empty");
+        refuse(KeyStoreException.class, "null", () -> store.setCertificateEntry("refused", null));
+        refuse(KeyStoreException.class, "empty",
+                () -> store.setKeyEntry("", pair.getPrivate(), null, chain));
         require(store.entryInstanceOf("session", KeyStore.PrivateKeyEntry.class), "its kind");
         store.setCertificateEntry("trusted", chain[0]);
-        refuse(() -> store.setCertificateEntry("trusted", chain[0]), "deleteEntry");
-        refuse(() -> store.setKeyEntry("trusted", software, null, chain), "deleteEntry");
+        refuse(KeyStoreException.class, "deleteEntry",
+                () -> store.setCertificateEntry("trusted", chain[0]));
+        refuse(KeyStoreException.class, "deleteEntry",
+                () -> store.setKeyEntry("trusted", software, null, chain));
         store.deleteEntry("trusted");
         require(!store.containsAlias("refused") && !store.containsAlias(tooLong), "no entry");
         require(finder.getKeys(new KeyAttributesMap()).size() == count, "no new key");
@@ -170,25 +176,5 @@ public class Store {
         Signature software = Signature.getInstance("SHA256withRSA");
         software.initVerify(certificate);
         require(software.verify(signed), "the certificate belongs to the key");
-    }
-
-    private interface Action {
-        void run() throws Exception;
-    }
-
-    private static void refuse(Action action, String reason) throws Exception {
-        try {
-            action.run();
-        } catch (KeyStoreException refused) {
-            require(refused.getMessage().contains(reason), refused.getMessage());
-            return;
-        }
-        throw new AssertionError(reason);
-    }
-
-    private static void require(boolean condition, String what) {
-        if (!condition) {
-            throw new AssertionError(what);
-        }
     }
 }

@@ -1,6 +1,7 @@
 //! CloudHSM's Java provider, as Java programs use it. The programs are in the folder beside this file.
 
 use std::collections::BTreeMap;
+use std::ffi::OsStr;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
@@ -41,7 +42,7 @@ impl Home {
     }
 
     /// A program of Java, run by a user who logs in with environment variables.
-    fn command(&self, program: &str) -> Command {
+    fn command(&self, program: impl AsRef<OsStr>) -> Command {
         let mut command = Command::new(program);
         command.current_dir(self.path("")).env("HOME", self.path(""));
         for name in ["KMU_STATE", "XDG_DATA_HOME", "KMU_LIBRARY", "CLOUDHSM_CONFIG_FILENAME"] {
@@ -67,13 +68,23 @@ impl Home {
 
     /// The same with this jar.
     fn java_with(&self, jar: &str, name: &str) -> Command {
+        self.java_of(Path::new("java"), jar, name)
+    }
+
+    /// The same with this virtual machine.
+    fn java_of(&self, machine: &Path, jar: &str, name: &str) -> Command {
         let jar = self.path("java").join(jar).display().to_string();
-        let mut java = self.command("java");
-        // The virtual machine checks what the library does.
-        java.args(["-Xcheck:jni", "-ea", "-cp"]);
         // Debian's packages have Bouncy Castle there.
-        java.args([format!("{jar}:/usr/share/java/*"), format!("-Djar={jar}")]);
-        java.arg(Path::new(PACKAGE).join("tests/java").join(name).with_extension("java"));
+        let classes = format!("{jar}:/usr/share/java/*:programs");
+        if !self.path("programs").join(name).with_extension("class").exists() {
+            let sources = Path::new(PACKAGE).join("tests/java");
+            let mut javac = self.command("javac");
+            javac.args(["--release", "11", "-proc:none", "-d", "programs", "-cp", &classes]);
+            succeed(javac.args([name, "Checks"].map(|it| sources.join(it).with_extension("java"))));
+        }
+        let mut java = self.command(machine);
+        // The virtual machine checks what the library does.
+        java.args(["-Xcheck:jni", "-ea", "-cp", &classes, &format!("-Djar={jar}"), name]);
         java
     }
 
