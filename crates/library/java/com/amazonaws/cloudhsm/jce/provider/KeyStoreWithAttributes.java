@@ -72,7 +72,7 @@ public final class KeyStoreWithAttributes extends KeyStore {
      * @throws InvalidKeySpecException if keys can't be found by it
      */
     public Key getKey(KeySpec wanted) throws KeyStoreException, InvalidKeySpecException {
-        return store.getKey(wanted);
+        return store.keys.getKey(wanted);
     }
 
     /**
@@ -82,6 +82,6 @@ public final class KeyStoreWithAttributes extends KeyStore {
      */
     public List<Key> getKeys(KeyAttributesMap wanted)
             throws KeyStoreException, InvalidKeySpecException {
-        return store.getKeys(wanted);
+        return store.keys.getKeys(wanted);
     }
 }

@@ -49,6 +49,6 @@ final class ReadOnlyKeyStore extends HsmKeyStore {
     /** The number of all keys, also of those that share a label. */
     @Override
     public int engineSize() {
-        return labels().size();
+        return keys.labels().size();
     }
 }

@@ -1,0 +1,158 @@
+package com.amazonaws.cloudhsm.jce.provider;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.KeyPairGenerator;
+import java.security.KeyStore;
+import java.security.KeyStoreException;
+import java.security.NoSuchAlgorithmException;
+import java.security.PrivateKey;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.util.Collections;
+import java.util.Date;
+import java.util.List;
+
+/**
+ * The PKCS#12 file of a key store, which has the certificates.
+ *
+ * <p>In the file, an alias is the hexadecimal text of its bytes. Java's own key store can read it:
+ * a certificate's private key there is one that nobody uses, because the real one is in the HSM.
+ */
+final class CertificateFile {
+    private final KeyStore file;
+
+    /** Reads a file. Without a stream, it is empty. */
+    CertificateFile(InputStream stream, char[] password)
+            throws IOException, NoSuchAlgorithmException, CertificateException {
+        try {
+            file = Software.fileStore();
+            file.load(stream, password);
+        } catch (KeyStoreException error) {
+            throw new IOException(error);
+        } catch (GeneralSecurityException error) {
+            throw new NoSuchAlgorithmException(error);
+        }
+    }
+
+    /** The content of the file. */
+    byte[] bytes(char[] password)
+            throws IOException, NoSuchAlgorithmException, CertificateException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try {
+            file.store(bytes, orEmpty(password));
+        } catch (KeyStoreException error) {
+            throw new IOException(error.getMessage(), error);
+        }
+        return bytes.toByteArray();
+    }
+
+    List<String> aliases() {
+        List<String> aliases = Collections.list(ask(KeyStore::aliases));
+        aliases.replaceAll(CertificateFile::aliasOf);
+        return aliases;
+    }
+
+    boolean contains(String alias) {
+        return ask(store -> store.containsAlias(nameOf(alias)));
+    }
+
+    /** Whether the entry is a certificate without a key. */
+    boolean isCertificate(String alias) {
+        return ask(store -> store.isCertificateEntry(nameOf(alias)));
+    }
+
+    Certificate certificate(String alias) {
+        return ask(store -> store.getCertificate(nameOf(alias)));
+    }
+
+    Certificate[] chain(String alias) {
+        return ask(store -> store.getCertificateChain(nameOf(alias)));
+    }
+
+    Date creationDate(String alias) {
+        return ask(store -> store.getCreationDate(nameOf(alias)));
+    }
+
+    /** The alias of a certificate, or null. */
+    String alias(Certificate certificate) {
+        String name = ask(store -> store.getCertificateAlias(certificate));
+        return name == null ? null : aliasOf(name);
+    }
+
+    void setCertificate(String alias, Certificate certificate) throws KeyStoreException {
+        file.setCertificateEntry(hexadecimal(alias), certificate);
+    }
+
+    /** Sets the chain of a key in the HSM, with the key from {@link #standIn}. */
+    void setChain(String alias, PrivateKey standIn, char[] password, Certificate[] chain)
+            throws KeyStoreException {
+        file.setKeyEntry(hexadecimal(alias), standIn, orEmpty(password), chain);
+    }
+
+    void delete(String alias) throws KeyStoreException {
+        file.deleteEntry(nameOf(alias));
+    }
+
+    /**
+     * A key that nobody uses. The entry of a certificate must have one of its algorithm.
+     *
+     * @throws GeneralSecurityException if the file wouldn't take the chain
+     */
+    static PrivateKey standIn(char[] password, Certificate[] chain)
+            throws GeneralSecurityException, IOException {
+        KeyPairGenerator pairs = Software.pairs(chain[0].getPublicKey().getAlgorithm());
+        PrivateKey key = pairs.generateKeyPair().getPrivate();
+        new CertificateFile(null, null).setChain("trial", key, password, chain);
+        return key;
+    }
+
+    private static char[] orEmpty(char[] password) {
+        return password == null ? new char[0] : password;
+    }
+
+    /** The name of an entry in the file. Other programs don't write it in hexadecimal. */
+    private String nameOf(String alias) {
+        String name = hexadecimal(alias);
+        boolean isForeign = ask(store -> !store.containsAlias(name) && store.containsAlias(alias));
+        return isForeign ? alias : name;
+    }
+
+    /** The alias of an entry in the file. If another program has written it, that is its name. */
+    private static String aliasOf(String name) {
+        byte[] bytes = new byte[name.length() / 2];
+        try {
+            for (int at = 0; at < bytes.length; at++) {
+                bytes[at] = (byte) Integer.parseInt(name.substring(2 * at, 2 * at + 2), 16);
+            }
+        } catch (NumberFormatException foreign) {
+            return name;
+        }
+        String alias = new String(bytes, StandardCharsets.UTF_8);
+        return hexadecimal(alias).equals(name) ? alias : name;
+    }
+
+    private static String hexadecimal(String alias) {
+        StringBuilder text = new StringBuilder();
+        for (byte letter : alias.getBytes(StandardCharsets.UTF_8)) {
+            text.append(String.format("%02x", letter));
+        }
+        return text.toString();
+    }
+
+    /** Asks the file. Its key store throws only if it isn't loaded. */
+    private <T> T ask(Question<T> question) {
+        try {
+            return question.ask(file);
+        } catch (KeyStoreException error) {
+            throw new IllegalStateException(error);
+        }
+    }
+
+    private interface Question<T> {
+        T ask(KeyStore file) throws KeyStoreException;
+    }
+}

@@ -1,0 +1,117 @@
+package com.amazonaws.cloudhsm.jce.provider;
+
+import com.amazonaws.cloudhsm.jce.jni.Answer;
+import com.amazonaws.cloudhsm.jce.jni.Dialect;
+import com.amazonaws.cloudhsm.jce.jni.Operation;
+import com.amazonaws.cloudhsm.jce.jni.Refusal;
+import com.amazonaws.cloudhsm.jce.jni.Request;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyReferenceSpec;
+import java.security.Key;
+import java.security.KeyStoreException;
+import java.security.PublicKey;
+import java.security.spec.InvalidKeySpecException;
+import java.security.spec.KeySpec;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+
+/** Finds keys in the HSM: by their labels, their attributes or their key-references. */
+final class KeySearch {
+    private final int cluster;
+
+    KeySearch(int cluster) {
+        this.cluster = cluster;
+    }
+
+    /** The keys with a label. The HSM doesn't refuse this question. */
+    List<HsmKey> named(String label) {
+        try {
+            return label.isEmpty()
+                    ? Collections.emptyList()
+                    : find(Attributes.with(new KeyAttributesMap(), KeyAttribute.LABEL, label));
+        } catch (Refusal refusal) {
+            throw new IllegalStateException(refusal.getMessage(), refusal);
+        }
+    }
+
+    /** The only key with a label, or null. */
+    HsmKey onlyNamed(String label) throws KeyStoreException {
+        return only(named(label), label);
+    }
+
+    /** The label of each key. */
+    List<String> labels() {
+        try {
+            Answer answer = new Request(Operation.LIST_LABELS, cluster).send();
+            List<String> labels = new ArrayList<>();
+            for (int left = answer.readInt(); left > 0; left--) {
+                labels.add(answer.readText());
+            }
+            return labels;
+        } catch (Refusal refusal) {
+            throw new IllegalStateException(refusal.getMessage(), refusal);
+        }
+    }
+
+    /** The only key with these attributes or this key-reference, or null. */
+    Key getKey(KeySpec wanted) throws KeyStoreException, InvalidKeySpecException {
+        if (wanted instanceof KeyReferenceSpec) {
+            long reference = ((KeyReferenceSpec) wanted).getKeyReference();
+            try {
+                Request request = new Request(Operation.DESCRIBE, cluster).add(reference);
+                return HsmKey.read(cluster, request.send());
+            } catch (Refusal none) {
+                return null;
+            }
+        }
+        if (!(wanted instanceof KeyAttributesMap)) {
+            throw Log.refused(cluster,
+                    new InvalidKeySpecException("keys are found by attributes or a key-reference"));
+        }
+        Object label = ((KeyAttributesMap) wanted).get(KeyAttribute.LABEL);
+        return only(findBy((KeyAttributesMap) wanted), String.valueOf(label));
+    }
+
+    List<Key> getKeys(KeyAttributesMap wanted) throws InvalidKeySpecException {
+        return new ArrayList<>(findBy(wanted));
+    }
+
+    private List<HsmKey> findBy(KeyAttributesMap wanted) throws InvalidKeySpecException {
+        if (wanted == null) {
+            throw Log.refused(cluster, new InvalidKeySpecException("the attributes are null"));
+        }
+        try {
+            return find(wanted);
+        } catch (Refusal refusal) {
+            throw new InvalidKeySpecException(refusal.getMessage(), refusal);
+        }
+    }
+
+    private List<HsmKey> find(KeyAttributesMap wanted) throws Refusal {
+        Request request = new Request(Operation.FIND, cluster);
+        Answer answer = Attributes.add(request, wanted).send();
+        List<HsmKey> keys = new ArrayList<>();
+        for (int left = answer.readInt(); left > 0; left--) {
+            keys.add(HsmKey.read(cluster, answer));
+        }
+        return keys;
+    }
+
+    private HsmKey only(List<HsmKey> keys, String name) throws KeyStoreException {
+        if (keys.size() > 1 && Dialect.of(cluster) != null) {
+            // Client 3 takes the first one. Programs expect the private key of a pair.
+            return keys.stream()
+                    .filter(key -> !(key instanceof PublicKey))
+                    .findFirst()
+                    .orElse(keys.get(0));
+        }
+        if (keys.size() > 1) {
+            throw Log.refused(cluster,
+                    new KeyStoreException(
+                            "KeyStore should return only one key for the provided alias " + name));
+        }
+        return keys.isEmpty() ? null : keys.get(0);
+    }
+}
