@@ -8,11 +8,12 @@ use hsm::return_code::{Origin, RETURN_CODES};
 use kmu::tools::key_mgmt_util::commands::COMMANDS;
 
 /// The documents whose blocks are run, each in a directory of its own.
-const DOCUMENTS: [(&str, &str); 22] = [
+const DOCUMENTS: [(&str, &str); 23] = [
     ("README.md", include_str!("../../README.md")),
     ("docs/CONTRIBUTING.md", include_str!("../../docs/CONTRIBUTING.md")),
     ("docs/README.md", include_str!("../../docs/README.md")),
     ("docs/access.md", include_str!("../../docs/access.md")),
+    ("docs/admins.md", include_str!("../../docs/admins.md")),
     ("docs/ci.md", include_str!("../../docs/ci.md")),
     ("docs/cloudhsm-cli.md", include_str!("../../docs/cloudhsm-cli.md")),
     ("docs/cluster-file.md", include_str!("../../docs/cluster-file.md")),
@@ -235,7 +236,8 @@ fn programs_load_the_library() {
 fn web_servers_sign_in_the_cluster() {
     let page = include_str!("../../docs/web-servers.md");
     let not_run = vec!["sudo install -d -o www-data -m 700 /var/lib/kmu".to_owned()];
-    assert_eq!(run_blocks("docs/web-servers.md", page), (14, not_run));
+    assert_eq!(run_blocks("docs/web-servers.md", page), (12, not_run));
+    assert_eq!(run_blocks("docs/tomcat.md", include_str!("../../docs/tomcat.md")), (2, Vec::new()));
 }
 
 #[test]
