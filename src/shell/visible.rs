@@ -1,49 +1,24 @@
-//! Makes control characters visible. Text of other users, such as a key's label, could otherwise
-//! change a terminal's title, its clipboard or the order of words.
+//! Makes control characters visible, in text and in JSON.
 
-/// The text with such characters written as Rust writes them, such as `\u{1b}`.
-pub fn visible(text: &str) -> String {
-    replaced(text, is_hidden, |character| character.escape_default().to_string())
-}
+use client::is_hidden;
+pub use client::visible;
 
 /// Equivalent JSON without such characters, except line ends between the values.
 pub fn visible_json(json: &str) -> String {
-    let is_hidden = |character| character != '\n' && is_hidden(character);
-    replaced(json, is_hidden, |character| format!("\\u{:04x}", u32::from(character)))
-}
-
-fn replaced(
-    text: &str,
-    is_replaced: impl Fn(char) -> bool,
-    new: impl Fn(char) -> String,
-) -> String {
-    let mut replaced = String::with_capacity(text.len());
-    for character in text.chars() {
-        if is_replaced(character) {
-            replaced += &new(character);
+    let mut shown = String::with_capacity(json.len());
+    for character in json.chars() {
+        if character != '\n' && is_hidden(character) {
+            shown += &format!("\\u{:04x}", u32::from(character));
         } else {
-            replaced.push(character);
+            shown.push(character);
         }
     }
-    replaced
-}
-
-/// Control characters, and those that end lines or change the direction of the text.
-fn is_hidden(character: char) -> bool {
-    character.is_control()
-        || matches!(character, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}')
-        || ('\u{2066}'..='\u{2069}').contains(&character)
+    shown
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn what_a_terminal_obeys_is_shown_and_everything_else_stays() {
-        assert_eq!(visible("a\x1b]0;b\x07\u{9b}c\r\n"), "a\\u{1b}]0;b\\u{7}\\u{9b}c\\r\\n");
-        assert_eq!(visible("schl\u{fc}ssel \u{1f511}"), "schl\u{fc}ssel \u{1f511}");
-    }
 
     #[test]
     fn json_keeps_its_meaning() {

@@ -17,6 +17,7 @@ mod open_clusters;
 #[allow(unsafe_code)]
 mod process;
 mod rules;
+mod visible;
 
 pub use client::{Client, Login, change, request};
 pub use configured::{Configured, Face, in_file};
@@ -25,6 +26,7 @@ pub use keys::{bare, bare_point, curve_name, curve_of};
 pub use log::Log;
 pub use process::{PerProcess, call, lock, share, take};
 pub use rules::MIN_HSMS;
+pub use visible::{is_hidden, visible};
 
 /// The most bytes that client 5 takes at once for AES-GCM, Ed25519 and ML-DSA.
 pub const MAX_AT_ONCE: usize = 16_000;

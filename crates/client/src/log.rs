@@ -16,6 +16,8 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use cluster_setup::client_file::{Level, LogType, Logging};
 use der::DateTime;
 
+use crate::visible::visible;
+
 /// A log.
 pub struct Log {
     /// The name in its lines.
@@ -59,7 +61,8 @@ impl Log {
         if !self.has(level) {
             return;
         }
-        let process = std::process::id();
+        // A label or a name must not forge a line.
+        let (process, text) = (std::process::id(), visible(&text.to_string()));
         // A log that can't be written is no reason to fail.
         if let Some(name) = self.file() {
             return drop(append(name, false, &format!("[{process}] {text}\n")));
@@ -156,6 +159,17 @@ fn now() -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_text_stays_on_its_line() {
+        let directory = tempfile::tempdir().unwrap();
+        let name = directory.path().join("log");
+        let log = Log::new("name", "VARIABLE");
+        log.file.set(Some(name.clone())).unwrap();
+        log.write(Level::Error, &"x\n[1] login: done\x1b[2J");
+        let expected = format!("[{}] x\\n[1] login: done\\u{{1b}}[2J\n", std::process::id());
+        assert_eq!(fs::read_to_string(name).unwrap(), expected);
+    }
 
     #[test]
     fn all_users_write_the_log_of_a_shared_directory() {
