@@ -1,4 +1,4 @@
-//! A Java program and `cloudhsm-cli` open the keys that the other one has wrapped.
+//! Java programs that run beside the tools.
 
 use std::path::Path;
 use std::process::Command;
@@ -52,4 +52,35 @@ fn files_that_a_java_program_encrypted_survive_faults_and_other_tools() {
     assert_eq!(std::fs::read(scratch.path("key7")).unwrap(), wrapped);
     scratch.write("faults", "");
     assert_eq!(application("decrypt"), "lost connections: 0\n");
+}
+
+#[test]
+#[ignore = "needs java"]
+fn a_running_program_gets_in_again_after_its_user_or_its_cluster_was_made_anew() {
+    let package = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let program = Path::new(env!("CARGO_BIN_EXE_kmu"));
+    let jar = package.join("src/installation/cloudhsm-3.jar");
+    let make = r#"
+        export CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:admin_pwd
+        user='--username carol --role crypto-user'
+        case $1 in
+            user) "$KMU" cloudhsm-cli user delete $user ;;
+            cluster) rm -r state; "$KMU" cluster init ;;
+            *) "$KMU" cluster init ;;
+        esac
+        "$KMU" cloudhsm-cli user create $user --password carols_pwd"#;
+    for client in ["3", "5"] {
+        let scratch = Scratch::new();
+        run(&scratch, Command::new("sh").args(["-ec", make]).env("KMU", program));
+        let source = |name| package.join("crates/library/tests/java").join(name);
+        let mut javac = Command::new("javac");
+        javac.args(["-d", ".", "-cp"]).arg(&jar).args(["Anew.java", "Checks.java"].map(source));
+        run(&scratch, &mut javac);
+        let mut java = Command::new("java");
+        java.args(["-cp", &format!("{}:.", jar.display()), "Anew", client, make]);
+        java.env("KMU_LIBRARY", program.with_file_name("deps").join("libkmu_pkcs11.so"));
+        java.env("HSM_USER", "carol").env("HSM_PASSWORD", "carols_pwd");
+        java.env("HSM_PARTITION", "PARTITION_1").env("KMU", program);
+        assert_eq!(run(&scratch, &mut java), "done\n");
+    }
 }

@@ -1,32 +1,48 @@
 //! The clusters that Java programs use, and their logins.
 
+use std::collections::BTreeMap;
+use std::ops::Deref;
 use std::sync::{Arc, Mutex};
 
 pub use client::request;
 use client::{Client, Configured, Face, Log, PerProcess, in_file, lock};
 use cluster_setup::client_file::{ClientFile, Level};
 use cluster_setup::{Library, Options};
-use hsm::ClientSdk;
 use hsm::fault::{Operation, RequestInfo};
 use hsm::return_code::ReturnCode;
+use hsm::store::{self, Store};
 use hsm::user::LoginType;
+use hsm::{ClientSdk, StartError};
 
 use super::refusal::{Kind, Outcome, Refusal};
-use super::wire::{Input, Output, malformed};
+use super::wire::{Input, Output};
 use crate::pkcs11::border::own_file;
 
 /// What the provider is called.
 pub static FACE: Face = Face::new("jce", Log::new("cloudhsm_jce", "KMU_JAVA_LOG"));
 
 /// An open cluster.
-struct Open {
+pub struct Open {
+    client: Client,
+    configured: Configured,
     /// Whether it is that of the configuration file.
     is_default: bool,
-    client: Arc<Client>,
+    /// The identity of its database, if that is a file.
+    file: Option<(u64, u64)>,
+    /// The number of this opening. Keys remember it, because a cluster that is made anew gives
+    /// their handles to other keys.
+    pub age: u32,
 }
 
-/// The open clusters. A request has the place of one.
-static CLUSTERS: PerProcess<Mutex<Vec<Open>>> = PerProcess::new();
+/// The open clusters, by the numbers that requests have.
+#[derive(Default)]
+struct Clusters {
+    open: BTreeMap<u32, Arc<Open>>,
+    /// The number of openings so far.
+    count: u32,
+}
+
+static CLUSTERS: PerProcess<Mutex<Clusters>> = PerProcess::new();
 
 /// The sessions of the provider. Each operation needs one.
 const SESSIONS: usize = 1000;
@@ -35,47 +51,117 @@ const SESSIONS: usize = 1000;
 const MAX_RANDOM: usize = 1 << 20;
 
 /// The cluster of a request.
-pub fn client(input: &mut Input<'_>) -> Outcome<Arc<Client>> {
-    let place = input.length()?;
-    let found = lock(CLUSTERS.get()).get(place).map(|open| Arc::clone(&open.client));
-    found.ok_or_else(malformed)
+pub fn client(input: &mut Input<'_>) -> Outcome<Arc<Open>> {
+    let (number, age) = (input.number()?, input.number()?);
+    let open = lock(CLUSTERS.get()).get(number)?;
+    // Requests without a key have no age.
+    if age != 0 && age != open.age {
+        return Err(Refusal::other("the key is in a cluster that was deleted"));
+    }
+    Ok(open)
 }
 
 /// Opens the cluster that a configuration describes, or that of the configuration file. Each provider with
 /// a configuration has its own login. All others of a client share one.
 pub fn open(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
-    let sdk = if input.number()? == 3 { ClientSdk::Three } else { ClientSdk::Five };
-    let text = input.text()?;
+    let (sdk, _age, text) = (input.number()?, input.number()?, input.text()?);
+    let sdk = if sdk == 3 { ClientSdk::Three } else { ClientSdk::Five };
     let mut clusters = lock(CLUSTERS.get());
     let is_default = text.is_empty();
-    let is_same = |open: &Open| is_default && open.is_default && open.client.sdk() == sdk;
-    let place = match clusters.iter().position(is_same) {
-        Some(place) => place,
+    let is_same = |open: &Open| is_default && open.is_default && open.sdk() == sdk;
+    let number = match clusters.open.iter().find(|(_, open)| is_same(open)) {
+        Some((&number, open)) => {
+            if open.is_deleted() {
+                clusters.reopen(number)?;
+            }
+            number
+        }
         None => {
             let configured = if sdk == ClientSdk::Three { own() } else { configured(text) };
-            let configured = configured.map_err(Refusal::other)?;
-            if let Ok(location) = configured.options.location() {
-                let text = format!("the provider uses the cluster in {location}");
-                FACE.log.write(Level::Info, &text);
-            }
-            let mut client = Client::open(&configured, &FACE.configure())
-                .map_err(|error| Refusal::other(error.to_string()))?;
-            if sdk == ClientSdk::Three {
-                client.imitate(Library::Aws3);
-                // It has no settings for this.
-                client.rules.key_availability_check = Some(false);
-                client.rules.ecdh_without_kdf = Some(true);
-                client.behaviour.extracts_keys = true;
-                client.behaviour.takes_weak_hashes = true;
-                client.has_short_rsa = true;
-            }
-            client.max_calls = SESSIONS;
-            clusters.push(Open { is_default, client: Arc::new(client) });
-            clusters.len() - 1
+            let open = clusters.next(configured.map_err(Refusal::other)?, sdk, is_default)?;
+            let number = open.age;
+            clusters.open.insert(number, open);
+            number
         }
     };
-    output.length(place);
+    output.number(number);
     Ok(())
+}
+
+/// Closes the cluster of a provider that the program has dropped.
+pub fn close(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
+    let number = input.number()?;
+    let closed = lock(CLUSTERS.get()).open.remove(&number);
+    // Closing takes time, in which other requests need the lock.
+    drop(closed);
+    Ok(())
+}
+
+impl Clusters {
+    fn get(&self, number: u32) -> Outcome<Arc<Open>> {
+        self.open.get(&number).cloned().ok_or_else(|| Refusal::other("the provider is closed"))
+    }
+
+    /// Opens the cluster that has taken the place of a deleted one. Its providers keep their number.
+    fn reopen(&mut self, number: u32) -> Outcome<()> {
+        let old = self.get(number)?;
+        let new = self.next(old.configured.clone(), old.sdk(), old.is_default)?;
+        self.open.insert(number, new);
+        Ok(())
+    }
+
+    /// Opens a cluster, with the next age.
+    fn next(
+        &mut self,
+        configured: Configured,
+        sdk: ClientSdk,
+        is_default: bool,
+    ) -> Outcome<Arc<Open>> {
+        if let Ok(location) = configured.options.location() {
+            FACE.log.write(Level::Info, &format!("the provider uses the cluster in {location}"));
+        }
+        let mut client = Client::open(&configured, &FACE.configure())
+            .map_err(|error| Refusal::other(error.to_string()))?;
+        if sdk == ClientSdk::Three {
+            client.imitate(Library::Aws3);
+            // It has no settings for this.
+            client.rules.key_availability_check = Some(false);
+            client.rules.ecdh_without_kdf = Some(true);
+            client.behaviour.extracts_keys = true;
+            client.behaviour.takes_weak_hashes = true;
+            client.has_short_rsa = true;
+        }
+        client.max_calls = SESSIONS;
+        self.count += 1;
+        let file = database(&configured);
+        Ok(Arc::new(Open { client, configured, is_default, file, age: self.count }))
+    }
+}
+
+impl Open {
+    /// Whether the cluster was deleted, and perhaps made anew. An open file doesn't show that.
+    fn is_deleted(&self) -> bool {
+        match self.file {
+            Some(_) => database(&self.configured) != self.file,
+            None => {
+                matches!(self.cluster.session(), Err(StartError::Store(store::Error::Deleted(_))))
+            }
+        }
+    }
+}
+
+impl Deref for Open {
+    type Target = Client;
+
+    fn deref(&self) -> &Client {
+        &self.client
+    }
+}
+
+/// The identity of the file that has a cluster now.
+fn database(configured: &Configured) -> Option<(u64, u64)> {
+    let location = configured.options.location().ok()?;
+    cluster_setup::own::identity(Store::files(location.directory()?).first()?)
 }
 
 /// How Java programs open a cluster.
@@ -159,15 +245,23 @@ fn find_service(name: &str) -> Option<&'static str> {
 
 /// Logs a user in. A provider that does it by itself accepts that another one has done it.
 pub fn log_in(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
-    let client = client(input)?;
-    let (by_itself, name) = (input.flag()?, input.text()?);
-    let password = input.text()?;
-    let mut login = client.login();
-    let is_same = login.user().is_some_and(|(_, user)| user.eq_ignore_ascii_case(name));
-    if by_itself && is_same {
-        return Ok(());
-    }
+    let (number, _age) = (input.number()?, input.number()?);
+    let (by_itself, name, password) = (input.flag()?, input.text()?, input.text()?);
+    let client = current(number)?;
     let info = RequestInfo { user: Some(name), ..request("AuthProvider", Operation::Login) };
+    let mut login = client.login();
+    // The user may have been deleted, and another one may have the name now.
+    let is_valid = matches!(login.begin_without_fault().login_status().value, Some(Some(_)));
+    let is_same = login.user().is_some_and(|(_, user)| user.eq_ignore_ascii_case(name));
+    if by_itself && is_valid && is_same {
+        drop(login);
+        // The password must be right all the same. The other providers keep their session keys.
+        let mut trial = client.new_session()?;
+        return Ok(trial
+            .begin(info)
+            .log_in(LoginType::CryptoUser, name, password)
+            .into_result()?);
+    }
     let answer = login.begin(info).log_in(LoginType::CryptoUser, name, password);
     // The user is logged in even if only the answer was lost.
     login.renew();
@@ -180,6 +274,20 @@ pub fn log_in(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
         }
         _ => status.into(),
     })
+}
+
+/// The cluster with this number, opened again if it was made anew.
+fn current(number: u32) -> Outcome<Arc<Open>> {
+    let open = lock(CLUSTERS.get()).get(number)?;
+    if !open.is_deleted() {
+        return Ok(open);
+    }
+    let mut clusters = lock(CLUSTERS.get());
+    // Another thread may have been faster.
+    if clusters.get(number)?.age == open.age {
+        clusters.reopen(number)?;
+    }
+    clusters.get(number)
 }
 
 /// Logs the user out.
@@ -212,7 +320,7 @@ pub fn random(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
 
 /// Writes a refusal of the classes themselves to the log.
 pub fn log(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
-    input.number()?;
+    let (_cluster, _age) = (input.number()?, input.number()?);
     FACE.log.write(Level::Error, &input.text()?);
     Ok(())
 }

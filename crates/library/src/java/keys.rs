@@ -9,7 +9,7 @@ use hsm::key::{Class, Key, KeyType, ML_DSA};
 use hsm::names::{Handle, Label};
 use hsm::{Admitted, FindKey, KeyMaterial, KeyTemplate, PairKind};
 
-use super::clusters::{client, request};
+use super::clusters::{Open, client, request};
 use super::refusal::{Outcome, Refusal};
 use super::template::{EC_PARAMS, PARAMETER_SET, Template, VALUE, size};
 use super::wire::{Input, Output, malformed};
@@ -21,7 +21,7 @@ fn key_type(number: u8) -> Outcome<KeyType> {
 }
 
 /// Writes the properties of a key.
-fn write(client: &Client, admitted: &Admitted<'_>, key: &Key, output: &mut Output) -> Outcome<()> {
+fn write(client: &Open, admitted: &Admitted<'_>, key: &Key, output: &mut Output) -> Outcome<()> {
     let encoded = match key.class {
         Class::Public => admitted.export_public_key(key.handle).into_result()?,
         _ => Vec::new(),
@@ -38,12 +38,13 @@ fn write(client: &Client, admitted: &Admitted<'_>, key: &Key, output: &mut Outpu
     output.bytes(&encoded);
     output.byte((client.behaviour.extracts_keys && key.can_leave_in_clear()).into());
     output.number(key.booleans.to_bits());
+    output.number(client.age);
     Ok(())
 }
 
 /// Writes the properties of the key with this handle.
 pub fn write_new(
-    client: &Client,
+    client: &Open,
     admitted: &Admitted<'_>,
     handle: Handle,
     output: &mut Output,

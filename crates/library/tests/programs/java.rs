@@ -231,6 +231,18 @@ fn each_failed_login_has_its_exception() {
 
 #[test]
 #[ignore = "needs java"]
+fn dropped_providers_long_messages_and_passwords_leave_nothing_behind() {
+    let home = Home::new();
+    assert_eq!(succeed(home.java("Lasting").env("JAVA_TOOL_OPTIONS", "-Xmx80m")), "done\n");
+    let heap = std::fs::read(home.path("heap.hprof")).unwrap();
+    // A part of the password, as bytes and as characters.
+    for part in [&b"\xa4ZZZZ"[..], b"\0\xe4\0Z\0Z\0Z\0Z"] {
+        assert!(!heap.windows(part.len()).any(|found| found == part), "{part:?}");
+    }
+}
+
+#[test]
+#[ignore = "needs java"]
 fn a_key_store_keeps_what_was_stored_and_refuses_labels_used_twice() {
     let home = Home::new();
     let mut keytool = home.command("keytool");

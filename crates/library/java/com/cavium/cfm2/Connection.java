@@ -19,9 +19,13 @@ final class Connection extends Dialect {
 
     /** Opens the cluster, unless it is open. */
     static synchronized void ensure() throws CFM2Exception {
-        if (isOpen) {
-            return;
+        if (!isOpen) {
+            renew();
         }
+    }
+
+    /** Opens the cluster, also if it was open and has been made anew. */
+    static synchronized void renew() throws CFM2Exception {
         try {
             Library.load();
             new Connection().open();

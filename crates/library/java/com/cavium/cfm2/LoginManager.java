@@ -30,7 +30,7 @@ public final class LoginManager {
     /** Loads the library and opens the cluster, which the first request would do otherwise. */
     public void loadNative() {
         try {
-            Connection.ensure();
+            Connection.renew();
         } catch (CFM2Exception error) {
             throw new IllegalStateException(error.getMessage(), error);
         }

@@ -51,5 +51,7 @@ public enum Operation {
     /** Gives out a key in the clear. */
     EXTRACT,
     /** Computes the shared secret of ECDH. */
-    AGREE
+    AGREE,
+    /** Closes a cluster. */
+    CLOSE
 }

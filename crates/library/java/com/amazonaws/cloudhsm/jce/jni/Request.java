@@ -18,9 +18,14 @@ public final class Request {
 
     /** A request to the cluster with this number. */
     public Request(Operation operation, int cluster) {
+        this(operation, cluster, 0);
+    }
+
+    /** A request about a key. It is refused if the cluster was made anew since it had this age. */
+    public Request(Operation operation, int cluster, int age) {
         this.operation = operation;
         this.cluster = cluster;
-        bytes.put((byte) operation.ordinal()).putInt(cluster);
+        bytes.put((byte) operation.ordinal()).putInt(cluster).putInt(age);
     }
 
     /** What the cluster's client does in its own way, or null. */

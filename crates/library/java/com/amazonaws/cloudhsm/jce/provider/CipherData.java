@@ -4,6 +4,7 @@ import com.amazonaws.cloudhsm.jce.jni.Operation;
 import com.amazonaws.cloudhsm.jce.jni.Refusal;
 import com.amazonaws.cloudhsm.jce.jni.Request;
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
+import java.io.ByteArrayOutputStream;
 import java.math.BigInteger;
 import java.util.Arrays;
 import javax.crypto.AEADBadTagException;
@@ -37,7 +38,7 @@ final class CipherData {
     private int used;
 
     private byte[] waiting;
-    private byte[] additional;
+    private ByteArrayOutputStream additional;
 
     /** Whether the last data have got no answer. The program repeats the call, or begins anew. */
     private boolean isUnanswered;
@@ -55,7 +56,7 @@ final class CipherData {
         next = parameters.vector;
         used = 0;
         waiting = NOTHING;
-        additional = NOTHING;
+        additional = new ByteArrayOutputStream();
         isUnanswered = false;
     }
 
@@ -91,7 +92,7 @@ final class CipherData {
         if (waiting.length > 0) {
             throw new IllegalStateException("additional data come before the first update");
         }
-        additional = joined(additional, data, start, length);
+        additional.write(data, start, length);
     }
 
     /** The number of bytes that the next part gives. */
@@ -113,11 +114,11 @@ final class CipherData {
         if (isUnanswered) {
             begin();
         }
-        byte[] all = joined(waiting, data, start, length);
         // Java's streams would hide a refusal at the end of the data, and write nothing.
-        if (!kind.mode.takesParts() && all.length > most()) {
+        if (!kind.mode.takesParts() && length > most() - waiting.length) {
             throw Log.refused(key.cluster, new IllegalStateException(tooLong()));
         }
+        byte[] all = joined(waiting, data, start, length);
         int ready = ready(length);
         byte[] done = NOTHING;
         try {
@@ -158,7 +159,7 @@ final class CipherData {
     Undo remember() {
         byte[] oldNext = next;
         byte[] oldWaiting = waiting;
-        byte[] oldAdditional = additional;
+        ByteArrayOutputStream oldAdditional = additional;
         int oldUsed = used;
         return () -> {
             next = oldNext;
@@ -257,7 +258,8 @@ final class CipherData {
         request.add((byte) kind.mode.ordinal());
         request.add(Hash.number(parameters.hash)).add(Hash.number(parameters.mask));
         request.add(parameters.tagLength).add(next);
-        request.add(kind.mode == Mode.RSA_OAEP ? parameters.label : additional).add(sent);
+        request.add(kind.mode == Mode.RSA_OAEP ? parameters.label : additional.toByteArray())
+                .add(sent);
         byte[] result = request.send().readBytes();
         if (kind.mode == Mode.CBC) {
             byte[] encrypted = isEncrypting ? result : sent;

@@ -13,6 +13,7 @@ import com.amazonaws.cloudhsm.jce.provider.authentication.AuthenticationStrategy
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
+import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.security.AuthProvider;
 import java.util.Arrays;
@@ -37,6 +38,9 @@ public class CloudHsmProvider extends AuthProvider {
     private static final long serialVersionUID = 1;
 
     private final transient int cluster;
+    /** Null without a configuration: such providers share a cluster, which stays open. */
+    private final transient Lease lease;
+
     private transient boolean isLoggedInByItself;
     private transient CallbackHandler handler;
 
@@ -65,6 +69,7 @@ public class CloudHsmProvider extends AuthProvider {
             throws ProviderInitializationException, LoginException {
         super(name, 5.18, "CloudHSM on a cluster that kmu emulates, for tests");
         Library.load();
+        Lease.makeRoom();
         try {
             cluster = new Request(Operation.OPEN, 0).add(configuration).send().readInt();
         } catch (Refusal refusal) {
@@ -73,6 +78,7 @@ public class CloudHsmProvider extends AuthProvider {
             throw new ProviderInitializationException(
                     "kmu's library was built without its feature `java`");
         }
+        lease = configuration.isEmpty() ? null : new Lease(cluster);
         Services.of(this, cluster).forEach(this::putService);
         String user = setting("HSM_USER");
         String password = setting("HSM_PASSWORD");
@@ -89,10 +95,14 @@ public class CloudHsmProvider extends AuthProvider {
 
     /** Logs a user in. If a provider does it by itself, another one may have done it before. */
     private void logIn(String user, char[] password, boolean byItself) throws LoginException {
-        ByteBuffer encoded = StandardCharsets.UTF_8.encode(CharBuffer.wrap(password));
+        // A buffer that had to grow would leave a copy behind.
+        ByteBuffer encoded = ByteBuffer.allocate(3 * password.length);
+        StandardCharsets.UTF_8.newEncoder()
+                .onMalformedInput(CodingErrorAction.REPLACE)
+                .encode(CharBuffer.wrap(password), encoded, true);
         try {
             Request request = new Request(Operation.LOG_IN, cluster).add(byItself).add(user);
-            request.add(encoded.array(), 0, encoded.limit()).send();
+            request.add(encoded.array(), 0, encoded.position()).send();
         } catch (Refusal refusal) {
             switch (refusal.getKind()) {
                 case WRONG_PASSWORD:
@@ -124,9 +134,9 @@ public class CloudHsmProvider extends AuthProvider {
         }
         PasswordCallback pin = new PasswordCallback("user:password", false);
         // A handler may know only one of the two.
-        if (ask(asked, pin) && pin.getPassword() != null) {
-            char[] text = pin.getPassword();
-            pin.clearPassword();
+        char[] text = ask(asked, pin) ? pin.getPassword() : null;
+        pin.clearPassword();
+        if (text != null) {
             int colon = 0;
             while (colon < text.length && text[colon] != ':') {
                 colon++;

@@ -43,6 +43,9 @@ public final class Description {
     /** Whether the HSM gives out a secret or private key. */
     final boolean isExtracted;
 
+    /** Tells its cluster from one that was made anew in the same place. */
+    final int age;
+
     private final int truths;
 
     /** Reads an answer. */
@@ -59,6 +62,7 @@ public final class Description {
         encoded = answer.readBytes();
         isExtracted = answer.readBoolean() && !isPublic();
         truths = answer.readInt();
+        age = answer.readInt();
     }
 
     /** Whether an attribute of the key is true. */

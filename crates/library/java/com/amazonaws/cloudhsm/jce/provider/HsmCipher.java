@@ -252,9 +252,13 @@ final class HsmCipher extends CipherSpi {
 
     @Override
     protected byte[] engineWrap(Key given) throws InvalidKeyException {
-        HsmKey wrapped = Keys.inside(cluster, given);
+        Description wrapped = Keys.inside(cluster, given).description();
+        if (wrapped.age != key.description().age) {
+            throw Log.refused(cluster,
+                    new InvalidKeyException("one of the keys is in a cluster that was deleted"));
+        }
         try {
-            Answer answer = wrapped.addTo(how(Operation.WRAP)).send();
+            Answer answer = how(Operation.WRAP).add(wrapped.handle).send();
             byte[] drawn = answer.readBytes();
             if (drawn.length > 0) {
                 parameters.vector = drawn;

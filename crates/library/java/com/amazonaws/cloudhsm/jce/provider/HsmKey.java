@@ -26,19 +26,23 @@ import javax.security.auth.Destroyable;
 public abstract class HsmKey implements Key, Destroyable {
     private static final long serialVersionUID = 1;
 
-    /** The keys that a key store will make permanent, by their clusters and handles. */
+    /** The keys that a key store will make permanent, by their ages and handles. */
     private static final Set<List<Long>> WAITING = ConcurrentHashMap.newKeySet();
 
     /** The number of the cluster that has the key. */
     final transient int cluster;
 
     private final transient Description description;
+    /** Keeps the cluster open, also if the program has dropped the provider. */
+    private final transient Lease lease;
+
     private transient volatile boolean isDestroyed;
 
     /** A key of a cluster. */
     protected HsmKey(int cluster, Description description) {
         this.cluster = cluster;
         this.description = description;
+        lease = Lease.of(cluster);
     }
 
     /** Reads a key from an answer. */
@@ -50,17 +54,12 @@ public abstract class HsmKey implements Key, Destroyable {
 
     /** A request about this key. */
     protected final Request request(Operation operation) {
-        return new Request(operation, cluster).add(description.handle);
-    }
-
-    /** Names this key in another request. */
-    Request addTo(Request request) {
-        return request.add(description.handle);
+        return new Request(operation, cluster, description.age).add(description.handle);
     }
 
     /** Whether both objects mean the same key of the HSM. */
     boolean isSame(HsmKey other) {
-        return cluster == other.cluster && description.handle == other.description.handle;
+        return place().equals(other.place());
     }
 
     /** The properties of the key. */
@@ -69,7 +68,7 @@ public abstract class HsmKey implements Key, Destroyable {
     }
 
     private List<Long> place() {
-        return Arrays.asList((long) cluster, description.handle);
+        return Arrays.asList((long) description.age, description.handle);
     }
 
     /** Remembers that {@link #keep()} will follow. */

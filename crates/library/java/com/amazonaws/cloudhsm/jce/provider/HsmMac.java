@@ -4,7 +4,6 @@ import com.amazonaws.cloudhsm.jce.jni.Operation;
 import com.amazonaws.cloudhsm.jce.jni.Refusal;
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
-import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.InvalidKeyException;
@@ -16,7 +15,7 @@ import javax.crypto.MacSpi;
 final class HsmMac extends MacSpi {
     private final int cluster;
     private final Hash hash;
-    private final ByteArrayOutputStream message = new ByteArrayOutputStream();
+    private final Message message;
     private HsmKey key;
 
     /** The number of parts of the message. */
@@ -28,6 +27,7 @@ final class HsmMac extends MacSpi {
     HsmMac(int cluster, Hash hash) {
         this.cluster = cluster;
         this.hash = hash;
+        message = new Message(hash == null ? Integer.MAX_VALUE : Message.TOO_LONG);
     }
 
     @Override
@@ -55,8 +55,8 @@ final class HsmMac extends MacSpi {
 
     @Override
     protected void engineUpdate(ByteBuffer data) {
-        byte[] bytes = new byte[data.remaining()];
-        data.get(bytes);
+        byte[] bytes = new byte[Math.min(data.remaining(), message.room())];
+        data.get(bytes).position(data.limit());
         engineUpdate(bytes, 0, bytes.length);
     }
 

@@ -4,7 +4,6 @@ import com.amazonaws.cloudhsm.jce.jni.Operation;
 import com.amazonaws.cloudhsm.jce.jni.Refusal;
 import com.amazonaws.cloudhsm.jce.jni.Request;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
-import java.io.ByteArrayOutputStream;
 import java.security.AlgorithmParameters;
 import java.security.GeneralSecurityException;
 import java.security.InvalidAlgorithmParameterException;
@@ -36,7 +35,7 @@ final class HsmSignature extends SignatureSpi {
     /** Hashes the message. Null if the HSM gets it as it is. */
     private MessageDigest digest;
 
-    private final ByteArrayOutputStream message = new ByteArrayOutputStream();
+    private final Message message = new Message(Message.TOO_LONG);
 
     /** Whether there is a part of a message. */
     private boolean hasBegun;

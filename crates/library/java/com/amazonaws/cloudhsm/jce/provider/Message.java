@@ -1,0 +1,29 @@
+package com.amazonaws.cloudhsm.jce.provider;
+
+import java.io.ByteArrayOutputStream;
+
+/**
+ * A message that the HSM takes at once, and that a program gives in parts. If it is much too long,
+ * only its start is kept, which is still long enough to be refused.
+ */
+final class Message extends ByteArrayOutputStream {
+    /** More bytes than the HSM takes for any HMAC or signature. */
+    static final int TOO_LONG = 1 << 16;
+
+    private final int limit;
+
+    /** A message that keeps this number of bytes at most. */
+    Message(int limit) {
+        this.limit = limit;
+    }
+
+    /** The number of further bytes that it keeps. */
+    int room() {
+        return limit - count;
+    }
+
+    @Override
+    public void write(byte[] data, int start, int length) {
+        super.write(data, start, Math.min(length, room()));
+    }
+}

@@ -1,0 +1,78 @@
+import com.amazonaws.cloudhsm.jce.jni.exception.FailedLoginException;
+import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
+import com.cavium.cfm2.CFM2Exception;
+import com.cavium.cfm2.LoginManager;
+import com.cavium.provider.CaviumProvider;
+import java.security.AuthProvider;
+import java.security.InvalidKeyException;
+import java.security.Key;
+import java.security.Provider;
+import java.util.concurrent.Callable;
+import javax.crypto.Cipher;
+import javax.crypto.KeyGenerator;
+import javax.security.auth.DestroyFailedException;
+import javax.security.auth.Destroyable;
+import javax.security.auth.callback.PasswordCallback;
+
+/**
+ * Between two test suites, the user or the cluster is made anew. The program goes on with a new
+ * provider or a new login. The arguments are the client, and the command that does it.
+ */
+public class Anew extends Checks {
+    public static void main(String[] arguments) throws Exception {
+        boolean isOld = arguments[0].equals("3");
+        Callable<Provider> create = () -> isOld ? new CaviumProvider() : new CloudHsmProvider();
+        Provider first = create.call();
+        Key old = key(first);
+        for (String what : new String[] {"user", "cluster"}) {
+            makeAnew(arguments[1], what);
+            Key key = key(create.call());
+            // Security.addProvider keeps the first provider of a name.
+            Cipher cipher = Cipher.getInstance("AESWrap/ECB/NoPadding", first);
+            cipher.init(Cipher.WRAP_MODE, key);
+            cipher.wrap(key(first));
+            // In a new cluster, another key has the handle of the old one.
+            refuse(InvalidKeyException.class, () -> cipher.wrap(old));
+            refuse(DestroyFailedException.class, ((Destroyable) old)::destroy);
+            require(!old.equals(key), "another key");
+
+            makeAnew(arguments[1], what);
+            if (isOld) {
+                LoginManager.getInstance().login();
+            } else {
+                ((AuthProvider) first)
+                        .login(null,
+                                asked
+                                -> ((PasswordCallback) asked[0])
+                                           .setPassword("carol:carols_pwd".toCharArray()));
+            }
+            key(first);
+        }
+
+        // A login that exists doesn't stand for the password of the next provider.
+        Key kept = key(first);
+        System.setProperty("HSM_PASSWORD", "wrong-password");
+        if (isOld) {
+            refuse(CFM2Exception.class, "LOGIN_FAILURE",
+                    ()
+                            -> LoginManager.getInstance().login(
+                                    "PARTITION_1", "carol", "wrong-password"));
+        } else {
+            refuse(FailedLoginException.class, create::call);
+        }
+        ((Destroyable) kept).destroy();
+        System.out.println("done");
+    }
+
+    private static Key key(Provider provider) throws Exception {
+        return KeyGenerator.getInstance("AES", provider).generateKey();
+    }
+
+    private static void makeAnew(String command, String what) throws Exception {
+        Process process = new ProcessBuilder("sh", "-ec", command, "sh", what)
+                                  .redirectErrorStream(true)
+                                  .start();
+        String output = new String(process.getInputStream().readAllBytes());
+        require(process.waitFor() == 0, output);
+    }
+}

@@ -1,0 +1,109 @@
+import com.amazonaws.cloudhsm.jce.jni.exception.AccountAlreadyLoggedInException;
+import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
+import com.amazonaws.cloudhsm.jce.provider.CloudHsmCluster;
+import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
+import com.amazonaws.cloudhsm.jce.provider.CloudHsmProviderConfig;
+import com.amazonaws.cloudhsm.jce.provider.CloudHsmServer;
+import com.sun.management.HotSpotDiagnosticMXBean;
+import java.io.File;
+import java.lang.management.ManagementFactory;
+import java.nio.ByteBuffer;
+import java.security.KeyPairGenerator;
+import java.security.Provider;
+import java.security.Signature;
+import java.security.SignatureException;
+import java.util.Arrays;
+import javax.crypto.Cipher;
+import javax.crypto.KeyGenerator;
+import javax.crypto.Mac;
+import javax.crypto.SecretKey;
+import javax.security.auth.callback.PasswordCallback;
+
+/** A program that runs for long keeps no files, messages and passwords that it has dropped. */
+public class Lasting extends Checks {
+    public static void main(String[] arguments) throws Exception {
+        dropProviders();
+        giveLongMessages();
+        logIn();
+        System.out.println("done");
+    }
+
+    private static CloudHsmProvider configured() throws Exception {
+        CloudHsmServer server = CloudHsmServer.builder().withHostIP("10.0.0.1").build();
+        CloudHsmCluster cluster = CloudHsmCluster.builder().withServer(server).build();
+        return new CloudHsmProvider(CloudHsmProviderConfig.builder().withCluster(cluster).build());
+    }
+
+    private static SecretKey key(Provider provider) throws Exception {
+        return KeyGenerator.getInstance("AES", provider).generateKey();
+    }
+
+    private static int openFiles() {
+        return new File("/dev/fd").list().length;
+    }
+
+    private static void dropProviders() throws Exception {
+        Provider kept = configured();
+        SecretKey alone = key(configured());
+        int before = openFiles();
+        for (int count = 0; count < 60; count++) {
+            key(configured());
+        }
+        // Each provider has several.
+        require(openFiles() - before < 100, openFiles() - before);
+        key(kept);
+        alone.destroy();
+    }
+
+    /** The test gives the program less memory than these messages have. */
+    private static void giveLongMessages() throws Exception {
+        Provider provider = new CloudHsmProvider();
+        Mac mac = Mac.getInstance("HmacSHA256", provider);
+        mac.init(key(provider));
+        byte[] code = mac.doFinal(new byte[1]);
+        Signature signature = Signature.getInstance("Ed25519", provider);
+        signature.initSign(
+                KeyPairGenerator.getInstance("Ed25519", provider).generateKeyPair().getPrivate());
+        byte[] part = new byte[1 << 20];
+        for (int count = 0; count < 100; count++) {
+            mac.update(part);
+            mac.update(ByteBuffer.wrap(part));
+            signature.update(part);
+        }
+        refuse(InternalException.class, "16288 bytes at most", mac::doFinal);
+        refuse(SignatureException.class, "16000 bytes at most", signature::sign);
+        require(Arrays.equals(mac.doFinal(new byte[1]), code), "the next message begins anew");
+
+        // Copying all additional data for each part would allocate 5 GB.
+        Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding", provider);
+        cipher.init(Cipher.ENCRYPT_MODE, key(provider));
+        long before = allocated();
+        for (int count = 0; count < 10_000; count++) {
+            cipher.updateAAD(part, 0, 100);
+        }
+        require(allocated() - before < 20 << 20, allocated() - before);
+    }
+
+    private static long allocated() {
+        return ((com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean())
+                .getThreadAllocatedBytes(Thread.currentThread().getId());
+    }
+
+    /** Logs in with a wrong password, which must not stay in the heap, not even as garbage. */
+    private static void logIn() throws Exception {
+        CloudHsmProvider provider = configured();
+        char[] pin = ("alice:"
+                + "\u00e4".repeat(12))
+                             .toCharArray();
+        Arrays.fill(pin, 10, 18, 'Z');
+        // Without free memory, Java would move objects, and leave copies where they were.
+        System.gc();
+        refuse(AccountAlreadyLoggedInException.class,
+                ()
+                        -> provider.login(
+                                null, asked -> ((PasswordCallback) asked[0]).setPassword(pin)));
+        Arrays.fill(pin, ' ');
+        ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
+                .dumpHeap("heap.hprof", false);
+    }
+}
