@@ -30,17 +30,11 @@ static EXPONENT: Flag<u32> = Flag::required(
 )
 .takes("an odd number of up to 32 bits, from 3");
 
-static ID: Flag<KeyId> = Flag::optional(
-    "-id",
-    "<key ID>",
-    &[
-        "ID of the key, unique in the cluster",
-        "Note: a public key that is created this way has no private key",
-        "      on the HSM, unless one with the same numbers is imported",
-    ],
-    read::key_id,
-)
-.default("no ID");
+static ID: Flag<KeyId> = new_key_flags::ID.explained(&[
+    "ID of the key, unique in the cluster",
+    "Note: a public key that is created this way has no private key",
+    "      on the HSM, unless one with the same numbers is imported",
+]);
 
 pub static COMMAND: Command = Command {
     names: &["createPublicKey"],

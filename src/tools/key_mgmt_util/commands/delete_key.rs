@@ -1,21 +1,16 @@
 //! `deleteKey`.
 
+use super::key_flags;
 use crate::tools::key_mgmt_util::console::Context;
 use crate::tools::key_mgmt_util::language::{
-    AES_KEY, Arguments, Command, Example, Flag, Group, LOGIN, Usage, read,
+    AES_KEY, Arguments, Command, Example, Flag, Group, LOGIN, Usage,
 };
 use crate::tools::key_mgmt_util::reply::Reply;
 use hsm::fault::Operation;
 use hsm::names::Handle;
 use hsm::return_code::ReturnCode;
 
-static KEY: Flag<Handle> = Flag::required(
-    "-k",
-    "<key handle>",
-    "Key handle (-k) is missing.",
-    &["Handle of the key to delete"],
-    read::handle,
-);
+static KEY: Flag<Handle> = key_flags::KEY.explained(&["Handle of the key to delete"]);
 
 pub static COMMAND: Command = Command {
     names: &["deleteKey"],

@@ -2,10 +2,11 @@
 
 use zeroize::Zeroizing;
 
-use super::import_export::{HOST_UNWRAPPING_KEY, KEY_FILE, MECHANISM, WRAPPING_KEY_ADVICE, export};
+use super::import_export::{HOST_UNWRAPPING_KEY, KEY_FILE, MECHANISM, export};
+use super::key_flags::{self, EXPORT_KEY};
 use crate::tools::key_mgmt_util::console::Context;
 use crate::tools::key_mgmt_util::language::{
-    Arguments, Command, EC_PAIR, Ending, Example, Flag, Group, LOGIN, Usage, read,
+    Arguments, Command, EC_PAIR, Ending, Example, Flag, Group, LOGIN, Usage,
 };
 use hsm::crypto::pem;
 use hsm::fault::Operation;
@@ -13,23 +14,8 @@ use hsm::key::Class;
 use hsm::names::Handle;
 use hsm::return_code::ReturnCode;
 
-static KEY: Flag<Handle> = Flag::required(
-    "-k",
-    "<key handle>",
-    "Key handle (-k) is missing.",
-    &["Handle of the private key"],
-    read::handle,
-)
-.class(Class::Private);
-
-static WRAPPING_KEY: Flag<Handle> = Flag::required(
-    "-w",
-    "<wrapping key handle>",
-    "Wrapping key handle (-w) is missing.",
-    &["Handle of the AES key that wraps it on its way; 4 is the HSM's own"],
-    read::handle,
-)
-.advised(WRAPPING_KEY_ADVICE);
+static KEY: Flag<Handle> =
+    key_flags::KEY.explained(&["Handle of the private key"]).class(Class::Private);
 
 pub static COMMAND: Command = Command {
     names: &["exportPrivateKey"],
@@ -37,8 +23,8 @@ pub static COMMAND: Command = Command {
     operation: Operation::Use,
     summary: &["Exports RSA/DSA/EC private key"],
     purpose: &["Writes a private key of yours to a PEM file, unencrypted."],
-    flags: &[&KEY, &WRAPPING_KEY, &MECHANISM, &KEY_FILE, &HOST_UNWRAPPING_KEY],
-    required: &[&KEY, &WRAPPING_KEY, &KEY_FILE],
+    flags: &[&KEY, &EXPORT_KEY, &MECHANISM, &KEY_FILE, &HOST_UNWRAPPING_KEY],
+    required: &[&KEY, &EXPORT_KEY, &KEY_FILE],
     syntax: &[
         "Syntax: exportPrivateKey -h -k <key handle> -w <wrapping key handle> -out <key file>",
         "\t\t\t [-m <wrapping mechanism>] [-wk <unwrapping key file>]",
@@ -52,7 +38,7 @@ pub static COMMAND: Command = Command {
 };
 
 fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
-    let (key, wrapping_key) = (arguments.required(&KEY)?, arguments.required(&WRAPPING_KEY)?);
+    let (key, wrapping_key) = (arguments.required(&KEY)?, arguments.required(&EXPORT_KEY)?);
     export(context, arguments, Class::Private, key, wrapping_key, to_pem)
 }
 

@@ -2,10 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
+use super::import_export::KEY_FILE;
+use super::key_flags;
 use crate::files::write_file::{NewFile, Readers};
 use crate::tools::key_mgmt_util::console::Context;
 use crate::tools::key_mgmt_util::language::{
-    Arguments, Command, EC_PAIR, Ending, Example, Flag, Group, LOGIN, Usage, read,
+    Arguments, Command, EC_PAIR, Ending, Example, Flag, Group, LOGIN, Usage,
 };
 use crate::tools::key_mgmt_util::reply::Reply;
 use hsm::crypto::pem;
@@ -14,22 +16,10 @@ use hsm::key::Class;
 use hsm::names::Handle;
 use hsm::return_code::ReturnCode;
 
-static KEY: Flag<Handle> = Flag::required(
-    "-k",
-    "<key handle>",
-    "Key handle (-k) is missing.",
-    &["Handle of the public key"],
-    read::handle,
-)
-.class(Class::Public);
+static KEY: Flag<Handle> =
+    key_flags::KEY.explained(&["Handle of the public key"]).class(Class::Public);
 
-static FILE: Flag<PathBuf> = Flag::required(
-    "-out",
-    "<key file>",
-    "Key File (-out) is missing.",
-    &["PEM file to write the key to"],
-    read::path,
-);
+static FILE: Flag<PathBuf> = KEY_FILE.explained(&["PEM file to write the key to"]);
 
 pub static COMMAND: Command = Command {
     names: &["exportPubKey"],

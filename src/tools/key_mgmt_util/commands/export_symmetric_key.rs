@@ -1,6 +1,7 @@
 //! `exSymKey`.
 
-use super::import_export::{HOST_UNWRAPPING_KEY, KEY_FILE, MECHANISM, WRAPPING_KEY_ADVICE, export};
+use super::import_export::{HOST_UNWRAPPING_KEY, KEY_FILE, MECHANISM, export};
+use super::key_flags;
 use crate::tools::key_mgmt_util::console::Context;
 use crate::tools::key_mgmt_util::language::{
     AES_KEY, Arguments, Command, Ending, Example, Flag, Group, LOGIN, Usage, read,
@@ -19,14 +20,9 @@ static KEY: Flag<Handle> = Flag::required(
 )
 .class(Class::Secret);
 
-static WRAPPING_KEY: Flag<Handle> = Flag::required(
-    "-w",
-    "<wrapping key>",
-    "Handle of wrapping Key (-w) is missing.",
-    &["Handle of the AES key that wraps it on its way; 4 is the HSM's own"],
-    read::handle,
-)
-.advised(WRAPPING_KEY_ADVICE);
+static WRAPPING_KEY: Flag<Handle> = key_flags::EXPORT_KEY
+    .shown_as("<wrapping key>")
+    .missed_as("Handle of wrapping Key (-w) is missing.");
 
 pub static COMMAND: Command = Command {
     names: &["exSymKey"],

@@ -2,6 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use super::import_export::KEY_FILE;
+use super::key_flags;
 use crate::files::write_file::{NewFile, Readers};
 use crate::tools::key_mgmt_util::console::Context;
 use crate::tools::key_mgmt_util::language::{
@@ -17,23 +19,13 @@ use hsm::return_code::ReturnCode;
 use hsm::{AttributeDump, FindKey};
 
 /// The handle is a number in C's notation.
-static KEY: Flag<Handle> = Flag::required(
-    "-k",
-    "<key handle>",
-    "Key handle (-k) is missing.",
-    &["Handle of an RSA or EC private key"],
-    |word| read::c_number(word).map(Handle).ok_or(Rejection::CountsAsMissing),
-)
-.takes("a handle: decimal, hexadecimal after 0x, octal after 0")
-.class(Class::Private);
+static KEY: Flag<Handle> = key_flags::KEY
+    .explained(&["Handle of an RSA or EC private key"])
+    .read_by(|word| read::c_number(word).map(Handle).ok_or(Rejection::CountsAsMissing))
+    .takes("a handle: decimal, hexadecimal after 0x, octal after 0")
+    .class(Class::Private);
 
-static OUTPUT: Flag<PathBuf> = Flag::required(
-    "-out",
-    "<key file>",
-    "Key File (-out) is missing.",
-    &["File to write the handle to"],
-    read::path,
-);
+static OUTPUT: Flag<PathBuf> = KEY_FILE.explained(&["File to write the handle to"]);
 
 static FILE: Flag<PathBuf> = Flag::required(
     "-f",

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use super::new_key_flags::KEY_TYPES;
+use super::new_key_flags::{self, KEY_TYPES};
 use crate::tools::key_mgmt_util::console::Context;
 use crate::tools::key_mgmt_util::language::{
     AES_KEY, Arguments, Command, EC_PAIR, Example, Flag, Group, LOGIN, Rejection, UnreadableFile,
@@ -58,13 +58,9 @@ static SESSION: Flag<bool> = Flag::optional(
 .takes("0 or 1")
 .default("both");
 
-static USERS: Flag<Vec<UserId>> = Flag::optional(
-    "-u",
-    "<user-ids>",
-    &["Crypto users who can all use the keys: IDs, separated by commas"],
-    read::users,
-)
-.default("any");
+static USERS: Flag<Vec<UserId>> = new_key_flags::USERS
+    .explained(&["Crypto users who can all use the keys: IDs, separated by commas"])
+    .default("any");
 
 static MODULUS: Flag<PathBuf> = Flag::optional(
     "-m",

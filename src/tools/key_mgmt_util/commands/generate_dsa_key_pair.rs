@@ -23,26 +23,17 @@ static MODULUS: Flag<u32> = Flag::required(
 .takes("2048 or 3072; outside FIPS mode 1024, too");
 
 /// This command names the errors for which the others show their help.
-static MINIMUM_SERVERS: Flag<u8> = Flag::optional(
-    "-min_srv",
-    "<minimum number of servers>",
-    new_key_flags::MINIMUM_SERVERS_EXPLANATION,
-    |word| match read::integer(word) {
+static MINIMUM_SERVERS: Flag<u8> =
+    new_key_flags::MINIMUM_SERVERS.read_by(|word| match read::integer(word) {
         Ok(value) if value <= u32::from(MAX_CLUSTER_SIZE) => Ok(value as u8),
         Ok(_) => Err(Rejection::say(String::from("Invalid value for -min_srv."))),
         Err(_) => Err(Rejection::say(String::from("Not able to decode core -min_srv argument."))),
-    },
-)
-.takes(new_key_flags::SERVERS)
-.default("0");
+    });
 
-static TIMEOUT: Flag<u32> =
-    Flag::optional("-timeout", "<number of seconds>", new_key_flags::TIMEOUT_EXPLANATION, |word| {
-        read::integer(word)
-            .map_err(|_| Rejection::say(String::from("Not able to decode core -timeout argument.")))
-    })
-    .takes(new_key_flags::SECONDS)
-    .default("0");
+static TIMEOUT: Flag<u32> = new_key_flags::TIMEOUT.read_by(|word| {
+    read::integer(word)
+        .map_err(|_| Rejection::say(String::from("Not able to decode core -timeout argument.")))
+});
 
 pub static COMMAND: Command = Command {
     names: &["genDSAKeyPair", "dsaGenKeyPair"],

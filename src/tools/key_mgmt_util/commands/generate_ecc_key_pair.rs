@@ -23,15 +23,8 @@ static CURVE: Flag<&'static Curve> = Flag::required(
 )
 .only_of(Vendor::Aws);
 
-static AZURE_CURVE: Flag<&'static Curve> = Flag::required(
-    "-i",
-    "<EC curve id>",
-    "Curve id (-i) is missing.",
-    &["Number of the curve, from the list below"],
-    read::azure_curve,
-)
-.takes("1 to 16, or 28 for Ed25519")
-.only_of(Vendor::Azure);
+static AZURE_CURVE: Flag<&'static Curve> =
+    CURVE.read_by(read::azure_curve).takes("1 to 16, or 28 for Ed25519").only_of(Vendor::Azure);
 
 pub static COMMAND: Command = Command {
     names: &["genECCKeyPair"],
@@ -47,10 +40,7 @@ pub static COMMAND: Command = Command {
         &MINIMUM_SERVERS, &TIMEOUT,
     ],
     required: &[&CURVE, &LABEL],
-    checks: &[
-        new_key_flags::timeout_needs_minimum_servers,
-        new_key_flags::session_keys_are_not_shared,
-    ],
+    checks: new_key_flags::CHECKS,
     syntax: &[
         "Syntax: genECCKeyPair -h -i <EC curve id> -l <label>",
         "\t\t\t [-sess] [-nex] [-id <key ID>]",

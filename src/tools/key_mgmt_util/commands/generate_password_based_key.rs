@@ -47,10 +47,7 @@ pub static COMMAND: Command = Command {
         &M_VALUE_UNEXPLAINED, &ATTEST, &MINIMUM_SERVERS, &TIMEOUT,
     ],
     required: &[&ITERATIONS, &PASSWORD, &SALT, &LABEL_WITH_BLANK],
-    checks: &[
-        new_key_flags::timeout_needs_minimum_servers,
-        new_key_flags::session_keys_are_not_shared,
-    ],
+    checks: new_key_flags::CHECKS,
     syntax: &[
         "Syntax: genPBEKey -h -l <label > -p <password> -s <salt> -c <iteration count>",
         "\t\t\t[-sess] [-nex] [-id <key ID>] [-attest]",

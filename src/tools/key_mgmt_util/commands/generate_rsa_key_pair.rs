@@ -38,14 +38,12 @@ static EXPONENT: Flag<u32> = Flag::required(
 .takes("65537 to 2147483647, odd");
 
 /// Unlike other commands, this one refuses 0.
-static M_VALUE: Flag<u8> =
-    Flag::optional("-m_value", "<0..8>", new_key_flags::M_VALUE_EXPLANATION, |word| {
-        match read::m_value(word) {
-            Ok(value) if value > 0 => Ok(value),
-            _ => Err(Rejection::say(format!(
-                "Invalid m_value.\nValid m_value range is 1 to {MAX_USERS_SHARED}"
-            ))),
-        }
+static M_VALUE: Flag<u8> = new_key_flags::M_VALUE
+    .read_by(|word| match read::m_value(word) {
+        Ok(value) if value > 0 => Ok(value),
+        _ => Err(Rejection::say(format!(
+            "Invalid m_value.\nValid m_value range is 1 to {MAX_USERS_SHARED}"
+        ))),
     })
     .takes("1 to 8; 1 needs no approval")
     .default("1");
@@ -65,10 +63,7 @@ pub static COMMAND: Command = Command {
         &MINIMUM_SERVERS, &TIMEOUT,
     ],
     required: &[&MODULUS, &EXPONENT, &LABEL],
-    checks: &[
-        new_key_flags::timeout_needs_minimum_servers,
-        new_key_flags::session_keys_are_not_shared,
-    ],
+    checks: new_key_flags::CHECKS,
     syntax: &[
         "Syntax: genRSAKeyPair -h -m <modulus length> -e <public exponent> -l <label>",
         "\t\t\t [-sess] [-nex] [-id <key ID>]",

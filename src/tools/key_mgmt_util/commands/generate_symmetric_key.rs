@@ -43,10 +43,7 @@ pub static COMMAND: Command = Command {
         &M_VALUE, &MINIMUM_SERVERS, &TIMEOUT, &ATTEST, &WRAP_WITH_TRUSTED,
     ],
     required: &[&SYMMETRIC_KEY_TYPE, &SIZE, &LABEL_WITH_BLANK],
-    checks: &[
-        new_key_flags::timeout_needs_minimum_servers,
-        new_key_flags::session_keys_are_not_shared,
-    ],
+    checks: new_key_flags::CHECKS,
     syntax: &[
         "Syntax: genSymKey -h -l <label > -t <key type> -s <key size>",
         "\t\t\t[-sess] [-id <key ID>] [-nex] [-attest]",

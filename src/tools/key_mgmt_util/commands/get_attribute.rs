@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use super::key_flags;
 use super::new_key_flags::ATTEST_ONCE;
 use crate::files::write_file::{Readers, write_file};
 use crate::tools::key_mgmt_util::console::Context;
@@ -14,13 +15,7 @@ use hsm::attribute::AttributeNumber;
 use hsm::names::Handle;
 use hsm::return_code::ReturnCode;
 
-static OBJECT: Flag<Handle> = Flag::required(
-    "-o",
-    "<object Handle>",
-    "Object handle (-o) is missing.",
-    &["Handle of the key"],
-    read::handle,
-);
+static OBJECT: Flag<Handle> = key_flags::OBJECT.shown_as("<object Handle>");
 
 static ATTRIBUTE: Flag<AttributeNumber> = Flag::required(
     "-a",

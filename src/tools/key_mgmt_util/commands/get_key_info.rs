@@ -1,20 +1,12 @@
 //! `getKeyInfo`.
 
+use super::key_flags::KEY;
 use crate::tools::key_mgmt_util::console::Context;
 use crate::tools::key_mgmt_util::language::{
-    Arguments, Command, Ending, Example, Flag, Group, LOGIN, Usage, read,
+    Arguments, Command, Ending, Example, Group, LOGIN, Usage,
 };
 use crate::tools::key_mgmt_util::reply::Reply;
-use hsm::names::Handle;
 use hsm::return_code::ReturnCode;
-
-static KEY: Flag<Handle> = Flag::required(
-    "-k",
-    "<key handle>",
-    "Key handle (-k) is missing.",
-    &["Handle of the key"],
-    read::handle,
-);
 
 pub static COMMAND: Command = Command {
     names: &["getKeyInfo"],

@@ -45,14 +45,8 @@ static KEY: Flag<Handle> = Flag::required(
 )
 .advised(AES_KEY_ADVICE);
 
-static UNWRAPPING_KEY: Flag<Handle> = Flag::required(
-    "-w",
-    "<unwrapping key handle>",
-    "Handle of unwrapping Key (-w) is missing.",
-    &["Handle of the AES key"],
-    read::handle,
-)
-.advised(AES_KEY_ADVICE);
+static UNWRAPPING_KEY: Flag<Handle> =
+    KEY.shown_as("<unwrapping key handle>").missed_as("Handle of unwrapping Key (-w) is missing.");
 
 static MODE: Flag<HostWrap> = Flag::required(
     "-m",

@@ -16,10 +16,6 @@ use hsm::names::Handle;
 use hsm::return_code::ReturnCode;
 use hsm::{AttributeDump, ImportKey, Incoming};
 
-/// Advice for a user who left the wrapping key out.
-pub const WRAPPING_KEY_ADVICE: &str =
-    "4 is the HSM's own wrapping key; genSymKey -t 31 -s 32 -l wrapping -sess makes one";
-
 /// Advice for a user who left the AES key out, where the HSM's own key can't be used.
 pub const AES_KEY_ADVICE: &str = "genSymKey -t 31 -s 32 -l wrapping -sess makes an AES key";
 
@@ -33,14 +29,10 @@ pub static HOST_KEY: Flag<FileContent> = Flag::optional(
 .takes("file of 16, 24 or 32 bytes")
 .default("none: the HSM wraps");
 
-pub static HOST_UNWRAPPING_KEY: Flag<FileContent> = Flag::optional(
-    "-wk",
-    "<unwrapping key file>",
-    &["File with the bytes of the wrapping key, to unwrap outside the HSM"],
-    read::file_or_go_on,
-)
-.takes("file of 16, 24 or 32 bytes")
-.default("none: the HSM unwraps");
+pub static HOST_UNWRAPPING_KEY: Flag<FileContent> = HOST_KEY
+    .shown_as("<unwrapping key file>")
+    .explained(&["File with the bytes of the wrapping key, to unwrap outside the HSM"])
+    .default("none: the HSM unwraps");
 
 pub static KEY_FILE: Flag<PathBuf> = Flag::required(
     "-out",

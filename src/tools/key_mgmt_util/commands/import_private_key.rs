@@ -2,7 +2,8 @@
 
 use std::path::PathBuf;
 
-use super::import_export::{HOST_KEY, WRAPPING_KEY_ADVICE, host_key, import};
+use super::import_export::{HOST_KEY, host_key, import};
+use super::key_flags;
 use super::new_key_flags::{
     self, ATTEST_ONCE, ID, LABEL, M_VALUE, MINIMUM_SERVERS, SESSION, TIMEOUT, USERS,
 };
@@ -29,15 +30,8 @@ static FILE: Flag<PathBuf> = Flag::required(
 )
 .takes("PEM file of up to 64 KiB");
 
-static WRAPPING_KEY: Flag<Handle> = Flag::required(
-    "-w",
-    "<wrapper key handle>",
-    "wrapping Key handle (-w) is missing.",
-    &["Handle of the AES key that wraps it on its way; 4 is the HSM's own"],
-    read::handle,
-)
-.advised(WRAPPING_KEY_ADVICE)
-.last_counts();
+static WRAPPING_KEY: Flag<Handle> =
+    key_flags::IMPORT_KEY.missed_as("wrapping Key handle (-w) is missing.");
 
 pub static COMMAND: Command = Command {
     names: &["importPrivateKey"],
@@ -50,10 +44,7 @@ pub static COMMAND: Command = Command {
         &MINIMUM_SERVERS, &TIMEOUT,
     ],
     required: &[&WRAPPING_KEY, &FILE, &LABEL],
-    checks: &[
-        new_key_flags::timeout_needs_minimum_servers,
-        new_key_flags::session_keys_are_not_shared,
-    ],
+    checks: new_key_flags::CHECKS,
     syntax: &[
         "Syntax: importPrivateKey -h -l <label> -f <private key file name> -w <wrapper key handle>",
         "\t\t\t[-sess] [-id <key ID>] [-m_value <0..8>]",

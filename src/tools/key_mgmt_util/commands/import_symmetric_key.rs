@@ -2,7 +2,8 @@
 
 use zeroize::Zeroizing;
 
-use super::import_export::{HOST_KEY, WRAPPING_KEY_ADVICE, host_key, import};
+use super::import_export::{HOST_KEY, host_key, import};
+use super::key_flags::IMPORT_KEY;
 use super::new_key_flags::{
     self, ATTEST_ONCE, ID, LABEL, M_VALUE_UNEXPLAINED, MINIMUM_SERVERS, SESSION,
     SYMMETRIC_KEY_TYPE, TIMEOUT, USERS,
@@ -16,18 +17,7 @@ use hsm::Incoming;
 use hsm::fault::Operation;
 use hsm::information::FipsState;
 use hsm::key::KeyType;
-use hsm::names::Handle;
 use hsm::return_code::ReturnCode;
-
-static WRAPPING_KEY: Flag<Handle> = Flag::required(
-    "-w",
-    "<wrapper key handle>",
-    "wrapping key handle (-w) is missing.",
-    &["Handle of the AES key that wraps it on its way; 4 is the HSM's own"],
-    read::handle,
-)
-.advised(WRAPPING_KEY_ADVICE)
-.last_counts();
 
 static FILE: Flag<FileContent> = Flag::required(
     "-f",
@@ -54,10 +44,10 @@ pub static COMMAND: Command = Command {
     summary: &["Imports a Symmetric key"],
     purpose: &["Stores a symmetric key from a file on the HSM."],
     flags: &[
-        &LABEL, &SYMMETRIC_KEY_TYPE, &FILE, &WRAPPING_KEY, &USERS, &SESSION, &ATTEST_ONCE, &ID,
+        &LABEL, &SYMMETRIC_KEY_TYPE, &FILE, &IMPORT_KEY, &USERS, &SESSION, &ATTEST_ONCE, &ID,
         &M_VALUE_UNEXPLAINED, &HOST_KEY, &MINIMUM_SERVERS, &TIMEOUT,
     ],
-    required: &[&SYMMETRIC_KEY_TYPE, &WRAPPING_KEY, &LABEL, &FILE],
+    required: &[&SYMMETRIC_KEY_TYPE, &IMPORT_KEY, &LABEL, &FILE],
     checks: &[new_key_flags::timeout_needs_minimum_servers],
     syntax: &[
         "Syntax: imSymKey -h -l <label> -t <key type> -f <key file name> -w <wrapper key handle>",
@@ -86,7 +76,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         content = Zeroizing::new(content.repeat(3));
     }
     let incoming = Incoming::Symmetric(key_type, content);
-    let wrapping_key = arguments.required(&WRAPPING_KEY)?;
+    let wrapping_key = arguments.required(&IMPORT_KEY)?;
     match host_key(context, arguments, &HOST_KEY) {
         Ok(key) => import(context, arguments, Maker::ImportSymmetric, incoming, wrapping_key, key),
         Err(code) => Ok(code),

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use super::finish;
+use super::key_flags::OBJECT;
 use super::new_key_flags::{MINIMUM_SERVERS, TIMEOUT};
 use crate::files::write_file::{Readers, write_file};
 use crate::tools::key_mgmt_util::console::Context;
@@ -11,16 +12,7 @@ use crate::tools::key_mgmt_util::language::{
 };
 use crate::tools::key_mgmt_util::reply::{Maker, Reply};
 use hsm::fault::Operation;
-use hsm::names::Handle;
 use hsm::return_code::ReturnCode;
-
-static OBJECT: Flag<Handle> = Flag::required(
-    "-o",
-    "<object handle>",
-    "Object handle (-o) is missing.",
-    &["Handle of the key"],
-    read::handle,
-);
 
 static OUTPUT: Flag<PathBuf> = Flag::required(
     "-out",

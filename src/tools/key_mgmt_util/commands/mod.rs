@@ -26,6 +26,7 @@ mod import_export;
 mod import_private_key;
 mod import_public_key;
 mod import_symmetric_key;
+mod key_flags;
 mod list_attributes;
 mod list_ecc_curve_ids;
 mod list_users;

@@ -1,6 +1,8 @@
 //! The flags that the commands for new keys share.
 
-use crate::tools::key_mgmt_util::language::{Arguments, Choices, Complaint, Flag, Usage, read};
+use crate::tools::key_mgmt_util::language::{
+    Arguments, Check, Choices, Complaint, Flag, Usage, read,
+};
 use hsm::KeyOptions;
 use hsm::names::{KeyId, Label, UserId};
 use hsm::settings::Vendor;
@@ -30,20 +32,16 @@ pub fn listed(value: &str, name: &str, breaks: &[&str], line: &str) -> String {
     format!("{}{value} = {name},", if breaks.contains(&value) { line } else { " " })
 }
 
-pub static LABEL: Flag<Label> = label("<label>");
+pub static LABEL: Flag<Label> = Flag::required(
+    "-l",
+    "<label>",
+    "Key label (-l) is missing.",
+    &["Label of the key, up to 127 bytes; several keys may share one"],
+    read::label,
+);
 
 /// `-l` of the commands whose syntax has a blank in `<label >`.
-pub static LABEL_WITH_BLANK: Flag<Label> = label("<label >");
-
-const fn label(placeholder: &'static str) -> Flag<Label> {
-    Flag::required(
-        "-l",
-        placeholder,
-        "Key label (-l) is missing.",
-        &["Label of the key, up to 127 bytes; several keys may share one"],
-        read::label,
-    )
-}
+pub static LABEL_WITH_BLANK: Flag<Label> = LABEL.shown_as("<label >");
 
 pub static ID: Flag<KeyId> =
     Flag::optional("-id", "<key ID>", &["ID of the key, unique in the cluster"], read::key_id)
@@ -73,53 +71,49 @@ pub static WRAP_WITH_TRUSTED: Flag<bool> = Flag::optional(
 .default("1")
 .only_of(Vendor::Azure);
 
-const M_VALUES: &str = "0 to 8; 0 and 1 need no approval";
-
-pub const SERVERS: &str = "0 to 32";
-
-pub const SECONDS: &str = "0 to 4294967295";
-
-pub const M_VALUE_EXPLANATION: &[&str] = &["Number of users who must approve each use of the key"];
-
-pub static M_VALUE: Flag<u8> =
-    Flag::optional("-m_value", "<0..8>", M_VALUE_EXPLANATION, read::m_value)
-        .takes(M_VALUES)
-        .default("0");
+pub static M_VALUE: Flag<u8> = Flag::optional(
+    "-m_value",
+    "<0..8>",
+    &["Number of users who must approve each use of the key"],
+    read::m_value,
+)
+.takes("0 to 8; 0 and 1 need no approval")
+.default("0");
 
 pub static ATTEST: Flag<()> =
     Flag::switch("-attest", &["Checks the attestation of the HSM's answer"]);
 
 /// `-attest` of the commands that accept it only once.
-pub static ATTEST_ONCE: Flag<()> =
-    Flag::switch("-attest", &["Checks the attestation of the HSM's answer"]).once();
+pub static ATTEST_ONCE: Flag<()> = ATTEST.once();
 
 /// `-m_value` of the commands whose help doesn't explain it.
-pub static M_VALUE_UNEXPLAINED: Flag<u8> =
-    Flag::optional("-m_value", "<0..8>", &[], read::m_value).takes(M_VALUES).default("0");
-
-pub const MINIMUM_SERVERS_EXPLANATION: &[&str] = &[
-    "Number of HSMs that must hold the key before the timeout",
-    "is over. If fewer do by then, the key is deleted again.",
-    "The default is not to wait.",
-];
-
-/// The explanation of `-timeout`; the help has an empty line after it.
-pub const TIMEOUT_EXPLANATION: &[&str] =
-    &["Seconds to wait for that number of HSMs; 0 waits", "without end. It needs -min_srv.", ""];
+pub static M_VALUE_UNEXPLAINED: Flag<u8> = M_VALUE.explained(&[]);
 
 pub static MINIMUM_SERVERS: Flag<u8> = Flag::optional(
     "-min_srv",
     "<minimum number of servers>",
-    MINIMUM_SERVERS_EXPLANATION,
+    &[
+        "Number of HSMs that must hold the key before the timeout",
+        "is over. If fewer do by then, the key is deleted again.",
+        "The default is not to wait.",
+    ],
     read::minimum_servers,
 )
-.takes(SERVERS)
+.takes("0 to 32")
 .default("0");
 
-pub static TIMEOUT: Flag<u32> =
-    Flag::optional("-timeout", "<number of seconds>", TIMEOUT_EXPLANATION, read::timeout)
-        .takes(SECONDS)
-        .default("0");
+/// The help has an empty line after its explanation.
+pub static TIMEOUT: Flag<u32> = Flag::optional(
+    "-timeout",
+    "<number of seconds>",
+    &["Seconds to wait for that number of HSMs; 0 waits", "without end. It needs -min_srv.", ""],
+    read::timeout,
+)
+.takes("0 to 4294967295")
+.default("0");
+
+/// The checks of most commands that have these flags.
+pub const CHECKS: &[Check] = &[timeout_needs_minimum_servers, session_keys_are_not_shared];
 
 pub fn timeout_needs_minimum_servers(arguments: &Arguments) -> Option<Complaint> {
     (arguments.has(&TIMEOUT) && !arguments.has(&MINIMUM_SERVERS))

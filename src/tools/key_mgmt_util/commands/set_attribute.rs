@@ -1,5 +1,6 @@
 //! `setAttribute`. It asks for the value, which has no flag.
 
+use super::key_flags::OBJECT;
 use crate::shell::tool::NoAnswer;
 use crate::tools::key_mgmt_util::console::Context;
 use crate::tools::key_mgmt_util::language::{
@@ -9,16 +10,7 @@ use crate::tools::key_mgmt_util::reply::Reply;
 use hsm::Status;
 use hsm::attribute::{Attribute, AttributeNumber};
 use hsm::fault::Operation;
-use hsm::names::Handle;
 use hsm::return_code::ReturnCode;
-
-static OBJECT: Flag<Handle> = Flag::required(
-    "-o",
-    "<object handle>",
-    "Object handle (-o) is missing.",
-    &["Handle of the key"],
-    read::handle,
-);
 
 static ATTRIBUTE: Flag<AttributeNumber> = Flag::required(
     "-a",

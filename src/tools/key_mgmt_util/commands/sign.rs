@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use super::key_flags;
 use crate::files::write_file::{Readers, write_file};
 use crate::tools::key_mgmt_util::console::Context;
 use crate::tools::key_mgmt_util::language::{
@@ -25,13 +26,7 @@ static SIGNED_MESSAGE: Flag<FileContent> = Flag::required(
     read::file_or_help,
 );
 
-static VERIFIED_MESSAGE: Flag<FileContent> = Flag::required(
-    "-f",
-    "<msg file>",
-    "Message file (-f) is missing.",
-    &["File with the message"],
-    read::file,
-);
+static VERIFIED_MESSAGE: Flag<FileContent> = SIGNED_MESSAGE.read_by(read::file);
 
 static SIGNATURE: Flag<FileContent> = Flag::required(
     "-s",
@@ -41,24 +36,14 @@ static SIGNATURE: Flag<FileContent> = Flag::required(
     read::file,
 );
 
-static PRIVATE_KEY: Flag<Handle> = Flag::required(
-    "-k",
-    "<key handle>",
-    "Private Key (-k) is missing.",
-    &["Handle of the private key"],
-    read::handle,
-)
-.class(Class::Private);
+static PRIVATE_KEY: Flag<Handle> = key_flags::KEY
+    .missed_as("Private Key (-k) is missing.")
+    .explained(&["Handle of the private key"])
+    .class(Class::Private);
 
 /// The client's message says "private key" here, too, but the command needs the public one.
-static PUBLIC_KEY: Flag<Handle> = Flag::required(
-    "-k",
-    "<key handle>",
-    "Private Key (-k) is missing.",
-    &["Handle of the public key"],
-    read::handle,
-)
-.class(Class::Public);
+static PUBLIC_KEY: Flag<Handle> =
+    PRIVATE_KEY.explained(&["Handle of the public key"]).class(Class::Public);
 
 const MECHANISMS: Choices = &[
     ("0", "SHA1_RSA_PKCS"),
@@ -93,15 +78,7 @@ static SIGNATURE_MECHANISM: Flag<u32> = Flag::required(
 .choices(MECHANISMS, mechanism_line)
 .takes("0 to 9 for RSA keys, 15 to 19 for EC keys");
 
-static VERIFY_MECHANISM: Flag<u32> = Flag::required(
-    "-m",
-    "<verify mechanism>",
-    "Mechanism (-m) is missing.",
-    &["Signature mechanism:"],
-    read::integer,
-)
-.choices(MECHANISMS, mechanism_line)
-.takes("0 to 9 for RSA keys, 15 to 19 for EC keys");
+static VERIFY_MECHANISM: Flag<u32> = SIGNATURE_MECHANISM.shown_as("<verify mechanism>");
 
 static OUTPUT: Flag<PathBuf> = Flag::required(
     "-out",

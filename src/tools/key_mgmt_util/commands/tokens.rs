@@ -3,6 +3,7 @@
 use std::io;
 use std::path::PathBuf;
 
+use super::key_flags;
 use crate::files::write_file::{NewFile, Readers};
 use crate::tools::key_mgmt_util::console::Context;
 use crate::tools::key_mgmt_util::language::{
@@ -27,13 +28,8 @@ static SERVICE: Flag<u32> =
             format!("\n\t\t{value} - {name}")
         });
 
-static KEY: Flag<Handle> = Flag::required(
-    "-k",
-    "<Key>",
-    "Key Handle (-k) is missing.",
-    &["Handle of the key"],
-    read::handle,
-);
+static KEY: Flag<Handle> =
+    key_flags::KEY.shown_as("<Key>").missed_as("Key Handle (-k) is missing.");
 
 static USER: Flag<String> =
     Flag::required("-u", "<user_name>", "", &["Name of the user who asks: your own"], user_name)

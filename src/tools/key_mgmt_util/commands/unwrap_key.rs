@@ -1,7 +1,7 @@
 //! `unWrapKey`.
 
 use super::finish;
-use super::import_export::WRAPPING_KEY_ADVICE;
+use super::key_flags;
 use super::new_key_flags::{
     self, ATTEST_ONCE, ID, M_VALUE, MINIMUM_SERVERS, NON_EXTRACTABLE, SESSION,
 };
@@ -22,15 +22,8 @@ use hsm::names::Handle;
 use hsm::return_code::ReturnCode;
 use hsm::{Described, UnwrapKey};
 
-static UNWRAPPING_KEY: Flag<Handle> = Flag::required(
-    "-w",
-    "<wrapper key handle>",
-    "wrapping key handle (-w) is missing.",
-    &["Handle of the key that unwraps it; 4 is the HSM's own"],
-    read::handle,
-)
-.advised(WRAPPING_KEY_ADVICE)
-.last_counts();
+static UNWRAPPING_KEY: Flag<Handle> =
+    key_flags::IMPORT_KEY.explained(&["Handle of the key that unwraps it; 4 is the HSM's own"]);
 
 pub static FILE: Flag<FileContent> = Flag::required(
     "-f",
@@ -86,10 +79,7 @@ pub static COMMAND: Command = Command {
         &CLASS, &KEY_TYPE, &NON_EXTRACTABLE, &USERS, &M_VALUE,
     ],
     required: &[&UNWRAPPING_KEY, &FILE],
-    checks: &[
-        new_key_flags::timeout_needs_minimum_servers,
-        new_key_flags::session_keys_are_not_shared,
-    ],
+    checks: new_key_flags::CHECKS,
     syntax: &[
         "Syntax: unWrapKey -h -f <key file name> -w <wrapper key handle>",
         "                  [-sess] [-attest] [-m <mechanism>]",

@@ -1,7 +1,7 @@
 //! `unWrapKeyWithSize`: unwraps keys that other tools wrapped. The flags describe the keys.
 
-use super::import_export::WRAPPING_KEY_ADVICE;
-use super::new_key_flags::{KEY_TYPES, LABEL, SESSION, listed};
+use super::key_flags;
+use super::new_key_flags::{self, KEY_TYPES, LABEL, SESSION, listed};
 use super::unwrap_key::FILE;
 use crate::tools::key_mgmt_util::console::Context;
 use crate::tools::key_mgmt_util::language::{
@@ -19,24 +19,11 @@ use hsm::{KeyOptions, UnwrapWithSize};
 /// The length of an initialization vector, in a flag or at the beginning of a file, in bytes.
 const VECTOR_LENGTH: usize = 8;
 
-static KEY: Flag<Handle> = Flag::required(
-    "-w",
-    "<wrapper key handle>",
-    "wrapping key handle (-w) is missing.",
-    &["Handle of the AES key that unwraps it; 4 is the HSM's own"],
-    read::handle,
-)
-.advised(WRAPPING_KEY_ADVICE)
-.last_counts();
+static KEY: Flag<Handle> =
+    key_flags::IMPORT_KEY.explained(&["Handle of the AES key that unwraps it; 4 is the HSM's own"]);
 
-static KEY_TYPE: Flag<u32> = Flag::required(
-    "-t",
-    "<key type>",
-    "Key type (-t) is missing.",
-    &["Type of the key:"],
-    read::integer,
-)
-.choices(KEY_TYPES, |value, name| listed(value, name, &["0", "18"], "\n\t\t "));
+static KEY_TYPE: Flag<u32> = new_key_flags::SYMMETRIC_KEY_TYPE
+    .choices(KEY_TYPES, |value, name| listed(value, name, &["0", "18"], "\n\t\t "));
 
 static SIZE: Flag<u32> = Flag::required(
     "-s",

@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::import_export::WRAPPING_KEY_ADVICE;
+use super::key_flags;
 use crate::files::write_file::{NewFile, Readers, is_same_file};
 use crate::tools::key_mgmt_util::console::Context;
 use crate::tools::key_mgmt_util::language::{
@@ -26,15 +26,10 @@ static KEY: Flag<Handle> = Flag::required(
     read::handle,
 );
 
-static WRAPPING_KEY: Flag<Handle> = Flag::required(
-    "-w",
-    "<wrapping key handle>",
-    "wrapping Key handle (-w) is missing.",
-    &["Handle of the key that wraps it; 4 is the HSM's own"],
-    read::handle,
-)
-.advised(WRAPPING_KEY_ADVICE)
-.last_counts();
+static WRAPPING_KEY: Flag<Handle> = key_flags::EXPORT_KEY
+    .missed_as("wrapping Key handle (-w) is missing.")
+    .explained(&["Handle of the key that wraps it; 4 is the HSM's own"])
+    .last_counts();
 
 static OUTPUT: Flag<PathBuf> = Flag::required(
     "-out",

@@ -86,8 +86,17 @@ pub struct Flag<T: 'static> {
     pub read: fn(&str) -> Result<T, Rejection>,
 }
 
+// Deriving these would demand them of the value, too.
+impl<T> Copy for Flag<T> {}
+
+impl<T> Clone for Flag<T> {
+    fn clone(&self) -> Self {
+        *self
+    }
+}
+
 /// The part of a flag's declaration that doesn't depend on its type.
-#[derive(Debug)]
+#[derive(Clone, Copy, Debug)]
 pub struct Declaration {
     /// The flag, with its dash.
     pub name: &'static str,
@@ -278,6 +287,29 @@ impl Flag<Handle> {
 }
 
 impl<T: FlagValue> Flag<T> {
+    /// The same flag, with this placeholder in the syntax.
+    pub const fn shown_as(mut self, placeholder: &'static str) -> Self {
+        self.declaration.placeholder = placeholder;
+        self
+    }
+
+    /// The same flag, with this message for when it is missing.
+    pub const fn missed_as(mut self, message: &'static str) -> Self {
+        self.declaration.missing = message;
+        self
+    }
+
+    /// The same flag, with these lines in the help.
+    pub const fn explained(mut self, lines: &'static [&'static str]) -> Self {
+        self.declaration.explanation = lines;
+        self
+    }
+
+    /// The same flag, with this reader of its value.
+    pub const fn read_by(self, read: fn(&str) -> Result<T, Rejection>) -> Self {
+        Self { read, ..self }
+    }
+
     /// The same flag, limited to these values. `text` formats each of them for the end of the
     /// explanation, beginning with the separator from the one before.
     pub const fn choices(mut self, choices: Choices, text: fn(&str, &str) -> String) -> Self {

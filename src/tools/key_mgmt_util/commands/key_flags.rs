@@ -1,0 +1,45 @@
+//! The flags that name a key. Commands change their words where the client has others.
+
+use crate::tools::key_mgmt_util::language::{Flag, read};
+use hsm::names::Handle;
+
+/// Advice for a user who left the wrapping key out.
+const WRAPPING_KEY_ADVICE: &str =
+    "4 is the HSM's own wrapping key; genSymKey -t 31 -s 32 -l wrapping -sess makes one";
+
+pub static KEY: Flag<Handle> = Flag::required(
+    "-k",
+    "<key handle>",
+    "Key handle (-k) is missing.",
+    &["Handle of the key"],
+    read::handle,
+);
+
+pub static OBJECT: Flag<Handle> = Flag::required(
+    "-o",
+    "<object handle>",
+    "Object handle (-o) is missing.",
+    &["Handle of the key"],
+    read::handle,
+);
+
+/// `-w` of the commands by which a key leaves the HSM.
+pub static EXPORT_KEY: Flag<Handle> = Flag::required(
+    "-w",
+    "<wrapping key handle>",
+    "Wrapping key handle (-w) is missing.",
+    &["Handle of the AES key that wraps it on its way; 4 is the HSM's own"],
+    read::handle,
+)
+.advised(WRAPPING_KEY_ADVICE);
+
+/// `-w` of the commands by which a key enters the HSM.
+pub static IMPORT_KEY: Flag<Handle> = Flag::required(
+    "-w",
+    "<wrapper key handle>",
+    "wrapping key handle (-w) is missing.",
+    &["Handle of the AES key that wraps it on its way; 4 is the HSM's own"],
+    read::handle,
+)
+.advised(WRAPPING_KEY_ADVICE)
+.last_counts();
