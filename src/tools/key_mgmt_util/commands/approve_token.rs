@@ -29,7 +29,8 @@ pub static COMMAND: Command = Command {
     purpose: &["Brings the users' signatures of tokens to the HSM."],
     flags: &[&TEMPLATE],
     required: &[&TEMPLATE],
-    syntax: &["Syntax: approveToken -h -af <approval-template-file> ", ""],
+    syntax: &["Syntax: approveToken -h -af <approval-template-file> "],
+    gap: 1,
     column: 12,
     example: Example::new(&[LOGIN, GUARDED_PAIR, TOKEN, "approveToken -af template"])
         .with("`template`, made as docs/tokens.md shows"),

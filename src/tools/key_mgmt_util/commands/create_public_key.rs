@@ -49,8 +49,6 @@ pub static COMMAND: Command = Command {
         "Syntax: createPublicKey -h -m <modulus> -e <exponent> -l <label>",
         "\t\t\t[-sess] [-id <key ID>]",
         "\t\t\t[-min_srv <minimum number of servers>] [-timeout <number of seconds>]",
-        "",
-        "",
     ],
     column: 16,
     example: Example::new(&[

@@ -20,7 +20,7 @@ pub static COMMAND: Command = Command {
     purpose: &["Deletes a key of yours from every HSM of the cluster, for good."],
     flags: &[&KEY],
     required: &[&KEY],
-    syntax: &["Syntax: deleteKey -h -k <key handle>", "", ""],
+    syntax: &["Syntax: deleteKey -h -k <key handle>"],
     column: 11,
     example: Example::new(&[LOGIN, AES_KEY, "deleteKey -k 6"]),
     ..Command::new(run)

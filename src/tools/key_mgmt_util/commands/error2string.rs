@@ -23,7 +23,7 @@ pub static COMMAND: Command = Command {
     purpose: &["Says what a return code means."],
     flags: &[&CODE],
     required: &[&CODE],
-    syntax: &["Syntax: Error2String -h -r <response code> ", "", ""],
+    syntax: &["Syntax: Error2String -h -r <response code> "],
     column: 11,
     example: Example::new(&["Error2String -r 0xb3"]),
     ..Command::new(run)

@@ -28,8 +28,6 @@ pub static COMMAND: Command = Command {
     syntax: &[
         "Syntax: exportPrivateKey -h -k <key handle> -w <wrapping key handle> -out <key file>",
         "\t\t\t [-m <wrapping mechanism>] [-wk <unwrapping key file>]",
-        "",
-        "",
     ],
     column: 12,
     ending: Ending::EmptyLine,

@@ -29,7 +29,7 @@ pub static COMMAND: Command = Command {
     purpose: &["Writes a public key to a PEM file."],
     flags: &[&KEY, &FILE],
     required: &[&KEY, &FILE],
-    syntax: &["Syntax: exportPubKey -h -k <key handle> -out <key file>", "", ""],
+    syntax: &["Syntax: exportPubKey -h -k <key handle> -out <key file>"],
     column: 13,
     ending: Ending::EmptyLine,
     example: Example::new(&[LOGIN, EC_PAIR, "exportPubKey -k 6 -out public.pem"]),

@@ -35,8 +35,6 @@ pub static COMMAND: Command = Command {
     syntax: &[
         "Syntax: exSymKey -h -w <wrapping key> -k <key to export> -out <key file>",
         "                 [-m <wrapping mechanism>] [-wk <unwrapping key file>]",
-        "",
-        "",
     ],
     column: 12,
     ending: Ending::EmptyLine,

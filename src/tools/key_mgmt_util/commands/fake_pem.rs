@@ -43,7 +43,7 @@ pub static GET: Command = Command {
     purpose: &["Writes the handle of a private key to a file that looks like a key (fake PEM)."],
     flags: &[&KEY, &OUTPUT],
     required: &[&KEY, &OUTPUT],
-    syntax: &["Syntax:  getCaviumPrivKey -h -k <key handle> -out <key file>", "", ""],
+    syntax: &["Syntax:  getCaviumPrivKey -h -k <key handle> -out <key file>"],
     column: 13,
     example: Example::new(&[LOGIN, RSA_PAIR, "getCaviumPrivKey -k 7 -out handle.pem"]),
     ..Command::new(get)
@@ -59,7 +59,7 @@ pub static IS_VALID: Command = Command {
     ],
     flags: &[&FILE],
     required: &[&FILE],
-    syntax: &["Syntax:  IsValidKeyHandlefile -h -f <key file>", "", ""],
+    syntax: &["Syntax:  IsValidKeyHandlefile -h -f <key file>"],
     column: 11,
     example: Example::new(&[
         LOGIN,

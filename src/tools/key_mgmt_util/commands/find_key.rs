@@ -90,8 +90,8 @@ pub static COMMAND: Command = Command {
         "\t\t [-l <key label>] [-id <key ID>] [-idx <key ID in hex>]",
         "\t\t [-sess 0/1] [-u <user-ids>] ",
         "\t\t [-m <modulus>] [-kcv <kcv in hex>]",
-        "",
     ],
+    gap: 1,
     column: 14,
     example: Example::new(&[LOGIN, AES_KEY, EC_PAIR, "findKey -c 3 -l ec"]),
     ..Command::new(run)

@@ -21,7 +21,8 @@ pub static COMMAND: Command = Command {
     purpose: &["Looks for a key on every HSM of the cluster."],
     flags: &[&KEY],
     required: &[&KEY],
-    syntax: &["", "Syntax: findSingleKey -h -k <key handle>", ""],
+    syntax: &["", "Syntax: findSingleKey -h -k <key handle>"],
+    gap: 1,
     column: 14,
     example: Example::new(&[LOGIN, AES_KEY, "findSingleKey -k 6"]),
     ..Command::new(run)

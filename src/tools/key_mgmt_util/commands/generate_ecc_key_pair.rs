@@ -46,8 +46,6 @@ pub static COMMAND: Command = Command {
         "\t\t\t [-sess] [-nex] [-id <key ID>]",
         "\t\t\t [-u <user-ids>] [-m_value <0..8>] [-attest]",
         "\t\t\t [-min_srv <minimum number of servers>] [-timeout <number of seconds>]",
-        "",
-        "",
     ],
     column: 17,
     ending: Ending::Curves,

@@ -53,8 +53,6 @@ pub static COMMAND: Command = Command {
         "\t\t\t[-sess] [-nex] [-id <key ID>] [-attest]",
         "\t\t\t[-u <user-ids>] [-m_value <0..8>]",
         "\t\t\t[-min_srv <minimum number of servers>] [-timeout <number of seconds>]",
-        "",
-        "",
     ],
     column: 17,
     example: Example::new(&[LOGIN, "genPBEKey -l pbe -p 'a long password' -s salt -c 1000"])

@@ -49,8 +49,6 @@ pub static COMMAND: Command = Command {
         "\t\t\t[-sess] [-id <key ID>] [-nex] [-attest]",
         "\t\t\t[-u <user-ids>] [-m_value <0..8>]",
         "\t\t\t[-min_srv <minimum number of servers>] [-timeout <number of seconds>]",
-        "",
-        "",
     ],
     column: 16,
     ending: Ending::EmptyLine,

@@ -44,8 +44,8 @@ pub static COMMAND: Command = Command {
     required: &[&OBJECT, &ATTRIBUTE, &FILE],
     syntax: &[
         "Syntax: getAttribute -h -o <object Handle> -a <attribute> -out <attribute file> [-attest]",
-        "",
     ],
+    gap: 1,
     column: 16,
     ending: Ending::AttributesNote,
     example: Example::new(&[LOGIN, EC_PAIR, "getAttribute -o 7 -a 512 -out attributes.txt"]),

@@ -15,7 +15,7 @@ pub static COMMAND: Command = Command {
     purpose: &["Says who owns a key, who shares it, and how many users must approve its use."],
     flags: &[&KEY],
     required: &[&KEY],
-    syntax: &["Syntax: getKeyInfo -h -k <key handle> ", "", ""],
+    syntax: &["Syntax: getKeyInfo -h -k <key handle> "],
     column: 11,
     ending: Ending::EmptyLine,
     example: Example::new(&[LOGIN, "genSymKey -l aes -t 31 -s 32 -u 4,5", "getKeyInfo -k 6"]),

@@ -99,8 +99,6 @@ pub static WRAP_UNWRAP: Command = Command {
     syntax: &[
         "Syntax: aesWrapUnwrap -h -f <file to wrap/unwrap> -w <wrapping/unwrapping key handle> -m <wrap/unwrap mode> ",
         "\t\t      [-i <wrapping IV>] [-out <file to write the wrapped/unwrapped data out>]",
-        "",
-        "",
     ],
     column: 13,
     example: Example::new(&[
@@ -123,8 +121,6 @@ pub static UNWRAP_PKCS8: Command = Command {
     syntax: &[
         "Syntax: aesUnwrapPkcs8Buffer -h -f <file to unwrap> -w <unwrapping key handle>",
         "\t\t      [-i <wrapping IV>] [-out <file to write the unwrapped data out>]",
-        "",
-        "",
     ],
     column: 13,
     example: Example::new(&[

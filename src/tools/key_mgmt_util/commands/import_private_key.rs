@@ -50,8 +50,6 @@ pub static COMMAND: Command = Command {
         "\t\t\t[-sess] [-id <key ID>] [-m_value <0..8>]",
         "\t\t\t[-min_srv <minimum number of servers>] [-timeout <number of seconds>]",
         "\t\t\t[-u <user-ids>] [-wk <wrapping key file>][-attest]",
-        "",
-        "",
     ],
     column: 16,
     example: Example::new(&[

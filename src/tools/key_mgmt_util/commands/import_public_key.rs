@@ -34,8 +34,6 @@ pub static COMMAND: Command = Command {
         "Syntax: importPubKey -h -l <label> -f <filename>",
         "\t\t\t[-sess] [-id <key ID>]",
         "\t\t\t[-min_srv <minimum number of servers>] [-timeout <number of seconds>]",
-        "",
-        "",
     ],
     column: 16,
     example: Example::new(&[

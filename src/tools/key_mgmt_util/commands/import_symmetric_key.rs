@@ -54,8 +54,6 @@ pub static COMMAND: Command = Command {
         "\t\t\t[-u <user-ids>] [-sess] [-id <key ID>] [-m_value <0..8>]",
         "\t\t\t[-wk <wrapping key file>][-attest]",
         "\t\t\t[-min_srv <minimum number of servers>] [-timeout <number of seconds>]",
-        "",
-        "",
     ],
     column: 16,
     example: Example::new(&[

@@ -53,7 +53,7 @@ pub static COMMAND: Command = Command {
     flags: &[&USER_TYPE, &NAME, &PASSWORD, &HIDDEN],
     // The others are checked in the command: a wrong type is reported before a missing name.
     required: &[&USER_TYPE],
-    syntax: &["Syntax: loginHSM -h -u <user type> -p <password> -s <username> [-hpswd]", "", ""],
+    syntax: &["Syntax: loginHSM -h -u <user type> -p <password> -s <username> [-hpswd]"],
     column: 11,
     example: Example::new(&[LOGIN]),
     ..Command::new(run)

@@ -15,7 +15,7 @@ pub static COMMAND: Command = Command {
     summary: &["Logout from the HSM"],
     purpose: &["Ends the user's session; session keys are gone."],
     words: Words::None,
-    syntax: &["Syntax: logoutHSM -h", "", ""],
+    syntax: &["Syntax: logoutHSM -h"],
     column: 11,
     example: Example::new(&[LOGIN, "logoutHSM"]),
     ..Command::new(run)

@@ -41,8 +41,6 @@ pub static INSERT: Command = Command {
     syntax: &[
         "Syntax: insertMaskedObject -h -f <filename> ",
         "\t\t\t   [-min_srv <minimum number of servers>] [-timeout <number of seconds>]",
-        "",
-        "",
     ],
     column: 16,
     example: Example::new(&[
@@ -63,11 +61,7 @@ pub static EXTRACT: Command = Command {
     purpose: &["Writes a key of yours, encrypted so that only its cluster reads it, to a file."],
     flags: &[&OBJECT, &OUTPUT],
     required: &[&OBJECT, &OUTPUT],
-    syntax: &[
-        "Syntax: extractMaskedObject -h -o <object handle> -out <masked object file>",
-        "",
-        "",
-    ],
+    syntax: &["Syntax: extractMaskedObject -h -o <object handle> -out <masked object file>"],
     column: 13,
     ending: Ending::EmptyLine,
     example: Example::new(&[LOGIN, AES_KEY, "extractMaskedObject -o 6 -out masked"]),

@@ -29,7 +29,7 @@ pub static COMMAND: Command = Command {
     purpose: &["Changes an attribute of a key of yours: makes a session key persistent."],
     flags: &[&OBJECT, &ATTRIBUTE],
     required: &[&OBJECT, &ATTRIBUTE],
-    syntax: &["Syntax: setAttribute -h -o <object handle> -a <attribute> ", "", ""],
+    syntax: &["Syntax: setAttribute -h -o <object handle> -a <attribute> "],
     column: 11,
     ending: Ending::SettableAttributes,
     example: Example::new(&[

@@ -98,8 +98,6 @@ pub static SIGN: Command = Command {
     required: &[&SIGNED_MESSAGE, &PRIVATE_KEY, &SIGNATURE_MECHANISM, &OUTPUT],
     syntax: &[
         "Syntax: sign -h -f <msg file> -k <key handle> -m <signature mechanism> -out <signature file>",
-        "",
-        "",
     ],
     column: 12,
     example: Example::new(&[
@@ -121,8 +119,6 @@ pub static VERIFY: Command = Command {
     required: &[&VERIFIED_MESSAGE, &SIGNATURE, &PUBLIC_KEY, &VERIFY_MECHANISM],
     syntax: &[
         "Syntax: verify -h -f <msg file> -s <signature file> -k <key handle> -m <verify mechanism>",
-        "",
-        "",
     ],
     column: 11,
     example: Example::new(&[

@@ -74,8 +74,8 @@ pub static GET: Command = Command {
     checks: &[service_is_known],
     syntax: &[
         "Syntax: getToken -n <ServiceNo> -k <Key> -u <user_name> -f <token_file_to_store> [-F flags]",
-        "",
     ],
+    gap: 1,
     column: 11,
     ending: Ending::TokenFlags,
     example: Example::new(&[LOGIN, GUARDED_PAIR, TOKEN]),
@@ -89,7 +89,8 @@ pub static DELETE: Command = Command {
     summary: &["delete Token(s)"],
     purpose: &["Deletes tokens that you asked for."],
     flags: &[&TOKEN_FILE, &DELETE_ALL],
-    syntax: &["Syntax: delToken -tf <token file> || -f <delete flags>", ""],
+    syntax: &["Syntax: delToken -tf <token file> || -f <delete flags>"],
+    gap: 1,
     column: 12,
     example: Example::new(&[LOGIN, GUARDED_PAIR, TOKEN, "delToken -tf token"]),
     ..Command::new(delete)
@@ -102,7 +103,8 @@ pub static LIST: Command = Command {
     summary: &["List all Tokens in the current partition"],
     purpose: &["Lists the tokens for keys that you may use."],
     words: Words::None,
-    syntax: &["Syntax: listTokens", ""],
+    syntax: &["Syntax: listTokens"],
+    gap: 1,
     column: 12,
     example: Example::new(&[LOGIN, GUARDED_PAIR, TOKEN, "listTokens"]),
     ..Command::new(list)

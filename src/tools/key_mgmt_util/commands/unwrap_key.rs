@@ -87,8 +87,6 @@ pub static COMMAND: Command = Command {
         "                  [-t <hash type>] [-aad <additional authenticated data file>] [-tag_size <number of tag bytes>]",
         "                  [-noheader] [-l <label>] [-id <key ID>] [-kc <key class>] [-kt <key type>]",
         "                  [-i <wrapping IV>] [-iv_file <IV file>] [-nex] [-u <user-ids>] [-m_value <0..8>]",
-        "",
-        "",
     ],
     column: 16,
     ending: Ending::EmptyLine,

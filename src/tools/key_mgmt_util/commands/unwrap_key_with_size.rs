@@ -113,6 +113,7 @@ pub static COMMAND: Command = Command {
         "\t\t\t-l <label > -t <key type> -s <key size> -m modlen [-mech <4/5/10>]",
         "\t\t\t-i [<Unwrapping IV>] [-template] [-sess] [-extractable]",
     ],
+    gap: 0,
     column: 16,
     example: Example::new(&[
         LOGIN,

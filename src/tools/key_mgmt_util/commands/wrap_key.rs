@@ -142,8 +142,6 @@ pub static COMMAND: Command = Command {
         "Syntax: wrapKey -h -k <key to be wrapped> -w <wrapping key handle> -out <wrapped key file>",
         "                [-m <mechanism>] [-t <hash type>] [-aad <additional authenticated data file>]",
         "                [-noheader] [-i <wrapping IV>] [-iv_file <IV file>] [-tag_size <number of tag bytes>]",
-        "",
-        "",
     ],
     column: 13,
     ending: Ending::EmptyLine,

@@ -89,9 +89,11 @@ pub struct Command {
     pub flags: &'static [&'static dyn AnyFlag],
     /// The required flags, in the order in which missing ones are reported.
     pub required: &'static [&'static dyn AnyFlag],
-    /// The lines of its help that show the syntax, with the empty lines before the flags. TABs are
-    /// indents. A command without these lines has a short help.
+    /// The lines of its help that show the syntax. TABs are indents. A command without these lines has a
+    /// short help.
     pub syntax: &'static [&'static str],
+    /// The number of empty lines between the syntax and the flags.
+    pub gap: usize,
     /// The column of its help at which explanations start, from 0.
     pub column: usize,
     /// The text after the last flag in its help.
@@ -118,6 +120,7 @@ impl Command {
             flags: &[],
             required: &[],
             syntax: &[],
+            gap: 2,
             column: 0,
             ending: Ending::Line,
             condition: "",

@@ -16,6 +16,7 @@ pub fn render(s: Style, command: &Command) -> String {
     }
     let declarations = || command.flags_of(s.vendor).map(|flag| flag.declaration());
     let (purpose, syntax) = (command.purpose.join("\n"), command.syntax.join("\n"));
+    let syntax = syntax + &"\n".repeat(command.gap);
     // The syntax shows the flags that every client has; those of one vendor follow it.
     let (syntax, end) = syntax.split_at(syntax.trim_end().len());
     let own: String = declarations()
