@@ -2,7 +2,8 @@
 
 use std::path::PathBuf;
 
-use crate::files::write_file::{Readers, write_file};
+use super::output_file;
+use crate::files::write_file::Readers;
 use crate::tools::key_mgmt_util::console::Context;
 use crate::tools::key_mgmt_util::language::{
     Arguments, Choices, Command, Ending, Example, Flag, Group, LOGIN, Usage, read,
@@ -64,17 +65,9 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     let file = arguments.required(&FILE)?;
     let answer = context.begin().get_certificate(arguments.required(&SUBJECT)?);
     let mut status = answer.status;
-    if let Some(certificate) = &answer.value {
-        let written = pem::write("CERTIFICATE", certificate)
-            .map_err(|error| error.to_string())
-            .and_then(|text| {
-                write_file(&file, text.as_bytes(), Readers::Anybody)
-                    .map_err(|error| format!("{}: {error}", file.display()))
-            });
-        if let Err(reason) = written {
-            status.code = ReturnCode::WRITE_OUTPUT_FILE;
-            status.detail = Some(reason);
-        }
+    match answer.value.map(|certificate| pem::write("CERTIFICATE", &certificate)).transpose() {
+        Ok(text) => output_file::write(&mut status, &file, text, Readers::Anybody),
+        Err(error) => output_file::fail(&mut status, &file, &std::io::Error::other(error)),
     }
     context.end(&Reply::CertificateRead(status, file))
 }

@@ -3,7 +3,8 @@
 use std::path::PathBuf;
 
 use super::import_export::AES_KEY_ADVICE;
-use crate::files::write_file::{Readers, write_file};
+use super::output_file;
+use crate::files::write_file::Readers;
 use crate::tools::key_mgmt_util::console::Context;
 use crate::tools::key_mgmt_util::language::{
     AES_KEY, Arguments, Command, EC_PAIR, Example, FileContent, Flag, Group, LOGIN, Rejection,
@@ -182,13 +183,8 @@ fn run(
     let vector = arguments.get(&VECTOR);
     let answer = context.begin().wrap_on_host(direction, key, vector.as_deref(), &input.content);
     let mut status = answer.status;
-    if let Some(result) = &answer.value {
-        let readers = if direction == HostWrap::Wrap { Readers::Anybody } else { Readers::Owner };
-        if let Err(error) = write_file(&file, result, readers) {
-            status.code = ReturnCode::WRITE_OUTPUT_FILE;
-            status.detail = Some(format!("{}: {error}", file.display()));
-        }
-    }
+    let readers = if direction == HostWrap::Wrap { Readers::Anybody } else { Readers::Owner };
+    output_file::write(&mut status, &file, answer.value.as_deref(), readers);
     let code = status.code;
     let result = answer.value;
     context.show(&Reply::HostWrapped(HostWrapped { direction, pkcs8, status, result, file }));

@@ -6,6 +6,7 @@ use zeroize::Zeroizing;
 
 use super::finish;
 use super::new_key_flags;
+use super::output_file;
 use crate::files::write_file::{NewFile, Readers};
 use crate::tools::key_mgmt_util::console::Context;
 use crate::tools::key_mgmt_util::language::{Arguments, FileContent, Flag, Usage, read};
@@ -129,21 +130,9 @@ pub fn export(
         });
         match result {
             Ok(()) => written = true,
-            Err(error) => {
-                status.code = ReturnCode::WRITE_OUTPUT_FILE;
-                status.detail = Some(format!("{}: {error}", file.display()));
-            }
+            Err(error) => output_file::fail(&mut status, &file, &error),
         }
     }
-    let code = status.code;
-    context.show(&Reply::KeyExported(Exported {
-        class,
-        step,
-        on_host,
-        status,
-        file,
-        opened,
-        written,
-    }));
-    Ok(code)
+    let exported = Exported { class, step, on_host, status, file, opened, written };
+    context.end(&Reply::KeyExported(exported))
 }

@@ -5,7 +5,8 @@ use std::path::PathBuf;
 use super::finish;
 use super::key_flags::OBJECT;
 use super::new_key_flags::{MINIMUM_SERVERS, TIMEOUT};
-use crate::files::write_file::{Readers, write_file};
+use super::output_file;
+use crate::files::write_file::Readers;
 use crate::tools::key_mgmt_util::console::Context;
 use crate::tools::key_mgmt_util::language::{
     AES_KEY, Arguments, Command, Ending, Example, FileContent, Flag, Group, LOGIN, Usage, read,
@@ -79,11 +80,6 @@ fn extract(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCod
     let file = arguments.required(&OUTPUT)?;
     let answer = context.begin().extract_masked_object(arguments.required(&OBJECT)?);
     let mut status = answer.status;
-    if let Some(masked) = answer.value
-        && let Err(error) = write_file(&file, &masked, Readers::Anybody)
-    {
-        status.code = ReturnCode::WRITE_OUTPUT_FILE;
-        status.detail = Some(format!("{}: {error}", file.display()));
-    }
+    output_file::write(&mut status, &file, answer.value, Readers::Anybody);
     context.end(&Reply::MaskedObjectExtracted(status, file))
 }

@@ -35,6 +35,7 @@ mod login_status;
 mod logout_hsm;
 mod masked_object;
 mod new_key_flags;
+mod output_file;
 mod set_attribute;
 mod sign;
 mod tokens;

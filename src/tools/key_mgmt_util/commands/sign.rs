@@ -3,7 +3,8 @@
 use std::path::PathBuf;
 
 use super::key_flags;
-use crate::files::write_file::{Readers, write_file};
+use super::output_file;
+use crate::files::write_file::Readers;
 use crate::tools::key_mgmt_util::console::Context;
 use crate::tools::key_mgmt_util::language::{
     Arguments, Choices, Command, EC_PAIR, Example, FileContent, Flag, Group, LOGIN, Usage, read,
@@ -137,19 +138,12 @@ fn run_sign(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCo
     let file = arguments.required(&OUTPUT)?;
     let key = arguments.required(&PRIVATE_KEY)?;
     if let Err(status) = read_key_type(context, key) {
-        let code = status.code;
-        context.show(&Reply::Signed(status, file));
-        return Ok(code);
+        return context.end(&Reply::Signed(status, file));
     }
     let answer = context.begin().sign(key, mechanism, &message.content);
     let mut status = answer.status;
     say_if_lost(context, status.code);
-    if let Some(signature) = &answer.value
-        && let Err(error) = write_file(&file, signature, Readers::Anybody)
-    {
-        status.code = ReturnCode::WRITE_OUTPUT_FILE;
-        status.detail = Some(format!("{}: {error}", file.display()));
-    }
+    output_file::write(&mut status, &file, answer.value, Readers::Anybody);
     context.end(&Reply::Signed(status, file))
 }
 

@@ -147,7 +147,6 @@ fn get(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     };
     let mut hsm = context.begin();
     let answer = hsm.get_token(&request);
-    let code = answer.status.code;
     if let Some(issued) = &answer.value
         && let Err(error) = new.write(&issued.record).and_then(|()| new.commit())
     {
@@ -155,8 +154,7 @@ fn get(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         hsm.delete_tokens(DeleteTokens::These(&issued.record));
         return Ok(file_not_opened(context, file, &error));
     }
-    context.show(&Reply::TokenIssued(answer));
-    Ok(code)
+    context.end(&Reply::TokenIssued(answer))
 }
 
 fn file_not_opened(context: &mut Context<'_>, file: PathBuf, error: &io::Error) -> ReturnCode {

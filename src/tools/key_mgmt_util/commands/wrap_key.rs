@@ -4,6 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::key_flags;
+use super::output_file;
 use crate::files::write_file::{NewFile, Readers, is_same_file};
 use crate::tools::key_mgmt_util::console::Context;
 use crate::tools::key_mgmt_util::language::{
@@ -220,8 +221,7 @@ fn wrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, 
         length = wrapped.length;
         let vector = wrapped.drawn_vector.as_deref().zip(vector_file.as_deref());
         if let Err((file, error)) = write_wrapped(&file, &wrapped.file, vector) {
-            status.code = ReturnCode::WRITE_OUTPUT_FILE;
-            status.detail = Some(format!("{}: {error}", file.display()));
+            output_file::fail(&mut status, file, &error);
         }
     }
     if status.code.is_success() {

@@ -1,0 +1,20 @@
+//! The file to which a command writes its result.
+
+use std::io;
+use std::path::Path;
+
+use crate::files::write_file::{Readers, write_file};
+use hsm::Status;
+use hsm::return_code::ReturnCode;
+
+/// Writes a result, if the request has one. If that fails, so does the request.
+pub fn write(status: &mut Status, file: &Path, result: Option<impl AsRef<[u8]>>, readers: Readers) {
+    if let Some(Err(error)) = result.map(|content| write_file(file, content.as_ref(), readers)) {
+        fail(status, file, &error);
+    }
+}
+
+pub fn fail(status: &mut Status, file: &Path, error: &io::Error) {
+    status.code = ReturnCode::WRITE_OUTPUT_FILE;
+    status.detail = Some(format!("{}: {error}", file.display()));
+}
