@@ -1,14 +1,8 @@
 //! `user change-mfa`: gives users a second factor, a key with which they sign each login.
 
-use std::path::PathBuf;
-
-use clap::{Args, Subcommand};
-
+use super::prelude::*;
 use super::{NamedUser, Role};
-use crate::tools::cloudhsm_cli::answer::{CommandResult, Failure, success};
-use crate::tools::cloudhsm_cli::context::Context;
 use hsm::QuorumKey;
-use hsm::fault::Operation;
 use hsm::user::{LoginType, User};
 
 #[derive(Subcommand)]

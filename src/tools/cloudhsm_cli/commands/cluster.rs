@@ -1,12 +1,7 @@
 //! `cluster activate` and `cluster hsm-info`.
 
-use clap::Subcommand;
-use serde::Serialize;
-
 use super::mtls::Mtls;
-use crate::tools::cloudhsm_cli::answer::{CommandResult, Failure, success};
-use crate::tools::cloudhsm_cli::context::Context;
-use hsm::fault::Operation;
+use super::prelude::*;
 use hsm::information::FipsState;
 use hsm::user::{LoginType, UserType};
 use hsm::{HsmInformation, HsmType};

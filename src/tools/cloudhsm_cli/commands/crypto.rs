@@ -1,14 +1,9 @@
 //! `crypto sign` and `crypto verify`.
 
-use std::path::PathBuf;
-
-use clap::{Args, Subcommand, ValueEnum};
-
 use super::hash_function::{HashFunction, Mgf};
+use super::prelude::*;
 use super::signed_data::{Data, Request, Signature};
 use super::whole_message::{Approval, MlDsaOptions, WholeMessage};
-use crate::tools::cloudhsm_cli::answer::{CommandResult, Failure};
-use crate::tools::cloudhsm_cli::context::Context;
 use hsm::crypto::signed_hash::HashScheme;
 use hsm::{MessageScheme, SignatureScheme};
 

@@ -1,14 +1,10 @@
 //! `login` and `logout`, and the login of a single command.
 
 use std::env;
-use std::path::PathBuf;
 
-use clap::{Args, Subcommand, ValueEnum};
-
+use super::prelude::*;
 use super::{NamedUser, Role};
-use crate::tools::cloudhsm_cli::answer::{CommandResult, Failure, success};
 use crate::tools::cloudhsm_cli::connection::Connection;
-use crate::tools::cloudhsm_cli::context::Context;
 
 #[derive(Args)]
 pub struct Login {

@@ -8,6 +8,7 @@ mod key;
 mod listed_user;
 mod login;
 mod mtls;
+mod prelude;
 mod quorum;
 mod registration;
 mod replicate;

@@ -1,15 +1,8 @@
 //! `cluster mtls`: manages the trust anchors of mutual TLS, and its enforcement.
 
-use std::path::PathBuf;
-
-use clap::{Subcommand, ValueEnum};
-use serde::Serialize;
-
-use crate::tools::cloudhsm_cli::answer::{CommandResult, Failure, done, success};
-use crate::tools::cloudhsm_cli::context::Context;
+use super::prelude::*;
 use cluster_setup::text::utf8;
 use hsm::TrustAnchor;
-use hsm::fault::Operation;
 
 #[derive(Subcommand)]
 pub enum Mtls {

@@ -1,14 +1,7 @@
 //! `quorum token-sign`.
 
-use std::path::PathBuf;
-
-use clap::{Args, Subcommand, ValueEnum};
-use serde::Serialize;
-
-use crate::tools::cloudhsm_cli::answer::{CommandResult, Failure, reference, success};
-use crate::tools::cloudhsm_cli::context::Context;
+use super::prelude::*;
 use crate::tools::cloudhsm_cli::quorum_file::{QuorumFile, RegistrationFile};
-use hsm::fault::Operation;
 use hsm::names::Handle;
 use hsm::token::{Service, WHOLE_CLUSTER};
 use hsm::{DeleteTokens, GetToken, HsmType, Token, TokenInfo};

@@ -1,14 +1,8 @@
 //! `user change-quorum`: users register the public keys with which they approve operations.
 
-use std::path::PathBuf;
-
-use clap::Subcommand;
-
+use super::prelude::*;
 use super::{NamedUser, Role};
-use crate::tools::cloudhsm_cli::answer::{CommandResult, Failure, success};
-use crate::tools::cloudhsm_cli::context::Context;
 use crate::tools::cloudhsm_cli::quorum_file::{RegistrationFile, SignedMessage};
-use hsm::fault::Operation;
 use hsm::quorum_key::QuorumKey;
 
 #[derive(Subcommand)]

@@ -1,16 +1,11 @@
 //! `key replicate` and `user replicate`: copy to a cluster that was made from a copy of this one.
 
-use clap::Args;
-use serde::Serialize;
-
 use super::Role;
 use super::listed_user::ListedUser;
-use crate::tools::cloudhsm_cli::answer::{CommandResult, Failure, success};
+use super::prelude::*;
 use crate::tools::cloudhsm_cli::connection::Connection;
-use crate::tools::cloudhsm_cli::context::Context;
 use crate::tools::cloudhsm_cli::described_key::DescribedKey;
 use client::request;
-use hsm::fault::Operation;
 use hsm::{Reason, Status};
 
 /// The clusters between which a command copies.

@@ -1,17 +1,11 @@
 //! Signatures in all schemes: the options for data and signatures, the check of the key, and the
 //! requests.
 
-use std::path::PathBuf;
-
 use base64ct::{Base64, Encoding};
-use clap::Args;
-use serde::Serialize;
 
-use crate::tools::cloudhsm_cli::answer::{CommandResult, Failure, done, reference, success};
-use crate::tools::cloudhsm_cli::context::Context;
+use super::prelude::*;
 use hsm::attribute::Attribute;
 use hsm::crypto::signed_hash::HashScheme;
-use hsm::fault::Operation;
 use hsm::key::{Class, Key, KeyType};
 use hsm::{MessageScheme, SignatureScheme};
 

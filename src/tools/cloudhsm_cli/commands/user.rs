@@ -1,18 +1,13 @@
 //! `user list`, `create`, `delete`, `change-password` and `change-quorum`.
 
-use std::path::PathBuf;
-
-use clap::{ArgAction, Args, Subcommand};
-use serde::Serialize;
+use clap::ArgAction;
 
 use super::change_mfa::ChangeMfa;
 use super::listed_user::ListedUser;
+use super::prelude::*;
 use super::registration::Registration;
 use super::replicate::ReplicateUser;
 use super::{NamedUser, Role};
-use crate::tools::cloudhsm_cli::answer::{CommandResult, Failure, success};
-use crate::tools::cloudhsm_cli::context::Context;
-use hsm::fault::Operation;
 use hsm::return_code::ReturnCode;
 use hsm::user::{LoginType, MAX_NAME_LENGTH, User, UserType};
 use hsm::{Answer, Status};

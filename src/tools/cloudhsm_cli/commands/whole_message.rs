@@ -1,12 +1,7 @@
 //! Signatures of whole messages: Ed25519 and ML-DSA.
 
-use std::path::PathBuf;
-
-use clap::{Args, ValueEnum};
-
+use super::prelude::*;
 use super::signed_data::{Data, Request};
-use crate::tools::cloudhsm_cli::answer::Failure;
-use crate::tools::cloudhsm_cli::context::Context;
 use client::MAX_AT_ONCE;
 use hsm::{MessageScheme, SignatureScheme};
 

@@ -2,16 +2,12 @@
 
 use std::path::Path;
 
+use super::prelude::*;
 use crate::files::write_file::{Readers, write_file};
-use crate::shell::tool::Outcome;
-use crate::shell::words::Word;
-use crate::tools::cloudhsm_mgmt_util::command::{Command, Mode};
-use crate::tools::cloudhsm_mgmt_util::context::Context;
 use crate::tools::cloudhsm_mgmt_util::read_file::read_file;
 use cluster_setup::text::utf8;
 use hsm::Answer;
 use hsm::crypto::pem;
-use hsm::return_code::ReturnCode;
 
 pub static GET: Command = Command {
     mode: Mode::Server,

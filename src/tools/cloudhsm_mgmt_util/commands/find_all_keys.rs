@@ -1,10 +1,9 @@
 //! `findAllKeys`.
 
-use crate::tools::cloudhsm_mgmt_util::command::Command;
+use super::prelude::*;
 use crate::tools::hexadecimal;
 use hsm::FoundKeys;
-use hsm::fault::Operation;
-use hsm::names::{Handle, UserId};
+use hsm::names::UserId;
 
 pub static COMMAND: Command = Command {
     operation: Operation::Find,

@@ -1,14 +1,11 @@
 //! `getAttribute` and `listAttributes`.
 
-use crate::shell::tool::Outcome;
+use super::prelude::*;
 use crate::shell::visible::visible;
-use crate::tools::cloudhsm_mgmt_util::command::Command;
 use crate::tools::cloudhsm_mgmt_util::wording::Wording;
 use crate::tools::hexadecimal;
 use hsm::AttributeDump;
 use hsm::attribute::{ALL_ATTRIBUTES, ATTRIBUTES, Attribute, AttributeValue};
-use hsm::names::Handle;
-use hsm::return_code::ReturnCode;
 
 pub static GET: Command = Command::new(
     "getAttribute",

@@ -1,10 +1,7 @@
 //! `info` and `getClusterInfo`.
 
-use crate::shell::tool::Outcome;
-use crate::tools::cloudhsm_mgmt_util::command::{Command, Mode};
-use crate::tools::cloudhsm_mgmt_util::context::Context;
+use super::prelude::*;
 use crate::tools::cloudhsm_mgmt_util::wording::Wording;
-use hsm::return_code::ReturnCode;
 
 const TITLES: &str = "Id     \tName   \t\t\tHostname       \t Port  \tState  \t        Partition      \t \
                       LoginState\n";

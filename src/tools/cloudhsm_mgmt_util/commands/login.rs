@@ -1,14 +1,9 @@
 //! `loginHSM`, `logoutHSM` and `enable_e2e`.
 
-use crate::shell::tool::Outcome;
-use crate::shell::words::Word;
-use crate::tools::cloudhsm_mgmt_util::command::Command;
-use crate::tools::cloudhsm_mgmt_util::context::Context;
+use super::prelude::*;
 use crate::tools::cloudhsm_mgmt_util::second_factor;
 use crate::tools::cloudhsm_mgmt_util::wording::without_certificate;
 use hsm::Attempt;
-use hsm::fault::Operation;
-use hsm::return_code::ReturnCode;
 use hsm::user::LoginType;
 
 pub static LOG_IN: Command = Command {

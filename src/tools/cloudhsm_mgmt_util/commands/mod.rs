@@ -8,6 +8,7 @@ mod get_key_info;
 mod info;
 mod list_users;
 mod login;
+mod prelude;
 mod quorum;
 mod server;
 mod set_attribute;

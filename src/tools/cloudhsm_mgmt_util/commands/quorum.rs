@@ -2,15 +2,11 @@
 
 use std::path::Path;
 
-use crate::shell::tool::Outcome;
-use crate::shell::words::Word;
-use crate::tools::cloudhsm_mgmt_util::command::Command;
+use super::prelude::*;
 use crate::tools::cloudhsm_mgmt_util::commands::login::login_type;
-use crate::tools::cloudhsm_mgmt_util::context::Context;
 use crate::tools::cloudhsm_mgmt_util::read_file::read_file;
 use cluster_setup::key_file::read_public_key;
 use hsm::QuorumKey;
-use hsm::fault::Operation;
 use hsm::token::Service;
 
 /// The longest token that a user signs to register a key, in bytes.

@@ -1,9 +1,7 @@
 //! `server`, `exit` and `quit`.
 
-use crate::shell::tool::Outcome;
-use crate::tools::cloudhsm_mgmt_util::command::{Command, Mode};
+use super::prelude::*;
 use crate::tools::cloudhsm_mgmt_util::servers::is_unencrypted;
-use hsm::return_code::ReturnCode;
 
 pub static SERVER: Command = Command {
     mode: Mode::Global,

@@ -1,9 +1,6 @@
 //! `shareKey`.
 
-use crate::shell::tool::Outcome;
-use crate::tools::cloudhsm_mgmt_util::command::Command;
-use hsm::fault::Operation;
-use hsm::names::Handle;
+use super::prelude::*;
 
 pub static COMMAND: Command = Command {
     operation: Operation::Set,

@@ -1,10 +1,7 @@
 //! `syncKey` and `syncUser`: copy a key or a user to another server.
 
-use crate::shell::words::Word;
-use crate::tools::cloudhsm_mgmt_util::command::{Command, Mode};
-use crate::tools::cloudhsm_mgmt_util::context::Context;
-use hsm::fault::Operation;
-use hsm::names::{Handle, NodeId, UserId};
+use super::prelude::*;
+use hsm::names::{NodeId, UserId};
 
 /// The cluster copies keys to all servers by itself, so this only checks that the key exists.
 pub static KEY: Command = Command {

@@ -3,15 +3,10 @@
 use std::io;
 use std::path::Path;
 
+use super::prelude::*;
 use crate::files::write_file::{NewFile, Readers};
-use crate::shell::tool::Outcome;
 use crate::tools::approvals::{self, Approvals};
-use crate::tools::cloudhsm_mgmt_util::command::Command;
 use crate::tools::cloudhsm_mgmt_util::commands::quorum::service;
-use crate::tools::cloudhsm_mgmt_util::context::Context;
-use hsm::fault::Operation;
-use hsm::names::Handle;
-use hsm::return_code::ReturnCode;
 use hsm::{DeleteTokens, GetToken, TokenInfo};
 
 pub static GET: Command = Command {

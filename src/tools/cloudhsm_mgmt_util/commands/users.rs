@@ -1,14 +1,9 @@
 //! `createUser`, `changePswd`, `deleteUser`, `unlockUser` and `getUserInfo`.
 
-use crate::shell::tool::Outcome;
-use crate::shell::words::Word;
-use crate::tools::cloudhsm_mgmt_util::command::Command;
+use super::prelude::*;
 use crate::tools::cloudhsm_mgmt_util::commands::login::login_type;
-use crate::tools::cloudhsm_mgmt_util::context::Context;
 use crate::tools::cloudhsm_mgmt_util::second_factor;
 use hsm::Credentials;
-use hsm::fault::Operation;
-use hsm::return_code::ReturnCode;
 use hsm::user::{LoginType, UserType};
 
 pub static CREATE: Command = Command {

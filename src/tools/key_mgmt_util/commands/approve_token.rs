@@ -1,15 +1,8 @@
 //! `approveToken`: sends the signed tokens that a template names to the HSM.
 
-use std::path::PathBuf;
-
+use super::prelude::*;
 use crate::tools::approvals::{self, Approvals};
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    Arguments, Command, Example, Flag, GUARDED_PAIR, Group, LOGIN, TOKEN, Usage, read,
-};
-use crate::tools::key_mgmt_util::reply::Reply;
-use hsm::fault::Operation;
-use hsm::return_code::ReturnCode;
+use crate::tools::key_mgmt_util::language::{GUARDED_PAIR, TOKEN};
 
 static TEMPLATE: Flag<PathBuf> = Flag::required(
     "-af",

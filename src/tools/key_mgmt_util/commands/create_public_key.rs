@@ -2,15 +2,9 @@
 
 use super::finish;
 use super::new_key_flags::{self, LABEL, MINIMUM_SERVERS, SESSION, TIMEOUT};
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    Arguments, Command, Example, Flag, Group, LOGIN, Usage, read,
-};
-use crate::tools::key_mgmt_util::reply::{Maker, Reply};
+use super::prelude::*;
 use hsm::crypto::asymmetric::PublicKey;
-use hsm::fault::Operation;
 use hsm::names::KeyId;
-use hsm::return_code::ReturnCode;
 
 static MODULUS: Flag<Vec<u8>> = Flag::required(
     "-m",

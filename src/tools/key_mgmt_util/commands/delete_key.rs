@@ -1,14 +1,7 @@
 //! `deleteKey`.
 
 use super::key_flags;
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    AES_KEY, Arguments, Command, Example, Flag, Group, LOGIN, Usage,
-};
-use crate::tools::key_mgmt_util::reply::Reply;
-use hsm::fault::Operation;
-use hsm::names::Handle;
-use hsm::return_code::ReturnCode;
+use super::prelude::*;
 
 static KEY: Flag<Handle> = key_flags::KEY.explained(&["Handle of the key to delete"]);
 

@@ -1,11 +1,6 @@
 //! `Error2String`.
 
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    Arguments, Command, Example, Flag, Group, Rejection, Usage, read,
-};
-use crate::tools::key_mgmt_util::reply::Reply;
-use hsm::return_code::ReturnCode;
+use super::prelude::*;
 
 static CODE: Flag<ReturnCode> = Flag::required(
     "-r",

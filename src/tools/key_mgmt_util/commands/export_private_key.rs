@@ -4,15 +4,9 @@ use zeroize::Zeroizing;
 
 use super::import_export::{HOST_UNWRAPPING_KEY, KEY_FILE, MECHANISM, export};
 use super::key_flags::{self, EXPORT_KEY};
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    Arguments, Command, EC_PAIR, Ending, Example, Flag, Group, LOGIN, Usage,
-};
+use super::prelude::*;
 use hsm::crypto::pem;
-use hsm::fault::Operation;
 use hsm::key::Class;
-use hsm::names::Handle;
-use hsm::return_code::ReturnCode;
 
 static KEY: Flag<Handle> =
     key_flags::KEY.explained(&["Handle of the private key"]).class(Class::Private);

@@ -1,20 +1,13 @@
 //! `exportPubKey`.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use super::import_export::KEY_FILE;
 use super::key_flags;
+use super::prelude::*;
 use crate::files::write_file::{NewFile, Readers};
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    Arguments, Command, EC_PAIR, Ending, Example, Flag, Group, LOGIN, Usage,
-};
-use crate::tools::key_mgmt_util::reply::Reply;
 use hsm::crypto::pem;
-use hsm::fault::Operation;
 use hsm::key::Class;
-use hsm::names::Handle;
-use hsm::return_code::ReturnCode;
 
 static KEY: Flag<Handle> =
     key_flags::KEY.explained(&["Handle of the public key"]).class(Class::Public);

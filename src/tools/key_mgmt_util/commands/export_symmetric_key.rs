@@ -2,14 +2,8 @@
 
 use super::import_export::{HOST_UNWRAPPING_KEY, KEY_FILE, MECHANISM, export};
 use super::key_flags;
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    AES_KEY, Arguments, Command, Ending, Example, Flag, Group, LOGIN, Usage, read,
-};
-use hsm::fault::Operation;
+use super::prelude::*;
 use hsm::key::Class;
-use hsm::names::Handle;
-use hsm::return_code::ReturnCode;
 
 static KEY: Flag<Handle> = Flag::required(
     "-k",

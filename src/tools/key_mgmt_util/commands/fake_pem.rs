@@ -1,21 +1,17 @@
 //! `getCaviumPrivKey` and `IsValidKeyHandlefile`.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use super::import_export::KEY_FILE;
 use super::key_flags;
+use super::prelude::*;
 use crate::files::write_file::{NewFile, Readers};
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    Arguments, Command, Example, Flag, Group, LOGIN, RSA_PAIR, Rejection, Usage, read,
-};
-use crate::tools::key_mgmt_util::reply::{FakePem, Reply, ValidHandle};
+use crate::tools::key_mgmt_util::language::RSA_PAIR;
+use crate::tools::key_mgmt_util::reply::{FakePem, ValidHandle};
 use hsm::attribute::{Attribute, AttributeValue};
 use hsm::crypto::curve;
 use hsm::crypto::fake_pem::{self, Examined};
 use hsm::key::{Class, KeyType};
-use hsm::names::Handle;
-use hsm::return_code::ReturnCode;
 use hsm::{AttributeDump, FindKey};
 
 /// The handle is a number in C's notation.

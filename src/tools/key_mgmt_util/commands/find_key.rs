@@ -1,19 +1,13 @@
 //! `findKey`.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use super::new_key_flags::{self, KEY_TYPES};
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    AES_KEY, Arguments, Command, EC_PAIR, Example, Flag, Group, LOGIN, Rejection, UnreadableFile,
-    Usage, ValueHint, read,
-};
-use crate::tools::key_mgmt_util::reply::Reply;
+use super::prelude::*;
+use crate::tools::key_mgmt_util::language::{UnreadableFile, ValueHint};
 use cluster_setup::text::utf8;
 use hsm::FindKey;
-use hsm::fault::Operation;
 use hsm::names::UserId;
-use hsm::return_code::ReturnCode;
 
 static CLASS: Flag<u32> =
     Flag::optional("-c", "<key class>", &["Class of the keys:"], read::integer)

@@ -1,13 +1,6 @@
 //! `findSingleKey`.
 
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    AES_KEY, Arguments, Command, Example, Flag, Group, LOGIN, Usage, read,
-};
-use crate::tools::key_mgmt_util::reply::Reply;
-use hsm::fault::Operation;
-use hsm::names::Handle;
-use hsm::return_code::ReturnCode;
+use super::prelude::*;
 
 /// Required, but if it is missing, the help is shown without a message.
 static KEY: Flag<Handle> =

@@ -2,12 +2,8 @@
 //! enough nodes have the keys, and deletes them if they don't.
 
 use super::new_key_flags::{ATTEST, MINIMUM_SERVERS, TIMEOUT};
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::Arguments;
-use crate::tools::key_mgmt_util::reply::{KeyMade, Maker, PairMaker, Polled, PolledKey, Reply};
-use hsm::fault::Operation;
-use hsm::names::Handle;
-use hsm::return_code::ReturnCode;
+use super::prelude::*;
+use crate::tools::key_mgmt_util::reply::{KeyMade, PairMaker, Polled, PolledKey};
 use hsm::{Answer, KeyPair, Status};
 
 /// Shows a new pair with its attestation, and waits until enough nodes have it. Returns the code of

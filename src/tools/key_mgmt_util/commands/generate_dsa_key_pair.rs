@@ -2,15 +2,10 @@
 
 use super::finish;
 use super::new_key_flags::{self, ATTEST, ID, LABEL, M_VALUE, NON_EXTRACTABLE, SESSION, USERS};
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    Arguments, Command, Complaint, Example, Flag, Group, LOGIN, PartitionQuery, Rejection, Usage,
-    read,
-};
+use super::prelude::*;
+use crate::tools::key_mgmt_util::language::{Complaint, PartitionQuery};
 use crate::tools::key_mgmt_util::reply::PairMaker;
-use hsm::fault::Operation;
 use hsm::names::MAX_CLUSTER_SIZE;
-use hsm::return_code::ReturnCode;
 use hsm::{GenerateDsaKeyPair, dsa_modulus_allowed};
 
 static MODULUS: Flag<u32> = Flag::required(

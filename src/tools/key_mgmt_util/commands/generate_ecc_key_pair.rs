@@ -3,15 +3,10 @@
 use super::finish;
 use super::new_key_flags::{self, ATTEST, ID, LABEL, M_VALUE, MINIMUM_SERVERS, NON_EXTRACTABLE};
 use super::new_key_flags::{SESSION, TIMEOUT, USERS};
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    Arguments, Command, EC_PAIR, Ending, Example, Flag, Group, LOGIN, Usage, read,
-};
+use super::prelude::*;
 use crate::tools::key_mgmt_util::reply::PairMaker;
 use hsm::GenerateEccKeyPair;
 use hsm::crypto::curve::Curve;
-use hsm::fault::Operation;
-use hsm::return_code::ReturnCode;
 use hsm::settings::Vendor;
 
 static CURVE: Flag<&'static Curve> = Flag::required(

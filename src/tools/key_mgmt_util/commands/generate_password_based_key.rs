@@ -3,15 +3,9 @@
 use super::finish;
 use super::new_key_flags::{self, ATTEST, ID, LABEL_WITH_BLANK, MINIMUM_SERVERS, NON_EXTRACTABLE};
 use super::new_key_flags::{M_VALUE_UNEXPLAINED, SESSION, TIMEOUT, USERS};
+use super::prelude::*;
 use crate::shell::words::Word;
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    Arguments, Command, Example, Flag, Group, LOGIN, Usage, read,
-};
-use crate::tools::key_mgmt_util::reply::{Maker, Reply};
 use hsm::GeneratePasswordBasedKey;
-use hsm::fault::Operation;
-use hsm::return_code::ReturnCode;
 
 static PASSWORD: Flag<Word> = Flag::required(
     "-p",

@@ -3,15 +3,10 @@
 use super::finish;
 use super::new_key_flags::{self, ATTEST, ID, LABEL, MINIMUM_SERVERS, NON_EXTRACTABLE};
 use super::new_key_flags::{SESSION, TIMEOUT, USERS};
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    Arguments, Command, Example, Flag, Group, LOGIN, Message, PartitionQuery, RSA_PAIR, Rejection,
-    Usage, read,
-};
-use crate::tools::key_mgmt_util::reply::{PairMaker, Reply};
-use hsm::fault::Operation;
+use super::prelude::*;
+use crate::tools::key_mgmt_util::language::{Message, PartitionQuery, RSA_PAIR};
+use crate::tools::key_mgmt_util::reply::PairMaker;
 use hsm::names::MAX_USERS_SHARED;
-use hsm::return_code::ReturnCode;
 use hsm::{GenerateRsaKeyPair, rsa_modulus_allowed};
 
 /// The maximum number of digits in an exponent, including leading zeros.

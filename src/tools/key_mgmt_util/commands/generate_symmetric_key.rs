@@ -6,16 +6,10 @@ use super::new_key_flags::{
     SYMMETRIC_KEY_TYPE,
 };
 use super::new_key_flags::{SESSION, TIMEOUT, USERS, WRAP_WITH_TRUSTED};
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    AES_KEY, Arguments, Command, Ending, Example, Flag, Group, LOGIN, Usage, read,
-};
-use crate::tools::key_mgmt_util::reply::{Maker, Reply};
+use super::prelude::*;
 use hsm::GenerateSymmetricKey;
-use hsm::fault::Operation;
 use hsm::information::FipsState;
 use hsm::key::KeyType;
-use hsm::return_code::ReturnCode;
 
 static SIZE: Flag<u32> = Flag::required(
     "-s",

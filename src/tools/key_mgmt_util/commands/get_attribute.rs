@@ -1,19 +1,13 @@
 //! `getAttribute`.
 
-use std::path::PathBuf;
-
 use super::key_flags;
 use super::new_key_flags::ATTEST_ONCE;
+use super::prelude::*;
 use crate::files::write_file::{Readers, write_file};
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    Arguments, Command, EC_PAIR, Ending, Example, Flag, Group, LOGIN, Usage, ValueHint, read,
-};
-use crate::tools::key_mgmt_util::reply::{AttributesRead, Reply};
+use crate::tools::key_mgmt_util::language::ValueHint;
+use crate::tools::key_mgmt_util::reply::AttributesRead;
 use hsm::attestation::attested_code;
 use hsm::attribute::AttributeNumber;
-use hsm::names::Handle;
-use hsm::return_code::ReturnCode;
 
 static OBJECT: Flag<Handle> = key_flags::OBJECT.shown_as("<object Handle>");
 

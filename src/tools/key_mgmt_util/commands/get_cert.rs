@@ -1,16 +1,9 @@
 //! `getCert`.
 
-use std::path::PathBuf;
-
 use super::output_file;
+use super::prelude::*;
 use crate::files::write_file::Readers;
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    Arguments, Choices, Command, Ending, Example, Flag, Group, LOGIN, Usage, read,
-};
-use crate::tools::key_mgmt_util::reply::Reply;
 use hsm::crypto::pem;
-use hsm::return_code::ReturnCode;
 
 static FILE: Flag<PathBuf> = Flag::required(
     "-f",

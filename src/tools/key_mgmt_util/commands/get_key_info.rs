@@ -1,12 +1,7 @@
 //! `getKeyInfo`.
 
 use super::key_flags::KEY;
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    Arguments, Command, Ending, Example, Group, LOGIN, Usage,
-};
-use crate::tools::key_mgmt_util::reply::Reply;
-use hsm::return_code::ReturnCode;
+use super::prelude::*;
 
 pub static COMMAND: Command = Command {
     names: &["getKeyInfo"],

@@ -1,20 +1,11 @@
 //! `aesWrapUnwrap` and `aesUnwrapPkcs8Buffer`.
 
-use std::path::PathBuf;
-
 use super::import_export::AES_KEY_ADVICE;
 use super::output_file;
+use super::prelude::*;
 use crate::files::write_file::Readers;
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    AES_KEY, Arguments, Command, EC_PAIR, Example, FileContent, Flag, Group, LOGIN, Rejection,
-    Usage, read,
-};
-use crate::tools::key_mgmt_util::reply::{HostWrapped, Reply};
+use crate::tools::key_mgmt_util::reply::HostWrapped;
 use hsm::HostWrap;
-use hsm::fault::Operation;
-use hsm::names::Handle;
-use hsm::return_code::ReturnCode;
 
 /// The longest file that is wrapped or unwrapped, in bytes.
 const MAX_LENGTH: usize = 4096;

@@ -1,20 +1,13 @@
 //! The flags and steps that the imports and exports of secret material share.
 
-use std::path::PathBuf;
-
 use zeroize::Zeroizing;
 
-use super::finish;
-use super::new_key_flags;
-use super::output_file;
+use super::prelude::*;
+use super::{finish, new_key_flags, output_file};
 use crate::files::write_file::{NewFile, Readers};
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{Arguments, FileContent, Flag, Usage, read};
-use crate::tools::key_mgmt_util::reply::{Exported, Maker, Reply};
+use crate::tools::key_mgmt_util::reply::Exported;
 use hsm::attribute::{Attribute, AttributeValue};
 use hsm::key::Class;
-use hsm::names::Handle;
-use hsm::return_code::ReturnCode;
 use hsm::{AttributeDump, ImportKey, Incoming};
 
 /// Advice for a user who left the AES key out, where the HSM's own key can't be used.

@@ -1,24 +1,16 @@
 //! `importPrivateKey`.
 
-use std::path::PathBuf;
-
 use super::import_export::{HOST_KEY, host_key, import};
 use super::key_flags;
 use super::new_key_flags::{
     self, ATTEST_ONCE, ID, LABEL, M_VALUE, MINIMUM_SERVERS, SESSION, TIMEOUT, USERS,
 };
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    Arguments, Command, EC_PAIR, Example, Flag, Group, LOGIN, Usage, read,
-};
-use crate::tools::key_mgmt_util::reply::{Maker, Reply, UnreadableKey};
+use super::prelude::*;
+use crate::tools::key_mgmt_util::reply::UnreadableKey;
 use cluster_setup::key_file::read_private_key;
 use hsm::Incoming;
 use hsm::crypto::asymmetric::PrivateKey;
 use hsm::crypto::fake_pem::{self, Examined};
-use hsm::fault::Operation;
-use hsm::names::Handle;
-use hsm::return_code::ReturnCode;
 
 /// The file is opened only after `-wk` has been checked.
 static FILE: Flag<PathBuf> = Flag::required(

@@ -2,15 +2,10 @@
 
 use super::finish;
 use super::new_key_flags::{self, ID, LABEL, MINIMUM_SERVERS, SESSION, TIMEOUT};
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    Arguments, Command, EC_PAIR, Example, FileContent, Flag, Group, LOGIN, Usage, Words, read,
-};
-use crate::tools::key_mgmt_util::reply::{Maker, Reply, UnreadableKey};
+use super::prelude::*;
+use crate::tools::key_mgmt_util::reply::UnreadableKey;
 use cluster_setup::key_file::read_public_key;
 use hsm::crypto::asymmetric::PublicKey;
-use hsm::fault::Operation;
-use hsm::return_code::ReturnCode;
 
 static FILE: Flag<FileContent> = Flag::required(
     "-f",

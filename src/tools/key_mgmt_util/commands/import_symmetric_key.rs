@@ -8,16 +8,10 @@ use super::new_key_flags::{
     self, ATTEST_ONCE, ID, LABEL, M_VALUE_UNEXPLAINED, MINIMUM_SERVERS, SESSION,
     SYMMETRIC_KEY_TYPE, TIMEOUT, USERS,
 };
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    AES_KEY, Arguments, Command, Example, FileContent, Flag, Group, LOGIN, Usage, read,
-};
-use crate::tools::key_mgmt_util::reply::Maker;
+use super::prelude::*;
 use hsm::Incoming;
-use hsm::fault::Operation;
 use hsm::information::FipsState;
 use hsm::key::KeyType;
-use hsm::return_code::ReturnCode;
 
 static FILE: Flag<FileContent> = Flag::required(
     "-f",

@@ -1,7 +1,6 @@
 //! The flags that name a key. Commands change their words where the client has others.
 
-use crate::tools::key_mgmt_util::language::{Flag, read};
-use hsm::names::Handle;
+use super::prelude::*;
 
 /// Advice for a user who left the wrapping key out.
 const WRAPPING_KEY_ADVICE: &str =

@@ -1,9 +1,6 @@
 //! `listECCCurveIds`. It ignores all words, `-h` included.
 
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{Arguments, Command, Example, Group, Usage, Words};
-use crate::tools::key_mgmt_util::reply::Reply;
-use hsm::return_code::ReturnCode;
+use super::prelude::*;
 
 pub static COMMAND: Command = Command {
     names: &["listECCCurveIds"],

@@ -1,14 +1,10 @@
 //! `loginHSM`.
 
+use super::prelude::*;
 use crate::shell::tool::NoAnswer;
 use crate::shell::words::Word;
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    Arguments, Command, Example, Flag, Group, LOGIN, Usage, ValueHint, read,
-};
-use crate::tools::key_mgmt_util::reply::Reply;
-use hsm::fault::{Operation, RequestInfo};
-use hsm::return_code::ReturnCode;
+use crate::tools::key_mgmt_util::language::ValueHint;
+use hsm::fault::RequestInfo;
 use hsm::user::LoginType;
 
 static USER_TYPE: Flag<String> = Flag::required(

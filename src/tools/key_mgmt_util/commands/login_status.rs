@@ -1,11 +1,6 @@
 //! `loginStatus`.
 
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    Arguments, Command, Example, Group, LOGIN, Usage, Words,
-};
-use crate::tools::key_mgmt_util::reply::Reply;
-use hsm::return_code::ReturnCode;
+use super::prelude::*;
 
 pub static COMMAND: Command = Command {
     names: &["loginStatus"],

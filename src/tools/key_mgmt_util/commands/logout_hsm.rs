@@ -1,12 +1,6 @@
 //! `logoutHSM`.
 
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    Arguments, Command, Example, Group, LOGIN, Usage, Words,
-};
-use crate::tools::key_mgmt_util::reply::Reply;
-use hsm::fault::Operation;
-use hsm::return_code::ReturnCode;
+use super::prelude::*;
 
 pub static COMMAND: Command = Command {
     names: &["logoutHSM"],

@@ -1,19 +1,10 @@
 //! `extractMaskedObject` and `insertMaskedObject`.
 
-use std::path::PathBuf;
-
-use super::finish;
 use super::key_flags::OBJECT;
 use super::new_key_flags::{MINIMUM_SERVERS, TIMEOUT};
-use super::output_file;
+use super::prelude::*;
+use super::{finish, output_file};
 use crate::files::write_file::Readers;
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    AES_KEY, Arguments, Command, Ending, Example, FileContent, Flag, Group, LOGIN, Usage, read,
-};
-use crate::tools::key_mgmt_util::reply::{Maker, Reply};
-use hsm::fault::Operation;
-use hsm::return_code::ReturnCode;
 
 static OUTPUT: Flag<PathBuf> = Flag::required(
     "-out",

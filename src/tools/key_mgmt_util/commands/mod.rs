@@ -36,6 +36,7 @@ mod logout_hsm;
 mod masked_object;
 mod new_key_flags;
 mod output_file;
+mod prelude;
 mod set_attribute;
 mod sign;
 mod tokens;

@@ -1,8 +1,7 @@
 //! The flags that the commands for new keys share.
 
-use crate::tools::key_mgmt_util::language::{
-    Arguments, Check, Choices, Complaint, Flag, Usage, read,
-};
+use super::prelude::*;
+use crate::tools::key_mgmt_util::language::{Check, Complaint};
 use hsm::KeyOptions;
 use hsm::names::{KeyId, Label, UserId};
 use hsm::settings::Vendor;

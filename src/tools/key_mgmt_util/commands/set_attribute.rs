@@ -1,16 +1,10 @@
 //! `setAttribute`. It asks for the value, which has no flag.
 
 use super::key_flags::OBJECT;
+use super::prelude::*;
 use crate::shell::tool::NoAnswer;
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    Arguments, Command, Ending, Example, Flag, Group, LOGIN, Usage, read,
-};
-use crate::tools::key_mgmt_util::reply::Reply;
 use hsm::Status;
 use hsm::attribute::{Attribute, AttributeNumber};
-use hsm::fault::Operation;
-use hsm::return_code::ReturnCode;
 
 static ATTRIBUTE: Flag<AttributeNumber> = Flag::required(
     "-a",

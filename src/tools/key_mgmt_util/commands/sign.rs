@@ -1,21 +1,11 @@
 //! `sign` and `verify`, which share their mechanisms.
 
-use std::path::PathBuf;
-
-use super::key_flags;
-use super::output_file;
+use super::prelude::*;
+use super::{key_flags, output_file};
 use crate::files::write_file::Readers;
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    Arguments, Choices, Command, EC_PAIR, Example, FileContent, Flag, Group, LOGIN, Usage, read,
-};
-use crate::tools::key_mgmt_util::reply::Reply;
 use hsm::attribute::Attribute;
 use hsm::crypto::signature::Mechanism;
-use hsm::fault::Operation;
 use hsm::key::Class;
-use hsm::names::Handle;
-use hsm::return_code::ReturnCode;
 use hsm::{Answer, Status};
 
 /// If the message can't be read, the help is shown without an error message.

@@ -1,19 +1,11 @@
 //! `getToken`, `delToken`, `listTokens`.
 
 use std::io;
-use std::path::PathBuf;
 
 use super::key_flags;
+use super::prelude::*;
 use crate::files::write_file::{NewFile, Readers};
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    Arguments, Command, Complaint, Ending, Example, FileContent, Flag, GUARDED_PAIR, Group, LOGIN,
-    Message, Rejection, TOKEN, Usage, ValueHint, Words, read,
-};
-use crate::tools::key_mgmt_util::reply::Reply;
-use hsm::fault::Operation;
-use hsm::names::Handle;
-use hsm::return_code::ReturnCode;
+use crate::tools::key_mgmt_util::language::{Complaint, GUARDED_PAIR, Message, TOKEN, ValueHint};
 use hsm::token::{Service, TOKEN_LENGTH};
 use hsm::user::MAX_NAME_LENGTH;
 use hsm::{DeleteTokens, GetToken};

@@ -1,25 +1,17 @@
 //! `unWrapKey`.
 
-use super::finish;
-use super::key_flags;
 use super::new_key_flags::{
     self, ATTEST_ONCE, ID, M_VALUE, MINIMUM_SERVERS, NON_EXTRACTABLE, SESSION,
 };
 use super::new_key_flags::{KEY_TYPES, TIMEOUT, USERS, listed};
+use super::prelude::*;
 use super::wrap_key::{
     ADDITIONAL_DATA, HASH, MECHANISMS, NO_HEADER, TAG_LENGTH, VECTOR, check_mechanism,
     default_mark, how, read_mechanism, without_effect,
 };
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    AES_KEY, Arguments, Command, Ending, Example, FileContent, Flag, Group, LOGIN, Usage,
-    WRAPPING_KEY as WRAPPING_AES_KEY, read,
-};
-use crate::tools::key_mgmt_util::reply::{Maker, Reply};
+use super::{finish, key_flags};
+use crate::tools::key_mgmt_util::language::WRAPPING_KEY as WRAPPING_AES_KEY;
 use hsm::crypto::wrap::Mechanism;
-use hsm::fault::Operation;
-use hsm::names::Handle;
-use hsm::return_code::ReturnCode;
 use hsm::{Described, UnwrapKey};
 
 static UNWRAPPING_KEY: Flag<Handle> =

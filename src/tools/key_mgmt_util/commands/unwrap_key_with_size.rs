@@ -2,17 +2,12 @@
 
 use super::key_flags;
 use super::new_key_flags::{self, KEY_TYPES, LABEL, SESSION, listed};
+use super::prelude::*;
 use super::unwrap_key::FILE;
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    AES_KEY, Arguments, Command, Example, Flag, Group, LOGIN, Message, Rejection, Usage,
-    WRAPPING_KEY, read,
-};
-use crate::tools::key_mgmt_util::reply::{KeyMade, Maker, Reply};
+use crate::tools::key_mgmt_util::language::{Message, WRAPPING_KEY};
+use crate::tools::key_mgmt_util::reply::KeyMade;
 use hsm::crypto::wrap::Mechanism;
-use hsm::fault::Operation;
-use hsm::names::{Handle, KeyId};
-use hsm::return_code::ReturnCode;
+use hsm::names::KeyId;
 use hsm::settings::Vendor;
 use hsm::{KeyOptions, UnwrapWithSize};
 

@@ -1,21 +1,13 @@
 //! `wrapKey`, and the flags that it shares with `unWrapKey`.
 
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use super::key_flags;
-use super::output_file;
+use super::prelude::*;
+use super::{key_flags, output_file};
 use crate::files::write_file::{NewFile, Readers, is_same_file};
-use crate::tools::key_mgmt_util::console::Context;
-use crate::tools::key_mgmt_util::language::{
-    AES_KEY, Arguments, Choices, Command, Ending, Example, FileContent, Flag, Group, LOGIN,
-    Rejection, Usage, WRAPPING_KEY as WRAPPING_AES_KEY, read,
-};
-use crate::tools::key_mgmt_util::reply::Reply;
+use crate::tools::key_mgmt_util::language::WRAPPING_KEY as WRAPPING_AES_KEY;
 use hsm::crypto::wrap::{Hash, Mechanism};
-use hsm::fault::Operation;
-use hsm::names::Handle;
-use hsm::return_code::ReturnCode;
 use hsm::settings::{Firmware, Vendor};
 use hsm::{WrapKey, WrapMechanism};
 

@@ -1,14 +1,10 @@
 //! `key set-attribute`.
 
-use clap::Args;
-
 use super::Selection;
-use crate::tools::cloudhsm_cli::answer::{CommandResult, done};
 use crate::tools::cloudhsm_cli::attributes::{self, boolean};
-use crate::tools::cloudhsm_cli::context::Context;
+use crate::tools::cloudhsm_cli::commands::prelude::*;
 use crate::tools::cloudhsm_cli::new_key::key_id;
 use hsm::attribute::Attribute;
-use hsm::fault::Operation;
 use hsm::return_code::ReturnCode;
 
 #[derive(Args)]

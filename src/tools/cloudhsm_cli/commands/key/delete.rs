@@ -1,10 +1,6 @@
 //! `key delete`.
 
-use clap::Args;
-
-use crate::tools::cloudhsm_cli::answer::{CommandResult, done};
-use crate::tools::cloudhsm_cli::context::Context;
-use hsm::fault::Operation;
+use crate::tools::cloudhsm_cli::commands::prelude::*;
 
 #[derive(Args)]
 pub struct Delete {

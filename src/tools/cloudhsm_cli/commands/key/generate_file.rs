@@ -1,14 +1,8 @@
 //! `key generate-file`.
 
-use std::path::PathBuf;
-
-use clap::{Args, ValueEnum};
-
-use crate::tools::cloudhsm_cli::answer::{CommandResult, Failure, done};
-use crate::tools::cloudhsm_cli::context::Context;
+use crate::tools::cloudhsm_cli::commands::prelude::*;
 use hsm::Status;
 use hsm::crypto::{curve, fake_pem, pem};
-use hsm::fault::Operation;
 use hsm::key::{Class, Key, KeyType};
 use hsm::return_code::ReturnCode;
 

@@ -1,16 +1,11 @@
 //! `key generate-asymmetric-pair`.
 
-use clap::{Args, Subcommand, ValueEnum};
-use serde::Serialize;
-
 use super::require_approvals;
-use crate::tools::cloudhsm_cli::answer::{CommandResult, Failure, success};
-use crate::tools::cloudhsm_cli::context::Context;
+use crate::tools::cloudhsm_cli::commands::prelude::*;
 use crate::tools::cloudhsm_cli::described_key::DescribedKey;
 use crate::tools::cloudhsm_cli::new_key::template;
 use hsm::crypto::curve::{self, Curve};
 use hsm::crypto::ml_dsa::ParameterSet;
-use hsm::fault::Operation;
 use hsm::key::Class;
 use hsm::{KeyTemplate, PairKind};
 

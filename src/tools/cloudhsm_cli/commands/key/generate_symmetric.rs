@@ -1,11 +1,7 @@
 //! `key generate-symmetric`.
 
-use clap::{Args, Subcommand};
-
 use super::NewSecretKey;
-use crate::tools::cloudhsm_cli::answer::{CommandResult, success};
-use crate::tools::cloudhsm_cli::context::Context;
-use hsm::fault::Operation;
+use crate::tools::cloudhsm_cli::commands::prelude::*;
 use hsm::key::{Class, KeyType};
 
 #[derive(Subcommand)]

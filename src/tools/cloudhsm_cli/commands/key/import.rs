@@ -1,17 +1,10 @@
 //! `key import pem`.
 
-use std::path::PathBuf;
-
-use clap::{Subcommand, ValueEnum};
-use serde::Serialize;
-
-use crate::tools::cloudhsm_cli::answer::{CommandResult, Failure, success};
-use crate::tools::cloudhsm_cli::context::Context;
+use crate::tools::cloudhsm_cli::commands::prelude::*;
 use crate::tools::cloudhsm_cli::described_key::OneKey;
 use crate::tools::cloudhsm_cli::new_key::template;
 use hsm::KeyMaterial;
 use hsm::crypto::asymmetric::Algorithm;
-use hsm::fault::Operation;
 use hsm::key::Class;
 
 #[derive(Subcommand)]

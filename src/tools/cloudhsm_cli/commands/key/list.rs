@@ -2,11 +2,7 @@
 
 use std::num::NonZeroUsize;
 
-use clap::Args;
-use serde::Serialize;
-
-use crate::tools::cloudhsm_cli::answer::{CommandResult, Failure, reference, success};
-use crate::tools::cloudhsm_cli::context::Context;
+use crate::tools::cloudhsm_cli::commands::prelude::*;
 use crate::tools::cloudhsm_cli::described_key::{DescribedKey, unless_deleted};
 use crate::tools::cloudhsm_cli::filter::Filter;
 

@@ -12,13 +12,8 @@ mod share;
 mod unwrap;
 mod wrap;
 
-use std::path::PathBuf;
-
-use clap::{Args, Subcommand};
-
+use super::prelude::*;
 use super::replicate::ReplicateKey;
-use crate::tools::cloudhsm_cli::answer::{CommandResult, Failure};
-use crate::tools::cloudhsm_cli::context::Context;
 use crate::tools::cloudhsm_cli::new_key::template;
 use hsm::KeyTemplate;
 use hsm::key::Class;

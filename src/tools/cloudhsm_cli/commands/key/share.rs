@@ -1,12 +1,8 @@
 //! `key share` and `key unshare`.
 
-use clap::Args;
-
 use super::Selection;
-use crate::tools::cloudhsm_cli::answer::{CommandResult, Failure, done};
 use crate::tools::cloudhsm_cli::commands::Role;
-use crate::tools::cloudhsm_cli::context::Context;
-use hsm::fault::Operation;
+use crate::tools::cloudhsm_cli::commands::prelude::*;
 
 #[derive(Args)]
 pub struct Share {

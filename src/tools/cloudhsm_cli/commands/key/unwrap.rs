@@ -1,16 +1,10 @@
 //! `key unwrap`.
 
-use std::path::PathBuf;
-
-use clap::{Args, Subcommand, ValueEnum};
-
 use super::mechanism::{Gcm, Oaep, hexadecimal, plain};
 use super::{NewSecretKey, Selection};
-use crate::tools::cloudhsm_cli::answer::{CommandResult, success};
-use crate::tools::cloudhsm_cli::context::Context;
+use crate::tools::cloudhsm_cli::commands::prelude::*;
 use hsm::attribute::Attribute;
 use hsm::crypto::wrap::Mechanism;
-use hsm::fault::Operation;
 use hsm::key::{Class, KeyType};
 use hsm::{BareKey, WrapMechanism};
 

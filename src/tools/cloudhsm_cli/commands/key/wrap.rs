@@ -1,18 +1,12 @@
 //! `key wrap`.
 
-use std::path::PathBuf;
-
 use base64ct::{Base64, Encoding};
-use clap::{Args, Subcommand};
-use serde::Serialize;
 
 use super::mechanism::{Gcm, Oaep, plain};
-use crate::tools::cloudhsm_cli::answer::{CommandResult, Failure, reference, success};
 use crate::tools::cloudhsm_cli::attributes::hexadecimal;
-use crate::tools::cloudhsm_cli::context::Context;
+use crate::tools::cloudhsm_cli::commands::prelude::*;
 use hsm::attribute::Attribute;
 use hsm::crypto::wrap::Mechanism;
-use hsm::fault::Operation;
 use hsm::{WrapKey, WrapMechanism};
 
 #[derive(Subcommand)]

@@ -1,0 +1,10 @@
+//! The names that most commands need.
+
+pub use std::path::PathBuf;
+
+pub use clap::{Args, Subcommand, ValueEnum};
+pub use serde::Serialize;
+
+pub use crate::tools::cloudhsm_cli::answer::{CommandResult, Failure, done, reference, success};
+pub use crate::tools::cloudhsm_cli::context::Context;
+pub use hsm::fault::Operation;

@@ -1,0 +1,13 @@
+//! The names that most commands need.
+
+pub use std::path::PathBuf;
+
+pub use crate::tools::key_mgmt_util::console::Context;
+pub use crate::tools::key_mgmt_util::language::{
+    AES_KEY, Arguments, Choices, Command, EC_PAIR, Ending, Example, FileContent, Flag, Group,
+    LOGIN, Rejection, Usage, Words, read,
+};
+pub use crate::tools::key_mgmt_util::reply::{Maker, Reply};
+pub use hsm::fault::Operation;
+pub use hsm::names::Handle;
+pub use hsm::return_code::ReturnCode;
