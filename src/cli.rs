@@ -1,26 +1,19 @@
 //! kmu's own options.
 
-use std::ffi::{OsStr, OsString};
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use clap::builder::Resettable;
-use clap::error::{ContextKind, ContextValue, ErrorKind};
-use clap::{Arg, ArgAction, CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum};
+use clap::{ArgAction, Parser, Subcommand, ValueEnum};
 
 use crate::installation::Package;
-use crate::mode::{self, Mode};
+use crate::mode::Mode;
 use crate::replay;
 use crate::session_options::SessionOptions;
 use crate::shell;
 use crate::shell::editing::Editing;
-use crate::shell::messages::exit_with;
-use crate::shell::words::quoted;
-use crate::tools::key_mgmt_util::commands::nearest_name;
 use crate::tools::start::{Recording, Start};
-use crate::tools::{cloudhsm_cli, find_command};
-use cluster_setup::{Options, Profile, environment, fault_words};
-use hsm::settings::{Node, Settings};
+use cluster_setup::{Options, environment};
 
 /// The version, with the commit that a release was built from.
 const VERSION: &str = env!("KMU_VERSION");
@@ -259,82 +252,6 @@ impl ClusterAction {
 }
 
 impl Cli {
-    /// The options of a process that was started with these arguments; does not
-    /// return when they do not parse.
-    pub fn of_process(arguments: Vec<OsString>) -> Self {
-        let name = arguments.first().and_then(|name| Profile::of_program(name));
-        let mut arguments = arguments;
-        // Other tools than key_mgmt_util are modes, which their names stand for.
-        let stem = arguments.first().and_then(|name| Path::new(name).file_stem());
-        let is_mode =
-            |stem: &&OsStr| *stem == cloudhsm_cli::NAME || mode::officers_tool(stem).is_some();
-        if let Some(stem) = stem.filter(is_mode) {
-            let stem = stem.to_owned();
-            arguments.insert(1, stem);
-        }
-        let arguments = mode::without_name(arguments);
-        let mut cli = Self::parse_or_exit(&arguments);
-        // Under a client's name, every word after the mode belongs to the client. cloudhsm-cli has
-        // options of the same form as kmu.
-        if name.is_none() && cli.mode.first().is_none_or(|mode| mode != cloudhsm_cli::NAME) {
-            // An unknown option is taken, too, so that it is refused.
-            let (options, words) =
-                mode::split_options(&cli.mode, |name| takes_value(name).or(Some(false)));
-            if !options.is_empty() {
-                let (first, rest) = arguments.split_at(1);
-                let rest = &rest[..rest.len() - cli.mode.len()];
-                // First alone, so that an option without its value doesn't take the mode for it.
-                let _ = Self::parse_or_exit(&[first, &options].concat());
-                cli = Self::parse_or_exit(&[first, &options, rest, &words].concat());
-            }
-        }
-        if name.is_none() && cli.mode.first().is_some_and(|word| word == "help") {
-            let help = [&arguments[..1], &cli.mode[1..], &["--help".into()]].concat();
-            cli = Self::parse_or_exit(&help);
-        }
-        if cli.words().first().is_some_and(|word| word == mode::AZURE_NAME) {
-            cli.session.profile.get_or_insert(Profile::Azure);
-        }
-        cli.session.name = name;
-        cli
-    }
-
-    /// Does not return when the arguments do not parse. The message may repeat one with a password.
-    fn parse_or_exit(arguments: &[OsString]) -> Self {
-        // clap would take an empty variable for an empty value.
-        let without_empty = |option: Arg| match option.get_env() {
-            Some(name) if environment::counts_as_unset(name) => option.env(Resettable::Reset),
-            _ => option,
-        };
-        let parse = |arguments: &[OsString]| {
-            Self::command().mut_args(without_empty).try_get_matches_from(arguments)
-        };
-        let (mut matches, mut arguments) = (parse(arguments), arguments);
-        let reordered;
-        if matches.as_ref().is_err_and(|error| error.kind() == ErrorKind::UnknownArgument) {
-            // Options can also stand behind a command, such as `record`.
-            let (first, rest) = arguments.split_at(1);
-            let (options, words) = mode::split_options(rest, takes_value);
-            reordered = [first, &options, &words].concat();
-            (matches, arguments) = (parse(&reordered), &reordered);
-        }
-        let parsed = matches.and_then(|mut matches| Self::from_arg_matches_mut(&mut matches));
-        parsed.unwrap_or_else(|error| {
-            // The usage in a message would list options that come from the environment, as if they
-            // were required.
-            let command = Self::command().mut_args(|option| option.env(Resettable::Reset));
-            let mut error = command.try_get_matches_from(arguments).err().unwrap_or(error);
-            if let Some(ContextValue::StyledStrs(mut tips)) = error.remove(ContextKind::Suggested) {
-                // Behind `--`, an unknown option would be taken for the name of a file.
-                tips.retain(|tip| !tip.to_string().contains("'-- "));
-                if !tips.is_empty() {
-                    error.insert(ContextKind::Suggested, ContextValue::StyledStrs(tips));
-                }
-            }
-            exit_with(&error)
-        })
-    }
-
     /// The cluster that the options describe.
     pub fn cluster(&self) -> Options {
         Options {
@@ -370,39 +287,12 @@ impl Cli {
         Mode::of_words(self.words())
     }
 
-    fn words(&self) -> &[OsString] {
+    /// The words of the mode.
+    pub(crate) fn words(&self) -> &[OsString] {
         match &self.command {
             Some(TopCommand::Record { tool, .. }) => tool,
             _ => &self.mode[usize::from(self.configuration().is_some())..],
         }
-    }
-
-    /// A mistake in `--fault` or `--faults` that would leave the faults without effect.
-    pub fn mistaken_fault(&self) -> Option<String> {
-        let is_fault = |line: &str| {
-            let nodes = (0..=u8::MAX).map(Node::new).collect();
-            let mut settings = Settings { nodes, ..Settings::default() };
-            fault_words::apply(line, &mut settings, find_command).is_ok()
-        };
-        for line in &self.session.fault {
-            let Some((command, _)) = line.split_once(':') else { continue };
-            if !is_fault(&format!("{command}: down"))
-                && let Some(meant) = nearest_name(command.trim()).and_then(find_command)
-            {
-                return Some(format!(
-                    "--fault: unknown command {command:?}; did you mean {meant}?"
-                ));
-            }
-        }
-        let file = self.session.faults.as_ref().filter(|file| !file.exists())?;
-        let name = file.display().to_string();
-        if name.contains(": ") || is_fault(&name) {
-            return Some(format!(
-                "--faults and KMU_FAULTS take a file; write --fault {}",
-                quoted(&name)
-            ));
-        }
-        self.strict.then(|| format!("the faults file {name} is missing"))
     }
 
     /// The configuration file with which Oracle's manual starts `key_mgmt_util`, before the mode.
@@ -414,20 +304,11 @@ impl Cli {
     }
 }
 
-/// Whether kmu's own option takes the next word as its value; `None` if kmu has no such option. The
-/// name may have a value behind `=`.
-fn takes_value(name: &str) -> Option<bool> {
-    let (name, value) = name.split_once('=').map_or((name, None), |(name, it)| (name, Some(it)));
-    let kmu = Cli::command();
-    let option = kmu.get_arguments().find(|option| option.get_long() == Some(name))?;
-    Some(value.is_none() && option.get_action().takes_values())
-}
-
 #[cfg(test)]
 mod tests {
+    use clap::CommandFactory;
+
     use super::*;
-    use crate::tools::key_mgmt_util::run::Input;
-    use crate::tools::start::Arguments;
 
     #[test]
     fn the_declaration_is_sound() {
@@ -466,51 +347,5 @@ mod tests {
         assert_eq!(parse(&["keys"]).meant().as_deref(), Some("kmu cluster keys"));
         assert_eq!(parse(&["singelcmd"]).meant().as_deref(), Some("kmu singlecmd"));
         assert_eq!(parse(&["something"]).meant(), None);
-    }
-
-    fn mode(words: &[&str]) -> Mode {
-        let words = [&["kmu"], words].concat().into_iter().map(OsString::from);
-        Cli::of_process(words.collect()).mode()
-    }
-
-    #[test]
-    fn words_after_the_options_choose_the_mode() {
-        let lines = Mode::KeyMgmtUtil(Input::Lines);
-        assert_eq!((mode(&[]), mode(&["Cfm3Util"])), (lines, Mode::KeyMgmtUtil(Input::Lines)));
-        let single = Input::Single(Arguments(vec!["findKey".into(), "-h".into()]));
-        let single = Mode::KeyMgmtUtil(single);
-        assert_eq!(mode(&["--ephemeral", "singlecmd", "findKey", "-h"]), single);
-        assert_eq!(mode(&["Cfm3Util", "singlecmd", "findKey", "-h"]), single);
-        assert_eq!(mode(&["scriptfile", "x"]), Mode::KeyMgmtUtil(Input::Script("x".into())));
-        assert_eq!(mode(&["Cfm3Util", "--echo", "singlecmd", "findKey", "-h"]), single);
-        assert_eq!(mode(&["--echo", "Cfm3Util", "singlecmd", "findKey", "-h"]), single);
-        let around = ["--echo", "Cfm3Util", "--strict", "singlecmd", "findKey", "-h"];
-        assert_eq!(mode(&around), single);
-        for unknown in [&["scriptfile"][..], &["scriptfile", "x", "y"], &["findKey"]] {
-            assert!(matches!(mode(unknown), Mode::Unknown(_)), "{unknown:?}");
-        }
-    }
-
-    #[test]
-    fn options_stand_where_flags_do_and_values_stay_with_their_flags() {
-        for (line, options, others) in [
-            ("singlecmd findKey --strict -l x", "--strict", "singlecmd findKey -l x"),
-            ("singlecmd --seed 1 findKey --state=s", "--seed 1 --state=s", "singlecmd findKey"),
-            ("singlecmd findKey -l --strict", "", "singlecmd findKey -l --strict"),
-            ("singlecmd genSymKey -sess --echo -l x", "--echo", "singlecmd genSymKey -sess -l x"),
-            (
-                "singlecmd loginHSM -u CU -s x -p --strict findKey --bogus",
-                "--bogus",
-                "singlecmd loginHSM -u CU -s x -p --strict findKey",
-            ),
-            ("singlecmd findKey --help", "", "singlecmd findKey --help"),
-            ("scriptfile x --strict", "--strict", "scriptfile x"),
-        ] {
-            let words: Vec<OsString> = line.split(' ').map(OsString::from).collect();
-            let joined = |words: Vec<OsString>| words.join(" ".as_ref()).into_string().unwrap();
-            let takes_value = |name: &str| takes_value(name).or(Some(false));
-            let (found, rest) = mode::split_options(&words, takes_value);
-            assert_eq!((joined(found).as_str(), joined(rest).as_str()), (options, others));
-        }
     }
 }

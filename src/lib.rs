@@ -8,9 +8,11 @@
 #![allow(missing_docs)]
 
 pub mod administration;
+mod arguments;
 pub mod cli;
 pub mod exit;
 pub mod files;
+mod hints;
 pub mod installation;
 pub mod manual;
 pub mod mode;
@@ -19,4 +21,3 @@ pub mod session_options;
 pub mod shell;
 pub mod tools;
 pub mod translation;
-mod unknown_word;

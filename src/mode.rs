@@ -1,4 +1,4 @@
-//! The words after kmu's options: the mode, and options that stand behind it.
+//! The words after kmu's options: which tool runs, and how it gets its commands.
 
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
@@ -11,7 +11,7 @@ use crate::tools::key_mgmt_util::run::Input;
 use crate::tools::start::Arguments;
 
 /// The reference client's name for itself, which may stand before the mode.
-const NAME: &str = "Cfm3Util";
+pub const NAME: &str = "Cfm3Util";
 
 /// The name of the client in AWS's package.
 const AWS_NAME: &str = "key_mgmt_util";
@@ -81,46 +81,4 @@ fn unknown_mode(word: &str) -> String {
         );
     }
     format!("unknown mode {word:?}")
-}
-
-/// Removes a `Cfm3Util` before or among the options, so that options can follow it. It has no
-/// meaning.
-pub fn without_name(mut arguments: Vec<OsString>) -> Vec<OsString> {
-    let mode =
-        |word: &OsString| word == cloudhsm_cli::NAME || MODES.iter().any(|mode| word == mode);
-    let end = arguments.iter().skip(1).position(mode).map_or(arguments.len(), |at| at + 1);
-    if let Some(name) = arguments[..end].iter().skip(1).position(|word| word == NAME) {
-        arguments.remove(name + 1);
-    }
-    arguments
-}
-
-/// Takes kmu's own options out of the words after the first one of a mode. An option can stand
-/// wherever a command expects a flag; the word after a flag that takes a value is that value.
-/// `option_takes_value` knows kmu's options by their names; it returns `None` for an option that
-/// stays where it is. Returns the options and the other words.
-pub fn split_options(
-    words: &[OsString],
-    option_takes_value: impl Fn(&str) -> Option<bool>,
-) -> (Vec<OsString>, Vec<OsString>) {
-    let (mut options, mut others) = (Vec::new(), Vec::new());
-    let mut command = None;
-    let mut words = words.iter().cloned();
-    while let Some(word) = words.next() {
-        let text = word.to_string_lossy();
-        // --help after a command asks for the help of that command.
-        let option = text.strip_prefix("--").filter(|name| !["", "help"].contains(name));
-        let (list, takes_value) = if let Some(takes_value) = option.and_then(&option_takes_value) {
-            (&mut options, takes_value)
-        } else {
-            command = commands::find(&text).or(command);
-            let flag = command.and_then(|command| command.flag(&text));
-            (&mut others, flag.is_some_and(|flag| !flag.declaration().placeholder.is_empty()))
-        };
-        list.push(word);
-        if takes_value {
-            list.extend(words.next());
-        }
-    }
-    (options, others)
 }

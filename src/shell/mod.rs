@@ -2,6 +2,7 @@
 //! (`scriptfile`), and gives them to a client tool. It knows no tool, only the trait
 //! [`tool::Tool`].
 
+mod alone;
 pub mod completion;
 mod console;
 pub mod editing;
@@ -28,10 +29,10 @@ pub mod typography;
 pub mod visible;
 pub mod words;
 
-use std::ffi::OsString;
-use std::io::{self, BufRead, BufReader, IsTerminal, Write};
+use std::io::{self, BufRead, BufReader, Write};
 use std::path::Path;
 
+pub use alone::{argument_words, ask_hidden, has_person, print, run_alone};
 pub use messages::warn;
 
 use cluster_setup::own;
@@ -371,37 +372,4 @@ impl Shell {
 
 fn warn_of_stop(line: usize) {
     warn(&format_args!("line {line} failed, and --strict ends the run there"));
-}
-
-/// Prints to standard output at once.
-pub fn print(text: &str) -> io::Result<()> {
-    let mut output = io::stdout();
-    output.write_all(text.as_bytes())?;
-    output.flush()
-}
-
-/// Runs one command outside of a shell. It prints to standard output, and asks at the terminal.
-pub fn run_alone(command: impl FnOnce(&mut dyn TextConsole)) -> io::Result<()> {
-    let source = Source::piped(standard_input::open());
-    let interrupts = Interrupts::deadly()?;
-    let mut console = UserConsole::new(source, Box::new(io::stdout()), false, false, interrupts);
-    command(&mut console);
-    console.check()
-}
-
-/// Whether standard input and output are both terminals.
-pub fn has_person() -> bool {
-    io::stdin().is_terminal() && io::stdout().is_terminal()
-}
-
-/// Asks for a password at the terminal, outside of a shell.
-pub fn ask_hidden(question: &str) -> io::Result<Word> {
-    // Ctrl-C must not end the process before the terminal is restored.
-    let _noted = Interrupts::noted()?;
-    password::ask(&visible::visible(question))
-}
-
-/// Turns the process's arguments into words. The error is the first one that is not UTF-8.
-pub fn argument_words(arguments: Vec<OsString>) -> Result<Vec<Word>, OsString> {
-    arguments.into_iter().map(|argument| argument.into_string().map(Word::new)).collect()
 }

@@ -1,6 +1,7 @@
 //! Lines that the old tools read.
 
-use super::syntax::{Tree, unescaped};
+use super::syntax::Tree;
+use super::values::unescaped;
 use super::word::Word;
 use crate::shell::words;
 

@@ -18,6 +18,7 @@ mod signatures;
 mod source;
 mod syntax;
 mod table;
+mod values;
 mod word;
 mod wrapped_keys;
 

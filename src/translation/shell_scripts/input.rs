@@ -3,7 +3,8 @@
 
 use std::ops::Range;
 
-use crate::translation::syntax::{BLOCKS, Tree, unescaped};
+use crate::translation::syntax::{BLOCKS, Tree};
+use crate::translation::values::unescaped;
 
 /// The commands for a tool.
 pub struct Input {

@@ -1,4 +1,4 @@
-//! The hint about a word that is neither a mode nor a command.
+//! Hints about mistakes on the command line that clap doesn't notice.
 
 use std::path::Path;
 
@@ -8,9 +8,40 @@ use crate::cli::Cli;
 use crate::mode::MODES;
 use crate::shell::suggest::nearest;
 use crate::shell::words;
-use crate::tools::{cloudhsm_cli, cloudhsm_mgmt_util};
+use crate::tools::key_mgmt_util::commands::nearest_name;
+use crate::tools::{cloudhsm_cli, cloudhsm_mgmt_util, find_command};
+use cluster_setup::fault_words;
+use hsm::settings::{Node, Settings};
 
 impl Cli {
+    /// A mistake in `--fault` or `--faults` that would leave the faults without effect.
+    pub fn mistaken_fault(&self) -> Option<String> {
+        let is_fault = |line: &str| {
+            let nodes = (0..=u8::MAX).map(Node::new).collect();
+            let mut settings = Settings { nodes, ..Settings::default() };
+            fault_words::apply(line, &mut settings, find_command).is_ok()
+        };
+        for line in &self.session.fault {
+            let Some((command, _)) = line.split_once(':') else { continue };
+            if !is_fault(&format!("{command}: down"))
+                && let Some(meant) = nearest_name(command.trim()).and_then(find_command)
+            {
+                return Some(format!(
+                    "--fault: unknown command {command:?}; did you mean {meant}?"
+                ));
+            }
+        }
+        let file = self.session.faults.as_ref().filter(|file| !file.exists())?;
+        let name = file.display().to_string();
+        if name.contains(": ") || is_fault(&name) {
+            return Some(format!(
+                "--faults and KMU_FAULTS take a file; write --fault {}",
+                words::quoted(&name)
+            ));
+        }
+        self.strict.then(|| format!("the faults file {name} is missing"))
+    }
+
     /// The mode or command that was probably meant by an unknown word.
     pub fn meant(&self) -> Option<String> {
         let word = self.mode.first()?.to_str()?;

@@ -1,0 +1,199 @@
+//! Reads the arguments of the process. The name of the program may choose a tool, and kmu's options may
+//! stand behind the mode.
+
+use std::ffi::{OsStr, OsString};
+use std::path::Path;
+
+use clap::builder::Resettable;
+use clap::error::{ContextKind, ContextValue, ErrorKind};
+use clap::{Arg, CommandFactory, FromArgMatches};
+
+use crate::cli::Cli;
+use crate::mode::{self, MODES, NAME};
+use crate::shell::messages::exit_with;
+use crate::tools::cloudhsm_cli;
+use crate::tools::key_mgmt_util::commands;
+use cluster_setup::{Profile, environment};
+
+impl Cli {
+    /// The options of a process that was started with these arguments; does not
+    /// return when they do not parse.
+    pub fn of_process(arguments: Vec<OsString>) -> Self {
+        let name = arguments.first().and_then(|name| Profile::of_program(name));
+        let mut arguments = arguments;
+        // Other tools than key_mgmt_util are modes, which their names stand for.
+        let stem = arguments.first().and_then(|name| Path::new(name).file_stem());
+        let is_mode =
+            |stem: &&OsStr| *stem == cloudhsm_cli::NAME || mode::officers_tool(stem).is_some();
+        if let Some(stem) = stem.filter(is_mode) {
+            let stem = stem.to_owned();
+            arguments.insert(1, stem);
+        }
+        let arguments = without_name(arguments);
+        let mut cli = Self::parse_or_exit(&arguments);
+        // Under a client's name, every word after the mode belongs to the client. cloudhsm-cli has
+        // options of the same form as kmu.
+        if name.is_none() && cli.mode.first().is_none_or(|mode| mode != cloudhsm_cli::NAME) {
+            // An unknown option is taken, too, so that it is refused.
+            let (options, words) =
+                split_options(&cli.mode, |name| takes_value(name).or(Some(false)));
+            if !options.is_empty() {
+                let (first, rest) = arguments.split_at(1);
+                let rest = &rest[..rest.len() - cli.mode.len()];
+                // First alone, so that an option without its value doesn't take the mode for it.
+                let _ = Self::parse_or_exit(&[first, &options].concat());
+                cli = Self::parse_or_exit(&[first, &options, rest, &words].concat());
+            }
+        }
+        if name.is_none() && cli.mode.first().is_some_and(|word| word == "help") {
+            let help = [&arguments[..1], &cli.mode[1..], &["--help".into()]].concat();
+            cli = Self::parse_or_exit(&help);
+        }
+        if cli.words().first().is_some_and(|word| word == mode::AZURE_NAME) {
+            cli.session.profile.get_or_insert(Profile::Azure);
+        }
+        cli.session.name = name;
+        cli
+    }
+
+    /// Does not return when the arguments do not parse. The message may repeat one with a password.
+    fn parse_or_exit(arguments: &[OsString]) -> Self {
+        // clap would take an empty variable for an empty value.
+        let without_empty = |option: Arg| match option.get_env() {
+            Some(name) if environment::counts_as_unset(name) => option.env(Resettable::Reset),
+            _ => option,
+        };
+        let parse = |arguments: &[OsString]| {
+            Self::command().mut_args(without_empty).try_get_matches_from(arguments)
+        };
+        let (mut matches, mut arguments) = (parse(arguments), arguments);
+        let reordered;
+        if matches.as_ref().is_err_and(|error| error.kind() == ErrorKind::UnknownArgument) {
+            // Options can also stand behind a command, such as `record`.
+            let (first, rest) = arguments.split_at(1);
+            let (options, words) = split_options(rest, takes_value);
+            reordered = [first, &options, &words].concat();
+            (matches, arguments) = (parse(&reordered), &reordered);
+        }
+        let parsed = matches.and_then(|mut matches| Self::from_arg_matches_mut(&mut matches));
+        parsed.unwrap_or_else(|error| {
+            // The usage in a message would list options that come from the environment, as if they
+            // were required.
+            let command = Self::command().mut_args(|option| option.env(Resettable::Reset));
+            let mut error = command.try_get_matches_from(arguments).err().unwrap_or(error);
+            if let Some(ContextValue::StyledStrs(mut tips)) = error.remove(ContextKind::Suggested) {
+                // Behind `--`, an unknown option would be taken for the name of a file.
+                tips.retain(|tip| !tip.to_string().contains("'-- "));
+                if !tips.is_empty() {
+                    error.insert(ContextKind::Suggested, ContextValue::StyledStrs(tips));
+                }
+            }
+            exit_with(&error)
+        })
+    }
+}
+
+/// Whether kmu's own option takes the next word as its value; `None` if kmu has no such option. The
+/// name may have a value behind `=`.
+fn takes_value(name: &str) -> Option<bool> {
+    let (name, value) = name.split_once('=').map_or((name, None), |(name, it)| (name, Some(it)));
+    let kmu = Cli::command();
+    let option = kmu.get_arguments().find(|option| option.get_long() == Some(name))?;
+    Some(value.is_none() && option.get_action().takes_values())
+}
+
+/// Removes a `Cfm3Util` before or among the options, so that options can follow it. It has no
+/// meaning.
+fn without_name(mut arguments: Vec<OsString>) -> Vec<OsString> {
+    let mode =
+        |word: &OsString| word == cloudhsm_cli::NAME || MODES.iter().any(|mode| word == mode);
+    let end = arguments.iter().skip(1).position(mode).map_or(arguments.len(), |at| at + 1);
+    if let Some(name) = arguments[..end].iter().skip(1).position(|word| word == NAME) {
+        arguments.remove(name + 1);
+    }
+    arguments
+}
+
+/// Takes kmu's own options out of the words after the first one of a mode. An option can stand
+/// wherever a command expects a flag; the word after a flag that takes a value is that value.
+/// `option_takes_value` knows kmu's options by their names; it returns `None` for an option that
+/// stays where it is. Returns the options and the other words.
+fn split_options(
+    words: &[OsString],
+    option_takes_value: impl Fn(&str) -> Option<bool>,
+) -> (Vec<OsString>, Vec<OsString>) {
+    let (mut options, mut others) = (Vec::new(), Vec::new());
+    let mut command = None;
+    let mut words = words.iter().cloned();
+    while let Some(word) = words.next() {
+        let text = word.to_string_lossy();
+        // --help after a command asks for the help of that command.
+        let option = text.strip_prefix("--").filter(|name| !["", "help"].contains(name));
+        let (list, takes_value) = if let Some(takes_value) = option.and_then(&option_takes_value) {
+            (&mut options, takes_value)
+        } else {
+            command = commands::find(&text).or(command);
+            let flag = command.and_then(|command| command.flag(&text));
+            (&mut others, flag.is_some_and(|flag| !flag.declaration().placeholder.is_empty()))
+        };
+        list.push(word);
+        if takes_value {
+            list.extend(words.next());
+        }
+    }
+    (options, others)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::mode::Mode;
+    use crate::tools::key_mgmt_util::run::Input;
+    use crate::tools::start::Arguments;
+
+    fn mode(words: &[&str]) -> Mode {
+        let words = [&["kmu"], words].concat().into_iter().map(OsString::from);
+        Cli::of_process(words.collect()).mode()
+    }
+
+    #[test]
+    fn words_after_the_options_choose_the_mode() {
+        let lines = Mode::KeyMgmtUtil(Input::Lines);
+        assert_eq!((mode(&[]), mode(&["Cfm3Util"])), (lines, Mode::KeyMgmtUtil(Input::Lines)));
+        let single = Input::Single(Arguments(vec!["findKey".into(), "-h".into()]));
+        let single = Mode::KeyMgmtUtil(single);
+        assert_eq!(mode(&["--ephemeral", "singlecmd", "findKey", "-h"]), single);
+        assert_eq!(mode(&["Cfm3Util", "singlecmd", "findKey", "-h"]), single);
+        assert_eq!(mode(&["scriptfile", "x"]), Mode::KeyMgmtUtil(Input::Script("x".into())));
+        assert_eq!(mode(&["Cfm3Util", "--echo", "singlecmd", "findKey", "-h"]), single);
+        assert_eq!(mode(&["--echo", "Cfm3Util", "singlecmd", "findKey", "-h"]), single);
+        let around = ["--echo", "Cfm3Util", "--strict", "singlecmd", "findKey", "-h"];
+        assert_eq!(mode(&around), single);
+        for unknown in [&["scriptfile"][..], &["scriptfile", "x", "y"], &["findKey"]] {
+            assert!(matches!(mode(unknown), Mode::Unknown(_)), "{unknown:?}");
+        }
+    }
+
+    #[test]
+    fn options_stand_where_flags_do_and_values_stay_with_their_flags() {
+        for (line, options, others) in [
+            ("singlecmd findKey --strict -l x", "--strict", "singlecmd findKey -l x"),
+            ("singlecmd --seed 1 findKey --state=s", "--seed 1 --state=s", "singlecmd findKey"),
+            ("singlecmd findKey -l --strict", "", "singlecmd findKey -l --strict"),
+            ("singlecmd genSymKey -sess --echo -l x", "--echo", "singlecmd genSymKey -sess -l x"),
+            (
+                "singlecmd loginHSM -u CU -s x -p --strict findKey --bogus",
+                "--bogus",
+                "singlecmd loginHSM -u CU -s x -p --strict findKey",
+            ),
+            ("singlecmd findKey --help", "", "singlecmd findKey --help"),
+            ("scriptfile x --strict", "--strict", "scriptfile x"),
+        ] {
+            let words: Vec<OsString> = line.split(' ').map(OsString::from).collect();
+            let joined = |words: Vec<OsString>| words.join(" ".as_ref()).into_string().unwrap();
+            let takes_value = |name: &str| takes_value(name).or(Some(false));
+            let (found, rest) = split_options(&words, takes_value);
+            assert_eq!((joined(found).as_str(), joined(rest).as_str()), (options, others));
+        }
+    }
+}

@@ -1,0 +1,43 @@
+//! The standard streams, the terminal and the arguments, for what runs without a shell.
+
+use std::ffi::OsString;
+use std::io::{self, IsTerminal, Write};
+
+use super::console::{Source, UserConsole};
+use super::interrupt::Interrupts;
+use super::tool::TextConsole;
+use super::words::Word;
+use super::{password, standard_input, visible};
+
+/// Prints to standard output at once.
+pub fn print(text: &str) -> io::Result<()> {
+    let mut output = io::stdout();
+    output.write_all(text.as_bytes())?;
+    output.flush()
+}
+
+/// Runs one command outside of a shell. It prints to standard output, and asks at the terminal.
+pub fn run_alone(command: impl FnOnce(&mut dyn TextConsole)) -> io::Result<()> {
+    let source = Source::piped(standard_input::open());
+    let interrupts = Interrupts::deadly()?;
+    let mut console = UserConsole::new(source, Box::new(io::stdout()), false, false, interrupts);
+    command(&mut console);
+    console.check()
+}
+
+/// Whether standard input and output are both terminals.
+pub fn has_person() -> bool {
+    io::stdin().is_terminal() && io::stdout().is_terminal()
+}
+
+/// Asks for a password at the terminal, outside of a shell.
+pub fn ask_hidden(question: &str) -> io::Result<Word> {
+    // Ctrl-C must not end the process before the terminal is restored.
+    let _noted = Interrupts::noted()?;
+    password::ask(&visible::visible(question))
+}
+
+/// Turns the process's arguments into words. The error is the first one that is not UTF-8.
+pub fn argument_words(arguments: Vec<OsString>) -> Result<Vec<Word>, OsString> {
+    arguments.into_iter().map(|argument| argument.into_string().map(Word::new)).collect()
+}

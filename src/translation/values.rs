@@ -1,0 +1,106 @@
+//! The values of the words and variables of a shell script, as far as they are known before it runs.
+
+use std::collections::HashMap;
+
+use super::syntax::Tree;
+use super::word::Word;
+
+/// The limit for the value of a variable. Variables can double each other many times.
+const LONGEST: usize = 4096;
+
+impl Tree<'_> {
+    /// The variables that have one value in the whole script.
+    pub fn constants(&self) -> HashMap<String, String> {
+        let sets_variable = |at: &usize| {
+            let holder = self.parent(*at);
+            let keeps = |word| self.text(holder).starts_with(word);
+            match self.kind(*at) {
+                "variable_name" if self.kind(holder).ends_with("expansion") => false,
+                "variable_name" => !keeps("export") && !keeps("readonly"),
+                // `read` and arithmetic take names without a dollar.
+                kind => kind == "word",
+            }
+        };
+        let mut changes: HashMap<&str, usize> = HashMap::new();
+        for at in (0..self.nodes.len()).filter(sets_variable) {
+            *changes.entry(self.text(at)).or_default() += 1;
+        }
+        let mut known = HashMap::new();
+        for at in self.all("variable_assignment") {
+            let (name, holder) = (self.name(at), self.parent(at));
+            let is_declared = self.kind(holder) == "declaration_command";
+            let is_always_run = holder == 0 || is_declared && self.parent(holder) == 0;
+            let is_whole = self.text(at)[name.len()..].starts_with('=');
+            let value = self.after(at + 1).next().and_then(|value| self.value(value, &known));
+            if let Some(value) = value
+                && is_always_run
+                && is_whole
+                && changes.get(name) == Some(&1)
+                && value.len() <= LONGEST
+            {
+                known.insert(name.to_owned(), value);
+            }
+        }
+        known
+    }
+
+    pub fn word(&self, at: usize) -> Word {
+        Word { value: self.value(at, &self.known), written: self.text(at).to_owned() }
+    }
+
+    fn value(&self, at: usize, known: &HashMap<String, String>) -> Option<String> {
+        let text = self.text(at);
+        let variable = || {
+            let name = text.trim_start_matches(['$', '{']).trim_end_matches('}');
+            known.get(name).cloned()
+        };
+        match self.kind(at) {
+            // The shell may put names of files in place of these.
+            "word" if text.contains(['*', '?', '[', '{', '~']) => None,
+            "word" | "number" => Some(unescaped(text, |_| true)),
+            "raw_string" => Some(text.trim_matches('\'').to_owned()),
+            "simple_expansion" | "expansion" => variable(),
+            "command_name" | "concatenation" => {
+                self.parts(at).map(|part| self.value(part, known)).collect()
+            }
+            "string" => self.string(at, &|part| self.value(part, known), &str::to_owned),
+            _ => None,
+        }
+    }
+
+    /// The text of a string in double quotes, from its expansions and the text around them.
+    pub fn string(
+        &self,
+        at: usize,
+        expansion: &dyn Fn(usize) -> Option<String>,
+        plain: &dyn Fn(&str) -> String,
+    ) -> Option<String> {
+        let range = &self.nodes[at].range;
+        let (mut text, mut begin) = (String::new(), range.start + 1);
+        let between = |range| {
+            // A quote that is never closed may end in the middle of a character.
+            let text = self.source.get(range).unwrap_or_default();
+            plain(&unescaped(text, |it| "$`\"\\\n".contains(it)))
+        };
+        for part in self.parts(at).filter(|it| self.kind(*it) != "string_content") {
+            text += &between(begin..self.start(part));
+            text += &expansion(part)?;
+            begin = self.nodes[part].range.end;
+        }
+        Some(text + &between(begin..range.end.saturating_sub(1)))
+    }
+}
+
+/// A text without the backslashes that take the meaning from these characters.
+pub fn unescaped(text: &str, is_special: impl Fn(char) -> bool) -> String {
+    let mut value = String::new();
+    let mut characters = text.chars().peekable();
+    while let Some(character) = characters.next() {
+        match characters.next_if(|next| character == '\\' && is_special(*next)) {
+            Some('\n') => {}
+            Some(next) => value.push(next),
+            None => value.push(character),
+        }
+    }
+    value
+}
