@@ -6,7 +6,8 @@ use std::process::Stdio;
 
 use serde_json::Value;
 
-use crate::support::{Finished, Scratch, Session};
+use crate::support::live::Live;
+use crate::support::{Finished, Scratch};
 
 const ALICE: &str = "loginHSM -u CU -s alice -p example_pwd";
 const SUCCESS: &str = "0:HSM Return: SUCCESS";
@@ -214,9 +215,9 @@ fn a_reader_follows_the_log_until_nobody_reads_its_output() {
 #[test]
 fn a_killed_program_leaves_the_events_of_what_it_did() {
     let scratch = machine();
-    let mut session = Session::start(&scratch, &["--cluster", "cluster.toml"]);
-    session.run(ALICE);
-    session.run("genSymKey -t 31 -s 32 -l a");
+    let mut session = Live::start(&scratch, &["--cluster", "cluster.toml"]);
+    session.say(ALICE);
+    session.say("genSymKey -t 31 -s 32 -l a");
     session.kill();
     let expected = ["CN_LOGIN (0xd) alice", "CN_INSERT_MASKED_OBJECT_USER (0xf1) 6"];
     assert_eq!(events(&scratch, 1, &mut 0), expected);

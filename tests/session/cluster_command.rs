@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use crate::support::{Finished, LOGIN, Scratch, Session, keys};
+use crate::support::live::Live;
+use crate::support::{Finished, LOGIN, Scratch, keys};
 
 fn cluster(scratch: &Scratch, arguments: &[&str], input: &str) -> Finished {
     scratch.run(&[&["cluster"], arguments, &["--state", "s"]].concat(), input)
@@ -270,12 +271,12 @@ fn reset_refuses_what_is_no_state() {
 #[test]
 fn reset_refuses_a_cluster_that_is_in_use() {
     let scratch = Scratch::new();
-    let mut session = Session::start(&scratch, &["--state", "s"]);
-    session.run(LOGIN);
+    let mut session = Live::start(&scratch, &["--state", "s"]);
+    session.say(LOGIN);
     let finished = cluster(&scratch, &["reset", "--yes"], "");
     assert_eq!(refused(&finished), "kmu: another process is using the cluster\n");
-    assert!(session.run("genECCKeyPair -i 2 -l x").contains("private key handle: 7"));
-    drop(session);
+    assert!(session.say("genECCKeyPair -i 2 -l x").contains("private key handle: 7"));
+    session.finish();
     done(&cluster(&scratch, &["reset", "--yes"], ""));
 }
 

@@ -99,6 +99,11 @@ impl Live {
         errors
     }
 
+    /// Kills the process, as SIGKILL does.
+    pub fn kill(self) {
+        drop(self);
+    }
+
     fn reply(&mut self) -> String {
         let mut text = Vec::new();
         let mut part = [0; 64 * 1024];
