@@ -50,8 +50,7 @@ fn the_example_of_approve_token_works_with_the_files_of_its_documentation() {
         let (key, public) = (format!("{user}.key"), format!("{user}.pem"));
         openssl(&directory, &["genrsa", "-out", &key, "2048"]);
         openssl(&directory, &["rsa", "-in", &key, "-pubout", "-out", &public]);
-        let registered = scratch.run(&["cluster", "register-key", user, &public], "example_pwd\n");
-        assert_eq!(registered.status(), 0, "{}", registered.stderr());
+        scratch.run(&["cluster", "register-key", user, &public], "example_pwd\n").succeeded();
     }
     let command = kmu::tools::key_mgmt_util::commands::find("approveToken").unwrap();
     let (last, before) = command.example.lines.split_last().unwrap();

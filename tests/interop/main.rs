@@ -51,10 +51,7 @@ fn every_combination_with_openssl() {
 /// handles count from 6.
 fn session(scratch: &Scratch, lines: &str) -> String {
     scratch.write("cluster.toml", "fips_mode = false\n");
-    let input = format!("{}\n{lines}\nexit\n", support::LOGIN);
-    let finished = scratch.run(&["--ephemeral", "--cluster", "cluster.toml"], input);
-    assert_eq!(finished.status(), 0, "{}", finished.stderr());
-    finished.stdout()
+    scratch.as_user(&["--ephemeral", "--cluster", "cluster.toml"], lines)
 }
 
 fn bytes(scratch: &Scratch, name: &str) -> Vec<u8> {

@@ -143,8 +143,7 @@ fn a_cluster_in_a_database_has_what_it_had() {
 fn a_copy_has_what_the_old_cluster_had() {
     for cluster in FORMAT_1.into_iter().chain([BASELINE]) {
         let scratch = restore(cluster);
-        let copied = scratch.run(&["cluster", "copy", "s", "copy"], "");
-        assert_eq!(copied.status(), 0, "{}", copied.stderr());
+        scratch.run(&["cluster", "copy", "s", "copy"], "").succeeded();
         check(&scratch, &folder(cluster.0), "copy");
     }
 }
@@ -155,8 +154,7 @@ fn a_copy_in_a_database_has_what_the_directory_had() {
     let server = Server::common();
     let scratch = restore(BASELINE);
     let copy = server.url("copied", "");
-    let copied = scratch.run(&["cluster", "copy", "s", &copy], "");
-    assert_eq!(copied.status(), 0, "{}", copied.stderr());
+    scratch.run(&["cluster", "copy", "s", &copy], "").succeeded();
     check(&scratch, &folder(BASELINE.0), &copy);
 }
 

@@ -9,8 +9,7 @@ fn use_keys(scratch: &Scratch) {
     let lines = format!(
         "{LOGIN}\nsign -f message -k 262177 -m 17 -out new\ngenSymKey -t 31 -s 16 -l new\n"
     );
-    let finished = scratch.run(&[&OPTIONS[..], &["--strict"]].concat(), lines);
-    assert_eq!(finished.status(), 0, "{}{}", finished.stdout(), finished.stderr());
+    scratch.run(&[&OPTIONS[..], &["--strict"]].concat(), lines).succeeded();
 }
 
 #[test]

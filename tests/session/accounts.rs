@@ -7,8 +7,7 @@ use crate::support::{Finished, LOGIN, Scratch};
 /// A cluster as delivered, and its first officer in two prompts.
 fn new_cluster() -> (Scratch, [Live; 2]) {
     let scratch = Scratch::new();
-    let made = scratch.run(&["cluster", "init", "--factory"], "");
-    assert_eq!(made.status(), 0, "{}", made.stderr());
+    scratch.run(&["cluster", "init", "--factory"], "").succeeded();
     let officers = [(); 2].map(|()| {
         let mut officer = Live::at_officers_prompt(&scratch, &[]);
         let reply = officer.say("loginHSM PRECO admin password");

@@ -25,14 +25,11 @@ fn run(scratch: &Scratch, arguments: &[&str], lines: &[&str]) -> Finished {
 }
 
 fn manage_users(scratch: &Scratch, lines: &[&str]) {
-    let finished = run(scratch, &["cloudhsm_mgmt_util"], lines);
-    assert_eq!(finished.status(), 0, "{}", finished.stdout());
+    run(scratch, &["cloudhsm_mgmt_util"], lines).succeeded();
 }
 
 fn log(scratch: &Scratch, arguments: &[&str]) -> String {
-    let finished = scratch.run(&[&["cluster", "log"], arguments].concat(), "");
-    assert_eq!(finished.status(), 0, "{}", finished.stderr());
-    finished.stdout()
+    scratch.run(&[&["cluster", "log"], arguments].concat(), "").succeeded()
 }
 
 /// The value of a field in a message.

@@ -6,9 +6,7 @@ use crate::support::{LOGIN, Scratch};
 fn feed(bytes: &[u8]) -> String {
     let scratch = Scratch::new();
     let input = [LOGIN.as_bytes(), b"\n", bytes, b"\nfindKey\nloginStatus\nexit\n"].concat();
-    let finished = scratch.run(&["--ephemeral"], input);
-    assert_eq!(finished.status(), 0);
-    let output = finished.stdout();
+    let output = scratch.run(&["--ephemeral"], input).succeeded();
     assert!(output.contains("Total number of keys present 0\n"), "{output}");
     assert!(output.contains("CU has logged-in"), "{output}");
     output

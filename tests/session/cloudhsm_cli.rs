@@ -59,8 +59,7 @@ impl Cluster {
     /// A cluster on a machine where the whole package is installed.
     fn installed() -> Self {
         let cluster = Self::new();
-        let installed = cluster.scratch.run(&["install", "--root", "."], "");
-        assert_eq!(installed.status(), 0, "{}", installed.stderr());
+        cluster.scratch.run(&["install", "--root", "."], "").succeeded();
         cluster
     }
 

@@ -11,11 +11,6 @@ fn cluster(scratch: &Scratch, arguments: &[&str], input: &str) -> Finished {
     scratch.run(&[&["cluster"], arguments, &["--state", "s"]].concat(), input)
 }
 
-fn done(finished: &Finished) -> String {
-    assert_eq!(finished.status(), 0, "{}", finished.stderr());
-    finished.stdout()
-}
-
 fn refused(finished: &Finished) -> String {
     assert_eq!((finished.status(), finished.stdout().as_str()), (1, ""));
     finished.stderr()
@@ -46,7 +41,7 @@ fn init_makes_a_cluster_once() {
     let scratch = Scratch::new();
     scratch.write("two.toml", "[[node]]\nid = 3\nup = false\n[[node]]\nid = 4\nup = false\n");
     let finished = cluster(&scratch, &["init", "--cluster", "two.toml"], "");
-    assert_eq!(done(&finished), "A cluster of 2 nodes with 6 users was created in s\n");
+    assert_eq!(finished.succeeded(), "A cluster of 2 nodes with 6 users was created in s\n");
     let before = std::fs::read(scratch.path("s/cluster.sqlite")).unwrap();
     let finished = cluster(&scratch, &["init"], "");
     assert_eq!(
@@ -108,7 +103,7 @@ fn show_describes_a_cluster_without_a_password_or_a_secret() {
         scratch.run(&["--state", "s"], "loginHSM -u CU -s bob -p wrong_pwd\n");
     }
     let finished = cluster(&scratch, &["show", "--cluster", "cluster.toml"], "");
-    let text = done(&finished);
+    let text = finished.succeeded();
     let size = std::fs::metadata(scratch.path("s/cluster.sqlite")).unwrap().len();
     assert_eq!(
         text,
@@ -140,7 +135,7 @@ fn keys_are_listed_with_size_and_curve() {
          genSymKey -t 31 -s 32 -l 'a\x1b]0;b'\n"
     );
     scratch.run(&["--state", "s"], lines);
-    let text = done(&cluster(&scratch, &["keys"], ""));
+    let text = cluster(&scratch, &["keys"], "").succeeded();
     let rows = [
         "handle  class    type  size or curve  label             id    owner         shared with",
         "6       public   EC    secp256k1      x                 pair  example_user",
@@ -174,7 +169,7 @@ fn show_prints_json_where_json_is_read() {
         [["--output", "json", "cluster", "show"], ["cluster", "show", "--output", "json"]]
     {
         let finished = scratch.run(&[&["--state", "s"], &arguments[..]].concat(), "");
-        let object: Value = serde_json::from_str(&done(&finished)).unwrap();
+        let object: Value = serde_json::from_str(&finished.succeeded()).unwrap();
         assert_eq!((&object["command"], &object["ok"]), (&json!("cluster show"), &json!(true)));
         let cluster = &object["result"]["cluster"];
         assert_eq!(cluster["keys"], json!({ "public": 1, "private": 1, "secret": 1 }));
@@ -201,7 +196,7 @@ fn a_locked_account_can_be_unlocked() {
     }
     let (success, reason) = log_in("example_pwd");
     assert!(!success && reason.contains("kmu cluster unlock alice"), "{reason}");
-    assert_eq!(done(&cluster(&scratch, &["unlock", "alice"], "")), "alice can log in again\n");
+    assert_eq!(cluster(&scratch, &["unlock", "alice"], "").succeeded(), "alice can log in again\n");
     assert!(log_in("example_pwd").0);
     let finished = cluster(&scratch, &["unlock", "nobody"], "");
     assert!(refused(&finished).contains("there is no user \"nobody\""));
@@ -236,14 +231,17 @@ fn reset_deletes_exactly_what_kmu_made() {
     assert!(files(&scratch).contains("cluster.sqlite"));
     let finished = cluster(&scratch, &["reset", "--yes"], "");
     assert_eq!(
-        done(&finished),
+        finished.succeeded(),
         "The cluster in s was deleted; other files there were left alone\n"
     );
     assert_eq!(files(&scratch), BTreeSet::from(["mine".to_owned(), "history.d".to_owned()]));
 
     let scratch = Scratch::new();
     with_keys(&scratch);
-    assert_eq!(done(&cluster(&scratch, &["reset", "--yes"], "")), "The cluster in s was deleted\n");
+    assert_eq!(
+        cluster(&scratch, &["reset", "--yes"], "").succeeded(),
+        "The cluster in s was deleted\n"
+    );
     assert!(!scratch.path("s").exists());
     with_keys(&scratch);
 }
@@ -277,7 +275,7 @@ fn reset_refuses_a_cluster_that_is_in_use() {
     assert_eq!(refused(&finished), "kmu: another process is using the cluster\n");
     assert!(session.say("genECCKeyPair -i 2 -l x").contains("private key handle: 7"));
     session.finish();
-    done(&cluster(&scratch, &["reset", "--yes"], ""));
+    cluster(&scratch, &["reset", "--yes"], "").succeeded();
 }
 
 #[test]
@@ -291,15 +289,15 @@ fn a_public_key_is_registered_with_the_users_password() {
     assert_eq!(refused(&finished), "kmu: HSM Error: RET_USER_LOGIN_FAILURE\n");
     assert!(users().contains("alice                     NO               1"), "{}", users());
     let finished = cluster(&scratch, &register, "example_pwd\n");
-    assert_eq!(done(&finished), "The public key of alice was registered\n");
+    assert_eq!(finished.succeeded(), "The public key of alice was registered\n");
     assert!(users().contains("alice                     YES              0"), "{}", users());
     // Once more in place of the first, and for an officer, who needs another one.
-    done(&cluster(&scratch, &register, "example_pwd"));
+    cluster(&scratch, &register, "example_pwd").succeeded();
     let register = ["register-key", "admin", "key.pem"];
     let finished = cluster(&scratch, &register, "admin_pwd\r\n");
     assert!(refused(&finished).contains("alice has registered this key"));
     public_key(&scratch, "trent.pub");
-    done(&cluster(&scratch, &register, "admin_pwd\r\n"));
+    cluster(&scratch, &register, "admin_pwd\r\n").succeeded();
     let finished = cluster(&scratch, &["register-key", "nobody", "key.pem"], "example_pwd\n");
     assert!(refused(&finished).contains("user with this name doesn't exist"));
 }
@@ -355,7 +353,7 @@ fn a_cluster_opens_without_the_file_that_described_it() {
     scratch.write("mine.toml", "[[user]]\nname = 'mine'\ntype = 'CU'\npassword = 'example_pwd'\n");
     scratch
         .write("other.toml", "[[user]]\nname = 'other'\ntype = 'CU'\npassword = 'example_pwd'\n");
-    done(&scratch.run(&["--cluster", "mine.toml", "--state", "s", "cluster", "init"], ""));
+    scratch.run(&["--cluster", "mine.toml", "--state", "s", "cluster", "init"], "").succeeded();
     for (file, expected) in
         [(None, ""), (Some("mine.toml"), ""), (Some("other.toml"), "no user other")]
     {

@@ -12,8 +12,7 @@ struct Machine(Scratch);
 impl Machine {
     fn new() -> Self {
         let scratch = Scratch::new();
-        let installed = scratch.run(&["install", "--root", "."], "");
-        assert_eq!(installed.status(), 0, "{}", installed.stderr());
+        scratch.run(&["install", "--root", "."], "").succeeded();
         Self(scratch)
     }
 
@@ -161,9 +160,10 @@ fn clusters_that_are_added_have_keys_of_their_own() {
     machine.run("configure-cli add-cluster --cluster-id cluster-1");
     machine.run("cloudhsm-cli key generate-symmetric aes --label x --key-length-bytes 16");
     let state = ".local/share/kmu";
-    let copied =
-        machine.0.run(&["cluster", "copy", state, &format!("{state}/clusters/cluster-2")], "");
-    assert_eq!(copied.status(), 0, "{}", copied.stderr());
+    machine
+        .0
+        .run(&["cluster", "copy", state, &format!("{state}/clusters/cluster-2")], "")
+        .succeeded();
     for id in ["cluster-2", "cluster-3"] {
         machine.run(&format!("configure-cli add-cluster --cluster-id {id}"));
     }

@@ -4,10 +4,7 @@ use crate::support::{LOGIN, Scratch};
 
 fn run(scratch: &Scratch, fips_mode: bool, lines: &str) -> String {
     scratch.write("cluster.toml", format!("fips_mode = {fips_mode}\n"));
-    let options = ["--state", "state", "--cluster", "cluster.toml"];
-    let finished = scratch.run(&options, format!("{LOGIN}\n{lines}\nexit\n"));
-    assert_eq!(finished.status(), 0, "{}", finished.stderr());
-    finished.stdout()
+    scratch.as_user(&["--state", "state", "--cluster", "cluster.toml"], lines)
 }
 
 #[test]

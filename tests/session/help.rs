@@ -12,9 +12,7 @@ const TABLE: &str = "Help Commands Available:";
 
 /// The output of each of these lines, without a login.
 fn shown(lines: &[String]) -> Vec<String> {
-    let finished = Scratch::new().run(&["--ephemeral"], lines.join("\n") + "\nexit\n");
-    assert_eq!(finished.status(), 0);
-    let output = finished.stdout();
+    let output = Scratch::new().run(&["--ephemeral"], lines.join("\n") + "\nexit\n").succeeded();
     let replies: Vec<_> = output.split("\nCommand:  ").map(str::to_owned).collect();
     // Nothing stands before the first prompt, and nothing after the last.
     assert_eq!(replies.len(), lines.len() + 2, "{output}");

@@ -16,8 +16,7 @@ fn what_is_installed_is_removed_and_nothing_else() {
         ("aws", "root/opt/cloudhsm", "key_mgmt_util"),
         ("azure", "root/opt/azurecloudhsm", "azcloudhsm_util"),
     ] {
-        let installed = install(&scratch, &["--vendor", vendor]);
-        assert_eq!(installed.status(), 0, "{}", installed.stderr());
+        install(&scratch, &["--vendor", vendor]).succeeded();
         let program = scratch.path(home).join("bin").join(tool);
         let output = Command::new(program).args(["--ephemeral", "singlecmd", "listUsers"]).output();
         assert!(String::from_utf8(output.unwrap().stdout).unwrap().contains("example_user"));

@@ -6,11 +6,8 @@ use crate::support::{Scratch, keys, openssl};
 /// A cluster without FIPS mode, so that every curve works.
 fn run(scratch: &Scratch, lines: &str) -> String {
     scratch.write("cluster.toml", "fips_mode = false\n");
-    let input =
-        format!("{}\ngenSymKey -t 31 -s 32 -l wrapping\n{lines}\nexit\n", crate::support::LOGIN);
-    let finished = scratch.run(&["--ephemeral", "--cluster", "cluster.toml"], input);
-    assert_eq!(finished.status(), 0, "{}", finished.stderr());
-    finished.stdout()
+    let lines = format!("genSymKey -t 31 -s 32 -l wrapping\n{lines}");
+    scratch.as_user(&["--ephemeral", "--cluster", "cluster.toml"], &lines)
 }
 
 #[test]

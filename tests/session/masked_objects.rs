@@ -5,9 +5,7 @@ use crate::support::live::Live;
 use crate::support::{LOGIN, Scratch};
 
 fn run(scratch: &Scratch, state: &str, lines: &str) -> String {
-    let finished = scratch.run(&["--state", state], format!("{LOGIN}\n{lines}\n"));
-    assert_eq!(finished.status(), 0, "{}", finished.stderr());
-    finished.stdout()
+    scratch.run(&["--state", state], format!("{LOGIN}\n{lines}\n")).succeeded()
 }
 
 #[test]

@@ -55,8 +55,7 @@ fn a_state_that_cannot_be_written_can_be_read() {
         // Session keys aren't written.
         scratch
             .write("lines", format!("{LOGIN}\ngenSymKey -t 31 -s 16 -l y -sess\nfindKey -l y\n"));
-        let made = run(&scratch, &["--strict", "--state", "a state?", "scriptfile", "lines"]);
-        assert_eq!(made.status(), 0, "{}{}", made.stdout(), made.stderr());
+        run(&scratch, &["--strict", "--state", "a state?", "scriptfile", "lines"]).succeeded();
         let login = ["loginHSM", "-u", "CU", "-s", "example_user", "-p", "wrong_pwd", "findKey"];
         let refused = run(&scratch, &[&["--state", "a state?", "singlecmd"][..], &login].concat());
         assert!(refused.stdout().contains("returned: 0xa3"), "{}", refused.stdout());

@@ -29,8 +29,7 @@ fn every_complete_session_of_the_guide_replays() {
         files.filter(|path| path.extension().is_some_and(|it| it == "txt")).collect();
     assert!(files.len() >= 45, "only {} recordings were found", files.len());
     let arguments: Vec<_> = files.iter().map(|file| file.to_str().unwrap()).collect();
-    let finished = scratch.run(&[&["replay"][..], &arguments].concat(), "");
-    assert_eq!(finished.status(), 0, "{}{}", finished.stdout(), finished.stderr());
+    scratch.run(&[&["replay"][..], &arguments].concat(), "").succeeded();
     assert_eq!(std::fs::read_dir(scratch.path("")).unwrap().count(), 0);
     let name = |file: &PathBuf| file.file_stem().unwrap().to_string_lossy().into_owned();
     let names: Vec<_> = files.iter().map(name).collect();
@@ -158,10 +157,8 @@ fn the_environment_is_no_part_of_a_recording() {
 fn a_question_that_was_answered_on_a_later_line_is_answered_so() {
     let scratch = Scratch::new();
     let lines = format!("{LOGIN}\ngenSymKey -t 31 -s 32 -l x -sess\nsetAttribute -o 7 -a 1\n\n1\n");
-    let finished = scratch.run(&["--ephemeral", "record", "s.txt"], &lines);
-    assert_eq!(finished.status(), 0, "{}", finished.stderr());
-    let finished = scratch.run(&["replay", "s.txt"], "");
-    assert_eq!(finished.status(), 0, "{}{}", finished.stdout(), finished.stderr());
+    scratch.run(&["--ephemeral", "record", "s.txt"], &lines).succeeded();
+    scratch.run(&["replay", "s.txt"], "").succeeded();
 }
 
 #[test]
@@ -178,8 +175,7 @@ fn handles_of_v3_are_matched_by_role_and_lengths_of_keys_are_free() {
         );
         scratch.run(&["--state", dialect], taken);
         let options = ["--state", dialect, "--dialect", dialect, "record", "--force", "s.txt"];
-        let finished = scratch.run(&options, &lines);
-        assert_eq!(finished.status(), 0, "{}", finished.stderr());
+        scratch.run(&options, &lines).succeeded();
         let recording = scratch.read("s.txt");
         assert!(recording.contains("9, 10, 11"), "{recording}");
         let (status, printed, _) = replayed(&scratch, recording);
@@ -226,8 +222,7 @@ fn an_answer_that_is_no_number_is_not_recorded() {
          loginHSM -u CU -s alice -p wr0ng_pwd\nsetAttribute -o 7 -a 1\n73577357\n\
          setAttribute -o 6 -a 1\n0\nfindKey -l a\u{7}b\nexit\n"
     );
-    let finished = scratch.run(&["--ephemeral", "record", "s.txt"], &lines);
-    assert_eq!(finished.status(), 0, "{}", finished.stderr());
+    scratch.run(&["--ephemeral", "record", "s.txt"], &lines).succeeded();
     let recording = scratch.read("s.txt");
     assert!(!recording.contains("wr0ng_pwd") && !recording.contains("73577357"), "{recording}");
     assert!(recording.contains("(0 or 1):********\n") && recording.contains("(0 or 1):0\n"));
@@ -440,12 +435,10 @@ fn a_recording_has_no_password_and_replays() {
         "{LOGIN}\ngenECCKeyPair -i 2 -l x -sess\nsetAttribute -o 7 -a 1\n1\n\
                          loginHSM -u CU -s alice -p wrong_pwd\nfindKey -l 'a b'\nexit\n"
     );
-    let finished = scratch.run(&["--ephemeral", "record", "s.txt"], &lines);
-    assert_eq!(finished.status(), 0, "{}", finished.stderr());
+    scratch.run(&["--ephemeral", "record", "s.txt"], &lines).succeeded();
     let recording = scratch.read("s.txt");
     assert!(!recording.contains("example_pwd") && !recording.contains("wrong_pwd"), "{recording}");
-    let finished = scratch.run(&["replay", "s.txt"], "");
-    assert_eq!(finished.status(), 0, "{}{}", finished.stdout(), finished.stderr());
+    scratch.run(&["replay", "s.txt"], "").succeeded();
     let again = scratch.run(&["--ephemeral", "record", "s.txt"], "exit\n");
     assert!(again.stderr().contains("--force replaces it"), "{}", again.stderr());
     assert_eq!(scratch.read("s.txt"), recording);
@@ -465,8 +458,7 @@ fn what_can_not_be_a_password_is_none_in_the_replay() {
             let recording = scratch.read("s.txt");
             assert!(!recording.contains("tiny") && !recording.contains("longlong"), "{recording}");
             assert!(recording.contains("LoginFailureCnt"), "{recording}");
-            let replayed = scratch.run(&["replay", "s.txt"], "");
-            assert_eq!(replayed.status(), 0, "{}{}", replayed.stdout(), replayed.stderr());
+            scratch.run(&["replay", "s.txt"], "").succeeded();
         }
     }
 }

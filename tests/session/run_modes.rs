@@ -61,9 +61,7 @@ fn singlecmd_logs_in_with_flags_in_any_order() {
         for leading in [&["singlecmd", "loginHSM"][..], &["Cfm3Util", "singlecmd", "loginHSM"]] {
             let command = ["genECCKeyPair", "-i", "2", "-l", "two words"];
             let arguments = [&["--ephemeral"], leading, &login, &command].concat();
-            let finished = scratch.run(&arguments, "");
-            assert_eq!(finished.status(), 0);
-            let output = finished.stdout();
+            let output = scratch.run(&arguments, "").succeeded();
             assert!(output.starts_with("\n        Cfm3LoginHSM returned: 0x00"), "{output}");
             assert!(
                 output.contains("SUCCESS\nCommand: genECCKeyPair  -i  2  -l  two words \n\n"),

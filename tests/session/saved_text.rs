@@ -87,8 +87,7 @@ fn a_password_is_the_same_however_it_was_saved() {
         assert_eq!((finished.status(), finished.stderr()), (0, String::new()));
         scratch.write("key.pem", keys::file("alice.pub"));
         let register = ["cluster", "register-key", "alice", "key.pem"];
-        let finished = scratch.run(&register, save("example_pwd\r\n"));
-        assert_eq!(finished.status(), 0, "{}", finished.stderr());
+        scratch.run(&register, save("example_pwd\r\n")).succeeded();
     });
 }
 

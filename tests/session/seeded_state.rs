@@ -4,10 +4,7 @@
 use crate::support::{LOGIN, Scratch};
 
 fn run(scratch: &Scratch, state: &str, seed: &str, lines: &str) -> String {
-    let input = format!("{LOGIN}\n{lines}\nexit\n");
-    let finished = scratch.run(&["--state", state, "--seed", seed], input);
-    assert_eq!(finished.status(), 0, "{}", finished.stderr());
-    finished.stdout()
+    scratch.as_user(&["--state", state, "--seed", seed], lines)
 }
 
 #[test]

@@ -17,8 +17,7 @@ const SUDO: &str = "#!/bin/sh\n[ \"$1\" = -E ] && shift\nexec \"$@\"\n";
 fn new_machine() -> Scratch {
     let scratch = Scratch::new();
     for words in [&["cluster", "init", "--factory"][..], &["install", "--root", "root"]] {
-        let finished = scratch.run(words, "");
-        assert_eq!(finished.status(), 0, "{}", finished.stderr());
+        scratch.run(words, "").succeeded();
     }
     fs::create_dir(scratch.path("bin")).unwrap();
     let programs = STUBS.map(|name| (name, "#!/bin/sh\n"));

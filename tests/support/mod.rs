@@ -95,10 +95,15 @@ impl Scratch {
         Finished(output)
     }
 
+    /// Runs lines as example_user, and returns the output. The program must end with status 0.
+    #[track_caller]
+    pub fn as_user(&self, arguments: &[&str], lines: &str) -> String {
+        self.run(arguments, format!("{LOGIN}\n{lines}\nexit\n")).succeeded()
+    }
+
     /// Runs lines on the default cluster in memory, as example_user.
     pub fn session(&self, lines: &str) -> String {
-        let input = format!("{LOGIN}\n{lines}\nexit\n");
-        self.run(&["--ephemeral"], input).stdout()
+        self.as_user(&["--ephemeral"], lines)
     }
 }
 
@@ -115,6 +120,13 @@ impl Finished {
 
     pub fn stderr(&self) -> String {
         String::from_utf8(self.0.stderr.clone()).unwrap()
+    }
+
+    /// The output of a run that must end with status 0.
+    #[track_caller]
+    pub fn succeeded(&self) -> String {
+        assert_eq!(self.status(), 0, "{}{}", self.stdout(), self.stderr());
+        self.stdout()
     }
 
     /// The exit status; a panic (101) or a signal fails the test.

@@ -346,9 +346,7 @@ fn eight_processes_that_start_at_once_set_up_one_cluster() {
         let scratch = Scratch::new();
         let handles = all_at_once(|number| {
             let lines = format!("{LOGIN}\ngenECCKeyPair -i 2 -l w{number}\nfindKey\n");
-            let finished = scratch.run(&["--state", "fresh/state"], lines);
-            assert_eq!(finished.status(), 0, "{}", finished.stderr());
-            let output = finished.stdout();
+            let output = scratch.run(&["--state", "fresh/state"], lines).succeeded();
             [handle(&output, "public key handle"), handle(&output, "private key handle")]
         });
         let handles = handles.into_iter().flatten();

@@ -3,9 +3,7 @@
 use crate::support::{LOGIN, Scratch, handle};
 
 pub fn run(scratch: &Scratch, lines: &str) -> String {
-    let finished = scratch.run(&[], format!("{LOGIN}\n{lines}\n"));
-    assert_eq!(finished.status(), 0, "{}", finished.stderr());
-    finished.stdout()
+    scratch.run(&[], format!("{LOGIN}\n{lines}\n")).succeeded()
 }
 
 #[test]

@@ -7,8 +7,7 @@ use super::Cluster;
 #[test]
 fn one_hsm_is_not_enough_until_the_check_is_disabled() {
     let Cluster { scratch } = Cluster::new();
-    let installed = scratch.run(&["install", "--root", "root"], "");
-    assert_eq!(installed.status(), 0, "{}", installed.stderr());
+    scratch.run(&["install", "--root", "root"], "").succeeded();
     scratch.write("cluster.toml", "[[node]]\nid = 0\n");
     let run = |program: &str, line: &str| {
         let mut command = Command::new(scratch.path("root/opt/cloudhsm/bin").join(program));

@@ -65,8 +65,7 @@ fn a_request_to_all_nodes_fails_on_all_or_on_one() {
         // Nothing was done.
         cluster.succeed(ADMIN, &line);
     }
-    let finished = run(&cluster, &["user create: node 1 code 5"], ADMIN, &format!("{create} dan"));
-    assert_eq!(finished.status(), 0);
+    run(&cluster, &["user create: node 1 code 5"], ADMIN, &format!("{create} dan")).succeeded();
     let users = cluster.succeed(ADMIN, "user list").json["data"]["users"].clone();
     let dan = users.as_array().unwrap().iter().find(|user| user["username"] == "dan").unwrap();
     assert_eq!(dan["cluster-coverage"], "inconsistent");

@@ -15,8 +15,7 @@ fn a_cluster_gets_through_its_first_week() {
     let scratch = &cluster.scratch;
 
     // Monday: the cluster is activated, and asks every client for a certificate.
-    let created = scratch.run(&["cluster", "init", "--factory"], "");
-    assert_eq!(created.status(), 0, "{}", created.stderr());
+    scratch.run(&["cluster", "init", "--factory"], "").succeeded();
     let activated = cluster.run(None, "cluster activate --password officer_pwd").stdout();
     assert_eq!(Answer::new(activated).text_at("/data"), "Cluster activation successful");
     scratch.write("ca.crt", certificate("trent", "trent"));

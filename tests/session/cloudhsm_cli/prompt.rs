@@ -10,9 +10,7 @@ fn a_pipe_gets_json_only() {
                  key generate-symmetric aes --session --label 'a b' --key-length-bytes 16\n\
                  key list --filter attr.token=\"false\" attr.label=\"a b\"\n\
                  logout\nkey list\nquit\nlogin\n";
-    let finished = cluster.scratch.run(&["cloudhsm-cli", "interactive"], lines);
-    assert_eq!(finished.status(), 0, "{}", finished.stderr());
-    let text = finished.stdout();
+    let text = cluster.scratch.run(&["cloudhsm-cli", "interactive"], lines).succeeded();
     let answers: Vec<_> =
         text.split_inclusive("\n}\n").map(|text| Answer::new(text.to_owned())).collect();
     assert_eq!(answers.len(), 5, "{text}");

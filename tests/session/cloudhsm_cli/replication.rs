@@ -14,10 +14,10 @@ fn clusters() -> Cluster {
     let cluster = Cluster::installed();
     cluster.run(None, "user list");
     let state = ".local/share/kmu";
-    let copied = cluster
+    cluster
         .scratch
-        .run(&["cluster", "copy", state, &format!("{state}/clusters/cluster-2")], "");
-    assert_eq!(copied.status(), 0, "{}", copied.stderr());
+        .run(&["cluster", "copy", state, &format!("{state}/clusters/cluster-2")], "")
+        .succeeded();
     cluster.configure("--cluster-id cluster-1");
     cluster.configure("add-cluster --cluster-id cluster-2");
     cluster.configure("add-cluster --cluster-id cluster-3");

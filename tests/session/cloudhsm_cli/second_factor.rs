@@ -71,9 +71,10 @@ fn a_key_for_approvals_is_replaced_only_on_demand() {
     let cluster = Cluster::new();
     cluster.scratch.write("public.pem", keys::file("rsa.pub"));
     cluster.run(None, "user list");
-    let registered =
-        cluster.scratch.run(&["cluster", "register-key", "alice", "public.pem"], "example_pwd\n");
-    assert_eq!(registered.status(), 0, "{}", registered.stderr());
+    cluster
+        .scratch
+        .run(&["cluster", "register-key", "alice", "public.pem"], "example_pwd\n")
+        .succeeded();
     let change = "user change-mfa token-sign --username alice --role crypto-user \
                   --change-password example_pwd --token token";
     assert!(cluster.fail(Some(ALICE), change).contains("--change-quorum"));
