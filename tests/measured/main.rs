@@ -11,7 +11,6 @@ mod support;
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::process::Command;
 
 use serde::Deserialize;
 use support::Scratch;
@@ -120,9 +119,9 @@ fn run(installed: &Path, profile: &str, cluster: &str, functions: &str, question
     let cluster = home.write("cluster.toml", cluster);
     let opt = installed.join("opt/cloudhsm");
     let path = format!("{}:{}", opt.join("bin").display(), std::env::var("PATH").unwrap());
-    let mut bash = Command::new("bash");
-    bash.args(["-c", &format!("{functions}\n{{ {question}\n}} 2>&1")]).current_dir(home.path(""));
-    bash.env_clear().env("HOME", home.path("")).env("PATH", path).env("OPT", &opt);
+    let mut bash = home.program("bash");
+    bash.args(["-c", &format!("{functions}\n{{ {question}\n}} 2>&1")]);
+    bash.env("PATH", path).env("OPT", &opt);
     bash.env("KMU_CLUSTER", cluster).env("OPENSSL_ENGINES", opt.join("lib"));
     bash.env("CLOUDHSM_ROLE", "crypto-user").env("CLOUDHSM_PIN", PIN);
     if !profile.is_empty() {

@@ -71,9 +71,7 @@ impl Cluster {
 
     /// An installed program.
     fn program(&self, name: &str) -> Command {
-        let mut command = Command::new(self.scratch.path("opt/cloudhsm/bin").join(name));
-        command.current_dir(self.scratch.path("")).env_clear().env("HOME", self.scratch.path(""));
-        command
+        self.scratch.program(self.scratch.path("opt/cloudhsm/bin").join(name))
     }
 
     /// Runs a command without checking its exit status. Its words have no blanks.

@@ -1,6 +1,6 @@
 //! `configure-cli` and `configure-pkcs11`, and the clusters that they add.
 
-use std::process::{Command, Output};
+use std::process::Output;
 
 use serde_json::{Value, json};
 
@@ -18,8 +18,8 @@ impl Machine {
 
     fn output(&self, line: &str) -> Output {
         let (program, words) = line.split_once(' ').unwrap();
-        let mut command = Command::new(self.0.path("opt/cloudhsm/bin").join(program));
-        command.args(words.split(' ')).env_clear().env("HOME", self.0.path(""));
+        let mut command = self.0.program(self.0.path("opt/cloudhsm/bin").join(program));
+        command.args(words.split(' '));
         command.env("CLOUDHSM_ROLE", "crypto-user").env("CLOUDHSM_PIN", "alice:example_pwd");
         command.output().unwrap()
     }

@@ -1,8 +1,6 @@
 //! The texts of the second dialect and of the profiles outside of commands. tests/transcripts/v3
 //! has the output of the commands.
 
-use std::process::Command;
-
 use crate::support::{LOGIN, Scratch};
 
 const START: &str = "\n\tCfm3Initialize() returned app id : 01000000 \n\n\tsession_handle 1000000 \n\
@@ -13,12 +11,10 @@ const V3: [&str; 3] = ["--ephemeral", "--dialect", "v3"];
 /// The output of the program when it is started under this name, through a link.
 fn run_as(name: &str, arguments: &[&str], input: &str) -> String {
     let scratch = Scratch::new();
-    let link = scratch.path(name);
-    std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_kmu"), &link).unwrap();
     scratch.write("input", input);
-    let output = Command::new(link)
+    let output = scratch
+        .program(scratch.link(name))
         .args(arguments)
-        .env_clear()
         .stdin(std::fs::File::open(scratch.path("input")).unwrap())
         .output()
         .unwrap();

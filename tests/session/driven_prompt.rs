@@ -1,7 +1,7 @@
 //! Programs drive the prompt on terminals of every kind, with pexpect and with expect.
 
 use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 use crate::support::Scratch;
 use crate::support::terminal::run_expect_with;
@@ -13,7 +13,7 @@ const TERMINALS: [Option<&str>; 4] = [Some("xterm"), Some("xterm-256color"), Som
 fn named(scratch: &Scratch, name: &str) -> String {
     let program = scratch.path(name);
     if !program.exists() {
-        std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_kmu"), &program).unwrap();
+        scratch.link(name);
     }
     program.display().to_string()
 }
@@ -28,10 +28,9 @@ fn pexpect_reads_lines_answers_and_one_prompt_each() {
     for terminal in TERMINALS {
         let clients = ["key_mgmt_util", "azcloudhsm_util", "Cfm3Util"].map(|name| ("exact", name));
         for (mode, name) in clients.into_iter().chain([("loose", "kmu")]) {
-            let mut command = Command::new("python3");
+            let mut command = scratch.program("python3");
             command.arg(&script).args([mode, &named(&scratch, name), "--ephemeral"]);
             command.args(["--fault", "getHSMInfo: delay 500"]);
-            command.env_clear().env("PATH", "/usr/bin:/bin").env("HOME", scratch.path(""));
             command.envs(terminal.map(|name| ("TERM", name)));
             command.stdout(Stdio::piped()).stderr(Stdio::piped());
             runs.push((name, terminal, command.spawn().unwrap()));

@@ -3,7 +3,6 @@
 //! kmu in their PATH under the clients' names.
 
 use std::path::Path;
-use std::process::Command;
 
 use crate::support::{Scratch, keys, openssl};
 
@@ -11,22 +10,18 @@ const NAMES: [&str; 3] = ["kmu", "key_mgmt_util", "azcloudhsm_util"];
 
 /// Runs a script of tests/session/scripts, which must succeed, and returns its output.
 fn run(scratch: &Scratch, script: &str) -> String {
-    let programs = scratch.path("bin");
-    std::fs::create_dir(&programs).unwrap();
+    std::fs::create_dir(scratch.path("bin")).unwrap();
     for name in NAMES {
-        std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_kmu"), programs.join(name)).unwrap();
+        scratch.link(&format!("bin/{name}"));
     }
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/session/scripts").join(script);
     let interpreter = std::fs::read_to_string(&script).unwrap();
     let mut interpreter =
         interpreter.lines().next().unwrap().trim_start_matches("#!").split_whitespace();
-    let output = Command::new(interpreter.next().unwrap())
+    let output = scratch
+        .program(interpreter.next().unwrap())
         .args(interpreter)
         .arg(&script)
-        .current_dir(scratch.path(""))
-        .env_clear()
-        .env("HOME", scratch.path(""))
-        .env("PATH", format!("{}:/usr/bin:/bin", programs.display()))
         .env("TERM", "dumb")
         .env("HSM_USER", "example_user")
         .env("HSM_PASSWORD", "example_pwd")

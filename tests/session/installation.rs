@@ -402,11 +402,10 @@ fn the_start_script_of_a_container_runs_unchanged() {
     let scratch = Scratch::new();
     assert_eq!(install(&scratch, &[]).status(), 0);
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/examples/container/start.sh");
-    let output = Command::new(script)
-        .env_clear()
-        .envs([("PATH", "/usr/bin:/bin"), ("HSM_IP", "10.0.0.1")])
+    let output = scratch
+        .program(script)
+        .env("HSM_IP", "10.0.0.1")
         .envs([("CO_PASSWORD", "admin_pwd"), ("CU_PASSWORD", "application_pwd")])
-        .env("HOME", scratch.path(""))
         .env("CLOUDHSM", scratch.path("root/opt/cloudhsm"))
         .current_dir(scratch.path(""))
         .output()

@@ -1,7 +1,5 @@
 //! `cloudhsm_mgmt_util` and `key_mgmt_util` on one cluster.
 
-use std::os::unix::fs::symlink;
-
 use crate::support::live::{Live, code, found};
 use crate::support::terminal::run_expect;
 use crate::support::{Scratch, keys};
@@ -177,7 +175,7 @@ fn a_second_factor_is_a_signature_of_the_digest_in_a_file() {
 fn expect_drives_it_through_a_clusters_first_day() {
     let scratch = Scratch::new();
     scratch.run(&["cluster", "init", "--factory"], "");
-    symlink(env!("CARGO_BIN_EXE_kmu"), scratch.path("cloudhsm_mgmt_util")).unwrap();
+    scratch.link("cloudhsm_mgmt_util");
     let script = r#"
 expect "aws-cloudhsm>"
 send "enable_e2e\r"
@@ -245,7 +243,7 @@ fn only_an_officer_replaces_the_customers_certificate() {
 #[test]
 fn alibabas_tool_has_blanks_before_the_port() {
     let scratch = Scratch::new();
-    symlink(env!("CARGO_BIN_EXE_kmu"), scratch.path("hsm_mgmt_tool")).unwrap();
+    scratch.link("hsm_mgmt_tool");
     let printed =
         scratch.shell("printf 'info server 0\\nquit\\n' | HOME=$PWD ./hsm_mgmt_tool").stdout;
     let printed = String::from_utf8(printed).unwrap();

@@ -337,7 +337,7 @@ fn a_person_is_greeted_and_a_client_is_silent() {
     for fact in ["loginHSM -u CU -s example_user -p example_pwd", "kept in s.", "\"help\""] {
         assert!(text.contains(fact), "{fact}: {text}");
     }
-    std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_kmu"), scratch.path("key_mgmt_util")).unwrap();
+    scratch.link("key_mgmt_util");
     let text = run_expect(&scratch, "xterm", "./key_mgmt_util", "expect \"Command:\"");
     assert!(!text.contains("example_user"), "{text}");
 }

@@ -23,8 +23,8 @@ fn run(scratch: &Scratch, arguments: &[&str]) -> Finished {
         // Another test's process could inherit a file that this one is writing, and keep it busy.
         scratch.shell(concat!("cp '", env!("CARGO_BIN_EXE_kmu"), "' kmu"));
     }
-    let mut command = std::process::Command::new(program);
-    command.args(arguments).current_dir(scratch.path("")).env_clear();
+    let mut command = scratch.program(program);
+    command.args(arguments);
     if rustix::process::geteuid().is_root() {
         command.uid(NOBODY).gid(NOBODY);
     }

@@ -100,8 +100,7 @@ fn a_failed_login_ends_singlecmd_with_255() {
 #[test]
 fn a_login_with_a_mistake_is_no_success_of_singlecmd() {
     let scratch = Scratch::new();
-    let client = scratch.path("key_mgmt_util");
-    std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_kmu"), client).unwrap();
+    scratch.link("key_mgmt_util");
     let words = "singlecmd loginHSM -u cu -s example_user -p example_pwd listECCCurveIds";
     for (options, status, as_client) in [("--ephemeral", 2, 0), ("--ephemeral --strict", 1, 1)] {
         let line = format!("{options} {words}");
@@ -272,8 +271,7 @@ fn the_same_seed_gives_the_same_output_and_says_that_nothing_is_secret() {
 #[test]
 fn a_wrong_command_line_fails_except_under_the_name_of_a_client() {
     let scratch = Scratch::new();
-    let client = scratch.path("key_mgmt_util");
-    std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_kmu"), client).unwrap();
+    scratch.link("key_mgmt_util");
     for line in [
         "nonsense",
         "scriptfile",
@@ -436,8 +434,7 @@ fn a_line_that_was_copied_with_its_prompt_runs() {
 #[test]
 fn a_configuration_file_before_the_mode_opens_the_prompt_of_a_client() {
     let scratch = Scratch::new();
-    let client = scratch.path("key_mgmt_util");
-    std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_kmu"), client).unwrap();
+    scratch.link("key_mgmt_util");
     scratch.write("key_mgmt_util.cfg", "");
     for (words, expected) in [
         ("key_mgmt_util.cfg", "Command:  \n\tNo user has logged-in\n\nCommand:  "),
@@ -494,12 +491,10 @@ fn a_run_in_the_background_goes_on_ignoring_control_c() {
         "trap '' INT; (echo loginStatus; read line; echo listECCCurveIds) | {{ {program} --ephemeral; }}"
     );
     let scratch = Scratch::new();
-    let mut shell = std::process::Command::new("sh")
+    let mut shell = scratch
+        .program("sh")
         .process_group(0)
         .args(["-c", &script])
-        .env_clear()
-        .env("HOME", scratch.path(""))
-        .env("PATH", "/usr/bin:/bin")
         .stdin(std::process::Stdio::piped())
         .stdout(std::process::Stdio::piped())
         .spawn()

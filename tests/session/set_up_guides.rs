@@ -4,7 +4,7 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::process::Output;
 
 use crate::support::Scratch;
 
@@ -32,10 +32,8 @@ fn new_machine() -> Scratch {
 fn follow(machine: &Scratch, guide: &str) -> Output {
     let installed = machine.path("root/opt/cloudhsm");
     let text = guide.replace("/opt/cloudhsm", installed.to_str().unwrap());
-    let mut shell = Command::new("sh");
-    shell.args(["-eu", "-c", &format!("exec 2>&1\n{text}")]).current_dir(machine.path(""));
-    shell.env_clear().env("HOME", machine.path(""));
-    shell.env("PATH", format!("{}:/usr/bin:/bin", machine.path("bin").display()));
+    let mut shell = machine.program("sh");
+    shell.args(["-eu", "-c", &format!("exec 2>&1\n{text}")]);
     // The packages put links into the directories of OpenSSL.
     shell.env("OPENSSL_ENGINES", installed.join("lib"));
     shell.envs(machine.cluster().map(|url| ("KMU_STATE", url)));

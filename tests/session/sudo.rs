@@ -19,9 +19,8 @@ fn scratch() -> Scratch {
 }
 
 fn command(scratch: &Scratch, arguments: &str) -> Command {
-    let mut command = Command::new(scratch.path("kmu"));
-    command.args(arguments.split(' ')).current_dir(scratch.path(""));
-    command.env_clear().env("HOME", scratch.path("")).env("PATH", "/usr/bin:/bin");
+    let mut command = scratch.program(scratch.path("kmu"));
+    command.args(arguments.split(' '));
     command
 }
 

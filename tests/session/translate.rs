@@ -1,9 +1,6 @@
 //! `kmu translate`. Old scripts run on one cluster, and their translations on another. Then both
 //! must have the same keys.
 
-use std::os::unix::fs::symlink;
-use std::process::Command;
-
 use serde_json::Value;
 
 use crate::support::{Finished, LOGIN, Scratch, openssl};
@@ -31,7 +28,7 @@ impl Clusters {
         for cluster in [&clusters.old, &clusters.new] {
             std::fs::create_dir(cluster.path("bin")).unwrap();
             for name in ["key_mgmt_util", "cloudhsm_mgmt_util", "cloudhsm-cli"] {
-                symlink(env!("CARGO_BIN_EXE_kmu"), cluster.path("bin").join(name)).unwrap();
+                cluster.link(&format!("bin/{name}"));
             }
         }
         clusters
@@ -79,12 +76,9 @@ impl Clusters {
 
 /// Runs a script that finds the tools in its PATH.
 fn shell(cluster: &Scratch, script: &str) -> String {
-    let output = Command::new("sh")
+    let output = cluster
+        .program("sh")
         .args(["-c", script])
-        .current_dir(cluster.path(""))
-        .env_clear()
-        .env("HOME", cluster.path(""))
-        .env("PATH", format!("{}:/usr/bin:/bin", cluster.path("bin").display()))
         .envs([("CAROL_PASSWORD", "sesame-sesame"), ("BOB_NEW_PASSWORD", "bobs-secret")])
         .output()
         .unwrap();

@@ -9,7 +9,9 @@ pub mod postgres;
 mod scratch;
 pub mod terminal;
 
+use std::ffi::OsStr;
 use std::io::Write;
+use std::path::PathBuf;
 use std::process::{Child, Command, Output, Stdio};
 
 pub use scratch::*;
@@ -48,6 +50,20 @@ impl Scratch {
             is_state = *argument == "--state";
         }
         command
+    }
+
+    /// Another program, which runs here with a clean environment. It finds programs in `bin` first.
+    pub fn program(&self, name: impl AsRef<OsStr>) -> Command {
+        let mut command = Command::new(name);
+        command.current_dir(self.path("")).env_clear().env("HOME", self.path(""));
+        command.env("PATH", format!("{}:/usr/bin:/bin", self.path("bin").display()));
+        command
+    }
+
+    /// Gives the program this name here, and returns its path.
+    pub fn link(&self, name: &str) -> PathBuf {
+        std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_kmu"), self.path(name)).unwrap();
+        self.path(name)
     }
 
     /// Starts the program with pipes for its input and its output.

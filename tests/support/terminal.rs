@@ -1,8 +1,6 @@
 //! The program on a real terminal, driven by the expect command, as users do.
 #![allow(dead_code, clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
-use std::process::Command;
-
 use super::Scratch;
 
 /// Runs an expect script on a terminal of this name with this command line, and returns its output.
@@ -24,13 +22,10 @@ pub fn run_expect_with(
          expect_before {{\n timeout {{ fail timeout }}\n eof {{ fail eof }}\n}}\n{script}\n"
     );
     let file = scratch.write("script.exp", script);
-    let output = Command::new("expect")
+    let output = scratch
+        .program("expect")
         .arg("-f")
         .arg(file)
-        .current_dir(scratch.path(""))
-        .env_clear()
-        .env("HOME", scratch.path(""))
-        .env("PATH", "/usr/bin:/bin")
         .envs(environment.iter().copied())
         .output()
         .expect("the tests need the expect command");

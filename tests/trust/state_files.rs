@@ -102,13 +102,7 @@ fn a_full_disk_changes_nothing() {
         "trap '' XFSZ; ulimit -f 1; printf '{LOGIN}\\ngenECCKeyPair -i 2 -l second\\nfindKey\\n' | {} 2>&1",
         env!("CARGO_BIN_EXE_kmu")
     );
-    let output = std::process::Command::new("sh")
-        .args(["-c", &script])
-        .env_clear()
-        .env("HOME", scratch.path(""))
-        .env("PATH", "/usr/bin:/bin")
-        .output()
-        .unwrap();
+    let output = scratch.program("sh").args(["-c", &script]).output().unwrap();
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
     assert!(!text.contains("panicked"), "{text}");
     assert!(!text.contains("public key handle"), "{text}");

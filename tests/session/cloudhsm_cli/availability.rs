@@ -1,7 +1,5 @@
 //! The check that a key is on two HSMs, and `configure-cli`, which turns it off.
 
-use std::process::Command;
-
 use super::Cluster;
 
 #[test]
@@ -10,9 +8,9 @@ fn one_hsm_is_not_enough_until_the_check_is_disabled() {
     scratch.run(&["install", "--root", "root"], "").succeeded();
     scratch.write("cluster.toml", "[[node]]\nid = 0\n");
     let run = |program: &str, line: &str| {
-        let mut command = Command::new(scratch.path("root/opt/cloudhsm/bin").join(program));
-        command.args(line.split_whitespace()).current_dir(scratch.path("")).env_clear();
-        command.env("HOME", scratch.path("")).env("KMU_CLUSTER", scratch.path("cluster.toml"));
+        let mut command = scratch.program(scratch.path("root/opt/cloudhsm/bin").join(program));
+        command.args(line.split_whitespace());
+        command.env("KMU_CLUSTER", scratch.path("cluster.toml"));
         command.env("CLOUDHSM_ROLE", "crypto-user");
         command.env("CLOUDHSM_PIN", "example_user:example_pwd");
         let output = command.output().unwrap();

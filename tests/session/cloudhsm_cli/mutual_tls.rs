@@ -1,7 +1,6 @@
 //! Trust anchors, and connections with and without a client's certificate.
 
 use std::path::Path;
-use std::process::Command;
 
 use super::{ADMIN, Answer, Cluster, OWNER};
 use crate::support::{Finished, keys};
@@ -159,9 +158,8 @@ fn programs_need_a_certificate_too() {
     for (options, is_admitted) in [("-a 10.0.0.1", false), (files, true)] {
         let configured = cluster.program("configure-pkcs11").args(options.split(' ')).output();
         assert!(configured.unwrap().status.success());
-        let mut tool = Command::new("pkcs11-tool");
-        tool.args(["--list-slots", "--module"]).arg(&library).current_dir(scratch.path(""));
-        tool.env_clear().env("HOME", scratch.path("")).env("PATH", "/usr/bin:/bin");
+        let mut tool = scratch.program("pkcs11-tool");
+        tool.args(["--list-slots", "--module"]).arg(&library);
         tool.env("KMU_PKCS11_LOG", scratch.path("log"));
         let configuration = scratch.path("opt/cloudhsm/etc/cloudhsm-pkcs11.cfg");
         tool.env("CLOUDHSM_CONFIG_FILENAME", configuration);
