@@ -1,46 +1,19 @@
 //! Quorum tokens: approvals that permit the use of a guarded key, and invalid ones.
 
 use crate::support::live::Live;
-use crate::support::{LOGIN, Scratch, keys};
+use crate::support::{LOGIN, Scratch, keys, user_entry};
 
 /// Users 1 to 7. The keys of the tests are not shared with trent and dave, and carol has no public
 /// key.
-const CLUSTER: &str = "
-[[node]]
-id = 0
-[[node]]
-id = 1
-synchronization_delay = 601000
-[[user]]
-name = 'example_user'
-type = 'CU'
-password = 'example_pwd'
-quorum_public_key = 'example_user.pem'
-[[user]]
-name = 'alice'
-type = 'CU'
-password = 'example_pwd'
-quorum_public_key = 'alice.pem'
-[[user]]
-name = 'bob'
-type = 'CU'
-password = 'example_pwd'
-quorum_public_key = 'bob.pem'
-[[user]]
-name = 'carol'
-type = 'CU'
-password = 'example_pwd'
-[[user]]
-name = 'trent'
-type = 'CU'
-password = 'example_pwd'
-quorum_public_key = 'trent.pem'
-[[user]]
-name = 'officer'
-type = 'CO'
-password = 'example_pwd'
-quorum_public_key = 'alice.pem'
-";
+fn cluster_file() -> String {
+    let nodes = "[[node]]\nid = 0\n[[node]]\nid = 1\nsynchronization_delay = 601000\n";
+    let key = |name| format!("quorum_public_key = '{name}.pem'\n");
+    let users = ["example_user", "alice", "bob", "carol", "trent"].map(|name| match name {
+        "carol" => user_entry(name, "CU"),
+        _ => user_entry(name, "CU") + &key(name),
+    });
+    [nodes, &users.concat(), &user_entry("officer", "CO"), &key("alice")].concat()
+}
 
 const QUORUM_NOT_MET: &str = ": 0xb9 : HSM Error";
 
@@ -58,7 +31,7 @@ impl Quorum {
         for (user, key) in KEYS {
             scratch.write(&format!("{user}.pem"), keys::file(&format!("{key}.pub")));
         }
-        scratch.write("cluster.toml", CLUSTER);
+        scratch.write("cluster.toml", cluster_file());
         scratch.write("message", "to be signed");
         Self { scratch }
     }

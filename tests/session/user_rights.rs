@@ -1,6 +1,6 @@
 //! The rights of users: only crypto users can use keys, with any command.
 
-use crate::support::{LOGIN, Scratch, keys};
+use crate::support::{LOGIN, Scratch, keys, user_entry};
 
 /// A line for every command that has to do with keys and shows a return code.
 /// Their files are there, so that nothing but the user's type stands in the way.
@@ -37,28 +37,13 @@ const KEY_COMMANDS: [&str; 30] = [
     "setAttribute -o 8 -a 1\n1",
 ];
 
-const CLUSTER: &str = "
-[[user]]
-name = 'admin'
-type = 'PCO'
-password = 'example_pwd'
-[[user]]
-name = 'officer'
-type = 'CO'
-password = 'example_pwd'
-[[user]]
-name = 'appliance'
-type = 'AU'
-password = 'example_pwd'
-[[user]]
-name = 'example_user'
-type = 'CU'
-password = 'example_pwd'
-[[user]]
-name = 'first'
-type = 'PRECO'
-password = 'example_pwd'
-";
+const USERS: [(&str, &str); 5] = [
+    ("admin", "PCO"),
+    ("officer", "CO"),
+    ("appliance", "AU"),
+    ("example_user", "CU"),
+    ("first", "PRECO"),
+];
 
 fn prepared() -> Scratch {
     let scratch = Scratch::new();
@@ -71,7 +56,7 @@ fn prepared() -> Scratch {
         "Token File Path: plain\nMulti Token File Path: plain\nNumber of Approvals: 1\n\
          Approver Type: 1\nApprover Name: example_user\nApproval File: sig\n",
     );
-    scratch.write("cluster.toml", CLUSTER);
+    scratch.write("cluster.toml", USERS.map(|(name, kind)| user_entry(name, kind)).concat());
     let lines = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x\ngenSymKey -t 31 -s 16 -l y\n");
     let output = scratch.run(&["--cluster", "cluster.toml"], lines).stdout();
     assert!(output.contains("Key Handle: 8"), "{output}");

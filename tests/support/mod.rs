@@ -126,6 +126,11 @@ impl Scratch {
 /// The login of the default cluster's first crypto user.
 pub const LOGIN: &str = "loginHSM -u CU -s example_user -p example_pwd";
 
+/// A user in a cluster file, with the default password.
+pub fn user_entry(name: &str, user_type: &str) -> String {
+    format!("[[user]]\nname = '{name}'\ntype = '{user_type}'\npassword = 'example_pwd'\n")
+}
+
 /// The result of a run.
 pub struct Finished(pub Output);
 
