@@ -49,3 +49,12 @@ pub fn copy_of(original: &Arc<Cluster>, mut store: Store) -> Arc<Cluster> {
     original.session().unwrap().state.copy_to(&mut store).unwrap();
     Cluster::open(Settings::default(), store, Clock::new_virtual(), None).unwrap()
 }
+
+/// The bytes of a hexadecimal text. Whitespace is ignored.
+pub fn hex(text: &str) -> Vec<u8> {
+    let digits: Vec<char> = text.chars().filter(|character| !character.is_whitespace()).collect();
+    digits
+        .chunks(2)
+        .map(|pair| u8::from_str_radix(&pair.iter().collect::<String>(), 16).unwrap())
+        .collect()
+}

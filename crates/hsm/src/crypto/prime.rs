@@ -245,11 +245,7 @@ mod tests {
 
     use super::*;
     use crate::crypto::random;
-
-    fn number(digits: &str) -> Vec<u8> {
-        let byte = |at| u8::from_str_radix(&digits[at..at + 2], 16).unwrap();
-        (0..digits.len()).step_by(2).map(byte).collect()
-    }
+    use crate::test_support::hex;
 
     #[test]
     fn the_fast_path_gives_the_results_of_the_portable_one() {
@@ -302,11 +298,11 @@ mod tests {
     /// RFC 6979 appendix A.2.5: P-256, SHA-256, message "sample".
     #[test]
     fn a_known_nonce_makes_the_known_signature() {
-        let secret = number("c9afa9d845ba75166b5c215767b1d6934e50c3db36e89b127b8a622b120f6721");
-        let nonce = number("a6e3c57dd01abe90086538398355dd4c3b17aa873382b0f24d6129493d8aad60");
-        let hash = number("af2bdbe1aa9b6ec1e2ade1d694f41fc71a831d0268e9891562113d8a62add1bf");
-        let r = number("efd48b2aacb6a8fd1140dd9cd45e81d69d2c877b56aaf991c34d0ea84eaf3716");
-        let s = number("f7cb1c942d657c41d436c7a1b6e29f65f3e900dbb9aff4064dc4ab2f843acda8");
+        let secret = hex("c9afa9d845ba75166b5c215767b1d6934e50c3db36e89b127b8a622b120f6721");
+        let nonce = hex("a6e3c57dd01abe90086538398355dd4c3b17aa873382b0f24d6129493d8aad60");
+        let hash = hex("af2bdbe1aa9b6ec1e2ade1d694f41fc71a831d0268e9891562113d8a62add1bf");
+        let r = hex("efd48b2aacb6a8fd1140dd9cd45e81d69d2c877b56aaf991c34d0ea84eaf3716");
+        let s = hex("f7cb1c942d657c41d436c7a1b6e29f65f3e900dbb9aff4064dc4ab2f843acda8");
         let signature = PrimeCurve::P256.sign_prehash(&secret, &hash, &mut Constant(nonce));
         assert_eq!(signature, Ok((r, s)));
     }

@@ -95,21 +95,15 @@ pub fn verify(
 mod tests {
     use super::*;
     use crate::crypto::ed25519;
-
-    fn bytes(hex: &str) -> Vec<u8> {
-        let byte = |at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap();
-        (0..hex.len()).step_by(2).map(byte).collect()
-    }
+    use crate::test_support::hex;
 
     #[test]
     fn ed25519ph_makes_the_signature_of_rfc_8032() {
         // Section 7.3.
-        let secret = bytes("833fe62409237b9d62ec77587520911e9a759cec1d19755b7da901b96dca3d42");
-        let public = bytes("ec172b93ad5e563bf4932c70e1245034c35467ef2efd4d64ebf819683467e2bf");
-        let signature = bytes(
-            "98a70222f0b8121aa9d30f813d683f809e462b469c7ff87639499bb94e6dae41\
-             31f85042463c2a355a2003d062adf5aaa10b8c61e636062aaad11c2a26083406",
-        );
+        let secret = hex("833fe62409237b9d62ec77587520911e9a759cec1d19755b7da901b96dca3d42");
+        let public = hex("ec172b93ad5e563bf4932c70e1245034c35467ef2efd4d64ebf819683467e2bf");
+        let signature = hex("98a70222f0b8121aa9d30f813d683f809e462b469c7ff87639499bb94e6dae41\
+             31f85042463c2a355a2003d062adf5aaa10b8c61e636062aaad11c2a26083406");
         let hash = HashScheme::Ed25519ph.hash(Hash::Sha512, b"abc");
         assert_eq!(ed25519::public_key(&secret).unwrap(), public);
         assert_eq!(ed25519::sign_hash(&secret, &hash).unwrap(), signature);

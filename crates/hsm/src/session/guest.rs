@@ -92,14 +92,12 @@ impl Session {
 mod tests {
     use super::*;
     use crate::cluster::fault::Operation;
-    use crate::cluster::settings::Settings;
-    use crate::types::{Class, ClientSdk, Clock, KeyTemplate, KeyType, LoginType};
+    use crate::test_support::cluster;
+    use crate::types::{Class, ClientSdk, KeyTemplate, KeyType, LoginType};
 
     #[test]
     fn public_session_keys_outlive_logins() {
-        let store = Store::in_memory().unwrap();
-        let cluster = Cluster::open(Settings::default(), store, Clock::new_virtual(), None);
-        let cluster = cluster.unwrap();
+        let cluster = cluster();
         let mut guest = cluster.guest_session().unwrap();
         let mut user = cluster.session().unwrap();
         guest.set_client(ClientSdk::Five);

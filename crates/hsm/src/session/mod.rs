@@ -318,17 +318,10 @@ mod tests {
     use crate::cluster::fault::{Fault, Operation, Target};
     use crate::cluster::settings::Settings;
     use crate::operations::search::find_key::FindKey;
-    use crate::types::{Class, KeyTemplate, KeyType, LoginType};
+    use crate::test_support::{cluster_with, logged_in};
+    use crate::types::{Class, KeyTemplate, KeyType};
 
     const KEYS: usize = 25;
-
-    fn session(cluster: &Arc<Cluster>, name: &str) -> Session {
-        let mut session = cluster.session().unwrap();
-        let answer =
-            session.begin(Operation::Login).log_in(LoginType::CryptoUser, name, "example_pwd");
-        assert!(answer.status.code.is_success(), "{answer:?}");
-        session
-    }
 
     fn make_key(session: &mut Session, shared_with: u16) -> Handle {
         let mut template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
@@ -343,7 +336,7 @@ mod tests {
         let (to_alice, from_owner) = mpsc::channel();
         let (to_owner, from_alice) = mpsc::channel();
         let work = |name, other, sender: mpsc::Sender<Handle>, receiver: mpsc::Receiver<Handle>| {
-            let mut session = session(&cluster, name);
+            let mut session = logged_in(&cluster, name);
             move || {
                 for _ in 0..KEYS {
                     sender.send(make_key(&mut session, other)).unwrap();
@@ -381,7 +374,7 @@ mod tests {
         let state = Store::open(&directory.path().join("s"), std::time::Duration::from_secs(10));
         let cluster =
             Cluster::open(Settings::default(), state.unwrap(), Clock::System, None).unwrap();
-        let mut sessions = ["alice", "bob"].map(|name| session(&cluster, name));
+        let mut sessions = ["alice", "bob"].map(|name| logged_in(&cluster, name));
         let mut handles = std::collections::HashSet::new();
         for session in &mut sessions {
             session.set_client(ClientSdk::Five);
@@ -416,8 +409,7 @@ mod tests {
             (ReturnCode::STORAGE_FAILURE, 700, 5),
         ] {
             let settings = Settings { faults: vec![busy(code)], ..Settings::default() };
-            let (store, clock) = (Store::in_memory().unwrap(), Clock::new_virtual());
-            let cluster = Cluster::open(settings, store, clock, None).unwrap();
+            let cluster = cluster_with(settings);
             let mut session = cluster.session().unwrap();
             session.set_patience(patience);
             let mut session = session.another().unwrap();
@@ -441,10 +433,8 @@ mod tests {
             stop: None,
         };
         let settings = Settings { faults: vec![once], ..Settings::default() };
-        let cluster =
-            Cluster::open(settings, Store::in_memory().unwrap(), Clock::new_virtual(), None)
-                .unwrap();
-        let mut sessions = [session(&cluster, "alice"), session(&cluster, "bob")];
+        let cluster = cluster_with(settings);
+        let mut sessions = [logged_in(&cluster, "alice"), logged_in(&cluster, "bob")];
         let codes = [0, 1, 0].map(|at| {
             let request = sessions[at].begin(Operation::Find);
             // Several operations of one request meet only one fault.

@@ -2,6 +2,7 @@
 
 use super::{Mechanism, Parameters, WrappingKey, unwrap, wrap};
 use crate::crypto::{Error, random};
+pub use crate::test_support::hex;
 use rsa::PrivateKey;
 use rsa::pkcs8::{EncodePrivateKey, EncodePublicKey};
 use std::sync::OnceLock;
@@ -77,13 +78,4 @@ pub fn simple_wrap(mechanism: Mechanism, plaintext: &[u8]) -> Result<Vec<u8>, Er
 pub fn simple_unwrap(mechanism: Mechanism, blob: &[u8]) -> Result<Zeroizing<Vec<u8>>, Error> {
     let mut random = random::from_seed(10, 0);
     unwrap(mechanism, &parameters(mechanism), unwrapping_key(mechanism), blob, &mut random)
-}
-
-/// The bytes of a hexadecimal text. Whitespace is ignored.
-pub fn hex(text: &str) -> Vec<u8> {
-    let digits: Vec<char> = text.chars().filter(|character| !character.is_whitespace()).collect();
-    digits
-        .chunks(2)
-        .map(|pair| u8::from_str_radix(&pair.iter().collect::<String>(), 16).unwrap())
-        .collect()
 }

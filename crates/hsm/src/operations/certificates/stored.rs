@@ -381,17 +381,12 @@ fn decode(stored: &[u8]) -> Option<Certificates> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::Cluster;
     use crate::cluster::fault::Operation;
-    use crate::cluster::settings::Settings;
-    use crate::store::Store;
-    use crate::types::{Clock, LoginType};
+    use crate::test_support::{cluster, logged_in};
 
     #[test]
     fn everybody_sees_certificates_until_they_are_deleted() {
-        let store = Store::in_memory().unwrap();
-        let cluster = Cluster::open(Settings::default(), store, Clock::new_virtual(), None);
-        let cluster = cluster.unwrap();
+        let cluster = cluster();
         let (mut session, mut other) = (cluster.session().unwrap(), cluster.session().unwrap());
         let mut request = session.begin(Operation::Create);
         let store = |request: &mut Admitted<'_>, label: &[u8]| {
@@ -431,16 +426,8 @@ mod tests {
 
     #[test]
     fn only_their_owner_has_private_objects() {
-        let store = Store::in_memory().unwrap();
-        let cluster = Cluster::open(Settings::default(), store, Clock::new_virtual(), None);
-        let cluster = cluster.unwrap();
-        let log_in = |name| {
-            let mut session = cluster.session().unwrap();
-            let mut request = session.begin(Operation::Login);
-            request.log_in(LoginType::CryptoUser, name, "example_pwd").into_result().unwrap();
-            session
-        };
-        let (mut alice, mut bob) = (log_in("alice"), log_in("bob"));
+        let cluster = cluster();
+        let [mut alice, mut bob] = ["alice", "bob"].map(|name| logged_in(&cluster, name));
         let mut of_alice = alice.begin(Operation::Create);
         let note = of_alice.add_private_object(&[(17, b"for alice")]).into_result().unwrap();
         of_alice.change_certificate(note, &[(3, b"note")]).into_result().unwrap();
