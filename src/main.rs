@@ -77,21 +77,11 @@ fn run(cli: &Cli) -> io::Result<Exit> {
                 true => installation::remove(*vendor, root),
                 false => installation::install(*vendor, root),
             };
-            match done {
-                Ok(report) => print(&report).map(|()| Exit::Administered),
-                Err(error) => {
-                    fail(cli, &error);
-                    Ok(Exit::NotAdministered)
-                }
-            }
+            report(cli, done)
         }
-        Some(TopCommand::Library) => match installation::library_path() {
-            Ok(path) => print(&format!("{}\n", path.display())).map(|()| Exit::Administered),
-            Err(reason) => {
-                fail(cli, &reason);
-                Ok(Exit::NotAdministered)
-            }
-        },
+        Some(TopCommand::Library) => {
+            report(cli, installation::library_path().map(|path| format!("{}\n", path.display())))
+        }
         Some(TopCommand::Man) => print_manual(manual::page),
         Some(TopCommand::Completions { shell }) => {
             print_manual(|sink| manual::completions(*shell, sink))
@@ -177,24 +167,26 @@ fn print_manual(write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Res
 
 fn administer(cli: &Cli, action: &ClusterAction) -> io::Result<Exit> {
     if cli.ephemeral {
-        fail(cli, &"--ephemeral keeps nothing: there is no state to work on");
-        return Ok(Exit::NotAdministered);
+        return report(cli, Err("--ephemeral keeps nothing: there is no state to work on"));
     }
+    let text = |done: administration::Report| match cli.output {
+        Format::Json => json::administered(action.name(), &done.text, done.result),
+        Format::Text => done.text,
+    };
     match administration::run(action, cli.cluster(), cli.output) {
-        Ok(None) => Ok(Exit::Administered),
         Err(administration::Error::Io(error)) if error.kind() == io::ErrorKind::BrokenPipe => {
             Err(error)
         }
-        Ok(Some(report)) => {
-            let text = match cli.output {
-                Format::Json => json::administered(action.name(), &report.text, report.result),
-                Format::Text => report.text,
-            };
-            print(&text)?;
-            Ok(Exit::Administered)
-        }
-        Err(error) => {
-            fail(cli, &error);
+        done => report(cli, done.map(|done| done.map(text).unwrap_or_default())),
+    }
+}
+
+/// Prints what a command of kmu itself has done, or why it has failed.
+fn report(cli: &Cli, done: Result<String, impl Display>) -> io::Result<Exit> {
+    match done {
+        Ok(text) => print(&text).map(|()| Exit::Administered),
+        Err(reason) => {
+            fail(cli, &reason);
             Ok(Exit::NotAdministered)
         }
     }
