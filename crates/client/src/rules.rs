@@ -56,14 +56,17 @@ impl Client {
 
     /// The RSA pair with a modulus of this length in bits, and this public exponent, big endian.
     pub fn rsa_pair(&self, modulus_bits: u32, exponent: &[u8]) -> Result<PairKind, Error> {
+        let exponent = exponent.iter().try_fold(0_u32, |number, byte| {
+            number.checked_mul(256).and_then(|number| number.checked_add((*byte).into()))
+        });
+        if self.imitated == Library::Standard && !self.fips_mode {
+            return any_rsa_pair(modulus_bits, exponent);
+        }
         // Programs for client 3 know the code with which the HSM refuses short keys in FIPS mode.
         let is_strict = self.fips_mode && self.imitated != Library::Aws3;
         if !hsm::rsa_modulus_allowed(is_strict || !self.has_short_rsa, modulus_bits) {
             return Err(Error::invalid("an RSA modulus has 2048 to 4096 bits, in steps of 256"));
         }
-        let exponent = exponent.iter().try_fold(0_u32, |number, byte| {
-            number.checked_mul(256).and_then(|number| number.checked_add((*byte).into()))
-        });
         let exponent = exponent.filter(|exponent| *exponent >= MIN_EXPONENT && exponent % 2 == 1);
         let reason = "the exponent must be odd, at least 65537, and below 2^32";
         let exponent = exponent.ok_or_else(|| Error::invalid(reason))?;
@@ -125,4 +128,18 @@ impl Client {
             "in FIPS mode, there are no Ed25519 keys: set fips_mode = false in a cluster file";
         if curve.is_edwards() && self.fips_mode { Err(Error::invalid(reason)) } else { Ok(()) }
     }
+}
+
+/// The RSA pair of a plain token outside FIPS mode, which may be weak.
+fn any_rsa_pair(modulus_bits: u32, exponent: Option<u32>) -> Result<PairKind, Error> {
+    if !(512..=4096).contains(&modulus_bits) || !modulus_bits.is_multiple_of(256) {
+        return Err(Error::invalid("an RSA modulus has 512 to 4096 bits, in steps of 256"));
+    }
+    let exponent = exponent.filter(|exponent| *exponent >= 3 && exponent % 2 == 1);
+    let reason = "the exponent must be odd, at least 3, and below 2^32";
+    let exponent = exponent.ok_or_else(|| Error::invalid(reason))?;
+    Ok(match hsm::rsa_modulus_allowed(false, modulus_bits) && exponent >= MIN_EXPONENT {
+        true => PairKind::Rsa { modulus_bits, exponent },
+        false => PairKind::WeakRsa { modulus_bits, exponent },
+    })
 }

@@ -1,6 +1,7 @@
 //! Key pairs of every algorithm in their canonical forms: SubjectPublicKeyInfo
 //! DER (RFC 5280) for a public key, PKCS#8 DER (RFC 5208) for a private one.
 
+use ::rsa::traits::PublicKeyParts;
 use der::asn1::OctetStringRef;
 use der::{AnyRef, Decode, Reader, SliceReader};
 use pkcs8::PrivateKeyInfoRef;
@@ -13,7 +14,7 @@ use super::engine::Engine;
 use super::{Error, aws_lc_ec, dsa, ec_key, numbers, rsa};
 
 /// rsaEncryption, RFC 8017 appendix A.1.
-const RSA: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.2.840.113549.1.1.1");
+pub(super) const RSA: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.2.840.113549.1.1.1");
 
 /// id-dsa, RFC 3279 section 2.3.2.
 pub(super) const DSA: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.2.840.10040.4.1");
@@ -275,6 +276,25 @@ impl PrivateKey {
         random: &mut dyn CryptoRng,
     ) -> Result<Self, Error> {
         Self::from_rsa(rsa::generate(bits, exponent, random)?)
+    }
+
+    /// Generates an RSA pair that may be too short to be imported.
+    pub(crate) fn generate_weak_rsa(
+        bits: usize,
+        exponent: u64,
+        random: &mut dyn CryptoRng,
+    ) -> Result<Self, Error> {
+        let der = rsa::generate_weak(bits, exponent, random)?;
+        let public_der = rsa::public_key_of(&der)?;
+        let modulus = without_zeros(&rsa::verifying_key(&public_der)?.n().to_be_bytes());
+        let public = PublicKey {
+            algorithm: Algorithm::Rsa,
+            modulus_bits: numbers::bits(&modulus),
+            modulus,
+            public_exponent: without_zeros(&exponent.to_be_bytes()),
+            der: public_der,
+        };
+        Ok(Self { public, der })
     }
 
     /// Generates a DSA pair whose prime has 1024, 2048 or 3072 bits.

@@ -25,7 +25,7 @@ pub(super) fn sign(
 /// # Errors
 /// [`Error::InvalidKey`] if it isn't an RSA key, or the block or signature isn't below the modulus.
 pub fn verify(public_key: &[u8], block: &[u8], signature: &[u8]) -> Result<bool, Error> {
-    let key = PublicKey::from_public_key_der(public_key).map_err(|_| Error::InvalidKey)?;
+    let key = super::rsa::verifying_key(public_key)?;
     let (block, signature) = (number(&key, block)?, number(&key, signature)?);
     Ok(rsa_encrypt(&key, &signature).map_err(|_| Error::InvalidKey)? == block)
 }

@@ -85,6 +85,11 @@ impl ParameterSet {
         Ok(PrivateKey { public, der })
     }
 
+    /// The seed of a PKCS#8 key, and the private key of FIPS 204 that follows from it.
+    pub(crate) fn seed_and_key(self, private_key: &[u8]) -> Result<[Zeroizing<Vec<u8>>; 2], Error> {
+        for_set!(self, seed_and_key(private_key))
+    }
+
     /// Signs a message with a PKCS#8 key.
     ///
     /// # Errors
@@ -128,6 +133,17 @@ where
     let secret = key.to_pkcs8_der().map_err(|_| Error::Encoding)?;
     let secret = Zeroizing::new(secret.as_bytes().to_vec());
     Ok((der.into_vec(), public.encode().to_vec(), secret))
+}
+
+fn seed_and_key<P>(private_key: &[u8]) -> Result<[Zeroizing<Vec<u8>>; 2], Error>
+where
+    P: MlDsaParams + AssociatedAlgorithmIdentifier<Params = AnyRef<'static>>,
+{
+    let key = SigningKey::<P>::from_pkcs8_der(private_key).map_err(|_| Error::InvalidKey)?;
+    // The crate prefers seeds, but PKCS#11 has both forms.
+    #[allow(deprecated)]
+    let expanded = Zeroizing::new(key.expanded_key().to_expanded());
+    Ok([key.as_seed().to_vec(), expanded.to_vec()].map(Zeroizing::new))
 }
 
 fn sign<P>(

@@ -18,6 +18,7 @@ pub(crate) mod ed25519;
 pub mod engine;
 pub mod fake_pem;
 mod fast_rsa;
+pub(crate) mod gcm_stream;
 pub mod mac;
 pub mod ml_dsa;
 pub mod numbers;

@@ -6,19 +6,22 @@ use aws_lc_rs::rsa::KeySize;
 use aws_lc_rs::signature::RsaKeyPair;
 use crypto_primes::{Flavor, is_prime};
 use der::{AnyRef, Decode, Reader};
-use pkcs8::{DecodePrivateKey, EncodePrivateKey};
+use pkcs8::{DecodePrivateKey, EncodePrivateKey, PrivateKeyInfoRef};
 use rand_core::CryptoRng;
 use rsa::pkcs1::{DecodeRsaPrivateKey, EncodeRsaPrivateKey};
 use rsa::traits::PrivateKeyParts;
 use rsa::{BoxedUint, PrivateKey, PublicKey};
 use sha2::Sha256;
-use spki::{DecodePublicKey, EncodePublicKey};
+use spki::{DecodePublicKey, EncodePublicKey, SubjectPublicKeyInfoRef};
 use zeroize::Zeroizing;
 
 use super::{Error, numbers};
 
 /// The maximum length of a modulus in bits.
 pub const MAX_MODULUS_BITS: usize = 4096;
+
+/// The minimum length in bits of a modulus that [`generate_weak`] makes.
+pub(crate) const MIN_WEAK_MODULUS_BITS: usize = 512;
 
 /// Generates a key with two primes, a modulus of `bits` bits and this public exponent, as PKCS#8
 /// DER.
@@ -31,10 +34,23 @@ pub fn generate(
     exponent: u64,
     random: &mut dyn CryptoRng,
 ) -> Result<Zeroizing<Vec<u8>>, Error> {
-    if !(1024..=MAX_MODULUS_BITS).contains(&bits) || exponent.is_multiple_of(2) || exponent < 3 {
+    if bits < PublicKey::MIN_SIZE {
         return Err(Error::InvalidParameters);
     }
-    let key = PrivateKey::new_with_exp(random, bits, BoxedUint::from(exponent))
+    generate_weak(bits, exponent, random)
+}
+
+/// Like [`generate`], from 512 bits on. Keys below 1024 bits only sign and verify.
+pub(super) fn generate_weak(
+    bits: usize,
+    exponent: u64,
+    random: &mut dyn CryptoRng,
+) -> Result<Zeroizing<Vec<u8>>, Error> {
+    let has_length = (MIN_WEAK_MODULUS_BITS..=MAX_MODULUS_BITS).contains(&bits);
+    if !has_length || exponent.is_multiple_of(2) || exponent < 3 {
+        return Err(Error::InvalidParameters);
+    }
+    let key = PrivateKey::new_with_exp_unchecked(random, bits, BoxedUint::from(exponent))
         .map_err(|_| Error::InvalidParameters)?;
     let document = key.to_pkcs8_der().map_err(|_| Error::Encoding)?;
     Ok(Zeroizing::new(document.as_bytes().to_vec()))
@@ -96,6 +112,28 @@ pub fn private_key_from(
         return Err(Error::Mismatch);
     }
     from_pkcs1(key.as_bytes())
+}
+
+/// The secret numbers of a PKCS#8 key, in the order of PKCS#1: the private exponent, both primes,
+/// their exponents, and the coefficient.
+pub(crate) fn secret_numbers(private_key: &[u8]) -> Result<[numbers::Number; 6], Error> {
+    let info = PrivateKeyInfoRef::from_der(private_key).map_err(|_| Error::InvalidKey)?;
+    let all = numbers::read::<9>(info.private_key.as_bytes()).map_err(|_| Error::InvalidKey)?;
+    let [_version, _modulus, _exponent, secret @ ..] = all;
+    Ok(secret)
+}
+
+/// Opens a SubjectPublicKeyInfo for verification. It may be as short as [`generate_weak`] makes it.
+pub(super) fn verifying_key(public_key: &[u8]) -> Result<PublicKey, Error> {
+    let weak = || {
+        let info = SubjectPublicKeyInfoRef::from_der(public_key).ok()?;
+        info.algorithm.assert_algorithm_oid(super::asymmetric::RSA).ok()?;
+        let [modulus, exponent] = numbers::read(info.subject_public_key.as_bytes()?).ok()?;
+        let number = BoxedUint::from_be_slice_vartime;
+        let lengths = MIN_WEAK_MODULUS_BITS..=PublicKey::MIN_SIZE;
+        PublicKey::new_with_size_limits(number(&modulus), number(&exponent), lengths).ok()
+    };
+    PublicKey::from_public_key_der(public_key).ok().or_else(weak).ok_or(Error::InvalidKey)
 }
 
 /// The version of a PKCS#1 key: 0 with two primes, 1 with more.

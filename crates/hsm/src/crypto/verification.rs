@@ -4,7 +4,6 @@
 use rsa::traits::PublicKeyParts;
 use rsa::{BoxedUint, Pkcs1v15Sign, Pss};
 use sha2::digest::{Digest, FixedOutputReset};
-use spki::DecodePublicKey;
 
 use super::asymmetric::PublicKey;
 use super::curve::Curve;
@@ -83,7 +82,7 @@ impl Engine {
         if self == Self::AwsLc && fast_rsa::verify(public_key, scheme, hash, signature) {
             return Ok(Verdict::Valid);
         }
-        let key = rsa::PublicKey::from_public_key_der(public_key).map_err(|_| Error::InvalidKey)?;
+        let key = super::rsa::verifying_key(public_key)?;
         let is_pkcs1 = scheme == HashScheme::Pkcs1;
         let verified = match scheme {
             HashScheme::Pss(used, salt) => {

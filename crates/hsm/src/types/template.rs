@@ -1,5 +1,6 @@
 //! Templates of new keys.
 
+use crate::crypto::curve::Curve;
 use crate::types::attribute::{Attribute, AttributeNumber, Booleans};
 use crate::types::attribute_template::AttributeTemplate;
 use crate::types::key::{Class, KeyType};
@@ -33,6 +34,11 @@ pub struct KeyTemplate {
     pub unwrap_template: AttributeTemplate,
     /// Other attributes by number, which only the client uses.
     pub others: Vec<(AttributeNumber, Vec<u8>)>,
+    /// The curve that an unwrapped key must have.
+    pub curve: Option<&'static Curve>,
+    /// Whether a derived key has the history of its base key, as PKCS#11 says. Otherwise, it counts
+    /// as generated, as on CloudHSM.
+    pub inherits_history: bool,
 }
 
 impl KeyTemplate {
@@ -51,6 +57,8 @@ impl KeyTemplate {
             wrap_template: AttributeTemplate::default(),
             unwrap_template: AttributeTemplate::default(),
             others: Vec::new(),
+            curve: None,
+            inherits_history: false,
         }
     }
 

@@ -14,8 +14,8 @@ const HISTORY: [Attribute; 4] =
     [Attribute::Local, Attribute::Trusted, Attribute::AlwaysSensitive, Attribute::NeverExtractable];
 
 impl Admitted<'_> {
-    /// Sets the label, the id and the boolean attributes of a key to those of a template. Session
-    /// keys can be changed, too.
+    /// Sets the label, the id, the boolean attributes and the client's own attributes of a key to
+    /// those of a template. Session keys can be changed, too.
     ///
     /// 0xaa for a key that can't be changed, and if the key would lose a protection.
     pub fn edit_key(&mut self, handle: Handle, template: &KeyTemplate) -> Answer<()> {
@@ -46,13 +46,18 @@ impl Admitted<'_> {
     }
 
     /// Copies a key, with the attributes that [`Admitted::edit_key`] would give it. The copy has
-    /// the same users, and needs the same approvals.
+    /// the same users, and needs the same approvals. A key that can't be changed is copied only as
+    /// it is.
     ///
     /// Return codes as for [`Admitted::edit_key`].
     pub fn copy_key(&mut self, handle: Handle, template: &KeyTemplate) -> Answer<Handle> {
         self.announce_new(Action::Create, template.token);
         let copied = self.open_own_key(handle).and_then(|mut open| {
-            edit(&mut open.key, template)?;
+            let before = open.key.clone();
+            apply(&mut open.key, template)?;
+            if !before.is_modifiable() && open.key != before {
+                return Err(ReturnCode::ATTRIBUTE_READ_ONLY.into());
+            }
             open.key.token = template.token;
             self.create_key(open)
         });
@@ -69,6 +74,13 @@ impl Admitted<'_> {
 }
 
 fn edit(key: &mut Key, template: &KeyTemplate) -> Outcome<()> {
+    if !key.is_modifiable() {
+        return Err(ReturnCode::ATTRIBUTE_READ_ONLY.into());
+    }
+    apply(key, template)
+}
+
+fn apply(key: &mut Key, template: &KeyTemplate) -> Outcome<()> {
     let had = |attribute| key.booleans.has(attribute);
     let gets = |attribute| template.booleans.has(attribute);
     let loses_protection = [Attribute::Sensitive, Attribute::WrapWithTrusted]
@@ -77,15 +89,15 @@ fn edit(key: &mut Key, template: &KeyTemplate) -> Outcome<()> {
     if loses_protection || gets(Attribute::Extractable) && !had(Attribute::Extractable) {
         return Err(ReturnCode::ATTRIBUTE_READ_ONLY.into());
     }
-    if !key.is_modifiable() {
-        return Err(ReturnCode::ATTRIBUTE_READ_ONLY.into());
-    }
     let kept = |booleans: Booleans, attribute| booleans.with(attribute, had(attribute));
     key.booleans = HISTORY.into_iter().fold(template.booleans, kept);
     key.label = template.label.clone();
     key.id = template.id.clone();
     if !template.modifiable {
         key.freeze();
+    }
+    for (attribute, value) in &template.others {
+        key.set_other(*attribute, value.clone());
     }
     Ok(())
 }

@@ -32,6 +32,13 @@ pub enum PairKind {
         /// The public exponent.
         exponent: u32,
     },
+    /// RSA with a length or an exponent that CloudHSM refuses. FIPS mode forbids it.
+    WeakRsa {
+        /// The length of the modulus in bits, 512 to 4096. Keys below 1024 only sign and verify.
+        modulus_bits: u32,
+        /// The public exponent, odd and at least 3.
+        exponent: u32,
+    },
     /// DSA.
     Dsa {
         /// The length of the prime in bits.
@@ -48,7 +55,7 @@ impl PairKind {
     pub fn key_type(self) -> KeyType {
         match self {
             Self::Ec(_) => KeyType::Ec,
-            Self::Rsa { .. } => KeyType::Rsa,
+            Self::Rsa { .. } | Self::WeakRsa { .. } => KeyType::Rsa,
             Self::Dsa { .. } | Self::MlDsa(_) => KeyType::Dsa,
         }
     }
@@ -130,7 +137,10 @@ impl Admitted<'_> {
             }
             PairKind::Rsa { modulus_bits, .. } => check(rsa_modulus_allowed, modulus_bits)?,
             PairKind::Dsa { modulus_bits } => check(dsa_modulus_allowed, modulus_bits)?,
-            PairKind::Ec(_) | PairKind::MlDsa(_) => {}
+            PairKind::WeakRsa { .. } if fips_mode => {
+                return Err(Reason::fips_mode("weak RSA keys").into());
+            }
+            PairKind::Ec(_) | PairKind::MlDsa(_) | PairKind::WeakRsa { .. } => {}
         }
         if let PairKind::Rsa { exponent, .. } = kind
             && (exponent < MINIMUM_EXPONENT || exponent.is_multiple_of(2))
@@ -157,6 +167,9 @@ impl Admitted<'_> {
                 pair?
             }
             PairKind::Dsa { modulus_bits } => PrivateKey::generate_dsa(modulus_bits, random)?,
+            PairKind::WeakRsa { modulus_bits, exponent } => {
+                PrivateKey::generate_weak_rsa(modulus_bits as usize, exponent.into(), random)?
+            }
             PairKind::MlDsa(set) => set.generate(random)?,
         };
         let public = new_key::public(public, owner, Origin::Generated, &pair.public);

@@ -248,7 +248,8 @@ impl Admitted<'_> {
             Class::Secret => self.new_secret(key_type, bytes, template, owner),
             Class::Private => {
                 let new = self.new_private(PrivateKey::from_der(&bytes)?, template, owner)?;
-                if new.key.key_type != key_type {
+                let has_curve = template.curve.is_none_or(|it| it.nid == new.key.modulus_bits);
+                if new.key.key_type != key_type || !has_curve {
                     return Err(Refusal::arguments(OTHER_TYPE));
                 }
                 Ok(new)

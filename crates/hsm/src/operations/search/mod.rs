@@ -4,4 +4,5 @@ pub mod describe_key;
 pub mod find_key;
 pub mod get_attribute;
 pub mod get_key_info;
+mod read_numbers;
 mod read_value;

@@ -25,7 +25,7 @@ impl Admitted<'_> {
     }
 
     /// Gives out a key, which the audit log has like a wrapped one.
-    fn export(
+    pub(super) fn export(
         &mut self,
         handle: Handle,
         is_open: impl Fn(&Key) -> bool,

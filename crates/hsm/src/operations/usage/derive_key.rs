@@ -40,7 +40,15 @@ impl Admitted<'_> {
             let check_value = symmetric::check_value(kind, &bytes)?;
             hsm.redeem(&mut permit)?;
             let origin = Origin::Generated;
-            hsm.create_key(new_key::secret(template, owner, origin, key_type, check_value, bytes))
+            let mut new = new_key::secret(template, owner, origin, key_type, check_value, bytes);
+            if template.inherits_history {
+                let own = new.key.booleans.with(Attribute::Local, false);
+                let history = [Attribute::AlwaysSensitive, Attribute::NeverExtractable];
+                new.key.booleans = history.into_iter().fold(own, |booleans, attribute| {
+                    booleans.with(attribute, own.has(attribute) && open.key.booleans.has(attribute))
+                });
+            }
+            hsm.create_key(new)
         })
     }
 }

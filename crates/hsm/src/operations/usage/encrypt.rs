@@ -3,6 +3,7 @@
 use zeroize::Zeroizing;
 
 use crate::crypto::cipher::{self, BlockStream, CipherScheme, Direction};
+use crate::crypto::gcm_stream::GcmStream;
 use crate::crypto::wrap::{DRAWN_VECTOR_LENGTH, WrappingKey};
 use crate::operations::usage::strength::PKCS1;
 use crate::session::Admitted;
@@ -20,6 +21,8 @@ pub struct Encryption {
 enum Work {
     /// The data come in parts.
     Parts(BlockStream),
+    /// The data of AES-GCM may come in parts.
+    Gcm(GcmStream),
     /// The data come all at once.
     Whole(CipherScheme),
 }
@@ -34,10 +37,20 @@ impl Direction {
 }
 
 impl Encryption {
+    /// Lets the data of AES-GCM come in parts, which CloudHSM doesn't. Decrypted data come only at
+    /// the end.
+    pub fn allow_gcm_in_parts(&mut self) {
+        if let Work::Whole(scheme) = &self.work
+            && let Some(stream) = GcmStream::new(scheme, self.direction)
+        {
+            self.work = Work::Gcm(stream);
+        }
+    }
+
     /// Whether the data can come in parts.
     #[must_use]
     pub fn takes_parts(&self) -> bool {
-        matches!(self.work, Work::Parts(_))
+        !matches!(self.work, Work::Whole(_))
     }
 
     /// Upper limit for the length of the output for `more` bytes of data, if it is known.
@@ -45,6 +58,7 @@ impl Encryption {
     pub fn most(&self, more: usize, is_last: bool) -> Option<usize> {
         match &self.work {
             Work::Parts(stream) => Some(stream.most(more, is_last)),
+            Work::Gcm(stream) => Some(stream.most(more, is_last)),
             Work::Whole(CipherScheme::Gcm { tag_length, .. }) => Some(match self.direction {
                 Direction::Encrypt => more + tag_length,
                 Direction::Decrypt => more.saturating_sub(*tag_length),
@@ -99,8 +113,11 @@ impl Admitted<'_> {
         encryption: &mut Encryption,
         part: &[u8],
     ) -> Answer<Zeroizing<Vec<u8>>> {
-        let encrypted = self.key_of(encryption).and_then(|_| match &mut encryption.work {
+        let encrypted = self.key_of(encryption).and_then(|open| match &mut encryption.work {
             Work::Parts(stream) => Ok(stream.update(part)?),
+            Work::Gcm(stream) => {
+                Ok(stream.update(cipher_key(&open)?, part, &mut self.session.random)?)
+            }
             Work::Whole(_) => Err(ReturnCode::ARGUMENTS_BAD.into()),
         });
         Answer::local(encrypted)
@@ -121,6 +138,9 @@ impl Admitted<'_> {
                     let mut all = stream.update(part)?;
                     all.extend_from_slice(&stream.finish()?);
                     Ok(all)
+                }
+                Work::Gcm(stream) => {
+                    Ok(stream.finish(cipher_key(&open)?, part, &mut self.session.random)?)
                 }
                 Work::Whole(CipherScheme::RsaPkcs1) if self.refuses_legacy() => {
                     let reason = Reason::fips_mode(PKCS1).to_string();

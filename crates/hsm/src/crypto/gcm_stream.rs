@@ -1,0 +1,87 @@
+//! AES-GCM in parts, on top of functions that take all data at once.
+
+use rand_core::CryptoRng;
+use zeroize::Zeroizing;
+
+use super::Error;
+use super::cipher::{CipherScheme, Direction, convert};
+use super::wrap::WrappingKey;
+
+/// The most bytes of a message. All of them are in memory until its end.
+const MAX_LENGTH: usize = 1 << 30;
+
+/// Encrypts or decrypts a message in parts. Each part is encrypted at once. Decrypted data come
+/// only at the end, after the tag was checked.
+pub struct GcmStream {
+    scheme: CipherScheme,
+    direction: Direction,
+    tag_length: usize,
+    /// The data so far.
+    data: Zeroizing<Vec<u8>>,
+    /// Encrypted zeros, which are the key stream.
+    stream: Zeroizing<Vec<u8>>,
+}
+
+impl GcmStream {
+    /// Starts a message, if the scheme is AES-GCM with a given vector.
+    pub fn new(scheme: &CipherScheme, direction: Direction) -> Option<Self> {
+        let CipherScheme::Gcm { tag_length, .. } = *scheme else { return None };
+        let (data, stream) = Default::default();
+        Some(Self { scheme: scheme.clone(), direction, tag_length, data, stream })
+    }
+
+    /// The length of the output for `more` bytes of data.
+    pub fn most(&self, more: usize, is_last: bool) -> usize {
+        match (self.direction, is_last) {
+            (Direction::Encrypt, false) => more,
+            (Direction::Encrypt, true) => more + self.tag_length,
+            (Direction::Decrypt, false) => 0,
+            (Direction::Decrypt, true) => (self.data.len() + more).saturating_sub(self.tag_length),
+        }
+    }
+
+    /// Takes a part, and returns the finished output.
+    pub fn update(
+        &mut self,
+        key: WrappingKey<'_>,
+        part: &[u8],
+        random: &mut dyn CryptoRng,
+    ) -> Result<Zeroizing<Vec<u8>>, Error> {
+        let (start, end) = (self.data.len(), self.data.len() + part.len());
+        if end > MAX_LENGTH {
+            return Err(Error::PlaintextLength);
+        }
+        self.data.extend_from_slice(part);
+        if self.direction == Direction::Decrypt {
+            return Ok(Zeroizing::default());
+        }
+        if self.stream.len() < end {
+            // The stream doubles, so the work is linear in the length of the message.
+            let zeros = vec![0; end.next_power_of_two()];
+            self.stream = convert(&self.scheme, key, Direction::Encrypt, &zeros, random)?;
+            // A second tag for the same vector must never leave.
+            self.stream.truncate(zeros.len());
+        }
+        let encrypted = part.iter().zip(&self.stream[start..]).map(|(byte, mask)| byte ^ mask);
+        Ok(Zeroizing::new(encrypted.collect()))
+    }
+
+    /// Takes the last part, and returns the remaining output.
+    pub fn finish(
+        mut self,
+        key: WrappingKey<'_>,
+        part: &[u8],
+        random: &mut dyn CryptoRng,
+    ) -> Result<Zeroizing<Vec<u8>>, Error> {
+        let before = self.data.len();
+        if before == 0 {
+            return convert(&self.scheme, key, self.direction, part, random);
+        }
+        self.data.extend_from_slice(part);
+        let mut output = convert(&self.scheme, key, self.direction, &self.data, random)?;
+        if self.direction == Direction::Encrypt {
+            output.drain(..before);
+        }
+        Ok(output)
+    }
+}

@@ -1,0 +1,57 @@
+//! Reading the secret numbers of private keys, by PKCS#11's attributes.
+
+use crate::crypto::asymmetric::PrivateKey;
+use crate::crypto::numbers::Number;
+use crate::crypto::rsa;
+use crate::session::Admitted;
+use crate::types::attribute::AttributeNumber;
+use crate::types::{Answer, Attribute, Class, Handle, Key, KeyType, Outcome, ReturnCode};
+
+const VALUE: AttributeNumber = 0x11;
+const SEED: AttributeNumber = 0x637;
+
+/// PRIVATE_EXPONENT. The other numbers of an RSA key follow it in the order of PKCS#1.
+const PRIVATE_EXPONENT: AttributeNumber = 0x123;
+
+impl Admitted<'_> {
+    /// The secret numbers of a private key that isn't sensitive. The audit log has this like a
+    /// wrapped key.
+    ///
+    /// 0xb8 if the key is sensitive or not extractable, or if only a trusted key may wrap it.
+    pub fn read_numbers(&mut self, handle: Handle) -> Answer<Vec<(AttributeNumber, Number)>> {
+        let key = match self.open_own_key(handle) {
+            Ok(open) => open.key,
+            Err(refusal) => return Answer::local(Err(refusal)),
+        };
+        match self.export(handle, is_open) {
+            Answer { value: Some(der), .. } => Answer::local(numbers(&key, &der)),
+            Answer { status, .. } => Answer { status, value: None },
+        }
+    }
+
+    /// The lengths in bytes of what [`Admitted::read_numbers`] returns. No key leaves the HSM, so
+    /// this needs no approval, and isn't in the audit log.
+    #[must_use]
+    pub fn number_lengths(&self, handle: Handle) -> Answer<Vec<(AttributeNumber, usize)>> {
+        Answer::of(|| {
+            let open = self.open_own_key(handle)?;
+            if !(is_open(&open.key) && open.key.can_leave_in_clear()) {
+                return Err(ReturnCode::USE_NOT_PERMITTED.into());
+            }
+            let numbers = numbers(&open.key, &open.material)?.into_iter();
+            Ok(numbers.map(|(attribute, number)| (attribute, number.len())).collect())
+        })
+    }
+}
+
+fn is_open(key: &Key) -> bool {
+    key.class == Class::Private && !key.booleans.has(Attribute::Sensitive)
+}
+
+fn numbers(key: &Key, der: &[u8]) -> Outcome<Vec<(AttributeNumber, Number)>> {
+    Ok(match (key.parameter_set(), key.key_type) {
+        (Some(set), _) => [SEED, VALUE].into_iter().zip(set.seed_and_key(der)?).collect(),
+        (None, KeyType::Rsa) => (PRIVATE_EXPONENT..).zip(rsa::secret_numbers(der)?).collect(),
+        (None, _) => vec![(VALUE, PrivateKey::scalar(der)?.1)],
+    })
+}
