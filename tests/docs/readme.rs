@@ -224,11 +224,22 @@ fn the_blocks_do_what_they_show() {
 }
 
 #[test]
-#[ignore = "needs opensc, libengine-pkcs11-openssl, nginx, java, python-pkcs11, PyKCS11 and pkcs11js"]
+#[ignore = "needs opensc, libengine-pkcs11-openssl, java, python-pkcs11, PyKCS11 and pkcs11js"]
 fn programs_load_the_library() {
-    let page = include_str!("../../docs/pkcs11.md");
+    // The examples continue the first page.
+    let page = concat!(
+        include_str!("../../docs/pkcs11.md"),
+        include_str!("../../docs/pkcs11-examples.md")
+    );
     let not_run = "cargo rustc --release --locked -p kmu-pkcs11 --lib --crate-type cdylib";
-    assert_eq!(run_blocks("docs/pkcs11.md", page), (22, vec![not_run.to_owned()]));
+    assert_eq!(run_blocks("docs/pkcs11.md", page), (20, vec![not_run.to_owned()]));
+}
+
+#[test]
+#[ignore = "needs opensc"]
+fn a_plain_token_makes_an_ed25519_key() {
+    let page = include_str!("../../docs/plain-token.md");
+    assert_eq!(run_blocks("docs/plain-token.md", page), (2, Vec::new()));
 }
 
 #[test]

@@ -6,7 +6,8 @@
 //! - `search`, `digest`, `signing`, `encryption`, `wrapping`, `deriving`, `new_keys`, `attributes` and
 //!   `stored_objects` are the functions.
 //! - `mechanisms` has a row for each mechanism; `rules` says how the real libraries differ, and
-//!   `attribute_tables` which attributes they accept and show.
+//!   `attribute_tables` which attributes they accept and show. `defaults` has what a template leaves out.
+//! - `edwards`, `extra_attributes` and `second_login` are only for a plain token.
 
 mod attribute_tables;
 mod attributes;
@@ -14,9 +15,12 @@ mod attributes;
 pub mod border;
 mod call;
 mod certificates;
+mod defaults;
 mod deriving;
 mod digest;
+mod edwards;
 mod encryption;
+mod extra_attributes;
 mod key_check;
 mod kinds;
 mod log;
@@ -27,6 +31,8 @@ mod parameter;
 pub mod refusal;
 mod rules;
 mod search;
+mod second_login;
+mod secret_values;
 mod sessions;
 mod signing;
 mod slot;

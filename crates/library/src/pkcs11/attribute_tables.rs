@@ -140,7 +140,7 @@ pub const OF_AZURE: &[Row] = rows! {
     CKA_COEFFICIENT    b"---------" b"--+------" b"---------" b"---------" b"---------"
 };
 
-/// The other attributes of a plain token, for the same kinds.
+/// The attributes that a plain token treats as the standard does, for the same kinds.
 #[rustfmt::skip]
 pub const PLAIN: &[Row] = rows! {
     //                      generate     create       unwrap       derive       read
@@ -151,22 +151,31 @@ pub const PLAIN: &[Row] = rows! {
     CKA_UNWRAP              b"+0+0+++--" b"+0+0+++--" b"+-+-+++--" b"----+++--" b"v-v-vvv--"
     CKA_SIGN                b"+0+0++++-" b"+0+0+++--" b"+-+-+++--" b"----+++--" b"v-v-vvvv-"
     CKA_VERIFY              b"0+0++++-+" b"0+0++++--" b"0-0-+++--" b"----+++--" b"-v-vvvv-v"
-    CKA_SIGN_RECOVER        b"0-0------" b"0-0------" b"0-0------" b"---------" b"v-v------"
-    CKA_VERIFY_RECOVER      b"-0-0-----" b"-0-0-----" b"---------" b"---------" b"-v-v-----"
+    CKA_SIGN_RECOVER        b"+-+----+-" b"+-+------" b"+-+------" b"---------" b"v-v----v-"
+    CKA_VERIFY_RECOVER      b"-+-+----+" b"-+-+-----" b"---------" b"---------" b"-v-v----v"
     CKA_TRUSTED             b"-+-++++-+" b"-+-++++--" b"----+++--" b"----+++--" b"-v-vvvv-v"
     CKA_WRAP_WITH_TRUSTED   b"+-+-++++-" b"+-+-+++--" b"+-+-+++--" b"----+++--" b"v-v-vvvv-"
     CKA_ALLOWED_MECHANISMS  b"+++++++++" b"+++++++--" b"+-+-+++--" b"----+++--" b"vvvvvvvvv"
-    CKA_COPYABLE            b"1111111--" b"1111111--" b"1-1-111--" b"----111--" b"vvvvvvv--"
+    CKA_COPYABLE            b"+++++++++" b"+++++++--" b"+-+-+++--" b"----+++--" b"vvvvvvvvv"
     CKA_SENSITIVE           b"+-+-++++-" b"+-+-+++--" b"+-+-+++--" b"----+++--" b"v-v-vvvv-"
     CKA_EXTRACTABLE         b"+-+-++++-" b"+-+-+++--" b"+-+-+++--" b"----+++--" b"v-v-vvvv-"
     CKA_ALWAYS_SENSITIVE    b"r-r-rrr--" b"r-r-rrr--" b"r-r-rrr--" b"----rrr--" b"v-v-vvvvv"
     CKA_NEVER_EXTRACTABLE   b"r-r-rrr--" b"r-r-rrr--" b"r-r-rrr--" b"----rrr--" b"v-v-vvvv-"
-    CKA_ALWAYS_AUTHENTICATE b"0-0------" b"0-0------" b"0-0------" b"---------" b"v-v------"
-    CKA_KEY_GEN_MECHANISM   b"rrrrrrr--" b"rrrrrrr--" b"r-r-rrr--" b"----rrr--" b"vvvvvvv--"
-    CKA_START_DATE          b"0000000--" b"0000000--" b"0-0-000--" b"----000--" b"vvvvvvv--"
-    CKA_END_DATE            b"0000000--" b"0000000--" b"0-0-000--" b"----000--" b"vvvvvvv--"
-    CKA_SUBJECT             b"0000-----" b"0000-----" b"0-0------" b"---------" b"vvvv-----"
+    CKA_ALWAYS_AUTHENTICATE b"+-+----+-" b"+-+------" b"+-+------" b"---------" b"v-v----v-"
+    CKA_KEY_GEN_MECHANISM   b"rrrrrrrrr" b"rrrrrrr--" b"r-r-rrr--" b"----rrr--" b"vvvvvvvvv"
+    CKA_START_DATE          b"+++++++++" b"+++++++--" b"+-+-+++--" b"----+++--" b"vvvvvvvvv"
+    CKA_END_DATE            b"+++++++++" b"+++++++--" b"+-+-+++--" b"----+++--" b"vvvvvvvvv"
+    CKA_SUBJECT             b"++++---++" b"++++-----" b"+-+------" b"---------" b"vvvv---vv"
+    CKA_PUBLIC_KEY_INFO     b"++++---++" b"++++-----" b"+-+------" b"---------" b"vvvv---vv"
+    CKA_VALUE               b"---------" b"!---!!!--" b"---------" b"---------" b"x---xxxxv"
+    CKA_SEED                b"---------" b"---------" b"---------" b"---------" b"-------x-"
+    CKA_PRIVATE_EXPONENT    b"---------" b"--!------" b"---------" b"---------" b"--x------"
+    CKA_PRIME_1             b"---------" b"--+------" b"---------" b"---------" b"--x------"
+    CKA_PRIME_2             b"---------" b"--+------" b"---------" b"---------" b"--x------"
+    CKA_EXPONENT_1          b"---------" b"--+------" b"---------" b"---------" b"--x------"
+    CKA_EXPONENT_2          b"---------" b"--+------" b"---------" b"---------" b"--x------"
+    CKA_COEFFICIENT         b"---------" b"--+------" b"---------" b"---------" b"--x------"
     CKA_PUBLIC_EXPONENT     b"---+-----" b"--!!-----" b"---------" b"---------" b"--vv-----"
-    CKA_VALUE_LEN           b"----!-!--" b"----+-+--" b"----+-+--" b"----!++--" b"----v-v--"
+    CKA_VALUE_LEN           b"----!-!--" b"----+-+--" b"----+-+--" b"----+++--" b"----v-v--"
     CKA_CHECK_VALUE         b"rrrrrrr--" b"rrrrrrr--" b"r-r-rrr--" b"----rrr--" b"----vvv--"
 };

@@ -9,6 +9,7 @@ use super::call::Call;
 use super::kinds::Kind;
 use super::objects::{self, Value};
 use super::refusal::Outcome;
+use super::secret_values::SecretValues;
 use super::template::{self, TemplateAttribute};
 use super::{certificates, new_keys, stored_objects};
 
@@ -30,16 +31,12 @@ pub fn read(
         if Kind::of_key(&key).is_none() {
             return Err(CKR_KEY_HANDLE_INVALID.into());
         }
+        let mut secrets = SecretValues::of(&key);
         let mut read =
             |(attribute, room): &_| match objects::read(call.token.rules, &key, *attribute)? {
-                // Asking for the length takes no key out of the HSM.
-                Value::Secret if key.can_leave_in_clear() && *room < key.value_length.into() => {
-                    Ok(Value::Known(vec![0; key.value_length as usize]))
-                }
                 Value::Secret => {
-                    let value = request.read_value(handle).into_result();
-                    let value = value.map_err(|_| CKR_ATTRIBUTE_SENSITIVE)?;
-                    Ok(Value::Known(value.to_vec()))
+                    let value = secrets.read(request, *attribute, *room);
+                    value.map(Value::Known).ok_or(CKR_ATTRIBUTE_SENSITIVE)
                 }
                 known => Ok(known),
             };

@@ -9,12 +9,13 @@ use super::attribute_tables;
 use super::objects::Value;
 use super::refusal::{Outcome, Refusal};
 use super::rules::Rules;
-use super::template::TemplateAttribute;
+use super::template::{self, TemplateAttribute};
 
 /// An attribute with its sign as in `attribute_tables`, and the maximum length of its value.
 pub type Row = (CK_ATTRIBUTE_TYPE, u8, usize);
 
-/// The attributes of a certificate. On a plain token, booleans can have any value.
+/// The attributes of a certificate. On a plain token, booleans and the category can have any value.
+/// An object that hasn't stored one of them has CloudHSM's.
 const CERTIFICATE: [Row; 19] = [
     (CKA_CLASS, b'!', 8),
     (CKA_CERTIFICATE_TYPE, b'!', 8),
@@ -130,7 +131,7 @@ pub fn rows(class: CK_OBJECT_CLASS) -> &'static [Row] {
 }
 
 /// The value that an object has stored for an attribute.
-fn stored(certificate: &StoredCertificate, attribute: CK_ATTRIBUTE_TYPE) -> Option<&[u8]> {
+pub fn stored(certificate: &StoredCertificate, attribute: CK_ATTRIBUTE_TYPE) -> Option<&[u8]> {
     let is_it = |(number, _): &&(u32, _)| CK_ATTRIBUTE_TYPE::from(*number) == attribute;
     certificate.attributes.iter().find(is_it).map(|(_, value)| value.as_slice())
 }
@@ -170,10 +171,16 @@ pub fn read(certificate: &StoredCertificate, attribute: CK_ATTRIBUTE_TYPE) -> Re
 pub fn kept<'a>(
     class: CK_OBJECT_CLASS,
     template: &[TemplateAttribute<'a>],
-    is_standard: bool,
+    rules: &Rules,
 ) -> Outcome<Vec<(u32, &'a [u8])>> {
     let mut kept = Vec::new();
-    for given in template {
+    for (at, given) in template.iter().enumerate() {
+        if rules.is_standard {
+            template::check_repetition(rules, &template[..at], given)?;
+            if template::find(&template[..at], given.attribute).is_some() {
+                continue;
+            }
+        }
         let refused = |code, reason: &str| {
             Refusal::new(code, format!("{} {reason}", attribute_tables::name(given.attribute)))
         };
@@ -182,8 +189,11 @@ pub fn kept<'a>(
             let reason = "doesn't belong to such an object";
             return Err(refused(CKR_ATTRIBUTE_TYPE_INVALID, reason));
         };
-        let is_free = is_standard && *most == 1;
+        let is_free =
+            rules.is_standard && matches!(sign, b'0' | b'1') && given.value.len() == *most;
+        let is_boolean = *most == 1;
         let fits = match sign {
+            b'0' if is_free && !is_boolean => given.number()? <= 3,
             b'1' | b'0' if is_free => given.boolean().is_ok(),
             b'1' => given.boolean()?,
             b'0' => given.value.iter().all(|byte| *byte == 0),
@@ -208,7 +218,8 @@ pub fn kept<'a>(
             attribute => attribute == CKA_CERTIFICATE_TYPE,
         };
         if (is_free || matches!(sign, b'+' | b'!')) && !is_implied {
-            kept.push((u32::try_from(*attribute).unwrap_or(u32::MAX), given.value));
+            let value = if is_boolean { template::boolean(given.boolean()?) } else { given.value };
+            kept.push((u32::try_from(*attribute).unwrap_or(u32::MAX), value));
         }
     }
     Ok(kept)

@@ -43,10 +43,13 @@ pub fn derive_key(
     }
     let key = template::read(call.token.rules, Use::Derive, kind, given)?;
     call.check_new(&key)?;
-    let is_whole = template::find(given, CKA_VALUE_LEN).is_none() && kind == Kind::Generic;
+    let is_whole = template::find(given, CKA_VALUE_LEN).is_none() && kind != Kind::Des3;
     let length =
         if is_whole { None } else { Some(new_keys::length(call.token, given, key_type)? as usize) };
     let mut derivation = derivation(call.token, mechanism)?;
+    if is_whole && kind == Kind::Aes && !matches!(derivation, Derivation::Ecdh { .. }) {
+        return Err(Refusal::new(CKR_TEMPLATE_INCOMPLETE, "CKA_VALUE_LEN is missing"));
+    }
     let handle = call.change(Operation::Create, |request| {
         let fits = |key: &Key| match (&derivation, key.key_type) {
             (Derivation::Ecdh { .. }, KeyType::Ec) => key.class == Class::Private,
@@ -63,8 +66,11 @@ pub fn derive_key(
         {
             *point = bare_point(curve, point).to_vec();
         }
-        // Without a length, ECDH gives the whole secret: half a point.
-        let length = length.unwrap_or(own.modulus.len() / 2);
+        // Without a length, ECDH gives the whole secret, which is half a point, or the longest AES key
+        // in it.
+        let whole = own.modulus.len() / 2;
+        let length =
+            length.unwrap_or(if kind == Kind::Aes { whole.min(32) / 8 * 8 } else { whole });
         let derived = request.derive_key(base, &derivation, key_type, length, &key);
         derived.into_result().map_err(|status| match status.code {
             ReturnCode::DUPLICATE_KEY_ID => status.into(),

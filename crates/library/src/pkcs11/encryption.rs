@@ -15,6 +15,7 @@ use super::mechanisms::{Encrypts, MAX_DATA, Mechanism};
 use super::parameter::{self, Oaep, Parameter, RequestedMechanism, invalid};
 use super::refusal::{Outcome, Refusal};
 use super::rules::Rules;
+use super::second_login::SecondLogin;
 use super::token::Token;
 
 /// The length of an initialization vector of AES-GCM, in bytes.
@@ -66,6 +67,7 @@ pub struct Encryption {
     limit: usize,
     /// The length of an RSA key's modulus, in bytes.
     modulus: usize,
+    pub second_login: SecondLogin,
 }
 
 impl Encryption {
@@ -96,15 +98,20 @@ impl Encryption {
             let begun = request.begin_encryption(handle, scheme.clone(), direction);
             let invalid =
                 |status| Refusal::from(status).for_invalid_value(CKR_MECHANISM_PARAM_INVALID);
+            let mut work = begun.into_result().map_err(invalid)?;
+            if call.token.rules.is_standard {
+                work.allow_gcm_in_parts();
+            }
             Ok(Self {
                 direction,
-                work: Some(begun.into_result().map_err(invalid)?),
+                work: Some(work),
                 key: handle,
                 use_,
                 ready: None,
                 is_begun: false,
                 limit: if call.token.rules.limits_data { row.limit } else { MAX_DATA },
                 modulus: key.modulus.len(),
+                second_login: SecondLogin::new(call.token.rules, &key, ability),
             })
         })?;
         Ok((begun, drawn))
@@ -130,7 +137,10 @@ pub fn run(
     check_order(running.is_begun && matches!(data, Data::All(_)))?;
     let most = running.most(data);
     let Some(room) = room else {
-        return Ok(Output::Room(most));
+        // Some programs allocate no buffer for 0 bytes. Their next call would be another question,
+        // and they would lose the part.
+        let needs_buffer = call.token.rules.is_standard && matches!(data, Data::Part([_, ..]));
+        return Ok(Output::Room(most.max(needs_buffer.into())));
     };
     let is_known = direction == Direction::Encrypt || matches!(data, Data::Part(_));
     if running.ready.is_none() && is_known && room < most {
@@ -264,6 +274,7 @@ fn convert(
     running: &mut Encryption,
     data: Data<'_>,
 ) -> Outcome<Zeroizing<Vec<u8>>> {
+    running.second_login.check()?;
     let is_encrypting = running.direction == Direction::Encrypt;
     let (invalid, too_long) = match is_encrypting {
         true => (CKR_DATA_INVALID, CKR_DATA_LEN_RANGE),

@@ -11,7 +11,7 @@ use super::mechanisms::Mechanism;
 use super::refusal::{Outcome, Refusal};
 use super::template::BOOLEANS;
 use super::token::Token;
-use super::{attribute_tables, objects};
+use super::{attribute_tables, extra_attributes};
 
 /// Checks that a program can use keys. A plain token has some for everybody.
 pub fn check_login(token: &Token) -> Outcome<()> {
@@ -51,8 +51,7 @@ pub fn check_key_with(
     if !suits(&key) {
         return Err(CKR_KEY_TYPE_INCONSISTENT.into());
     }
-    let is_allowed = |allowed: &[u8]| allowed.as_chunks().0.contains(&row.number.to_ne_bytes());
-    if !objects::allowed_mechanisms(&key).is_none_or(is_allowed) {
+    if !extra_attributes::allows(&key, row.number) {
         let reason = "CKA_ALLOWED_MECHANISMS of the key doesn't have this mechanism";
         return Err(Refusal::new(CKR_MECHANISM_INVALID, reason));
     }

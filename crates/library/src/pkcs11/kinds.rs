@@ -17,6 +17,9 @@ pub enum Kind {
     Generic,
     MlPrivate,
     MlPublic,
+    /// Ed25519 by the standard's names. CloudHSM counts such keys as EC keys.
+    EdPrivate,
+    EdPublic,
 }
 
 impl Kind {
@@ -34,13 +37,36 @@ impl Kind {
         })
     }
 
-    /// Whether keys can have the type with this number.
+    /// The place of the kind's sign in a row of `attribute_tables`.
+    pub fn column(self) -> usize {
+        match self {
+            Self::EdPrivate => Self::EcPrivate as usize,
+            Self::EdPublic => Self::EcPublic as usize,
+            kind => kind as usize,
+        }
+    }
+
+    /// The kind that the standard has for the Ed25519 keys of this one.
+    pub fn edwards(self) -> Self {
+        match self {
+            Self::EcPrivate => Self::EdPrivate,
+            Self::EcPublic => Self::EdPublic,
+            kind => kind,
+        }
+    }
+
+    /// Whether the keys have the type `CKK_EC_EDWARDS`.
+    pub fn is_edwards(self) -> bool {
+        matches!(self, Self::EdPrivate | Self::EdPublic)
+    }
+
+    /// Whether CloudHSM's keys can have the type with this number.
     pub fn has_type(number: CK_KEY_TYPE) -> bool {
         let types = [CKK_RSA, CKK_EC, CKK_AES, CKK_DES3, CKK_GENERIC_SECRET, vendor::ML_DSA_KEY];
         types.contains(&number)
     }
 
-    /// The kind of a key.
+    /// The kind of a key on CloudHSM.
     pub fn of_key(key: &Key) -> Option<Self> {
         match (key.parameter_set(), key.class) {
             (Some(_), Class::Private) => Some(Self::MlPrivate),
@@ -53,6 +79,7 @@ impl Kind {
     pub fn type_number(self) -> CK_KEY_TYPE {
         match self {
             Self::MlPrivate | Self::MlPublic => vendor::ML_DSA_KEY,
+            Self::EdPrivate | Self::EdPublic => CKK_EC_EDWARDS,
             _ => self.class_and_type().1.number().into(),
         }
     }
@@ -60,8 +87,8 @@ impl Kind {
     /// The class and the type.
     pub fn class_and_type(self) -> (Class, KeyType) {
         match self {
-            Self::EcPrivate => (Class::Private, KeyType::Ec),
-            Self::EcPublic => (Class::Public, KeyType::Ec),
+            Self::EcPrivate | Self::EdPrivate => (Class::Private, KeyType::Ec),
+            Self::EcPublic | Self::EdPublic => (Class::Public, KeyType::Ec),
             Self::RsaPrivate => (Class::Private, KeyType::Rsa),
             Self::RsaPublic => (Class::Public, KeyType::Rsa),
             Self::Aes => (Class::Secret, KeyType::Aes),

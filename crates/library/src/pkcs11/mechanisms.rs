@@ -39,6 +39,7 @@ const fn secret(kind: Kind, smallest: CK_ULONG, largest: CK_ULONG) -> Keys {
 const RSA: Keys = pair(Kind::RsaPrivate, Kind::RsaPublic, 2048, 4096);
 const EC: Keys = pair(Kind::EcPrivate, Kind::EcPublic, 224, 521);
 const ED25519: Keys = pair(Kind::EcPrivate, Kind::EcPublic, 255, 255);
+const EDWARDS: Keys = pair(Kind::EdPrivate, Kind::EdPublic, 255, 255);
 const ML_DSA: Keys = pair(Kind::MlPrivate, Kind::MlPublic, 1312, 2592);
 pub const AES: Keys = secret(Kind::Aes, 16, 32);
 const DES3: Keys = secret(Kind::Des3, 24, 24);
@@ -256,6 +257,7 @@ pub static MECHANISMS: &[Mechanism] = &[
     row(CKM_ECDSA_SHA512, EC).signs(Message(Ecdsa, Sha512)),
     row(CKM_ECDH1_DERIVE, EC).derives(Shape::Ecdh),
     row(vendor::EDDSA, ED25519).signs(Edwards).up_to(MAX_AT_ONCE),
+    row(CKM_EC_EDWARDS_KEY_PAIR_GEN, EDWARDS).makes().only_standard(),
     row(CKM_EDDSA, ED25519).signs(Edwards).only_standard(),
     row(vendor::ML_DSA_KEY_PAIR_GEN, ML_DSA).makes(),
     row(vendor::ML_DSA, ML_DSA).signs(Data(Plain(MessageScheme::MlDsa))),

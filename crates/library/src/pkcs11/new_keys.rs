@@ -18,7 +18,7 @@ use super::rules::Rules;
 use super::template::{self, TemplateAttribute};
 use super::token::Token;
 use super::vendor;
-use super::{certificates, stored_objects};
+use super::{certificates, edwards, stored_objects};
 
 /// Checks the type of new keys, and the mechanism. CloudHSM looks at the type first, and some
 /// programs try another one only after its code.
@@ -72,10 +72,16 @@ pub fn generate_pair(
     let maker = mechanism.row.filter(|row| row.info.flags & CKF_GENERATE_KEY_PAIR != 0);
     let kinds = maker.ok_or_else(|| makes_none("key pairs"))?.keys;
     let public_key = template::read(call.token.rules, Use::Generate, kinds.public, public)?;
-    let private_key = template::read(call.token.rules, Use::Generate, kinds.own, private)?;
+    let mut private_key = template::read(call.token.rules, Use::Generate, kinds.own, private)?;
     call.check_new(&public_key)?;
     call.check_new(&private_key)?;
-    let kind = pair_kind(call.token, public)?;
+    let kind = if kinds.own.is_edwards() {
+        call.token.client.check_curve(&ED25519)?;
+        edwards::give_standard_form(&mut private_key, public)?;
+        PairKind::Ec(&ED25519)
+    } else {
+        pair_kind(call.token, public)?
+    };
     let pair = call.change(Operation::Create, |request| {
         Ok(request.generate_key_pair(kind, &public_key, &private_key).into_result()?)
     })?;
@@ -97,11 +103,15 @@ pub fn create(
     let key = template::read(call.token.rules, Use::Create, kind, given)?;
     call.check_new(&key)?;
     let value = |attribute: u32| template::find(given, attribute.into()).map(|given| given.value);
-    if value(CKA_EC_PARAMS as u32).is_some_and(|name| name == curve_name(&ED25519)) {
+    let is_ed25519 = |name: &[u8]| name == curve_name(&ED25519);
+    if !call.token.rules.is_standard && value(CKA_EC_PARAMS as u32).is_some_and(is_ed25519) {
         let reason = "CloudHSM imports no Ed25519 keys";
         return Err(Refusal::new(CKR_ATTRIBUTE_VALUE_INVALID, reason));
     }
-    let material = call.token.client.key_from(kind.class_and_type(), value)?;
+    let material = match kind.is_edwards() {
+        true => edwards::key_from(&call.token.client, kind, given)?,
+        false => call.token.client.key_from(kind.class_and_type(), value)?,
+    };
     let handle = call.change(Operation::Create, |request| {
         Ok(request.create_object(material, &key).into_result()?)
     })?;
@@ -197,17 +207,21 @@ fn makes_none(what: &str) -> Refusal {
 /// The kind of the key that a template describes.
 pub fn kind_of(rules: &Rules, given: &[TemplateAttribute<'_>]) -> Outcome<Kind> {
     let code = |attribute| {
-        let reason =
-            format!("{} is missing: CloudHSM has only keys", attribute_tables::name(attribute));
+        let hint = if rules.is_standard { "" } else { ": CloudHSM has only keys" };
+        let reason = format!("{} is missing{hint}", attribute_tables::name(attribute));
         let given = template::find(given, attribute);
         let given = given.ok_or_else(|| Refusal::new(CKR_TEMPLATE_INCOMPLETE, reason))?;
         let number = given.number()?;
         let number = if attribute == CKA_KEY_TYPE { rules.key_type(number) } else { number };
         Ok::<_, Refusal>(u8::try_from(number).ok())
     };
-    let key_type = code(CKA_KEY_TYPE)?.and_then(KeyType::from_number);
+    let number = code(CKA_KEY_TYPE)?;
+    let is_edwards = rules.is_standard && number.map(CK_KEY_TYPE::from) == Some(CKK_EC_EDWARDS);
+    let key_type =
+        if is_edwards { Some(KeyType::Ec) } else { number.and_then(KeyType::from_number) };
     let class = code(CKA_CLASS)?.and_then(Class::from_number);
     let kind = class.zip(key_type).and_then(|(class, key_type)| Kind::of(class, key_type));
+    let kind = kind.map(|kind| if is_edwards { kind.edwards() } else { kind });
     kind.ok_or_else(|| Refusal::new(CKR_ATTRIBUTE_VALUE_INVALID, KINDS))
 }
 

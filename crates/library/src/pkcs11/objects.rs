@@ -12,6 +12,7 @@ use hsm::key::Key;
 use hsm::names::Handle;
 
 use super::attribute_tables::Use;
+use super::extra_attributes;
 use super::kinds::Kind;
 use super::mechanisms;
 use super::rules::Rules;
@@ -96,15 +97,16 @@ impl Value {
 
 /// The value of a key's attribute, as the program reads it.
 pub fn read(rules: &Rules, key: &Key, attribute: CK_ATTRIBUTE_TYPE) -> Result<Value, CK_RV> {
-    let kind = Kind::of_key(key);
-    match kind.map_or(b'-', |kind| rules.sign(Use::Read, kind, attribute)) {
+    let kind = rules.kind_of(key).ok_or(CKR_ATTRIBUTE_TYPE_INVALID)?;
+    let stored = || extra_attributes::get(key, attribute).filter(|_| rules.is_standard);
+    match rules.sign(Use::Read, kind, attribute) {
         // Tools that know no such attribute keep other values for public keys.
         b'v' if attribute == CKA_PRIVATE && rules.keeps_all_private => {
             Ok(Value::Known(vec![CK_TRUE]))
         }
         b'v' if attribute == CKA_WRAP_TEMPLATE => Ok(template(key, Attribute::WrapTemplate)),
         b'v' if attribute == CKA_UNWRAP_TEMPLATE => Ok(template(key, Attribute::UnwrapTemplate)),
-        b'v' => Ok(Value::Known(bytes(key, attribute))),
+        b'v' => Ok(Value::Known(stored().map_or_else(|| bytes(key, kind, attribute), Vec::from))),
         b'x' if !key.booleans.has(Attribute::Sensitive) => Ok(Value::Secret),
         b's' | b'x' => Err(CKR_ATTRIBUTE_SENSITIVE),
         _ => Err(CKR_ATTRIBUTE_TYPE_INVALID),
@@ -119,32 +121,30 @@ fn template(key: &Key, which: Attribute) -> Value {
     Value::Template(key.template(which).attributes().filter_map(number).collect())
 }
 
-fn bytes(key: &Key, attribute: CK_ATTRIBUTE_TYPE) -> Vec<u8> {
+/// The value of an attribute that the cluster knows, or that the key hasn't stored.
+fn bytes(key: &Key, kind: Kind, attribute: CK_ATTRIBUTE_TYPE) -> Vec<u8> {
     let number = |number: u32| CK_ULONG::from(number).to_ne_bytes().to_vec();
     let boolean = |value: bool| vec![CK_BBOOL::from(value)];
     let own = |attribute| boolean(key.booleans.has(attribute));
     match attribute {
         CKA_CLASS => number(key.class.number().into()),
-        CKA_KEY_TYPE => {
-            let kind = Kind::of_key(key).map_or(0, Kind::type_number);
-            kind.to_ne_bytes().to_vec()
-        }
+        CKA_KEY_TYPE => kind.type_number().to_ne_bytes().to_vec(),
         CKA_LABEL => key.label.as_str().as_bytes().to_vec(),
         CKA_ID => key.id.as_bytes().to_vec(),
         CKA_TOKEN => boolean(key.token),
         CKA_MODIFIABLE => boolean(key.is_modifiable()),
-        CKA_ALLOWED_MECHANISMS => allowed_mechanisms(key).unwrap_or_default().to_vec(),
         CKA_COPYABLE => boolean(true),
         CKA_ALWAYS_AUTHENTICATE => boolean(false),
-        CKA_KEY_GEN_MECHANISM => maker(key).to_ne_bytes().to_vec(),
+        CKA_KEY_GEN_MECHANISM => maker(key, kind).to_ne_bytes().to_vec(),
         CKA_SIGN_RECOVER => own(Attribute::Sign),
         CKA_VERIFY_RECOVER => own(Attribute::Verify),
-        CKA_MODULUS => key.modulus.clone(),
+        // The value of a public ML-DSA key is in the place of a modulus.
+        CKA_MODULUS | CKA_VALUE => key.modulus.clone(),
         CKA_MODULUS_BITS => number(key.modulus_bits),
         CKA_PUBLIC_EXPONENT => key.public_exponent.clone(),
         CKA_EC_PARAMS => curve_of(key).map_or_else(Vec::new, curve_name),
         // The whole SubjectPublicKeyInfo.
-        CKA_EC_POINT if key.is_edwards() => {
+        CKA_EC_POINT if key.is_edwards() && !kind.is_edwards() => {
             PublicKey::from_point(&ED25519, &key.modulus).map_or_else(|_| Vec::new(), |key| key.der)
         }
         CKA_EC_POINT => octet_string(&key.modulus),
@@ -157,16 +157,9 @@ fn bytes(key: &Key, attribute: CK_ATTRIBUTE_TYPE) -> Vec<u8> {
     }
 }
 
-/// The mechanisms that a key is limited to, if there is a limit.
-pub fn allowed_mechanisms(key: &Key) -> Option<&[u8]> {
-    let is_it =
-        |(number, _): &&(u32, _)| CK_ATTRIBUTE_TYPE::from(*number) == CKA_ALLOWED_MECHANISMS;
-    key.others.iter().find(is_it).map(|(_, value)| value.as_slice())
-}
-
 /// The mechanism that has made a key, if it was made in the HSM.
-fn maker(key: &Key) -> CK_MECHANISM_TYPE {
-    let kind = Kind::of_key(key).filter(|_| key.booleans.has(Attribute::Local));
+fn maker(key: &Key, kind: Kind) -> CK_MECHANISM_TYPE {
+    let kind = key.booleans.has(Attribute::Local).then_some(kind);
     kind.and_then(mechanisms::maker).unwrap_or(CK_UNAVAILABLE_INFORMATION)
 }
 

@@ -6,8 +6,11 @@ use hsm::SignatureScheme;
 use hsm::attribute::Attribute;
 use hsm::crypto::mac::MacScheme;
 use hsm::crypto::wrap::Mechanism as Wrapping;
+use hsm::key::Key;
 
 use super::attribute_tables::*;
+use super::defaults::{self, Defaults};
+use super::edwards;
 use super::kinds::Kind;
 use super::mechanisms::{MECHANISMS, Mechanism, Signs};
 use super::parameter::RequestedMechanism;
@@ -20,7 +23,7 @@ pub struct Rules {
     tables: &'static [&'static [Row]],
     /// The mechanisms that it lacks.
     without: &'static [CK_MECHANISM_TYPE],
-    /// The mechanisms that work in FIPS mode, though the library doesn't list them there.
+    /// The mechanisms that it doesn't list in FIPS mode.
     unlisted: &'static [CK_MECHANISM_TYPE],
     /// Whether `C_GetMechanismInfo` has the sizes and uses that were measured with client 5.
     is_measured: bool,
@@ -52,8 +55,8 @@ pub struct Rules {
     pub has_officers: bool,
     /// Whether every key is private, also a public one.
     pub keeps_all_private: bool,
-    /// Whether a key can do everything that its template doesn't forbid.
-    pub grants_uses: bool,
+    /// The attributes of new objects whose templates leave them out.
+    pub defaults: Defaults,
     /// Whether the HSM limits the data of a call.
     pub limits_data: bool,
     /// Whether programs choose the initialization vectors of AES-GCM.
@@ -99,7 +102,7 @@ const AWS_5: Rules = Rules {
     copies_keys: false,
     has_officers: false,
     keeps_all_private: true,
-    grants_uses: false,
+    defaults: defaults::OF_CLOUDHSM,
     limits_data: true,
     takes_vectors: false,
     key_wraps: None,
@@ -152,7 +155,7 @@ const AZURE: Rules = Rules {
 
 const STANDARD: Rules = Rules {
     tables: &[PLAIN, COMMON],
-    unlisted: &[],
+    unlisted: &[CKM_EC_EDWARDS_KEY_PAIR_GEN, CKM_EDDSA, vendor::EDDSA],
     is_measured: false,
     // NSS logs in only if the token says that users have PINs. CloudHSM's library doesn't say it.
     flags: AWS_5.flags | CKF_USER_PIN_INITIALIZED,
@@ -161,7 +164,7 @@ const STANDARD: Rules = Rules {
     copies_keys: true,
     has_officers: true,
     keeps_all_private: false,
-    grants_uses: true,
+    defaults: defaults::OF_STANDARD,
     limits_data: false,
     takes_vectors: true,
     key_wraps: Some([Wrapping::NistAesWrapNoPad, Wrapping::NistAesWrapPad]),
@@ -195,6 +198,12 @@ impl Rules {
             }
             number => number,
         }
+    }
+
+    /// The kind of a key, as the library shows it.
+    pub fn kind_of(&self, key: &Key) -> Option<Kind> {
+        let is_edwards = self.is_standard && edwards::has_standard_form(key);
+        Kind::of_key(key).map(|kind| if is_edwards { kind.edwards() } else { kind })
     }
 
     /// Whether the library offers a mechanism.
@@ -239,7 +248,7 @@ impl Rules {
     /// The sign of an attribute.
     pub fn sign(&self, what: Use, kind: Kind, attribute: CK_ATTRIBUTE_TYPE) -> u8 {
         let row = self.rows().find(|row| row.attribute == attribute);
-        row.map_or(b'-', |row| row.signs[what as usize][kind as usize])
+        row.map_or(b'-', |row| row.signs[what as usize][kind.column()])
     }
 
     /// The attributes that must be in a template.

@@ -68,6 +68,13 @@ fn find_keys(
             CKA_KEY_TYPE if number() == Some(vendor::ML_DSA_KEY as u32) => {
                 filter.key_type = Some(hsm::key::ML_DSA.into());
             }
+            // The cluster keeps both as EC keys.
+            CKA_KEY_TYPE
+                if rules.is_standard && matches!(given.number(), Ok(CKK_EC | CKK_EC_EDWARDS)) =>
+            {
+                filter.key_type = Some(KeyType::Ec.number().into());
+                others.push(given);
+            }
             CKA_KEY_TYPE => {
                 let is_known = given.number().is_ok_and(Kind::has_type);
                 filter.key_type = Some(number().filter(|_| is_known).unwrap_or(u32::MAX));

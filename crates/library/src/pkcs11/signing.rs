@@ -17,6 +17,7 @@ use super::key_check;
 use super::mechanisms::{MAX_DATA, Signs};
 use super::parameter::{self, RequestedMechanism, invalid};
 use super::refusal::{Outcome, Refusal};
+use super::second_login::SecondLogin;
 use super::token::Token;
 
 /// A signature that is being made or verified.
@@ -33,6 +34,7 @@ pub struct Signing {
     is_begun: bool,
     /// The length of the signature, in bytes.
     length: usize,
+    pub second_login: SecondLogin,
 }
 
 /// What a mechanism signs, and the function with which it hashes a message before.
@@ -61,7 +63,7 @@ fn edwards(mechanism: &RequestedMechanism<'_>) -> Outcome<(SignatureScheme, Opti
     match (flag.to_ne_bytes()[0], context) {
         (CK_FALSE, 0) => Ok(whole),
         (_, 0) => Ok((SignatureScheme::Hash(HashScheme::Ed25519ph), Some(Hash::Sha512))),
-        _ => Err(invalid("CloudHSM takes no context with Ed25519")),
+        _ => Err(invalid("Ed25519 takes no context here, as on CloudHSM")),
     }
 }
 
@@ -125,6 +127,7 @@ impl Signing {
             lengths: lengths(scheme, length, limit),
             is_begun: false,
             length,
+            second_login: SecondLogin::new(token.rules, &key, ability),
         })
     }
 
@@ -166,6 +169,7 @@ impl Signing {
 
     /// The signature of all data, or of the parts that were given before.
     pub fn sign(mut self, call: Call<'_>, all: Option<&[u8]>) -> Outcome<Vec<u8>> {
+        self.second_login.check()?;
         if let Some(data) = all {
             self.update(data, true)?;
         }

@@ -8,9 +8,9 @@ use hsm::names::Handle;
 use hsm::user::LoginType;
 use hsm::{Admitted, StoredCertificate};
 
-use super::attribute_tables;
+use super::attribute_tables::{self, Use};
 use super::call::Call;
-use super::certificates::{self, Row, class, is_of_session, is_set, kept, rows};
+use super::certificates::{self, Row, class, is_of_session, is_set, kept, rows, stored};
 use super::key_check;
 use super::log::FACE;
 use super::objects::Value;
@@ -81,11 +81,13 @@ pub fn read(call: Call<'_>, handle: Handle) -> Outcome<StoredCertificate> {
 
 /// Makes a certificate or a data object.
 pub fn create(call: Call<'_>, given: &[TemplateAttribute<'_>]) -> Outcome<CK_OBJECT_HANDLE> {
-    let is_standard = call.token.rules.is_standard;
+    let rules = call.token.rules;
     let class =
         template::find(given, CKA_CLASS).map_or(Ok(CKO_CERTIFICATE), TemplateAttribute::number)?;
-    let token = template::find(given, CKA_TOKEN).map(TemplateAttribute::boolean).transpose()?;
-    let token = token.unwrap_or(!is_standard);
+    let defaults = rules.defaults.of(class, Use::Create, |_| false);
+    let defaults = defaults.filter(|(attribute, _)| template::find(given, *attribute).is_none());
+    let given: &Vec<_> = &defaults.map(TemplateAttribute::of).chain(given.to_vec()).collect();
+    let token = template::find(given, CKA_TOKEN).map_or(Ok(true), TemplateAttribute::boolean)?;
     call.check_writable(token)?;
     if !call.token.keeps_certificates {
         let reason = "CloudHSM stores certificates only after configure-pkcs11 \
@@ -98,7 +100,7 @@ pub fn create(call: Call<'_>, given: &[TemplateAttribute<'_>]) -> Outcome<CK_OBJ
         let reason = format!("{} is missing", attribute_tables::name(*attribute));
         return Err(Refusal::new(CKR_TEMPLATE_INCOMPLETE, reason));
     }
-    store(call, token, &kept(class, given, is_standard)?)
+    store(call, token, &kept(class, given, rules)?)
 }
 
 fn store(call: Call<'_>, token: bool, attributes: &[(u32, &[u8])]) -> Outcome<CK_OBJECT_HANDLE> {
@@ -134,7 +136,7 @@ pub fn copy(
     if !is_set(&copy, CKA_COPYABLE) {
         return Err(Refusal::new(CKR_ACTION_PROHIBITED, "CKA_COPYABLE is FALSE"));
     }
-    copy.edit(&kept(class(&copy), given, call.token.rules.is_standard)?);
+    copy.edit(&kept(class(&copy), given, call.token.rules)?);
     let token = is_set(&copy, CKA_TOKEN);
     call.check_writable(token)?;
     let attributes: Vec<_> =
@@ -147,7 +149,8 @@ pub fn change(call: Call<'_>, handle: Handle, given: &[TemplateAttribute<'_>]) -
     let of_session = is_of_session(handle);
     call.check_writable(!of_session)?;
     call.for_certificates(Operation::Set, |request| {
-        let class = class(&changeable(call.token, request, handle, CKA_MODIFIABLE)?);
+        let object = changeable(call.token, request, handle, CKA_MODIFIABLE)?;
+        let class = class(&object);
         let lasting: &[_] = match class {
             CKO_DATA => &[CKA_CLASS, CKA_TOKEN, CKA_PRIVATE],
             _ => &[CKA_CLASS, CKA_CERTIFICATE_TYPE, CKA_VALUE, CKA_SUBJECT],
@@ -156,12 +159,32 @@ pub fn change(call: Call<'_>, handle: Handle, given: &[TemplateAttribute<'_>]) -
             let reason = format!("{} never changes", attribute_tables::name(given.attribute));
             return Err(Refusal::new(CKR_ATTRIBUTE_READ_ONLY, reason));
         }
-        let kept = kept(class, given, call.token.rules.is_standard)?;
+        let kept = kept(class, given, call.token.rules)?;
+        check_change(&object, &kept)?;
         if of_session {
             return lock(&call.token.certificates).edit(handle, &kept);
         }
         Ok(request.change_certificate(handle, &kept).into_result()?)
     })
+}
+
+/// Checks that an object stays where it is kept, and that nobody lifts its ban on copies.
+fn check_change(object: &StoredCertificate, new: &[(u32, &[u8])]) -> Outcome<()> {
+    for (attribute, value) in new {
+        let (attribute, is_true) = (CK_ATTRIBUTE_TYPE::from(*attribute), *value == [CK_TRUE]);
+        let reason = match attribute {
+            CKA_TOKEN | CKA_PRIVATE if is_true != is_set(object, attribute) => {
+                "changes only in a copy: use C_CopyObject"
+            }
+            CKA_COPYABLE if is_true && stored(object, attribute) == Some(&[CK_FALSE]) => {
+                "can only become stricter"
+            }
+            _ => continue,
+        };
+        let reason = format!("{} {reason}", attribute_tables::name(attribute));
+        return Err(Refusal::new(CKR_ATTRIBUTE_READ_ONLY, reason));
+    }
+    Ok(())
 }
 
 /// Deletes a certificate or a data object.

@@ -3,7 +3,7 @@
 use cluster_setup::client_file::Level;
 use cryptoki_sys::*;
 use hsm::attribute::{Attribute, Booleans};
-use hsm::key::{Class, Key};
+use hsm::key::Key;
 use hsm::names::{KeyId, Label};
 use hsm::{AttributeTemplate, KeyTemplate};
 
@@ -12,6 +12,7 @@ use super::kinds::Kind;
 use super::log::FACE;
 use super::refusal::{Outcome, Refusal};
 use super::rules::Rules;
+use super::{edwards, extra_attributes};
 
 /// An attribute as the program gives it.
 #[derive(Clone)]
@@ -44,14 +45,17 @@ pub const BOOLEANS: [(CK_ATTRIBUTE_TYPE, Attribute); 16] = [
     (CKA_NEVER_EXTRACTABLE, Attribute::NeverExtractable),
 ];
 
-/// The positions of the uses in [`BOOLEANS`], except derivation.
-const USES: std::ops::Range<usize> = 1..7;
-
 /// The position of the first attribute in [`BOOLEANS`] that only the HSM sets.
 const HISTORY: usize = 13;
 
 impl TemplateAttribute<'_> {
-    fn invalid(&self, expected: &str) -> Refusal {
+    /// A boolean attribute with its value.
+    pub fn of((attribute, value): (CK_ATTRIBUTE_TYPE, bool)) -> Self {
+        Self { attribute, value: boolean(value), inner: Vec::new() }
+    }
+
+    /// The refusal of this value.
+    pub fn invalid(&self, expected: &str) -> Refusal {
         let name = attribute_tables::name(self.attribute);
         Refusal::new(CKR_ATTRIBUTE_VALUE_INVALID, format!("{name} must be {expected}"))
     }
@@ -78,6 +82,14 @@ impl TemplateAttribute<'_> {
         is_use && self.boolean().ok() == Some(self.attribute == CKA_EXTRACTABLE)
     }
 
+    /// Whether another attribute has the same value.
+    fn agrees_with(&self, other: &Self) -> bool {
+        let mut inner = self.inner.iter().zip(&other.inner);
+        self.value == other.value
+            && self.inner.len() == other.inner.len()
+            && inner.all(|(one, other)| one.attribute == other.attribute && one.agrees_with(other))
+    }
+
     /// The value as a number.
     pub fn number(&self) -> Outcome<CK_ULONG> {
         let bytes = self.value.try_into().map_err(|_| self.invalid("a CK_ULONG"))?;
@@ -91,6 +103,11 @@ pub fn find<'g, 'a>(
     attribute: CK_ATTRIBUTE_TYPE,
 ) -> Option<&'g TemplateAttribute<'a>> {
     template.iter().find(|given| given.attribute == attribute)
+}
+
+/// A boolean as the value of an attribute.
+pub fn boolean(value: bool) -> &'static [u8] {
+    if value { &[CK_TRUE] } else { &[CK_FALSE] }
 }
 
 /// The template of a new key of this kind.
@@ -107,23 +124,18 @@ pub fn read(
         return Err(Refusal::new(CKR_TEMPLATE_INCOMPLETE, reason));
     }
     let (class, _) = kind.class_and_type();
-    let is_hidden = class != Class::Public;
-    let signs_unasked = class == Class::Secret && what == Use::Generate;
-    let booleans = Booleans::of(&[Attribute::Extractable, Attribute::Destroyable])
-        .with(Attribute::Extractable, !(is_hidden && rules.is_standard))
-        .with(Attribute::Private, is_hidden || rules.keeps_all_private)
-        .with(Attribute::Sensitive, is_hidden)
-        .with(Attribute::Sign, signs_unasked)
-        .with(Attribute::Verify, signs_unasked);
-    let is_granted = |(attribute, _): &&(CK_ATTRIBUTE_TYPE, Attribute)| {
-        rules.grants_uses && rules.sign(what, kind, *attribute) == b'+'
-    };
-    let granted = BOOLEANS[USES].iter().filter(is_granted);
-    let booleans = granted.fold(booleans, |booleans, (_, use_)| booleans.with(*use_, true));
-    let mut key = KeyTemplate::new(booleans);
-    key.token = false;
+    let mut key = KeyTemplate::new(Booleans::of(&[]));
+    key.inherits_history = rules.is_standard;
+    let can_have = |attribute| rules.sign(what, kind, attribute) == b'+';
+    for default in rules.defaults.of(class.number().into(), what, can_have) {
+        apply(rules, &mut key, &TemplateAttribute::of(default))?;
+    }
     let counts = |given: &&TemplateAttribute<'_>| rules.sign(what, kind, given.attribute) != b'i';
-    template.iter().filter(counts).try_for_each(|given| apply(&mut key, given))?;
+    template.iter().filter(counts).try_for_each(|given| apply(rules, &mut key, given))?;
+    if kind.is_edwards() {
+        edwards::give_standard_form(&mut key, template)?;
+    }
+    check_second_login(&key, template)?;
     Ok(key)
 }
 
@@ -136,21 +148,54 @@ pub fn change(
 ) -> Outcome<KeyTemplate> {
     // A copy can have another `CKA_TOKEN` and `CKA_PRIVATE`.
     let lasting = if is_copy { &[CKA_CLASS, CKA_KEY_TYPE] } else { rules.lasting };
-    if let Some(given) = template.iter().find(|given| lasting.contains(&given.attribute)) {
+    let kind = rules.kind_of(key).ok_or(CKR_ATTRIBUTE_READ_ONLY)?;
+    let is_lasting = |attribute| {
+        let has_it = rules.sign(Use::Read, kind, attribute) != b'-';
+        lasting.contains(&attribute) || rules.is_standard && has_it && !can_change(attribute)
+    };
+    if let Some(given) = template.iter().find(|given| is_lasting(given.attribute)) {
         let reason = format!("{} of a key never changes", attribute_tables::name(given.attribute));
         return Err(Refusal::new(CKR_ATTRIBUTE_READ_ONLY, reason));
     }
-    let kind = Kind::of_key(key).ok_or(CKR_ATTRIBUTE_READ_ONLY)?;
     check(rules, Use::Generate, kind, template)?;
+    let (permission, is_permitted) = match is_copy {
+        true => ("CKA_COPYABLE", extra_attributes::is_copyable(key)),
+        false => ("CKA_MODIFIABLE", key.is_modifiable() || !rules.is_standard),
+    };
+    if !is_permitted {
+        return Err(Refusal::new(CKR_ACTION_PROHIBITED, format!("{permission} is FALSE")));
+    }
     let mut changed = KeyTemplate::new(key.booleans);
     (changed.token, changed.modifiable) = (key.token, key.is_modifiable());
     (changed.label, changed.id) = (key.label.clone(), key.id.clone());
-    template.iter().try_for_each(|given| apply(&mut changed, given))?;
+    for given in template {
+        extra_attributes::check_change(key, given)?;
+        apply(rules, &mut changed, given)?;
+    }
+    check_second_login(&changed, template)?;
     Ok(changed)
 }
 
+/// Whether a change can set an attribute. The others describe the key's value or its history.
+fn can_change(attribute: CK_ATTRIBUTE_TYPE) -> bool {
+    BOOLEANS[..HISTORY].iter().any(|(known, _)| *known == attribute)
+        || extra_attributes::ALL.contains(&attribute)
+        || matches!(attribute, CKA_TOKEN | CKA_MODIFIABLE | CKA_LABEL | CKA_ID)
+}
+
+/// Checks that only a key that needs a login asks for a second one.
+fn check_second_login(key: &KeyTemplate, template: &[TemplateAttribute<'_>]) -> Outcome<()> {
+    let asks =
+        find(template, CKA_ALWAYS_AUTHENTICATE).map(TemplateAttribute::boolean).transpose()?;
+    if asks == Some(true) && !key.booleans.has(Attribute::Private) {
+        let reason = "CKA_ALWAYS_AUTHENTICATE needs CKA_PRIVATE = CK_TRUE";
+        return Err(Refusal::new(CKR_TEMPLATE_INCONSISTENT, reason));
+    }
+    Ok(())
+}
+
 /// Sets an attribute.
-fn apply(key: &mut KeyTemplate, given: &TemplateAttribute<'_>) -> Outcome<()> {
+fn apply(rules: &Rules, key: &mut KeyTemplate, given: &TemplateAttribute<'_>) -> Outcome<()> {
     let too_long = |_| given.invalid("no longer than 127 bytes");
     let boolean = BOOLEANS.iter().find(|(attribute, _)| *attribute == given.attribute);
     match (given.attribute, boolean) {
@@ -165,11 +210,10 @@ fn apply(key: &mut KeyTemplate, given: &TemplateAttribute<'_>) -> Outcome<()> {
         (CKA_LABEL, _) => key.label = Label::new(given.text()?).map_err(too_long)?,
         (CKA_WRAP_TEMPLATE, _) => key.wrap_template = inner(given)?,
         (CKA_UNWRAP_TEMPLATE, _) => key.unwrap_template = inner(given)?,
-        (CKA_ALLOWED_MECHANISMS, _) => {
-            let attribute = u32::try_from(CKA_ALLOWED_MECHANISMS).unwrap_or(u32::MAX);
-            key.others.push((attribute, given.value.to_vec()));
-        }
         (CKA_ID, _) => key.id = KeyId::new(given.value).map_err(too_long)?,
+        (attribute, _) if rules.is_standard && extra_attributes::ALL.contains(&attribute) => {
+            extra_attributes::apply(key, given)?;
+        }
         _ => {}
     }
     Ok(())
@@ -214,15 +258,26 @@ pub fn check_against(
     Ok(())
 }
 
+/// Checks an attribute against those before it. The standard forbids only two different values.
+pub fn check_repetition(
+    rules: &Rules,
+    before: &[TemplateAttribute<'_>],
+    given: &TemplateAttribute<'_>,
+) -> Outcome<()> {
+    let is_fine = |first: &TemplateAttribute<'_>| rules.is_standard && first.agrees_with(given);
+    if find(before, given.attribute).is_none_or(is_fine) {
+        return Ok(());
+    }
+    let reason = format!("{} is given twice", attribute_tables::name(given.attribute));
+    Err(Refusal::new(CKR_TEMPLATE_INCONSISTENT, reason))
+}
+
 /// Checks a template against the rules.
 fn check(rules: &Rules, what: Use, kind: Kind, template: &[TemplateAttribute<'_>]) -> Outcome<()> {
     let (class, _) = kind.class_and_type();
     for (at, given) in template.iter().enumerate() {
         let name = || attribute_tables::name(given.attribute);
-        if template[..at].iter().any(|before| before.attribute == given.attribute) {
-            let reason = format!("{} is given twice", name());
-            return Err(Refusal::new(CKR_TEMPLATE_INCONSISTENT, reason));
-        }
+        check_repetition(rules, &template[..at], given)?;
         match rules.sign(what, kind, given.attribute) {
             b'-' if given.is_implied() => FACE.log.write(
                 Level::Info,
@@ -233,7 +288,8 @@ fn check(rules: &Rules, what: Use, kind: Kind, template: &[TemplateAttribute<'_>
                 return Err(Refusal::new(CKR_ARGUMENTS_BAD, reason));
             }
             b'-' => {
-                let reason = format!("CloudHSM takes no {} for such a key: leave it out", name());
+                let who = if rules.is_standard { "the token" } else { "CloudHSM" };
+                let reason = format!("{who} takes no {} for such a key: leave it out", name());
                 return Err(Refusal::new(rules.unknown_attribute, reason));
             }
             b'r' => {

@@ -78,9 +78,10 @@ impl Token {
     pub fn mechanism_info(&self, number: CK_MECHANISM_TYPE) -> Outcome<CK_MECHANISM_INFO> {
         let row = mechanisms::find(number).filter(|row| self.rules.has(row));
         let mut info = self.rules.info(row.ok_or(CKR_MECHANISM_INVALID)?);
-        // Only RSA keys have that many bits.
+        // Only RSA keys have that many bits. Those below 1024 bits can't encrypt.
         if info.ulMinKeySize == 2048 && self.client.has_short_rsa && !self.client.fips_mode {
-            info.ulMinKeySize = 1024;
+            let encrypts = info.flags & (CKF_ENCRYPT | CKF_WRAP) != 0;
+            info.ulMinKeySize = if encrypts { 1024 } else { 512 };
         }
         Ok(info)
     }
@@ -186,10 +187,12 @@ impl Token {
 
     /// Gives a crypto user a password, as the officer who is logged in. A new user is created.
     pub fn set_password(&self, function: &'static str, name: &str, password: &str) -> Outcome<()> {
-        self.with_user(|session| self.set_password_with(session, function, name, password))
+        let user = (LoginType::CryptoUser, name);
+        self.with_user(|session| self.set_password_with(session, function, user, password))
     }
 
-    /// Changes the password of a crypto user, who must give the old one.
+    /// Changes the password of a crypto user, or of the officer who is logged in. They must give the
+    /// old one.
     pub fn change_password(
         &self,
         function: &'static str,
@@ -198,16 +201,18 @@ impl Token {
         new: &str,
     ) -> Outcome<()> {
         let mut session = self.client.new_session()?;
-        let request = session.begin_without_fault().log_in(LoginType::CryptoUser, name, old);
-        request.into_result()?;
-        self.set_password_with(&mut session, function, name, new)
+        let is_own =
+            self.client.login().user().is_some_and(|(_, it)| it.eq_ignore_ascii_case(name));
+        let role = self.role().filter(|_| is_own).unwrap_or(LoginType::CryptoUser);
+        session.begin_without_fault().log_in(role, name, old).into_result()?;
+        self.set_password_with(&mut session, function, (role, name), new)
     }
 
     fn set_password_with(
         &self,
         session: &mut Session,
         function: &'static str,
-        name: &str,
+        (role, name): (LoginType, &str),
         password: &str,
     ) -> Outcome<()> {
         let credentials = session.new_credentials(password, None).into_result()?;
@@ -215,7 +220,7 @@ impl Token {
         let mut nodes = nodes.collect::<Result<Vec<_>, _>>().map_err(client::Error::from)?;
         let requests = Session::begin_on_each(&mut nodes, request(function, Operation::Set));
         for mut request in requests {
-            let mut answer = request.change_password(LoginType::CryptoUser, name, &credentials);
+            let mut answer = request.change_password(role, name, &credentials);
             if answer.status.code == ReturnCode::UNKNOWN_USER {
                 answer = request.create_user(UserType::CryptoUser, name, &credentials);
             }

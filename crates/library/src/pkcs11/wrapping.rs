@@ -120,6 +120,9 @@ pub fn unwrap_key(
     let kind = kind_of(call.token.rules, given)?;
     let key = template::read(call.token.rules, Use::Unwrap, kind, given)?;
     call.check_new(&key)?;
+    if let Some(curve) = key.curve {
+        call.token.client.check_curve(curve)?;
+    }
     let (class, key_type) = kind.class_and_type();
     let request = BareKey { wrapped: wrapped.to_vec(), unwrapping_key, how, class, key_type };
     let handle = call.change(Operation::Create, |admitted| {

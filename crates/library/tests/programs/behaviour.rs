@@ -46,7 +46,10 @@ const MECHANISM: CK_RV = CKR_MECHANISM_INVALID;
 
 const CASES: [Case; 35] = [
     ("a public key that isn't private", not_private, [VALUE, VALUE, VALUE, OK]),
-    ("an attribute twice", twice, [CKR_TEMPLATE_INCONSISTENT; 4]),
+    ("an attribute twice", twice, {
+        const REFUSED: CK_RV = CKR_TEMPLATE_INCONSISTENT;
+        [REFUSED, REFUSED, REFUSED, OK]
+    }),
     ("a generic secret that can't encrypt", no_encryption, [OK, CKR_ARGUMENTS_BAD, OK, OK]),
     ("a generic secret that encrypts", encryption, [TYPE, CKR_ARGUMENTS_BAD, TYPE, OK]),
     ("a generic secret that can't wrap, made in three ways", no_wrapping, [OK; 4]),
@@ -493,7 +496,7 @@ fn let_an_officer_in() {
 }
 
 /// The mechanisms with the libraries that have them: AWS's clients 5 and 3, Azure's, and a plain
-/// token. Behind them is the word for the mechanism in docs/pkcs11.md, if it is there.
+/// token. Behind them is the word for the mechanism in the docs, if it is there.
 const LISTED: &str = "
 0x0 53ap RSA_PKCS_KEY_PAIR_GEN
 0x1 53ap RSA_PKCS
@@ -535,6 +538,7 @@ const LISTED: &str = "
 0x1046 53ap ECDSA
 0x1050 53ap ECDH1_DERIVE
 0x1054 53ap RSA_AES_KEY_WRAP
+0x1055 p EC_EDWARDS_KEY_PAIR_GEN
 0x1057 p EDDSA
 0x1080 53ap AES_KEY_GEN
 0x1081 53ap AES_ECB
@@ -563,7 +567,7 @@ fn mechanisms_and_words() -> impl Iterator<Item = [&'static str; 3]> {
 
 #[test]
 fn the_docs_have_a_word_for_each_mechanism() {
-    let docs = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/pkcs11.md");
+    let docs = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/pkcs11-reference.md");
     let docs = std::fs::read_to_string(docs).unwrap();
     let section = docs.split("\n## ").find(|section| section.starts_with("Mechanisms\n")).unwrap();
     for [mechanism, _, word] in mechanisms_and_words().filter(|[.., word]| *word != "-") {

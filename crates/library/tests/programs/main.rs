@@ -13,6 +13,8 @@ mod library;
 mod lost_sessions;
 mod openssl;
 mod plain;
+mod plain_attributes;
+mod plain_operations;
 mod promises;
 mod samples;
 mod suites;

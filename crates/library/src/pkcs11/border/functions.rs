@@ -17,7 +17,7 @@ use crate::pkcs11::encryption::{self, Data as Bytes, Encryption};
 use crate::pkcs11::refusal::Refusal;
 use crate::pkcs11::sessions::LIMIT;
 use crate::pkcs11::signing::Signing;
-use crate::pkcs11::{attributes, deriving, new_keys, search, wrapping};
+use crate::pkcs11::{attributes, deriving, new_keys, search, second_login, wrapping};
 
 /// A text of a fixed length, filled with blanks.
 fn padded<const N: usize>(text: &str) -> [u8; N] {
@@ -245,7 +245,16 @@ functions! {
             let (state, flags) = slot.session_info(call);
             info.put(CK_SESSION_INFO { slotID: slot.id, state, flags, ulDeviceError: 0 })
         }
-        C_Login(slot, call; user: CK_USER_TYPE, pin[length]: Pin) {
+        C_Login(slot, call; user: CK_USER_TYPE, pin: *mut u8, length: CK_ULONG) {
+            if slot.token.rules.is_standard {
+                // NULL asks for a PIN pad, and there is none.
+                required(pin)?;
+            }
+            // SAFETY: the caller's PIN.
+            let pin = unsafe { Pin::read(pin, length) }?;
+            if user == CKU_CONTEXT_SPECIFIC && slot.token.rules.is_standard {
+                return second_login::log_in(slot, call, pin);
+            }
             slot.log_in(call, user, pin)
         }
         C_InitPIN(slot, call; pin[length]: NewPin) {

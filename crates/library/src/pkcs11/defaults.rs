@@ -1,0 +1,72 @@
+//! The boolean attributes that a new object gets if its template leaves them out: tables with a row
+//! for each attribute and a sign for each class.
+//!
+//! `1` is true and `0` false. `+` is true if such a key can have the attribute, `g` if the key is
+//! generated, and `u` if it is unwrapped. With `-`, the table says nothing, and a key gets false.
+
+use cryptoki_sys::*;
+
+use super::attribute_tables::Use;
+
+/// The defaults of a library.
+pub struct Defaults(&'static [(CK_ATTRIBUTE_TYPE, &'static [u8; 5])]);
+
+/// The classes, in the order of the signs.
+const CLASSES: [CK_OBJECT_CLASS; 5] =
+    [CKO_PUBLIC_KEY, CKO_PRIVATE_KEY, CKO_SECRET_KEY, CKO_CERTIFICATE, CKO_DATA];
+
+/// The defaults of PKCS#11 2.40, for public, private and secret keys, certificates and data objects.
+#[rustfmt::skip]
+pub const OF_STANDARD: Defaults = Defaults(&[
+    (CKA_TOKEN,       b"00000"),
+    (CKA_MODIFIABLE,  b"11111"),
+    (CKA_COPYABLE,    b"11111"),
+    (CKA_DESTROYABLE, b"11111"),
+    (CKA_DERIVE,      b"000--"),
+    // The standard leaves these to the token, except that a secret key isn't sensitive, and that an
+    // unwrapped key is extractable.
+    (CKA_SENSITIVE,   b"-10--"),
+    (CKA_EXTRACTABLE, b"1uu--"),
+    (CKA_PRIVATE,     b"01100"),
+    (CKA_ENCRYPT,     b"+-+--"),
+    (CKA_DECRYPT,     b"-++--"),
+    (CKA_WRAP,        b"+-+--"),
+    (CKA_UNWRAP,      b"-++--"),
+    (CKA_SIGN,        b"-++--"),
+    (CKA_VERIFY,      b"+-+--"),
+]);
+
+/// The defaults of CloudHSM's libraries. Their certificates have only one value for each attribute.
+#[rustfmt::skip]
+pub const OF_CLOUDHSM: Defaults = Defaults(&[
+    (CKA_TOKEN,       b"000--"),
+    (CKA_MODIFIABLE,  b"111--"),
+    (CKA_DESTROYABLE, b"111--"),
+    (CKA_SENSITIVE,   b"-11--"),
+    (CKA_EXTRACTABLE, b"111--"),
+    (CKA_PRIVATE,     b"111--"),
+    (CKA_SIGN,        b"--g--"),
+    (CKA_VERIFY,      b"--g--"),
+]);
+
+impl Defaults {
+    /// The attributes of a new object, with their values. `can_have` decides where the sign is `+`.
+    pub fn of(
+        &self,
+        class: CK_OBJECT_CLASS,
+        what: Use,
+        can_have: impl Fn(CK_ATTRIBUTE_TYPE) -> bool,
+    ) -> impl Iterator<Item = (CK_ATTRIBUTE_TYPE, bool)> {
+        let column = CLASSES.iter().position(|known| *known == class);
+        self.0.iter().filter_map(move |(attribute, signs)| {
+            let value = match signs[column?] {
+                b'-' => return None,
+                b'+' => can_have(*attribute),
+                b'g' => what == Use::Generate,
+                b'u' => what == Use::Unwrap,
+                sign => sign == b'1',
+            };
+            Some((*attribute, value))
+        })
+    }
+}

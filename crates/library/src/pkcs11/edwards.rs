@@ -1,0 +1,58 @@
+//! Ed25519 keys by the names of PKCS#11 3.0: the type `CKK_EC_EDWARDS`, and a bare point.
+//!
+//! CloudHSM has the same keys as `CKK_EC`, with a SubjectPublicKeyInfo as the point. Programs rely on
+//! the form in which they made a key. So a key has the standard's form only if it has stored its
+//! `CKA_EC_PARAMS`, and only on a plain token.
+
+use client::{Client, curve_name};
+use cryptoki_sys::*;
+use hsm::crypto::curve::ED25519;
+use hsm::key::Key;
+use hsm::{KeyMaterial, KeyTemplate};
+
+use super::extra_attributes;
+use super::kinds::Kind;
+use super::refusal::Outcome;
+use super::template::{self, TemplateAttribute};
+
+/// The curve's name as a DER PrintableString, which programs may give for its object identifier.
+const NAME: &[u8] = b"\x13\x0cedwards25519";
+
+/// The length of a private and of a public key, in bytes.
+const LENGTH: usize = 32;
+
+/// Whether a key was made by the standard's names.
+pub fn has_standard_form(key: &Key) -> bool {
+    key.is_edwards() && extra_attributes::get(key, CKA_EC_PARAMS).is_some()
+}
+
+/// Gives a new key the standard's form, with the curve's name as the template has it.
+pub fn give_standard_form(key: &mut KeyTemplate, given: &[TemplateAttribute<'_>]) -> Outcome<()> {
+    let identifier = curve_name(&ED25519);
+    let name = match template::find(given, CKA_EC_PARAMS) {
+        Some(name) if name.value == NAME || name.value == identifier => name.value,
+        Some(name) => return Err(name.invalid("Ed25519: there is no other Edwards curve")),
+        None => &identifier,
+    };
+    extra_attributes::set(key, CKA_EC_PARAMS, name);
+    key.curve = Some(&ED25519);
+    Ok(())
+}
+
+/// The key in the template of `C_CreateObject`. A point is bare, or in a DER OCTET STRING.
+pub fn key_from(
+    client: &Client,
+    kind: Kind,
+    given: &[TemplateAttribute<'_>],
+) -> Outcome<KeyMaterial> {
+    let attribute = if kind == Kind::EdPublic { CKA_EC_POINT } else { CKA_VALUE };
+    let given = template::find(given, attribute).ok_or(CKR_TEMPLATE_INCOMPLETE)?;
+    let value = match given.value {
+        value if value.len() == LENGTH => value,
+        [0x04, 0x20, point @ ..] if point.len() == LENGTH && kind == Kind::EdPublic => point,
+        _ => return Err(given.invalid("32 bytes long")),
+    };
+    let name = curve_name(&ED25519);
+    let get = |number: u32| Some(if number == CKA_EC_PARAMS as u32 { &name[..] } else { value });
+    Ok(client.key_from(kind.class_and_type(), get)?)
+}

@@ -1,0 +1,89 @@
+//! The attributes of keys that only a plain token knows. The cluster keeps them in a key's record,
+//! and its tools ignore them.
+
+use cryptoki_sys::*;
+use hsm::KeyTemplate;
+use hsm::key::Key;
+
+use super::attribute_tables;
+use super::refusal::{Outcome, Refusal};
+use super::template::TemplateAttribute;
+
+/// The attributes that a template can have.
+pub const ALL: [CK_ATTRIBUTE_TYPE; 9] = [
+    CKA_ALLOWED_MECHANISMS, CKA_ALWAYS_AUTHENTICATE, CKA_COPYABLE, CKA_SIGN_RECOVER,
+    CKA_VERIFY_RECOVER, CKA_START_DATE, CKA_END_DATE, CKA_SUBJECT, CKA_PUBLIC_KEY_INFO,
+];
+
+/// The most bytes of a value, as for the subject of a certificate.
+const MAX_LENGTH: usize = 32 << 10;
+
+/// The value that a key has stored.
+pub fn get(key: &Key, attribute: CK_ATTRIBUTE_TYPE) -> Option<&[u8]> {
+    let is_it = |(number, _): &&(u32, _)| CK_ATTRIBUTE_TYPE::from(*number) == attribute;
+    key.others.iter().find(is_it).map(|(_, value)| value.as_slice())
+}
+
+/// Gives a key a value to store.
+pub fn set(key: &mut KeyTemplate, attribute: CK_ATTRIBUTE_TYPE, value: &[u8]) {
+    let attribute = u32::try_from(attribute).unwrap_or(u32::MAX);
+    key.others.retain(|(number, _)| *number != attribute);
+    key.others.push((attribute, value.to_vec()));
+}
+
+/// Checks an attribute of a template, and gives it to a key.
+pub fn apply(key: &mut KeyTemplate, given: &TemplateAttribute<'_>) -> Outcome<()> {
+    let TemplateAttribute { attribute, value, .. } = *given;
+    match attribute {
+        CKA_ALWAYS_AUTHENTICATE | CKA_COPYABLE | CKA_SIGN_RECOVER | CKA_VERIFY_RECOVER => {
+            set(key, attribute, &[given.boolean()?.into()]);
+        }
+        CKA_START_DATE | CKA_END_DATE if !is_date(value) => {
+            return Err(given.invalid("empty, or a CK_DATE such as 20301231"));
+        }
+        // An empty list is no limit.
+        CKA_ALLOWED_MECHANISMS if value.is_empty() => {}
+        _ if value.len() > MAX_LENGTH => return Err(given.invalid("no longer than 32 KiB")),
+        _ => set(key, attribute, value),
+    }
+    Ok(())
+}
+
+/// Checks that a key, or its copy, keeps its protection with a new value.
+pub fn check_change(key: &Key, given: &TemplateAttribute<'_>) -> Outcome<()> {
+    let loses = match given.attribute {
+        CKA_COPYABLE => !is_copyable(key) && given.boolean()?,
+        CKA_ALWAYS_AUTHENTICATE => needs_pin(key) && !given.boolean()?,
+        CKA_ALLOWED_MECHANISMS if given.value.is_empty() => get(key, given.attribute).is_some(),
+        CKA_ALLOWED_MECHANISMS => !mechanisms(given.value).all(|number| allows(key, number)),
+        _ => false,
+    };
+    let name = || attribute_tables::name(given.attribute);
+    let refusal = || Refusal::new(CKR_ATTRIBUTE_READ_ONLY, name() + " can only become stricter");
+    if loses { Err(refusal()) } else { Ok(()) }
+}
+
+/// Whether `CKA_COPYABLE` is true.
+pub fn is_copyable(key: &Key) -> bool {
+    get(key, CKA_COPYABLE) != Some(&[CK_FALSE])
+}
+
+/// Whether `CKA_ALWAYS_AUTHENTICATE` is true.
+pub fn needs_pin(key: &Key) -> bool {
+    get(key, CKA_ALWAYS_AUTHENTICATE) == Some(&[CK_TRUE])
+}
+
+/// Whether `CKA_ALLOWED_MECHANISMS` permits a mechanism.
+pub fn allows(key: &Key, mechanism: CK_MECHANISM_TYPE) -> bool {
+    let allowed = get(key, CKA_ALLOWED_MECHANISMS);
+    allowed.is_none_or(|allowed| mechanisms(allowed).any(|number| number == mechanism))
+}
+
+fn mechanisms(list: &[u8]) -> impl Iterator<Item = CK_MECHANISM_TYPE> {
+    list.as_chunks().0.iter().copied().map(CK_MECHANISM_TYPE::from_ne_bytes)
+}
+
+/// Some programs say "no date" with zero bytes.
+fn is_date(value: &[u8]) -> bool {
+    value.iter().all(|byte| *byte == 0) || value.len() == 8 && value.iter().all(u8::is_ascii_digit)
+}

@@ -1,0 +1,69 @@
+//! Keys with `CKA_ALWAYS_AUTHENTICATE`: the user gives the PIN again for each signature and each
+//! decryption.
+
+use client::{lock, request};
+use cryptoki_sys::*;
+use hsm::attribute::Attribute;
+use hsm::fault::{Operation, RequestInfo};
+use hsm::key::Key;
+use hsm::user::LoginType;
+
+use super::call::Call;
+use super::extra_attributes;
+use super::refusal::{Outcome, Refusal};
+use super::rules::Rules;
+use super::slot::Slot;
+use super::token::Token;
+
+/// Whether an operation still waits for the PIN.
+pub struct SecondLogin {
+    is_due: bool,
+}
+
+impl SecondLogin {
+    /// The state at the beginning of an operation with a key.
+    pub fn new(rules: &Rules, key: &Key, ability: Attribute) -> Self {
+        let is_private = matches!(ability, Attribute::Sign | Attribute::Decrypt);
+        Self { is_due: rules.is_standard && is_private && extra_attributes::needs_pin(key) }
+    }
+
+    /// Checks that the operation can use its key.
+    pub fn check(&self) -> Outcome<()> {
+        let reason = "the key has CKA_ALWAYS_AUTHENTICATE: call C_Login with CKU_CONTEXT_SPECIFIC \
+                      after C_SignInit or C_DecryptInit";
+        if self.is_due { Err(Refusal::new(CKR_USER_NOT_LOGGED_IN, reason)) } else { Ok(()) }
+    }
+}
+
+/// Takes the PIN for the operations of a session.
+pub fn log_in(slot: &Slot, call: Call<'_>, pin: &[u8]) -> Outcome<()> {
+    let (_, session) = slot.call(call.function, call.session)?;
+    let _login = slot.keep_login();
+    let mut session = lock(&session);
+    let session = session.as_mut().ok_or(CKR_SESSION_HANDLE_INVALID)?;
+    let signing = session.signing.as_mut().map(|it| &mut it.second_login);
+    let decrypting = session.decrypting.as_mut().map(|it| &mut it.second_login);
+    let waiting: Vec<_> = signing.into_iter().chain(decrypting).filter(|it| it.is_due).collect();
+    if waiting.is_empty() {
+        let reason = "no operation waits for the PIN: use CKU_CONTEXT_SPECIFIC only after an \
+                      operation has begun with a key that has CKA_ALWAYS_AUTHENTICATE";
+        return Err(Refusal::new(CKR_OPERATION_NOT_INITIALIZED, reason));
+    }
+    check_pin(call.token, call.function, pin)?;
+    waiting.into_iter().for_each(|it| it.is_due = false);
+    Ok(())
+}
+
+/// Checks the PIN of the user who is logged in. A wrong password counts as at a login.
+fn check_pin(token: &Token, function: &'static str, pin: &[u8]) -> Outcome<()> {
+    let is_user = |(name, _): &(&str, &str)| {
+        token.client.login().user().is_some_and(|(_, user)| user.eq_ignore_ascii_case(name))
+    };
+    let parts = std::str::from_utf8(pin).ok().and_then(client::name_and_password).filter(is_user);
+    let reason = "the PIN must be user:password, of the user who is logged in";
+    let (name, password) = parts.ok_or_else(|| Refusal::new(CKR_PIN_INCORRECT, reason))?;
+    let mut session = token.client.new_session()?;
+    let request = RequestInfo { user: Some(name), ..request(function, Operation::Login) };
+    session.begin(request).log_in(LoginType::CryptoUser, name, password).into_result()?;
+    Ok(session.begin_without_fault().log_out().into_result()?)
+}

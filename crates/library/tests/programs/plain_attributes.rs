@@ -1,0 +1,389 @@
+//! The attributes of a plain token: its defaults, what it keeps, and what programs can read.
+
+use std::ptr::null_mut;
+use std::time::Duration;
+
+use cluster_setup::Options;
+use cryptoki_sys::*;
+use hsm::crypto::asymmetric::PrivateKey;
+use hsm::crypto::curve;
+
+use crate::library::{self, CURVE, Library, Template, attributes, call, run};
+
+const PROGRAMS: [(&str, fn()); 9] = [
+    ("defaults", leave_attributes_out),
+    ("twice", give_attributes_twice),
+    ("keep", keep_attributes),
+    ("kept", read_kept_attributes),
+    ("change", change_attributes),
+    ("certificates", copy_certificates),
+    ("numbers", read_numbers),
+    ("hidden", read_hidden_numbers),
+    ("audit", read_with_an_audit_log),
+];
+
+#[test]
+fn host() {
+    library::host(&PROGRAMS);
+}
+
+pub const YES: &[u8] = &[CK_TRUE];
+pub const NO: &[u8] = &[CK_FALSE];
+pub const READABLE: Template<'_> = &[(CKA_SENSITIVE, NO), (CKA_EXTRACTABLE, YES)];
+pub const AES: Template<'_> =
+    &[(CKA_CLASS, &CKO_SECRET_KEY.to_ne_bytes()), (CKA_KEY_TYPE, &CKK_AES.to_ne_bytes())];
+const P_256: Template<'_> = &[(CKA_EC_PARAMS, &CURVE)];
+const CERTIFICATE: Template<'_> = &[
+    (CKA_CLASS, &CKO_CERTIFICATE.to_ne_bytes()),
+    (CKA_CERTIFICATE_TYPE, &CKC_X_509.to_ne_bytes()),
+    (CKA_SUBJECT, b"subject"),
+    (CKA_VALUE, b"DER"),
+];
+const RSA_NUMBERS: [CK_ATTRIBUTE_TYPE; 6] = [
+    CKA_PRIVATE_EXPONENT, CKA_PRIME_1, CKA_PRIME_2, CKA_EXPONENT_1, CKA_EXPONENT_2, CKA_COEFFICIENT,
+];
+
+/// A home directory with a cluster outside FIPS mode.
+pub fn home() -> tempfile::TempDir {
+    let home = tempfile::tempdir().unwrap();
+    std::fs::write(home.path().join("cluster.toml"), "fips_mode = false\naudit_log = true")
+        .unwrap();
+    home
+}
+
+/// A session with a login. It says "done" when the program ends without a panic.
+pub struct Token {
+    pub library: Library,
+    pub session: CK_SESSION_HANDLE,
+}
+
+impl Drop for Token {
+    fn drop(&mut self) {
+        if !std::thread::panicking() {
+            println!("\nhost: done");
+        }
+    }
+}
+
+impl Token {
+    pub fn begin() -> Self {
+        let (library, session) = Library::begin();
+        Self { library, session }
+    }
+
+    /// The value of an attribute. The length that the library announces must be exact.
+    pub fn get(
+        &self,
+        object: CK_OBJECT_HANDLE,
+        type_: CK_ATTRIBUTE_TYPE,
+    ) -> Result<Vec<u8>, CK_RV> {
+        let mut asked = CK_ATTRIBUTE { type_, pValue: null_mut(), ulValueLen: 0 };
+        let get = |asked: &mut CK_ATTRIBUTE| {
+            library::checked(call!(
+                self.library,
+                C_GetAttributeValue(self.session, object, asked, 1)
+            ))
+        };
+        get(&mut asked)?;
+        let mut value = vec![0; asked.ulValueLen.try_into().unwrap()];
+        asked.pValue = value.as_mut_ptr().cast();
+        get(&mut asked)?;
+        assert_eq!(usize::try_from(asked.ulValueLen), Ok(value.len()));
+        Ok(value)
+    }
+
+    #[track_caller]
+    pub fn expect(&self, object: CK_OBJECT_HANDLE, values: Template<'_>) {
+        for (attribute, value) in values {
+            assert_eq!(self.get(object, *attribute), Ok(value.to_vec()), "{attribute:#x}");
+        }
+    }
+
+    pub fn set(&self, object: CK_OBJECT_HANDLE, template: Template<'_>) -> CK_RV {
+        let (mut given, count) = (attributes(template), template.len().try_into().unwrap());
+        call!(self.library, C_SetAttributeValue(self.session, object, given.as_mut_ptr(), count))
+    }
+
+    pub fn copy(&self, object: CK_OBJECT_HANDLE, with: Template<'_>) -> Result<CK_ULONG, CK_RV> {
+        let (mut given, count, mut copy) = (attributes(with), with.len().try_into().unwrap(), 0);
+        let given = given.as_mut_ptr();
+        let code = call!(self.library, C_CopyObject(self.session, object, given, count, &mut copy));
+        library::checked(code).map(|()| copy)
+    }
+
+    pub fn find(&self, template: Template<'_>) -> Vec<CK_OBJECT_HANDLE> {
+        let Self { library, session } = *self;
+        let (mut given, count) = (attributes(template), template.len().try_into().unwrap());
+        assert_eq!(call!(library, C_FindObjectsInit(session, given.as_mut_ptr(), count)), CKR_OK);
+        let (mut found, mut count) = ([0; 20], 0);
+        let place = found.as_mut_ptr();
+        assert_eq!(call!(library, C_FindObjects(session, place, 20, &mut count)), CKR_OK);
+        assert_eq!(call!(library, C_FindObjectsFinal(session)), CKR_OK);
+        found[..count.try_into().unwrap()].to_vec()
+    }
+
+    pub fn create(&self, parts: &[Template<'_>]) -> Result<CK_OBJECT_HANDLE, CK_RV> {
+        self.library.create(self.session, &parts.concat())
+    }
+
+    pub fn aes(&self, with: Template<'_>) -> Result<CK_OBJECT_HANDLE, CK_RV> {
+        self.create(&[AES, &[(CKA_VALUE, &[7; 16])], with])
+    }
+
+    pub fn pair(
+        &self,
+        mechanism: CK_MECHANISM_TYPE,
+        public: Template<'_>,
+        private: Template<'_>,
+    ) -> Result<(CK_OBJECT_HANDLE, CK_OBJECT_HANDLE), CK_RV> {
+        self.library.generate_both(self.session, mechanism, public, private)
+    }
+
+    pub fn ec(&self, private: Template<'_>) -> Result<(CK_OBJECT_HANDLE, CK_OBJECT_HANDLE), CK_RV> {
+        self.pair(CKM_EC_KEY_PAIR_GEN, P_256, private)
+    }
+
+    pub fn rsa(&self, bits: CK_ULONG, private: Template<'_>) -> (CK_ULONG, CK_ULONG) {
+        let public: Template<'_> = &[(CKA_MODULUS_BITS, &bits.to_ne_bytes())];
+        self.pair(CKM_RSA_PKCS_KEY_PAIR_GEN, public, private).unwrap()
+    }
+}
+
+/// A mechanism without a parameter.
+pub fn bare(mechanism: CK_MECHANISM_TYPE) -> CK_MECHANISM {
+    CK_MECHANISM { mechanism, ..CK_MECHANISM::default() }
+}
+
+#[test]
+fn defaults_are_those_of_the_standard() {
+    assert_eq!(run("defaults", home().path(), "standard"), "done");
+}
+
+fn leave_attributes_out() {
+    let token = Token::begin();
+    let (library, session) = (token.library, token.session);
+    let (public, private) = token.ec(&[(CKA_DERIVE, YES)]).unwrap();
+    let secret = token.aes(&[]).unwrap();
+    let data = token.create(&[&[(CKA_CLASS, &CKO_DATA.to_ne_bytes())]]).unwrap();
+    for object in [public, private, secret, data, token.create(&[CERTIFICATE]).unwrap()] {
+        token.expect(object, &[(CKA_TOKEN, NO), (CKA_MODIFIABLE, YES)]);
+        token.expect(object, &[(CKA_COPYABLE, YES), (CKA_DESTROYABLE, YES)]);
+    }
+    token.expect(public, &[(CKA_PRIVATE, NO), (CKA_VERIFY, YES), (CKA_DERIVE, NO)]);
+    token.expect(private, &[(CKA_SENSITIVE, YES), (CKA_EXTRACTABLE, NO), (CKA_SIGN, YES)]);
+    token
+        .expect(private, &[(CKA_SUBJECT, &[]), (CKA_END_DATE, &[]), (CKA_ALWAYS_AUTHENTICATE, NO)]);
+    token.expect(secret, &[(CKA_SENSITIVE, NO), (CKA_EXTRACTABLE, NO), (CKA_ENCRYPT, YES)]);
+    assert_eq!(token.get(secret, CKA_VALUE), Err(CKR_ATTRIBUTE_SENSITIVE));
+
+    let open = token.aes(&[(CKA_EXTRACTABLE, YES)]).unwrap();
+    let wrapped = library.wrap(session, bare(CKM_AES_KEY_WRAP), secret, open).unwrap();
+    let unwrapped = library.unwrap(session, bare(CKM_AES_KEY_WRAP), secret, &wrapped, AES).unwrap();
+    token.expect(unwrapped, &[(CKA_EXTRACTABLE, YES), (CKA_VALUE, &[7; 16])]);
+
+    let mut point = token.get(public, CKA_EC_POINT).unwrap();
+    let mut parameter = CK_ECDH1_DERIVE_PARAMS {
+        kdf: CKD_NULL,
+        pPublicData: point.as_mut_ptr(),
+        ulPublicDataLen: point.len().try_into().unwrap(),
+        ..CK_ECDH1_DERIVE_PARAMS::default()
+    };
+    let how = library::mechanism(CKM_ECDH1_DERIVE, &mut parameter);
+    let hidden = [AES, &[(CKA_SENSITIVE, YES)]].concat();
+    let (_, readable) = token.ec(&[READABLE, &[(CKA_DERIVE, YES)]].concat()).unwrap();
+    for (base, always) in [(private, YES), (readable, NO)] {
+        let derived = library.derive(session, how, base, &hidden).unwrap();
+        token.expect(derived, &[(CKA_VALUE_LEN, &CK_ULONG::to_ne_bytes(32)), (CKA_LOCAL, NO)]);
+        token.expect(derived, &[(CKA_ALWAYS_SENSITIVE, always), (CKA_NEVER_EXTRACTABLE, always)]);
+    }
+}
+
+#[test]
+fn an_attribute_can_come_twice_with_one_value() {
+    assert_eq!(run("twice", home().path(), "standard"), "done");
+}
+
+fn give_attributes_twice() {
+    let token = Token::begin();
+    let same: Template<'_> = &[(CKA_LABEL, b"one"), (CKA_LABEL, b"one")];
+    let different: Template<'_> = &[(CKA_LABEL, b"one"), (CKA_LABEL, b"other")];
+    for template in [&[AES, &[(CKA_VALUE, &[7; 16])]].concat(), CERTIFICATE] {
+        assert_eq!(token.create(&[template, different]), Err(CKR_TEMPLATE_INCONSISTENT));
+        let object = token.create(&[template, same]).unwrap();
+        token.expect(object, &same[..1]);
+        assert_eq!(token.set(object, different), CKR_TEMPLATE_INCONSISTENT);
+        assert_eq!(token.set(object, same), CKR_OK);
+    }
+}
+
+const KEPT: Template<'_> = &[
+    (CKA_SUBJECT, b"subject"),
+    (CKA_START_DATE, b"20260101"),
+    (CKA_END_DATE, b"20301231"),
+    (CKA_PUBLIC_KEY_INFO, b"information"),
+    (CKA_COPYABLE, NO),
+    (CKA_TOKEN, YES),
+];
+
+#[test]
+fn subjects_dates_and_flags_outlive_the_program() {
+    let home = home();
+    for program in ["keep", "kept"] {
+        assert_eq!(run(program, home.path(), "standard"), "done");
+    }
+}
+
+fn keep_attributes() {
+    let token = Token::begin();
+    let public = [P_256, KEPT, &[(CKA_VERIFY, NO), (CKA_VERIFY_RECOVER, YES)]].concat();
+    let private = [KEPT, &[(CKA_SIGN_RECOVER, NO)]].concat();
+    token.pair(CKM_EC_KEY_PAIR_GEN, &public, &private).unwrap();
+    token.ec(&[(CKA_TOKEN, YES)]).unwrap();
+    for date in [&b"2026-1-1"[..], b"202601"] {
+        assert_eq!(token.aes(&[(CKA_END_DATE, date)]), Err(CKR_ATTRIBUTE_VALUE_INVALID));
+    }
+    assert_eq!(token.aes(&KEPT[..1]), Err(CKR_ATTRIBUTE_TYPE_INVALID), "only pairs have subjects");
+}
+
+fn read_kept_attributes() {
+    let token = Token::begin();
+    let [public, private] = token.find(&KEPT[..2])[..] else { panic!("not a pair") };
+    token.expect(public, &[(CKA_VERIFY, NO), (CKA_VERIFY_RECOVER, YES)]);
+    token.expect(private, &[(CKA_SIGN, YES), (CKA_SIGN_RECOVER, NO)]);
+    for key in [public, private] {
+        token.expect(key, KEPT);
+        assert_eq!(token.copy(key, &[]), Err(CKR_ACTION_PROHIBITED));
+    }
+}
+
+#[test]
+fn a_change_takes_effect_or_is_refused() {
+    assert_eq!(run("change", home().path(), "standard"), "done");
+}
+
+fn change_attributes() {
+    let token = Token::begin();
+    let both = [CKM_ECDSA, CKM_ECDSA_SHA256].map(CK_ULONG::to_ne_bytes).concat();
+    let one: Template<'_> = &[(CKA_ALLOWED_MECHANISMS, &both[..both.len() / 2])];
+    let (public, key) = token.ec(&[(CKA_ALLOWED_MECHANISMS, &both)]).unwrap();
+    assert_eq!(token.set(key, &KEPT[..3]), CKR_OK);
+    let copy = token.copy(key, &[one, &[(CKA_SUBJECT, b"other")]].concat()).unwrap();
+    token.expect(copy, &[one, &KEPT[1..3], &[(CKA_SUBJECT, b"other")]].concat());
+    assert_eq!(token.set(copy, &[(CKA_COPYABLE, NO), (CKA_ALWAYS_AUTHENTICATE, YES)]), CKR_OK);
+    for looser in [
+        (CKA_COPYABLE, YES),
+        (CKA_ALWAYS_AUTHENTICATE, NO),
+        (CKA_ALLOWED_MECHANISMS, &both),
+        (CKA_ALLOWED_MECHANISMS, &[]),
+        (CKA_SENSITIVE, NO),
+        (CKA_VALUE, &[1; 32]),
+    ] {
+        assert_eq!(token.set(copy, &[looser]), CKR_ATTRIBUTE_READ_ONLY, "{looser:x?}");
+    }
+    assert_eq!(token.set(public, P_256), CKR_ATTRIBUTE_READ_ONLY);
+
+    let frozen = token.aes(&[(CKA_MODIFIABLE, NO)]).unwrap();
+    assert_eq!(token.set(frozen, &[(CKA_LABEL, b"new")]), CKR_ACTION_PROHIBITED);
+    assert_eq!(token.copy(frozen, &[(CKA_LABEL, b"new")]), Err(CKR_ATTRIBUTE_READ_ONLY));
+    let stored = token.copy(frozen, &[(CKA_TOKEN, YES)]).unwrap();
+    token.expect(stored, &[(CKA_TOKEN, YES), (CKA_MODIFIABLE, NO)]);
+}
+
+#[test]
+fn a_certificate_is_stored_by_copying_it() {
+    assert_eq!(run("certificates", home().path(), "standard"), "done");
+}
+
+fn copy_certificates() {
+    let token = Token::begin();
+    let authority: Template<'_> = &[(CKA_CERTIFICATE_CATEGORY, &CK_ULONG::to_ne_bytes(2))];
+    let first = token.create(&[CERTIFICATE, authority]).unwrap();
+    assert_eq!(token.set(first, &[(CKA_TOKEN, YES)]), CKR_ATTRIBUTE_READ_ONLY);
+    let stored = token.copy(first, &[(CKA_TOKEN, &[0xff]), (CKA_COPYABLE, NO)]).unwrap();
+    assert_eq!(token.find(&[CERTIFICATE, authority, &[(CKA_TOKEN, YES)]].concat()), [stored]);
+    assert_eq!(token.copy(stored, &[]), Err(CKR_ACTION_PROHIBITED));
+    assert_eq!(token.set(stored, &[(CKA_COPYABLE, YES)]), CKR_ATTRIBUTE_READ_ONLY);
+}
+
+#[test]
+fn private_keys_that_are_not_sensitive_show_their_numbers() {
+    assert_eq!(run("numbers", home().path(), "standard"), "done");
+}
+
+fn read_numbers() {
+    let token = Token::begin();
+    let (public, private) = token.ec(READABLE).unwrap();
+    let scalar = token.get(private, CKA_VALUE).unwrap();
+    let key = PrivateKey::from_scalar(curve::by_id(2).unwrap(), &scalar).unwrap();
+    assert_eq!(key.public.modulus, token.get(public, CKA_EC_POINT).unwrap()[2..]);
+
+    let (public, private) = token.rsa(2048, READABLE);
+    let [n, e] = [CKA_MODULUS, CKA_PUBLIC_EXPONENT].map(|it| token.get(public, it).unwrap());
+    let [d, p, q, dp, dq, inverse] = RSA_NUMBERS.map(|it| token.get(private, it).unwrap());
+    PrivateKey::from_rsa_numbers(&n, &e, &d, &[&p, &q], [Some(&dp), Some(&dq), Some(&inverse)])
+        .unwrap();
+
+    // CloudHSM's numbers for the mechanism and for the parameter set.
+    let ml_dsa_44: Template<'_> = &[(0x8000_061d, &CK_ULONG::to_ne_bytes(1))];
+    let (public, private) =
+        token.pair(0x8000_001c, ml_dsa_44, &[ml_dsa_44, READABLE].concat()).unwrap();
+    let [public, private, seed] = [(public, CKA_VALUE), (private, CKA_VALUE), (private, CKA_SEED)]
+        .map(|(key, attribute)| token.get(key, attribute).unwrap());
+    assert_eq!([&public, &private, &seed].map(Vec::len), [1312, 2560, 32]);
+    assert_eq!(public[..32], private[..32], "both begin with the seed of the matrix");
+}
+
+#[test]
+fn other_private_keys_show_no_number() {
+    assert_eq!(run("hidden", home().path(), "standard"), "done");
+    assert_eq!(run("hidden", home().path(), "aws-5"), "done");
+}
+
+fn read_hidden_numbers() {
+    let token = Token::begin();
+    let private: Template<'_> = &[
+        (CKA_CLASS, &CKO_PRIVATE_KEY.to_ne_bytes()),
+        (CKA_KEY_TYPE, &CKK_EC.to_ne_bytes()),
+        (CKA_EC_PARAMS, &CURVE),
+        (CKA_VALUE, &[1; 32]),
+    ];
+    let value = |with| token.get(token.create(&[private, with]).unwrap(), CKA_VALUE);
+    let trusted = [READABLE, &[(CKA_WRAP_WITH_TRUSTED, YES)]].concat();
+    for hidden in [&READABLE[1..], &[(CKA_SENSITIVE, NO), (CKA_EXTRACTABLE, NO)], &trusted] {
+        assert_eq!(value(hidden), Err(CKR_ATTRIBUTE_SENSITIVE), "{hidden:x?}");
+    }
+    let is_plain = std::env::var("KMU_PKCS11").unwrap() == "standard";
+    assert_eq!(
+        value(READABLE),
+        if is_plain { Ok(vec![1; 32]) } else { Err(CKR_ATTRIBUTE_SENSITIVE) }
+    );
+}
+
+#[test]
+fn the_audit_log_has_one_event_for_each_call_that_reads_numbers() {
+    assert_eq!(run("audit", home().path(), "standard"), "done");
+}
+
+fn read_with_an_audit_log() {
+    let token = Token::begin();
+    let (_, key) = token.rsa(1024, &[READABLE, &[(CKA_TOKEN, YES)]].concat());
+    let opened = cluster_setup::open(Options::from_environment().unwrap()).unwrap();
+    let state = opened.location.unwrap().open(Duration::from_secs(60)).unwrap();
+    let mut reader = hsm::audit_log::Reader::default();
+    let mut exports = |places: &mut [CK_ATTRIBUTE; 6]| {
+        let places = places.as_mut_ptr();
+        assert_eq!(
+            call!(token.library, C_GetAttributeValue(token.session, key, places, 6)),
+            CKR_OK
+        );
+        let events = reader.read(&state).unwrap();
+        events.iter().filter(|event| event.message.contains("CN_WRAP_KEY")).count()
+    };
+    let mut places = RSA_NUMBERS.map(|type_| CK_ATTRIBUTE { type_, ..CK_ATTRIBUTE::default() });
+    assert_eq!(exports(&mut places), 0, "lengths are no secret");
+    let mut buffers = [[0_u8; 128]; 6];
+    for (place, buffer) in places.iter_mut().zip(&mut buffers) {
+        place.pValue = buffer.as_mut_ptr().cast();
+    }
+    assert_eq!(exports(&mut places), 1);
+}
