@@ -29,6 +29,9 @@ pub const CERTIFICATE_STORAGE: &str = "enable_certificate_storage";
 /// The value that gives Java programs the bytes of keys.
 pub const CLEAR_EXTRACTION: &str = "enable_clear_key_extraction_in_software";
 
+/// The value that gives programs the shared secret of ECDH.
+pub const RAW_ECDH: &str = "ecdh_without_kdf";
+
 /// The option that names a cluster.
 pub const CLUSTER_ID: &str = "cluster-id";
 
@@ -83,12 +86,12 @@ pub const OPTIONS: [ClientOption; 24] = [
     option("disable-clear-key-extraction-in-software", BEHAVIOUR, CLEAR_EXTRACTION, Is(false), "Keep the bytes of all keys in the HSM"),
     for_programs(option("enable-certificate-storage", BEHAVIOUR, CERTIFICATE_STORAGE, Is(true), "Store certificates")),
     for_programs(option("disable-certificate-storage", BEHAVIOUR, CERTIFICATE_STORAGE, Is(false), "Store no certificates")),
-    for_programs(option("enable-ecdh-without-kdf", BEHAVIOUR, "ecdh_without_kdf", Is(true), "Derive keys with ECDH and CKD_NULL")),
+    for_programs(option("enable-ecdh-without-kdf", BEHAVIOUR, RAW_ECDH, Is(true), "Allow ECDH without a derivation function")),
     for_programs(option("aes-key-wrap-mapping", BEHAVIOUR, "aes_key_wrap_mapping", Any("MAPPING"), "Wrap with CKM_AES_KEY_WRAP and CKM_AES_KEY_WRAP_PAD as client 3 does")),
     option("log-type", LOGGING, "log_type", OneOf("TYPE", &["term", "file"]), "Where messages go"),
     option("log-file", LOGGING, "log_file", File, "File for messages"),
     option("log-level", LOGGING, "log_level", OneOf("LEVEL", &["error", "warn", "info", "debug", "trace"]), "Least important messages that are written"),
-    option("log-rotation", LOGGING, "log_interval", OneOf("INTERVAL", &["never", "hourly", "daily"]), "When a new file begins; no effect"),
+    option("log-rotation", LOGGING, "log_interval", OneOf("INTERVAL", &["never", "hourly", "daily", "weekly"]), "When a new file begins; no effect"),
 ];
 
 /// Checks the ID of a cluster, which becomes the name of its directory.

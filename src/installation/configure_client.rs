@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::client_content;
 use super::client_options::{
-    CERTIFICATE_STORAGE, CLEAR_EXTRACTION, CLUSTER, CLUSTER_ID, ClientOption, OPTIONS,
+    CERTIFICATE_STORAGE, CLEAR_EXTRACTION, CLUSTER, CLUSTER_ID, ClientOption, OPTIONS, RAW_ECDH,
 };
 use super::file::pretty;
 use super::record;
@@ -24,8 +24,8 @@ pub struct Tool {
     client: &'static str,
     about: &'static str,
     is_for_programs: bool,
-    /// The value in the file that only this client has.
-    own_value: Option<&'static str>,
+    /// The values in the file that this client has beyond those of its kind.
+    own_values: &'static [&'static str],
 }
 
 /// The tool for `cloudhsm-cli`.
@@ -34,7 +34,7 @@ const CLI: Tool = Tool {
     client: "cloudhsm-cli",
     about: "Configures cloudhsm-cli",
     is_for_programs: false,
-    own_value: None,
+    own_values: &[],
 };
 
 /// The tool for the PKCS#11 library.
@@ -43,7 +43,7 @@ const PKCS11: Tool = Tool {
     client: "cloudhsm-pkcs11",
     about: "Configures the PKCS#11 library",
     is_for_programs: true,
-    own_value: Some(CERTIFICATE_STORAGE),
+    own_values: &[CERTIFICATE_STORAGE],
 };
 
 /// The tool for OpenSSL's engine.
@@ -52,7 +52,7 @@ const DYN: Tool = Tool {
     client: "cloudhsm-dyn",
     about: "Configures the OpenSSL engine",
     is_for_programs: true,
-    own_value: None,
+    own_values: &[],
 };
 
 /// The tool for OpenSSL's provider.
@@ -61,7 +61,7 @@ const OPENSSL_PROVIDER: Tool = Tool {
     client: "cloudhsm-openssl-provider",
     about: "Configures the OpenSSL provider",
     is_for_programs: true,
-    own_value: None,
+    own_values: &[],
 };
 
 /// The tool for the Java provider.
@@ -71,7 +71,7 @@ const JCE: Tool = Tool {
     about: "Configures the Java provider",
     // It has no mechanisms to choose.
     is_for_programs: false,
-    own_value: Some(CLEAR_EXTRACTION),
+    own_values: &[CLEAR_EXTRACTION, RAW_ECDH],
 };
 
 /// All tools.
@@ -96,9 +96,9 @@ impl Tool {
     #[must_use]
     pub fn command(&self) -> Command {
         let is_known = |option: &&ClientOption| {
-            option.is_known(self.is_for_programs)
-                && (self.own_value == Some(option.field)
-                    || ![CERTIFICATE_STORAGE, CLEAR_EXTRACTION].contains(&option.field))
+            let is_common = ![CERTIFICATE_STORAGE, CLEAR_EXTRACTION].contains(&option.field);
+            is_common && option.is_known(self.is_for_programs)
+                || self.own_values.contains(&option.field)
         };
         let known = || OPTIONS.iter().filter(is_known);
         let of_clusters = known().filter(|option| option.object == CLUSTER);

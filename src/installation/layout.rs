@@ -18,7 +18,8 @@ pub const LOGS: &str = "run";
 const VENDOR_HEADER: &str = include_str!("cloudhsm_pkcs11_vendor_defs.h");
 
 /// The programs that collect the logs of a client. It is one script, which reads its own name.
-const INFO_TOOLS: [&str; 4] = ["cli_info", "pkcs11_info", "dyn_info", "jce_info"];
+/// AWS's guide has two spellings for that of Java.
+const INFO_TOOLS: [&str; 5] = ["cli_info", "pkcs11_info", "dyn_info", "jce_info", "jce-info"];
 const INFO: &str = include_str!("info.sh");
 
 /// The classes for Java programs that use client 3, which Azure's do, too.

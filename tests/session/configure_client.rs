@@ -54,7 +54,7 @@ fn each_option_has_its_place_in_the_file() {
     let machine = Machine::new();
     let cluster = "/clusters/0/cluster";
     // Programs read the file from directories of their own.
-    let here = std::env::current_dir().unwrap();
+    let here = machine.0.path("");
     for (options, place, value) in [
         ("-a 10.0.0.7 10.0.0.8", "/servers/1/hostname", json!("10.0.0.8")),
         ("--hsm-ca-cert ca.crt", "/hsm_ca_file", json!(here.join("ca.crt"))),
@@ -102,6 +102,10 @@ fn each_option_has_its_place_in_the_file() {
     });
     assert_eq!(file.pointer(&format!("{cluster}/options")), Some(&expected));
     assert_eq!(file["logging"]["log_type"], "term");
+    machine.run("configure-jce --enable-ecdh-without-kdf --log-rotation weekly");
+    let file = machine.file("cloudhsm-jce");
+    assert_eq!(file.pointer(&format!("{cluster}/options/ecdh_without_kdf")), Some(&json!(true)));
+    assert_eq!(file["logging"]["log_interval"], "weekly");
 }
 
 #[test]
@@ -132,6 +136,8 @@ fn the_tools_for_support_collect_the_configuration_and_the_log() {
     assert_eq!(listed, expected, "{}", String::from_utf8_lossy(&output.stderr));
     assert!(machine.0.read("pkcs11-data/client.log").contains("CKR_PIN_INCORRECT"));
     assert!(machine.0.read("pkcs11-data/versions").starts_with("kmu "));
+    let output = machine.0.shell("TMPDIR=. opt/cloudhsm/bin/jce-info && tar -tzf jce-data.tar.gz");
+    assert!(String::from_utf8(output.stdout).unwrap().contains("jce-data/cloudhsm-jce.cfg"));
 }
 
 #[test]
