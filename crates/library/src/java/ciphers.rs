@@ -1,6 +1,6 @@
 //! Encryption, wrapped keys and derived keys.
 
-use client::{MAX_AT_ONCE, against_fips_mode};
+use client::{Error, MAX_AT_ONCE, against_fips_mode};
 use hsm::attribute::{Attribute, Booleans};
 use hsm::crypto::cipher::{CipherScheme, Direction};
 use hsm::crypto::derivation::{CounterInput, Derivation};
@@ -10,7 +10,7 @@ use hsm::crypto::wrap;
 use hsm::fault::Operation;
 use hsm::key::{Class, KeyType};
 use hsm::return_code::ReturnCode;
-use hsm::{BareKey, KeyTemplate, WrapKey, WrapMechanism};
+use hsm::{BareKey, HsmType, KeyTemplate, WrapKey, WrapMechanism};
 
 use super::clusters::{client, request};
 use super::keys::{secret_length, write_new};
@@ -125,7 +125,7 @@ fn wrapping(input: &mut Input<'_>) -> Outcome<(WrapMechanism, Option<CipherSchem
     let how = WrapMechanism {
         mechanism,
         hash: functions[0].map_or(wrap::Hash::Sha1, wrap::Hash::from),
-        initialization_vector: (mechanism == AesGcm).then_some(vector),
+        initialization_vector: (cipher.is_none() && !vector.is_empty()).then_some(vector),
         additional_data,
         tag_length,
     };
@@ -165,6 +165,13 @@ pub fn unwrap(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
     let key_type = KeyType::from_number(input.byte()?).ok_or_else(malformed)?;
     let wrapped = input.bytes()?.to_vec();
     let template = Template::read(input)?.template(&client, class, key_type)?;
+    if let Some(CipherScheme::Cbc(vector)) = &cipher
+        && vector.iter().all(|byte| *byte == 0)
+        && client.with(|session| session.hsm_type().map_err(Error::from))? == HsmType::Hsm2m
+    {
+        let reason = "an hsm2m.medium doesn't unwrap with AES-CBC and a vector of zeros";
+        return Err(Refusal::other(reason));
+    }
     let key = BareKey { wrapped, unwrapping_key, how, class, key_type };
     client.change(request("Cipher", Operation::Create), |admitted| {
         let unwrapped = match &cipher {

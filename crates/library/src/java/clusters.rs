@@ -78,13 +78,15 @@ pub fn open(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
         }
         None => {
             let configured = if sdk == ClientSdk::Three { own() } else { configured(text) };
-            let open = clusters.next(configured.map_err(Refusal::other)?, sdk, is_default)?;
+            let open =
+                clusters.next(configured.map_err(Refusal::unconfigured)?, sdk, is_default)?;
             let number = open.age;
             clusters.open.insert(number, open);
             number
         }
     };
     output.number(number);
+    output.byte((clusters.get(number)?.rules.ecdh_without_kdf == Some(true)).into());
     Ok(())
 }
 

@@ -10,7 +10,7 @@ use hsm::names::{Handle, Label};
 use hsm::{Admitted, FindKey, KeyMaterial, KeyTemplate, PairKind};
 
 use super::clusters::{Open, client, request};
-use super::refusal::{Outcome, Refusal};
+use super::refusal::{Kind, Outcome, Refusal};
 use super::template::{EC_PARAMS, PARAMETER_SET, Template, VALUE, size};
 use super::wire::{Input, Output, malformed};
 
@@ -53,6 +53,12 @@ pub fn write_new(
     write(client, admitted, &key, output)
 }
 
+/// Makes a request of a key store that only reads.
+fn search<T>(client: &Client, ask: impl FnOnce(&mut Admitted<'_>) -> Outcome<T>) -> Outcome<T> {
+    let found = client.ask(request("KeyStore", Operation::Find), ask);
+    found.map_err(|refusal| refusal.of_search(client.sdk()))
+}
+
 /// Finds keys by their attributes.
 pub fn find(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
     let client = client(input)?;
@@ -72,14 +78,14 @@ pub fn find(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
     };
     let mut found = Output::default();
     let mut count = 0;
-    client.ask(request("KeyStore", Operation::Find), |admitted| {
+    search(&client, |admitted| {
         for key in admitted.describe_keys(&wanted).into_result()? {
             if given.suits(&key)? {
                 write(&client, admitted, &key, &mut found)?;
                 count += 1;
             }
         }
-        Ok::<_, Refusal>(())
+        Ok(())
     })?;
     output.length(count);
     output.append(found);
@@ -89,9 +95,7 @@ pub fn find(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
 /// Lists the labels of all keys.
 pub fn list_labels(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
     let client = client(input)?;
-    let labels = client.ask(request("KeyStore", Operation::Find), |admitted| {
-        Ok::<_, Refusal>(admitted.find_labels().into_result()?)
-    })?;
+    let labels = search(&client, |admitted| Ok(admitted.find_labels().into_result()?))?;
     output.length(labels.len());
     for label in labels {
         output.bytes(label.as_bytes());
@@ -103,9 +107,7 @@ pub fn list_labels(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
 pub fn describe(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
     let client = client(input)?;
     let handle = input.handle()?;
-    client.ask(request("KeyStore", Operation::Find), |admitted| {
-        write_new(&client, admitted, handle, output)
-    })
+    search(&client, |admitted| write_new(&client, admitted, handle, output))
 }
 
 /// Checks that a key may be used, and is on enough HSMs.
@@ -120,7 +122,7 @@ pub fn check(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
         client.check_availability(key.token, &status)?;
         if !key.booleans.has(ability) {
             let name = ability.name().trim_start_matches("OBJ_ATTR_");
-            return Err(Refusal::other(format!("{name} of the key is false")));
+            return Err(Refusal::new(Kind::Usage, format!("{name} of the key is false")));
         }
         Ok(())
     })

@@ -1,8 +1,8 @@
 //! Refusals. Their kind determines the exception that the Java program gets.
 
 use client::Error;
-use hsm::Status;
 use hsm::return_code::ReturnCode;
+use hsm::{ClientSdk, Status};
 
 /// The kinds, with the numbers that the Java class `Request` knows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,7 +25,13 @@ pub enum Kind {
     Other = 8,
     /// The data can't be encrypted or decrypted.
     Data = 9,
+    /// The key's attributes forbid this use.
+    Usage = 10,
 }
+
+/// The text of a lost connection.
+const LOST: &str = "The underlying Provider connection was lost: Communication with the device was lost \
+                    during the execution of the function.";
 
 pub type Outcome<T> = Result<T, Refusal>;
 
@@ -51,6 +57,26 @@ impl Refusal {
     /// The same refusal, with the HSM's code.
     pub fn with_code(self, code: ReturnCode) -> Self {
         Self { code: Some(code), ..self }
+    }
+
+    /// The refusal of a configuration. Client 5 has its own words for one without an address.
+    pub fn unconfigured(reason: String) -> Self {
+        match reason.split_once(": Config key ") {
+            Some((file, rest)) => Self::new(
+                Kind::Internal,
+                format!("Unexpected error with the Provider: Config key {rest} ({file})"),
+            ),
+            None => Self::other(reason),
+        }
+    }
+
+    /// The same refusal of a search. Without a login, client 5 says that the connection was lost.
+    pub fn of_search(self, sdk: ClientSdk) -> Self {
+        if (self.kind, sdk) != (Kind::Unauthenticated, ClientSdk::Five) {
+            return self;
+        }
+        let advice = "No user is logged in: call login, or set HSM_USER and HSM_PASSWORD";
+        Self::new(Kind::Lost, format!("{LOST} {advice}"))
     }
 
     /// The refusal of a new key that lacks an attribute.
@@ -81,10 +107,7 @@ impl From<Status> for Refusal {
         let kind = known.map_or(Kind::Other, |(_, kind)| *kind);
         // Programs and people look for these texts.
         let known = match status.code {
-            ReturnCode::DAEMON_UNREACHABLE => {
-                "The underlying Provider connection was lost: Communication with the device was lost \
-                 during the execution of the function."
-            }
+            ReturnCode::DAEMON_UNREACHABLE => LOST,
             ReturnCode::IN_PROGRESS => {
                 "Unexpected error with the Provider: The HSM could not queue the request for \
                  processing."

@@ -323,7 +323,7 @@ public class Client3 extends Checks {
 
     /** A certificate, made of the pieces that AWS's samples use. */
     private static void storeCertificate() throws Exception {
-        KeyPair pair = rsa("web:public", "web", false);
+        KeyPair pair = rsa("web:public", "not yet web", false);
         byte[] algorithm =
                 Encoder.encodeSequence(Encoder.encodeOid(new byte[] {0x2a, (byte) 0x86, 0x48,
                                                (byte) 0x86, (byte) 0xf7, 0x0d, 1, 1, 0x0d}),
@@ -352,6 +352,7 @@ public class Client3 extends Checks {
         char[] password = "secret1".toCharArray();
         KeyStore store = KeyStore.getInstance("LSKS", "Cavium");
         store.load(null, null);
+        // The key gets its alias as a label, which keytool needs for EC pairs.
         store.setKeyEntry("web", pair.getPrivate(), password, new Certificate[] {certificate});
         ByteArrayOutputStream file = new ByteArrayOutputStream();
         store.store(file, password);

@@ -119,6 +119,7 @@ public class Exchange extends Checks {
         agreement.init(ours.getPrivate(), new EcdhWithX963KdfParamSpec(shared, size));
         agreement.doPhase(theirs.getPublic(), true);
         SecretKey key = agreement.generateSecret(algorithm);
+        refuse(IllegalStateException.class, "doPhase", () -> agreement.generateSecret(algorithm));
 
         KeyAgreement other = KeyAgreement.getInstance("ECDH", "SunEC");
         other.init(theirs.getPrivate());

@@ -71,7 +71,11 @@ public class Store extends Checks {
         Key software = other.getKey("other", PASSWORD);
         store.setKeyEntry("kept", software, PASSWORD, chain);
         refuse(KeyStoreException.class, "another key",
-                () -> store.setKeyEntry("kept", pair.getPrivate(), null, chain));
+                () -> store.setKeyEntry("kept", software, null, chain));
+        // A key of the HSM has only one alias.
+        refuse(KeyStoreException.class, "The given alias \"new\" does not match label \"session\"",
+                () -> store.setKeyEntry("new", pair.getPrivate(), null, chain));
+        require(pair.getPrivate().equals(store.getKey("session", null)), "it keeps its label");
         PrivateKey before = (PrivateKey) store.getKey("kept", null);
         store.store(new FileOutputStream("store"), PASSWORD);
         sign((PrivateKey) store.getKey("kept", null), chain[0]);
@@ -115,12 +119,10 @@ public class Store extends Checks {
         int count = finder.getKeys(new KeyAttributesMap()).size();
         Certificate[] wrong = {chain[0], chain[0]};
         String tooLong = String.join("", Collections.nCopies(1000, "x"));
-        for (Key key : new Key[] {pair.getPrivate(), software}) {
-            refuse(KeyStoreException.class, "chain",
-                    () -> store.setKeyEntry("refused", key, null, wrong));
-            refuse(KeyStoreException.class, "too long",
-                    () -> store.setKeyEntry(tooLong, key, null, chain));
-        }
+        refuse(KeyStoreException.class, "chain",
+                () -> store.setKeyEntry("refused", software, null, wrong));
+        refuse(KeyStoreException.class, "too long",
+                () -> store.setKeyEntry(tooLong, software, null, chain));
         refuse(KeyStoreException.class, "null", () -> store.setCertificateEntry("refused", null));
         refuse(KeyStoreException.class, "empty",
                 () -> store.setKeyEntry("", pair.getPrivate(), null, chain));
@@ -140,10 +142,16 @@ public class Store extends Checks {
     /** Stores a key although another one was destroyed, and the entry of a third one deleted. */
     private static void storeTheRest(KeyStore store) throws Exception {
         KeyGenerator generator = KeyGenerator.getInstance("AES", "CloudHSM");
-        generator.init(256);
         for (String alias : new String[] {"destroyed", "deleted", "stored"}) {
+            generator.init(new KeyAttributesMapBuilder()
+                                   .put(KeyAttribute.LABEL, alias)
+                                   .put(KeyAttribute.SIZE, 256)
+                                   .build());
             store.setKeyEntry(alias, generator.generateKey(), null, null);
         }
+        KeyStore.Entry entry =
+                new KeyStore.SecretKeyEntry((SecretKey) store.getKey("stored", null));
+        refuse(KeyStoreException.class, "does not match", () -> store.setEntry("new", entry, null));
         ((Destroyable) store.getKey("destroyed", null)).destroy();
         store.deleteEntry("deleted");
         SecretKey before = (SecretKey) store.getKey("stored", null);

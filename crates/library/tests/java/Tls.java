@@ -16,7 +16,7 @@ public class Tls {
         char[] password = "secret1".toCharArray();
         KeyStore all = KeyStore.getInstance("CloudHSM");
         all.load(new FileInputStream("store"), password);
-        for (String alias : new String[] {"rsa", "ec"}) {
+        for (String alias : new String[] {"rsa", "ec", "ed"}) {
             KeyStore one = KeyStore.getInstance("CloudHSM");
             one.load(null, null);
             Certificate[] chain = all.getCertificateChain(alias);

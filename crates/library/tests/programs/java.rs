@@ -1,6 +1,6 @@
 //! CloudHSM's Java provider, as Java programs use it. The programs are in the folder beside this file.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
@@ -55,10 +55,15 @@ impl Home {
 
     /// Runs a program of the folder `java` that may see the bytes of extractable keys.
     fn run_with_bytes(&self, name: &str) -> String {
-        let options = r#"{"enable_clear_key_extraction_in_software": true}"#;
-        let content = format!(r#"{{"clusters": [{{"cluster": {{"options": {options}}}}}]}}"#);
+        let options = r#"{"options": {"enable_clear_key_extraction_in_software": true}}"#;
+        succeed(self.configure(&mut self.java(name), options))
+    }
+
+    /// Gives a program a configuration file with this cluster.
+    fn configure<'c>(&self, java: &'c mut Command, cluster: &str) -> &'c mut Command {
+        let content = format!(r#"{{"clusters": [{{"cluster": {cluster}}}]}}"#);
         std::fs::write(self.path("client.cfg"), content).unwrap();
-        succeed(self.java(name).env("CLOUDHSM_CONFIG_FILENAME", self.path("client.cfg")))
+        java.env("CLOUDHSM_CONFIG_FILENAME", self.path("client.cfg"))
     }
 
     /// A command that runs a program of the folder `java`.
@@ -95,6 +100,10 @@ impl Home {
 
     /// Runs keytool or jarsigner with the provider's key store.
     fn tool(&self, program: &str, line: &str) -> String {
+        succeed(&mut self.tool_command(program, line))
+    }
+
+    fn tool_command(&self, program: &str, line: &str) -> Command {
         let mut tool = self.command(program);
         let jar = self.path("java").join(CLIENT_5);
         match program {
@@ -103,7 +112,8 @@ impl Home {
         };
         tool.args(["-providerClass", PROVIDER]);
         tool.args(["-storetype", "CLOUDHSM", "-keystore", "store", "-storepass", "secret1"]);
-        succeed(tool.args(line.split(' ')))
+        tool.args(line.split(' '));
+        tool
     }
 
     fn log(&self) -> String {
@@ -114,6 +124,15 @@ impl Home {
 /// The path of a jar that `kmu install` installs.
 fn jar(name: &str) -> PathBuf {
     Path::new(PACKAGE).join("../../src/installation").join(name).canonicalize().unwrap()
+}
+
+/// The default virtual machine, and all others from Java 11 on that are installed where Linux has them.
+fn machines() -> BTreeSet<PathBuf> {
+    let folders = std::fs::read_dir("/usr/lib/jvm").into_iter().flatten();
+    let folders = folders.filter_map(|entry| entry.ok()?.path().canonicalize().ok());
+    // Java 8 has no modules.
+    let found = folders.filter(|folder| folder.join("lib/modules").exists());
+    found.map(|folder| folder.join("bin/java")).chain(["java".into()]).collect()
 }
 
 fn library() -> PathBuf {
@@ -209,6 +228,48 @@ fn java_and_the_hsm_derive_and_wrap_the_same_keys() {
 }
 
 #[test]
+#[ignore = "needs java, and Bouncy Castle in /usr/share/java"]
+fn ecdh_gives_out_its_secret_where_the_configuration_allows_it() {
+    let home = Home::new();
+    assert_eq!(home.run("Agreement", &[]), "done\n");
+    for machine in machines() {
+        let mut java = home.java_of(&machine, CLIENT_5, "Agreement");
+        home.configure(&mut java, r#"{"options": {"ecdh_without_kdf": true}}"#);
+        assert_eq!(succeed(java.arg("allowed")), "done\n", "{machine:?}");
+    }
+}
+
+#[test]
+#[ignore = "needs java, and Bouncy Castle in /usr/share/java"]
+fn unwrapped_keys_get_their_attributes() {
+    for hsm_type in ["hsm1.medium", "hsm2m.medium"] {
+        let home = Home::new();
+        std::fs::write(home.path("cluster.toml"), format!("hsm_type = '{hsm_type}'")).unwrap();
+        assert_eq!(home.run("Unwrapping", &[hsm_type]), "done\n");
+    }
+}
+
+#[test]
+#[ignore = "needs java, and Bouncy Castle in /usr/share/java"]
+fn each_java_leaves_private_keys_to_the_hsm_and_other_providers_keys_come_in() {
+    for machine in machines() {
+        let home = Home::new();
+        let output = succeed(&mut home.java_of(&machine, CLIENT_5, "Pairs"));
+        assert_eq!(output, "done\n", "{machine:?}");
+    }
+}
+
+#[test]
+#[ignore = "needs java"]
+fn exceptions_and_the_version_are_the_published_ones() {
+    let home = Home::new();
+    let mut java = home.java("Published");
+    assert_eq!(succeed(java.env_remove("HSM_USER").env_remove("HSM_PASSWORD")), "done\n");
+    home.configure(&mut java, r#"{"servers": [{"hostname": "%%HSM_IP_ADDRESS%%"}]}"#);
+    assert_eq!(succeed(java.arg("unconfigured")), "done\n");
+}
+
+#[test]
 #[ignore = "needs java"]
 fn a_call_that_got_no_answer_can_be_repeated() {
     let home = Home::new();
@@ -294,16 +355,28 @@ fn class_loaders_and_pkcs11_share_one_library_and_a_copy_is_refused() {
 #[ignore = "needs java"]
 fn keytool_makes_keys_for_a_tls_server_and_for_jarsigner() {
     let home = Home::new();
-    for key in ["rsa -keyalg RSA", "ec -keyalg EC -groupname secp256r1"] {
-        home.tool("keytool", &format!("-genkeypair -keypass secret1 -dname CN=x -alias {key}"));
+    let generate = "-genkeypair -keypass secret1 -dname CN=x -alias";
+    for key in ["rsa -keyalg RSA", "ed -keyalg Ed25519"] {
+        home.tool("keytool", &format!("{generate} {key}"));
     }
-    assert!(home.tool("keytool", "-list").contains("2 entries"));
-    assert!(home.tool("keytool", "-certreq -alias ec").contains("BEGIN NEW CERTIFICATE REQUEST"));
-    let connections = ["rsa TLSv1.2 7", "rsa TLSv1.3 7", "ec TLSv1.2 7", "ec TLSv1.3 7"];
-    assert_eq!(home.run("Tls", &[]).lines().collect::<Vec<_>>(), connections);
-    home.tool("keytool", "-changealias -keypass secret1 -alias ec -destalias renamed");
+    // A key of the HSM can't get another label: neither a new EC pair, nor a key that has one.
+    let in_hsm = format!("{generate} ec -keyalg EC -providerName CloudHSM");
+    for line in [&in_hsm, "-changealias -keypass secret1 -alias rsa -destalias renamed"] {
+        let output = home.tool_command("keytool", line).output().unwrap();
+        let said = String::from_utf8_lossy(&output.stdout);
+        assert!(!output.status.success() && said.contains("does not match label"), "{said}");
+    }
+    let outside = format!("{generate} ec -keyalg EC -keystore other -storepass secret1");
+    succeed(home.command("keytool").args(outside.split(' ')));
+    home.tool("keytool", "-importkeystore -srckeystore other -srcstorepass secret1");
+
+    assert!(home.tool("keytool", "-list").contains("3 entries"));
+    let connections = ["rsa", "ec", "ed"].map(|key| format!("{key} TLSv1.2 7\n{key} TLSv1.3 7\n"));
+    assert_eq!(home.run("Tls", &[]), connections.concat());
     std::fs::copy(jar(CLIENT_5), home.path("signed.jar")).unwrap();
-    for alias in ["rsa", "renamed"] {
+    for alias in ["rsa", "ec", "ed"] {
+        let request = home.tool("keytool", &format!("-certreq -alias {alias}"));
+        assert!(request.contains("BEGIN NEW CERTIFICATE REQUEST"), "{request}");
         assert!(home.tool("jarsigner", &format!("signed.jar {alias}")).contains("jar signed"));
         let verified = succeed(home.command("jarsigner").args(["-verify", "signed.jar"]));
         assert!(verified.contains("jar verified"), "{verified}");
@@ -363,11 +436,13 @@ fn the_jars_have_the_classes_of_their_sources() {
     let version = succeed(Command::new("javac").arg("-version"));
     let major = |version: &str| version.split('.').next().unwrap().trim().to_owned();
     let sources = Path::new(PACKAGE).join("java");
-    let names =
-        files(&sources).into_keys().filter(|name| name.extension() == Some("java".as_ref()));
-    let mut javac = Command::new("javac");
-    javac.args(["--release", "8", "-nowarn", "-d"]).arg(home.path("classes"));
-    succeed(javac.current_dir(&sources).args(names));
+    let classes = home.path("classes");
+    for (release, folder, place) in [("8", "com", ""), ("15", "15", "META-INF/versions/15")] {
+        let mut javac = Command::new("javac");
+        javac.args(["--release", release, "-nowarn", "-cp"]).arg(&classes);
+        javac.arg("-d").arg(classes.join(place)).current_dir(sources.join(folder));
+        succeed(javac.args(files(&sources.join(folder)).keys()));
+    }
     for name in [CLIENT_3, CLIENT_5] {
         let folder = home.path("extracted").join(name);
         std::fs::create_dir_all(&folder).unwrap();
@@ -384,10 +459,10 @@ fn the_jars_have_the_classes_of_their_sources() {
             let old = ["com/cavium/", "com/amazonaws/cloudhsm/CloudHsm"];
             name == CLIENT_5 && old.iter().any(|it| class.to_str().unwrap().starts_with(it))
         };
-        let mut made = files(&home.path("classes"));
+        let mut made = files(&classes);
         made.retain(|class, _| !is_missing(class));
-        let mut classes = files(&folder);
-        classes.retain(|class, _| class.starts_with("com"));
-        assert!(made == classes, "{name} has other classes: run crates/library/java/make");
+        let mut found = files(&folder);
+        found.retain(|class, _| class.extension() == Some("class".as_ref()));
+        assert!(made == found, "{name} has other classes: run crates/library/java/make");
     }
 }

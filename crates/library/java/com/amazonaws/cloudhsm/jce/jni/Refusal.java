@@ -23,7 +23,9 @@ public class Refusal extends Exception {
         /** Anything else. */
         OTHER,
         /** The data can't be encrypted or decrypted. */
-        DATA
+        DATA,
+        /** The key's attributes forbid this use. */
+        USAGE
     }
 
     private final Kind kind;

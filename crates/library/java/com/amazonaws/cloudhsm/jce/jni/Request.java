@@ -3,6 +3,7 @@ package com.amazonaws.cloudhsm.jce.jni;
 import com.amazonaws.cloudhsm.jce.jni.exception.AttributeException;
 import com.amazonaws.cloudhsm.jce.jni.exception.AuthenticationException;
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
+import com.amazonaws.cloudhsm.jce.jni.exception.KeyUsageException;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -11,6 +12,8 @@ import java.util.Arrays;
 /** A request to a cluster. All numbers are big endian. */
 public final class Request {
     private static final int UNAUTHENTICATED = 1;
+    private static final String FORBIDDEN_USE = "An attempt has been made to use a key for a "
+            + "cryptographic purpose that the key's attributes are not set to allow it to do.";
 
     private final Operation operation;
     private final int cluster;
@@ -133,6 +136,11 @@ public final class Request {
                 throw caused(new ProviderException(reason), refusal);
             case INCOMPLETE:
                 throw caused(new AttributeException(reason), refusal);
+            case USAGE:
+                if (dialect == null) {
+                    throw caused(new KeyUsageException(FORBIDDEN_USE), refusal);
+                }
+                return refusal;
             default:
                 return refusal;
         }

@@ -98,13 +98,20 @@ final class CertificateFile {
     }
 
     /**
-     * A key that nobody uses. The entry of a certificate must have one of its algorithm.
+     * A key that nobody uses. Java's own key store reads the entry only if the key has the
+     * algorithm of the certificate.
      *
      * @throws GeneralSecurityException if the file wouldn't take the chain
      */
     static PrivateKey standIn(char[] password, Certificate[] chain)
             throws GeneralSecurityException, IOException {
-        KeyPairGenerator pairs = Software.pairs(chain[0].getPublicKey().getAlgorithm());
+        KeyPairGenerator pairs;
+        try {
+            pairs = Software.pairs(chain[0].getPublicKey().getAlgorithm());
+        } catch (NoSuchAlgorithmException unknown) {
+            // Java has ML-DSA only since version 24.
+            pairs = Software.pairs("EC");
+        }
         PrivateKey key = pairs.generateKeyPair().getPrivate();
         new CertificateFile(null, null).setChain("trial", key, password, chain);
         return key;

@@ -33,6 +33,11 @@ final class CipherKind {
         return mode == Mode.ECB || mode == Mode.CBC;
     }
 
+    /** Whether it is one of the ciphers {@code AESWrap}. */
+    boolean isKeyWrap() {
+        return mode == null && algorithm.equals("AES");
+    }
+
     /** Whether the program gives the vector. The HSM draws that of AES-GCM. */
     boolean takesVector() {
         return mode == Mode.CBC || mode == Mode.CTR;

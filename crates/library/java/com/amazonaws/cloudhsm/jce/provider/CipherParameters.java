@@ -1,6 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
+import com.amazonaws.cloudhsm.jce.provider.spec.UnwrapKeySpec;
 import java.security.AlgorithmParameters;
 import java.security.GeneralSecurityException;
 import java.security.InvalidAlgorithmParameterException;
@@ -68,7 +69,10 @@ final class CipherParameters {
         } else if (given instanceof UnwrapParameters) {
             UnwrapParameters both = (UnwrapParameters) given;
             unwrapped = both.getAttributes();
-            vector = both.getVector() == null ? NOTHING : both.getVector();
+            boolean hasVector = both.getVector() != null && kind.mode == Mode.GCM;
+            vector = hasVector ? both.getVector() : NOTHING;
+        } else if (given instanceof UnwrapKeySpec) {
+            setUnwrapping((UnwrapKeySpec) given);
         } else if (given instanceof GCMParameterSpec && kind.mode == Mode.GCM) {
             int bits = ((GCMParameterSpec) given).getTLen();
             if (bits < 96 || bits > 128 || bits % 8 > 0) {
@@ -84,6 +88,19 @@ final class CipherParameters {
         } else if (given != null) {
             throw new InvalidAlgorithmParameterException(
                     "this cipher doesn't take a " + given.getClass().getSimpleName());
+        }
+    }
+
+    private void setUnwrapping(UnwrapKeySpec given) throws InvalidAlgorithmParameterException {
+        unwrapped = given.getKeyAttributesMap();
+        AlgorithmParameterSpec parameters = given.getParameters();
+        if (!(parameters instanceof IvParameterSpec) || !kind.isKeyWrap()) {
+            set(parameters);
+            return;
+        }
+        vector = ((IvParameterSpec) parameters).getIV();
+        if (vector.length > 0 && kind.wrapping == Wrapping.AES_ZERO_PADDING) {
+            throw new InvalidAlgorithmParameterException("AESWrap with ZeroPadding has no vector");
         }
     }
 
@@ -119,7 +136,7 @@ final class CipherParameters {
             } else if (kind.mode == Mode.GCM && vector.length > 0) {
                 parameters = AlgorithmParameters.getInstance("GCM");
                 parameters.init(new GCMParameterSpec(8 * tagLength, vector));
-            } else if (vector.length > 0) {
+            } else if (vector.length > 0 && kind.takesVector()) {
                 parameters = AlgorithmParameters.getInstance(kind.algorithm);
                 parameters.init(new IvParameterSpec(vector));
             }

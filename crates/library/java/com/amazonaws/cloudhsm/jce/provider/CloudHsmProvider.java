@@ -1,5 +1,6 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import com.amazonaws.cloudhsm.jce.jni.Answer;
 import com.amazonaws.cloudhsm.jce.jni.AuthenticationStrategy;
 import com.amazonaws.cloudhsm.jce.jni.Library;
 import com.amazonaws.cloudhsm.jce.jni.Operation;
@@ -37,6 +38,12 @@ public class CloudHsmProvider extends AuthProvider {
 
     private static final long serialVersionUID = 1;
 
+    /** Version 5.18.1, as AWS writes it. */
+    private static final double VERSION = 5_018_001;
+
+    private static final String WRONG_PASSWORD = "Incorrect credentials are passed for this "
+            + "operation: Incorrect authentication credentials.";
+
     private final transient int cluster;
     /** Null without a configuration: such providers share a cluster, which stays open. */
     private final transient Lease lease;
@@ -67,19 +74,21 @@ public class CloudHsmProvider extends AuthProvider {
 
     private CloudHsmProvider(String configuration, String name)
             throws ProviderInitializationException, LoginException {
-        super(name, 5.18, "CloudHSM on a cluster that kmu emulates, for tests");
+        super(name, VERSION, "CloudHSM on a cluster that kmu emulates, for tests");
         Library.load();
         Lease.makeRoom();
+        Answer opened;
         try {
-            cluster = new Request(Operation.OPEN, 0).add(configuration).send().readInt();
+            opened = new Request(Operation.OPEN, 0).add(configuration).send();
         } catch (Refusal refusal) {
             throw new ProviderInitializationException(refusal.getMessage());
         } catch (UnsatisfiedLinkError missing) {
             throw new ProviderInitializationException(
                     "kmu's library was built without its feature `java`");
         }
+        cluster = opened.readInt();
         lease = configuration.isEmpty() ? null : new Lease(cluster);
-        Services.of(this, cluster).forEach(this::putService);
+        Services.of(this, cluster, opened.readBoolean()).forEach(this::putService);
         String user = setting("HSM_USER");
         String password = setting("HSM_PASSWORD");
         if (user != null && password != null) {
@@ -106,7 +115,9 @@ public class CloudHsmProvider extends AuthProvider {
         } catch (Refusal refusal) {
             switch (refusal.getKind()) {
                 case WRONG_PASSWORD:
-                    throw new FailedLoginException(refusal.getMessage());
+                    LoginException failed = new FailedLoginException(WRONG_PASSWORD);
+                    failed.initCause(refusal);
+                    throw failed;
                 case LOCKED:
                     throw new AccountLockedException(refusal.getMessage());
                 case LOGGED_IN:

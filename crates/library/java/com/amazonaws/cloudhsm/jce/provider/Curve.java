@@ -42,7 +42,7 @@ enum Curve {
                     + "a14b5e77efe75928fe1dc127a2ffa8de3348b3c1856a429bf97e7e31c2e5bd66",
             "11839296a789a3bc0045c8a5fb42c7d1bd998f54449579b446817afbd17273e662"
                     + "c97ee72995ef42640c550b9013fad0761353c7086a272c24088be94769fd16650",
-            "1ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
+            "1fffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
                     + "a51868783bf2f966b7fcc0148f709a5d03bb5c9b8899c47aebb6fb71e91386409"),
     K256("2b8104000a", "secp256k1 1.3.132.0.10",
             "fffffffffffffffffffffffffffffffffffffffffffffffffffffffefffffc2f", "7",

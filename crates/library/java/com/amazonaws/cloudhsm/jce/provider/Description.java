@@ -131,17 +131,26 @@ public final class Description {
         }
         // kmu has curves that CloudHSM lacks.
         boolean isKnown = Curve.of(curve) != null;
-        switch (isKnown || curve.length == 0 ? algorithm() : "") {
+        switch (algorithm()) {
             case "RSA":
                 return isPublic ? new HsmRsaPublicKey(cluster, this)
                                 : new CloudHsmRsaPrivateCrtKey(cluster, this);
             case "EC":
-                return isPublic       ? new HsmEcPublicKey(cluster, this)
-                        : isExtracted ? new HsmImportedEcPrivateKey(cluster, this)
-                                      : new HsmEcPrivateKey(cluster, this);
-            default:
+                if (!isKnown) {
+                    break;
+                }
+                if (isPublic) {
+                    return new HsmEcPublicKey(cluster, this);
+                }
+                return isExtracted || JavaEc.LEAVES_HIDDEN_KEYS
+                        ? new HsmFullEcPrivateKey(cluster, this)
+                        : new HsmEcPrivateKey(cluster, this);
+            case "EdDSA":
                 return isPublic ? new HsmPublicKey(cluster, this)
-                                : new HsmPrivateKey(cluster, this);
+                                : new HsmEdPrivateKey(cluster, this);
+            default:
+                break;
         }
+        return isPublic ? new HsmPublicKey(cluster, this) : new HsmPrivateKey(cluster, this);
     }
 }

@@ -7,6 +7,7 @@ import com.amazonaws.cloudhsm.jce.jni.Refusal;
 import com.amazonaws.cloudhsm.jce.jni.Request;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.ObjectClassType;
+import com.amazonaws.cloudhsm.jce.provider.spec.UnwrapKeySpec;
 import java.nio.ByteBuffer;
 import java.security.AlgorithmParameters;
 import java.security.InvalidAlgorithmParameterException;
@@ -107,6 +108,11 @@ final class HsmCipher extends CipherSpi {
         if (operation == Cipher.WRAP_MODE && kind.wrapping == Wrapping.AES_CBC) {
             throw Log.refused(
                     cluster, new InvalidKeyException("AES/CBC only unwraps keys: use AESWrap"));
+        }
+        if (spec instanceof UnwrapKeySpec && operation != Cipher.UNWRAP_MODE) {
+            throw Log.refused(cluster,
+                    new InvalidAlgorithmParameterException(
+                            spec.getClass().getSimpleName() + " is only for unwrapping keys"));
         }
         KeyAttribute use = isEncrypting ? KeyAttribute.ENCRYPT : KeyAttribute.DECRYPT;
         if (isForKeys) {
@@ -282,7 +288,7 @@ final class HsmCipher extends CipherSpi {
         ObjectClassType keyClass =
                 isSecret ? ObjectClassType.SECRET_KEY : ObjectClassType.PRIVATE_KEY;
         int number = isSecret ? SecretKind.of(name).type.getNumber()
-                              : PairKind.of(name).type.getNumber();
+                              : PairKind.of(cluster, name).type.getNumber();
         Request request = how(Operation.UNWRAP);
         request.add((byte) keyClass.getNumber()).add((byte) number).add(wrapped);
         try {

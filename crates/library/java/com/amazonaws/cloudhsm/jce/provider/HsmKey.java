@@ -95,6 +95,11 @@ public abstract class HsmKey implements Key, Destroyable {
         WAITING.remove(place());
     }
 
+    /** The label that the key has now. Other programs can change it. */
+    String readLabel() throws Refusal {
+        return new Description(request(Operation.DESCRIBE).send()).label;
+    }
+
     /** Gives the key a label. */
     void setLabel(String label) throws Refusal {
         request(Operation.LABEL).add(label).send();

@@ -82,7 +82,9 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
         request.add((byte) SecretKind.of(algorithm).type.getNumber());
         try {
             Attributes.add(request, wanted.getKeyAttributesMap());
-            return (SecretKey) HsmKey.read(cluster, request.send());
+            SecretKey derived = (SecretKey) HsmKey.read(cluster, request.send());
+            point = null;
+            return derived;
         } catch (Refusal refusal) {
             throw new InvalidKeyException(refusal.getMessage(), refusal);
         }

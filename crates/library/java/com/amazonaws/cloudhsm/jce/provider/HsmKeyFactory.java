@@ -41,12 +41,14 @@ final class HsmKeyFactory extends KeyFactorySpi {
     @Override
     protected PrivateKey engineGeneratePrivate(KeySpec given) throws InvalidKeySpecException {
         HsmKey key = make(ObjectClassType.PRIVATE_KEY, given);
-        return key instanceof HsmEcPrivateKey
-                ? new HsmImportedEcPrivateKey(cluster, key.description())
-                : (PrivateKey) key;
+        return key instanceof HsmEcPrivateKey ? new HsmFullEcPrivateKey(cluster, key.description())
+                                              : (PrivateKey) key;
     }
 
     private HsmKey make(ObjectClassType keyClass, KeySpec given) throws InvalidKeySpecException {
+        if (kind == PairKind.MLDSA) {
+            throw Log.refused(cluster, new InvalidKeySpecException(Import.NO_MLDSA));
+        }
         boolean isEncoded = given instanceof EncodedKeySpec;
         byte[] encoded = isEncoded ? ((EncodedKeySpec) given).getEncoded() : new byte[0];
         if (isEncoded && encoded.length == 0) {

@@ -54,6 +54,9 @@ final class HsmKeyPairGenerator extends KeyPairGeneratorSpi {
                 set(KeyAttribute.MLDSA_ALGORITHM, MldsaAlgorithm.MlDsa65);
                 break;
             default:
+                if (size == 448) {
+                    throw new InvalidParameterException("CloudHSM has Ed25519, and no Ed448");
+                }
                 set(KeyAttribute.EC_PARAMS, PairKind.ED25519_NAME);
         }
     }
@@ -85,6 +88,8 @@ final class HsmKeyPairGenerator extends KeyPairGeneratorSpi {
                         new InvalidAlgorithmParameterException("CloudHSM has no curve " + name));
             }
             set(KeyAttribute.EC_PARAMS, curve.der);
+        } else if (kind == PairKind.ED25519 && nameOf(given).equalsIgnoreCase(kind.name)) {
+            initialize(256, random);
         } else {
             throw Log.refused(cluster,
                     new InvalidAlgorithmParameterException(
@@ -96,6 +101,16 @@ final class HsmKeyPairGenerator extends KeyPairGeneratorSpi {
                     (name, value) -> Attributes.with(attributes.getPublic(), name, value));
             more.getPrivate().asMap().forEach(
                     (name, value) -> Attributes.with(attributes.getPrivate(), name, value));
+        }
+    }
+
+    /** The name in a {@code NamedParameterSpec}, which Java 8 lacks. Empty for other parameters. */
+    private static String nameOf(AlgorithmParameterSpec given) {
+        try {
+            Class<?> named = Class.forName("java.security.spec.NamedParameterSpec");
+            return named.isInstance(given) ? (String) named.getMethod("getName").invoke(given) : "";
+        } catch (ReflectiveOperationException old) {
+            return "";
         }
     }
 

@@ -127,25 +127,34 @@ class HsmKeyStore extends KeyStoreSpi {
         }
     }
 
-    /** Gives a key its alias as a label. One of another provider is imported. */
+    /** The key, if the alias is its label. One of another provider is imported with this label. */
     private HsmKey name(Key given, String alias)
             throws KeyStoreException, InvalidKeyException, Refusal {
-        boolean isOurs = given instanceof HsmKey && ((HsmKey) given).cluster == cluster;
-        List<HsmKey> taken = keys.named(alias);
-        boolean isNamed = isOurs && (taken.size() == 1 || Dialect.of(cluster) != null)
-                && taken.stream().anyMatch(((HsmKey) given)::isSame);
-        if (!taken.isEmpty() && !isNamed) {
+        HsmKey own = given instanceof HsmKey && ((HsmKey) given).cluster == cluster ? (HsmKey) given
+                                                                                    : null;
+        boolean isClient5 = Dialect.of(cluster) == null;
+        String label = own == null ? alias : own.readLabel();
+        if (isClient5 && !label.equals(alias)) {
+            throw Log.refused(cluster,
+                    new KeyStoreException("The given alias \"" + alias
+                            + "\" does not match label \"" + label + "\""));
+        }
+        // Client 3 lets a key keep a label that others have, too.
+        boolean mayShare = !isClient5 && own != null && label.equals(alias);
+        if (!mayShare
+                && keys.named(alias).stream().anyMatch(key -> own == null || !key.isSame(own))) {
             throw Log.refused(cluster,
                     new KeyStoreException("the HSM has another key with the label " + alias));
         }
-        if (!isOurs) {
-            KeyAttributesMap label = new KeyAttributesMap();
-            return Import.key(cluster, given, Attributes.with(label, KeyAttribute.LABEL, alias));
+        if (own == null) {
+            KeyAttributesMap named = new KeyAttributesMap();
+            return Import.key(cluster, given, Attributes.with(named, KeyAttribute.LABEL, alias));
         }
-        if (!isNamed) {
-            ((HsmKey) given).setLabel(alias);
+        if (!label.equals(alias)) {
+            // Azure's guide makes EC pairs with keytool, which gives them no label.
+            own.setLabel(alias);
         }
-        return (HsmKey) given;
+        return own;
     }
 
     @Override
@@ -257,8 +266,7 @@ class HsmKeyStore extends KeyStoreSpi {
     }
 
     /**
-     * Sets an entry. Keys of the HSM need no password, and keytool gives none when it renames
-     * them.
+     * Sets an entry. Keys of the HSM need no password.
      */
     @Override
     public void engineSetEntry(String alias, KeyStore.Entry entry,

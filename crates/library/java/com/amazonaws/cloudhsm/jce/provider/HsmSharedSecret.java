@@ -3,6 +3,7 @@ package com.amazonaws.cloudhsm.jce.provider;
 import com.amazonaws.cloudhsm.jce.jni.Operation;
 import com.amazonaws.cloudhsm.jce.jni.Refusal;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.InvalidKeyException;
 import java.security.Key;
@@ -81,7 +82,10 @@ final class HsmSharedSecret extends KeyAgreementSpi {
     protected SecretKey engineGenerateSecret(String algorithm) throws InvalidKeyException {
         byte[] secret = engineGenerateSecret();
         try {
-            return (SecretKey) Keys.inside(cluster, new SecretKeySpec(secret, algorithm));
+            Key key = new SecretKeySpec(secret, algorithm);
+            return (SecretKey) Import.key(cluster, key, new KeyAttributesMap());
+        } catch (Refusal refusal) {
+            throw new InvalidKeyException(refusal.getMessage(), refusal);
         } finally {
             Arrays.fill(secret, (byte) 0);
         }

@@ -14,6 +14,10 @@ import java.util.Arrays;
 
 /** Brings keys into the HSM. */
 public final class Import {
+    /** The reason why no ML-DSA key comes in. */
+    static final String NO_MLDSA =
+            "CloudHSM imports no ML-DSA keys: its KeyPairGenerator makes them";
+
     private Import() {}
 
     /**
@@ -33,25 +37,21 @@ public final class Import {
                 : key instanceof PrivateKey                 ? ObjectClassType.PRIVATE_KEY
                                                             : ObjectClassType.SECRET_KEY;
         try {
-            return encoded(cluster, keyClass, typeOf(key), encoded, attributes);
+            return encoded(cluster, keyClass, typeOf(cluster, key), encoded, attributes);
         } finally {
             Arrays.fill(encoded, (byte) 0);
         }
     }
 
-    private static KeyType typeOf(Key key) {
-        switch (key.getAlgorithm()) {
-            case "AES":
-                return KeyType.AES;
-            case "DESede":
-                return KeyType.DESEDE;
-            case "RSA":
-                return KeyType.RSA;
-            case "EC":
-                return KeyType.EC;
-            default:
-                return KeyType.GENERIC_SECRET;
+    private static KeyType typeOf(int cluster, Key key) throws InvalidKeyException {
+        if (!(key instanceof PublicKey || key instanceof PrivateKey)) {
+            return SecretKind.of(key.getAlgorithm()).type;
         }
+        PairKind kind = PairKind.of(cluster, key.getAlgorithm());
+        if (kind == PairKind.MLDSA) {
+            throw Log.refused(cluster, new InvalidKeyException(NO_MLDSA));
+        }
+        return kind.type;
     }
 
     /** Imports the X.509 of a public key, the PKCS#8 of a private one, or the bytes of a secret. */

@@ -2,6 +2,7 @@ package com.amazonaws.cloudhsm.jce.provider;
 
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyType;
 import java.security.InvalidKeyException;
+import java.util.stream.Stream;
 
 /** The kinds of key pairs. */
 enum PairKind {
@@ -28,14 +29,21 @@ enum PairKind {
         this.type = type;
     }
 
-    /** The kind of keys for an algorithm. */
-    static PairKind of(String algorithm) throws InvalidKeyException {
+    /** The kind of keys for an algorithm. Providers have several names for most. */
+    static PairKind of(int cluster, String algorithm) throws InvalidKeyException {
+        // Such as ECDSA and ML-DSA-65.
+        String general = algorithm.replaceFirst("(?<=^EC)(DSA|DH)$|(?<=^ML-DSA)-\\d+$", "");
         for (PairKind kind : values()) {
-            if (kind.name.equalsIgnoreCase(algorithm)
-                    || kind.algorithm.equalsIgnoreCase(algorithm)) {
+            if (kind.name.equalsIgnoreCase(general) || kind.algorithm.equalsIgnoreCase(general)) {
                 return kind;
             }
         }
-        throw new InvalidKeyException("CloudHSM wraps no private keys for " + algorithm);
+        throw Log.refused(
+                cluster, new InvalidKeyException("CloudHSM has no key pairs for " + algorithm));
+    }
+
+    /** The names of its services. */
+    String[] names() {
+        return Stream.of(name, algorithm).distinct().toArray(String[] ::new);
     }
 }

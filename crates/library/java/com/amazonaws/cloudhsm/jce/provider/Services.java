@@ -19,11 +19,14 @@ public final class Services {
         this.cluster = cluster;
     }
 
-    /** All services for a cluster. */
-    static List<Provider.Service> of(Provider provider, int cluster) {
+    /** All services for a cluster. Only if its configuration allows it, ECDH gives out secrets. */
+    static List<Provider.Service> of(Provider provider, int cluster, boolean givesSecrets) {
         Services services = new Services(provider, cluster);
         services.addCommon();
         services.addOwn();
+        if (givesSecrets) {
+            services.add("KeyAgreement", () -> new HsmSharedSecret(cluster), "ECDH");
+        }
         return services.services;
     }
 
@@ -63,8 +66,7 @@ public final class Services {
         signature(Scheme.MLDSA, null, "ML-DSA", "ML-DSA-44", "ML-DSA-65", "ML-DSA-87");
         signature(Scheme.MLDSA_MU, null, "ML-DSA-EXTERNAL-MU");
         pairs(PairKind.ED25519);
-        // CloudHSM imports no keys for ML-DSA.
-        add("KeyPairGenerator", () -> new HsmKeyPairGenerator(cluster, PairKind.MLDSA), "ML-DSA");
+        pairs(PairKind.MLDSA);
         for (Hash hash : Hash.values()) {
             String agreement = "ECDHwithX963" + hash.shortName() + "KDF";
             add("KeyAgreement", () -> new HsmKeyAgreement(cluster, hash), agreement);
@@ -103,8 +105,8 @@ public final class Services {
     }
 
     private void pairs(PairKind kind) {
-        add("KeyPairGenerator", () -> new HsmKeyPairGenerator(cluster, kind), kind.name);
-        add("KeyFactory", () -> new HsmKeyFactory(cluster, kind), kind.name);
+        add("KeyPairGenerator", () -> new HsmKeyPairGenerator(cluster, kind), kind.names());
+        add("KeyFactory", () -> new HsmKeyFactory(cluster, kind), kind.names());
     }
 
     private void addCiphers() {

@@ -11,6 +11,12 @@ import java.util.Map;
 public class KeyAttributesMap implements KeySpec, AlgorithmParameterSpec {
     private final Map<KeyAttribute, Object> values = new EnumMap<>(KeyAttribute.class);
 
+    /** No attributes yet. */
+    public KeyAttributesMap() {}
+
+    /** No attributes yet. The purpose changes nothing: the HSM checks them when it gets them. */
+    public KeyAttributesMap(KeyAttributePermissiveProfile purpose) {}
+
     /**
      * Sets an attribute, and returns its old value or null.
      *

@@ -8,19 +8,23 @@ import java.security.interfaces.ECPrivateKey;
 import java.util.Arrays;
 
 /**
- * A private EC key from a {@code KeyFactory}, whose programs expect an {@code ECPrivateKey}, or one
- * that the HSM gives out. If it stays there, a signature with it must name the provider.
+ * A private EC key that is an {@code ECPrivateKey}. In older versions of Java, only two kinds are:
+ * those that the HSM gives out, and those from a {@code KeyFactory}, with which a signature must
+ * name the provider.
  */
-final class HsmImportedEcPrivateKey extends HsmEcPrivateKey implements ECPrivateKey {
+final class HsmFullEcPrivateKey extends HsmEcPrivateKey implements ECPrivateKey {
     private static final long serialVersionUID = 1;
 
-    HsmImportedEcPrivateKey(int cluster, Description description) {
+    HsmFullEcPrivateKey(int cluster, Description description) {
         super(cluster, description);
     }
 
     @Override
     public BigInteger getS() {
         if (!description().isExtracted) {
+            if (JavaEc.LEAVES_HIDDEN_KEYS) {
+                throw new UnsupportedOperationException("the key's number stays in the HSM");
+            }
             return null;
         }
         try {

@@ -1,0 +1,27 @@
+package com.amazonaws.cloudhsm.jce.provider;
+
+import com.amazonaws.cloudhsm.jce.provider.Description;
+import com.amazonaws.cloudhsm.jce.provider.HsmPrivateKey;
+import java.security.interfaces.EdECPrivateKey;
+import java.security.spec.NamedParameterSpec;
+import java.util.Optional;
+
+/** A private Ed25519 key, from Java 15 on. keytool and jarsigner ask it for its curve. */
+final class HsmEdPrivateKey extends HsmPrivateKey implements EdECPrivateKey {
+    private static final long serialVersionUID = 1;
+
+    HsmEdPrivateKey(int cluster, Description description) {
+        super(cluster, description);
+    }
+
+    @Override
+    public NamedParameterSpec getParams() {
+        return NamedParameterSpec.ED25519;
+    }
+
+    /** Nothing, so that Java's own provider leaves the key to the HSM. */
+    @Override
+    public Optional<byte[]> getBytes() {
+        return Optional.empty();
+    }
+}

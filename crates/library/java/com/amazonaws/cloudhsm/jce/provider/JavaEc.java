@@ -1,0 +1,57 @@
+package com.amazonaws.cloudhsm.jce.provider;
+
+import java.math.BigInteger;
+import java.security.GeneralSecurityException;
+import java.security.Signature;
+import java.security.interfaces.ECPrivateKey;
+import java.security.spec.ECParameterSpec;
+
+/** Finds out what Java's own provider does with an {@code ECPrivateKey} that hides its number. */
+final class JavaEc {
+    /**
+     * Whether it refuses the key at once, so that Java goes on to the next provider. Java 25 does.
+     * Java 17 accepts the key, and fails when it needs the number.
+     */
+    static final boolean LEAVES_HIDDEN_KEYS = leavesHiddenKeys();
+
+    private JavaEc() {}
+
+    private static boolean leavesHiddenKeys() {
+        try {
+            Signature.getInstance("SHA256withECDSA", "SunEC").initSign(new Hidden());
+            return false;
+        } catch (GeneralSecurityException | RuntimeException refused) {
+            return true;
+        }
+    }
+
+    /** A key like those of the HSM. */
+    private static final class Hidden implements ECPrivateKey {
+        private static final long serialVersionUID = 1;
+
+        @Override
+        public BigInteger getS() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public ECParameterSpec getParams() {
+            return Curve.P256.parameters;
+        }
+
+        @Override
+        public String getAlgorithm() {
+            return "EC";
+        }
+
+        @Override
+        public String getFormat() {
+            return null;
+        }
+
+        @Override
+        public byte[] getEncoded() {
+            return null;
+        }
+    }
+}

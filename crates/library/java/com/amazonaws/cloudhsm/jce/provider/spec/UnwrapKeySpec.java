@@ -1,0 +1,25 @@
+package com.amazonaws.cloudhsm.jce.provider.spec;
+
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
+import java.security.spec.AlgorithmParameterSpec;
+
+/** The parameters of a cipher, together with the attributes of the key that it unwraps. */
+public abstract class UnwrapKeySpec implements AlgorithmParameterSpec {
+    private final AlgorithmParameterSpec parameters;
+    private final KeyAttributesMap attributes;
+
+    UnwrapKeySpec(AlgorithmParameterSpec parameters, KeyAttributesMap attributes) {
+        this.parameters = parameters;
+        this.attributes = attributes == null ? new KeyAttributesMap() : attributes;
+    }
+
+    /** The parameters of the cipher, or null. */
+    public AlgorithmParameterSpec getParameters() {
+        return parameters;
+    }
+
+    /** The attributes of the unwrapped key. */
+    public KeyAttributesMap getKeyAttributesMap() {
+        return attributes;
+    }
+}

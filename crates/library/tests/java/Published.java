@@ -1,0 +1,51 @@
+import com.amazonaws.cloudhsm.jce.jni.exception.FailedLoginException;
+import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
+import com.amazonaws.cloudhsm.jce.jni.exception.KeyUsageException;
+import com.amazonaws.cloudhsm.jce.jni.exception.ProviderException;
+import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
+import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMapBuilder;
+import java.security.KeyPairGenerator;
+import java.security.KeyStore;
+import java.security.Provider;
+import java.security.Signature;
+
+/** What people have published of AWS's provider. With an argument, it has no address. */
+public class Published extends Checks {
+    @SuppressWarnings("deprecation")
+    public static void main(String[] arguments) throws Exception {
+        if (arguments.length > 0) {
+            refuse(InternalException.class,
+                    "Unexpected error with the Provider: "
+                            + "Config key hostname has invalid value %%HSM_IP_ADDRESS%%",
+                    CloudHsmProvider::new);
+            System.out.println("done");
+            return;
+        }
+        Provider provider = new CloudHsmProvider();
+        require(provider.getVersion() == 5018001.0, provider.getVersion());
+        KeyStore store = KeyStore.getInstance("CloudHSM", provider);
+        store.load(null, null);
+        refuse(ProviderException.class, "The underlying Provider connection was lost",
+                () -> store.getKey("any", null));
+
+        System.setProperty("HSM_USER", "alice");
+        System.setProperty("HSM_PASSWORD", "wrong-password");
+        refuse(FailedLoginException.class, "Incorrect credentials are passed for this operation",
+                CloudHsmProvider::new);
+
+        System.setProperty("HSM_PASSWORD", "example_pwd");
+        KeyPairGenerator pairs = KeyPairGenerator.getInstance("EC", new CloudHsmProvider());
+        pairs.initialize(new KeyPairAttributesMapBuilder()
+                                 .withPublic(KeyAttribute.EC_PARAMS, EcParams.EC_CURVE_PRIME256)
+                                 .withPrivate(KeyAttribute.SIGN, false)
+                                 .build());
+        Signature signature = Signature.getInstance("SHA256withECDSA", provider);
+        Exception forbidden = refuse(KeyUsageException.class,
+                "An attempt has been made to use a key for a cryptographic purpose",
+                () -> signature.initSign(pairs.generateKeyPair().getPrivate()));
+        require(forbidden.getCause().getMessage().equals("SIGN of the key is false"), forbidden);
+        System.out.println("done");
+    }
+}
