@@ -186,8 +186,8 @@ mod tests {
                         u32::try_from(*code).ok().and_then(cryptoki::code_name) == Some(name)
                     };
                     // Reading an attribute names it.
-                    let is_known =
-                        ADVICE.iter().any(has_name) || name.starts_with("CKR_ATTRIBUTE_TYPE");
+                    let is_known = ADVICE.iter().any(has_name)
+                        || matches!(name, "CKR_ATTRIBUTE_TYPE_INVALID" | "CKR_ATTRIBUTE_SENSITIVE");
                     assert!(is_known, "{name} in {}", path.display());
                     count += 1;
                 }
