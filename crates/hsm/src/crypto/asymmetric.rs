@@ -11,10 +11,8 @@ use zeroize::Zeroizing;
 
 use super::curve::{self, Curve, ED25519};
 use super::engine::Engine;
+use super::rsa::RSA;
 use super::{Error, aws_lc_ec, dsa, ec_key, numbers, rsa};
-
-/// rsaEncryption, RFC 8017 appendix A.1.
-pub(super) const RSA: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.2.840.113549.1.1.1");
 
 /// id-dsa, RFC 3279 section 2.3.2.
 pub(super) const DSA: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.2.840.10040.4.1");

@@ -5,6 +5,7 @@ use aws_lc_rs::encoding::{AsDer, Pkcs8V1Der};
 use aws_lc_rs::rsa::KeySize;
 use aws_lc_rs::signature::RsaKeyPair;
 use crypto_primes::{Flavor, is_prime};
+use der::asn1::ObjectIdentifier;
 use der::{AnyRef, Decode, Reader};
 use pkcs8::{DecodePrivateKey, EncodePrivateKey, PrivateKeyInfoRef};
 use rand_core::CryptoRng;
@@ -16,6 +17,9 @@ use spki::{DecodePublicKey, EncodePublicKey, SubjectPublicKeyInfoRef};
 use zeroize::Zeroizing;
 
 use super::{Error, numbers};
+
+/// rsaEncryption, RFC 8017 appendix A.1.
+pub(super) const RSA: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.2.840.113549.1.1.1");
 
 /// The maximum length of a modulus in bits.
 pub const MAX_MODULUS_BITS: usize = 4096;
@@ -127,7 +131,7 @@ pub(crate) fn secret_numbers(private_key: &[u8]) -> Result<[numbers::Number; 6],
 pub(super) fn verifying_key(public_key: &[u8]) -> Result<PublicKey, Error> {
     let weak = || {
         let info = SubjectPublicKeyInfoRef::from_der(public_key).ok()?;
-        info.algorithm.assert_algorithm_oid(super::asymmetric::RSA).ok()?;
+        info.algorithm.assert_algorithm_oid(RSA).ok()?;
         let [modulus, exponent] = numbers::read(info.subject_public_key.as_bytes()?).ok()?;
         let number = BoxedUint::from_be_slice_vartime;
         let lengths = MIN_WEAK_MODULUS_BITS..=PublicKey::MIN_SIZE;

@@ -11,13 +11,10 @@ use crate::cluster::{Cluster, StartError};
 use crate::crypto::seal::{KEY_LENGTH, SealingKey};
 use crate::operations::search::find_key::FindKey;
 use crate::session::logged::Logged;
-use crate::session::login::{Login, cluster_key};
+use crate::session::login::{GUEST, Login, cluster_key};
 use crate::session::{Session, keys};
 use crate::store::{Store, UserRow};
-use crate::types::{Answer, Attribute, Handle, OpenKey, Outcome, UserId, UserType};
-
-/// The number of the user who owns such keys. No cluster has that many users.
-pub(super) const GUEST: UserId = UserId::MAX;
+use crate::types::{Answer, Attribute, Handle, OpenKey, Outcome, UserType};
 
 /// The serial number before that of the first such key. No cluster has that many keys, so the keys
 /// can keep their handles when a user takes them over.

@@ -16,6 +16,9 @@ use crate::types::{
     SessionId, UserId, UserType,
 };
 
+/// The number of the user who owns the session keys that need no login. No cluster has that many users.
+pub(super) const GUEST: UserId = UserId::MAX;
+
 pub(crate) struct Login {
     pub user: UserId,
     /// The first officer's type changes with the first new password.

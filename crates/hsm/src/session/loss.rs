@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use crate::session::Session;
-use crate::session::guest::GUEST;
+use crate::session::login::GUEST;
 
 /// The number of times that a client has lost its sessions.
 #[derive(Clone, Default)]
