@@ -126,6 +126,11 @@ fn both_wrong_values_are_named_with_the_right_ones() {
             ["-u 98: there", "-u 99: there"],
         ),
         (
+            "key_mgmt_util",
+            "genECCKeyPair -i 2 -l x -u 99 -m_value 5",
+            ["-u 99: there", "at most 2"],
+        ),
+        (
             "cloudhsm_mgmt_util",
             "loginHSM CU alice example_pwd\nshareKey 98 99 1\ny\nA",
             ["98: there is no such key", "99: there is no such user"],

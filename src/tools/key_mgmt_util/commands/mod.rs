@@ -179,7 +179,8 @@ pub fn run(session: &mut Session, console: &mut dyn Console, words: &[Word]) -> 
     }
 }
 
-/// Names the keys and users of a failed command that don't exist, unless its `code` says it all.
+/// Names the keys and users that a failed command needs and that don't exist, unless its `code` says it
+/// all.
 fn unknown_values(session: &mut Session, arguments: &Arguments, code: ReturnCode) -> Vec<String> {
     let mut unknown = Vec::new();
     let is_clear = code == ReturnCode::INVALID_HANDLE && arguments.all::<Handle>().count() == 1;
@@ -196,6 +197,13 @@ fn unknown_values(session: &mut Session, arguments: &Arguments, code: ReturnCode
             unknown
                 .push(format!("{flag} {user}: there is no such user; listUsers shows the numbers"));
         }
+    }
+    let users = arguments.get(&new_key_flags::USERS).map_or(0, |users| users.len()) + 1;
+    let m_value = arguments.get(&new_key_flags::M_VALUE).unwrap_or(0);
+    if usize::from(m_value) > users && code != ReturnCode::M_VALUE_TOO_LARGE {
+        unknown.push(format!(
+            "-m_value {m_value}: must be at most {users}, the owner and those of -u"
+        ));
     }
     unknown
 }
