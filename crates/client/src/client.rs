@@ -90,8 +90,12 @@ impl Client {
         let certificate = configured.options.certificate.read().map_err(Error::Closed)?;
         let first = opened.cluster.session()?;
         if !first.admits(certificate.as_ref()).into_result()? {
+            let cause = match certificate {
+                Some(_) => "none of their trust anchors has signed the client's certificate",
+                None => "the client has no certificate",
+            };
             return Err(Error::Unadmitted(format!(
-                "the HSMs demand mutual TLS: name a certificate with {configure} \
+                "the HSMs demand mutual TLS, and {cause}: name one with {configure} \
                  --client-cert-hsm-tls-file and --client-key-hsm-tls-file"
             )));
         }

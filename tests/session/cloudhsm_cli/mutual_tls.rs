@@ -129,7 +129,10 @@ fn once_mutual_tls_is_enforced_clients_need_a_certificate() {
     assert_eq!(cluster.fail(Some(OWNER), "key list"), "HSM is disconnected");
     for line in ["key list", "interactive"] {
         let cause = cluster.run(Some(OWNER), line).stderr();
-        assert!(cause.contains("demand mutual TLS") && cause.contains("configure-cli"), "{cause}");
+        assert!(
+            cause.contains("none of their trust anchors") && cause.contains("configure-cli"),
+            "{cause}"
+        );
     }
     scratch.write("client.key", keys::file("bob.pem"));
     assert!(cluster.fail(Some(OWNER), "key list").contains("the client's certificate"));
