@@ -39,6 +39,7 @@ mod slot;
 mod slots;
 mod stored_objects;
 mod template;
+mod template_attribute;
 mod token;
 mod vendor;
 mod wrapping;

@@ -13,7 +13,7 @@ use hsm::{KeyMaterial, KeyTemplate};
 use super::extra_attributes;
 use super::kinds::Kind;
 use super::refusal::Outcome;
-use super::template::{self, TemplateAttribute};
+use super::template_attribute::{TemplateAttribute, find};
 
 /// The curve's name as a DER PrintableString, which programs may give for its object identifier.
 const NAME: &[u8] = b"\x13\x0cedwards25519";
@@ -29,7 +29,7 @@ pub fn has_standard_form(key: &Key) -> bool {
 /// Gives a new key the standard's form, with the curve's name as the template has it.
 pub fn give_standard_form(key: &mut KeyTemplate, given: &[TemplateAttribute<'_>]) -> Outcome<()> {
     let identifier = curve_name(&ED25519);
-    let name = match template::find(given, CKA_EC_PARAMS) {
+    let name = match find(given, CKA_EC_PARAMS) {
         Some(name) if name.value == NAME || name.value == identifier => name.value,
         Some(name) => return Err(name.invalid("Ed25519: there is no other Edwards curve")),
         None => &identifier,
@@ -46,7 +46,7 @@ pub fn key_from(
     given: &[TemplateAttribute<'_>],
 ) -> Outcome<KeyMaterial> {
     let attribute = if kind == Kind::EdPublic { CKA_EC_POINT } else { CKA_VALUE };
-    let given = template::find(given, attribute).ok_or(CKR_TEMPLATE_INCOMPLETE)?;
+    let given = find(given, attribute).ok_or(CKR_TEMPLATE_INCOMPLETE)?;
     let value = match given.value {
         value if value.len() == LENGTH => value,
         [0x04, 0x20, point @ ..] if point.len() == LENGTH && kind == Kind::EdPublic => point,

@@ -7,7 +7,7 @@ use hsm::key::Key;
 
 use super::attribute_tables;
 use super::refusal::{Outcome, Refusal};
-use super::template::TemplateAttribute;
+use super::template_attribute::TemplateAttribute;
 
 /// The attributes that a template can have.
 pub const ALL: [CK_ATTRIBUTE_TYPE; 9] = [

@@ -1,7 +1,7 @@
 //! Keys with `CKA_ALWAYS_AUTHENTICATE`: the user gives the PIN again for each signature and each
 //! decryption.
 
-use client::{lock, request};
+use client::request;
 use cryptoki_sys::*;
 use hsm::attribute::Attribute;
 use hsm::fault::{Operation, RequestInfo};
@@ -12,7 +12,6 @@ use super::call::Call;
 use super::extra_attributes;
 use super::refusal::{Outcome, Refusal};
 use super::rules::Rules;
-use super::slot::Slot;
 use super::token::Token;
 
 /// Whether an operation still waits for the PIN.
@@ -36,14 +35,12 @@ impl SecondLogin {
 }
 
 /// Takes the PIN for the operations of a session.
-pub fn log_in(slot: &Slot, call: Call<'_>, pin: &[u8]) -> Outcome<()> {
-    let (_, session) = slot.call(call.function, call.session)?;
-    let _login = slot.keep_login();
-    let mut session = lock(&session);
-    let session = session.as_mut().ok_or(CKR_SESSION_HANDLE_INVALID)?;
-    let signing = session.signing.as_mut().map(|it| &mut it.second_login);
-    let decrypting = session.decrypting.as_mut().map(|it| &mut it.second_login);
-    let waiting: Vec<_> = signing.into_iter().chain(decrypting).filter(|it| it.is_due).collect();
+pub fn log_in<'a>(
+    call: Call<'_>,
+    operations: impl Iterator<Item = &'a mut SecondLogin>,
+    pin: &[u8],
+) -> Outcome<()> {
+    let waiting: Vec<_> = operations.filter(|it| it.is_due).collect();
     if waiting.is_empty() {
         let reason = "no operation waits for the PIN: use CKU_CONTEXT_SPECIFIC only after an \
                       operation has begun with a key that has CKA_ALWAYS_AUTHENTICATE";

@@ -12,6 +12,7 @@ use hsm::user::LoginType;
 
 use super::call::Call;
 use super::refusal::{Outcome, Refusal};
+use super::second_login;
 use super::sessions::{self, Session};
 use super::token::Token;
 
@@ -270,6 +271,9 @@ impl Slot {
         let login = match user_type {
             CKU_USER => LoginType::CryptoUser,
             CKU_SO if self.token.rules.has_officers => LoginType::CryptoOfficer,
+            CKU_CONTEXT_SPECIFIC if self.token.rules.is_standard => {
+                return self.log_in_again(call, pin);
+            }
             CKU_CONTEXT_SPECIFIC => return Err(CKR_OPERATION_NOT_INITIALIZED.into()),
             _ => {
                 let reason = "only crypto users use this library: log in as CKU_USER";
@@ -288,6 +292,17 @@ impl Slot {
         self.token
             .log_in(call.function, login, name, password)
             .map_err(|refusal| self.for_pin(refusal))
+    }
+
+    /// Takes the PIN for the operations of a session that wait for it.
+    fn log_in_again(&self, call: Call<'_>, pin: &[u8]) -> Outcome<()> {
+        let (_, session) = self.call(call.function, call.session)?;
+        let _login = self.keep_login();
+        let mut session = lock(&session);
+        let session = session.as_mut().ok_or(CKR_SESSION_HANDLE_INVALID)?;
+        let signing = session.signing.as_mut().map(|it| &mut it.second_login);
+        let decrypting = session.decrypting.as_mut().map(|it| &mut it.second_login);
+        second_login::log_in(call, signing.into_iter().chain(decrypting), pin)
     }
 
     /// Checks that such a user can log in now.

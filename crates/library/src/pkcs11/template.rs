@@ -12,18 +12,8 @@ use super::kinds::Kind;
 use super::log::FACE;
 use super::refusal::{Outcome, Refusal};
 use super::rules::Rules;
+pub use super::template_attribute::{TemplateAttribute, boolean, find};
 use super::{edwards, extra_attributes};
-
-/// An attribute as the program gives it.
-#[derive(Clone)]
-pub struct TemplateAttribute<'a> {
-    /// Its number.
-    pub attribute: CK_ATTRIBUTE_TYPE,
-    /// Its value, unless that is a template.
-    pub value: &'a [u8],
-    /// The attributes of a value that is a template.
-    pub inner: Vec<TemplateAttribute<'a>>,
-}
 
 /// The boolean attributes of keys, with their names in the cluster.
 pub const BOOLEANS: [(CK_ATTRIBUTE_TYPE, Attribute); 16] = [
@@ -49,31 +39,6 @@ pub const BOOLEANS: [(CK_ATTRIBUTE_TYPE, Attribute); 16] = [
 const HISTORY: usize = 13;
 
 impl TemplateAttribute<'_> {
-    /// A boolean attribute with its value.
-    pub fn of((attribute, value): (CK_ATTRIBUTE_TYPE, bool)) -> Self {
-        Self { attribute, value: boolean(value), inner: Vec::new() }
-    }
-
-    /// The refusal of this value.
-    pub fn invalid(&self, expected: &str) -> Refusal {
-        let name = attribute_tables::name(self.attribute);
-        Refusal::new(CKR_ATTRIBUTE_VALUE_INVALID, format!("{name} must be {expected}"))
-    }
-
-    /// The value as a boolean.
-    pub fn boolean(&self) -> Outcome<bool> {
-        match self.value {
-            [value] => Ok(*value != CK_FALSE),
-            _ => Err(self.invalid("a CK_BBOOL")),
-        }
-    }
-
-    /// The value as a text. PostgreSQL can't store a NUL.
-    pub fn text(&self) -> Outcome<&str> {
-        let text = std::str::from_utf8(self.value).ok().filter(|text| !text.contains('\0'));
-        text.ok_or_else(|| self.invalid("UTF-8 without NUL: in C, use strlen instead of sizeof"))
-    }
-
     /// Whether a key has this value anyhow if its kind lacks the attribute: it can't be used in that
     /// way, and a public key can always leave the HSM.
     fn is_implied(&self) -> bool {
@@ -81,33 +46,6 @@ impl TemplateAttribute<'_> {
             || matches!(self.attribute, CKA_SIGN_RECOVER | CKA_VERIFY_RECOVER);
         is_use && self.boolean().ok() == Some(self.attribute == CKA_EXTRACTABLE)
     }
-
-    /// Whether another attribute has the same value.
-    fn agrees_with(&self, other: &Self) -> bool {
-        let mut inner = self.inner.iter().zip(&other.inner);
-        self.value == other.value
-            && self.inner.len() == other.inner.len()
-            && inner.all(|(one, other)| one.attribute == other.attribute && one.agrees_with(other))
-    }
-
-    /// The value as a number.
-    pub fn number(&self) -> Outcome<CK_ULONG> {
-        let bytes = self.value.try_into().map_err(|_| self.invalid("a CK_ULONG"))?;
-        Ok(CK_ULONG::from_ne_bytes(bytes))
-    }
-}
-
-/// The value of an attribute in a template.
-pub fn find<'g, 'a>(
-    template: &'g [TemplateAttribute<'a>],
-    attribute: CK_ATTRIBUTE_TYPE,
-) -> Option<&'g TemplateAttribute<'a>> {
-    template.iter().find(|given| given.attribute == attribute)
-}
-
-/// A boolean as the value of an attribute.
-pub fn boolean(value: bool) -> &'static [u8] {
-    if value { &[CK_TRUE] } else { &[CK_FALSE] }
 }
 
 /// The template of a new key of this kind.

@@ -17,7 +17,7 @@ use crate::pkcs11::encryption::{self, Data as Bytes, Encryption};
 use crate::pkcs11::refusal::Refusal;
 use crate::pkcs11::sessions::LIMIT;
 use crate::pkcs11::signing::Signing;
-use crate::pkcs11::{attributes, deriving, new_keys, search, second_login, wrapping};
+use crate::pkcs11::{attributes, deriving, new_keys, search, wrapping};
 
 /// A text of a fixed length, filled with blanks.
 fn padded<const N: usize>(text: &str) -> [u8; N] {
@@ -252,9 +252,6 @@ functions! {
             }
             // SAFETY: the caller's PIN.
             let pin = unsafe { Pin::read(pin, length) }?;
-            if user == CKU_CONTEXT_SPECIFIC && slot.token.rules.is_standard {
-                return second_login::log_in(slot, call, pin);
-            }
             slot.log_in(call, user, pin)
         }
         C_InitPIN(slot, call; pin[length]: NewPin) {

@@ -1,0 +1,71 @@
+//! One attribute of a template, and its value as a boolean, a number or a text.
+
+use cryptoki_sys::*;
+
+use super::attribute_tables;
+use super::refusal::{Outcome, Refusal};
+
+/// An attribute as the program gives it.
+#[derive(Clone)]
+pub struct TemplateAttribute<'a> {
+    /// Its number.
+    pub attribute: CK_ATTRIBUTE_TYPE,
+    /// Its value, unless that is a template.
+    pub value: &'a [u8],
+    /// The attributes of a value that is a template.
+    pub inner: Vec<TemplateAttribute<'a>>,
+}
+
+impl TemplateAttribute<'_> {
+    /// A boolean attribute with its value.
+    pub fn of((attribute, value): (CK_ATTRIBUTE_TYPE, bool)) -> Self {
+        Self { attribute, value: boolean(value), inner: Vec::new() }
+    }
+
+    /// The refusal of this value.
+    pub fn invalid(&self, expected: &str) -> Refusal {
+        let name = attribute_tables::name(self.attribute);
+        Refusal::new(CKR_ATTRIBUTE_VALUE_INVALID, format!("{name} must be {expected}"))
+    }
+
+    /// The value as a boolean.
+    pub fn boolean(&self) -> Outcome<bool> {
+        match self.value {
+            [value] => Ok(*value != CK_FALSE),
+            _ => Err(self.invalid("a CK_BBOOL")),
+        }
+    }
+
+    /// The value as a text. PostgreSQL can't store a NUL.
+    pub fn text(&self) -> Outcome<&str> {
+        let text = std::str::from_utf8(self.value).ok().filter(|text| !text.contains('\0'));
+        text.ok_or_else(|| self.invalid("UTF-8 without NUL: in C, use strlen instead of sizeof"))
+    }
+
+    /// Whether another attribute has the same value.
+    pub fn agrees_with(&self, other: &Self) -> bool {
+        let mut inner = self.inner.iter().zip(&other.inner);
+        self.value == other.value
+            && self.inner.len() == other.inner.len()
+            && inner.all(|(one, other)| one.attribute == other.attribute && one.agrees_with(other))
+    }
+
+    /// The value as a number.
+    pub fn number(&self) -> Outcome<CK_ULONG> {
+        let bytes = self.value.try_into().map_err(|_| self.invalid("a CK_ULONG"))?;
+        Ok(CK_ULONG::from_ne_bytes(bytes))
+    }
+}
+
+/// The value of an attribute in a template.
+pub fn find<'g, 'a>(
+    template: &'g [TemplateAttribute<'a>],
+    attribute: CK_ATTRIBUTE_TYPE,
+) -> Option<&'g TemplateAttribute<'a>> {
+    template.iter().find(|given| given.attribute == attribute)
+}
+
+/// A boolean as the value of an attribute.
+pub fn boolean(value: bool) -> &'static [u8] {
+    if value { &[CK_TRUE] } else { &[CK_FALSE] }
+}
