@@ -150,6 +150,20 @@ impl Client {
         Ok(session)
     }
 
+    /// Checks the password of a crypto user, and returns a new session of theirs. The client's
+    /// login stays as it is.
+    pub fn check_password(
+        &self,
+        command: &str,
+        name: &str,
+        password: &str,
+    ) -> Result<Session, Error> {
+        let mut session = self.new_session()?;
+        let mut request = session.begin(login_of(command, name));
+        request.log_in(LoginType::CryptoUser, name, password).into_result()?;
+        Ok(session)
+    }
+
     /// The session that logs in, for a face with one thread.
     pub fn session(&mut self) -> &mut Session {
         self.first.get_mut().unwrap_or_else(PoisonError::into_inner)
@@ -277,6 +291,20 @@ pub struct Login<'a> {
 }
 
 impl Login<'_> {
+    /// Logs a user in. `command` is the name of the request in fault lines.
+    pub fn log_in(
+        &mut self,
+        command: &str,
+        role: LoginType,
+        name: &str,
+        password: &str,
+    ) -> Result<(), Status> {
+        let answer = self.begin(login_of(command, name)).log_in(role, name, password);
+        // The user is logged in even if only the answer was lost.
+        self.renew();
+        answer.into_result()
+    }
+
     /// Ends the use of connections with the former login. Call it after each change of the login.
     pub fn renew(&self) {
         let former = {
@@ -317,6 +345,11 @@ pub fn change<T, E: From<Error>>(
 #[must_use]
 pub fn request(command: &str, operation: Operation) -> RequestInfo<'_> {
     RequestInfo { command, operation, user: None }
+}
+
+/// The request that logs a user in.
+fn login_of<'a>(command: &'a str, name: &'a str) -> RequestInfo<'a> {
+    RequestInfo { command, operation: Operation::Login, user: Some(name) }
 }
 
 #[cfg(test)]

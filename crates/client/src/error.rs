@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use hsm::return_code::ReturnCode;
 use hsm::{Reason, StartError, Status, crypto, store};
 
 /// Why a request failed.
@@ -54,6 +55,18 @@ impl std::error::Error for Error {}
 pub fn against_fips_mode(status: &Status) -> Option<String> {
     let reason = status.reason().filter(|reason| matches!(reason, Reason::FipsMode(_)))?;
     Some(format!("{reason}; fips_mode = false in a cluster file turns it off"))
+}
+
+/// The reason of a refusal for the log of a library, with what to do.
+#[must_use]
+pub fn explain(status: &Status) -> String {
+    match against_fips_mode(status) {
+        Some(reason) => reason,
+        None if status.code == ReturnCode::USER_LOCKED => {
+            format!("{status}; an admin unlocks it with cloudhsm-cli user change-password")
+        }
+        None => status.to_string(),
+    }
 }
 
 impl From<Status> for Error {

@@ -21,7 +21,7 @@ mod visible;
 
 pub use client::{Client, Login, change, request};
 pub use configured::{Configured, Face, in_file};
-pub use error::{Error, against_fips_mode};
+pub use error::{Error, against_fips_mode, explain};
 pub use keys::{bare, bare_point, curve_name, curve_of};
 pub use log::Log;
 pub use process::{PerProcess, call, lock, share, take};

@@ -22,7 +22,7 @@ use cryptoki_sys::*;
 use hsm::crypto::cipher::{CipherScheme, Direction};
 use hsm::crypto::signed_hash::HashScheme;
 use hsm::crypto::wrap::Hash;
-use hsm::fault::{Operation, RequestInfo};
+use hsm::fault::Operation;
 use hsm::key::{Class, Key, KeyType};
 use hsm::names::Handle;
 use hsm::return_code::ReturnCode;
@@ -166,9 +166,8 @@ fn log_in() -> Outcome<Arc<Client>> {
         Refusal::new(CKR_PIN_INCORRECT, format!("{variable} must be user:password"))
     })?;
     let client = Client::open(&cluster()?, &loaded().face.configure())?;
-    let info = RequestInfo { user: Some(name), ..request("C_Login", Operation::Login) };
-    let answer = client.login().begin(info).log_in(LoginType::CryptoUser, name, password);
-    if let Err(status) = answer.into_result() {
+    let answer = client.login().log_in("C_Login", LoginType::CryptoUser, name, password);
+    if let Err(status) = answer {
         let advice = match status.code {
             ReturnCode::LOGIN_FAILURE => format!(
                 ": correct {variable}, and start the program again. Each process of a web server tries it, \

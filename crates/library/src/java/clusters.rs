@@ -8,11 +8,12 @@ pub use client::request;
 use client::{Client, Configured, Face, Log, PerProcess, in_file, lock};
 use cluster_setup::client_file::{ClientFile, Level};
 use cluster_setup::{Library, Options};
-use hsm::fault::{Operation, RequestInfo};
+use hsm::fault::Operation;
 use hsm::return_code::ReturnCode;
 use hsm::store::{self, Store};
 use hsm::user::LoginType;
 use hsm::{ClientSdk, StartError};
+use zeroize::Zeroizing;
 
 use super::refusal::{Kind, Outcome, Refusal};
 use super::wire::{Input, Output};
@@ -32,6 +33,15 @@ pub struct Open {
     /// The number of this opening. Keys remember it, because a cluster that is made anew gives
     /// their handles to other keys.
     pub age: u32,
+    implicit: Mutex<Option<Implicit>>,
+}
+
+/// The user whom client 5 has logged in by itself. It does so again after a lost session.
+struct Implicit {
+    name: String,
+    password: Zeroizing<String>,
+    /// The number of lost sessions before the last login.
+    losses: u64,
 }
 
 /// The open clusters, by the numbers that requests have.
@@ -47,6 +57,9 @@ static CLUSTERS: PerProcess<Mutex<Clusters>> = PerProcess::new();
 /// The sessions of the provider. Each operation needs one.
 const SESSIONS: usize = 1000;
 
+/// The name of logins and logouts in fault lines.
+const LOGIN: &str = "AuthProvider";
+
 /// The most random bytes of a request.
 const MAX_RANDOM: usize = 1 << 20;
 
@@ -58,6 +71,7 @@ pub fn client(input: &mut Input<'_>) -> Outcome<Arc<Open>> {
     if age != 0 && age != open.age {
         return Err(Refusal::other("the key is in a cluster that was deleted"));
     }
+    open.restore_login()?;
     Ok(open)
 }
 
@@ -136,11 +150,31 @@ impl Clusters {
         client.max_calls = SESSIONS;
         self.count += 1;
         let file = database(&configured);
-        Ok(Arc::new(Open { client, configured, is_default, file, age: self.count }))
+        let (age, implicit) = (self.count, Mutex::default());
+        Ok(Arc::new(Open { client, configured, is_default, file, age, implicit }))
     }
 }
 
 impl Open {
+    /// Repeats an implicit login that a fault has ended.
+    fn restore_login(&self) -> Outcome<()> {
+        let mut implicit = lock(&self.implicit);
+        let Some(user) = implicit.as_mut() else { return Ok(()) };
+        let mut login = self.login();
+        let losses = login.losses();
+        if losses != user.losses && login.user().is_none() {
+            let answer = login.log_in(LOGIN, LoginType::CryptoUser, &user.name, &user.password);
+            if answer.as_ref().is_err_and(|status| status.code == ReturnCode::LOGIN_FAILURE) {
+                // Further tries would lock the user.
+                *implicit = None;
+                return Ok(answer?);
+            }
+            answer?;
+        }
+        user.losses = losses;
+        Ok(())
+    }
+
     /// Whether the cluster was deleted, and perhaps made anew. An open file doesn't show that.
     fn is_deleted(&self) -> bool {
         match self.file {
@@ -250,24 +284,25 @@ pub fn log_in(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
     let (number, _age) = (input.number()?, input.number()?);
     let (by_itself, name, password) = (input.flag()?, input.text()?, input.text()?);
     let client = current(number)?;
-    let info = RequestInfo { user: Some(name), ..request("AuthProvider", Operation::Login) };
+    let mut implicit = lock(&client.implicit);
     let mut login = client.login();
     // The user may have been deleted, and another one may have the name now.
     let is_valid = matches!(login.begin_without_fault().login_status().value, Some(Some(_)));
     let is_same = login.user().is_some_and(|(_, user)| user.eq_ignore_ascii_case(name));
     if by_itself && is_valid && is_same {
-        drop(login);
+        drop((implicit, login));
         // The password must be right all the same. The other providers keep their session keys.
-        let mut trial = client.new_session()?;
-        return Ok(trial
-            .begin(info)
-            .log_in(LoginType::CryptoUser, name, password)
-            .into_result()?);
+        return Ok(client.check_password(LOGIN, name, password).map(drop)?);
     }
-    let answer = login.begin(info).log_in(LoginType::CryptoUser, name, password);
-    // The user is logged in even if only the answer was lost.
-    login.renew();
-    answer.into_result().map_err(|status| match status.code {
+    let answer = login.log_in(LOGIN, LoginType::CryptoUser, name, password);
+    if answer.is_ok() {
+        *implicit = (by_itself && client.sdk() == ClientSdk::Five).then(|| Implicit {
+            name: name.to_owned(),
+            password: Zeroizing::new(password.to_owned()),
+            losses: login.losses(),
+        });
+    }
+    answer.map_err(|status| match status.code {
         ReturnCode::ALREADY_LOGGED_IN => {
             let reason =
                 "a user is logged in already: by an earlier login, or because HSM_USER and HSM_PASSWORD \
@@ -295,8 +330,9 @@ fn current(number: u32) -> Outcome<Arc<Open>> {
 /// Logs the user out.
 pub fn log_out(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
     let client = client(input)?;
+    *lock(&client.implicit) = None;
     let mut login = client.login();
-    let answer = login.begin(request("AuthProvider", Operation::Logout)).log_out();
+    let answer = login.begin(request(LOGIN, Operation::Logout)).log_out();
     login.renew();
     answer.into_result().map_err(|status| match status.code {
         ReturnCode::NOT_LOGGED_IN => Refusal::other("no user is logged in").with_code(status.code),

@@ -2,7 +2,7 @@
 
 use client::Error;
 use hsm::return_code::ReturnCode;
-use hsm::{ClientSdk, Status};
+use hsm::{ClientSdk, Reason, Status};
 
 /// The kinds, with the numbers that the Java class `Request` knows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -103,6 +103,12 @@ const KINDS: [(ReturnCode, Kind); 10] = [
 
 impl From<Status> for Refusal {
     fn from(status: Status) -> Self {
+        // Both clients notice only that their connection has broken.
+        if status.code == ReturnCode::INVALID_SESSION
+            && status.reason() == Some(Reason::SessionLost)
+        {
+            return Status::local(ReturnCode::DAEMON_UNREACHABLE).into();
+        }
         let known = KINDS.iter().find(|(code, _)| *code == status.code);
         let kind = known.map_or(Kind::Other, |(_, kind)| *kind);
         // Programs and people look for these texts.
@@ -121,15 +127,7 @@ impl From<Status> for Refusal {
         if !known.is_empty() {
             return Self::new(kind, known).with_code(status.code);
         }
-        let advice = match status.code {
-            ReturnCode::USER_LOCKED => {
-                "; an admin unlocks it with cloudhsm-cli user change-password"
-            }
-            _ => "",
-        };
-        let reason = client::against_fips_mode(&status);
-        let reason = reason.unwrap_or_else(|| format!("{status}{advice}"));
-        Self::new(kind, reason).with_code(status.code)
+        Self::new(kind, client::explain(&status)).with_code(status.code)
     }
 }
 

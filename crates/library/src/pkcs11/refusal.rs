@@ -143,15 +143,7 @@ impl From<Status> for Refusal {
             _ => None,
         };
         let known = CODES.iter().find(|(code, _)| *code == status.code).map(|(_, code)| *code);
-        let advice = match status.code {
-            ReturnCode::USER_LOCKED => {
-                "; an admin unlocks it with cloudhsm-cli user change-password"
-            }
-            _ => "",
-        };
-        let reason = client::against_fips_mode(&status);
-        let reason = reason.unwrap_or_else(|| format!("{status}{advice}"));
-        Self::new(code.or(known).unwrap_or(CKR_FUNCTION_FAILED), reason)
+        Self::new(code.or(known).unwrap_or(CKR_FUNCTION_FAILED), client::explain(&status))
     }
 }
 

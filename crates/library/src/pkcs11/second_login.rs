@@ -1,12 +1,9 @@
 //! Keys with `CKA_ALWAYS_AUTHENTICATE`: the user gives the PIN again for each signature and each
 //! decryption.
 
-use client::request;
 use cryptoki_sys::*;
 use hsm::attribute::Attribute;
-use hsm::fault::{Operation, RequestInfo};
 use hsm::key::Key;
-use hsm::user::LoginType;
 
 use super::call::Call;
 use super::extra_attributes;
@@ -59,8 +56,6 @@ fn check_pin(token: &Token, function: &'static str, pin: &[u8]) -> Outcome<()> {
     let parts = std::str::from_utf8(pin).ok().and_then(client::name_and_password).filter(is_user);
     let reason = "the PIN must be user:password, of the user who is logged in";
     let (name, password) = parts.ok_or_else(|| Refusal::new(CKR_PIN_INCORRECT, reason))?;
-    let mut session = token.client.new_session()?;
-    let request = RequestInfo { user: Some(name), ..request(function, Operation::Login) };
-    session.begin(request).log_in(LoginType::CryptoUser, name, password).into_result()?;
+    let mut session = token.client.check_password(function, name, password)?;
     Ok(session.begin_without_fault().log_out().into_result()?)
 }

@@ -6,7 +6,7 @@ use client::{Client, Configured, lock, request};
 use cluster_setup::{Clients, Options};
 use cryptoki_sys::*;
 use hsm::crypto::wrap::Mechanism;
-use hsm::fault::{Operation, RequestInfo};
+use hsm::fault::Operation;
 use hsm::return_code::ReturnCode;
 use hsm::user::{LoginType, UserType};
 use hsm::{FindKey, Session};
@@ -124,16 +124,11 @@ impl Token {
     ) -> Outcome<()> {
         let mut guests = self.guests();
         let mut login = self.client.login();
-        let request = RequestInfo { user: Some(name), ..request(function, Operation::Login) };
-        let answer = login.begin(request).log_in(role, name, password);
-        // The user is logged in even if only the answer was lost.
-        if login.user().is_some() {
-            login.renew();
-            if let Some(guests) = &mut guests {
-                take_public_keys(&mut login, guests)?;
-            }
+        let answer = login.log_in(function, role, name, password);
+        if let Some(guests) = &mut guests {
+            take_public_keys(&mut login, guests)?;
         }
-        Ok(answer.into_result()?)
+        Ok(answer?)
     }
 
     /// Logs the user out. This ends session keys. Without a function, only a user who was deleted

@@ -179,6 +179,21 @@ fn bouncy_castle_makes_certificates_with_keys_of_the_hsm() {
 
 #[test]
 #[ignore = "needs java"]
+fn a_lost_session_needs_a_new_login_unless_the_provider_logs_in_by_itself() {
+    let home = Home::new();
+    std::fs::write(home.path("faults"), "KeyGenerator: pass\nKeyGenerator: session lost").unwrap();
+    for login in ["implicit", "explicit", "old"] {
+        let mut java = home.java_with(CLIENT_3, "Lost");
+        java.arg(login).env("KMU_FAULTS", home.path("faults"));
+        if login != "implicit" {
+            java.env_remove("HSM_USER");
+        }
+        assert_eq!(succeed(&mut java), "done\n", "{login}");
+    }
+}
+
+#[test]
+#[ignore = "needs java"]
 fn a_program_configures_two_clusters_which_obey_faults() {
     let home = Home::new();
     std::fs::write(
