@@ -270,7 +270,7 @@ fn the_recipes_work() {
 #[ignore = "needs java"]
 fn java_programs_load_the_provider() {
     let page = include_str!("../../docs/java.md");
-    assert_eq!(run_blocks("docs/java.md", page), (11, Vec::new()));
+    assert_eq!(run_blocks("docs/java.md", page), (6, Vec::new()));
 }
 
 /// The cells of the table of commands.
