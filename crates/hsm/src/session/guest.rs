@@ -14,7 +14,7 @@ use crate::session::logged::Logged;
 use crate::session::login::{GUEST, Login, cluster_key};
 use crate::session::{Session, keys};
 use crate::store::{Store, UserRow};
-use crate::types::{Answer, Attribute, Handle, OpenKey, Outcome, UserType};
+use crate::types::{Answer, Attribute, Handle, OpenKey, UserType};
 
 /// The serial number before that of the first such key. No cluster has that many keys, so the keys
 /// can keep their handles when a user takes them over.
@@ -61,27 +61,26 @@ impl Session {
     ///
     /// 0xa0 if nobody is logged in to this session.
     pub fn take_public_keys(&mut self, other: &mut Self) -> Answer<()> {
-        Answer::local(self.try_take(other))
-    }
+        let mut take = || {
+            let request = other.begin_without_fault();
+            let wanted = FindKey { session: Some(true), ..FindKey::default() };
+            let handles = request.find_key(&wanted).value.unwrap_or_default();
+            let mut taken: Vec<OpenKey> =
+                handles.into_iter().filter_map(|handle| request.open_key(handle).ok()).collect();
+            taken.retain(|open| !open.key.booleans.has(Attribute::Private));
+            other.end_session_keys(&taken.iter().map(|open| open.key.handle).collect::<Vec<_>>());
 
-    fn try_take(&mut self, other: &mut Self) -> Outcome<()> {
-        let request = other.begin_without_fault();
-        let wanted = FindKey { session: Some(true), ..FindKey::default() };
-        let handles = request.find_key(&wanted).value.unwrap_or_default();
-        let mut taken: Vec<OpenKey> =
-            handles.into_iter().filter_map(|handle| request.open_key(handle).ok()).collect();
-        taken.retain(|open| !open.key.booleans.has(Attribute::Private));
-        other.end_session_keys(&taken.iter().map(|open| open.key.handle).collect::<Vec<_>>());
-
-        let Self { login, session_keys, random, .. } = self;
-        let owner = login.as_ref().map_or(GUEST, |login| login.user);
-        let cluster_key = cluster_key(login)?;
-        let change = session_keys.change()?;
-        for OpenKey { mut key, material } in taken {
-            key.owner = owner;
-            change.insert_key(&keys::to_row(&key, &material, cluster_key, random)?)?;
-        }
-        Ok(change.commit()?)
+            let Self { login, session_keys, random, .. } = &mut *self;
+            let owner = login.as_ref().map_or(GUEST, |login| login.user);
+            let cluster_key = cluster_key(login)?;
+            let change = session_keys.change()?;
+            for OpenKey { mut key, material } in taken {
+                key.owner = owner;
+                change.insert_key(&keys::to_row(&key, &material, cluster_key, random)?)?;
+            }
+            Ok(change.commit()?)
+        };
+        Answer::local(take())
     }
 }
 

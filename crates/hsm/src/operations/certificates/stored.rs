@@ -173,44 +173,45 @@ impl Admitted<'_> {
     /// 0xa8 if there is no such object, or it isn't the user's.
     #[must_use]
     pub fn find_certificate(&self, handle: Handle) -> Answer<StoredCertificate> {
-        Answer::local(self.try_find_certificate(handle))
-    }
-
-    fn try_find_certificate(&self, handle: Handle) -> Outcome<StoredCertificate> {
-        self.check()?;
-        let place = Place::of(handle);
-        let key = match place {
-            Place::Public => None,
-            Place::Private(_) if self.session.login.is_none() => {
-                return Err(ReturnCode::INVALID_HANDLE.into());
-            }
-            Place::Private(owner) => match self.user() {
-                Ok(user) if user.id == owner => Some(user.cluster_key),
-                Err(refusal) if !refusal.is(ReturnCode::INVALID_USER_TYPE) => return Err(refusal),
-                _ => return Err(ReturnCode::INVALID_HANDLE.into()),
-            },
-        };
-        let start = Handle(place.start());
-        // Programs read each attribute by itself.
-        let memory = self.session.memory()?;
-        let known = memory.as_ref().and_then(|memory| memory.certificates(start));
-        let record = match known {
-            Some(record) => record,
-            None => {
-                let record = place.read(&self.session.state.read(), key)?;
-                let record = Arc::new(record.ok_or(ReturnCode::INVALID_HANDLE)?);
-                if let Some(mut memory) = memory {
-                    memory.set_certificates(start, &record);
+        let find = || {
+            self.check()?;
+            let place = Place::of(handle);
+            let key = match place {
+                Place::Public => None,
+                Place::Private(_) if self.session.login.is_none() => {
+                    return Err(ReturnCode::INVALID_HANDLE.into());
                 }
-                record
-            }
+                Place::Private(owner) => match self.user() {
+                    Ok(user) if user.id == owner => Some(user.cluster_key),
+                    Err(refusal) if !refusal.is(ReturnCode::INVALID_USER_TYPE) => {
+                        return Err(refusal);
+                    }
+                    _ => return Err(ReturnCode::INVALID_HANDLE.into()),
+                },
+            };
+            let start = Handle(place.start());
+            // Programs read each attribute by itself.
+            let memory = self.session.memory()?;
+            let known = memory.as_ref().and_then(|memory| memory.certificates(start));
+            let record = match known {
+                Some(record) => record,
+                None => {
+                    let record = place.read(&self.session.state.read(), key)?;
+                    let record = Arc::new(record.ok_or(ReturnCode::INVALID_HANDLE)?);
+                    if let Some(mut memory) = memory {
+                        memory.set_certificates(start, &record);
+                    }
+                    record
+                }
+            };
+            let mut all = record::attributes(&record).ok_or(ReturnCode::RECORD_DAMAGED)?;
+            all.remove(&LAST);
+            let mut all = all.into_values();
+            let found = all.find(|one| handle_of(one) == Some(handle));
+            let found = decode_one(found.ok_or(ReturnCode::INVALID_HANDLE)?);
+            found.ok_or_else(|| ReturnCode::RECORD_DAMAGED.into())
         };
-        let mut all = record::attributes(&record).ok_or(ReturnCode::RECORD_DAMAGED)?;
-        all.remove(&LAST);
-        let mut all = all.into_values();
-        let found = all.find(|one| handle_of(one) == Some(handle));
-        let found = decode_one(found.ok_or(ReturnCode::INVALID_HANDLE)?);
-        found.ok_or_else(|| ReturnCode::RECORD_DAMAGED.into())
+        Answer::local(find())
     }
 
     /// Stores a certificate.

@@ -110,8 +110,20 @@ impl Admitted<'_> {
         &mut self,
         request: &GeneratePasswordBasedKey,
     ) -> Answer<Handle> {
-        let outcome = self.try_generate_password_based(request);
-        self.answer_created(outcome, request.options.minimum_servers)
+        self.creating(request.options.minimum_servers, |hsm| {
+            hsm.announce_new(Action::Generate, !request.options.session);
+            hsm.check_maker()?;
+            if hsm.fips_mode() {
+                return Err(Reason::fips_mode("keys from passwords").into());
+            }
+            let template = hsm.template(&request.options, Class::Secret, KeyType::Des3);
+            let owner = hsm.check_template(&template)?;
+            let (password, salt) = (request.password.as_bytes(), request.salt.as_bytes());
+            let bytes = pbe::des3_key(password, salt, request.iterations)?;
+            let check_value = symmetric::check_value(Kind::Des3, &bytes)?;
+            let (origin, key_type) = (Origin::Generated, KeyType::Des3);
+            hsm.create_key(new_key::secret(&template, owner, origin, key_type, check_value, bytes))
+        })
     }
 
     pub(crate) fn try_generate_pair(
@@ -192,24 +204,6 @@ impl Admitted<'_> {
         let check_value = symmetric::check_value(kind, &bytes)?;
         let origin = Origin::Generated;
         self.create_key(new_key::secret(template, owner, origin, key_type, check_value, bytes))
-    }
-
-    fn try_generate_password_based(
-        &mut self,
-        request: &GeneratePasswordBasedKey,
-    ) -> Outcome<(Handle, Vec<NodeStatus>)> {
-        self.announce_new(Action::Generate, !request.options.session);
-        self.check_maker()?;
-        if self.fips_mode() {
-            return Err(Reason::fips_mode("keys from passwords").into());
-        }
-        let template = self.template(&request.options, Class::Secret, KeyType::Des3);
-        let owner = self.check_template(&template)?;
-        let (password, salt) = (request.password.as_bytes(), request.salt.as_bytes());
-        let bytes = pbe::des3_key(password, salt, request.iterations)?;
-        let check_value = symmetric::check_value(Kind::Des3, &bytes)?;
-        let (origin, key_type) = (Origin::Generated, KeyType::Des3);
-        self.create_key(new_key::secret(&template, owner, origin, key_type, check_value, bytes))
     }
 
     /// Converts a key type to the kind of a secret key.

@@ -5,7 +5,7 @@ use crate::crypto::seal::{self, SealingKey};
 use crate::session::Admitted;
 use crate::types::event::Action;
 use crate::types::record;
-use crate::types::{Answer, Class, Handle, NodeStatus, Outcome, ReturnCode, Service};
+use crate::types::{Answer, Class, Handle, ReturnCode, Service};
 
 /// The start of a masked object. It is also the context of the seal.
 const FORMAT: &[u8] = b"kmu masked object 1\n";
@@ -40,26 +40,23 @@ impl Admitted<'_> {
     /// 0xbe if the object wasn't masked by this cluster, kmu's code if the key's id is taken.
     pub fn insert_masked_object(&mut self, masked: &[u8], minimum_servers: u8) -> Answer<Handle> {
         self.announce_new(Action::Insert, true);
-        let outcome = self.try_insert(masked);
-        self.answer_created(outcome, minimum_servers)
-    }
-
-    fn try_insert(&mut self, masked: &[u8]) -> Outcome<(Handle, Vec<NodeStatus>)> {
-        let user = self.user()?;
-        let sealed = masked.strip_prefix(FORMAT).ok_or(ReturnCode::UNWRAP_FAILED)?;
-        let record = seal::unseal(&masking_key(user.cluster_key), sealed, FORMAT)
-            .map_err(|_| ReturnCode::UNWRAP_FAILED)?;
-        let new = record::decode(&record).ok_or(ReturnCode::UNWRAP_FAILED)?;
-        if new.key.owner != user.id {
-            return Err(ReturnCode::ACCESS_DENIED.into());
-        }
-        if !new.key.token {
-            self.announced.withdraw();
-        }
-        if new.key.class != Class::Public {
-            self.check_strength(&new.key, &new.material)?;
-        }
-        self.create_key(new)
+        self.creating(minimum_servers, |hsm| {
+            let user = hsm.user()?;
+            let sealed = masked.strip_prefix(FORMAT).ok_or(ReturnCode::UNWRAP_FAILED)?;
+            let record = seal::unseal(&masking_key(user.cluster_key), sealed, FORMAT)
+                .map_err(|_| ReturnCode::UNWRAP_FAILED)?;
+            let new = record::decode(&record).ok_or(ReturnCode::UNWRAP_FAILED)?;
+            if new.key.owner != user.id {
+                return Err(ReturnCode::ACCESS_DENIED.into());
+            }
+            if !new.key.token {
+                hsm.announced.withdraw();
+            }
+            if new.key.class != Class::Public {
+                hsm.check_strength(&new.key, &new.material)?;
+            }
+            hsm.create_key(new)
+        })
     }
 }
 

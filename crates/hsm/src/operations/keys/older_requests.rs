@@ -169,4 +169,14 @@ impl Admitted<'_> {
         }
         answer
     }
+
+    /// Runs an operation that makes keys, and answers as [`Admitted::answer_created`].
+    pub(crate) fn creating<T>(
+        &mut self,
+        minimum_servers: u8,
+        operation: impl FnOnce(&mut Self) -> Outcome<(T, Vec<NodeStatus>)>,
+    ) -> Answer<T> {
+        let outcome = operation(self);
+        self.answer_created(outcome, minimum_servers)
+    }
 }

@@ -107,8 +107,20 @@ impl Admitted<'_> {
             Err(refusal) => return (ImportStep::Template, self.answer(Err(refusal))),
         };
         self.announce_new(Action::Unwrap, !request.options.session);
-        let outcome = self.try_unwrap(request, owner);
-        (ImportStep::Unwrap, self.answer_created(outcome, request.options.minimum_servers))
+        let answer = self.creating(request.options.minimum_servers, |hsm| {
+            let unwrapping = hsm.unwrapping_key(request.unwrapping_key)?;
+            let new = match &request.described {
+                Some(described) => {
+                    let bytes = hsm.unwrap(&request.how, &unwrapping, &request.wrapped)?;
+                    let (class, key_type) = described.types()?;
+                    let template = hsm.template(&request.options, class, key_type);
+                    hsm.new_unwrapped(class, key_type, bytes, &template, owner)?
+                }
+                None => hsm.unwrap_with_header(request, &unwrapping, owner)?,
+            };
+            hsm.create_key(new)
+        });
+        (ImportStep::Unwrap, answer)
     }
 
     fn try_unwrap_bare(
@@ -138,24 +150,6 @@ impl Admitted<'_> {
             template.booleans = key.template(Attribute::UnwrapTemplate).apply(template.booleans);
         }
         let new = self.new_unwrapped(request.class, request.key_type, bytes, &template, owner)?;
-        self.create_key(new)
-    }
-
-    fn try_unwrap(
-        &mut self,
-        request: &UnwrapKey,
-        owner: UserId,
-    ) -> Outcome<(Handle, Vec<NodeStatus>)> {
-        let unwrapping = self.unwrapping_key(request.unwrapping_key)?;
-        let new = match &request.described {
-            Some(described) => {
-                let bytes = self.unwrap(&request.how, &unwrapping, &request.wrapped)?;
-                let (class, key_type) = described.types()?;
-                let template = self.template(&request.options, class, key_type);
-                self.new_unwrapped(class, key_type, bytes, &template, owner)?
-            }
-            None => self.unwrap_with_header(request, &unwrapping, owner)?,
-        };
         self.create_key(new)
     }
 

@@ -38,51 +38,48 @@ impl Admitted<'_> {
     ///
     /// 0xbe if it can't be unwrapped; 0x33 if it has another type or length.
     pub fn unwrap_with_size(&mut self, request: &UnwrapWithSize) -> Answer<Handle> {
-        let outcome = self.try_unwrap_with_size(request).map(|handle| (handle, Vec::new()));
-        let mut answer = self.answer(outcome);
+        let mut answer = self.answering(|hsm| {
+            hsm.announce_new(Action::Unwrap, !request.options.session);
+            let owner: UserId = hsm.user()?.id;
+            let key_type = u8::try_from(request.key_type).ok().and_then(KeyType::from_number);
+            let key_type = key_type.ok_or_else(|| {
+                Refusal::arguments(format!("{} is not the type of a key", request.key_type))
+            })?;
+            let mut permit = hsm.permit();
+            let unwrapping =
+                hsm.wrapping_key(request.unwrapping_key, Attribute::Unwrap, &mut permit)?;
+            let vector = request.vector.as_deref();
+            if vector.is_some() && request.mechanism == Mechanism::NistAesWrapPad {
+                // RFC 5649 has no 8-byte vector that could be chosen.
+                return Err(Refusal::arguments("this mechanism takes no initialization vector"));
+            }
+            hsm.redeem(&mut permit)?;
+            let parameters = Parameters { initialization_vector: vector, ..Parameters::default() };
+            let bytes = wrap::unwrap(
+                request.mechanism,
+                &parameters,
+                unwrapping.as_key(),
+                &request.wrapped,
+                &mut hsm.session.random,
+            )?;
+            let bytes = cut(bytes, request.size)?;
+            let class = match key_type {
+                KeyType::Rsa | KeyType::Dsa | KeyType::Ec => Class::Private,
+                _ => Class::Secret,
+            };
+            let template = hsm.template(&request.options, class, key_type);
+            let new = hsm.new_unwrapped(class, key_type, bytes, &template, owner)?;
+            if request
+                .modulus_bits
+                .is_some_and(|bits| key_type == KeyType::Rsa && bits != new.key.modulus_bits)
+            {
+                return Err(Refusal::arguments("the modulus has another length"));
+            }
+            hsm.create_key(new).map(|(handle, _)| (handle, Vec::new()))
+        });
         // The client doesn't print the nodes' statuses for this request.
         answer.status.nodes = None;
         answer
-    }
-
-    fn try_unwrap_with_size(&mut self, request: &UnwrapWithSize) -> Outcome<Handle> {
-        self.announce_new(Action::Unwrap, !request.options.session);
-        let owner: UserId = self.user()?.id;
-        let key_type = u8::try_from(request.key_type).ok().and_then(KeyType::from_number);
-        let key_type = key_type.ok_or_else(|| {
-            Refusal::arguments(format!("{} is not the type of a key", request.key_type))
-        })?;
-        let mut permit = self.permit();
-        let unwrapping =
-            self.wrapping_key(request.unwrapping_key, Attribute::Unwrap, &mut permit)?;
-        let vector = request.vector.as_deref();
-        if vector.is_some() && request.mechanism == Mechanism::NistAesWrapPad {
-            // RFC 5649 has no 8-byte vector that could be chosen.
-            return Err(Refusal::arguments("this mechanism takes no initialization vector"));
-        }
-        self.redeem(&mut permit)?;
-        let parameters = Parameters { initialization_vector: vector, ..Parameters::default() };
-        let bytes = wrap::unwrap(
-            request.mechanism,
-            &parameters,
-            unwrapping.as_key(),
-            &request.wrapped,
-            &mut self.session.random,
-        )?;
-        let bytes = cut(bytes, request.size)?;
-        let class = match key_type {
-            KeyType::Rsa | KeyType::Dsa | KeyType::Ec => Class::Private,
-            _ => Class::Secret,
-        };
-        let template = self.template(&request.options, class, key_type);
-        let new = self.new_unwrapped(class, key_type, bytes, &template, owner)?;
-        if request
-            .modulus_bits
-            .is_some_and(|bits| key_type == KeyType::Rsa && bits != new.key.modulus_bits)
-        {
-            return Err(Refusal::arguments("the modulus has another length"));
-        }
-        self.create_key(new).map(|(handle, _)| handle)
     }
 }
 
