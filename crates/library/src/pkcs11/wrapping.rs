@@ -50,7 +50,7 @@ pub fn wrap_key(
     let waiting = place.take().filter(|wrapped| wrapped.asked == asked);
     let wrapped = match waiting.filter(|wrapped| has_still(call.token, &wrapped.keys)) {
         Some(wrapped) => wrapped,
-        None => try_wrap_key(call, asked, mechanism, keys)?,
+        None => wrap_in_cluster(call, asked, mechanism, keys)?,
     };
     let needed = wrapped.key.len();
     if room.is_none_or(|room| room < needed) {
@@ -69,7 +69,7 @@ fn has_still(token: &Token, keys: &[Key]) -> bool {
     all.unwrap_or(false)
 }
 
-fn try_wrap_key(
+fn wrap_in_cluster(
     call: Call<'_>,
     asked: u64,
     mechanism: &RequestedMechanism<'_>,

@@ -19,7 +19,7 @@ impl Admitted<'_> {
     ///
     /// 0xaa for a key that can't be changed, and if the key would lose a protection.
     pub fn edit_key(&mut self, handle: Handle, template: &KeyTemplate) -> Answer<()> {
-        let outcome = self.try_edit(handle, |key| edit(key, template));
+        let outcome = self.edit_own_key(handle, |key| edit(key, template));
         self.answer(outcome)
     }
 
@@ -34,7 +34,7 @@ impl Admitted<'_> {
         change: impl Fn(&Key) -> Result<KeyTemplate, E>,
     ) -> Result<(), E> {
         let refusal = Cell::new(None);
-        let outcome = self.try_edit(handle, |key| {
+        let outcome = self.edit_own_key(handle, |key| {
             let template = change(key).map_err(|error| {
                 refusal.set(Some(error));
                 ReturnCode::ATTRIBUTE_READ_ONLY
@@ -64,7 +64,7 @@ impl Admitted<'_> {
         self.answer(copied)
     }
 
-    fn try_edit(
+    fn edit_own_key(
         &mut self,
         handle: Handle,
         edit: impl Fn(&mut Key) -> Outcome<()>,

@@ -84,7 +84,7 @@ impl Admitted<'_> {
         public: &KeyTemplate,
         private: &KeyTemplate,
     ) -> Answer<KeyPair> {
-        let outcome = self.try_generate_pair(kind, public, private);
+        let outcome = self.make_pair(kind, public, private);
         self.answer(outcome)
     }
 
@@ -98,7 +98,7 @@ impl Admitted<'_> {
         length: u32,
         template: &KeyTemplate,
     ) -> Answer<Handle> {
-        let outcome = self.try_generate(key_type, length, template);
+        let outcome = self.make_secret(key_type, length, template);
         self.answer(outcome)
     }
 
@@ -126,7 +126,7 @@ impl Admitted<'_> {
         })
     }
 
-    pub(crate) fn try_generate_pair(
+    pub(crate) fn make_pair(
         &mut self,
         kind: PairKind,
         public: &KeyTemplate,
@@ -189,7 +189,7 @@ impl Admitted<'_> {
         self.create_pair(public, private)
     }
 
-    pub(crate) fn try_generate(
+    pub(crate) fn make_secret(
         &mut self,
         key_type: KeyType,
         length: u32,

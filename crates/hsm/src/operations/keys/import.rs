@@ -79,7 +79,7 @@ impl Admitted<'_> {
         material: KeyMaterial,
         template: &KeyTemplate,
     ) -> Answer<Handle> {
-        let outcome = self.try_create_object(material, template);
+        let outcome = self.store_material(material, template);
         self.answer(outcome)
     }
 
@@ -144,7 +144,7 @@ impl Admitted<'_> {
         Ok(open.material.to_vec())
     }
 
-    pub(crate) fn try_create_object(
+    pub(crate) fn store_material(
         &mut self,
         material: KeyMaterial,
         template: &KeyTemplate,

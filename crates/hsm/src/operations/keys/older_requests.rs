@@ -88,7 +88,7 @@ impl Admitted<'_> {
         let outcome = match secret_type(key_type) {
             Ok(key_type) => {
                 let template = self.template(options, Class::Secret, key_type);
-                self.try_generate(key_type, length, &template)
+                self.make_secret(key_type, length, &template)
             }
             Err(refusal) => self.check_maker().and(Err(refusal)),
         };
@@ -98,14 +98,14 @@ impl Admitted<'_> {
     /// Imports a public key, as [`Admitted::create_object`] does.
     pub fn import_public_key(&mut self, key: &PublicKey, options: &KeyOptions) -> Answer<Handle> {
         let template = self.template(options, Class::Public, new_key::key_type(key));
-        let outcome = self.try_create_object(KeyMaterial::Public(key.clone()), &template);
+        let outcome = self.store_material(KeyMaterial::Public(key.clone()), &template);
         self.answer_created(outcome, options.minimum_servers)
     }
 
     fn generate_pair_with(&mut self, kind: PairKind, options: &KeyOptions) -> Answer<KeyPair> {
         let public = self.template(options, Class::Public, kind.key_type());
         let private = self.template(options, Class::Private, kind.key_type());
-        let outcome = self.try_generate_pair(kind, &public, &private);
+        let outcome = self.make_pair(kind, &public, &private);
         self.answer_created(outcome, options.minimum_servers)
     }
 

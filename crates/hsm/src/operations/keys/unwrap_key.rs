@@ -77,7 +77,7 @@ impl Admitted<'_> {
     /// another type, and the codes for an invalid [`KeyTemplate`].
     pub fn unwrap_bare_key(&mut self, request: &BareKey, template: &KeyTemplate) -> Answer<Handle> {
         self.announce_new(Action::Unwrap, template.token);
-        let outcome = self.try_unwrap_bare(request, None, template);
+        let outcome = self.store_unwrapped(request, None, template);
         self.answer(outcome)
     }
 
@@ -90,7 +90,7 @@ impl Admitted<'_> {
         template: &KeyTemplate,
     ) -> Answer<Handle> {
         self.announce_new(Action::Unwrap, template.token);
-        let outcome = self.try_unwrap_bare(request, Some(scheme), template);
+        let outcome = self.store_unwrapped(request, Some(scheme), template);
         self.answer(outcome)
     }
 
@@ -123,7 +123,7 @@ impl Admitted<'_> {
         (ImportStep::Unwrap, answer)
     }
 
-    fn try_unwrap_bare(
+    fn store_unwrapped(
         &mut self,
         request: &BareKey,
         scheme: Option<&CipherScheme>,

@@ -53,7 +53,7 @@ impl Admitted<'_> {
     /// and 4; 0xbf if fewer officers have a registered key.
     pub fn set_m_value(&mut self, service: Service, m_value: u8) -> Answer<()> {
         self.announce_own(Action::SetQuorum);
-        let outcome = self.try_set_m_value((service, Handle(0)), m_value);
+        let outcome = self.change_m_value((service, Handle(0)), m_value);
         self.answer_everywhere(outcome)
     }
 
@@ -63,7 +63,7 @@ impl Admitted<'_> {
     /// Return codes as for [`Admitted::set_m_value`], and kmu's code if the HSMs are hsm1.medium.
     pub fn set_cluster_m_value(&mut self, m_value: u8) -> Answer<()> {
         let outcome = self.check_second_type();
-        let outcome = outcome.and_then(|()| self.try_set_m_value(CLUSTER, m_value));
+        let outcome = outcome.and_then(|()| self.change_m_value(CLUSTER, m_value));
         self.answer_everywhere(outcome)
     }
 
@@ -132,7 +132,7 @@ impl Admitted<'_> {
         })
     }
 
-    fn try_set_m_value(&mut self, matter: Matter, m_value: u8) -> Outcome<()> {
+    fn change_m_value(&mut self, matter: Matter, m_value: u8) -> Outcome<()> {
         self.officer()?;
         let allowed = self.session.client.officers_m_values();
         if !allowed.contains(&m_value) || !MATTERS.contains(&matter) {

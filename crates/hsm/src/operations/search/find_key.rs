@@ -133,7 +133,7 @@ impl Admitted<'_> {
     /// Like [`Admitted::find_key`], without the keys of some types, which a client doesn't know.
     #[must_use]
     pub fn find_other_keys(&self, request: &FindKey, hidden: &[KeyType]) -> Answer<Vec<Handle>> {
-        self.answer(self.try_find(request, hidden))
+        self.answer(self.matching_handles(request, hidden))
     }
 
     /// The labels of all keys that [`Admitted::find_key`] finds, in its order. No key is opened.
@@ -141,7 +141,7 @@ impl Admitted<'_> {
     pub fn find_labels(&self) -> Answer<Vec<String>> {
         let find_labels = || {
             let request = FindKey::default();
-            let (handles, nodes) = self.try_find(&request, &[])?;
+            let (handles, nodes) = self.matching_handles(&request, &[])?;
             let mut labels = HashMap::new();
             for filter in filters(&request, &self.user()?) {
                 let mut keys = self.session.state.read().newest_keys(&filter, ALL)?;
@@ -158,7 +158,7 @@ impl Admitted<'_> {
     #[must_use]
     pub fn describe_keys(&self, request: &FindKey) -> Answer<Vec<Key>> {
         let describe_keys = || {
-            let (handles, nodes) = self.try_find(request, &[])?;
+            let (handles, nodes) = self.matching_handles(request, &[])?;
             let user = self.user()?;
             let mut rows = HashMap::new();
             // Each key matches all filters.
@@ -188,7 +188,7 @@ impl Admitted<'_> {
         self.answer(find_single())
     }
 
-    fn try_find(
+    fn matching_handles(
         &self,
         request: &FindKey,
         hidden: &[KeyType],

@@ -17,7 +17,7 @@ impl Admitted<'_> {
     /// account until it is unlocked. All processes count together.
     pub fn log_in(&mut self, login_type: LoginType, name: &str, password: &str) -> Answer<()> {
         self.announce_user(Action::LogIn, login_type, name);
-        let outcome = self.try_log_in(login_type, name, password, Attempt::default());
+        let outcome = self.begin_login(login_type, name, password, Attempt::default());
         self.answer(
             outcome.map(|users| ((), self.login_on_each(&users, login_type, name, password))),
         )
@@ -33,7 +33,7 @@ impl Admitted<'_> {
         attempt: Attempt<'_>,
     ) -> Answer<()> {
         self.announce_user(Action::LogIn, login_type, name);
-        let outcome = self.try_log_in(login_type, name, password, attempt);
+        let outcome = self.begin_login(login_type, name, password, attempt);
         self.answer_everywhere(outcome.map(drop))
     }
 
@@ -63,7 +63,7 @@ impl Admitted<'_> {
     /// All users that the session's node knows, ascending by id. No login is needed.
     #[must_use]
     pub fn list_users(&self) -> Answer<Vec<User>> {
-        Answer::local(self.try_list_users())
+        Answer::local(self.known_users())
     }
 
     /// Finds a user that the session's node knows. No login is needed.
@@ -75,7 +75,7 @@ impl Admitted<'_> {
             let user = users.into_iter().find(|user| user.name.eq_ignore_ascii_case(name));
             user.ok_or_else(|| ReturnCode::UNKNOWN_USER.into())
         };
-        Answer::local(self.try_list_users().and_then(named))
+        Answer::local(self.known_users().and_then(named))
     }
 
     /// Registers a user's public key, replacing an earlier one. The password is checked as at a
@@ -89,11 +89,11 @@ impl Admitted<'_> {
         password: &str,
         key: &QuorumKey,
     ) -> Answer<()> {
-        Answer::local(self.try_register(name, password, key))
+        Answer::local(self.register_with_password(name, password, key))
     }
 
     /// Logs a user in. Returns all rows of all users at that time.
-    fn try_log_in(
+    fn begin_login(
         &mut self,
         login_type: LoginType,
         name: &str,
@@ -143,7 +143,7 @@ impl Admitted<'_> {
         nodes
     }
 
-    fn try_list_users(&self) -> Outcome<Vec<User>> {
+    fn known_users(&self) -> Outcome<Vec<User>> {
         self.check()?;
         let user = |row: UserRow| {
             Some(User {
@@ -160,7 +160,12 @@ impl Admitted<'_> {
         users.ok_or_else(|| ReturnCode::RECORD_DAMAGED.into())
     }
 
-    fn try_register(&mut self, name: &str, password: &str, key: &QuorumKey) -> Outcome<()> {
+    fn register_with_password(
+        &mut self,
+        name: &str,
+        password: &str,
+        key: &QuorumKey,
+    ) -> Outcome<()> {
         self.check()?;
         let rows = self.session.state.read().users()?;
         let user = rows
@@ -184,7 +189,7 @@ impl Admitted<'_> {
         if version(&now.rows) != version(&before) {
             // An officer has deleted the user, or given them another password or second factor.
             drop(change);
-            return self.try_register(name, password, key);
+            return self.register_with_password(name, password, key);
         }
         users::register_key(&change, key, user.id, &user.name, cluster_key, random)?;
         Ok(change.commit()?)
