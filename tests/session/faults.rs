@@ -304,6 +304,13 @@ fn a_fault_that_no_request_has_met_fails_a_strict_run() {
 }
 
 #[test]
+fn tools_ignore_the_lines_for_programs() {
+    let scratch = Scratch::new();
+    scratch.write("faults", "C_GenerateKey: down\nKeyGenerator: session lost\n");
+    scratch.run(&["--strict", "--faults", "faults"], format!("{LOGIN}\n{MADE}\n")).succeeded();
+}
+
+#[test]
 fn a_lost_session_takes_the_login_and_the_session_keys_along() {
     let scratch = Scratch::new();
     let options = ["--ephemeral", "--fault", "findKey: session lost"];

@@ -8,6 +8,12 @@ use hsm::settings::{Node, Settings};
 use crate::cryptoki;
 use crate::options::FindCommand;
 
+/// The classes of Java whose requests a line can name. Tools and other libraries ignore such lines.
+pub const JAVA_CLASSES: [&str; 10] = [
+    "AuthProvider", "Cipher", "KeyAgreement", "KeyFactory", "KeyGenerator", "KeyPairGenerator",
+    "KeyStore", "Mac", "SecretKeyFactory", "Signature",
+];
+
 /// Applies a line to the settings. Empty lines, and those that begin with `#`, have no effect.
 ///
 /// # Errors
@@ -97,7 +103,8 @@ fn target(word: &str, find_command: FindCommand) -> Result<Target, String> {
         let unknown = || format!("{word:?} isn't a PKCS#11 function that asks the cluster");
         return cryptoki::function(word).map(Target::Command).ok_or_else(unknown);
     }
-    find_command(word).map(Target::Command).ok_or_else(|| {
+    let class = JAVA_CLASSES.into_iter().find(|class| *class == word);
+    class.or_else(|| find_command(word)).map(Target::Command).ok_or_else(|| {
         let operations = OPERATIONS.map(|(name, _)| name).join(", ");
         format!("unknown command {word:?}; groups of commands are any, {operations}")
     })

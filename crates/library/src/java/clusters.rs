@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex};
 pub use client::request;
 use client::{Client, Configured, Face, Log, PerProcess, in_file, lock};
 use cluster_setup::client_file::{ClientFile, Level};
+use cluster_setup::fault_words::JAVA_CLASSES;
 use cluster_setup::{Library, Options};
 use hsm::fault::Operation;
 use hsm::return_code::ReturnCode;
@@ -202,7 +203,7 @@ fn database(configured: &Configured) -> Option<(u64, u64)> {
 
 /// How Java programs open a cluster.
 fn for_java(options: Options) -> Options {
-    Options { warn: |text| FACE.log.warn(text), find_command: find_service, ..options }
+    Options { warn: |text| FACE.log.warn(text), find_command: leave_to_tools, ..options }
 }
 
 /// The user's own cluster, which client 3 uses. It has no file of its own that names others.
@@ -259,24 +260,15 @@ fn first(clusters: Vec<Configured>) -> Result<Configured, String> {
     clusters.into_iter().next().ok_or_else(|| String::from("the configuration names no cluster"))
 }
 
-/// The services that fault lines can name.
-const SERVICES: [&str; 10] = [
-    "AuthProvider", "Cipher", "KeyAgreement", "KeyFactory", "KeyGenerator", "KeyPairGenerator",
-    "KeyStore", "Mac", "SecretKeyFactory", "Signature",
-];
-
-/// The service that a fault line names. Other names are commands of the tools.
-fn find_service(name: &str) -> Option<&'static str> {
-    let service = SERVICES.iter().find(|service| **service == name);
-    Some(service.copied().unwrap_or_else(|| {
-        let services = SERVICES.join(", ");
-        let text = format!(
-            "the fault for {name} is for other programs: Java programs obey {services}, and groups \
-             such as use"
-        );
-        FACE.log.write(Level::Info, &text);
-        "a command"
-    }))
+/// Notes a fault line that names a command of the tools.
+fn leave_to_tools(name: &str) -> Option<&'static str> {
+    let classes = JAVA_CLASSES.join(", ");
+    let text = format!(
+        "the fault for {name} is for other programs: Java programs obey {classes}, and groups such \
+         as use"
+    );
+    FACE.log.write(Level::Info, &text);
+    Some("a command")
 }
 
 /// Logs a user in. A provider that does it by itself accepts that another one has done it.
