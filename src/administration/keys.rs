@@ -6,8 +6,8 @@ use serde_json::{Value, json};
 use super::{Error, Report};
 use crate::shell::visible::visible;
 use hsm::attribute::{Attribute, AttributeValue};
-use hsm::crypto::curve::CURVES;
-use hsm::key::{Class, KeyType};
+use hsm::crypto::curve::{CURVES, ED25519};
+use hsm::key::{Class, KeyType, ML_DSA};
 use hsm::names::Handle;
 use hsm::store::{KeyFilter, KeyIndex, Store};
 use hsm::{AttributeDump, Session};
@@ -40,7 +40,7 @@ pub fn list(state: &Store, mut session: Option<Session>) -> Result<Report, Error
         keys.push([
             handle.into(),
             Class::from_number(key.class).map(|class| class.to_string()).into(),
-            KeyType::from_number(key.key_type).map_or("?", type_word).into(),
+            type_word(key.key_type).into(),
             size.into(),
             key.label.into(),
             String::from_utf8_lossy(&key.id).into(),
@@ -79,23 +79,31 @@ fn cell(value: &Value) -> String {
     }
 }
 
-fn type_word(key_type: KeyType) -> &'static str {
-    match key_type {
-        KeyType::Rsa => "RSA",
-        KeyType::Dsa => "DSA",
-        KeyType::Ec => "EC",
-        KeyType::GenericSecret => "generic",
-        KeyType::Rc4 => "RC4",
-        KeyType::Des3 => "3DES",
-        KeyType::Aes => "AES",
+fn type_word(number: u8) -> &'static str {
+    match KeyType::from_number(number) {
+        Some(KeyType::Rsa) => "RSA",
+        Some(KeyType::Dsa) => "DSA",
+        Some(KeyType::Ec) => "EC",
+        Some(KeyType::GenericSecret) => "generic",
+        Some(KeyType::Rc4) => "RC4",
+        Some(KeyType::Des3) => "3DES",
+        Some(KeyType::Aes) => "AES",
+        None if number == ML_DSA => "ML-DSA",
+        None => "?",
     }
 }
 
 /// Bits of the modulus, or the curve that the point is on; `None` for a secret key.
 fn size(key: &KeyIndex) -> Option<Value> {
     if KeyType::from_number(key.key_type) == Some(KeyType::Ec) {
-        let curve = CURVES.iter().find(|curve| curve.check_public(&key.modulus).is_ok())?;
+        let mut curves = CURVES.iter().chain([&ED25519]);
+        let curve = curves.find(|curve| curve.check_public(&key.modulus).is_ok())?;
         return Some(curve.openssl_name.into());
+    }
+    if key.key_type == ML_DSA {
+        // The lengths of the public keys in FIPS 204.
+        let sets = [(1312, "ML-DSA-44"), (1952, "ML-DSA-65"), (2592, "ML-DSA-87")];
+        return sets.into_iter().find(|set| set.0 == key.modulus.len()).map(|set| set.1.into());
     }
     let first = key.modulus.iter().position(|byte| *byte != 0)?;
     let bits = 8 * (key.modulus.len() - first) - key.modulus[first].leading_zeros() as usize;

@@ -162,6 +162,36 @@ fn keys_are_listed_with_size_and_curve() {
 }
 
 #[test]
+fn keys_names_the_newer_kinds_of_keys() {
+    let scratch = Scratch::new();
+    scratch.write("cluster.toml", "fips_mode = false");
+    let kinds = [
+        ("EC", "ED25519"),
+        ("ML-DSA", "ML-DSA-44"),
+        ("ML-DSA", "ML-DSA-65"),
+        ("ML-DSA", "ML-DSA-87"),
+    ];
+    for (kind, name) in kinds {
+        let how = if kind == "EC" {
+            "ec --curve ed25519".to_owned()
+        } else {
+            format!("ml-dsa --mldsa-algorithm {name}")
+        };
+        let line = format!(
+            "--state s --cluster cluster.toml cloudhsm-cli key generate-asymmetric-pair {how} \
+             --public-label a --private-label b"
+        );
+        let mut command = scratch.command(&line.split(' ').collect::<Vec<_>>());
+        command.envs([("CLOUDHSM_ROLE", "crypto-user"), ("CLOUDHSM_PIN", "alice:example_pwd")]);
+        Finished(command.output().unwrap()).succeeded();
+    }
+    let text = cluster(&scratch, &["keys"], "").succeeded();
+    let rows = text.lines().skip(1).map(|row| row.split_whitespace().collect::<Vec<_>>());
+    let shown: Vec<_> = rows.map(|row| (row[2], row[3])).collect();
+    assert_eq!(shown, kinds.map(|kind| [kind; 2]).concat());
+}
+
+#[test]
 fn show_prints_json_where_json_is_read() {
     let scratch = Scratch::new();
     with_keys(&scratch);
