@@ -5,6 +5,7 @@ from __future__ import annotations
 import ctypes
 import json
 import os
+import re
 import shlex
 import shutil
 import subprocess
@@ -39,6 +40,7 @@ class Cluster:
         self.log = log
         self._faults = folder / "faults"
         self._faults.touch()
+        self._mendings = 0
         self.environment = {
             "KMU_STATE": str(folder / "state"),
             "KMU_FAULTS": str(self._faults),
@@ -67,12 +69,27 @@ class Cluster:
 
         Running programs meet it once, and so does each one that starts later.
         """
+        if ":" in line:
+            # A running program would only log a mistake, and the test would pass.
+            _run(["--ephemeral", "--fault", line], "", {"KMU_FAULTS": ""})
+            line = _slower(line, self._mendings)
         with self._faults.open("a", encoding="utf-8") as faults:
             faults.write(line + "\n")
 
     def mend(self) -> None:
         """Remove all faults."""
         self._faults.write_text("", encoding="utf-8")
+        self._mendings += 1
+
+
+def _slower(line: str, milliseconds: int) -> str:
+    """Make a fault differ from one that a running program has used up before."""
+    if milliseconds == 0:
+        return line
+    given = re.search(r"\sdelay\s+(\w+)", line)
+    delay = (int(given[1], 0) if given else 0) + milliseconds
+    # A delay alone lets the request pass, too.
+    return re.sub(r"\bpass\b", "", line) + f" delay {delay}"
 
 
 def _run(words: list[str], typed: str, variables: dict[str, str] | None = None) -> str:
