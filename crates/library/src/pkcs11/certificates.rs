@@ -194,7 +194,7 @@ pub fn kept<'a>(
         let is_boolean = *most == 1;
         let fits = match sign {
             b'0' if is_free && !is_boolean => given.number()? <= 3,
-            b'1' | b'0' if is_free => given.boolean().is_ok(),
+            b'1' | b'0' if rules.is_standard && is_boolean => given.boolean().is_ok(),
             b'1' => given.boolean()?,
             b'0' => given.value.iter().all(|byte| *byte == 0),
             b'r' => {

@@ -73,7 +73,7 @@ pub fn read(
     if kind.is_edwards() {
         edwards::give_standard_form(&mut key, template)?;
     }
-    check_second_login(&key, template)?;
+    check_second_login(&key, false, template)?;
     Ok(key)
 }
 
@@ -110,7 +110,13 @@ pub fn change(
         extra_attributes::check_change(key, given)?;
         apply(rules, &mut changed, given)?;
     }
-    check_second_login(&changed, template)?;
+    if rules.is_standard && changed.modifiable && !key.is_modifiable() {
+        return Err(Refusal::new(
+            CKR_ATTRIBUTE_READ_ONLY,
+            "CKA_MODIFIABLE can only become stricter",
+        ));
+    }
+    check_second_login(&changed, extra_attributes::needs_pin(key), template)?;
     Ok(changed)
 }
 
@@ -122,10 +128,14 @@ fn can_change(attribute: CK_ATTRIBUTE_TYPE) -> bool {
 }
 
 /// Checks that only a key that needs a login asks for a second one.
-fn check_second_login(key: &KeyTemplate, template: &[TemplateAttribute<'_>]) -> Outcome<()> {
+fn check_second_login(
+    key: &KeyTemplate,
+    has_asked: bool,
+    template: &[TemplateAttribute<'_>],
+) -> Outcome<()> {
     let asks =
         find(template, CKA_ALWAYS_AUTHENTICATE).map(TemplateAttribute::boolean).transpose()?;
-    if asks == Some(true) && !key.booleans.has(Attribute::Private) {
+    if asks.unwrap_or(has_asked) && !key.booleans.has(Attribute::Private) {
         let reason = "CKA_ALWAYS_AUTHENTICATE needs CKA_PRIVATE = CK_TRUE";
         return Err(Refusal::new(CKR_TEMPLATE_INCONSISTENT, reason));
     }

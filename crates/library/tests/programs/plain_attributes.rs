@@ -282,9 +282,13 @@ fn change_attributes() {
     }
     assert_eq!(token.set(public, P_256), CKR_ATTRIBUTE_READ_ONLY);
 
+    let (_, asking) = token.ec(&[(CKA_ALWAYS_AUTHENTICATE, YES)]).unwrap();
+    assert_eq!(token.copy(asking, &[(CKA_PRIVATE, NO)]), Err(CKR_TEMPLATE_INCONSISTENT));
+
     let frozen = token.aes(&[(CKA_MODIFIABLE, NO)]).unwrap();
     assert_eq!(token.set(frozen, &[(CKA_LABEL, b"new")]), CKR_ACTION_PROHIBITED);
     assert_eq!(token.copy(frozen, &[(CKA_LABEL, b"new")]), Err(CKR_ATTRIBUTE_READ_ONLY));
+    assert_eq!(token.copy(frozen, &[(CKA_MODIFIABLE, YES)]), Err(CKR_ATTRIBUTE_READ_ONLY));
     let stored = token.copy(frozen, &[(CKA_TOKEN, YES)]).unwrap();
     token.expect(stored, &[(CKA_TOKEN, YES), (CKA_MODIFIABLE, NO)]);
 }
@@ -297,6 +301,8 @@ fn a_certificate_is_stored_by_copying_it() {
 fn copy_certificates() {
     let token = Token::begin();
     let authority: Template<'_> = &[(CKA_CERTIFICATE_CATEGORY, &CK_ULONG::to_ne_bytes(2))];
+    let empty: Template<'_> = &[(CKA_PRIVATE, &[])];
+    assert_eq!(token.create(&[CERTIFICATE, empty]), Err(CKR_ATTRIBUTE_VALUE_INVALID));
     let first = token.create(&[CERTIFICATE, authority]).unwrap();
     assert_eq!(token.set(first, &[(CKA_TOKEN, YES)]), CKR_ATTRIBUTE_READ_ONLY);
     let stored = token.copy(first, &[(CKA_TOKEN, &[0xff]), (CKA_COPYABLE, NO)]).unwrap();
