@@ -322,6 +322,25 @@ fn a_lost_session_takes_the_login_and_the_session_keys_along() {
 }
 
 #[test]
+fn a_lost_session_ends_the_wait_for_other_nodes() {
+    let scratch = Scratch::new();
+    scratch.write("faults", "node 1 synchronization_delay 9000\nfind: session lost\n");
+    let options = ["--ephemeral", "--clock", "virtual", "--faults", "faults", "--strict"];
+    let finished = scratch.run(&options, format!("{LOGIN}\n{MADE} -min_srv 3 -timeout 5\n"));
+    assert_eq!((finished.status(), finished.stdout().matches("Checking").count()), (1, 1));
+    assert!(finished.stderr().contains("log in again; the key stays"), "{}", finished.stderr());
+}
+
+#[test]
+fn a_login_that_is_repeated_after_a_lost_session_reaches_all_servers() {
+    let faults = ["--fault", "login: pass", "--fault", "login: session lost"];
+    let options = [&faults[..], &["--ephemeral", "cloudhsm_mgmt_util"]].concat();
+    let typed = "loginHSM CO admin admin_pwd\nR\ncreateUser CU carol carol_pwd\ny\n";
+    let printed = Scratch::new().run(&options, typed).stdout();
+    assert_eq!(printed.matches("createUser success").count(), 3, "{printed}");
+}
+
+#[test]
 fn cloudhsm_mgmt_util_loses_its_sessions_with_all_servers() {
     let (login, create) = ("loginHSM CO admin admin_pwd\n", "createUser CU carol carol_pwd\ny\n");
     let options = ["--ephemeral", "--fault", "createUser: session lost", "cloudhsm_mgmt_util"];

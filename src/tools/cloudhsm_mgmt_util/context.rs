@@ -10,7 +10,7 @@ use crate::shell::words::Word;
 use crate::tools::refusals;
 use hsm::fault::{Operation, RequestInfo};
 use hsm::return_code::ReturnCode;
-use hsm::{Admitted, Answer, Status};
+use hsm::{Admitted, Answer, Reason, Status};
 
 pub struct Context<'a> {
     pub servers: &'a mut Servers,
@@ -123,7 +123,12 @@ impl Context<'_> {
                     break;
                 }
                 code = answer.status.code;
+                let is_lost = answer.status.reason() == Some(Reason::SessionLost);
                 match self.fail(number, &answer.status) {
+                    // The servers before this one have lost the new login, too.
+                    Next::Retry if is_lost && operation == Operation::Login => {
+                        return self.each_with(ask, show);
+                    }
                     Next::Retry => code = ReturnCode::SUCCESS,
                     Next::Ignore => break,
                     Next::Abort => return Outcome::Ran(code),

@@ -164,6 +164,12 @@ impl Open {
         let mut login = self.login();
         let losses = login.losses();
         if losses != user.losses && login.user().is_none() {
+            if self.is_deleted() {
+                return Err(Refusal::new(
+                    Kind::Internal,
+                    "the cluster was deleted: make a new provider",
+                ));
+            }
             let answer = login.log_in(LOGIN, LoginType::CryptoUser, &user.name, &user.password);
             if answer.as_ref().is_err_and(|status| status.code == ReturnCode::LOGIN_FAILURE) {
                 // Further tries would lock the user.

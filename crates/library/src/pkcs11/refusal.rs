@@ -16,10 +16,19 @@ pub struct Refusal {
 /// The result of a call.
 pub type Outcome<T> = Result<T, Refusal>;
 
+/// The reasons of the codes that fault lines choose.
+const ASKED_FOR: &str = "a fault line says so";
+const LOST: &str = "a fault line has ended all sessions, with their login and their handles";
+
 impl Refusal {
     /// A code with its reason.
     pub fn new(code: CK_RV, reason: impl Into<String>) -> Self {
         Self { code, reason: reason.into() }
+    }
+
+    /// Whether a fault line has chosen the code.
+    pub fn is_of_fault(&self) -> bool {
+        [ASKED_FOR, LOST].contains(&self.reason.as_str())
     }
 
     /// Replaces `CKR_ATTRIBUTE_VALUE_INVALID`, which only fits templates: other calls return `code`.
@@ -130,12 +139,10 @@ impl From<Status> for Refusal {
     fn from(status: Status) -> Self {
         let of_fault = cryptoki::code_of(status.code);
         if status.reason() == Some(Reason::SessionLost) {
-            let reason = "a fault line has ended all sessions: open a new one, log in, and search for \
-                          the keys again";
-            return Self::new(of_fault.map_or(CKR_SESSION_HANDLE_INVALID, CK_RV::from), reason);
+            return Self::new(of_fault.map_or(CKR_SESSION_HANDLE_INVALID, CK_RV::from), LOST);
         }
         if let Some(code) = of_fault {
-            return Self::new(code.into(), "a fault line says so");
+            return Self::new(code.into(), ASKED_FOR);
         }
         let code = match status.reason() {
             Some(Reason::OtherType(_)) => Some(CKR_KEY_TYPE_INCONSISTENT),

@@ -59,7 +59,7 @@ impl Slot {
     }
 
     /// A call of a function in a session.
-    pub fn call(
+    fn call(
         &self,
         function: &'static str,
         session: CK_SESSION_HANDLE,
@@ -156,29 +156,28 @@ impl Slot {
         self.end_login(Some(call.function))
     }
 
-    /// Finds out whether a call has failed because its session or its user is gone, and ends what
-    /// was theirs. Returns the refusal for the program.
-    pub fn after_failure(&self, call: Call<'_>, refusal: Refusal) -> Refusal {
-        // The program needs the first refusal more than one of the cleaning.
-        let _ = self.close_lost_sessions();
-        // Without a login, no key is found either.
-        let codes = [CKR_USER_NOT_LOGGED_IN, CKR_KEY_HANDLE_INVALID, CKR_OBJECT_HANDLE_INVALID];
-        if codes.contains(&refusal.code)
-            && let Err(lost) = self.check_session(call)
-        {
-            return lost;
+    /// Runs a call in a session. If a fault ends the sessions meanwhile, the call fails, whichever
+    /// thread has met the fault: without the login, even a search that succeeds would be wrong.
+    pub fn run(
+        &self,
+        function: &'static str,
+        session: CK_SESSION_HANDLE,
+        run: impl FnOnce(Call<'_>, &OpenSession) -> Outcome<()>,
+    ) -> Outcome<()> {
+        let losses = self.losses.load(Ordering::Relaxed);
+        let (call, session) = self.call(function, session)?;
+        let result = run(call, &session);
+        // The program needs the refusal of its call more than one of the cleaning.
+        if self.token.client.login().losses() > losses {
+            let _ = self.close_lost_sessions();
+            let of_fault = result.err().filter(Refusal::is_of_fault);
+            return Err(of_fault.unwrap_or_else(|| CKR_SESSION_HANDLE_INVALID.into()));
         }
-        if refusal.code == CKR_USER_NOT_LOGGED_IN {
+        if result.as_ref().is_err_and(|refusal| refusal.code == CKR_USER_NOT_LOGGED_IN) {
+            // Perhaps the user was deleted.
             let _ = self.end_lost_login();
         }
-        refusal
-    }
-
-    /// Checks that no other thread has closed or lost the session since the call began.
-    fn check_session(&self, call: Call<'_>) -> Outcome<()> {
-        let is_lost = self.losses.load(Ordering::Relaxed) < self.token.client.login().losses();
-        let is_open = !is_lost && lock(&self.sessions).contains_key(&call.session);
-        if is_open { Ok(()) } else { Err(CKR_SESSION_HANDLE_INVALID.into()) }
+        result
     }
 
     /// Closes all sessions with their objects if a fault has ended them. The HSMs aren't asked.
@@ -287,7 +286,8 @@ impl Slot {
         let parts = name_and_password(pin).map_err(|refusal| Refusal { code, ..refusal });
         let (name, password) = parts?;
         let _login = take(&self.login);
-        self.check_session(call)?;
+        // Another thread may have lost the session while this one waited.
+        self.call(call.function, call.session)?;
         self.check_login(login)?;
         self.token
             .log_in(call.function, login, name, password)

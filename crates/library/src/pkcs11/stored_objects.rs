@@ -115,9 +115,10 @@ fn store(call: Call<'_>, token: bool, attributes: &[(u32, &[u8])]) -> Outcome<CK
                 true => request.add_private_object(attributes),
                 false => request.add_certificate(attributes),
             };
-            added.into_result().map_err(|status| {
+            added.into_result().map_err(|status| match Refusal::from(status) {
+                refusal if refusal.is_of_fault() => refusal,
                 // The real library returns this code if there is no room.
-                Refusal { code: CKR_FUNCTION_FAILED, ..status.into() }
+                refusal => Refusal { code: CKR_FUNCTION_FAILED, ..refusal },
             })
         })?
     } else {

@@ -62,6 +62,7 @@ fn find_and_sign(library: Library, session: CK_SESSION_HANDLE) -> Result<(), CK_
     library::checked(call!(library, C_FindObjectsInit(session, wanted.as_mut_ptr(), 1)))?;
     library::checked(call!(library, C_FindObjects(session, &mut key, 1, &mut 0)))?;
     library::checked(call!(library, C_FindObjectsFinal(session)))?;
+    assert_ne!(key, 0, "a search that succeeds finds the key");
     sign(library, session, key)
 }
 
@@ -90,11 +91,14 @@ fn everything_is_gone() {
     assert_eq!((find_and_sign(library, new), library.count(new)), (Ok(()), 2));
 
     add_fault("use: session lost user bob");
-    add_fault("C_SignInit: session lost code CKR_DEVICE_REMOVED");
-    assert_eq!(find_and_sign(library, new), Err(CKR_DEVICE_REMOVED));
+    add_fault("C_SignInit: session lost code CKR_USER_NOT_LOGGED_IN");
+    assert_eq!(find_and_sign(library, new), Err(CKR_USER_NOT_LOGGED_IN));
     assert_eq!(state(library, new), Err(CKR_SESSION_HANDLE_INVALID));
 
     if behaviour == "standard" {
+        add_fault("C_CreateObject: session lost code CKR_DEVICE_REMOVED");
+        let data = [(CKA_CLASS, &CKO_DATA.to_ne_bytes()[..]), (CKA_TOKEN, &[CK_TRUE])];
+        assert_eq!(library.create(library.log_in(), &data), Err(CKR_DEVICE_REMOVED));
         let guest = library.open_session();
         assert_eq!(make_session_key(library, guest, CK_FALSE), CKR_OK);
         add_fault("C_GenerateKey: session lost");

@@ -130,7 +130,13 @@ fn wait(
                 *count = status.successes();
             }
             code = status.code;
+            let lost = status.reason().filter(|reason| *reason == hsm::Reason::SessionLost);
             context.show(&Reply::Polled(Polled { key: *key, second, status }));
+            if let Some(reason) = lost {
+                // Without a login, the key can be neither found nor deleted.
+                context.show(&Reply::Doubts(vec![format!("{reason}; the key stays")]));
+                return code;
+            }
         }
         second += 1;
     }

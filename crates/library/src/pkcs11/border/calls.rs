@@ -37,8 +37,7 @@ fn find_session(
 ) -> CK_RV {
     with_slots(name, |slots| {
         let slot = slots.of_session(number)?;
-        let (call, session) = slot.call(name, number)?;
-        run(slot, call, &session).map_err(|refusal| slot.after_failure(call, refusal))
+        slot.run(name, number, |call, session| run(slot, call, session))
     })
 }
 
