@@ -43,6 +43,9 @@ const AWS_JARS: &[(&str, &[u8])] = &[
     ("java/log4j-core-2.17.1.jar", NO_CLASSES),
 ];
 
+/// The settings of programs in Azure's package.
+const APPLICATION: &str = "# Azure's guides copy this file to each program. kmu doesn't read it.\n";
+
 /// The jars of Azure's package.
 const AZURE_JARS: &[(&str, &[u8])] = &[
     #[cfg(feature = "java")]
@@ -148,6 +151,7 @@ impl Layout {
                 (
                     &["azcloudhsm_util", "azcloudhsm_mgmt_util", "azcloudhsm_client"][..],
                     vec![
+                        ("bin/azcloudhsm_application.cfg", APPLICATION.to_owned()),
                         ("bin/azcloudhsm_client.cfg", pretty(&client("10.0.0.1"))),
                         ("bin/azcloudhsm_mgmt_util.cfg", pretty(&management())),
                         ("bin/azcloudhsm_resource.cfg", pretty(&resource)),
