@@ -35,6 +35,9 @@ pub fn set(key: &mut KeyTemplate, attribute: CK_ATTRIBUTE_TYPE, value: &[u8]) {
 pub fn apply(key: &mut KeyTemplate, given: &TemplateAttribute<'_>) -> Outcome<()> {
     let TemplateAttribute { attribute, value, .. } = *given;
     match attribute {
+        // A key without these attributes has these values, and no change leads back to them.
+        CKA_COPYABLE if given.boolean()? => {}
+        CKA_ALWAYS_AUTHENTICATE if !given.boolean()? => {}
         CKA_ALWAYS_AUTHENTICATE | CKA_COPYABLE | CKA_SIGN_RECOVER | CKA_VERIFY_RECOVER => {
             set(key, attribute, &[given.boolean()?.into()]);
         }
