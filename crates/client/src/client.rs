@@ -150,7 +150,7 @@ impl Client {
         Ok(session)
     }
 
-    /// Checks the password of a crypto user, and returns a new session of theirs. The client's
+    /// Checks the password of a crypto user, and returns a new session with that login. The client's
     /// login stays as it is.
     pub fn check_password(
         &self,

@@ -73,7 +73,7 @@ impl Arguments {
         self.unreadable.iter().any(|(name, _)| *name == flag.declaration.name)
     }
 
-    /// The values that the client leaves to the HSM, and that are none of those in the help.
+    /// The values that the client leaves to the HSM, although the help does not list them.
     pub fn doubts(&self) -> &[String] {
         &self.doubts
     }
