@@ -155,13 +155,6 @@ fn openssl_says_why_a_reference_fails() {
     assert!(machine.0.read("log").ends_with("C_Sign: CKR_OK\n"));
     machine.0.write("faults", "C_Sign: code CKR_DEVICE_ERROR\n");
     machine.fails(sign, "C_Sign: CKR_DEVICE_ERROR");
-    // The engine logs in again by itself: the second file is signed.
-    machine.0.write("faults", "C_Sign: session lost\n");
-    let both = machine.shell(&format!("{} faults 2>&1 || true", sign.replace("dgst", "dgst -hex")));
-    assert!(
-        both.contains("C_Sign: CKR_SESSION_HANDLE_INVALID") && both.contains("(faults)= 30"),
-        "{both}"
-    );
     machine.0.write("faults", "");
     // The same handle belongs to another key there.
     machine.shell("mv prime256v1.key kept; rm -r state");
@@ -169,6 +162,27 @@ fn openssl_says_why_a_reference_fails() {
     machine.fails(&sign.replace("-sign prime256v1.key", "-sign kept"), "belongs to another key");
     machine.shell("kmu cluster reset --yes");
     machine.fails(sign, "C_Sign: CKR_KEY_HANDLE_INVALID");
+}
+
+#[test]
+#[ignore = "needs openssl"]
+fn the_engine_logs_in_again_after_a_lost_session() {
+    let machine = Machine::new();
+    machine.shell("touch faults");
+    machine.make_ec("prime256v1");
+    let printed = machine.shell(
+        "engine='-engine cloudhsm -key prime256v1.key'
+         openssl req $engine -new -x509 -subj /CN=localhost -out crt
+         echo 'C_Sign: session lost' > faults
+         timeout 120 openssl s_server $engine -cert crt -unix socket -www -naccept 2 > log 2>&1 &
+         until grep -qs ACCEPT log; do kill -0 $!; sleep 0.1; done
+         for _ in 1 2; do
+             openssl s_client -unix socket < /dev/null > /dev/null 2>&1 && echo signed || echo refused
+         done
+         wait",
+    );
+    assert!(printed.ends_with("refused\nsigned\n"), "{printed}");
+    assert!(machine.0.read("log").contains("C_Sign: CKR_SESSION_HANDLE_INVALID"));
 }
 
 /// nginx as Debian starts it: root reads the configuration, and `www-data` signs, without variables.
