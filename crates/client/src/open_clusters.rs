@@ -15,7 +15,7 @@ use crate::process::{PerProcess, lock};
 /// Opens a cluster. All faces of this copy of the library may open the same one.
 pub fn open(options: Options) -> Result<Opened, Error> {
     /// One thread opens at a time, so that no other one takes its files for a foreign copy's.
-    /// It has the lost sessions of each cluster that this process has opened.
+    /// The map has the lost sessions of each cluster that this process has opened.
     static OPENED: PerProcess<Mutex<HashMap<Option<String>, LostSessions>>> = PerProcess::new();
     let mut earlier = lock(OPENED.get());
     let closed = |reason: String| Error::Closed(reason);

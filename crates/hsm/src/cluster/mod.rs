@@ -194,8 +194,8 @@ impl Cluster {
         locked(&self.changing).faults.take(request, asked)
     }
 
-    /// Doesn't repeat the faults that have ended sessions of the same program, and adds its own to
-    /// them. Call this before the first request.
+    /// Counts the faults that end sessions in `lost`, so that a program that opens the cluster again
+    /// doesn't meet them twice. Call this before the first request.
     pub fn remember(&self, lost: &LostSessions) {
         locked(&self.changing).faults.continue_from(lost.clone());
     }

@@ -11,12 +11,12 @@ use crate::session::login::GUEST;
 #[derive(Clone, Default)]
 pub(super) struct Losses {
     all: Arc<AtomicU64>,
-    /// Those after which this session has ended its login.
+    /// The value of `all` at this session's last request.
     noticed: u64,
 }
 
 impl Session {
-    /// Makes this session one of the same client as another: a fault that ends one ends both.
+    /// Adds this session to the client of `other`: a fault that ends one session ends both.
     pub fn join(&mut self, other: &Self) {
         self.losses = Losses { all: Arc::clone(&other.losses.all), noticed: other.losses() };
     }

@@ -37,7 +37,7 @@ pub struct Open {
     implicit: Mutex<Option<Implicit>>,
 }
 
-/// The user whom client 5 has logged in by itself. It does so again after a lost session.
+/// The user of `HSM_USER`, whom client 5 logs in again after a lost session.
 struct Implicit {
     name: String,
     password: Zeroizing<String>,

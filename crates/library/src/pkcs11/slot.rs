@@ -167,8 +167,8 @@ impl Slot {
         let losses = self.losses.load(Ordering::Relaxed);
         let (call, session) = self.call(function, session)?;
         let result = run(call, &session);
-        // The program needs the refusal of its call more than one of the cleaning.
         if self.token.client.login().losses() > losses {
+            // An error of the clean-up must not hide why the call has failed.
             let _ = self.close_lost_sessions();
             let of_fault = result.err().filter(Refusal::is_of_fault);
             return Err(of_fault.unwrap_or_else(|| CKR_SESSION_HANDLE_INVALID.into()));
