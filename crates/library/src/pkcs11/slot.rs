@@ -174,8 +174,7 @@ impl Slot {
             return Err(of_fault.unwrap_or_else(|| CKR_SESSION_HANDLE_INVALID.into()));
         }
         if result.as_ref().is_err_and(|refusal| refusal.code == CKR_USER_NOT_LOGGED_IN) {
-            // Perhaps the user was deleted.
-            let _ = self.end_lost_login();
+            let _ = self.end_login_of_deleted_user();
         }
         result
     }
@@ -201,7 +200,7 @@ impl Slot {
     }
 
     /// Ends the login of a user who was deleted.
-    fn end_lost_login(&self) -> Outcome<()> {
+    fn end_login_of_deleted_user(&self) -> Outcome<()> {
         if !self.token.has_deleted_user() {
             return Ok(());
         }
@@ -279,7 +278,7 @@ impl Slot {
                 return Err(Refusal::new(CKR_USER_TYPE_INVALID, reason));
             }
         };
-        self.end_lost_login()?;
+        self.end_login_of_deleted_user()?;
         // Each thread of a program may log in. Only the first one stops the calls of the others.
         self.check_login(login)?;
         let code = self.token.rules.nameless_pin;
