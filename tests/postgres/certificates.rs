@@ -1,11 +1,12 @@
 //! Valid and invalid certificates of a server.
 
 use std::io::{BufRead, BufReader};
+use std::path::Path;
 use std::process::{Command, Stdio};
 
 use crate::support::Scratch;
 use crate::support::live::Live;
-use crate::support::postgres::Server;
+use crate::support::postgres::{Server, free_port};
 
 /// Certificates as in PostgreSQL's manual: a self-signed one, and one with its own authority.
 const MANUAL: [&str; 2] = [
@@ -105,4 +106,101 @@ fn an_encryption_without_a_question_names_the_protocol() {
     python.kill().unwrap();
     python.wait().unwrap();
     assert!(errors.contains("are published"), "{errors}");
+}
+
+/// Checks that psql and kmu agree on a connection. `refusal` is a part of kmu's error message, or
+/// empty if both must connect. `files` are the names in `~/.postgresql`, and their sources.
+fn compare(server: &Server, place: &str, variables: &str, files: &[(&str, &Path)], refusal: &str) {
+    let (user, options) = place.split_once('?').unwrap();
+    let url = format!("postgresql://{user}@localhost:{}/postgres?{options}", server.port);
+    let scratch = Scratch::on_cluster(&url);
+    let directory = scratch.path("user/.postgresql");
+    std::fs::create_dir_all(&directory).unwrap();
+    for (name, source) in files {
+        std::fs::copy(source, directory.join(name)).unwrap();
+    }
+    let [psql, kmu] = [server.program("psql").args(["-Xwc", "", &url]), &mut scratch.command(&[])]
+        .map(|program| {
+            let program = program.env("HOME", scratch.path("user")).envs(variables.split_once('='));
+            program.stdin(Stdio::null()).output().unwrap()
+        });
+    let errors = String::from_utf8_lossy(&kmu.stderr);
+    let case = format!("{place} {variables} {files:?}: {errors}");
+    assert_eq!(psql.status.success(), refusal.is_empty(), "psql, {case}");
+    assert_eq!(kmu.status.success(), refusal.is_empty(), "kmu, {case}");
+    assert!(errors.contains(refusal), "{case}");
+}
+
+/// A self-signed certificate that has nothing to do with the server's.
+const OTHER: &str =
+    "openssl req -x509 -newkey ed25519 -nodes -subj /CN=other -keyout other.key -out other.crt";
+
+/// A certificate of version 3 with the server's name, from the authority of the manual.
+const NAMED: &str = "echo subjectAltName=DNS:localhost > extensions
+     openssl x509 -req -in server.csr -CA root.crt -CAkey root.key -extfile extensions -out server.crt";
+
+#[test]
+#[ignore = "needs the openssl command"]
+fn the_default_root_certificate_is_honored_as_by_psql() {
+    let server = Server::start("fsync = off\n");
+    for script in [MANUAL[0], MANUAL[1], NAMED] {
+        let directory = server.encrypt(&format!("{script}\n{OTHER}"));
+        let (right, wrong) = (directory.join("root.crt"), directory.join("other.crt"));
+        for place in ["kmu?sslmode=require", "kmu?sslmode=verify-ca", "kmu?ssl=true"] {
+            compare(&server, place, "", &[("root.crt", &right)], "");
+            compare(&server, place, "", &[("root.crt", &wrong)], ".postgresql/root.crt");
+        }
+        compare(&server, "kmu?sslmode=prefer", "", &[("root.crt", &wrong)], "");
+        let variable = format!("PGSSLROOTCERT={}", wrong.display());
+        compare(&server, "kmu?sslmode=require", &variable, &[("root.crt", &right)], "other.crt");
+        if script == NAMED {
+            compare(&server, "kmu?sslmode=verify-full", "", &[("root.crt", &right)], "");
+        }
+    }
+    compare(&server, "kmu?sslmode=verify-ca", "", &[], "needs sslrootcert");
+
+    let expire =
+        "openssl x509 -req -in server.csr -days -1 -CA root.crt -CAkey root.key -out server.crt";
+    let root = server.encrypt(expire).join("root.crt");
+    compare(&server, "kmu?sslmode=require", "", &[("root.crt", &root)], "root.crt");
+}
+
+#[test]
+#[ignore = "needs the openssl command"]
+fn tls_versions_client_certificates_and_the_fallback_work_as_in_psql() {
+    let server = Server::start("fsync = off\nssl_max_protocol_version = 'TLSv1.2'\n");
+    server.sql("CREATE ROLE other SUPERUSER LOGIN; CREATE ROLE plain SUPERUSER LOGIN");
+    server.sql("ALTER SYSTEM SET ssl_ca_file = 'other.crt'");
+    let rules = "host all kmu all trust\nhostssl all other all cert\nhostnossl all plain all trust";
+    let directory =
+        server.encrypt(&format!("{}\n{OTHER}\necho '{rules}' > pg_hba.conf", MANUAL[0]));
+
+    let minimum = "PGSSLMINPROTOCOLVERSION";
+    compare(&server, "kmu?sslmode=require", &format!("{minimum}=TLSv1.2"), &[], "");
+    compare(&server, "kmu?sslmode=require", &format!("{minimum}=TLSv1.3"), &[], minimum);
+    compare(&server, "kmu?ssl=true&ssl_min_protocol_version=tlsv1.3", "", &[], minimum);
+
+    for place in ["plain?", "plain?sslmode=allow", "plain?keepalives_count=3"] {
+        compare(&server, place, "", &[], "");
+    }
+    compare(&server, "plain?sslmode=require", "", &[], "pg_hba.conf");
+    compare(&server, "plain?", "PGREQUIRESSL=1", &[], "pg_hba.conf");
+
+    let (certificate, key) = (directory.join("other.crt"), directory.join("other.key"));
+    let files = [("postgresql.crt", &*certificate), ("postgresql.key", &key)];
+    compare(&server, "other?sslmode=require", "", &files, "");
+    compare(&server, "other?sslmode=require", "", &files[..1], "postgresql.key");
+    compare(&server, "other?sslmode=require", "", &[], "client certificate");
+    let variable = format!("PGSSLCERT={}", certificate.display());
+    compare(&server, "other?sslmode=require", &variable, &files[1..], "");
+}
+
+#[test]
+fn a_revocation_list_is_not_ignored() {
+    let url = format!("postgresql://kmu@127.0.0.1:{}/kmu?sslmode=verify-full", free_port());
+    let scratch = Scratch::on_cluster(&url);
+    std::fs::create_dir_all(scratch.path("user/.postgresql")).unwrap();
+    scratch.write("user/.postgresql/root.crl", "");
+    let output = scratch.command(&[]).env("HOME", scratch.path("user")).output().unwrap();
+    assert!(String::from_utf8_lossy(&output.stderr).contains("root.crl"), "{output:?}");
 }

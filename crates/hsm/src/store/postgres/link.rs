@@ -1,5 +1,6 @@
 //! A connection to the server, which is replaced when it breaks, and the meaning of its errors.
 
+use std::collections::VecDeque;
 use std::future::{Future, poll_fn};
 use std::hash::{BuildHasher, RandomState};
 use std::pin::Pin;
@@ -13,10 +14,10 @@ use tokio_postgres::config::LoadBalanceHosts;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{Client, Config};
-use tokio_postgres_rustls::MakeRustlsConnect;
 
+use super::tls::{self, Tls};
 use super::url::{self, Url};
-use super::{describe, password, tls};
+use super::{describe, password};
 use crate::forks;
 use crate::store::Error;
 use crate::store::value::{Row, Value};
@@ -69,7 +70,7 @@ pub enum Failure {
 /// A connection to a cluster in a database.
 pub struct Link {
     hosts: Vec<Config>,
-    tls: MakeRustlsConnect,
+    tls: Tls,
     begin: Statement,
     patience: Duration,
     open: Option<Open>,
@@ -111,7 +112,7 @@ impl Link {
         );
         Ok(Self {
             hosts,
-            tls: tls::connector(url).map_err(failed)?,
+            tls: Tls::new(&url.tls).map_err(failed)?,
             begin: Statement::new(&begin, &[]),
             patience: lock_timeout + ANSWERING,
             open: None,
@@ -173,8 +174,9 @@ impl Link {
         let runtime = Builder::new_current_thread().enable_all().build();
         let runtime = runtime.map_err(|error| Failure::Lost(error.to_string()))?;
         let mut reasons = Vec::new();
-        for config in in_turn(&self.hosts) {
-            let connecting = config.connect(self.tls.clone());
+        let mut attempts: VecDeque<_> = in_turn(&self.hosts).into_iter().cloned().collect();
+        while let Some(config) = attempts.pop_front() {
+            let connecting = config.connect(self.tls.connector.clone());
             let connecting = async {
                 match config.get_connect_timeout() {
                     Some(accepting) => timeout(*accepting + ANSWERING, connecting).await,
@@ -190,11 +192,18 @@ impl Link {
                     self.open = Some(Open { client, running, runtime, process });
                     return Ok(());
                 }
-                Ok(Err(error)) => describe(&error) + tls::advice(&error),
+                Ok(Err(error)) => {
+                    if let Some(unencrypted) = tls::fallback(&config, &error) {
+                        attempts.push_front(unencrypted);
+                    }
+                    describe(&error) + &self.tls.advice(&error)
+                }
                 Err(_) => String::from("it doesn't answer"),
             };
-            reasons.push(format!("{}: {reason}", url::host_name(config)));
+            reasons.push(format!("{}: {reason}", url::host_name(&config)));
         }
+        // A server without TLS rejects both attempts for the same reason.
+        reasons.dedup();
         Err(Failure::Lost(reasons.join("; ")))
     }
 

@@ -7,9 +7,12 @@
 mod draft;
 mod layout;
 mod link;
+mod options;
 mod password;
 mod tls;
+mod tls_options;
 mod url;
+mod verifier;
 
 use std::cell::{Cell, RefCell};
 use std::time::{Duration, Instant};

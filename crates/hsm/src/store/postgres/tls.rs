@@ -1,140 +1,165 @@
-//! Encrypted connections.
+//! Encrypted connections, with the certificate files that `psql` uses.
 
 use std::error::Error as _;
 use std::io;
-use std::path::Path;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{CryptoProvider, aws_lc_rs};
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{
-    CertificateDer, ServerName, SignatureVerificationAlgorithm, SubjectPublicKeyInfoDer, UnixTime,
-};
-use rustls::{ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
+use rustls::{AlertDescription, ClientConfig, RootCertStore};
+use tokio_postgres::config::SslMode;
+use tokio_postgres::error::SqlState;
+use tokio_postgres::{Config, Error};
 use tokio_postgres_rustls::MakeRustlsConnect;
-use webpki::RawPublicKeyEntity;
-use x509_cert::Certificate;
-use x509_cert::der::{Decode, Encode};
+use zeroize::Zeroizing;
 
-use super::url::Url;
+use super::options::name_of;
+use super::tls_options::{Mode, Roots, TlsOptions};
+use super::verifier::AnyName;
 
-/// Makes the TLS connector for a URL.
-pub fn connector(url: &Url) -> Result<MakeRustlsConnect, String> {
-    let provider = Arc::new(aws_lc_rs::default_provider());
-    let builder = ClientConfig::builder_with_provider(Arc::clone(&provider))
-        .with_safe_default_protocol_versions()
-        .map_err(|error| error.to_string())?;
-    let config = if url.is_verified {
-        builder.with_root_certificates(roots(url.root_certificates.as_deref())?)
-    } else {
-        builder.dangerous().with_custom_certificate_verifier(Arc::new(AnyServer(provider)))
-    };
-    let mut config = config.with_no_client_auth();
-    config.enable_sni = url.sends_name;
-    // Without this name, PostgreSQL refuses `sslnegotiation=direct`.
-    config.alpn_protocols = vec![b"postgresql".to_vec()];
-    Ok(MakeRustlsConnect::new(config))
+/// The TLS side of the connections to a database.
+pub struct Tls {
+    pub connector: MakeRustlsConnect,
+    mode: Mode,
+    /// The file with the trusted certificates, if one is used.
+    root_file: Option<PathBuf>,
 }
 
-fn roots(file: Option<&Path>) -> Result<RootCertStore, String> {
-    let mut roots = RootCertStore::empty();
-    let Some(file) = file else {
-        roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-        return Ok(roots);
-    };
-    let failed = |reason: String| format!("the certificates in {}: {reason}", file.display());
-    let certificates =
-        CertificateDer::pem_file_iter(file).map_err(|error| failed(error.to_string()))?;
-    for certificate in certificates {
-        let certificate = certificate.map_err(|error| failed(error.to_string()))?;
-        roots.add(certificate).map_err(|error| failed(error.to_string()))?;
-    }
-    if roots.is_empty() {
-        return Err(failed(String::from("there are none")));
-    }
-    Ok(roots)
-}
-
-/// A hint for the user if the server's certificate was refused. Empty for other errors.
-pub fn advice(error: &tokio_postgres::Error) -> &'static str {
-    let cause = error.source().and_then(|cause| cause.downcast_ref::<io::Error>());
-    let cause = cause.and_then(|cause| cause.get_ref()?.downcast_ref::<rustls::Error>());
-    if !matches!(cause, Some(rustls::Error::InvalidCertificate(_))) {
-        return "";
-    }
-    ". sslmode=verify-full needs a certificate with the server's name as subjectAltName, and \
-     sslrootcert=FILE with the one that signed it: docs/shared-cluster.md shows how to make them"
-}
-
-/// Accepts every server, as PostgreSQL's own programs do without `sslmode=verify-full`. This
-/// prevents eavesdropping, but not a fake server. The server must still have the key of its
-/// certificate, because a password can be bound to that (`channel_binding=require`).
-#[derive(Debug)]
-struct AnyServer(Arc<CryptoProvider>);
-
-impl AnyServer {
-    /// Checks a signature only with the certificate's key, so that the certificate may have any
-    /// form.
-    fn verify(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        let certificate = Certificate::from_der(certificate);
-        let key =
-            certificate.and_then(|it| it.tbs_certificate().subject_public_key_info().to_der());
-        let key = key.map(SubjectPublicKeyInfoDer::from).map_err(|error| other(&error))?;
-        let key = RawPublicKeyEntity::try_from(&key).map_err(|error| other(&error))?;
-        let known = self.0.signature_verification_algorithms.mapping;
-        let fitting = known.iter().filter(|(scheme, _)| *scheme == signature.scheme);
-        let is_signed = |algorithm: &&dyn SignatureVerificationAlgorithm| {
-            key.verify_signature(*algorithm, message, signature.signature()).is_ok()
+impl Tls {
+    /// Reads the files that the options name, and the default ones in `~/.postgresql`.
+    pub fn new(options: &TlsOptions) -> Result<Self, String> {
+        let is_encrypted = options.mode != Mode::Disable;
+        let root_file = if is_encrypted { root_file(options)? } else { None };
+        let roots = root_file.as_deref().map(read_certificates).transpose()?;
+        let provider = Arc::new(aws_lc_rs::default_provider());
+        let sends_certificate = is_encrypted && options.sends_certificate;
+        let identity = if sends_certificate { identity(options, &provider)? } else { None };
+        let builder = ClientConfig::builder_with_provider(Arc::clone(&provider))
+            .with_protocol_versions(&options.versions)
+            .map_err(|error| error.to_string())?;
+        let builder = if options.mode == Mode::VerifyFull {
+            let mut store = RootCertStore::empty();
+            let of_system = || rustls_native_certs::load_native_certs().certs;
+            store.add_parsable_certificates(roots.unwrap_or_else(of_system));
+            builder.with_root_certificates(store)
+        } else {
+            let verifier = Arc::new(AnyName { provider, roots });
+            builder.dangerous().with_custom_certificate_verifier(verifier)
         };
-        fitting
-            .flat_map(|(_, algorithms)| *algorithms)
-            .any(is_signed)
-            .then(HandshakeSignatureValid::assertion)
-            .ok_or_else(|| other(&"the server doesn't have the key of its certificate"))
+        let mut config = match identity {
+            Some(key) => builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(key))),
+            None => builder.with_no_client_auth(),
+        };
+        config.enable_sni = options.sends_name;
+        // Without this name, PostgreSQL refuses `sslnegotiation=direct`.
+        config.alpn_protocols = vec![b"postgresql".to_vec()];
+        Ok(Self { connector: MakeRustlsConnect::new(config), mode: options.mode, root_file })
+    }
+
+    /// A hint that names the setting behind a failed handshake. Empty for other errors.
+    pub fn advice(&self, error: &Error) -> String {
+        match handshake_error(error) {
+            Some(rustls::Error::InvalidCertificate(_)) => {
+                let checked = self.root_file.as_ref().map_or_else(String::new, |file| {
+                    format!(". The certificate was checked against {}", file.display())
+                });
+                if self.mode != Mode::VerifyFull {
+                    return checked;
+                }
+                checked
+                    + ". sslmode=verify-full needs a certificate with the server's name as \
+                       subjectAltName, and sslrootcert=FILE with the one that signed it: \
+                       docs/shared-cluster.md shows how to make them"
+            }
+            Some(rustls::Error::AlertReceived(AlertDescription::ProtocolVersion)) => format!(
+                ". The server has no TLS version between {} and {}",
+                name_of("ssl_min_protocol_version"),
+                name_of("ssl_max_protocol_version")
+            ),
+            _ => String::new(),
+        }
     }
 }
 
-fn other(reason: &dyn ToString) -> rustls::Error {
-    rustls::Error::General(reason.to_string())
+/// The same connection without TLS, if `sslmode=prefer` tries that after this error: the handshake
+/// failed, or `pg_hba.conf` rejected the connection.
+pub fn fallback(config: &Config, error: &Error) -> Option<Config> {
+    let may_help = handshake_error(error).is_some()
+        || error.code() == Some(&SqlState::INVALID_AUTHORIZATION_SPECIFICATION);
+    let is_allowed = config.get_ssl_mode() == SslMode::Prefer;
+    (may_help && is_allowed).then(|| config.clone().ssl_mode(SslMode::Disable).clone())
 }
 
-impl ServerCertVerifier for AnyServer {
-    fn verify_server_cert(
-        &self,
-        _: &CertificateDer<'_>,
-        _: &[CertificateDer<'_>],
-        _: &ServerName<'_>,
-        _: &[u8],
-        _: UnixTime,
-    ) -> Result<ServerCertVerified, rustls::Error> {
-        Ok(ServerCertVerified::assertion())
-    }
+fn handshake_error(error: &Error) -> Option<&rustls::Error> {
+    error.source()?.downcast_ref::<io::Error>()?.get_ref()?.downcast_ref()
+}
 
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        self.verify(message, certificate, signature)
-    }
+/// A file in `~/.postgresql`, if it exists.
+fn default_file(name: &str) -> Option<PathBuf> {
+    Some(std::env::home_dir()?.join(".postgresql").join(name)).filter(|file| file.exists())
+}
 
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        self.verify(message, certificate, signature)
+/// The file with the trusted certificates. If there is one, every `sslmode` verifies the server.
+fn root_file(options: &TlsOptions) -> Result<Option<PathBuf>, String> {
+    let file = match &options.roots {
+        Roots::Default => default_file("root.crt"),
+        Roots::System => None,
+        Roots::File(file) => Some(file.clone()),
+    };
+    if file.is_none() && options.mode == Mode::VerifyCa {
+        return Err(String::from("sslmode=verify-ca needs sslrootcert, or ~/.postgresql/root.crt"));
     }
+    match default_file("root.crl") {
+        Some(list) if file.is_some() || options.mode == Mode::VerifyFull => Err(format!(
+            "kmu doesn't support certificate revocation lists: remove {}",
+            list.display()
+        )),
+        _ => Ok(file),
+    }
+}
 
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.0.signature_verification_algorithms.supported_schemes()
+/// The client's certificate with its key, if there is one.
+fn identity(
+    options: &TlsOptions,
+    provider: &CryptoProvider,
+) -> Result<Option<CertifiedKey>, String> {
+    let Some(file) = options.certificate.clone().or_else(|| default_file("postgresql.crt")) else {
+        return Ok(None);
+    };
+    let chain = read_certificates(&file)?;
+    let key_file = options.key.clone().or_else(|| default_file("postgresql.key"));
+    let key_file = key_file.ok_or_else(|| {
+        format!("{} needs {}, or ~/.postgresql/postgresql.key", file.display(), name_of("sslkey"))
+    })?;
+    let failed = |reason: &str| format!("the private key in {}: {reason}", key_file.display());
+    // Root may share a key with a group.
+    let forbidden = |owner| if owner == 0 { 0o037 } else { 0o077 };
+    if key_file.metadata().is_ok_and(|found| found.mode() & forbidden(found.uid()) != 0) {
+        return Err(failed("others may read it: run chmod 600 on it first"));
     }
+    let text = read_pem(&key_file).map_err(|error| failed(&error.to_string()))?;
+    let key = PrivateKeyDer::from_pem_slice(&text);
+    let key = key.map_err(|_| failed("kmu supports only unencrypted PEM keys"))?;
+    let key = provider.key_provider.load_private_key(key);
+    Ok(Some(CertifiedKey::new(chain, key.map_err(|error| failed(&error.to_string()))?)))
+}
+
+fn read_certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
+    let failed = |reason: String| format!("the certificates in {}: {reason}", file.display());
+    let text = read_pem(file).map_err(|error| failed(error.to_string()))?;
+    let certificates: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&text).collect();
+    match certificates.map_err(|error| failed(error.to_string()))? {
+        none if none.is_empty() => Err(failed(String::from("there are none"))),
+        certificates => Ok(certificates),
+    }
+}
+
+/// The content of a PEM file, without the byte-order mark that OpenSSL skips.
+fn read_pem(file: &Path) -> io::Result<Zeroizing<Vec<u8>>> {
+    let text = Zeroizing::new(std::fs::read(file)?);
+    Ok(text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&text).to_vec().into())
 }

@@ -2,7 +2,6 @@
 //! same options as in PostgreSQL's own programs, and the same environment variables set missing
 //! options.
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
 
@@ -11,6 +10,8 @@ use tokio_postgres::Config;
 use tokio_postgres::config::{Host, SslMode};
 use zeroize::Zeroizing;
 
+use super::options::{self, Options};
+use super::tls_options::{Mode, TlsOptions};
 use crate::store::cluster_name::check_name;
 
 const SCHEMES: [&str; 2] = ["postgresql://", "postgres://"];
@@ -26,65 +27,13 @@ const DEFAULT_CLUSTER: &str = "main";
 const RESERVED: &AsciiSet =
     &CONTROLS.add(b' ').add(b'%').add(b'/').add(b'?').add(b'@').add(b':').add(b'&').add(b'=');
 
-/// The environment variables for missing options. The last four are refused, and so are their
-/// options, because they demand checks that kmu can't make.
-const VARIABLES: [(&str, &str); 21] = [
-    ("PGHOST", "host"),
-    ("PGHOSTADDR", "hostaddr"),
-    ("PGPORT", "port"),
-    ("PGDATABASE", "dbname"),
-    ("PGUSER", "user"),
-    ("PGPASSWORD", "password"),
-    ("PGPASSFILE", "passfile"),
-    ("PGOPTIONS", "options"),
-    ("PGAPPNAME", "application_name"),
-    ("PGSSLMODE", "sslmode"),
-    ("PGSSLROOTCERT", "sslrootcert"),
-    ("PGSSLSNI", "sslsni"),
-    ("PGGSSENCMODE", "gssencmode"),
-    ("PGCHANNELBINDING", "channel_binding"),
-    ("PGCONNECT_TIMEOUT", "connect_timeout"),
-    ("PGTARGETSESSIONATTRS", "target_session_attrs"),
-    ("PGLOADBALANCEHOSTS", "load_balance_hosts"),
-    ("PGREQUIREAUTH", "require_auth"),
-    ("PGREQUIREPEER", "requirepeer"),
-    ("PGSSLCRL", "sslcrl"),
-    ("PGSSLCRLDIR", "sslcrldir"),
-];
-
-/// The other options that a URL can have.
-const MORE_OPTIONS: [&str; 7] = [
-    "cluster", "keepalives", "keepalives_idle", "keepalives_interval", "keepalives_retries",
-    "sslnegotiation", "tcp_user_timeout",
-];
-
-/// Options of PostgreSQL's own programs, with the values that ask for nothing beyond what kmu does.
-const WITHOUT_EFFECT: [(&str, &[&str]); 6] = [
-    ("client_encoding", &["auto", "UTF8", "utf8"]),
-    ("gssdelegation", &["0"]),
-    ("gssencmode", &["disable", "prefer"]),
-    ("ssl_min_protocol_version", &["TLSv1", "TLSv1.1", "TLSv1.2"]),
-    ("sslcertmode", &["disable", "allow"]),
-    ("sslcompression", &["0"]),
-];
-
-/// The defaults if neither the URL nor a variable sets an option. Times are in seconds.
-const DEFAULTS: [(&str, &str); 3] =
-    [("application_name", "kmu"), ("connect_timeout", "2"), ("keepalives_idle", "60")];
-
 /// The location of a cluster in a database.
 #[derive(Clone)]
 pub struct Url {
     /// The configuration for each host, in the order in which they are tried.
     pub(super) hosts: Vec<Config>,
     cluster: String,
-    /// Whether the server must prove its identity with a certificate.
-    pub(super) is_verified: bool,
-    /// Whether the server learns the name by which it was called before the encryption begins.
-    pub(super) sends_name: bool,
-    /// The file with trusted certificates for the server. By default, the system's certificates are
-    /// used.
-    pub(super) root_certificates: Option<PathBuf>,
+    pub(super) tls: TlsOptions,
     /// The file with passwords, if it isn't the default one.
     pub(super) password_file: Option<PathBuf>,
 }
@@ -99,94 +48,28 @@ impl Url {
     }
 
     fn complete(
-        mut options: BTreeMap<String, String>,
+        mut options: Options,
         variable: impl Fn(&str) -> Option<String>,
     ) -> Result<Self, String> {
-        for (name, option) in VARIABLES {
-            if let Some(value) = variable(name).filter(|value| !value.is_empty()) {
-                options.entry(option.to_owned()).or_insert(value);
-            }
-        }
-        for (option, value) in DEFAULTS {
-            options.entry(option.to_owned()).or_insert_with(|| value.to_owned());
-        }
-        if let Ok(user) = whoami::username() {
-            options.entry(String::from("user")).or_insert(user);
-        }
-        let mut take = |name| options.remove(name);
-        let cluster = take("cluster").unwrap_or_else(|| DEFAULT_CLUSTER.to_owned());
+        options::complete(&mut options, variable)?;
+        let cluster = options.remove("cluster").unwrap_or_else(|| DEFAULT_CLUSTER.to_owned());
         check_name(&cluster).map_err(|reason| format!("the URL's cluster {reason}"))?;
-        for (option, values) in WITHOUT_EFFECT {
-            if take(option).is_some_and(|value| !values.contains(&value.as_str())) {
-                return Err(format!("kmu supports {option} only as {}", values.join(" or ")));
-            }
-        }
-        let sends_name = match take("sslsni").as_deref() {
-            None | Some("1") => true,
-            Some("0") => false,
-            Some(_) => return Err(String::from("sslsni is 0 or 1")),
-        };
-        let password = take("password").map(Zeroizing::new);
-        let password_file = take("passfile").map(PathBuf::from);
-        let roots = take("sslrootcert");
-        // If all of the system's authorities are trusted, the server's name must be checked.
-        let usual_mode = if roots.as_deref() == Some("system") { "verify-full" } else { "prefer" };
-        let mode = take("sslmode").unwrap_or_else(|| usual_mode.to_owned());
-        let ssl_mode = match mode.as_str() {
-            "disable" => SslMode::Disable,
-            "allow" | "prefer" => SslMode::Prefer,
-            "require" | "verify-full" => SslMode::Require,
-            _ => {
-                let known = "sslmode is disable, allow, prefer, require or verify-full here";
-                return Err(String::from(known));
-            }
-        };
-        if let Some(servers) = take("target_session_attrs") {
-            let servers = match servers.as_str() {
-                "primary" => "read-write",
-                "any" | "read-write" | "read-only" => &servers,
+        let password_file = options.remove("passfile").map(PathBuf::from);
+        if let Some(servers) = options.get_mut("target_session_attrs") {
+            match servers.as_str() {
+                "primary" => *servers = String::from("read-write"),
+                "any" | "read-write" | "read-only" => {}
                 _ => {
                     let reason = "target_session_attrs is any, primary or read-write here: kmu must \
                                   write to the server";
                     return Err(String::from(reason));
                 }
-            };
-            options.insert(String::from("target_session_attrs"), servers.to_owned());
+            }
         }
-        let mut take = |name| options.remove(name);
-        let addresses = take("hostaddr");
-        let names = take("host").or_else(|| addresses.clone());
+        let names = options.get("host").or(options.get("hostaddr")).cloned();
         let names = names.ok_or("the URL names no host, and PGHOST is not set")?;
-        let ports = take("port").unwrap_or_default();
-        let count = names.split(',').count();
-        let mut hosts = Vec::new();
-        for (at, name) in names.split(',').enumerate() {
-            let mut own = options.clone();
-            own.insert(String::from("host"), name.to_owned());
-            own.insert(String::from("port"), part("port", &ports, at, count)?.to_owned());
-            if let Some(addresses) = &addresses {
-                own.insert(
-                    String::from("hostaddr"),
-                    part("hostaddr", addresses, at, count)?.to_owned(),
-                );
-            }
-            let text: String = own.iter().map(|(name, value)| quoted(name, value)).collect();
-            let mut config: Config = text.parse().map_err(|error| super::describe(&error))?;
-            if let Some(password) = &password {
-                config.password(password.as_bytes());
-            }
-            // A socket needs no encryption.
-            let is_socket = name.starts_with('/');
-            config.ssl_mode(if is_socket { SslMode::Disable } else { ssl_mode });
-            hosts.push(config);
-        }
-        let is_encrypted = hosts.iter().any(|config| config.get_ssl_mode() != SslMode::Disable);
-        let is_verified = is_encrypted && mode == "verify-full";
-        if roots.is_some() && is_encrypted && !is_verified {
-            return Err(String::from("sslrootcert needs sslmode=verify-full"));
-        }
-        let root_certificates = roots.filter(|file| file != "system").map(PathBuf::from);
-        Ok(Self { hosts, cluster, is_verified, sends_name, root_certificates, password_file })
+        let tls = TlsOptions::take(&mut options, !names.split(',').all(is_socket))?;
+        Ok(Self { hosts: hosts(&names, options, tls.mode)?, cluster, tls, password_file })
     }
 
     /// The URL of another cluster in the same database.
@@ -200,9 +83,42 @@ impl Url {
     }
 }
 
+/// The configuration for each host in a list of names.
+fn hosts(names: &str, mut options: Options, mode: Mode) -> Result<Vec<Config>, String> {
+    let password = options.remove("password").map(Zeroizing::new);
+    let addresses = options.remove("hostaddr");
+    let ports = options.remove("port").unwrap_or_default();
+    let count = names.split(',').count();
+    let configure = |(at, name): (usize, &str)| {
+        options.insert(String::from("host"), name.to_owned());
+        options.insert(String::from("port"), part("port", &ports, at, count)?.to_owned());
+        if let Some(addresses) = &addresses {
+            let address = part("hostaddr", addresses, at, count)?;
+            options.insert(String::from("hostaddr"), address.to_owned());
+        }
+        let text: String = options.iter().map(|(name, value)| quoted(name, value)).collect();
+        let mut config: Config = text.parse().map_err(|error| super::describe(&error))?;
+        if let Some(password) = &password {
+            config.password(password.as_bytes());
+        }
+        config.ssl_mode(match if is_socket(name) { Mode::Disable } else { mode } {
+            Mode::Disable => SslMode::Disable,
+            Mode::Prefer => SslMode::Prefer,
+            Mode::Require | Mode::VerifyCa | Mode::VerifyFull => SslMode::Require,
+        });
+        Ok(config)
+    };
+    names.split(',').enumerate().map(configure).collect()
+}
+
+/// Whether a host is the directory of a Unix socket, which is never encrypted.
+fn is_socket(host: &str) -> bool {
+    host.starts_with('/')
+}
+
 /// The options of a URL, including those in its first half. If an option is given twice, the last
 /// value is used.
-fn options_of(text: &str) -> Result<BTreeMap<String, String>, String> {
+fn options_of(text: &str) -> Result<Options, String> {
     let rest = SCHEMES.iter().find_map(|scheme| text.strip_prefix(scheme));
     let rest = rest.ok_or(FORM)?;
     // A password may contain a question mark.
@@ -235,16 +151,16 @@ fn options_of(text: &str) -> Result<BTreeMap<String, String>, String> {
         decoded.map(String::from).map_err(|_| String::from("the URL is not UTF-8"))
     };
     let own = place.clone().count();
-    let mut all = BTreeMap::new();
+    let mut all = Options::new();
     for (at, (name, value)) in place.chain(options).enumerate() {
-        let name = decoded(name)?;
-        if !is_option(&name) {
+        let (name, text) = (decoded(name)?, decoded(value)?);
+        let Some((option, text)) = options::resolve(&name, &text) else {
             return Err(format!(
                 "the URL has an unknown option, number {} after the ?: docs/shared-cluster.md lists \
                  the options. Write an & in a value as %26",
                 at + 1 - own
             ));
-        }
+        };
         // What follows is probably another option, such as a password after a semicolon. These two
         // are never shown, and often have such values.
         if value.contains('=') && !["password", "options"].contains(&name.as_str()) {
@@ -252,16 +168,12 @@ fn options_of(text: &str) -> Result<BTreeMap<String, String>, String> {
                 "the URL's {name} has an =: write it as %3D, and separate options by &"
             ));
         }
-        all.insert(name, decoded(value)?);
+        // JDBC's URLs often have `ssl=true` next to a stricter `sslmode`.
+        if name != "ssl" || !all.get(option).is_some_and(|mode| mode.starts_with("verify-")) {
+            all.insert(option.to_owned(), text.to_owned());
+        }
     }
     Ok(all)
-}
-
-/// Whether an option exists, though kmu may refuse it.
-fn is_option(name: &str) -> bool {
-    VARIABLES.iter().any(|(_, option)| *option == name)
-        || WITHOUT_EFFECT.iter().any(|(option, _)| *option == name)
-        || MORE_OPTIONS.contains(&name)
 }
 
 fn host_and_port(text: &str) -> (&str, &str) {
@@ -333,6 +245,7 @@ mod tests {
     use tokio_postgres::config::TargetSessionAttrs;
 
     use super::*;
+    use crate::store::postgres::tls_options::Roots;
 
     /// Reads a URL with only these environment variables.
     fn read(text: &str, variables: &[(&str, &str)]) -> Result<Url, String> {
@@ -351,7 +264,7 @@ mod tests {
         let url = read(text, &[]).unwrap();
         assert_eq!(url.hosts[1].get_password(), Some(&b"s@cret"[..]));
         assert!(!format!("{url:?}").contains("cret"));
-        assert!(url.is_verified && url.hosts.len() == 2);
+        assert!(url.tls.mode == Mode::VerifyFull && url.hosts.len() == 2);
     }
 
     #[test]
@@ -360,9 +273,12 @@ mod tests {
             ("postgresql://u:p@ss@h/d", "%40"),
             ("postgresql://h/d?cluster=a%20b", "can't be the name of a cluster"),
             ("postgresql://h/d?cluster=", "can't be the name of a cluster"),
-            ("postgresql://h/d?sslmode=verify-ca", "verify-full"),
+            ("postgresql://h/d?sslmode=verify", "verify-ca or verify-full"),
+            ("postgresql://h/d?ssl=false", "unknown option"),
+            ("postgresql://h/d?ssl_min_protocol_version=1.3", "a version such as TLSv1.3"),
+            ("postgresql://h/d?ssl_max_protocol_version=TLSv1.1", "at least TLSv1.2"),
             ("postgresql://h/d?sslsni=yes", "sslsni"),
-            ("postgresql://h/d?gssencmode=require", "gssencmode only as disable or prefer"),
+            ("postgresql://h/d?gssencmode=require", "only as disable or prefer"),
             ("postgresql://h/d?target_session_attrs=standby", "primary or read-write"),
             ("postgresql://h/d?requirepeer=ann", "requirepeer"),
             ("postgresql://h/d?sslrootcert=ca.crt", "needs sslmode=verify-full"),
@@ -417,7 +333,7 @@ mod tests {
         for options in ["gssencmode=disable", "sslsni=1", "sslcompression=0&client_encoding=auto"] {
             assert!(read(&format!("postgresql://h/d?{options}"), &[]).is_ok(), "{options}");
         }
-        assert!(!read("postgresql://h", &[("PGSSLSNI", "0")]).unwrap().sends_name);
+        assert!(!read("postgresql://h", &[("PGSSLSNI", "0")]).unwrap().tls.sends_name);
         for (name, expected) in [
             ("primary", TargetSessionAttrs::ReadWrite),
             ("read-write", TargetSessionAttrs::ReadWrite),
@@ -454,7 +370,6 @@ mod tests {
         ] {
             assert_eq!(shown(text, &all), format!("postgresql://{expected}?cluster=main"));
         }
-        assert!(shown("postgresql://h", &[("PGREQUIREPEER", "ann")]).contains("requirepeer"));
         let timeout = |text, variables: &[_]| {
             read(text, variables).unwrap().hosts[0].get_connect_timeout().unwrap().as_secs()
         };
@@ -467,13 +382,56 @@ mod tests {
     fn certificates_are_checked_as_variables_demand_and_never_for_a_socket() {
         let full = [("PGSSLMODE", "verify-full"), ("PGSSLROOTCERT", "ca.crt")];
         let url = read("postgresql://h", &full).unwrap();
-        assert!(url.is_verified && url.root_certificates.is_some());
+        assert!(url.tls.mode == Mode::VerifyFull && url.tls.roots == Roots::File("ca.crt".into()));
         assert!(shown("postgresql://h", &full[1..]).contains("needs sslmode=verify-full"));
-        assert!(read("postgresql://h?sslmode=disable", &full).is_ok_and(|url| !url.is_verified));
-        assert!(read("postgresql://h?sslrootcert=system", &[]).is_ok_and(|url| url.is_verified));
+        for (options, variables, mode) in [
+            ("sslmode=disable", &full[..], Mode::Disable),
+            ("sslrootcert=system", &[], Mode::VerifyFull),
+            ("ssl=true", &[], Mode::Require),
+            ("sslmode=verify-ca&ssl=true", &[], Mode::VerifyCa),
+            ("requiressl=1", &[], Mode::Require),
+            ("", &[("PGREQUIRESSL", "1")], Mode::Require),
+        ] {
+            let url = read(&format!("postgresql://h?{options}"), variables).unwrap();
+            assert_eq!(url.tls.mode, mode, "{options}");
+        }
         for variables in [&full[..], &full[1..], &[("PGSSLMODE", "require")]] {
             let url = read("postgresql://%2Frun", variables).unwrap();
-            assert!(!url.is_verified && url.hosts[0].get_ssl_mode() == SslMode::Disable);
+            assert_eq!(
+                (url.tls.mode, url.hosts[0].get_ssl_mode()),
+                (Mode::Disable, SslMode::Disable)
+            );
+        }
+    }
+
+    #[test]
+    fn a_security_setting_that_kmu_cannot_honor_is_named() {
+        for (variable, value) in [
+            ("PGGSSENCMODE", "require"),
+            ("PGMINPROTOCOLVERSION", "3.2"),
+            ("PGREQUIREAUTH", "scram-sha-256"),
+            ("PGREQUIREPEER", "ann"),
+            ("PGSERVICE", "production"),
+            ("PGSSLCERTMODE", "require"),
+            ("PGSSLCRL", "root.crl"),
+            ("PGSSLCRLDIR", "lists"),
+        ] {
+            let reason = read("postgresql://h", &[(variable, value)]).unwrap_err();
+            assert!(reason.contains(variable), "{reason}");
+        }
+    }
+
+    #[test]
+    fn other_names_of_options_work() {
+        let config = |options: &str, variables: &[_]| {
+            read(&format!("postgresql://h?{options}"), variables).unwrap().hosts.remove(0)
+        };
+        for options in ["keepalives_count=3", "keepalives_retries=3"] {
+            assert_eq!(config(options, &[]).get_keepalives_retries(), Some(3));
+        }
+        for (variables, name) in [(&[][..], "mine"), (&[("PGAPPNAME", "other")], "other")] {
+            let config = config("fallback_application_name=mine", variables);
+            assert_eq!(config.get_application_name(), Some(name));
         }
     }
 }

@@ -1,0 +1,128 @@
+//! The connection options of `psql`, and the environment variables that set missing ones.
+
+use std::collections::BTreeMap;
+
+/// The values of options, by their names.
+pub type Options = BTreeMap<String, String>;
+
+/// The environment variables, and the options that they set.
+const VARIABLES: [(&str, &str); 29] = [
+    ("PGHOST", "host"),
+    ("PGHOSTADDR", "hostaddr"),
+    ("PGPORT", "port"),
+    ("PGDATABASE", "dbname"),
+    ("PGUSER", "user"),
+    ("PGPASSWORD", "password"),
+    ("PGPASSFILE", "passfile"),
+    ("PGSERVICE", "service"),
+    ("PGOPTIONS", "options"),
+    ("PGAPPNAME", "application_name"),
+    ("PGSSLMODE", "sslmode"),
+    ("PGSSLNEGOTIATION", "sslnegotiation"),
+    ("PGSSLROOTCERT", "sslrootcert"),
+    ("PGSSLCERT", "sslcert"),
+    ("PGSSLKEY", "sslkey"),
+    ("PGSSLCERTMODE", "sslcertmode"),
+    ("PGSSLCRL", "sslcrl"),
+    ("PGSSLCRLDIR", "sslcrldir"),
+    ("PGSSLSNI", "sslsni"),
+    ("PGSSLMINPROTOCOLVERSION", "ssl_min_protocol_version"),
+    ("PGSSLMAXPROTOCOLVERSION", "ssl_max_protocol_version"),
+    ("PGMINPROTOCOLVERSION", "min_protocol_version"),
+    ("PGGSSENCMODE", "gssencmode"),
+    ("PGCHANNELBINDING", "channel_binding"),
+    ("PGREQUIREAUTH", "require_auth"),
+    ("PGREQUIREPEER", "requirepeer"),
+    ("PGCONNECT_TIMEOUT", "connect_timeout"),
+    ("PGTARGETSESSIONATTRS", "target_session_attrs"),
+    ("PGLOADBALANCEHOSTS", "load_balance_hosts"),
+];
+
+/// The options that have no variable.
+const MORE_OPTIONS: [&str; 7] = [
+    "cluster",
+    "fallback_application_name",
+    "keepalives",
+    "keepalives_idle",
+    "keepalives_interval",
+    "keepalives_retries",
+    "tcp_user_timeout",
+];
+
+/// The options that kmu doesn't implement, with the values that ask for nothing beyond what it does.
+/// Any other value is an error, because ignoring it could drop a security check.
+const UNSUPPORTED: [(&str, &[&str]); 11] = [
+    ("client_encoding", &["auto", "UTF8", "utf8"]),
+    ("gssdelegation", &["0"]),
+    ("gssencmode", &["disable", "prefer"]),
+    ("min_protocol_version", &["3.0"]),
+    ("require_auth", &[]),
+    ("requirepeer", &[]),
+    ("service", &[]),
+    ("sslcompression", &["0"]),
+    ("sslcrl", &[]),
+    ("sslcrldir", &[]),
+    ("sslpassword", &[]),
+];
+
+/// The defaults if neither the URL nor a variable sets an option. Times are in seconds.
+const DEFAULTS: [(&str, &str); 3] =
+    [("application_name", "kmu"), ("connect_timeout", "2"), ("keepalives_idle", "60")];
+
+/// The option and value that a parameter of a URL stands for, or `None` if it is unknown.
+pub fn resolve<'a>(name: &'a str, value: &'a str) -> Option<(&'a str, &'a str)> {
+    let is_known = VARIABLES.iter().any(|(_, option)| *option == name)
+        || UNSUPPORTED.iter().any(|(option, _)| *option == name)
+        || MORE_OPTIONS.contains(&name);
+    match (name, value) {
+        ("ssl", "true") | ("requiressl", "1") => Some(("sslmode", "require")),
+        ("requiressl", "0") => Some(("sslmode", "prefer")),
+        // tokio-postgres has its own name for this option.
+        ("keepalives_count", _) => Some(("keepalives_retries", value)),
+        _ => is_known.then_some((name, value)),
+    }
+}
+
+/// Adds the missing options from environment variables and defaults, and removes those without
+/// effect.
+///
+/// # Errors
+/// If an option asks for something that kmu doesn't implement.
+pub fn complete(
+    options: &mut Options,
+    variable: impl Fn(&str) -> Option<String>,
+) -> Result<(), String> {
+    let fallback_name = options.remove("fallback_application_name");
+    let mut fill = |option: &str, value: Option<String>| {
+        if let Some(value) = value.filter(|value| !value.is_empty()) {
+            options.entry(option.to_owned()).or_insert(value);
+        }
+    };
+    for (name, option) in VARIABLES {
+        fill(option, variable(name));
+    }
+    let requires_tls = variable("PGREQUIRESSL").is_some_and(|value| value.starts_with('1'));
+    fill("sslmode", requires_tls.then(|| String::from("require")));
+    fill("application_name", fallback_name);
+    fill("user", whoami::username().ok());
+    for (option, value) in DEFAULTS {
+        fill(option, Some(value.to_owned()));
+    }
+    for (option, values) in UNSUPPORTED {
+        if options.remove(option).is_some_and(|value| !values.contains(&value.as_str())) {
+            return Err(match values {
+                [] => format!("kmu doesn't support {}: remove it", name_of(option)),
+                _ => format!("kmu supports {} only as {}", name_of(option), values.join(" or ")),
+            });
+        }
+    }
+    Ok(())
+}
+
+/// An option's name for messages, with its variable, since either may have set it.
+pub fn name_of(option: &str) -> String {
+    match VARIABLES.iter().find(|(_, known)| *known == option) {
+        Some((variable, _)) => format!("{option} ({variable})"),
+        None => option.to_owned(),
+    }
+}

@@ -1,0 +1,121 @@
+//! The TLS options of a URL, with the meanings that they have in `psql`.
+
+use std::path::PathBuf;
+
+use rustls::SupportedProtocolVersion;
+use rustls::version::{TLS12, TLS13};
+
+use super::options::{Options, name_of};
+
+/// The values of `sslmode`, from the weakest to the strongest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Mode {
+    Disable,
+    /// Also `allow`, which only tries the two kinds of connection in the other order.
+    Prefer,
+    Require,
+    VerifyCa,
+    VerifyFull,
+}
+
+/// The values of `ssl_min_protocol_version` and `ssl_max_protocol_version`, in order, and the
+/// versions that rustls implements.
+const VERSIONS: [(&str, Option<&SupportedProtocolVersion>); 4] =
+    [("TLSv1", None), ("TLSv1.1", None), ("TLSv1.2", Some(&TLS12)), ("TLSv1.3", Some(&TLS13))];
+
+/// The certificates that the server's certificate is verified against.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Roots {
+    /// `~/.postgresql/root.crt`, if it exists.
+    Default,
+    System,
+    File(PathBuf),
+}
+
+/// How connections are encrypted and authenticated.
+#[derive(Clone)]
+pub struct TlsOptions {
+    pub mode: Mode,
+    pub roots: Roots,
+    pub versions: Vec<&'static SupportedProtocolVersion>,
+    /// Whether the server's name is sent unencrypted (SNI).
+    pub sends_name: bool,
+    /// Whether the client presents its certificate, if it has one.
+    pub sends_certificate: bool,
+    /// The client's certificate, unless it is in the default place.
+    pub certificate: Option<PathBuf>,
+    /// The client's private key, unless it is in the default place.
+    pub key: Option<PathBuf>,
+}
+
+impl TlsOptions {
+    /// Removes the TLS options from `options`. Without a TCP host, nothing is encrypted.
+    pub fn take(options: &mut Options, has_tcp_host: bool) -> Result<Self, String> {
+        let roots = match options.remove("sslrootcert").as_deref() {
+            None | Some("") => Roots::Default,
+            Some("system") => Roots::System,
+            Some(file) => Roots::File(file.into()),
+        };
+        let mode = match options.remove("sslmode").as_deref() {
+            None if roots == Roots::System => Mode::VerifyFull,
+            Some("disable") => Mode::Disable,
+            None | Some("allow" | "prefer") => Mode::Prefer,
+            Some("require") => Mode::Require,
+            Some("verify-ca") => Mode::VerifyCa,
+            Some("verify-full") => Mode::VerifyFull,
+            Some(_) => {
+                let modes = "disable, allow, prefer, require, verify-ca or verify-full";
+                return Err(format!("{} must be {modes}", name_of("sslmode")));
+            }
+        };
+        let mode = if has_tcp_host { mode } else { Mode::Disable };
+        // Anybody can get a certificate from a public authority, so the name must be checked, too.
+        if roots == Roots::System && !matches!(mode, Mode::Disable | Mode::VerifyFull) {
+            return Err(String::from("sslrootcert=system needs sslmode=verify-full"));
+        }
+        // `prefer` would fall back to an unencrypted connection, and ignore the file.
+        if roots != Roots::Default && mode == Mode::Prefer {
+            return Err(format!(
+                "{} needs sslmode=verify-full, verify-ca or require",
+                name_of("sslrootcert")
+            ));
+        }
+        Ok(Self {
+            mode,
+            roots,
+            versions: take_versions(options)?,
+            sends_name: take_switch(options, "sslsni", ["0", "1"])?,
+            sends_certificate: take_switch(options, "sslcertmode", ["disable", "allow"])?,
+            certificate: options.remove("sslcert").map(PathBuf::from),
+            key: options.remove("sslkey").map(PathBuf::from),
+        })
+    }
+}
+
+/// Removes an option that is on by default.
+fn take_switch(options: &mut Options, option: &str, [off, on]: [&str; 2]) -> Result<bool, String> {
+    match options.remove(option) {
+        Some(value) if value == off => Ok(false),
+        Some(value) if value != on => {
+            Err(format!("kmu supports {} only as {off} or {on}", name_of(option)))
+        }
+        _ => Ok(true),
+    }
+}
+
+/// Removes the limits of the protocol version, and returns the versions between them.
+fn take_versions(options: &mut Options) -> Result<Vec<&'static SupportedProtocolVersion>, String> {
+    let [min, max] = ["ssl_min_protocol_version", "ssl_max_protocol_version"];
+    let mut position = |option, default: &str| {
+        let value = options.remove(option).unwrap_or_else(|| default.to_owned());
+        let found = VERSIONS.iter().position(|(name, _)| name.eq_ignore_ascii_case(&value));
+        found.ok_or_else(|| format!("{} must be a version such as TLSv1.3", name_of(option)))
+    };
+    let range = position(min, "TLSv1.2")?..=position(max, "TLSv1.3")?;
+    let versions: Vec<_> = range.filter_map(|at| VERSIONS[at].1).collect();
+    if versions.is_empty() {
+        let (min, max) = (name_of(min), name_of(max));
+        return Err(format!("{max} must be at least TLSv1.2, and at least {min}"));
+    }
+    Ok(versions)
+}
