@@ -14,6 +14,9 @@ pub const JAVA_CLASSES: [&str; 10] = [
     "KeyStore", "Mac", "SecretKeyFactory", "Signature",
 ];
 
+/// The Java class for random numbers. A line can name it, too, but no group includes it.
+pub const SECURE_RANDOM: &str = "SecureRandom";
+
 /// Applies a line to the settings. Empty lines, and those that begin with `#`, have no effect.
 ///
 /// # Errors
@@ -103,7 +106,7 @@ fn target(word: &str, find_command: FindCommand) -> Result<Target, String> {
         let unknown = || format!("{word:?} isn't a PKCS#11 function that asks the cluster");
         return cryptoki::function(word).map(Target::Command).ok_or_else(unknown);
     }
-    let class = JAVA_CLASSES.into_iter().find(|class| *class == word);
+    let class = JAVA_CLASSES.into_iter().chain([SECURE_RANDOM]).find(|class| *class == word);
     class.or_else(|| find_command(word)).map(Target::Command).ok_or_else(|| {
         let operations = OPERATIONS.map(|(name, _)| name).join(", ");
         format!("unknown command {word:?}; groups of commands are any, {operations}")

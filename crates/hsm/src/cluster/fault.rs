@@ -165,12 +165,13 @@ impl From<Operation> for RequestInfo<'_> {
 impl Fault {
     fn matches(&self, request: RequestInfo<'_>, asked: Asked) -> bool {
         let target = match self.target {
+            Target::Any | Target::Operation(_) if matches!(asked, Asked::ByName(_)) => false,
             Target::Any => true,
             Target::Operation(operation) => operation == request.operation,
             Target::Command(command) => command == request.command,
         };
         let node = self.node.is_none_or(|node| match asked {
-            Asked::Only(asked) => node == asked,
+            Asked::Only(asked) | Asked::ByName(asked) => node == asked,
             Asked::First(asked) => request.operation.asks_every_node() || node == asked,
         });
         let user = self.user.as_deref().is_none_or(|user| request.user == Some(user));
@@ -185,6 +186,8 @@ pub(crate) enum Asked {
     First(NodeId),
     /// Only this node.
     Only(NodeId),
+    /// Only this node, for a request that belongs to no group: a fault must name its command.
+    ByName(NodeId),
 }
 
 /// The faults in order, each with the number of requests that it has met.

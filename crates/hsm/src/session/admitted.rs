@@ -9,7 +9,8 @@ use crate::session::Session;
 use crate::session::announced::Announced;
 use crate::session::login::{CryptoUser, Login};
 use crate::types::{
-    Answer, LoginType, NodeStatus, Outcome, Reason, Refusal, ReturnCode, Status, UserId, UserType,
+    Answer, LoginType, NodeId, NodeStatus, Outcome, Reason, Refusal, ReturnCode, Status, UserId,
+    UserType,
 };
 
 /// A request that the cluster has accepted. All operations on the cluster are methods of this type,
@@ -32,7 +33,16 @@ impl Session {
     /// Begins a request. If there is a fault for it, the fault applies now, and this waits for its
     /// delay. If the request is refused, so are all of its operations.
     pub fn begin<'r>(&mut self, request: impl Into<RequestInfo<'r>>) -> Admitted<'_> {
-        self.begin_with(request.into(), &mut None)
+        self.begin_with(request.into(), self.asked(), &mut None)
+    }
+
+    /// Asks the session's node for random bytes, which needs no login. Only the faults for `command`
+    /// apply: programs ask for random numbers in passing, and must not use up the fault of a group.
+    #[must_use]
+    pub fn generate_random(&mut self, command: &str, bytes: &mut [u8]) -> Answer<()> {
+        let request = RequestInfo { command, operation: Operation::Read, user: None };
+        let admitted = self.begin_with(request, Asked::ByName, &mut None).check();
+        Answer::local(admitted.map(|()| self.fill_random(bytes)))
     }
 
     /// Begins one request on several nodes, with one session for each. A fault applies to all of
@@ -42,17 +52,28 @@ impl Session {
         request: impl Into<RequestInfo<'r>>,
     ) -> Vec<Admitted<'s>> {
         let (request, mut common) = (request.into(), None);
-        sessions.iter_mut().map(|session| session.begin_with(request, &mut common)).collect()
+        let begin =
+            |session: &'s mut Self| session.begin_with(request, session.asked(), &mut common);
+        sessions.iter_mut().map(begin).collect()
+    }
+
+    /// The nodes that an ordinary request reaches from the session's node.
+    fn asked(&self) -> fn(NodeId) -> Asked {
+        if self.is_pinned { Asked::Only } else { Asked::First }
     }
 
     /// Begins a request with the `common` fault, or else with the one that is set for it. That one
     /// becomes the common fault, unless it is limited to one node.
-    fn begin_with(&mut self, request: RequestInfo<'_>, common: &mut Option<Fault>) -> Admitted<'_> {
+    fn begin_with(
+        &mut self,
+        request: RequestInfo<'_>,
+        asked: fn(NodeId) -> Asked,
+        common: &mut Option<Fault>,
+    ) -> Admitted<'_> {
         let nodes = self.find_nodes();
         let user = request.user.or(self.login.as_ref().map(Login::name));
         let node = nodes.session_node();
-        let asked = if self.is_pinned { Asked::Only(node) } else { Asked::First(node) };
-        let take = || self.cluster.take_fault(RequestInfo { user, ..request }, asked);
+        let take = || self.cluster.take_fault(RequestInfo { user, ..request }, asked(node));
         let fault = common.take().or_else(take);
         let mut delay = fault.as_ref().map_or(0, |fault| fault.delay);
         let refusal = fault.as_ref().and_then(|fault| fault.refusal(node));

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 pub use client::request;
 use client::{Client, Configured, Face, Log, PerProcess, in_file, lock};
 use cluster_setup::client_file::{ClientFile, Level};
-use cluster_setup::fault_words::JAVA_CLASSES;
+use cluster_setup::fault_words::{JAVA_CLASSES, SECURE_RANDOM};
 use cluster_setup::{Library, Options};
 use hsm::fault::Operation;
 use hsm::return_code::ReturnCode;
@@ -270,8 +270,8 @@ fn first(clusters: Vec<Configured>) -> Result<Configured, String> {
 fn leave_to_tools(name: &str) -> Option<&'static str> {
     let classes = JAVA_CLASSES.join(", ");
     let text = format!(
-        "the fault for {name} is for other programs: Java programs obey {classes}, and groups such \
-         as use"
+        "the fault for {name} is for other programs: Java programs obey {classes}, {SECURE_RANDOM}, \
+         and groups such as use"
     );
     FACE.log.write(Level::Info, &text);
     Some("a command")
@@ -338,17 +338,18 @@ pub fn log_out(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
     })
 }
 
-/// Draws random bytes.
+/// Generates random bytes, for `SecureRandom` or for the IV of a cipher.
 pub fn random(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
     let client = client(input)?;
     let length = input.length()?;
+    // The jars of earlier versions don't send this flag.
+    let command = if input.flag().unwrap_or(true) { SECURE_RANDOM } else { "" };
     if length > MAX_RANDOM {
         return Err(Refusal::other(format!("the HSM gives {MAX_RANDOM} random bytes at most")));
     }
     let mut bytes = vec![0; length];
     client.with(|session| {
-        session.fill_random(&mut bytes);
-        Ok::<_, Refusal>(())
+        session.generate_random(command, &mut bytes).into_result().map_err(Refusal::from)
     })?;
     output.bytes(&bytes);
     Ok(())

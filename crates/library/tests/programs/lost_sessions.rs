@@ -7,11 +7,12 @@ use std::thread;
 use crate::library::{self, Library, attributes, call, mechanism, run};
 use cryptoki_sys::*;
 
-const PROGRAMS: [(&str, fn()); 4] = [
+const PROGRAMS: [(&str, fn()); 5] = [
     ("everything", everything_is_gone),
     ("initialize", repair_by_initializing),
     ("functions", lose_in_each_function),
     ("threads", threads_repair_together),
+    ("random", random_numbers_under_faults),
 ];
 
 #[test]
@@ -193,5 +194,23 @@ fn threads_repair_together() {
     let repairs = [(); 4].map(|()| thread::spawn(work)).map(|thread| thread.join().unwrap());
     assert!(repairs.iter().all(|repairs| *repairs <= LOSSES), "{repairs:?}");
     assert!(repairs.iter().sum::<usize>() >= LOSSES, "{repairs:?}");
+    println!("host: done");
+}
+
+#[test]
+fn random_numbers_need_the_cluster_and_trigger_only_their_own_faults() {
+    run_with_each_library("random");
+}
+
+fn random_numbers_under_faults() {
+    let (library, session) = Library::begin();
+    let random = || call!(library, C_GenerateRandom(session, [0; 32].as_mut_ptr(), 32));
+    add_fault("unreachable");
+    assert_eq!(random(), CKR_DEVICE_ERROR);
+    add_fault("reachable\nany: down\nread: down\nC_GenerateRandom: code CKR_RANDOM_NO_RNG");
+    assert_eq!([random(), random()], [CKR_RANDOM_NO_RNG, CKR_OK]);
+    assert_eq!(make_session_key(library, session, CK_TRUE), CKR_DEVICE_ERROR);
+    add_fault("C_GenerateRandom: session lost");
+    assert_eq!([random(), random()], [CKR_SESSION_HANDLE_INVALID; 2]);
     println!("host: done");
 }

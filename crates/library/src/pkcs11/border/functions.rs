@@ -392,10 +392,7 @@ functions! {
             if is_taken { required(seed) } else { Err(CKR_RANDOM_SEED_NOT_SUPPORTED.into()) }
         }
         C_GenerateRandom(call; buffer[length]: Changed<u8, { u32::MAX as usize }>) {
-            call.token.with(|session| {
-                session.fill_random(buffer);
-                Ok(())
-            })
+            call.token.with(|session| Ok(session.generate_random(call.function, buffer).into_result()?))
         }
     }
     of an operation {

@@ -137,8 +137,7 @@ final class HsmCipher extends CipherSpi {
             return;
         }
         if (kind.takesVector() && isEncrypting && parameters.vector.length == 0) {
-            parameters.vector = new byte[kind.block];
-            new HsmRandom(cluster).engineNextBytes(parameters.vector);
+            parameters.vector = HsmRandom.generate(cluster, kind.block, false);
         }
         if (kind.mode == Mode.GCM && parameters.vector.length == 16
                 && Dialect.of(cluster) != null) {

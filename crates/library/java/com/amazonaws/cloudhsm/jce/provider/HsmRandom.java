@@ -27,7 +27,7 @@ final class HsmRandom extends SecureRandomSpi {
     protected void engineNextBytes(byte[] bytes) {
         for (int left = bytes.length; left > 0; left -= MOST) {
             int count = Math.min(MOST, left);
-            System.arraycopy(draw(count), 0, bytes, bytes.length - left, count);
+            System.arraycopy(generate(cluster, count, true), 0, bytes, bytes.length - left, count);
         }
     }
 
@@ -38,9 +38,11 @@ final class HsmRandom extends SecureRandomSpi {
         return seed;
     }
 
-    private byte[] draw(int count) {
+    /** Random bytes from the HSM. The faults for SecureRandom apply only to its own requests. */
+    static byte[] generate(int cluster, int count, boolean isForSecureRandom) {
         try {
-            return new Request(Operation.RANDOM, cluster).add(count).send().readBytes();
+            Request request = new Request(Operation.RANDOM, cluster).add(count);
+            return request.add(isForSecureRandom).send().readBytes();
         } catch (Refusal refusal) {
             throw new InternalException(refusal.getMessage(), refusal);
         }
