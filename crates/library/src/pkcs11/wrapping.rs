@@ -23,6 +23,9 @@ use super::refusal::{Outcome, Refusal};
 use super::template::{self, TemplateAttribute};
 use super::token::Token;
 
+/// The default IV of AES key wrap (RFC 3394), which is the only one that CloudHSM accepts.
+const DEFAULT_IV: [u8; 8] = [0xa6; 8];
+
 /// A wrapped key that waits for a buffer.
 pub struct Wrapped {
     /// What the program has asked for.
@@ -159,7 +162,6 @@ fn wrap_mechanism(
         mechanism: match row.wraps.ok_or(CKR_MECHANISM_INVALID)? {
             Wraps::With(wrapping) => wrapping,
             Wraps::Mapped(place) => {
-                mechanism.check_nothing()?;
                 token.key_wraps.ok_or_else(|| unknown(CKR_MECHANISM_INVALID.into()))?[place]
             }
         },
@@ -187,6 +189,11 @@ fn wrap_mechanism(
         }
         (Wrapping::RsaOaep | Wrapping::RsaAes, _) => {
             return Err(invalid("keys are wrapped with an AES key of 256 bits, and no label"));
+        }
+        (Wrapping::NistAesWrapNoPad | Wrapping::AesKeyWrapPadPkcs5, _) => {
+            if ![&[][..], &DEFAULT_IV].contains(&mechanism.bytes()?) {
+                return Err(invalid("the IV must be NULL, or the default: eight bytes 0xA6"));
+            }
         }
         _ => mechanism.check_nothing()?,
     }

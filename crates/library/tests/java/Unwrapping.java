@@ -66,7 +66,29 @@ public class Unwrapping extends Checks {
         } else {
             refuse(InvalidKeyException.class, "vector of zeros", withZeros);
         }
+        useDefaultIv(inside, own);
         System.out.println("done");
+    }
+
+    private static void useDefaultIv(Key key, IvParameterSpec other) throws Exception {
+        byte[] bytes = new byte[8];
+        Arrays.fill(bytes, (byte) 0xa6);
+        IvParameterSpec iv = new IvParameterSpec(bytes);
+        for (String padding : new String[] {"NoPadding", "PKCS5Padding"}) {
+            Cipher cipher = Cipher.getInstance("AESWrap/ECB/" + padding, "CloudHSM");
+            cipher.init(Cipher.WRAP_MODE, key);
+            byte[] wrapped = cipher.wrap(key);
+            cipher.init(Cipher.WRAP_MODE, key, iv);
+            require(Arrays.equals(cipher.wrap(key), wrapped), padding);
+            cipher.init(Cipher.UNWRAP_MODE, key, iv);
+            Key unwrapped = cipher.unwrap(wrapped, "AES", Cipher.SECRET_KEY);
+            require(Arrays.equals(encrypt(unwrapped), encrypt(OUTSIDE)), padding);
+            refuse(InvalidAlgorithmParameterException.class, "default IV",
+                    () -> cipher.init(Cipher.WRAP_MODE, key, other));
+        }
+        Cipher zeros = Cipher.getInstance("AESWrap/ECB/ZeroPadding", "CloudHSM");
+        refuse(InvalidAlgorithmParameterException.class,
+                () -> zeros.init(Cipher.WRAP_MODE, key, iv));
     }
 
     private static KeyAttributesMap named(String label) throws Exception {

@@ -8,10 +8,11 @@ use cryptoki_sys::*;
 use hsm::crypto::asymmetric::PrivateKey;
 use hsm::crypto::{curve, random};
 
-const PROGRAMS: [(&str, fn()); 3] = [
+const PROGRAMS: [(&str, fn()); 4] = [
     ("agree", agree_on_keys),
     ("count", derive_in_counter_mode),
     ("wrap", wrap_with_an_own_vector),
+    ("default IV", wrap_with_the_default_iv),
 ];
 
 const YES: &[u8] = &[CK_TRUE];
@@ -186,5 +187,39 @@ fn wrap_with_an_own_vector() {
     let place: *mut c_void = null_mut();
     let code = call!(library, C_WrapKey(session, &mut how, key, key, place.cast(), &mut room));
     assert_eq!(code, CKR_MECHANISM_PARAM_INVALID);
+    println!("\nhost: done");
+}
+
+#[test]
+fn aes_key_wrap_accepts_its_default_iv_and_no_other() {
+    for behaviour in ["aws-5", "aws-3"] {
+        let home = tempfile::tempdir().unwrap();
+        assert_eq!(run("default IV", home.path(), behaviour), "done", "{behaviour}");
+    }
+}
+
+fn wrap_with_the_default_iv() {
+    let [no_pad, pkcs5_pad, zero_pad] = [0x8000_2109, 0x8000_210a, 0x8000_216f];
+    let (library, session) = Library::begin();
+    let (class, key_type) = (CKO_SECRET_KEY.to_ne_bytes(), CKK_AES.to_ne_bytes());
+    let kind = [(CKA_CLASS, &class[..]), (CKA_KEY_TYPE, &key_type)];
+    let uses = [CKA_WRAP, CKA_UNWRAP, CKA_EXTRACTABLE].map(|use_| (use_, YES));
+    let value = [(CKA_VALUE, &[9; 32][..])];
+    let key = library.create(session, &[&kind[..], &value, &uses].concat()).unwrap();
+    let wrap = |number, iv: &[u8]| {
+        library.wrap(session, mechanism(number, &mut iv.to_vec()[..]), key, key)
+    };
+    let is_sdk_3 = std::env::var("KMU_PKCS11").unwrap() == "aws-3";
+    for number in [no_pad, pkcs5_pad].into_iter().chain(is_sdk_3.then_some(CKM_AES_KEY_WRAP)) {
+        let wrapped = wrap(number, &[0xa6; 8]).unwrap();
+        assert_eq!(wrap(number, &[]).as_ref(), Ok(&wrapped));
+        library
+            .unwrap(session, mechanism(number, &mut [0xa6_u8; 8]), key, &wrapped, &kind)
+            .unwrap();
+        for iv in [&[0; 8][..], &[0xa6; 4], &[0xa6; 16]] {
+            assert_eq!(wrap(number, iv), Err(CKR_MECHANISM_PARAM_INVALID), "{iv:?}");
+        }
+    }
+    assert_eq!(wrap(zero_pad, &[0xa6; 8]), Err(CKR_MECHANISM_PARAM_INVALID));
     println!("\nhost: done");
 }

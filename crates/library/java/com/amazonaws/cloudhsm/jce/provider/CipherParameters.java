@@ -8,6 +8,7 @@ import java.security.InvalidAlgorithmParameterException;
 import java.security.spec.AlgorithmParameterSpec;
 import java.security.spec.InvalidParameterSpecException;
 import java.security.spec.MGF1ParameterSpec;
+import java.util.Arrays;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.IvParameterSpec;
 import javax.crypto.spec.OAEPParameterSpec;
@@ -16,6 +17,10 @@ import javax.crypto.spec.PSource;
 /** The parameters of a cipher, between two calls of {@code init}. */
 final class CipherParameters {
     static final byte[] NOTHING = {};
+
+    /** The default IV of RFC 3394. */
+    private static final byte[] DEFAULT_KEY_WRAP_IV = {(byte) 0xa6, (byte) 0xa6, (byte) 0xa6,
+            (byte) 0xa6, (byte) 0xa6, (byte) 0xa6, (byte) 0xa6, (byte) 0xa6};
 
     private final CipherKind kind;
 
@@ -83,6 +88,12 @@ final class CipherParameters {
             tagLength = bits / 8;
         } else if (given instanceof IvParameterSpec && kind.takesVector()) {
             vector = ((IvParameterSpec) given).getIV();
+        } else if (given instanceof IvParameterSpec && kind.isKeyWrap()) {
+            setKeyWrapIv((IvParameterSpec) given);
+            if (vector.length > 0 && !Arrays.equals(vector, DEFAULT_KEY_WRAP_IV)) {
+                throw new InvalidAlgorithmParameterException(
+                        "AESWrap accepts only its default IV: eight bytes 0xA6");
+            }
         } else if (given instanceof OAEPParameterSpec && kind.hash != null) {
             setOaep((OAEPParameterSpec) given);
         } else if (given != null) {
@@ -94,11 +105,15 @@ final class CipherParameters {
     private void setUnwrapping(UnwrapKeySpec given) throws InvalidAlgorithmParameterException {
         unwrapped = given.getKeyAttributesMap();
         AlgorithmParameterSpec parameters = given.getParameters();
-        if (!(parameters instanceof IvParameterSpec) || !kind.isKeyWrap()) {
+        if (parameters instanceof IvParameterSpec && kind.isKeyWrap()) {
+            setKeyWrapIv((IvParameterSpec) parameters);
+        } else {
             set(parameters);
-            return;
         }
-        vector = ((IvParameterSpec) parameters).getIV();
+    }
+
+    private void setKeyWrapIv(IvParameterSpec given) throws InvalidAlgorithmParameterException {
+        vector = given.getIV();
         if (vector.length > 0 && kind.wrapping == Wrapping.AES_ZERO_PADDING) {
             throw new InvalidAlgorithmParameterException("AESWrap with ZeroPadding has no vector");
         }
