@@ -31,7 +31,11 @@ pub fn bare_point<'p>(curve: &Curve, value: &'p [u8]) -> &'p [u8] {
     let is_point = |value: &[u8]| [1 + coordinate, 1 + 2 * coordinate].contains(&value.len());
     match value {
         value if is_point(value) => value,
-        [0x04, 0x81, _, point @ ..] | [0x04, _, point @ ..] if is_point(point) => point,
+        [0x04, 0x81, length, point @ ..] | [0x04, length @ 0..=0x7f, point @ ..]
+            if is_point(point) && usize::from(*length) == point.len() =>
+        {
+            point
+        }
         _ => value,
     }
 }
@@ -103,5 +107,31 @@ impl Client {
                 })
             }
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_der_header_with_the_right_length_is_removed() {
+        for (bits, header, is_right) in [
+            (384, &[0x04, 0x61][..], true),
+            (384, &[0x04, 0x00], false),
+            (384, &[0x04, 0x7f], false),
+            (384, &[0x04, 0x81, 0x05], false),
+            (521, &[0x04, 0x81, 0x85], true),
+            (521, &[0x04, 0x85], false),
+        ] {
+            let curve = curve::CURVES.iter().find(|curve| curve.key_bits == bits).unwrap();
+            let point = vec![0x04; 1 + 2 * usize::from(bits).div_ceil(8)];
+            let value = [header, &point].concat();
+            assert_eq!(
+                bare_point(curve, &value),
+                if is_right { &point } else { &value },
+                "{header:?}"
+            );
+        }
     }
 }
