@@ -6,8 +6,8 @@ use hsm::ClientCertificate;
 use serde::Deserialize;
 use zeroize::Zeroizing;
 
-use crate::own;
 use crate::read_whole::{MAX_TEXT_LENGTH, read_whole};
+use crate::{own, text};
 
 /// The files of a client's certificate and of its private key, as the configuration names them.
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -55,7 +55,8 @@ fn content(fields: [(&str, &Option<PathBuf>); 2]) -> Result<Option<Zeroizing<Vec
 }
 
 fn read(field: &str, path: &Path) -> Result<Zeroizing<Vec<u8>>, String> {
-    own::open(path).and_then(|file| read_whole(file, MAX_TEXT_LENGTH)).map_err(|error| {
+    let content = own::open(path).and_then(|file| read_whole(file, MAX_TEXT_LENGTH));
+    content.map(|bytes| text::utf8(&bytes)).map_err(|error| {
         let text = error.to_string();
         // The real client's message has no number.
         let reason = text.split(" (os error").next().unwrap_or_default();

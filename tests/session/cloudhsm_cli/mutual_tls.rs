@@ -189,3 +189,14 @@ fn hsm1_has_no_mutual_tls() {
     cluster.scratch.write("cluster.toml", "hsm_type = 'hsm2m.medium'");
     cluster.succeed(ADMIN, "cluster mtls get-enforcement");
 }
+
+#[test]
+fn a_client_certificate_and_its_key_may_have_a_byte_order_mark() {
+    let cluster = Cluster::installed();
+    let key = ["\u{feff}", str::from_utf8(&keys::file("alice.pem")).unwrap()].concat();
+    let utf16: Vec<u8> = key.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    cluster.scratch.write("client.key", utf16);
+    cluster.scratch.write("client.crt", ["\u{feff}", &certificate("alice", "rsa")].concat());
+    cluster.configure("--client-cert-hsm-tls-file client.crt --client-key-hsm-tls-file client.key");
+    cluster.succeed(OWNER, "key list");
+}

@@ -427,6 +427,13 @@ fn client_3_and_client_5_find_each_others_keys_in_one_program() {
     }
 }
 
+#[test]
+#[ignore = "needs java"]
+fn the_credentials_file_may_have_a_byte_order_mark() {
+    let home = Home::new();
+    assert_eq!(succeed(home.java_with(CLIENT_3, "Credentials").env_remove("HSM_USER")), "done\n");
+}
+
 /// The files below a folder, by their names there.
 fn files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let (mut files, mut folders) = (BTreeMap::new(), vec![folder.to_owned()]);

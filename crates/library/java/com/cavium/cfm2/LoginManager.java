@@ -2,9 +2,13 @@ package com.cavium.cfm2;
 
 import com.amazonaws.cloudhsm.jce.jni.Operation;
 import com.amazonaws.cloudhsm.jce.jni.Refusal;
+import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.Reader;
 import java.lang.management.ManagementFactory;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
@@ -85,13 +89,29 @@ public final class LoginManager {
         try (InputStream file = loader == null ? ClassLoader.getSystemResourceAsStream(FILE)
                                                : loader.getResourceAsStream(FILE)) {
             if (file != null) {
-                found.load(file);
+                found.load(decode(file));
             }
         } catch (IOException | IllegalArgumentException error) {
             throw new CFM2Exception(
                     Refusal.Kind.UNAUTHENTICATED, FILE + " can't be read: " + error, 0);
         }
         return found;
+    }
+
+    /** The text of a file. Without a byte-order mark, it is Latin-1, as in all properties files. */
+    private static Reader decode(InputStream file) throws IOException {
+        InputStream bytes = new BufferedInputStream(file);
+        for (Charset charset : Arrays.asList(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE,
+                     StandardCharsets.UTF_16BE)) {
+            byte[] mark = "\ufeff".getBytes(charset);
+            byte[] start = new byte[mark.length];
+            bytes.mark(mark.length);
+            if (bytes.read(start) == mark.length && Arrays.equals(start, mark)) {
+                return new InputStreamReader(bytes, charset);
+            }
+            bytes.reset();
+        }
+        return new InputStreamReader(bytes, StandardCharsets.ISO_8859_1);
     }
 
     /**
