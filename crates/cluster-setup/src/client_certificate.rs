@@ -9,10 +9,16 @@ use zeroize::Zeroizing;
 use crate::read_whole::{MAX_TEXT_LENGTH, read_whole};
 use crate::{own, text};
 
-/// The files of a client's certificate and of its private key, as the configuration names them.
+/// The certificate of the HSMs' authority in a new configuration. It isn't required, because an
+/// installation below another root directory has no such path.
+const PACKAGED_CA_FILE: &str = "/opt/cloudhsm/etc/customerCA.crt";
+
+/// The files of a client's certificate, of its private key and of the HSMs' certificate authority,
+/// as the configuration names them.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct CertificateFiles {
+    pub(crate) hsm_ca_file: Option<PathBuf>,
     client_cert_hsm_tls_path: Option<PathBuf>,
     client_key_hsm_tls_path: Option<PathBuf>,
     /// The names that earlier versions of the client have.
@@ -26,6 +32,9 @@ impl CertificateFiles {
     /// # Errors
     /// If a file can't be read, or the certificate is invalid.
     pub fn read(&self) -> Result<Option<ClientCertificate>, String> {
+        if let Some(file) = self.hsm_ca_file.as_deref().filter(|file| *file != PACKAGED_CA_FILE) {
+            read("hsm_ca_file", file)?;
+        }
         let certificate = [
             ("client_cert_hsm_tls_path", &self.client_cert_hsm_tls_path),
             ("client_cert_path", &self.client_cert_path),

@@ -200,3 +200,13 @@ fn a_client_certificate_and_its_key_may_have_a_byte_order_mark() {
     cluster.configure("--client-cert-hsm-tls-file client.crt --client-key-hsm-tls-file client.key");
     cluster.succeed(OWNER, "key list");
 }
+
+#[test]
+fn a_missing_ca_certificate_is_named() {
+    let cluster = Cluster::installed();
+    cluster.configure("--hsm-ca-cert company.crt");
+    let errors = cluster.run(Some(OWNER), "key list").stderr();
+    assert!(errors.contains("hsm_ca_file") && errors.contains("company.crt"), "{errors}");
+    cluster.scratch.write("company.crt", certificate("rsa", "rsa"));
+    cluster.succeed(OWNER, "key list");
+}
