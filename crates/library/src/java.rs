@@ -61,7 +61,7 @@ fn answer(request: &[u8]) -> Vec<u8> {
         name = operation_name;
         let mut output = Output::default();
         output.byte(0);
-        run(&mut input, &mut output)?;
+        clusters::reporting_loss(&mut input, |input| run(input, &mut output))?;
         Ok(output)
     });
     match result {
@@ -69,7 +69,7 @@ fn answer(request: &[u8]) -> Vec<u8> {
             FACE.log.write(Level::Debug, &format_args!("{name}: done"));
             output.into_bytes()
         }
-        Err(Refusal { kind, reason, code }) => {
+        Err(Refusal { kind, reason, code, .. }) => {
             FACE.log.write(Level::Error, &format_args!("{name}: {reason}"));
             let mut output = Output::default();
             output.byte(kind as u8);

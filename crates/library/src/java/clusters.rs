@@ -76,6 +76,21 @@ pub fn client(input: &mut Input<'_>) -> Outcome<Arc<Open>> {
     Ok(open)
 }
 
+/// Runs a request. If it fails while another thread loses the session, it reports the lost
+/// connection, too, rather than a consequence such as the missing login.
+pub fn reporting_loss(
+    input: &mut Input<'_>,
+    run: impl FnOnce(&mut Input<'_>) -> Outcome<()>,
+) -> Outcome<()> {
+    let number = input.clone().number()?;
+    let open = lock(CLUSTERS.get()).open.get(&number).cloned();
+    let losses = || open.as_ref().map(|open| open.login().losses());
+    let before = losses();
+    run(input).map_err(|refusal| {
+        if refusal.ends_session || losses() == before { refusal } else { Refusal::lost() }
+    })
+}
+
 /// Opens the cluster that a configuration describes, or that of the configuration file. Each provider with
 /// a configuration has its own login. All others of a client share one.
 pub fn open(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {

@@ -42,16 +42,23 @@ pub struct Refusal {
     pub reason: String,
     /// The HSM's code, if it has refused the request.
     pub code: Option<ReturnCode>,
+    /// Whether this request triggered a fault that ends the session, and chose its code.
+    pub ends_session: bool,
 }
 
 impl Refusal {
     pub fn new(kind: Kind, reason: impl Into<String>) -> Self {
-        Self { kind, reason: reason.into(), code: None }
+        Self { kind, reason: reason.into(), code: None, ends_session: false }
     }
 
     /// A refusal without a kind of its own.
     pub fn other(reason: impl Into<String>) -> Self {
         Self::new(Kind::Other, reason)
+    }
+
+    /// The refusal of a request whose connection is lost.
+    pub fn lost() -> Self {
+        Status::local(ReturnCode::DAEMON_UNREACHABLE).into()
     }
 
     /// The same refusal, with the HSM's code.
@@ -103,11 +110,10 @@ const KINDS: [(ReturnCode, Kind); 10] = [
 
 impl From<Status> for Refusal {
     fn from(status: Status) -> Self {
+        let ends_session = status.reason() == Some(Reason::SessionLost);
         // Both clients notice only that their connection has broken.
-        if status.code == ReturnCode::INVALID_SESSION
-            && status.reason() == Some(Reason::SessionLost)
-        {
-            return Status::local(ReturnCode::DAEMON_UNREACHABLE).into();
+        if ends_session && status.code == ReturnCode::INVALID_SESSION {
+            return Self::lost();
         }
         let known = KINDS.iter().find(|(code, _)| *code == status.code);
         let kind = known.map_or(Kind::Other, |(_, kind)| *kind);
@@ -124,10 +130,8 @@ impl From<Status> for Refusal {
             }
             _ => "",
         };
-        if !known.is_empty() {
-            return Self::new(kind, known).with_code(status.code);
-        }
-        Self::new(kind, client::explain(&status)).with_code(status.code)
+        let reason = if known.is_empty() { client::explain(&status) } else { known.to_owned() };
+        Self { kind, reason, code: Some(status.code), ends_session }
     }
 }
 

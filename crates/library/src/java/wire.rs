@@ -5,6 +5,7 @@ use hsm::names::Handle;
 use super::refusal::{Kind, Outcome, Refusal};
 
 /// The rest of a request.
+#[derive(Clone)]
 pub struct Input<'a>(&'a [u8]);
 
 /// The refusal of a request that the Java classes of this version don't make.

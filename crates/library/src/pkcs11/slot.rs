@@ -22,6 +22,12 @@ pub type OpenSession = Mutex<Option<Session>>;
 /// Each session by its number, and whether it can make and delete keys.
 type Sessions = HashMap<CK_SESSION_HANDLE, (bool, Arc<OpenSession>)>;
 
+/// The functions that change objects or users.
+const CHANGES: [&str; 10] = [
+    "C_CopyObject", "C_CreateObject", "C_DeriveKey", "C_DestroyObject", "C_GenerateKey",
+    "C_GenerateKeyPair", "C_InitPIN", "C_SetAttributeValue", "C_SetPIN", "C_UnwrapKey",
+];
+
 /// A slot with its sessions.
 pub struct Slot {
     /// The number of the slot.
@@ -157,7 +163,8 @@ impl Slot {
     }
 
     /// Runs a call in a session. If a fault ends the sessions meanwhile, the call fails, whichever
-    /// thread has met the fault: without the login, even a search that succeeds would be wrong.
+    /// thread triggered the fault: without the login, even a search that succeeds would be wrong. The
+    /// exception is a change that the cluster has made, which must be reported.
     pub fn run(
         &self,
         function: &'static str,
@@ -170,6 +177,9 @@ impl Slot {
         if self.token.client.login().losses() > losses {
             // An error of the clean-up must not hide why the call has failed.
             let _ = self.close_lost_sessions();
+            if result.is_ok() && CHANGES.contains(&function) {
+                return result;
+            }
             let of_fault = result.err().filter(Refusal::is_of_fault);
             return Err(of_fault.unwrap_or_else(|| CKR_SESSION_HANDLE_INVALID.into()));
         }

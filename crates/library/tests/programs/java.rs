@@ -434,6 +434,14 @@ fn the_credentials_file_may_have_a_byte_order_mark() {
     assert_eq!(succeed(home.java_with(CLIENT_3, "Credentials").env_remove("HSM_USER")), "done\n");
 }
 
+#[test]
+#[ignore = "needs java"]
+fn random_numbers_and_other_threads_notice_an_outage() {
+    let home = Home::new();
+    std::fs::write(home.path("faults"), "").unwrap();
+    assert_eq!(succeed(home.java("Outages").env("KMU_FAULTS", home.path("faults"))), "done\n");
+}
+
 /// The files below a folder, by their names there.
 fn files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let (mut files, mut folders) = (BTreeMap::new(), vec![folder.to_owned()]);

@@ -7,11 +7,12 @@ use std::thread;
 use crate::library::{self, Library, attributes, call, mechanism, run};
 use cryptoki_sys::*;
 
-const PROGRAMS: [(&str, fn()); 5] = [
+const PROGRAMS: [(&str, fn()); 6] = [
     ("everything", everything_is_gone),
     ("initialize", repair_by_initializing),
     ("functions", lose_in_each_function),
     ("threads", threads_repair_together),
+    ("create", create_during_a_loss),
     ("random", random_numbers_under_faults),
 ];
 
@@ -212,5 +213,26 @@ fn random_numbers_under_faults() {
     assert_eq!(make_session_key(library, session, CK_TRUE), CKR_DEVICE_ERROR);
     add_fault("C_GenerateRandom: session lost");
     assert_eq!([random(), random()], [CKR_SESSION_HANDLE_INVALID; 2]);
+    println!("host: done");
+}
+
+#[test]
+fn a_call_that_fails_with_a_lost_session_has_created_nothing() {
+    run_with_each_library("create");
+}
+
+fn create_during_a_loss() {
+    let (library, session) = Library::begin();
+    let other = library.open_session();
+    // The second delay lets the first call begin. The outcome must be consistent in any order.
+    add_fault("C_GenerateKeyPair: delay 400\nC_GenerateRandom: delay 100 session lost");
+    let creating = thread::spawn(move || library.make_pair(session));
+    let lost = call!(library, C_GenerateRandom(other, [0].as_mut_ptr(), 1));
+    assert_eq!(lost, CKR_SESSION_HANDLE_INVALID);
+    let created = creating.join().unwrap().map(drop);
+    match library.count(library.log_in()) {
+        0 => assert_eq!(created, Err(CKR_SESSION_HANDLE_INVALID)),
+        count => assert_eq!((created, count), (Ok(()), 2)),
+    }
     println!("host: done");
 }
