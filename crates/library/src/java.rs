@@ -22,7 +22,7 @@ use wire::{Input, Output};
 type Operation = fn(&mut Input<'_>, &mut Output) -> Outcome<()>;
 
 /// The operations in the order of the Java class `Operation`, with their names in the log.
-const OPERATIONS: [(&str, Operation); 26] = [
+const OPERATIONS: [(&str, Operation); 27] = [
     ("open", clusters::open),
     ("login", clusters::log_in),
     ("logout", clusters::log_out),
@@ -49,6 +49,7 @@ const OPERATIONS: [(&str, Operation); 26] = [
     ("extract", keys::extract),
     ("agree", ciphers::agree),
     ("close", clusters::close),
+    ("check size", keys::check_size),
 ];
 
 /// Answers a request: 0 and the result, or the kind of the refusal and its reason.

@@ -14,6 +14,9 @@ use super::refusal::{Kind, Outcome, Refusal};
 use super::template::{EC_PARAMS, PARAMETER_SET, Template, VALUE, size};
 use super::wire::{Input, Output, malformed};
 
+/// The public exponent of a new RSA key, unless the program chooses one.
+const DEFAULT_EXPONENT: &[u8] = &[1, 0, 1];
+
 /// The type of a key by the number that requests have.
 fn key_type(number: u8) -> Outcome<KeyType> {
     let number = if number == ML_DSA { KeyType::Dsa.number() } else { number };
@@ -142,7 +145,7 @@ pub fn generate_pair(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> 
             let exponent = public.get(Attribute::PublicExponent.number());
             client.rsa_pair(
                 bits.ok_or_else(|| Refusal::incomplete("MODULUS_BITS"))?,
-                exponent.unwrap_or(&[1, 0, 1]),
+                exponent.unwrap_or(DEFAULT_EXPONENT),
             )?
         }
         KeyType::Ec => PairKind::Ec(client.curve(public.required(EC_PARAMS, "EC_PARAMS")?)?),
@@ -174,6 +177,20 @@ pub fn generate(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
         let handle = admitted.generate_key(key_type, length, &template).into_result()?;
         write_new(&client, admitted, handle, output)
     })
+}
+
+/// Checks that the client generates keys of a type and a size in bits. The HSMs aren't asked.
+pub fn check_size(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
+    let client = client(input)?;
+    match (key_type(input.byte()?)?, input.number()?) {
+        (KeyType::Rsa, bits) => Ok(client.rsa_pair(bits, DEFAULT_EXPONENT).map(drop)?),
+        (KeyType::Des3, 168 | 192) => Ok(()),
+        (KeyType::Des3, _) => Err(Refusal::other("a Triple DES key has 168 or 192 bits")),
+        (key_type, bits) if bits.is_multiple_of(8) => {
+            Ok(client.drawn_length(key_type, bits / 8).map(drop)?)
+        }
+        _ => Err(Refusal::other("the size must be a multiple of 8")),
+    }
 }
 
 /// The length of a new secret key in bytes. Java has it in bits.

@@ -442,6 +442,13 @@ fn random_numbers_and_other_threads_notice_an_outage() {
     assert_eq!(succeed(home.java("Outages").env("KMU_FAULTS", home.path("faults"))), "done\n");
 }
 
+#[test]
+#[ignore = "needs java"]
+fn generators_reject_invalid_sizes_at_once() {
+    let home = Home::new();
+    assert_eq!(succeed(&mut home.java_with(CLIENT_3, "Sizes")), "done\n");
+}
+
 /// The files below a folder, by their names there.
 fn files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let (mut files, mut folders) = (BTreeMap::new(), vec![folder.to_owned()]);

@@ -53,5 +53,7 @@ public enum Operation {
     /** Computes the shared secret of ECDH. */
     AGREE,
     /** Closes a cluster. */
-    CLOSE
+    CLOSE,
+    /** Checks that keys of a size can be generated. */
+    CHECK_SIZE
 }

@@ -8,6 +8,7 @@ import com.amazonaws.cloudhsm.jce.jni.exception.AttributeException;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import java.security.InvalidAlgorithmParameterException;
+import java.security.InvalidParameterException;
 import java.security.SecureRandom;
 import java.security.spec.AlgorithmParameterSpec;
 import javax.crypto.KeyGeneratorSpi;
@@ -22,7 +23,7 @@ final class HsmKeyGenerator extends KeyGeneratorSpi {
     HsmKeyGenerator(int cluster, SecretKind kind) {
         this.cluster = cluster;
         this.kind = kind;
-        engineInit(kind.size, null);
+        setSize(kind.size);
     }
 
     @Override
@@ -30,6 +31,11 @@ final class HsmKeyGenerator extends KeyGeneratorSpi {
 
     @Override
     protected void engineInit(int size, SecureRandom random) {
+        Keys.checkSize(cluster, kind.type, size, InvalidParameterException::new);
+        setSize(size);
+    }
+
+    private void setSize(int size) {
         attributes = Attributes.with(new KeyAttributesMap(), KeyAttribute.SIZE, size);
     }
 
@@ -40,14 +46,13 @@ final class HsmKeyGenerator extends KeyGeneratorSpi {
             throw Log.refused(cluster,
                     new InvalidAlgorithmParameterException("a new key takes a KeyAttributesMap"));
         }
-        attributes = (KeyAttributesMap) given;
-        Object size = attributes.get(KeyAttribute.SIZE);
         // Client 5 refuses the size later.
-        if (Dialect.of(cluster) != null && !kind.accepts(size)) {
-            throw Log.refused(cluster,
-                    new InvalidAlgorithmParameterException(
-                            kind.name + " keys can't have " + size + " bits"));
+        if (Dialect.of(cluster) != null) {
+            Integer size = (Integer) ((KeyAttributesMap) given).get(KeyAttribute.SIZE);
+            Keys.checkSize(cluster, kind.type, size == null ? 0 : size,
+                    InvalidAlgorithmParameterException::new);
         }
+        attributes = (KeyAttributesMap) given;
     }
 
     @Override

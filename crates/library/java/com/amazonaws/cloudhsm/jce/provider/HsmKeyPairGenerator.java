@@ -31,8 +31,11 @@ final class HsmKeyPairGenerator extends KeyPairGeneratorSpi {
     HsmKeyPairGenerator(int cluster, PairKind kind) {
         this.cluster = cluster;
         this.kind = kind;
-        int modulus = Dialect.of(cluster) == null ? 2048 : 4096;
-        initialize(kind == PairKind.RSA ? modulus : 256, null);
+        if (kind == PairKind.RSA) {
+            set(KeyAttribute.MODULUS_BITS, Dialect.of(cluster) == null ? 2048 : 4096);
+        } else {
+            initialize(kind == PairKind.MLDSA ? 65 : 256, null);
+        }
     }
 
     /** Pairs with default attributes. The HSM has random numbers of its own. */
@@ -40,6 +43,7 @@ final class HsmKeyPairGenerator extends KeyPairGeneratorSpi {
     public void initialize(int size, SecureRandom random) {
         switch (kind) {
             case RSA:
+                Keys.checkSize(cluster, kind.type, size, InvalidParameterException::new);
                 set(KeyAttribute.MODULUS_BITS, size);
                 break;
             case EC:
@@ -51,11 +55,16 @@ final class HsmKeyPairGenerator extends KeyPairGeneratorSpi {
                 set(KeyAttribute.EC_PARAMS, curve.der);
                 break;
             case MLDSA:
+                // With -1, Java's own provider chooses the default, too.
+                if (size != 65 && size != -1) {
+                    throw new InvalidParameterException(
+                            "set MLDSA_ALGORITHM to choose another size");
+                }
                 set(KeyAttribute.MLDSA_ALGORITHM, MldsaAlgorithm.MlDsa65);
                 break;
             default:
-                if (size == 448) {
-                    throw new InvalidParameterException("CloudHSM has Ed25519, and no Ed448");
+                if (size != 255 && size != 256) {
+                    throw new InvalidParameterException("CloudHSM has only Ed25519, with 255 bits");
                 }
                 set(KeyAttribute.EC_PARAMS, PairKind.ED25519_NAME);
         }
@@ -73,6 +82,8 @@ final class HsmKeyPairGenerator extends KeyPairGeneratorSpi {
             attributes = (KeyPairAttributesMap) given;
         } else if (given instanceof RSAKeyGenParameterSpec && kind == PairKind.RSA) {
             RSAKeyGenParameterSpec rsa = (RSAKeyGenParameterSpec) given;
+            Keys.checkSize(
+                    cluster, kind.type, rsa.getKeysize(), InvalidAlgorithmParameterException::new);
             set(KeyAttribute.MODULUS_BITS, rsa.getKeysize());
             if (rsa.getPublicExponent() != null) {
                 byte[] exponent = rsa.getPublicExponent().toByteArray();

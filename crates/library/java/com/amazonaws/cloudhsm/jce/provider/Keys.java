@@ -3,11 +3,14 @@ package com.amazonaws.cloudhsm.jce.provider;
 import com.amazonaws.cloudhsm.jce.jni.Dialect;
 import com.amazonaws.cloudhsm.jce.jni.Operation;
 import com.amazonaws.cloudhsm.jce.jni.Refusal;
+import com.amazonaws.cloudhsm.jce.jni.Request;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyType;
 import java.security.InvalidKeyException;
 import java.security.Key;
 import java.util.Arrays;
+import java.util.function.Function;
 
 /** Checks keys that programs give. */
 final class Keys {
@@ -27,6 +30,23 @@ final class Keys {
             throw new InvalidKeyException(refusal.getMessage(), refusal);
         }
         return key;
+    }
+
+    /**
+     * Checks that keys of this type can be generated with this size in bits.
+     *
+     * @param exception creates the exception from its message
+     */
+    static <E extends Exception> void checkSize(
+            int cluster, KeyType type, int bits, Function<String, E> exception) throws E {
+        try {
+            new Request(Operation.CHECK_SIZE, cluster)
+                    .add((byte) type.getNumber())
+                    .add(bits)
+                    .send();
+        } catch (Refusal refusal) {
+            throw exception.apply("the key can't have " + bits + " bits: " + refusal.getMessage());
+        }
     }
 
     /** The key, if it is in this cluster, and has one of the algorithms. */

@@ -1,7 +1,6 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyType;
-import java.util.Arrays;
 
 /** The kinds of secret keys. */
 enum SecretKind {
@@ -21,18 +20,6 @@ enum SecretKind {
         this.name = name;
         this.type = type;
         this.size = size;
-    }
-
-    /** Whether keys can have this length in bits. */
-    boolean accepts(Object bits) {
-        switch (this) {
-            case AES:
-                return Arrays.asList(128, 192, 256).contains(bits);
-            case DESEDE:
-                return Arrays.asList(168, 192).contains(bits);
-            default:
-                return bits instanceof Integer && (Integer) bits > 0 && (Integer) bits <= 6400;
-        }
     }
 
     /** The kind of keys for an algorithm. Those for HMAC are generic. */
