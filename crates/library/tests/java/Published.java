@@ -1,3 +1,4 @@
+import com.amazonaws.cloudhsm.jce.jni.exception.AttributeException;
 import com.amazonaws.cloudhsm.jce.jni.exception.FailedLoginException;
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import com.amazonaws.cloudhsm.jce.jni.exception.KeyUsageException;
@@ -5,11 +6,17 @@ import com.amazonaws.cloudhsm.jce.jni.exception.ProviderException;
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
 import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMapBuilder;
+import java.security.InvalidKeyException;
+import java.security.KeyFactory;
 import java.security.KeyPairGenerator;
 import java.security.KeyStore;
 import java.security.Provider;
 import java.security.Signature;
+import javax.crypto.Cipher;
+import javax.crypto.KeyGenerator;
+import javax.crypto.spec.SecretKeySpec;
 
 /** What people have published of AWS's provider. With an argument, it has no address. */
 public class Published extends Checks {
@@ -46,6 +53,15 @@ public class Published extends Checks {
                 "An attempt has been made to use a key for a cryptographic purpose",
                 () -> signature.initSign(pairs.generateKeyPair().getPrivate()));
         require(forbidden.getCause().getMessage().equals("SIGN of the key is false"), forbidden);
+
+        KeyFactory factory = KeyFactory.getInstance("RSA", provider);
+        refuse(AttributeException.class, "Attributes being specified are incomplete",
+                () -> factory.generatePrivate(new KeyAttributesMap()));
+        Cipher cipher = Cipher.getInstance("AESWrap/ECB/NoPadding", provider);
+        cipher.init(Cipher.WRAP_MODE, KeyGenerator.getInstance("AES", provider).generateKey());
+        refuse(InvalidKeyException.class,
+                "Non CloudHsm key is not supported for this cipher operation",
+                () -> cipher.wrap(new SecretKeySpec(new byte[16], "AES")));
         System.out.println("done");
     }
 }

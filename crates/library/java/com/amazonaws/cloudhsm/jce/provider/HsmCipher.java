@@ -118,7 +118,7 @@ final class HsmCipher extends CipherSpi {
         if (isForKeys) {
             use = isEncrypting ? KeyAttribute.WRAP : KeyAttribute.UNWRAP;
         }
-        key = Keys.check(cluster, given, use, kind.algorithm);
+        key = Keys.check(cluster, Keys.forCipher(cluster, given), use, kind.algorithm);
         parameters = new CipherParameters(kind);
         try {
             parameters.set(spec);
@@ -257,7 +257,7 @@ final class HsmCipher extends CipherSpi {
 
     @Override
     protected byte[] engineWrap(Key given) throws InvalidKeyException {
-        Description wrapped = Keys.inside(cluster, given).description();
+        Description wrapped = Keys.forCipher(cluster, given).description();
         if (wrapped.age != key.description().age) {
             throw Log.refused(cluster,
                     new InvalidKeyException("one of the keys is in a cluster that was deleted"));

@@ -1,5 +1,6 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import com.amazonaws.cloudhsm.jce.jni.Dialect;
 import com.amazonaws.cloudhsm.jce.jni.Refusal;
 import com.amazonaws.cloudhsm.jce.jni.exception.AttributeException;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
@@ -58,6 +59,10 @@ final class HsmKeyFactory extends KeyFactorySpi {
             KeyAttributesMap attributes = isEncoded ? new KeyAttributesMap() : numbers(given);
             return Import.encoded(cluster, keyClass, kind.type, encoded, attributes);
         } catch (AttributeException refused) {
+            // Client 5 lets this unchecked exception through for an incomplete template.
+            if (refused.getCause() instanceof Refusal && Dialect.of(cluster) == null) {
+                throw refused;
+            }
             throw Log.refused(cluster, new InvalidKeySpecException(refused.getMessage(), refused));
         } catch (Refusal refusal) {
             throw new InvalidKeySpecException(refusal.getMessage(), refusal);

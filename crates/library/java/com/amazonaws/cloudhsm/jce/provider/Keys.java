@@ -66,6 +66,18 @@ final class Keys {
      * the logout.
      */
     static HsmKey inside(int cluster, Key given) throws InvalidKeyException {
+        return inside(cluster, given, "");
+    }
+
+    /**
+     * Like {@link #inside(int, Key)}, with the message of AWS's ciphers, which people search for.
+     */
+    static HsmKey forCipher(int cluster, Key given) throws InvalidKeyException {
+        return inside(
+                cluster, given, "Non CloudHsm key is not supported for this cipher operation: ");
+    }
+
+    private static HsmKey inside(int cluster, Key given, String prefix) throws InvalidKeyException {
         if (given instanceof HsmKey && ((HsmKey) given).cluster == cluster) {
             return (HsmKey) given;
         }
@@ -74,8 +86,8 @@ final class Keys {
                     : given instanceof HsmKey
                     ? "it is in the cluster of another provider"
                     : "it is a " + given.getClass().getName() + ": a KeyFactory can import it";
-            throw Log.refused(
-                    cluster, new InvalidKeyException("the key isn't in this HSM; " + what));
+            throw Log.refused(cluster,
+                    new InvalidKeyException(prefix + "the key isn't in this HSM; " + what));
         }
         try {
             return Import.key(cluster, given, new KeyAttributesMap());
