@@ -13,6 +13,7 @@ import com.cavium.key.CaviumECPrivateKey;
 import com.cavium.key.CaviumKey;
 import com.cavium.key.CaviumKeyAttributes;
 import com.cavium.key.CaviumRSAPrivateKey;
+import com.cavium.key.CaviumRSAPublicKey;
 import com.cavium.key.parameter.CaviumAESKeyGenParameterSpec;
 import com.cavium.key.parameter.CaviumDESKeyGenParameterSpec;
 import com.cavium.key.parameter.CaviumECGenParameterSpec;
@@ -22,6 +23,8 @@ import com.cavium.key.parameter.CaviumRSAKeyGenParameterSpec;
 import com.cavium.provider.CaviumProvider;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
 import java.math.BigInteger;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.InvalidKeyException;
@@ -253,12 +256,25 @@ public class Client3 extends Checks {
         KeyPair pair = rsa("oaep:public", "oaep", false);
         Cipher java = Cipher.getInstance("RSA/ECB/OAEPWithSHA-1ANDMGF1Padding", "SunJCE");
         java.init(Cipher.WRAP_MODE, pair.getPublic());
-        Key unwrapped = Util.rsaUnwrapKey((CaviumRSAPrivateKey) pair.getPrivate(),
+        CaviumKey unwrapped = Util.rsaUnwrapKey((CaviumRSAPrivateKey) pair.getPrivate(),
                 java.wrap(wrapped), "AES", Cipher.SECRET_KEY,
                 new CaviumKeyGenAlgorithmParameterSpec("by RSA", true, true),
                 "OAEPWithSHA-1ANDMGF1Padding");
-        require(((CaviumKey) unwrapped).isPersistent(), "a permanent key");
+        require(unwrapped.isPersistent(), "a permanent key");
         require(Arrays.equals(unwrapped.getEncoded(), wrapped.getEncoded()), "the same key");
+
+        byte[] sealed =
+                Util.rsaWrapKey((CaviumRSAPublicKey) pair.getPublic(), unwrapped, "OAEPPadding");
+        // This is how a class that was compiled against an earlier jar finds the method.
+        MethodType earlier = MethodType.methodType(Key.class, CaviumRSAPrivateKey.class,
+                byte[].class, String.class, int.class, CaviumKeyGenAlgorithmParameterSpec.class,
+                String.class);
+        require(MethodHandles.lookup().findStatic(Util.class, "rsaUnwrapKey", earlier) != null,
+                earlier);
+        unwrapped = Util.rsaUnwrapKey((CaviumRSAPrivateKey) pair.getPrivate(), sealed, "AES",
+                Cipher.SECRET_KEY, new CaviumKeyGenAlgorithmParameterSpec("again", true, false),
+                "OAEPPadding");
+        require(Arrays.equals(unwrapped.getEncoded(), wrapped.getEncoded()), "there and back");
     }
 
     private static void agree() throws Exception {

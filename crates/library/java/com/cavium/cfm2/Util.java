@@ -6,8 +6,9 @@ import com.amazonaws.cloudhsm.jce.jni.Refusal;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.cavium.key.CaviumKey;
 import com.cavium.key.CaviumRSAPrivateKey;
+import com.cavium.key.CaviumRSAPublicKey;
 import com.cavium.key.parameter.CaviumKeyGenAlgorithmParameterSpec;
-import java.security.Key;
+import java.security.InvalidKeyException;
 import java.security.KeyFactory;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -24,7 +25,7 @@ import javax.crypto.BadPaddingException;
 import javax.crypto.Cipher;
 
 /** What programs do with the keys in the HSM. */
-public final class Util {
+public final class Util extends UtilCompatibility {
     private Util() {}
 
     /**
@@ -118,17 +119,32 @@ public final class Util {
     }
 
     /**
+     * Wraps a key with an RSA key. The registered provider {@code Cavium} does it.
+     *
+     * @throws CFM2Exception if the HSM refuses it
+     * @throws InvalidKeyException never, but programs catch it
+     */
+    public static byte[] rsaWrapKey(CaviumRSAPublicKey wrappingKey, CaviumKey key, String padding)
+            throws CFM2Exception, InvalidKeyException {
+        return Connection.run(() -> {
+            Cipher cipher = Cipher.getInstance("RSA/ECB/" + padding, "Cavium");
+            cipher.init(Cipher.WRAP_MODE, wrappingKey);
+            return cipher.wrap(key);
+        });
+    }
+
+    /**
      * Unwraps a key with an RSA key. The registered provider {@code Cavium} does it.
      *
      * @throws CFM2Exception if the HSM refuses it
      */
-    public static Key rsaUnwrapKey(CaviumRSAPrivateKey key, byte[] wrapped, String algorithm,
+    public static CaviumKey rsaUnwrapKey(CaviumRSAPrivateKey key, byte[] wrapped, String algorithm,
             int type, CaviumKeyGenAlgorithmParameterSpec attributes, String padding)
             throws CFM2Exception {
         return Connection.run(() -> {
             Cipher cipher = Cipher.getInstance("RSA/ECB/" + padding, "Cavium");
             cipher.init(Cipher.UNWRAP_MODE, key, attributes);
-            return cipher.unwrap(wrapped, algorithm, type);
+            return (CaviumKey) cipher.unwrap(wrapped, algorithm, type);
         });
     }
 
