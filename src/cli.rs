@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use clap::{ArgAction, Parser, Subcommand, ValueEnum};
 
-use crate::installation::Package;
+use crate::installation::{Package, Sdk};
 use crate::mode::Mode;
 use crate::replay;
 use crate::session_options::SessionOptions;
@@ -161,6 +161,9 @@ pub enum TopCommand {
         /// The package
         #[arg(long, value_enum, default_value_t)]
         vendor: Package,
+        /// Install only the files of this version of AWS's Client SDK, and remove those of SDK 3
+        #[arg(long, value_enum, value_name = "VERSION")]
+        client: Option<Sdk>,
         /// Install below this directory: DIR/opt/cloudhsm or DIR/opt/azurecloudhsm
         #[arg(long, value_name = "DIR", default_value = "/")]
         root: PathBuf,

@@ -72,10 +72,10 @@ fn run(cli: &Cli) -> io::Result<Exit> {
             replayed.map(Exit::Replayed)
         }
         Some(TopCommand::Translate { file }) => translate(cli, file),
-        Some(TopCommand::Install { vendor, root, remove }) => {
+        Some(TopCommand::Install { vendor, client, root, remove }) => {
             let done = match remove {
                 true => installation::remove(*vendor, root),
-                false => installation::install(*vendor, root),
+                false => installation::install(*vendor, *client, root),
             };
             report(cli, done)
         }

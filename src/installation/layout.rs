@@ -43,6 +43,21 @@ const AWS_JARS: &[(&str, &[u8])] = &[
     ("java/log4j-core-2.17.1.jar", NO_CLASSES),
 ];
 
+/// The files in AWS's directory that the packages of Client SDK 5 don't have.
+pub const SDK_3_FILES: [&str; 11] = [
+    "bin/cloudhsm_client",
+    "bin/cloudhsm_mgmt_util",
+    "bin/configure",
+    "bin/key_mgmt_util",
+    "etc/cloudhsm_client.cfg",
+    "etc/cloudhsm_mgmt_util.cfg",
+    "java/cloudhsm-3.4.4.jar",
+    "java/log4j-api-2.17.1.jar",
+    "java/log4j-core-2.17.1.jar",
+    "lib/libcaviumjca.so",
+    "lib/libcloudhsm_openssl.so",
+];
+
 /// The settings of programs in Azure's package.
 const APPLICATION: &str = "# Azure's guides copy this file to each program. kmu doesn't read it.\n";
 

@@ -23,7 +23,7 @@ use clap::ValueEnum;
 
 use crate::shell::warn;
 use configure_client::TOOLS;
-use layout::{LOGS, Layout};
+use layout::{LOGS, Layout, SDK_3_FILES};
 use record::{Record, State};
 
 /// Whose package is imitated.
@@ -36,6 +36,14 @@ pub enum Package {
     Azure,
 }
 
+/// A version of AWS's Client SDK that can be installed alone.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Sdk {
+    /// cloudhsm-cli and the libraries, without key_mgmt_util and com.cavium
+    #[value(name = "5")]
+    Five,
+}
+
 /// An error of installing or removing.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
@@ -45,6 +53,9 @@ pub enum Error {
     /// A directory is a link, which could lead out of the root directory.
     #[error("{} is a symbolic link: kmu doesn't install or remove anything behind it", .0.display())]
     Link(PathBuf),
+    /// A version of AWS's SDK was chosen for another vendor.
+    #[error("--client chooses a version of AWS's Client SDK: leave it out for other vendors")]
+    OtherVendor,
     /// kmu has installed nothing there.
     #[error("kmu has installed nothing in {}", .0.display())]
     NotInstalled(PathBuf),
@@ -85,11 +96,16 @@ pub fn run_as_named(arguments: &[OsString]) -> Option<ExitCode> {
 }
 
 /// Creates the files of a package below a directory, and lists them. Files that were changed since
-/// an earlier installation stay as they are.
+/// an earlier installation stay as they are. With `only`, the files of other SDKs are removed.
 ///
 /// # Errors
-/// [`Error::Exists`] and [`Error::Link`] before anything is changed, and [`Error::File`].
-pub fn install(package: Package, root: &Path) -> Result<String, Error> {
+/// [`Error::File`], and the others before anything is changed.
+pub fn install(package: Package, only: Option<Sdk>, root: &Path) -> Result<String, Error> {
+    let unwanted: &[&str] = match (only, package) {
+        (None, _) => &[],
+        (Some(Sdk::Five), Package::Aws) => &SDK_3_FILES,
+        (Some(_), _) => return Err(Error::OtherVendor),
+    };
     let layout = Layout::of(package);
     let home = root.join(layout.home);
     let program = std::env::current_exe().map_err(failed(Path::new("kmu")))?;
@@ -98,7 +114,9 @@ pub fn install(package: Package, root: &Path) -> Result<String, Error> {
     if let Ok(library) = &library {
         files.extend(layout.library_files(&fs::read(library).map_err(failed(library))?));
     }
-    refuse_links(root, &layout, files.iter().map(|(name, _)| name.as_str()))?;
+    files.retain(|(name, _)| !unwanted.contains(&name.as_str()));
+    let names = files.iter().map(|(name, _)| name.as_str());
+    refuse_links(root, &layout, names.chain(unwanted.iter().copied()))?;
     let list = home.join(record::NAME);
     let mut record = match Record::read(&home) {
         Some(record) => record,
@@ -133,10 +151,16 @@ pub fn install(package: Package, root: &Path) -> Result<String, Error> {
         file.create(&path).map_err(failed(&path))?;
         let _ = writeln!(report, "created {}", path.display());
     }
-    if let Err(reason) = library {
-        warn(&format_args!("{reason}\nThen install again."));
-        return Ok(report);
+    remove_files(&home, &record, unwanted.iter().copied(), &mut report)?;
+    match library {
+        Ok(_) => link_for_openssl(root, &layout, &mut report),
+        Err(reason) => warn(&format_args!("{reason}\nThen install again.")),
     }
+    Ok(report)
+}
+
+/// Creates the links through which OpenSSL finds the library, and adds them to the report.
+fn link_for_openssl(root: &Path, layout: &Layout, report: &mut String) {
     for link in openssl::links(root, layout.home, layout.library()) {
         let path = link.path.display();
         match link.create() {
@@ -147,7 +171,6 @@ pub fn install(package: Package, root: &Path) -> Result<String, Error> {
             Ok(()) => {}
         }
     }
-    Ok(report)
 }
 
 /// The path of the PKCS#11 library that belongs to this program.
@@ -171,21 +194,7 @@ pub fn remove(package: Package, root: &Path) -> Result<String, Error> {
     let record = Record::read(&home).ok_or_else(|| Error::NotInstalled(home.clone()))?;
     refuse_links(root, &layout, record.names())?;
     let mut report = String::new();
-    let mut is_empty = true;
-    for name in record.names() {
-        let path = home.join(name);
-        match record.state(&home, name) {
-            State::Missing => {}
-            State::Unchanged | State::Configured => {
-                fs::remove_file(&path).map_err(failed(&path))?;
-                let _ = writeln!(report, "removed {}", path.display());
-            }
-            State::Changed | State::Foreign => {
-                report += &kept(&path);
-                is_empty = false;
-            }
-        }
-    }
+    let is_empty = remove_files(&home, &record, record.names(), &mut report)?;
     for link in openssl::links(root, layout.home, layout.library()) {
         if link.is_there() {
             link.remove(root).map_err(failed(&link.path))?;
@@ -205,6 +214,32 @@ pub fn remove(package: Package, root: &Path) -> Result<String, Error> {
     }
     let _ = fs::remove_dir(&home);
     Ok(report)
+}
+
+/// Deletes the named files that only kmu has written, and reports on each. Returns whether all are
+/// gone.
+fn remove_files<'a>(
+    home: &Path,
+    record: &Record,
+    names: impl Iterator<Item = &'a str>,
+    report: &mut String,
+) -> Result<bool, Error> {
+    let mut are_gone = true;
+    for name in names {
+        let path = home.join(name);
+        match record.state(home, name) {
+            State::Missing => {}
+            State::Unchanged | State::Configured => {
+                fs::remove_file(&path).map_err(failed(&path))?;
+                let _ = writeln!(report, "removed {}", path.display());
+            }
+            State::Changed | State::Foreign => {
+                *report += &kept(&path);
+                are_gone = false;
+            }
+        }
+    }
+    Ok(are_gone)
 }
 
 /// Refuses files in a directory that is a link, or is below one. The root itself may be a link.

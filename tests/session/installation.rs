@@ -31,6 +31,33 @@ fn what_is_installed_is_removed_and_nothing_else() {
 }
 
 #[test]
+fn client_5_has_no_file_of_sdk_3_even_after_a_full_installation() {
+    let scratch = Scratch::new();
+    let expected = "bin/cli_info bin/cloudhsm-cli bin/configure-cli bin/configure-dyn bin/configure-jce \
+        bin/configure-openssl-provider bin/configure-pkcs11 bin/dyn_info bin/jce-info bin/jce_info \
+        bin/kmu bin/pkcs11_info etc/cloudhsm-cli.cfg etc/cloudhsm-dyn.cfg etc/cloudhsm-jce.cfg \
+        etc/cloudhsm-openssl-provider.cfg etc/cloudhsm-pkcs11.cfg etc/customerCA.crt \
+        include/pkcs11/cloudhsm_pkcs11_vendor_defs.h java/cloudhsm-jce-5.18.1.jar lib/cloudhsm.so \
+        lib/libcloudhsm_openssl_engine.so lib/libcloudhsm_openssl_provider.so \
+        lib/libcloudhsm_pkcs11.so";
+    for _ in 0..2 {
+        install(&scratch, &["--client", "5"]).succeeded();
+        let found =
+            scratch.shell("cd root/opt/cloudhsm && find * ! -type d | LC_ALL=C sort").stdout;
+        assert_eq!(String::from_utf8(found).unwrap().trim().replace('\n', " "), expected);
+        let listed = scratch.shell("root/opt/cloudhsm/bin/cloudhsm-cli user list");
+        assert!(listed.status.success(), "{listed:?}");
+        install(&scratch, &[]).succeeded();
+    }
+    let edited = "root/opt/cloudhsm/etc/cloudhsm_client.cfg";
+    scratch.write(edited, "{}");
+    assert!(install(&scratch, &["--client", "5"]).stdout().contains(&format!("kept {edited}")));
+    let refused = install(&scratch, &["--client", "5", "--vendor", "azure"]);
+    assert!(refused.stderr().contains("--client") && refused.status() == 1);
+    assert!(!scratch.path("root/opt/azurecloudhsm").exists());
+}
+
+#[test]
 fn everybody_can_use_what_root_installs_whatever_the_umask() {
     let scratch = Scratch::new();
     std::fs::create_dir_all(scratch.path("root/usr/lib64/engines-3")).unwrap();
