@@ -174,8 +174,12 @@ impl Place {
 /// Runs the blocks of a document. Returns their number, and the first lines of those that are not
 /// run.
 fn run_blocks(name: &str, document: &'static str) -> (usize, Vec<String>) {
+    run_blocks_in(&Place::new(), name, document)
+}
+
+/// Like [`run_blocks`], in a place that the caller has prepared.
+fn run_blocks_in(place: &Place, name: &str, document: &'static str) -> (usize, Vec<String>) {
     let (mut run, mut marked) = (0, Vec::new());
-    let place = Place::new();
     let mut printed: Option<String> = None;
     for block in blocks(document) {
         let at = format!("{name}, line {}", block.line);
@@ -251,12 +255,36 @@ fn web_servers_sign_in_the_cluster() {
     assert_eq!(run_blocks("docs/tomcat.md", include_str!("../../docs/tomcat.md")), (2, Vec::new()));
 }
 
+/// Requests that the page's own script doesn't make, from another directory.
+const MORE_AWS: &str = r#"cd /
+describe() { aws cloudhsmv2 describe-clusters --query "Clusters[0].$1" --output text; }
+id=$(describe ClusterId)
+hsm=$(aws cloudhsmv2 create-hsm --cluster-id "$id" --availability-zone eu-central-1b | jq -r .Hsm.HsmId)
+aws cloudhsmv2 describe-clusters --query 'Clusters[].Hsms[].EniIp' | jq -c .
+describe State
+aws cloudhsmv2 delete-hsm --cluster-id "$id" --hsm-id "$hsm" > /dev/null
+describe 'Hsms[].EniIp'
+aws cloudhsmv2 create-cluster --hsm-type hsm2m.medium --subnet-ids subnet-1 | jq -r .Cluster.State
+aws cloudhsmv2 describe-clusters --filters states=ACTIVE --query 'length(Clusters)'
+aws cloudhsmv2 create-hsm --cluster-id none --availability-zone eu-central-1b 2>&1 | grep -c InvalidRequest
+aws cloudhsmv2 initialize-cluster --cluster-id "$id" --signed-cert a --trust-anchor b 2>&1 | grep -c InvalidRequest
+aws ec2 describe-vpcs --query 'Vpcs[0].State' --output text"#;
+
 #[test]
-#[ignore = "needs openssl, awscli and moto"]
+#[ignore = "needs openssl, jq, awscli and moto"]
 fn setup_scripts_run_to_their_last_line() {
     let page = include_str!("../../docs/aws.md");
     let not_run = vec!["pip install awscli 'moto[server]'".to_owned()];
-    assert_eq!(run_blocks("docs/aws.md", page), (6, not_run));
+    let (setup, end) = page.split_at(page.rfind("At the end").unwrap());
+    let place = Place::new();
+    let docs = concat!(env!("CARGO_MANIFEST_DIR"), "/docs");
+    std::os::unix::fs::symlink(docs, place.scratch.path("docs")).unwrap();
+    assert_eq!(run_blocks_in(&place, "docs/aws.md", setup), (3, not_run));
+    let printed = place.run(&format!("(\n{MORE_AWS}\n) 2>&1 | cat"), "more requests");
+    assert_eq!(run_blocks_in(&place, "docs/aws.md", end), (1, Vec::new()));
+    let expected =
+        "[\"10.0.0.1\",\"10.0.0.2\"]\nACTIVE\n10.0.0.1\nUNINITIALIZED\n1\n1\n1\navailable\n";
+    assert_eq!(printed, expected);
 }
 
 #[test]
