@@ -19,6 +19,7 @@ mod help;
 mod installation;
 mod json;
 mod key_files;
+mod line_editor;
 mod login_limits;
 mod masked_objects;
 mod messages;

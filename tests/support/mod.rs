@@ -6,6 +6,7 @@ pub mod keys;
 pub mod live;
 pub mod opened;
 pub mod postgres;
+pub mod pty;
 mod scratch;
 pub mod terminal;
 

@@ -1,0 +1,172 @@
+//! Runs the program on a pseudo-terminal, types at it, and reads its screen.
+
+use std::fs::File;
+use std::io::{Read, Write};
+use std::num::NonZeroU16;
+use std::os::fd::OwnedFd;
+use std::os::unix::process::CommandExt;
+use std::process::{Child, Command, ExitStatus, Stdio};
+use std::time::{Duration, Instant};
+
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use rustix::io::{FdFlags, fcntl_setfd};
+use rustix::process::{Pid, Signal, ioctl_tiocsctty, kill_process, setsid};
+use rustix::termios::{LocalModes, tcgetattr};
+
+use super::Scratch;
+
+const ROWS: NonZeroU16 = NonZeroU16::new(200).unwrap();
+const COLUMNS: NonZeroU16 = NonZeroU16::new(100).unwrap();
+
+/// How long a test waits for output: many times what any command takes.
+const TIMEOUT: Duration = Duration::from_secs(60);
+
+/// A process whose controlling terminal is a pseudo-terminal.
+pub struct Pty {
+    child: Child,
+    master: File,
+    slave: OwnedFd,
+    output: Vec<u8>,
+    /// The end of the last match in `output`.
+    matched: usize,
+}
+
+impl Scratch {
+    /// Starts the program on an xterm.
+    pub fn on_terminal(&self, arguments: &[&str]) -> Pty {
+        Pty::spawn(self.command(arguments).env("TERM", "xterm"), None)
+    }
+}
+
+impl Pty {
+    /// Starts a command on a new terminal, which is also its standard input unless `stdin` is given.
+    pub fn spawn(command: &mut Command, stdin: Option<File>) -> Self {
+        let (ws_row, ws_col) = (ROWS.get(), COLUMNS.get());
+        let size = nix::pty::Winsize { ws_row, ws_col, ws_xpixel: 0, ws_ypixel: 0 };
+        let nix::pty::OpenptyResult { master, slave } = nix::pty::openpty(&size, None).unwrap();
+        for end in [&master, &slave] {
+            fcntl_setfd(end, FdFlags::CLOEXEC).unwrap();
+        }
+        let terminal = || Stdio::from(slave.try_clone().unwrap());
+        command.stdin(stdin.map_or_else(terminal, Stdio::from));
+        command.stdout(terminal()).stderr(terminal());
+        // SAFETY: between fork and exec, the closure only makes two system calls.
+        unsafe {
+            command.pre_exec(|| {
+                setsid()?;
+                Ok(ioctl_tiocsctty(rustix::stdio::stdout())?)
+            });
+        }
+        let child = command.spawn().unwrap();
+        Self { child, master: master.into(), slave, output: Vec::new(), matched: 0 }
+    }
+
+    pub fn send(&mut self, keys: &str) -> &mut Self {
+        self.master.write_all(keys.as_bytes()).unwrap();
+        self
+    }
+
+    /// Waits until `text` is printed after the previous match.
+    #[track_caller]
+    pub fn expect(&mut self, text: &str) -> &mut Self {
+        let find = |pty: &Self| {
+            pty.output[pty.matched..].windows(text.len()).position(|it| it == text.as_bytes())
+        };
+        self.read_until(text, |pty| find(pty).is_some());
+        self.matched += find(self).unwrap() + text.len();
+        self
+    }
+
+    /// Waits for the next prompt of `key_mgmt_util`.
+    #[track_caller]
+    pub fn prompt(&mut self) -> &mut Self {
+        self.expect("Command:  ")
+    }
+
+    /// Waits until this is the text before the cursor.
+    #[track_caller]
+    pub fn expect_line(&mut self, line: &str) -> &mut Self {
+        self.read_until(line, |pty| {
+            let terminal = pty.terminal();
+            let (row, column) = terminal.screen().cursor_position();
+            let text = terminal.screen().rows(0, column).nth(row.into()).unwrap();
+            text.trim_end() == line.trim_end() && usize::from(column) == line.len()
+        });
+        self
+    }
+
+    /// Waits for the process to exit, and reads the rest of its output.
+    #[track_caller]
+    pub fn wait(&mut self) -> ExitStatus {
+        self.read_until("the end of the process", |pty| pty.child.try_wait().unwrap().is_some());
+        while self.read() {}
+        self.child.wait().unwrap()
+    }
+
+    pub fn kill(&mut self, signal: Signal) -> &mut Self {
+        kill_process(Pid::from_child(&self.child), signal).unwrap();
+        self
+    }
+
+    /// Everything that was printed so far, escape sequences included.
+    pub fn output(&self) -> String {
+        String::from_utf8_lossy(&self.output).into_owned()
+    }
+
+    /// The text on the screen.
+    pub fn screen(&self) -> String {
+        self.terminal().screen().contents()
+    }
+
+    /// The lines on the screen that are red, without their indentation.
+    pub fn red_lines(&self) -> Vec<String> {
+        let terminal = self.terminal();
+        let screen = terminal.screen();
+        let is_red = |row: u16| {
+            let mut cells = (0..COLUMNS.get()).filter_map(|column| screen.cell(row, column));
+            cells.any(|cell| cell.fgcolor() == vt100::Color::Idx(1))
+        };
+        let rows = (0..).zip(screen.rows(0, COLUMNS.get()));
+        rows.filter(|(row, _)| is_red(*row)).map(|(_, text)| text.trim().to_owned()).collect()
+    }
+
+    /// Whether the terminal echoes and reads whole lines, as it did at the start.
+    pub fn is_cooked(&self) -> bool {
+        let cooked = LocalModes::ECHO | LocalModes::ICANON | LocalModes::ISIG;
+        tcgetattr(&self.slave).unwrap().local_modes.contains(cooked)
+    }
+
+    fn terminal(&self) -> vt100::Parser {
+        let mut terminal = vt100::Parser::new(ROWS, COLUMNS, 0);
+        terminal.process(&self.output);
+        terminal
+    }
+
+    #[track_caller]
+    fn read_until(&mut self, awaited: &str, mut is_done: impl FnMut(&mut Self) -> bool) {
+        let start = Instant::now();
+        while !is_done(self) {
+            assert!(start.elapsed() < TIMEOUT, "waited for {awaited:?}:\n{}", self.screen());
+            self.read();
+        }
+    }
+
+    /// Reads whatever arrives within a moment. Returns false if nothing did.
+    fn read(&mut self) -> bool {
+        let moment = Timespec { tv_sec: 0, tv_nsec: 50_000_000 };
+        if poll(&mut [PollFd::new(&self.master, PollFlags::IN)], Some(&moment)).unwrap() == 0 {
+            return false;
+        }
+        let mut buffer = [0; 4096];
+        let length = self.master.read(&mut buffer).unwrap_or(0);
+        self.output.extend_from_slice(&buffer[..length]);
+        length > 0
+    }
+}
+
+impl Drop for Pty {
+    fn drop(&mut self) {
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+    }
+}
