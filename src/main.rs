@@ -17,7 +17,7 @@ use kmu::installation;
 use kmu::manual;
 use kmu::mode::Mode;
 use kmu::replay;
-use kmu::shell::{Ended, messages, print, suspension, warn};
+use kmu::shell::{Ended, StandardOutput, messages, print, suspension, warn};
 use kmu::tools::key_mgmt_util::output::{Output, json};
 use kmu::tools::{cloudhsm_cli, cloudhsm_mgmt_util, key_mgmt_util};
 use kmu::translation::{self, Translation};
@@ -36,11 +36,10 @@ fn main() -> ExitCode {
         return done;
     }
     let cli = Cli::of_process(arguments);
+    if cli.strict {
+        StandardOutput::fail_when_closed();
+    }
     let exit = run(&cli).unwrap_or_else(|error| {
-        // A closed pipe (`kmu | head`) is not an error, except with --strict.
-        if error.kind() == io::ErrorKind::BrokenPipe && !cli.strict {
-            return Exit::Shell(Ended::Normally);
-        }
         fail(&cli, &error);
         Exit::Broken
     });
@@ -68,7 +67,7 @@ fn run(cli: &Cli) -> io::Result<Exit> {
         Some(TopCommand::Cluster { action }) => administer(cli, action),
         Some(TopCommand::Replay { recordings, options }) => {
             let options = replay::Options { allow_shell: cli.allow_shell, ..options.clone() };
-            let replayed = replay::replay(recordings, &options, &cli.session, &mut io::stdout());
+            let replayed = replay::replay(recordings, &options, &cli.session, &mut StandardOutput);
             replayed.map(Exit::Replayed)
         }
         Some(TopCommand::Translate { file }) => translate(cli, file),
@@ -142,7 +141,7 @@ fn translate(cli: &Cli, file: &Path) -> io::Result<Exit> {
         .and_then(|settings| translation::translate(file, &settings.users, are_users_described));
     match translated {
         Ok(Translation { text, data, needs_attention }) => {
-            let mut output = io::stdout();
+            let mut output = io::BufWriter::new(StandardOutput);
             output.write_all(&text)?;
             data.map_or(Ok(()), |data| data.write_to(&mut output))?;
             output.flush()?;
@@ -159,9 +158,7 @@ fn translate(cli: &Cli, file: &Path) -> io::Result<Exit> {
 }
 
 fn print_manual(write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<Exit> {
-    let mut output = io::stdout();
-    write(&mut output)?;
-    output.flush()?;
+    write(&mut StandardOutput)?;
     Ok(Exit::Shell(Ended::Normally))
 }
 
@@ -174,8 +171,9 @@ fn administer(cli: &Cli, action: &ClusterAction) -> io::Result<Exit> {
         Format::Text => done.text,
     };
     match administration::run(action, cli.cluster(), cli.output) {
+        // The audit log ends with its reader, as in `kmu cluster log --follow | head`.
         Err(administration::Error::Io(error)) if error.kind() == io::ErrorKind::BrokenPipe => {
-            Err(error)
+            if cli.strict { Err(error) } else { Ok(Exit::Administered) }
         }
         done => report(cli, done.map(|done| done.map(text).unwrap_or_default())),
     }

@@ -7,20 +7,18 @@ use super::console::{Source, UserConsole};
 use super::interrupt::Interrupts;
 use super::tool::TextConsole;
 use super::words::Word;
-use super::{password, standard_input, visible};
+use super::{StandardOutput, password, standard_input, visible};
 
 /// Prints to standard output at once.
 pub fn print(text: &str) -> io::Result<()> {
-    let mut output = io::stdout();
-    output.write_all(text.as_bytes())?;
-    output.flush()
+    StandardOutput.write_all(text.as_bytes())
 }
 
 /// Runs one command outside of a shell. It prints to standard output, and asks at the terminal.
 pub fn run_alone(command: impl FnOnce(&mut dyn TextConsole)) -> io::Result<()> {
     let source = Source::piped(standard_input::open());
     let interrupts = Interrupts::deadly()?;
-    let mut console = UserConsole::new(source, Box::new(io::stdout()), false, false, interrupts);
+    let mut console = UserConsole::new(source, Box::new(StandardOutput), false, false, interrupts);
     command(&mut console);
     console.check()
 }

@@ -34,6 +34,7 @@ use std::path::Path;
 
 pub use alone::{argument_words, ask_hidden, has_person, print, run_alone};
 pub use messages::warn;
+pub use standard_output::StandardOutput;
 
 use cluster_setup::own;
 use cluster_setup::text::Utf8;
@@ -42,7 +43,6 @@ use editing::Editing;
 use interrupt::Interrupts;
 use line::Line;
 use recorder::Recorder;
-use standard_output::StandardOutput;
 use tape::Tape;
 use terminal::Terminal;
 use tool::{Notice, Outcome, TextConsole, Tool};
@@ -199,6 +199,7 @@ impl Shell {
         let mut lines = progress::Lines::begin();
         for number in 0.. {
             lines.count(number);
+            StandardOutput::count_line()?;
             if !self.console.has_waiting_input() {
                 self.tool.sync()?;
             }
@@ -270,6 +271,7 @@ impl Shell {
         let mut input = BufReader::new(Utf8::new(opened));
         let mut failed = false;
         for number in 1.. {
+            StandardOutput::count_line()?;
             let outcome = match line::read(&mut input).map_err(named)? {
                 Line::Text(text) => Some(self.run_script_line(text)?),
                 line => self.run_line(line)?,

@@ -1,21 +1,64 @@
-//! Standard output for the shell: each text is one write. The standard library would write a last
-//! line without an end separately, and prompts have such lines.
+//! Standard output, which can outlive its reader.
+//!
+//! When a reader such as `head` closes the pipe, the work must still be done and decide the exit
+//! status, so further output is discarded.
 
 use std::io::{self, Write};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 
-/// Standard output without the buffer of the standard library.
+use rustix::io::Errno;
+
+/// How many more lines of input run after the pipe was closed. Endless input must end, too.
+const MAX_UNSEEN_LINES: u32 = 100_000;
+
+static FAILS_WHEN_CLOSED: AtomicBool = AtomicBool::new(false);
+static IS_CLOSED: AtomicBool = AtomicBool::new(false);
+static UNSEEN_LINES: AtomicU32 = AtomicU32::new(0);
+
+/// Unbuffered standard output. The standard library would write a prompt, which has no line end,
+/// separately from the text before it.
 pub struct StandardOutput;
+
+impl StandardOutput {
+    /// Makes a closed pipe an error, as `--strict` requires.
+    pub fn fail_when_closed() {
+        FAILS_WHEN_CLOSED.store(true, Ordering::Relaxed);
+    }
+
+    /// Counts a line of input that is about to run.
+    ///
+    /// # Errors
+    /// If too many lines have run since the pipe was closed.
+    pub(super) fn count_line() -> io::Result<()> {
+        if IS_CLOSED.load(Ordering::Relaxed)
+            && UNSEEN_LINES.fetch_add(1, Ordering::Relaxed) > MAX_UNSEEN_LINES
+        {
+            return Err(io::Error::other(format!(
+                "stopped {MAX_UNSEEN_LINES} lines after standard output was closed; to run a \
+                 longer script without output, redirect it to /dev/null"
+            )));
+        }
+        Ok(())
+    }
+}
 
 impl Write for StandardOutput {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if IS_CLOSED.load(Ordering::Relaxed) {
+            return Ok(bytes.len());
+        }
         match rustix::io::write(io::stdout(), bytes) {
-            // It isn't open for output. The standard library ignores that, too.
-            Err(rustix::io::Errno::BADF) => Ok(bytes.len()),
+            // Like the standard library, ignore a descriptor that isn't open for writing.
+            Err(Errno::BADF) => Ok(bytes.len()),
+            Err(Errno::PIPE) if !FAILS_WHEN_CLOSED.load(Ordering::Relaxed) => {
+                IS_CLOSED.store(true, Ordering::Relaxed);
+                Ok(bytes.len())
+            }
             written => Ok(written?),
         }
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        io::stdout().flush()
+        Ok(())
     }
 }

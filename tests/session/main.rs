@@ -4,6 +4,7 @@
 mod accounts;
 mod audit_log;
 mod bad_input;
+mod closed_pipe;
 mod cloudhsm_cli;
 mod cluster_command;
 mod configure_client;
