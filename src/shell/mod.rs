@@ -295,7 +295,7 @@ impl Shell {
         if text.is_empty() {
             return Ok(Outcome::Helped);
         }
-        if text.starts_with('#') {
+        if text.starts_with('#') || self.is_comment(&text) {
             self.print_frame(Notice::ScriptComment(&text));
             return self.console.check().map(|()| Outcome::Helped);
         }
@@ -329,6 +329,7 @@ impl Shell {
                 self.console.record_nothing(&reason.to_string())?;
                 reason.to_string()
             }
+            Line::Text(text) if self.is_comment(&text) => return Ok(Some(Outcome::Helped)),
             Line::Text(text) => {
                 self.console.record_command(&text, &*self.tool)?;
                 match words::split(&text) {
@@ -341,6 +342,12 @@ impl Shell {
         self.tool.refuse(&reason, &mut self.console);
         self.console.record_end()?;
         self.console.check().map(|()| Some(Outcome::Refused))
+    }
+
+    /// Whether a line is skipped as a comment. The real tools reject such lines, so only strict mode
+    /// has them.
+    fn is_comment(&self, line: &str) -> bool {
+        self.options.strict && words::is_comment(line)
     }
 
     /// Runs words that come from the process's arguments.

@@ -17,6 +17,10 @@ pub fn asks_for_help(word: &str) -> bool {
     ["?", "-h", "--help"].contains(&word)
 }
 
+/// The hint for a comment that the tool took for an unknown command.
+pub const COMMENT_HINT: &str =
+    "the real tool has no comments here; with --strict, kmu skips lines that begin with #";
+
 /// A client tool: it runs lines and knows their texts. The shell reads the lines, prints,
 /// and keeps the history and the recording.
 pub trait Tool {

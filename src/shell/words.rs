@@ -67,15 +67,15 @@ pub fn quoted(word: &str) -> String {
     format!("\"{}\"{rest}", inside.replace('"', "\\\""))
 }
 
-/// The text after the word `shell` on a line; `None` if the line doesn't have it.
+/// The rest of a line whose first word is `shell`.
 pub fn after_shell(line: &str) -> Option<&str> {
-    let starts = line.match_indices("shell").map(|(start, _)| line.split_at(start));
-    let mut whole = starts.filter(|(before, _)| before.is_empty() || before.ends_with(' '));
-    whole.find_map(|(_, word)| match word.split_once(' ') {
-        Some(("shell", program)) => Some(program.trim_start_matches(' ')),
-        None if word == "shell" => Some(""),
-        _ => None,
-    })
+    let rest = line.trim_start_matches(' ').strip_prefix("shell")?;
+    (rest.is_empty() || rest.starts_with(' ')).then(|| rest.trim_start_matches(' '))
+}
+
+/// Whether a line is a comment, which may be indented.
+pub fn is_comment(line: &str) -> bool {
+    line.trim_start_matches([' ', '\t']).starts_with('#')
 }
 
 #[cfg(test)]
@@ -123,10 +123,11 @@ mod tests {
     }
 
     #[test]
-    fn shell_is_a_word_of_its_own() {
+    fn shell_is_a_keyword_only_as_the_first_word() {
         assert_eq!(after_shell("shell  ls -l"), Some("ls -l"));
-        assert_eq!(after_shell("run shell"), Some(""));
-        assert_eq!(after_shell("shellfish shell ls"), Some("ls"));
+        assert_eq!(after_shell("  shell"), Some(""));
+        assert_eq!(after_shell("shellfish shell ls"), None);
+        assert_eq!(after_shell("findKey -l 'a shell ls'"), None);
         assert_eq!(after_shell("genECCKeyPair -i 2 -l seashell"), None);
         assert_eq!(after_shell("findKey -l shells"), None);
     }

@@ -28,6 +28,7 @@ mod officers;
 mod officers_quorum;
 mod options_after_mode;
 mod other_key_files;
+mod piped_scripts;
 mod prompt;
 mod quorum;
 mod read_only_state;

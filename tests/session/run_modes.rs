@@ -330,7 +330,6 @@ fn the_reason_for_a_usage_text_is_on_standard_error() {
         ("findKey -l my label", "findKey has no flag \"label\"; a value with blanks needs quotes"),
         ("findKey -l", "-l needs a value: <key label>"),
         ("deleteKey 7", "deleteKey has no flag \"7\"; write -k 7\n"),
-        ("# a comment", "comments work in script files only: kmu scriptfile FILE\n"),
         ("login", "unknown command \"login\"; did you mean loginHSM?\n"),
         ("listkeys", "unknown command \"listkeys\"; findKey lists the keys\n"),
         ("findKey -l x -l y", "-l is given twice"),

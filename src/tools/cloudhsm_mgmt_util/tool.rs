@@ -14,8 +14,8 @@ use crate::shell::completion::Completer;
 use crate::shell::progress::ProgressHook;
 use crate::shell::secrets::Secrecy;
 use crate::shell::suggest::nearest;
-use crate::shell::tool::{AfterPrompt, Outcome, TextConsole, Tool, asks_for_help};
-use crate::shell::words::Word;
+use crate::shell::tool::{AfterPrompt, COMMENT_HINT, Outcome, TextConsole, Tool, asks_for_help};
+use crate::shell::words::{Word, is_comment};
 
 pub struct CloudhsmMgmtUtil {
     servers: Servers,
@@ -145,6 +145,9 @@ impl Tool for CloudhsmMgmtUtil {
             }
             found => {
                 console.print(&explain(name, &found));
+                if is_comment(name) {
+                    console.warn(COMMENT_HINT);
+                }
                 return Outcome::Refused;
             }
         };

@@ -46,8 +46,8 @@ mod unwrap_key_with_size;
 mod wrap_key;
 
 use crate::shell::suggest::nearest;
-use crate::shell::tool::{Outcome, asks_for_help};
-use crate::shell::words::Word;
+use crate::shell::tool::{COMMENT_HINT, Outcome, asks_for_help};
+use crate::shell::words::{Word, is_comment};
 use crate::tools::key_mgmt_util::console::{Console, Context};
 use crate::tools::key_mgmt_util::language::{Arguments, Command, PartitionQuery, parse};
 use crate::tools::key_mgmt_util::reply::Reply;
@@ -229,11 +229,11 @@ fn not_run(name: &str, vendor: Vendor) -> Reply {
 /// The hint for an unknown name. It repeats the name only if it resembles that of a command:
 /// another word may be a password that was typed in the wrong place.
 fn unknown_command(name: &str) -> String {
+    if is_comment(name) {
+        return COMMENT_HINT.to_owned();
+    }
     if name.contains('\t') {
         return String::from("unknown command; separate words with blanks, not with TABs");
-    }
-    if name.starts_with('#') {
-        return String::from("comments work in script files only: kmu scriptfile FILE");
     }
     if let Some((_, advice)) = HABITS.iter().find(|(word, _)| word.eq_ignore_ascii_case(name)) {
         return format!("unknown command {name:?}; {advice}");
