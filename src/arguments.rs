@@ -26,8 +26,13 @@ impl Cli {
         let is_mode =
             |stem: &&OsStr| *stem == cloudhsm_cli::NAME || mode::officers_tool(stem).is_some();
         if let Some(stem) = stem.filter(is_mode) {
-            let stem = stem.to_owned();
-            arguments.insert(1, stem);
+            let (program, words) = arguments.split_at(1);
+            let (options, words) = options_of_tool(stem, words);
+            if !options.is_empty() {
+                // First alone, so that an option without its value doesn't take the mode for it.
+                let _ = Self::parse_or_exit(&[program, &options].concat());
+            }
+            arguments = [program, &options, &[stem.to_owned()], &words].concat();
         }
         let arguments = without_name(arguments);
         let mut cli = Self::parse_or_exit(&arguments);
@@ -45,7 +50,10 @@ impl Cli {
                 cli = Self::parse_or_exit(&[first, &options, rest, &words].concat());
             }
         }
-        if name.is_none() && cli.mode.first().is_some_and(|word| word == "help") {
+        let is_help = cli.mode.first().is_some_and(|word| word == "help");
+        if name.is_none() && cli.mode.get(usize::from(is_help)).is_some_and(|it| is_command(it)) {
+            cli.mode.insert(0, mode::SINGLE_COMMAND.into());
+        } else if name.is_none() && is_help {
             let help = [&arguments[..1], &cli.mode[1..], &["--help".into()]].concat();
             cli = Self::parse_or_exit(&help);
         }
@@ -93,6 +101,29 @@ impl Cli {
     }
 }
 
+/// Separates kmu's own options from the arguments of the tool whose name the program has.
+fn options_of_tool(tool: &OsStr, words: &[OsString]) -> (Vec<OsString>, Vec<OsString>) {
+    if tool != cloudhsm_cli::NAME {
+        // The tool has no options of its own, so none may be taken for its configuration file.
+        return split_options(words, |name| takes_value(name).or(Some(false)));
+    }
+    let option_at = |at: usize| {
+        let name = words.get(at)?.to_str()?.strip_prefix("--")?;
+        takes_value(name).filter(|_| name != "version")
+    };
+    let mut end = 0;
+    while let Some(takes_value) = option_at(end) {
+        end += 1 + usize::from(takes_value);
+    }
+    let (options, others) = words.split_at(end.min(words.len()));
+    (options.to_vec(), others.to_vec())
+}
+
+/// Whether a word is a command of `key_mgmt_util`.
+fn is_command(word: &OsStr) -> bool {
+    word.to_str().and_then(commands::find).is_some()
+}
+
 /// Whether kmu's own option takes the next word as its value; `None` if kmu has no such option. The
 /// name may have a value behind `=`.
 fn takes_value(name: &str) -> Option<bool> {
@@ -105,8 +136,9 @@ fn takes_value(name: &str) -> Option<bool> {
 /// Removes a `Cfm3Util` before or among the options, so that options can follow it. It has no
 /// meaning.
 fn without_name(mut arguments: Vec<OsString>) -> Vec<OsString> {
-    let mode =
-        |word: &OsString| word == cloudhsm_cli::NAME || MODES.iter().any(|mode| word == mode);
+    let mode = |word: &OsString| {
+        word == cloudhsm_cli::NAME || MODES.iter().any(|mode| word == mode) || is_command(word)
+    };
     let end = arguments.iter().skip(1).position(mode).map_or(arguments.len(), |at| at + 1);
     if let Some(name) = arguments[..end].iter().skip(1).position(|word| word == NAME) {
         arguments.remove(name + 1);
@@ -169,7 +201,8 @@ mod tests {
         assert_eq!(mode(&["--echo", "Cfm3Util", "singlecmd", "findKey", "-h"]), single);
         let around = ["--echo", "Cfm3Util", "--strict", "singlecmd", "findKey", "-h"];
         assert_eq!(mode(&around), single);
-        for unknown in [&["scriptfile"][..], &["scriptfile", "x", "y"], &["findKey"]] {
+        assert_eq!(mode(&["findKey", "--strict", "-h"]), single);
+        for unknown in [&["scriptfile"][..], &["scriptfile", "x", "y"], &["findkey"]] {
             assert!(matches!(mode(unknown), Mode::Unknown(_)), "{unknown:?}");
         }
     }

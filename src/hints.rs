@@ -64,7 +64,9 @@ impl Cli {
         let mut names = names(&kmu);
         names.extend(MODES.iter().chain(&[cloudhsm_cli::NAME]).map(|it| (*it).to_owned()));
         names.extend(cloudhsm_mgmt_util::NAMES.iter().map(|(name, _)| (*name).to_owned()));
-        let name = nearest(word, names.iter().map(String::as_str)).filter(|name| *name != word)?;
+        let name = nearest(word, names.iter().map(String::as_str))
+            .or_else(|| nearest_name(word).filter(|name| find_command(name).is_some()))
+            .filter(|name| *name != word)?;
         Some(format!("kmu {name}"))
     }
 }

@@ -19,8 +19,10 @@ const AWS_NAME: &str = "key_mgmt_util";
 /// The name of the client in Azure's package.
 pub const AZURE_NAME: &str = "azcloudhsm_util";
 
+pub const SINGLE_COMMAND: &str = "singlecmd";
+
 /// The words that choose a mode of `key_mgmt_util`. Without another word, its name opens the prompt.
-pub const MODES: [&str; 3] = ["singlecmd", "scriptfile", AWS_NAME];
+pub const MODES: [&str; 3] = [SINGLE_COMMAND, "scriptfile", AWS_NAME];
 
 #[derive(Debug, PartialEq, Eq)]
 pub enum Mode {
@@ -40,7 +42,7 @@ impl Mode {
                 Self::of_words(rest)
             }
             [] => Self::KeyMgmtUtil(Input::Lines),
-            [first, rest @ ..] if first == "singlecmd" => {
+            [first, rest @ ..] if first == SINGLE_COMMAND => {
                 Self::KeyMgmtUtil(Input::Single(Arguments(rest.to_vec())))
             }
             [first, rest @ ..] if first == cloudhsm_cli::NAME => {
@@ -76,9 +78,7 @@ pub fn officers_tool(name: &OsStr) -> Option<Wording> {
 
 fn unknown_mode(word: &str) -> String {
     if commands::find(word).is_some() {
-        return format!(
-            "{word} is a command: run it with kmu singlecmd {word} ..., and read kmu singlecmd help {word}"
-        );
+        return format!("to run one command, write {SINGLE_COMMAND} {word} ...");
     }
     format!("unknown mode {word:?}")
 }

@@ -29,6 +29,7 @@ mod officers_quorum;
 mod options_after_mode;
 mod other_key_files;
 mod piped_scripts;
+mod program_names;
 mod prompt;
 mod quorum;
 mod read_only_state;

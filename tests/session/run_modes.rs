@@ -208,11 +208,7 @@ fn a_word_that_names_no_mode_gets_one_line() {
     scratch.write("s.txt", "listUsers\n");
     for (line, expected) in [
         ("nonsense", "unknown mode \"nonsense\"; kmu --help lists what there is"),
-        (
-            "genECCKeyPair -i 2 -l x",
-            "genECCKeyPair is a command: run it with kmu singlecmd genECCKeyPair ..., and read kmu \
-             singlecmd help genECCKeyPair; kmu --help lists what there is",
-        ),
+        ("genEccKey -i 2", "unknown mode \"genEccKey\"; did you mean kmu genECCKeyPair?"),
         ("singelcmd findKey", "unknown mode \"singelcmd\"; did you mean kmu singlecmd?"),
         ("keys", "unknown mode \"keys\"; did you mean kmu cluster keys?"),
         ("key list", "unknown mode \"key\"; did you mean kmu cloudhsm-cli key?"),
