@@ -2,6 +2,7 @@
 
 use std::io::{self, Read, Write};
 
+use super::color;
 use super::completion::Expected;
 use super::interrupt::Interrupts;
 use super::line::{self, Line};
@@ -38,6 +39,7 @@ pub struct UserConsole {
     /// Whether prompts and the lines typed after them are left out of the output.
     json: bool,
     echo: bool,
+    color: bool,
     /// The number of lines that were read from a pipe.
     lines_read: usize,
     interrupts: Interrupts,
@@ -59,7 +61,23 @@ impl UserConsole {
         interrupts: Interrupts,
     ) -> Self {
         let (broken, tape, recorder) = (None, None, None);
-        Self { source, sink, json, echo, lines_read: 0, interrupts, broken, tape, recorder }
+        Self {
+            source,
+            sink,
+            json,
+            echo,
+            color: false,
+            lines_read: 0,
+            interrupts,
+            broken,
+            tape,
+            recorder,
+        }
+    }
+
+    /// Chooses whether failures are red.
+    pub fn set_color(&mut self, color: bool) {
+        self.color = color;
     }
 
     /// Reads hidden passwords from this tape from now on, and prints no warnings.
@@ -206,6 +224,12 @@ impl TextConsole for UserConsole {
             recorder.print(text);
         }
         self.write(text);
+    }
+
+    fn set_failing(&mut self, is_failing: bool) {
+        if self.color && self.recorder.is_none() {
+            self.print_frame(if is_failing { color::RED } else { color::RESET });
+        }
     }
 
     fn ask(&mut self, question: &str) -> Result<Word, NoAnswer> {

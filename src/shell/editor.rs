@@ -17,6 +17,7 @@ use rustyline::{
     EventContext, EventHandler, Helper, KeyCode, KeyEvent, Modifiers, RepeatCount, Validator,
 };
 
+use super::color;
 use super::completion;
 use super::editing::Editing;
 use super::line::{self, Line, Unreadable};
@@ -63,7 +64,7 @@ impl LineEditor {
         editor.set_helper(Some(Assistant {
             completes: false,
             completer: Box::new(|_| completion::Next::default()),
-            hints: std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty()),
+            hints: color::is_wanted(),
             screen: screen.clone(),
             hidden: Arc::clone(&hidden),
         }));

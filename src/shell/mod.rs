@@ -3,6 +3,7 @@
 //! [`tool::Tool`].
 
 mod alone;
+mod color;
 pub mod completion;
 mod console;
 pub mod editing;
@@ -127,14 +128,17 @@ impl Shell {
     ) -> io::Result<Self> {
         if has_person() {
             let edited = options.editing.is_some() || !options.as_client;
-            let terminal = match edited && terminal::can_redraw() {
+            let edited = edited && terminal::can_redraw();
+            let terminal = match edited {
                 true => Terminal::with_editor(history, options.editing)?,
                 false => Terminal::plain()?,
             };
             let terminal = Source::Terminal(terminal);
             let (sink, interrupts) = (Box::new(io::stdout()), Interrupts::noted()?);
             tool.report_progress(progress::hook(interrupts.clone(), true));
-            return Ok(Self::with_source(tool, options, terminal, sink, interrupts));
+            let mut shell = Self::with_source(tool, options, terminal, sink, interrupts);
+            shell.console.set_color(edited && !options.as_client && color::is_wanted());
+            return Ok(shell);
         }
         Self::on_standard_streams(tool, options)
     }

@@ -19,14 +19,11 @@ use std::time::Duration;
 
 use signal_hook::consts::SIGWINCH;
 
+use super::color::{GRAY, RESET};
 use super::visible::visible;
 
 /// The pause in typing before a hint appears.
 const PAUSE: Duration = Duration::from_millis(300);
-
-/// The colour of hints (ECMA-48: bright black), and the end of it.
-const GREY: &str = "\x1b[90m";
-const PLAIN: &str = "\x1b[0m";
 
 /// The terminal as the line editor uses it.
 #[derive(Clone)]
@@ -134,7 +131,7 @@ impl Shared {
         if state.keys == keys && state.shown == Shown::Line {
             // The hint is cut off at the edge of the window, and the cursor returns.
             let shown = visible(hint);
-            let _ = self.print(&format!("\x1b7\x1b[?7l{GREY}{shown}{PLAIN}\x1b[?7h\x1b8"));
+            let _ = self.print(&format!("\x1b7\x1b[?7l{GRAY}{shown}{RESET}\x1b[?7h\x1b8"));
             (state.shown, state.hint) = (Shown::Hint, hint.to_owned());
         }
     }

@@ -111,6 +111,17 @@ pub trait TextConsole {
     /// Prints at once.
     fn print(&mut self, text: &str);
 
+    /// Starts or ends a failure: the whole lines that are printed in between, warnings included, are
+    /// red where the console has colors.
+    fn set_failing(&mut self, _is_failing: bool) {}
+
+    /// Prints whole lines that report a failure.
+    fn print_failure(&mut self, text: &str) {
+        self.set_failing(true);
+        self.print(text);
+        self.set_failing(false);
+    }
+
     /// Asks a question, whose last line has no end. The answer comes from the source of command
     /// lines.
     fn ask(&mut self, question: &str) -> Result<Word, NoAnswer>;

@@ -1,6 +1,7 @@
 //! The line editor on a pseudo-terminal. These tests need no other program.
 
-use crate::support::Scratch;
+use crate::support::pty::Pty;
+use crate::support::{LOGIN, Scratch};
 
 #[test]
 fn a_command_is_completed_edited_run_and_recalled() {
@@ -13,4 +14,53 @@ fn a_command_is_completed_edited_run_and_recalled() {
     pty.send("\x15Status\x01login\r").expect("No user has logged-in").prompt();
     assert!(pty.send("\x04").wait().success());
     assert!(pty.is_cooked());
+}
+
+/// Types a command that succeeds and three that fail.
+fn fail(mut pty: Pty) -> Pty {
+    for line in [LOGIN, "genECCKeyPair -i 1 -l x", "nonsense", "exSymKey -k 6"] {
+        pty.prompt().send(line).send("\r");
+    }
+    assert!(pty.prompt().send("exit\r").wait().success());
+    pty
+}
+
+#[test]
+fn failures_are_red() {
+    let scratch = Scratch::new();
+    let pty = fail(scratch.on_terminal(&["--ephemeral"]));
+    let red = pty.red_lines().join("\n");
+    for failure in ["returned: 0xb3", "unknown command", "(-w) is missing"] {
+        assert!(red.contains(failure), "{failure}: {red}");
+    }
+    assert!(!red.contains("Cfm3LoginHSM") && !red.contains("Command:"), "{red}");
+    // Patterns that span line ends still match.
+    assert!(pty.output().contains("\r\n        Cfm3GenerateKeyPair returned: 0xb3"));
+    assert!(pty.output().contains("FIPS policies\r\n\r\n        Cluster Error Status\r\n"));
+
+    let mut pty = scratch.on_terminal(&["--ephemeral", "cloudhsm_mgmt_util"]);
+    pty.expect("aws-cloudhsm>").send("nonsense\r").expect("aws-cloudhsm>");
+    assert_eq!(pty.red_lines(), ["Unknown command; help lists all"]);
+    let mut pty = scratch.on_terminal(&["--ephemeral", "cloudhsm-cli", "interactive"]);
+    pty.expect("aws-cloudhsm > ").send("key list\r").expect("aws-cloudhsm > ");
+    assert!(pty.red_lines().contains(&String::from("\"error_code\": 1,")), "{}", pty.screen());
+}
+
+#[test]
+fn only_kmus_own_prompt_has_colors() {
+    let scratch = Scratch::new();
+    let mut real = scratch.program(scratch.link("key_mgmt_util"));
+    real.args(["--ephemeral", "--editing", "emacs"]).env("TERM", "xterm");
+    let kmu = || scratch.command(&["--ephemeral"]);
+    for pty in [
+        Pty::spawn(&mut real, None),
+        Pty::spawn(kmu().env("TERM", "xterm").env("NO_COLOR", "1"), None),
+        Pty::spawn(kmu().env("TERM", "dumb"), None),
+        scratch.on_terminal(&["--ephemeral", "record", "session.txt"]),
+    ] {
+        assert!(!fail(pty).output().contains("\x1b[31m"));
+    }
+    let mut single = scratch.on_terminal(&["--ephemeral", "findKey"]);
+    single.expect("0xa0").wait();
+    assert!(!single.output().contains('\x1b'));
 }

@@ -71,7 +71,7 @@ impl Clusters {
         let (connection, destination) = match pair {
             Ok(pair) => pair,
             Err(failure) => {
-                console.print(&failure.text());
+                console.print_failure(&failure.text());
                 return false;
             }
         };

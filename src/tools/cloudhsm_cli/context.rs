@@ -52,7 +52,10 @@ impl Context<'_> {
         if let Some(advice) = result.as_ref().err().and_then(Failure::advice) {
             self.console.warn(advice);
         }
-        self.console.print(&result.unwrap_or_else(|failure| failure.text()));
+        match result {
+            Ok(text) => self.console.print(&text),
+            Err(failure) => self.console.print_failure(&failure.text()),
+        }
         succeeded
     }
 

@@ -45,7 +45,7 @@ impl CloudhsmCli {
     ) -> bool {
         let before = self.clusters.current;
         if let Err(failure) = id.map_or(Ok(()), |id| self.clusters.choose(id)) {
-            console.print(&failure.text());
+            console.print_failure(&failure.text());
             return false;
         }
         let is_login = matches!(command, Command::Login(_));
@@ -155,7 +155,7 @@ impl Tool for CloudhsmCli {
                 }
             };
         if let Some(failure) = refusal {
-            console.print(&failure.text());
+            console.print_failure(&failure.text());
             return Outcome::Refused;
         }
         match self.answer(command, cluster_id.as_deref(), console) {
@@ -165,7 +165,7 @@ impl Tool for CloudhsmCli {
     }
 
     fn refuse(&mut self, reason: &str, console: &mut dyn TextConsole) {
-        console.print(&Failure::new(reason).text());
+        console.print_failure(&Failure::new(reason).text());
     }
 
     fn secrecy(&self, words: &[Word]) -> Option<Vec<Secrecy>> {

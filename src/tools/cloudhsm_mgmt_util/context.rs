@@ -45,7 +45,7 @@ impl Context<'_> {
 
     /// Prints the reason why the command does nothing.
     pub fn refuse(&mut self, reason: &str) -> Outcome {
-        self.print(&format!("{reason}\n"));
+        self.console.print_failure(&format!("{reason}\n"));
         Outcome::Refused
     }
 
@@ -141,15 +141,17 @@ impl Context<'_> {
     /// Prints a failure. In global mode, asks whether to retry, ignore or abort.
     fn fail(&mut self, number: usize, status: &Status) -> Next {
         let name = self.name;
-        self.print(&format!("{name} failed: {}\n", self.failure(status.code)));
+        let mut text = format!("{name} failed: {}\n", self.failure(status.code));
+        if self.servers.selected.is_none() {
+            text += &format!("{name} failed on {}\n", self.place(number));
+        }
+        self.console.print_failure(&text);
         if let Some(explanation) = refusals::explanation(status) {
             self.console.warn(&explanation);
         }
         if self.servers.selected.is_some() {
             return Next::Abort;
         }
-        let place = self.place(number);
-        self.print(&format!("{name} failed on {place}\n"));
         loop {
             match self.console.ask(WHAT_NOW).as_ref().map(|answer| answer.trim()) {
                 Ok("R" | "r") => return Next::Retry,

@@ -144,7 +144,7 @@ impl Tool for CloudhsmMgmtUtil {
                 return Outcome::Helped;
             }
             found => {
-                console.print(&explain(name, &found));
+                console.print_failure(&explain(name, &found));
                 if is_comment(name) {
                     console.warn(COMMENT_HINT);
                 }
@@ -155,7 +155,7 @@ impl Tool for CloudhsmMgmtUtil {
         let outcome = match self.check(command, words) {
             Ok(()) => self.run_command(command, words, console),
             Err(reason) => {
-                console.print(&(reason + "\n"));
+                console.print_failure(&(reason + "\n"));
                 Outcome::Refused
             }
         };
@@ -168,7 +168,7 @@ impl Tool for CloudhsmMgmtUtil {
     }
 
     fn refuse(&mut self, reason: &str, console: &mut dyn TextConsole) {
-        console.print(&format!("{reason}\n"));
+        console.print_failure(&format!("{reason}\n"));
     }
 
     fn secrecy(&self, words: &[Word]) -> Option<Vec<Secrecy>> {

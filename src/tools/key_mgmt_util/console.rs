@@ -75,6 +75,11 @@ impl Context<'_> {
         self.show(&Reply::Say(template, values.iter().map(ToString::to_string).collect()));
     }
 
+    /// Shows a text, as [`Reply::Warn`] describes it.
+    pub fn warn(&mut self, template: &'static str, values: &[&dyn Display]) {
+        self.show(&Reply::Warn(template, values.iter().map(ToString::to_string).collect()));
+    }
+
     /// Shows the last reply of a command, and returns its code as the command's result.
     pub fn end(&mut self, reply: &Reply) -> Result<ReturnCode, Usage> {
         self.show(reply);

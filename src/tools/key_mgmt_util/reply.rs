@@ -28,9 +28,11 @@ pub enum Reply {
     PartitionUnread(Usage, Status),
     /// The values that are probably the reason why a command has failed.
     Doubts(Vec<String>),
-    /// A text, in which `{i}` stands for the indent, and each `{}` for the next value. JSON has it as
-    /// a message.
+    /// An error message, in which `{i}` stands for the indent, and each `{}` for the next value. JSON
+    /// has it as a message.
     Say(&'static str, Vec<String>),
+    /// A message of the same form, after which the command continues.
+    Warn(&'static str, Vec<String>),
     /// The result of the call with this name.
     Returned(&'static str, Status),
     /// A question was cancelled, and with it the command.
@@ -227,6 +229,27 @@ impl Reply {
     /// The reply to a line that is not run, for this reason.
     pub fn refusal(reason: String) -> Self {
         Self::Say("\n{i}Error: {}\n", vec![reason])
+    }
+
+    /// Whether the reply reports that the command, or a part of it, failed.
+    pub fn is_failure(&self) -> bool {
+        match self {
+            Self::Usage(_, usage) => !usage.help_asked,
+            Self::FakePemWritten(result) => !matches!(result, FakePem::Written(_)),
+            Self::HandleFileExamined(_, handle) => !matches!(handle, ValidHandle::Known(_)),
+            Self::UnknownCommand(_)
+            | Self::PartitionUnread(..)
+            | Self::Say(..)
+            | Self::LoginStatusUnread(_)
+            | Self::UnreadablePublicKey(_)
+            | Self::UnreadablePrivateKey(_)
+            | Self::KeyFileNotOpened(..)
+            | Self::UnreadableFile(_)
+            | Self::UnreadableInput
+            | Self::RollingBack(_)
+            | Self::TokenFileNotOpened(..) => true,
+            reply => reply.status().is_some_and(|status| !status.code.is_success()),
+        }
     }
 
     /// Details that the client doesn't print, such as the reason for a help text, or the cause of a

@@ -141,11 +141,18 @@ impl Console for ReplyConsole<'_> {
             self.details.extend(reply.details());
             return;
         }
+        let is_failure = reply.is_failure();
+        if is_failure {
+            self.text.set_failing(true);
+        }
         for part in self.output.parts(reply) {
             self.text.print(&part);
         }
         for detail in reply.details() {
             self.text.warn(&detail);
+        }
+        if is_failure {
+            self.text.set_failing(false);
         }
     }
 

@@ -39,7 +39,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         }
     };
     for (name, length) in &template.incompatible {
-        context.say("Field {} has incompatible value of size {}\n", &[name, length]);
+        context.warn("Field {} has incompatible value of size {}\n", &[name, length]);
     }
     let Approvals { tokens, approvals } = match Approvals::load(&template) {
         Ok(loaded) => loaded,

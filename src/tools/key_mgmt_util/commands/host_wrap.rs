@@ -154,7 +154,7 @@ fn unwrap_pkcs8(context: &mut Context<'_>, arguments: &Arguments) -> Result<Retu
 
 fn warn(context: &mut Context<'_>, arguments: &Arguments) {
     if !arguments.has(&VECTOR) {
-        context.say(
+        context.warn(
             "\n{i}Warning: IV (-i) is missing.\n\
              {i}{i} 0xA6A6A6A6A6A6A6A6 is considered as default IV\n",
             &[],

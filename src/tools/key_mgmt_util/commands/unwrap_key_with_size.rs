@@ -144,14 +144,14 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         ));
     }
     if !arguments.has(&VECTOR) {
-        context.say(
+        context.warn(
             "\n{i}Warning: IV (-i) is missing.\n\
              {i}{i} 0xA6A6A6A6A6A6A6A6/0x0 is considered as default IV based on fw ver\n",
             &[],
         );
     }
     if mechanism.is_none() {
-        context.say(
+        context.warn(
             "\n{i} Warning: Mechanism for wrap/unwrap is missing.\
              \n{i} NIST_AES_WRAP_NO_PAD is the default mechanishm\n",
             &[],
@@ -161,7 +161,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         true => "\n{i}WARN IV is ignored for template case\n",
         false => "\n{i}WARN template option is missing.\n{i}so unwrapping key without template.\n",
     };
-    context.say(warning, &[]);
+    context.warn(warning, &[]);
     let (vector, wrapped) = match file.content.split_at_checked(VECTOR_LENGTH) {
         Some((vector, wrapped)) if template => (Some(vector.to_vec()), wrapped),
         // A file that is too short for the vector holds no key either.

@@ -29,7 +29,7 @@ pub fn render(s: Style, reply: &Reply) -> String {
             usage_text(i, usage) + &s.returned("Cfm3GetPartitionInfo", status.code)
         }
         Reply::Usage(name, usage) => usage_text(i, usage) + &usage_help(s, name, usage),
-        Reply::Say(template, values) => {
+        Reply::Say(template, values) | Reply::Warn(template, values) => {
             let values: Vec<_> = values.iter().map(|value| value as &dyn Display).collect();
             s.fill(template, &values)
         }

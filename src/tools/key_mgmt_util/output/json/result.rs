@@ -194,6 +194,7 @@ impl Record {
             | Reply::WaitEnded
             | Reply::LoginStatusUnread(_) => {}
             Reply::Say(..)
+            | Reply::Warn(..)
             | Reply::UnreadablePrivateKey(_)
             | Reply::KeyFileNotOpened(..)
             | Reply::FakePemWritten(_)
