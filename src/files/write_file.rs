@@ -6,7 +6,7 @@
 //! `/dev/stdout` are written to directly.
 
 use std::fs::{File, Permissions};
-use std::io::{self, Write};
+use std::io::{self, IsTerminal, Write};
 use std::os::fd::AsFd;
 use std::os::unix::fs::{FileTypeExt, MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
@@ -143,10 +143,22 @@ fn open_in_place(path: &Path, readers: Readers, at_end: bool) -> io::Result<File
 
 /// Writes to an open file. An ordinary file is synced, so that it survives a crash.
 fn write_directly(file: &mut File, content: &[u8]) -> io::Result<()> {
+    if file.is_terminal() {
+        return file.write_all(escaped(content).as_bytes());
+    }
     if !file.metadata()?.is_file() {
         return file.write_all(content);
     }
     file.write_all(content).and_then(|()| file.sync_all()).map_err(incomplete)
+}
+
+/// Content as it is safe to show on a terminal, which another user's label could otherwise control.
+fn escaped(content: &[u8]) -> String {
+    let escape = |chunk: std::str::Utf8Chunk<'_>| {
+        let lines: Vec<_> = chunk.valid().split('\n').map(client::visible).collect();
+        format!("{}{}", lines.join("\n"), chunk.invalid().escape_ascii())
+    };
+    content.utf8_chunks().map(escape).collect()
 }
 
 fn incomplete(error: io::Error) -> io::Error {

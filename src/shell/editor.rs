@@ -21,6 +21,7 @@ use super::color;
 use super::completion;
 use super::editing::Editing;
 use super::line::{self, Line, Unreadable};
+use super::raw_mode::{self, RawModeGuard};
 use super::screen::Screen;
 
 /// The number of lines that the history keeps.
@@ -106,6 +107,7 @@ impl LineEditor {
         if let Some(assistant) = self.editor.helper_mut() {
             assistant.completes = completes;
         }
+        let _guard = RawModeGuard::new(io::stdin());
         let read = self.editor.readline(prompt);
         self.screen.line_ended();
         match read {
@@ -180,6 +182,8 @@ impl Highlighter for Assistant {
     }
 
     fn highlight_prompt<'b, 's: 'b, 'p: 'b>(&'s self, prompt: &'p str, _: bool) -> Cow<'b, str> {
+        // The editor redraws the prompt when it resumes after Ctrl-Z.
+        raw_mode::set_raw(true);
         Cow::Owned(self.screen.draw_prompt(prompt))
     }
 
@@ -207,6 +211,7 @@ impl ConditionalEventHandler for Keys {
     ) -> Option<Cmd> {
         let hint = self.screen.key_pressed();
         if !self.hidden.load(Ordering::Relaxed) {
+            raw_mode::set_raw(event.get(0) != Some(&KeyEvent::ctrl('Z')));
             let takes = [KeyEvent(KeyCode::Right, Modifiers::NONE), KeyEvent::ctrl('F')];
             // Placeholders in the hint, such as `<label>`, are left to type.
             let text = hint.filter(|_| event.get(0).is_some_and(|key| takes.contains(key)))?;

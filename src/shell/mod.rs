@@ -15,6 +15,7 @@ mod password;
 mod pasted;
 mod plain;
 pub mod progress;
+mod raw_mode;
 mod recorded_files;
 pub mod recorder;
 mod screen;

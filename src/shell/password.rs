@@ -6,6 +6,7 @@ use std::io;
 use rustix::termios::{LocalModes, OptionalActions, Termios, tcgetattr, tcsetattr};
 
 use super::messages::is_client_imitated;
+use super::raw_mode::RawModeGuard;
 use super::words::Word;
 
 /// Asks for a password. It is shown as asterisks, or not at all if the client is imitated. After
@@ -28,16 +29,18 @@ pub fn has_terminal() -> bool {
 struct Silent {
     terminal: File,
     before: Termios,
+    _guard: RawModeGuard,
 }
 
 impl Silent {
     fn new() -> io::Result<Self> {
         let terminal = File::options().read(true).write(true).open("/dev/tty")?;
         let before = tcgetattr(&terminal)?;
+        let _guard = RawModeGuard::new(&terminal);
         let mut silent = before.clone();
         silent.local_modes.remove(LocalModes::ECHO | LocalModes::ICANON | LocalModes::ISIG);
         tcsetattr(&terminal, OptionalActions::Now, &silent)?;
-        Ok(Self { terminal, before })
+        Ok(Self { terminal, before, _guard })
     }
 }
 

@@ -1,5 +1,9 @@
 //! The line editor on a pseudo-terminal. These tests need no other program.
 
+use std::os::unix::process::ExitStatusExt;
+
+use rustix::process::Signal;
+
 use crate::support::pty::Pty;
 use crate::support::{LOGIN, Scratch};
 
@@ -63,4 +67,38 @@ fn only_kmus_own_prompt_has_colors() {
     let mut single = scratch.on_terminal(&["--ephemeral", "findKey"]);
     single.expect("0xa0").wait();
     assert!(!single.output().contains('\x1b'));
+}
+
+#[test]
+fn a_signal_leaves_the_terminal_as_it_was() {
+    let scratch = Scratch::new();
+    let hidden = "loginHSM -u CU -s alice -hpswd";
+    for signal in [Signal::TERM, Signal::HUP, Signal::USR1] {
+        for (arguments, prompt, keys, awaited) in [
+            ("", "Command:  ", "half", "half"),
+            ("", "Command:  ", &format!("{hidden}\r")[..], "Enter password: "),
+            (hidden, "Enter password: ", "half", "****"),
+            ("cloudhsm_mgmt_util", "aws-cloudhsm>", "half", "half"),
+        ] {
+            let line = format!("--ephemeral {arguments}");
+            let mut pty = scratch.on_terminal(&line.split_whitespace().collect::<Vec<_>>());
+            pty.expect(prompt).send(keys).expect(awaited);
+            assert!(!pty.is_cooked());
+            assert_eq!(pty.kill(signal).wait().signal(), Some(signal.as_raw()), "{line}");
+            assert!(pty.is_cooked(), "{line}");
+        }
+    }
+}
+
+#[test]
+fn a_label_in_an_attribute_file_cannot_control_the_terminal() {
+    let scratch = Scratch::new();
+    scratch.as_user(&[], "genECCKeyPair -i 2 -l x\x1b[2J\u{9b}y");
+    for file in ["/dev/stdout", "/dev/stderr", "/dev/tty"] {
+        let line = format!("{LOGIN} getAttribute -o 6 -a 3 -out {file}");
+        let mut pty = scratch.on_terminal(&line.split(' ').collect::<Vec<_>>());
+        assert!(pty.expect("OBJ_ATTR_LABEL\r\nx\\u{1b}[2J\\u{9b}y\r\n").wait().success());
+    }
+    let piped = scratch.as_user(&[], "getAttribute -o 6 -a 3 -out /dev/stdout");
+    assert!(piped.contains("x\x1b[2J\u{9b}y\n"), "{piped}");
 }
