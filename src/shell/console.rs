@@ -16,8 +16,10 @@ use super::standard_input::{self, Wiping};
 use super::tape::Tape;
 use super::terminal::Terminal;
 use super::tool::{NoAnswer, TextConsole, Tool};
+use super::visible::visible;
 use super::words::{self, Word};
 use cluster_setup::text::Utf8;
+use hsm::user::PASSWORD_LENGTH;
 
 /// A source of command lines.
 pub enum Source {
@@ -33,12 +35,21 @@ impl Source {
     }
 }
 
+/// How lines from a pipe are printed after their prompts.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Echo {
+    Off,
+    Verbatim,
+    /// For a person at a terminal: without passwords, and with the last line ended.
+    Masked,
+}
+
 pub struct UserConsole {
     source: Source,
     sink: Box<dyn Write>,
     /// Whether prompts and the lines typed after them are left out of the output.
     json: bool,
-    echo: bool,
+    echo: Echo,
     color: bool,
     /// The number of lines that were read from a pipe.
     lines_read: usize,
@@ -60,6 +71,7 @@ impl UserConsole {
         echo: bool,
         interrupts: Interrupts,
     ) -> Self {
+        let echo = if echo { Echo::Verbatim } else { Echo::Off };
         let (broken, tape, recorder) = (None, None, None);
         Self {
             source,
@@ -72,6 +84,13 @@ impl UserConsole {
             broken,
             tape,
             recorder,
+        }
+    }
+
+    /// Echoes lines from a pipe without their passwords, unless they are echoed already.
+    pub fn echo_masked(&mut self) {
+        if self.echo == Echo::Off {
+            self.echo = Echo::Masked;
         }
     }
 
@@ -128,7 +147,10 @@ impl UserConsole {
         self.print_frame(&prompt[..printed]);
         self.check()?;
         let Source::Terminal(terminal) = &mut self.source else {
-            return self.read_piped(|line| without_prompt(line, tool));
+            let masked = |line: &str| {
+                secrets::echoed(line, |name| tool.nearest_command(name), |it| tool.secrecy(it))
+            };
+            return self.read_piped(|line| without_prompt(line, tool), masked);
         };
         self.interrupts.forget();
         terminal.complete_with(tool.completer());
@@ -176,13 +198,6 @@ impl UserConsole {
         }
     }
 
-    /// Prints a line from a pipe, if `echo` is set.
-    fn print_echo(&mut self, line: &str) {
-        if self.echo {
-            self.print_frame(&format!("{line}\n"));
-        }
-    }
-
     /// Returns the first error of printing, if there was one.
     pub fn check(&mut self) -> io::Result<()> {
         self.broken.take().map_or(Ok(()), Err)
@@ -200,18 +215,24 @@ impl UserConsole {
         &question[printed..]
     }
 
-    /// Reads a line from a pipe. `typed` returns its text as somebody would have typed it.
-    fn read_piped(&mut self, typed: impl FnOnce(Word) -> Word) -> io::Result<Line> {
+    /// Reads a line from a pipe. `typed` returns its text as somebody would have typed it, and
+    /// `masked` returns that text without passwords.
+    fn read_piped(
+        &mut self,
+        typed: impl FnOnce(Word) -> Word,
+        masked: impl FnOnce(&str) -> String,
+    ) -> io::Result<Line> {
         let Source::Piped(input) = &mut self.source else { return Ok(Line::End) };
         let line = match line::read(input)? {
             Line::Text(text) => Line::Text(typed(text)),
             line => line,
         };
         self.lines_read += 1;
-        match &line {
-            Line::Text(text) => self.print_echo(text),
-            Line::Unreadable(_) => self.print_echo(""),
-            Line::Interrupted | Line::End => {}
+        match (self.echo, &line) {
+            (Echo::Off, _) | (Echo::Verbatim, Line::Interrupted | Line::End) => {}
+            (Echo::Verbatim, Line::Text(text)) => self.print_frame(&format!("{}\n", text.as_str())),
+            (Echo::Masked, Line::Text(text)) => self.print_frame(&(visible(&masked(text)) + "\n")),
+            _ => self.print_frame("\n"),
         }
         Ok(line)
     }
@@ -236,7 +257,7 @@ impl TextConsole for UserConsole {
         let prompt = self.print_to_prompt(question);
         let answer = match &mut self.source {
             Source::Terminal(terminal) => terminal.ask(prompt, &self.interrupts),
-            Source::Piped(_) => self.read_piped(|answer| answer),
+            Source::Piped(_) => self.read_piped(|answer| answer, masked_answer),
         };
         if let (Some(recorder), Ok(Line::Text(text))) = (&mut self.recorder, &answer) {
             recorder.answer(text);
@@ -269,7 +290,7 @@ impl TextConsole for UserConsole {
             return self.ask_hidden(question);
         }
         self.print_to_prompt(question);
-        answer_of(self.read_piped(|answer| answer))
+        answer_of(self.read_piped(|answer| answer, |_| secrets::MASK.to_owned()))
     }
 
     fn begin_wait(&mut self) {
@@ -299,6 +320,11 @@ fn named_files(line: &str, tool: &dyn Tool) -> Vec<NamedFile> {
     let is_output = |at: usize| words[at - 1].as_str() == "-out";
     let named = |at: usize| NamedFile { name: words[at].clone(), is_output: is_output(at) };
     (1..words.len()).filter(is_file).map(named).collect()
+}
+
+/// Masks an answer that is long enough to be a password, or a line with one in the wrong place.
+fn masked_answer(answer: &str) -> String {
+    if answer.len() < *PASSWORD_LENGTH.start() { answer } else { secrets::MASK }.to_owned()
 }
 
 fn answer_of(line: io::Result<Line>) -> Result<Word, NoAnswer> {

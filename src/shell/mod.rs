@@ -31,7 +31,7 @@ pub mod typography;
 pub mod visible;
 pub mod words;
 
-use std::io::{self, BufRead, BufReader, Write};
+use std::io::{self, BufRead, BufReader, IsTerminal, Write};
 use std::path::Path;
 
 pub use alone::{argument_words, ask_hidden, has_person, print, run_alone};
@@ -141,7 +141,11 @@ impl Shell {
             shell.console.set_color(edited && !options.as_client && color::is_wanted());
             return Ok(shell);
         }
-        Self::on_standard_streams(tool, options)
+        let mut shell = Self::on_standard_streams(tool, options)?;
+        if io::stdout().is_terminal() && !options.as_client {
+            shell.console.echo_masked();
+        }
+        Ok(shell)
     }
 
     /// A shell that reads from this tape, and prints to it.

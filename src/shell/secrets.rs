@@ -30,12 +30,21 @@ pub fn mistyped(
     nearest: impl Fn(&str) -> Option<&'static str>,
     secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>,
 ) -> Option<String> {
-    // Split at every blank, no word can hold a password together with other text.
-    let split = || line.split_whitespace().map(|word| Word::new(word.to_owned())).collect();
-    let words = words::split(line).unwrap_or_else(|_| split());
-    let mut meant = words.clone();
-    *meant.first_mut()? = Word::new(nearest(words.first()?)?.to_owned());
-    Some(without_secrets(line, &words, &secrecy(&meant)?))
+    let words = split_leniently(line);
+    Some(without_secrets(line, &words, &secrecy(&corrected(&words, nearest)?)?))
+}
+
+/// Splits a line that may lack a closing quote. It is then split at every space, so that no word
+/// holds a password together with other text.
+fn split_leniently(line: &str) -> Vec<Word> {
+    let split = |_| line.split_whitespace().map(|word| Word::new(word.to_owned())).collect();
+    words::split(line).unwrap_or_else(split)
+}
+
+/// The words with the first one replaced by the `nearest` command.
+fn corrected(words: &[Word], nearest: impl Fn(&str) -> Option<&'static str>) -> Option<Vec<Word>> {
+    let (first, rest) = words.split_first()?;
+    Some([&[Word::new(nearest(first)?.to_owned())], rest].concat())
 }
 
 fn without_secrets(line: &str, words: &[Word], secrecy: &[Secrecy]) -> String {
@@ -72,6 +81,29 @@ pub fn masked(line: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> 
         }
     }
     Some(masked)
+}
+
+/// The line as it is echoed from a script, with every word masked that may be a password. `nearest`
+/// finds the command that the first word means.
+pub fn echoed(
+    line: &str,
+    nearest: impl Fn(&str) -> Option<&'static str>,
+    secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>,
+) -> String {
+    // A comment is prose, unless it is a command that was commented out.
+    let text = line.trim_start_matches([' ', '\t', '#']);
+    let (start, words) = (&line[..line.len() - text.len()], split_leniently(text));
+    let Some(secrecy) = secrecy(&words).or_else(|| secrecy(&corrected(&words, nearest)?)) else {
+        return if words.is_empty() || start.contains('#') { line } else { MASK }.to_owned();
+    };
+    if secrecy.iter().all(|secrecy| *secrecy == Secrecy::Plain) {
+        return line.to_owned();
+    }
+    let shown = words.iter().zip(secrecy).map(|(word, secrecy)| match secrecy {
+        Secrecy::Plain => words::quoted(word),
+        Secrecy::Secret | Secrecy::Doubtful => MASK.to_owned(),
+    });
+    start.to_owned() + &shown.collect::<Vec<_>>().join(" ")
 }
 
 /// The text in place of a password. What is too short or too long to be one stays so: in a replay, it

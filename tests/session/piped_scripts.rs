@@ -1,5 +1,9 @@
 //! Scripts on standard input and in files: comments, `shell` lines, echo and warnings.
 
+use std::fs::File;
+use std::process::Command;
+
+use crate::support::pty::Pty;
 use crate::support::{LOGIN, Scratch};
 
 #[test]
@@ -30,4 +34,60 @@ fn a_label_never_runs_as_a_program() {
     assert!(command.env("PATH", "/usr/bin:/bin").output().unwrap().status.success());
     assert!(scratch.path("wanted").exists() && !scratch.path("ran").exists());
     assert!(scratch.run(&["cluster", "keys"], "").stdout().contains("a shell touch ran #"));
+}
+
+/// Runs a command with a script on standard input, and returns what its terminal receives.
+fn shown_on_terminal(scratch: &Scratch, mut command: Command, script: &str) -> String {
+    let script = File::open(scratch.write("script", script)).unwrap();
+    let mut pty = Pty::spawn(command.env("TERM", "xterm"), Some(script));
+    assert!(pty.wait().success());
+    pty.output().replace("\r\n", "\n")
+}
+
+#[test]
+fn a_terminal_shows_piped_commands_without_their_passwords() {
+    let scratch = Scratch::new();
+    let script = format!(
+        "{LOGIN}\ngenSymKey  -t 31 -s 32 -l x -sess\nsetAttribute -o 6 -a 1\n1\n# A comment\n\
+         # {LOGIN}\nLoginHSM -p example_pwd\nloginHSM -P example_pwd\nexample_pwd\n"
+    );
+    let shown = shown_on_terminal(&scratch, scratch.command(&["--ephemeral"]), &script);
+    let commands: Vec<_> = shown.lines().filter_map(|it| it.strip_prefix("Command:  ")).collect();
+    let expected = [
+        "loginHSM -u CU -s example_user -p ********",
+        "genSymKey  -t 31 -s 32 -l x -sess",
+        "setAttribute -o 6 -a 1",
+        "# A comment",
+        "# loginHSM -u CU -s example_user -p ********",
+        "LoginHSM -p ********",
+        "loginHSM ******** ********",
+        "********",
+        "",
+    ];
+    assert_eq!(commands, expected);
+    assert!(shown.ends_with("Command:  \n") && !shown.contains('\x1b'), "{shown}");
+
+    let users = scratch.command(&["--ephemeral", "cloudhsm_mgmt_util"]);
+    let shown = shown_on_terminal(&scratch, users, "loginHSM CO admin admin_pwd\n");
+    assert!(shown.contains("aws-cloudhsm>loginHSM CO admin ********\n"), "{shown}");
+}
+
+#[test]
+fn a_terminal_shows_what_a_pipe_gets_with_echo_json_or_a_real_name() {
+    let scratch = Scratch::new();
+    let real = scratch.link("key_mgmt_util");
+    for (program, option) in [
+        (env!("CARGO_BIN_EXE_kmu").as_ref(), "--echo"),
+        (env!("CARGO_BIN_EXE_kmu").as_ref(), "--output=json"),
+        (real.as_path(), "--strict"),
+    ] {
+        let command = || {
+            let mut command = scratch.program(program);
+            command.args(["--ephemeral", option]);
+            command
+        };
+        let shown = shown_on_terminal(&scratch, command(), LOGIN);
+        let piped = command().stdin(File::open(scratch.path("script")).unwrap()).output().unwrap();
+        assert_eq!(shown.as_bytes(), piped.stdout, "{option}");
+    }
 }
