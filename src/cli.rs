@@ -45,6 +45,13 @@ pub struct Cli {
     #[arg(long, value_name = "DIR", env = environment::STATE, hide_env_values = true, global = true)]
     pub state: Option<OsString>,
 
+    /// Log in KMU_USER, or example_user, before the first command
+    ///
+    /// The password is KMU_PASSWORD, the first line of KMU_PASSWORD_FILE, or the documented one of a
+    /// default user. Otherwise kmu asks for it at the terminal.
+    #[arg(long)]
+    pub login: bool,
+
     /// Keep the cluster in memory until kmu exits
     #[arg(long)]
     pub ephemeral: bool,
@@ -282,7 +289,7 @@ impl Cli {
             editing: self.editing,
             as_client: self.session.name.is_some(),
         };
-        Start { cluster: self.cluster(), shell, recording }
+        Start { cluster: self.cluster(), shell, login: self.login, recording }
     }
 
     /// The mode that the words after the options ask for.

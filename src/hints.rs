@@ -4,8 +4,8 @@ use std::path::Path;
 
 use clap::CommandFactory;
 
-use crate::cli::Cli;
-use crate::mode::MODES;
+use crate::cli::{Cli, TopCommand};
+use crate::mode::{MODES, Mode};
 use crate::shell::suggest::nearest;
 use crate::shell::words;
 use crate::tools::key_mgmt_util::commands::nearest_name;
@@ -40,6 +40,18 @@ impl Cli {
             ));
         }
         self.strict.then(|| format!("the faults file {name} is missing"))
+    }
+
+    /// The error for `--login` where it would have no effect.
+    pub fn misplaced_login(&self) -> Option<String> {
+        let advice = match (&self.command, self.mode()) {
+            (_, Mode::CloudhsmCli(_)) => "; for cloudhsm-cli, set CLOUDHSM_ROLE and CLOUDHSM_PIN",
+            (_, Mode::CloudhsmMgmtUtil(..)) => "; in cloudhsm_mgmt_util, use loginHSM CO NAME",
+            (None | Some(TopCommand::Record { .. }), _) => return None,
+            (Some(TopCommand::Replay { .. }), _) => "; a recording contains its own login",
+            _ => "",
+        };
+        self.login.then(|| format!("--login applies only to key_mgmt_util{advice}"))
     }
 
     /// The mode or command that was probably meant by an unknown word.

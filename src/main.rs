@@ -62,6 +62,10 @@ fn run(cli: &Cli) -> io::Result<Exit> {
             _ => Ended::NotStarted,
         }));
     }
+    if let Some(reason) = cli.misplaced_login() {
+        fail(cli, &reason);
+        return Ok(Exit::Shell(Ended::Refused));
+    }
     match &cli.command {
         None | Some(TopCommand::Record { .. }) => run_tool(cli),
         Some(TopCommand::Cluster { action }) => administer(cli, action),

@@ -115,6 +115,12 @@ impl UserConsole {
         Ok(())
     }
 
+    pub fn record_output(&mut self, text: &str) {
+        if let Some(recorder) = &mut self.recorder {
+            recorder.print(text);
+        }
+    }
+
     /// Records that a line is left out, because no recording can hold it.
     pub fn record_nothing(&mut self, reason: &str) -> io::Result<()> {
         self.recorder.as_mut().map_or(Ok(()), |recorder| recorder.leave_out(reason))
@@ -153,6 +159,7 @@ impl UserConsole {
             return self.read_piped(|line| without_prompt(line, tool), masked);
         };
         self.interrupts.forget();
+        let has_history = matches!(terminal, Terminal::Edited(_));
         terminal.complete_with(tool.completer());
         let line = match terminal.read_command(&prompt[last_line..], &self.interrupts)? {
             Line::Text(text) => Line::Text(without_prompt(text, tool)),
@@ -173,7 +180,10 @@ impl UserConsole {
             Line::End => self.print_frame("\n"),
             Line::Unreadable(_) | Line::Interrupted => {}
         }
-        Ok(line)
+        Ok(match line {
+            Line::Text(text) if has_history => Line::Text(asking_for_password(text, tool)),
+            line => line,
+        })
     }
 
     /// Prints a prompt or a command line, except in JSON mode.
@@ -209,9 +219,7 @@ impl UserConsole {
         let line_start = question.rfind('\n').map_or(0, |end| end + 1);
         let printed = if self.is_terminal() { line_start } else { question.len() };
         self.print_frame(&question[..printed]);
-        if let Some(recorder) = &mut self.recorder {
-            recorder.print(question);
-        }
+        self.record_output(question);
         &question[printed..]
     }
 
@@ -241,9 +249,7 @@ impl UserConsole {
 impl TextConsole for UserConsole {
     /// After an error, which [`UserConsole::check`] reports, nothing more is printed.
     fn print(&mut self, text: &str) {
-        if let Some(recorder) = &mut self.recorder {
-            recorder.print(text);
-        }
+        self.record_output(text);
         self.write(text);
     }
 
@@ -276,9 +282,7 @@ impl TextConsole for UserConsole {
                 tape.password().map(Line::Text).ok_or_else(|| io::ErrorKind::NotFound.into())
             }
             (Source::Piped(_), None) => {
-                if let Some(recorder) = &mut self.recorder {
-                    recorder.print(question);
-                }
+                self.record_output(question);
                 password::ask(question).map(Line::Text)
             }
         };
@@ -320,6 +324,12 @@ fn named_files(line: &str, tool: &dyn Tool) -> Vec<NamedFile> {
     let is_output = |at: usize| words[at - 1].as_str() == "-out";
     let named = |at: usize| NamedFile { name: words[at].clone(), is_output: is_output(at) };
     (1..words.len()).filter(is_file).map(named).collect()
+}
+
+/// Makes a login that was recalled from the history, and so has no password, ask for one.
+fn asking_for_password(line: Word, tool: &dyn Tool) -> Word {
+    let asking = words::split(&line).ok().and_then(|words| tool.asking_for_password(words));
+    asking.map_or(line, |words| words::join(&words))
 }
 
 /// Masks an answer that is long enough to be a password, or a line with one in the wrong place.

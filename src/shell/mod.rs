@@ -54,6 +54,13 @@ pub struct Shell {
     tool: Box<dyn Tool>,
     console: UserConsole,
     options: Options,
+    silent_command: Option<SilentCommand>,
+}
+
+/// A command that ran before the first prompt. Only a recording shows it.
+pub struct SilentCommand {
+    pub line: Word,
+    pub output: String,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -164,6 +171,11 @@ impl Shell {
         Ok(())
     }
 
+    /// The same shell, for a tool that has already run this command.
+    pub fn after(self, silent_command: Option<SilentCommand>) -> Self {
+        Self { silent_command, ..self }
+    }
+
     pub fn prompt(&self) -> String {
         self.tool.prompt()
     }
@@ -182,13 +194,18 @@ impl Shell {
         interrupts: Interrupts,
     ) -> Self {
         let console = UserConsole::new(source, sink, options.json, options.echo, interrupts);
-        Self { tool: Box::new(tool), console, options }
+        Self { tool: Box::new(tool), console, options, silent_command: None }
     }
 
     /// Prints the greeting and the introduction, which precede the first prompt.
     pub fn begin(&mut self) -> io::Result<()> {
         self.print_greeting();
         self.console.print(&self.tool.introduction());
+        if let Some(SilentCommand { line, output }) = self.silent_command.take() {
+            self.console.record_command(&line, &*self.tool)?;
+            self.console.record_output(&output);
+            self.console.record_end()?;
+        }
         self.console.check()
     }
 
@@ -361,8 +378,7 @@ impl Shell {
 
     /// Runs words that come from the process's arguments.
     fn run_words(&mut self, words: &[Word]) -> io::Result<Outcome> {
-        let line = words.iter().map(|word| words::quoted(word)).collect::<Vec<_>>().join(" ");
-        self.console.record_command(&line, &*self.tool)?;
+        self.console.record_command(&words::join(words), &*self.tool)?;
         self.run_split(words)
     }
 

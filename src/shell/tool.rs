@@ -57,6 +57,12 @@ pub trait Tool {
         0
     }
 
+    /// For a line whose password option has lost its value, as in the history, the words that make
+    /// the tool ask for the password.
+    fn asking_for_password(&self, _words: Vec<Word>) -> Option<Vec<Word>> {
+        None
+    }
+
     /// The secrecy of each word; `None` if the line is not a command.
     fn secrecy(&self, words: &[Word]) -> Option<Vec<Secrecy>>;
 

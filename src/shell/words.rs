@@ -67,6 +67,11 @@ pub fn quoted(word: &str) -> String {
     format!("\"{}\"{rest}", inside.replace('"', "\\\""))
 }
 
+/// The line that [`split`] turns into these words.
+pub fn join(words: &[Word]) -> Word {
+    Word::new(words.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" "))
+}
+
 /// The rest of a line whose first word is `shell`.
 pub fn after_shell(line: &str) -> Option<&str> {
     let rest = line.trim_start_matches(' ').strip_prefix("shell")?;
@@ -135,7 +140,7 @@ mod tests {
     proptest! {
         #[test]
         fn every_word_can_be_written(words in proptest::collection::vec("[ab '\"\\\\]{0,9}", 1..4)) {
-            let line = words.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" ");
+            let line = join(&words.iter().cloned().map(Word::new).collect::<Vec<_>>());
             prop_assert_eq!(split_plain(&line), Ok(words));
         }
 

@@ -1,38 +1,97 @@
-//! The login that the environment asks for, with `KMU_USER` and `KMU_PASSWORD` or
-//! `KMU_PASSWORD_FILE`. Scripts then have no password on a command line, which others can read.
+//! Logins without `loginHSM`: `--login`, and `KMU_USER` with `KMU_PASSWORD` or `KMU_PASSWORD_FILE`.
+//! They keep passwords off command lines, which other users can read.
 
 use std::ffi::OsString;
-use std::io;
+use std::io::{self, IsTerminal};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 use zeroize::Zeroizing;
 
+use super::greeting::DocumentedPasswords;
 use super::refusals;
+use crate::shell::ask_hidden;
+use crate::shell::words::Word;
 use cluster_setup::{environment, own, read_whole};
-use hsm::Session;
 use hsm::fault::{Operation, RequestInfo};
+use hsm::return_code::ReturnCode;
 use hsm::user::LoginType;
+use hsm::{Session, Status};
+
+/// The user of `--login` if `KMU_USER` is not set.
+const DEFAULT_USER: &str = "example_user";
+
+/// A login that succeeded.
+pub struct LoggedIn {
+    pub name: Word,
+    pub password: Word,
+    pub status: Status,
+}
 
 /// Logs in as the crypto user `KMU_USER`. Returns false if the variable is not set.
 pub fn log_in(session: &mut Session) -> Result<bool, String> {
     let Some(name) = variable(environment::USER)? else { return Ok(false) };
-    let password = password()?;
-    let request =
-        RequestInfo { command: "loginHSM", operation: Operation::Login, user: Some(&name) };
-    let status = session.begin(request).log_in(LoginType::CryptoUser, &name, &password).status;
-    if status.code.is_success() {
-        return Ok(true);
-    }
-    Err(format!("login of KMU_USER {}: {}", *name, refusals::text(&status)))
+    let password = password()?.ok_or("KMU_USER needs KMU_PASSWORD or KMU_PASSWORD_FILE")?;
+    attempt(session, &name, &password)
+        .map(|_| true)
+        .map_err(|status| format!("login of KMU_USER {}: {}", *name, refusals::text(&status)))
 }
 
-fn password() -> Result<Zeroizing<String>, String> {
-    if let Some(password) = variable(environment::PASSWORD)? {
-        return Ok(password);
+/// The user of `--login`.
+pub fn user_name() -> Result<Word, String> {
+    Ok(variable(environment::USER)?.unwrap_or_else(|| Word::new(DEFAULT_USER.to_owned())))
+}
+
+/// Logs in for `--login`. The password comes from the environment, is the user's documented one, or
+/// is asked for at the terminal.
+pub fn log_in_by_option(
+    session: &mut Session,
+    documented: &DocumentedPasswords,
+) -> Result<LoggedIn, String> {
+    let name = user_name()?;
+    let failure = |reason: &str| format!("--login as {} failed: {reason}", *name);
+    let ask = |why: &str| {
+        let advice = || failure(&format!("{why}; set KMU_PASSWORD or KMU_PASSWORD_FILE"));
+        if !io::stdin().is_terminal() && !io::stderr().is_terminal() {
+            return Err(advice());
+        }
+        match ask_hidden(&format!("Enter password for {}: ", *name)) {
+            // As a wrong password, an empty one would count toward locking the account.
+            Ok(password) if password.is_empty() => Err(failure("no password was entered")),
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => Err(failure("canceled")),
+            answer => answer.map_err(|_| advice()),
+        }
+    };
+    let result = match (password()?, documented.of(&name)) {
+        (Some(password), _) => attempt(session, &name, &password),
+        (None, None) => attempt(session, &name, &ask("the password is unknown")?),
+        (None, Some(password)) => match attempt(session, &name, password) {
+            Err(status) if status.code == ReturnCode::LOGIN_FAILURE => {
+                attempt(session, &name, &ask("the default password was rejected")?)
+            }
+            result => result,
+        },
+    };
+    result.map_err(|status| failure(&refusals::text(&status)))
+}
+
+fn attempt(session: &mut Session, name: &Word, password: &str) -> Result<LoggedIn, Status> {
+    let request =
+        RequestInfo { command: "loginHSM", operation: Operation::Login, user: Some(name) };
+    let status = session.begin(request).log_in(LoginType::CryptoUser, name, password).status;
+    session.wipe_traces();
+    if !status.code.is_success() {
+        return Err(status);
     }
-    let file = variable(environment::PASSWORD_FILE)?
-        .ok_or("KMU_USER needs KMU_PASSWORD or KMU_PASSWORD_FILE")?;
+    Ok(LoggedIn { name: name.clone(), password: Word::new(password.to_owned()), status })
+}
+
+/// The password in the environment, if there is one.
+fn password() -> Result<Option<Word>, String> {
+    if let Some(password) = variable(environment::PASSWORD)? {
+        return Ok(Some(password));
+    }
+    let Some(file) = variable(environment::PASSWORD_FILE)? else { return Ok(None) };
     let text = read_private(Path::new(&*file))
         .map_err(|reason| format!("KMU_PASSWORD_FILE {}: {reason}", *file))?;
     let password = Zeroizing::new(text.lines().next().unwrap_or_default().to_owned());
@@ -40,7 +99,7 @@ fn password() -> Result<Zeroizing<String>, String> {
     if password.is_empty() {
         return Err(format!("KMU_PASSWORD_FILE {}: its first line is empty", *file));
     }
-    Ok(password)
+    Ok(Some(password))
 }
 
 fn variable(name: &str) -> Result<Option<Zeroizing<String>>, String> {

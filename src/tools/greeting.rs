@@ -1,7 +1,8 @@
-//! The greeting before the first prompt of a terminal.
+//! The greeting before the first prompt of a terminal, and its advice on logging in.
 
 use cluster_setup::Opened;
 use hsm::StartError;
+use hsm::settings::Settings;
 use hsm::user::{LoginType, User, UserType};
 
 /// A tool's command for logging in.
@@ -18,37 +19,59 @@ pub struct Login {
     pub activation: &'static str,
 }
 
-/// Returns a text that tells how to log in, where the cluster is kept, and how to get help.
-pub fn greeting(opened: &Opened, login: &Login) -> Result<String, StartError> {
-    let mut session = opened.cluster.session()?;
-    let users = session.begin_without_fault().list_users().value.unwrap_or_default();
+/// The cluster's initial passwords that the documentation prints, and that may therefore be shown.
+#[derive(Default)]
+pub struct DocumentedPasswords(Vec<(String, String)>);
+
+impl DocumentedPasswords {
+    pub fn new(settings: &Settings) -> Self {
+        let users = settings.users.iter();
+        Self(
+            users
+                .filter_map(|it| Some((it.name.clone(), it.published_password()?.to_owned())))
+                .collect(),
+        )
+    }
+
+    /// The password of the user with this name.
+    pub fn of(&self, name: &str) -> Option<&str> {
+        let (_, password) = self.0.iter().find(|(user, _)| user.eq_ignore_ascii_case(name))?;
+        Some(password)
+    }
+}
+
+impl Login {
+    /// A command that logs in one of these users, preferably with a documented password. `None` if
+    /// none of them can log in.
+    pub fn example(&self, users: &[User], documented: &DocumentedPasswords) -> Option<String> {
+        let Self { login_type, command, before_password, without_password, .. } = self;
+        let mut able = users.iter().filter(|user| login_type.admits(user.user_type));
+        let known = able.clone().find_map(|user| Some((&user.name, documented.of(&user.name)?)));
+        Some(match known {
+            Some((name, password)) => format!("{command} {name} {before_password}{password}"),
+            None => format!("{command} {}{without_password}", able.next()?.name),
+        })
+    }
+
+    /// Tells a user who isn't logged in what to do first.
+    pub fn first_step(&self, opened: &Opened) -> Result<String, StartError> {
+        let mut session = opened.cluster.session()?;
+        let users = session.begin_without_fault().list_users().value.unwrap_or_default();
+        if users.iter().any(|user| user.user_type == UserType::PrecryptoOfficer) {
+            return Ok(format!("this cluster is new; activate it first: {}", self.activation));
+        }
+        Ok(match self.example(&users, &DocumentedPasswords::new(&opened.settings)) {
+            Some(command) => format!("log in with {command}"),
+            None => String::from("the cluster has no user who can log in here"),
+        })
+    }
+}
+
+/// Adds to a first line where the cluster is kept, and how to get help.
+pub fn greeting(opened: &Opened, first_line: &str) -> String {
     let place = opened.location.as_ref().map_or_else(
         || String::from("The cluster is in memory: it is gone when you exit."),
         |place| format!("The cluster is kept in {place}."),
     );
-    let first_step = first_step(opened, &users, login);
-    Ok(format!("{first_step}\n{place} \"help\" lists the commands."))
-}
-
-fn first_step(opened: &Opened, users: &[User], login: &Login) -> String {
-    let Login { login_type, command, before_password, without_password, activation } = login;
-    if users.iter().any(|user| user.user_type == UserType::PrecryptoOfficer) {
-        return format!("this cluster is new; activate it first: {activation}");
-    }
-    let mut able = users.iter().filter(|user| login_type.admits(user.user_type));
-    let published =
-        able.clone().find_map(|user| Some((&user.name, published_password(opened, user)?)));
-    match (published, able.next()) {
-        (Some((name, password)), _) => {
-            format!("log in with {command} {name} {before_password}{password}")
-        }
-        (None, Some(user)) => format!("log in with {command} {}{without_password}", user.name),
-        (None, None) => String::from("the cluster has no user who can log in here"),
-    }
-}
-
-/// The initial password of a user, if it is a published one.
-fn published_password<'a>(opened: &'a Opened, user: &User) -> Option<&'a str> {
-    let mut users = opened.settings.users.iter();
-    users.find(|it| it.name.eq_ignore_ascii_case(&user.name))?.published_password()
+    format!("{first_line}\n{place} \"help\" lists the commands.")
 }

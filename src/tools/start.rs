@@ -6,6 +6,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use super::environment_login::user_name;
 use super::greeting::{Login, greeting};
 use crate::shell::messages::report_error;
 use crate::shell::{self, Ended, Shell, has_person, warn};
@@ -16,6 +17,8 @@ use hsm::{Cluster, Session};
 pub struct Start {
     pub cluster: Options,
     pub shell: shell::Options,
+    /// Whether `--login` was given.
+    pub login: bool,
     /// The recording of the session, if one is wanted.
     pub recording: Option<Recording>,
 }
@@ -48,7 +51,11 @@ impl Start {
         let mut opened = open(self.cluster.clone())?;
         let connected = connect(&opened)?;
         if let Some(login) = prompt.filter(|_| !self.shell.as_client && has_person()) {
-            warn(&greeting(&opened, login)?);
+            let first_line = match self.login {
+                true => format!("logged in as {}", *user_name().map_err(Error::Invalid)?),
+                false => login.first_step(&opened)?,
+            };
+            warn(&greeting(&opened, &first_line));
         }
         // The users' passwords are not needed any more.
         opened.settings.users.clear();

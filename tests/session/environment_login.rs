@@ -1,7 +1,8 @@
-//! `singlecmd` logs in with `KMU_USER` and `KMU_PASSWORD` or `KMU_PASSWORD_FILE`.
+//! Logins without `loginHSM`: `--login`, `KMU_USER`, `KMU_PASSWORD` and `KMU_PASSWORD_FILE`.
 
 use std::os::unix::fs::PermissionsExt;
 
+use crate::support::pty::Pty;
 use crate::support::{Finished, LOGIN, Scratch};
 
 /// Runs a line of arguments on a cluster in memory with these variables.
@@ -58,4 +59,97 @@ fn a_password_file_is_for_its_owner_only() {
         assert_eq!(finished.status(), status, "{mode:o}: {}", finished.stderr());
         assert_eq!(finished.stderr().contains("other users can read it"), status != 0);
     }
+}
+
+#[test]
+fn the_option_logs_in_silently_in_every_mode() {
+    let scratch = Scratch::new();
+    let command = "genSymKey -t 31 -s 16 -l x";
+    scratch.write("script", command);
+    for mode in ["", "scriptfile script", MAKE_KEY, command, "record session.txt"] {
+        let line = format!("--ephemeral --strict {mode} --login");
+        let finished = scratch.run(&line.split_whitespace().collect::<Vec<_>>(), command);
+        let output = finished.succeeded();
+        assert!(output.contains("Key Handle: 6") && !output.contains("Login"), "{output}");
+        assert_eq!(finished.stderr(), "");
+    }
+    let recording = scratch.read("session.txt");
+    assert!(recording.contains("Command:  loginHSM -u CU -s example_user -p ********\n"));
+    scratch.run(&["replay", "session.txt"], "").succeeded();
+    assert!(
+        scratch
+            .on_terminal(&["--login"])
+            .expect("logged in as example_user")
+            .prompt()
+            .send("\x04")
+            .wait()
+            .success()
+    );
+}
+
+#[test]
+fn the_option_takes_the_user_from_the_environment() {
+    let scratch = Scratch::new();
+    for variables in [&[USER][..], &[USER, PASSWORD], &[("KMU_USER", "Alice")]] {
+        // A key can't be shared with its owner, who has the id 4.
+        let share_with =
+            |user| run(&scratch, variables, &format!("--login --strict {MAKE_KEY} -u {user}"));
+        assert_eq!((share_with(3).status(), share_with(4).status()), (0, 1));
+    }
+}
+
+#[test]
+fn a_failed_login_by_the_option_exits_with_255_and_runs_nothing() {
+    let scratch = Scratch::new();
+    scratch.write("session.txt", "kept");
+    for (variables, reason) in [
+        (&[("KMU_PASSWORD", "wrong_pwd")][..], "RET_USER_LOGIN_FAILURE"),
+        (&[("KMU_USER", "carol")], "carol failed: the password is unknown; set KMU_PASSWORD"),
+        (&[("KMU_USER", "admin")], "--login as admin failed"),
+    ] {
+        for mode in ["--login", "--login listUsers", "--login record --force session.txt"] {
+            let finished = run(&scratch, variables, mode);
+            assert_eq!((finished.status(), finished.stdout()), (255, String::new()), "{reason}");
+            assert!(finished.stderr().contains(reason), "{}", finished.stderr());
+        }
+    }
+    assert_eq!(scratch.read("session.txt"), "kept");
+}
+
+#[test]
+fn the_option_asks_for_a_password_that_it_cannot_know() {
+    let scratch = Scratch::new();
+    let changes = "loginHSM CO admin admin_pwd\ncreateUser CU carol carol_pwd\ny\n\
+                   changePswd CU example_user changed_pwd\ny\n";
+    scratch.run(&["--strict", "cloudhsm_mgmt_util"], changes).succeeded();
+    let refused = scratch.run(&["--login", "findKey"], "");
+    assert_eq!(refused.status(), 255);
+    assert!(refused.stderr().contains("default password was rejected"), "{}", refused.stderr());
+    for (user, password) in [("carol", "carol_pwd"), ("example_user", "changed_pwd")] {
+        let mut command = scratch.command(&["--login", "--strict", "findKey"]);
+        let mut pty = Pty::spawn(command.env("KMU_USER", user), None);
+        pty.expect(&format!("Enter password for {user}: ")).send(password).send("\r");
+        assert!(pty.wait().success() && !pty.output().contains(password), "{}", pty.screen());
+    }
+}
+
+#[test]
+fn the_option_is_rejected_where_it_has_no_effect() {
+    let scratch = Scratch::new();
+    for mode in ["cloudhsm_mgmt_util", "cloudhsm-cli key list", "replay x.txt", "cluster show"] {
+        let finished = run(&scratch, &[], &format!("--login {mode}"));
+        assert_eq!(finished.status(), 2, "{mode}");
+        assert!(finished.stderr().contains("--login applies only to key_mgmt_util"), "{mode}");
+    }
+}
+
+#[test]
+fn the_hint_for_a_missing_login_can_be_pasted() {
+    let scratch = Scratch::new();
+    let hint = scratch.run(&["--ephemeral"], "findKey\n").stderr();
+    assert!(hint.ends_with(&format!(": {LOGIN}\n")), "{hint}");
+    let users = "[[user]]\nname = 'carol'\ntype = 'CU'\npassword = 'secret_pwd'\n";
+    scratch.write("cluster.toml", users);
+    let hint = scratch.run(&["--ephemeral", "--cluster", "cluster.toml"], "findKey\n").stderr();
+    assert!(hint.ends_with(": loginHSM -u CU -s carol -hpswd\n"), "{hint}");
 }

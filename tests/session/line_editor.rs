@@ -102,3 +102,28 @@ fn a_label_in_an_attribute_file_cannot_control_the_terminal() {
     let piped = scratch.as_user(&[], "getAttribute -o 6 -a 3 -out /dev/stdout");
     assert!(piped.contains("x\x1b[2J\u{9b}y\n"), "{piped}");
 }
+
+#[test]
+fn a_recalled_login_asks_for_its_password() {
+    let cli = "login --password example_pwd --username alice --role crypto-user";
+    for (tool, prompt, login, success) in [
+        (&[][..], "Command:  ", LOGIN, "Cfm3LoginHSM returned: 0x00"),
+        (&[], "Command:  ", "loginHSM -p example_pwd -u CU -s bob", "Cfm3LoginHSM returned: 0x00"),
+        (&["cloudhsm_mgmt_util"], "aws-cloudhsm>", "loginHSM CU bob example_pwd", "success"),
+        (&["cloudhsm-cli", "interactive"], "aws-cloudhsm > ", cli, "\"error_code\": 0"),
+    ] {
+        let scratch = Scratch::new();
+        let mut pty = scratch.on_terminal(tool);
+        pty.expect(prompt)
+            .send(login)
+            .send("\r")
+            .expect(success)
+            .expect(prompt)
+            .send("\x04")
+            .wait();
+        let mut pty = scratch.on_terminal(tool);
+        pty.expect(prompt).send("\x1b[A\r").expect("Enter password: ");
+        pty.send("example_pwd\r").expect(success);
+        assert!(!pty.output().contains("example_pwd\r\n\r"), "{}", pty.screen());
+    }
+}

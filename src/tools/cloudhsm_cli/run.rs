@@ -54,7 +54,7 @@ pub fn run(start: &Start, arguments: Arguments) -> io::Result<Ended> {
     };
     let opened = cluster.map_err(Error::Invalid).and_then(|cluster| {
         let options = cluster.options.clone();
-        let start = Start { cluster: options, shell: start.shell, recording: None };
+        let start = Start { cluster: options, recording: None, ..*start };
         start.open(is_interactive.then_some(&LOGIN), |opened| {
             let connection = Connection::new(Client::of(&cluster, opened, configuration::TOOL));
             connection.map_err(|failure| Error::Invalid(failure.reason()))

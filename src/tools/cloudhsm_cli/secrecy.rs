@@ -43,6 +43,14 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     Some(found)
 }
 
+/// Removes a `--password` that has no value, so that the command asks for it.
+pub fn asking_for_password(mut words: Vec<Word>) -> Option<Vec<Word>> {
+    let at = words.iter().position(|word| word.as_str() == "--password")?;
+    words.remove(at);
+    let ends_option = |word: &Word| word.starts_with("--") || word.as_str() == "mfa-token-sign";
+    words.get(at).is_none_or(ends_option).then_some(words)
+}
+
 /// Whether a word can be a value of an option. No name has a colon, but `user:password` does.
 fn is_value(option: &Arg, word: &str) -> bool {
     let values = option.get_possible_values();

@@ -168,6 +168,10 @@ impl Tool for CloudhsmCli {
         console.print_failure(&Failure::new(reason).text());
     }
 
+    fn asking_for_password(&self, words: Vec<Word>) -> Option<Vec<Word>> {
+        secrecy::asking_for_password(words)
+    }
+
     fn secrecy(&self, words: &[Word]) -> Option<Vec<Secrecy>> {
         secrecy::secrecy(words)
     }

@@ -7,6 +7,7 @@
 pub mod commands;
 mod completion;
 pub mod console;
+mod hints;
 pub mod language;
 pub mod output;
 pub mod reply;

@@ -323,7 +323,6 @@ impl Reply {
 /// Advice on a refusal whose text gives none.
 fn advice(code: ReturnCode) -> Option<&'static str> {
     Some(match code {
-        ReturnCode::NOT_LOGGED_IN => "log in first: loginHSM -u CU -s NAME -p PASSWORD",
         ReturnCode::LOGIN_FAILURE => {
             "the password is wrong; five wrong ones in a row lock the account"
         }

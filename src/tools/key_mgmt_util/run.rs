@@ -5,20 +5,24 @@ use std::io;
 use std::path::PathBuf;
 
 use super::commands;
+use super::hints::Hints;
 use super::output::{Indent, Output, json};
+use super::reply::Reply;
 use super::tool::KeyMgmtUtil;
 use crate::shell::messages::report_error;
-use crate::shell::{self, Ended, Shell, has_person, print};
-use crate::tools::environment_login;
-use crate::tools::greeting::Login;
+use crate::shell::words::quoted;
+use crate::shell::{self, Ended, Shell, SilentCommand, has_person, print};
+use crate::tools::environment_login::{self, LoggedIn};
+use crate::tools::greeting::{DocumentedPasswords, Login};
 use crate::tools::start::{Arguments, Start, session_of_client_3};
 use cluster_setup::{Error, read_settings};
+use hsm::Session;
 use hsm::fault::Operation;
 use hsm::settings::Settings;
 use hsm::store::HISTORY_NAME;
 use hsm::user::LoginType;
 
-const LOGIN: Login = Login {
+pub(super) const LOGIN: Login = Login {
     login_type: LoginType::CryptoUser,
     command: "loginHSM -u CU -s",
     before_password: "-p ",
@@ -56,8 +60,13 @@ pub fn run(start: &Start, input: Input, indent: Option<Indent>) -> io::Result<En
         return Ok(Ended::NotStarted);
     }
     let prompt = matches!(input, Input::Lines).then_some(&LOGIN);
-    let opened = start.open(prompt, |opened| session_of_client_3(&opened.cluster));
-    let (mut session, opened) = match opened {
+    let opened = start.open(prompt, |opened| {
+        let mut session = session_of_client_3(&opened.cluster)?;
+        let documented = DocumentedPasswords::new(&opened.settings);
+        let login = log_in(start, &input, &mut session, &documented).map_err(Error::Invalid)?;
+        Ok((session, Hints { documented, nodes: opened.cluster.nodes().len() }, login))
+    });
+    let ((session, hints, login), opened) = match opened {
         Ok(opened) => opened,
         Err(Error::Unreachable { firmware, vendor }) => {
             let output = Output::new(firmware, vendor, indent).with_json(is_json);
@@ -70,23 +79,20 @@ pub fn run(start: &Start, input: Input, indent: Option<Indent>) -> io::Result<En
             return Ok(Ended::NotStarted);
         }
     };
-    if input.runs_without_login()
-        && let Err(reason) = environment_login::log_in(&mut session)
-    {
-        fail(is_json, &reason);
-        return Ok(Ended::LoginFailed);
-    }
     let Settings { firmware, vendor, .. } = opened.settings;
     let is_at_prompt = matches!(input, Input::Lines) && !start.shell.as_client && has_person();
     let output = Output::new(firmware, vendor, indent)
         .with_json(is_json)
         .with_brief_help(is_at_prompt)
         .with_program(std::env::args_os().next().as_deref());
-    let tool = KeyMgmtUtil::new(session, output);
+    let tool = KeyMgmtUtil::new(session, output).with_hints(hints);
+    // Only a recording needs the password any longer.
+    let login = login.filter(|_| start.recording.is_some()).map(|it| as_typed(it, output));
     let ended = match input {
         Input::Lines => {
             let history = opened.history(HISTORY_NAME);
-            start.run_lines(Shell::for_user(tool, start.shell, history.as_deref())?)
+            let shell = Shell::for_user(tool, start.shell, history.as_deref())?;
+            start.run_lines(shell.after(login))
         }
         Input::Script(file) => Shell::on_standard_streams(tool, start.shell)?.run_script(&file),
         Input::Single(Arguments(words)) => match shell::argument_words(words) {
@@ -98,6 +104,31 @@ pub fn run(start: &Start, input: Input, indent: Option<Indent>) -> io::Result<En
         },
     }?;
     Ok(start.end(ended, &opened.cluster))
+}
+
+/// Logs in before the first command if `--login` or the environment asks for it. Returns the login
+/// of `--login`.
+fn log_in(
+    start: &Start,
+    input: &Input,
+    session: &mut Session,
+    documented: &DocumentedPasswords,
+) -> Result<Option<LoggedIn>, String> {
+    if start.login {
+        return environment_login::log_in_by_option(session, documented).map(Some);
+    }
+    if input.runs_without_login() {
+        environment_login::log_in(session)?;
+    }
+    Ok(None)
+}
+
+/// The `loginHSM` command that stands for `--login` in a recording.
+fn as_typed(LoggedIn { name, password, status }: LoggedIn, output: Output) -> SilentCommand {
+    let Login { command, before_password, .. } = LOGIN;
+    let line = format!("{command} {} {before_password}{}", quoted(&name), quoted(&password));
+    let output = output.render(&Reply::LoginReturned("Cfm3LoginHSM", status));
+    SilentCommand { line: line.into(), output }
 }
 
 /// Reports that the arguments select no mode, as the real tool does, and then the `reason`. Returns

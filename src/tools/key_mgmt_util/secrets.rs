@@ -43,6 +43,20 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     Some(found)
 }
 
+/// Replaces a `-p` that has no value with `-hpswd`, in a command that has both flags.
+pub fn asking_for_password(mut words: Vec<Word>) -> Option<Vec<Word>> {
+    let command = commands::find(words.first()?)?;
+    let hidden = command.flag("-hpswd")?.declaration().name;
+    let flag_at = |at: usize| Some(command.flag(words.get(at)?)?.declaration());
+    let lacks_value = |at: &usize| {
+        flag_at(*at).is_some_and(|flag| flag.secret)
+            && (at + 1 == words.len() || flag_at(at + 1).is_some())
+    };
+    let at = (1..words.len()).find(lacks_value)?;
+    words[at] = Word::new(hidden.to_owned());
+    Some(words)
+}
+
 /// Whether a word can be the value of a flag, and no password. No name has a colon, but `user:password`
 /// does.
 fn is_value(flag: &Declaration, word: &str) -> bool {

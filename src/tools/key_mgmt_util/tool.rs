@@ -5,6 +5,7 @@ use std::io;
 use super::commands;
 use super::completion;
 use super::console::Console;
+use super::hints::Hints;
 use super::output::{Output, json};
 use super::reply::Reply;
 use super::secrets;
@@ -14,16 +15,22 @@ use crate::shell::secrets::Secrecy;
 use crate::shell::tool::{AfterPrompt, NoAnswer, Notice, Outcome, TextConsole, Tool};
 use crate::shell::words::Word;
 use hsm::fault::Operation;
+use hsm::return_code::ReturnCode;
 use hsm::{AttributeDump, Session};
 
 pub struct KeyMgmtUtil {
     session: Session,
     output: Output,
+    hints: Hints,
 }
 
 impl KeyMgmtUtil {
     pub fn new(session: Session, output: Output) -> Self {
-        Self { session, output }
+        Self { session, output, hints: Hints::default() }
+    }
+
+    pub(super) fn with_hints(self, hints: Hints) -> Self {
+        Self { hints, ..self }
     }
 
     fn console<'a>(&self, text: &'a mut dyn TextConsole) -> ReplyConsole<'a> {
@@ -60,6 +67,9 @@ impl Tool for KeyMgmtUtil {
     fn run(&mut self, words: &[Word], console: &mut dyn TextConsole) -> Outcome {
         let mut console = self.console(console);
         let outcome = commands::run(&mut self.session, &mut console, words);
+        if outcome == Outcome::Ran(ReturnCode::NOT_LOGGED_IN) {
+            console.show(&Reply::Doubts(vec![self.hints.login(&mut self.session)]));
+        }
         self.session.wipe_traces();
         console.finish(words.first(), outcome);
         outcome
@@ -81,6 +91,10 @@ impl Tool for KeyMgmtUtil {
         };
         let length = if words.iter().take(6).any(is_switch) { 6 } else { 7 };
         if words.len() > length { length } else { 0 }
+    }
+
+    fn asking_for_password(&self, words: Vec<Word>) -> Option<Vec<Word>> {
+        secrets::asking_for_password(words)
     }
 
     fn secrecy(&self, words: &[Word]) -> Option<Vec<Secrecy>> {
