@@ -14,6 +14,7 @@ use std::time::Duration;
 use serde_json::Value;
 
 use crate::cli::{ClusterAction, Format};
+use crate::shell::typography::check_password;
 use crate::shell::{ask_hidden, messages::warn, words::Word};
 use crate::tools::{environment_login, refusals};
 use cluster_setup::text::Utf8;
@@ -243,6 +244,7 @@ fn ask_password(name: &str) -> io::Result<Word> {
         // As a wrong password, it would count toward the lock of the account.
         return Err(io::Error::other("the password is empty"));
     }
+    check_password("the password", password);
     Ok(Word::new(password.to_owned()))
 }
 

@@ -6,6 +6,7 @@ use std::io::{self, IsTerminal, Write};
 use super::console::{Source, UserConsole};
 use super::interrupt::Interrupts;
 use super::tool::TextConsole;
+use super::typography::check_password;
 use super::words::Word;
 use super::{StandardOutput, password, standard_input, visible};
 
@@ -32,7 +33,7 @@ pub fn has_person() -> bool {
 pub fn ask_hidden(question: &str) -> io::Result<Word> {
     // Ctrl-C must not end the process before the terminal is restored.
     let _noted = Interrupts::noted()?;
-    password::ask(&visible::visible(question))
+    password::ask(&visible::visible(question)).inspect(|it| check_password("the password", it))
 }
 
 /// Turns the process's arguments into words. The error is the first one that is not UTF-8.

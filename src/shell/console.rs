@@ -16,6 +16,7 @@ use super::standard_input::{self, Wiping};
 use super::tape::Tape;
 use super::terminal::Terminal;
 use super::tool::{NoAnswer, TextConsole, Tool};
+use super::typography::check_password;
 use super::visible::visible;
 use super::words::{self, Word};
 use cluster_setup::text::Utf8;
@@ -286,7 +287,7 @@ impl TextConsole for UserConsole {
                 password::ask(question).map(Line::Text)
             }
         };
-        answer_of(answer)
+        password_of(answer)
     }
 
     fn ask_password(&mut self, question: &str) -> Result<Word, NoAnswer> {
@@ -294,7 +295,7 @@ impl TextConsole for UserConsole {
             return self.ask_hidden(question);
         }
         self.print_to_prompt(question);
-        answer_of(self.read_piped(|answer| answer, |_| secrets::MASK.to_owned()))
+        password_of(self.read_piped(|answer| answer, |_| secrets::MASK.to_owned()))
     }
 
     fn begin_wait(&mut self) {
@@ -335,6 +336,10 @@ fn asking_for_password(line: Word, tool: &dyn Tool) -> Word {
 /// Masks an answer that is long enough to be a password, or a line with one in the wrong place.
 fn masked_answer(answer: &str) -> String {
     if answer.len() < *PASSWORD_LENGTH.start() { answer } else { secrets::MASK }.to_owned()
+}
+
+fn password_of(line: io::Result<Line>) -> Result<Word, NoAnswer> {
+    answer_of(line).inspect(|password| check_password("the password", password))
 }
 
 fn answer_of(line: io::Result<Line>) -> Result<Word, NoAnswer> {

@@ -2,6 +2,7 @@
 //! tools, kmu takes them literally: a label “backup” has its quotes. But kmu warns, because the
 //! difference is hard to see.
 
+use super::messages::warn;
 use super::secrets::Secrecy;
 use super::words::Word;
 
@@ -31,8 +32,25 @@ fn describe(word: &str) -> Option<String> {
     if first != '-' && is_dash(first) {
         return Some(format!("begins with the typographic dash {first}, not with -"));
     }
-    let invisible = word.chars().find(|character| is_invisible(*character))?;
-    Some(format!("has an invisible blank in it (U+{:04X})", u32::from(invisible)))
+    match word.chars().find(|character| is_invisible(*character)) {
+        Some(it) => Some(format!("has an invisible blank in it (U+{:04X})", u32::from(it))),
+        None => trailing_space(word).map(str::to_owned),
+    }
+}
+
+fn trailing_space(value: &str) -> Option<&'static str> {
+    match value.chars().next_back()? {
+        '\t' => Some("ends with a TAB, which is part of it"),
+        ' ' => Some("ends with a space, which is part of it"),
+        _ => None,
+    }
+}
+
+/// Warns if a password that isn't on a command line ends with white space. `source` says which.
+pub fn check_password(source: &str, password: &str) {
+    if let Some(what) = trailing_space(password) {
+        warn(&format_args!("{source} {what}"));
+    }
 }
 
 /// Whether a character is a dash, typed or typographic.

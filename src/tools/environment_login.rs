@@ -11,6 +11,7 @@ use zeroize::Zeroizing;
 use super::greeting::DocumentedPasswords;
 use super::refusals;
 use crate::shell::ask_hidden;
+use crate::shell::typography::check_password;
 use crate::shell::words::Word;
 use cluster_setup::{environment, own, read_whole};
 use hsm::fault::{Operation, RequestInfo};
@@ -89,6 +90,7 @@ fn attempt(session: &mut Session, name: &Word, password: &str) -> Result<LoggedI
 /// The password in the environment, if there is one.
 fn password() -> Result<Option<Word>, String> {
     if let Some(password) = variable(environment::PASSWORD)? {
+        check_password(environment::PASSWORD, &password);
         return Ok(Some(password));
     }
     let Some(file) = variable(environment::PASSWORD_FILE)? else { return Ok(None) };
@@ -99,6 +101,7 @@ fn password() -> Result<Option<Word>, String> {
     if password.is_empty() {
         return Err(format!("KMU_PASSWORD_FILE {}: its first line is empty", *file));
     }
+    check_password("the password in KMU_PASSWORD_FILE", &password);
     Ok(Some(password))
 }
 

@@ -91,3 +91,49 @@ fn a_terminal_shows_what_a_pipe_gets_with_echo_json_or_a_real_name() {
         assert_eq!(shown.as_bytes(), piped.stdout, "{option}");
     }
 }
+
+#[test]
+fn probable_slips_get_a_warning_and_run_all_the_same() {
+    let scratch = Scratch::new();
+    for (line, warning) in [
+        ("genECCKeyPair -i 2 -l -nex", "-nex is taken as the value of -l; is a value missing?"),
+        (
+            "genSymKey -t 31 -s 32 -l x -id -h",
+            "-h is taken as the value of -id; is a value missing?",
+        ),
+        ("genECCKeyPair -i 2 -l x\t", "the value of -l ends with a TAB, which is part of it"),
+        ("findKey -l 'x '", "the value of -l ends with a space, which is part of it"),
+        ("genECCKeyPair -i 2 -l x -min_srv 4", "-min_srv 4 can't be met: the cluster has 3 HSM(s)"),
+    ] {
+        let finished = scratch.run(&["--ephemeral", "--login", "--strict"], line);
+        assert_eq!((finished.status(), finished.stderr()), (0, format!("kmu: {warning}\n")));
+    }
+    let fine = "genECCKeyPair -i 2 -l -x -nex -min_srv 3 \n";
+    assert_eq!(scratch.run(&["--ephemeral", "--login", "--strict"], fine).stderr(), "");
+}
+
+#[test]
+fn white_space_after_a_password_gets_a_warning_in_every_tool() {
+    let scratch = Scratch::new();
+    let file = scratch.write("password", "example_pwd \r\n");
+    std::fs::set_permissions(file, std::os::unix::fs::PermissionsExt::from_mode(0o600)).unwrap();
+    let login = "login --username bob --role crypto-user --password example_pwd\t";
+    for (mode, variable, input) in [
+        ("", ("X", ""), &format!("{LOGIN}\t")[..]),
+        ("--login", ("KMU_PASSWORD", "example_pwd\t"), ""),
+        ("--login", ("KMU_PASSWORD_FILE", "password"), ""),
+        ("cloudhsm_mgmt_util", ("X", ""), "loginHSM CU bob example_pwd\t"),
+        ("cloudhsm-cli interactive", ("X", ""), login),
+        ("cloudhsm-cli key list", ("CLOUDHSM_PIN", "bob:example_pwd "), ""),
+    ] {
+        let line = format!("--ephemeral {mode}");
+        let mut command = scratch.command(&line.split_whitespace().collect::<Vec<_>>());
+        command.envs([variable, ("CLOUDHSM_ROLE", "crypto-user")]);
+        let output = command.stdin(File::open(scratch.write("input", input)).unwrap()).output();
+        let warnings = String::from_utf8(output.unwrap().stderr).unwrap();
+        assert!(
+            warnings.contains("ends with a") && !warnings.contains("_pwd"),
+            "{mode}: {warnings}"
+        );
+    }
+}

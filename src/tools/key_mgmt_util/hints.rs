@@ -1,6 +1,8 @@
-//! Hints for standard error that depend on the cluster. The real tool prints none of them.
+//! Hints for standard error, none of which the real tool prints.
 
+use super::commands;
 use super::run::LOGIN;
+use crate::shell::words::Word;
 use crate::tools::greeting::DocumentedPasswords;
 use hsm::Session;
 
@@ -22,5 +24,28 @@ impl Hints {
                 String::from("log in first; to create a crypto user, use kmu cloudhsm_mgmt_util")
             }
         }
+    }
+
+    /// Warnings about values that the command accepts, but that are probably slips.
+    pub fn slips(&self, words: &[Word]) -> Vec<String> {
+        let Some(command) = words.first().and_then(|name| commands::find(name)) else {
+            return Vec::new();
+        };
+        let mut slips = Vec::new();
+        for (flag, value) in command.flags_in(&words[1..]) {
+            let (name, Some(value)) = (flag.name, value.map(|value| value.as_str())) else {
+                continue;
+            };
+            if !flag.secret && (value == "-h" || command.flag(value).is_some()) {
+                slips.push(format!("{value} is taken as the value of {name}; is a value missing?"));
+            }
+            if name == "-min_srv" && value.parse().is_ok_and(|wanted: usize| wanted > self.nodes) {
+                slips.push(format!(
+                    "{name} {value} can't be met: the cluster has {} HSM(s)",
+                    self.nodes
+                ));
+            }
+        }
+        slips
     }
 }

@@ -65,6 +65,7 @@ impl Tool for KeyMgmtUtil {
     }
 
     fn run(&mut self, words: &[Word], console: &mut dyn TextConsole) -> Outcome {
+        self.hints.slips(words).iter().for_each(|slip| console.warn(slip));
         let mut console = self.console(console);
         let outcome = commands::run(&mut self.session, &mut console, words);
         if outcome == Outcome::Ran(ReturnCode::NOT_LOGGED_IN) {

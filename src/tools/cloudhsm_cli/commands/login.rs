@@ -4,6 +4,7 @@ use std::env;
 
 use super::prelude::*;
 use super::{NamedUser, Role};
+use crate::shell::typography::check_password;
 use crate::tools::cloudhsm_cli::connection::Connection;
 
 #[derive(Args)]
@@ -79,5 +80,6 @@ fn log_in_with_variables(
     let (name, password) = client::name_and_password(&pin).ok_or_else(|| {
         Failure::new(format!("{pin_name} is USERNAME:PASSWORD, but it has no colon."))
     })?;
+    check_password(pin_name, password);
     connection.log_in(role.login_type(), name, password)
 }

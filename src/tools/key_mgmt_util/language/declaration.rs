@@ -2,7 +2,8 @@
 
 use super::arguments::{Arguments, Usage};
 use super::example::Example;
-use super::flag::AnyFlag;
+use super::flag::{AnyFlag, Declaration};
+use crate::shell::words::Word;
 use crate::tools::key_mgmt_util::console::Context;
 use hsm::fault::Operation;
 use hsm::return_code::ReturnCode;
@@ -144,6 +145,17 @@ impl Command {
     /// Finds its flag of this name, in the client of any vendor.
     pub fn flag(&self, name: &str) -> Option<&'static dyn AnyFlag> {
         self.flags.iter().find(|flag| flag.declaration().name == name).copied()
+    }
+
+    /// Its flags among these words, each with its value. Other words are skipped.
+    pub fn flags_in<'w>(&self, words: &'w [Word]) -> Vec<(&'static Declaration, Option<&'w Word>)> {
+        let (mut words, mut found) = (words.iter(), Vec::new());
+        while let Some(word) = words.next() {
+            if let Some(flag) = self.flag(word).map(|flag| flag.declaration()) {
+                found.push((flag, if flag.placeholder.is_empty() { None } else { words.next() }));
+            }
+        }
+        found
     }
 
     /// Whether one of its flags takes a secret.
