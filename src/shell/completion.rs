@@ -5,6 +5,7 @@ use std::path::Path;
 
 use rustyline::completion::Pair;
 
+pub use super::choice::Choice;
 use super::visible::visible;
 use super::words::{self, Word};
 
@@ -31,52 +32,41 @@ pub enum Expected {
     Values(Vec<Choice>),
 }
 
-/// A word that can be typed.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Choice {
-    pub value: String,
-    /// Its meaning; empty if the word is clear.
-    pub meaning: String,
+/// The completions of the word before the cursor.
+#[derive(Default)]
+pub struct Completions {
+    /// Where the word starts in the line.
+    pub start: usize,
+    pub pairs: Vec<Pair>,
+    /// If the word is a name, such as `p256`, a line for each value that it may stand for.
+    pub meanings: Vec<String>,
 }
 
-impl Choice {
-    pub fn new(value: impl ToString, meaning: &str) -> Self {
-        Self { value: value.to_string(), meaning: meaning.to_owned() }
-    }
-}
-
-/// The start of the word before the cursor, and its completions. Words with control characters are
-/// left out, because the line would bring them to the terminal.
-pub fn candidates(line: &str, completer: &Completer) -> (usize, Vec<Pair>) {
-    let (start, mut pairs) = all_candidates(line, completer);
-    pairs.retain(|pair| !pair.replacement.contains(char::is_control));
-    for pair in &mut pairs {
-        pair.display = visible(&pair.display);
-    }
-    (start, pairs)
-}
-
-fn all_candidates(line: &str, completer: &Completer) -> (usize, Vec<Pair>) {
-    let start = line.rfind(' ').map_or(0, |blank| blank + 1);
+/// Completes the word at the end of a line, ignoring case.
+pub fn candidates(line: &str, completer: &Completer) -> Completions {
+    let start = line.rfind(' ').map_or(0, |space| space + 1);
     let (before, word) = line.split_at(start);
-    let Ok(words) = words::split(before) else { return (start, Vec::new()) };
-    match completer(&words).expected {
-        Expected::Unknown => (start, Vec::new()),
-        Expected::File => (start, files(word)),
+    let Ok(words) = words::split(before) else { return Completions::default() };
+    let mut completions = match completer(&words).expected {
+        Expected::Unknown => Completions::default(),
+        Expected::File => Completions { pairs: files(word), ..Completions::default() },
         Expected::Names(names) => {
-            let fitting = names.into_iter().filter(|name| name.value.starts_with(word));
-            let shown = |Choice { value, meaning }| {
-                let display = format!("{value} {meaning}").trim_end().to_owned();
-                pair(&value, display)
+            let fitting = names.iter().filter(|name| starts_with(&name.value, word));
+            let shown = |Choice { value, meaning, .. }: &Choice| {
+                pair(value, format!("{value} {meaning}").trim_end().to_owned())
             };
-            (start, fitting.map(shown).collect())
+            Completions { pairs: fitting.map(shown).collect(), ..Completions::default() }
         }
-        Expected::Values(choices) => {
-            // Of several values, the last one is completed.
-            let start = start + word.rfind(',').map_or(0, |comma| comma + 1);
-            (start, chosen(choices, &line[start..]))
-        }
+        Expected::Values(choices) => values(choices, word),
+    };
+    completions.start += start;
+    // Control characters in the line would reach the terminal.
+    completions.pairs.retain(|pair| !pair.replacement.contains(char::is_control));
+    let displays = completions.pairs.iter_mut().map(|pair| &mut pair.display);
+    for text in displays.chain(&mut completions.meanings) {
+        *text = visible(text);
     }
+    completions
 }
 
 /// The hint at the next word, if the last one is complete.
@@ -89,24 +79,32 @@ fn pair(replacement: &str, display: String) -> Pair {
     Pair { replacement: format!("{replacement} "), display }
 }
 
-/// The choices whose value begins with the word, or else whose meaning contains it.
-fn chosen(choices: Vec<Choice>, word: &str) -> Vec<Pair> {
-    let begins = |choice: &Choice| choice.value.starts_with(word);
-    let by_value = choices.iter().any(begins);
-    let lower = word.to_lowercase();
-    let fits = |choice: &Choice| match by_value {
-        true => begins(choice),
-        false => choice.meaning.to_lowercase().contains(&lower),
-    };
-    let shown = |Choice { value, meaning }: Choice| {
-        let display =
-            if meaning.is_empty() { value.clone() } else { format!("{value}  {meaning}") };
-        pair(&words::quoted(&value), display)
-    };
-    let mut pairs: Vec<_> = choices.into_iter().filter(fits).map(shown).collect();
+fn starts_with(text: &str, start: &str) -> bool {
+    text.to_lowercase().starts_with(&start.to_lowercase())
+}
+
+/// Completes the last value of a comma-separated list, by its first characters or else by its name.
+fn values(mut choices: Vec<Choice>, list: &str) -> Completions {
+    let start = list.rfind(',').map_or(0, |comma| comma + 1);
+    let (listed, word) = list.split_at(start);
+    choices.retain(|choice| !listed.split(',').any(|value| value == choice.value));
     // Several keys may have one label.
-    pairs.dedup_by(|one, other| one.replacement == other.replacement);
-    pairs
+    choices.dedup();
+    let shown = |Choice { value, meaning, .. }: &Choice| {
+        pair(&words::quoted(value), format!("{value}  {meaning}").trim_end().to_owned())
+    };
+    let pairs: Vec<_> =
+        choices.iter().filter(|it| starts_with(&it.value, word)).map(shown).collect();
+    if !pairs.is_empty() {
+        return Completions { start, pairs, meanings: Vec::new() };
+    }
+    let mut pairs: Vec<_> = Choice::named(&choices, word).into_iter().map(shown).collect();
+    let meanings = pairs.iter().map(|pair| pair.display.clone()).collect();
+    if pairs.len() > 1 {
+        // An ambiguous name stays as it is.
+        pairs = vec![Pair { replacement: word.to_owned(), display: String::new() }];
+    }
+    Completions { start, pairs, meanings }
 }
 
 /// The files whose names begin with the word. A directory is completed without
@@ -120,7 +118,7 @@ fn files(word: &str) -> Vec<Pair> {
         .filter_map(|entry| {
             let name = entry.file_name().into_string().ok()?;
             let hidden = name.starts_with('.') && !begin.starts_with('.');
-            (name.starts_with(begin) && !hidden).then(|| {
+            (starts_with(&name, begin) && !hidden).then(|| {
                 let path = words::quoted(&format!("{directory}{name}"));
                 if entry.path().is_dir() {
                     Pair { replacement: format!("{path}/"), display: format!("{name}/") }
@@ -141,7 +139,7 @@ mod tests {
     fn replacements(line: &str, expected: impl Fn() -> Expected + 'static) -> Vec<String> {
         let completer: Completer =
             Box::new(move |_| Next { expected: expected(), ..Next::default() });
-        let (start, pairs) = candidates(line, &completer);
+        let Completions { start, pairs, .. } = candidates(line, &completer);
         pairs.into_iter().map(|pair| line[..start].to_owned() + &pair.replacement).collect()
     }
 
@@ -151,6 +149,7 @@ mod tests {
         let values = |line: &str| replacements(line, move || Expected::Values(choices()));
         assert_eq!(values("x 6"), ["x 6 ", "x 60 "]);
         assert_eq!(values("x 6,YOU"), ["x 6,60 "]);
+        assert_eq!(values("x 6,"), ["x 6,60 "]);
         let names = |line: &str| replacements(line, move || Expected::Names(choices()));
         assert_eq!((names("x 60"), names("x mine")), (vec![String::from("x 60 ")], vec![]));
         assert!(values("x 'open ").is_empty());
@@ -163,7 +162,7 @@ mod tests {
             expected: Expected::Values(choices.clone()),
             ..Next::default()
         });
-        let (_, pairs) = candidates("x ", &completer);
+        let pairs = candidates("x ", &completer).pairs;
         let shown: Vec<_> = pairs.iter().map(|pair| pair.display.as_str()).collect();
         assert_eq!(shown, ["6  \\u{1b}]0;title\\u{7}"]);
     }

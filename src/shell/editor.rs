@@ -156,7 +156,12 @@ impl Completer for Assistant {
         if !self.completes {
             return Ok((0, Vec::new()));
         }
-        Ok(completion::candidates(line.get(..position).unwrap_or(line), &self.completer))
+        let before_cursor = line.get(..position).unwrap_or(line);
+        let found = completion::candidates(before_cursor, &self.completer);
+        if !found.meanings.is_empty() {
+            self.screen.print_below(line, before_cursor, &found.meanings.join("\n"));
+        }
+        Ok((found.start, found.pairs))
     }
 }
 

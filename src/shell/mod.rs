@@ -3,6 +3,7 @@
 //! [`tool::Tool`].
 
 mod alone;
+mod choice;
 mod color;
 pub mod completion;
 mod console;

@@ -44,6 +44,7 @@ struct State {
     /// Counts keys, so that a hint is dropped if one was pressed since.
     keys: u64,
     hint: String,
+    prompt_width: usize,
 }
 
 /// The content of the terminal's last line.
@@ -77,6 +78,7 @@ impl Screen {
     /// Prints a prompt that the editor is about to draw. Returns the text to draw instead.
     pub fn draw_prompt(&self, prompt: &str) -> String {
         let mut state = self.shared.state();
+        state.prompt_width = prompt.chars().count();
         if state.shown == Shown::Output {
             // An error comes up again when the editor reads.
             let _ = self.shared.print(prompt).and_then(|()| redirect(&self.shared.nowhere));
@@ -108,6 +110,20 @@ impl Screen {
         let keys = self.shared.state().keys;
         // This can't fail: the thread that shows hints lives as long as `self`.
         let _ = self.hints.send((keys, hint));
+    }
+
+    /// Prints a note below the line that is being edited, and moves the cursor so that the editor
+    /// redraws the line below the note.
+    pub fn print_below(&self, line: &str, before_cursor: &str, note: &str) {
+        let prompt_width = self.shared.state().prompt_width;
+        let size = rustix::termios::tcgetwinsize(&self.shared.terminal);
+        // Like the editor, assume 80 columns if the terminal doesn't know its size.
+        let columns = size.ok().map(|size| size.ws_col).filter(|it| *it > 0).unwrap_or(80);
+        let row = |text: &str| (prompt_width + text.chars().count()) / usize::from(columns);
+        let (last_row, rows_below) = (row(line), row(line) - row(before_cursor));
+        let (down, room) = ("\n".repeat(rows_below), "\n".repeat(last_row));
+        let up = "\x1b[A".repeat(rows_below);
+        let _ = self.shared.print(&format!("{down}\n{note}\n{room}{up}"));
     }
 
     /// Resets the state after the editor has read a line, or failed to.

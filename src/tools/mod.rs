@@ -11,9 +11,11 @@ pub mod environment_login;
 pub mod greeting;
 pub mod hexadecimal;
 pub mod key_mgmt_util;
+mod known;
 pub mod refusals;
 pub mod start;
 mod unknown;
+mod value_names;
 
 pub use start::configuration_directory;
 

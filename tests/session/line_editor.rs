@@ -127,3 +127,35 @@ fn a_recalled_login_asks_for_its_password() {
         assert!(!pty.output().contains("example_pwd\r\n\r"), "{}", pty.screen());
     }
 }
+
+#[test]
+fn a_name_becomes_a_number_and_stays_on_the_screen() {
+    let scratch = Scratch::new();
+    let mut pty =
+        Pty::spawn(scratch.command(&["--login"]).env("TERM", "xterm").env("NO_COLOR", "1"), None);
+    pty.prompt().send("genecc\t-i p256\t").expect_line("Command:  genECCKeyPair -i 2 ");
+    assert!(
+        pty.screen().contains("-i p256\n2  NID_X9_62_prime256v1 (P-256)\n"),
+        "{}",
+        pty.screen()
+    );
+
+    // The same in a line that wraps.
+    let label = "x".repeat(90);
+    pty.send(&format!("-l {label} -u ali\t")).expect("4  alice").expect("-u 4 ");
+    let lines = format!("x -u ali\n4  alice\nCommand:  genECCKeyPair -i 2 -l {label} -u 4");
+    assert!(pty.screen().contains(&lines), "{}", pty.screen());
+    pty.send("\r").expect("private key handle: 7");
+}
+
+#[test]
+fn an_ambiguous_word_stays_and_its_meanings_are_listed() {
+    let scratch = Scratch::new();
+    let mut pty = scratch.on_terminal(&["--login"]);
+    pty.prompt().send("genECCKeyPair -i secp256\t").expect("2  NID_X9_62_prime256v1");
+    pty.expect("16  NID_secp256k1").expect_line("Command:  genECCKeyPair -i secp256");
+    pty.send("r\t-u \t\t").expect("6  trent").expect_line("Command:  genECCKeyPair -i 2 -u ");
+    let screen = pty.screen();
+    let offered: Vec<_> = screen.lines().rev().nth(1).unwrap().split_whitespace().collect();
+    assert_eq!(offered, ["4", "alice", "5", "bob", "6", "trent"]);
+}

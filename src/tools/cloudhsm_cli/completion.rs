@@ -5,9 +5,10 @@ use clap::{Arg, Command};
 use super::commands::prompt_commands;
 use crate::shell::completion::{Choice, Expected, Next};
 use crate::shell::words::Word;
-use hsm::CompletionData;
+use crate::tools::known::Known;
 
-pub fn next(words: &[Word], known: &CompletionData) -> Next {
+/// Completes the next word of a line.
+pub fn next(words: &[Word], known: &Known) -> Next {
     let mut root = prompt_commands();
     root.build();
     let (command, rest) = command_of(&root, words);
@@ -15,9 +16,10 @@ pub fn next(words: &[Word], known: &CompletionData) -> Next {
     let is_open = rest.last().is_some_and(|word| option_of(command, word).is_some());
     let takes_more =
         |option: &&Arg| option.get_action().takes_values() && (is_open || takes_several(option));
+    let shares = matches!(command.get_name(), "share" | "unshare");
     let mut choices = Vec::new();
     if let Some(option) = option.filter(takes_more) {
-        if let Expected::File = value(option, known, &mut choices) {
+        if let Expected::File = value(option, shares, known, &mut choices) {
             return Next { expected: Expected::File, hint: None };
         }
         if is_open {
@@ -54,8 +56,9 @@ pub fn takes_several(option: &Arg) -> bool {
     option.get_num_args().is_some_and(|range| range.max_values() > 1)
 }
 
-/// Adds the known values of an option to `choices`, unless it takes a file.
-fn value(option: &Arg, known: &CompletionData, choices: &mut Vec<Choice>) -> Expected {
+/// Adds the known values of an option to `choices`, unless it takes a file. `shares` says whether
+/// the command shares a key.
+fn value(option: &Arg, shares: bool, known: &Known, choices: &mut Vec<Choice>) -> Expected {
     let name = option.get_long().unwrap_or_default();
     let is_path = matches!(option.get_value_hint(), clap::ValueHint::AnyPath);
     if is_path {
@@ -70,9 +73,13 @@ fn value(option: &Arg, known: &CompletionData, choices: &mut Vec<Choice>) -> Exp
         labels.dedup();
         choices.extend(labels.into_iter().map(|label| Choice::new(label, "")));
     }
-    if matches!(name, "username" | "share-crypto-users") {
-        choices.extend(known.users.iter().map(|(_, name)| Choice::new(name, "")));
-    }
+    let users = match name {
+        "share-crypto-users" => &known.other_crypto_users[..],
+        "username" if shares => &known.other_crypto_users,
+        "username" => &known.users,
+        _ => &[],
+    };
+    choices.extend(users.iter().map(|(_, name)| Choice::new(name, "")));
     Expected::Unknown
 }
 
@@ -92,10 +99,13 @@ mod tests {
     fn commands_options_and_values_are_completed() {
         let completer: Completer = Box::new(|words| {
             let keys = vec![(Handle(6), Class::Secret, String::from("mine"))];
-            next(words, &CompletionData { keys, users: vec![(3, String::from("alice"))] })
+            next(
+                words,
+                &Known { keys, users: vec![(3, String::from("alice"))], ..Known::default() },
+            )
         });
         let complete = |line: &str| {
-            let (_, pairs) = candidates(line, &completer);
+            let pairs = candidates(line, &completer).pairs;
             pairs.into_iter().map(|pair| pair.replacement).collect::<Vec<_>>().concat()
         };
         assert_eq!(

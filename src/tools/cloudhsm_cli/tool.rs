@@ -14,6 +14,7 @@ use crate::shell::progress::ProgressHook;
 use crate::shell::secrets::Secrecy;
 use crate::shell::tool::{AfterPrompt, Outcome, TextConsole, Tool};
 use crate::shell::words::Word;
+use crate::tools::known::Known;
 use client::Client;
 use hsm::return_code::ReturnCode;
 
@@ -181,7 +182,7 @@ impl Tool for CloudhsmCli {
     }
 
     fn completer(&self) -> Completer {
-        let known = self.clusters.current().client.login().completion_data();
+        let known = Known::to(&self.clusters.current().client.login());
         Box::new(move |words| completion::next(words, &known))
     }
 

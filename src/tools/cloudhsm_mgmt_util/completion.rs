@@ -4,17 +4,17 @@ use super::commands::{Found, find, names};
 use super::wording::Wording;
 use crate::shell::completion::{Choice, Expected, Next};
 use crate::shell::words::Word;
-use hsm::CompletionData;
-use hsm::attribute::ATTRIBUTES;
+use crate::tools::known::{Known, user_ids};
+use crate::tools::value_names;
 
-pub struct Known<'a> {
+pub struct Context<'a> {
     pub wording: Wording,
     pub in_server_mode: bool,
     pub servers: usize,
-    pub data: &'a CompletionData,
+    pub data: &'a Known,
 }
 
-pub fn next(words: &[Word], known: &Known<'_>) -> Next {
+pub fn next(words: &[Word], known: &Context<'_>) -> Next {
     let names = || {
         let names = names(known.wording, known.in_server_mode).into_iter();
         Expected::Names(names.map(|name| Choice::new(name, "")).collect())
@@ -29,27 +29,24 @@ pub fn next(words: &[Word], known: &Known<'_>) -> Next {
                 return Next::default();
             };
             let hint = (!command.syntax.is_empty()).then(|| format!("<{place}"));
-            Next { expected: expected(place, known), hint }
+            Next { expected: expected(place, command.name == "shareKey", known), hint }
         }
     }
 }
 
-/// The values for an argument in a command's syntax, such as `user-name>`.
-fn expected(place: &str, known: &Known<'_>) -> Expected {
+/// The values for an argument in a command's syntax, such as `user-name>`. `shares` says whether the
+/// command shares a key.
+fn expected(place: &str, shares: bool, known: &Context<'_>) -> Expected {
     let plain = |words: &[&str]| words.iter().map(|word| Choice::new(word, "")).collect();
-    let CompletionData { users, keys } = known.data;
+    let Known { users, other_crypto_users, .. } = known.data;
     let place = place.split('>').next().unwrap_or_default();
     Expected::Values(match place {
         "user-type" => plain(&["CO", "CU", "PRECO"]),
         "user-name" | "CO name" => users.iter().map(|(_, name)| Choice::new(name, "")).collect(),
-        "user id" => users.iter().map(|(id, name)| Choice::new(id, name)).collect(),
-        "key handle" | "key-handle" => keys
-            .iter()
-            .map(|(handle, class, label)| Choice::new(handle, &format!("{class} {label}")))
-            .collect(),
-        "attribute id" => {
-            ATTRIBUTES.iter().map(|(it, _)| Choice::new(it.number(), it.name())).collect()
-        }
+        "user id" if shares => user_ids(other_crypto_users),
+        "user id" => user_ids(users),
+        "key handle" | "key-handle" => known.data.handles(None),
+        "attribute id" => value_names::attributes(),
         "server ID" => (0..known.servers).map(|number| Choice::new(number, "")).collect(),
         "service" => vec![Choice::new(3, "USER_MGMT"), Choice::new(4, "MISC_CO")],
         _ if place.contains("file") || place.contains("token") || place.contains("-key") => {
@@ -68,11 +65,13 @@ mod tests {
 
     #[test]
     fn every_place_of_a_command_is_completed() {
-        let data = CompletionData {
+        let data = Known {
             keys: vec![(Handle(6), Class::Private, String::from("mine"))],
             users: vec![(4, String::from("alice"))],
+            other_crypto_users: vec![(5, String::from("bob"))],
         };
-        let known = Known { wording: Wording::Aws, in_server_mode: false, servers: 2, data: &data };
+        let known =
+            Context { wording: Wording::Aws, in_server_mode: false, servers: 2, data: &data };
         let offered = |line: &str| match next(&words::split(line).unwrap(), &known).expected {
             Expected::Values(choices) => choices.into_iter().map(|it| it.value).collect(),
             Expected::File => vec![String::from("file")],
@@ -81,7 +80,7 @@ mod tests {
         assert_eq!(offered("createUser"), ["CO", "CU", "PRECO"]);
         assert_eq!(offered("deleteUser CU"), ["alice"]);
         assert_eq!(offered("shareKey"), ["6"]);
-        assert_eq!(offered("shareKey 6"), ["4"]);
+        assert_eq!(offered("shareKey 6"), ["5"]);
         assert_eq!(offered("server"), ["0", "1"]);
         assert_eq!(offered("getToken 3 admin"), ["file"]);
         assert!(matches!(

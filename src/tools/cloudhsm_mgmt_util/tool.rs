@@ -16,6 +16,7 @@ use crate::shell::secrets::Secrecy;
 use crate::shell::suggest::nearest;
 use crate::shell::tool::{AfterPrompt, COMMENT_HINT, Outcome, TextConsole, Tool, asks_for_help};
 use crate::shell::words::{Word, is_comment};
+use crate::tools::known::Known;
 
 pub struct CloudhsmMgmtUtil {
     servers: Servers,
@@ -185,12 +186,12 @@ impl Tool for CloudhsmMgmtUtil {
     fn completer(&self) -> Completer {
         let (wording, in_server_mode) = (self.servers.wording, self.servers.selected.is_some());
         let first = self.servers.list.first();
-        let known = first.map(|server| server.session.completion_data()).unwrap_or_default();
+        let known = first.map(|server| Known::to(&server.session)).unwrap_or_default();
         let servers = self.servers.count();
         Box::new(move |words| {
             completion::next(
                 words,
-                &completion::Known { wording, in_server_mode, servers, data: &known },
+                &completion::Context { wording, in_server_mode, servers, data: &known },
             )
         })
     }

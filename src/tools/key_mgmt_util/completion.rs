@@ -4,28 +4,22 @@ use super::commands::{self, COMMANDS, OTHER_NAMES};
 use super::language::{Declaration, ValueHint};
 use crate::shell::completion::{Choice, Expected, Next};
 use crate::shell::words::Word;
-use hsm::CompletionData;
-use hsm::attribute::{ALL_ATTRIBUTES, ATTRIBUTES};
+use crate::tools::known::{Known, user_ids};
 use hsm::settings::Vendor;
 
 /// Completes the next word of a line, in a cluster of this vendor with these keys and users.
-pub fn next(words: &[Word], known: &CompletionData, vendor: Vendor) -> Next {
+pub fn next(words: &[Word], known: &Known, vendor: Vendor) -> Next {
     let Some((name, rest)) = words.split_first() else { return names(&OTHER_NAMES) };
     if name.as_str() == "help" && rest.is_empty() {
         return names(&[]);
     }
     let Some(command) = commands::find(name) else { return Next::default() };
-    let mut given = Vec::new();
-    let mut rest = rest.iter();
-    while let Some(word) = rest.next() {
-        let Some(flag) = command.flag(word) else { continue };
-        let declaration = flag.declaration();
-        given.push(declaration.name);
-        if !declaration.placeholder.is_empty() && rest.next().is_none() {
-            let hint = Some(declaration.placeholder.to_owned());
-            return Next { expected: value(declaration, known, vendor), hint };
-        }
+    let given = command.flags_in(rest);
+    if let Some((flag, None)) = given.last().filter(|(flag, _)| !flag.placeholder.is_empty()) {
+        let hint = Some(flag.placeholder.to_owned());
+        return Next { expected: value(flag, known, vendor), hint };
     }
+    let given: Vec<_> = given.iter().map(|(flag, _)| flag.name).collect();
     let flags = command.flags_of(vendor).map(|flag| flag.declaration());
     let missing = flags.filter(|flag| !given.contains(&flag.name));
     let choices = missing.map(|flag| Choice::new(flag.name, flag.placeholder)).collect();
@@ -35,26 +29,15 @@ pub fn next(words: &[Word], known: &CompletionData, vendor: Vendor) -> Next {
     Next { expected: Expected::Names(choices), hint }
 }
 
-fn value(flag: &Declaration, known: &CompletionData, vendor: Vendor) -> Expected {
-    let declared = flag.choices.iter().map(|(value, name)| Choice::new(value, name));
+fn value(flag: &Declaration, known: &Known, vendor: Vendor) -> Expected {
     Expected::Values(match flag.hint {
-        ValueHint::Nothing => declared.collect(),
+        ValueHint::Nothing | ValueHint::Curve | ValueHint::Attribute => flag.named_values(vendor),
         ValueHint::File => return Expected::File,
-        ValueHint::Handle => {
-            let key = |(handle, class, label): &_| Choice::new(handle, &format!("{class} {label}"));
-            let fits = |(_, class, _): &&_| flag.class.is_none_or(|wanted| wanted == *class);
-            known.keys.iter().filter(fits).map(key).collect()
-        }
+        ValueHint::Handle => known.handles(flag.class),
         ValueHint::Label => known.keys.iter().map(|(.., label)| Choice::new(label, "")).collect(),
-        ValueHint::UserId => known.users.iter().map(|(id, name)| Choice::new(id, name)).collect(),
+        ValueHint::UserId => user_ids(&known.users),
+        ValueHint::OtherCryptoUser => user_ids(&known.other_crypto_users),
         ValueHint::UserName => known.users.iter().map(|(_, name)| Choice::new(name, "")).collect(),
-        ValueHint::Curve => {
-            vendor.curves().map(|curve| Choice::new(curve.id, curve.name)).collect()
-        }
-        ValueHint::Attribute => {
-            let attributes = ATTRIBUTES.iter().map(|(it, _)| Choice::new(it.number(), it.name()));
-            attributes.chain([Choice::new(ALL_ATTRIBUTES, "all of them")]).collect()
-        }
     })
 }
 
@@ -68,14 +51,15 @@ fn names(others: &[&str]) -> Next {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::shell::completion::{Completer, candidates, hint};
+    use crate::shell::completion::{Completer, Completions, candidates, hint};
     use hsm::key::Class;
     use hsm::names::Handle;
 
-    fn known() -> CompletionData {
+    fn known() -> Known {
         let key = |handle, label: &str| (Handle(handle), Class::Private, label.to_owned());
         let users = vec![(3, String::from("example_user")), (4, String::from("alice"))];
-        CompletionData { keys: vec![key(6, "mine"), key(7, "mine"), key(60, "a b")], users }
+        let keys = vec![key(6, "mine"), key(7, "mine"), key(60, "a b")];
+        Known { keys, other_crypto_users: users[1..].to_vec(), users }
     }
 
     fn completer() -> Completer {
@@ -83,7 +67,7 @@ mod tests {
     }
 
     fn replacements(line: &str) -> Vec<String> {
-        let (start, pairs) = candidates(line, &completer());
+        let Completions { start, pairs, .. } = candidates(line, &completer());
         pairs.into_iter().map(|pair| line[..start].to_owned() + &pair.replacement).collect()
     }
 
@@ -117,6 +101,25 @@ mod tests {
     }
 
     #[test]
+    fn a_usual_name_becomes_its_number() {
+        for (line, name, number) in [
+            ("genECCKeyPair -i", "p256", 2),
+            ("genSymKey -t", "3des", 21),
+            ("findKey -t", "ec", 3),
+            ("findKey -c", "CKO_PRIVATE_KEY", 3),
+            ("sign -m", "ecdsa-sha256", 17),
+            ("sign -m", "SHA256withRSA", 1),
+            ("sign -m", "CKM_SHA256_RSA_PKCS", 1),
+            ("wrapKey -m", "aes_gcm", 10),
+            ("getAttribute -a", "wrap", 262),
+            ("getAttribute -a", "CKA_LABEL", 3),
+            ("getAttribute -a", "all", 512),
+        ] {
+            assert_eq!(replacements(&format!("{line} {name}")), [format!("{line} {number} ")]);
+        }
+    }
+
+    #[test]
     fn what_comes_next_is_the_first_thing_missing() {
         assert_eq!(hint("genECCKeyPair ", &completer()).as_deref(), Some("-i <EC curve id>"));
         assert_eq!(hint("genECCKeyPair -i ", &completer()).as_deref(), Some("<EC curve id>"));
@@ -128,9 +131,10 @@ mod tests {
 
     fn offers(command: &str, name: &str) -> Vec<(String, String)> {
         let flag = commands::find(command).unwrap().flag(name).unwrap();
-        let known = CompletionData {
+        let known = Known {
             keys: vec![(Handle(6), Class::Public, String::from("a label"))],
             users: vec![(3, String::from("example_user"))],
+            other_crypto_users: vec![(4, String::from("alice"))],
         };
         match value(flag.declaration(), &known, Vendor::Azure) {
             Expected::File => vec![(String::from("file"), String::new())],
@@ -153,7 +157,7 @@ mod tests {
         assert_eq!(offers("genECCKeyPair", "-i").len(), 17);
         assert_eq!(offers("deleteKey", "-k"), [pair("6", "public a label")]);
         assert_eq!((offers("verify", "-k").len(), offers("sign", "-k").len()), (1, 0));
-        assert_eq!(offers("genECCKeyPair", "-u"), [pair("3", "example_user")]);
+        assert_eq!(offers("genECCKeyPair", "-u"), [pair("4", "alice")]);
         assert_eq!(offers("findKey", "-l"), [pair("a label", "")]);
         assert_eq!(offers("loginHSM", "-s"), [pair("example_user", "")]);
         assert_eq!(offers("setAttribute", "-a"), [pair("1", "OBJ_ATTR_TOKEN")]);

@@ -14,6 +14,7 @@ use crate::shell::progress::ProgressHook;
 use crate::shell::secrets::Secrecy;
 use crate::shell::tool::{AfterPrompt, NoAnswer, Notice, Outcome, TextConsole, Tool};
 use crate::shell::words::Word;
+use crate::tools::known::Known;
 use hsm::fault::Operation;
 use hsm::return_code::ReturnCode;
 use hsm::{AttributeDump, Session};
@@ -107,7 +108,7 @@ impl Tool for KeyMgmtUtil {
     }
 
     fn completer(&self) -> Completer {
-        let (known, vendor) = (self.session.completion_data(), self.session.vendor());
+        let (known, vendor) = (Known::to(&self.session), self.session.vendor());
         Box::new(move |words| completion::next(words, &known, vendor))
     }
 

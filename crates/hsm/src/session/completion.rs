@@ -1,6 +1,7 @@
 //! Names and numbers for completion while a user types. Reading them isn't a request, so faults
 //! don't apply.
 
+use crate::cluster::users::user_type;
 use crate::session::Session;
 use crate::store::{self, KeyFilter};
 use crate::types::{Class, Handle, UserId, UserType};
@@ -25,6 +26,18 @@ impl Session {
         let keys = self.newest_keys().unwrap_or_default();
         let users = self.state.read().users().unwrap_or_default();
         CompletionData { keys, users: users.into_iter().map(|user| (user.id, user.name)).collect() }
+    }
+
+    /// The ids and names of the users with whom a key can be shared: the crypto users other than
+    /// the one who is logged in.
+    #[must_use]
+    pub fn other_crypto_users(&self) -> Vec<(UserId, String)> {
+        let own = self.login.as_ref().map(|login| login.user);
+        let users = self.state.read().users().unwrap_or_default().into_iter();
+        users
+            .filter(|user| user_type(user) == Some(UserType::CryptoUser) && Some(user.id) != own)
+            .map(|user| (user.id, user.name))
+            .collect()
     }
 
     fn newest_keys(&self) -> Result<Vec<(Handle, Class, String)>, store::Error> {

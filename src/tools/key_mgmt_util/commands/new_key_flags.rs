@@ -1,7 +1,7 @@
 //! The flags that the commands for new keys share.
 
 use super::prelude::*;
-use crate::tools::key_mgmt_util::language::{Check, Complaint};
+use crate::tools::key_mgmt_util::language::{Check, Complaint, ValueHint};
 use hsm::KeyOptions;
 use hsm::names::{KeyId, Label, UserId};
 use hsm::settings::Vendor;
@@ -52,7 +52,8 @@ pub static USERS: Flag<Vec<UserId>> = Flag::optional(
     &["Crypto users to share the key with: ids, separated by commas"],
     read::users,
 )
-.default("nobody");
+.default("nobody")
+.hint(ValueHint::OtherCryptoUser);
 
 pub static SESSION: Flag<()> =
     Flag::switch("-sess", &["Makes a session key, which is gone at logout"]);

@@ -6,6 +6,8 @@ use std::borrow::Cow;
 use std::path::{Path, PathBuf};
 
 use super::value::{FlagValue, ValueHint};
+use crate::shell::completion::Choice;
+use crate::tools::value_names;
 use hsm::attribute::{ALL_ATTRIBUTES, Attribute};
 use hsm::key::Class;
 use hsm::names::Handle;
@@ -192,14 +194,24 @@ impl Declaration {
         !has_few || parts().any(is_named)
     }
 
+    /// The values that have names, in the client of this vendor.
+    pub fn named_values(&self, vendor: Vendor) -> Vec<Choice> {
+        match self.hint {
+            ValueHint::Curve => value_names::curves(vendor),
+            ValueHint::Attribute => value_names::attributes(),
+            _ => self.choices.iter().map(|(value, name)| value_names::named(value, name)).collect(),
+        }
+    }
+
     /// Explains a refusal: names the valid values, and the refused word unless it may be a
     /// password.
-    pub(super) fn explain_refusal(&self, word: &str) -> String {
+    pub(super) fn explain_refusal(&self, word: &str, vendor: Vendor) -> String {
         let (name, takes) = (self.name, self.takes());
         if self.secret {
             return format!("{name}: must be {takes}");
         }
-        format!("{name} {}: must be {takes}", word.escape_debug())
+        let question = value_names::question(&self.named_values(vendor), word);
+        format!("{name} {}: must be {takes}{question}", word.escape_debug())
     }
 }
 

@@ -5,7 +5,6 @@
 use super::arguments::{Arguments, Usage};
 use super::declaration::{Command, Complaint, Words};
 use super::flag::{AnyFlag, IfUnreadable, Message, Rejection};
-use super::read;
 use crate::shell::suggest;
 use crate::shell::tool::asks_for_help;
 use crate::shell::typography::is_dash;
@@ -103,7 +102,7 @@ impl Reading {
                     }
                 },
             };
-            self.take(flag, value);
+            self.take(flag, value, vendor);
             if self.usage.unknown_curve {
                 break;
             }
@@ -132,7 +131,7 @@ impl Reading {
         (self.is_astray, self.was_astray) = (true, true);
     }
 
-    fn take(&mut self, flag: &dyn AnyFlag, word: &str) {
+    fn take(&mut self, flag: &dyn AnyFlag, word: &str, vendor: Vendor) {
         let declaration = flag.declaration();
         let name = declaration.name;
         let say = |text: String| Message::Error(text);
@@ -141,10 +140,7 @@ impl Reading {
             Ok(_) => None,
             Err(Rejection::UnreadableFile(_, IfUnreadable::GoOn)) => None,
             Err(Rejection::UnreadableFile(file, _)) => Some(file.detail()),
-            Err(Rejection::UnknownCurve) => {
-                Some(declaration.explain_refusal(word) + &read::suggested_curve(word))
-            }
-            Err(_) => Some(declaration.explain_refusal(word)),
+            Err(_) => Some(declaration.explain_refusal(word, vendor)),
         };
         if let Some(reason) = reason {
             self.usage.reasons.push(reason);
@@ -153,7 +149,7 @@ impl Reading {
         match read {
             Ok(value) => {
                 if !declaration.admits(word) {
-                    self.arguments.doubts.push(declaration.explain_refusal(word));
+                    self.arguments.doubts.push(declaration.explain_refusal(word, vendor));
                 }
                 self.arguments.unreadable.retain(|(unreadable, _)| *unreadable != name);
                 self.arguments.set(name, value);

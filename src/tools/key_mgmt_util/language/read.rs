@@ -72,22 +72,6 @@ pub fn boolean(word: &str) -> Result<bool, Rejection> {
     }
 }
 
-/// Suggests the number of a curve if the word is its name. Returns an empty text for any other
-/// word. The client takes only numbers, so the name isn't accepted.
-pub fn suggested_curve(word: &str) -> String {
-    let word = word.to_ascii_lowercase();
-    let name = match word.strip_prefix("nid_").unwrap_or(&word) {
-        "p-192" | "secp192r1" | "x9_62_prime192v1" => "prime192v1",
-        "p-224" => "secp224r1",
-        "p-256" | "secp256r1" | "x9_62_prime256v1" => "prime256v1",
-        "p-384" => "secp384r1",
-        "p-521" => "secp521r1",
-        name => name,
-    };
-    let curve = curve::CURVES.iter().find(|curve| curve.openssl_name == name);
-    curve.map_or_else(String::new, |curve| format!("; did you mean {}?", curve.id))
-}
-
 /// A comma-separated list of user ids. The result is sorted, without duplicates or empty items.
 pub fn users(word: &str) -> Result<Vec<UserId>, Rejection> {
     let items = word.split(',').filter(|item| !item.is_empty());
@@ -230,19 +214,6 @@ mod tests {
             assert_eq!(integer(word), Err(Rejection::CountsAsMissing), "{word}");
         }
         assert_eq!(handle("18446744073709551615"), Ok(Handle(u64::MAX)));
-    }
-
-    #[test]
-    fn the_name_of_a_curve_suggests_its_number() {
-        for (word, id) in
-            [("P-256", 2), ("secp256r1", 2), ("NID_X9_62_prime256v1", 2), ("P-384", 14)]
-        {
-            assert_eq!(suggested_curve(word), format!("; did you mean {id}?"), "{word}");
-        }
-        assert_eq!(suggested_curve("17"), "");
-        for curve in &curve::CURVES {
-            assert_eq!(suggested_curve(curve.name), format!("; did you mean {}?", curve.id));
-        }
     }
 
     #[test]

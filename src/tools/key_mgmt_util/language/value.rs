@@ -19,6 +19,8 @@ pub enum ValueHint {
     Handle,
     Label,
     UserId,
+    /// The id of a user with whom a key can be shared.
+    OtherCryptoUser,
     UserName,
     Curve,
     Attribute,

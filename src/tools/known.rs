@@ -1,0 +1,35 @@
+//! The keys and users that completion offers.
+
+use crate::shell::completion::Choice;
+use hsm::key::Class;
+use hsm::names::{Handle, UserId};
+use hsm::{CompletionData, Session};
+
+#[derive(Default)]
+pub struct Known {
+    /// The newest keys that the user may see, with their classes and labels.
+    pub keys: Vec<(Handle, Class, String)>,
+    pub users: Vec<(UserId, String)>,
+    /// The users with whom a key can be shared.
+    pub other_crypto_users: Vec<(UserId, String)>,
+}
+
+impl Known {
+    /// What is known to the user of a session.
+    pub fn to(session: &Session) -> Self {
+        let CompletionData { keys, users } = session.completion_data();
+        Self { keys, users, other_crypto_users: session.other_crypto_users() }
+    }
+
+    /// The handles of the keys of one class, or of all keys.
+    pub fn handles(&self, wanted: Option<Class>) -> Vec<Choice> {
+        let keys = self.keys.iter().filter(|(_, class, _)| wanted.is_none_or(|it| it == *class));
+        keys.map(|(handle, class, label)| Choice::new(handle, &format!("{class} {label}")))
+            .collect()
+    }
+}
+
+/// The ids of these users.
+pub fn user_ids(users: &[(UserId, String)]) -> Vec<Choice> {
+    users.iter().map(|(id, name)| Choice::new(id, name)).collect()
+}

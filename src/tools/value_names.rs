@@ -1,0 +1,136 @@
+//! The usual names of the values that the tools take as numbers. Completion and the "did you mean"
+//! hints both use these tables.
+
+use crate::shell::completion::Choice;
+use hsm::attribute::{ALL_ATTRIBUTES, ATTRIBUTES};
+use hsm::settings::Vendor;
+
+/// By curve id: the curve's name in FIPS 186, and its names besides those of the client and OpenSSL.
+const CURVES: [(u8, Option<&str>, &[&str]); 16] = [
+    (1, Some("P-192"), &["secp192r1"]),
+    (2, Some("P-256"), &["secp256r1"]),
+    (3, Some("K-163"), &[]),
+    (4, Some("B-163"), &[]),
+    (5, Some("K-233"), &[]),
+    (6, Some("B-233"), &[]),
+    (7, Some("K-283"), &[]),
+    (8, Some("B-283"), &[]),
+    (9, Some("K-409"), &[]),
+    (10, Some("B-409"), &[]),
+    (11, Some("K-571"), &[]),
+    (12, Some("B-571"), &[]),
+    (13, Some("P-224"), &[]),
+    (14, Some("P-384"), &[]),
+    (15, Some("P-521"), &[]),
+    (16, None, &["k256", "P-256K"]),
+];
+
+/// Key types, classes and mechanisms: the client's name, and those of PKCS#11, Java and JOSE.
+const SYNONYMS: [(&str, &[&str]); 25] = [
+    ("EC", &["ECC", "ECDSA"]),
+    ("DES3", &["3DES", "TDES", "TDEA", "DESede"]),
+    ("GENERIC_SECRET", &["HMAC"]),
+    ("public", &["CKO_PUBLIC_KEY"]),
+    ("private", &["CKO_PRIVATE_KEY"]),
+    ("secret", &["CKO_SECRET_KEY", "symmetric"]),
+    ("SHA1_RSA_PKCS", &["SHA1withRSA"]),
+    ("SHA224_RSA_PKCS", &["SHA224withRSA"]),
+    ("SHA256_RSA_PKCS", &["SHA256withRSA", "RS256"]),
+    ("SHA384_RSA_PKCS", &["SHA384withRSA", "RS384"]),
+    ("SHA512_RSA_PKCS", &["SHA512withRSA", "RS512"]),
+    ("SHA256_RSA_PKCS_PSS", &["PS256"]),
+    ("SHA384_RSA_PKCS_PSS", &["PS384"]),
+    ("SHA512_RSA_PKCS_PSS", &["PS512"]),
+    ("ECDSA_SHA1", &["SHA1withECDSA"]),
+    ("ECDSA_SHA224", &["SHA224withECDSA"]),
+    ("ECDSA_SHA256", &["SHA256withECDSA", "ES256"]),
+    ("ECDSA_SHA384", &["SHA384withECDSA", "ES384"]),
+    ("ECDSA_SHA512", &["SHA512withECDSA", "ES512"]),
+    ("AES_KEY_WRAP_PAD_PKCS5", &["CKM_CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD"]),
+    ("NIST_AES_WRAP_NO_PAD", &["CKM_CLOUDHSM_AES_KEY_WRAP_NO_PAD", "RFC3394"]),
+    ("NIST_AES_WRAP_PAD", &["CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD", "RFC5649"]),
+    ("NIST_TDEA_WRAP", &["CKM_CLOUDHSM_DES3_NIST_WRAP"]),
+    ("RSA_AES", &["CKM_RSA_AES_KEY_WRAP"]),
+    ("RSA_OAEP", &["CKM_RSA_PKCS_OAEP"]),
+];
+
+/// The curves of a vendor's HSMs.
+pub fn curves(vendor: Vendor) -> Vec<Choice> {
+    let choices = vendor.curves().map(|curve| {
+        let row = CURVES.iter().find(|(id, ..)| *id == curve.id);
+        let (nist, others) = row.map_or((None, &[][..]), |(_, nist, others)| (*nist, *others));
+        let nist_names = nist.into_iter().flat_map(|it| [it.to_owned(), format!("nist{it}")]);
+        let own = [curve.name, curve.name.trim_start_matches("NID_"), curve.openssl_name];
+        let names = own.iter().chain(others).map(|name| (*name).to_owned()).chain(nist_names);
+        let meaning = nist.map_or(curve.name.to_owned(), |it| format!("{} ({it})", curve.name));
+        Choice::new(curve.id, &meaning).known_as(names)
+    });
+    choices.collect()
+}
+
+/// The attributes of keys, and the number that stands for all of them.
+pub fn attributes() -> Vec<Choice> {
+    let attributes = ATTRIBUTES.iter().map(|(it, _)| named(it.number(), it.name()));
+    attributes.chain([named(ALL_ATTRIBUTES, "OBJ_ATTR_ALL")]).collect()
+}
+
+/// A value with the client's name for it. It is also known by that name's synonyms, and with the
+/// prefixes of PKCS#11.
+pub fn named(value: impl ToString, name: &str) -> Choice {
+    let mut names = vec![name.to_owned()];
+    if let Some(attribute) = name.strip_prefix("OBJ_ATTR_") {
+        names.extend([attribute.to_owned(), format!("CKA_{attribute}")]);
+    } else if !name.is_empty() {
+        names.extend([format!("CKK_{name}"), format!("CKM_{name}")]);
+    }
+    let synonyms = SYNONYMS.iter().filter(|(own, _)| *own == name).flat_map(|(_, it)| *it);
+    names.extend(synonyms.map(|synonym| (*synonym).to_owned()));
+    Choice::new(value, name).known_as(names)
+}
+
+/// A question for the end of a message about a rejected word: which of these values did it mean?
+/// Empty if the word names none of them, or too many.
+pub fn question(choices: &[Choice], word: &str) -> String {
+    let described = |it: &&Choice| format!("{} for {}", it.value, it.meaning);
+    let meant = match &Choice::named(choices, word)[..] {
+        [only] if only.has_name(word) => only.value.clone(),
+        few @ ([_] | [_, _] | [_, _, _]) if word.len() > 2 => {
+            few.iter().map(described).collect::<Vec<_>>().join(", or ")
+        }
+        _ => return String::new(),
+    };
+    format!("; did you mean {meant}?")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_usual_name_of_a_curve_means_that_curve_alone() {
+        let curves = curves(Vendor::Azure);
+        let usual = "p256=2 P-256=2 secp256r1=2 prime256v1=2 nistp256=2 X9_62_prime256v1=2 \
+                     p192=1 P-224=13 p384=14 nistp521=15 K-163=3 B-163=4 k233=5 b233=6 K-283=7 \
+                     nistb283=8 K-409=9 B-409=10 K-571=11 B-571=12 k256=16 ed25519=28";
+        for (name, id) in usual.split(' ').map(|it| it.split_once('=').unwrap()) {
+            assert_eq!(question(&curves, name), format!("; did you mean {id}?"), "{name}");
+        }
+        for curve in Vendor::Azure.curves() {
+            for name in [curve.name, curve.openssl_name] {
+                assert_eq!(question(&curves, name), format!("; did you mean {}?", curve.id));
+            }
+        }
+    }
+
+    #[test]
+    fn a_word_with_two_meanings_gets_both() {
+        let curves = curves(Vendor::Aws);
+        let both = "; did you mean 2 for NID_X9_62_prime256v1 (P-256), or 16 for NID_secp256k1?";
+        for word in ["256", "secp256"] {
+            assert_eq!(question(&curves, word), both);
+        }
+        for word in ["17", "22", "sect", "-", ""] {
+            assert_eq!(question(&curves, word), "", "{word}");
+        }
+    }
+}
