@@ -18,10 +18,80 @@ pub fn nearest<'c>(word: &str, candidates: impl Iterator<Item = &'c str>) -> Opt
     longer.next().is_none().then_some(*only)
 }
 
-/// A question with that candidate, for the end of a message; empty if there is no candidate.
-pub fn question<'c>(word: &str, candidates: impl Iterator<Item = &'c str>) -> String {
-    nearest(word, candidates)
-        .map_or_else(String::new, |nearest| format!("; did you mean {nearest}?"))
+/// Parts of names that mean the same. People also leave out the parts that are listed with "".
+const SYNONYMS: [&[&str]; 17] = [
+    &["ex", "export"],
+    &["im", "import"],
+    &["priv", "private"],
+    &["pub", "public"],
+    &["sym", "symmetric", "secret", "aes", "des", "3des"],
+    &["ecc", "ec", "ecdsa"],
+    &["gen", "generate", "create", "make"],
+    &["delete", "del", "remove", "rm", "destroy"],
+    &["find", "search"],
+    &["attribute", "attr"],
+    &["cert", "certificate"],
+    &["pair", ""],
+    &["hsm", ""],
+    &["cavium", ""],
+    &["sess", "session"],
+    &["nex", "nonextractable", "noextract"],
+    &["out", "output", "outfile"],
+];
+
+/// The name that a word most likely stands for, judged by meaning rather than by letters alone:
+/// `exportPrivKey` is `exportPrivateKey`, although `exportPubKey` is spelled more like it. Each name
+/// comes with other words for it. `None` if no name is close, or if several are equally close.
+pub fn by_meaning<'n>(
+    word: &str,
+    names: impl Iterator<Item = (&'n str, Vec<String>)>,
+) -> Option<&'n str> {
+    let word = letters(word);
+    let allowed = word.chars().count() / 3;
+    let edits = |text: &str| strsim::damerau_levenshtein(&word, text);
+    let mut close: Vec<_> = names
+        .filter_map(|(name, others)| {
+            let own = letters(name);
+            // Two slips in the name itself, or one in another word for it.
+            let direct = Some(edits(&own)).filter(|edits| *edits <= allowed.min(2));
+            let others = others.iter().map(|other| letters(other)).chain(paraphrases(name));
+            let other = others.map(|it| edits(&it)).min().filter(|it| *it <= allowed.min(1));
+            let is_start = word.len() > 2 && own.starts_with(&word);
+            let costs =
+                [direct.map(|it| 2 * it), other.map(|it| 2 * it + 1), is_start.then_some(9)];
+            Some((costs.into_iter().flatten().min()?, own, name))
+        })
+        .collect();
+    close.sort_by_key(|(cost, ..)| *cost);
+    let (cost, own, name) = close.first()?;
+    close.iter().all(|other| other.0 > *cost || other.1 == *own).then_some(name)
+}
+
+/// A name in lower case, without its dashes and underscores.
+fn letters(name: &str) -> String {
+    name.to_lowercase().replace(['-', '_'], "")
+}
+
+/// All spellings of a name in which any of its parts is replaced by a synonym.
+fn paraphrases(name: &str) -> Vec<String> {
+    parts(name).iter().fold(vec![String::new()], |starts, part| {
+        let own = [part.as_str()];
+        let synonyms = SYNONYMS.iter().find(|it| it.contains(&own[0])).map_or(&own[..], |it| it);
+        starts
+            .iter()
+            .flat_map(|start| synonyms.iter().map(move |it| format!("{start}{it}")))
+            .collect()
+    })
+}
+
+/// Splits `genECCKeyPair` into `gen`, `ecc`, `key` and `pair`.
+fn parts(name: &str) -> Vec<String> {
+    let is_upper = |at: usize| name.as_bytes().get(at).is_some_and(u8::is_ascii_uppercase);
+    let is_lower = |at: usize| name.as_bytes().get(at).is_some_and(u8::is_ascii_lowercase);
+    let starts =
+        (1..name.len()).filter(|at| is_upper(*at) && (is_lower(at - 1) || is_lower(at + 1)));
+    let bounds: Vec<_> = [0].into_iter().chain(starts).chain([name.len()]).collect();
+    bounds.windows(2).map(|pair| letters(&name[pair[0]..pair[1]])).collect()
 }
 
 #[cfg(test)]

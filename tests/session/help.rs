@@ -100,3 +100,52 @@ fn help_on_anything_else_is_the_table() {
     assert_eq!(finished.status(), 0);
     assert!(finished.stderr().contains("unknown command \"findkey\""));
 }
+
+/// The hints for these lines, each of which gets one.
+fn hints(lines: &[&str]) -> Vec<String> {
+    let hints = Scratch::new().run(&["--ephemeral"], lines.join("\n")).stderr();
+    assert_eq!(hints.lines().count(), lines.len(), "{hints}");
+    hints.lines().map(str::to_owned).collect()
+}
+
+#[test]
+fn suggestions_go_by_meaning() {
+    let (lines, meant): (Vec<_>, Vec<_>) = [
+        ("exportPrivKey", "exportPrivateKey"),
+        ("exportPrivKy", "exportPrivateKey"),
+        ("exportPublicKey", "exportPubKey"),
+        ("exportSymKey", "exSymKey"),
+        ("importPrivKey", "importPrivateKey"),
+        ("importSymKey", "imSymKey"),
+        ("genRSAKey", "genRSAKeyPair"),
+        ("genAESKey", "genSymKey"),
+        ("generateEcKeyPair", "genECCKeyPair"),
+        ("genRSAKeyPiar", "genRSAKeyPair"),
+        ("removeKey", "deleteKey"),
+        ("login", "loginHSM"),
+        ("logout", "logoutHSM"),
+        ("genECCKeyPair -i 2 -l x -sesion", "-sess"),
+        ("genECCKeyPair -i 2 -l x --non-extractable", "-nex"),
+        ("genECCKeyPair -i 2 -l x -min-srv 2", "-min_srv"),
+        ("genECCKeyPair -i 2 -label x", "-l"),
+        ("genECCKeyPair -curve 2 -l x", "-i"),
+        ("genSymKey -t 31 -size 32 -l x", "-s"),
+        ("loginHSM -u CU -s bob -password x", "-p"),
+        ("genECCKeyPair -i nistp256 -l x", "2"),
+        ("genSymKey -t AES -s 32 -l x", "31"),
+        ("getAttribute -o 6 -a label -out x", "3"),
+    ]
+    .into_iter()
+    .unzip();
+    for (hint, meant) in hints(&lines).iter().zip(meant) {
+        assert!(hint.ends_with(&format!("did you mean {meant}?")), "{meant}: {hint}");
+    }
+}
+
+#[test]
+fn nothing_is_suggested_that_means_something_else() {
+    let lines = ["deleteUser", "exportKey", "exportRSAKey", "genKeyPair", "genSAKeyPair"];
+    for hint in hints(&lines) {
+        assert!(!hint.contains("did you mean"), "{hint}");
+    }
+}

@@ -45,7 +45,7 @@ mod unwrap_key;
 mod unwrap_key_with_size;
 mod wrap_key;
 
-use crate::shell::suggest::nearest;
+use crate::shell::suggest::by_meaning;
 use crate::shell::tool::{COMMENT_HINT, Outcome, asks_for_help};
 use crate::shell::words::{Word, is_comment};
 use crate::tools::key_mgmt_util::console::{Console, Context};
@@ -235,7 +235,9 @@ fn unknown_command(name: &str) -> String {
     if name.contains('\t') {
         return String::from("unknown command; separate words with blanks, not with TABs");
     }
-    if let Some((_, advice)) = HABITS.iter().find(|(word, _)| word.eq_ignore_ascii_case(name)) {
+    if let Some((_, advice)) =
+        HABITS.iter().find(|(words, _)| words.iter().any(|it| it.eq_ignore_ascii_case(name)))
+    {
         return format!("unknown command {name:?}; {advice}");
     }
     nearest_name(name).map_or_else(
@@ -245,18 +247,26 @@ fn unknown_command(name: &str) -> String {
 }
 
 /// Words that people know from other tools, and advice for them.
-const HABITS: [(&str, &str); 5] = [
-    ("login", "did you mean loginHSM?"),
-    ("listKeys", "findKey lists the keys"),
-    ("list", "findKey lists the keys, and listUsers the users"),
-    ("ls", "findKey lists the keys, and listUsers the users"),
-    ("clear", "Ctrl-L clears the screen"),
+const HABITS: [(&[&str], &str); 7] = [
+    (&["listKeys"], "findKey lists the keys"),
+    (&["list", "ls"], "findKey lists the keys, and listUsers the users"),
+    (&["clear"], "Ctrl-L clears the screen"),
+    (
+        &["genKey", "genKeyPair", "generateKey", "generateKeyPair", "createKey"],
+        "use genSymKey, genECCKeyPair, genRSAKeyPair or genDSAKeyPair",
+    ),
+    (&["exportKey"], "use exSymKey, exportPrivateKey or exportPubKey"),
+    (&["importKey"], "use imSymKey, importPrivateKey or importPubKey"),
+    (
+        &["createUser", "deleteUser", "changePswd", "shareKey"],
+        "it belongs to kmu cloudhsm_mgmt_util",
+    ),
 ];
 
 /// The name of the command that was probably meant.
 pub fn nearest_name(name: &str) -> Option<&'static str> {
     let names = COMMANDS.iter().flat_map(|command| command.names).copied();
-    nearest(name, names.chain(["exit", "help"]))
+    by_meaning(name, names.chain(["exit", "help"]).map(|name| (name, Vec::new())))
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@
 
 use super::arguments::{Arguments, Usage};
 use super::declaration::{Command, Complaint, Words};
-use super::flag::{AnyFlag, IfUnreadable, Message, Rejection};
+use super::flag::{AnyFlag, Declaration, IfUnreadable, Message, Rejection};
 use crate::shell::suggest;
 use crate::shell::tool::asks_for_help;
 use crate::shell::typography::is_dash;
@@ -228,7 +228,7 @@ impl Reading {
 /// forgotten.
 fn unknown_word(command: &Command, word: &Word, words: &[Word], vendor: Vendor) -> String {
     if command.takes_secret() {
-        return unknown_secret(command, word, words);
+        return unknown_secret(command, word, words, vendor);
     }
     let is_first = words.first() == Some(word);
     let mut required = command.required.iter().filter(|_| is_first && !word.starts_with(is_dash));
@@ -239,22 +239,37 @@ fn unknown_word(command: &Command, word: &Word, words: &[Word], vendor: Vendor) 
     } else if word.starts_with(char::is_alphanumeric) {
         String::from("; a value with blanks needs quotes")
     } else {
-        suggest::question(word, command.flags_of(vendor).map(|flag| flag.declaration().name))
+        flag_meant(command, word, vendor)
+            .map_or_else(String::new, |it| format!("; did you mean {it}?"))
     };
     format!("{} has no flag {:?}{hint}", command.name(), word.as_str())
 }
 
 /// The same for a command that takes a password, which may be any word. So the message has the word
 /// itself only if a flag has this value, and otherwise its place.
-fn unknown_secret(command: &Command, word: &Word, words: &[Word]) -> String {
+fn unknown_secret(command: &Command, word: &Word, words: &[Word], vendor: Vendor) -> String {
     let flags = || command.flags.iter().map(|flag| flag.declaration());
     let is_value =
         flags().any(|flag| flag.choices.iter().any(|(value, _)| *value == word.as_str()));
     let place = words.iter().position(|it| std::ptr::eq(it, word)).unwrap_or_default() + 1;
     let what = if is_value { format!("{:?}", word.as_str()) } else { format!("word {place}") };
+    let name = command.name();
+    if let Some(meant) = flag_meant(command, word, vendor).filter(|_| word.starts_with('-')) {
+        return format!("{name}: {what} is not a flag; did you mean {meant}?");
+    }
     let expected = flags().filter(|flag| !flag.optional);
     let expected: String =
         expected.map(|flag| format!(" {} {}", flag.name, flag.placeholder)).collect();
-    let name = command.name();
     format!("{name}: {what} is not a flag; write {name}{expected}")
+}
+
+/// The flag that an unknown word probably stands for. A flag is also known by what it takes, as
+/// `-l` is by `-label`.
+fn flag_meant(command: &Command, word: &str, vendor: Vendor) -> Option<&'static str> {
+    let flags = command.flags_of(vendor).map(|flag| {
+        let Declaration { name, placeholder, .. } = *flag.declaration();
+        let parts: Vec<_> = placeholder.split(|it: char| !it.is_alphabetic()).collect();
+        (name, parts.iter().map(|part| (*part).to_owned()).chain([parts.concat()]).collect())
+    });
+    suggest::by_meaning(word, flags)
 }
