@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use clap::{ArgAction, Parser, Subcommand, ValueEnum};
 
+use crate::help;
 use crate::installation::{Package, Sdk};
 use crate::mode::Mode;
 use crate::replay;
@@ -18,20 +19,18 @@ use cluster_setup::{Options, environment};
 /// The version, with the commit that a release was built from.
 const VERSION: &str = env!("KMU_VERSION");
 
-/// The long help. Its first paragraph is the package's description.
-const ABOUT: &str = concat!(
-    env!("CARGO_PKG_DESCRIPTION"),
-    "\n\nWithout a mode, kmu prompts for commands, or reads them from standard input if that is not \
-     a terminal. Log in with: loginHSM -u CU -s example_user -p example_pwd\n\nThat is \
-     key_mgmt_util, for keys. The other tools are modes: cloudhsm_mgmt_util for users, and \
-     cloudhsm-cli COMMAND... for both, with JSON answers."
-);
+/// The layout of the help: examples come first.
+const HELP_TEMPLATE: &str =
+    "{about}\n\n{before-help}{usage-heading} {usage}\n\n{all-args}{after-help}";
 
 /// The command line of kmu.
 #[derive(Clone, Parser)]
 #[command(name = "kmu", version = VERSION, max_term_width = 100, disable_help_subcommand = true,
     disable_version_flag = true,
-    about = env!("CARGO_PKG_DESCRIPTION"), long_about = ABOUT,
+    about = "A local emulator for AWS CloudHSM", long_about = None, help_template = HELP_TEMPLATE,
+    before_help = help::section("Examples", &help::EXAMPLES[..help::SHORT_EXAMPLES]),
+    before_long_help = help::section("Examples", &help::EXAMPLES),
+    after_long_help = [help::section("Modes", &help::MODES), help::section("Environment", &help::VARIABLES)].join("\n\n"),
     override_usage = "kmu [OPTIONS] [MODE | COMMAND]")]
 pub struct Cli {
     /// The options of the session.
@@ -42,18 +41,18 @@ pub struct Cli {
     ///
     /// The default is kmu in your data directory, such as ~/.local/share/kmu. Several machines can
     /// share a cluster in a database: postgresql://USER@HOST/DATABASE?cluster=NAME
-    #[arg(long, value_name = "DIR", env = environment::STATE, hide_env_values = true, global = true)]
+    #[arg(long, value_name = "DIR", env = environment::STATE, hide_env = true, global = true)]
     pub state: Option<OsString>,
 
     /// Log in KMU_USER, or example_user, before the first command
     ///
     /// The password is KMU_PASSWORD, the first line of KMU_PASSWORD_FILE, or the documented one of a
     /// default user. Otherwise kmu asks for it at the terminal.
-    #[arg(long)]
+    #[arg(long, hide_short_help = true)]
     pub login: bool,
 
     /// Keep the cluster in memory until kmu exits
-    #[arg(long)]
+    #[arg(long, hide_short_help = true)]
     pub ephemeral: bool,
 
     /// Maximum time to wait for other processes that use the same cluster, in milliseconds
@@ -82,8 +81,8 @@ pub struct Cli {
     #[arg(long, hide_short_help = true, value_name = "KEYS")]
     pub editing: Option<Editing>,
 
-    /// Exit with 1 if a command fails; a script stops there
-    #[arg(long)]
+    /// Exit with 1 if a command fails, and stop a script there; lines that begin with # are comments
+    #[arg(long, hide_short_help = true)]
     pub strict: bool,
 
     /// Run lines of script files that begin with "shell" in the system's shell
@@ -94,12 +93,8 @@ pub struct Cli {
     #[arg(short = 'v', hide_short_help = true)]
     pub versions: bool,
 
-    /// Run one command (singlecmd COMMAND...) or a file (scriptfile FILE)
-    ///
-    /// A single command can follow a login: singlecmd loginHSM -u TYPE -s NAME -p PASSWORD COMMAND...
-    /// Without loginHSM, singlecmd logs in the crypto user KMU_USER if that is set. The password
-    /// is KMU_PASSWORD, or the first line of KMU_PASSWORD_FILE, which only its owner may read.
-    #[arg(value_name = "MODE", trailing_var_arg = true)]
+    /// The tool to run and its input; see "Modes" below
+    #[arg(value_name = "MODE", trailing_var_arg = true, hide_short_help = true)]
     pub mode: Vec<OsString>,
 
     /// Print version
@@ -156,14 +151,14 @@ pub enum TopCommand {
         #[arg(value_name = "TOOL")]
         tool: Vec<OsString>,
     },
-    /// Translates a script for the older tools into one for cloudhsm-cli
+    /// Translates a Client SDK 3 script into one for cloudhsm-cli
     ///
     /// It prints a shell script. Exit status 1: comments with TODO say what needs attention.
     Translate {
         /// Commands of key_mgmt_util or cloudhsm_mgmt_util, a shell script that calls them, or a recording
         file: PathBuf,
     },
-    /// Creates the files of the vendor's package, with kmu as its programs
+    /// Installs kmu in place of the vendor's client package
     Install {
         /// The package
         #[arg(long, value_enum, default_value_t)]
@@ -181,10 +176,9 @@ pub enum TopCommand {
     /// Prints the path of the PKCS#11 library, for programs that load it
     Library,
     /// Prints the manual page
-    #[command(hide = true)]
     Man,
     /// Prints completions for your shell
-    #[command(override_usage = "kmu completions <SHELL>", hide = true)]
+    #[command(override_usage = "kmu completions <SHELL>")]
     Completions {
         /// The shell
         shell: clap_complete::Shell,

@@ -12,6 +12,7 @@ mod arguments;
 pub mod cli;
 pub mod exit;
 pub mod files;
+mod help;
 mod hints;
 pub mod installation;
 pub mod manual;

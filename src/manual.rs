@@ -10,6 +10,7 @@ use clap_mangen::Man;
 use clap_mangen::roff::{Roff, bold, roman};
 
 use crate::cli::Cli;
+use crate::help::{self, Row};
 use crate::tools::cloudhsm_cli::commands::CommandLine;
 use crate::tools::key_mgmt_util::commands::COMMANDS;
 
@@ -20,15 +21,19 @@ pub fn page(sink: &mut dyn Write) -> io::Result<()> {
     command.build();
     // The page also explains the options that `-h` leaves out.
     let explained = Cli::command().mut_args(|option| option.hide_short_help(false));
+    let explained = explained.long_about(env!("CARGO_PKG_DESCRIPTION"));
     let man = Man::new(explained).section("1");
     man.render_title(&mut text)?;
     man.render_name_section(&mut text)?;
     man.render_synopsis_section(&mut text)?;
     man.render_description_section(&mut text)?;
+    table("EXAMPLES", &help::EXAMPLES).to_writer(&mut text)?;
     man.render_options_section(&mut text)?;
+    table("MODES", &help::MODES).to_writer(&mut text)?;
     subcommands(&command).to_writer(&mut text)?;
     commands().to_writer(&mut text)?;
-    status().to_writer(&mut text)?;
+    table("ENVIRONMENT", &help::VARIABLES).to_writer(&mut text)?;
+    table("EXIT STATUS", &STATUSES).to_writer(&mut text)?;
     man.render_version_section(&mut text)?;
     sink.write_all(&text)
 }
@@ -73,26 +78,28 @@ fn commands() -> Roff {
     roff
 }
 
-fn status() -> Roff {
+const STATUSES: [Row; 4] = [
+    ("0", "kmu ran, even if commands failed, as in the real program."),
+    (
+        "1",
+        "With --strict, a command failed; input or output broke; kmu cluster did not do what it \
+         was asked; a replay differs.",
+    ),
+    (
+        "2",
+        "The command line is wrong: an unknown mode, command, option or value, or a missing \
+         file. Or a recording cannot be replayed.",
+    ),
+    ("255", "The start, --login, or the login of singlecmd failed."),
+];
+
+fn table(heading: &str, rows: &[Row]) -> Roff {
     let mut roff = Roff::new();
-    roff.control("SH", ["EXIT STATUS"]);
-    for (status, meaning) in [
-        ("0", "kmu ran, even if commands failed, as in the real program."),
-        (
-            "1",
-            "With --strict, a command failed; input or output broke; kmu cluster did not do what it \
-             was asked; a replay differs.",
-        ),
-        (
-            "2",
-            "The command line is wrong: an unknown mode, command, option or value, or a missing \
-             file. Or a recording cannot be replayed.",
-        ),
-        ("255", "The start, or the login of singlecmd, failed."),
-    ] {
+    roff.control("SH", [heading]);
+    for (term, text) in rows {
         roff.control("TP", []);
-        roff.text([bold(status)]);
-        roff.text([roman(meaning)]);
+        roff.text([bold(*term)]);
+        roff.text([roman(*text)]);
     }
     roff
 }

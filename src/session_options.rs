@@ -14,8 +14,8 @@ use hsm::settings::Firmware;
 /// The options of a session, which recordings have, too.
 #[derive(Clone, Debug, Default, clap::Args)]
 pub struct SessionOptions {
-    /// Nodes, users and policy
-    #[arg(long, value_name = "FILE", env = environment::CLUSTER, global = true)]
+    /// Read the nodes, users and policy of the cluster from a file
+    #[arg(long, hide_short_help = true, value_name = "FILE", env = environment::CLUSTER, global = true)]
     pub cluster: Option<PathBuf>,
 
     /// Make the same keys every time; they are not secret
@@ -27,7 +27,7 @@ pub struct SessionOptions {
     pub clock: Option<ClockChoice>,
 
     /// Break something, such as 'node 1 down'; repeatable
-    #[arg(long, value_name = "FAULT")]
+    #[arg(long, hide_short_help = true, value_name = "FAULT")]
     pub fault: Vec<String>,
 
     /// Read faults from a file, again before every command
@@ -78,7 +78,7 @@ fn one_of<T: Copy + Send + Sync>(words: &'static [Word<T>]) -> impl TypedValuePa
 pub enum ClockChoice {
     /// The system's clock
     System,
-    /// A clock that only waiting moves, and at once
+    /// Simulated time: waits return immediately
     Virtual,
 }
 

@@ -167,3 +167,26 @@ fn the_help_fits_and_tells_of_every_option() {
     }
     assert!(help.lines().all(|line| line.chars().count() <= 100), "{help}");
 }
+
+#[test]
+fn the_help_begins_with_examples_that_work() {
+    let help = printed(&["--help"]);
+    let screen: Vec<_> = help.lines().take(24).collect();
+    assert_eq!(screen[2], "Examples:");
+    for command in ["  replay ", "  man ", "  completions "] {
+        assert!(screen.iter().any(|line| line.starts_with(command)), "{command}: {help}");
+    }
+    let scratch = Scratch::new();
+    std::fs::create_dir(scratch.path("bin")).unwrap();
+    scratch.link("bin/kmu");
+    scratch.write("script.txt", "listUsers\n");
+    for line in screen[3..].iter().take_while(|line| !line.is_empty()) {
+        let (example, _) = line.trim().split_once("  ").unwrap();
+        let script = format!("echo listUsers | {example}");
+        let output = scratch.program("sh").args(["-c", &script]).output().unwrap();
+        assert!(output.status.success(), "{example}: {output:?}");
+    }
+    for variable in ["KMU_STATE", "KMU_USER", "KMU_PASSWORD_FILE"] {
+        assert!(help.contains(&format!("\n  {variable} ")), "{variable}");
+    }
+}

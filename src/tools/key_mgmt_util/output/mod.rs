@@ -34,7 +34,7 @@ pub use varying::Item;
 /// What an indented line starts with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Indent {
-    /// Eight blanks, as the specification prints them.
+    /// Eight spaces, as AWS's guide prints them.
     Blanks,
     /// A TAB byte, as captures of the real program have it.
     Tab,

@@ -1,0 +1,50 @@
+//! The tables that `kmu --help` and the manual page add to the list of options.
+
+use cluster_setup::environment;
+
+/// A term or a command line, and what it does.
+pub type Row = (&'static str, &'static str);
+
+/// `kmu -h` has room for the first [`SHORT_EXAMPLES`] of them.
+pub const EXAMPLES: [Row; 7] = [
+    ("kmu --login", "Open the key_mgmt_util prompt"),
+    ("kmu --login genECCKeyPair -i 2 -l my-key", "Run one command"),
+    ("kmu --ephemeral --strict < script.txt", "Run a script on a temporary cluster"),
+    ("kmu --ephemeral record golden.txt", "Record a session as a golden test"),
+    ("kmu replay golden.txt", "Run that test"),
+    ("kmu help genECCKeyPair", "Explain a command"),
+    ("kmu cloudhsm-cli user list", "Use another CloudHSM tool"),
+];
+
+pub const SHORT_EXAMPLES: usize = 4;
+
+pub const MODES: [Row; 6] = [
+    ("(none)", "Run key_mgmt_util at a prompt, or on standard input"),
+    ("COMMAND...", "Run one key_mgmt_util command; `kmu singlecmd help` lists them"),
+    ("singlecmd COMMAND...", "The same in the real tool's syntax; loginHSM may come first"),
+    ("scriptfile FILE", "Run the key_mgmt_util commands in a file"),
+    ("cloudhsm_mgmt_util", "Manage users with the Client SDK 3 tool"),
+    ("cloudhsm-cli COMMAND...", "Manage users and keys with the Client SDK 5 tool"),
+];
+
+pub const VARIABLES: [Row; 10] = [
+    (environment::USER, "The crypto user for --login; singlecmd also logs this user in"),
+    (environment::PASSWORD, "That user's password"),
+    (environment::PASSWORD_FILE, "A file, readable only by its owner, that holds the password"),
+    (environment::STATE, "The default for --state"),
+    (environment::CLUSTER, "The default for --cluster"),
+    (environment::FAULTS, "The default for --faults"),
+    (environment::PROFILE, "The default for --profile"),
+    (environment::DIALECT, "The default for --dialect"),
+    (environment::LOCK_TIMEOUT, "The default for --lock-timeout"),
+    ("NO_COLOR", "Turns off colors and hints at the prompt"),
+];
+
+/// A section of `--help`, without a final line end.
+pub fn section(heading: &str, rows: &[Row]) -> String {
+    let style = *clap::builder::Styles::default().get_header();
+    let width = rows.iter().map(|(term, _)| term.len()).max().unwrap_or_default();
+    let rows: String =
+        rows.iter().map(|(term, text)| format!("\n  {term:width$}  {text}")).collect();
+    format!("{style}{heading}:{style:#}{rows}")
+}
