@@ -22,7 +22,7 @@ const TITLE: &str = "TAB lists the curves that genECCKeyPair takes, and complete
 const ROWS: NonZeroU16 = NonZeroU16::new(60).unwrap();
 const COLUMNS: NonZeroU16 = NonZeroU16::new(84).unwrap();
 
-/// What is typed: TAB lists the curves, then completes a part of a curve's name.
+/// What is typed: TAB lists the curves, then turns a curve's name into its number.
 /// Escape and `8` end every hint: they put the cursor back.
 const COMPLETION: &str = r#"
 set timeout 20
@@ -36,7 +36,7 @@ send -- "-i "
 expect -re "curve id>.*$drawn"
 send -- "\t\t"
 expect -re "secp256k1.*genECCKeyPair -i "
-send -- "256v\t"
+send -- "p256\t"
 expect -re "label>.*$drawn"
 "#;
 
