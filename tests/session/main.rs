@@ -10,6 +10,7 @@ mod cluster_command;
 mod configure_client;
 mod dialects;
 mod driven_prompt;
+mod ecdsa_signatures;
 mod environment_login;
 mod expect;
 mod faults;

@@ -17,8 +17,8 @@ use super::signature::{Mechanism, Scheme, padded_length, with_hash};
 use super::signed_hash::HashScheme;
 use super::{Error, aws_lc_ec, aws_lc_rsa, bare_rsa, ed25519, fast_rsa, numbers};
 
-/// Upper limit for the attempts to make an ECDSA signature of full length. Each attempt succeeds
-/// with a probability of at least a quarter.
+/// Upper limit for the signatures that [`EcKey::advance_generator`] discards. At least one in four
+/// has the full length.
 const ATTEMPTS: usize = 256;
 
 /// A private key that is opened for signing.
@@ -37,6 +37,7 @@ struct EcKey {
     curve: &'static Curve,
     secret: Zeroizing<Vec<u8>>,
     fast: Option<aws_lc_ec::EcKey>,
+    engine: Engine,
 }
 
 struct RsaKey {
@@ -55,7 +56,7 @@ impl Engine {
     pub fn open(self, private_key: &[u8]) -> Result<SigningKey, Error> {
         let kind = if let Ok((curve, secret)) = PrivateKey::scalar(private_key) {
             let fast = curve.aws_lc(self).and_then(|curve| curve.open(&secret));
-            Kind::Ec(EcKey { curve, secret, fast })
+            Kind::Ec(EcKey { curve, secret, fast, engine: self })
         } else {
             let fast = (self == Self::AwsLc).then(|| RsaKeyPair::from_pkcs8(private_key).ok());
             let key =
@@ -76,11 +77,9 @@ impl SigningKey {
         **self.der == *private_key
     }
 
-    /// Signs a message. An RSA signature is as long as the modulus. An ECDSA signature is DER with
-    /// the HSM's fixed length, which is the maximum of its curve ([`padded_length`]). The HSM pads
-    /// shorter signatures with zero bytes, which other tools refuse. kmu signs again instead, until
-    /// the signature has the full length. That reveals nothing about the key: the numbers of a
-    /// signature are public, and each nonce is independent of the others.
+    /// Signs a message. An RSA signature is as long as the modulus. An ECDSA signature is plain DER,
+    /// so its length varies up to [`padded_length`]. The real client pads it to that length with
+    /// zero bytes, which OpenSSL rejects.
     ///
     /// An Ed25519 key signs the message according to RFC 8032 with every ECDSA mechanism. This is
     /// kmu's choice, because there is no published mechanism number for Ed25519.
@@ -102,7 +101,14 @@ impl SigningKey {
             (Kind::Ec(key), Scheme::Ecdsa) if key.curve.is_edwards() => {
                 ed25519::sign(&key.secret, message)
             }
-            (Kind::Ec(key), Scheme::Ecdsa) => key.sign_in_full_length(&hash(), random),
+            (Kind::Ec(key), Scheme::Ecdsa) => {
+                let hash = hash();
+                let signature = key.sign_as_der(&hash, random)?;
+                if key.engine == Engine::Portable {
+                    key.advance_generator(signature.len(), &hash, random)?;
+                }
+                Ok(signature)
+            }
             _ => Err(Error::InvalidKey),
         }
     }
@@ -156,22 +162,27 @@ impl EcKey {
         }
     }
 
-    fn sign_in_full_length(
+    fn sign_as_der(&self, hash: &[u8], random: &mut dyn CryptoRng) -> Result<Vec<u8>, Error> {
+        let (r, s) = self.sign(hash, random)?;
+        Ok(numbers::write(&[&r, &s])?.to_vec())
+    }
+
+    /// After a signature of `length` bytes, discards further ones until one has the full length.
+    /// The keys that follow from a seed are stable across versions, and they depend on `sign`
+    /// consuming exactly this much randomness.
+    fn advance_generator(
         &self,
+        mut length: usize,
         hash: &[u8],
         random: &mut dyn CryptoRng,
-    ) -> Result<Vec<u8>, Error> {
-        let length = padded_length(self.curve);
-        let mut signature = Vec::new();
-        for _ in 0..ATTEMPTS {
-            let (r, s) = self.sign(hash, random)?;
-            signature = numbers::write(&[&r, &s])?.to_vec();
-            if signature.len() >= length {
+    ) -> Result<(), Error> {
+        for _ in 1..ATTEMPTS {
+            if length >= padded_length(self.curve) {
                 break;
             }
+            length = self.sign_as_der(hash, random)?.len();
         }
-        signature.resize(length.max(signature.len()), 0);
-        Ok(signature)
+        Ok(())
     }
 }
 

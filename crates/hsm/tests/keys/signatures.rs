@@ -65,7 +65,7 @@ fn check(scratch: &Scratch, engine: Engine, key: &PrivateKey, name: &str) {
         // OpenSSL accepts the file directly, so it needs no padding.
         if mechanism.scheme == Scheme::Ecdsa {
             let curve = key.public.curve().unwrap();
-            assert_eq!(ours.len(), padded_length(curve), "{name}");
+            assert!(ours.len() <= padded_length(curve), "{name}");
             let header =
                 if ours[1] == 0x81 { 3 + usize::from(ours[2]) } else { 2 + usize::from(ours[1]) };
             assert_eq!(header, ours.len(), "{name} {}", mechanism.name);

@@ -1,0 +1,53 @@
+//! The ECDSA signatures of `sign`: plain DER, without a bias, and stable randomness with a seed.
+
+use crate::support::Scratch;
+
+/// Generates a pair on a curve, and signs into the files `0`, `1` and so on.
+fn signing(scratch: &Scratch, curve: u8, count: usize) -> String {
+    scratch.write("message", "message");
+    let signatures = (0..count).map(|file| format!("sign -f message -k 7 -m 17 -out {file}\n"));
+    format!("genECCKeyPair -i {curve} -l signer\n{}", signatures.collect::<String>())
+}
+
+#[test]
+fn signatures_are_plain_der_with_a_low_or_a_high_s() {
+    for options in [&["--ephemeral"][..], &["--ephemeral", "--seed", "7"]] {
+        // P-256, P-384 and secp256k1.
+        for (curve, order_length) in [(2, 32), (14, 48), (16, 32)] {
+            let scratch = Scratch::new();
+            scratch.as_user(options, &signing(&scratch, curve, 40));
+            let is_high = |file: &usize| {
+                let der = std::fs::read(scratch.path(&file.to_string())).unwrap();
+                assert_eq!(der.len(), 2 + usize::from(der[1]));
+                // A number in the upper half needs a leading zero.
+                der[5 + usize::from(der[3])] > order_length
+            };
+            let high = (0..40).filter(is_high).count();
+            assert!((1..40).contains(&high), "{options:?}, curve {curve}: {high} of 40");
+        }
+    }
+}
+
+#[test]
+fn verify_accepts_a_signature_that_is_padded_with_zeros() {
+    let scratch = Scratch::new();
+    scratch.as_user(&["--seed", "7"], &signing(&scratch, 2, 8));
+    let signatures = (0..8).map(|file| std::fs::read(scratch.path(&file.to_string())).unwrap());
+    let mut shortest = signatures.min_by_key(Vec::len).unwrap();
+    assert!(shortest.len() < 72);
+    shortest.resize(72, 0);
+    scratch.write("padded", shortest);
+    scratch.as_user(&["--strict"], "verify -f message -s padded -k 6 -m 17");
+}
+
+#[test]
+fn seeded_keys_that_follow_signatures_are_those_of_earlier_versions() {
+    for (curve, expected) in [(2, "aec0d9"), (5, "9b9a2d"), (14, "f690f9"), (16, "ca1b5b")] {
+        let scratch = Scratch::new();
+        scratch.write("cluster.toml", "fips_mode = false");
+        let lines = signing(&scratch, curve, 8)
+            + "genSymKey -t 31 -s 32 -l k\ngetAttribute -o 8 -a 371 -out kcv";
+        scratch.as_user(&["--ephemeral", "--cluster", "cluster.toml", "--seed", "7"], &lines);
+        assert_eq!(scratch.read("kcv"), format!("OBJ_ATTR_KCV\n0x{expected}\n"), "curve {curve}");
+    }
+}
