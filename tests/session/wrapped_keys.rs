@@ -199,3 +199,57 @@ fn only_older_clients_have_a_default_mechanism() {
         assert_eq!(files, [has_default, true]);
     }
 }
+
+#[test]
+fn private_keys_need_a_wrapping_key_that_encrypts_and_decrypts() {
+    let import = "importPrivateKey -f key.pem -l copy -w 8";
+    let export = "exportPrivateKey -k 7 -out copy.pem -w 8";
+    for (attributes, imports, exports) in [
+        ("wrap=true unwrap=true encrypt=false decrypt=false", false, false),
+        ("wrap=false unwrap=false encrypt=true decrypt=true", false, false),
+        ("wrap=false unwrap=true encrypt=true decrypt=false", true, false),
+        ("wrap=true unwrap=false encrypt=false decrypt=true", false, true),
+    ] {
+        let scratch = Scratch::new();
+        scratch.as_user(&[], "genECCKeyPair -i 2 -l k\nexportPrivateKey -k 7 -w 4 -out key.pem");
+        let lines = format!(
+            "login --role crypto-user --username example_user --password example_pwd\n\
+             key generate-symmetric aes --key-length-bytes 32 --label w --attributes {attributes}\n"
+        );
+        scratch.run(&["--strict", "cloudhsm-cli", "interactive"], lines).succeeded();
+        let works = |line| scratch.run(&["--strict"], format!("{LOGIN}\n{line}\n")).status() == 0;
+        assert_eq!((works(import), works(export)), (imports, exports), "{attributes}");
+        assert_eq!(scratch.path("copy.pem").exists(), exports);
+    }
+}
+
+#[test]
+fn a_tag_of_four_bytes_is_read_but_not_written() {
+    let scratch = Scratch::new();
+    let gcm = "-w 6 -m 10 -noheader -iv_file iv";
+    let output = run(
+        &scratch,
+        &format!("wrapKey -k 6 {gcm} -out short -tag_size 4\nwrapKey -k 6 {gcm} -out full"),
+    );
+    assert!(output.contains("Invalid value for -tag_size.") && !scratch.path("short").exists());
+    // A shorter tag is a prefix of the full one.
+    scratch.write("short", &std::fs::read(scratch.path("full")).unwrap()[..32 + 4]);
+    let unwrap = format!("unWrapKey -f short {gcm} -tag_size 4 -l copy -kc 4 -kt 31");
+    assert!(run(&scratch, &unwrap).contains("Key Handle: 10"));
+}
+
+#[test]
+fn azure_generates_pairs_that_any_key_can_wrap_on_request() {
+    for generate in
+        ["genECCKeyPair -i 2", "genRSAKeyPair -m 2048 -e 65537", "genDSAKeyPair -m 2048"]
+    {
+        for (flag, expected) in [("", 1), ("-wrap_with_trusted 0", 0)] {
+            let scratch = Scratch::new();
+            // Handles of node 1 begin at 262150.
+            let lines = format!("{generate} -l k {flag}\ngetAttribute -o 262151 -a 528 -out value");
+            scratch.as_user(&["--ephemeral", "--strict", "--profile", "azure"], &lines);
+            let value = scratch.read("value");
+            assert!(value.ends_with(&format!("0x0000000{expected}\n")), "{generate}: {value}");
+        }
+    }
+}

@@ -1,7 +1,9 @@
 //! `genDSAKeyPair`.
 
 use super::finish;
-use super::new_key_flags::{self, ATTEST, ID, LABEL, M_VALUE, NON_EXTRACTABLE, SESSION, USERS};
+use super::new_key_flags::{
+    self, ATTEST, ID, LABEL, M_VALUE, NON_EXTRACTABLE, SESSION, USERS, WRAP_WITH_TRUSTED,
+};
 use super::prelude::*;
 use crate::tools::key_mgmt_util::language::{Complaint, PartitionQuery};
 use crate::tools::key_mgmt_util::reply::PairMaker;
@@ -39,7 +41,7 @@ pub static COMMAND: Command = Command {
     purpose: &["Makes a DSA key pair on the HSM; both halves get the same label and ID."],
     flags: &[
         &MODULUS, &LABEL, &SESSION, &ID, &NON_EXTRACTABLE, &USERS, &M_VALUE, &ATTEST,
-        &MINIMUM_SERVERS, &TIMEOUT,
+        &MINIMUM_SERVERS, &TIMEOUT, &WRAP_WITH_TRUSTED,
     ],
     required: &[&MODULUS, &LABEL],
     checks: &[

@@ -2,7 +2,7 @@
 
 use super::finish;
 use super::new_key_flags::{self, ATTEST, ID, LABEL, M_VALUE, MINIMUM_SERVERS, NON_EXTRACTABLE};
-use super::new_key_flags::{SESSION, TIMEOUT, USERS};
+use super::new_key_flags::{SESSION, TIMEOUT, USERS, WRAP_WITH_TRUSTED};
 use super::prelude::*;
 use crate::tools::key_mgmt_util::reply::PairMaker;
 use hsm::GenerateEccKeyPair;
@@ -32,7 +32,7 @@ pub static COMMAND: Command = Command {
     ],
     flags: &[
         &CURVE, &AZURE_CURVE, &LABEL, &SESSION, &ID, &NON_EXTRACTABLE, &USERS, &M_VALUE, &ATTEST,
-        &MINIMUM_SERVERS, &TIMEOUT,
+        &MINIMUM_SERVERS, &TIMEOUT, &WRAP_WITH_TRUSTED,
     ],
     required: &[&CURVE, &LABEL],
     checks: new_key_flags::CHECKS,

@@ -7,26 +7,29 @@ use crate::files::write_file::Readers;
 use crate::tools::key_mgmt_util::reply::HostWrapped;
 use hsm::HostWrap;
 
-/// The longest file that is wrapped or unwrapped, in bytes.
+/// The longest file that is wrapped, in bytes.
 const MAX_LENGTH: usize = 4096;
+
+/// The longest file that is unwrapped, in bytes: wrapping adds padding and an integrity check.
+const MAX_WRAPPED_LENGTH: usize = MAX_LENGTH + 16;
 
 static FILE: Flag<FileContent> = Flag::required(
     "-f",
     "<file to wrap/unwrap>",
     "file to be wrapped/unwrapped (-f) is missing.",
     &["File to wrap or unwrap, up to 4 KiB"],
-    read_short_file,
+    read::file,
 )
-.takes("file of 1 byte to 4 KiB; what is wrapped has 8 bytes at least");
+.takes("file of 1 to 4096 bytes; up to 4112 to unwrap");
 
 static WRAPPED_FILE: Flag<FileContent> = Flag::required(
     "-f",
     "<file to unwrap>",
     "file to be unwrapped (-f) is missing.",
     &["File to unwrap, up to 4 KiB"],
-    read_short_file,
+    read::file,
 )
-.takes("file of 1 byte to 4 KiB");
+.takes("file of 16 to 4112 bytes");
 
 static KEY: Flag<Handle> = Flag::required(
     "-w",
@@ -125,18 +128,25 @@ pub static UNWRAP_PKCS8: Command = Command {
     ..Command::new(unwrap_pkcs8)
 };
 
-fn read_short_file(word: &str) -> Result<FileContent, Rejection> {
-    let file = read::file(word)?;
-    if file.content.len() > MAX_LENGTH {
-        return Err(Rejection::say(format!("{word} is longer than {MAX_LENGTH} bytes.")));
+/// The input file, unless it is too long for this direction.
+fn input(
+    arguments: &Arguments,
+    flag: &Flag<FileContent>,
+    direction: Option<HostWrap>,
+) -> Result<FileContent, Usage> {
+    let file = arguments.required(flag)?;
+    let limit = if direction == Some(HostWrap::Unwrap) { MAX_WRAPPED_LENGTH } else { MAX_LENGTH };
+    if file.content.len() > limit {
+        return Err(Usage::say(format!("{} is longer than {limit} bytes.", file.path.display())));
     }
     Ok(file)
 }
 
 fn wrap_or_unwrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
+    let file = input(arguments, &FILE, arguments.get(&MODE))?;
     warn(context, arguments);
     let direction = arguments.required(&MODE)?;
-    let (file, key) = (arguments.required(&FILE)?, arguments.required(&KEY)?);
+    let key = arguments.required(&KEY)?;
     let name = match direction {
         HostWrap::Wrap => "wrapped_key",
         HostWrap::Unwrap => "unwrapped_key",
@@ -146,8 +156,9 @@ fn wrap_or_unwrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<Re
 }
 
 fn unwrap_pkcs8(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
+    let file = input(arguments, &WRAPPED_FILE, Some(HostWrap::Unwrap))?;
     warn(context, arguments);
-    let (file, key) = (arguments.required(&WRAPPED_FILE)?, arguments.required(&UNWRAPPING_KEY)?);
+    let key = arguments.required(&UNWRAPPING_KEY)?;
     let output = arguments.get(&UNWRAPPED_OUTPUT).unwrap_or_else(|| PathBuf::from("unwrapped_key"));
     Ok(run(context, arguments, HostWrap::Unwrap, key, &file, output, true))
 }

@@ -6,8 +6,8 @@ use super::new_key_flags::{
 use super::new_key_flags::{KEY_TYPES, TIMEOUT, USERS, listed};
 use super::prelude::*;
 use super::wrap_key::{
-    ADDITIONAL_DATA, HASH, MECHANISMS, NO_HEADER, TAG_LENGTH, VECTOR, check_mechanism,
-    default_mark, how, read_mechanism, without_effect,
+    self, ADDITIONAL_DATA, HASH, MECHANISMS, NO_HEADER, VECTOR, check_mechanism, default_mark, how,
+    read_mechanism, without_effect,
 };
 use super::{finish, key_flags};
 use crate::tools::key_mgmt_util::language::WRAPPING_KEY as WRAPPING_AES_KEY;
@@ -39,6 +39,12 @@ static VECTOR_FILE: Flag<FileContent> = Flag::optional(
     read::file,
 )
 .default("none");
+
+/// Stored files may have a tag of 4 bytes, although `wrapKey` doesn't write one.
+static TAG_LENGTH: Flag<u8> = wrap_key::TAG_LENGTH
+    .explained(&["Bytes of the tag of the GCM mechanisms: 4, 8 or 12 to 16, the default"])
+    .read_by(|word| wrap_key::read_tag_length(word, 4))
+    .takes("4, 8, or 12 to 16");
 
 static CLASS: Flag<u32> =
     Flag::optional("-kc", "<key class>", &["Class of a key without header:"], read::integer)

@@ -111,14 +111,19 @@ static VECTOR_OUTPUT: Flag<PathBuf> = Flag::optional(
 pub static TAG_LENGTH: Flag<u8> = Flag::optional(
     "-tag_size",
     "<number of tag bytes>",
-    &["Bytes of the tag of the GCM mechanisms: 4, 8 or 12 to 16, the default"],
-    |word| match read::integer(word) {
-        Ok(length @ (4 | 8 | 12..=16)) => Ok(length as u8),
-        _ => Err(Rejection::say(String::from("Invalid value for -tag_size."))),
-    },
+    &["Bytes of the tag of the GCM mechanisms: 8 or 12 to 16, the default"],
+    |word| read_tag_length(word, 8),
 )
-.takes("4, 8, or 12 to 16")
+.takes("8, or 12 to 16")
 .default("16");
+
+/// Reads a tag length that GCM allows (SP 800-38D, section 5.2.1.2), from `minimum` bytes.
+pub fn read_tag_length(word: &str, minimum: u32) -> Result<u8, Rejection> {
+    match read::integer(word) {
+        Ok(length @ (4 | 8 | 12..=16)) if length >= minimum => Ok(length as u8),
+        _ => Err(Rejection::say(String::from("Invalid value for -tag_size."))),
+    }
+}
 
 pub static COMMAND: Command = Command {
     names: &["wrapKey"],

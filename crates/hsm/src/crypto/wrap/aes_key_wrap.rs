@@ -48,8 +48,7 @@ pub(super) fn unwrap(
     with_aes!(key, cipher => semiblock::unwrap(&cipher, vector, blob))
 }
 
-/// Mechanism 4: wraps 8 bytes or more. The result is 9 to 16 bytes longer. Fewer than 8 bytes would
-/// be padded to a single semiblock, which RFC 3394 can't wrap.
+/// Mechanism 4: pads and wraps. The result is 9 to 16 bytes longer.
 pub(super) fn wrap_pkcs5(
     key: &[u8],
     vector: Option<&[u8]>,
@@ -60,7 +59,11 @@ pub(super) fn wrap_pkcs5(
     padded[..plaintext.len()].copy_from_slice(plaintext);
     // The position is always smaller than the block, as the padding function requires.
     Pkcs7::raw_pad(&mut padded[whole..], plaintext.len() - whole);
-    wrap(key, vector, &padded)
+    if padded.len() > PADDED_BLOCK {
+        return wrap(key, vector, &padded);
+    }
+    let vector = vector.unwrap_or(&DEFAULT_VECTOR);
+    with_aes!(key, cipher => semiblock::wrap_one(&cipher, vector, &padded))
 }
 
 /// Unwraps a blob from [`wrap_pkcs5`]. Bad padding and a failed integrity check give the same
@@ -70,8 +73,13 @@ pub(super) fn unwrap_pkcs5(
     vector: Option<&[u8]>,
     blob: &[u8],
 ) -> Result<Zeroizing<Vec<u8>>, Error> {
-    let mut padded = unwrap(key, vector, blob)?;
-    // An unwrapped blob has at least two blocks.
+    let mut padded = if blob.len() > 2 * PADDED_BLOCK {
+        unwrap(key, vector, blob)
+    } else {
+        let vector = vector.unwrap_or(&DEFAULT_VECTOR);
+        with_aes!(key, cipher => semiblock::unwrap_one(&cipher, vector, blob))
+    }?;
+    // An unwrapped blob has at least one block.
     let whole = padded.len() - PADDED_BLOCK;
     let tail = Pkcs7::raw_unpad(&padded[whole..]).map_err(|_| Error::Unwrap)?.len();
     padded.truncate(whole + tail);

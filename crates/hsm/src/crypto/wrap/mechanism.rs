@@ -6,7 +6,7 @@ use crate::crypto::signature;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Mechanism {
     /// PKCS#5 padding to blocks of 8 bytes (RFC 8018, section 6.1.1, step 4), which is always
-    /// added, then RFC 3394. For keys of 8 bytes or more.
+    /// added, then RFC 3394. For keys of any length.
     AesKeyWrapPadPkcs5,
     /// RFC 3394 alone. For keys of 16, 24, 32, … bytes.
     NistAesWrapNoPad,

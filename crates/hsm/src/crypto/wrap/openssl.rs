@@ -78,6 +78,20 @@ fn pkcs5_padded_blobs_cross_over() {
 
 #[test]
 #[ignore = "needs openssl"]
+fn one_padded_block_is_encrypted_together_with_the_iv() {
+    let (mechanism, key) = (Mechanism::AesKeyWrapPadPkcs5, WrappingKey::Aes(KEY));
+    let ecb = ["enc", &format!("-aes-{}-ecb", KEY.len() * 8), "-nopad", "-K", &digits(KEY)];
+    for length in 1..8 {
+        let (plaintext, count) = (vec![0x55; length], 8 - length);
+        let block = [vec![0xa6; 8], plaintext.clone(), vec![count as u8; count]].concat();
+        let theirs = openssl(&ecb, &block).unwrap();
+        assert_eq!(ours(mechanism, &Parameters::default(), key, &plaintext), theirs);
+        assert_eq!(*opened(mechanism, &Parameters::default(), key, &theirs).unwrap(), plaintext);
+    }
+}
+
+#[test]
+#[ignore = "needs openssl"]
 fn rfc_5649_crosses_over() {
     let vector = [0xa6, 0x59, 0x59, 0xa6];
     let defaults = Parameters::default();

@@ -70,6 +70,32 @@ pub(super) fn unwrap<C: BlockCipherDecrypt>(
     if check.as_slice().ct_eq(vector).into() { Ok(plaintext) } else { Err(Error::Unwrap) }
 }
 
+/// Wraps a single semiblock: it is encrypted together with the IV as one block (RFC 3394, section
+/// 2).
+pub(super) fn wrap_one<C: BlockCipherEncrypt>(
+    cipher: &C,
+    vector: &[u8],
+    plaintext: &[u8],
+) -> Result<Vec<u8>, Error> {
+    half_block::<C>(vector)?;
+    let mut blob = [vector, plaintext].concat();
+    cipher.encrypt_block(blob.as_mut_slice().try_into().map_err(|_| Error::PlaintextLength)?);
+    Ok(blob)
+}
+
+/// Unwraps a blob from [`wrap_one`].
+pub(super) fn unwrap_one<C: BlockCipherDecrypt>(
+    cipher: &C,
+    vector: &[u8],
+    blob: &[u8],
+) -> Result<Zeroizing<Vec<u8>>, Error> {
+    let half = half_block::<C>(vector)?;
+    let mut block = Zeroizing::new(blob.to_vec());
+    cipher.decrypt_block(block.as_mut_slice().try_into().map_err(|_| Error::Unwrap)?);
+    let (check, plaintext) = block.split_at(half);
+    if check.ct_eq(vector).into() { Ok(plaintext.to_vec().into()) } else { Err(Error::Unwrap) }
+}
+
 /// The length of half a cipher block, which `vector` must have.
 fn half_block<C: BlockSizeUser>(vector: &[u8]) -> Result<usize, Error> {
     let half = C::block_size() / 2;

@@ -49,8 +49,7 @@ fn a_plaintext_beyond_the_bound_is_refused() {
 #[test]
 fn lengths_that_the_format_lacks_are_refused() {
     for (mechanism, lengths) in [
-        (Mechanism::AesKeyWrapPadPkcs5, &[1, 5, 7][..]),
-        (Mechanism::NistAesWrapNoPad, &[1, 7, 8, 9, 15, 17, 20, 31, 33]),
+        (Mechanism::NistAesWrapNoPad, &[1, 7, 8, 9, 15, 17, 20, 31, 33][..]),
         (Mechanism::NistTdeaWrap, &[1, 3, 4, 5, 7, 9, 10, 23, 25]),
         (Mechanism::RsaOaep, &[87, 88, 128, 1000]),
         (Mechanism::RsaPkcs, &[118, 128, 1000]),
@@ -65,7 +64,7 @@ fn lengths_that_the_format_lacks_are_refused() {
 #[test]
 fn the_shortest_and_longest_of_each_format_pass() {
     for (mechanism, lengths) in [
-        (Mechanism::AesKeyWrapPadPkcs5, [8, 3584]),
+        (Mechanism::AesKeyWrapPadPkcs5, [1, 3584]),
         (Mechanism::NistAesWrapNoPad, [16, 3584]),
         (Mechanism::NistAesWrapPad, [1, 3584]),
         (Mechanism::RsaAes, [1, 3584]),
@@ -317,7 +316,6 @@ proptest! {
             Err(error) => {
                 prop_assert_eq!(error, Error::PlaintextLength);
                 let fits = match mechanism {
-                    Mechanism::AesKeyWrapPadPkcs5 => plaintext.len() >= 8,
                     Mechanism::NistAesWrapNoPad => {
                         plaintext.len() >= 16 && plaintext.len().is_multiple_of(8)
                     }

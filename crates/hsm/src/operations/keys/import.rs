@@ -85,6 +85,9 @@ impl Admitted<'_> {
 
     /// Imports a private or secret key: wraps it for transport, and unwraps and stores it in the
     /// HSM. Its LOCAL attribute is false. Also returns the last step.
+    ///
+    /// The wrapping key needs UNWRAP. Unless the client wraps, it also needs ENCRYPT for a private
+    /// key, and WRAP for a secret one.
     pub fn import_key(&mut self, request: &ImportKey) -> (ImportStep, Answer<Handle>) {
         // Both steps together need only one approval of the wrapping key.
         let mut permit = self.permit();
@@ -105,6 +108,9 @@ impl Admitted<'_> {
 
     /// Exports the bytes of a secret key or the PKCS#8 of a private key, only to its owner. With
     /// `host_key`, the client unwraps by itself. Also returns the last step.
+    ///
+    /// The wrapping key needs WRAP. Unless the client unwraps, it also needs DECRYPT for a private
+    /// key, and UNWRAP for a secret one.
     pub fn export_key(
         &mut self,
         handle: Handle,
@@ -114,14 +120,16 @@ impl Admitted<'_> {
         self.announce(Action::Export, [handle, wrapping_key]);
         let mut permit = self.permit();
         let wrapped = self.wrap_outgoing(handle, wrapping_key, &mut permit);
-        let wrapped = match self.answer_alone(wrapped) {
+        let (class, wrapped) = match self.answer_alone(wrapped) {
             Answer { value: Some(wrapped), .. } => wrapped,
             Answer { status, .. } => return (ExportStep::Wrap, Answer { status, value: None }),
         };
+        let attribute =
+            if class == Class::Private { Attribute::Decrypt } else { Attribute::Unwrap };
         let unwrapped = match host_key {
             Some(key) => self.unwrap_transport(key, &wrapped),
             None => self
-                .transport_key(wrapping_key, Attribute::Unwrap, &mut permit)
+                .transport_key(wrapping_key, attribute, &mut permit)
                 .and_then(|key| self.unwrap_transport(&key, &wrapped)),
         };
         (ExportStep::Unwrap, Answer::local(unwrapped))
@@ -182,10 +190,13 @@ impl Admitted<'_> {
     }
 
     fn wrap_for_transport(&mut self, request: &ImportKey, permit: &mut Permit) -> Outcome<Vec<u8>> {
-        let (Incoming::Symmetric(_, plaintext) | Incoming::Private(plaintext)) = &request.incoming;
+        let (plaintext, attribute) = match &request.incoming {
+            Incoming::Symmetric(_, plaintext) => (plaintext, Attribute::Wrap),
+            Incoming::Private(plaintext) => (plaintext, Attribute::Encrypt),
+        };
         let key = match &request.host_key {
             Some(key) => key.clone(),
-            None => self.transport_key(request.wrapping_key, Attribute::Wrap, permit)?,
+            None => self.transport_key(request.wrapping_key, attribute, permit)?,
         };
         self.redeem(permit)?;
         self.wrap_transport(&key, plaintext)
@@ -250,11 +261,11 @@ impl Admitted<'_> {
         handle: Handle,
         wrapping_key: Handle,
         permit: &mut Permit,
-    ) -> Outcome<Vec<u8>> {
+    ) -> Outcome<(Class, Vec<u8>)> {
         let open = self.key_to_export(handle, wrapping_key, permit)?;
         let key = self.transport_key(wrapping_key, Attribute::Wrap, permit)?;
         self.redeem(permit)?;
-        self.wrap_transport(&key, &open.material)
+        Ok((open.key.class, self.wrap_transport(&key, &open.material)?))
     }
 
     fn wrap_transport(&mut self, key: &[u8], plaintext: &[u8]) -> Outcome<Vec<u8>> {

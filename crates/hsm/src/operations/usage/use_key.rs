@@ -111,7 +111,9 @@ impl Admitted<'_> {
             let key = seal::derived_key(KEY_ENCRYPTION_KEY_CONTEXT, user.cluster_key);
             return Ok(zeroize::Zeroizing::new(key.to_vec()));
         }
-        let open = self.key_for(handle, attribute, permit)?;
+        // The approvals are those for wrapping, whichever attribute allows it.
+        let open = self.key_for(handle, attribute, &mut self.permit())?;
+        permit.ask(&open.key, self.session.client.wrapping_service(&open.key));
         if open.key.key_type != KeyType::Aes {
             return Err(Refusal::arguments(format!("{handle} is not an AES key")));
         }
