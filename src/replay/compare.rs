@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use similar::{Algorithm, DiffTag, capture_diff_slices_deadline};
 
+use super::corrections;
 use super::roles::Roles;
 use super::treatment::{Treatment, Treatments};
 use super::units::{Unit, units};
@@ -33,6 +34,7 @@ pub fn compare(
     treatments: &Treatments,
     roles: &mut Roles,
 ) -> Vec<Change> {
+    let printed = &corrections::undo(printed, expected);
     let (wanted, got) = (units(expected, treatments), units(printed, treatments));
     let skeletons = |units: &[Unit]| units.iter().map(|it| it.skeleton.clone()).collect::<Vec<_>>();
     let deadline = Instant::now() + PATIENCE;

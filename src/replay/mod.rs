@@ -3,6 +3,7 @@
 //! options of a session. docs/golden-tests.md describes the format.
 
 mod compare;
+mod corrections;
 mod input;
 mod officers;
 mod place;

@@ -8,6 +8,7 @@ mod closed_pipe;
 mod cloudhsm_cli;
 mod cluster_command;
 mod configure_client;
+mod corrected_output;
 mod dialects;
 mod driven_prompt;
 mod ecdsa_signatures;

@@ -1,5 +1,6 @@
 //! Information about the session's node and the partition.
 
+use crate::cluster::hsm_type;
 use crate::session::Admitted;
 use crate::types::information::serial_number;
 use crate::types::{
@@ -12,7 +13,12 @@ impl Admitted<'_> {
     #[must_use]
     pub fn hsm_information(&self) -> Answer<HsmInformation> {
         Answer::local(self.partition().map(|partition| {
-            let memory = partition.max_keys * OBJECT_MEMORY;
+            // HSMs of every type report the same memory.
+            let capacity = match self.nodes.settings().max_keys {
+                MAX_KEYS_OF_TYPE => MAX_KEYS,
+                limit => limit,
+            };
+            let memory = capacity.saturating_mul(OBJECT_MEMORY);
             let free = |keys: u64| memory.saturating_sub(keys * OBJECT_MEMORY);
             HsmInformation {
                 serial_number: serial_number(partition.node),
@@ -39,7 +45,7 @@ impl Admitted<'_> {
             max_users: MAX_USERS,
             available_users: MAX_USERS.saturating_sub(users),
             max_keys: match self.nodes.settings().max_keys {
-                MAX_KEYS_OF_TYPE => MAX_KEYS,
+                MAX_KEYS_OF_TYPE => hsm_type::read(&self.session.state.read())?.room_for_keys().0,
                 limit => limit,
             },
             token_keys: self.session.state.read().count_keys()?,

@@ -5,8 +5,7 @@ use crate::types::names::NodeId;
 /// The maximum number of users in a partition.
 pub const MAX_USERS: u32 = 1024;
 
-/// The room for keys in a cluster of hsm1.medium, a quota of AWS CloudHSM. Partitions of every type
-/// report it, unless the settings have a limit.
+/// The key limit of a cluster of hsm1.medium, a quota of AWS CloudHSM.
 pub const MAX_KEYS: u64 = 3300;
 
 /// The key limit in settings without one: the type of the HSMs decides.

@@ -1,0 +1,33 @@
+//! Output that earlier versions got wrong is right now, and their recordings still pass.
+
+use crate::support::Scratch;
+
+#[test]
+fn the_partition_reports_the_key_limit_of_the_cluster() {
+    for (setting, expected) in [
+        ("", ":16666 "),
+        ("hsm_type = 'hsm1.medium'", ": 3300 "),
+        ("max_keys = 9223372036854775807", ":9223372036854775807 "),
+    ] {
+        let scratch = Scratch::new();
+        scratch.write("cluster.toml", setting);
+        let output =
+            scratch.as_user(&["--cluster", "cluster.toml"], "getPartitionInfo\ngetHSMInfo");
+        assert!(output.contains(&format!("MaxKeys                     {expected}")), "{output}");
+    }
+}
+
+#[test]
+fn recordings_from_before_the_corrections_pass() {
+    let scratch = Scratch::new();
+    let record = ["--ephemeral", "--profile", "azure", "record", "new"];
+    scratch.as_user(&record, "getPartitionInfo\nwrapKey -h\ngenECCKeyPair -h");
+    let new = scratch.read("new");
+    let old = new.replace(":16666", ": 3300").replace(": 8 or 12", ": 4, 8 or 12");
+    let old: String = old.split_inclusive('\n').filter(|it| !it.contains("-wrap_with")).collect();
+    assert_eq!(new.lines().filter(|line| !old.contains(line)).count(), 4);
+    scratch.write("old", old);
+    scratch.write("wrong", new.replace(":16666", ": 3301"));
+    let status = |file| scratch.run(&["replay", file], "").status();
+    assert_eq!(["new", "old", "wrong"].map(status), [0, 0, 1]);
+}
