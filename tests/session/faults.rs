@@ -407,3 +407,15 @@ fn a_pipe_without_a_writer_is_waited_for_with_a_word() {
     let printed = String::from_utf8(kmu.wait_with_output().unwrap().stdout).unwrap();
     assert!(printed.contains("Cfm3FindKey returned: 0xbc"), "{printed}");
 }
+
+#[test]
+fn user_names_in_faults_ignore_case() {
+    for (fault, name) in [("Alice", "alice"), ("alice", "ALICE"), ("ALICE", "Alice")] {
+        let faults = ["login", "findKey"].map(|on| format!("{on}: code 0xbc user {fault}"));
+        let login = format!("loginHSM -u CU -s {name} -p example_pwd\n");
+        let arguments = ["--ephemeral", "--fault", &faults[0], "--fault", &faults[1]];
+        let output = Scratch::new().run(&arguments, login.repeat(2) + "findKey\n").stdout();
+        assert!(output.contains("Cfm3LoginHSM returned: 0xbc"), "{output}");
+        assert!(output.contains("Cfm3FindKey returned: 0xbc"), "{output}");
+    }
+}

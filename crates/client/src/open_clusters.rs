@@ -3,20 +3,32 @@
 //! them closes it.
 
 use std::collections::HashMap;
+use std::path::PathBuf;
 use std::sync::Mutex;
+use std::time::SystemTime;
 
 use cluster_setup::{Opened, Options, own};
 use hsm::fault::LostSessions;
-use hsm::store::{self, Store};
+use hsm::store::{self, Location, Store};
 
 use crate::error::Error;
 use crate::process::{PerProcess, lock};
 
+/// The fault counts of each cluster that this process has opened. One thread opens at a time, so
+/// that no other one takes its files for a foreign copy's.
+static OPENED: PerProcess<Mutex<HashMap<Identity, LostSessions>>> = PerProcess::new();
+
+/// What tells a cluster and its faults from others.
+#[derive(PartialEq, Eq, Hash)]
+struct Identity {
+    location: Option<String>,
+    /// When its database was created: a new cluster can take the place of a deleted one.
+    created: Option<SystemTime>,
+    fault_files: [Option<PathBuf>; 2],
+}
+
 /// Opens a cluster. All faces of this copy of the library may open the same one.
 pub fn open(options: Options) -> Result<Opened, Error> {
-    /// One thread opens at a time, so that no other one takes its files for a foreign copy's.
-    /// The map has the lost sessions of each cluster that this process has opened.
-    static OPENED: PerProcess<Mutex<HashMap<Option<String>, LostSessions>>> = PerProcess::new();
     let mut earlier = lock(OPENED.get());
     let closed = |reason: String| Error::Closed(reason);
     store::close_inherited().map_err(|error| closed(error.to_string()))?;
@@ -25,16 +37,23 @@ pub fn open(options: Options) -> Result<Opened, Error> {
             "this process has loaded two copies of the library: load the same file each time",
         )));
     }
+    let fault_files = [options.cluster_file.clone(), options.faults_file.clone()];
     let opened = cluster_setup::open(options).map_err(|error| closed(error.to_string()))?;
-    let place = opened.location.as_ref().map(ToString::to_string);
-    opened.cluster.remember(earlier.entry(place).or_default());
+    let location = opened.location.as_ref();
+    let created = location.and_then(|it| database(it)?.metadata().ok()?.created().ok());
+    let identity = Identity { location: location.map(ToString::to_string), created, fault_files };
+    opened.cluster.remember(earlier.entry(identity).or_default());
     Ok(opened)
+}
+
+/// The database of a cluster that is stored in a directory.
+fn database(location: &Location) -> Option<PathBuf> {
+    Store::files(location.directory()?).into_iter().next()
 }
 
 /// Whether this process has the database open, but not through this copy of the library.
 fn is_foreign(options: &Options) -> Option<bool> {
-    let database = Store::files(options.location().ok()?.directory()?).first()?.clone();
-    let database = own::identity(&database)?;
+    let database = own::identity(&database(&options.location().ok()?)?)?;
     // Other systems than Linux have no such directory.
     let mut open = std::fs::read_dir("/proc/self/fd").ok()?;
     let is_open = open.any(|file| file.is_ok_and(|it| own::identity(&it.path()) == Some(database)));

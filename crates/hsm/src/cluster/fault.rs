@@ -1,5 +1,7 @@
 //! Injected faults: an ordered list. A request uses up the first fault that matches it.
 
+use std::collections::VecDeque;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 
 use crate::cluster::locked;
@@ -81,7 +83,7 @@ pub struct Fault {
     pub target: Target,
     /// The faulty node; `None` for the request as a whole.
     pub node: Option<NodeId>,
-    /// The name of the user whose requests fail; `None` for all users.
+    /// The name of the user whose requests fail, in any case; `None` for all users.
     pub user: Option<String>,
     /// The number of requests that it applies to; `None` for all.
     pub times: Option<u32>,
@@ -174,7 +176,8 @@ impl Fault {
             Asked::Only(asked) | Asked::ByName(asked) => node == asked,
             Asked::First(asked) => request.operation.asks_every_node() || node == asked,
         });
-        let user = self.user.as_deref().is_none_or(|user| request.user == Some(user));
+        let is_user = |name: &str| request.user.is_some_and(|user| user.eq_ignore_ascii_case(name));
+        let user = self.user.as_deref().is_none_or(is_user);
         target && node && user
     }
 }
@@ -190,60 +193,57 @@ pub(crate) enum Asked {
     ByName(NodeId),
 }
 
-/// The faults in order, each with the number of requests that it has met.
+/// A fault, and the number of requests that have triggered it.
+type Counted = (Fault, Arc<AtomicU32>);
+
+/// The faults in order.
 #[derive(Debug, Default)]
 pub(crate) struct Queue {
-    entries: Vec<(Fault, u32)>,
-    lost: LostSessions,
+    entries: Vec<Counted>,
+    shared: LostSessions,
 }
 
-/// The faults that end sessions, each with the number of requests that it has met. A program may
-/// repair its session by opening the cluster again, so this outlives the cluster.
+/// How often each fault has been triggered, whether it ends a session or not. A program may recover
+/// from a fault by opening the cluster again, so this outlives the cluster.
 #[derive(Clone, Debug, Default)]
-pub struct LostSessions(Arc<Mutex<Vec<(Fault, u32)>>>);
+pub struct LostSessions(Arc<Mutex<Vec<Counted>>>);
 
 impl Queue {
     /// Replaces the list. Faults that were in the old list keep their counts, so that adding a
     /// fault doesn't restart the others.
     pub fn replace(&mut self, faults: Vec<Fault>) {
-        let mut old = std::mem::take(&mut self.entries);
-        for fault in faults {
+        let mut shared = locked(&self.shared.0);
+        let mut old = VecDeque::from(std::mem::take(&mut *shared));
+        let counted = |fault: Fault| {
             let known = old.iter().position(|(known, _)| *known == fault);
-            let count = known.map_or(0, |at| old.remove(at).1);
-            self.entries.push((fault, count));
-        }
-        self.note_losses();
+            known.and_then(|at| old.remove(at)).unwrap_or_else(|| (fault, Arc::default()))
+        };
+        self.entries = faults.into_iter().map(counted).collect();
+        shared.clone_from(&self.entries);
     }
 
-    /// Goes on counting the faults that end sessions where another queue has stopped.
-    pub fn continue_from(&mut self, lost: LostSessions) {
-        let counted = locked(&lost.0).clone();
-        let faults = std::mem::replace(&mut self.entries, counted);
-        self.lost = lost;
-        self.replace(faults.into_iter().map(|(fault, _)| fault).collect());
+    /// Shares the counts with the other queues of the same cluster, past and present.
+    pub fn share_counts(&mut self, shared: LostSessions) {
+        self.shared = shared;
+        self.replace(self.entries.iter().map(|(fault, _)| fault.clone()).collect());
     }
 
-    fn note_losses(&self) {
-        let losing = self.entries.iter().filter(|(fault, _)| fault.loses_session());
-        *locked(&self.lost.0) = losing.cloned().collect();
-    }
-
-    /// The faults that haven't met any request.
+    /// The faults that no request has triggered.
     pub fn unused(&self) -> Vec<Fault> {
-        let unused = self.entries.iter().filter(|(_, count)| *count == 0);
+        let unused = self.entries.iter().filter(|(_, count)| count.load(Ordering::Relaxed) == 0);
         unused.map(|(fault, _)| fault.clone()).collect()
     }
 
-    /// Returns the first matching fault and counts this request.
-    pub fn take(&mut self, request: RequestInfo<'_>, asked: Asked) -> Option<Fault> {
-        let fits = |(fault, count): &&mut (Fault, u32)| {
-            fault.times.is_none_or(|times| *count < times) && fault.matches(request, asked)
+    /// Returns the first matching fault that isn't used up, and counts this request.
+    pub fn take(&self, request: RequestInfo<'_>, asked: Asked) -> Option<Fault> {
+        let triggers = |(fault, count): &&Counted| {
+            let next = |count: u32| {
+                fault.times.is_none_or(|times| count < times).then(|| count.saturating_add(1))
+            };
+            fault.matches(request, asked)
+                && count.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next).is_ok()
         };
-        let (fault, count) = self.entries.iter_mut().find(fits)?;
-        *count = count.saturating_add(1);
-        let fault = fault.clone();
-        self.note_losses();
-        Some(fault)
+        self.entries.iter().find(triggers).map(|(fault, _)| fault.clone())
     }
 }
 
@@ -268,7 +268,7 @@ mod tests {
         RequestInfo { command, operation, user }
     }
 
-    fn codes(queue: &mut Queue, seen: RequestInfo<'_>, count: usize) -> Vec<u32> {
+    fn codes(queue: &Queue, seen: RequestInfo<'_>, count: usize) -> Vec<u32> {
         let code =
             |fault: Option<Fault>| fault.and_then(|fault| fault.code).map_or(0, |code| code.0);
         (0..count).map(|_| code(queue.take(seen, Asked::First(0)))).collect()
@@ -283,17 +283,17 @@ mod tests {
     #[test]
     fn faults_are_used_up_in_order() {
         let pass = Fault { code: None, ..fault(0) };
-        let mut queue = queue(vec![pass, fault(5), Fault { times: Some(2), ..fault(6) }]);
-        assert_eq!(codes(&mut queue, seen(Operation::Use, "sign", None), 2), [0, 5]);
+        let queue = queue(vec![pass, fault(5), Fault { times: Some(2), ..fault(6) }]);
+        assert_eq!(codes(&queue, seen(Operation::Use, "sign", None), 2), [0, 5]);
         assert_eq!(queue.unused(), [Fault { times: Some(2), ..fault(6) }]);
-        assert_eq!(codes(&mut queue, seen(Operation::Use, "sign", None), 4), [6, 6, 0, 0]);
+        assert_eq!(codes(&queue, seen(Operation::Use, "sign", None), 4), [6, 6, 0, 0]);
         assert_eq!(queue.unused(), []);
     }
 
     #[test]
     fn a_fault_without_an_end_hides_what_follows() {
-        let mut queue = queue(vec![Fault { times: None, ..fault(5) }, fault(6)]);
-        assert_eq!(codes(&mut queue, seen(Operation::Use, "sign", None), 3), [5, 5, 5]);
+        let queue = queue(vec![Fault { times: None, ..fault(5) }, fault(6)]);
+        assert_eq!(codes(&queue, seen(Operation::Use, "sign", None), 3), [5, 5, 5]);
     }
 
     #[test]
@@ -302,24 +302,39 @@ mod tests {
         let sign = Fault { target: Target::Command("sign"), ..fault(2) };
         let alice = Fault { user: Some(String::from("alice")), ..fault(3) };
         let other_node = Fault { node: Some(2), ..fault(4) };
-        let mut queue = queue(vec![find, sign, alice, other_node]);
+        let queue = queue(vec![find, sign, alice, other_node]);
         // Only the session's node is asked to verify.
-        assert_eq!(codes(&mut queue, seen(Operation::Use, "verify", None), 1), [0]);
-        assert_eq!(codes(&mut queue, seen(Operation::Use, "verify", Some("alice")), 2), [3, 0]);
-        assert_eq!(codes(&mut queue, seen(Operation::Use, "sign", Some("bob")), 2), [2, 0]);
-        assert_eq!(codes(&mut queue, seen(Operation::Find, "findKey", Some("bob")), 3), [1, 4, 0]);
+        assert_eq!(codes(&queue, seen(Operation::Use, "verify", None), 1), [0]);
+        assert_eq!(codes(&queue, seen(Operation::Use, "verify", Some("alice")), 2), [3, 0]);
+        assert_eq!(codes(&queue, seen(Operation::Use, "sign", Some("bob")), 2), [2, 0]);
+        assert_eq!(codes(&queue, seen(Operation::Find, "findKey", Some("bob")), 3), [1, 4, 0]);
     }
 
     #[test]
     fn a_longer_list_keeps_what_was_used() {
         let sign = seen(Operation::Use, "sign", None);
         let mut queue = queue(vec![fault(1), fault(2)]);
-        assert_eq!(codes(&mut queue, sign, 1), [1]);
+        assert_eq!(codes(&queue, sign, 1), [1]);
         queue.replace(vec![fault(1), fault(2), fault(1)]);
-        assert_eq!(codes(&mut queue, sign, 3), [2, 1, 0]);
+        assert_eq!(codes(&queue, sign, 3), [2, 1, 0]);
         queue.replace(Vec::new());
         queue.replace(vec![fault(1)]);
-        assert_eq!(codes(&mut queue, sign, 2), [1, 0]);
+        assert_eq!(codes(&queue, sign, 2), [1, 0]);
+    }
+
+    #[test]
+    fn queues_of_one_cluster_use_up_a_fault_together() {
+        let (sign, shared) = (seen(Operation::Use, "sign", None), LostSessions::default());
+        let open = || {
+            let mut queue = queue(vec![Fault { times: Some(3), ..fault(1) }]);
+            queue.share_counts(shared.clone());
+            queue
+        };
+        let (first, second) = (open(), open());
+        assert_eq!([codes(&first, sign, 1), codes(&second, sign, 1)], [[1], [1]]);
+        drop(first);
+        assert_eq!(codes(&open(), sign, 2), [1, 0]);
+        assert_eq!(codes(&second, sign, 1), [0]);
     }
 
     #[test]

@@ -194,10 +194,10 @@ impl Cluster {
         locked(&self.changing).faults.take(request, asked)
     }
 
-    /// Counts the faults that end sessions in `lost`, so that a program that opens the cluster again
-    /// doesn't meet them twice. Call this before the first request.
-    pub fn remember(&self, lost: &LostSessions) {
-        locked(&self.changing).faults.continue_from(lost.clone());
+    /// Counts triggered faults in `counts`, so that one that is used up stays so when the program
+    /// opens the cluster again. Call this before the first request.
+    pub fn remember(&self, counts: &LostSessions) {
+        locked(&self.changing).faults.share_counts(counts.clone());
     }
 
     /// The faults that haven't met any request.

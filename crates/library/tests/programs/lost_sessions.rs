@@ -7,9 +7,10 @@ use std::thread;
 use crate::library::{self, Library, attributes, call, mechanism, run};
 use cryptoki_sys::*;
 
-const PROGRAMS: [(&str, fn()); 6] = [
+const PROGRAMS: [(&str, fn()); 7] = [
     ("everything", everything_is_gone),
     ("initialize", repair_by_initializing),
+    ("used up", faults_stay_used_up),
     ("functions", lose_in_each_function),
     ("threads", threads_repair_together),
     ("create", create_during_a_loss),
@@ -131,6 +132,26 @@ fn repair_by_initializing() {
     }
     add_fault("C_Sign: session lost times 2");
     assert_eq!(find_and_sign(library, session), lost);
+    println!("host: done");
+}
+
+#[test]
+fn a_fault_stays_used_up_until_another_cluster_takes_the_place() {
+    run_with_each_library("used up");
+}
+
+fn faults_stay_used_up() {
+    add_fault("C_GenerateKey: code CKR_DEVICE_ERROR user Example_User");
+    let library = Library::load();
+    let generate = || {
+        assert_eq!(library.initialize(), CKR_OK);
+        let code = make_session_key(library, library.log_in(), CK_TRUE);
+        assert_eq!(call!(library, C_Finalize(null_mut())), CKR_OK);
+        code
+    };
+    assert_eq!([generate(), generate()], [CKR_DEVICE_ERROR, CKR_OK]);
+    std::fs::remove_dir_all(std::env::var("HOME").unwrap() + "/.local/share/kmu").unwrap();
+    assert_eq!([generate(), generate()], [CKR_DEVICE_ERROR, CKR_OK]);
     println!("host: done");
 }
 
