@@ -19,6 +19,7 @@ mod field_scripts;
 mod files_in_and_out;
 mod fips_mode;
 mod help;
+mod ineffective_settings;
 mod installation;
 mod json;
 mod key_files;

@@ -147,6 +147,15 @@ pub struct Description {
     pub clients: Clients,
 }
 
+/// What a cluster file says beyond its [`Description`].
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Extras {
+    /// Whether the cluster keeps an audit log.
+    pub keeps_log: bool,
+    /// Whether the users come from the file, and not from the profile.
+    pub names_users: bool,
+}
+
 /// Reads a cluster file.
 ///
 /// # Errors
@@ -155,8 +164,8 @@ pub fn read(path: &Path, options: &Options) -> Result<Description, Error> {
     read_all(path, options).map(|(description, _)| description)
 }
 
-/// As [`read`]. Also returns whether the cluster keeps an audit log.
-pub(crate) fn read_all(path: &Path, options: &Options) -> Result<(Description, bool), Error> {
+/// As [`read`], with the extras.
+pub(crate) fn read_all(path: &Path, options: &Options) -> Result<(Description, Extras), Error> {
     let text = read_text(path)?;
     parse_all(&text, path.parent().unwrap_or(Path::new("")), options)
 }
@@ -184,12 +193,13 @@ fn parse_all(
     text: &str,
     directory: &Path,
     options: &Options,
-) -> Result<(Description, bool), Error> {
+) -> Result<(Description, Extras), Error> {
     let (file, fault_tables) = read_toml(text).map_err(|error| {
         let offset = error.span().map_or(0, |span| span.start.min(text.len()));
         let line = text.as_bytes()[..offset].iter().filter(|byte| **byte == b'\n').count() + 1;
         Error::Syntax { line, message: text::without_string(error.message()) }
     })?;
+    let extras = Extras { keeps_log: file.audit_log, names_users: file.user.is_some() };
     let mut settings =
         options.resolve(ProfileChoice { profile: file.profile, firmware: file.dialect });
     if let Some(nodes) = file.node {
@@ -229,7 +239,7 @@ fn parse_all(
         library: file.pkcs11,
         ..Clients::default()
     };
-    Ok((Description { settings, hsm_type: file.hsm_type, clients }, file.audit_log))
+    Ok((Description { settings, hsm_type: file.hsm_type, clients }, extras))
 }
 
 /// Reads a file, with its `[[fault]]` tables apart, so that no message suggests this older form.

@@ -10,6 +10,7 @@ pub mod environment;
 mod fault_table;
 pub mod fault_words;
 mod fingerprint;
+mod ineffective;
 pub mod key_file;
 mod new_cluster;
 mod open;

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use hsm::settings::{Firmware, Settings, Vendor};
-use hsm::store::{self, Location, Store};
+use hsm::store::{Location, Store};
 use hsm::{Cluster, StartError};
 
 use crate::clients::Clients;
@@ -12,7 +12,7 @@ use crate::cluster_file::Description;
 use crate::new_cluster::{published_users, warn_of_risks};
 use crate::options::Options;
 use crate::settings_source::SettingsSource;
-use crate::{own, sudo};
+use crate::{ineffective, own, sudo};
 
 /// An open cluster.
 pub struct Opened {
@@ -91,13 +91,12 @@ pub fn open(options: Options) -> Result<Opened, Error> {
     }
     let mut current = settings.clone();
     if !store.is_new() {
-        if let Some(file) = &options.cluster_file
-            && let Some(name) = unknown_user(&store, &settings).map_err(|it| failed(it.into()))?
-        {
-            warn(&format_args!(
-                "the cluster has no user {name}: {} describes the users of a new cluster only",
-                file.display()
-            ));
+        if let Some(file) = &options.cluster_file {
+            let users = if source.extras.names_users { &settings.users[..] } else { &[] };
+            let ignored = ineffective::in_stored_cluster(&store, users, &settings.first_handles);
+            for setting in ignored.map_err(|error| failed(error.into()))? {
+                warn(&setting.warning(file));
+            }
         }
         // An existing cluster has users of its own.
         current.users.clear();
@@ -106,21 +105,11 @@ pub fn open(options: Options) -> Result<Opened, Error> {
     if let Some(hsm_type) = hsm_type {
         cluster.set_hsm_type(hsm_type).map_err(|error| failed(error.into()))?;
     }
-    if source.keeps_log {
+    if source.extras.keeps_log {
         cluster.keep_audit_log().map_err(|error| failed(error.into()))?;
     }
     cluster.watch(Box::new(move || source.changed()));
     Ok(Opened { cluster, settings, location, clients: clients.or(options.clients) })
-}
-
-/// A user of the settings whom the cluster doesn't know, and has never known.
-fn unknown_user<'a>(
-    store: &Store,
-    settings: &'a Settings,
-) -> Result<Option<&'a str>, store::Error> {
-    let known = store.read().user_rows()?;
-    let is_unknown = |name: &&str| known.iter().all(|row| row.name != *name);
-    Ok(settings.users.iter().map(|user| user.name.as_str()).find(is_unknown))
 }
 
 /// The directory for files that stay on this machine.

@@ -9,7 +9,7 @@ use zeroize::Zeroizing;
 use hsm::settings::Settings;
 
 use crate::clients::Clients;
-use crate::cluster_file::Description;
+use crate::cluster_file::{Description, Extras};
 use crate::fingerprint::{Fingerprint, Fingerprints};
 use crate::options::Options;
 use crate::profile::ProfileChoice;
@@ -31,7 +31,7 @@ pub fn read_settings(options: &Options) -> Result<Settings, String> {
 pub fn keeps_audit_log(options: &Options) -> Result<bool, String> {
     let mut source = SettingsSource::new(options.clone());
     source.describe()?;
-    Ok(source.keeps_log)
+    Ok(source.extras.keeps_log)
 }
 
 pub struct SettingsSource {
@@ -43,8 +43,8 @@ pub struct SettingsSource {
     kept_cluster: Option<Description>,
     /// The content of a file of faults that can be read only once.
     kept_faults: Option<Zeroizing<String>>,
-    /// Whether the cluster file, when it was last read, turns the audit log on.
-    pub(crate) keeps_log: bool,
+    /// The extras of the cluster file, when it was last read.
+    pub(crate) extras: Extras,
 }
 
 impl SettingsSource {
@@ -56,7 +56,7 @@ impl SettingsSource {
             fingerprints,
             kept_cluster: None,
             kept_faults: None,
-            keeps_log: false,
+            extras: Extras::default(),
         }
     }
 
@@ -76,9 +76,9 @@ impl SettingsSource {
             (Some(file), None) => {
                 let once = !is_readable_again(file);
                 self.announce_wait(file);
-                let (read, keeps_log) = cluster_file::read_all(file, &self.options)
+                let (read, extras) = cluster_file::read_all(file, &self.options)
                     .map_err(|error| format!("cluster file {}: {error}", file.display()))?;
-                self.keeps_log = keeps_log;
+                self.extras = extras;
                 // Only the first reader needs the users, whose passwords are not kept.
                 if once {
                     let mut kept = read.clone();

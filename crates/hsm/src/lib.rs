@@ -11,6 +11,7 @@ pub mod store;
 mod test_support;
 mod types;
 
+pub use cluster::handle_plan::contradicts_first_handles;
 pub use cluster::{Cluster, StartError, Watch, fault, set_up, settings};
 pub use operations::audit_log;
 pub use operations::certificates::attestation;

@@ -4,7 +4,7 @@
 use crate::cluster::proof;
 use crate::crypto::mac::MAC_LENGTH;
 use crate::crypto::seal::SealingKey;
-use crate::store::{self, Change, View};
+use crate::store::{self, Change, KeyFilter, View};
 use crate::types::{FIRST_SERIAL, Handle, NodeId, Outcome, ReturnCode};
 
 /// Upper limit for a plan's serial number. No cluster creates that many keys.
@@ -67,6 +67,16 @@ impl HandlePlan {
         (0..count).map(|_| self.take(node)).collect()
     }
 
+    /// Whether a plan that began with `first` can have become this one, and have assigned the
+    /// handles of these keys.
+    fn can_follow(&self, first: &[Handle], keys: &[Handle]) -> bool {
+        let start = Self::new(first).next_serial;
+        let Some(assigned) = first.strip_suffix(self.planned.as_slice()) else { return false };
+        let has_serial =
+            self.next_serial == start || self.next_serial > start && self.planned.is_empty();
+        has_serial && keys.iter().all(|key| key.serial() >= start || assigned.contains(key))
+    }
+
     fn to_text(&self) -> String {
         let planned: Vec<_> = self.planned.iter().map(ToString::to_string).collect();
         format!("{} {}", self.next_serial, planned.join(","))
@@ -83,6 +93,18 @@ impl HandlePlan {
             planned.map(|word| word.parse().map(Handle)).collect::<Result<_, _>>().ok()?;
         Some(Self { next_serial, planned })
     }
+}
+
+/// Whether a state was certainly created without these first handles. It doesn't record them, so
+/// this is inferred from its plan and its keys. Nothing is authenticated: use it only for warnings.
+#[must_use]
+pub fn contradicts_first_handles(state: &View<'_>, first: &[Handle]) -> bool {
+    // A key that another process creates meanwhile must be in the plan if it is in the list.
+    let Ok(keys) = state.find_keys(&KeyFilter::default()) else { return false };
+    let keys: Vec<_> = keys.into_iter().map(Handle).collect();
+    let blob = state.blob(NAME).ok().flatten().unwrap_or_default();
+    let text = blob.get(MAC_LENGTH..).and_then(|text| std::str::from_utf8(text).ok());
+    text.and_then(HandlePlan::parse).is_some_and(|plan| !plan.can_follow(first, &keys))
 }
 
 /// Moves the plan of format 1, which was a setting and had only its proof among the records.

@@ -1,0 +1,55 @@
+//! A setting that is valid but has no effect gets a warning, and no other one does.
+
+use crate::support::{LOGIN, Scratch, user_entry};
+
+const PAIR: &str = "genECCKeyPair -i 2 -l k";
+
+/// Runs lines with this cluster file on the stored cluster, and returns the warnings.
+fn warnings(scratch: &Scratch, cluster_file: &str, lines: &str) -> String {
+    scratch.write("cluster.toml", cluster_file);
+    let finished = scratch.run(&["--cluster", "cluster.toml"], format!("{LOGIN}\n{lines}\n"));
+    finished.succeeded();
+    finished.stderr()
+}
+
+#[test]
+fn first_handles_that_the_cluster_was_created_with_get_no_warning() {
+    let scratch = Scratch::new();
+    let session_key = "genSymKey -t 31 -s 32 -l s -sess";
+    for lines in ["", PAIR, "deleteKey -k 262177", session_key, PAIR, "deleteKey -k 262179", ""] {
+        assert_eq!(warnings(&scratch, "first_handles = [262179, 262177, 9]", lines), "", "{lines}");
+    }
+    assert_eq!(warnings(&scratch, "first_handles = []", ""), "");
+}
+
+#[test]
+fn first_handles_that_come_too_late_get_a_warning() {
+    let many_keys = [PAIR; 20].join("\n");
+    for (created_with, lines) in [
+        ("", ""),
+        ("", PAIR),
+        ("", &many_keys),
+        ("first_handles = [262177, 262179]", ""),
+        ("first_handles = [262179, 262177, 9]", PAIR),
+        ("first_handles = [262179, 33]", PAIR),
+    ] {
+        let scratch = Scratch::new();
+        warnings(&scratch, created_with, lines);
+        let warning = warnings(&scratch, "first_handles = [262179, 262177]", "");
+        let expected = "first_handles in cluster.toml has no effect";
+        assert!(warning.contains(expected), "{created_with}, {lines}: {warning}");
+    }
+}
+
+#[test]
+fn only_a_missing_user_whom_the_file_names_gets_a_warning() {
+    let scratch = Scratch::new();
+    scratch.write("cluster.toml", "fips_mode = false");
+    scratch.run(&["cluster", "init", "--factory"], "").succeeded();
+    assert_eq!(scratch.run(&["--cluster", "cluster.toml"], "").stderr(), "");
+
+    let (scratch, users) = (Scratch::new(), user_entry("Example_User", "CU"));
+    assert_eq!(warnings(&scratch, &users, "") + &warnings(&scratch, &users, ""), "");
+    let warning = warnings(&scratch, &(users + &user_entry("carol", "CU")), "");
+    assert!(warning.contains("the cluster has no user carol"), "{warning}");
+}
