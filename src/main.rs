@@ -144,11 +144,14 @@ fn translate(cli: &Cli, file: &Path) -> io::Result<Exit> {
     let translated = settings
         .and_then(|settings| translation::translate(file, &settings.users, are_users_described));
     match translated {
-        Ok(Translation { text, data, needs_attention }) => {
+        Ok(Translation { text, data, needs_attention, typography }) => {
             let mut output = io::BufWriter::new(StandardOutput);
             output.write_all(&text)?;
             data.map_or(Ok(()), |data| data.write_to(&mut output))?;
             output.flush()?;
+            if let Some(cause) = typography {
+                warn(&format_args!("{}: {cause}", file.display()));
+            }
             if needs_attention {
                 warn(&"comments with TODO say what needs your attention");
             }

@@ -14,9 +14,7 @@ use cluster_setup::environment::{self, variable};
 use cluster_setup::read_whole::read_whole;
 use cluster_setup::{Options, own, read_settings};
 use hsm::ClientCertificate;
-
-/// The longest file with a certificate or a key, in bytes.
-const MAX_LENGTH: u64 = 1 << 20;
+use hsm::crypto::pem;
 
 const USAGE: &str =
     "configure takes -a IP, -m, --cmu IP, or --ssl --pkey FILE --cert FILE, and -i 1 before them";
@@ -121,7 +119,7 @@ fn present(
 ) -> Result<(), String> {
     let content = |file: &Path| {
         own::open(file)
-            .and_then(|opened| read_whole(opened, MAX_LENGTH))
+            .and_then(|opened| read_whole(opened, pem::MAX_LENGTH as u64))
             .map_err(|error| format!("{}: {error}", file.display()))
     };
     ClientCertificate::new(&content(certificate)?, &content(private_key)?)

@@ -16,6 +16,7 @@ use super::record;
 use crate::tools::configuration_directory;
 use cluster_setup::client_file::NO_ADDRESS;
 use cluster_setup::read_whole::read_text;
+use cluster_setup::typography;
 
 /// A tool, and the client whose file it changes.
 pub struct Tool {
@@ -150,7 +151,8 @@ impl Tool {
     ) -> Result<(), String> {
         let file = directory.join(self.file_name());
         let changed = read_text(&file).map_err(|error| error.to_string()).and_then(|text| {
-            let mut content = serde_json::from_str(&text).map_err(|error| error.to_string())?;
+            let mut content =
+                serde_json::from_str(&text).map_err(|error| typography::explain(&error, &text))?;
             change(&mut content)?;
             let text = pretty(&content);
             record::configure(&file, text.as_bytes()).map_err(|error| error.to_string())

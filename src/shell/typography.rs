@@ -5,9 +5,7 @@
 use super::messages::warn;
 use super::secrets::Secrecy;
 use super::words::Word;
-
-/// Quotes that no shell knows, in the order in which pairs begin.
-const QUOTES: [char; 8] = ['“', '”', '„', '‟', '‘', '’', '‚', '‛'];
+use cluster_setup::typography::{is_dash, is_invisible, is_quote};
 
 /// A remark about the first such character of a line. `secrecy` says which words may be passwords:
 /// the remark doesn't quote them.
@@ -26,7 +24,7 @@ pub fn remark(words: &[Word], secrecy: impl Fn() -> Option<Vec<Secrecy>>) -> Opt
 
 fn describe(word: &str) -> Option<String> {
     let first = word.chars().next()?;
-    if QUOTES.contains(&first) {
+    if is_quote(first) {
         return Some(format!("begins with the typographic quote {first}, not with \""));
     }
     if first != '-' && is_dash(first) {
@@ -51,17 +49,6 @@ pub fn check_password(source: &str, password: &str) {
     if let Some(what) = trailing_space(password) {
         warn(&format_args!("{source} {what}"));
     }
-}
-
-/// Whether a character is a dash, typed or typographic.
-pub fn is_dash(character: char) -> bool {
-    matches!(character, '-' | '\u{2010}'..='\u{2015}' | '\u{2212}')
-}
-
-/// Whether a character looks like a blank or like nothing, and separates no words.
-fn is_invisible(character: char) -> bool {
-    let is_blank = character.is_whitespace() && !character.is_ascii();
-    is_blank || matches!(character, '\u{200b}' | '\u{2060}' | '\u{feff}')
 }
 
 #[cfg(test)]

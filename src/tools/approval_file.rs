@@ -2,6 +2,8 @@
 
 use std::path::PathBuf;
 
+use cluster_setup::typography;
+
 /// The most approvals that a template can name.
 pub const MAX_APPROVALS: usize = 20;
 
@@ -48,6 +50,8 @@ pub struct Template {
     pub approvals: Vec<TemplateApproval>,
     /// The fields with invalid values: their names, and the lengths of the values in bytes.
     pub incompatible: Vec<(&'static str, usize)>,
+    /// A description of its first typographic character, which may explain a failure.
+    pub typography: Option<String>,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -59,10 +63,10 @@ pub struct TemplateApproval {
 
 impl Template {
     /// Reads a template line by line: three valid fields of the header, then three for each
-    /// approval. Other lines are ignored.
+    /// approval. Other lines, and indentation, are ignored.
     pub fn parse(content: &str) -> Self {
-        let mut template = Self::default();
-        let mut lines = content.lines();
+        let mut template = Self { typography: typography::in_text(content), ..Self::default() };
+        let mut lines = content.lines().map(str::trim_start);
         let header = read_fields(&HEADER, &mut lines, &mut template.incompatible);
         let [token_file, multi_token_file, claimed] = header.0;
         template.token_file = token_file.into();

@@ -24,14 +24,15 @@ const APPROVER_TYPES: [(u32, UserType); 2] =
 /// An error in a template, or in a file that it names.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ApprovalFault {
+    /// The template cannot be read, for this reason.
     #[error("Failed to open file: {}", .0.display())]
-    TemplateNotOpened(PathBuf),
+    TemplateNotOpened(PathBuf, String),
     /// The template is not text, for this reason.
     #[error("{}: {}", .0.display(), .1)]
     NotText(PathBuf, String),
-    /// A file named by the template cannot be opened.
+    /// A file named by the template cannot be read, for this reason.
     #[error("failed to open {}", .0.display())]
-    NotOpened(PathBuf),
+    NotOpened(PathBuf, String),
     /// The token file does not hold one token.
     #[error("failed to read token from {}", .0.display())]
     TokenNotRead(PathBuf),
@@ -60,6 +61,21 @@ pub enum ApprovalFault {
     ApprovalNotRead(PathBuf),
 }
 
+impl ApprovalFault {
+    /// The cause that the real tool's message leaves out.
+    pub fn detail(&self) -> Option<String> {
+        match self {
+            Self::NotOpened(file, _) if file.as_os_str().is_empty() => Some(String::from(
+                "the template lacks a file name: check Token File Path and Approval File",
+            )),
+            Self::TemplateNotOpened(file, reason) | Self::NotOpened(file, reason) => {
+                Some(format!("{}: {reason}", file.display()))
+            }
+            _ => None,
+        }
+    }
+}
+
 /// The tokens and their approvals, to be sent to the HSM.
 pub struct Approvals {
     /// The tokens, as the users signed them.
@@ -84,7 +100,7 @@ pub fn files_in(template: &Path) -> Vec<PathBuf> {
 pub fn read_template(file: &Path) -> Result<Template, ApprovalFault> {
     let text = read_text(file).map_err(|error| match error.kind() {
         ErrorKind::InvalidData => ApprovalFault::NotText(file.to_owned(), error.to_string()),
-        _ => ApprovalFault::TemplateNotOpened(file.to_owned()),
+        _ => ApprovalFault::TemplateNotOpened(file.to_owned(), error.to_string()),
     })?;
     Ok(Template::parse(&text))
 }
@@ -95,8 +111,7 @@ fn load_tokens(template: &Template) -> Result<Vec<u8>, ApprovalFault> {
     let (token_file, multi_file) = (&template.token_file, &template.multi_token_file);
     let given = |file: &Path| !file.as_os_str().is_empty();
     let token = if given(token_file) {
-        let token =
-            read_file(token_file).map_err(|_| ApprovalFault::NotOpened(token_file.clone()))?;
+        let token = read_file(token_file)?;
         if token.len() != TOKEN_LENGTH {
             return Err(ApprovalFault::TokenNotRead(token_file.clone()));
         }
@@ -106,7 +121,7 @@ fn load_tokens(template: &Template) -> Result<Vec<u8>, ApprovalFault> {
     };
     let multi = match &token {
         Some(token) if !given(multi_file) => token.clone(),
-        _ => read_file(multi_file).map_err(|_| ApprovalFault::NotOpened(multi_file.clone()))?,
+        _ => read_file(multi_file)?,
     };
     if multi.is_empty() || !multi.len().is_multiple_of(TOKEN_LENGTH) {
         return Err(ApprovalFault::TokenSize(multi.len()));
@@ -134,13 +149,16 @@ fn load_approval(approval: &TemplateApproval) -> Result<Approval, ApprovalFault>
     let TemplateApproval { user_type, name, file } = approval;
     let known = APPROVER_TYPES.iter().find(|row| row.0 == *user_type);
     let user_type = known.ok_or_else(|| ApprovalFault::UserType(*user_type, name.clone()))?.1;
-    let signature = read_file(file).map_err(|_| ApprovalFault::NotOpened(file.clone()))?;
+    let signature = read_file(file)?;
     if signature.len() != APPROVAL_LENGTH {
         return Err(ApprovalFault::ApprovalNotRead(file.clone()));
     }
     Ok(Approval { user_type, name: name.clone(), signature })
 }
 
-fn read_file(file: &Path) -> std::io::Result<Vec<u8>> {
-    Ok(read_whole(own::open(file)?, MAX_FILE_LENGTH)?.to_vec())
+fn read_file(file: &Path) -> Result<Vec<u8>, ApprovalFault> {
+    match own::open(file).and_then(|opened| read_whole(opened, MAX_FILE_LENGTH)) {
+        Ok(content) => Ok(content.to_vec()),
+        Err(error) => Err(ApprovalFault::NotOpened(file.to_owned(), error.to_string())),
+    }
 }

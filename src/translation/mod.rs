@@ -25,6 +25,8 @@ mod wrapped_keys;
 use std::path::Path;
 
 use crate::replay::Recording;
+use cluster_setup::text::utf8;
+use cluster_setup::typography;
 use hsm::settings::InitialUser;
 use script::Script;
 use source::{Data, Source};
@@ -37,6 +39,8 @@ pub struct Translation {
     pub data: Option<Data>,
     /// Whether something in it needs attention: a comment that begins with TODO says what.
     pub needs_attention: bool,
+    /// A description of the first typographic character in the old script.
+    pub typography: Option<String>,
 }
 
 /// Translates a script or a recorded session. The users give names to the ids in it; without a
@@ -49,9 +53,10 @@ pub fn translate(
     let mut script = Script::new(users);
     script.are_users_described = are_users_described;
     let Source { script: bytes, data } = Source::read(file).map_err(|error| error.to_string())?;
+    let typography = typography::in_text(&String::from_utf8_lossy(&utf8(&bytes)));
     if shell_scripts::is_one(&bytes) {
         let (text, needs_attention) = shell_scripts::translate(&mut script, &bytes);
-        return Ok(Translation { text, data: Some(data), needs_attention });
+        return Ok(Translation { text, data: Some(data), needs_attention, typography });
     }
     let source = Recording::read(file).map_err(|problem| problem.to_string())?;
     script.begin(file);
@@ -61,5 +66,5 @@ pub fn translate(
         table::translate_lines(&mut script, source.lines());
     }
     let (text, needs_attention) = script.finish();
-    Ok(Translation { text: text.into_bytes(), data: None, needs_attention })
+    Ok(Translation { text: text.into_bytes(), data: None, needs_attention, typography })
 }

@@ -7,6 +7,7 @@ use super::flags::Flags;
 use super::key_use::boolean;
 use super::script::Script;
 use crate::tools::cloudhsm_cli::attributes::{self, BOOLEANS};
+use crate::tools::key_mgmt_util::language::read;
 use hsm::attribute::Attribute;
 use hsm::crypto::pem;
 use hsm::initial_uses;
@@ -71,7 +72,7 @@ fn pair(
 /// `importPubKey`. The new tool must know the type of the key.
 pub fn public_key(script: &mut Script<'_>, flags: &Flags) -> Result<String, String> {
     let file = flags.get("-f").and_then(|file| file.value.as_deref()).unwrap_or_default();
-    let content = std::fs::read(Path::new(file)).unwrap_or_default();
+    let content = read::key_text(Path::new(file)).unwrap_or_default();
     let key_type = match pem::read_public_key(&content) {
         Ok(key) if key.curve().is_some() => KeyType::Ec,
         Ok(key) if key.public_exponent.is_empty() => {

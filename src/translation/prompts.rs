@@ -5,6 +5,7 @@ use super::table;
 use crate::replay::{LineKind, Recording};
 use crate::tools::cloudhsm_mgmt_util::wording;
 use crate::tools::key_mgmt_util;
+use cluster_setup::typography::as_typed;
 
 /// What was typed after a prompt; `None` for a line without one.
 pub fn after_prompt(line: &str) -> Option<&str> {
@@ -18,6 +19,8 @@ pub fn lines(source: &Recording) -> impl Iterator<Item = LineKind> {
     source.kinds().map(|line| match &line {
         LineKind::Output(text) => match after_prompt(text) {
             Some(typed) => LineKind::Prompt(typed.to_owned()),
+            // Typographic characters must not make a command pass for output.
+            None if after_prompt(&as_typed(text)).is_some() => LineKind::Prompt(text.clone()),
             None => line,
         },
         _ => line,

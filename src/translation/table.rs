@@ -7,6 +7,7 @@ use super::word::Word;
 use super::{key_use, line, login, new_keys, officers, signatures, wrapped_keys};
 use crate::tools::cloudhsm_mgmt_util;
 use crate::tools::key_mgmt_util::commands;
+use cluster_setup::typography;
 
 pub enum Translator {
     /// This equivalent, whatever follows the old name.
@@ -114,6 +115,9 @@ pub fn new_command(script: &mut Script<'_>, line: &str) -> String {
     let command = words.and_then(|words| translate_words(script, &words));
     command.unwrap_or_else(|reason| {
         script.ask(&reason);
+        if let Some(cause) = typography::in_line(line) {
+            script.ask(&script.about_line(&format!("{cause}.")));
+        }
         String::new()
     })
 }

@@ -41,6 +41,7 @@ mod run_modes;
 mod saved_text;
 mod seeded_state;
 mod set_up_guides;
+mod size_limits;
 mod sudo;
 #[path = "../support/mod.rs"]
 mod support;

@@ -466,3 +466,14 @@ fn what_cannot_be_asked_for_is_refused() {
         assert!(session.say(command).contains("returned: 0xdb"), "{command}");
     }
 }
+
+#[test]
+fn a_template_may_be_indented() {
+    let quorum = Quorum::new();
+    let mut session = quorum.with_key(2);
+    session.say(&get(7, 5, "token"));
+    let approve = quorum.approval("token", &["alice", "bob"]);
+    let template = quorum.scratch.read("template");
+    quorum.scratch.write("template", format!("  {}", template.replace('\n', "\n\t ")));
+    assert!(succeeded(&session.say(&approve)) && succeeded(&session.say(SIGN)));
+}

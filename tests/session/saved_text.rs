@@ -172,3 +172,61 @@ fn a_quote_between_double_quotes_has_a_backslash() {
     let output = state(&[], String::from("loginHSM -u CU -s carol -p pass\"word\n"));
     assert!(output.contains("Cfm3LoginHSM returned: 0x00"), "{output}");
 }
+
+#[test]
+fn typographic_characters_are_named_in_every_file() {
+    let space = "has a non-breaking space (U+00A0)";
+    let quote = "has a curly quote (U+201C)";
+    let pem = |name| String::from_utf8(keys::file(name)).unwrap().replace(' ', "\u{a0}");
+    let officer = |line| format!("loginHSM CO admin admin_pwd\n{line}\n");
+    let user = |line| format!("{LOGIN}\n{line}\n");
+    let login = "login --role crypto-user --username alice --password example_pwd";
+    let cli = |line| format!("{login}\n{line}\n");
+    let (mgmt, interactive) = (&["cloudhsm_mgmt_util"][..], &["cloudhsm-cli", "interactive"][..]);
+    for (arguments, lines, content, expected) in [
+        (&["--cluster", "f"][..], String::new(), "profile = “azure”", quote),
+        (&["--cluster", "f"], String::new(), "# “a”\nmax_keys\u{a0}= 3", space),
+        (&["--faults", "f"], String::new(), "“sign: down”", quote),
+        (&["cloudhsm_mgmt_util", "f"], String::new(), "{“servers”: []}", quote),
+        (&[], user("approveToken -af f"), "Token\u{a0}File Path = t", space),
+        (&[], user("approveToken -af f"), "Token File Path = “t”", quote),
+        (&[], user("importPubKey -l k -f f"), &pem("rsa.pub"), space),
+        (&[], user("importPrivateKey -l k -w 4 -f f"), &pem("rsa.pem"), space),
+        (&[], user("findKey -m f"), "c0\u{a0}ff", space),
+        (mgmt, officer("approveToken f"), "Token File Path = “t”", quote),
+        (
+            interactive,
+            cli("key share --filter attr.label=k --username bob --role crypto-user --approval f"),
+            "{“a”: 1}",
+            quote,
+        ),
+    ] {
+        let scratch = Scratch::new();
+        scratch.write("f", content);
+        scratch.as_user(&[], "genECCKeyPair -i 2 -l e\ngenSymKey -t 31 -s 32 -l k -u 4");
+        let finished = scratch.run(arguments, lines);
+        let printed = finished.stdout() + &finished.stderr();
+        assert!(printed.contains(expected), "{content}: {printed}");
+    }
+}
+
+#[test]
+fn translate_drops_no_command_that_was_pasted_from_a_web_page() {
+    let generate = "genSymKey -t 31 -s 32 -l wanted";
+    let session = format!("Command:  {LOGIN}\n\nCommand:  {generate}\n\nCommand:  exit\n");
+    let call = format!("key_mgmt_util singlecmd {LOGIN} {generate}\n");
+    let sources = [session, format!("{LOGIN}\n{generate}\n"), format!("#!/bin/sh\n{call}"), call];
+    for source in sources {
+        let spaces = source.match_indices(' ').map(|(at, _)| at);
+        let one_each = spaces.map(|at| format!("{}\u{a0}{}", &source[..at], &source[at + 1..]));
+        for pasted in one_each.chain([source.replace(' ', "\u{a0}")]) {
+            let scratch = Scratch::new();
+            scratch.write("old", &pasted);
+            let finished = scratch.run(&["translate", "old"], "");
+            let printed = finished.stdout() + &finished.stderr();
+            let is_translated = printed.contains("--label wanted --key-length-bytes 32");
+            let is_named = printed.contains("non-breaking space");
+            assert!(is_named && (is_translated || finished.status() != 0), "{pasted:?}\n{printed}");
+        }
+    }
+}

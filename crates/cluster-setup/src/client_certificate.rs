@@ -3,11 +3,12 @@
 use std::path::{Path, PathBuf};
 
 use hsm::ClientCertificate;
+use hsm::crypto::pem;
 use serde::Deserialize;
 use zeroize::Zeroizing;
 
 use crate::read_whole::{MAX_TEXT_LENGTH, read_whole};
-use crate::{own, text};
+use crate::{own, text, typography};
 
 /// The certificate of the HSMs' authority in a new configuration. It isn't required, because an
 /// installation below another root directory has no such path.
@@ -33,7 +34,7 @@ impl CertificateFiles {
     /// If a file can't be read, or the certificate is invalid.
     pub fn read(&self) -> Result<Option<ClientCertificate>, String> {
         if let Some(file) = self.hsm_ca_file.as_deref().filter(|file| *file != PACKAGED_CA_FILE) {
-            read("hsm_ca_file", file)?;
+            read("hsm_ca_file", file, MAX_TEXT_LENGTH)?;
         }
         let certificate = [
             ("client_cert_hsm_tls_path", &self.client_cert_hsm_tls_path),
@@ -52,19 +53,26 @@ impl CertificateFiles {
                 return Err(String::from(reason));
             }
         };
-        let certificate = ClientCertificate::new(&certificate, &key);
-        certificate.map(Some).map_err(|error| format!("the client's certificate: {error}"))
+        ClientCertificate::new(&certificate, &key).map(Some).map_err(|error| {
+            let cause = |(name, bytes): (_, &[u8])| {
+                let cause = typography::in_text(std::str::from_utf8(bytes).ok()?)?;
+                Some(format!("; in the {name}, {cause}"))
+            };
+            let files = [("certificate", &certificate[..]), ("key", &key[..])];
+            let cause = files.into_iter().find_map(cause).unwrap_or_default();
+            format!("the client's certificate: {error}{cause}")
+        })
     }
 }
 
 /// The content of the first file that is named.
 fn content(fields: [(&str, &Option<PathBuf>); 2]) -> Result<Option<Zeroizing<Vec<u8>>>, String> {
     let named = fields.into_iter().find_map(|(field, path)| Some((field, path.as_deref()?)));
-    named.map(|(field, path)| read(field, path)).transpose()
+    named.map(|(field, path)| read(field, path, pem::MAX_LENGTH as u64)).transpose()
 }
 
-fn read(field: &str, path: &Path) -> Result<Zeroizing<Vec<u8>>, String> {
-    let content = own::open(path).and_then(|file| read_whole(file, MAX_TEXT_LENGTH));
+fn read(field: &str, path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>>, String> {
+    let content = own::open(path).and_then(|file| read_whole(file, limit));
     content.map(|bytes| text::utf8(&bytes)).map_err(|error| {
         let text = error.to_string();
         // The real client's message has no number.

@@ -12,6 +12,7 @@ use crate::clients::Clients;
 use crate::options::Options;
 use crate::read_whole::read_text;
 use crate::text::without_string;
+use crate::typography;
 
 /// The vendor's placeholder for the address of an HSM.
 pub const NO_ADDRESS: &str = "%%HSM_IP_ADDRESS%%";
@@ -152,7 +153,8 @@ impl ClientFile {
     }
 
     fn parse(text: &str) -> Result<Self, String> {
-        serde_json::from_str(text).map_err(|error| without_string(&error.to_string()))
+        serde_json::from_str(text)
+            .map_err(|error| typography::explain(&without_string(&error.to_string()), text))
     }
 
     /// Checks that no cluster still has the package's placeholder for an address.

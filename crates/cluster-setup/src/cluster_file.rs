@@ -14,7 +14,7 @@ use crate::profile::{
     DIALECTS, HSM_TYPES, LIBRARIES, Library, PROFILES, Profile, ProfileChoice, Word,
 };
 use crate::read_whole::{MAX_TEXT_LENGTH, read_text, read_whole};
-use crate::{fault_table, fault_words, own, text};
+use crate::{fault_table, fault_words, own, text, typography};
 use hsm::HsmType;
 use hsm::names::{FIRST_SERIAL, Handle, MAX_CLUSTER_SIZE, NodeId};
 use hsm::quorum_key::QuorumKey;
@@ -197,7 +197,9 @@ fn parse_all(
     let (file, fault_tables) = read_toml(text).map_err(|error| {
         let offset = error.span().map_or(0, |span| span.start.min(text.len()));
         let line = text.as_bytes()[..offset].iter().filter(|byte| **byte == b'\n').count() + 1;
-        Error::Syntax { line, message: text::without_string(error.message()) }
+        let message = text::without_string(error.message());
+        let source = text.lines().nth(line - 1).unwrap_or_default();
+        Error::Syntax { line, message: typography::explain_line(&message, source) }
     })?;
     let extras = Extras { keeps_log: file.audit_log, names_users: file.user.is_some() };
     let mut settings =

@@ -5,8 +5,8 @@ use hsm::fault::{Fault, OPERATIONS, Stop, Target};
 use hsm::return_code::ReturnCode;
 use hsm::settings::{Node, Settings};
 
-use crate::cryptoki;
 use crate::options::FindCommand;
+use crate::{cryptoki, typography};
 
 /// The classes of Java whose requests a line can name. Tools and other libraries ignore such lines.
 pub const JAVA_CLASSES: [&str; 10] = [
@@ -22,7 +22,15 @@ pub const SECURE_RANDOM: &str = "SecureRandom";
 /// # Errors
 /// If the line is invalid. Then the settings are unchanged.
 pub fn apply(line: &str, settings: &mut Settings, find_command: FindCommand) -> Result<(), String> {
-    let line = line.trim();
+    apply_trimmed(line.trim(), settings, find_command)
+        .map_err(|reason| typography::explain_line(&reason, line))
+}
+
+fn apply_trimmed(
+    line: &str,
+    settings: &mut Settings,
+    find_command: FindCommand,
+) -> Result<(), String> {
     if line.is_empty() || line.starts_with('#') {
         return Ok(());
     }

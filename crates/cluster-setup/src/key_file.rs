@@ -7,6 +7,7 @@ use hsm::crypto::asymmetric::{PrivateKey, PublicKey};
 use hsm::crypto::{Error, pem};
 
 use crate::text::utf8;
+use crate::typography;
 
 /// The error for a file without a usable key.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -121,11 +122,25 @@ static FORMS: [Form; 9] = [
     },
 ];
 
-/// Says what the file is, if it holds no PEM key.
+/// Says why a file is unusable.
 fn explain(error: Error, file: &Path, content: &[u8], is_private: bool) -> Unusable {
-    if !matches!(error, Error::NoKey | Error::Encrypted) {
-        return error.into();
+    let bytes = utf8(content);
+    if bytes.len() > pem::MAX_LENGTH {
+        let limit = pem::MAX_LENGTH;
+        let explanation =
+            format!("it is longer than {limit} bytes: put the key in a file of its own");
+        return Unusable { error, explanation };
     }
+    let explanation = match error {
+        Error::NoKey | Error::Encrypted => describe(file, content, is_private),
+        _ => error.to_string(),
+    };
+    let text = std::str::from_utf8(&bytes).unwrap_or_default();
+    Unusable { error, explanation: typography::explain(&explanation, text) }
+}
+
+/// Says what the file is, if it holds no PEM key.
+fn describe(file: &Path, content: &[u8], is_private: bool) -> String {
     let (wanted, label) = match is_private {
         true => ("private", " PRIVATE KEY-----"),
         false => ("public", "PUBLIC KEY-----"),
@@ -139,7 +154,7 @@ fn explain(error: Error, file: &Path, content: &[u8], is_private: bool) -> Unusa
         Some(form) => (Some(form), "-in"),
         None => (FORMS.iter().find(is_der), "-inform DER -in"),
     };
-    let explanation = match form {
+    match form {
         None => format!("it has no {wanted} key in PEM form (-----BEGIN {})", label.trim()),
         Some(form) if option == "-in" && form.texts.contains(&label) => {
             format!("the first or last line of its {wanted} key is damaged")
@@ -154,8 +169,7 @@ fn explain(error: Error, file: &Path, content: &[u8], is_private: bool) -> Unusa
                 command => format!("{}; this gets its key out: {command}", form.description),
             }
         }
-    };
-    Unusable { error, explanation }
+    }
 }
 
 /// Whether DER has these bytes after this number of nested SEQUENCE headers.

@@ -21,6 +21,7 @@ pub mod read_whole;
 mod settings_source;
 mod sudo;
 pub mod text;
+pub mod typography;
 
 pub use client_certificate::CertificateFiles;
 pub use clients::Clients;

@@ -12,6 +12,7 @@ use super::context::Context;
 use super::fault_names::APPROVAL;
 use crate::tools::base64;
 use cluster_setup::text::utf8;
+use cluster_setup::typography;
 use hsm::return_code::ReturnCode;
 use hsm::user::UserType;
 use hsm::{Admitted, Answer, Approval, Status};
@@ -114,8 +115,11 @@ fn decoded(text: &str) -> Result<Vec<u8>, Failure> {
 
 impl Context<'_> {
     pub fn read_token<T: for<'a> Deserialize<'a>>(&self, path: &Path) -> Result<T, Failure> {
-        serde_json::from_slice(&utf8(&self.read(path)?))
-            .map_err(|error| Failure::new(format!("{} isn't a token: {error}.", path.display())))
+        let text = utf8(&self.read(path)?);
+        serde_json::from_slice(&text).map_err(|error| {
+            let reason = typography::explain(&error, &String::from_utf8_lossy(&text));
+            Failure::new(format!("{} isn't a token: {reason}.", path.display()))
+        })
     }
 
     pub fn write_token(&self, path: &Path, token: &impl Serialize) -> Result<(), Failure> {

@@ -6,6 +6,7 @@ use std::path::Path;
 use serde_json::Value;
 
 use cluster_setup::read_whole::read_text;
+use cluster_setup::typography;
 
 /// Its name in AWS's package.
 pub const NAME: &str = "cloudhsm_mgmt_util.cfg";
@@ -45,7 +46,7 @@ fn parse_value(text: &str) -> Result<Value, String> {
     if text.matches(['[', '{']).count() > MAX_BRACKETS {
         return Err(format!("it has more than {MAX_BRACKETS} opening brackets"));
     }
-    json5::from_str(text).map_err(|error| error.to_string())
+    json5::from_str(text).map_err(|error| typography::explain(&error, text))
 }
 
 fn entries(content: &Value) -> Result<Vec<Entry>, String> {

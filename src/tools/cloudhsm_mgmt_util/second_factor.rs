@@ -12,6 +12,7 @@ use crate::files::write_file::{Readers, write_file};
 use crate::shell::words::Word;
 use crate::tools::base64;
 use cluster_setup::text::utf8;
+use cluster_setup::typography;
 use hsm::QuorumKey;
 use hsm::crypto::pem;
 
@@ -53,8 +54,9 @@ pub fn sign(context: &mut Context<'_>, file: &Word) -> Result<Factor, String> {
 }
 
 fn read(file: &Word, message: [u8; 32]) -> Result<Factor, String> {
-    let content: Value =
-        serde_json::from_slice(&utf8(&read_file(file)?)).map_err(|error| error.to_string())?;
+    let text = utf8(&read_file(file)?);
+    let content: Value = serde_json::from_slice(&text)
+        .map_err(|error| typography::explain(&error, &String::from_utf8_lossy(&text)))?;
     let signature = content["Data"][0]["Signature"].as_str().unwrap_or_default();
     let signature = base64::decode(signature)
         .filter(|signature| !signature.is_empty())

@@ -1,7 +1,9 @@
 //! `cluster mtls`: manages the trust anchors of mutual TLS, and its enforcement.
 
 use super::prelude::*;
+use crate::shell::warn;
 use cluster_setup::text::utf8;
+use cluster_setup::typography;
 use hsm::TrustAnchor;
 
 #[derive(Subcommand)]
@@ -94,7 +96,12 @@ impl Mtls {
             Self::RegisterTrustAnchor { path, approval } => {
                 let chain = utf8(&context.read(&path)?);
                 context.approve_admins(approval.as_deref())?;
-                register(context, &String::from_utf8_lossy(&chain))
+                let chain = String::from_utf8_lossy(&chain);
+                register(context, &chain).inspect_err(|_| {
+                    if let Some(cause) = typography::in_text(&chain) {
+                        warn(&format_args!("{}: {cause}", path.display()));
+                    }
+                })
             }
             Self::SetEnforcement { level, approval } => {
                 context.approve_admins(approval.as_deref())?;

@@ -6,6 +6,7 @@ use super::prelude::*;
 use crate::files::write_file::{Readers, write_file};
 use crate::tools::cloudhsm_mgmt_util::read_file::read_file;
 use cluster_setup::text::utf8;
+use cluster_setup::typography;
 use hsm::Answer;
 use hsm::crypto::pem;
 
@@ -61,9 +62,14 @@ fn store(context: &mut Context<'_>, words: &[Word]) -> Outcome {
         Ok(content) => content,
         Err(reason) => return context.refuse(&reason),
     };
-    let certificate = match pem::read_certificate(&utf8(&content)) {
+    let text = utf8(&content);
+    let certificate = match pem::read_certificate(&text) {
         Ok(certificate) => certificate,
-        Err(error) => return context.refuse(&format!("{}: {error}", words[0].as_str())),
+        Err(error) => {
+            let reason =
+                typography::explain(&error, std::str::from_utf8(&text).unwrap_or_default());
+            return context.refuse(&format!("{}: {reason}", words[0].as_str()));
+        }
     };
     let outcome = context.each(|request| request.store_certificate(subject, &certificate));
     // The last certificate starts the connection again, without a login.

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use super::prelude::*;
 use crate::files::write_file::{NewFile, Readers};
+use crate::shell::warn;
 use crate::tools::approvals::{self, Approvals};
 use crate::tools::cloudhsm_mgmt_util::commands::quorum::service;
 use hsm::{DeleteTokens, GetToken, TokenInfo};
@@ -51,12 +52,20 @@ pub static APPROVE: Command = Command {
     operation: Operation::Token,
     ..Command::new("approveToken", "<approval file>", 1..=1, |context, words| {
         let template = approvals::read_template(Path::new(words[0].as_str()));
-        let approvals = template.and_then(|template| Approvals::load(&template));
-        let Approvals { tokens, approvals } = match approvals {
-            Ok(approvals) => approvals,
-            Err(fault) => return context.refuse(&fault.to_string()),
+        let cause = template.as_ref().ok().and_then(|template| template.typography.clone());
+        let outcome = match template.and_then(|template| Approvals::load(&template)) {
+            Ok(Approvals { tokens, approvals }) => {
+                context.each(|request| request.approve_tokens(&tokens, &approvals))
+            }
+            Err(fault) => {
+                fault.detail().inspect(|detail| warn(detail));
+                context.refuse(&fault.to_string())
+            }
         };
-        context.each(|request| request.approve_tokens(&tokens, &approvals))
+        if let Some(cause) = cause.filter(|_| !outcome.is_success()) {
+            warn(&format_args!("{}: {cause}", words[0].as_str()));
+        }
+        outcome
     })
 };
 

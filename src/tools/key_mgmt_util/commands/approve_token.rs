@@ -1,7 +1,8 @@
 //! `approveToken`: sends the signed tokens that a template names to the HSM.
 
 use super::prelude::*;
-use crate::tools::approvals::{self, Approvals};
+use crate::tools::approval_file::Template;
+use crate::tools::approvals::{self, ApprovalFault, Approvals};
 use crate::tools::key_mgmt_util::language::{GUARDED_PAIR, TOKEN};
 
 static TEMPLATE: Flag<PathBuf> = Flag::required(
@@ -31,23 +32,37 @@ pub static COMMAND: Command = Command {
 };
 
 fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
-    let template = match approvals::read_template(&arguments.required(&TEMPLATE)?) {
+    let file = arguments.required(&TEMPLATE)?;
+    let template = match approvals::read_template(&file) {
         Ok(template) => template,
         Err(fault) => {
-            context.say("{}\n", &[&fault]);
+            report(context, &fault);
             return Ok(ReturnCode::OPEN_FILE);
         }
     };
+    let code = approve(context, &template)?;
+    if let Some(cause) = template.typography.filter(|_| !code.is_success()) {
+        context.show(&Reply::Doubts(vec![format!("{}: {cause}", file.display())]));
+    }
+    Ok(code)
+}
+
+fn approve(context: &mut Context<'_>, template: &Template) -> Result<ReturnCode, Usage> {
     for (name, length) in &template.incompatible {
         context.warn("Field {} has incompatible value of size {}\n", &[name, length]);
     }
-    let Approvals { tokens, approvals } = match Approvals::load(&template) {
+    let Approvals { tokens, approvals } = match Approvals::load(template) {
         Ok(loaded) => loaded,
         Err(fault) => {
-            context.say("{}\n", &[&fault]);
+            report(context, &fault);
             return Ok(ReturnCode::INVALID_INPUT);
         }
     };
     let status = context.begin().approve_tokens(&tokens, &approvals).status;
     context.end(&Reply::Returned("Cfm3ApproveToken", status))
+}
+
+fn report(context: &mut Context<'_>, fault: &ApprovalFault) {
+    context.say("{}\n", &[fault]);
+    context.show(&Reply::Doubts(fault.detail().into_iter().collect()));
 }

@@ -8,6 +8,7 @@ use super::prelude::*;
 use crate::files::write_file::{NewFile, Readers};
 use crate::tools::key_mgmt_util::language::RSA_PAIR;
 use crate::tools::key_mgmt_util::reply::{FakePem, ValidHandle};
+use cluster_setup::key_file::read_private_key;
 use hsm::attribute::{Attribute, AttributeValue};
 use hsm::crypto::curve;
 use hsm::crypto::fake_pem::{self, Examined};
@@ -135,12 +136,17 @@ fn is_valid(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCo
 }
 
 fn verdict(context: &mut Context<'_>, file: &Path) -> (ReturnCode, ValidHandle) {
-    // A file that can be opened but not read, or is too long, has no text, and so no key.
+    // A file that can be opened but not read has no text, and so no key.
     let Ok(text) = read::key_text(file) else {
         return (ReturnCode::OPEN_FILE, ValidHandle::NotOpened);
     };
     match fake_pem::examine(&text) {
-        Err(_) => (ReturnCode::INVALID_INPUT, ValidHandle::NotRead),
+        Err(_) => {
+            if let Err(reason) = read_private_key(file, &text) {
+                context.show(&Reply::Doubts(vec![format!("{}: {reason}", file.display())]));
+            }
+            (ReturnCode::INVALID_INPUT, ValidHandle::NotRead)
+        }
         Ok(Examined::RealKey) => (ReturnCode::SUCCESS, ValidHandle::RealKey),
         Ok(Examined::Handle(handle)) => {
             // The client compares only the lower 32 bits.

@@ -6,6 +6,7 @@ use super::new_key_flags::{self, KEY_TYPES};
 use super::prelude::*;
 use crate::tools::key_mgmt_util::language::{UnreadableFile, ValueHint};
 use cluster_setup::text::utf8;
+use cluster_setup::typography;
 use hsm::FindKey;
 use hsm::names::UserId;
 
@@ -123,14 +124,13 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
 /// leading zero bytes.
 fn read_modulus(path: &Path) -> Result<Vec<u8>, UnreadableFile> {
     let file = read::read_file(path)?;
-    let mut text = String::from_utf8_lossy(&utf8(&file.content)).into_owned();
-    text.retain(|character| !character.is_ascii_whitespace());
-    match read::hexadecimal(&text) {
+    let text = String::from_utf8_lossy(&utf8(&file.content)).into_owned();
+    match read::hexadecimal(&text.split_ascii_whitespace().collect::<String>()) {
         Ok(bytes) => Ok(bytes.into_iter().skip_while(|byte| *byte == 0).collect()),
         Err(_) => Err(UnreadableFile {
             path: path.to_owned(),
             empty: false,
-            reason: String::from("it does not hold hexadecimal digits"),
+            reason: typography::explain(&"it does not hold hexadecimal digits", &text),
         }),
     }
 }

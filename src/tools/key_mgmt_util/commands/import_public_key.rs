@@ -13,7 +13,8 @@ static FILE: Flag<FileContent> = Flag::required(
     "File name (-f) is missing.",
     &["PEM file with the public key"],
     read::file,
-);
+)
+.takes("PEM file of up to 64 KiB");
 
 pub static COMMAND: Command = Command {
     names: &["importPubKey"],

@@ -1,6 +1,6 @@
 //! The readers of values. Each converts a word, or says what is wrong with it.
 
-use std::io;
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use zeroize::Zeroizing;
@@ -11,8 +11,9 @@ use crate::shell::words::Word;
 use crate::tools::hexadecimal;
 use cluster_setup::own;
 use cluster_setup::read_whole::read_whole;
-use cluster_setup::text::utf8;
+use cluster_setup::text::Utf8;
 use hsm::crypto::curve::{self, Curve};
+use hsm::crypto::pem;
 use hsm::names::{
     Handle, KeyId, Label, MAX_CLUSTER_SIZE, MAX_TEXT_LENGTH, MAX_USERS_SHARED, UserId,
 };
@@ -172,8 +173,8 @@ pub fn read_file(path: &Path) -> Result<FileContent, UnreadableFile> {
     Ok(FileContent { path: path.to_owned(), content })
 }
 
-/// Reads the text of a file when the command runs. If the file can be opened but not read, such as
-/// a directory, or is too long, the text is empty.
+/// Reads the text of a PEM file when the command runs. If the file can be opened but not read, such
+/// as a directory, the text is empty. If it is too long, the text ends one byte beyond the limit.
 pub fn key_text(path: &Path) -> Result<Zeroizing<Vec<u8>>, String> {
     let reason = |error: io::Error| {
         // Rust adds the number of the error to the system's message.
@@ -181,7 +182,11 @@ pub fn key_text(path: &Path) -> Result<Zeroizing<Vec<u8>>, String> {
         text.split(" (os error").next().unwrap_or_default().to_owned()
     };
     let file = own::open(path).map_err(reason)?;
-    Ok(utf8(&read_whole(file, MAX_FILE_LENGTH).unwrap_or_default()))
+    let mut text = Zeroizing::new(Vec::with_capacity(pem::MAX_LENGTH + 1));
+    if Utf8::new(file).take(pem::MAX_LENGTH as u64 + 1).read_to_end(&mut text).is_err() {
+        text.clear();
+    }
+    Ok(text)
 }
 
 /// Parses a number in C's notation: decimal, hexadecimal after `0x`, or octal after 0.

@@ -1,0 +1,104 @@
+//! Characters that word processors, web pages and PDFs substitute for typed ones. They are hard to
+//! see, so an error that they may have caused names them.
+
+use std::fmt::Display;
+
+/// Whether a character is a curly quote.
+#[must_use]
+pub fn is_quote(character: char) -> bool {
+    matches!(character, '\u{2018}'..='\u{201f}')
+}
+
+/// Whether a character is a dash, typed or typographic.
+#[must_use]
+pub fn is_dash(character: char) -> bool {
+    matches!(character, '-' | '\u{2010}'..='\u{2015}' | '\u{2212}')
+}
+
+/// Whether a character looks like a space or like nothing, but isn't ASCII.
+#[must_use]
+pub fn is_invisible(character: char) -> bool {
+    let is_space = character.is_whitespace() && !character.is_ascii();
+    is_space || matches!(character, '\u{200b}' | '\u{2060}' | '\u{feff}')
+}
+
+/// The name of a typographic character, and the text that was typed in its place.
+fn identify(character: char) -> Option<(&'static str, &'static str)> {
+    Some(match character {
+        _ if character.is_ascii() => return None,
+        '\u{a0}' | '\u{2007}' | '\u{202f}' => ("a non-breaking space", " "),
+        _ if character.is_whitespace() => ("a typographic space", " "),
+        _ if is_invisible(character) => ("an invisible character", ""),
+        '\u{2018}'..='\u{201b}' => ("a curly quote", "'"),
+        _ if is_quote(character) => ("a curly quote", "\""),
+        _ if is_dash(character) => ("a typographic dash", "-"),
+        _ => return None,
+    })
+}
+
+/// A text as it was probably typed.
+#[must_use]
+pub fn as_typed(text: &str) -> String {
+    let mut typed = String::with_capacity(text.len());
+    for character in text.chars() {
+        match identify(character) {
+            Some((_, plain)) => typed.push_str(plain),
+            None => typed.push(character),
+        }
+    }
+    typed
+}
+
+/// Describes the first typographic character of a line, as in "has a curly quote (U+201C): replace
+/// it with …". The line isn't quoted, because it may contain a password.
+#[must_use]
+pub fn in_line(line: &str) -> Option<String> {
+    let (character, (name, plain)) = line.chars().find_map(|it| Some((it, identify(it)?)))?;
+    let advice = match plain {
+        "" => String::from("delete it"),
+        " " => String::from("replace it with a regular space"),
+        _ => format!("replace it with {plain}"),
+    };
+    Some(format!("has {name} (U+{:04X}): {advice}", u32::from(character)))
+}
+
+/// Like [`in_line`], for the first such line of a text that isn't a `#` comment, with its number.
+#[must_use]
+pub fn in_text(text: &str) -> Option<String> {
+    let mut lines = (1..).zip(text.lines()).filter(|(_, line)| !line.trim_start().starts_with('#'));
+    lines.find_map(|(number, line)| Some(format!("line {number} {}", in_line(line)?)))
+}
+
+/// An error about a text, followed by what [`in_text`] finds.
+#[must_use]
+pub fn explain(error: &dyn Display, text: &str) -> String {
+    in_text(text).map_or_else(|| error.to_string(), |cause| format!("{error}; {cause}"))
+}
+
+/// An error about one line, followed by what [`in_line`] finds.
+pub(crate) fn explain_line(error: &dyn Display, line: &str) -> String {
+    in_line(line).map_or_else(|| error.to_string(), |cause| format!("{error}; the line {cause}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_first_character_outside_comments_is_named() {
+        for (text, expected) in [
+            (
+                "a\u{a0}b",
+                "line 1 has a non-breaking space (U+00A0): replace it with a regular space",
+            ),
+            ("# “a”\nb = “c”", "line 2 has a curly quote (U+201C): replace it with \""),
+            ("‘a’", "line 1 has a curly quote (U+2018): replace it with '"),
+            ("–l x", "line 1 has a typographic dash (U+2013): replace it with -"),
+            ("a\u{200b}", "line 1 has an invisible character (U+200B): delete it"),
+        ] {
+            assert_eq!(in_text(text).as_deref(), Some(expected));
+        }
+        assert_eq!(in_text("schlüssel - \"a\"\t'b'"), None);
+        assert_eq!(as_typed("–l\u{a0}“ü’s”\u{200b}"), "-l \"ü's\"");
+    }
+}
