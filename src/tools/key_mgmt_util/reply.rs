@@ -252,6 +252,11 @@ impl Reply {
         }
     }
 
+    /// Whether the request failed for no other reason than that nobody is logged in.
+    pub fn needs_login(&self) -> bool {
+        self.status().is_some_and(|it| it.code == ReturnCode::NOT_LOGGED_IN && it.detail.is_none())
+    }
+
     /// Details that the client doesn't print, such as the reason for a help text, or the cause of a
     /// failure of the emulator itself. They go to standard error.
     pub fn details(&self) -> Vec<String> {
@@ -323,6 +328,7 @@ impl Reply {
 /// Advice on a refusal whose text gives none.
 fn advice(code: ReturnCode) -> Option<&'static str> {
     Some(match code {
+        ReturnCode::NOT_LOGGED_IN => "log in first: loginHSM -u CU -s NAME -p PASSWORD",
         ReturnCode::LOGIN_FAILURE => {
             "the password is wrong; five wrong ones in a row lock the account"
         }

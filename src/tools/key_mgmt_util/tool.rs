@@ -16,7 +16,6 @@ use crate::shell::tool::{AfterPrompt, NoAnswer, Notice, Outcome, TextConsole, To
 use crate::shell::words::Word;
 use crate::tools::known::Known;
 use hsm::fault::Operation;
-use hsm::return_code::ReturnCode;
 use hsm::{AttributeDump, Session};
 
 pub struct KeyMgmtUtil {
@@ -39,6 +38,7 @@ impl KeyMgmtUtil {
             output: self.output,
             record: json::Record::default(),
             details: Vec::new(),
+            needs_login: false,
             text,
         }
     }
@@ -69,7 +69,7 @@ impl Tool for KeyMgmtUtil {
         self.hints.slips(words).iter().for_each(|slip| console.warn(slip));
         let mut console = self.console(console);
         let outcome = commands::run(&mut self.session, &mut console, words);
-        if outcome == Outcome::Ran(ReturnCode::NOT_LOGGED_IN) {
+        if console.needs_login {
             console.show(&Reply::Doubts(vec![self.hints.login(&mut self.session)]));
         }
         self.session.wipe_traces();
@@ -135,6 +135,8 @@ struct ReplyConsole<'a> {
     record: json::Record,
     /// The details for standard error, after the object.
     details: Vec<String>,
+    /// Whether the hint for a missing login is due. It may have a password, so JSON has a generic one.
+    needs_login: bool,
     text: &'a mut dyn TextConsole,
 }
 
@@ -164,8 +166,10 @@ impl Console for ReplyConsole<'_> {
         for part in self.output.parts(reply) {
             self.text.print(&part);
         }
-        for detail in reply.details() {
-            self.text.warn(&detail);
+        if reply.needs_login() {
+            self.needs_login = true;
+        } else {
+            reply.details().iter().for_each(|detail| self.text.warn(detail));
         }
         if is_failure {
             self.text.set_failing(false);

@@ -408,7 +408,8 @@ fn every_way_to_run_prints_objects_alone() {
     let script = run(&["scriptfile", "script"]).stdout();
     assert_eq!(names(&script), [json!("loginHSM"), Value::Null, json!("genSymKey"), json!("exit")]);
     assert_eq!(names(&run(&["scriptfile", "missing"]).stdout()), [Value::Null]);
-    assert_eq!(names(&run(&["findKey"]).stdout()), [Value::Null]);
+    assert_eq!(names(&run(&["nonsense"]).stdout()), [Value::Null]);
+    assert_eq!(names(&run(&["findKey"]).stdout()), [json!("findKey")]);
     let unreachable = run(&["--fault", "unreachable"]);
     assert_eq!((unreachable.status(), names(&unreachable.stdout())), (255, vec![Value::Null]));
     std::fs::create_dir(scratch.path("directory")).unwrap();
