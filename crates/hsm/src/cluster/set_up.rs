@@ -90,6 +90,7 @@ fn write(
         if settings.users.iter().any(is_delivered) {
             change.set_setting(DELIVERED, "1")?;
         }
+        change.mark_copied()?;
         hsm_type::write(&change, HsmType::Hsm2m)?;
         for row in &rows {
             change.put_user(row)?;

@@ -61,6 +61,9 @@ impl Session {
     /// Abandons the session in a process that has inherited it by `fork`. It belongs to the parent,
     /// whose connection and files aren't touched.
     pub fn abandon(mut self) {
+        if let Some(state) = self.public_keys.take() {
+            state.abandon();
+        }
         let Ok(nothing) = Store::in_memory() else { return std::mem::forget(self) };
         std::mem::replace(&mut self.state, nothing).abandon();
     }

@@ -22,7 +22,8 @@ const LAST_SERIAL: u64 = 1 << 39;
 
 impl Cluster {
     /// Begins a session for session keys without a login. They are in memory, sealed under a random
-    /// key. The session sees nothing that the cluster stores.
+    /// key. Of the cluster's token keys, the session sees only public keys that aren't private, and it
+    /// can't change them.
     ///
     /// # Errors
     /// As [`Cluster::session`].
@@ -30,7 +31,7 @@ impl Cluster {
         let mut session = self.session()?;
         let mut key: Box<SealingKey> = Box::new(Zeroizing::new([0; KEY_LENGTH]));
         session.random.fill_bytes(key.as_mut().as_mut());
-        session.state = Store::in_memory()?;
+        session.public_keys = Some(std::mem::replace(&mut session.state, Store::in_memory()?));
         session.logged = Logged::default();
         let change = session.state.change()?;
         change.put_user(&UserRow {

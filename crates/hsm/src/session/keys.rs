@@ -5,6 +5,7 @@ use crate::cluster::nodes::{Nodes, Whereabouts};
 use crate::crypto::mac;
 use crate::crypto::random::Random;
 use crate::crypto::seal::{self, SealingKey};
+use crate::session::login::GUEST;
 use crate::session::{Admitted, Session};
 use crate::store::{self, KeyFilter, KeyIndex, KeyRow, View};
 use crate::types::record;
@@ -27,10 +28,11 @@ pub(crate) fn to_row(
     random: &mut Random,
 ) -> Outcome<KeyRow> {
     let sealed = seal::seal(cluster_key, &record::encode(key, material), CONTEXT, random)?;
-    Ok(KeyRow { index: index(key, cluster_key), sealed })
+    Ok(KeyRow { index: index(key, hidden_check_value(&key.check_value, cluster_key)), sealed })
 }
 
-fn index(key: &Key, cluster_key: &SealingKey) -> KeyIndex {
+/// The searchable columns of a key with this hidden check value.
+pub(super) fn index(key: &Key, check_value: Vec<u8>) -> KeyIndex {
     KeyIndex {
         handle: key.handle.0,
         serial: key.handle.serial(),
@@ -40,7 +42,7 @@ fn index(key: &Key, cluster_key: &SealingKey) -> KeyIndex {
         id: key.id.as_bytes().to_vec(),
         owner: key.owner,
         shared_with: key.shared_with.clone(),
-        check_value: hidden_check_value(&key.check_value, cluster_key),
+        check_value,
         modulus: key.modulus.clone(),
         created: key.created,
     }
@@ -111,8 +113,10 @@ impl Session {
 /// Opens the row of a key.
 pub(crate) fn open_row(row: &KeyRow, token: bool, cluster_key: &SealingKey) -> Outcome<OpenKey> {
     let opened = record::decode(&seal::unseal(cluster_key, &row.sealed, CONTEXT)?);
-    let is_whole =
-        |open: &OpenKey| open.key.token == token && index(&open.key, cluster_key) == row.index;
+    let is_whole = |OpenKey { key, .. }: &OpenKey| {
+        let check_value = hidden_check_value(&key.check_value, cluster_key);
+        key.token == token && index(key, check_value) == row.index
+    };
     Ok(opened.filter(is_whole).ok_or(ReturnCode::RECORD_DAMAGED)?)
 }
 
@@ -152,8 +156,9 @@ impl Admitted<'_> {
             check(class.number(), *owner, shared_with, key)?;
             return Ok(open.again());
         }
-        let row = self.session.key_row(handle)?;
-        let (row, token) = row.ok_or(ReturnCode::INVALID_HANDLE)?;
+        let Some((row, token)) = self.session.key_row(handle)? else {
+            return Ok(self.public_key_of_guest(handle)?.ok_or(ReturnCode::INVALID_HANDLE)?);
+        };
         let found = &row.index;
         check(found.class, found.owner, &found.shared_with, whereabouts(found, token))?;
         let open = open_row(&row, token, cluster_key)?;
@@ -166,10 +171,11 @@ impl Admitted<'_> {
     /// Opens the key with this handle if the user owns it.
     pub(crate) fn open_own_key(&self, handle: Handle) -> Outcome<OpenKey> {
         let open = self.open_key(handle)?;
-        if open.key.owner != self.user()?.id {
-            return Err(ReturnCode::ACCESS_DENIED.into());
+        match self.user()?.id {
+            user if user == open.key.owner => Ok(open),
+            GUEST => Err(ReturnCode::NOT_LOGGED_IN.into()),
+            _ => Err(ReturnCode::ACCESS_DENIED.into()),
         }
-        Ok(open)
     }
 
     /// Filters out the keys that no answering node holds.

@@ -13,6 +13,7 @@ mod loss;
 mod memory;
 pub(crate) mod permit;
 mod progress;
+pub(crate) mod public_keys;
 mod signing_keys;
 pub(crate) mod tokens;
 pub(crate) mod upgrade;
@@ -51,6 +52,8 @@ pub struct Session {
     pub(crate) state: Store,
     /// The keys that end with the session. They are never written to disk.
     pub(crate) session_keys: Store,
+    /// A guest's connection to the cluster's state, which is used only to read public keys.
+    public_keys: Option<Store>,
     pub(crate) random: Random,
     pub(crate) login: Option<Login>,
     /// The session's node, as long as it answers.
@@ -113,6 +116,7 @@ impl Cluster {
             cluster: Arc::clone(self),
             state,
             session_keys: Store::in_memory()?,
+            public_keys: None,
             random: self.generator()?,
             login: None,
             node,

@@ -102,7 +102,7 @@ fn shares(user: u16) -> Value {
 }
 
 /// Converts the filter to an SQL condition with its values.
-fn condition(filter: &KeyFilter) -> (String, Vec<Value>) {
+pub(super) fn condition(filter: &KeyFilter) -> (String, Vec<Value>) {
     let mut terms = vec![String::from("1 = 1")];
     let mut values = Vec::new();
     let mut add = |term: &str, value: Value| {

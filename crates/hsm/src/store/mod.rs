@@ -14,6 +14,7 @@ mod old_keys;
 #[cfg(feature = "postgres")]
 mod postgres;
 mod protection;
+mod public_keys;
 #[cfg(test)]
 pub(crate) mod races;
 mod schema;

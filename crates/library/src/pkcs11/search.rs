@@ -22,7 +22,7 @@ const UNKNOWN: [KeyType; 2] = [KeyType::Dsa, KeyType::Rc4];
 /// Finds keys and certificates. The first one comes last.
 pub fn find(call: Call<'_>, given: &[TemplateAttribute<'_>]) -> Outcome<Vec<CK_OBJECT_HANDLE>> {
     let token = call.token;
-    // Keys are visible after the login, certificates always.
+    // Keys need a login, except for the public ones of a plain token. Certificates never do.
     let sees_keys = key_check::check_login(token).is_ok();
     let is_class = |class| certificates::is_class(token.rules, class);
     let wants_certificates =

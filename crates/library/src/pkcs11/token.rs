@@ -36,8 +36,8 @@ pub struct Token {
     pub certificates: Mutex<SessionObjects>,
     /// The login and its connections.
     pub client: Client,
-    /// The session keys of a plain token that are there without a login. To lock both, lock this
-    /// session before the login.
+    /// The keys of a plain token that need no login: session keys and public token keys that aren't
+    /// private. To lock both, lock this session before the login.
     guests: Option<Mutex<Session>>,
 }
 
@@ -127,6 +127,11 @@ impl Token {
         let answer = login.log_in(function, role, name, password);
         if let Some(guests) = &mut guests {
             take_public_keys(&mut login, guests)?;
+            if answer.is_ok()
+                && let Err(status) = login.refresh_public_keys().into_result()
+            {
+                FACE.log.warn(&format_args!("some public keys may still need a login: {status}"));
+            }
         }
         Ok(answer?)
     }
@@ -167,7 +172,8 @@ impl Token {
             Some(guests) if self.role() != Some(LoginType::CryptoUser) => work(&mut lock(guests))
                 .map_err(|refusal| match refusal.code {
                     CKR_KEY_HANDLE_INVALID => {
-                        Refusal::new(CKR_USER_NOT_LOGGED_IN, "keys that stay need a login")
+                        let reason = "only public keys with CKA_PRIVATE = CK_FALSE are on the token without a login";
+                        Refusal::new(CKR_USER_NOT_LOGGED_IN, reason)
                     }
                     _ => refusal,
                 }),

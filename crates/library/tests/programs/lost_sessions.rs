@@ -107,7 +107,8 @@ fn everything_is_gone() {
         add_fault("C_GenerateKey: session lost");
         assert_eq!(make_session_key(library, guest, CK_FALSE), CKR_SESSION_HANDLE_INVALID);
         let guest = library.open_session();
-        assert_eq!((make_session_key(library, guest, CK_FALSE), library.count(guest)), (CKR_OK, 1));
+        // The other object is the pair's public key.
+        assert_eq!((make_session_key(library, guest, CK_FALSE), library.count(guest)), (CKR_OK, 2));
     }
     println!("host: done");
 }

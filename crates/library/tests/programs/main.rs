@@ -13,6 +13,7 @@ mod library;
 mod lost_sessions;
 mod openssl;
 mod plain;
+mod plain_access;
 mod plain_attributes;
 mod plain_operations;
 mod promises;

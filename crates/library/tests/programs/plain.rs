@@ -86,10 +86,10 @@ fn use_keys_without_login() {
     assert_eq!(library.count(session), 5);
 
     assert_eq!(call!(library, C_Logout(session)), CKR_OK);
-    assert_eq!(library.count(session), 2);
+    assert_eq!(library.count(session), 3);
     assert_eq!((encrypt(first), encrypt(second)), (Ok(block.clone()), Ok(block)));
     assert_eq!(encrypt(private), Err(CKR_KEY_HANDLE_INVALID));
-    assert_eq!(read(library, session, public), CKR_USER_NOT_LOGGED_IN);
+    assert_eq!(read(library, session, public), CKR_OK);
 
     log_in(library, session, library::PIN);
     assert_eq!(read(library, session, public), CKR_OK);
@@ -97,7 +97,7 @@ fn use_keys_without_login() {
     assert_eq!(call!(library, C_CloseSession(other)), CKR_OK);
     assert_eq!(encrypt(second), Err(CKR_KEY_HANDLE_INVALID), "it ends with its session");
     assert_eq!(call!(library, C_CloseSession(session)), CKR_OK);
-    assert_eq!(library.count(library.open_session()), 0);
+    assert_eq!(library.count(library.open_session()), 1, "only the public token key is left");
     println!("\nhost: done");
 }
 

@@ -32,8 +32,8 @@ pub const NO: &[u8] = &[CK_FALSE];
 pub const READABLE: Template<'_> = &[(CKA_SENSITIVE, NO), (CKA_EXTRACTABLE, YES)];
 pub const AES: Template<'_> =
     &[(CKA_CLASS, &CKO_SECRET_KEY.to_ne_bytes()), (CKA_KEY_TYPE, &CKK_AES.to_ne_bytes())];
-const P_256: Template<'_> = &[(CKA_EC_PARAMS, &CURVE)];
-const CERTIFICATE: Template<'_> = &[
+pub const P_256: Template<'_> = &[(CKA_EC_PARAMS, &CURVE)];
+pub const CERTIFICATE: Template<'_> = &[
     (CKA_CLASS, &CKO_CERTIFICATE.to_ne_bytes()),
     (CKA_CERTIFICATE_TYPE, &CKC_X_509.to_ne_bytes()),
     (CKA_SUBJECT, b"subject"),
@@ -69,6 +69,28 @@ impl Token {
     pub fn begin() -> Self {
         let (library, session) = Library::begin();
         Self { library, session }
+    }
+
+    /// A session without a login.
+    pub fn anonymous() -> Self {
+        let library = Library::load();
+        assert_eq!(library.initialize(), CKR_OK);
+        Self { library, session: library.open_session() }
+    }
+
+    #[track_caller]
+    pub fn log_in(&self, user: CK_USER_TYPE, pin: &str) {
+        let (pin, length) = (pin.as_ptr().cast_mut(), pin.len().try_into().unwrap());
+        assert_eq!(call!(self.library, C_Login(self.session, user, pin, length)), CKR_OK);
+    }
+
+    #[track_caller]
+    pub fn log_out(&self) {
+        assert_eq!(call!(self.library, C_Logout(self.session)), CKR_OK);
+    }
+
+    pub fn destroy(&self, object: CK_OBJECT_HANDLE) -> CK_RV {
+        call!(self.library, C_DestroyObject(self.session, object))
     }
 
     /// The value of an attribute. The length that the library announces must be exact.
@@ -115,9 +137,9 @@ impl Token {
         let Self { library, session } = *self;
         let (mut given, count) = (attributes(template), template.len().try_into().unwrap());
         assert_eq!(call!(library, C_FindObjectsInit(session, given.as_mut_ptr(), count)), CKR_OK);
-        let (mut found, mut count) = ([0; 20], 0);
+        let (mut found, mut count) = ([0; 200], 0);
         let place = found.as_mut_ptr();
-        assert_eq!(call!(library, C_FindObjects(session, place, 20, &mut count)), CKR_OK);
+        assert_eq!(call!(library, C_FindObjects(session, place, 200, &mut count)), CKR_OK);
         assert_eq!(call!(library, C_FindObjectsFinal(session)), CKR_OK);
         found[..count.try_into().unwrap()].to_vec()
     }

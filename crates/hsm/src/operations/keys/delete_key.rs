@@ -50,6 +50,7 @@ impl Admitted<'_> {
                     tokens::forget_key(&change, cluster_key, handle)?;
                     if token {
                         change.delete_key(handle.0)?;
+                        change.delete_copy(handle.0)?;
                         hsm.announced.write(&change, now, &nodes)?;
                     }
                     change.commit()?;

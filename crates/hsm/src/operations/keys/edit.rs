@@ -1,7 +1,7 @@
 //! The one way to change a stored key: read it, edit it, and write it if it is still the same.
 
 use crate::operations::keys::store_key::check_room;
-use crate::session::{Admitted, Session, keys, tokens};
+use crate::session::{Admitted, Session, keys, public_keys, tokens};
 use crate::store::{Change, View};
 use crate::types::event::Action;
 use crate::types::{Handle, Key, NodeStatus, OpenKey, Outcome, ReturnCode, Service};
@@ -81,6 +81,7 @@ impl Admitted<'_> {
                     permit.clone().redeem(&change, login, now)?;
                     change.delete_key(handle.0)?;
                     change.insert_key(&row)?;
+                    public_keys::update(&change, &key, &material, &row)?;
                     self.announced.write(&change, now, &nodes)?;
                     change.commit()?;
                 }

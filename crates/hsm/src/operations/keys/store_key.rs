@@ -3,8 +3,7 @@
 
 use crate::cluster::handle_plan::HandlePlan;
 use crate::cluster::{hsm_type, users};
-use crate::session::keys;
-use crate::session::{Admitted, Session, tokens};
+use crate::session::{Admitted, Session, keys, public_keys, tokens};
 use crate::store::{self, Change, KeyRow, Store, View};
 use crate::types::{
     Attribute, Class, ClientSdk, Handle, Key, KeyId, KeyPair, KeyTemplate, MAX_KEYS,
@@ -63,6 +62,8 @@ struct New {
     keys: Vec<Key>,
     token_rows: Vec<KeyRow>,
     session_rows: Vec<KeyRow>,
+    /// The unencrypted copies of the public token keys.
+    copies: Vec<(Handle, Vec<u8>)>,
 }
 
 /// Adds session keys to their store, if it still passes a check when it is locked. Other threads may
@@ -195,8 +196,10 @@ impl Admitted<'_> {
                 }
                 // A key can be trusted only by an officer, and only after it was created.
                 key.booleans = key.booleans.with(Attribute::Trusted, false);
-                let rows = if key.token { &mut made.token_rows } else { &mut made.session_rows };
-                rows.push(keys::to_row(&key, material, cluster_key, random)?);
+                let row = keys::to_row(&key, material, cluster_key, random)?;
+                let copy = public_keys::copy(&key, material, &row);
+                made.copies.extend(copy.map(|copy| (handle, copy)));
+                if key.token { &mut made.token_rows } else { &mut made.session_rows }.push(row);
                 made.keys.push(key);
             }
             Ok(made)
@@ -255,6 +258,9 @@ impl Admitted<'_> {
                 plan.save(&change, cluster_key)?;
                 for row in &made.token_rows {
                     change.insert_key(row)?;
+                }
+                for (handle, copy) in &made.copies {
+                    change.set_copy(handle.0, copy)?;
                 }
                 if let Some(key) = made.keys.iter().rfind(|key| key.token) {
                     let keys: Vec<_> =

@@ -211,7 +211,14 @@ impl Admitted<'_> {
                 handles.extend(find(&self.session.state.read(), &filters, &hidden)?);
             }
         }
-        let mut handles: Vec<_> = self.held(handles)?.into_iter().map(Handle).collect();
+        let mut handles = self.held(handles)?;
+        // Further filters name other users, whom a guest doesn't know.
+        if let [filter] = filters.as_slice()
+            && request.session != Some(true)
+        {
+            handles.extend(self.public_keys_of_guest(filter, &hidden)?);
+        }
+        let mut handles: Vec<_> = handles.into_iter().map(Handle).collect();
         handles.sort_by_key(|handle| (handle.serial(), handle.0));
         handles.dedup();
         Ok((handles, self.nodes.everywhere(ReturnCode::SUCCESS)))

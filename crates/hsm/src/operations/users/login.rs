@@ -110,8 +110,10 @@ impl Admitted<'_> {
                 Err(refusal) => return Err(refusal),
             }
         }
+        self.session.state.prefetch(|view| drop(view.has_copies()));
         let (login, users) = self.session.authenticate(login_type, name, password, attempt)?;
         self.session.login = Some(login);
+        self.session.migrate_public_keys();
         Ok(users)
     }
 

@@ -1,0 +1,139 @@
+//! Public token keys without a login.
+//!
+//! Only a password opens a key's record, so each public key that isn't private also has an
+//! unencrypted copy. Only guests read copies; after a login, the sealed record is all that counts.
+//!
+//! A copy starts with a digest of itself and the sealed record, and is valid only beside that exact
+//! record. Versions of kmu that don't know about copies can therefore share the state: when they
+//! change or delete a key, its copy becomes invalid. The digest also detects damage, but not forgery,
+//! because a guest has no secret to check it with.
+
+use std::collections::BTreeMap;
+
+use sha2::{Digest, Sha256};
+
+use crate::cluster::nodes::Whereabouts;
+use crate::crypto::seal::SealingKey;
+use crate::session::login::cluster_key;
+use crate::session::{Admitted, Session, keys};
+use crate::store::{self, Change, KeyFilter, KeyRow, Store, View};
+use crate::types::{Answer, Attribute, Class, Handle, Key, OpenKey, Outcome, record};
+
+/// The length of a copy's digest in bytes.
+const DIGEST_LENGTH: usize = 32;
+
+impl Session {
+    /// Makes the copies of public keys match their records. This adds the keys that older versions
+    /// have created or changed, and repairs copies that were modified. A read-only state stays as
+    /// it is.
+    ///
+    /// 0xa0 if nobody is logged in.
+    pub fn refresh_public_keys(&mut self) -> Answer<()> {
+        Answer::local(cluster_key(&self.login).and_then(|key| refresh(&mut self.state, key)))
+    }
+
+    /// Copies the public keys of a state that an older version has created, in one change.
+    pub(crate) fn migrate_public_keys(&mut self) {
+        if let Ok(false) = self.state.read().has_copies() {
+            // The login doesn't depend on the copies, and the next one tries again.
+            let _ = self.refresh_public_keys();
+        }
+    }
+}
+
+impl Admitted<'_> {
+    /// The token key with this handle, if the session is a guest's and may see the key.
+    pub(crate) fn public_key_of_guest(&self, handle: Handle) -> Outcome<Option<OpenKey>> {
+        let Some(state) = &self.session.public_keys else { return Ok(None) };
+        let found = state.read().key_with_copy(handle.0)?;
+        Ok(found.and_then(|(row, copy)| self.open_copy(&row, &copy)))
+    }
+
+    /// The matching token keys that the session may see if it is a guest's, except for `hidden` types.
+    pub(crate) fn public_keys_of_guest(
+        &self,
+        filter: &KeyFilter,
+        hidden: &[u8],
+    ) -> Outcome<Vec<u64>> {
+        let Some(state) = &self.session.public_keys else { return Ok(Vec::new()) };
+        let mut found = state.read().keys_with_copies(filter)?;
+        found.retain(|(row, copy)| {
+            !hidden.contains(&row.index.key_type) && self.open_copy(row, copy).is_some()
+        });
+        Ok(found.into_iter().map(|(row, _)| row.index.handle).collect())
+    }
+
+    /// The key in a copy, if the copy is valid and a node that is up holds the key.
+    fn open_copy(&self, row: &KeyRow, copy: &[u8]) -> Option<OpenKey> {
+        let (found, record) = copy.split_at_checked(DIGEST_LENGTH)?;
+        let open = record::decode(record).filter(|_| found == digest(row, record))?;
+        let key = &open.key;
+        let is_valid =
+            is_public(key) && keys::index(key, row.index.check_value.clone()) == row.index;
+        (is_valid && self.nodes.hold(Whereabouts::from(key))).then_some(open)
+    }
+}
+
+/// The copy of a key that is stored in `row`, if everybody may see the key.
+pub(crate) fn copy(key: &Key, material: &[u8], row: &KeyRow) -> Option<Vec<u8>> {
+    is_public(key).then(|| {
+        let record = record::encode(key, material);
+        [&digest(row, &record)[..], &record].concat()
+    })
+}
+
+/// Writes the copy of a key that has changed, or deletes it if the key must not have one.
+pub(crate) fn update(
+    change: &Change<'_>,
+    key: &Key,
+    material: &[u8],
+    row: &KeyRow,
+) -> Result<(), store::Error> {
+    match copy(key, material, row) {
+        Some(copy) => change.set_copy(key.handle.0, &copy),
+        None => change.delete_copy(key.handle.0),
+    }
+}
+
+fn is_public(key: &Key) -> bool {
+    key.class == Class::Public && key.token && !key.booleans.has(Attribute::Private)
+}
+
+fn digest(row: &KeyRow, record: &[u8]) -> [u8; DIGEST_LENGTH] {
+    Sha256::new().chain_update(Sha256::digest(&row.sealed)).chain_update(record).finalize().into()
+}
+
+fn refresh(state: &mut Store, cluster_key: &SealingKey) -> Outcome<()> {
+    let is_current = |view: View<'_>| -> Outcome<bool> {
+        Ok(view.has_copies()? && corrections(&view, cluster_key)?.is_empty())
+    };
+    if !state.is_writable() || is_current(state.read())? {
+        return Ok(());
+    }
+    state.make(|change| {
+        for (handle, copy) in corrections(&change.read(), cluster_key)? {
+            match copy {
+                Some(copy) => change.set_copy(handle, &copy)?,
+                None => change.delete_copy(handle)?,
+            }
+        }
+        change.mark_copied()?;
+        Ok(change.commit()?)
+    })
+}
+
+/// The copies that have to be written, and with `None` those that have to be deleted.
+fn corrections(view: &View<'_>, cluster_key: &SealingKey) -> Outcome<Vec<(u64, Option<Vec<u8>>)>> {
+    let mut stored: BTreeMap<_, _> = view.copies()?.into_iter().collect();
+    let mut corrections = Vec::new();
+    for row in view.readable_keys(Class::Public.number())? {
+        // A damaged key gets no copy.
+        let open = keys::open_row(&row, true, cluster_key).ok();
+        let expected = open.and_then(|open| copy(&open.key, &open.material, &row));
+        if stored.remove(&row.index.handle) != expected {
+            corrections.push((row.index.handle, expected));
+        }
+    }
+    corrections.extend(stored.into_keys().map(|handle| (handle, None)));
+    Ok(corrections)
+}

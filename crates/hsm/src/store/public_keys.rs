@@ -1,0 +1,85 @@
+//! The unencrypted copies of public keys. Each is a blob that is named after its key's handle.
+
+use super::keys::{COLUMNS, condition, key_of};
+use super::value::Row;
+use super::{Change, Error, KeyFilter, KeyRow, View};
+
+/// The name of a copy, up to the handle.
+const PREFIX: &str = "public key ";
+
+/// The setting that marks a state in which the keys of older versions have copies, too.
+const MIGRATED: &str = "public keys copied";
+
+impl View<'_> {
+    /// Whether the keys that older versions created have been copied.
+    pub(crate) fn has_copies(&self) -> Result<bool, Error> {
+        Ok(self.setting(MIGRATED)?.is_some())
+    }
+
+    /// The row of a key and its copy, if the key has one.
+    pub(crate) fn key_with_copy(&self, handle: u64) -> Result<Option<(KeyRow, Vec<u8>)>, Error> {
+        let sql =
+            format!("SELECT value, {COLUMNS} FROM keys, blobs WHERE handle = ?1 AND name = ?2");
+        let values = [handle.into(), name(handle).as_str().into()];
+        Ok(self.engine.query(&sql, &values)?.into_iter().find_map(row_with_copy))
+    }
+
+    /// The rows of the matching keys that have a copy, each with its copy.
+    pub(crate) fn keys_with_copies(
+        &self,
+        filter: &KeyFilter,
+    ) -> Result<Vec<(KeyRow, Vec<u8>)>, Error> {
+        let (condition, values) = condition(filter);
+        let sql = format!(
+            "SELECT value, {COLUMNS} FROM keys JOIN blobs ON name = '{PREFIX}' || handle \
+             WHERE {condition}"
+        );
+        Ok(self.engine.query(&sql, &values)?.into_iter().filter_map(row_with_copy).collect())
+    }
+
+    /// The rows of all keys of a class, except for rows that can't be decoded.
+    pub(crate) fn readable_keys(&self, class: u8) -> Result<Vec<KeyRow>, Error> {
+        let sql = format!("SELECT {COLUMNS} FROM keys WHERE class = ?1");
+        let rows = self.engine.query(&sql, &[class.into()])?.into_iter();
+        Ok(rows.filter_map(|Row(columns)| key_of(&mut columns.into_iter()).ok()).collect())
+    }
+
+    /// All copies by handle, including those whose key is gone.
+    pub(crate) fn copies(&self) -> Result<Vec<(u64, Vec<u8>)>, Error> {
+        let sql = format!("SELECT name, value FROM blobs WHERE name LIKE '{PREFIX}%'");
+        let copy = |Row(columns)| {
+            let mut columns = columns.into_iter();
+            let name: String = Row::next(&mut columns).ok()?;
+            Some((name.strip_prefix(PREFIX)?.parse().ok()?, Row::next(&mut columns).ok()?))
+        };
+        Ok(self.engine.query(&sql, &[])?.into_iter().filter_map(copy).collect())
+    }
+}
+
+impl Change<'_> {
+    /// Records that the keys of older versions have been copied.
+    pub(crate) fn mark_copied(&self) -> Result<(), Error> {
+        self.set_setting(MIGRATED, "1")
+    }
+
+    /// Writes the copy of a key, replacing an earlier one.
+    pub(crate) fn set_copy(&self, handle: u64, copy: &[u8]) -> Result<(), Error> {
+        self.set_blob(&name(handle), copy)
+    }
+
+    /// Deletes the copy of a key, if it has one.
+    pub(crate) fn delete_copy(&self, handle: u64) -> Result<(), Error> {
+        self.delete_blob(&name(handle))
+    }
+}
+
+fn name(handle: u64) -> String {
+    format!("{PREFIX}{handle}")
+}
+
+/// Returns `None` for a damaged row, so that it doesn't hide the other keys.
+fn row_with_copy(Row(columns): Row) -> Option<(KeyRow, Vec<u8>)> {
+    let mut columns = columns.into_iter();
+    let copy = Row::next(&mut columns).ok()?;
+    Some((key_of(&mut columns).ok()?, copy))
+}

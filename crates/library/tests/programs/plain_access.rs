@@ -1,0 +1,237 @@
+//! What a plain token shows without a login: everything that is public, and nothing else.
+
+use std::path::{Path, PathBuf};
+
+use cryptoki_sys::*;
+
+use crate::library::{self, Template, call, run};
+use crate::plain_attributes::{CERTIFICATE, NO, P_256, Token, YES, bare, home};
+
+const PROGRAMS: [(&str, fn()); 8] = [
+    ("fill", store_objects_of_every_kind),
+    ("list", list_labels),
+    ("guess", guess_handles),
+    ("use", use_public_keys),
+    ("change", change_public_keys),
+    ("log in", log_in),
+    ("store pair", store_a_pair),
+    ("rename", rename_the_public_key),
+];
+
+#[test]
+fn host() {
+    library::host(&PROGRAMS);
+}
+
+const PIN: &str = "example_user:example_pwd";
+const PUBLIC_KEY: Template<'_> = &[(CKA_CLASS, &CKO_PUBLIC_KEY.to_ne_bytes())];
+
+/// The `CKA_PRIVATE` of each object, with the word for it in the object's label.
+const PRIVACY: [(&[u8], &str); 2] = [(NO, "open"), (YES, "private")];
+
+fn store_objects_of_every_kind() {
+    let token = Token::begin();
+    for (private, word) in PRIVACY {
+        let [public, secret, pair, certificate, data] =
+            ["public key", "secret key", "private key", "certificate", "data"]
+                .map(|kind| format!("{word} {kind}"));
+        let stored = [(CKA_TOKEN, YES), (CKA_PRIVATE, private)];
+        let [public, secret, pair, certificate, data] =
+            [&public, &secret, &pair, &certificate, &data]
+                .map(|label| [&stored[..], &[(CKA_LABEL, label.as_bytes())]].concat());
+        token.pair(CKM_EC_KEY_PAIR_GEN, &[P_256, &public].concat(), &pair).unwrap();
+        token.aes(&secret).unwrap();
+        token.create(&[CERTIFICATE, &certificate]).unwrap();
+        token.create(&[&[(CKA_CLASS, &CKO_DATA.to_ne_bytes())], &data]).unwrap();
+    }
+}
+
+fn labels(token: &Token) -> String {
+    let label = |object| String::from_utf8(token.get(object, CKA_LABEL).unwrap()).unwrap();
+    let mut labels: Vec<_> = token.find(&[]).into_iter().map(label).collect();
+    labels.sort();
+    labels.join(", ")
+}
+
+fn list_labels() {
+    let token = Token::anonymous();
+    println!("\nhost: [{}]", labels(&token));
+}
+
+/// The labels that a program finds without a login.
+fn listed(home: &Path) -> String {
+    run("list", home, "standard").strip_suffix("\ndone").unwrap().to_owned()
+}
+
+#[test]
+fn only_public_objects_are_visible_without_a_login() {
+    let home = home();
+    assert_eq!(run("fill", home.path(), "standard"), "done");
+    assert_eq!(listed(home.path()), "[open certificate, open data, open public key]");
+    assert_eq!(run("guess", home.path(), "standard"), "done");
+    for vendor in ["aws-5", "aws-3", "azure"] {
+        assert_eq!(run("list", home.path(), vendor), "[]\ndone", "{vendor}");
+    }
+}
+
+/// Neither a search nor a handle from an earlier login leads to anything else, even for an officer.
+fn guess_handles() {
+    let token = Token::begin();
+    let all = token.find(&[]);
+    assert_eq!(all.len(), 10);
+    token.log_out();
+    let public = token.find(&[]);
+    assert_eq!(public.len(), 3);
+    for is_officer in [false, true] {
+        if is_officer {
+            token.log_in(CKU_SO, "admin:admin_pwd");
+        }
+        assert_eq!(token.find(&[]), public);
+        assert!(token.find(&[(CKA_PRIVATE, YES)]).is_empty());
+        for class in [CKO_PRIVATE_KEY, CKO_SECRET_KEY] {
+            assert!(token.find(&[(CKA_CLASS, &class.to_ne_bytes())]).is_empty());
+        }
+        for label in ["private public key", "open private key", "open secret key"] {
+            assert!(token.find(&[(CKA_LABEL, label.as_bytes())]).is_empty());
+        }
+        for object in (0..100).chain(all.clone()).filter(|object| !public.contains(object)) {
+            let (library, session) = (token.library, token.session);
+            token.get(object, CKA_LABEL).unwrap_err();
+            token.copy(object, &[(CKA_TOKEN, NO), (CKA_PRIVATE, NO)]).unwrap_err();
+            library.sign_data(session, bare(CKM_ECDSA), object, &[7; 32]).unwrap_err();
+            library.encrypt(session, bare(CKM_AES_ECB), object, &[7; 16]).unwrap_err();
+            assert_ne!(call!(library, C_VerifyInit(session, &mut bare(CKM_ECDSA), object)), CKR_OK);
+            assert_ne!(token.destroy(object), CKR_OK);
+        }
+    }
+}
+
+#[test]
+fn public_keys_verify_encrypt_and_wrap_without_a_login() {
+    assert_eq!(run("use", home().path(), "standard"), "done");
+}
+
+fn use_public_keys() {
+    let token = Token::begin();
+    let (library, session) = (token.library, token.session);
+    let stored: Template<'_> = &[(CKA_TOKEN, YES), (CKA_ID, b"pair")];
+    let size: Template<'_> = &[(CKA_MODULUS_BITS, &CK_ULONG::to_ne_bytes(1024))];
+    let (public, private) =
+        token.pair(CKM_RSA_PKCS_KEY_PAIR_GEN, &[size, stored].concat(), stored).unwrap();
+    let modulus = token.get(public, CKA_MODULUS).unwrap();
+    let signing = bare(CKM_SHA256_RSA_PKCS);
+    let signature = library.sign_data(session, signing, private, b"message").unwrap();
+    token.log_out();
+
+    assert_eq!(token.find(stored), [public]);
+    token.expect(public, &[(CKA_MODULUS, &modulus), (CKA_PUBLIC_EXPONENT, &[1, 0, 1])]);
+    assert_eq!(library.verify(session, signing, public, b"message", &signature), CKR_OK);
+    let forged = library.verify(session, signing, public, b"another", &signature);
+    assert_eq!(forged, CKR_SIGNATURE_INVALID);
+    let encrypted = library.encrypt(session, bare(CKM_RSA_PKCS), public, &[7; 16]).unwrap();
+    let own = token.aes(&[(CKA_PRIVATE, NO), (CKA_EXTRACTABLE, YES)]).unwrap();
+    let wrapped = library.wrap(session, bare(CKM_RSA_PKCS), public, own).unwrap();
+
+    token.log_in(CKU_USER, PIN);
+    let private = token.find(&[(CKA_CLASS, &CKO_PRIVATE_KEY.to_ne_bytes())])[0];
+    for data in [encrypted, wrapped] {
+        assert_eq!(library.decrypt(session, bare(CKM_RSA_PKCS), private, &data), Ok(vec![7; 16]));
+    }
+}
+
+#[test]
+fn only_the_owner_changes_a_public_key_and_everybody_sees_it() {
+    assert_eq!(run("change", home().path(), "standard"), "done");
+}
+
+fn stored_pair(token: &Token) -> CK_OBJECT_HANDLE {
+    let public = [P_256, &[(CKA_TOKEN, YES), (CKA_LABEL, b"first")]].concat();
+    token.pair(CKM_EC_KEY_PAIR_GEN, &public, &[(CKA_TOKEN, YES)]).unwrap().0
+}
+
+fn change_public_keys() {
+    let token = Token::begin();
+    let public = stored_pair(&token);
+    token.log_out();
+    assert_eq!(token.set(public, &[(CKA_LABEL, b"stolen")]), CKR_USER_NOT_LOGGED_IN);
+    assert_eq!(token.destroy(public), CKR_USER_NOT_LOGGED_IN);
+    assert_eq!(token.copy(public, &[]), Err(CKR_USER_NOT_LOGGED_IN));
+    assert_eq!(labels(&token), "first");
+
+    token.log_in(CKU_USER, PIN);
+    assert_eq!(token.set(public, &[(CKA_LABEL, b"second"), (CKA_VERIFY, NO)]), CKR_OK);
+    token.copy(public, &[(CKA_LABEL, b"hidden"), (CKA_PRIVATE, YES)]).unwrap();
+    token.log_out();
+    assert_eq!(labels(&token), "second");
+    let verify = call!(token.library, C_VerifyInit(token.session, &mut bare(CKM_ECDSA), public));
+    assert_eq!(verify, CKR_KEY_FUNCTION_NOT_PERMITTED);
+
+    token.log_in(CKU_USER, PIN);
+    assert_eq!(token.destroy(public), CKR_OK);
+    token.log_out();
+    assert_eq!(labels(&token), "");
+}
+
+fn log_in() {
+    Token::begin();
+}
+
+fn store_a_pair() {
+    stored_pair(&Token::begin());
+}
+
+fn rename_the_public_key() {
+    let token = Token::begin();
+    assert_eq!(token.set(token.find(PUBLIC_KEY)[0], &[(CKA_LABEL, b"second")]), CKR_OK);
+}
+
+/// A cluster with one key pair, and a connection to its database.
+fn cluster_with_a_pair() -> (tempfile::TempDir, rusqlite::Connection) {
+    let home = home();
+    assert_eq!(run("store pair", home.path(), "standard"), "done");
+    let database: PathBuf = home.path().join(".local/share/kmu/cluster.sqlite");
+    (home, rusqlite::Connection::open(database).unwrap())
+}
+
+fn count_copies(database: &rusqlite::Connection) -> i64 {
+    let count = "SELECT count(*) FROM blobs WHERE name LIKE 'public key %'";
+    database.query_row(count, [], |row| row.get(0)).unwrap()
+}
+
+/// Older versions change and delete keys without touching the copies.
+#[test]
+fn a_copy_is_never_shown_after_an_older_version_has_changed_or_deleted_its_key() {
+    let (home, database) = cluster_with_a_pair();
+    database.execute_batch("CREATE TEMP TABLE before AS SELECT * FROM blobs").unwrap();
+    assert_eq!(run("rename", home.path(), "standard"), "done");
+    let restore = "REPLACE INTO blobs SELECT * FROM before WHERE name LIKE 'public key %'";
+    assert_eq!(database.execute(restore, []), Ok(1));
+    assert_eq!(listed(home.path()), "[]");
+    assert_eq!(run("log in", home.path(), "standard"), "done");
+    assert_eq!(listed(home.path()), "[second]");
+
+    assert_eq!(database.execute("DELETE FROM keys WHERE class = 2", []), Ok(1));
+    assert_eq!((listed(home.path()).as_str(), count_copies(&database)), ("[]", 1));
+    assert_eq!(run("log in", home.path(), "standard"), "done");
+    assert_eq!(count_copies(&database), 0);
+}
+
+#[test]
+fn a_damaged_copy_is_hidden_until_a_login_repairs_it() {
+    let (home, database) = cluster_with_a_pair();
+    let other_end = "unhex(hex(substr(value, 1, length(value) - 8)) || hex('damaged!'))";
+    for value in ["x''", "substr(value, 1, 40)", other_end] {
+        let damage = format!("UPDATE blobs SET value = {value} WHERE name LIKE 'public key %'");
+        assert_eq!(database.execute(&damage, []), Ok(1));
+        assert_eq!(listed(home.path()), "[]", "{value}");
+        assert_eq!(run("log in", home.path(), "standard"), "done");
+        assert_eq!(listed(home.path()), "[first]", "{value}");
+    }
+}
+
+#[test]
+fn only_public_keys_that_are_not_private_are_stored_unencrypted() {
+    let (home, database) = cluster_with_a_pair();
+    assert_eq!(run("fill", home.path(), "standard"), "done");
+    assert_eq!(count_copies(&database), 2);
+}
