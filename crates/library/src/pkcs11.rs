@@ -7,7 +7,7 @@
 //!   `stored_objects` are the functions.
 //! - `mechanisms` has a row for each mechanism; `rules` says how the real libraries differ, and
 //!   `attribute_tables` which attributes they accept and show. `defaults` has what a template leaves out.
-//! - `edwards`, `extra_attributes` and `second_login` are only for a plain token.
+//! - `edwards`, `extra_attributes`, `implied_attributes` and `second_login` are only for a plain token.
 
 mod attribute_tables;
 mod attributes;
@@ -21,6 +21,7 @@ mod digest;
 mod edwards;
 mod encryption;
 mod extra_attributes;
+mod implied_attributes;
 mod key_check;
 mod kinds;
 mod log;

@@ -15,7 +15,7 @@ use zeroize::Zeroizing;
 
 use super::wrap::aes_key_wrap::with_aes;
 use super::wrap::rsa_transport::{self, OaepParameters};
-use super::wrap::{DRAWN_VECTOR_LENGTH, Hash, Parameters, WrappingKey, gcm};
+use super::wrap::{self, DRAWN_VECTOR_LENGTH, Hash, Mechanism, Parameters, WrappingKey, gcm};
 use super::{Error, bare_rsa};
 
 /// An encryption scheme with its parameters.
@@ -72,6 +72,8 @@ pub enum CipherScheme {
     },
     /// RSA without padding: the caller has padded the block.
     RsaBlock,
+    /// One of the AES key wrap mechanisms, with its default IV.
+    KeyWrap(Mechanism),
 }
 
 impl CipherScheme {
@@ -297,6 +299,12 @@ pub(crate) fn convert(
             }
             gcm::wrap_with_drawn_vector(key, &parameters, data, random)
         }
+        (CipherScheme::KeyWrap(mechanism), WrappingKey::Aes(_), Direction::Encrypt) => {
+            wrap::wrap(*mechanism, &Parameters::default(), key, data, random)
+        }
+        (CipherScheme::KeyWrap(mechanism), WrappingKey::Aes(_), Direction::Decrypt) => {
+            return wrap::unwrap(*mechanism, &Parameters::default(), key, data, random);
+        }
         (CipherScheme::RsaPkcs1, WrappingKey::RsaPublic(key), Direction::Encrypt) => {
             rsa_transport::wrap_pkcs1(key, data, random)
         }
@@ -312,6 +320,23 @@ pub(crate) fn convert(
         _ => Err(Error::WrappingKey),
     };
     encrypted.map(Zeroizing::new)
+}
+
+/// Like [`convert`], but also for schemes that take their data in parts.
+pub(crate) fn convert_all(
+    scheme: &CipherScheme,
+    key: WrappingKey<'_>,
+    direction: Direction,
+    data: &[u8],
+    random: &mut dyn CryptoRng,
+) -> Result<Zeroizing<Vec<u8>>, Error> {
+    if !scheme.takes_parts() {
+        return convert(scheme, key, direction, data, random);
+    }
+    let mut stream = BlockStream::new(scheme, key, direction)?;
+    let mut bytes = stream.update(data)?;
+    bytes.extend_from_slice(&stream.finish()?);
+    Ok(bytes)
 }
 
 #[cfg(test)]

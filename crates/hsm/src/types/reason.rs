@@ -70,6 +70,12 @@ pub enum Reason {
     /// The state of the cluster, at this location, was deleted while it was open.
     #[error("the cluster's state {0} was deleted")]
     StateDeleted(String),
+    /// The unwrapped key doesn't have the length that its template specifies.
+    #[error("the unwrapped key doesn't have the requested length")]
+    OtherLength,
+    /// The unwrapped key doesn't match the public key that its template specifies.
+    #[error("the unwrapped key doesn't match the given public key")]
+    OtherPublicKey,
     /// A fault has ended the session.
     #[error("a fault line has ended the session: log in again")]
     SessionLost,
@@ -103,6 +109,8 @@ impl Status {
             Reason::UnrelatedCluster,
             Reason::NotEverywhere,
             Reason::OtherVersion,
+            Reason::OtherLength,
+            Reason::OtherPublicKey,
             Reason::SessionLost,
         ];
         name("the account of ", " is locked")
@@ -137,9 +145,11 @@ impl From<Reason> for Refusal {
             Reason::NotDestroyable | Reason::NotTrusted(_) | Reason::OtherAttributes(_) => {
                 ReturnCode::USE_NOT_PERMITTED
             }
-            Reason::NoWrappingKey(_) | Reason::PublicKey(_) | Reason::OtherType(_) => {
-                ReturnCode::ARGUMENTS_BAD
-            }
+            Reason::NoWrappingKey(_)
+            | Reason::PublicKey(_)
+            | Reason::OtherType(_)
+            | Reason::OtherLength
+            | Reason::OtherPublicKey => ReturnCode::ARGUMENTS_BAD,
             Reason::FirstType
             | Reason::TooManyTrustAnchors
             | Reason::NoMutualTls
@@ -176,6 +186,8 @@ mod tests {
             Reason::UnrelatedCluster,
             Reason::NotEverywhere,
             Reason::OtherVersion,
+            Reason::OtherLength,
+            Reason::OtherPublicKey,
             Reason::SessionLost,
             Reason::NotTrusted(Handle(262_177)),
             Reason::OtherAttributes(Handle(6)),

@@ -36,6 +36,10 @@ pub struct KeyTemplate {
     pub others: Vec<(AttributeNumber, Vec<u8>)>,
     /// The curve that an unwrapped key must have.
     pub curve: Option<&'static Curve>,
+    /// The length in bytes that an unwrapped secret key must have. Zero padding beyond it is removed.
+    pub value_length: Option<u32>,
+    /// The SubjectPublicKeyInfo that an unwrapped private key must have, in canonical DER.
+    pub public_key_info: Option<Vec<u8>>,
     /// Whether a derived key has the history of its base key, as PKCS#11 says. Otherwise, it counts
     /// as generated, as on CloudHSM.
     pub inherits_history: bool,
@@ -58,6 +62,8 @@ impl KeyTemplate {
             unwrap_template: AttributeTemplate::default(),
             others: Vec::new(),
             curve: None,
+            value_length: None,
+            public_key_info: None,
             inherits_history: false,
         }
     }

@@ -3,7 +3,9 @@
 use client::lock;
 use cryptoki_sys::*;
 use hsm::StoredCertificate;
+use hsm::attribute::Attribute;
 use hsm::fault::Operation;
+use hsm::names::Handle;
 
 use super::call::Call;
 use super::kinds::Kind;
@@ -56,10 +58,23 @@ pub fn set(
     }
     new_keys::check_edits(call)?;
     let handle = call.object(object)?;
+    if let [trusted @ TemplateAttribute { attribute: CKA_TRUSTED, .. }] = given
+        && call.token.is_officer()
+    {
+        return set_trust(call, handle, trusted.boolean()?);
+    }
     call.change(Operation::Set, |request| {
         request.edit_key_with(handle, |key| {
             call.check_writable(key.token)?;
             template::change(call.token.rules, key, given, false)
         })
+    })
+}
+
+/// Sets `CKA_TRUSTED` of a token key, as the officer who is logged in.
+fn set_trust(call: Call<'_>, key: Handle, is_trusted: bool) -> Outcome<()> {
+    let value = if is_trusted { "1" } else { "0" };
+    call.on_cluster(Operation::Set, |request| {
+        Ok(request.change_attribute(key, Attribute::Trusted.number(), value).into_result()?)
     })
 }

@@ -46,8 +46,9 @@ impl Call<'_> {
         self.token.with(|session| change(session, request(self.function, operation), ask))
     }
 
-    /// Like [`Call::change`], for certificates and data objects, which everybody can read.
-    pub fn for_certificates<T>(
+    /// Like [`Call::change`], but on the cluster itself even if no crypto user is logged in. This is
+    /// for certificates and data objects, which everybody can read, and for officers.
+    pub fn on_cluster<T>(
         self,
         operation: Operation,
         ask: impl FnOnce(&mut Admitted<'_>) -> Outcome<T>,

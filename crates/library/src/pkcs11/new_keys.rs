@@ -18,7 +18,7 @@ use super::rules::Rules;
 use super::template::{self, TemplateAttribute};
 use super::token::Token;
 use super::vendor;
-use super::{certificates, edwards, stored_objects};
+use super::{certificates, edwards, implied_attributes, stored_objects};
 
 /// Checks the type of new keys, and the mechanism. CloudHSM looks at the type first, and some
 /// programs try another one only after its code.
@@ -73,6 +73,8 @@ pub fn generate_pair(
     let kinds = maker.ok_or_else(|| makes_none("key pairs"))?.keys;
     let public_key = template::read(call.token.rules, Use::Generate, kinds.public, public)?;
     let mut private_key = template::read(call.token.rules, Use::Generate, kinds.own, private)?;
+    implied_attributes::check_generation(public)?;
+    implied_attributes::check_generation(private)?;
     call.check_new(&public_key)?;
     call.check_new(&private_key)?;
     let kind = if kinds.own.is_edwards() {
@@ -112,6 +114,7 @@ pub fn create(
         true => edwards::key_from(&call.token.client, kind, given)?,
         false => call.token.client.key_from(kind.class_and_type(), value)?,
     };
+    implied_attributes::check_import(given, &material)?;
     let handle = call.change(Operation::Create, |request| {
         Ok(request.create_object(material, &key).into_result()?)
     })?;
@@ -227,7 +230,9 @@ pub fn kind_of(rules: &Rules, given: &[TemplateAttribute<'_>]) -> Outcome<Kind> 
 
 /// The length of a new secret key, in bytes.
 pub fn length(token: &Token, given: &[TemplateAttribute<'_>], key_type: KeyType) -> Outcome<u32> {
-    let length = template::find(given, CKA_VALUE_LEN).map(TemplateAttribute::number).transpose()?;
-    let length = length.map_or(Ok(0), u32::try_from).unwrap_or(u32::MAX);
-    Ok(token.client.secret_length(key_type, length)?)
+    let requested = implied_attributes::value_length(given)?;
+    let length = token.client.secret_length(key_type, requested.unwrap_or(0))?;
+    // Triple DES keys have a fixed length.
+    implied_attributes::check(CKA_VALUE_LEN, requested.is_none_or(|it| it == length))?;
+    Ok(length)
 }

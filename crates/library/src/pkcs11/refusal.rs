@@ -146,6 +146,8 @@ impl From<Status> for Refusal {
         }
         let code = match status.reason() {
             Some(Reason::OtherType(_)) => Some(CKR_KEY_TYPE_INCONSISTENT),
+            Some(Reason::OtherLength) => Some(CKR_WRAPPED_KEY_LEN_RANGE),
+            Some(Reason::OtherPublicKey) => Some(CKR_TEMPLATE_INCONSISTENT),
             Some(Reason::NotDestroyable) => Some(CKR_ACTION_PROHIBITED),
             _ => None,
         };

@@ -32,9 +32,11 @@ pub fn find(call: Call<'_>, given: &[TemplateAttribute<'_>]) -> Outcome<Vec<CK_O
         found = call.ask(Operation::Find, |request| find_keys(token.rules, request, given))?;
     }
     if wants_certificates {
-        found.extend(call.for_certificates(Operation::Find, |request| {
-            stored_objects::find(token, request, given)
-        })?);
+        found.extend(
+            call.on_cluster(Operation::Find, |request| {
+                stored_objects::find(token, request, given)
+            })?,
+        );
     }
     let mut objects = lock(&token.objects);
     Ok(found.into_iter().rev().map(|handle| objects.number(handle)).collect())

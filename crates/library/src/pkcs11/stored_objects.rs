@@ -69,7 +69,7 @@ fn one(token: &Token, request: &Admitted<'_>, handle: Handle) -> Outcome<StoredC
 /// Reads the certificate or data object with a handle.
 pub fn read(call: Call<'_>, handle: Handle) -> Outcome<StoredCertificate> {
     let read = |request: &mut Admitted<'_>| one(call.token, request, handle);
-    let certificate = call.for_certificates(Operation::Read, read)?;
+    let certificate = call.on_cluster(Operation::Read, read)?;
     if certificate.is_shared() && is_set(&certificate, CKA_PRIVATE) {
         FACE.log.warn(
             &"an older version of kmu has stored this private object: every crypto user can \
@@ -104,13 +104,13 @@ pub fn create(call: Call<'_>, given: &[TemplateAttribute<'_>]) -> Outcome<CK_OBJ
 }
 
 fn store(call: Call<'_>, token: bool, attributes: &[(u32, &[u8])]) -> Outcome<CK_OBJECT_HANDLE> {
-    let private = u32::try_from(CKA_PRIVATE).unwrap_or(u32::MAX);
-    let is_private = attributes.contains(&(private, &[CK_TRUE]));
+    check_trust(call.token, is_true(attributes, CKA_TRUSTED))?;
+    let is_private = is_true(attributes, CKA_PRIVATE);
     if is_private {
         key_check::check_user(call.token)?;
     }
     let handle = if token {
-        call.for_certificates(Operation::Create, |request| {
+        call.on_cluster(Operation::Create, |request| {
             let added = match is_private {
                 true => request.add_private_object(attributes),
                 false => request.add_certificate(attributes),
@@ -125,6 +125,19 @@ fn store(call: Call<'_>, token: bool, attributes: &[(u32, &[u8])]) -> Outcome<CK
         lock(&call.token.certificates).add(call.session, attributes)
     };
     Ok(lock(&call.token.objects).number(handle))
+}
+
+fn is_true(attributes: &[(u32, &[u8])], attribute: CK_ATTRIBUTE_TYPE) -> bool {
+    u32::try_from(attribute).is_ok_and(|number| attributes.contains(&(number, &[CK_TRUE])))
+}
+
+/// Checks that only an officer creates or changes a trusted certificate.
+fn check_trust(token: &Token, is_trusted: bool) -> Outcome<()> {
+    if is_trusted && !token.is_officer() {
+        let reason = "only CKU_SO creates, copies or changes a certificate with CKA_TRUSTED";
+        return Err(Refusal::new(CKR_ATTRIBUTE_READ_ONLY, reason));
+    }
+    Ok(())
 }
 
 /// Copies a certificate or a data object of a plain token.
@@ -149,7 +162,7 @@ pub fn copy(
 pub fn change(call: Call<'_>, handle: Handle, given: &[TemplateAttribute<'_>]) -> Outcome<()> {
     let of_session = is_of_session(handle);
     call.check_writable(!of_session)?;
-    call.for_certificates(Operation::Set, |request| {
+    call.on_cluster(Operation::Set, |request| {
         let object = changeable(call.token, request, handle, CKA_MODIFIABLE)?;
         let class = class(&object);
         let lasting: &[_] = match class {
@@ -161,6 +174,7 @@ pub fn change(call: Call<'_>, handle: Handle, given: &[TemplateAttribute<'_>]) -
             return Err(Refusal::new(CKR_ATTRIBUTE_READ_ONLY, reason));
         }
         let kept = kept(class, given, call.token.rules)?;
+        check_trust(call.token, is_set(&object, CKA_TRUSTED) || is_true(&kept, CKA_TRUSTED))?;
         check_change(&object, &kept)?;
         if of_session {
             return lock(&call.token.certificates).edit(handle, &kept);
@@ -192,7 +206,7 @@ fn check_change(object: &StoredCertificate, new: &[(u32, &[u8])]) -> Outcome<()>
 pub fn destroy(call: Call<'_>, handle: Handle) -> Outcome<()> {
     let of_session = is_of_session(handle);
     call.check_writable(!of_session)?;
-    call.for_certificates(Operation::Delete, |request| {
+    call.on_cluster(Operation::Delete, |request| {
         changeable(call.token, request, handle, CKA_DESTROYABLE)?;
         if of_session {
             return lock(&call.token.certificates).delete(handle);

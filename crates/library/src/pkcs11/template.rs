@@ -13,7 +13,7 @@ use super::log::FACE;
 use super::refusal::{Outcome, Refusal};
 use super::rules::Rules;
 pub use super::template_attribute::{TemplateAttribute, boolean, find};
-use super::{edwards, extra_attributes};
+use super::{edwards, extra_attributes, implied_attributes};
 
 /// The boolean attributes of keys, with their names in the cluster.
 pub const BOOLEANS: [(CK_ATTRIBUTE_TYPE, Attribute); 16] = [
@@ -103,6 +103,10 @@ pub fn change(
     if !is_permitted {
         return Err(Refusal::new(CKR_ACTION_PROHIBITED, format!("{permission} is FALSE")));
     }
+    implied_attributes::check_change(template, key)?;
+    if !is_copy && key.booleans.has(Attribute::Trusted) && find(template, CKA_TRUSTED).is_some() {
+        return Err(Refusal::new(CKR_ATTRIBUTE_READ_ONLY, "only an officer changes CKA_TRUSTED"));
+    }
     let mut changed = KeyTemplate::new(key.booleans);
     (changed.token, changed.modifiable) = (key.token, key.is_modifiable());
     (changed.label, changed.id) = (key.label.clone(), key.id.clone());
@@ -148,7 +152,7 @@ fn apply(rules: &Rules, key: &mut KeyTemplate, given: &TemplateAttribute<'_>) ->
     let boolean = BOOLEANS.iter().find(|(attribute, _)| *attribute == given.attribute);
     match (given.attribute, boolean) {
         (CKA_TRUSTED, _) if given.boolean()? => {
-            return Err(given.invalid("CK_FALSE: only an admin can trust a key (cloudhsm-cli)"));
+            return Err(given.invalid("CK_FALSE: only an officer can mark a token key as trusted"));
         }
         (_, Some((_, attribute))) => {
             key.booleans = key.booleans.with(*attribute, given.boolean()?);

@@ -109,6 +109,11 @@ impl Token {
         self.client.role()
     }
 
+    /// Whether an officer is logged in.
+    pub fn is_officer(&self) -> bool {
+        self.role() == Some(LoginType::CryptoOfficer)
+    }
+
     /// Whether the user who is logged in was deleted.
     pub fn has_deleted_user(&self) -> bool {
         is_deleted(&mut self.client.login())

@@ -4,7 +4,7 @@ use std::hash::{DefaultHasher, Hash as _, Hasher};
 
 use cryptoki_sys::*;
 use hsm::attribute::Attribute;
-use hsm::crypto::cipher::Direction;
+use hsm::crypto::cipher::{CipherScheme, Direction};
 use hsm::crypto::wrap::{Hash, Mechanism as Wrapping};
 use hsm::fault::Operation;
 use hsm::key::Key;
@@ -15,13 +15,13 @@ use hsm::{BareKey, Reason, WrapKey, WrapMechanism};
 use super::attribute_tables::Use;
 use super::call::Call;
 use super::encryption::{Output, drawn_gcm, gcm_vector, oaep_hash};
-use super::key_check;
 use super::mechanisms::{Mechanism, Wraps};
 use super::new_keys::kind_of;
 use super::parameter::{Parameter, RequestedMechanism, invalid};
 use super::refusal::{Outcome, Refusal};
 use super::template::{self, TemplateAttribute};
 use super::token::Token;
+use super::{implied_attributes, key_check};
 
 /// The default IV of AES key wrap (RFC 3394), which is the only one that CloudHSM accepts.
 const DEFAULT_IV: [u8; 8] = [0xa6; 8];
@@ -82,13 +82,23 @@ fn wrap_in_cluster(
     let (row, how) = wrap_mechanism(call.token, mechanism, Direction::Encrypt)?;
     let wrapping_key = call.object(wrapping_key).map_err(for_wrapping_key)?;
     let key = call.object(key)?;
+    // The standard pads a key with zeros for this mechanism. CloudHSM's rejects such a key.
+    let pads = mechanism.number == CKM_AES_KEY_WRAP && call.token.rules.is_standard;
+    let cipher = pads.then_some(CipherScheme::KeyWrap(how.mechanism));
     let request = WrapKey { key, wrapping_key, how, header: false };
     call.ask(Operation::Use, |admitted| {
         let ability = (row, Attribute::Wrap);
         let wrapping = key_check::check_key(call.token, admitted, wrapping_key, ability)
             .map_err(for_wrapping_key)?;
         let own = admitted.describe_key(key).into_result()?;
-        let wrapped = admitted.wrap_key(&request).into_result().map_err(|status| {
+        let wrapped = match &cipher {
+            Some(cipher) => {
+                let wrapped = admitted.wrap_padded_key(key, wrapping_key, cipher).into_result();
+                wrapped.map(|key| (key, None))
+            }
+            None => admitted.wrap_key(&request).into_result().map(|it| (it.file, it.drawn_vector)),
+        };
+        let (key, vector) = wrapped.map_err(|status| {
             let code = match (status.reason(), status.code) {
                 (Some(Reason::NotTrusted(_)), _) => Some(CKR_KEY_NOT_WRAPPABLE),
                 (Some(Reason::OtherAttributes(_)), _) => Some(CKR_KEY_HANDLE_INVALID),
@@ -103,7 +113,6 @@ fn wrap_in_cluster(
             });
             Refusal { code: code.unwrap_or(refusal.code), ..refusal }
         })?;
-        let (key, vector) = (wrapped.file, wrapped.drawn_vector);
         Ok(Wrapped { asked, key, vector, keys: [wrapping, own] })
     })
 }
@@ -121,7 +130,9 @@ pub fn unwrap_key(
     let (row, how) = wrap_mechanism(call.token, mechanism, Direction::Decrypt)?;
     let unwrapping_key = call.object(unwrapping_key).map_err(for_unwrapping_key)?;
     let kind = kind_of(call.token.rules, given)?;
-    let key = template::read(call.token.rules, Use::Unwrap, kind, given)?;
+    let mut key = template::read(call.token.rules, Use::Unwrap, kind, given)?;
+    key.value_length = implied_attributes::value_length(given)?;
+    key.public_key_info = implied_attributes::public_key(given)?.map(|public| public.der);
     call.check_new(&key)?;
     if let Some(curve) = key.curve {
         call.token.client.check_curve(curve)?;

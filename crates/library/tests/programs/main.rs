@@ -15,6 +15,7 @@ mod openssl;
 mod plain;
 mod plain_access;
 mod plain_attributes;
+mod plain_checks;
 mod plain_operations;
 mod promises;
 mod samples;

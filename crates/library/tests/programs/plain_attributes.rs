@@ -242,7 +242,6 @@ const KEPT: Template<'_> = &[
     (CKA_SUBJECT, b"subject"),
     (CKA_START_DATE, b"20260101"),
     (CKA_END_DATE, b"20301231"),
-    (CKA_PUBLIC_KEY_INFO, b"information"),
     (CKA_COPYABLE, NO),
     (CKA_TOKEN, YES),
 ];

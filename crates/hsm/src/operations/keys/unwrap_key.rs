@@ -4,10 +4,11 @@ use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
 
 use crate::crypto::asymmetric::{self, PrivateKey};
-use crate::crypto::cipher::{self, BlockStream, CipherScheme, Direction};
+use crate::crypto::cipher::{self, CipherScheme, Direction};
 use crate::crypto::wrap::{self, Mechanism};
 use crate::operations::keys::import::ImportStep;
 use crate::operations::keys::new_key::secret_type;
+use crate::operations::keys::unwrap_with_size::cut;
 use crate::operations::keys::wrap_header::WrapHeader;
 use crate::operations::keys::wrap_key::{Unlocked, WrapMechanism};
 use crate::session::Admitted;
@@ -15,7 +16,7 @@ use crate::types::attribute::USES;
 use crate::types::event::Action;
 use crate::types::{
     Answer, Attribute, Class, Handle, KEY_ENCRYPTION_KEY, KeyId, KeyOptions, KeyTemplate, KeyType,
-    NodeStatus, OpenKey, Outcome, Refusal, ReturnCode, UserId,
+    NodeStatus, OpenKey, Outcome, Reason, Refusal, ReturnCode, UserId,
 };
 
 /// The length of the header's hash, which precedes the wrapped key, in bytes.
@@ -132,7 +133,10 @@ impl Admitted<'_> {
         let owner = self.check_template(template)?;
         let unwrapping = self.unwrapping_key(request.unwrapping_key)?;
         let mut bytes = match scheme {
-            Some(scheme) => self.decrypt(scheme, &unwrapping, &request.wrapped)?,
+            Some(scheme) => {
+                let (key, random) = (unwrapping.as_key(), &mut self.session.random);
+                cipher::convert_all(scheme, key, Direction::Decrypt, &request.wrapped, random)?
+            }
             None => self.unwrap(&request.how, &unwrapping, &request.wrapped)?,
         };
         // A cipher without padding needs whole blocks, too.
@@ -143,6 +147,12 @@ impl Admitted<'_> {
         if request.class == Class::Private && is_filled {
             let length = asymmetric::der_length(&bytes).ok_or(ReturnCode::UNWRAP_FAILED)?;
             bytes.truncate(length);
+        }
+        if let Some(length) = template.value_length
+            && bytes.len() != length as usize
+        {
+            let cut = is_filled.then(|| cut(bytes, Some(length)).ok()).flatten();
+            bytes = cut.ok_or(Reason::OtherLength)?;
         }
         let mut template = template.clone();
         if request.unwrapping_key != KEY_ENCRYPTION_KEY {
@@ -170,22 +180,6 @@ impl Admitted<'_> {
         self.check_mechanism(how.mechanism)?;
         let random = &mut self.session.random;
         Ok(wrap::unwrap(how.mechanism, &how.parameters(), key.as_key(), wrapped, random)?)
-    }
-
-    fn decrypt(
-        &mut self,
-        scheme: &CipherScheme,
-        key: &Unlocked,
-        wrapped: &[u8],
-    ) -> Outcome<Zeroizing<Vec<u8>>> {
-        let (key, direction) = (key.as_key(), Direction::Decrypt);
-        if !scheme.takes_parts() {
-            return Ok(cipher::convert(scheme, key, direction, wrapped, &mut self.session.random)?);
-        }
-        let mut stream = BlockStream::new(scheme, key, direction)?;
-        let mut bytes = stream.update(wrapped)?;
-        bytes.extend_from_slice(&stream.finish()?);
-        Ok(bytes)
     }
 
     fn unwrap_with_header(
@@ -241,7 +235,11 @@ impl Admitted<'_> {
         match class {
             Class::Secret => self.new_secret(key_type, bytes, template, owner),
             Class::Private => {
-                let new = self.new_private(PrivateKey::from_der(&bytes)?, template, owner)?;
+                let key = PrivateKey::from_der(&bytes)?;
+                if template.public_key_info.as_ref().is_some_and(|info| *info != key.public.der) {
+                    return Err(Reason::OtherPublicKey.into());
+                }
+                let new = self.new_private(key, template, owner)?;
                 let has_curve = template.curve.is_none_or(|it| it.nid == new.key.modulus_bits);
                 if new.key.key_type != key_type || !has_curve {
                     return Err(Refusal::arguments(OTHER_TYPE));

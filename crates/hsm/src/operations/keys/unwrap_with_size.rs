@@ -84,7 +84,7 @@ impl Admitted<'_> {
 }
 
 /// Removes the zeros that filled the last block.
-fn cut(mut bytes: Zeroizing<Vec<u8>>, size: Option<u32>) -> Outcome<Zeroizing<Vec<u8>>> {
+pub(super) fn cut(mut bytes: Zeroizing<Vec<u8>>, size: Option<u32>) -> Outcome<Zeroizing<Vec<u8>>> {
     let Some(size) = size else { return Ok(bytes) };
     let size = usize::try_from(size).unwrap_or(usize::MAX);
     let other = || Refusal::arguments("the key has another size");

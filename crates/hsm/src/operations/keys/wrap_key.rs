@@ -132,6 +132,29 @@ impl Admitted<'_> {
         self.answer_alone(wrapped)
     }
 
+    /// Like [`Admitted::wrap_key_with_cipher`], but with any scheme. If the scheme needs whole blocks
+    /// and has no padding, the key is padded with zeros, as PKCS#11 specifies.
+    pub fn wrap_padded_key(
+        &mut self,
+        key: Handle,
+        wrapping_key: Handle,
+        scheme: &CipherScheme,
+    ) -> Answer<Vec<u8>> {
+        let block = match scheme {
+            CipherScheme::Ecb | CipherScheme::Cbc(_) => 2 * BLOCK_LENGTH,
+            CipherScheme::KeyWrap(Mechanism::NistAesWrapNoPad) => BLOCK_LENGTH,
+            _ => 1,
+        };
+        self.announce(Action::Wrap, [key, Handle(0)]);
+        let wrapped = self.keys_to_wrap(key, wrapping_key).and_then(|(open, wrapping)| {
+            let mut padded = Zeroizing::new(vec![0; open.material.len().next_multiple_of(block)]);
+            padded[..open.material.len()].copy_from_slice(&open.material);
+            let (key, random) = (wrapping.as_key(), &mut self.session.random);
+            Ok(cipher::convert_all(scheme, key, Direction::Encrypt, &padded, random)?.to_vec())
+        });
+        self.answer_alone(wrapped)
+    }
+
     /// Checks that FIPS mode, if it is on, allows a mechanism.
     pub(super) fn check_mechanism(&self, mechanism: Mechanism) -> Outcome<()> {
         if mechanism == Mechanism::RsaPkcs { self.check_legacy(PKCS1) } else { Ok(()) }

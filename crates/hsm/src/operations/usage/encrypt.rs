@@ -4,7 +4,7 @@ use zeroize::Zeroizing;
 
 use crate::crypto::cipher::{self, BlockStream, CipherScheme, Direction};
 use crate::crypto::gcm_stream::GcmStream;
-use crate::crypto::wrap::{DRAWN_VECTOR_LENGTH, WrappingKey};
+use crate::crypto::wrap::{DRAWN_VECTOR_LENGTH, Mechanism, WrappingKey};
 use crate::operations::usage::strength::PKCS1;
 use crate::session::Admitted;
 use crate::types::{
@@ -68,6 +68,13 @@ impl Encryption {
                 Some(match self.direction {
                     Direction::Encrypt => more + others,
                     Direction::Decrypt => more.saturating_sub(others),
+                })
+            }
+            Work::Whole(CipherScheme::KeyWrap(mechanism)) => {
+                Some(match (self.direction, mechanism) {
+                    (Direction::Decrypt, _) => more.saturating_sub(8),
+                    (_, Mechanism::AesKeyWrapPadPkcs5) => (more + 1).next_multiple_of(8) + 8,
+                    _ => more.next_multiple_of(8) + 8,
                 })
             }
             Work::Whole(_) => None,
