@@ -124,7 +124,7 @@ impl Client {
     /// Sets the library that the face imitates.
     pub fn imitate(&mut self, library: Library) {
         self.imitated = library;
-        self.has_short_rsa = library == Library::Standard;
+        self.has_short_rsa = matches!(library, Library::Standard | Library::Azure);
         self.introduce(&mut lock(&self.first));
     }
 

@@ -6,7 +6,7 @@ use hsm::crypto::asymmetric::{Algorithm, PublicKey};
 use hsm::crypto::curve::{CURVES, Curve, ED25519};
 use hsm::crypto::signature::Hash;
 use hsm::key::{Key, KeyType};
-use hsm::{ClientSdk, PairKind, Status};
+use hsm::{PairKind, Status};
 
 use crate::client::Client;
 use crate::error::Error;
@@ -111,15 +111,26 @@ impl Client {
 
     /// The curve with this name, which is an object identifier in DER.
     pub fn curve(&self, name: &[u8]) -> Result<&'static Curve, Error> {
-        let is_known = |curve: &&Curve| !curve.is_binary() && curve.key_bits >= 224;
+        let is_azure = self.imitated == Library::Azure;
+        let shortest = if is_azure { 192 } else { 224 };
+        let is_known = |curve: &&Curve| !curve.is_binary() && curve.key_bits >= shortest;
         let found = CURVES.iter().filter(is_known).find(|curve| curve_name(curve) == name);
-        if found.is_none() && self.sdk() == ClientSdk::Five && name == curve_name(&ED25519) {
+        let has_ed25519 = self.imitated != Library::Aws3;
+        if has_ed25519 && name == curve_name(&ED25519) {
             self.check_curve(&ED25519)?;
             return Ok(&ED25519);
         }
-        let reason = "CloudHSM has P-224, P-256, P-384, P-521, secp256k1 and, outside FIPS mode, Ed25519: \
-                      name one by the DER of its object identifier";
-        found.ok_or_else(|| Error::invalid(reason))
+        let outside_fips = match self.imitated {
+            Library::Aws3 => "",
+            Library::Azure => " and, outside FIPS mode, P-192 and Ed25519",
+            Library::Aws5 | Library::Standard => " and, outside FIPS mode, Ed25519",
+        };
+        found.ok_or_else(|| {
+            Error::Invalid(format!(
+                "CloudHSM has P-224, P-256, P-384, P-521, secp256k1{outside_fips}: name one by the DER \
+                 of its object identifier"
+            ))
+        })
     }
 
     /// Refuses Ed25519 in FIPS mode.

@@ -7,10 +7,12 @@
 //!   `stored_objects` are the functions.
 //! - `mechanisms` has a row for each mechanism; `rules` says how the real libraries differ, and
 //!   `attribute_tables` which attributes they accept and show. `defaults` has what a template leaves out.
-//! - `edwards`, `extra_attributes`, `implied_attributes` and `second_login` are only for a plain token.
+//! - `edwards`, `extra_attributes`, `implied_attributes` and `second_login` are only for a plain token,
+//!   and `azure` is only for Azure's library.
 
 mod attribute_tables;
 mod attributes;
+mod azure;
 #[allow(unsafe_code)]
 pub mod border;
 mod call;

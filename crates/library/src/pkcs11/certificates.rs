@@ -14,7 +14,8 @@ use super::template::{self, TemplateAttribute};
 /// An attribute with its sign as in `attribute_tables`, and the maximum length of its value.
 pub type Row = (CK_ATTRIBUTE_TYPE, u8, usize);
 
-/// The attributes of a certificate. On a plain token, booleans and the category can have any value.
+/// The attributes of a certificate. On a plain token, booleans and the category can have any value;
+/// in Azure's library, all of them except `CKA_PRIVATE` can.
 /// An object that hasn't stored one of them has CloudHSM's.
 const CERTIFICATE: [Row; 19] = [
     (CKA_CLASS, b'!', 8),
@@ -189,12 +190,15 @@ pub fn kept<'a>(
             let reason = "doesn't belong to such an object";
             return Err(refused(CKR_ATTRIBUTE_TYPE_INVALID, reason));
         };
-        let is_free =
-            rules.is_standard && matches!(sign, b'0' | b'1') && given.value.len() == *most;
+        let takes_any = rules.is_standard || rules.is_azure && *attribute != CKA_PRIVATE;
+        let is_free = takes_any && matches!(sign, b'0' | b'1') && given.value.len() == *most;
+        // Azure stores certificates outside the HSM, and its sample has an ID of 256 bytes.
+        let is_long = rules.is_azure && matches!(*attribute, CKA_ID | CKA_LABEL);
+        let most = if is_long { &(32 << 10) } else { most };
         let is_boolean = *most == 1;
         let fits = match sign {
             b'0' if is_free && !is_boolean => given.number()? <= 3,
-            b'1' | b'0' if rules.is_standard && is_boolean => given.boolean().is_ok(),
+            b'1' | b'0' if takes_any && is_boolean => given.boolean().is_ok(),
             b'1' => given.boolean()?,
             b'0' => given.value.iter().all(|byte| *byte == 0),
             b'r' => {
@@ -210,7 +214,7 @@ pub fn kept<'a>(
                 _ => true,
             };
         if !fits {
-            let reason = "has a value that CloudHSM's certificates can't have";
+            let reason = "has a value that such an object can't have in this library";
             return Err(refused(CKR_ATTRIBUTE_VALUE_INVALID, reason));
         }
         let is_implied = match *attribute {

@@ -9,7 +9,9 @@ use cryptoki_sys::*;
 use super::attribute_tables::Use;
 
 /// The defaults of a library.
-pub struct Defaults(&'static [(CK_ATTRIBUTE_TYPE, &'static [u8; 5])]);
+pub struct Defaults(&'static [&'static [Row]]);
+
+type Row = (CK_ATTRIBUTE_TYPE, &'static [u8; 5]);
 
 /// The classes, in the order of the signs.
 const CLASSES: [CK_OBJECT_CLASS; 5] =
@@ -17,7 +19,7 @@ const CLASSES: [CK_OBJECT_CLASS; 5] =
 
 /// The defaults of PKCS#11 2.40, for public, private and secret keys, certificates and data objects.
 #[rustfmt::skip]
-pub const OF_STANDARD: Defaults = Defaults(&[
+pub const OF_STANDARD: Defaults = Defaults(&[&[
     (CKA_TOKEN,       b"00000"),
     (CKA_MODIFIABLE,  b"11111"),
     (CKA_COPYABLE,    b"11111"),
@@ -34,11 +36,16 @@ pub const OF_STANDARD: Defaults = Defaults(&[
     (CKA_UNWRAP,      b"-++--"),
     (CKA_SIGN,        b"-++--"),
     (CKA_VERIFY,      b"+-+--"),
-]);
+]]);
 
-/// The defaults of CloudHSM's libraries. Their certificates have only one value for each attribute.
+/// The defaults of AWS's libraries. Their certificates have only one value for each attribute.
+pub const OF_CLOUDHSM: Defaults = Defaults(&[CLOUDHSM_KEYS]);
+
+/// The defaults of Azure's library.
+pub const OF_AZURE: Defaults = Defaults(&[CLOUDHSM_KEYS, &[(CKA_COPYABLE, b"---1-")]]);
+
 #[rustfmt::skip]
-pub const OF_CLOUDHSM: Defaults = Defaults(&[
+const CLOUDHSM_KEYS: &[Row] = &[
     (CKA_TOKEN,       b"000--"),
     (CKA_MODIFIABLE,  b"111--"),
     (CKA_DESTROYABLE, b"111--"),
@@ -47,7 +54,7 @@ pub const OF_CLOUDHSM: Defaults = Defaults(&[
     (CKA_PRIVATE,     b"111--"),
     (CKA_SIGN,        b"--g--"),
     (CKA_VERIFY,      b"--g--"),
-]);
+];
 
 impl Defaults {
     /// The attributes of a new object, with their values. `can_have` decides where the sign is `+`.
@@ -58,7 +65,7 @@ impl Defaults {
         can_have: impl Fn(CK_ATTRIBUTE_TYPE) -> bool,
     ) -> impl Iterator<Item = (CK_ATTRIBUTE_TYPE, bool)> {
         let column = CLASSES.iter().position(|known| *known == class);
-        self.0.iter().filter_map(move |(attribute, signs)| {
+        self.0.iter().copied().flatten().filter_map(move |(attribute, signs)| {
             let value = match signs[column?] {
                 b'-' => return None,
                 b'+' => can_have(*attribute),

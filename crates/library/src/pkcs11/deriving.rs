@@ -14,7 +14,6 @@ use hsm::return_code::ReturnCode;
 
 use super::attribute_tables::Use;
 use super::call::Call;
-use super::key_check;
 use super::kinds::Kind;
 use super::mechanisms::{self, Signs};
 use super::new_keys::{self, kind_of};
@@ -23,6 +22,7 @@ use super::refusal::{Outcome, Refusal};
 use super::template::{self, TemplateAttribute};
 use super::token::Token;
 use super::vendor;
+use super::{azure, key_check};
 
 /// Derives a key.
 pub fn derive_key(
@@ -61,6 +61,7 @@ pub fn derive_key(
         };
         let ability = (row, Attribute::Derive);
         let own = key_check::check_key_with(call.token, request, base, ability, fits)?;
+        azure::check_ecdh_curve(call.token, &own)?;
         if let Derivation::Ecdh { point, .. } = &mut derivation
             && let Some(curve) = curve_of(&own)
         {

@@ -17,6 +17,7 @@ use super::refusal::{Outcome, Refusal};
 use super::rules::Rules;
 use super::second_login::SecondLogin;
 use super::token::Token;
+use super::wrapping::wrap_mechanism;
 
 /// The length of an initialization vector of AES-GCM, in bytes.
 pub const GCM_VECTOR_LENGTH: usize = 12;
@@ -85,7 +86,7 @@ impl Encryption {
         key_check::check_login(call.token)?;
         let handle = call.object(key)?;
         let row = call.token.rules.mechanism(mechanism, ability)?;
-        let scheme = cipher_scheme(call.token, mechanism, row.encrypts, direction)?;
+        let scheme = cipher_scheme(call.token, mechanism, row, direction)?;
         let drawn = match (&scheme, direction) {
             (CipherScheme::Gcm { vector, .. }, Direction::Encrypt) => {
                 (!call.token.rules.takes_vectors).then(|| vector.clone())
@@ -180,14 +181,14 @@ pub fn run(
 }
 
 /// The scheme of a mechanism, with its parameter.
-fn cipher_scheme(
+pub fn cipher_scheme(
     token: &Token,
     mechanism: &RequestedMechanism<'_>,
-    how: Option<Encrypts>,
+    row: &Mechanism,
     direction: Direction,
 ) -> Outcome<CipherScheme> {
     let nothing = |scheme| mechanism.check_nothing().map(|()| scheme);
-    Ok(match how.ok_or(CKR_MECHANISM_INVALID)? {
+    Ok(match row.encrypts.ok_or(CKR_MECHANISM_INVALID)? {
         Encrypts::Ecb => nothing(CipherScheme::Ecb)?,
         Encrypts::Cbc => CipherScheme::Cbc(mechanism.bytes()?.to_vec()),
         Encrypts::CbcPadded => CipherScheme::CbcPadded(mechanism.bytes()?.to_vec()),
@@ -213,6 +214,9 @@ fn cipher_scheme(
         }
         Encrypts::RsaPkcs1 => nothing(CipherScheme::RsaPkcs1)?,
         Encrypts::RsaBlock => nothing(CipherScheme::RsaBlock)?,
+        Encrypts::KeyWrap => {
+            CipherScheme::KeyWrap(wrap_mechanism(token, mechanism, row, direction)?.mechanism)
+        }
     })
 }
 

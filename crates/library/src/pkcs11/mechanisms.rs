@@ -73,6 +73,8 @@ pub enum Encrypts {
     RsaOaep,
     /// RSA without padding.
     RsaBlock,
+    /// With the AES key wrap that the mechanism wraps keys with.
+    KeyWrap,
 }
 
 /// How a mechanism wraps keys.
@@ -81,6 +83,8 @@ pub enum Wraps {
     With(Wrapping),
     /// With the mechanism at this place of `Token::key_wraps`.
     Mapped(usize),
+    /// With the cipher that the mechanism encrypts data with. FIPS mode allows only unwrapping.
+    Cipher,
 }
 
 /// The parameter of a mechanism.
@@ -159,7 +163,7 @@ impl Mechanism {
         let parameter = match how {
             Gcm | GcmWithVector => Shape::Gcm,
             RsaOaep => Shape::Oaep,
-            Ecb | Cbc | CbcPadded | Counter | RsaPkcs1 | RsaBlock => Shape::Bytes,
+            Ecb | Cbc | CbcPadded | Counter | RsaPkcs1 | RsaBlock | KeyWrap => Shape::Bytes,
         };
         Self { encrypts: Some(how), parameter, ..self }.with(CKF_HW | CKF_ENCRYPT | CKF_DECRYPT)
     }
@@ -223,10 +227,12 @@ pub fn maker(kind: Kind) -> Option<CK_MECHANISM_TYPE> {
     MECHANISMS.iter().find(makes).map(|row| row.number)
 }
 
-use Encrypts::{Cbc, CbcPadded, Counter, Ecb, Gcm, GcmWithVector, RsaBlock, RsaOaep, RsaPkcs1};
+use Encrypts::{
+    Cbc, CbcPadded, Counter, Ecb, Gcm, GcmWithVector, KeyWrap, RsaBlock, RsaOaep, RsaPkcs1,
+};
 use MacScheme::{Cmac, Hmac};
 use Signs::{Data, Edwards, Message, Pss};
-use Wraps::{Mapped, With};
+use Wraps::{Cipher, Mapped, With};
 
 /// Every mechanism.
 #[rustfmt::skip]
@@ -293,4 +299,15 @@ pub static MECHANISMS: &[Mechanism] = &[
     row(CKM_SHA256_HMAC, GENERIC).signs(Data(Mac(Hmac(Sha256)))).up_to(16_288),
     row(CKM_SHA384_HMAC, GENERIC).signs(Data(Mac(Hmac(Sha384)))).up_to(16_224),
     row(CKM_SHA512_HMAC, GENERIC).signs(Data(Mac(Hmac(Sha512)))).up_to(16_224),
+];
+
+/// The mechanisms that have more uses in Azure's library.
+#[rustfmt::skip]
+pub const OF_AZURE: &[Mechanism] = &[
+    row(CKM_AES_CBC, AES).encrypts(Cbc).wraps(Cipher).up_to(16_272),
+    row(CKM_AES_CBC_PAD, AES).encrypts(CbcPadded).wraps(Cipher).up_to(16_272),
+    row(CKM_AES_KEY_WRAP, AES).encrypts(KeyWrap).wraps(Mapped(0)),
+    row(CKM_AES_KEY_WRAP_PAD, AES).encrypts(KeyWrap).wraps(Mapped(1)),
+    row(vendor::AES_KEY_WRAP_NO_PAD, AES).encrypts(KeyWrap).wraps(With(Wrapping::NistAesWrapNoPad)),
+    row(vendor::AES_KEY_WRAP_PKCS5_PAD, AES).encrypts(KeyWrap).wraps(With(Wrapping::AesKeyWrapPadPkcs5)),
 ];

@@ -145,11 +145,11 @@ pub fn copy(
     object: CK_OBJECT_HANDLE,
     given: &[TemplateAttribute<'_>],
 ) -> Outcome<CK_OBJECT_HANDLE> {
-    check_edits(call)?;
-    let handle = call.object(object)?;
-    if StoredCertificate::has(handle) {
+    if let Some(handle) = call.object(object).ok().filter(|it| StoredCertificate::has(*it)) {
         return stored_objects::copy(call, handle, given);
     }
+    check_edits(call)?;
+    let handle = call.object(object)?;
     let copied = call.change(Operation::Create, |request| {
         let key = request.describe_key(handle).into_result()?;
         let copy = template::change(call.token.rules, &key, given, true)?;

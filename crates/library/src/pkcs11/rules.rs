@@ -12,7 +12,7 @@ use super::attribute_tables::*;
 use super::defaults::{self, Defaults};
 use super::edwards;
 use super::kinds::Kind;
-use super::mechanisms::{MECHANISMS, Mechanism, Signs};
+use super::mechanisms::{self, MECHANISMS, Mechanism, Signs};
 use super::parameter::RequestedMechanism;
 use super::refusal::Outcome;
 use super::vendor;
@@ -23,6 +23,8 @@ pub struct Rules {
     tables: &'static [&'static [Row]],
     /// The mechanisms that it lacks.
     without: &'static [CK_MECHANISM_TYPE],
+    /// The mechanisms that have more uses than in other libraries.
+    extended: &'static [Mechanism],
     /// The mechanisms that it doesn't list in FIPS mode.
     unlisted: &'static [CK_MECHANISM_TYPE],
     /// Whether `C_GetMechanismInfo` has the sizes and uses that were measured with client 5.
@@ -65,6 +67,8 @@ pub struct Rules {
     pub key_wraps: Option<[Wrapping; 2]>,
     /// Whether the token follows the standard where CloudHSM refuses.
     pub is_standard: bool,
+    /// Whether it is Azure's library.
+    pub is_azure: bool,
 }
 
 /// CloudHSM's mechanisms that client 3 uses for `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`.
@@ -78,6 +82,7 @@ const NEWER: [CK_MECHANISM_TYPE; 4] =
 const AWS_5: Rules = Rules {
     tables: &[AWS, COMMON],
     without: &[vendor::DES3_NIST_WRAP],
+    extended: &[],
     unlisted: &[
         CKM_RSA_X9_31_KEY_PAIR_GEN,
         CKM_SHA224,
@@ -107,6 +112,7 @@ const AWS_5: Rules = Rules {
     takes_vectors: false,
     key_wraps: None,
     is_standard: false,
+    is_azure: false,
 };
 
 const AWS_3: Rules = Rules {
@@ -142,6 +148,7 @@ const AZURE: Rules = Rules {
         NEWER[2],
         NEWER[3],
     ],
+    extended: mechanisms::OF_AZURE,
     version: CK_VERSION { major: 2, minor: 9 },
     flags: AWS_5.flags,
     finds_empty_labels: true,
@@ -150,6 +157,8 @@ const AZURE: Rules = Rules {
     nameless_pin: CKR_PIN_EXPIRED,
     unknown_attribute: CKR_ATTRIBUTE_TYPE_INVALID,
     lasting: &[CKA_CLASS, CKA_KEY_TYPE, CKA_TOKEN, CKA_PRIVATE, CKA_ID, CKA_EXTRACTABLE],
+    defaults: defaults::OF_AZURE,
+    is_azure: true,
     ..AWS_3
 };
 
@@ -186,6 +195,11 @@ impl Rules {
         }
     }
 
+    /// Whether it is one of AWS's libraries.
+    pub fn is_aws(&self) -> bool {
+        !self.is_standard && !self.is_azure
+    }
+
     /// The key type for a number in a template. A plain token has types for HMAC, which are generic
     /// secrets.
     pub fn key_type(&self, number: CK_KEY_TYPE) -> CK_KEY_TYPE {
@@ -209,6 +223,12 @@ impl Rules {
     /// Whether the library offers a mechanism.
     pub fn has(&self, row: &Mechanism) -> bool {
         (self.is_standard || !row.is_only_standard) && !self.without.contains(&row.number)
+    }
+
+    /// The library's own row for a mechanism, if it offers the mechanism.
+    pub fn row(&self, common: Option<&'static Mechanism>) -> Option<&'static Mechanism> {
+        let common = common.filter(|row| self.has(row))?;
+        Some(self.extended.iter().find(|row| row.number == common.number).unwrap_or(common))
     }
 
     /// The mechanisms that the library lists.
@@ -237,7 +257,7 @@ impl Rules {
         requested: &RequestedMechanism<'_>,
         ability: Attribute,
     ) -> Outcome<&'static Mechanism> {
-        let row = requested.row.filter(|row| self.has(row) && row.is_for(ability));
+        let row = self.row(requested.row).filter(|row| row.is_for(ability));
         Ok(row.ok_or(CKR_MECHANISM_INVALID)?)
     }
 

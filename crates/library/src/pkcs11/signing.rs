@@ -13,12 +13,12 @@ use hsm::names::Handle;
 use hsm::{Admitted, MessageScheme, SignatureScheme};
 
 use super::call::{Call, check_order};
-use super::key_check;
 use super::mechanisms::{MAX_DATA, Signs};
 use super::parameter::{self, RequestedMechanism, invalid};
 use super::refusal::{Outcome, Refusal};
 use super::second_login::SecondLogin;
 use super::token::Token;
+use super::{azure, key_check};
 
 /// A signature that is being made or verified.
 pub struct Signing {
@@ -106,6 +106,7 @@ impl Signing {
         let row = token.rules.mechanism(mechanism, ability)?;
         let (scheme, hash) = scheme(mechanism, row.signs.ok_or(CKR_MECHANISM_INVALID)?)?;
         let key = key_check::check_key(token, request, handle, (row, ability))?;
+        azure::check_signing_curve(token, &key)?;
         if let (SignatureScheme::Hash(HashScheme::Ecdsa), Some(hash)) = (scheme, hash)
             && ability == Attribute::Sign
         {

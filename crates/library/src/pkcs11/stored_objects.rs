@@ -90,8 +90,15 @@ pub fn create(call: Call<'_>, given: &[TemplateAttribute<'_>]) -> Outcome<CK_OBJ
     let token = template::find(given, CKA_TOKEN).map_or(Ok(true), TemplateAttribute::boolean)?;
     call.check_writable(token)?;
     if !call.token.keeps_certificates {
-        let reason = "CloudHSM stores certificates only after configure-pkcs11 \
-                      --enable-certificate-storage";
+        let reason = match rules.is_azure {
+            true => {
+                "set CERTSTORAGE_URL in the program's azcloudhsm_application.cfg to store \
+                 certificates, or certificate_storage = true in a cluster file"
+            }
+            false => {
+                "CloudHSM stores certificates only after configure-pkcs11 --enable-certificate-storage"
+            }
+        };
         return Err(Refusal::new(CKR_FUNCTION_FAILED, reason));
     }
     let is_missing =
@@ -140,17 +147,27 @@ fn check_trust(token: &Token, is_trusted: bool) -> Outcome<()> {
     Ok(())
 }
 
-/// Copies a certificate or a data object of a plain token.
+/// Copies a certificate or a data object.
 pub fn copy(
     call: Call<'_>,
     handle: Handle,
     given: &[TemplateAttribute<'_>],
 ) -> Outcome<CK_OBJECT_HANDLE> {
+    let rules = call.token.rules;
+    if rules.is_aws() {
+        let reason = "CloudHSM has no C_CopyObject: read the certificate, and create another one";
+        return Err(Refusal::new(CKR_FUNCTION_NOT_SUPPORTED, reason));
+    }
     let mut copy = read(call, handle)?;
-    if !is_set(&copy, CKA_COPYABLE) {
+    if rules.is_azure && !given.is_empty() {
+        let reason = "Azure's library copies certificates unchanged: pass an empty template";
+        return Err(Refusal::new(CKR_ATTRIBUTE_READ_ONLY, reason));
+    }
+    let is_default = rules.is_azure && stored(&copy, CKA_COPYABLE).is_none();
+    if !is_default && !is_set(&copy, CKA_COPYABLE) {
         return Err(Refusal::new(CKR_ACTION_PROHIBITED, "CKA_COPYABLE is FALSE"));
     }
-    copy.edit(&kept(class(&copy), given, call.token.rules)?);
+    copy.edit(&kept(class(&copy), given, rules)?);
     let token = is_set(&copy, CKA_TOKEN);
     call.check_writable(token)?;
     let attributes: Vec<_> =
@@ -167,6 +184,7 @@ pub fn change(call: Call<'_>, handle: Handle, given: &[TemplateAttribute<'_>]) -
         let class = class(&object);
         let lasting: &[_] = match class {
             CKO_DATA => &[CKA_CLASS, CKA_TOKEN, CKA_PRIVATE],
+            _ if call.token.rules.is_azure => &[CKA_CLASS, CKA_CERTIFICATE_TYPE],
             _ => &[CKA_CLASS, CKA_CERTIFICATE_TYPE, CKA_VALUE, CKA_SUBJECT],
         };
         if let Some(given) = given.iter().find(|given| lasting.contains(&given.attribute)) {
@@ -175,7 +193,7 @@ pub fn change(call: Call<'_>, handle: Handle, given: &[TemplateAttribute<'_>]) -
         }
         let kept = kept(class, given, call.token.rules)?;
         check_trust(call.token, is_set(&object, CKA_TRUSTED) || is_true(&kept, CKA_TRUSTED))?;
-        check_change(&object, &kept)?;
+        check_change(call.token, &object, &kept)?;
         if of_session {
             return lock(&call.token.certificates).edit(handle, &kept);
         }
@@ -184,12 +202,14 @@ pub fn change(call: Call<'_>, handle: Handle, given: &[TemplateAttribute<'_>]) -
 }
 
 /// Checks that an object stays where it is kept, and that nobody lifts its ban on copies.
-fn check_change(object: &StoredCertificate, new: &[(u32, &[u8])]) -> Outcome<()> {
+fn check_change(token: &Token, object: &StoredCertificate, new: &[(u32, &[u8])]) -> Outcome<()> {
     for (attribute, value) in new {
         let (attribute, is_true) = (CK_ATTRIBUTE_TYPE::from(*attribute), *value == [CK_TRUE]);
         let reason = match attribute {
+            // Microsoft's sample clears it on a stored certificate, which stays stored.
+            CKA_TOKEN if token.rules.is_azure && !is_of_session(object.handle) => continue,
             CKA_TOKEN | CKA_PRIVATE if is_true != is_set(object, attribute) => {
-                "changes only in a copy: use C_CopyObject"
+                "is fixed when an object is created or copied"
             }
             CKA_COPYABLE if is_true && stored(object, attribute) == Some(&[CK_FALSE]) => {
                 "can only become stricter"

@@ -11,9 +11,10 @@ use hsm::return_code::ReturnCode;
 use hsm::user::{LoginType, UserType};
 use hsm::{FindKey, Session};
 
+use super::azure;
 use super::certificates::SessionObjects;
 use super::log::FACE;
-use super::mechanisms;
+use super::mechanisms::{self, Wraps};
 use super::objects::Objects;
 use super::refusal::{Outcome, Refusal};
 use super::rules::{KEY_WRAPS_OF_CLIENT_3, Rules};
@@ -61,11 +62,14 @@ impl Token {
             guests.join(&client.login());
         }
         let mapped = (settings.key_wrap_mapping == Some(true)).then_some(KEY_WRAPS_OF_CLIENT_3);
+        let has_azure_storage = || rules.is_azure && azure::has_certificate_storage();
         Ok(Self {
             serial: id.strip_prefix("cluster-").unwrap_or(id).to_owned(),
             rules,
-            keeps_certificates: rules.is_standard || settings.certificate_storage == Some(true),
-            gives_shared_secrets: rules.is_standard || settings.ecdh_without_kdf == Some(true),
+            keeps_certificates: rules.is_standard
+                || settings.certificate_storage.unwrap_or_else(has_azure_storage),
+            // Only AWS has a switch for it.
+            gives_shared_secrets: !rules.is_aws() || settings.ecdh_without_kdf == Some(true),
             key_wraps: rules.key_wraps.or(mapped),
             objects: Mutex::new(Objects::new(last, rules.keeps_handles)),
             certificates: Mutex::default(),
@@ -76,12 +80,15 @@ impl Token {
 
     /// The sizes and uses of a mechanism.
     pub fn mechanism_info(&self, number: CK_MECHANISM_TYPE) -> Outcome<CK_MECHANISM_INFO> {
-        let row = mechanisms::find(number).filter(|row| self.rules.has(row));
-        let mut info = self.rules.info(row.ok_or(CKR_MECHANISM_INVALID)?);
+        let row = self.rules.row(mechanisms::find(number)).ok_or(CKR_MECHANISM_INVALID)?;
+        let mut info = self.rules.info(row);
+        if matches!(row.wraps, Some(Wraps::Cipher)) && self.client.fips_mode {
+            info.flags &= !CKF_WRAP;
+        }
         // Only RSA keys have that many bits. Those below 1024 bits can't encrypt.
         if info.ulMinKeySize == 2048 && self.client.has_short_rsa && !self.client.fips_mode {
             let encrypts = info.flags & (CKF_ENCRYPT | CKF_WRAP) != 0;
-            info.ulMinKeySize = if encrypts { 1024 } else { 512 };
+            info.ulMinKeySize = if encrypts || self.rules.is_azure { 1024 } else { 512 };
         }
         Ok(info)
     }

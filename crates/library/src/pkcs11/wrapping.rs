@@ -14,7 +14,7 @@ use hsm::{BareKey, Reason, WrapKey, WrapMechanism};
 
 use super::attribute_tables::Use;
 use super::call::Call;
-use super::encryption::{Output, drawn_gcm, gcm_vector, oaep_hash};
+use super::encryption::{Output, cipher_scheme, drawn_gcm, gcm_vector, oaep_hash};
 use super::mechanisms::{Mechanism, Wraps};
 use super::new_keys::kind_of;
 use super::parameter::{Parameter, RequestedMechanism, invalid};
@@ -25,6 +25,9 @@ use super::{implied_attributes, key_check};
 
 /// The default IV of AES key wrap (RFC 3394), which is the only one that CloudHSM accepts.
 const DEFAULT_IV: [u8; 8] = [0xa6; 8];
+
+/// The length of the IV for AES-CBC, in bytes.
+const CBC_IV_LENGTH: usize = 16;
 
 /// A wrapped key that waits for a buffer.
 pub struct Wrapped {
@@ -79,12 +82,9 @@ fn wrap_in_cluster(
     (wrapping_key, key): (CK_OBJECT_HANDLE, CK_OBJECT_HANDLE),
 ) -> Outcome<Wrapped> {
     key_check::check_login(call.token)?;
-    let (row, how) = wrap_mechanism(call.token, mechanism, Direction::Encrypt)?;
+    let (row, how, cipher) = method(call.token, mechanism, Direction::Encrypt)?;
     let wrapping_key = call.object(wrapping_key).map_err(for_wrapping_key)?;
     let key = call.object(key)?;
-    // The standard pads a key with zeros for this mechanism. CloudHSM's rejects such a key.
-    let pads = mechanism.number == CKM_AES_KEY_WRAP && call.token.rules.is_standard;
-    let cipher = pads.then_some(CipherScheme::KeyWrap(how.mechanism));
     let request = WrapKey { key, wrapping_key, how, header: false };
     call.ask(Operation::Use, |admitted| {
         let ability = (row, Attribute::Wrap);
@@ -127,7 +127,7 @@ pub fn unwrap_key(
     given: &[TemplateAttribute<'_>],
 ) -> Outcome<CK_OBJECT_HANDLE> {
     key_check::check_login(call.token)?;
-    let (row, how) = wrap_mechanism(call.token, mechanism, Direction::Decrypt)?;
+    let (row, how, cipher) = method(call.token, mechanism, Direction::Decrypt)?;
     let unwrapping_key = call.object(unwrapping_key).map_err(for_unwrapping_key)?;
     let kind = kind_of(call.token.rules, given)?;
     let mut key = template::read(call.token.rules, Use::Unwrap, kind, given)?;
@@ -145,7 +145,11 @@ pub fn unwrap_key(
             .map_err(for_unwrapping_key)?;
         let own = own.template(Attribute::UnwrapTemplate);
         template::check_against(call.token.rules, kind, given, own)?;
-        admitted.unwrap_bare_key(&request, &key).into_result().map_err(|status| {
+        let unwrapped = match &cipher {
+            Some(cipher) => admitted.unwrap_key_with_cipher(&request, cipher, &key),
+            None => admitted.unwrap_bare_key(&request, &key),
+        };
+        unwrapped.into_result().map_err(|status| {
             let code = status.code;
             let refusal = Refusal::from(status);
             match code {
@@ -158,29 +162,68 @@ pub fn unwrap_key(
     Ok(call.created(keys, handle, key.token))
 }
 
-fn wrap_mechanism(
+/// The row of a mechanism, its parameters, and its cipher if it wraps keys the way it encrypts data.
+fn method(
     token: &Token,
     mechanism: &RequestedMechanism<'_>,
     direction: Direction,
-) -> Outcome<(&'static Mechanism, WrapMechanism)> {
-    let unknown = |_| {
-        let reason = "wrap keys with CKM_CLOUDHSM_AES_KEY_WRAP_NO_PAD, _PKCS5_PAD or _ZERO_PAD, \
-                      or run configure-pkcs11 --aes-key-wrap-mapping for CKM_AES_KEY_WRAP";
-        Refusal::new(CKR_MECHANISM_INVALID, reason)
+) -> Outcome<(&'static Mechanism, WrapMechanism, Option<CipherScheme>)> {
+    let row = token.rules.mechanism(mechanism, Attribute::Wrap).map_err(|_| unknown(token))?;
+    if !matches!(row.wraps, Some(Wraps::Cipher)) {
+        let how = wrap_mechanism(token, mechanism, row, direction)?;
+        // The standard pads a key with zeros for this mechanism. CloudHSM's rejects such a key.
+        let pads = row.number == CKM_AES_KEY_WRAP && token.rules.is_standard;
+        let cipher = (pads && direction == Direction::Encrypt).then_some(how.mechanism);
+        return Ok((row, how, cipher.map(CipherScheme::KeyWrap)));
+    }
+    if direction == Direction::Encrypt && token.client.fips_mode {
+        let reason = "in FIPS mode, AES-CBC only unwraps keys: wrap with CKM_AES_KEY_WRAP_PAD";
+        return Err(Refusal::new(CKR_MECHANISM_INVALID, reason));
+    }
+    if mechanism.bytes()?.len() != CBC_IV_LENGTH {
+        return Err(invalid("the parameter must be an IV of 16 bytes"));
+    }
+    // The cipher takes the place of this mechanism.
+    let unused = without_parameters(Wrapping::NistAesWrapPad);
+    Ok((row, unused, Some(cipher_scheme(token, mechanism, row, direction)?)))
+}
+
+/// The refusal of a mechanism that doesn't wrap keys in this library.
+fn unknown(token: &Token) -> Refusal {
+    let reason = match token.key_wraps {
+        Some(_) => {
+            "this mechanism doesn't wrap keys: use CKM_AES_KEY_WRAP_PAD, or another one with CKF_WRAP"
+        }
+        None => {
+            "wrap keys with CKM_CLOUDHSM_AES_KEY_WRAP_NO_PAD, _PKCS5_PAD or _ZERO_PAD, or run \
+             configure-pkcs11 --aes-key-wrap-mapping for CKM_AES_KEY_WRAP"
+        }
     };
-    let row = token.rules.mechanism(mechanism, Attribute::Wrap).map_err(unknown)?;
-    let mut how = WrapMechanism {
-        mechanism: match row.wraps.ok_or(CKR_MECHANISM_INVALID)? {
-            Wraps::With(wrapping) => wrapping,
-            Wraps::Mapped(place) => {
-                token.key_wraps.ok_or_else(|| unknown(CKR_MECHANISM_INVALID.into()))?[place]
-            }
-        },
+    Refusal::new(CKR_MECHANISM_INVALID, reason)
+}
+
+fn without_parameters(mechanism: Wrapping) -> WrapMechanism {
+    WrapMechanism {
+        mechanism,
         hash: Hash::default(),
         initialization_vector: None,
         additional_data: Vec::new(),
         tag_length: 16,
-    };
+    }
+}
+
+/// The HSM's wrapping mechanism for a row, with the program's parameters.
+pub fn wrap_mechanism(
+    token: &Token,
+    mechanism: &RequestedMechanism<'_>,
+    row: &Mechanism,
+    direction: Direction,
+) -> Outcome<WrapMechanism> {
+    let mut how = without_parameters(match row.wraps {
+        Some(Wraps::With(wrapping)) => wrapping,
+        Some(Wraps::Mapped(place)) => token.key_wraps.ok_or_else(|| unknown(token))?[place],
+        Some(Wraps::Cipher) | None => return Err(unknown(token)),
+    });
     match (how.mechanism, &mechanism.parameter) {
         (Wrapping::AesGcm, _) => {
             let (vector, additional_data, tag) = gcm_vector(token, mechanism, direction)?;
@@ -208,7 +251,7 @@ fn wrap_mechanism(
         }
         _ => mechanism.check_nothing()?,
     }
-    Ok((row, how))
+    Ok(how)
 }
 
 fn short(tag_length: usize) -> Outcome<u8> {

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
 mod application;
+mod azure;
 mod behaviour;
 mod buffers;
 mod clusters;

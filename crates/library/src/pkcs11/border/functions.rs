@@ -387,8 +387,8 @@ functions! {
             key.put(deriving::derive_key(call, keys, &mechanism, base, &template)?)
         }
         C_SeedRandom(call; seed: *mut u8, _length: CK_ULONG) {
-            // The system's generator needs no seed. A plain token takes it, as others do.
-            let is_taken = call.token.rules.is_standard;
+            // The system's generator needs no seed. Only AWS's libraries reject one.
+            let is_taken = !call.token.rules.is_aws();
             if is_taken { required(seed) } else { Err(CKR_RANDOM_SEED_NOT_SUPPORTED.into()) }
         }
         C_GenerateRandom(call; buffer[length]: Changed<u8, { u32::MAX as usize }>) {

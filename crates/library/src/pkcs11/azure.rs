@@ -1,0 +1,66 @@
+//! The rules that only Azure's library has, from Microsoft's guides for PKCS#11 and certificate storage.
+
+use std::path::Path;
+
+use client::curve_of;
+use cryptoki_sys::*;
+use hsm::key::Key;
+
+use super::refusal::{Outcome, Refusal};
+use super::token::Token;
+
+/// The configuration file that each program needs its own copy of.
+const APPLICATION_FILE: &str = "azcloudhsm_application.cfg";
+
+/// OpenSSL's numbers for P-256 and P-384.
+const SIGNING_CURVES: [u32; 2] = [415, 715];
+
+/// Whether the program's configuration file, in the current directory or beside the program, specifies
+/// where to store certificates. kmu stores them in the cluster, whatever the URL is.
+pub fn has_certificate_storage() -> bool {
+    let beside_program = std::env::current_exe().map(|it| it.with_file_name(APPLICATION_FILE));
+    let files = [Path::new(APPLICATION_FILE)].into_iter().chain(beside_program.as_deref());
+    let content = files.filter(|file| file.is_file()).find_map(|file| std::fs::read(file).ok());
+    has_storage_url(&String::from_utf8_lossy(&content.unwrap_or_default()))
+}
+
+fn has_storage_url(content: &str) -> bool {
+    let lines = content.trim_start_matches('\u{feff}').lines();
+    let mut settings = lines.filter_map(|line| line.split_once('='));
+    settings.any(|(name, value)| name.trim() == "CERTSTORAGE_URL" && !value.trim().is_empty())
+}
+
+/// Checks that the library signs and verifies on the curve of a key.
+pub fn check_signing_curve(token: &Token, key: &Key) -> Outcome<()> {
+    let is_other = curve_of(key).is_some_and(|curve| !SIGNING_CURVES.contains(&curve.nid));
+    if token.rules.is_azure && is_other {
+        let reason = "Azure's library signs and verifies only with P-256 and P-384";
+        return Err(Refusal::new(CKR_KEY_SIZE_RANGE, reason));
+    }
+    Ok(())
+}
+
+/// Checks that the library allows ECDH on the curve of a key.
+pub fn check_ecdh_curve(token: &Token, key: &Key) -> Outcome<()> {
+    let is_restricted = curve_of(key).is_some_and(|curve| matches!(curve.key_bits, 192 | 521));
+    if token.rules.is_azure && token.client.fips_mode && is_restricted {
+        let reason = "in FIPS mode, Azure's library has no ECDH with P-192 or P-521";
+        return Err(Refusal::new(CKR_KEY_SIZE_RANGE, reason));
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_url_enables_certificate_storage() {
+        for content in ["CERTSTORAGE_URL=https://a/b", "\u{feff}CERTSTORAGE_URL = a\r\nB=\r\n"] {
+            assert!(has_storage_url(content), "{content}");
+        }
+        for content in ["", "CERTSTORAGE_URL= \r\n", "#CERTSTORAGE_URL=a", "UAMI_CLIENT_ID=a"] {
+            assert!(!has_storage_url(content), "{content}");
+        }
+    }
+}
