@@ -26,11 +26,13 @@ impl Client {
         if !is_checked || !stays || found.successes() >= MIN_HSMS {
             return Ok(());
         }
+        let setting = "key_availability_check = false in a cluster file";
+        let remedy = match self.configure_tool() {
+            Some(tool) => format!("{tool} --disable-key-availability-check, or {setting},"),
+            None => setting.to_owned(),
+        };
         Err(Error::Forbidden(format!(
-            "the key must be available on at least {MIN_HSMS} HSMs; {} \
-             --disable-key-availability-check, or key_availability_check = false in a cluster file, turns \
-             this check off",
-            self.configure
+            "the key must be available on at least {MIN_HSMS} HSMs; {remedy} turns this check off"
         )))
     }
 
@@ -47,11 +49,18 @@ impl Client {
         if !is_weak || !self.fips_mode || self.behaviour.takes_weak_hashes {
             return Ok(());
         }
+        let remedy = match self.configure_tool() {
+            Some(tool) => format!("run {tool} --enable-ecdsa-with-weak-hash-function"),
+            None => String::from("set fips_mode = false in a cluster file"),
+        };
         Err(Error::Forbidden(format!(
-            "in FIPS mode, the hash must be as strong as the ECDSA key: choose a longer one, or run {} \
-             --enable-ecdsa-with-weak-hash-function",
-            self.configure
+            "in FIPS mode, the hash must be as strong as the ECDSA key: choose a longer one, or {remedy}"
         )))
+    }
+
+    /// The tool that edits the client's configuration. Only AWS has one.
+    fn configure_tool(&self) -> Option<&str> {
+        matches!(self.imitated, Library::Aws5 | Library::Aws3).then_some(&self.configure)
     }
 
     /// The RSA pair with a modulus of this length in bits, and this public exponent, big endian.

@@ -96,6 +96,9 @@ impl Call<'_> {
         if self.is_writable || !token && self.token.rules.makes_session_keys_anywhere {
             return Ok(());
         }
+        if self.token.rules.makes_session_keys_anywhere {
+            return Err(CKR_SESSION_READ_ONLY.into());
+        }
         let reason = "open the session with CKF_RW_SESSION: CloudHSM makes no keys in others, not \
                       even session keys";
         Err(Refusal::new(CKR_SESSION_READ_ONLY, reason))

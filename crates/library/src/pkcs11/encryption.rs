@@ -326,8 +326,8 @@ fn convert(
 fn reason_against(mechanism: &Mechanism) -> &'static str {
     match mechanism.encrypts {
         Some(Encrypts::Gcm) => {
-            "the key, the tag or the additional data is wrong, or the vector: AES-GCM needs the one that the HSM \
-             wrote into pIv when it encrypted"
+            "the key, the tag or the additional data is wrong, or the IV: AES-GCM needs the one that was in \
+             pIv after C_EncryptInit"
         }
         Some(Encrypts::RsaOaep) => {
             "the key is wrong, or the data were encrypted with another hash, mask or label"

@@ -182,10 +182,14 @@ fn pair_kind(token: &Token, public: &[TemplateAttribute<'_>]) -> Outcome<PairKin
 /// Checks that the library copies or changes keys.
 pub fn check_edits(call: Call<'_>) -> Outcome<()> {
     let function = call.function;
+    let how = match call.token.rules.is_azure {
+        true => "C_SetAttributeValue",
+        false => "cloudhsm-cli key set-attribute",
+    };
     let reason = || {
         format!(
             "CloudHSM has no {function} for keys: give a new key all attributes in its \
-             template, or change them with cloudhsm-cli key set-attribute"
+             template, or change them with {how}"
         )
     };
     let is_copy = function == "C_CopyObject";
@@ -200,7 +204,7 @@ pub fn check_edits(call: Call<'_>) -> Outcome<()> {
     if is_there { Ok(()) } else { Err(refusal()) }
 }
 
-const KINDS: &str = "CloudHSM has RSA, EC, AES, Triple DES and generic secret keys, and no others";
+const KINDS: &str = "this library has no keys of this class and type: use RSA, EC, AES, Triple DES or a generic secret";
 
 fn makes_none(what: &str) -> Refusal {
     let reason = format!("this mechanism makes no {what}: use one of C_GetMechanismList");

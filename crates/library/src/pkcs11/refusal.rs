@@ -56,13 +56,17 @@ const ADVICE: [(CK_RV, &str); 29] = [
     (CKR_CRYPTOKI_ALREADY_INITIALIZED, "C_Initialize was called before: go on"),
     (CKR_CRYPTOKI_NOT_INITIALIZED, "call C_Initialize first, also in a child process"),
     (CKR_FUNCTION_NOT_PARALLEL, "functions never run in parallel with the program"),
-    (CKR_FUNCTION_NOT_SUPPORTED, "CloudHSM's library has no such function"),
+    (CKR_FUNCTION_NOT_SUPPORTED, "this library has no such function"),
     (
         CKR_KEY_HANDLE_INVALID,
         "the user has no object with this handle. Handles are valid in one process, until the \
          logout: search for the object again",
     ),
-    (CKR_KEY_INDIGESTIBLE, "only a secret key that isn't sensitive can be part of a digest"),
+    (
+        CKR_KEY_INDIGESTIBLE,
+        "only a secret key whose CKA_VALUE can be read can be part of a digest: it must be extractable, \
+         and neither sensitive nor CKA_WRAP_WITH_TRUSTED",
+    ),
     (CKR_KEY_TYPE_INCONSISTENT, "the mechanism needs a key of another type or class"),
     (
         CKR_MECHANISM_INVALID,

@@ -363,7 +363,10 @@ impl Slot {
     }
 
     fn check_officers(&self) -> Outcome<()> {
-        let reason = "CloudHSM changes passwords with cloudhsm-cli user change-password";
+        let reason = match self.token.rules.is_azure {
+            true => "change passwords with changePswd in azcloudhsm_mgmt_util",
+            false => "CloudHSM changes passwords with cloudhsm-cli user change-password",
+        };
         let refusal = || Refusal::new(CKR_FUNCTION_NOT_SUPPORTED, reason);
         if self.token.rules.has_officers { Ok(()) } else { Err(refusal()) }
     }

@@ -145,7 +145,13 @@ impl Token {
                 FACE.log.warn(&format_args!("some public keys may still need a login: {status}"));
             }
         }
-        Ok(answer?)
+        answer.map_err(|status| match status.code {
+            ReturnCode::USER_LOCKED if !self.rules.is_aws() => {
+                let reason = format!("{status}; run kmu cluster unlock {name}");
+                Refusal::new(CKR_PIN_LOCKED, reason)
+            }
+            _ => status.into(),
+        })
     }
 
     /// Logs the user out. This ends session keys. Without a function, only a user who was deleted

@@ -1,6 +1,7 @@
 //! Programs that use the library as those of users do.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
+mod advice;
 mod application;
 mod azure;
 mod behaviour;
