@@ -4,8 +4,8 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use cluster_setup::Options;
 use cluster_setup::client_file::{Behaviour, ClientFile, Server};
+use cluster_setup::{Library, Options, Profile};
 use hsm::{Milliseconds, forks};
 
 use crate::log::Log;
@@ -44,10 +44,7 @@ impl Face {
         let process = forks::process();
         let clusters = match last.take() {
             Some((owner, clusters)) if owner != process => clusters,
-            _ => {
-                let found = Options::from_environment().and_then(Options::lasting)?;
-                self.in_configuration(library, options(found))?
-            }
+            _ => self.in_configuration(library, options(options_of(library)?))?,
         };
         *last = Some((process, clusters.clone()));
         Ok(clusters)
@@ -80,6 +77,26 @@ impl Face {
         let clusters = address.and_then(|()| in_file(&content, &options));
         clusters.map_err(|reason| format!("{}: {reason}", file.display()))
     }
+}
+
+/// The options of a library that was loaded from this file. As with the name of a program, its vendor
+/// counts only if neither a variable nor the cluster file specifies another one.
+pub fn options_of(library: Option<&Path>) -> Result<Options, String> {
+    let mut options = Options::from_environment().and_then(Options::lasting)?;
+    if is_azure(library) {
+        options.program = Some(Profile::Azure);
+        options.clients.library = Some(Library::Azure);
+    }
+    Ok(options)
+}
+
+/// Whether a library has the name of a file in Azure's package, or is a link to such a file.
+#[must_use]
+pub fn is_azure(library: Option<&Path>) -> bool {
+    let has_name = |file: &Path| {
+        file.file_name().is_some_and(|name| name.to_string_lossy().contains("azcloudhsm"))
+    };
+    library.is_some_and(|file| has_name(file) || file.canonicalize().is_ok_and(|it| has_name(&it)))
 }
 
 /// A cluster of the configuration.

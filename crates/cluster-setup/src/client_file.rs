@@ -217,7 +217,7 @@ impl ClientFile {
                 certificate_storage: switches.enable_certificate_storage,
                 ecdh_without_kdf: switches.ecdh_without_kdf,
                 key_wrap_mapping: switches.aes_key_wrap_mapping.map(|_| true),
-                library: None,
+                library: options.clients.library,
             };
             let further = Options {
                 cluster_id: cluster_id.clone(),

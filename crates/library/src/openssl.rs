@@ -3,6 +3,8 @@
 //! or EC key. Keys whose secret number is no reference are left to OpenSSL.
 
 #[allow(unsafe_code)]
+mod builtin;
+#[allow(unsafe_code)]
 mod engine;
 #[allow(unsafe_code)]
 mod libcrypto;
@@ -15,9 +17,9 @@ use std::env;
 use std::sync::{Arc, Mutex, OnceLock};
 
 use client::{Client, Configured, Face, Log, PerProcess, lock, name_and_password, request};
-use cluster_setup::Options;
 use cluster_setup::client_file::Level;
 use cluster_setup::cryptoki;
+use cluster_setup::{Library, Options};
 use cryptoki_sys::*;
 use hsm::crypto::cipher::{CipherScheme, Direction};
 use hsm::crypto::signed_hash::HashScheme;
@@ -38,22 +40,38 @@ struct Product {
     face: Face,
     /// The curves of its EC keys, with OpenSSL's numbers.
     curves: [(u32, &'static str); 3],
+    /// The client whose rules it follows.
+    library: Library,
+    /// The variable for the PIN that its manual documents.
+    pin: &'static str,
 }
 
 const P256: (u32, &str) = (415, "prime256v1");
 const P384: (u32, &str) = (715, "secp384r1");
+const SECP256K1: (u32, &str) = (714, "secp256k1");
 
 /// The variable that names the file for the log of both.
 const LOG: &str = "KMU_OPENSSL_LOG";
 
 static ENGINE: Product = Product {
     face: Face::new("dyn", Log::new("cloudhsm_dyn", LOG)),
-    curves: [P256, P384, (714, "secp256k1")],
+    curves: [P256, P384, SECP256K1],
+    library: Library::Aws5,
+    pin: PINS[0],
+};
+
+static AZURE_ENGINE: Product = Product {
+    face: Face::new("dyn", Log::new("azcloudhsm_openssl", LOG)),
+    curves: [P256, P384, SECP256K1],
+    library: Library::Azure,
+    pin: PINS[2],
 };
 
 static PROVIDER: Product = Product {
     face: Face::new("openssl-provider", Log::new("cloudhsm_openssl_provider", LOG)),
     curves: [P256, P384, (716, "secp521r1")],
+    library: Library::Aws5,
+    pin: PINS[0],
 };
 
 /// The variables with the name and the password of the user, `user:password`: that of client 5, the
@@ -158,14 +176,20 @@ fn log_in() -> Outcome<Arc<Client>> {
         Some((*name, Zeroizing::new(pin)))
     };
     let (variable, pin) = PINS.iter().find_map(variable).ok_or_else(|| {
-        let reason = "CLOUDHSM_PIN is not set: it must be user:password, also for the workers of a web \
-                      server. nginx passes it on with the line env CLOUDHSM_PIN;";
+        let pin = loaded().pin;
+        let reason = format!(
+            "{pin} is not set: it must be user:password, also for the workers of a web server. nginx \
+             passes it on with the line env {pin};"
+        );
         Refusal::new(CKR_USER_NOT_LOGGED_IN, reason)
     })?;
     let (name, password) = name_and_password(&pin).ok_or_else(|| {
         Refusal::new(CKR_PIN_INCORRECT, format!("{variable} must be user:password"))
     })?;
-    let client = Client::open(&cluster()?, &loaded().face.configure())?;
+    let mut client = Client::open(&cluster()?, &loaded().face.configure())?;
+    client.imitate(loaded().library);
+    // Unlike Azure's PKCS#11 library, its engine generates no short keys.
+    client.has_short_rsa = false;
     let answer = client.login().log_in("C_Login", LoginType::CryptoUser, name, password);
     if let Err(status) = answer {
         let advice = match status.code {
@@ -205,16 +229,23 @@ impl Reference {
         let key = answer.into_result().map_err(|status| {
             let Refusal { code, mut reason } = Refusal::from(status);
             if code == CKR_KEY_HANDLE_INVALID {
-                reason = String::from(
-                    "the user of CLOUDHSM_PIN has no such key in this cluster: it was deleted or belongs \
-                     to another user, or KMU_STATE is missing or names another cluster",
+                reason = format!(
+                    "the user of {} has no such key in this cluster: it was deleted or belongs to \
+                     another user, or KMU_STATE is missing or names another cluster",
+                    loaded().pin
                 );
             }
             Refusal { code, reason }
         })?;
         if key.class != Class::Private || key.modulus != self.public {
-            let reason = "the reference PEM belongs to another key, perhaps of another cluster: write \
-                          it again with cloudhsm-cli key generate-file";
+            let command = match loaded().library {
+                Library::Azure => "getCaviumPrivKey",
+                _ => "cloudhsm-cli key generate-file",
+            };
+            let reason = format!(
+                "the reference PEM belongs to another key, perhaps of another cluster: write it again \
+                 with {command}"
+            );
             return Err(Refusal::new(CKR_KEY_HANDLE_INVALID, reason));
         }
         client.check_availability(key.token, &status)?;

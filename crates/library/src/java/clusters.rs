@@ -229,7 +229,7 @@ fn for_java(options: Options) -> Options {
 
 /// The user's own cluster, which client 3 uses. It has no file of its own that names others.
 fn own() -> Result<Configured, String> {
-    Ok(for_java(Options::from_environment().and_then(Options::lasting)?).into())
+    Ok(for_java(client::options_of(own_file().as_deref())?).into())
 }
 
 /// The cluster that a configuration describes: one of the file, or else a further one with this ID. So it

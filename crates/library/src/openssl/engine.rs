@@ -3,16 +3,15 @@
 use std::ffi::{CStr, c_char, c_int, c_ulong, c_void};
 
 use super::libcrypto::{Engine, EngineFunctions, Library};
-use super::methods;
+use super::{builtin, methods};
+use crate::pkcs11::border::own_file;
 
 /// The version of OpenSSL's rules for engines.
 const VERSION: c_ulong = 0x30000;
 
 /// The IDs of the vendors' engines, and their names.
-const ENGINES: [(&CStr, &CStr); 2] = [
-    (c"cloudhsm", c"CloudHSM OpenSSL Engine"),
-    (c"azcloudhsm_openssl", c"CloudHSM hardware engine support"),
-];
+const AWS: (&CStr, &CStr) = (c"cloudhsm", c"CloudHSM OpenSSL Engine");
+const AZURE: (&CStr, &CStr) = (c"azcloudhsm_openssl", c"CloudHSM hardware engine support");
 
 /// What OpenSSL gives an engine.
 #[repr(C)]
@@ -41,18 +40,22 @@ unsafe extern "C" fn bind_engine(
     // SAFETY: OpenSSL's arguments. The address leads to libcrypto, which stays open as long as the
     // program uses engines. The ID and the name live for ever.
     unsafe {
-        let wanted = if id.is_null() { ENGINES[0].0 } else { CStr::from_ptr(id) };
-        let known = ENGINES.iter().find(|(known, _)| *known == wanted);
+        let known = match id.is_null() {
+            true => Some(if client::is_azure(own_file().as_deref()) { AZURE } else { AWS }),
+            false => [AWS, AZURE].into_iter().find(|(known, _)| *known == CStr::from_ptr(id)),
+        };
         let library = Library::of((*host).state);
         let functions = EngineFunctions::find(&library);
         let (Some((id, name)), Ok(functions)) = (known, functions) else { return 0 };
-        super::load(&super::ENGINE);
+        let is_azure = id == AZURE.0;
+        super::load(if is_azure { &super::AZURE_ENGINE } else { &super::ENGINE });
         let Some(methods) = methods::load(&library, true) else { return 0 };
         c_int::from(
             (functions.ENGINE_set_id)(engine, id.as_ptr()) == 1
                 && (functions.ENGINE_set_name)(engine, name.as_ptr()) == 1
                 && (functions.ENGINE_set_RSA)(engine, methods.rsa) == 1
-                && (functions.ENGINE_set_EC)(engine, methods.ec) == 1,
+                && (functions.ENGINE_set_EC)(engine, methods.ec) == 1
+                && (!is_azure || builtin::offer(&library, engine)),
         )
     }
 }

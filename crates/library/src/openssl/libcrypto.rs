@@ -107,6 +107,22 @@ functions! {
     ENGINE_set_EC(*mut Engine, *const EcMethod) -> c_int;
 }
 
+/// Looks up an engine's algorithm by its number. Without a place for the algorithm, it lists the
+/// numbers instead, and returns their count.
+pub type Lookup =
+    unsafe extern "C" fn(*mut Engine, *mut *const c_void, *mut *const c_int, c_int) -> c_int;
+
+functions! {
+    /// What an engine needs to offer OpenSSL's own algorithms.
+    BuiltinFunctions
+    ENGINE_set_digests(*mut Engine, Lookup) -> c_int;
+    ENGINE_set_pkey_meths(*mut Engine, Lookup) -> c_int;
+    EVP_PKEY_meth_find(c_int) -> *const c_void;
+    EVP_get_digestbyname(*const c_char) -> *const c_void;
+    EVP_MD_meth_dup(*const c_void) -> *mut c_void;
+    EVP_MD_meth_set_app_datasize(*mut c_void, c_int) -> c_int;
+}
+
 functions! {
     /// What only providers need, which version 3 has introduced.
     ProviderFunctions

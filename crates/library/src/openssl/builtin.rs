@@ -1,0 +1,110 @@
+//! Digests and key operations for programs that request them from the engine, as `openssl dgst
+//! -engine_impl` does. The engine returns OpenSSL's own, which call `methods` for private keys. It
+//! lists none of them, so they never become OpenSSL's defaults.
+
+use std::ffi::{CStr, c_int, c_void};
+use std::ptr::null;
+use std::sync::OnceLock;
+
+use super::libcrypto::{BuiltinFunctions, Engine, Library};
+
+/// The digests, with OpenSSL's numbers.
+const DIGESTS: [(c_int, &CStr); 5] =
+    [(64, c"SHA1"), (675, c"SHA224"), (672, c"SHA256"), (673, c"SHA384"), (674, c"SHA512")];
+
+/// Enough room for the state of each digest, in bytes. SHA-512 needs 216.
+const STATE_SIZE: c_int = 512;
+
+struct Builtin {
+    functions: BuiltinFunctions,
+    digests: Vec<(c_int, *const c_void)>,
+}
+
+// SAFETY: nobody changes or frees the digests after they are created.
+unsafe impl Send for Builtin {}
+// SAFETY: as above.
+unsafe impl Sync for Builtin {}
+
+static BUILTIN: OnceLock<Option<Builtin>> = OnceLock::new();
+
+/// Gives an engine these algorithms. Returns whether that succeeded.
+///
+/// # Safety
+/// The library must be libcrypto, and the engine must be one of its own.
+pub unsafe fn offer(library: &Library, engine: *mut Engine) -> bool {
+    // SAFETY: the caller gives libcrypto and its engine.
+    unsafe {
+        let Some(Builtin { functions, .. }) = BUILTIN.get_or_init(|| load(library)) else {
+            return false;
+        };
+        (functions.ENGINE_set_digests)(engine, digest) == 1
+            && (functions.ENGINE_set_pkey_meths)(engine, key_method) == 1
+    }
+}
+
+/// # Safety
+/// The library must be libcrypto.
+unsafe fn load(library: &Library) -> Option<Builtin> {
+    // SAFETY: the caller gives libcrypto, and each pointer is checked before it is used.
+    unsafe {
+        let functions = BuiltinFunctions::find(library).ok()?;
+        // OpenSSL 3 allocates no state for its own digests if an engine returns them, so use copies.
+        let copy = |(number, name): (c_int, &CStr)| {
+            let own = (functions.EVP_get_digestbyname)(name.as_ptr());
+            let copy = (!own.is_null()).then(|| (functions.EVP_MD_meth_dup)(own))?;
+            let is_ready =
+                !copy.is_null() && (functions.EVP_MD_meth_set_app_datasize)(copy, STATE_SIZE) == 1;
+            is_ready.then_some((number, copy.cast_const()))
+        };
+        let digests = DIGESTS.into_iter().filter_map(copy).collect();
+        Some(Builtin { functions, digests })
+    }
+}
+
+/// # Safety
+/// Only OpenSSL calls it.
+unsafe extern "C" fn digest(
+    _: *mut Engine,
+    place: *mut *const c_void,
+    list: *mut *const c_int,
+    number: c_int,
+) -> c_int {
+    let find = |builtin: &Builtin| {
+        let found = builtin.digests.iter().find(|(known, _)| *known == number);
+        found.map_or(null(), |(_, digest)| *digest)
+    };
+    // SAFETY: the arguments are OpenSSL's.
+    unsafe { look_up(place, list, find) }
+}
+
+/// # Safety
+/// Only OpenSSL calls it.
+unsafe extern "C" fn key_method(
+    _: *mut Engine,
+    place: *mut *const c_void,
+    list: *mut *const c_int,
+    number: c_int,
+) -> c_int {
+    // SAFETY: the arguments are OpenSSL's.
+    unsafe { look_up(place, list, |builtin| (builtin.functions.EVP_PKEY_meth_find)(number)) }
+}
+
+/// Writes the algorithm that `find` returns, or an empty list if OpenSSL asks for the list.
+///
+/// # Safety
+/// `place` must be writable, or else be NULL while `list` is writable.
+unsafe fn look_up(
+    place: *mut *const c_void,
+    list: *mut *const c_int,
+    find: impl FnOnce(&Builtin) -> *const c_void,
+) -> c_int {
+    if place.is_null() {
+        // SAFETY: guaranteed by the caller.
+        unsafe { list.write(null()) };
+        return 0;
+    }
+    let found = BUILTIN.get().and_then(Option::as_ref).map_or(null(), find);
+    // SAFETY: guaranteed by the caller.
+    unsafe { place.write(found) };
+    c_int::from(!found.is_null())
+}
