@@ -58,8 +58,14 @@ pub const SDK_3_FILES: [&str; 11] = [
     "lib/libcloudhsm_openssl.so",
 ];
 
-/// The settings of programs in Azure's package.
-const APPLICATION: &str = "# Azure's guides copy this file to each program. kmu doesn't read it.\n";
+/// The files of Azure's package that its guides include, copy or edit.
+const AZURE_TEXTS: [(&str, &str); 5] = [
+    ("bin/azcloudhsm_application.cfg", include_str!("azure/azcloudhsm_application.cfg")),
+    ("bin/azcloudhsm_openssl_dynamic.conf", include_str!("azure/azcloudhsm_openssl_dynamic.conf")),
+    ("pkcs11_headers/include/cryptoki.h", include_str!("azure/cryptoki.h")),
+    ("pkcs11_headers/include/helper.h", include_str!("azure/helper.h")),
+    ("pkcs11_headers/include/pkcs11t.h", include_str!("azure/pkcs11t.h")),
+];
 
 /// The jars of Azure's package.
 const AZURE_JARS: &[(&str, &[u8])] = &[
@@ -124,7 +130,10 @@ impl Layout {
                 Self { package, home: "opt/cloudhsm", directories }
             }
             Package::Azure => {
-                let directories = &["bin", "cert", "jce", "jce/jce-11", "jce/jce-1.8.0", "lib64"];
+                let directories = &[
+                    "bin", "cert", "jce", "jce/jce-11", "jce/jce-1.8.0", "lib64", "pkcs11_headers",
+                    "pkcs11_headers/include",
+                ];
                 Self { package, home: "opt/azurecloudhsm", directories }
             }
         }
@@ -165,13 +174,15 @@ impl Layout {
                 let resource = json!({ "servers": [{ "hostname": "10.0.0.1" }] });
                 (
                     &["azcloudhsm_util", "azcloudhsm_mgmt_util", "azcloudhsm_client"][..],
-                    vec![
-                        ("bin/azcloudhsm_application.cfg", APPLICATION.to_owned()),
+                    [
                         ("bin/azcloudhsm_client.cfg", pretty(&client("10.0.0.1"))),
                         ("bin/azcloudhsm_mgmt_util.cfg", pretty(&management())),
                         ("bin/azcloudhsm_resource.cfg", pretty(&resource)),
                         ("cert/PO.crt", customer_root()),
-                    ],
+                    ]
+                    .into_iter()
+                    .chain(AZURE_TEXTS.map(|(name, text)| (name, text.to_owned())))
+                    .collect(),
                 )
             }
         };

@@ -6,6 +6,7 @@
 //! says which parts are our own.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
+mod azure;
 mod certificates;
 mod client_rules;
 mod ghash;

@@ -1,0 +1,111 @@
+/*
+ * The functions of PKCS #11 2.40.
+ */
+#ifndef AZCLOUDHSM_CRYPTOKI_H
+#define AZCLOUDHSM_CRYPTOKI_H
+
+#include "pkcs11t.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* Each function with its parameters, in the order of CK_FUNCTION_LIST */
+#define KMU_FUNCTIONS(F) \
+    F(C_Initialize, void *) \
+    F(C_Finalize, void *) \
+    F(C_GetInfo, CK_INFO *) \
+    F(C_GetFunctionList, CK_FUNCTION_LIST **) \
+    F(C_GetSlotList, CK_BBOOL, CK_SLOT_ID *, CK_ULONG *) \
+    F(C_GetSlotInfo, CK_SLOT_ID, CK_SLOT_INFO *) \
+    F(C_GetTokenInfo, CK_SLOT_ID, CK_TOKEN_INFO *) \
+    F(C_GetMechanismList, CK_SLOT_ID, CK_MECHANISM_TYPE *, CK_ULONG *) \
+    F(C_GetMechanismInfo, CK_SLOT_ID, CK_MECHANISM_TYPE, CK_MECHANISM_INFO *) \
+    F(C_InitToken, CK_SLOT_ID, CK_UTF8CHAR *, CK_ULONG, CK_UTF8CHAR *) \
+    F(C_InitPIN, CK_SESSION_HANDLE, CK_UTF8CHAR *, CK_ULONG) \
+    F(C_SetPIN, CK_SESSION_HANDLE, CK_UTF8CHAR *, CK_ULONG, CK_UTF8CHAR *, CK_ULONG) \
+    F(C_OpenSession, CK_SLOT_ID, CK_FLAGS, void *, CK_NOTIFY, CK_SESSION_HANDLE *) \
+    F(C_CloseSession, CK_SESSION_HANDLE) \
+    F(C_CloseAllSessions, CK_SLOT_ID) \
+    F(C_GetSessionInfo, CK_SESSION_HANDLE, CK_SESSION_INFO *) \
+    F(C_GetOperationState, CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG *) \
+    F(C_SetOperationState, CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG, CK_OBJECT_HANDLE, \
+      CK_OBJECT_HANDLE) \
+    F(C_Login, CK_SESSION_HANDLE, CK_USER_TYPE, CK_UTF8CHAR *, CK_ULONG) \
+    F(C_Logout, CK_SESSION_HANDLE) \
+    F(C_CreateObject, CK_SESSION_HANDLE, CK_ATTRIBUTE *, CK_ULONG, CK_OBJECT_HANDLE *) \
+    F(C_CopyObject, CK_SESSION_HANDLE, CK_OBJECT_HANDLE, CK_ATTRIBUTE *, CK_ULONG, \
+      CK_OBJECT_HANDLE *) \
+    F(C_DestroyObject, CK_SESSION_HANDLE, CK_OBJECT_HANDLE) \
+    F(C_GetObjectSize, CK_SESSION_HANDLE, CK_OBJECT_HANDLE, CK_ULONG *) \
+    F(C_GetAttributeValue, CK_SESSION_HANDLE, CK_OBJECT_HANDLE, CK_ATTRIBUTE *, CK_ULONG) \
+    F(C_SetAttributeValue, CK_SESSION_HANDLE, CK_OBJECT_HANDLE, CK_ATTRIBUTE *, CK_ULONG) \
+    F(C_FindObjectsInit, CK_SESSION_HANDLE, CK_ATTRIBUTE *, CK_ULONG) \
+    F(C_FindObjects, CK_SESSION_HANDLE, CK_OBJECT_HANDLE *, CK_ULONG, CK_ULONG *) \
+    F(C_FindObjectsFinal, CK_SESSION_HANDLE) \
+    F(C_EncryptInit, CK_SESSION_HANDLE, CK_MECHANISM *, CK_OBJECT_HANDLE) \
+    F(C_Encrypt, CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG, CK_BYTE *, CK_ULONG *) \
+    F(C_EncryptUpdate, CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG, CK_BYTE *, CK_ULONG *) \
+    F(C_EncryptFinal, CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG *) \
+    F(C_DecryptInit, CK_SESSION_HANDLE, CK_MECHANISM *, CK_OBJECT_HANDLE) \
+    F(C_Decrypt, CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG, CK_BYTE *, CK_ULONG *) \
+    F(C_DecryptUpdate, CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG, CK_BYTE *, CK_ULONG *) \
+    F(C_DecryptFinal, CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG *) \
+    F(C_DigestInit, CK_SESSION_HANDLE, CK_MECHANISM *) \
+    F(C_Digest, CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG, CK_BYTE *, CK_ULONG *) \
+    F(C_DigestUpdate, CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG) \
+    F(C_DigestKey, CK_SESSION_HANDLE, CK_OBJECT_HANDLE) \
+    F(C_DigestFinal, CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG *) \
+    F(C_SignInit, CK_SESSION_HANDLE, CK_MECHANISM *, CK_OBJECT_HANDLE) \
+    F(C_Sign, CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG, CK_BYTE *, CK_ULONG *) \
+    F(C_SignUpdate, CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG) \
+    F(C_SignFinal, CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG *) \
+    F(C_SignRecoverInit, CK_SESSION_HANDLE, CK_MECHANISM *, CK_OBJECT_HANDLE) \
+    F(C_SignRecover, CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG, CK_BYTE *, CK_ULONG *) \
+    F(C_VerifyInit, CK_SESSION_HANDLE, CK_MECHANISM *, CK_OBJECT_HANDLE) \
+    F(C_Verify, CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG, CK_BYTE *, CK_ULONG) \
+    F(C_VerifyUpdate, CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG) \
+    F(C_VerifyFinal, CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG) \
+    F(C_VerifyRecoverInit, CK_SESSION_HANDLE, CK_MECHANISM *, CK_OBJECT_HANDLE) \
+    F(C_VerifyRecover, CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG, CK_BYTE *, CK_ULONG *) \
+    F(C_DigestEncryptUpdate, CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG, CK_BYTE *, CK_ULONG *) \
+    F(C_DecryptDigestUpdate, CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG, CK_BYTE *, CK_ULONG *) \
+    F(C_SignEncryptUpdate, CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG, CK_BYTE *, CK_ULONG *) \
+    F(C_DecryptVerifyUpdate, CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG, CK_BYTE *, CK_ULONG *) \
+    F(C_GenerateKey, CK_SESSION_HANDLE, CK_MECHANISM *, CK_ATTRIBUTE *, CK_ULONG, \
+      CK_OBJECT_HANDLE *) \
+    F(C_GenerateKeyPair, CK_SESSION_HANDLE, CK_MECHANISM *, CK_ATTRIBUTE *, CK_ULONG, \
+      CK_ATTRIBUTE *, CK_ULONG, CK_OBJECT_HANDLE *, CK_OBJECT_HANDLE *) \
+    F(C_WrapKey, CK_SESSION_HANDLE, CK_MECHANISM *, CK_OBJECT_HANDLE, CK_OBJECT_HANDLE, \
+      CK_BYTE *, CK_ULONG *) \
+    F(C_UnwrapKey, CK_SESSION_HANDLE, CK_MECHANISM *, CK_OBJECT_HANDLE, CK_BYTE *, CK_ULONG, \
+      CK_ATTRIBUTE *, CK_ULONG, CK_OBJECT_HANDLE *) \
+    F(C_DeriveKey, CK_SESSION_HANDLE, CK_MECHANISM *, CK_OBJECT_HANDLE, CK_ATTRIBUTE *, \
+      CK_ULONG, CK_OBJECT_HANDLE *) \
+    F(C_SeedRandom, CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG) \
+    F(C_GenerateRandom, CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG) \
+    F(C_GetFunctionStatus, CK_SESSION_HANDLE) \
+    F(C_CancelFunction, CK_SESSION_HANDLE) \
+    F(C_WaitForSlotEvent, CK_FLAGS, CK_SLOT_ID *, void *)
+
+#define KMU_DECLARE(name, ...) \
+    CK_RV name(__VA_ARGS__); \
+    typedef CK_RV (*CK_##name)(__VA_ARGS__);
+#define KMU_MEMBER(name, ...) CK_##name name;
+
+KMU_FUNCTIONS(KMU_DECLARE)
+
+struct CK_FUNCTION_LIST {
+    CK_VERSION version;
+    KMU_FUNCTIONS(KMU_MEMBER)
+};
+
+#undef KMU_MEMBER
+#undef KMU_DECLARE
+#undef KMU_FUNCTIONS
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif
