@@ -5,8 +5,9 @@
 //! (`.in`), its output (`.out`), and the files that it writes (`written`). For a new format, make a
 //! new folder with the program that first writes it; `KMU_FREEZE=1` adds missing answers.
 //!
-//! `by-1cda412` has everything that the tools and programs of that commit could store. What programs
-//! find there is in `library`, which `crates/library/tests/programs/promises.rs` reads.
+//! `by-1cda412` has everything that the tools and programs of that commit could store, and
+//! `by-7c10a27` and `by-a7d4a53` have the objects of their plain tokens. What programs find in them is in
+//! `library`, which `crates/library/tests/programs/promises.rs` reads.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -27,6 +28,9 @@ pub const FORMAT_1: [Cluster; 2] =
 const FORMAT_2: Cluster = ("format-2", "cluster.sqlite");
 
 const BASELINE: Cluster = ("by-1cda412", "cluster.sqlite");
+
+/// Clusters with objects of a plain token.
+const PLAIN: [Cluster; 2] = [("by-7c10a27", "cluster.sqlite"), ("by-a7d4a53", "cluster.sqlite")];
 
 /// The tools, in the order in which they are asked, with their modes. The last one changes the
 /// cluster.
@@ -125,7 +129,7 @@ fn has_all(now: &Value, frozen: &Value) -> bool {
 
 #[test]
 fn every_cluster_has_what_it_had() {
-    for cluster in FORMAT_1.into_iter().chain([FORMAT_2, BASELINE]) {
+    for cluster in FORMAT_1.into_iter().chain([FORMAT_2, BASELINE]).chain(PLAIN) {
         check(&restore(cluster), &folder(cluster.0), "s");
     }
 }
@@ -141,7 +145,7 @@ fn a_cluster_in_a_database_has_what_it_had() {
 
 #[test]
 fn a_copy_has_what_the_old_cluster_had() {
-    for cluster in FORMAT_1.into_iter().chain([BASELINE]) {
+    for cluster in FORMAT_1.into_iter().chain([BASELINE]).chain(PLAIN) {
         let scratch = restore(cluster);
         scratch.run(&["cluster", "copy", "s", "copy"], "").succeeded();
         check(&scratch, &folder(cluster.0), "copy");

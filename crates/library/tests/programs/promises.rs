@@ -8,29 +8,76 @@ use std::path::Path;
 use cryptoki_sys::*;
 
 use crate::library::{self, Library, Template, attributes, call, run};
+use crate::plain_attributes::{NO, Token};
 
 /// What all signatures and encrypted data are made of.
 const MESSAGE: &[u8] = b"signed by 1cda412, at least 32 b";
 
 #[test]
 fn host() {
-    library::host(&[("everything", check_everything), ("mechanisms", list_mechanisms)]);
+    library::host(&[
+        ("everything", check_everything),
+        ("mechanisms", list_mechanisms),
+        ("migrate", migrate_public_keys),
+    ]);
 }
 
-#[test]
-fn a_program_finds_and_uses_everything_that_was_stored() {
-    let frozen = "../../tests/promises/clusters/by-1cda412";
-    let frozen = Path::new(env!("CARGO_MANIFEST_DIR")).join(frozen);
+/// The frozen clusters that have objects of programs.
+const CLUSTERS: [&str; 3] = ["by-1cda412", "by-7c10a27", "by-a7d4a53"];
+
+/// A home directory with a copy of a frozen cluster.
+fn restore(name: &str) -> tempfile::TempDir {
+    let clusters = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/promises/clusters");
+    let frozen = clusters.join(name);
     let home = tempfile::tempdir().unwrap();
     let state = home.path().join(".local/share/kmu");
     std::fs::create_dir_all(&state).unwrap();
     std::fs::set_permissions(&state, PermissionsExt::from_mode(0o700)).unwrap();
     std::fs::copy(frozen.join("cluster.sqlite"), state.join("cluster.sqlite")).unwrap();
-    std::fs::copy(frozen.join("cluster.toml"), home.path().join("cluster.toml")).unwrap();
-    let text = std::fs::read_to_string(frozen.join("library")).unwrap();
-    std::fs::write(home.path().join("library"), &text).unwrap();
-    let checked = format!("{} lines", text.lines().count());
-    assert_eq!(run("everything", home.path(), "standard"), checked);
+    for file in ["cluster.toml", "library"] {
+        std::fs::copy(frozen.join(file), home.path().join(file)).unwrap();
+    }
+    home
+}
+
+#[test]
+fn a_program_finds_and_uses_everything_that_was_stored() {
+    for name in CLUSTERS {
+        let home = restore(name);
+        let text = std::fs::read_to_string(home.path().join("library")).unwrap();
+        let checked = format!("{} lines", text.lines().count());
+        assert_eq!(run("everything", home.path(), "standard"), checked, "{name}");
+    }
+}
+
+#[test]
+fn the_first_login_of_any_client_makes_stored_public_keys_visible() {
+    for name in CLUSTERS {
+        assert_eq!(run("migrate", restore(name).path(), "standard"), "done", "{name}");
+    }
+}
+
+fn migrate_public_keys() {
+    let token = Token::anonymous();
+    let public_key = (CKA_CLASS, &CKO_PUBLIC_KEY.to_ne_bytes()[..]);
+    assert!(token.find(&[public_key]).is_empty());
+    let others = token.find(&[]).len();
+    // Another program, which isn't a plain token.
+    assert_eq!(
+        run("mechanisms", Path::new(&std::env::var_os("HOME").unwrap()), "aws-5").get(..2),
+        Some("0x")
+    );
+    let visible = token.find(&[public_key]);
+    assert!(visible.len() > 3);
+    assert_eq!(token.find(&[]).len(), others + visible.len());
+    let describe = |key| {
+        [CKA_LABEL, CKA_ID, CKA_MODULUS, CKA_EC_POINT, CKA_VERIFY].map(|it| token.get(key, it))
+    };
+    let descriptions: Vec<_> = visible.iter().copied().map(describe).collect();
+
+    token.log_in(CKU_USER, "example_user:example_pwd");
+    assert_eq!(token.find(&[public_key, (CKA_PRIVATE, NO)]), visible);
+    assert_eq!(visible.into_iter().map(describe).collect::<Vec<_>>(), descriptions);
 }
 
 /// The names of what a mechanism can do.
