@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::support::Scratch;
-use crate::support::postgres::fresh_cluster;
+use crate::support::postgres::{Server, fresh_cluster};
+use crate::support::{LOGIN, Scratch};
 
 fn library() -> PathBuf {
     let program = Path::new(env!("CARGO_BIN_EXE_kmu"));
@@ -45,4 +45,33 @@ fn a_further_cluster_of_the_configuration_is_in_the_same_database() {
         let shown = Scratch::on_cluster(&url).run(&["cluster", "show"], "");
         assert!(shown.stdout().contains("example_user"), "{url}: {}", shown.stderr());
     }
+}
+
+#[test]
+#[ignore = "needs opensc"]
+fn a_plain_token_shows_public_keys_without_a_login_once_they_are_migrated() {
+    let server = Server::common();
+    let url = server.url("anonymous", "");
+    let run = |line: &str| {
+        Scratch::on_cluster(&url).run(&[], format!("{LOGIN}\n{line}\n")).succeeded();
+    };
+    let count_objects = || {
+        let mut tool = Command::new("timeout");
+        tool.args(["60", "pkcs11-tool", "--list-objects", "--module"]).arg(library());
+        let output = tool.env("KMU_STATE", &url).env("KMU_PKCS11", "standard").output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        let listed = String::from_utf8(output.stdout).unwrap();
+        ["Public Key Object", "Object"].map(|kind| listed.matches(kind).count())
+    };
+    run("genECCKeyPair -i 2 -l first\ngenECCKeyPair -i 2 -l second");
+    assert_eq!(count_objects(), [2, 2]);
+    // This leaves the state as an older version writes it.
+    server.sql(
+        "SET search_path = kmu_anonymous;
+         DELETE FROM blobs WHERE name LIKE 'public key %';
+         DELETE FROM settings WHERE name = 'public keys copied'",
+    );
+    assert_eq!(count_objects(), [0, 0]);
+    run("deleteKey -k 6");
+    assert_eq!(count_objects(), [1, 1]);
 }
