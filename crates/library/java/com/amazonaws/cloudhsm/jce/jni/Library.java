@@ -4,9 +4,6 @@ import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import java.io.File;
 import java.io.IOException;
 import java.net.URISyntaxException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.Paths;
@@ -97,50 +94,10 @@ public final class Library {
                     error);
         }
         try {
-            Files.write(link.toPath(), link(library.toString()));
+            Files.write(link.toPath(), ElfStub.needing(library.toString()));
             System.load(link.getPath());
         } finally {
             Files.delete(link.toPath());
         }
-    }
-
-    /** An ELF file without code, which needs a library. */
-    private static byte[] link(String library) {
-        byte[] name = library.getBytes(StandardCharsets.UTF_8);
-        boolean isArm = System.getProperty("os.arch").equals("aarch64");
-        final int headers = 64;
-        final int dynamic = headers + 3 * 56;
-        final int symbols = dynamic + 7 * 16;
-        final int hashes = symbols + 24;
-        final int names = hashes + 16;
-        int length = names + name.length + 2;
-        ByteBuffer file = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
-        // The header: 64 bits, little endian, a shared object.
-        file.put(new byte[] {0x7f, 'E', 'L', 'F', 2, 1, 1}).position(16);
-        file.putShort((short) 3).putShort((short) (isArm ? 183 : 62)).putInt(1);
-        file.putLong(0).putLong(headers).putLong(0).putInt(0);
-        file.putShort((short) 64).putShort((short) 56).putShort((short) 3).putShort((short) 64);
-        file.putInt(0);
-        // What to load, readable and writable; where the table below is; and a stack without code.
-        segment(file, 1, 0, length, 0x10000);
-        segment(file, 2, dynamic, symbols - dynamic, 8);
-        segment(file, 0x6474e551, 0, 0, 16);
-        // The needed library, and the tables that each file must have: its names, symbols and
-        // hashes.
-        long[] table = {1, 1, 5, names, 6, symbols, 4, hashes, 10, name.length + 2, 11, 24, 0, 0};
-        for (long entry : table) {
-            file.putLong(entry);
-        }
-        file.position(hashes);
-        file.putInt(1).putInt(1);
-        file.position(names + 1);
-        file.put(name);
-        return file.array();
-    }
-
-    private static void segment(ByteBuffer file, int type, long start, long length, long align) {
-        file.putInt(type).putInt(6);
-        file.putLong(start).putLong(start).putLong(start).putLong(length).putLong(length);
-        file.putLong(align);
     }
 }
