@@ -467,15 +467,19 @@ fn files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
 
 /// `crates/library/java/make` writes the jars. Other versions of Java compile some classes to other bytes.
 #[test]
-#[ignore = "needs java"]
+#[ignore = "needs JDK 17"]
 fn the_jars_have_the_classes_of_their_sources() {
     let home = Home::new();
-    let version = succeed(Command::new("javac").arg("-version"));
-    let major = |version: &str| version.split('.').next().unwrap().trim().to_owned();
+    let is_17 = |javac: &PathBuf| {
+        let version = Command::new(javac).arg("-version").output();
+        version.is_ok_and(|version| version.stdout.starts_with(b"javac 17"))
+    };
+    let compiler = machines().iter().map(|java| java.with_file_name("javac")).find(is_17);
+    let compiler = compiler.expect("only JDK 17 reproduces the jars: install it");
     let sources = Path::new(PACKAGE).join("java");
     let classes = home.path("classes");
     for (release, folder, place) in [("8", "com", ""), ("15", "15", "META-INF/versions/15")] {
-        let mut javac = Command::new("javac");
+        let mut javac = Command::new(&compiler);
         javac.args(["--release", release, "-nowarn", "-cp"]).arg(&classes);
         javac.arg("-d").arg(classes.join(place)).current_dir(sources.join(folder));
         succeed(javac.args(files(&sources.join(folder)).keys()));
@@ -485,12 +489,6 @@ fn the_jars_have_the_classes_of_their_sources() {
         std::fs::create_dir_all(&folder).unwrap();
         let mut extract = Command::new("jar");
         succeed(extract.args(["--extract", "--file"]).arg(jar(name)).current_dir(&folder));
-        let manifest = std::fs::read_to_string(folder.join("META-INF/MANIFEST.MF")).unwrap();
-        let by = manifest.lines().find_map(|line| line.strip_prefix("Created-By: ")).unwrap();
-        if major(version.strip_prefix("javac ").unwrap()) != major(by) {
-            println!("skipped: {name} was made with Java {by}, and this is {version}");
-            return;
-        }
         // Without the jar of client 3, its programs must not compile.
         let is_missing = |class: &Path| {
             let old = ["com/cavium/", "com/amazonaws/cloudhsm/CloudHsm"];
