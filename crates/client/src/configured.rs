@@ -39,7 +39,7 @@ impl Face {
         &self,
         library: Option<&Path>,
         options: impl FnOnce(Options) -> Options,
-    ) -> Result<Vec<Configured>, String> {
+    ) -> Result<Vec<Configured>, ConfigurationError> {
         let mut last = self.last();
         let process = forks::process();
         let clusters = match last.take() {
@@ -66,16 +66,39 @@ impl Face {
         &self,
         library: Option<&Path>,
         options: Options,
-    ) -> Result<Vec<Configured>, String> {
+    ) -> Result<Vec<Configured>, ConfigurationError> {
         let name = format!("cloudhsm-{}.cfg", self.name);
         let Some(file) = file(&name, library) else { return Ok(vec![options.into()]) };
         let content = ClientFile::read(&file)?;
         let mut logging = content.logging.clone();
         logging.log_file = logging.log_file.map(|log| below_root(&file, &name, log));
         self.log.configure(logging);
-        let address = content.check_addresses_of(&self.configure());
-        let clusters = address.and_then(|()| in_file(&content, &options));
-        clusters.map_err(|reason| format!("{}: {reason}", file.display()))
+        if let Err(reason) = content.check_addresses_of(&self.configure()) {
+            return Err(ConfigurationError::NoAddress { file, reason });
+        }
+        Ok(in_file(&content, &options).map_err(|reason| format!("{}: {reason}", file.display()))?)
+    }
+}
+
+/// Why the configuration can't be used.
+#[derive(Debug, thiserror::Error)]
+pub enum ConfigurationError {
+    /// The file still has the package's placeholder for an address.
+    #[error("{}: {reason}", file.display())]
+    NoAddress {
+        /// The configuration file.
+        file: PathBuf,
+        /// The real client's message, with advice.
+        reason: String,
+    },
+    /// Anything else.
+    #[error("{0}")]
+    Invalid(String),
+}
+
+impl From<String> for ConfigurationError {
+    fn from(reason: String) -> Self {
+        Self::Invalid(reason)
     }
 }
 

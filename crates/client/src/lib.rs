@@ -20,7 +20,7 @@ mod rules;
 mod visible;
 
 pub use client::{Client, Login, change, request};
-pub use configured::{Configured, Face, in_file, is_azure, options_of};
+pub use configured::{ConfigurationError, Configured, Face, in_file, is_azure, options_of};
 pub use error::{Error, against_fips_mode, explain};
 pub use keys::{bare, bare_point, curve_name, curve_of};
 pub use log::Log;

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use hsm::ClientCertificate;
 use hsm::crypto::pem;
+use nix::errno::Errno;
 use serde::Deserialize;
 use zeroize::Zeroizing;
 
@@ -74,9 +75,10 @@ fn content(fields: [(&str, &Option<PathBuf>); 2]) -> Result<Option<Zeroizing<Vec
 fn read(field: &str, path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>>, String> {
     let content = own::open(path).and_then(|file| read_whole(file, limit));
     content.map(|bytes| text::utf8(&bytes)).map_err(|error| {
-        let text = error.to_string();
         // The real client's message has no number.
-        let reason = text.split(" (os error").next().unwrap_or_default();
+        let reason = error
+            .raw_os_error()
+            .map_or(error.to_string(), |number| Errno::from_raw(number).desc().into());
         let path = path.display();
         format!("Could not read configuration-referenced file {field} at location {path}: {reason}")
     })

@@ -70,14 +70,14 @@ fn answer(request: &[u8]) -> Vec<u8> {
             FACE.log.write(Level::Debug, &format_args!("{name}: done"));
             output.into_bytes()
         }
-        Err(Refusal { kind, reason, code, .. }) => {
+        Err(Refusal { kind, reason, code, is_reworded, .. }) => {
             FACE.log.write(Level::Error, &format_args!("{name}: {reason}"));
             let mut output = Output::default();
             output.byte(kind as u8);
             output.bytes(reason.as_bytes());
             // Client 3 has the HSM's own code and text.
             output.number(code.map_or(0, |code| code.0));
-            output.bytes(code.map_or_else(String::new, ReturnCode::text).as_bytes());
+            output.bytes(code.filter(|_| is_reworded).map_or(reason, ReturnCode::text).as_bytes());
             output.into_bytes()
         }
     }

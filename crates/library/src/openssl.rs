@@ -131,7 +131,7 @@ fn cluster() -> Outcome<Configured> {
     });
     let first = clusters.map(|clusters| clusters.into_iter().next());
     let failed = |reason| Refusal::new(CKR_GENERAL_ERROR, reason);
-    let first = first.map_err(failed)?;
+    let first = first.map_err(|error| failed(error.to_string()))?;
     let first = first.ok_or_else(|| failed("the configuration names no cluster".to_owned()))?;
     Ok(CLUSTER.get_or_init(|| first).clone())
 }
@@ -168,8 +168,8 @@ fn log_in() -> Outcome<Arc<Client>> {
     if let Some(client) = &login.client {
         return Ok(Arc::clone(client));
     }
-    if let Some(Refusal { code, reason }) = &login.refused {
-        return Err(Refusal::new(*code, reason.as_str()));
+    if let Some(refusal) = &login.refused {
+        return Err(refusal.clone());
     }
     let variable = |name: &&'static str| {
         let pin = env::var(name).ok().filter(|pin| !pin.is_empty())?;
@@ -204,12 +204,12 @@ fn log_in() -> Outcome<Arc<Client>> {
             _ => String::new(),
         };
         let is_wrong = status.code == ReturnCode::LOGIN_FAILURE;
-        let Refusal { code, mut reason } = Refusal::from(status);
-        reason += &advice;
+        let mut refusal = Refusal::from(status);
+        refusal.reason += &advice;
         if is_wrong {
-            login.refused = Some(Refusal::new(code, reason.as_str()));
+            login.refused = Some(refusal.clone());
         }
-        return Err(Refusal { code, reason });
+        return Err(refusal);
     }
     Ok(Arc::clone(login.client.insert(Arc::new(client))))
 }
@@ -227,15 +227,15 @@ impl Reference {
         let answer = admitted.describe_key(self.handle);
         let status = answer.status.clone();
         let key = answer.into_result().map_err(|status| {
-            let Refusal { code, mut reason } = Refusal::from(status);
-            if code == CKR_KEY_HANDLE_INVALID {
-                reason = format!(
+            let mut refusal = Refusal::from(status);
+            if refusal.code == CKR_KEY_HANDLE_INVALID {
+                refusal.reason = format!(
                     "the user of {} has no such key in this cluster: it was deleted or belongs to \
                      another user, or KMU_STATE is missing or names another cluster",
                     loaded().pin
                 );
             }
-            Refusal { code, reason }
+            refusal
         })?;
         if key.class != Class::Private || key.modulus != self.public {
             let command = match loaded().library {

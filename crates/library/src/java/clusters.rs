@@ -5,7 +5,7 @@ use std::ops::Deref;
 use std::sync::{Arc, Mutex};
 
 pub use client::request;
-use client::{Client, Configured, Face, Log, PerProcess, in_file, lock};
+use client::{Client, ConfigurationError, Configured, Face, Log, PerProcess, in_file, lock};
 use cluster_setup::client_file::{ClientFile, Level};
 use cluster_setup::fault_words::{JAVA_CLASSES, SECURE_RANDOM};
 use cluster_setup::{Library, Options};
@@ -108,8 +108,7 @@ pub fn open(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
         }
         None => {
             let configured = if sdk == ClientSdk::Three { own() } else { configured(text) };
-            let open =
-                clusters.next(configured.map_err(Refusal::unconfigured)?, sdk, is_default)?;
+            let open = clusters.next(configured?, sdk, is_default)?;
             let number = open.age;
             clusters.open.insert(number, open);
             number
@@ -228,16 +227,16 @@ fn for_java(options: Options) -> Options {
 }
 
 /// The user's own cluster, which client 3 uses. It has no file of its own that names others.
-fn own() -> Result<Configured, String> {
+fn own() -> Result<Configured, ConfigurationError> {
     Ok(for_java(client::options_of(own_file().as_deref())?).into())
 }
 
 /// The cluster that a configuration describes: one of the file, or else a further one with this ID. So it
 /// doesn't depend on what else the program uses.
-fn configured(text: &str) -> Result<Configured, String> {
+fn configured(text: &str) -> Result<Configured, ConfigurationError> {
     let installed = FACE.clusters(own_file().as_deref(), for_java);
     if text.is_empty() {
-        return first(installed?);
+        return Ok(first(installed?)?);
     }
     let content = ClientFile::from_text(text)?;
     let options = for_java(Options::from_environment().and_then(Options::lasting)?);
@@ -260,7 +259,8 @@ fn configured(text: &str) -> Result<Configured, String> {
             return Err(format!(
                 "cloudhsm-jce.cfg has no cluster {id}, and the program names no server: withServer \
                  does"
-            ));
+            )
+            .into());
         }
         (None, Some(id)) => {
             FACE.log.write(

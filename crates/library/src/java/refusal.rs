@@ -1,6 +1,6 @@
 //! Refusals. Their kind determines the exception that the Java program gets.
 
-use client::Error;
+use client::{ConfigurationError, Error};
 use hsm::return_code::ReturnCode;
 use hsm::{ClientSdk, Reason, Status};
 
@@ -42,13 +42,15 @@ pub struct Refusal {
     pub reason: String,
     /// The HSM's code, if it has refused the request.
     pub code: Option<ReturnCode>,
+    /// Whether the reason is in SDK 5's words, where SDK 3 has the text of the HSM's code.
+    pub is_reworded: bool,
     /// Whether this request triggered a fault that ends the session, and chose its code.
     pub ends_session: bool,
 }
 
 impl Refusal {
     pub fn new(kind: Kind, reason: impl Into<String>) -> Self {
-        Self { kind, reason: reason.into(), code: None, ends_session: false }
+        Self { kind, reason: reason.into(), code: None, is_reworded: false, ends_session: false }
     }
 
     /// A refusal without a kind of its own.
@@ -63,18 +65,7 @@ impl Refusal {
 
     /// The same refusal, with the HSM's code.
     pub fn with_code(self, code: ReturnCode) -> Self {
-        Self { code: Some(code), ..self }
-    }
-
-    /// The refusal of a configuration. Client 5 has its own words for one without an address.
-    pub fn unconfigured(reason: String) -> Self {
-        match reason.split_once(": Config key ") {
-            Some((file, rest)) => Self::new(
-                Kind::Internal,
-                format!("Unexpected error with the Provider: Config key {rest} ({file})"),
-            ),
-            None => Self::other(reason),
-        }
+        Self { code: Some(code), is_reworded: true, ..self }
     }
 
     /// The same refusal of a search. Without a login, client 5 says that the connection was lost.
@@ -131,7 +122,8 @@ impl From<Status> for Refusal {
             _ => "",
         };
         let reason = if known.is_empty() { client::explain(&status) } else { known.to_owned() };
-        Self { kind, reason, code: Some(status.code), ends_session }
+        let is_reworded = !known.is_empty() || client::against_fips_mode(&status).is_some();
+        Self { kind, reason, code: Some(status.code), is_reworded, ends_session }
     }
 }
 
@@ -142,6 +134,18 @@ impl From<Error> for Refusal {
             Error::Forbidden(reason) | Error::Invalid(reason) => Self::other(reason),
             Error::Missing(name) => Self::incomplete(name),
             error => Self::new(Kind::Internal, error.to_string()),
+        }
+    }
+}
+
+impl From<ConfigurationError> for Refusal {
+    fn from(error: ConfigurationError) -> Self {
+        match error {
+            ConfigurationError::NoAddress { file, reason } => Self::new(
+                Kind::Internal,
+                format!("Unexpected error with the Provider: {reason} ({})", file.display()),
+            ),
+            ConfigurationError::Invalid(reason) => Self::other(reason),
         }
     }
 }

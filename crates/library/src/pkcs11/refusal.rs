@@ -6,29 +6,27 @@ use hsm::return_code::ReturnCode;
 use hsm::{Reason, Status};
 
 /// A code with its reason.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Refusal {
     pub code: CK_RV,
     /// The reason, and what to change. Empty if the code is clear.
     pub reason: String,
+    /// Whether a fault line has chosen the code.
+    pub is_of_fault: bool,
 }
 
 /// The result of a call.
 pub type Outcome<T> = Result<T, Refusal>;
 
-/// The reasons of the codes that fault lines choose.
-const ASKED_FOR: &str = "a fault line says so";
-const LOST: &str = "a fault line has ended all sessions, with their login and their handles";
-
 impl Refusal {
     /// A code with its reason.
     pub fn new(code: CK_RV, reason: impl Into<String>) -> Self {
-        Self { code, reason: reason.into() }
+        Self { code, reason: reason.into(), is_of_fault: false }
     }
 
-    /// Whether a fault line has chosen the code.
-    pub fn is_of_fault(&self) -> bool {
-        [ASKED_FOR, LOST].contains(&self.reason.as_str())
+    /// A code that a fault line has chosen.
+    fn of_fault(code: CK_RV, reason: &str) -> Self {
+        Self { is_of_fault: true, ..Self::new(code, reason) }
     }
 
     /// Replaces `CKR_ATTRIBUTE_VALUE_INVALID`, which only fits templates: other calls return `code`.
@@ -143,10 +141,13 @@ impl From<Status> for Refusal {
     fn from(status: Status) -> Self {
         let of_fault = cryptoki::code_of(status.code);
         if status.reason() == Some(Reason::SessionLost) {
-            return Self::new(of_fault.map_or(CKR_SESSION_HANDLE_INVALID, CK_RV::from), LOST);
+            return Self::of_fault(
+                of_fault.map_or(CKR_SESSION_HANDLE_INVALID, CK_RV::from),
+                "a fault line has ended all sessions, with their login and their handles",
+            );
         }
         if let Some(code) = of_fault {
-            return Self::new(code.into(), ASKED_FOR);
+            return Self::of_fault(code.into(), "a fault line says so");
         }
         let code = match status.reason() {
             Some(Reason::OtherType(_)) => Some(CKR_KEY_TYPE_INCONSISTENT),

@@ -180,7 +180,7 @@ impl Slot {
             if result.is_ok() && CHANGES.contains(&function) {
                 return result;
             }
-            let of_fault = result.err().filter(Refusal::is_of_fault);
+            let of_fault = result.err().filter(|refusal| refusal.is_of_fault);
             return Err(of_fault.unwrap_or_else(|| CKR_SESSION_HANDLE_INVALID.into()));
         }
         if result.as_ref().is_err_and(|refusal| refusal.code == CKR_USER_NOT_LOGGED_IN) {

@@ -123,7 +123,7 @@ fn store(call: Call<'_>, token: bool, attributes: &[(u32, &[u8])]) -> Outcome<CK
                 false => request.add_certificate(attributes),
             };
             added.into_result().map_err(|status| match Refusal::from(status) {
-                refusal if refusal.is_of_fault() => refusal,
+                refusal if refusal.is_of_fault => refusal,
                 // The real library returns this code if there is no room.
                 refusal => Refusal { code: CKR_FUNCTION_FAILED, ..refusal },
             })

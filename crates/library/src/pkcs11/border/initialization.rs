@@ -57,7 +57,7 @@ pub fn initialize() -> Outcome<()> {
         find_command: leave_to_tools,
         ..options
     });
-    let clusters = clusters.map_err(|reason| Refusal::new(CKR_GENERAL_ERROR, reason))?;
+    let clusters = clusters.map_err(|error| Refusal::new(CKR_GENERAL_ERROR, error.to_string()))?;
     *slots = Some(Arc::new(Slots::open(clusters)?));
     Ok(())
 }

@@ -62,9 +62,8 @@ final class Connection extends Dialect {
     }
 
     @Override
-    protected Refusal refusal(Refusal.Kind kind, String reason, int code, String text) {
-        // Some reasons are in the words of client 5.
-        return new CFM2Exception(kind, reason.startsWith(text) ? reason : text, code);
+    protected Refusal refusal(Refusal.Kind kind, int code, String message) {
+        return new CFM2Exception(kind, message, code);
     }
 
     @Override

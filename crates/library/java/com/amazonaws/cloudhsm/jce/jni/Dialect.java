@@ -31,8 +31,8 @@ public abstract class Dialect {
     /** Logs in with the credentials that the program has set, because a request needs a login. */
     protected abstract void logIn() throws Refusal;
 
-    /** The exception for a refusal, which has a reason, and the HSM's code with its text. */
-    protected abstract Refusal refusal(Refusal.Kind kind, String reason, int code, String text);
+    /** The exception for a refusal, with the HSM's code and client 3's message. */
+    protected abstract Refusal refusal(Refusal.Kind kind, int code, String message);
 
     /** Reads a key from an answer. */
     public abstract Key read(Answer answer);

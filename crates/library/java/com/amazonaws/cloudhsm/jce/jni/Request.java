@@ -126,7 +126,7 @@ public final class Request {
         String reason = answer.readText();
         Refusal refusal = dialect == null
                 ? new Refusal(kind, reason)
-                : dialect.refusal(kind, reason, answer.readInt(), answer.readText());
+                : dialect.refusal(kind, answer.readInt(), answer.readText());
         switch (kind) {
             case UNAUTHENTICATED:
                 throw caused(new AuthenticationException(reason), refusal);
