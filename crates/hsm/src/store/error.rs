@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use crate::types::{Refusal, ReturnCode};
+use crate::types::{Reason, Refusal, ReturnCode};
 
 /// Advice for a process whose user can't open the state, such as a worker of a web server.
 fn advice(cause: &std::io::Error) -> &'static str {
@@ -26,7 +26,7 @@ pub enum Error {
         cause: std::io::Error,
     },
     /// The state was deleted while it was open.
-    #[error("the cluster's state {0} was deleted")]
+    #[error("{}", Reason::StateDeleted(.0.clone()))]
     Deleted(String),
     /// The program has closed the state's files, although it didn't open them.
     #[error("this program has closed the files of the cluster's state: nothing was changed")]

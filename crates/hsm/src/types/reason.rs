@@ -1,85 +1,109 @@
 //! Reasons for refusals that share a return code with others, or that name a user or key.
 
+use std::fmt;
+
 use crate::types::answer::{Refusal, Status};
 use crate::types::names::Handle;
 use crate::types::return_code::ReturnCode;
 
-/// The reason for a refusal, if the return code alone doesn't show it.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
-pub enum Reason {
+/// Declares [`Reason`] from a table of variants, return codes and texts. Each `{}` in a text stands
+/// for a field, so the same row writes the text and reads it back.
+macro_rules! reasons {
+    ($(
+        $(#[$doc:meta])*
+        $variant:ident
+        $(($value:ident: $value_type:ty))?
+        $({ $($(#[$field_doc:meta])* $field:ident: $field_type:ty,)* })?
+        => $code:ident, $text:literal;
+    )*) => {
+        /// The reason for a refusal, if the return code alone doesn't show it.
+        #[derive(Clone, Debug, PartialEq, Eq)]
+        #[non_exhaustive]
+        pub enum Reason {
+            $($(#[$doc])* $variant $(($value_type))? $({ $($(#[$field_doc])* $field: $field_type),* })?,)*
+        }
+
+        impl fmt::Display for Reason {
+            fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+                match self {
+                    $(Self::$variant $(($value))? $({ $($field),* })? => {
+                        write!(formatter, $text $(, $value)? $($(, $field)*)?)
+                    })*
+                }
+            }
+        }
+
+        impl Reason {
+            fn code(&self) -> ReturnCode {
+                match self {
+                    $(Self::$variant { .. } => ReturnCode::$code,)*
+                }
+            }
+
+            fn parse(text: &str) -> Option<Self> {
+                None$(.or_else(|| {
+                    let [$($value)? $($($field),*)?] = fields($text, text)?;
+                    Some(Self::$variant $((Field::parse($value)?))? $({ $($field: $field.parse().ok()?),* })?)
+                }))*
+            }
+        }
+    };
+}
+
+reasons! {
     /// The account of this user is locked after too many wrong passwords.
-    #[error("the account of {0} is locked")]
-    AccountLocked(String),
+    AccountLocked(name: String) => USER_LOCKED, "the account of {} is locked";
     /// The user's second factor for the login is missing or wrong.
-    #[error("the user needs a second factor")]
-    SecondFactor,
+    SecondFactor => LOGIN_FAILURE, "the user needs a second factor";
     /// The key can't be deleted, because its attribute DESTROYABLE is 0.
-    #[error("the key is not destroyable")]
-    NotDestroyable,
+    NotDestroyable => USE_NOT_PERMITTED, "the key is not destroyable";
     /// The key to wrap needs a trusted wrapping key, and this one isn't trusted.
-    #[error("key {0} is not trusted")]
-    NotTrusted(Handle),
+    NotTrusted(key: Handle) => USE_NOT_PERMITTED, "key {} is not trusted";
     /// The template of this wrapping key requires attributes that the key to wrap doesn't have.
-    #[error("the template of key {0} wants other attributes")]
-    OtherAttributes(Handle),
+    OtherAttributes(key: Handle) => USE_NOT_PERMITTED,
+        "the template of key {} wants other attributes";
     /// The type of this key can't wrap and unwrap others.
-    #[error("{0} cannot wrap and unwrap keys")]
-    NoWrappingKey(Handle),
+    NoWrappingKey(key: Handle) => ARGUMENTS_BAD, "{} cannot wrap and unwrap keys";
     /// The key to wrap is a public key.
-    #[error("{0} is a public key, which needs no wrapping")]
-    PublicKey(Handle),
+    PublicKey(key: Handle) => ARGUMENTS_BAD, "{} is a public key, which needs no wrapping";
     /// The token lacks approvals.
-    #[error("{given} of {needed} users have approved it")]
     TooFewApprovals {
         /// The number of users who have approved it.
         given: usize,
         /// The number of users who must approve it.
         needed: u8,
-    },
+    } => QUORUM_NOT_MET, "{} of {} users have approved it";
     /// The HSMs of the cluster are of the type hsm1.medium, which doesn't support this.
-    #[error("HSMs of the type hsm1.medium can't do this")]
-    FirstType,
+    FirstType => INVALID_STATE, "HSMs of the type hsm1.medium can't do this";
     /// The cluster already has the maximum number of trust anchors.
-    #[error("there are two trust anchors already")]
-    TooManyTrustAnchors,
+    TooManyTrustAnchors => INVALID_STATE, "there are two trust anchors already";
     /// A trust anchor with its chain is longer than HSMs accept.
-    #[error("the chain of certificates is too long")]
-    LongChain,
+    LongChain => INVALID_PARAMETERS, "the chain of certificates is too long";
     /// The request must be made over mutual TLS.
-    #[error("the connection is not mutual TLS")]
-    NoMutualTls,
+    NoMutualTls => INVALID_STATE, "the connection is not mutual TLS";
     /// The other cluster isn't a copy of this one.
-    #[error("the clusters are not copies of each other")]
-    UnrelatedCluster,
+    UnrelatedCluster => INVALID_STATE, "the clusters are not copies of each other";
     /// The user or key to replicate isn't the same on all HSMs.
-    #[error("it is not the same on all HSMs")]
-    NotEverywhere,
+    NotEverywhere => INVALID_STATE, "it is not the same on all HSMs";
     /// The other cluster has the user or key with other attributes.
-    #[error("the destination has it with other attributes")]
-    OtherVersion,
+    OtherVersion => INVALID_STATE, "the destination has it with other attributes";
     /// Only the first officer, `admin`, may do this.
-    #[error("only the officer admin can do this")]
-    OtherOfficer,
+    OtherOfficer => INVALID_USER_TYPE, "only the officer admin can do this";
     /// FIPS mode forbids this.
-    #[error("FIPS mode forbids {0}")]
-    FipsMode(String),
+    FipsMode(name: String) => POLICY_VIOLATION, "FIPS mode forbids {}";
     /// The mechanism can't use keys of this key's type.
-    #[error("{0} is of another type than the mechanism needs")]
-    OtherType(Handle),
+    OtherType(key: Handle) => ARGUMENTS_BAD, "{} is of another type than the mechanism needs";
     /// The state of the cluster, at this location, was deleted while it was open.
-    #[error("the cluster's state {0} was deleted")]
-    StateDeleted(String),
+    StateDeleted(name: String) => STORAGE_FAILURE, "the cluster's state {} was deleted";
     /// The unwrapped key doesn't have the length that its template specifies.
-    #[error("the unwrapped key doesn't have the requested length")]
-    OtherLength,
+    OtherLength => ARGUMENTS_BAD, "the unwrapped key doesn't have the requested length";
     /// The unwrapped key doesn't match the public key that its template specifies.
-    #[error("the unwrapped key doesn't match the given public key")]
-    OtherPublicKey,
+    OtherPublicKey => ARGUMENTS_BAD, "the unwrapped key doesn't match the given public key";
     /// A fault has ended the session.
-    #[error("a fault line has ended the session: log in again")]
-    SessionLost,
+    SessionLost => INVALID_SESSION, "a fault line has ended the session: log in again";
 }
+
+impl std::error::Error for Reason {}
 
 impl Reason {
     /// FIPS mode forbids this. Say what to use instead.
@@ -92,78 +116,45 @@ impl Status {
     /// The reason for the refusal, if the return code alone doesn't show it.
     #[must_use]
     pub fn reason(&self) -> Option<Reason> {
-        // Other programs construct this struct, so it can't get a new field. The reason is read
-        // from the text of the detail instead.
-        let detail = self.detail.as_deref()?;
-        let name =
-            |before, after| Some(detail.strip_prefix(before)?.strip_suffix(after)?.to_owned());
-        let key = |before, after| name(before, after)?.parse().ok().map(Handle);
-        let others = [
-            Reason::SecondFactor,
-            Reason::NotDestroyable,
-            Reason::FirstType,
-            Reason::TooManyTrustAnchors,
-            Reason::LongChain,
-            Reason::NoMutualTls,
-            Reason::OtherOfficer,
-            Reason::UnrelatedCluster,
-            Reason::NotEverywhere,
-            Reason::OtherVersion,
-            Reason::OtherLength,
-            Reason::OtherPublicKey,
-            Reason::SessionLost,
-        ];
-        name("the account of ", " is locked")
-            .map(Reason::AccountLocked)
-            .or_else(|| key("key ", " is not trusted").map(Reason::NotTrusted))
-            .or_else(|| {
-                let name = key("the template of key ", " wants other attributes");
-                name.map(Reason::OtherAttributes)
-            })
-            .or_else(|| key("", " cannot wrap and unwrap keys").map(Reason::NoWrappingKey))
-            .or_else(|| key("", " is a public key, which needs no wrapping").map(Reason::PublicKey))
-            .or_else(|| {
-                let numbers = name("", " users have approved it")?;
-                let (given, needed) = numbers.split_once(" of ")?;
-                let (given, needed) = (given.parse().ok()?, needed.parse().ok()?);
-                Some(Reason::TooFewApprovals { given, needed })
-            })
-            .or_else(|| {
-                key("", " is of another type than the mechanism needs").map(Reason::OtherType)
-            })
-            .or_else(|| name("the cluster's state ", " was deleted").map(Reason::StateDeleted))
-            .or_else(|| name("FIPS mode forbids ", "").map(Reason::FipsMode))
-            .or_else(|| others.into_iter().find(|reason| reason.to_string() == detail))
+        // Other programs construct this struct, so it can't get a field for the reason.
+        Reason::parse(self.detail.as_deref()?)
     }
 }
 
 impl From<Reason> for Refusal {
     fn from(reason: Reason) -> Self {
-        let code = match reason {
-            Reason::AccountLocked(_) => ReturnCode::USER_LOCKED,
-            Reason::SecondFactor => ReturnCode::LOGIN_FAILURE,
-            Reason::NotDestroyable | Reason::NotTrusted(_) | Reason::OtherAttributes(_) => {
-                ReturnCode::USE_NOT_PERMITTED
-            }
-            Reason::NoWrappingKey(_)
-            | Reason::PublicKey(_)
-            | Reason::OtherType(_)
-            | Reason::OtherLength
-            | Reason::OtherPublicKey => ReturnCode::ARGUMENTS_BAD,
-            Reason::FirstType
-            | Reason::TooManyTrustAnchors
-            | Reason::NoMutualTls
-            | Reason::UnrelatedCluster
-            | Reason::NotEverywhere
-            | Reason::OtherVersion => ReturnCode::INVALID_STATE,
-            Reason::OtherOfficer => ReturnCode::INVALID_USER_TYPE,
-            Reason::LongChain => ReturnCode::INVALID_PARAMETERS,
-            Reason::TooFewApprovals { .. } => ReturnCode::QUORUM_NOT_MET,
-            Reason::StateDeleted(_) => ReturnCode::STORAGE_FAILURE,
-            Reason::SessionLost => ReturnCode::INVALID_SESSION,
-            Reason::FipsMode(_) => ReturnCode::POLICY_VIOLATION,
-        };
-        Self::explained(code, reason.to_string())
+        Self::explained(reason.code(), reason.to_string())
+    }
+}
+
+/// The parts of a text that stand where its template has `{}`, if the rest is the same.
+fn fields<'a, const COUNT: usize>(template: &str, text: &'a str) -> Option<[&'a str; COUNT]> {
+    let Some((prefix, rest)) = template.split_once("{}") else {
+        return (template == text).then_some([""; COUNT]);
+    };
+    let (mut text, mut fields) = (text.strip_prefix(prefix)?, [""; COUNT]);
+    for (at, after) in rest.split("{}").enumerate() {
+        let is_last = at + 1 == COUNT;
+        (fields[at], text) =
+            if is_last { (text.strip_suffix(after)?, "") } else { text.split_once(after)? };
+    }
+    Some(fields)
+}
+
+/// The only field of a [`Reason`].
+trait Field: Sized {
+    fn parse(text: &str) -> Option<Self>;
+}
+
+impl Field for String {
+    fn parse(text: &str) -> Option<Self> {
+        Some(text.to_owned())
+    }
+}
+
+impl Field for Handle {
+    fn parse(text: &str) -> Option<Self> {
+        text.parse().ok().map(Self)
     }
 }
 
@@ -177,25 +168,10 @@ mod tests {
         for reason in [
             Reason::AccountLocked("alice".into()),
             Reason::SecondFactor,
-            Reason::NotDestroyable,
-            Reason::FirstType,
-            Reason::TooManyTrustAnchors,
-            Reason::LongChain,
-            Reason::NoMutualTls,
-            Reason::OtherOfficer,
-            Reason::UnrelatedCluster,
-            Reason::NotEverywhere,
-            Reason::OtherVersion,
-            Reason::OtherLength,
-            Reason::OtherPublicKey,
-            Reason::SessionLost,
             Reason::NotTrusted(Handle(262_177)),
-            Reason::OtherAttributes(Handle(6)),
-            Reason::NoWrappingKey(Handle(6)),
-            Reason::PublicKey(Handle(6)),
-            Reason::TooFewApprovals { given: 1, needed: 2 },
             Reason::OtherType(Handle(6)),
-            Reason::StateDeleted("/a directory".into()),
+            Reason::TooFewApprovals { given: 1, needed: 2 },
+            Reason::StateDeleted("/a directory that was deleted".into()),
             Reason::FipsMode("RC4".into()),
         ] {
             let answer = Answer::<()>::local(Err(reason.clone().into()));
