@@ -21,6 +21,7 @@ mod recorded_files;
 pub mod recorder;
 mod screen;
 pub mod secrets;
+pub mod signals;
 mod standard_input;
 mod standard_output;
 pub mod suggest;

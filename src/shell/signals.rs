@@ -1,0 +1,45 @@
+//! Cleaning up before a signal ends the process.
+
+use std::io::{self, Read};
+use std::os::unix::net::UnixStream;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::thread;
+
+use signal_hook::consts::{SIGALRM, SIGHUP, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
+use signal_hook::{flag, low_level};
+
+use super::interrupt::ignored_from_the_start;
+
+/// The signals that are sent to end a process, except SIGINT, which a prompt survives.
+const FATAL: [i32; 6] = [SIGTERM, SIGHUP, SIGQUIT, SIGALRM, SIGUSR1, SIGUSR2];
+
+/// The fatal signals and `others`, without those that the process was started to ignore.
+pub fn fatal_and(others: &[i32]) -> Vec<i32> {
+    let signals = FATAL.iter().chain(others).copied();
+    signals.filter(|signal| !ignored_from_the_start(*signal)).collect()
+}
+
+/// Runs `clean_up` on another thread when one of these signals arrives, and then takes the signal's
+/// default action. A thread can act while a command sleeps or computes.
+pub fn before_exit(
+    signals: Vec<i32>,
+    clean_up: impl FnOnce(i32) + Send + 'static,
+) -> io::Result<()> {
+    let (mut wakeups, waker) = UnixStream::pair()?;
+    let received = Arc::new(AtomicUsize::new(0));
+    let (index, watched) = (Arc::clone(&received), signals.clone());
+    thread::Builder::new().name("signals".into()).spawn(move || {
+        if wakeups.read_exact(&mut [0]).is_ok() {
+            let signal = watched[index.load(Ordering::SeqCst)];
+            clean_up(signal);
+            let _ = low_level::emulate_default_handler(signal);
+        }
+    })?;
+    for (index, signal) in signals.into_iter().enumerate() {
+        // Handlers run in the order of their registration.
+        flag::register_usize(signal, Arc::clone(&received), index)?;
+        low_level::pipe::register(signal, waker.try_clone()?)?;
+    }
+    Ok(())
+}
