@@ -13,7 +13,7 @@ use crate::replay;
 use crate::session_options::SessionOptions;
 use crate::shell;
 use crate::shell::editing::Editing;
-use crate::tools::start::{Recording, Start};
+use crate::tools::start::Start;
 use cluster_setup::{Options, environment};
 
 /// The version, with the commit that a release was built from.
@@ -22,6 +22,34 @@ const VERSION: &str = env!("KMU_VERSION");
 /// The layout of the help: examples come first.
 const HELP_TEMPLATE: &str =
     "{about}\n\n{before-help}{usage-heading} {usage}\n\n{all-args}{after-help}";
+
+/// The end of the help of `record`: those of kmu's own options that matter there.
+const RECORD_OPTIONS: &str = "\
+Session options:
+      --ephemeral      Record on a new cluster in memory, as a replay uses (recommended)
+      --login          Log in first, as KMU_USER or example_user
+      --seed <N>       Generate the same keys every time, so that a replay compares them
+      --fault <FAULT>  Inject a fault, such as 'node 1 down'; repeatable
+      --faults <FILE>  Inject the faults in a file
+      --strict         Stop at the first command that fails
+
+The recording embeds --cluster FILE, --profile NAME, the seed and the faults.
+
+Example:
+  kmu record --ephemeral session.txt < script.txt";
+
+/// The same for `replay`.
+const REPLAY_OPTIONS: &str = "\
+Session options:
+      --allow-shell    Run the `$ openssl` lines of recordings
+      --fault <FAULT>  Inject a fault into every recording; repeatable
+      --output json    Print a JSON object for each recording
+
+--cluster FILE and --profile NAME apply to recordings that don't set their own.
+
+Examples:
+  kmu replay tests/golden
+  kmu replay --bless tests/golden/keys.txt";
 
 /// The command line of kmu.
 #[derive(Clone, Parser)]
@@ -125,26 +153,28 @@ pub enum TopCommand {
         #[command(subcommand)]
         action: ClusterAction,
     },
-    /// Runs recorded sessions again and shows what differs
+    /// Runs recordings as tests and shows what differs
     ///
-    /// Files that a session reads lie beside its recording, which names them in lines
-    /// `# copy: NAME…`.
+    /// Each recording runs on a new cluster in memory, in a temporary directory. The exit status is
+    /// 1 if a recording differs, and 2 if one can't be replayed.
+    #[command(after_help = REPLAY_OPTIONS)]
     Replay {
-        /// The recordings
-        #[arg(required = true, value_name = "FILE")]
+        /// Recordings, or directories to search for *.txt
+        #[arg(required = true, value_name = "PATH")]
         recordings: Vec<PathBuf>,
         /// The options of the replay.
         #[command(flatten)]
         options: replay::Options,
     },
-    /// Runs a session and writes it to a file, for replay
+    /// Runs a session and records it for replay
     ///
-    /// Files that the session reads are not part of the recording. It names them in lines
-    /// `# copy: NAME…`, and the replay looks for them beside it.
+    /// Type the commands at the prompt, or pipe them in. Passwords and key material are never
+    /// recorded. Keep the files that the session reads next to the recording.
+    #[command(after_help = RECORD_OPTIONS)]
     Record {
-        /// The recording
+        /// The recording to write
         file: PathBuf,
-        /// Replace the file if it is there
+        /// Overwrite the file if it exists
         #[arg(long)]
         force: bool,
         /// `cloudhsm_mgmt_util CONFIG` to record that tool instead of key_mgmt_util
@@ -267,14 +297,6 @@ impl Cli {
     }
 
     pub fn start(&self) -> Start {
-        let recording = match &self.command {
-            Some(TopCommand::Record { file, force, .. }) => Some(Recording {
-                file: file.clone(),
-                force: *force,
-                header: replay::header(&self.session),
-            }),
-            _ => None,
-        };
         let shell = shell::Options {
             json: self.output == Format::Json,
             echo: self.echo,
@@ -283,7 +305,7 @@ impl Cli {
             editing: self.editing,
             as_client: self.session.name.is_some(),
         };
-        Start { cluster: self.cluster(), shell, login: self.login, recording }
+        Start { cluster: self.cluster(), shell, login: self.login, recording: None }
     }
 
     /// The mode that the words after the options ask for.

@@ -19,6 +19,7 @@ use kmu::mode::Mode;
 use kmu::replay;
 use kmu::shell::{Ended, StandardOutput, messages, print, suspension, warn};
 use kmu::tools::key_mgmt_util::output::{Output, json};
+use kmu::tools::start::Recording;
 use kmu::tools::{cloudhsm_cli, cloudhsm_mgmt_util, key_mgmt_util};
 use kmu::translation::{self, Translation};
 use zeroizing_alloc::ZeroAlloc;
@@ -70,7 +71,11 @@ fn run(cli: &Cli) -> io::Result<Exit> {
         None | Some(TopCommand::Record { .. }) => run_tool(cli),
         Some(TopCommand::Cluster { action }) => administer(cli, action),
         Some(TopCommand::Replay { recordings, options }) => {
-            let options = replay::Options { allow_shell: cli.allow_shell, ..options.clone() };
+            let options = replay::Options {
+                allow_shell: cli.allow_shell,
+                style: replay::Style::of_process(cli.output == Format::Json),
+                ..options.clone()
+            };
             let replayed = replay::replay(recordings, &options, &cli.session, &mut StandardOutput);
             replayed.map(Exit::Replayed)
         }
@@ -100,10 +105,12 @@ fn run_tool(cli: &Cli) -> io::Result<Exit> {
     if let Some(file) = cli.configuration().filter(|file| !file.is_file()) {
         warn(&format_args!("there is no file {}, and kmu needs none", file.display()));
     }
-    if matches!(cli.command, Some(TopCommand::Record { .. })) && !cli.ephemeral {
-        administration::warn_of_use(&cli.cluster());
+    let (mut start, indent) = (cli.start(), cli.session.indent);
+    if let Some(TopCommand::Record { file, force, .. }) = &cli.command {
+        let is_new = cli.ephemeral || !administration::warn_of_use(&start.cluster);
+        let header = replay::header(&cli.session, &mut start.cluster, is_new);
+        start.recording = Some(Recording { file: file.clone(), force: *force, header });
     }
-    let (start, indent) = (cli.start(), cli.session.indent);
     let ended = match cli.mode() {
         Mode::KeyMgmtUtil(input) => key_mgmt_util::run::run(&start, input, indent),
         Mode::CloudhsmMgmtUtil(wording, file) => {

@@ -119,13 +119,14 @@ pub fn run(
     report.map(Some)
 }
 
-/// Warns if a cluster has what a new one hasn't: a replay of a session on it may differ.
-pub fn warn_of_use(options: &Options) {
+/// Warns if a stored cluster has what a new one hasn't: a replay of a session on it may differ.
+/// Returns whether the cluster exists.
+pub fn warn_of_use(options: &Options) -> bool {
     cluster_setup::work_for_caller();
     // Other errors are reported when the session opens the cluster.
-    let Ok(place) = options.location() else { return };
-    let Ok(state) = open(&place, options.lock_timeout) else { return };
-    let Ok(settings) = read_settings(options) else { return };
+    let Ok(place) = options.location() else { return false };
+    let Ok(state) = open(&place, options.lock_timeout) else { return false };
+    let Ok(settings) = read_settings(options) else { return true };
     let view = state.read();
     let has_keys = view.keys_by_class().is_ok_and(|counts| counts.iter().any(|it| it.1 > 0));
     let has_other_users = view.users().is_ok_and(|users| {
@@ -135,17 +136,19 @@ pub fn warn_of_use(options: &Options) {
             first
                 .is_some_and(|it| it.published_password().is_none() || row.has_published_password())
         };
-        users.len() != settings.users.len() || !users.iter().all(is_known)
+        let is_unchanged = |row: &UserRow| is_known(row) && row.login_failures == 0;
+        users.len() != settings.users.len() || !users.iter().all(is_unchanged)
     });
     let found = match (has_keys, has_other_users) {
         (true, _) => "keys",
-        (false, true) => "users or passwords",
-        (false, false) => return,
+        (false, true) => "users, passwords or failed logins",
+        (false, false) => return true,
     };
     warn(&format_args!(
         "this cluster has {found} that a replay begins without, so its output may differ: to record on \
          a new cluster, use kmu --ephemeral record"
     ));
+    true
 }
 
 fn initialize(

@@ -5,9 +5,11 @@ use std::time::{Duration, Instant};
 use similar::{Algorithm, DiffTag, capture_diff_slices_deadline};
 
 use super::corrections;
+use super::plan::Step;
 use super::roles::Roles;
 use super::treatment::{Treatment, Treatments};
 use super::units::{Unit, units};
+use crate::tools::key_mgmt_util::output::Item;
 
 /// The time to look for the shortest difference. After that, any will do.
 const PATIENCE: Duration = Duration::from_secs(1);
@@ -27,16 +29,46 @@ pub fn differ(changes: &[Change]) -> bool {
     changes.iter().any(|change| !matches!(change, Change::Same(_)))
 }
 
+/// Compares the output of a step. The lines in the result count as in the recording.
+pub fn compare_step(
+    step: &Step,
+    mut printed: &[String],
+    treatments: &Treatments,
+    roles: &mut Roles,
+) -> Vec<Change> {
+    let is_trimmed = treatments.of(Item::Layout) == Treatment::Trimmed;
+    let empty = printed.iter().rev().take_while(|line| line.trim().is_empty()).count();
+    let (lines, texts): (Vec<usize>, Vec<String>) = step.trimmed(empty).iter().cloned().unzip();
+    if is_trimmed && step.is_last() {
+        // Editors remove the empty lines at the end of a file.
+        let kept = texts.iter().rev().take_while(|line| line.trim().is_empty()).count();
+        printed = &printed[..printed.len() - empty.saturating_sub(kept)];
+    }
+    let is_optional = |at: &usize| is_trimmed && step.around_comments.contains(at);
+    let numbered = |at: Vec<usize>| -> Vec<usize> { at.into_iter().map(|at| lines[at]).collect() };
+    let changes = compare(&texts, printed, treatments, roles).into_iter();
+    changes
+        .map(|change| match change {
+            Change::Same(at) => Change::Same(numbered(at)),
+            Change::Missing(at) => match numbered(at) {
+                at if at.iter().all(is_optional) => Change::Same(at),
+                at => Change::Missing(at),
+            },
+            added => added,
+        })
+        .collect()
+}
+
 /// Compares the output, and matches the run's values with those of the recording.
-pub fn compare(
+fn compare(
     expected: &[String],
     printed: &[String],
     treatments: &Treatments,
     roles: &mut Roles,
 ) -> Vec<Change> {
     let printed = &corrections::undo(printed, expected);
-    let (wanted, got) = (units(expected, treatments), units(printed, treatments));
-    let skeletons = |units: &[Unit]| units.iter().map(|it| it.skeleton.clone()).collect::<Vec<_>>();
+    let wanted = units(expected, treatments);
+    let got = if printed == expected { wanted.clone() } else { units(printed, treatments) };
     let deadline = Instant::now() + PATIENCE;
     let (old, new) = (skeletons(&wanted), skeletons(&got));
     let operations = capture_diff_slices_deadline(Algorithm::Myers, &old, &new, Some(deadline));
@@ -64,6 +96,10 @@ pub fn compare(
         changes.extend(got.map(|unit| Change::Added(translated(unit, printed, treatments, roles))));
     }
     changes
+}
+
+fn skeletons(units: &[Unit]) -> Vec<&str> {
+    units.iter().map(|unit| unit.skeleton.as_str()).collect()
 }
 
 /// Binds the values of two lines with the same skeleton. Returns whether their roles agree.

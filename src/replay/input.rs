@@ -1,90 +1,225 @@
 //! Turns a recorded command line into the one to type in this run: with the run's handles, and with
 //! passwords where they were masked. Files must lie in the replay's directory.
 
-use std::path::{Component, Path};
+use std::path::Path;
 
-use zeroize::Zeroizing;
-
+use super::plan::Step;
 use super::roles::Roles;
-use crate::shell::secrets::MASK;
+use crate::shell::recorded_files::is_plain;
+use crate::shell::secrets::{MASK, SHORT_MASK};
 use crate::shell::words::{self, Word};
 use crate::tools::key_mgmt_util::commands;
-use crate::tools::key_mgmt_util::language::ValueHint;
-use crate::tools::key_mgmt_util::output::Item;
+use crate::tools::key_mgmt_util::language::{Command, Declaration, ValueHint};
 use crate::tools::key_mgmt_util::output::varying::SUCCEEDED;
+use crate::tools::key_mgmt_util::output::{Item, Output};
+use crate::tools::key_mgmt_util::reply::Reply;
+use hsm::fault::Operation;
 use hsm::names::Handle;
+use hsm::return_code::ReturnCode;
 use hsm::settings::InitialUser;
 
 /// The error of a login that can't ask for the password.
 const NO_TERMINAL: &str = "-hpswd needs a terminal";
 
+/// The password for a login that failed in the recording.
+pub const WRONG_PASSWORD: &str = "a wrong password";
+
 pub struct Typed {
-    pub line: Zeroizing<String>,
-    /// The password, if it is asked for.
+    pub line: Word,
+    /// The line with the passwords of the recording.
+    pub shown: String,
+    /// The answers to password prompts.
+    pub passwords: Vec<Word>,
+}
+
+/// A login that succeeded in the recording.
+pub struct Login {
+    pub user_type: String,
+    pub name: String,
+    /// The password, unless the command prompted for it.
     pub password: Option<Word>,
 }
 
-/// The input for a recorded line. Its `expected` output tells whether a masked password was right.
+impl Typed {
+    pub fn unchanged(line: &str) -> Self {
+        Self { line: word(line), shown: line.to_owned(), passwords: Vec::new() }
+    }
+
+    /// A `line` whose `recorded` words have become `words`. The word at the index of `unmasked`
+    /// becomes a password.
+    pub fn new(
+        line: &str,
+        recorded: &[Word],
+        words: &[Word],
+        unmasked: Option<(usize, Word)>,
+        passwords: Vec<Word>,
+    ) -> Result<Self, String> {
+        let joined =
+            |words: &[Word]| if words == recorded { word(line) } else { words::join(words) };
+        let shown = joined(words).to_string();
+        let mut words = words.to_vec();
+        if let Some((at, password)) = unmasked {
+            words[at] = password;
+        }
+        let line = joined(&words);
+        // The shell must split the line into the words that were checked.
+        if words::split(&line).as_ref() != Ok(&words) {
+            return Err(String::from(
+                "one of its words has both kinds of quotes and cannot be typed",
+            ));
+        }
+        Ok(Self { line, shown, passwords })
+    }
+}
+
+pub fn word(text: &str) -> Word {
+    Word::new(text.to_owned())
+}
+
+/// The input for a recorded line. The output of its `step` tells whether a masked password was
+/// right; without a step, it was.
 pub fn typed(
     line: &str,
-    expected: &[(usize, String)],
+    step: Option<&Step>,
     users: &[InitialUser],
     roles: &mut Roles,
 ) -> Result<Typed, String> {
-    let as_it_is = || Ok(Typed { line: Zeroizing::new(line.to_owned()), password: None });
-    // The shell itself reports a line that can't be split.
-    let Ok(mut words) = words::split(line) else { return as_it_is() };
-    let Some(command) = words.first().and_then(|name| commands::find(name)) else {
-        return as_it_is();
-    };
-    let right = expected.iter().any(|(_, line)| line.contains(SUCCEEDED));
-    let names_user = |flag: &Word| {
-        command.flag(flag).is_some_and(|flag| flag.declaration().hint == ValueHint::UserName)
-    };
-    let name = words.iter().position(names_user).and_then(|at| words.get(at + 1));
-    let user = users.iter().find(|user| right && name.is_some_and(|name| **name == user.name));
-    let password = user.map_or_else(|| Word::new(MASK.to_owned()), |user| user.password.clone());
-    let had_terminal = expected.iter().all(|(_, line)| !line.contains(NO_TERMINAL));
-    let asked = || had_terminal.then(|| password.clone());
-    let mut changed = false;
-    for at in 1..words.len() {
-        let (before, rest) = words.split_at_mut(at);
-        let (Some(flag), Some(word)) = (before.last(), rest.first_mut()) else { continue };
-        let Some(known) = command.flag(flag) else { continue };
-        let declaration = known.declaration();
-        let new = if declaration.hint == ValueHint::Handle {
-            // The command decides how a handle can be written. An invalid one stays.
-            let Ok(value) = known.read(word) else { continue };
-            let Some(recorded) = value.downcast_ref().map(Handle::to_string) else { continue };
+    // The shell itself reports a line that is no command.
+    let Some(parsed) = Parsed::of(line) else { return Ok(Typed::unchanged(line)) };
+    let mut words = parsed.words.clone();
+    let mut masked = None;
+    for (at, declaration) in parsed.values() {
+        let value = &parsed.words[at];
+        if let Some(recorded) = parsed.handle_at(at) {
             let run = handle(&recorded, roles);
-            if run == recorded { word.clone() } else { Word::new(run) }
+            if run != recorded {
+                words[at] = Word::new(run);
+            }
         } else if declaration.hint == ValueHint::File {
-            check_path(word)?;
-            for file in (declaration.files_in)(Path::new(word.as_str())) {
+            check_path(value)?;
+            for file in (declaration.files_in)(Path::new(value.as_str())) {
                 check_path(&file.to_string_lossy())?;
             }
-            continue;
-        } else if declaration.secret && word.as_str() == MASK {
-            password.clone()
-        } else {
-            continue;
+        } else if declaration.secret && value.as_str() == MASK {
+            masked = Some(at);
+        } else if declaration.name == "-kcv" {
+            let recorded = format!("0x{:0>6}", value.to_lowercase().trim_start_matches("0x"));
+            let run = roles.run(Item::CheckValues, &recorded).filter(|run| *run != recorded);
+            words[at] = run.map_or_else(|| value.clone(), |run| word(run.trim_start_matches("0x")));
+        }
+    }
+    let password = parsed.password(step, users);
+    let prompted = match step {
+        Some(step) if step.expects(NO_TERMINAL) => None,
+        Some(step) if step.expects(&ReturnCode::INVALID_PASSWORD.text()) => Some(word(SHORT_MASK)),
+        _ => Some(password.clone()),
+    };
+    let unmasked = masked.map(|at| (at, password));
+    Typed::new(line, &parsed.words, &words, unmasked, prompted.into_iter().collect())
+}
+
+/// The key handles that a line uses.
+pub fn handles(line: &str) -> Vec<String> {
+    let Some(parsed) = Parsed::of(line) else { return Vec::new() };
+    parsed.values().filter_map(|(at, _)| parsed.handle_at(at)).collect()
+}
+
+/// The login on a line, if it succeeded in the recording.
+pub fn login(line: &str, step: &Step) -> Option<Login> {
+    let parsed = Parsed::of(line).filter(|it| it.is_login() && step.expects(SUCCEEDED))?;
+    Some(Login {
+        user_type: parsed.value(|flag| flag.name == "-u")?.to_string(),
+        name: parsed.user_name()?.to_string(),
+        password: parsed.value(|flag| flag.secret).cloned(),
+    })
+}
+
+/// Whether a line derives a key from a masked password, so that a replay gets another key.
+pub fn derives_key_from_mask(line: &str) -> bool {
+    let is_derivation =
+        |parsed: Parsed| !parsed.is_login() && parsed.value(|it| it.secret).is_some();
+    line.contains(SHORT_MASK) && Parsed::of(line).is_some_and(is_derivation)
+}
+
+/// The answers to a command's questions. Each stands behind its question, or on the lines after it,
+/// because an empty line is no answer.
+pub fn answers(step: &Step, output: Output) -> String {
+    let question = output.render(&Reply::AskBoolean);
+    let question = question.lines().last().unwrap_or_default().trim();
+    let mut answers = String::new();
+    let mut asked = false;
+    for (_, line) in &step.expected {
+        let answer = match line.split_once(question) {
+            Some((_, answer)) => answer,
+            None if asked && line.trim() == output.render(&Reply::UnreadableInput).trim() => {
+                // The last empty line belongs to the question, and was not typed either.
+                answers.pop();
+                break;
+            }
+            None if asked => line,
+            None => continue,
         };
-        changed |= new != *word;
-        *word = new;
+        asked = answer.trim().is_empty();
+        answers.push_str(answer);
+        answers.push('\n');
     }
-    if !changed {
-        return Ok(Typed { line: Zeroizing::new(line.to_owned()), password: asked() });
+    answers
+}
+
+/// A line that begins with a command.
+struct Parsed {
+    command: &'static Command,
+    words: Vec<Word>,
+}
+
+impl Parsed {
+    fn of(line: &str) -> Option<Self> {
+        let words = words::split(line).ok()?;
+        Some(Self { command: commands::find(words.first()?)?, words })
     }
-    let line: String = words.iter().map(|word| words::quoted(word) + " ").collect();
-    // The shell must split the line into the words that were checked.
-    if words::split(&line).as_ref() != Ok(&words) {
-        return Err(String::from("one of its words has both kinds of quotes and cannot be typed"));
+
+    /// The index of each word that follows a flag, with that flag.
+    fn values(&self) -> impl Iterator<Item = (usize, &Declaration)> {
+        let flag_before =
+            |at: usize| Some((at, self.command.flag(&self.words[at - 1])?.declaration()));
+        (1..self.words.len()).filter_map(flag_before)
     }
-    Ok(Typed { line: line.into(), password: asked() })
+
+    fn value(&self, is_wanted: impl Fn(&Declaration) -> bool) -> Option<&Word> {
+        self.values().find(|(_, flag)| is_wanted(flag)).map(|(at, _)| &self.words[at])
+    }
+
+    /// The handle at this index, in decimal. The command decides how a handle can be written.
+    fn handle_at(&self, at: usize) -> Option<String> {
+        let flag = self.command.flag(&self.words[at - 1]);
+        let flag = flag.filter(|flag| flag.declaration().hint == ValueHint::Handle)?;
+        flag.read(&self.words[at]).ok()?.downcast_ref().map(Handle::to_string)
+    }
+
+    fn is_login(&self) -> bool {
+        self.command.operation == Operation::Login
+    }
+
+    fn user_name(&self) -> Option<&Word> {
+        self.value(|flag| flag.hint == ValueHint::UserName)
+    }
+
+    /// The password that a mask stands for.
+    fn password(&self, step: Option<&Step>, users: &[InitialUser]) -> Word {
+        // If the connection broke, the login may have taken effect.
+        let lost = ReturnCode::DAEMON_UNREACHABLE.text();
+        if self.is_login() && step.is_some_and(|it| !it.expects(SUCCEEDED) && !it.expects(&lost)) {
+            return word(WRONG_PASSWORD);
+        }
+        let name = self.user_name();
+        let user =
+            users.iter().find(|user| name.is_some_and(|it| it.eq_ignore_ascii_case(&user.name)));
+        user.map_or_else(|| word(MASK), |user| user.password.clone())
+    }
 }
 
 /// The run's handle for a recorded one. If the run has no such key, this is a free number.
-fn handle(recorded: &str, roles: &mut Roles) -> String {
+pub fn handle(recorded: &str, roles: &mut Roles) -> String {
     if let Some(run) = roles.run(Item::Handles, recorded) {
         return run.to_owned();
     }
@@ -100,8 +235,7 @@ fn handle(recorded: &str, roles: &mut Roles) -> String {
 
 /// Checks that a file lies where a replay may read and write.
 pub fn check_path(name: &str) -> Result<(), String> {
-    let inside = |part: Component<'_>| matches!(part, Component::Normal(_) | Component::CurDir);
-    if Path::new(name).components().all(inside) {
+    if is_plain(Path::new(name)) {
         return Ok(());
     }
     Err(format!(
@@ -112,11 +246,14 @@ pub fn check_path(name: &str) -> Result<(), String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::replay::plan::Action;
+    use crate::replay::treatment::Treatments;
     use hsm::settings::Settings;
 
     fn line(line: &str, expected: &str, roles: &mut Roles) -> Result<String, String> {
-        let expected = [(0, expected.to_owned())];
-        typed(line, &expected, &Settings::default().users, roles)
+        let mut step = Step::new(1, Action::Begin, Treatments::default());
+        step.expected.push((1, expected.to_owned()));
+        typed(line, Some(&step), &Settings::default().users, roles)
             .map(|typed| typed.line.to_string())
     }
 
@@ -125,28 +262,28 @@ mod tests {
         let mut roles = Roles::default();
         roles.bind(Item::Handles, "262177", "6");
         let mut typed = |recorded: &str| line(recorded, "", &mut roles).unwrap();
-        assert_eq!(typed("getKeyInfo -k 262177"), "getKeyInfo -k 6 ");
+        assert_eq!(typed("getKeyInfo -k 262177"), "getKeyInfo -k 6");
         assert_eq!(
             typed("getAttribute -o 262177 -a 512 -out a_262177"),
-            "getAttribute -o 6 -a 512 -out a_262177 "
+            "getAttribute -o 6 -a 512 -out a_262177"
         );
         assert_eq!(typed("getKeyInfo  -k 7"), "getKeyInfo  -k 7");
-        assert_eq!(typed("getKeyInfo -k 6"), "getKeyInfo -k 1073741824 ");
-        assert_eq!(typed("getKeyInfo -k 6"), "getKeyInfo -k 1073741824 ");
+        assert_eq!(typed("getKeyInfo -k 6"), "getKeyInfo -k 1073741824");
+        assert_eq!(typed("getKeyInfo -k 6"), "getKeyInfo -k 1073741824");
         assert_eq!(typed("bogus -k 262177 'x"), "bogus -k 262177 'x");
-        assert_eq!(typed("getKeyInfo -k 0262177"), "getKeyInfo -k 6 ");
+        assert_eq!(typed("getKeyInfo -k 0262177"), "getKeyInfo -k 6");
         assert_eq!(typed("getKeyInfo -k 0x40021"), "getKeyInfo -k 0x40021");
-        assert_eq!(typed("getCaviumPrivKey -k 0x40021 -out f"), "getCaviumPrivKey -k 6 -out f ");
+        assert_eq!(typed("getCaviumPrivKey -k 0x40021 -out f"), "getCaviumPrivKey -k 6 -out f");
         assert_eq!(typed("getCaviumPrivKey -k 07 -out f"), "getCaviumPrivKey -k 07 -out f");
     }
 
     #[test]
     fn masked_passwords_are_right_where_the_login_was() {
         let login = |expected: &str| {
-            line("loginHSM -u CU -s alice -p ********", expected, &mut Roles::default()).unwrap()
+            line("loginHSM -u CU -s Alice -p ********", expected, &mut Roles::default()).unwrap()
         };
-        assert!(login("Cfm3LoginHSM returned: 0x00 : x").ends_with("-p example_pwd "));
-        assert!(login("Cfm3LoginHSM returned: 0xa3 : x").ends_with("-p ********"));
+        assert!(login("Cfm3LoginHSM returned: 0x00 : x").ends_with("-p example_pwd"));
+        assert!(login("Cfm3LoginHSM returned: 0xa3 : x").ends_with("-p 'a wrong password'"));
     }
 
     #[test]

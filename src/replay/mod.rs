@@ -2,47 +2,79 @@
 //! memory, and compares their output with the recording. Of the command line, this knows only the
 //! options of a session. docs/golden-tests.md describes the format.
 
+mod cleanup;
 mod compare;
 mod corrections;
+mod diff;
+mod discovery;
+mod header;
+mod hints;
 mod input;
-mod officers;
-mod place;
+mod mgmt_input;
 mod plan;
+mod prepared_keys;
 mod recording;
 mod report;
 mod roles;
 mod run;
+mod scratch_dir;
+mod settings;
+mod setup;
 mod treatment;
 mod units;
 
 use std::fmt;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
+use std::time::Instant;
 
 use crate::files::write_file::{Readers, write_file};
 use crate::session_options::SessionOptions;
-use crate::shell::messages::without_passwords;
-use crate::shell::warn;
-use cluster_setup::{DIALECTS, PROFILES, Profile, Word};
+pub use header::header;
 pub use recording::{LineKind, Recording};
+pub use report::Style;
+use report::{Report, Reporter, Verdict};
 
 /// The options of a replay.
 #[derive(Clone, Debug, Default, PartialEq, Eq, clap::Args)]
 pub struct Options {
-    /// Rewrite a recording that differs, with what was printed
+    /// Accept the new output: rewrite the recordings that differ
     #[arg(long)]
     pub bless: bool,
 
-    /// Directory of the files that recordings copy [default: beside the recording]
+    /// Print only failures
+    #[arg(short, long, conflicts_with = "verbose")]
+    pub quiet: bool,
+
+    /// Also print each session as it ran
+    #[arg(long)]
+    pub verbose: bool,
+
+    /// Write a JUnit XML report
+    #[arg(long, value_name = "FILE")]
+    pub junit: Option<PathBuf>,
+
+    /// Directory of the files in `# copy:` lines [default: that of the recording]
     #[arg(long, value_name = "DIR")]
     pub files: Option<PathBuf>,
 
     /// Whether recordings may run programs.
     #[arg(skip)]
     pub allow_shell: bool,
+
+    /// The format of the results.
+    #[arg(skip)]
+    pub style: Style,
 }
 
-/// The reason why a recording can't be replayed.
+impl Options {
+    /// The directory from which this recording copies files.
+    fn files_of<'a>(&'a self, recording: &'a Path) -> &'a Path {
+        self.files.as_deref().unwrap_or_else(|| cluster_setup::own::directory(recording))
+    }
+}
+
+/// An error in a recording, or a warning about it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
     /// The line, from 1; `None` if the reason concerns the whole recording.
@@ -81,144 +113,68 @@ pub enum ReplayResult {
     Unreadable,
 }
 
-/// Replays these recordings, one after another, and reports to `sink`.
+/// Replays these recordings and those in these directories, one after another, and reports to
+/// `sink`.
 ///
 /// The options of `session` apply unless a recording sets them. The process's current directory
 /// changes while a session runs.
 pub fn replay(
-    files: &[PathBuf],
+    paths: &[PathBuf],
     options: &Options,
     session: &SessionOptions,
     sink: &mut dyn Write,
 ) -> io::Result<ReplayResult> {
     let home = std::env::current_dir()?;
-    let mut verdicts = Vec::new();
-    for file in files {
-        let verdict = match replay_one(file, &home, options, session) {
-            Ok(Replayed { text, verdict }) => {
-                sink.write_all(text.as_bytes())?;
-                verdict
-            }
-            Err(Stop::Problem(fault)) => {
-                let (place, reason) = (file.display(), &fault.reason);
-                match fault.line {
-                    Some(line) => warn(&format_args!("{place}, line {line}: {reason}")),
-                    None => warn(&format_args!("{place}: {reason}")),
-                }
-                writeln!(sink, "ERROR {}", without_passwords(&place.to_string()))?;
-                ReplayResult::Unreadable
-            }
-            Err(Stop::Interrupted) => return Err(io::ErrorKind::Interrupted.into()),
+    let mut reporter = Reporter::new(options, session, sink)?;
+    for (file, problem) in paths.iter().flat_map(|path| discovery::recordings(path, options)) {
+        let start = Instant::now();
+        let mut report = Report::new(file);
+        let replayed = match problem {
+            Some(problem) => Err(problem),
+            None => replay_one(&mut report, &home, options, session),
         };
-        verdicts.push(verdict);
+        report.verdict = replayed.unwrap_or_else(Verdict::Error);
+        report.duration = start.elapsed();
+        reporter.add(report)?;
     }
-    let count =
-        |wanted: ReplayResult| verdicts.iter().filter(|verdict| **verdict == wanted).count();
-    if verdicts.len() > 1 {
-        let (same, different) = (count(ReplayResult::Same), count(ReplayResult::Different));
-        let unreadable = count(ReplayResult::Unreadable);
-        writeln!(sink, "{same} same, {different} different, {unreadable} not replayed")?;
-    }
-    Ok(verdicts.into_iter().max().unwrap_or(ReplayResult::Same))
+    reporter.finish()
 }
 
-/// The header of a recording that is made with these options.
-pub fn header(options: &SessionOptions) -> String {
-    let seed = options.seed.map(|seed| format!(" --seed {seed}"));
-    // The default is written down, because a replay may have another program name or environment.
-    let usual = options.cluster.is_none().then_some(Profile::default());
-    let profile = options.profile.or(options.name).or(usual);
-    let written = [
-        seed,
-        profile.and_then(|profile| named("--profile", &PROFILES, profile)),
-        options.dialect.and_then(|dialect| named("--dialect", &DIALECTS, dialect)),
-        chosen("--indent", options.indent),
-        chosen("--clock", options.clock),
-    ];
-    let written: String = written.into_iter().flatten().collect();
-    let mut header = String::new();
-    if !written.is_empty() {
-        header += &format!("# kmu:{written}\n");
-    }
-    for fault in &options.fault {
-        header += &format!("# fault: {fault}\n");
-    }
-    if options.cluster.is_some() {
-        header += "# A file describes the cluster: replay this with the same --cluster.\n";
-    }
-    if options.faults.is_some() {
-        header += "# Its faults came from a file: replay this with --faults or a line for each.\n";
-    }
-    header
-}
-
-/// An option with its value, if it was chosen.
-fn chosen<T: clap::ValueEnum>(option: &str, value: Option<T>) -> Option<String> {
-    let value = value?.to_possible_value()?;
-    Some(format!(" {option} {}", value.get_name()))
-}
-
-/// An option with the name of its value.
-fn named<T: PartialEq>(option: &str, words: &[Word<T>], value: T) -> Option<String> {
-    let word = words.iter().find(|word| word.value == value)?;
-    Some(format!(" {option} {}", word.name))
-}
-
-struct Replayed {
-    text: String,
-    verdict: ReplayResult,
-}
-
-/// The reason why a replay stops early.
-enum Stop {
-    Problem(Problem),
-    Interrupted,
-}
-
-impl From<Problem> for Stop {
-    fn from(fault: Problem) -> Self {
-        Self::Problem(fault)
-    }
-}
-
+/// Replays the file of a report, and adds the warnings and the session to the report.
 fn replay_one(
-    file: &Path,
+    report: &mut Report,
     home: &Path,
     options: &Options,
     session: &SessionOptions,
-) -> Result<Replayed, Stop> {
-    let path = home.join(file);
-    let recording = Recording::read(&path)?;
-    let plan = plan::read(&recording)?;
-    let beside = match &options.files {
-        Some(files) => home.join(files),
-        None => path.parent().unwrap_or(home).to_owned(),
-    };
+) -> Result<Verdict, Problem> {
+    let recording = Recording::read(&report.file)?;
+    let explained = |problem| hints::with_cause(problem, &recording);
+    let plan = plan::read(&recording).map_err(explained)?;
+    report.warnings.clone_from(&plan.warnings);
     // Paths on the command line are relative to the directory where kmu was started.
     let mut session = session.clone();
     for named in [&mut session.cluster, &mut session.faults].into_iter().flatten() {
         *named = home.join(&*named);
     }
-    let place = place::Place::new(home).map_err(Problem::system)?;
-    let results = run::run(&plan, &place, &beside, session, options.allow_shell)?;
-    drop(place);
-    let differences = results.iter().filter(|result| compare::differ(result)).count();
-    let name = file.display();
-    if differences == 0 {
-        return Ok(Replayed { text: format!("ok    {name}\n"), verdict: ReplayResult::Same });
+    let files = home.join(options.files_of(&report.file));
+    let context = run::Context { home, files: &files, session, allow_shell: options.allow_shell };
+    let ran = run::run(&plan, &context).map_err(explained)?;
+    if options.verbose {
+        report.session = ran.transcript(&plan);
+    }
+    let differences = diff::differences(&recording, &plan, &ran.steps);
+    if differences.is_empty() {
+        return Ok(Verdict::Same);
     }
     if options.bless {
-        let text = report::blessed(&recording, &plan, &results);
-        write_file(&path, text.as_bytes(), Readers::Anybody)
+        let text = diff::blessed(&recording, &plan, &ran.steps);
+        write_file(&report.file, text.as_bytes(), Readers::Anybody)
             .map_err(|error| Problem::whole(format!("it cannot be rewritten: {error}")))?;
-        let text = format!("new   {name}: {}\n", report::parts(differences));
-        return Ok(Replayed { text, verdict: ReplayResult::Same });
+        return Ok(Verdict::Rewritten(differences));
     }
-    if let Some(line) = report::cut_off(&recording, &plan, &results) {
-        return Err(Problem::at(line, "the recording is cut off here").into());
+    if let Some(line) = diff::cut_off(&recording, &plan, &ran.steps) {
+        return Err(Problem::at(line, "the recording is cut off here"));
     }
-    let text = report::text(file, &recording, &plan, &results)
-        + report::hint(&results)
-        + &format!("FAIL  {name}: {}\n", report::parts(differences));
-    Ok(Replayed { text, verdict: ReplayResult::Different })
+    report.hints = hints::hints(&recording, &plan, &ran);
+    Ok(Verdict::Different(differences))
 }

@@ -1,12 +1,15 @@
 //! The plan of a replay: the settings of the cluster, then commands and looks with their expected
 //! output.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
-use super::Problem;
 use super::recording::{LineKind, Recording};
 use super::treatment::{Treatment, Treatments};
+use super::{Problem, input, settings};
 use crate::tools::cloudhsm_mgmt_util::wording::{self, Wording};
+use crate::tools::key_mgmt_util::output::Item;
+use crate::tools::key_mgmt_util::output::varying::{KEY_MATERIAL, is_bytes};
 
 /// A comment before the first prompt: its line, from 1, its name and its value.
 pub type Setting = (usize, String, String);
@@ -30,18 +33,68 @@ pub struct Step {
     /// The expected output: the number of each line, from 0, and its text.
     pub expected: Vec<(usize, String)>,
     pub treatments: Treatments,
-    /// Whether a prompt follows, which begins with an empty line of its own.
-    before_prompt: bool,
+    /// The comments among and after the output that are no settings.
+    pub comments: Vec<String>,
+    /// The empty lines, from 0, that only other empty lines separate from a comment.
+    pub around_comments: BTreeSet<usize>,
+    next: Next,
+}
+
+/// What follows a step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Next {
+    /// A prompt, which begins with an empty line of its own.
+    Prompt,
+    Look,
+    End,
 }
 
 impl Step {
+    /// A step without output so far.
+    pub fn new(line: usize, action: Action, treatments: Treatments) -> Self {
+        let (expected, comments, around_comments) = Default::default();
+        let (region, next) = (line..line, Next::End);
+        Self { line, action, region, expected, treatments, comments, around_comments, next }
+    }
+
+    /// The lines of the expected output.
+    pub fn texts(&self) -> Vec<String> {
+        self.expected.iter().map(|(_, line)| line.clone()).collect()
+    }
+
+    /// Whether a line of the expected output contains this text.
+    pub fn expects(&self, text: &str) -> bool {
+        self.expected.iter().any(|(_, line)| line.contains(text))
+    }
+
+    /// Whether the recording has the bytes of a wrapped or unwrapped key, or asks for every byte.
+    pub fn shows_key_material(&self) -> bool {
+        !self.expects(KEY_MATERIAL)
+            && (self.treatments == Treatments::exact()
+                || self.expected.iter().any(|(_, line)| is_bytes(line)))
+    }
+
+    pub fn is_last(&self) -> bool {
+        self.next == Next::End
+    }
+
     /// The expected output without the empty lines at its end that the run didn't print. Before a
     /// prompt, at most one is left out.
     pub fn trimmed(&self, empty_at_end: usize) -> &[(usize, String)] {
         let empty = self.expected.iter().rev().take_while(|(_, line)| line.trim().is_empty());
         let spare = empty.count().saturating_sub(empty_at_end);
-        let spare = if self.before_prompt { spare.min(1) } else { spare };
+        let spare = if self.next == Next::Prompt { spare.min(1) } else { spare };
         &self.expected[..self.expected.len() - spare]
+    }
+
+    /// Ends the step before the line `end`, from 0.
+    fn close(&mut self, end: usize, next: Next, lines: &[String]) {
+        (self.region.end, self.next) = (end, next);
+        let is_empty = |at: &usize| lines[*at].trim().is_empty();
+        for comment in self.region.clone().filter(|at| lines[*at].starts_with('#')) {
+            self.around_comments.extend((self.region.start..comment).rev().take_while(is_empty));
+            self.around_comments.extend((comment + 1..end).take_while(is_empty));
+        }
     }
 }
 
@@ -51,61 +104,80 @@ pub struct Plan {
     pub settings: Vec<Setting>,
     pub steps: Vec<Step>,
     /// The wording of `cloudhsm_mgmt_util`; `None` for a session of `key_mgmt_util`.
-    pub officers: Option<Wording>,
+    pub mgmt_util: Option<Wording>,
+    /// The comments that were probably meant to be settings.
+    pub warnings: Vec<Problem>,
 }
 
-/// The names of the comments that describe the cluster and its files. They stand before the first
-/// prompt. Only `copy` may also stand at the command that reads the file.
-const SETTINGS: [&str; 7] = ["kmu", "cluster", "fault", "copy", "file", "hex", "before"];
+impl Plan {
+    /// The line and the value of each setting with this name.
+    pub fn values_of(&self, name: &str) -> impl Iterator<Item = (usize, &str)> {
+        let named = self.settings.iter().filter(move |(_, known, _)| known == name);
+        named.map(|(line, _, value)| (*line, value.as_str()))
+    }
+
+    /// Adds a setting or another comment. `name` is empty unless it has the form of a setting.
+    fn add_comment(
+        &mut self,
+        step: &mut Step,
+        (line, name, value): Setting,
+        text: &str,
+    ) -> Result<(), String> {
+        if let Some(treatment) = Treatment::of_name(&name) {
+            return step.treatments.set(&value, treatment);
+        }
+        if settings::SETUP.contains(&name.as_str()) {
+            if step.line > 0 && name != "copy" {
+                return Err(format!("{name} stands before the first prompt only"));
+            }
+            self.settings.push((line, name, value));
+            return Ok(());
+        }
+        if name.is_empty() {
+            self.warnings.extend(settings::near_miss(&value).map(|it| Problem::at(line, it)));
+        }
+        step.comments.push(text.to_owned());
+        settings::unknown(&name).map_or(Ok(()), Err)
+    }
+}
 
 pub fn read(recording: &Recording) -> Result<Plan, Problem> {
-    let officers = recording.lines().iter().find_map(|line| wording::of_prompt(line));
-    let mut plan = Plan { settings: Vec::new(), steps: Vec::new(), officers };
-    let mut step = Step {
-        line: 0,
-        action: Action::Begin,
-        region: 0..0,
-        expected: Vec::new(),
-        treatments: Treatments::default(),
-        before_prompt: false,
-    };
+    let lines = recording.lines();
+    let mgmt_util = lines.iter().find_map(|line| wording::of_prompt(line));
+    let (settings, steps, warnings) = Default::default();
+    let mut plan = Plan { settings, steps, mgmt_util, warnings };
+    let mut step = Step::new(0, Action::Begin, Treatments::default());
     for (at, kind) in recording.kinds().enumerate() {
-        let action = match kind {
+        let mut treatments = step.treatments.clone();
+        let (action, next) = match kind {
             LineKind::Output(line) => {
                 step.expected.push((at, line));
                 continue;
             }
-            LineKind::Comment(name, _) if name.is_empty() => continue,
             LineKind::Comment(name, value) => {
-                let here = |reason: String| Problem::at(at + 1, reason);
-                if let Some(treatment) = Treatment::of_name(&name) {
-                    step.treatments.set(&value, treatment).map_err(here)?;
-                } else if !SETTINGS.contains(&name.as_str()) {
-                    return Err(here(format!("unknown setting {name:?}")));
-                } else if step.line > 0 && name != "copy" {
-                    return Err(here(format!("{name} stands before the first prompt only")));
-                } else {
-                    plan.settings.push((at + 1, name, value));
-                }
+                plan.add_comment(&mut step, (at + 1, name, value), &lines[at])
+                    .map_err(|reason| Problem::at(at + 1, reason))?;
                 continue;
             }
-            LineKind::Prompt(typed) => Action::Command(typed),
-            LineKind::Look(words) => Action::Look(words),
+            LineKind::Prompt(typed) => {
+                if input::derives_key_from_mask(&typed) {
+                    treatments.relax(Item::CheckValues);
+                }
+                (Action::Command(typed), Next::Prompt)
+            }
+            LineKind::Look(words) => (Action::Look(words), Next::Look),
         };
-        let before_prompt = matches!(action, Action::Command(_));
-        let next = Step {
-            line: at + 1,
-            action,
-            region: at + 1..at + 1,
-            expected: Vec::new(),
-            treatments: step.treatments.clone(),
-            before_prompt: false,
-        };
-        step.region.end = at;
-        plan.steps.push(Step { before_prompt, ..std::mem::replace(&mut step, next) });
+        step.close(at, next, lines);
+        plan.steps.push(std::mem::replace(&mut step, Step::new(at + 1, action, treatments)));
     }
-    step.region.end = recording.lines().len();
+    step.close(lines.len(), Next::End, lines);
     plan.steps.push(step);
+    check_commands(&plan, recording)?;
+    Ok(plan)
+}
+
+/// Checks that a text is a session with its commands.
+fn check_commands(plan: &Plan, recording: &Recording) -> Result<(), Problem> {
     let mut commands = plan.steps.iter().filter_map(|step| match &step.action {
         Action::Command(typed) => Some((step, typed)),
         Action::Begin | Action::Look(_) => None,
@@ -122,7 +194,7 @@ pub fn read(recording: &Recording) -> Result<Plan, Problem> {
         let reason = "this is the output of a session without its commands";
         return Err(Problem::at(first.line, format!("{reason}. {ADVICE}")));
     }
-    Ok(plan)
+    Ok(())
 }
 
 /// The ways to make a recording.

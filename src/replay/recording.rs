@@ -3,14 +3,11 @@
 use std::path::Path;
 
 use super::Problem;
-use crate::shell::recorder::needs_escape;
+use crate::shell::recorder::{MAX_LENGTH, needs_escape};
 use crate::tools::cloudhsm_mgmt_util::wording;
 use crate::tools::key_mgmt_util::tool as key_mgmt_util;
 use cluster_setup::read_whole::read_whole;
 use cluster_setup::text::utf8;
-
-/// The longest recording, in bytes.
-const MAX_LENGTH: u64 = 16 * 1024 * 1024;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LineKind {
@@ -36,10 +33,11 @@ impl Recording {
     pub fn read(path: &Path) -> Result<Self, Problem> {
         let unreadable =
             |error: std::io::Error| Problem::whole(format!("it cannot be read: {error}"));
-        let file = std::fs::File::open(path).map_err(unreadable)?;
-        if !file.metadata().map_err(unreadable)?.is_file() {
+        // Opening a named pipe would wait for a writer.
+        if !path.metadata().map_err(unreadable)?.is_file() {
             return Err(Problem::whole("it is not a file"));
         }
+        let file = std::fs::File::open(path).map_err(unreadable)?;
         Self::parse(&read_whole(file, MAX_LENGTH).map_err(unreadable)?)
     }
 
@@ -112,7 +110,7 @@ fn kind_of(line: &str) -> LineKind {
 }
 
 /// The input on a line that begins with the prompt of a tool.
-fn after_prompt(line: &str) -> Option<&str> {
+pub fn after_prompt(line: &str) -> Option<&str> {
     key_mgmt_util::after_prompt(line).or_else(|| wording::after_prompt(line))
 }
 

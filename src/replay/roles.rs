@@ -52,6 +52,13 @@ impl Roles {
         true
     }
 
+    /// Dissolves the role of one of the recording's values.
+    pub fn unbind(&mut self, item: Item, recorded: &str) {
+        if let Some(run) = self.run.remove(&(item, recorded.to_owned())) {
+            self.recorded.remove(&(item, run));
+        }
+    }
+
     /// The run's value for one of the recording.
     pub fn run(&self, item: Item, recorded: &str) -> Option<&str> {
         self.run.get(&(item, recorded.to_owned())).map(String::as_str)

@@ -2,225 +2,297 @@
 
 use std::path::Path;
 
-use clap::builder::Resettable;
-use clap::{CommandFactory, FromArgMatches, Parser};
-
-use super::compare::{Change, compare};
-use super::input::{Typed, check_path, typed};
-use super::officers::{self, Passwords};
-use super::place::Place;
+use super::Problem;
+use super::compare::{Change, compare_step, differ};
+use super::input::{self, Typed};
+use super::mgmt_input::{self, Passwords};
 use super::plan::{Action, Plan, Step};
+use super::prepared_keys::{Guesses, PreparedKeys};
 use super::roles::Roles;
-use super::treatment::Treatments;
-use super::units::units;
-use super::{Problem, Stop};
-use crate::session_options::{ClockChoice, SessionOptions};
+use super::scratch_dir::ScratchDir;
+use super::setup::{self, Setup, not_started};
+use super::treatment::Treatment;
+use super::units::{handles_in, units};
+use crate::session_options::SessionOptions;
 use crate::shell::tape::{MAX_OUTPUT_LENGTH, Tape};
 use crate::shell::tool::Outcome;
 use crate::shell::{self, Shell};
 use crate::tools::cloudhsm_mgmt_util::servers::Servers;
 use crate::tools::cloudhsm_mgmt_util::tool::CloudhsmMgmtUtil;
 use crate::tools::cloudhsm_mgmt_util::wording::Wording;
+use crate::tools::key_mgmt_util::output::varying::without_key_material;
 use crate::tools::key_mgmt_util::output::{Item, Output};
-use crate::tools::key_mgmt_util::reply::Reply;
 use crate::tools::key_mgmt_util::tool::KeyMgmtUtil;
-use cluster_setup::{Error, Opened, Options, open};
 use hsm::settings::InitialUser;
 
-/// Runs every step, and compares its output with the expected one. The result counts lines as in
-/// the recording, from 0. Files that the session reads are copied from `beside`.
-pub fn run(
-    plan: &Plan,
-    place: &Place,
-    beside: &Path,
-    options: SessionOptions,
-    allow_shell: bool,
-) -> Result<Vec<Vec<Change>>, Stop> {
-    let mut session = Run::start(plan, place, beside, options)?;
-    let mut results = Vec::with_capacity(plan.steps.len());
-    for step in &plan.steps {
-        let at = |reason: String| Problem::at(step.line, reason);
-        let printed = match &step.action {
-            Action::Begin => session.begin(step)?,
-            Action::Command(line) => session.command(line, step)?,
-            Action::Look(look) => place.look(look, allow_shell).map_err(at)?,
-        };
-        let printed: Vec<String> =
-            printed.lines().map(|line| line.trim_end_matches('\r').to_owned()).collect();
-        let empty = printed.iter().rev().take_while(|line| line.trim().is_empty()).count();
-        let (lines, texts): (Vec<usize>, Vec<String>) = step.trimmed(empty).iter().cloned().unzip();
-        let mut changes = compare(&texts, &printed, &step.treatments, &mut session.roles);
-        for change in &mut changes {
-            if let Change::Same(at) | Change::Missing(at) = change {
-                *at = at.iter().filter_map(|at| lines.get(*at).copied()).collect();
-            }
-        }
-        results.push(changes);
-    }
-    Ok(results)
+/// The beginning of a `# before:` line for `cloudhsm_mgmt_util`.
+pub const MGMT_UTIL: &str = "cloudhsm_mgmt_util ";
+
+/// The most runs with other guesses about the keys of `# before:` lines.
+const MAX_RETRIES: usize = 50;
+
+/// What a replay takes from the command line.
+pub struct Context<'a> {
+    /// The directory in which kmu was started.
+    pub home: &'a Path,
+    /// The directory of the files that the recording copies.
+    pub files: &'a Path,
+    pub session: SessionOptions,
+    pub allow_shell: bool,
 }
 
-/// The beginning of a `# before:` line for `cloudhsm_mgmt_util`.
-const OFFICERS: &str = "cloudhsm_mgmt_util ";
+/// The result of a run.
+pub struct Ran {
+    pub steps: Vec<StepResult>,
+    /// The users that the cluster began with.
+    pub users: Vec<InitialUser>,
+    guesses: Guesses,
+}
+
+#[derive(Default)]
+pub struct StepResult {
+    /// The prompt and the command, with the run's handles and the recording's passwords.
+    heading: String,
+    pub printed: Vec<String>,
+    /// The outcome, if the step is a command.
+    pub outcome: Option<Outcome>,
+    /// The comparison. Lines count as in the recording, from 0.
+    pub changes: Vec<Change>,
+}
+
+/// Runs every step, and compares its output with the expected one. If guesses were needed, this
+/// returns the run that came furthest.
+pub fn run(plan: &Plan, context: &Context<'_>) -> Result<Ran, Problem> {
+    let mut best = run_once(plan, context, Guesses::default())?;
+    let mut guesses = best.next_guesses(plan);
+    for _ in 0..MAX_RETRIES {
+        let Some(next) = guesses else { break };
+        let ran = run_once(plan, context, next)?;
+        guesses = ran.next_guesses(plan);
+        if ran.first_difference() > best.first_difference() {
+            best = ran;
+        }
+    }
+    Ok(best)
+}
+
+fn run_once(plan: &Plan, context: &Context<'_>, guesses: Guesses) -> Result<Ran, Problem> {
+    let directory = ScratchDir::enter(context.home).map_err(|error| {
+        Problem::whole(format!("no temporary directory can be created (set TMPDIR): {error}"))
+    })?;
+    let setup = setup::start(plan, context.session.clone(), &directory, context.files)?;
+    let mut run = Run::new(plan, setup)?;
+    run.prepared.guesses = guesses;
+    run.prepare(plan)?;
+    let mut steps = Vec::with_capacity(plan.steps.len());
+    for step in &plan.steps {
+        let mut result = match &step.action {
+            Action::Begin => run.begin(step)?,
+            Action::Command(line) => run.command(line, step)?,
+            Action::Look(look) => {
+                let printed = directory.look(look, context.allow_shell);
+                let printed = printed.map_err(|reason| Problem::at(step.line, reason))?;
+                StepResult::new(format!("\n$ {look}\n"), &printed, None)
+            }
+        };
+        result.changes = compare_step(step, &result.printed, &step.treatments, &mut run.roles);
+        if !run.prepared.is_empty() {
+            run.prepared.note_output(&handles_in(&step.texts()), step.line, &run.roles);
+        }
+        steps.push(result);
+    }
+    Ok(Ran { steps, users: run.users, guesses: run.prepared.guesses })
+}
+
+impl Ran {
+    /// The session as it ran, with the comments of the recording.
+    pub fn transcript(&self, plan: &Plan) -> String {
+        let (mut text, mut comments) = (String::new(), String::new());
+        for (step, result) in plan.steps.iter().zip(&self.steps) {
+            let heading = result.heading.trim_start_matches('\n');
+            if heading.len() < result.heading.len() && !text.is_empty() {
+                text.push('\n');
+            }
+            text += &(std::mem::take(&mut comments) + heading);
+            text.extend(result.printed.iter().map(|line| format!("{line}\n")));
+            comments.extend(step.comments.iter().map(|line| format!("{line}\n")));
+        }
+        text + &comments
+    }
+
+    /// The index of the first step that differs, or the number of steps.
+    fn first_difference(&self) -> usize {
+        self.steps.iter().take_while(|step| !differ(&step.changes)).count()
+    }
+
+    fn next_guesses(&self, plan: &Plan) -> Option<Guesses> {
+        self.guesses.clone().after_difference(plan.steps.get(self.first_difference())?.line)
+    }
+}
+
+impl StepResult {
+    fn new(heading: String, printed: &str, outcome: Option<Outcome>) -> Self {
+        let printed = printed.lines().map(|line| line.trim_end_matches('\r').to_owned()).collect();
+        Self { heading, printed, outcome, changes: Vec::new() }
+    }
+}
 
 struct Run {
     shell: Shell,
-    /// `cloudhsm_mgmt_util`, if a line before the session needs it.
-    officers_shell: Option<Shell>,
+    /// The other tool, if the recording needs `cloudhsm_mgmt_util`.
+    other_shell: Option<Shell>,
     tape: Tape,
+    output: Output,
     roles: Roles,
+    prepared: PreparedKeys,
     users: Vec<InitialUser>,
-    /// The text before the answer to a command's question.
-    question: String,
-    unanswered: String,
     /// The passwords of a session of `cloudhsm_mgmt_util`.
-    officers: Option<Passwords>,
+    mgmt_passwords: Option<Passwords>,
     ended: bool,
 }
 
 impl Run {
-    fn start(
-        plan: &Plan,
-        place: &Place,
-        beside: &Path,
-        mut options: SessionOptions,
-    ) -> Result<Self, Stop> {
-        let mut cluster = String::new();
-        for (line, name, value) in &plan.settings {
-            let at = |reason: String| Problem::at(*line, reason);
-            match name.as_str() {
-                "kmu" => take_options(&mut options, value).map_err(at)?,
-                "cluster" => cluster = cluster + value + "\n",
-                "fault" => options.fault.push(value.clone()),
-                "before" => {}
-                _ => place.put(name, value, beside).map_err(at)?,
-            }
-        }
-        if cluster.is_empty() {
-            return Self::on(options, plan);
-        }
-        check_files(&cluster).map_err(|reason| match cluster_line(plan) {
-            Some(line) => Problem::at(line, reason),
-            None => Problem::whole(reason),
-        })?;
-        // The cluster file can name files of the session, so it lies beside them. It is deleted
-        // before the session begins.
-        let mut file = tempfile::NamedTempFile::new_in(".").map_err(Problem::system)?;
-        std::io::Write::write_all(&mut file, cluster.as_bytes()).map_err(Problem::system)?;
-        options.cluster = Some(file.path().to_owned());
-        Self::on(options, plan)
-    }
-
-    fn on(mut options: SessionOptions, plan: &Plan) -> Result<Self, Stop> {
-        options.clock.get_or_insert(ClockChoice::Virtual);
-        let cluster = Options { ephemeral: true, warn: |_| {}, ..options.cluster() };
-        // The described cluster can't change later, because its file is deleted.
-        let Opened { cluster, settings, .. } = open(cluster).map_err(|error| match error {
-            Error::Invalid(reason) => describe(plan, &options, reason),
-            error => failed(error.to_string()),
-        })?;
-        let output = Output::new(settings.firmware, settings.vendor, options.indent);
-        let wording = plan.officers.unwrap_or(Wording::Aws).of(settings.firmware, settings.vendor);
-        let users = settings.users;
-        let session = cluster.session().map_err(|error| failed(error.to_string()))?;
-        let tape = Tape::new().map_err(Problem::system)?;
+    fn new(plan: &Plan, Setup { opened, output, servers }: Setup) -> Result<Self, Problem> {
+        let (cluster, settings) = (opened.cluster, opened.settings);
+        let session = cluster.session().map_err(|error| not_started(&error))?;
+        let tape = Tape::default();
         let options = shell::Options { echo: true, ..shell::Options::default() };
         let shell = Shell::on_tape(KeyMgmtUtil::new(session, output), options, &tape);
-        let question = output.render(&Reply::AskBoolean);
-        let question = question.lines().last().unwrap_or_default().trim().to_owned();
-        let unanswered = output.render(&Reply::UnreadableInput).trim().to_owned();
-        let roles = Roles::default();
-        let before: Vec<_> = plan.settings.iter().filter(|it| it.1 == "before").collect();
-        let mut officers_shell = None;
-        if plan.officers.is_some() || before.iter().any(|it| it.2.starts_with(OFFICERS)) {
-            let servers = Servers::connect(&cluster, wording, None);
-            let servers = servers.map_err(|error| failed(error.to_string()))?;
-            officers_shell = Some(Shell::on_tape(CloudhsmMgmtUtil::new(servers), options, &tape));
+        let mut other_shell = None;
+        if plan.mgmt_util.is_some()
+            || plan.values_of("before").any(|it| it.1.starts_with(MGMT_UTIL))
+        {
+            let wording = plan.mgmt_util.unwrap_or(Wording::Aws);
+            let wording = wording.of(settings.firmware, settings.vendor);
+            let servers = Servers::connect_to(&cluster, wording, servers, None);
+            let tool = CloudhsmMgmtUtil::new(servers.map_err(|error| not_started(&error))?);
+            other_shell = Some(Shell::on_tape(tool, options, &tape));
         }
-        let officers = plan.officers.map(|_| Passwords::new(users.clone()));
-        let mut session = Self {
-            shell,
-            officers_shell,
-            tape,
-            roles,
-            users,
-            question,
-            unanswered,
-            officers,
-            ended: false,
-        };
+        let mut roles = Roles::default();
         for step in &plan.steps {
-            let lines: Vec<_> = step.expected.iter().map(|(_, line)| line.clone()).collect();
-            for value in units(&lines, &step.treatments).into_iter().flat_map(|unit| unit.values) {
-                session.roles.reserve(value.item, value.text);
+            for value in units(&step.texts(), &step.treatments).into_iter().flat_map(|it| it.values)
+            {
+                roles.reserve(value.item, value.text);
             }
         }
-        for (line, _, command) in before {
-            session.before(*line, command)?;
-        }
-        if plan.officers.is_some() {
-            session.change_tool();
-        }
-        Ok(session)
+        Ok(Self {
+            shell,
+            other_shell,
+            tape,
+            output,
+            roles,
+            prepared: PreparedKeys::default(),
+            mgmt_passwords: plan.mgmt_util.map(|_| Passwords::new(settings.users.clone())),
+            users: settings.users,
+            ended: false,
+        })
     }
 
-    /// Runs a `# before:` command. Later lines of the recording can use the handles that it prints.
-    fn before(&mut self, line: usize, command: &str) -> Result<(), Stop> {
-        if let Some(command) = command.strip_prefix(OFFICERS) {
-            self.change_tool();
-            let typed = Typed { line: command.to_owned().into(), password: None };
-            let ran = self.run(line, &typed, "y\n");
-            self.change_tool();
-            return match ran? {
-                (_, outcome) if outcome.is_success() => Ok(()),
-                (printed, _) => Err(before_failed(line, &printed).into()),
-            };
+    /// Runs the `# before:` commands. Their keys keep the handles that the recording mentions, and
+    /// the others can take any handle of the recording.
+    fn prepare(&mut self, plan: &Plan) -> Result<(), Problem> {
+        let mut created = Vec::new();
+        for (line, command) in plan.values_of("before") {
+            let printed = self.before(line, command)?;
+            created.extend(handles_in(&printed.lines().map(str::to_owned).collect::<Vec<_>>()));
         }
-        let typed = typed(command, &[], &self.users, &mut self.roles)
-            .map_err(|reason| Problem::at(line, reason))?;
-        let (printed, outcome) = self.run(line, &typed, "")?;
-        if !outcome.is_success() {
-            return Err(before_failed(line, &printed).into());
+        if self.mgmt_passwords.is_some() {
+            self.change_tool();
         }
-        let lines: Vec<String> = printed.lines().map(str::to_owned).collect();
-        let values = units(&lines, &Treatments::default()).into_iter().flat_map(|unit| unit.values);
-        for value in values.filter(|value| value.item == Item::Handles) {
-            self.roles.bind(value.item, &value.text, &value.text);
+        if created.is_empty() {
+            return Ok(());
+        }
+        let mut mentioned = Vec::new();
+        for step in &plan.steps {
+            mentioned.extend(handles_in(&step.texts()));
+            if let Action::Command(line) = &step.action {
+                mentioned.extend(self.handles_used_by(line));
+            }
+        }
+        let is_exact = |step: &Step| step.treatments.of(Item::Handles) == Treatment::Exact;
+        let is_exact = plan.steps.iter().any(is_exact);
+        // Several commands can print the same handle.
+        created.sort_by_key(|handle| handle.parse::<u64>().ok());
+        created.dedup();
+        for handle in created {
+            if is_exact || mentioned.contains(&handle) {
+                self.roles.bind(Item::Handles, &handle, &handle);
+            } else {
+                self.prepared.add(handle);
+            }
         }
         Ok(())
     }
 
+    /// Runs a `# before:` command, which must succeed, and returns its output.
+    fn before(&mut self, line: usize, command: &str) -> Result<String, Problem> {
+        let (printed, outcome) = if let Some(command) = command.strip_prefix(MGMT_UTIL) {
+            self.change_tool();
+            let ran = self.run(line, &Typed::unchanged(command), "y\n");
+            self.change_tool();
+            ran?
+        } else {
+            let typed = input::typed(command, None, &self.users, &mut self.roles)
+                .map_err(|reason| Problem::at(line, reason))?;
+            self.run(line, &typed, "")?
+        };
+        if !outcome.is_success() {
+            let printed = without_key_material(&printed);
+            let reason = format!("the command before the session failed:\n{printed}");
+            return Err(Problem::at(line, reason));
+        }
+        Ok(printed)
+    }
+
     fn change_tool(&mut self) {
-        if let Some(other) = &mut self.officers_shell {
+        if let Some(other) = &mut self.other_shell {
             std::mem::swap(&mut self.shell, other);
         }
     }
 
-    /// Returns what is printed before the first prompt, if the recording has that.
-    fn begin(&mut self, step: &Step) -> Result<String, Stop> {
-        if step.expected.iter().all(|(_, line)| line.trim().is_empty()) {
-            return Ok(String::new());
+    fn handles_used_by(&self, line: &str) -> Vec<String> {
+        match self.mgmt_passwords {
+            Some(_) => mgmt_input::handles(line),
+            None => input::handles(line),
         }
-        self.shell.begin().map_err(Problem::system)?;
-        Ok(String::from_utf8_lossy(&self.tape.take_output()).into_owned())
     }
 
-    /// Runs a command of the session, and returns what it prints.
-    fn command(&mut self, line: &str, step: &Step) -> Result<String, Stop> {
-        if self.ended {
-            return Err(Problem::at(step.line, "the session has ended before this line").into());
+    /// Prints the text before the first prompt, if the recording has that.
+    fn begin(&mut self, step: &Step) -> Result<StepResult, Problem> {
+        if step.expected.iter().all(|(_, line)| line.trim().is_empty()) {
+            return Ok(StepResult::default());
         }
-        let (typed, answers) = match &mut self.officers {
-            Some(passwords) => (passwords.typed(line, step), officers::answers(step)),
+        self.shell.begin().map_err(Problem::system)?;
+        Ok(StepResult::new(String::new(), &String::from_utf8_lossy(&self.tape.take_output()), None))
+    }
+
+    /// Runs a command of the session.
+    fn command(&mut self, line: &str, step: &Step) -> Result<StepResult, Problem> {
+        if self.ended {
+            return Err(Problem::at(step.line, "the session has ended before this line"));
+        }
+        if !self.prepared.is_empty() {
+            for handle in self.handles_used_by(line) {
+                self.prepared.note_use(&handle, step.line, &mut self.roles);
+            }
+        }
+        let (typed, answers) = match &mut self.mgmt_passwords {
+            Some(passwords) => {
+                (passwords.typed(line, step, &mut self.roles), mgmt_input::answers(step))
+            }
             None => (
-                typed(line, &step.expected, &self.users, &mut self.roles),
-                answers(step, &self.question, &self.unanswered),
+                input::typed(line, Some(step), &self.users, &mut self.roles),
+                input::answers(step, self.output),
             ),
         };
         let typed = typed.map_err(|reason| Problem::at(step.line, reason))?;
-        let (printed, outcome) = self.run(step.line, &typed, &answers)?;
+        let heading = format!("{}{}\n", self.shell.prompt(), typed.shown);
+        let (mut printed, outcome) = self.run(step.line, &typed, &answers)?;
         self.ended = outcome == Outcome::Exit;
-        Ok(printed)
+        if !step.shows_key_material() {
+            printed = without_key_material(&printed);
+        }
+        Ok(StepResult::new(heading, &printed, Some(outcome)))
     }
 
     fn run(
@@ -228,111 +300,19 @@ impl Run {
         line: usize,
         typed: &Typed,
         answers: &str,
-    ) -> Result<(String, Outcome), Stop> {
+    ) -> Result<(String, Outcome), Problem> {
         let lines = format!("{}\n{answers}", *typed.line);
-        self.tape.feed(&lines, typed.password.clone());
+        self.tape.feed(&lines, typed.passwords.clone());
         let prompt = self.shell.prompt();
         let ran = self.shell.run_next();
         let printed = String::from_utf8_lossy(&self.tape.take_output()).into_owned();
         if self.tape.overflowed() {
             let reason = format!("the command prints more than {MAX_OUTPUT_LENGTH} bytes");
-            return Err(Problem::at(line, reason).into());
-        }
-        if self.tape.interrupted() {
-            return Err(Stop::Interrupted);
+            return Err(Problem::at(line, reason));
         }
         let outcome = ran.map_err(Problem::system)?.unwrap_or(Outcome::Exit);
         let echo = format!("{prompt}{}\n", *typed.line);
         let printed = printed.strip_prefix(&echo).map(str::to_owned).unwrap_or(printed);
         Ok((printed, outcome))
     }
-}
-
-fn failed(reason: String) -> Problem {
-    Problem::whole(format!("its cluster does not start: {reason}"))
-}
-
-fn before_failed(line: usize, printed: &str) -> Problem {
-    Problem::at(line, format!("the command before the session failed:\n{printed}"))
-}
-
-/// The first line that describes the cluster, if the recording has one.
-fn cluster_line(plan: &Plan) -> Option<usize> {
-    plan.settings.iter().find(|(_, name, _)| name == "cluster").map(|it| it.0)
-}
-
-/// An error in the cluster's description, at its first line if the recording has one.
-fn describe(plan: &Plan, options: &SessionOptions, reason: String) -> Problem {
-    let line = cluster_line(plan);
-    let file = options.cluster.as_ref().map(|file| format!("cluster file {}: ", file.display()));
-    match (line, file.and_then(|file| reason.strip_prefix(&file))) {
-        (Some(line), Some(rest)) => {
-            Problem::at(line, format!("the cluster that begins here: {rest}"))
-        }
-        _ => Problem::whole(reason),
-    }
-}
-
-/// The answers to a command's questions. Each stands behind its question, or on the lines after it,
-/// because an empty line is no answer.
-fn answers(step: &Step, question: &str, unanswered: &str) -> String {
-    let mut answers = String::new();
-    let mut asked = false;
-    for (_, line) in &step.expected {
-        let answer = match line.split_once(question) {
-            Some((_, answer)) => answer,
-            None if asked && line.trim() == unanswered => {
-                // The last empty line belongs to the question, and was not typed either.
-                answers.pop();
-                break;
-            }
-            None if asked => line,
-            None => continue,
-        };
-        asked = answer.trim().is_empty();
-        answers.push_str(answer);
-        answers.push('\n');
-    }
-    answers
-}
-
-/// Checks that `# cluster:` lines name only files of the session.
-fn check_files(cluster: &str) -> Result<(), String> {
-    // Other errors are reported when the cluster file is read.
-    let Ok(table) = cluster.parse::<toml::Table>() else { return Ok(()) };
-    let users = table.get("user").and_then(toml::Value::as_array);
-    let files = users.into_iter().flatten().filter_map(|user| user.get("quorum_public_key"));
-    files.filter_map(toml::Value::as_str).try_for_each(check_path)
-}
-
-/// A `# kmu:` line, which says how the session was started.
-#[derive(Parser)]
-#[command(no_binary_name = true, disable_help_flag = true)]
-struct RecordedOptions {
-    #[command(flatten)]
-    session: SessionOptions,
-}
-
-/// Applies the options of a `# kmu:` line.
-fn take_options(options: &mut SessionOptions, words: &str) -> Result<(), String> {
-    // The environment must not affect the options of a recording.
-    let command = RecordedOptions::command().mut_args(|option| option.env(Resettable::Reset));
-    let matches = command.try_get_matches_from(words.split_ascii_whitespace());
-    let said = matches
-        .and_then(|matches| RecordedOptions::from_arg_matches(&matches))
-        .map_err(|error| error.to_string().lines().next().unwrap_or_default().to_owned())?
-        .session;
-    if said.cluster.is_some() || said.faults.is_some() {
-        return Err(String::from(
-            "a recording names no files of this machine (# cluster: says how it is)",
-        ));
-    }
-    options.seed = said.seed.or(options.seed);
-    options.clock = said.clock.or(options.clock);
-    options.indent = said.indent.or(options.indent);
-    if said.profile.is_some() || said.dialect.is_some() {
-        (options.profile, options.dialect) = (said.profile, said.dialect);
-    }
-    options.fault.extend(said.fault);
-    Ok(())
 }

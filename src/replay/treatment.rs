@@ -7,23 +7,23 @@ use crate::tools::key_mgmt_util::output::Item;
 pub enum Treatment {
     /// Byte by byte.
     Exact,
+    /// The layout, without trailing whitespace and the empty lines around comments.
+    Trimmed,
     /// Consistently: a value of the recording always corresponds to the same value of the run.
     ByRole,
     /// Not at all, but the item must be there.
     Free,
 }
 
-use Treatment::{ByRole, Exact, Free};
+use Treatment::{ByRole, Exact, Free, Trimmed};
 
 impl Treatment {
+    /// The settings that choose a treatment.
+    pub const NAMES: [(&str, Self); 3] = [("exact", Exact), ("role", ByRole), ("free", Free)];
+
     /// The treatment that a comment of this name asks for.
     pub fn of_name(name: &str) -> Option<Self> {
-        match name {
-            "exact" => Some(Exact),
-            "role" => Some(ByRole),
-            "free" => Some(Free),
-            _ => None,
-        }
+        Self::NAMES.into_iter().find(|(known, _)| *known == name).map(|(_, treatment)| treatment)
     }
 }
 
@@ -39,7 +39,7 @@ const ITEMS: [(Item, &str, Treatment); 11] = [
     (Item::Sessions, "sessions", Free),
     (Item::NodeOrder, "node-order", Exact),
     (Item::NodeCount, "node-count", Exact),
-    (Item::Layout, "layout", Exact),
+    (Item::Layout, "layout", Trimmed),
 ];
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -59,6 +59,15 @@ impl Treatments {
 
     pub fn of(&self, item: Item) -> Treatment {
         ITEMS.iter().zip(self.0).find(|((known, ..), _)| *known == item).map_or(Exact, |(_, it)| it)
+    }
+
+    /// Compares an item by role if it is compared exactly.
+    pub fn relax(&mut self, item: Item) {
+        for ((known, ..), entry) in ITEMS.iter().zip(&mut self.0) {
+            if *known == item && *entry == Exact {
+                *entry = ByRole;
+            }
+        }
     }
 
     /// Whether this item is not compared.

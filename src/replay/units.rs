@@ -6,7 +6,8 @@ use std::ops::Range;
 use super::treatment::{Treatment, Treatments};
 use crate::tools::key_mgmt_util::output::Item;
 use crate::tools::key_mgmt_util::output::varying::{
-    AFTER_HANDLES, BEFORE_HANDLES, KEY_LENGTH, LISTS, ROWS, SESSION_HANDLE,
+    AFTER_HANDLES, BEFORE_HANDLES, KEY_LENGTH, KEY_MATERIAL, LISTS, RESULT_DATA, ROWS,
+    SESSION_HANDLE, is_bytes,
 };
 
 /// A line, or several that are one value, such as the rows of a modulus.
@@ -63,12 +64,19 @@ pub fn units(lines: &[String], treatments: &Treatments) -> Vec<Unit> {
     with_nodes(units, &nodes, treatments)
 }
 
+/// The key handles in lines of output.
+pub fn handles_in(lines: &[String]) -> Vec<String> {
+    let values = units(lines, &Treatments::default()).into_iter().flat_map(|unit| unit.values);
+    values.filter(|value| value.item == Item::Handles).map(|value| value.text).collect()
+}
+
 /// The number of lines that form one value, and its kind, which follow from the line before them.
 fn rows_after(before: &str, next: &[String], treatments: &Treatments) -> Option<(Item, usize)> {
     let rows = |is_row: fn(&str) -> bool| next.iter().take_while(|row| is_row(row.trim())).count();
     let (item, length) = match before {
-        "result data:" => (Item::Data, rows(is_bytes)),
-        "OBJ_ATTR_KCV" => (Item::CheckValues, rows(is_hexadecimal).min(1)),
+        RESULT_DATA => (Item::Data, rows(|row| row == KEY_MATERIAL || is_bytes(row))),
+        "OBJ_ATTR_VALUE_LEN" => (Item::Data, rows(is_random_length).min(1)),
+        "OBJ_ATTR_KCV" | "Key Hash:" => (Item::CheckValues, rows(is_hexadecimal).min(1)),
         // The user guide breaks a modulus into several lines; the client prints it on one.
         "OBJ_ATTR_MODULUS" if treatments.frees(Item::Layout) => {
             (Item::Moduli, rows(is_hexadecimal))
@@ -80,9 +88,11 @@ fn rows_after(before: &str, next: &[String], treatments: &Treatments) -> Option<
     (length > 0 && treatments.of(item) != Treatment::Exact).then_some((item, length))
 }
 
-fn is_bytes(row: &str) -> bool {
-    let byte = |word: &str| word.len() == 2 && word.bytes().all(|byte| byte.is_ascii_hexdigit());
-    !row.is_empty() && row.split_ascii_whitespace().all(byte)
+/// Whether a length can be that of an encoded RSA or DSA key, which depends on the key's numbers.
+/// AES and EC keys are shorter.
+fn is_random_length(row: &str) -> bool {
+    let length = row.strip_prefix("0x").and_then(|digits| u32::from_str_radix(digits, 16).ok());
+    length.is_some_and(|length| length >= 300)
 }
 
 fn is_hexadecimal(row: &str) -> bool {
@@ -95,9 +105,10 @@ fn is_base64(row: &str) -> bool {
     !row.is_empty() && row.bytes().all(known)
 }
 
+/// Whether a row is a list of handles. `findAllKeys` marks each as owned or shared.
 fn is_list(row: &str) -> bool {
     row.starts_with(|first: char| first.is_ascii_digit())
-        && row.bytes().all(|byte| byte.is_ascii_digit() || b", ".contains(&byte))
+        && row.bytes().all(|byte| byte.is_ascii_digit() || b", (os)".contains(&byte))
 }
 
 /// The unit of several lines that are one value.
@@ -137,8 +148,10 @@ fn single(line: &str, at: usize, in_list: bool, treatments: &Treatments) -> Unit
         }
     }
     skeleton.push_str(&line[end..]);
-    if treatments.frees(Item::Layout) {
-        skeleton = skeleton.split_whitespace().collect::<Vec<_>>().join(" ");
+    match treatments.of(Item::Layout) {
+        Treatment::Free => skeleton = skeleton.split_whitespace().collect::<Vec<_>>().join(" "),
+        Treatment::Trimmed => skeleton.truncate(skeleton.trim_end_matches([' ', '\t']).len()),
+        Treatment::Exact | Treatment::ByRole => {}
     }
     Unit { skeleton, values, lines: vec![at] }
 }
@@ -161,7 +174,8 @@ fn places(line: &str, in_list: bool) -> Vec<(Item, Range<usize>)> {
     if let Some((name, value)) = line.split_once(':')
         && let Some((_, item)) = ROWS.iter().find(|(known, _)| *known == name.trim())
     {
-        let from = line.len() - value.trim_start().len();
+        // An empty value is in the same place with and without trailing whitespace.
+        let from = (line.len() - value.trim_start().len()).min(line.trim_end().len());
         if *item == Item::Handles && digits(value.trim()) != value.trim().len() {
             // A value from a file may not be a number. Then it is no handle.
             return Vec::new();

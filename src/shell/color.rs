@@ -1,6 +1,9 @@
-//! The colors of the prompt, as ECMA-48 escape sequences.
+//! The colors of the prompt and of diffs, as ECMA-48 escape sequences.
 
 pub const RED: &str = "\x1b[31m";
+pub const GREEN: &str = "\x1b[32m";
+pub const YELLOW: &str = "\x1b[33m";
+pub const BOLD: &str = "\x1b[1m";
 pub const GRAY: &str = "\x1b[90m";
 pub const RESET: &str = "\x1b[0m";
 

@@ -10,17 +10,19 @@ use super::messages::warn;
 use super::password;
 use super::pasted::without_prompt;
 use super::recorded_files::NamedFile;
-use super::recorder::Recorder;
+use super::recorder::{Recorder, warn_of_replay};
 use super::secrets;
 use super::standard_input::{self, Wiping};
 use super::tape::Tape;
 use super::terminal::Terminal;
-use super::tool::{NoAnswer, TextConsole, Tool};
+use super::tool::{NoAnswer, Outcome, TextConsole, Tool};
 use super::typography::check_password;
 use super::visible::visible;
 use super::words::{self, Word};
 use cluster_setup::text::Utf8;
 use hsm::user::PASSWORD_LENGTH;
+
+const INTERRUPTED: &str = "Ctrl-C interrupted a command";
 
 /// A source of command lines.
 pub enum Source {
@@ -128,8 +130,17 @@ impl UserConsole {
     }
 
     /// Records the output of the command that has ended.
-    pub fn record_end(&mut self) -> io::Result<()> {
-        self.recorder.as_mut().map_or(Ok(()), Recorder::end_command)
+    pub fn record_end(&mut self, outcome: Outcome) -> io::Result<()> {
+        let Some(recorder) = &mut self.recorder else { return Ok(()) };
+        if self.interrupts.pressed() {
+            warn_of_replay(&INTERRUPTED);
+        }
+        recorder.end_command(outcome)
+    }
+
+    /// Completes the recording after the last line.
+    pub fn finish_recording(&mut self, tool: &dyn Tool) -> io::Result<()> {
+        self.recorder.take().map_or(Ok(()), |mut recorder| recorder.finish(&tool.prompt()))
     }
 
     pub fn interrupts(&self) -> &Interrupts {
@@ -245,6 +256,24 @@ impl UserConsole {
         }
         Ok(line)
     }
+
+    fn password_of(&self, line: io::Result<Line>) -> Result<Word, NoAnswer> {
+        self.answer_of(line).inspect(|password| check_password("the password", password))
+    }
+
+    fn answer_of(&self, line: io::Result<Line>) -> Result<Word, NoAnswer> {
+        match line {
+            Ok(Line::Text(text)) => return Ok(text),
+            Ok(Line::Interrupted) => {}
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+            _ => return Err(NoAnswer::Unusable),
+        }
+        // The line editor reads Ctrl-C as a key, so no signal reports it.
+        if self.recorder.is_some() && !self.interrupts.pressed() {
+            warn_of_replay(&INTERRUPTED);
+        }
+        Err(NoAnswer::Cancelled)
+    }
 }
 
 impl TextConsole for UserConsole {
@@ -260,6 +289,15 @@ impl TextConsole for UserConsole {
         }
     }
 
+    fn print_secret(&mut self, text: &str, masked: &str) {
+        self.record_output(masked);
+        self.write(text);
+    }
+
+    fn recorder(&mut self) -> Option<&mut Recorder> {
+        self.recorder.as_mut()
+    }
+
     fn ask(&mut self, question: &str) -> Result<Word, NoAnswer> {
         let prompt = self.print_to_prompt(question);
         let answer = match &mut self.source {
@@ -269,12 +307,13 @@ impl TextConsole for UserConsole {
         if let (Some(recorder), Ok(Line::Text(text))) = (&mut self.recorder, &answer) {
             recorder.answer(text);
         }
-        answer_of(answer)
+        self.answer_of(answer)
     }
 
     fn ask_hidden(&mut self, question: &str) -> Result<Word, NoAnswer> {
         // The terminal must be restored before Ctrl-C ends the process.
         self.begin_wait();
+        self.recorder.iter_mut().for_each(Recorder::note_password_prompt);
         let prompt = if self.is_terminal() { self.print_to_prompt(question) } else { "" };
         let answer = match (&mut self.source, self.tape.clone()) {
             (Source::Terminal(terminal), _) => terminal.ask_password(prompt),
@@ -287,15 +326,17 @@ impl TextConsole for UserConsole {
                 password::ask(question).map(Line::Text)
             }
         };
-        password_of(answer)
+        self.password_of(answer)
     }
 
     fn ask_password(&mut self, question: &str) -> Result<Word, NoAnswer> {
         if self.is_terminal() || self.tape.is_some() || password::has_terminal() {
             return self.ask_hidden(question);
         }
+        self.recorder.iter_mut().for_each(Recorder::note_password_prompt);
         self.print_to_prompt(question);
-        password_of(self.read_piped(|answer| answer, |_| secrets::MASK.to_owned()))
+        let answer = self.read_piped(|answer| answer, |_| secrets::MASK.to_owned());
+        self.password_of(answer)
     }
 
     fn begin_wait(&mut self) {
@@ -336,17 +377,4 @@ fn asking_for_password(line: Word, tool: &dyn Tool) -> Word {
 /// Masks an answer that is long enough to be a password, or a line with one in the wrong place.
 fn masked_answer(answer: &str) -> String {
     if answer.len() < *PASSWORD_LENGTH.start() { answer } else { secrets::MASK }.to_owned()
-}
-
-fn password_of(line: io::Result<Line>) -> Result<Word, NoAnswer> {
-    answer_of(line).inspect(|password| check_password("the password", password))
-}
-
-fn answer_of(line: io::Result<Line>) -> Result<Word, NoAnswer> {
-    match line {
-        Ok(Line::Text(text)) => Ok(text),
-        Ok(Line::Interrupted) => Err(NoAnswer::Cancelled),
-        Err(error) if error.kind() == io::ErrorKind::Interrupted => Err(NoAnswer::Cancelled),
-        _ => Err(NoAnswer::Unusable),
-    }
 }

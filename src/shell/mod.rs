@@ -4,7 +4,7 @@
 
 mod alone;
 mod choice;
-mod color;
+pub mod color;
 pub mod completion;
 mod console;
 pub mod editing;
@@ -17,7 +17,7 @@ mod pasted;
 mod plain;
 pub mod progress;
 mod raw_mode;
-mod recorded_files;
+pub mod recorded_files;
 pub mod recorder;
 mod screen;
 pub mod secrets;
@@ -44,9 +44,10 @@ use cluster_setup::own;
 use cluster_setup::text::Utf8;
 use console::{Source, UserConsole};
 use editing::Editing;
+use hsm::return_code::ReturnCode;
 use interrupt::Interrupts;
 use line::Line;
-use recorder::Recorder;
+use recorder::{Header, Recorder};
 use tape::Tape;
 use terminal::Terminal;
 use tool::{Notice, Outcome, TextConsole, Tool};
@@ -168,8 +169,10 @@ impl Shell {
     }
 
     /// Records the session from now on, in a file that begins with `header`.
-    pub fn record(&mut self, file: &Path, force: bool, header: &str) -> io::Result<()> {
-        self.console.record(Recorder::create(file, force, header, self.tool.after_prompt())?);
+    pub fn record(&mut self, file: &Path, force: bool, header: &Header) -> io::Result<()> {
+        let text = header.text.clone() + &self.tool.recorded_settings();
+        let header = Header { text, ..header.clone() };
+        self.console.record(Recorder::create(file, force, &header, self.tool.after_prompt())?);
         Ok(())
     }
 
@@ -206,7 +209,7 @@ impl Shell {
         if let Some(SilentCommand { line, output }) = self.silent_command.take() {
             self.console.record_command(&line, &*self.tool)?;
             self.console.record_output(&output);
-            self.console.record_end()?;
+            self.console.record_end(Outcome::Ran(ReturnCode::SUCCESS))?;
         }
         self.console.check()
     }
@@ -232,6 +235,7 @@ impl Shell {
                 self.tool.sync()?;
             }
             let Some(outcome) = self.run_next()? else {
+                self.console.finish_recording(&*self.tool)?;
                 self.print_farewell();
                 break;
             };
@@ -244,6 +248,7 @@ impl Shell {
                 break;
             }
         }
+        self.console.finish_recording(&*self.tool)?;
         self.ended(failed)
     }
 
@@ -357,10 +362,10 @@ impl Shell {
                 self.console.record_nothing(&reason.to_string())?;
                 reason.to_string()
             }
-            Line::Text(text) if self.is_comment(&text) => return Ok(Some(Outcome::Helped)),
             Line::Text(text) => {
                 self.console.record_command(&text, &*self.tool)?;
                 match words::split(&text) {
+                    _ if self.is_comment(&text) => return Ok(Some(Outcome::Helped)),
                     Ok(words) if words.is_empty() => return Ok(Some(Outcome::Helped)),
                     Ok(words) => return self.run_split(&words).map(Some),
                     Err(reason) => reason.to_string(),
@@ -368,7 +373,7 @@ impl Shell {
             }
         };
         self.tool.refuse(&reason, &mut self.console);
-        self.console.record_end()?;
+        self.console.record_end(Outcome::Refused)?;
         self.console.check().map(|()| Some(Outcome::Refused))
     }
 
@@ -389,7 +394,7 @@ impl Shell {
             self.console.warn(&remark);
         }
         let outcome = self.tool.run(words, &mut self.console);
-        self.console.record_end()?;
+        self.console.record_end(outcome)?;
         self.console.interrupts().end_wait();
         self.console.check().map(|()| outcome)
     }

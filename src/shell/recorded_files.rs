@@ -1,11 +1,12 @@
 //! The files of a recorded session. A replay needs those that the session read and didn't write
 //! itself, so the recording names them. Their contents, which may be keys, never go into it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
 use std::time::SystemTime;
 
 use super::messages::warn;
+use super::recorder::warn_of_replay;
 use super::words::{self, Word};
 use cluster_setup::own;
 
@@ -13,10 +14,12 @@ use cluster_setup::own;
 pub struct RecordedFiles {
     /// The directory of the recording, where a replay looks for files.
     directory: Option<PathBuf>,
+    /// The files that the header embeds, as they were at the start.
+    embedded: Vec<(PathBuf, Option<Version>)>,
     /// The files of the running command, as they were before it.
     begun: Vec<(NamedFile, Option<Version>)>,
-    read: BTreeSet<PathBuf>,
-    written: BTreeSet<PathBuf>,
+    /// The files that commands have used, as they were afterward.
+    used: BTreeMap<PathBuf, (Access, Version)>,
     /// The names that the recording has, or for which there was a warning.
     known: BTreeSet<String>,
 }
@@ -28,109 +31,155 @@ pub struct NamedFile {
     pub is_output: bool,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Access {
+    Read,
+    Written,
+}
+
 /// The state of a file. Writing changes it.
 type Version = ((u64, u64), u64, Option<SystemTime>);
 
 impl RecordedFiles {
-    /// The files of a session that is recorded in this file.
-    pub fn new(recording: &Path) -> Self {
+    /// The files of a session that is recorded in this file, whose header embeds other files.
+    pub fn new(recording: &Path, embedded: &[PathBuf]) -> Self {
         let directory = own::directory(recording).canonicalize().ok();
-        let (begun, read, written, known) = Default::default();
-        Self { directory, begun, read, written, known }
+        let embedded = embedded.iter().map(|file| (file.clone(), version(file))).collect();
+        let (begun, used, known) = Default::default();
+        Self { directory, embedded, begun, used, known }
+    }
+
+    /// The name and the content of an output file, if a replay can show it with `$ cat`.
+    pub fn text_of(path: &Path) -> Option<(String, String)> {
+        let name = path.to_str().filter(|_| is_plain(path) && path.is_file())?;
+        let text = std::fs::read_to_string(path).ok()?;
+        let is_binary = text.contains(|it: char| it.is_control() && !matches!(it, '\t' | '\n'));
+        (!is_binary).then(|| (name.to_owned(), text))
     }
 
     /// Notes which files a command names before it runs.
     pub fn begin(&mut self, named: Vec<NamedFile>) {
-        let versioned = |file: NamedFile| {
-            let version = version(Path::new(&*file.name));
-            (file, version)
-        };
         self.begun = named.into_iter().map(versioned).collect();
+    }
+
+    /// Notes more files that the running command reads.
+    pub fn add_inputs(&mut self, files: Vec<PathBuf>) {
+        let names = files.iter().map(|file| Word::new(file.to_string_lossy().into_owned()));
+        self.begun.extend(names.map(|name| versioned(NamedFile { name, is_output: false })));
+    }
+
+    /// Notes a file that the running command is about to write.
+    pub fn add_output(&mut self, name: &Word) {
+        self.begun.retain(|(file, _)| file.name != *name);
+        self.begun.push(versioned(NamedFile { name: name.clone(), is_output: true }));
     }
 
     /// The lines for the recording about the files that the command has used. Warns of files that a
     /// replay won't find.
     pub fn end(&mut self) -> String {
-        let mut lines = String::new();
+        for (file, _) in self.embedded.extract_if(.., |(file, first)| version(file) != *first) {
+            warn_of_replay(&format_args!("{} changed during the session", file.display()));
+        }
         let begun = std::mem::take(&mut self.begun);
-        for (NamedFile { name, is_output }, before) in &begun {
-            let path = Path::new(name.as_str());
-            let Some(after) = version(path) else { continue };
-            if !path.is_file() {
-                if self.known.insert(name.to_string()) {
-                    let path = path.display();
-                    warn(&format_args!("a replay can't use {path}: it isn't a regular file"));
-                }
-                continue;
-            }
-            let has_changed = *before != Some(after);
+        let mut lines = String::new();
+        for (file, before) in &begun {
             // A command may read a file and then write it.
-            let is_named_twice = begun.iter().filter(|(other, _)| other.name == *name).count() > 1;
-            let may_be_read = before.is_some() && !is_output && (!has_changed || is_named_twice);
-            let is_written = has_changed && !may_be_read;
-            // To the command, a file that can't be opened is as good as missing.
-            let is_read = may_be_read && own::open(path).is_ok();
-            let file = path.canonicalize().unwrap_or_default();
-            if self.written.contains(&file) || !is_read && !is_written {
-                continue;
-            }
-            if is_written {
-                if self.read.contains(&file) {
-                    warn(&format_args!(
-                        "the session overwrites {}, which it has read before: a replay needs the old \
-                         content beside the recording",
-                        path.display()
-                    ));
-                }
-                self.written.insert(file);
-            } else {
-                self.read.insert(file);
-            }
-            let needed = match path.parent() {
-                _ if is_read => name.to_string(),
-                // A replay begins in an empty directory.
-                Some(parent) if parent.components().any(|part| part != Component::CurDir) => {
-                    format!("{}/", parent.display())
-                }
-                _ => continue,
-            };
-            if !self.known.insert(needed.clone()) {
-                continue;
-            }
-            if !is_plain(path) {
-                warn(&format_args!(
-                    "a replay can't use {}: it has only files below its own directory, so use a \
-                     name without a directory",
-                    path.display()
-                ));
-                continue;
-            }
-            lines += &format!("# copy: {}\n", words::quoted(&needed));
-            if is_read && !self.is_beside(path) {
-                let directory = self.directory.as_deref().unwrap_or(Path::new("."));
-                warn(&format_args!(
-                    "a replay looks for {} beside the recording, and follows no links: copy the file \
-                     itself to {}, or replay with --files DIR",
-                    path.display(),
-                    directory.join(path).display()
-                ));
+            let is_named_twice = begun.iter().filter(|it| it.0.name == file.name).count() > 1;
+            if let Some(needed) = self.needed_for(file, *before, is_named_twice)
+                && self.known.insert(needed.clone())
+            {
+                lines += &format!("# copy: {}\n", words::quoted(&needed));
+                self.check_beside(Path::new(&needed));
             }
         }
         lines
     }
 
-    /// Whether a replay finds this file beside the recording.
-    fn is_beside(&self, path: &Path) -> bool {
-        self.directory.as_ref().is_some_and(|directory| {
-            let found = directory.join(path).canonicalize().ok();
-            found
-                .is_some_and(|it| it.starts_with(directory) && path.canonicalize().ok() == Some(it))
-        })
+    /// The file, or the directory with a trailing slash, that a replay needs for this file.
+    fn needed_for(
+        &mut self,
+        file: &NamedFile,
+        before: Option<Version>,
+        is_named_twice: bool,
+    ) -> Option<String> {
+        let path = Path::new(file.name.as_str());
+        if let Some(reason) = why_unusable(path, file.is_output) {
+            if self.known.insert(file.name.to_string()) {
+                warn(&format_args!("a replay can't use {}: {reason}", path.display()));
+            }
+            return None;
+        }
+        if path.is_dir() {
+            return directory_entry(path);
+        }
+        let after = version(path)?;
+        let has_changed = before != Some(after);
+        let may_be_read = before.is_some() && !file.is_output && (!has_changed || is_named_twice);
+        let access = match may_be_read {
+            // To the command, a file that can't be opened is as good as missing.
+            true => own::open(path).ok().map(|_| Access::Read)?,
+            false => has_changed.then_some(Access::Written)?,
+        };
+        let canonical = path.canonicalize().unwrap_or_default();
+        let last = self.used.get(&canonical).copied();
+        let is_own = access == Access::Written || matches!(last, Some((Access::Written, _)));
+        self.used.insert(canonical, (if is_own { Access::Written } else { access }, after));
+        match (last, access) {
+            (Some((Access::Read, _)), Access::Written) => warn(&format_args!(
+                "the session overwrites {}, which it has read before: a replay needs the old \
+                 content beside the recording",
+                path.display()
+            )),
+            (Some((_, last)), Access::Read) if before != Some(last) && !has_changed => {
+                warn_of_replay(&format_args!("another program changed {}", path.display()));
+            }
+            _ => {}
+        }
+        // A replay begins in an empty directory.
+        if is_own { directory_entry(path.parent()?) } else { Some(file.name.to_string()) }
+    }
+
+    /// Warns if a replay doesn't find this file beside the recording.
+    fn check_beside(&self, path: &Path) {
+        let directory = self.directory.as_deref().unwrap_or(Path::new("."));
+        let found = directory.join(path).canonicalize().ok().filter(|it| it.starts_with(directory));
+        if !path.is_dir() && (found.is_none() || found != path.canonicalize().ok()) {
+            warn(&format_args!(
+                "a replay looks for {} beside the recording, and follows no links: copy the file \
+                 itself to {}, or replay with --files DIR",
+                path.display(),
+                directory.join(path).display()
+            ));
+        }
     }
 }
 
+fn versioned(file: NamedFile) -> (NamedFile, Option<Version>) {
+    let version = version(Path::new(&*file.name));
+    (file, version)
+}
+
+/// Why a replay can't do the same with this file as the session.
+fn why_unusable(path: &Path, is_output: bool) -> Option<&'static str> {
+    if path.exists() && !path.is_file() && !path.is_dir() {
+        Some("it isn't a regular file")
+    } else if !is_plain(path) {
+        Some("it has only files below its own directory, so use a name without a directory")
+    } else if is_output && own::check(path).is_err() {
+        Some("it belongs to kmu")
+    } else {
+        None
+    }
+}
+
+/// A directory as `# copy:` names it; `None` for the current one.
+fn directory_entry(path: &Path) -> Option<String> {
+    let is_below = path.components().any(|part| part != Component::CurDir);
+    is_below.then(|| format!("{}/", path.to_string_lossy().trim_end_matches('/')))
+}
+
 /// Whether a name leads nowhere but below the current directory.
-fn is_plain(path: &Path) -> bool {
+pub fn is_plain(path: &Path) -> bool {
     path.components().all(|part| matches!(part, Component::Normal(_) | Component::CurDir))
 }
 

@@ -1,44 +1,83 @@
 //! Records a session while it runs: the input after prompts and questions, and the output, in the
 //! format that `kmu replay` reads.
 
+use std::fmt::Display;
 use std::fs::{File, Permissions};
 use std::io::{self, Write};
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use zeroize::Zeroizing;
 
 use super::messages::warn;
 use super::recorded_files::RecordedFiles;
 use super::secrets::{self, MASK, Secrecy};
-use super::tool::AfterPrompt;
-use super::words::Word;
+use super::tool::{AfterPrompt, Outcome};
+use super::words::{self, Word};
 use cluster_setup::own;
+
+/// The size limit of a recording that is replayed, in bytes.
+pub const MAX_LENGTH: u64 = 16 * 1024 * 1024;
+
+/// The reason for leaving out a line that can't be masked.
+const MAY_BE_SECRET: &str = "it isn't a known command, or may contain a password";
+
+/// How a recorded session was set up.
+#[derive(Clone, Debug, Default)]
+pub struct Header {
+    /// The first lines of the recording.
+    pub text: String,
+    /// The files whose content is embedded in these lines.
+    pub sources: Vec<PathBuf>,
+    /// Whether a replay generates the same keys and tokens.
+    pub is_seeded: bool,
+}
 
 /// A recording that grows with its session.
 pub struct Recorder {
     file: File,
+    /// The number of bytes written.
+    length: u64,
     after_prompt: AfterPrompt,
+    is_seeded: bool,
+    /// The current line; `None` before the first one.
+    entry: Option<Entry>,
+    has_commands: bool,
     /// The output since the last prompt.
     shown: Zeroizing<String>,
-    /// Whether the output belongs to a line that is left out.
-    muted: bool,
+    /// The comments that go above the next prompt.
+    comments: String,
+    /// A text file that the current command wrote.
+    text_file: Option<PathBuf>,
     pub files: RecordedFiles,
 }
 
+/// What becomes of a line of input and its output.
+enum Entry {
+    Recorded,
+    LeftOut,
+    /// A word of the line may be a password. It isn't one if the command prompts for its password
+    /// and succeeds.
+    Doubtful {
+        prompt: String,
+        line: Word,
+        has_prompted: bool,
+    },
+}
+
 impl Recorder {
-    /// Begins a recording for a tool with these prompts. The file begins with `header`, and only
-    /// its owner can read it. Only `force` replaces a file that has content.
+    /// Begins a recording for a tool with these prompts. Only its owner can read the file. Only
+    /// `force` replaces a file that has content.
     pub fn create(
         path: &Path,
         force: bool,
-        header: &str,
+        header: &Header,
         after_prompt: AfterPrompt,
     ) -> io::Result<Self> {
         own::check(path)?;
         let mut options = File::options();
         options.write(true).create(true).truncate(false).mode(0o600);
-        let mut file = options.open(path)?;
+        let file = options.open(path)?;
         let length = file.metadata()?.len();
         if length > 0 && !force {
             let reason = "it is there already and not empty (--force replaces it)";
@@ -50,15 +89,26 @@ impl Recorder {
         if length > 0 {
             file.set_len(0)?;
         }
-        file.write_all(header.as_bytes())?;
         // The session must not write to it by itself.
         own::keep(vec![path.to_owned()]);
-        let (shown, files) = (Zeroizing::default(), RecordedFiles::new(path));
-        Ok(Self { file, after_prompt, shown, muted: false, files })
+        let mut recorder = Self {
+            file,
+            length: 0,
+            after_prompt,
+            is_seeded: header.is_seeded,
+            entry: None,
+            has_commands: false,
+            shown: Zeroizing::default(),
+            comments: String::new(),
+            text_file: None,
+            files: RecordedFiles::new(path, &header.sources),
+        };
+        recorder.write(&header.text)?;
+        Ok(recorder)
     }
 
     pub fn print(&mut self, text: &str) {
-        if !self.muted {
+        if !matches!(self.entry, Some(Entry::LeftOut)) {
             self.shown.push_str(text);
         }
     }
@@ -67,17 +117,38 @@ impl Recorder {
     /// Anything else that is longer than a letter is masked: it may be a line with a password,
     /// typed in the wrong place.
     pub fn answer(&mut self, text: &str) {
-        let kept = match text.trim().parse::<i64>() {
+        let text = text.trim();
+        let kept = match text.parse::<i64>() {
             Ok(0) => "0",
             Ok(_) => "1",
-            Err(_) if text.trim().len() == 1 => text.trim(),
-            Err(_) if text.trim().is_empty() => "",
+            Err(_) if text.len() <= 1 && !text.contains(char::is_control) => text,
             Err(_) => MASK,
         };
         self.print(&format!("{kept}\n"));
     }
 
-    /// Records a command. It is left out if it may have a password in a wrong place.
+    /// Notes that the current command prompts for a password.
+    pub fn note_password_prompt(&mut self) {
+        if let Some(Entry::Doubtful { has_prompted, .. }) = &mut self.entry {
+            *has_prompted = true;
+        }
+    }
+
+    /// Adds a `$ cat` of this file after the output of the current command.
+    pub fn show_file(&mut self, path: &Path) {
+        self.text_file = Some(path.to_owned());
+    }
+
+    /// Notes that the current command reads these files, with signatures of quorum tokens.
+    pub fn note_approvals(&mut self, files: Vec<PathBuf>) {
+        if !self.is_seeded && !files.is_empty() {
+            warn_of_replay(&"approvals sign a random token; record with --seed");
+        }
+        self.files.add_inputs(files);
+    }
+
+    /// Records a command or a comment. A command is left out if it may have a password in a wrong
+    /// place.
     pub fn command(
         &mut self,
         line: &str,
@@ -92,32 +163,82 @@ impl Recorder {
         if line.contains(|character: char| character.is_control() && character != '\t') {
             return self.leave_out("it has control characters");
         }
-        let Some(masked) = secrets::masked(line, secrecy) else {
-            return self.leave_out("it isn't a known command, or may contain a password");
-        };
         self.write_shown()?;
-        self.muted = false;
-        self.file.write_all(format!("{prompt}{masked}\n").as_bytes())
+        if let Some(comment) = line.trim_start().strip_prefix('#') {
+            // No setting begins with ##.
+            self.comments += &format!("##{}\n", secrets::masked_comment(comment, secrecy));
+            self.entry = Some(Entry::LeftOut);
+            return Ok(());
+        }
+        if let Some(masked) = secrets::masked(line, &secrecy) {
+            return self.write_command(prompt, &masked);
+        }
+        let found = words::split(line).ok().and_then(|words| secrecy(&words));
+        if found.is_none_or(|found| found.contains(&Secrecy::Secret)) {
+            return self.leave_out(MAY_BE_SECRET);
+        }
+        let (prompt, line) = (prompt.to_owned(), Word::new(line.to_owned()));
+        self.entry = Some(Entry::Doubtful { prompt, line, has_prompted: false });
+        Ok(())
     }
 
     /// Leaves out a line that can't be replayed, and its output.
     pub fn leave_out(&mut self, reason: &str) -> io::Result<()> {
         self.write_shown()?;
-        self.muted = true;
-        self.file.write_all(format!("# A line is left out here: {reason}\n").as_bytes())
+        self.entry = Some(Entry::LeftOut);
+        self.comments += &format!("# A line is left out here: {reason}\n");
+        Ok(())
     }
 
     /// Writes the files and the output of the command that has ended.
-    pub fn end_command(&mut self) -> io::Result<()> {
-        let files = self.files.end();
-        if !self.muted {
-            self.file.write_all(files.as_bytes())?;
+    pub fn end_command(&mut self, outcome: Outcome) -> io::Result<()> {
+        match self.entry.take() {
+            Some(Entry::Doubtful { prompt, line, has_prompted: true }) if outcome.is_success() => {
+                self.write_command(&prompt, &line)?;
+            }
+            Some(Entry::Doubtful { .. }) => {
+                self.shown.clear();
+                self.leave_out(MAY_BE_SECRET)?;
+            }
+            entry => self.entry = entry,
         }
+        let (files, text_file) = (self.files.end(), self.text_file.take());
+        if matches!(self.entry, Some(Entry::LeftOut)) {
+            if matches!(outcome, Outcome::Ran(_)) {
+                warn_of_replay(&"this command ran, but is left out; a comment there says why");
+            }
+            return Ok(());
+        }
+        self.write(&files)?;
+        self.write_shown()?;
+        let Some((name, text)) = text_file.and_then(|file| RecordedFiles::text_of(&file)) else {
+            return Ok(());
+        };
+        self.write(&format!("$ cat {}\n", words::quoted(&name)))?;
+        self.print(&text);
         self.write_shown()
     }
 
+    /// Ends the recording at the end of the input. A recording needs at least one prompt.
+    pub fn finish(&mut self, prompt: &str) -> io::Result<()> {
+        if !self.has_commands {
+            self.write_shown()?;
+            return self.write_command(prompt, "");
+        }
+        let comments = std::mem::take(&mut self.comments);
+        self.write(&comments)
+    }
+
+    /// Writes a prompt with its input, below the pending comments.
+    fn write_command(&mut self, prompt: &str, line: &str) -> io::Result<()> {
+        let (spacing, prompt) = prompt.split_at(prompt.rfind('\n').map_or(0, |end| end + 1));
+        let comments = std::mem::take(&mut self.comments);
+        (self.entry, self.has_commands) = (Some(Entry::Recorded), true);
+        self.write(&format!("{spacing}{comments}{prompt}{}\n", with_trailing_tab_quoted(line)))
+    }
+
     /// Writes the output so far to the file.
-    pub fn write_shown(&mut self) -> io::Result<()> {
+    fn write_shown(&mut self) -> io::Result<()> {
         let shown = std::mem::take(&mut self.shown);
         let mut written = String::with_capacity(shown.len() + 64);
         for line in shown.split_inclusive('\n') {
@@ -130,13 +251,35 @@ impl Recorder {
         if !written.is_empty() && !written.ends_with('\n') {
             written.push('\n');
         }
-        self.file.write_all(written.as_bytes())
+        self.write(&written)
     }
+
+    fn write(&mut self, text: &str) -> io::Result<()> {
+        let was_short = self.length <= MAX_LENGTH;
+        self.length += text.len() as u64;
+        if was_short && self.length > MAX_LENGTH {
+            warn_of_replay(&format_args!("it is larger than {} MiB", MAX_LENGTH >> 20));
+        }
+        self.file.write_all(text.as_bytes())
+    }
+}
+
+/// Warns that a replay can't repeat what the session does.
+pub fn warn_of_replay(reason: &dyn Display) {
+    warn(&format_args!("the recording may not replay: {reason}"));
 }
 
 /// Whether a line of output would be read as something else without a `\` before it.
 pub fn needs_escape(line: &str, after_prompt: AfterPrompt) -> bool {
     line.starts_with(['\\', '#']) || line.starts_with("$ ") || after_prompt(line).is_some()
+}
+
+/// Quotes a last word that ends with a TAB, because a replay trims its input.
+fn with_trailing_tab_quoted(line: &str) -> String {
+    let mut words = words::split(line).unwrap_or_default();
+    let is_unquoted = line.trim_end_matches(' ').ends_with('\t');
+    let Some(last) = words.pop().filter(|_| is_unquoted) else { return line.to_owned() };
+    format!("{} \"{}\"", *words::join(&words), last.replace('"', "\\\""))
 }
 
 #[cfg(test)]
@@ -148,18 +291,18 @@ mod tests {
     #[test]
     fn a_recording_that_holds_something_is_kept() {
         let directory = tempfile::tempdir().unwrap();
-        let path = directory.path().join("s.txt");
+        let (path, header) = (directory.path().join("s.txt"), Header::default());
         std::fs::write(&path, "kept").unwrap();
-        let refused = Recorder::create(&path, false, "", AFTER_PROMPT).err().unwrap();
+        let refused = Recorder::create(&path, false, &header, AFTER_PROMPT).err().unwrap();
         assert_eq!(refused.kind(), io::ErrorKind::AlreadyExists);
         assert_eq!(std::fs::read(&path).unwrap(), b"kept");
-        let mut recorder = Recorder::create(&path, true, "", AFTER_PROMPT).unwrap();
+        let mut recorder = Recorder::create(&path, true, &header, AFTER_PROMPT).unwrap();
         let secrecy = |_: &[Word]| Some(vec![Secrecy::Plain, Secrecy::Plain, Secrecy::Secret]);
         recorder.command("loginHSM -p my_secret", "\n> ", secrecy).unwrap();
         recorder.print("# no comment\nplain\n");
         recorder.leave_out("why").unwrap();
         recorder.print("not kept\n");
-        recorder.write_shown().unwrap();
+        recorder.finish("\n> ").unwrap();
         let expected = "\n> loginHSM -p ********\n\\# no comment\nplain\n\
                         # A line is left out here: why\n";
         assert_eq!(std::fs::read_to_string(&path).unwrap(), expected);

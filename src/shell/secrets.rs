@@ -6,6 +6,9 @@ use hsm::user::PASSWORD_LENGTH;
 /// The text in place of a password in a recording.
 pub const MASK: &str = "********";
 
+/// The same for a word that is too short to be a password.
+pub const SHORT_MASK: &str = "***";
+
 /// Whether a word may be kept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Secrecy {
@@ -106,12 +109,33 @@ pub fn echoed(
     start.to_owned() + &shown.collect::<Vec<_>>().join(" ")
 }
 
+/// A comment without the passwords of the commands in it, such as a login that is commented out.
+pub fn masked_comment(text: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> String {
+    let bare = |word: &str| Word::new(word.trim_start_matches(['#', '`']).to_owned());
+    let words: Vec<Word> = text.split_whitespace().map(bare).collect();
+    let mut is_hidden = vec![false; words.len()];
+    for start in 0..words.len().saturating_sub(1) {
+        let Some(found) = secrecy(&words[start..]) else { continue };
+        // Prose can name a command, too, but continues with other words than its arguments.
+        if found.get(1) == Some(&Secrecy::Plain) || words[start + 1].starts_with('-') {
+            for (is_hidden, found) in is_hidden[start..].iter_mut().zip(found) {
+                *is_hidden |= found != Secrecy::Plain;
+            }
+        }
+    }
+    if !is_hidden.contains(&true) {
+        return text.to_owned();
+    }
+    let words = text.split_whitespace().zip(is_hidden);
+    words.flat_map(|(word, is_hidden)| [" ", if is_hidden { MASK } else { word }]).collect()
+}
+
 /// The text in place of a password. What is too short or too long to be one stays so: in a replay, it
 /// must neither count as a wrong password nor become a new one.
 fn mask(password: &str) -> String {
     match password.len() {
         0 => String::new(),
-        length if length < *PASSWORD_LENGTH.start() => "*".repeat(3),
+        length if length < *PASSWORD_LENGTH.start() => SHORT_MASK.to_owned(),
         length if length > *PASSWORD_LENGTH.end() => "*".repeat(PASSWORD_LENGTH.end() + 1),
         _ => MASK.to_owned(),
     }

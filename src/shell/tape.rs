@@ -15,7 +15,7 @@ pub const MAX_OUTPUT_LENGTH: usize = 16 * 1024 * 1024;
 
 /// Both ends of a shell: its input, its output, and the passwords that it would ask for at a
 /// terminal.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct Tape {
     ends: Rc<RefCell<Ends>>,
     interrupts: Interrupts,
@@ -25,21 +25,16 @@ pub struct Tape {
 struct Ends {
     input: Zeroizing<Vec<u8>>,
     output: Zeroizing<Vec<u8>>,
-    password: Option<Word>,
+    passwords: Vec<Word>,
     overflowed: bool,
 }
 
 impl Tape {
-    /// A new tape. Ctrl-C interrupts its run, which [`Tape::interrupted`] reports.
-    pub fn new() -> io::Result<Self> {
-        Ok(Self { ends: Rc::default(), interrupts: Interrupts::noted()? })
-    }
-
-    /// Replaces the unread input by these lines, and sets the password that the shell may ask for.
-    pub fn feed(&self, lines: &str, password: Option<Word>) {
+    /// Replaces the unread input by these lines, and sets the passwords that the shell may ask for.
+    pub fn feed(&self, lines: &str, passwords: Vec<Word>) {
         let mut ends = self.ends.borrow_mut();
         ends.input = Zeroizing::new(lines.as_bytes().to_vec());
-        ends.password = password;
+        ends.passwords = passwords;
     }
 
     pub fn take_output(&self) -> Zeroizing<Vec<u8>> {
@@ -50,19 +45,14 @@ impl Tape {
         self.ends.borrow().overflowed
     }
 
-    /// Whether Ctrl-C was pressed.
-    pub fn interrupted(&self) -> bool {
-        self.interrupts.pressed()
-    }
-
     pub(super) fn interrupts(&self) -> Interrupts {
         self.interrupts.clone()
     }
 
-    /// The answer to a question for a password. It stays, because a new password is asked for
-    /// twice.
+    /// The answer to the next password prompt.
     pub(super) fn password(&self) -> Option<Word> {
-        self.ends.borrow().password.clone()
+        let passwords = &mut self.ends.borrow_mut().passwords;
+        (!passwords.is_empty()).then(|| passwords.remove(0))
     }
 }
 
@@ -103,12 +93,12 @@ mod tests {
 
     #[test]
     fn a_read_gives_one_line_and_new_lines_replace_the_rest() {
-        let mut tape = Tape::new().unwrap();
-        tape.feed("one\ntwo\n", None);
+        let mut tape = Tape::default();
+        tape.feed("one\ntwo\n", Vec::new());
         let mut target = [0; 16];
         let length = tape.read(&mut target).unwrap();
         assert_eq!(&target[..length], b"one\n");
-        tape.feed("three\n", None);
+        tape.feed("three\n", Vec::new());
         let length = tape.read(&mut target).unwrap();
         assert_eq!(&target[..length], b"three\n");
         assert_eq!(tape.read(&mut target).unwrap(), 0);
@@ -116,10 +106,10 @@ mod tests {
 
     #[test]
     fn output_without_end_interrupts_whoever_prints_it() {
-        let mut tape = Tape::new().unwrap();
+        let mut tape = Tape::default();
         tape.write_all(&vec![b'x'; MAX_OUTPUT_LENGTH]).unwrap();
-        assert!(!tape.overflowed() && !tape.interrupted());
+        assert!(!tape.overflowed() && !tape.interrupts().pressed());
         assert!(tape.write_all(b"x").is_err());
-        assert!(tape.overflowed() && tape.interrupted());
+        assert!(tape.overflowed() && tape.interrupts().pressed());
     }
 }

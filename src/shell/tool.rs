@@ -5,6 +5,7 @@ use std::path::Path;
 
 use super::completion::Completer;
 use super::progress::ProgressHook;
+use super::recorder::Recorder;
 use super::secrets::Secrecy;
 use super::words::Word;
 use hsm::return_code::ReturnCode;
@@ -38,6 +39,11 @@ pub trait Tool {
 
     /// The text between the greeting and the first prompt.
     fn introduction(&self) -> String {
+        String::new()
+    }
+
+    /// The lines that a recording needs so that a replay sets the tool up in the same way.
+    fn recorded_settings(&self) -> String {
         String::new()
     }
 
@@ -126,6 +132,16 @@ pub trait TextConsole {
         self.set_failing(true);
         self.print(text);
         self.set_failing(false);
+    }
+
+    /// Prints text with key material. A recording gets the `masked` text instead.
+    fn print_secret(&mut self, text: &str, _masked: &str) {
+        self.print(text);
+    }
+
+    /// The recorder, if the session is being recorded.
+    fn recorder(&mut self) -> Option<&mut Recorder> {
+        None
     }
 
     /// Asks a question, whose last line has no end. The answer comes from the source of command

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use super::environment_login::user_name;
 use super::greeting::{Login, greeting};
 use crate::shell::messages::report_error;
+use crate::shell::recorder::Header;
 use crate::shell::{self, Ended, Shell, has_person, warn};
 use cluster_setup::{Error, Opened, Options, fault_words, open};
 use hsm::settings::{Node, Settings};
@@ -26,8 +27,7 @@ pub struct Start {
 pub struct Recording {
     pub file: PathBuf,
     pub force: bool,
-    /// The first lines of the recording.
-    pub header: String,
+    pub header: Header,
 }
 
 /// Words of the command line. One of them may be a password, so they are not shown.

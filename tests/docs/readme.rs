@@ -199,6 +199,19 @@ fn run_blocks_in(place: &Place, name: &str, document: &'static str) -> (usize, V
                 place.scratch.write("faults", &block.text);
                 place.run("kmu --ephemeral --faults faults < /dev/null", &at);
             }
+            "rust" => {
+                place.scratch.write("test.rs", &block.text);
+                // The compiler that built this test needs no settings from the home directory.
+                let rustc = std::path::Path::new(env!("CARGO")).with_file_name("rustc");
+                let report =
+                    place.run(&format!("'{}' --test test.rs; ./test", rustc.display()), &at);
+                assert!(report.contains(" 1 passed"), "{at}: {report}");
+            }
+            "bats" => {
+                place.scratch.write("test.bats", &block.text);
+                let report = place.run("bats --tap test.bats", &at);
+                assert!(report.contains("\nok 1 "), "{at}: {report}");
+            }
             "sh not-run" | "yaml not-run" | "python not-run" => {
                 marked.push(block.text.lines().next().unwrap().to_owned());
                 continue;
@@ -211,7 +224,7 @@ fn run_blocks_in(place: &Place, name: &str, document: &'static str) -> (usize, V
 }
 
 #[test]
-#[ignore = "needs openssl and jq"]
+#[ignore = "needs openssl, jq and bats"]
 fn the_blocks_do_what_they_show() {
     let (mut run, mut marked) = (0, Vec::new());
     for (name, document) in DOCUMENTS {

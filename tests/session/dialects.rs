@@ -137,10 +137,9 @@ fn a_session_in_v3_is_recorded_with_its_start_and_replays() {
     let options = ["--ephemeral", "--profile", "azure", "--seed", "4", "record", "session"];
     assert_eq!(scratch.run(&options, input).status(), 0);
     let recording = scratch.read("session");
-    assert!(
-        recording.starts_with("# kmu: --seed 4 --profile azure\nVersion info, "),
-        "{recording}"
-    );
+    assert!(recording.starts_with("# kmu: --seed 4 --profile azure\n"), "{recording}");
+    let start = recording.lines().find(|line| !line.starts_with('#')).unwrap();
+    assert!(start.starts_with("Version info, "), "{recording}");
     let replayed = scratch.run(&["replay", "session"], "");
     assert_eq!((replayed.status(), replayed.stdout()), (0, String::from("ok    session\n")));
     scratch.write("session", recording.replace("mode is: 00000000", "mode is: 00000002"));

@@ -50,13 +50,14 @@ fn replay_those(chosen: impl Fn(&str) -> bool) {
     let mut files = ["", "v3", "profiles", "officers"].map(recordings).concat();
     files.retain(|file| chosen(&read(file)));
     assert!(!files.is_empty());
-    let options =
-        Options { bless, files: Some(root().join("tests/support/keys")), allow_shell: true };
-    let scratch = tempfile::tempdir().unwrap();
-    std::env::set_current_dir(scratch.path()).unwrap();
+    let options = Options {
+        bless,
+        files: Some(root().join("tests/support/keys")),
+        allow_shell: true,
+        ..Options::default()
+    };
     let mut report = Vec::new();
     let verdict = replay(&files, &options, &SessionOptions::default(), &mut report).unwrap();
-    std::env::set_current_dir(root()).unwrap();
     assert_eq!(verdict, ReplayResult::Same, "{}", String::from_utf8_lossy(&report));
 }
 

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::servers::{Server, Servers};
-use super::wording::{FAREWELL, NOT_AN_ANSWER, QUESTION, WHAT_NOW};
+use super::wording::{FAREWELL, NO_PASSWORD, NOT_AN_ANSWER, PASSWORDS_DIFFER, QUESTION, WHAT_NOW};
 use crate::files::write_file::{Readers, write_file};
 use crate::shell::tool::{Outcome, TextConsole};
 use crate::shell::words::Word;
@@ -79,11 +79,11 @@ impl Context<'_> {
         let mut typed: Option<Word> = None;
         for question in questions {
             let Ok(again) = self.console.ask_password(question) else {
-                self.refuse("No password was typed");
+                self.refuse(NO_PASSWORD);
                 return None;
             };
             if typed.as_ref().is_some_and(|typed| *typed != again) {
-                self.refuse("The passwords differ");
+                self.refuse(PASSWORDS_DIFFER);
                 return None;
             }
             typed = Some(again);
@@ -178,6 +178,9 @@ impl Context<'_> {
 
     /// Writes the servers' answers to a file, or prints them if no file is named.
     pub fn deliver_after(&mut self, outcome: Outcome, text: &str, file: Option<&Word>) -> Outcome {
+        if let Some((file, recorder)) = file.zip(self.console.recorder()) {
+            recorder.files.add_output(file);
+        }
         let Some(file) = file.filter(|_| !text.is_empty()) else {
             self.print(text);
             return outcome;

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::context::Context;
 use super::read_file::read_file;
 use crate::files::write_file::{Readers, write_file};
+use crate::shell::recorder::warn_of_replay;
 use crate::shell::words::Word;
 use crate::tools::base64;
 use cluster_setup::text::utf8;
@@ -39,6 +40,9 @@ pub fn file(words: &[Word]) -> Option<&Word> {
 
 /// Writes a file with digests, waits until the user has signed them, and reads the signature.
 pub fn sign(context: &mut Context<'_>, file: &Word) -> Result<Factor, String> {
+    if context.console.recorder().is_some() {
+        warn_of_replay(&"-2fa needs another program to sign during the command");
+    }
     let listed = context.servers.list.iter().filter(|server| server.is_listed);
     let servers: Vec<_> = listed.map(|server| format!("hsm-{:011}", server.node)).collect();
     let (message, digest) = context.servers.list[0].session.challenge();

@@ -43,6 +43,8 @@ pub fn is_unencrypted(session: &mut Session) -> bool {
 pub struct Servers {
     /// The servers. The number of a server is its index.
     pub list: Vec<Server>,
+    /// The servers of the configuration file.
+    pub entries: Vec<Entry>,
     /// The selected server in server mode; `None` in global mode.
     pub selected: Option<usize>,
     pub wording: Wording,
@@ -60,7 +62,17 @@ impl Servers {
         wording: Wording,
         file: Option<&Path>,
     ) -> Result<Self, StartError> {
-        let entries = entries(file);
+        let missing_certificate = file.filter(|_| wording != Wording::Azure).and_then(missing);
+        Self::connect_to(cluster, wording, entries(file), missing_certificate)
+    }
+
+    /// Like [`Servers::connect`], with the content of the configuration file.
+    pub fn connect_to(
+        cluster: &Arc<Cluster>,
+        wording: Wording,
+        entries: Vec<Entry>,
+        missing_certificate: Option<PathBuf>,
+    ) -> Result<Self, StartError> {
         // Azure's tool finds the other servers by itself.
         let all = entries.is_empty() || wording == Wording::Azure;
         let mut list = Vec::new();
@@ -98,12 +110,19 @@ impl Servers {
             Wording::Azure => up > 0,
             Wording::FirstAws | Wording::Aws => up == connections.len(),
         };
-        let missing_certificate = file.filter(|_| wording != Wording::Azure).and_then(missing);
         let mut start = wording.start(&connections, missing_certificate.as_deref());
         if !is_connected {
             start += GIVING_UP;
         }
-        Ok(Self { list, selected: None, wording, start, is_connected, missing_certificate })
+        Ok(Self {
+            list,
+            entries,
+            selected: None,
+            wording,
+            start,
+            is_connected,
+            missing_certificate,
+        })
     }
 
     /// The tool's first text if no node of the cluster answers.

@@ -6,16 +6,19 @@ use super::arguments;
 use super::command::{Command, Mode};
 use super::commands::{self, COMMANDS, Found};
 use super::completion;
+use super::config_file::Entry;
 use super::context::Context;
 use super::secrets;
 use super::servers::Servers;
 use super::wording::{FAREWELL, after_prompt};
 use crate::shell::completion::Completer;
 use crate::shell::progress::ProgressHook;
+use crate::shell::recorder::warn_of_replay;
 use crate::shell::secrets::Secrecy;
 use crate::shell::suggest::nearest;
 use crate::shell::tool::{AfterPrompt, COMMENT_HINT, Outcome, TextConsole, Tool, asks_for_help};
-use crate::shell::words::{Word, is_comment};
+use crate::shell::visible::visible;
+use crate::shell::words::{Word, is_comment, quoted};
 use crate::tools::known::Known;
 
 pub struct CloudhsmMgmtUtil {
@@ -124,6 +127,16 @@ impl Tool for CloudhsmMgmtUtil {
 
     fn farewell(&self) -> String {
         FAREWELL.to_owned()
+    }
+
+    fn recorded_settings(&self) -> String {
+        if let Some(file) = &self.servers.missing_certificate {
+            warn_of_replay(&format_args!("the certificate {} is missing", file.display()));
+        }
+        let line = |Entry { name, hostname, port }: &Entry| {
+            format!("# server: {} {} {port}\n", quoted(&visible(name)), quoted(&visible(hostname)))
+        };
+        self.servers.entries.iter().map(line).collect()
     }
 
     fn run(&mut self, words: &[Word], console: &mut dyn TextConsole) -> Outcome {

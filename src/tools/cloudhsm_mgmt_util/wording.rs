@@ -33,6 +33,10 @@ pub const NOT_AN_ANSWER: &str = "Invalid option, please type 'y' or 'n'\n\n";
 /// The question after a failure.
 pub const WHAT_NOW: &str = "\nRetry/Ignore/Abort?(R/I/A):";
 
+/// The replies to password prompts that get no answer, or two different ones.
+pub const NO_PASSWORD: &str = "No password was typed";
+pub const PASSWORDS_DIFFER: &str = "The passwords differ";
+
 pub const FAREWELL: &str = "\ndisconnecting from servers, please wait...\n";
 
 impl Wording {

@@ -1,11 +1,13 @@
 //! `key_mgmt_util` as a [`Tool`] of the shell: words become a command, and replies become text.
 
 use std::io;
+use std::path::{Path, PathBuf};
 
 use super::commands;
 use super::completion;
 use super::console::Console;
 use super::hints::Hints;
+use super::output::varying::without_key_material;
 use super::output::{Output, json};
 use super::reply::Reply;
 use super::secrets;
@@ -61,12 +63,19 @@ impl Tool for KeyMgmtUtil {
         self.output.before_first_prompt()
     }
 
+    fn recorded_settings(&self) -> String {
+        self.output.recorded_options().map(|option| format!("# kmu: {option}\n")).collect()
+    }
+
     fn notice(&self, notice: Notice<'_>) -> String {
         self.output.notice(notice)
     }
 
     fn run(&mut self, words: &[Word], console: &mut dyn TextConsole) -> Outcome {
         self.hints.slips(words).iter().for_each(|slip| console.warn(slip));
+        if let Some(recorder) = console.recorder() {
+            recorder.note_approvals(approval_files(words));
+        }
         let mut console = self.console(console);
         let outcome = commands::run(&mut self.session, &mut console, words);
         if console.needs_login {
@@ -129,6 +138,16 @@ pub fn after_prompt(line: &str) -> Option<&str> {
     Some(typed).filter(blank).map(|typed| typed.trim_matches([' ', '\t']))
 }
 
+/// The files that the approval template of a command line names.
+fn approval_files(words: &[Word]) -> Vec<PathBuf> {
+    let command = words.first().and_then(|name| commands::find(name));
+    let files_in = |pair: &[Word]| {
+        let flag = command?.flag(&pair[0])?.declaration();
+        Some((flag.files_in)(Path::new(pair[1].as_str())))
+    };
+    words.windows(2).filter_map(files_in).flatten().collect()
+}
+
 /// Shows replies in the client's words, or collects them for the JSON object of their command.
 struct ReplyConsole<'a> {
     output: Output,
@@ -164,7 +183,17 @@ impl Console for ReplyConsole<'_> {
             self.text.set_failing(true);
         }
         for part in self.output.parts(reply) {
-            self.text.print(&part);
+            match reply {
+                Reply::HostWrapped(_) => {
+                    self.text.print_secret(&part, &without_key_material(&part));
+                }
+                _ => self.text.print(&part),
+            }
+        }
+        if let Reply::AttributesRead(read) = reply
+            && let Some(recorder) = self.text.recorder().filter(|_| read.written)
+        {
+            recorder.show_file(&read.file);
         }
         if reply.needs_login() {
             self.needs_login = true;

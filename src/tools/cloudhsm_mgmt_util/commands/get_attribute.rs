@@ -27,7 +27,13 @@ pub static GET: Command = Command::new(
                 text += &format!("Attribute Value on {}:\n{values}\n", context.place(number));
             },
         );
-        context.deliver_after(outcome, &text, words.get(2))
+        let outcome = context.deliver_after(outcome, &text, words.get(2));
+        if let Some(file) = words.get(2).filter(|_| outcome.is_success())
+            && let Some(recorder) = context.console.recorder()
+        {
+            recorder.show_file(std::path::Path::new(file.as_str()));
+        }
+        outcome
     },
 );
 

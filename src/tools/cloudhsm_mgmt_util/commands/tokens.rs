@@ -51,7 +51,11 @@ fn not_written(context: &mut Context<'_>, file: &str, error: &io::Error) -> Outc
 pub static APPROVE: Command = Command {
     operation: Operation::Token,
     ..Command::new("approveToken", "<approval file>", 1..=1, |context, words| {
-        let template = approvals::read_template(Path::new(words[0].as_str()));
+        let file = Path::new(words[0].as_str());
+        if let Some(recorder) = context.console.recorder() {
+            recorder.note_approvals(approvals::files_in(file));
+        }
+        let template = approvals::read_template(file);
         let cause = template.as_ref().ok().and_then(|template| template.typography.clone());
         let outcome = match template.and_then(|template| Approvals::load(&template)) {
             Ok(Approvals { tokens, approvals }) => {

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use super::templates::Style;
+use super::varying::RESULT_DATA;
 use crate::tools::key_mgmt_util::language::UnreadableFile;
 use crate::tools::key_mgmt_util::reply::{FakePem, HostWrapped, UnreadableKey, ValidHandle};
 use hsm::crypto;
@@ -46,7 +47,7 @@ pub fn host_wrapped(s: Style, wrapped: &HostWrapped) -> String {
     } else {
         String::from("\n\nFailed to write result into a file.\n")
     };
-    format!("result data:{data}{written}{result}")
+    format!("{RESULT_DATA}{data}{written}{result}")
 }
 
 /// getCaviumPrivKey.

@@ -53,6 +53,9 @@ impl Indent {
 const AZURE_VERSION: &str = "Version info, Client Version: 2.09.07.02, \
     SDK API Version: 2.09.07.02, SDK Package Version: 2.0.1.2\n";
 
+/// The name of Alibaba's client.
+const ALIBABA_NAME: &str = "key_mgmt_tool";
+
 #[derive(Clone, Copy, Debug)]
 pub struct Output {
     firmware: Firmware,
@@ -99,7 +102,13 @@ impl Output {
     /// The same output, of the client that has this name.
     pub fn with_program(self, name: Option<&OsStr>) -> Self {
         let stem = name.and_then(|name| Path::new(name).file_stem());
-        Self { is_alibabas: stem.is_some_and(|stem| stem == "key_mgmt_tool"), ..self }
+        Self { is_alibabas: stem.is_some_and(|stem| stem == ALIBABA_NAME), ..self }
+    }
+
+    /// The options with which a replay prints the same, apart from those of the session.
+    pub fn recorded_options(self) -> impl Iterator<Item = String> {
+        let brief = self.is_brief.then(|| String::from("--brief-help"));
+        brief.into_iter().chain(self.is_alibabas.then(|| format!("--program {ALIBABA_NAME}")))
     }
 
     /// Whether a command's replies are collected into one object.

@@ -12,7 +12,7 @@ pub enum Item {
     Tokens,
     /// The remaining times of tokens.
     Times,
-    /// Bytes: the output of aesWrapUnwrap, and the bodies of PEM files.
+    /// Bytes: the output of aesWrapUnwrap and the bodies of PEM files; and the lengths of encoded keys.
     Data,
     /// Properties of a machine: serial number, memory, firmware.
     Machine,
@@ -33,10 +33,11 @@ pub const BEFORE_HANDLES: [&str; 3] = ["Key Handle:", "key handle:", "imported w
 pub const AFTER_HANDLES: [&str; 2] = [" is not a symmetric key", " is not a private key"];
 
 /// Rows of a name, a colon and a value.
-pub const ROWS: [(&str, Item); 15] = [
+pub const ROWS: [(&str, Item); 16] = [
     ("Key handle", Item::Handles),
     ("Token", Item::Tokens),
     ("Time left", Item::Times),
+    ("Token Validity", Item::Times),
     ("Label", Item::Machine),
     ("Model", Item::Machine),
     ("Serial Number", Item::Machine),
@@ -63,3 +64,30 @@ pub const KEY_LENGTH: &str = "BER encoded key length is ";
 
 /// The text in the result line of a command that has succeeded.
 pub const SUCCEEDED: &str = "returned: 0x00 ";
+
+/// The line before the bytes that aesWrapUnwrap and aesUnwrapPkcs8Buffer print.
+pub const RESULT_DATA: &str = "result data:";
+
+/// The line in place of these bytes in a recording.
+pub const KEY_MATERIAL: &str = "(key material is not recorded)";
+
+/// Whether a line is a row of bytes in hexadecimal.
+pub fn is_bytes(row: &str) -> bool {
+    let byte = |word: &str| word.len() == 2 && word.bytes().all(|byte| byte.is_ascii_hexdigit());
+    !row.trim().is_empty() && row.split_ascii_whitespace().all(byte)
+}
+
+/// The output of a command, with [`KEY_MATERIAL`] in place of the bytes of its result.
+pub fn without_key_material(text: &str) -> String {
+    let mut masked = String::new();
+    let mut lines = text.split_inclusive('\n').peekable();
+    while let Some(line) = lines.next() {
+        masked += line;
+        if line.trim_end() == RESULT_DATA && lines.peek().is_some_and(|row| is_bytes(row)) {
+            while lines.next_if(|row| is_bytes(row)).is_some() {}
+            masked += KEY_MATERIAL;
+            masked += "\n";
+        }
+    }
+    masked
+}

@@ -1,11 +1,15 @@
-//! `kmu replay` and `kmu record`: the sessions that the guide documents, recordings of random
-//! sessions, and invalid recordings.
+//! `kmu replay` and `kmu record`: the sessions that the guide documents, the files of a session, and
+//! invalid recordings.
+
+mod edited;
+mod properties;
+mod recorded;
+mod runner;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use crate::support::{LOGIN, Scratch};
-use proptest::prelude::*;
 
 /// The pages of the guide of which a recording is in tests/transcripts/guide.
 const PAGES: [&str; 27] = [
@@ -44,6 +48,13 @@ fn replayed(scratch: &Scratch, text: impl AsRef<[u8]>) -> (i32, String, String) 
     scratch.write("s.txt", text);
     let finished = scratch.run(&["replay", "s.txt"], "");
     (finished.status(), finished.stdout(), finished.stderr())
+}
+
+/// Records a login and these lines on a new cluster in s.txt, and returns the recording.
+fn record(scratch: &Scratch, options: &[&str], lines: &str) -> String {
+    let arguments = [options, &["--ephemeral", "record", "--force", "s.txt"]].concat();
+    scratch.run(&arguments, format!("{LOGIN}\n{lines}\n")).succeeded();
+    scratch.read("s.txt")
 }
 
 const SESSION: &str = "Command:  Error2String -r 0xb3\n\n        \
@@ -195,7 +206,7 @@ fn a_key_that_a_changed_line_makes_takes_no_handle_of_the_recording() {
         secret("c")
     );
     assert_eq!(scratch.run(&["--ephemeral", "record", "s.txt"], &lines).status(), 0);
-    let recording = scratch.read("s.txt");
+    let recording = scratch.read("s.txt").replace("# exact: handles", "# role: handles");
     for changed in [
         recording.replace(&secret("a"), "genECCKeyPair -i 2 -l a"),
         recording.replace(
@@ -471,36 +482,4 @@ fn a_recording_takes_no_mode() {
     assert!(finished.stderr().contains("it takes no mode"), "{}", finished.stderr());
     assert_eq!((finished.status(), finished.stdout()), (255, String::new()));
     assert!(!scratch.path("s.txt").exists());
-}
-
-/// Lines of sessions; files stay where they are.
-fn line() -> impl Strategy<Value = String> {
-    let key = 4_u32..12;
-    prop_oneof![
-        "genECCKeyPair -i [1-9] -l [#$\\\\a-z]{1,4}( -sess| -nex|)",
-        "genSymKey -t 31 -s (16|32|7) -l [a-z]{1,4}",
-        "findKey( -l [a-z]| -sess [01]| -c 4|)",
-        key.clone().prop_map(|key| format!("getKeyInfo -k {key}")),
-        key.clone().prop_map(|key| format!("deleteKey -k {key}")),
-        key.clone().prop_map(|key| format!("getAttribute -o {key} -a 512 -out attr_{key}")),
-        key.prop_map(|key| format!("exSymKey -k {key} -w 6 -out key_{key}")),
-        Just(LOGIN.to_owned()),
-        "(logoutHSM|listUsers|loginStatus|getHSMInfo|help|bogus|listECCCurveIds|)",
-        "[ !-~]{0,20}".prop_filter("a session goes on", |line| {
-            !line.contains("exit") && !line.contains("quit") && !line.contains('/')
-        }),
-    ]
-}
-
-proptest! {
-    #![proptest_config(ProptestConfig::with_cases(12))]
-
-    #[test]
-    fn a_recording_of_a_random_session_replays(lines in proptest::collection::vec(line(), 0..12)) {
-        let scratch = Scratch::new();
-        let lines = format!("{LOGIN}\n{}\nexit\n", lines.join("\n"));
-        prop_assert_eq!(scratch.run(&["--ephemeral", "record", "s.txt"], &lines).status(), 0);
-        let finished = scratch.run(&["replay", "s.txt"], "");
-        prop_assert_eq!(finished.status(), 0, "{}{}{}", lines, finished.stdout(), finished.stderr());
-    }
 }

@@ -1,24 +1,36 @@
 //! The directory in which a session runs. It holds the files that the session needs, and a
 //! recording can look at those that the session leaves.
 
+use std::fs::Permissions;
 use std::io;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
+use tempfile::TempDir;
+
+use super::cleanup;
 use super::input::check_path;
-use crate::shell::words::{self, Word};
+use crate::shell::words;
 use crate::tools::hexadecimal;
 
-/// A new directory below the current one. It is the current directory until it is dropped.
-pub struct Place {
-    directory: tempfile::TempDir,
+/// A private temporary directory. It is the current directory until it is dropped.
+pub struct ScratchDir {
+    directory: TempDir,
     home: PathBuf,
 }
 
-impl Place {
-    /// Makes the directory under `home`, and enters it.
-    pub fn new(home: &Path) -> io::Result<Self> {
-        let directory = tempfile::Builder::new().prefix(".kmu-replay-").tempdir_in(home)?;
+impl ScratchDir {
+    /// Creates the directory and enters it. Without a writable `TMPDIR`, it is created in `home`,
+    /// which is the current directory before and afterward.
+    pub fn enter(home: &Path) -> io::Result<Self> {
+        let mut cleanup = cleanup::lock();
+        cleanup.watch_signals()?;
+        let mut builder = tempfile::Builder::new();
+        builder.prefix(".kmu-replay-").permissions(Permissions::from_mode(0o700));
+        let directory =
+            builder.tempdir().or_else(|error| builder.tempdir_in(home).or(Err(error)))?;
         std::env::set_current_dir(directory.path())?;
+        cleanup.directory = Some(directory.path().to_owned());
         Ok(Self { directory, home: home.to_owned() })
     }
 
@@ -26,12 +38,7 @@ impl Place {
     /// copied from the directory `beside`; a name that ends with `/` is a new directory.
     pub fn put(&self, kind: &str, value: &str, beside: &Path) -> Result<(), String> {
         if kind == "copy" {
-            // A name may begin with a quote that is never closed.
-            let names = words::split(value).unwrap_or_else(|_| {
-                value.split(' ').map(|name| Word::new(name.to_owned())).collect()
-            });
-            let mut names = names.iter().map(|name| name.as_str()).filter(|name| !name.is_empty());
-            return names.try_for_each(|name| {
+            return copied_names(value).iter().try_for_each(|name| {
                 check_path(name)?;
                 if name.ends_with('/') {
                     let made = std::fs::create_dir_all(self.directory.path().join(name));
@@ -69,7 +76,8 @@ impl Place {
 
     /// The output of a line that begins with `$`.
     pub fn look(&self, look: &str, allow_programs: bool) -> Result<String, String> {
-        let words: Vec<&str> = look.split(' ').filter(|word| !word.is_empty()).collect();
+        let words = if look.starts_with("openssl") { split_at_spaces(look) } else { split(look) };
+        let words: Vec<&str> = words.iter().map(String::as_str).collect();
         let bytes = |name: &str| -> Result<Result<Vec<u8>, String>, String> {
             check_path(name)?;
             Ok(std::fs::read(self.directory.path().join(name))
@@ -122,11 +130,32 @@ impl Place {
     }
 }
 
-impl Drop for Place {
+impl Drop for ScratchDir {
     fn drop(&mut self) {
+        // After a signal, this waits for the process to end, so that the session's failure in a
+        // deleted directory is neither reported nor blessed.
+        let mut cleanup = cleanup::lock();
         // If even that fails, the next replay reports it.
         let _ = std::env::set_current_dir(&self.home);
+        let _ = std::fs::remove_dir_all(self.directory.path());
+        self.directory.disable_cleanup(true);
+        cleanup.directory = None;
     }
+}
+
+/// The names in a `# copy:` line.
+pub fn copied_names(value: &str) -> Vec<String> {
+    split(value).into_iter().filter(|name| !name.is_empty()).collect()
+}
+
+/// Splits names, which may be quoted. A name may also begin with a quote that is never closed.
+fn split(text: &str) -> Vec<String> {
+    let words = words::split(text).map(|words| words.iter().map(|it| it.to_string()).collect());
+    words.unwrap_or_else(|_| split_at_spaces(text))
+}
+
+fn split_at_spaces(text: &str) -> Vec<String> {
+    text.split(' ').filter(|word| !word.is_empty()).map(str::to_owned).collect()
 }
 
 fn named(name: &str, error: &io::Error) -> String {

@@ -1,0 +1,51 @@
+//! Deletes the directory of a replay when a signal ends the process: it may hold exported keys.
+
+use std::io;
+use std::path::PathBuf;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use signal_hook::consts::SIGINT;
+use signal_hook::low_level;
+
+use crate::shell::messages::report_error;
+use crate::shell::signals;
+
+/// How often the deletion is tried, because the session may still be creating files.
+const ATTEMPTS: usize = 100;
+
+pub struct Cleanup {
+    is_watching: bool,
+    /// The directory to delete.
+    pub directory: Option<PathBuf>,
+}
+
+static CLEANUP: Mutex<Cleanup> = Mutex::new(Cleanup { is_watching: false, directory: None });
+
+/// Locks the cleanup. A signal takes effect only after the lock is released.
+pub fn lock() -> MutexGuard<'static, Cleanup> {
+    CLEANUP.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Cleanup {
+    /// Watches for signals, unless that has begun already.
+    pub fn watch_signals(&mut self) -> io::Result<()> {
+        if std::mem::replace(&mut self.is_watching, true) {
+            return Ok(());
+        }
+        signals::before_exit(signals::fatal_and(&[SIGINT]), clean_up)
+    }
+}
+
+fn clean_up(signal: i32) {
+    let cleanup = lock();
+    if let Some(directory) = &cleanup.directory {
+        let _ = (0..ATTEMPTS).find(|_| std::fs::remove_dir_all(directory).is_ok());
+    }
+    // The lock is never released, so that no other replay begins.
+    std::mem::forget(cleanup);
+    if signal == SIGINT {
+        // Ctrl-C fails the run like a recording that differs.
+        report_error(&"operation interrupted");
+        low_level::exit(1);
+    }
+}

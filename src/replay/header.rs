@@ -1,0 +1,178 @@
+//! The first lines of a new recording: what a replay needs to start the same cluster, and which
+//! values it can compare exactly.
+
+use std::path::{Path, PathBuf};
+
+use toml::{Table, Value};
+use zeroize::Zeroizing;
+
+use crate::session_options::{ClockChoice, SessionOptions};
+use crate::shell::recorder::{Header, warn_of_replay};
+use crate::shell::secrets::MASK;
+use crate::tools::hexadecimal;
+use cluster_setup::key_file::read_public_key;
+use cluster_setup::read_whole::read_text;
+use cluster_setup::{DIALECTS, Options, PROFILES, Word, own, read_settings};
+use hsm::crypto::pem;
+
+/// The header for a session with these options, on a cluster that `is_new` or not.
+///
+/// If the nodes of a cluster in memory change with time, it gets the virtual clock that a replay
+/// has, unless the options choose a clock.
+pub fn header(session: &SessionOptions, cluster: &mut Options, is_new: bool) -> Header {
+    let mut session = session.clone();
+    if !has_virtual_clock(&session) && depends_on_time(cluster) {
+        if cluster.ephemeral && session.clock.is_none() {
+            (session.clock, cluster.virtual_clock) = (Some(ClockChoice::Virtual), Some(true));
+        } else {
+            warn_of_replay(&"the nodes change with time; record with --clock virtual");
+        }
+    }
+    let cluster_file = session.cluster.clone();
+    let description = cluster_file
+        .as_deref()
+        .and_then(|file| Some((file, read_regular(file)?.parse::<Table>().ok()?)));
+    if let Some((_, table)) = &description {
+        inherit_profile(&mut session, table);
+    }
+    // The default is recorded, because a replay may have another program name or environment.
+    if description.is_some() || cluster_file.is_none() {
+        session.profile = Some(session.profile.or(session.name).unwrap_or_default());
+    }
+    let mut text = String::new();
+    let options = option_words(&session);
+    if !options.is_empty() {
+        text += &format!("# kmu: {}\n", options.join(" "));
+    }
+    if is_new {
+        text += &format!("# exact: {}\n", repeatable_items(&session));
+    }
+    match (&cluster_file, description) {
+        (_, Some((file, table))) => text += &cluster_lines(table, own::directory(file)),
+        (Some(file), None) => text += &not_embedded(file, "--cluster"),
+        (None, None) => {}
+    }
+    let mut faults: Vec<_> = session.fault.iter().filter_map(|line| fault(line)).collect();
+    if let Some(file) = session.faults.as_deref().filter(|file| file.exists()) {
+        match faults_in(file) {
+            Some(more) => faults.extend(more),
+            None => text += &not_embedded(file, "--faults"),
+        }
+    }
+    text.extend(faults.iter().map(|fault| format!("# fault: {fault}\n")));
+    let sources = cluster_file.into_iter().chain(session.faults);
+    let sources = sources.filter(|file| file.is_file() || !file.exists()).collect();
+    Header { text, sources, is_seeded: session.seed.is_some() }
+}
+
+/// The options of a `# kmu:` line, as words of a command line.
+pub fn option_words(session: &SessionOptions) -> Vec<String> {
+    let options = [
+        ("--seed", session.seed.map(|seed| seed.to_string())),
+        ("--profile", name_in(&PROFILES, session.profile)),
+        ("--dialect", name_in(&DIALECTS, session.dialect)),
+        ("--indent", name_of(session.indent)),
+        ("--clock", name_of(session.clock)),
+    ];
+    let words = options.into_iter().filter_map(|(name, value)| Some([name.to_owned(), value?]));
+    words.flatten().collect()
+}
+
+/// The faults in a file, as a recording has them; `None` if it can't be read more than once.
+pub fn faults_in(file: &Path) -> Option<Vec<String>> {
+    Some(read_regular(file)?.lines().filter_map(fault).collect())
+}
+
+/// A fault with single spaces; `None` for an empty line or a comment.
+fn fault(line: &str) -> Option<String> {
+    let fault = line.split_whitespace().collect::<Vec<_>>().join(" ");
+    Some(fault).filter(|fault| !fault.is_empty() && !fault.starts_with('#'))
+}
+
+fn has_virtual_clock(session: &SessionOptions) -> bool {
+    session.clock.map_or(session.seed.is_some(), |clock| clock == ClockChoice::Virtual)
+}
+
+fn depends_on_time(cluster: &Options) -> bool {
+    // The content of a pipe must be left to the session.
+    let regular = |file: &Option<PathBuf>| file.clone().filter(|file| file.is_file());
+    let (cluster_file, faults_file) =
+        (regular(&cluster.cluster_file), regular(&cluster.faults_file));
+    let settings = read_settings(&Options { cluster_file, faults_file, ..cluster.clone() });
+    settings.iter().flat_map(|settings| &settings.nodes).any(|node| {
+        node.down_after.is_some() || node.up_after.is_some() || node.synchronization_delay > 0
+    })
+}
+
+/// The items that are the same in every session on a new cluster.
+fn repeatable_items(session: &SessionOptions) -> String {
+    let mut items = String::from("handles, sessions");
+    if session.seed.is_some() {
+        items += ", check-values, moduli, tokens, data";
+    }
+    if has_virtual_clock(session) {
+        items += ", times";
+    }
+    items
+}
+
+/// Copies the profile and the dialect of a cluster file to the options, unless these override them.
+fn inherit_profile(session: &mut SessionOptions, table: &Table) {
+    if session.profile.is_none() {
+        session.profile = value_in(&PROFILES, table.get("profile"));
+        session.dialect = session.dialect.or(value_in(&DIALECTS, table.get("dialect")));
+    }
+}
+
+/// A cluster file without its comments and passwords, and with the public keys that it names in
+/// `directory`.
+fn cluster_lines(mut table: Table, directory: &Path) -> String {
+    let mut keys = String::new();
+    let users = table.get_mut("user").and_then(Value::as_array_mut).into_iter().flatten();
+    for (user, id) in users.filter_map(Value::as_table_mut).zip(1..) {
+        user.insert(String::from("password"), MASK.into());
+        if let Some(Value::String(file)) = user.get_mut("quorum_public_key") {
+            let path = directory.join(&*file);
+            *file = format!("quorum-key-{id}.pem");
+            if let Some(key) = public_key(&path) {
+                keys += &format!("# hex: {file} {}\n", hexadecimal::encode(key.as_bytes()));
+            }
+        }
+    }
+    let text = table.to_string();
+    let lines = text.lines().filter(|line| !line.is_empty());
+    lines.map(|line| format!("# cluster: {line}\n")).chain([keys]).collect()
+}
+
+/// The public key in a file, as PEM. It is encoded again, because the file may hold more.
+fn public_key(file: &Path) -> Option<String> {
+    let key = read_public_key(file, read_regular(file)?.as_bytes()).ok()?;
+    pem::write_public_key(&key.der).ok()
+}
+
+/// The text of a file, unless it is a pipe, whose content must be left to the session.
+fn read_regular(file: &Path) -> Option<Zeroizing<String>> {
+    file.is_file().then(|| read_text(file).ok())?
+}
+
+/// Warns of a pipe, which only the session can read, and returns a comment about it.
+fn not_embedded(file: &Path, option: &str) -> String {
+    if file.exists() && !file.is_file() {
+        warn_of_replay(&format_args!("{option} isn't a regular file; replay with the same option"));
+    }
+    format!("# Replay this with the same {option}.\n")
+}
+
+fn name_of<T: clap::ValueEnum>(value: Option<T>) -> Option<String> {
+    Some(value?.to_possible_value()?.get_name().to_owned())
+}
+
+fn name_in<T: PartialEq>(words: &[Word<T>], value: Option<T>) -> Option<String> {
+    let value = value?;
+    words.iter().find(|word| word.value == value).map(|word| word.name.to_owned())
+}
+
+fn value_in<T: Copy>(words: &[Word<T>], name: Option<&Value>) -> Option<T> {
+    let name = name?.as_str()?;
+    words.iter().find(|word| word.name == name).map(|word| word.value)
+}

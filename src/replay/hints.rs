@@ -1,0 +1,202 @@
+//! Explains why a recording fails, where a line that it lacks or a character that was pasted into it
+//! is the likely cause.
+
+use super::Problem;
+use super::compare::{Change, compare_step, differ};
+use super::input::{self, Login};
+use super::mgmt_input;
+use super::plan::{Action, Plan, Step};
+use super::recording::{Recording, after_prompt};
+use super::roles::Roles;
+use super::run::{MGMT_UTIL, Ran, StepResult};
+use super::treatment::Treatment;
+use crate::shell::secrets::MASK;
+use crate::shell::tool::Outcome;
+use crate::shell::words::quoted;
+use crate::tools::key_mgmt_util::output::Output;
+use cluster_setup::typography;
+use hsm::return_code::ReturnCode;
+use hsm::settings::InitialUser;
+use hsm::user::UserType;
+
+/// The number of differing commands that are examined. Later ones mostly follow from these.
+const EXAMINED: usize = 5;
+
+/// The items that differ in transcripts of other clusters, in the order in which they are tried.
+const FOREIGN_ITEMS: [&str; 5] =
+    ["node-order", "node-count", "layout", "layout, node-order", "layout, node-order, node-count"];
+
+/// A command that differs, with its result.
+type Failure<'a> = (&'a Step, &'a StepResult);
+
+/// The hints for a run that differs. Each may have several lines.
+pub fn hints(recording: &Recording, plan: &Plan, ran: &Ran) -> Vec<String> {
+    let failures = plan.steps.iter().zip(&ran.steps).filter(|(_, it)| differ(&it.changes));
+    let failures: Vec<Failure<'_>> = failures.take(EXAMINED).collect();
+    let first =
+        |hint: &dyn Fn(Failure<'_>) -> Option<String>| failures.iter().copied().find_map(hint);
+    let login = first(&|failure| failed_login(failure, plan, &ran.users))
+        .or_else(|| first(&|failure| missing_login(failure, plan, &ran.users)));
+    let others = [
+        first(&|failure| pasted_character(failure, recording)),
+        first(&missing_file),
+        first(&other_servers).or_else(|| first(&foreign_items)),
+    ];
+    login.into_iter().chain(others.into_iter().flatten()).collect()
+}
+
+/// Adds to an error that a pasted character may have caused it.
+pub fn with_cause(mut problem: Problem, recording: &Recording) -> Problem {
+    let is_suspect = |line: &str, number: usize| match line.strip_prefix('#') {
+        // An error in a cluster or a fault doesn't name its own line.
+        Some(comment) => {
+            let setting = comment.trim_start();
+            problem.line == Some(number)
+                || ["cluster:", "fault:"].iter().any(|it| setting.starts_with(it))
+        }
+        None => has_damaged_prompt(line),
+    };
+    let mut suspects = recording.lines().iter().zip(1..).filter(|(line, at)| is_suspect(line, *at));
+    if let Some(cause) = suspects.find_map(|(line, number)| describe_line(line, number)) {
+        problem.reason += &format!("\n{cause}");
+    }
+    problem
+}
+
+/// Whether a line would be a prompt with ordinary spaces.
+fn has_damaged_prompt(line: &str) -> bool {
+    after_prompt(line).is_none() && after_prompt(&typography::as_typed(line)).is_some()
+}
+
+fn describe_line(line: &str, number: usize) -> Option<String> {
+    typography::in_line(line).map(|found| format!("line {number} {found}"))
+}
+
+fn pasted_character((step, result): Failure<'_>, recording: &Recording) -> Option<String> {
+    let missing = result.changes.iter().flat_map(|change| match change {
+        Change::Missing(lines) => lines.as_slice(),
+        Change::Same(_) | Change::Added(_) => &[],
+    });
+    let mut lines = step.line.checked_sub(1).into_iter().chain(missing.copied());
+    lines.find_map(|at| describe_line(recording.lines().get(at)?, at + 1))
+}
+
+fn missing_file((_, result): Failure<'_>) -> Option<String> {
+    let misses_file = |change: &Change| matches!(change, Change::Added(lines) if lines.iter().any(|it| Output::names_unreadable_file(it)));
+    result.changes.iter().any(misses_file).then(|| {
+        add(
+            "a file that the session reads is missing; put it next to the recording",
+            &["copy: NAME".into()],
+        )
+    })
+}
+
+fn missing_login(
+    (step, result): Failure<'_>,
+    plan: &Plan,
+    users: &[InitialUser],
+) -> Option<String> {
+    let code = ReturnCode::NOT_LOGGED_IN;
+    if result.outcome != Some(Outcome::Ran(code)) || step.expects(&code.text()) {
+        return None;
+    }
+    let line = if plan.mgmt_util.is_some() {
+        officer_login(users.iter().find(|user| is_officer(user))?)
+    } else {
+        let user = users.iter().find(|user| user.user_type == UserType::CryptoUser)?;
+        let password = user.published_password().unwrap_or(MASK);
+        format!("before: loginHSM -u CU -s {} -p {password}", quoted(&user.name))
+    };
+    Some(add("no user is logged in", &[line]))
+}
+
+/// The hint for a login that succeeded in the recording, and failed in the run.
+fn failed_login((step, result): Failure<'_>, plan: &Plan, users: &[InitialUser]) -> Option<String> {
+    let Action::Command(line) = &step.action else { return None };
+    let Login { user_type, name, password } = match plan.mgmt_util {
+        Some(_) => mgmt_input::login(line, step),
+        None => input::login(line, step),
+    }?;
+    let Some(Outcome::Ran(code)) = result.outcome else { return None };
+    let password = password.as_deref().map_or(MASK, String::as_str);
+    let is_known = users.iter().any(|user| user.name.eq_ignore_ascii_case(&name));
+    let is_unknown = [ReturnCode::UNKNOWN_USER, ReturnCode::UNKNOWN_USER_NAME].contains(&code);
+    let is_rejected = [ReturnCode::LOGIN_FAILURE, ReturnCode::INVALID_PASSWORD].contains(&code);
+    if is_known || !is_unknown {
+        return (is_rejected && password != MASK).then(|| {
+            format!("the password on line {} is rejected; replace it with {MASK}", step.line)
+        });
+    }
+    let officer = users.iter().find(|it| is_officer(it) && it.published_password().is_some());
+    let user_type = if user_type == "PCO" { "CO" } else { &user_type };
+    let lines = match officer {
+        Some(officer) => vec![
+            officer_login(officer),
+            format!(
+                "before: {MGMT_UTIL}createUser {user_type} {} {}",
+                quoted(&name),
+                quoted(password)
+            ),
+            format!("before: {MGMT_UTIL}logoutHSM"),
+        ],
+        None => {
+            let fields = [("name", name.as_str()), ("type", user_type), ("password", password)];
+            let fields =
+                fields.map(|(key, value)| format!("cluster: {key} = {}", toml::Value::from(value)));
+            [String::from("cluster: [[user]]")].into_iter().chain(fields).collect()
+        }
+    };
+    Some(add(&format!("the cluster has no user {name}"), &lines))
+}
+
+fn is_officer(user: &InitialUser) -> bool {
+    matches!(user.user_type, UserType::PrimaryCryptoOfficer | UserType::CryptoOfficer)
+}
+
+fn officer_login(user: &InitialUser) -> String {
+    let password = user.published_password().unwrap_or("PASSWORD");
+    format!("before: {MGMT_UTIL}loginHSM CO {} {password}", quoted(&user.name))
+}
+
+/// The hint for a session of `cloudhsm_mgmt_util` with other servers than the run's.
+fn other_servers((step, result): Failure<'_>) -> Option<String> {
+    let (expected, printed) = (servers_in(&step.texts()), servers_in(&result.printed));
+    let has_failed = !result.outcome?.is_success();
+    if has_failed || expected.is_empty() || printed.is_empty() || expected == printed {
+        return None;
+    }
+    let nodes: Vec<_> = (0..expected.len()).map(|id| format!("{{ id = {id} }}")).collect();
+    let mut lines = vec![format!("cluster: node = [{}]", nodes.join(", "))];
+    lines.extend(expected.iter().map(|name| format!("server: {}", quoted(name))));
+    Some(add("the recording has other servers", &lines))
+}
+
+/// The names in `on server N(NAME)`, each once.
+fn servers_in(lines: &[String]) -> Vec<String> {
+    let mut names = Vec::new();
+    for line in lines {
+        let name =
+            line.split_once("on server ").and_then(|(_, server)| server.split(['(', ')']).nth(1));
+        names.extend(name.map(str::to_owned).filter(|name| !names.contains(name)));
+    }
+    names
+}
+
+/// The hint for a command that differs only in its nodes or its whitespace.
+fn foreign_items((step, result): Failure<'_>) -> Option<String> {
+    let passes = |items: &&str| {
+        let mut treatments = step.treatments.clone();
+        treatments.set(items, Treatment::Free).is_ok()
+            && !differ(&compare_step(step, &result.printed, &treatments, &mut Roles::default()))
+    };
+    // Without the roles of earlier commands, it may pass as it is.
+    let items = FOREIGN_ITEMS.into_iter().find(passes).filter(|_| !passes(&""))?;
+    let reason = "only nodes or whitespace differ, as in a transcript from another cluster";
+    Some(add(reason, &[format!("free: {items}")]))
+}
+
+/// A hint to add settings.
+fn add(reason: &str, settings: &[String]) -> String {
+    let lines: String = settings.iter().map(|setting| format!("\n# {setting}")).collect();
+    format!("{reason}. Add at the top of the recording:{lines}")
+}

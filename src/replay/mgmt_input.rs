@@ -1,0 +1,129 @@
+//! The input for recorded lines of `cloudhsm_mgmt_util`: passwords where they were masked, the
+//! run's handles, and the answers to its questions.
+
+use super::input::{Login, Typed, WRONG_PASSWORD, check_path, handle, word};
+use super::plan::Step;
+use super::roles::Roles;
+use crate::shell::secrets::{MASK, SHORT_MASK};
+use crate::shell::words::{self, Word};
+use crate::tools::cloudhsm_mgmt_util::commands::{Found, find};
+use crate::tools::cloudhsm_mgmt_util::wording::{
+    NO_PASSWORD, PASSWORDS_DIFFER, QUESTION, WHAT_NOW,
+};
+use hsm::fault::Operation;
+use hsm::return_code::ReturnCode;
+use hsm::settings::InitialUser;
+
+/// The questions that are repeated after an empty answer.
+const CHOICES: [&str; 2] = [QUESTION, WHAT_NOW.trim_ascii_start()];
+
+/// The question that takes an empty answer.
+const FILE_QUESTION: &str = "Enter filename:";
+
+/// The word in the output of a command that has succeeded on a server.
+const SUCCEEDED: &str = "success";
+
+/// The passwords of a session: those of the cluster's first users are known. A new password was
+/// masked in the recording, so the mask itself becomes the password.
+pub struct Passwords {
+    users: Vec<InitialUser>,
+    changed: Vec<String>,
+}
+
+impl Passwords {
+    /// The passwords of a new cluster.
+    pub fn new(users: Vec<InitialUser>) -> Self {
+        Self { users, changed: Vec::new() }
+    }
+
+    /// The input for a recorded line.
+    pub fn typed(&mut self, line: &str, step: &Step, roles: &mut Roles) -> Result<Typed, String> {
+        let Ok(recorded) = words::split(line) else { return Ok(Typed::unchanged(line)) };
+        let Some(Found::Command(command)) = recorded.first().map(|name| find(name)) else {
+            return Ok(Typed::unchanged(line));
+        };
+        for word in recorded.iter().skip(1).filter(|word| word.contains('/')) {
+            check_path(word)?;
+        }
+        let mut words = recorded.clone();
+        if let Some((at, recorded)) = handle_in(&recorded) {
+            words[at] = Word::new(handle(&recorded, roles));
+        }
+        let (Some(place), Some(name)) = (command.password, recorded.get(2)) else {
+            return Typed::new(line, &recorded, &words, None, Vec::new());
+        };
+        let (name, succeeded) = (name.to_lowercase(), step.expects(SUCCEEDED));
+        let password = if command.operation != Operation::Login {
+            self.changed.extend(succeeded.then_some(name));
+            word(MASK)
+        } else if succeeded {
+            self.of(&name)
+        } else {
+            word(WRONG_PASSWORD)
+        };
+        let masked = Some(place + 1).filter(|at| words.get(*at).is_some_and(|it| **it == MASK));
+        let prompted = prompted(step, &password);
+        Typed::new(line, &recorded, &words, masked.map(|at| (at, password)), prompted)
+    }
+
+    fn of(&self, name: &str) -> Word {
+        let first = self.users.iter().find(|user| user.name.to_lowercase() == name);
+        let first = first.filter(|_| !self.changed.iter().any(|changed| changed == name));
+        first.map_or_else(|| word(MASK), |user| user.password.clone())
+    }
+}
+
+/// The answers to the password prompts of a command that lead to its expected output.
+fn prompted(step: &Step, password: &Word) -> Vec<Word> {
+    if step.expects(NO_PASSWORD) {
+        // Only the last prompt was left unanswered.
+        let prompts = step.texts().concat().matches("password:").count();
+        vec![password.clone(); prompts.saturating_sub(1)]
+    } else if step.expects(PASSWORDS_DIFFER) {
+        vec![word(MASK), word(WRONG_PASSWORD)]
+    } else if step.expects(&ReturnCode::INVALID_PASSWORD.text()) {
+        vec![word(SHORT_MASK); 2]
+    } else {
+        vec![password.clone(); 2]
+    }
+}
+
+/// The key handles that a line uses.
+pub fn handles(line: &str) -> Vec<String> {
+    let words = words::split(line).unwrap_or_default();
+    handle_in(&words).map(|(_, handle)| handle).into_iter().collect()
+}
+
+/// The index and the number of the key handle among the words of a line.
+fn handle_in(words: &[Word]) -> Option<(usize, String)> {
+    let Found::Command(command) = find(words.first()?) else { return None };
+    let takes_handle = command.syntax.trim_start_matches("[-k] ").starts_with("<key");
+    let at = if words.get(1)?.as_str() == "-k" { 2 } else { 1 };
+    let word = words.get(at).filter(|word| takes_handle && word.parse::<u64>().is_ok())?;
+    Some((at, word.to_string()))
+}
+
+/// The login on a line, if it succeeded in the recording.
+pub fn login(line: &str, step: &Step) -> Option<Login> {
+    let words = words::split(line).ok()?;
+    let Found::Command(command) = find(words.first()?) else { return None };
+    let [_, user_type, name, rest @ ..] = words.as_slice() else { return None };
+    let password = rest.first().filter(|word| word.as_str() != "-hpswd").cloned();
+    (command.operation == Operation::Login && step.expects(SUCCEEDED)).then(|| Login {
+        user_type: user_type.to_string(),
+        name: name.to_string(),
+        password,
+    })
+}
+
+/// The answers to a command's questions. Each stands behind its question.
+pub fn answers(step: &Step) -> String {
+    let answer = |line: &str| {
+        let mut questions = CHOICES.iter().chain(&[FILE_QUESTION]);
+        questions.find_map(|question| Some((*question, line.split_once(question)?.1.to_owned())))
+    };
+    let mut answers: Vec<_> = step.expected.iter().filter_map(|(_, line)| answer(line)).collect();
+    // If the question wasn't repeated, the input ended there.
+    answers.pop_if(|(question, answer)| CHOICES.contains(question) && answer.is_empty());
+    answers.into_iter().map(|(_, answer)| answer + "\n").collect()
+}

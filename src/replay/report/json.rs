@@ -1,0 +1,45 @@
+//! The result of a recording as a JSON object on one line. docs/golden-tests.md describes it.
+
+use serde_json::{Value, json};
+
+use super::{Report, Verdict};
+use crate::replay::diff::Difference;
+use crate::replay::{Problem, ReplayResult};
+use crate::shell::messages::without_passwords;
+use crate::shell::visible::visible_json;
+
+pub fn object(report: &Report) -> String {
+    let (status, differences) = match &report.verdict {
+        Verdict::Same => ("same", &[][..]),
+        Verdict::Rewritten(differences) => ("rewritten", &differences[..]),
+        Verdict::Different(differences) => ("different", &differences[..]),
+        Verdict::Error(_) => ("error", &[][..]),
+    };
+    let mut object = json!({
+        "schema": 1,
+        "file": report.name(),
+        "ok": report.result() == ReplayResult::Same,
+        "status": status,
+        "differences": differences.iter().map(difference).collect::<Value>(),
+        "errors": report.error().into_iter().map(problem).collect::<Value>(),
+        "warnings": report.warnings.iter().map(problem).collect::<Value>(),
+        "hints": report.hints,
+    });
+    if !report.session.is_empty() {
+        object["session"] = report.session.as_str().into();
+    }
+    visible_json(&object.to_string()) + "\n"
+}
+
+fn difference(difference: &Difference) -> Value {
+    json!({
+        "line": difference.line,
+        "input": difference.title,
+        "expected": difference.missing().collect::<Value>(),
+        "actual": difference.added().collect::<Value>(),
+    })
+}
+
+fn problem(problem: &Problem) -> Value {
+    json!({ "line": problem.line, "message": without_passwords(&problem.reason) })
+}

@@ -1,0 +1,152 @@
+//! Reports the results of a run: as text or JSON, as annotations for GitHub, and in a JUnit file.
+
+mod github;
+mod json;
+mod junit;
+mod text;
+
+use std::io::{self, IsTerminal, Write};
+use std::path::PathBuf;
+use std::time::Duration;
+
+use super::diff::Difference;
+use super::{Options, Problem, Recording, ReplayResult, plan};
+use crate::files::write_file::{Readers, write_file};
+use crate::session_options::SessionOptions;
+use crate::shell::messages::without_passwords;
+use crate::shell::visible::visible;
+use crate::shell::{color, warn};
+
+/// The format of the results on standard output.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Style {
+    is_json: bool,
+    is_colored: bool,
+    /// Whether failures are also printed as annotations for GitHub Actions.
+    is_annotated: bool,
+}
+
+impl Style {
+    /// The style that suits this process's standard output and environment.
+    pub fn of_process(is_json: bool) -> Self {
+        let variable = |name| std::env::var_os(name).unwrap_or_default();
+        let is_color_wanted = color::is_wanted() && variable("TERM") != "dumb";
+        let is_colored = is_color_wanted && io::stdout().is_terminal();
+        Self { is_json, is_colored, is_annotated: variable("GITHUB_ACTIONS") == "true" }
+    }
+}
+
+/// The result of one recording.
+pub struct Report {
+    pub file: PathBuf,
+    pub verdict: Verdict,
+    pub warnings: Vec<Problem>,
+    pub hints: Vec<String>,
+    /// The session as it ran, if that was asked for.
+    pub session: String,
+    pub duration: Duration,
+}
+
+pub enum Verdict {
+    Same,
+    Rewritten(Vec<Difference>),
+    Different(Vec<Difference>),
+    Error(Problem),
+}
+
+impl Report {
+    pub fn new(file: PathBuf) -> Self {
+        let (warnings, hints, session, duration) = Default::default();
+        Self { file, verdict: Verdict::Same, warnings, hints, session, duration }
+    }
+
+    /// The path of the recording. An argument in the wrong place may be a URL with a password.
+    fn name(&self) -> String {
+        without_passwords(&self.file.to_string_lossy())
+    }
+
+    fn result(&self) -> ReplayResult {
+        match self.verdict {
+            Verdict::Same | Verdict::Rewritten(_) => ReplayResult::Same,
+            Verdict::Different(_) => ReplayResult::Different,
+            Verdict::Error(_) => ReplayResult::Unreadable,
+        }
+    }
+
+    fn error(&self) -> Option<&Problem> {
+        if let Verdict::Error(problem) = &self.verdict { Some(problem) } else { None }
+    }
+}
+
+/// Prints each report as it arrives, and the summary of all of them.
+pub struct Reporter<'a> {
+    options: &'a Options,
+    session: &'a SessionOptions,
+    sink: &'a mut dyn Write,
+    reports: Vec<Report>,
+}
+
+impl<'a> Reporter<'a> {
+    /// Fails if the JUnit file would replace a recording, as with `--junit *.txt`.
+    pub fn new(
+        options: &'a Options,
+        session: &'a SessionOptions,
+        sink: &'a mut dyn Write,
+    ) -> io::Result<Self> {
+        if let Some(file) = &options.junit
+            && Recording::read(file).is_ok_and(|recording| plan::read(&recording).is_ok())
+        {
+            let reason = format!("--junit would overwrite the recording {}", file.display());
+            return Err(io::Error::other(reason));
+        }
+        Ok(Self { options, session, sink, reports: Vec::new() })
+    }
+
+    pub fn add(&mut self, mut report: Report) -> io::Result<()> {
+        let name = visible(&report.name());
+        for problem in report.warnings.iter().chain(report.error()) {
+            let separator = if problem.line.is_some() { "," } else { ":" };
+            warn(&format_args!("{name}{separator} {problem}"));
+        }
+        let Options { style, quiet, .. } = *self.options;
+        let printed = match &report.verdict {
+            Verdict::Same if quiet => String::new(),
+            _ if style.is_json => json::object(&report),
+            _ => text::report(&report, style.is_colored),
+        };
+        self.print(&printed)?;
+        if style.is_annotated {
+            // GitHub also reads standard error, which leaves standard output to JSON.
+            let sink = if style.is_json { &mut io::stderr() } else { &mut *self.sink };
+            sink.write_all(github::annotations(&report).as_bytes())?;
+        }
+        report.session = String::new();
+        self.reports.push(report);
+        Ok(())
+    }
+
+    /// Ends the run, and returns its worst result.
+    pub fn finish(mut self) -> io::Result<ReplayResult> {
+        let result = self.reports.iter().map(Report::result).max().unwrap_or(ReplayResult::Same);
+        if let Some(file) = &self.options.junit {
+            write_file(file, junit::document(&self.reports).as_bytes(), Readers::Anybody).map_err(
+                |error| io::Error::other(format!("--junit {}: {error}", file.display())),
+            )?;
+        }
+        let is_silent = self.options.quiet && result == ReplayResult::Same;
+        if !self.options.style.is_json && !is_silent {
+            self.print(&text::summary(&self.reports, self.options, self.session))?;
+        }
+        self.sink.flush()?;
+        Ok(result)
+    }
+
+    fn print(&mut self, text: &str) -> io::Result<()> {
+        let text = match self.options.style {
+            Style { is_annotated: true, is_json: true, .. } => github::inert_json(text),
+            Style { is_annotated: true, .. } => github::inert(text),
+            _ => text.to_owned(),
+        };
+        self.sink.write_all(text.as_bytes())
+    }
+}

@@ -1,0 +1,167 @@
+//! The results for people: diffs, a line for each recording, and a summary.
+
+use std::collections::HashSet;
+use std::path::Path;
+
+use super::{Report, Verdict};
+use crate::replay::diff::{Difference, Row};
+use crate::replay::header::option_words;
+use crate::replay::{Options, ReplayResult};
+use crate::session_options::SessionOptions;
+use crate::shell::color::{BOLD, GREEN, RED, RESET, YELLOW};
+use crate::shell::visible::visible;
+
+/// The number of lines shown around a difference.
+const CONTEXT: usize = 3;
+
+/// The session if it was asked for, the differences, and the line with the result.
+pub fn report(report: &Report, is_colored: bool) -> String {
+    let name = visible(&report.name());
+    let mut text: String = report.session.lines().map(|line| printable(line) + "\n").collect();
+    if !text.is_empty() {
+        text.push('\n');
+    }
+    let (color, result) = match &report.verdict {
+        Verdict::Same => (GREEN, format!("ok    {name}")),
+        Verdict::Rewritten(differences) => {
+            (YELLOW, format!("new   {name}: {}", count(differences)))
+        }
+        Verdict::Different(differences) => {
+            text += &details(report, differences, is_colored);
+            (RED, format!("FAIL  {name}: {}", count(differences)))
+        }
+        Verdict::Error(_) => (RED, format!("ERROR {name}")),
+    };
+    text + &line(&result, color, is_colored)
+}
+
+/// The differences of a recording, and its hints.
+pub fn details(report: &Report, differences: &[Difference], is_colored: bool) -> String {
+    let mut text = String::new();
+    for difference in differences {
+        let Difference { line: number, title, .. } = difference;
+        let heading =
+            format!("--- {}, line {number}: {}", visible(&report.name()), printable(title));
+        text += &(line(&heading, BOLD, is_colored) + &diff(difference, is_colored));
+    }
+    for hint in &report.hints {
+        let lines: Vec<_> = hint.lines().map(printable).collect();
+        text += &format!("hint  {}\n", lines.join("\n      "));
+    }
+    text
+}
+
+/// The number of commands that differ, as text.
+pub fn count(differences: &[Difference]) -> String {
+    match differences.len() {
+        1 => String::from("1 command differs"),
+        count => format!("{count} commands differ"),
+    }
+}
+
+/// The changed rows in their context, with the numbers of the recording's lines.
+pub fn diff(difference: &Difference, is_colored: bool) -> String {
+    let without_whitespace = |text: &str| text.replace(char::is_whitespace, "");
+    let missing: HashSet<_> = difference.missing().map(without_whitespace).collect();
+    let added: HashSet<_> = difference.added().map(without_whitespace).collect();
+    let changed = |text: &str, others: &HashSet<String>| {
+        let is_invisible = others.contains(&without_whitespace(text));
+        printable(&if is_invisible { with_visible_whitespace(text) } else { text.to_owned() })
+    };
+    let (rows, mut text, mut is_skipping) = (&difference.rows, String::new(), false);
+    for (index, row) in rows.iter().enumerate() {
+        let around = index.saturating_sub(CONTEXT)..(index + CONTEXT + 1).min(rows.len());
+        let is_skipped = rows[around].iter().all(|row| matches!(row, Row::Kept(..)));
+        text += &match row {
+            _ if is_skipped => String::from(if is_skipping { "" } else { "   ...\n" }),
+            Row::Kept(number, kept) => format!("{number:>6}   {}\n", printable(kept)),
+            Row::Missing(number, missing) => {
+                line(&format!("{number:>6} - {}", changed(missing, &added)), RED, is_colored)
+            }
+            Row::Added(added) => {
+                line(&format!("       + {}", changed(added, &missing)), GREEN, is_colored)
+            }
+        };
+        is_skipping = is_skipped;
+    }
+    text
+}
+
+/// The counts, the names of the failed recordings, and the command that accepts their new output.
+pub fn summary(reports: &[Report], options: &Options, session: &SessionOptions) -> String {
+    let with = |result| reports.iter().filter(move |report| report.result() == result);
+    let mut text = String::new();
+    if reports.len() > 1 {
+        let rewritten =
+            reports.iter().filter(|it| matches!(it.verdict, Verdict::Rewritten(_))).count();
+        text += &format!(
+            "{} same, {} different, {} not replayed{}\n",
+            with(ReplayResult::Same).count() - rewritten,
+            with(ReplayResult::Different).count(),
+            with(ReplayResult::Unreadable).count(),
+            if rewritten > 0 { format!(", {rewritten} rewritten") } else { String::new() }
+        );
+        let failed = reports.iter().filter(|report| report.result() != ReplayResult::Same);
+        let names: String = failed.map(|it| format!("  {}\n", visible(&it.name()))).collect();
+        if !names.is_empty() {
+            text += &format!("Failed:\n{names}");
+        }
+    }
+    let files: Vec<_> = with(ReplayResult::Different).map(|it| argument(&it.file)).collect();
+    if !files.is_empty() {
+        let words = repeated_options(options, session).into_iter().chain(files);
+        let words: String = words.map(|word| format!(" {}", shell_word(&word))).collect();
+        text += &format!("To accept the new output: kmu replay --bless{words}\n");
+    }
+    text
+}
+
+/// The options of this run that affect the output of sessions.
+fn repeated_options(options: &Options, session: &SessionOptions) -> Vec<String> {
+    let mut words = option_words(session);
+    let files = [
+        ("--files", &options.files),
+        ("--cluster", &session.cluster),
+        ("--faults", &session.faults),
+    ];
+    for (option, file) in files {
+        words.extend(file.iter().flat_map(|file| [option.to_owned(), argument(file)]));
+    }
+    words.extend(session.fault.iter().flat_map(|fault| [String::from("--fault"), fault.clone()]));
+    words.extend(options.allow_shell.then(|| String::from("--allow-shell")));
+    words
+}
+
+/// A path that isn't taken for an option.
+fn argument(path: &Path) -> String {
+    let path = path.to_string_lossy();
+    format!("{}{path}", if path.starts_with('-') { "./" } else { "" })
+}
+
+fn shell_word(word: &str) -> String {
+    let is_safe = |it: char| it.is_ascii_alphanumeric() || "-_./,:+@".contains(it);
+    if !word.is_empty() && word.chars().all(is_safe) {
+        return word.to_owned();
+    }
+    format!("'{}'", visible(word).replace('\'', "'\\''"))
+}
+
+/// A line with its end, in a color if `is_colored`.
+fn line(text: &str, color: &str, is_colored: bool) -> String {
+    if is_colored { format!("{color}{text}{RESET}\n") } else { format!("{text}\n") }
+}
+
+/// A line with its control characters escaped, except TABs.
+pub fn printable(line: &str) -> String {
+    line.split('\t').map(visible).collect::<Vec<_>>().join("\t")
+}
+
+fn with_visible_whitespace(line: &str) -> String {
+    let shown = |character: char| match character {
+        ' ' => String::from("·"),
+        '\t' => String::from("→"),
+        other if other.is_whitespace() => format!("<U+{:04X}>", u32::from(other)),
+        other => other.to_string(),
+    };
+    line.chars().map(shown).collect()
+}

@@ -1,0 +1,108 @@
+//! The names of a recording's settings, and comments that were probably meant to be one.
+
+use super::treatment::{Treatment, Treatments};
+use crate::tools::find_command;
+use cluster_setup::fault_words;
+use hsm::settings::{Node, Settings};
+
+/// The settings that describe the cluster and its files. They appear before the first prompt. Only
+/// `copy` may also appear at the command that reads the file.
+pub const SETUP: [&str; 8] = ["kmu", "cluster", "fault", "copy", "file", "hex", "before", "server"];
+
+/// The options that belong in a `# kmu:` line.
+const OPTIONS: [&str; 5] = ["seed", "clock", "profile", "dialect", "indent"];
+
+/// The shortest name that a typo is unlikely to turn into a word of prose.
+const DISTINCTIVE_LENGTH: usize = 5;
+
+/// The error for `# NAME: …` with an unknown name; `None` if the line is prose, such as a URL.
+pub fn unknown(name: &str) -> Option<String> {
+    if OPTIONS.contains(&name) {
+        return Some(format!("unknown setting {name:?}; write \"# kmu: --{name} …\""));
+    }
+    let meant = names().find(|known| is_typo(name, known))?;
+    Some(format!("unknown setting {name:?}; did you mean {meant}? Begin a comment with ##"))
+}
+
+/// The warning for the text after a `#` that is almost a setting.
+pub fn near_miss(comment: &str) -> Option<String> {
+    let comment = comment.trim_start();
+    let (word, rest) = comment.split_at(comment.find(|it: char| !it.is_alphabetic())?);
+    let (word, rest) = (word.to_lowercase(), rest.trim_start());
+    let meant = if rest.starts_with(':') {
+        names()
+            .find(|name| word == *name || name.len() >= DISTINCTIVE_LENGTH && is_typo(&word, name))
+    } else {
+        names().find(|name| word == *name && is_value(name, rest.trim_start_matches(['=', ' '])))
+    }?;
+    Some(format!(
+        "this line is a comment and has no effect; write \"# {meant}: …\" for the setting, or begin \
+         the comment with ##"
+    ))
+}
+
+fn names() -> impl Iterator<Item = &'static str> {
+    SETUP.into_iter().chain(Treatment::NAMES.map(|(name, _)| name))
+}
+
+fn is_typo(word: &str, name: &str) -> bool {
+    strsim::damerau_levenshtein(word, name) == 1
+}
+
+/// Whether a text is clearly a value of this setting, and no prose.
+fn is_value(name: &str, text: &str) -> bool {
+    let Some(first) = text.split_whitespace().next() else { return false };
+    match name {
+        "fault" => {
+            let nodes = (0..=u8::MAX).map(Node::new).collect();
+            let mut settings = Settings { nodes, ..Settings::default() };
+            !first.starts_with('#') && fault_words::apply(text, &mut settings, find_command).is_ok()
+        }
+        "before" => find_command(first).is_some() && text.contains(" -"),
+        "kmu" => first.strip_prefix("--").is_some_and(|option| OPTIONS.contains(&option)),
+        "cluster" => text.parse::<toml::Table>().is_ok_and(|table| !table.is_empty()),
+        _ => Treatment::of_name(name).is_some_and(|it| Treatments::default().set(text, it).is_ok()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn near_misses_are_told_from_prose() {
+        for comment in [
+            "fault: node 1 down",
+            " Fault: x",
+            " fault : x",
+            "  fault: x",
+            "\tEXACT: all",
+            "\u{a0}fault: x",
+            " Faults: x",
+            " fault node 1 down",
+            " fault = sign: down",
+            " exact handles",
+            " before genSymKey -t 31",
+            " kmu --seed 1",
+            " cluster max_keys = 1",
+        ] {
+            assert!(near_miss(comment).is_some(), "{comment}");
+        }
+        for comment in [
+            "",
+            " fault",
+            "# fault: x",
+            " Note: x",
+            " Rule: x",
+            " fault tolerance: a test",
+            " before sign, we log in",
+            " copy the key",
+            " exact numbers matter",
+            " kmu prints this",
+        ] {
+            assert_eq!(near_miss(comment), None, "{comment}");
+        }
+        assert!(["cluter", "faults", "seed"].iter().all(|name| unknown(name).is_some()));
+        assert!(["https", "note", "todo"].iter().all(|name| unknown(name).is_none()));
+    }
+}

@@ -1,0 +1,158 @@
+//! Starts the cluster that the settings of a recording describe.
+
+use std::ffi::OsString;
+use std::io::Write;
+use std::path::Path;
+
+use clap::builder::Resettable;
+use clap::{CommandFactory, FromArgMatches, Parser};
+
+use super::Problem;
+use super::header::faults_in;
+use super::input::check_path;
+use super::plan::Plan;
+use super::scratch_dir::ScratchDir;
+use crate::session_options::{ClockChoice, SessionOptions};
+use crate::shell::words;
+use crate::tools::cloudhsm_mgmt_util::config_file::{Entry, PORT};
+use crate::tools::key_mgmt_util::output::Output;
+use cluster_setup::{Error, Opened, Options, open};
+
+/// A new cluster, and the settings of its tools.
+pub struct Setup {
+    pub opened: Opened,
+    pub output: Output,
+    /// The servers of `cloudhsm_mgmt_util`.
+    pub servers: Vec<Entry>,
+}
+
+/// A `# kmu:` line, which says how the session was started.
+#[derive(Default, Parser)]
+#[command(no_binary_name = true, disable_help_flag = true)]
+struct RecordedOptions {
+    #[command(flatten)]
+    session: SessionOptions,
+
+    /// Whether help is as short as at the interactive prompt.
+    #[arg(long)]
+    brief_help: bool,
+
+    /// The name under which the tool ran.
+    #[arg(long)]
+    program: Option<OsString>,
+}
+
+/// Applies the settings on top of `session`. Files are copied from `files` to `directory`.
+pub fn start(
+    plan: &Plan,
+    session: SessionOptions,
+    directory: &ScratchDir,
+    files: &Path,
+) -> Result<Setup, Problem> {
+    let mut options = RecordedOptions { session, ..RecordedOptions::default() };
+    let (mut cluster, mut servers) = (String::new(), Vec::new());
+    for (line, name, value) in &plan.settings {
+        let at = |reason: String| Problem::at(*line, reason);
+        match name.as_str() {
+            "kmu" => options.add(value).map_err(at)?,
+            "cluster" => cluster = cluster + value + "\n",
+            "fault" => options.session.fault.push(value.clone()),
+            "server" => servers.push(server(value).map_err(at)?),
+            "before" => {}
+            _ => directory.put(name, value, files).map_err(at)?,
+        }
+    }
+    let RecordedOptions { mut session, brief_help, program } = options;
+    // If the recording embeds the faults file, its faults must not be injected twice.
+    session.faults.take_if(|file| faults_in(file).is_some_and(|it| session.fault.ends_with(&it)));
+    session.clock.get_or_insert(ClockChoice::Virtual);
+    let opened = match plan.values_of("cluster").next() {
+        Some((line, _)) => open_described(&session, &cluster, line)?,
+        None => open(cluster_options(&session)).map_err(|error| match error {
+            Error::Invalid(reason) => Problem::whole(reason),
+            error => not_started(&error),
+        })?,
+    };
+    let output = Output::new(opened.settings.firmware, opened.settings.vendor, session.indent)
+        .with_brief_help(brief_help)
+        .with_program(program.as_deref());
+    Ok(Setup { opened, output, servers })
+}
+
+pub fn not_started(error: &dyn std::error::Error) -> Problem {
+    Problem::whole(format!("its cluster does not start: {error}"))
+}
+
+fn cluster_options(session: &SessionOptions) -> Options {
+    Options { ephemeral: true, warn: |_| {}, ..session.cluster() }
+}
+
+/// Opens the cluster of the `# cluster:` lines, the first of which is `line`.
+fn open_described(session: &SessionOptions, text: &str, line: usize) -> Result<Opened, Problem> {
+    check_files(text).map_err(|reason| Problem::at(line, reason))?;
+    // The cluster file can name files of the session, so it lies beside them. It is deleted before
+    // the session begins.
+    let mut file = tempfile::NamedTempFile::new_in(".").map_err(Problem::system)?;
+    file.write_all(text.as_bytes()).map_err(Problem::system)?;
+    let options =
+        Options { cluster_file: Some(file.path().to_owned()), ..cluster_options(session) };
+    open(options).map_err(|error| match error {
+        Error::Invalid(reason) => {
+            match reason.strip_prefix(&format!("cluster file {}: ", file.path().display())) {
+                Some(rest) => Problem::at(line, format!("the cluster that begins here: {rest}")),
+                None => Problem::whole(reason),
+            }
+        }
+        error => not_started(&error),
+    })
+}
+
+/// Checks that `# cluster:` lines name only files of the session.
+fn check_files(cluster: &str) -> Result<(), String> {
+    // Other errors are reported when the cluster file is read.
+    let Ok(table) = cluster.parse::<toml::Table>() else { return Ok(()) };
+    let users = table.get("user").and_then(toml::Value::as_array);
+    let files = users.into_iter().flatten().filter_map(|user| user.get("quorum_public_key"));
+    files.filter_map(toml::Value::as_str).try_for_each(check_path)
+}
+
+/// Parses the value of a `# server:` line.
+fn server(value: &str) -> Result<Entry, String> {
+    let words = words::split(value).unwrap_or_default();
+    let port = words.get(2).map_or(Ok(PORT), |port| port.parse());
+    match (words.first(), port) {
+        (Some(name), Ok(port)) if words.len() <= 3 => {
+            let hostname = words.get(1).unwrap_or(name).to_string();
+            Ok(Entry { name: name.to_string(), hostname, port })
+        }
+        _ => Err(String::from("expected \"# server: NAME [HOST [PORT]]\"")),
+    }
+}
+
+impl RecordedOptions {
+    /// Applies the options of a `# kmu:` line.
+    fn add(&mut self, words: &str) -> Result<(), String> {
+        // The environment must not affect the options of a recording.
+        let command = Self::command().mut_args(|option| option.env(Resettable::Reset));
+        let matches = command.try_get_matches_from(words.split_ascii_whitespace());
+        let Self { session: added, brief_help, program } = matches
+            .and_then(|matches| Self::from_arg_matches(&matches))
+            .map_err(|error| error.to_string().lines().next().unwrap_or_default().to_owned())?;
+        if added.cluster.is_some() || added.faults.is_some() {
+            return Err(String::from(
+                "a recording names no files of this machine; use # cluster: and # fault: lines",
+            ));
+        }
+        self.brief_help |= brief_help;
+        self.program = program.or(self.program.take());
+        let session = &mut self.session;
+        session.seed = added.seed.or(session.seed);
+        session.clock = added.clock.or(session.clock);
+        session.indent = added.indent.or(session.indent);
+        if added.profile.is_some() || added.dialect.is_some() {
+            (session.profile, session.dialect) = (added.profile, added.dialect);
+        }
+        session.fault.extend(added.fault);
+        Ok(())
+    }
+}

@@ -1,0 +1,196 @@
+//! Recordings that people have edited, or pasted from another cluster.
+
+use super::{SESSION, record, replayed};
+use crate::support::{LOGIN, Scratch};
+
+#[test]
+fn trimmed_lines_and_empty_lines_around_comments_pass_unless_the_layout_is_exact() {
+    let scratch = Scratch::new();
+    for profile in ["aws-classic", "aws-3", "azure"] {
+        let recording =
+            record(&scratch, &["--profile", profile], "getHSMInfo\ngetPartitionInfo\nhelp");
+        let trimmed: String =
+            recording.lines().map(|line| line.trim_end().to_owned() + "\n").collect();
+        let commented =
+            recording.replace("\nCommand:  get", "\n\n# A note\n\n# Another\n\n\nCommand:  get");
+        for edited in [trimmed.trim_end().to_owned() + "\n", format!("# A title\n\n{commented}")] {
+            assert_eq!(replayed(&scratch, &edited).0, 0, "{edited}");
+            for exact in ["layout", "all"] {
+                assert_eq!(replayed(&scratch, format!("# exact: {exact}\n{edited}")).0, 1);
+            }
+        }
+        assert_eq!(
+            replayed(&scratch, recording.replace("\nCommand:  help", "\n\nCommand:  help")).0,
+            1
+        );
+    }
+}
+
+#[test]
+fn a_near_miss_of_a_setting_is_reported_and_prose_is_not() {
+    let scratch = Scratch::new();
+    for line in ["#fault: node 1 down", "# Fault : node 1 down", "# fault node 1 down"] {
+        let (status, _, told) = replayed(&scratch, format!("# A title\n{line}\n{SESSION}"));
+        assert_eq!(status, 0);
+        assert!(told.contains("s.txt, line 2: ") && told.contains("\"# fault: …\""), "{told}");
+    }
+    for line in
+        ["# https://wiki.example/runbook", "# note: see above", "## fault: x", "# Fault tolerance"]
+    {
+        assert_eq!(
+            replayed(&scratch, format!("{line}\n{SESSION}")),
+            (0, "ok    s.txt\n".into(), "".into())
+        );
+    }
+    for line in ["# faults: node 1 down", "# seed: 1"] {
+        assert_eq!(replayed(&scratch, format!("{line}\n{SESSION}")).0, 2);
+    }
+}
+
+#[test]
+fn pasted_characters_are_named_as_the_cause() {
+    let scratch = Scratch::new();
+    for (text, cause) in [
+        (SESSION.replace("Command:  ", "Command:\u{a0} "), "line 1 has a non-breaking space"),
+        (
+            SESSION.replace("Command:  exit", "Command:\u{a0} exit"),
+            "line 5 has a non-breaking space",
+        ),
+        (SESSION.replace("-r 0xb3", "-r\u{a0}0xb3"), "line 1 has a non-breaking space"),
+        (SESSION.replace("Code b3", "Code\u{a0}b3"), "line 3 has a non-breaking space"),
+        (
+            format!("# cluster: max_keys = 9\n# cluster: profile = “azure”\n{SESSION}"),
+            "has a curly quote",
+        ),
+        (format!("# kmu: --seed\u{a0}1\n{SESSION}"), "line 1 has a non-breaking space"),
+    ] {
+        let (status, printed, told) = replayed(&scratch, &text);
+        assert!(
+            status != 0 && (printed.clone() + &told).contains(cause),
+            "{text}: {printed}{told}"
+        );
+    }
+}
+
+/// Turns the first commands of a recording into `# before:` lines, and replaces handles in the rest.
+fn as_pasted(recording: &str, before: &[&str], handles: &[(&str, &str)]) -> String {
+    let (header, _) = recording.split_once('\n').unwrap();
+    let before_lines: String =
+        [LOGIN].iter().chain(before).map(|line| format!("# before: {line}\n")).collect();
+    let rest = recording.splitn(before.len() + 3, "\nCommand:").last().unwrap();
+    let mut rest = format!("Command:{rest}");
+    for (own, foreign) in handles {
+        rest = rest.replace(own, foreign);
+    }
+    format!("{header}\n{before_lines}{rest}")
+}
+
+#[test]
+fn prepared_keys_take_the_handles_of_a_transcript() {
+    let scratch = Scratch::new();
+    let before = ["genSymKey -t 31 -s 32 -l aes", "genECCKeyPair -i 2 -l pair"];
+    let uses = "getKeyInfo -k 99\nexportPrivateKey -k 8 -w 4 -out k\nexportPubKey -k 7 -out p\n\
+                deleteKey -k 6\nsign -f p -k 8 -m 17 -out s";
+    // The private key comes first in the list.
+    let handles = [
+        ("6, 7, 8", "524401, 262177, 262179"),
+        ("-k 6", "-k 524401"),
+        ("-k 7", "-k 262179"),
+        ("-k 8", "-k 262177"),
+    ];
+    for (profile, first) in
+        [("aws-classic", "findKey\n"), ("aws-classic", ""), ("aws-3", "findKey\n")]
+    {
+        let recording = record(
+            &scratch,
+            &["--profile", profile],
+            &format!("{}\n{first}{uses}", before.join("\n")),
+        );
+        let pasted = as_pasted(&recording, &before, &handles);
+        assert_eq!(replayed(&scratch, &pasted).1, "ok    s.txt\n", "{pasted}");
+        // One key can't have two handles.
+        assert_eq!(replayed(&scratch, pasted.replace("p -k 262177", "p -k 262180")).0, 1);
+    }
+}
+
+#[test]
+fn a_prepared_key_keeps_its_own_handle_if_the_recording_has_it() {
+    let scratch = Scratch::new();
+    let before = ["genSymKey -t 31 -s 32 -l first", "genSymKey -t 31 -s 32 -l second"];
+    let recording =
+        record(&scratch, &[], &format!("{}\nexSymKey -k 6 -w 4 -out k", before.join("\n")));
+    let own = as_pasted(&recording, &before, &[]);
+    assert_eq!(replayed(&scratch, &own).0, 0);
+    assert_eq!(replayed(&scratch, own.replace("-l first", "-l first -nex")).0, 1);
+}
+
+#[test]
+fn prepared_keys_take_the_handles_of_a_transcript_of_the_user_tool() {
+    let scratch = Scratch::new();
+    let before = "genSymKey -t 31 -s 32 -l x";
+    scratch.as_user(&[], before);
+    let lines = "loginHSM CO admin admin_pwd\nfindAllKeys 3 0\nlogoutHSM\n\
+                 loginHSM CU example_user example_pwd\ngetAttribute 6 3\n";
+    scratch.run(&["record", "s.txt", "cloudhsm_mgmt_util"], lines).succeeded();
+    let pasted = scratch.read("s.txt").replace("6(o)", "524401(o)").replace(" 6 3", " 524401 3");
+    let pasted = format!("# before: {LOGIN}\n# before: {before}\n{pasted}");
+    assert_eq!(replayed(&scratch, &pasted).1, "ok    s.txt\n");
+    assert_eq!(replayed(&scratch, pasted.replace(" 524401 3", " 524402 3")).0, 1);
+}
+
+/// Adds the lines that the hints suggest until a transcript passes. Returns the hints.
+fn follow_hints(scratch: &Scratch, transcript: &str) -> String {
+    let (mut added, mut hints) = (String::new(), String::new());
+    for _ in 0..4 {
+        let (status, printed, told) = replayed(scratch, format!("{added}{transcript}"));
+        if status == 0 {
+            return hints;
+        }
+        let lines = printed.lines().filter_map(|line| line.strip_prefix("      # "));
+        let lines: String = lines.map(|line| format!("# {line}\n")).collect();
+        assert!(!lines.is_empty(), "{added}{printed}{told}");
+        added += &lines;
+        hints.extend(printed.lines().filter(|line| line.starts_with("hint")));
+    }
+    panic!("{added}{transcript}");
+}
+
+#[test]
+fn hints_name_the_lines_that_a_transcript_lacks() {
+    let scratch = Scratch::new();
+    let users = "[[user]]\nname = 'admin'\ntype = 'PCO'\npassword = 'admin_pwd'\n\
+                 [[user]]\nname = 'billing'\ntype = 'CU'\npassword = 'billing_pwd'\n";
+    scratch.write("other.toml", format!("[[node]]\nid = 0\n{users}"));
+    scratch.write("other.cfg", r#"{"servers": [{"hostname": "172.31.0.9"}]}"#);
+    let transcript = |tool: &[&str], lines: &str, skipped: usize| {
+        let options = [&["--ephemeral", "--echo", "--cluster", "other.toml"], tool].concat();
+        let printed = scratch.run(&options, lines).succeeded();
+        let prompt = if tool.is_empty() { "Command:" } else { "aws-cloudhsm>" };
+        printed[printed.match_indices(prompt).nth(skipped).unwrap().0..].to_owned()
+    };
+    let keys = "loginHSM -u CU -s billing -p billing_pwd\ngenSymKey -t 31 -s 32 -l x\nexit\n";
+    let mgmt_util = ["cloudhsm_mgmt_util", "other.cfg"];
+    let officer = "loginHSM CO admin admin_pwd\ncreateUser CU new new_password\ny\nquit\n";
+    for (transcript, expected) in [
+        (transcript(&[], keys, 0), ["no user billing", "only nodes"]),
+        (
+            transcript(&[], keys, 0).replace("billing_pwd", "********"),
+            ["no user billing", "only nodes"],
+        ),
+        (transcript(&[], keys, 1), ["no user is logged in", "only nodes"]),
+        (
+            transcript(&mgmt_util, "loginHSM CU billing billing_pwd\nquit\n", 0),
+            ["no user billing", "other servers"],
+        ),
+        (transcript(&mgmt_util, officer, 1), ["no user is logged in", "other servers"]),
+    ] {
+        let hints = follow_hints(&scratch, &transcript);
+        assert!(expected.iter().all(|hint| hints.contains(hint)), "{hints}");
+    }
+    let (_, printed, _) =
+        replayed(&scratch, transcript(&mgmt_util, officer, 0).replace("admin_pwd", "production"));
+    assert!(
+        printed.contains("the password on line 1 is rejected; replace it with ********"),
+        "{printed}"
+    );
+}

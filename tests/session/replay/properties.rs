@@ -1,0 +1,300 @@
+//! Two properties of random sessions: every recording passes its own replay, and every change to a
+//! new recording fails it. `REPLAY_SEED`, `REPLAY_SESSIONS` and `REPLAY_CHANGES` choose other and
+//! more cases.
+
+use std::collections::HashSet;
+
+use serde_json::Value;
+
+use crate::support::dice::{Dice, number_from_environment};
+use crate::support::{LOGIN, Scratch};
+
+const CLUSTER: &str = "# hunter2_pwd is the password\nfips_mode = false\nsession_node = 1\n\
+    first_handles = [7, 6]\n[[node]]\nid = 0\n[[node]]\nid = 1\n[[node]]\nid = 5\n\
+    synchronization_delay = 1500\n\
+    [[user]]\nname = 'admin'\ntype = 'PCO'\npassword = 'hunter2_admin'\n\
+    [[user]]\nname = 'app_user'\ntype = 'AU'\npassword = 'hunter2_app'\n\
+    [[user]]\nname = 'example_user'\ntype = 'CU'\npassword = 'hunter2_pwd'\n\
+    [[user]]\nname = 'Alice'\ntype = 'CU'\npassword = 'hunter2_pwd'\n\
+    quorum_public_key = 'alice.pub'\n";
+
+const FAULTS: [&str; 7] = [
+    "node 1 read_only",
+    "findKey: code 0xbc",
+    "create: node 1 code 0xbc",
+    "max_keys 5",
+    "login: stop after user alice",
+    "getKeyInfo:  session lost",
+    "# a comment",
+];
+
+/// Lines for `key_mgmt_util`. KEY stands for a handle, and PASSWORD for that of the crypto users.
+const KEY_LINES: [&str; 46] = [
+    "genECCKeyPair -i 2 -l ec",
+    "genECCKeyPair -i 1 -l '# fault: x' -sess",
+    "genECCKeyPair -i 2 -l quorum -u 4 -m_value 2",
+    "genDSAKeyPair -m 2048 -l dsa",
+    "genSymKey -t 31 -s 32 -l 'Command: exit' -min_srv 3 -timeout 2",
+    "genSymKey -t 31 -s 16 -l tab\t",
+    "genSymKey -t 31 -s 7 -l short",
+    "genPBEKey -l pbe -p PASSWORD -s salt -c 10",
+    "importPrivateKey -f rsa.pem -l rsa -w 4",
+    "getAttribute -o KEY -a 512 -out attributes",
+    "getAttribute -o KEY -a 512 -out 'out/a b'",
+    "getAttribute -o KEY -a 3 -out label",
+    "getAttribute -o KEY -a 3 -out out",
+    "exSymKey -k KEY -w 4 -out secret",
+    "exportPubKey -k KEY -out out/public",
+    "sign -f message -k KEY -m 17 -out signature",
+    "sign -f missing -k KEY -m 17 -out signature",
+    "aesWrapUnwrap -f message -w 6 -m 1 -out wrapped\naesWrapUnwrap -f wrapped -w 6 -m 0",
+    "getToken -s 5 -k KEY -u example_user -f token",
+    "listTokens",
+    "findKey",
+    "findKey -l tab",
+    "getKeyInfo -k KEY",
+    "deleteKey -k KEY",
+    "setAttribute -o KEY -a 1\n1",
+    "setAttribute -o KEY -a 1\n\nno",
+    "listUsers",
+    "loginStatus",
+    "getHSMInfo",
+    "getPartitionInfo",
+    "logoutHSM\nloginHSM -u CU -s ALICE -p PASSWORD",
+    "logoutHSM\nloginHSM -u CO -s alice -p PASSWORD",
+    "logoutHSM\nloginHSM -u CU -s alice -p hunter2_wrong",
+    "loginHSM -u CU -s alice -p tiny",
+    "loginHSM -u CU -s example_user -p PASSWORD",
+    "loginHSM -u CU -s alice PASSWORD",
+    "help",
+    "help findKey",
+    "findKey -h",
+    "genECCKeyPair -i 2",
+    "findKey -label x",
+    "findkye",
+    "findKey -l 'open",
+    "# fault: node 1 down",
+    "  #loginHSM -u CU -s alice -p PASSWORD",
+    "",
+];
+
+/// The same for `cloudhsm_mgmt_util`. A line that is no answer makes a question repeat.
+const USER_LINES: [&str; 19] = [
+    "listUsers",
+    "createUser CU carol hunter2_carol\ny",
+    "createUser CU dave tiny\ny",
+    "changePswd CU alice hunter2_new\nmaybe\ny",
+    "changePswd CU Alice PASSWORD\ny",
+    "deleteUser CU carol\nA",
+    "logoutHSM\nloginHSM CU Alice PASSWORD\nA",
+    "logoutHSM\nloginHSM CU carol hunter2_carol\nI\nR\nA",
+    "getUserInfo alice out/user",
+    "getAttribute KEY 512 attributes\nA",
+    "findAllKeys 3 1\nA",
+    "getHSMInfo",
+    "server 1\ninfo server 1\nexit",
+    "getMValue 3\nA",
+    "help",
+    "createUser -h",
+    "bogus",
+    "# kmu: --seed 1",
+    "",
+];
+
+/// A random session.
+#[derive(Debug)]
+struct Session {
+    options: Vec<&'static str>,
+    faults: String,
+    lines: String,
+}
+
+impl Session {
+    fn new(dice: &mut Dice, number: u64) -> Self {
+        let mut options = vec!["--profile", ["aws-classic", "aws-3", "azure"][number as usize % 3]];
+        options.extend(if dice.one_in(5) { &["--state", "state"][..] } else { &["--ephemeral"] });
+        let (has_cluster, is_for_users) = (dice.one_in(2), number % 4 == 3);
+        let uses_login = !is_for_users && dice.one_in(2);
+        for (is_chosen, more) in [
+            (has_cluster, &["--cluster", "cluster.toml"][..]),
+            (has_cluster && options.contains(&"--state"), &["--clock", "virtual"]),
+            (dice.one_in(2), &["--seed", "7"]),
+            (dice.one_in(2), &["--faults", "faults"]),
+            (dice.one_in(4), &["--fault", "delete: code 0xbc"]),
+            (uses_login, &["--login"]),
+            (true, &["record", "session.txt"]),
+            (is_for_users, &["cloudhsm_mgmt_util"]),
+            (is_for_users && dice.one_in(2), &["servers.cfg"]),
+        ] {
+            options.extend(more.iter().filter(|_| is_chosen));
+        }
+        let mut lines = match (is_for_users, has_cluster) {
+            (true, true) => String::from("loginHSM CO admin hunter2_admin\n"),
+            (true, false) => String::from("loginHSM CO admin admin_pwd\n"),
+            (false, _) if uses_login => String::new(),
+            (false, _) => LOGIN.replace("example_pwd", "PASSWORD\n"),
+        };
+        if !is_for_users {
+            lines += "genSymKey -t 31 -s 32 -l aes\ngenECCKeyPair -i 2 -l pair -u 4 -m_value 2\n";
+        }
+        for _ in 0..10 {
+            let line = dice.pick(if is_for_users { &USER_LINES[..] } else { &KEY_LINES });
+            lines += &(line.replace("KEY", &(6 + dice.below(5)).to_string()) + "\n");
+        }
+        // The input may end at a question.
+        lines += *dice.pick(&["", "exit\n", "setAttribute -o 6 -a 1\n", "deleteUser CU nobody\n"]);
+        let lines =
+            lines.replace("PASSWORD", if has_cluster { "hunter2_pwd" } else { "example_pwd" });
+        let faults = format!("{}\n{}\n", dice.pick(&FAULTS), dice.pick(&FAULTS));
+        Self { options, faults, lines }
+    }
+
+    fn is_seeded(&self) -> bool {
+        self.options.contains(&"--seed")
+    }
+
+    /// Records the session, and returns the recording.
+    fn record(&self, is_typed: bool) -> String {
+        let scratch = with_inputs();
+        std::fs::create_dir(scratch.path("out")).unwrap();
+        scratch.write("cluster.toml", CLUSTER);
+        scratch.write("alice.pub", include_str!("../../support/keys/alice.pub"));
+        scratch.write("faults", &self.faults);
+        scratch.write(
+            "servers.cfg",
+            r#"{"servers": [{"name": "a b", "hostname": "hsm", "port": 1}]}"#,
+        );
+        let mut command = scratch.command(&self.options);
+        if self.options.contains(&"--cluster") {
+            command.env("KMU_PASSWORD", "hunter2_pwd");
+        }
+        if is_typed {
+            let mut terminal = crate::support::pty::Pty::spawn(command.env("TERM", "dumb"), None);
+            // Ctrl-D ends a question, and then the session.
+            terminal.send(&format!("{}\x04\x04", self.lines)).wait();
+        } else {
+            let input = std::fs::File::open(scratch.write("input", &self.lines)).unwrap();
+            let output = command.stdin(input).output().unwrap();
+            assert!(
+                output.status.success(),
+                "{self:?}: {}",
+                String::from_utf8_lossy(&output.stderr)
+            );
+        }
+        scratch.read("session.txt")
+    }
+}
+
+/// A directory with the files that sessions read.
+fn with_inputs() -> Scratch {
+    let scratch = Scratch::new();
+    scratch.write("message", "sixteen bytes ..");
+    scratch.write("rsa.pem", include_str!("../../support/keys/rsa.pem"));
+    scratch
+}
+
+fn sessions(seed: u64, count: u64) -> impl Iterator<Item = (u64, Session)> {
+    let mut dice = Dice::from_environment("REPLAY_SEED", seed);
+    let numbers = 0..number_from_environment("REPLAY_SESSIONS", count);
+    numbers.map(move |number| (number, Session::new(&mut dice, number)))
+}
+
+#[test]
+fn every_recording_passes_its_own_replay() {
+    for (number, session) in sessions(1, 36) {
+        let recording = session.record(number % 5 < 2);
+        // The passwords of the cluster file, and the bytes of the message that is unwrapped.
+        for secret in ["hunter2", "73 69 78 74 65 65 6E"] {
+            assert!(!recording.contains(secret), "{session:?}\n{recording}");
+        }
+        let scratch = with_inputs();
+        scratch.write("session.txt", &recording);
+        let replayed = scratch.run(&["replay", "session.txt"], "");
+        let shown = replayed.stdout() + &replayed.stderr();
+        assert_eq!(shown, "ok    session.txt\n", "{session:?}\n{recording}");
+    }
+}
+
+#[test]
+fn every_change_to_a_new_recording_fails_its_replay() {
+    let (scratch, mut dice) = (with_inputs(), Dice::new(2));
+    let (mut changes, mut seen) = (Vec::new(), HashSet::new());
+    for (number, session) in sessions(2, 4) {
+        let recording = session.record(false);
+        scratch.write("unchanged", &recording);
+        scratch.run(&["replay", "unchanged"], "").succeeded();
+        let lines: Vec<_> = recording.lines().collect();
+        let mut all = changes_of(&lines, session.is_seeded());
+        assert!(all.len() > 10, "{recording}");
+        // Each change takes a replay, so this tries a sample of the distinct ones.
+        all.retain(|(at, new)| seen.insert((lines[*at].to_owned(), new.clone())));
+        for _ in 0..number_from_environment("REPLAY_CHANGES", 35).min(all.len() as u64) {
+            let (at, new) = all.swap_remove(dice.below(all.len() as u64) as usize);
+            let changed = lines[..at]
+                .iter()
+                .copied()
+                .chain(new.as_deref())
+                .chain(lines[at + 1..].iter().copied());
+            let name = format!("{:05}.txt", changes.len());
+            scratch.write(&name, changed.flat_map(|line| [line, "\n"]).collect::<String>());
+            changes.push(format!(
+                "session {number}, line {}: {:?} became {new:?}",
+                at + 1,
+                lines[at]
+            ));
+        }
+    }
+    let objects = scratch.run(&["replay", "--output", "json", "."], "").stdout();
+    assert_eq!(objects.lines().count(), changes.len());
+    let passes = |object: &str| serde_json::from_str::<Value>(object).unwrap()["ok"] == true;
+    let unnoticed: Vec<_> =
+        objects.lines().zip(&changes).filter(|it| passes(it.0)).map(|it| it.1).collect();
+    assert!(unnoticed.is_empty(), "{unnoticed:#?}");
+}
+
+/// Each line of output removed, and each number in it changed unless it is random. A change is the
+/// index of a line, and the line that replaces it.
+fn changes_of(lines: &[&str], is_seeded: bool) -> Vec<(usize, Option<String>)> {
+    let is_input = |line: &str| {
+        ["#", "$ ", "Command:", "aws-cloudhsm>", "cloudmgmt>", "server1>"]
+            .iter()
+            .any(|it| line.starts_with(it))
+    };
+    let mut changes = Vec::new();
+    for (at, line) in lines.iter().enumerate().filter(|(_, line)| !is_input(line)) {
+        // Empty lines before a prompt or a comment only separate commands.
+        let next = lines[at..].iter().find(|line| !line.trim().is_empty());
+        if next.is_none_or(|next| is_input(next)) {
+            continue;
+        }
+        changes.push((at, None));
+        if is_machine(line)
+            || line.contains("(0 or 1):")
+            || !is_seeded && is_random(lines[at - 1], line)
+        {
+            continue;
+        }
+        let ends = line.char_indices().filter(|(at, digit)| {
+            digit.is_ascii_digit()
+                && !line[at + 1..].starts_with(|next: char| next.is_ascii_hexdigit())
+        });
+        for (end, digit) in ends.take(4) {
+            let other = if digit == '1' { '2' } else { '1' };
+            changes.push((at, Some(format!("{}{other}{}", &line[..end], &line[end + 1..]))));
+        }
+    }
+    changes
+}
+
+fn is_machine(line: &str) -> bool {
+    ["Serial Number", "Memory", "Firmware", "Build Number", "Model"]
+        .iter()
+        .any(|it| line.contains(it))
+}
+
+fn is_random(before: &str, line: &str) -> bool {
+    let is_long = before == "OBJ_ATTR_VALUE_LEN" && !line.starts_with("0x000000");
+    is_long
+        || ["OBJ_ATTR_KCV", "OBJ_ATTR_MODULUS", "Key Hash:"].contains(&before)
+        || ["Token  ", "Time left", "BER encoded"].iter().any(|it| line.contains(it))
+}

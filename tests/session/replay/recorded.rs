@@ -1,0 +1,157 @@
+//! What `kmu record` writes, and its warnings.
+
+use super::{record, replayed};
+use crate::support::live::Live;
+use crate::support::{Finished, LOGIN, Scratch};
+
+#[test]
+fn swapped_handles_fail() {
+    let scratch = Scratch::new();
+    let recording = record(&scratch, &[], "genECCKeyPair -i 2 -l x");
+    let swapped = recording.replace("6    private key handle: 7", "7    private key handle: 6");
+    assert_eq!((replayed(&scratch, recording).0, replayed(&scratch, swapped).0), (0, 1));
+}
+
+#[test]
+fn comments_are_kept_above_their_command_without_passwords() {
+    let scratch = Scratch::new();
+    let lines = "# fault: node 1 down\n  # Try loginHSM -u CU -s bob -p hunter2_pwd\nfindKey\n# exit is optional";
+    for options in [&[][..], &["--strict"]] {
+        let recording = record(&scratch, options, lines);
+        let expected = "\n\n## fault: node 1 down\n## Try loginHSM -u CU -s bob -p ********\nCommand:  findKey\n";
+        assert!(
+            recording.contains(expected) && recording.ends_with("\n## exit is optional\n"),
+            "{recording}"
+        );
+        assert_eq!(replayed(&scratch, recording), (0, "ok    s.txt\n".into(), "".into()));
+    }
+}
+
+#[test]
+fn key_material_is_neither_recorded_nor_blessed() {
+    let scratch = Scratch::new();
+    let lines = "genSymKey -t 31 -s 32 -l aes\ngenECCKeyPair -i 2 -l x\n\
+                 wrapKey -k 8 -w 6 -out wrapped -m 4 -noheader\naesUnwrapPkcs8Buffer -f wrapped -w 6 -out key";
+    let (marker, pkcs8) = ("result data:\n(key material is not recorded)\n", "30 81 87 02");
+    assert!(scratch.session(lines).contains(pkcs8));
+    for options in [&[][..], &["--seed", "1"]] {
+        let recording = record(&scratch, options, lines);
+        assert!(recording.contains(marker) && !recording.contains(pkcs8), "{recording}");
+        assert_eq!(replayed(&scratch, format!("# exact: all\n{recording}")).0, 0);
+        let (status, printed, _) = replayed(&scratch, recording.replace(marker, ""));
+        assert!(status == 1 && !printed.contains(pkcs8), "{printed}");
+        scratch.run(&["replay", "--bless", "s.txt"], "").succeeded();
+        assert_eq!(scratch.read("s.txt"), recording);
+    }
+}
+
+#[test]
+fn random_values_of_attribute_files_are_matched_by_role() {
+    let scratch = Scratch::new();
+    let mut session = Live::start(&scratch, &["--ephemeral", "record", "s.txt"]);
+    for line in [LOGIN, "genSymKey -t 31 -s 32 -l x", "getAttribute -o 6 -a 371 -out kcv"] {
+        session.say(line);
+    }
+    let file = scratch.read("kcv");
+    let found = session.say(&format!("findKey -kcv {}", &file.lines().nth(1).unwrap()[2..]));
+    assert!(found.contains("keys present 1"), "{found}");
+    let recording = scratch.read("s.txt");
+    assert!(recording.contains(&format!("$ cat kcv\n{file}")), "{recording}");
+    scratch.run(&["replay", "s.txt"], "").succeeded();
+}
+
+#[test]
+fn embedded_files_may_be_given_to_the_replay_again() {
+    let scratch = Scratch::new();
+    scratch.write("faults", "findKey: code 0xbc\n");
+    scratch.write("cluster.toml", "dialect = 'v3'\nmax_keys = 0\n");
+    let options = ["--faults", "faults", "--cluster", "cluster.toml"];
+    record(&scratch, &options, "findKey\nfindKey\ngenSymKey -t 31 -s 32 -l x");
+    scratch.run(&[&options[..], &["replay", "s.txt"]].concat(), "").succeeded();
+    scratch.run(&["--profile", "azure", "replay", "s.txt"], "").succeeded();
+}
+
+#[test]
+fn unusual_sessions_replay() {
+    let scratch = Scratch::new();
+    for (program, tool, lines) in [
+        ("kmu", "key_mgmt_util", String::new()),
+        ("kmu", "cloudhsm_mgmt_util", String::from("hunter2_pwd\n")),
+        (
+            "kmu",
+            "cloudhsm_mgmt_util",
+            String::from("loginHSM CO admin admin_pwd\ncreateUser CU x new_password\n"),
+        ),
+        (
+            "key_mgmt_tool",
+            "",
+            format!(
+                "{LOGIN}\ngenECCKeyPair -i 2 -l x\nexportPubKey -k 6 -out m\n\
+            sign -f m -k 7 -m 17 -out s\nverify -f m -s s -k 6 -m 17\n"
+            ),
+        ),
+    ] {
+        let _ = std::fs::remove_file(scratch.path(program));
+        let mut command = scratch.program(scratch.link(program));
+        command.args(["--ephemeral", "record", "--force", "s.txt"]).args(tool.split_whitespace());
+        let input = std::fs::File::open(scratch.write("input", &lines)).unwrap();
+        Finished(command.stdin(input).output().unwrap()).succeeded();
+        scratch.run(&["replay", "s.txt"], "").succeeded();
+    }
+}
+
+#[test]
+fn passwords_that_are_typed_at_a_prompt_replay() {
+    let scratch = Scratch::new();
+    let mut terminal =
+        scratch.on_terminal(&["--ephemeral", "record", "s.txt", "cloudhsm_mgmt_util"]);
+    for (prompt, line) in [
+        ("aws-cloudhsm>", "loginHSM CO admin"),
+        ("Enter password: ", "admin_pwd"),
+        ("success on server 2", "createUser CU carol -hpswd"),
+        ("Enter password: ", "hunter2_one"),
+        ("Re-enter password: ", "hunter2_two"),
+        ("differ", "getMValue 3"),
+        ("on server 2", "quit"),
+    ] {
+        terminal.expect(prompt);
+        if !prompt.ends_with(['>', ' ']) {
+            terminal.expect("aws-cloudhsm>");
+        }
+        terminal.send(&format!("{line}\r"));
+    }
+    assert!(terminal.wait().success());
+    let recording = scratch.read("s.txt");
+    assert!(
+        recording.contains(">loginHSM CO admin\n") && !recording.contains("_pwd"),
+        "{recording}"
+    );
+    scratch.run(&["replay", "s.txt"], "").succeeded();
+}
+
+#[test]
+fn record_says_why_a_session_may_not_replay() {
+    let scratch = Scratch::new();
+    scratch.write("template", "Token File Path = token;\n");
+    let record = ["--ephemeral", "record", "--force", "s.txt"];
+    for (options, line, reason) in [
+        (&[][..], "genSymKey -t 31 -s 32 -l a\u{7}b", "this command ran, but is left out"),
+        (&[], "sign -f /missing -k 6 -m 17 -out s", "a replay can't use /missing"),
+        (&[], "approveToken -af template", "record with --seed"),
+        (&["--clock", "system", "--fault", "node 1 down_after 9000"], "", "change with time"),
+        (&["--faults", "/dev/null"], "", "--faults isn't a regular file"),
+    ] {
+        let told = scratch.run(&[options, &record].concat(), format!("{LOGIN}\n{line}\n")).stderr();
+        assert!(told.contains(reason), "{line}: {told}");
+    }
+    let mut child = scratch
+        .spawn(&[&["--faults", "faults"][..], &record].concat(), std::process::Stdio::piped());
+    while !std::fs::read_to_string(scratch.path("s.txt")).unwrap().ends_with("sessions\n") {
+        assert_eq!(child.try_wait().unwrap(), None);
+        std::thread::sleep(std::time::Duration::from_millis(10));
+    }
+    scratch.write("faults", "node 1 down\n");
+    std::io::Write::write_all(&mut child.stdin.take().unwrap(), b"listUsers\n").unwrap();
+    let told = Finished(child.wait_with_output().unwrap()).stderr();
+    assert!(told.contains("faults changed during the session"), "{told}");
+}
