@@ -50,6 +50,12 @@ impl Face {
         Ok(clusters)
     }
 
+    /// Forgets the clusters and the log, as if the library had just been loaded.
+    pub fn reset(&self) {
+        *self.last() = None;
+        self.log.reset();
+    }
+
     /// Whether the parent of this process has used the library, and the process itself hasn't yet.
     pub fn is_inherited(&self) -> bool {
         self.last().as_ref().is_some_and(|(owner, _)| *owner != forks::process())

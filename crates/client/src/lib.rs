@@ -24,6 +24,7 @@ pub use configured::{ConfigurationError, Configured, Face, in_file, is_azure, op
 pub use error::{Error, against_fips_mode, explain};
 pub use keys::{bare, bare_point, curve_name, curve_of};
 pub use log::Log;
+pub use open_clusters::reset_faults;
 pub use process::{PerProcess, call, lock, share, take};
 pub use rules::MIN_HSMS;
 pub use visible::{is_hidden, visible};

@@ -9,7 +9,7 @@ use std::fs::{self, File, Permissions};
 use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::{FileTypeExt, MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
-use std::sync::OnceLock;
+use std::sync::{OnceLock, PoisonError, RwLock};
 use std::thread;
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -24,17 +24,41 @@ pub struct Log {
     name: &'static str,
     /// The variable that names its file.
     variable: &'static str,
+    first: Destination,
+    /// The destination since the last [`Log::reset`]. It is leaked, so that no lock is held while a
+    /// line is written: the process may fork meanwhile.
+    renewed: RwLock<Option<&'static Destination>>,
+}
+
+/// Where a log goes.
+struct Destination {
     /// The file. It is kept, because some programs empty their environment or change the directory.
     file: OnceLock<Option<PathBuf>>,
     /// The settings of the configuration file.
     configured: OnceLock<Logging>,
 }
 
+impl Destination {
+    const fn new() -> Self {
+        Self { file: OnceLock::new(), configured: OnceLock::new() }
+    }
+}
+
 impl Log {
     /// A log whose lines have this name, and whose file the variable can name.
     #[must_use]
     pub const fn new(name: &'static str, variable: &'static str) -> Self {
-        Self { name, variable, file: OnceLock::new(), configured: OnceLock::new() }
+        Self { name, variable, first: Destination::new(), renewed: RwLock::new(None) }
+    }
+
+    fn destination(&self) -> &Destination {
+        self.renewed.read().unwrap_or_else(PoisonError::into_inner).unwrap_or(&self.first)
+    }
+
+    /// Forgets where the log goes, so that the variable and the configuration are read again.
+    pub(crate) fn reset(&self) {
+        let destination = Box::leak(Box::new(Destination::new()));
+        *self.renewed.write().unwrap_or_else(PoisonError::into_inner) = Some(destination);
     }
 
     /// The file that the variable names.
@@ -43,17 +67,18 @@ impl Log {
             let name = std::env::var_os(self.variable).filter(|name| !name.is_empty())?;
             std::path::absolute(name).ok()
         };
-        self.file.get_or_init(name).as_ref()
+        self.destination().file.get_or_init(name).as_ref()
     }
 
     /// Applies the settings of the configuration file. Only the first call has an effect.
     pub fn configure(&self, logging: Logging) {
-        let _ = self.configured.set(logging);
+        let _ = self.destination().configured.set(logging);
     }
 
     /// Whether lines of this importance are written. Most programs have no log, and call often.
     pub fn has(&self, level: Level) -> bool {
-        self.file().is_some() || self.configured.get().is_some_and(|log| level <= log.log_level)
+        self.file().is_some()
+            || self.destination().configured.get().is_some_and(|log| level <= log.log_level)
     }
 
     /// Writes a line.
@@ -70,7 +95,7 @@ impl Log {
         let level = format!("{level:?}").to_uppercase();
         let (thread, name) = (thread::current().id(), self.name);
         let line = format!("{} {level:<5} [{process}] {thread:?} [{name}] {text}\n", now());
-        match self.configured.get() {
+        match self.destination().configured.get() {
             Some(Logging { log_type: LogType::File, log_file: Some(name), .. }) => {
                 drop(append(name, true, &line));
             }
@@ -165,7 +190,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let name = directory.path().join("log");
         let log = Log::new("name", "VARIABLE");
-        log.file.set(Some(name.clone())).unwrap();
+        log.first.file.set(Some(name.clone())).unwrap();
         log.write(Level::Error, &"x\n[1] login: done\x1b[2J");
         let expected = format!("[{}] x\\n[1] login: done\\u{{1b}}[2J\n", std::process::id());
         assert_eq!(fs::read_to_string(name).unwrap(), expected);

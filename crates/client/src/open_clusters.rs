@@ -46,6 +46,11 @@ pub fn open(options: Options) -> Result<Opened, Error> {
     Ok(opened)
 }
 
+/// Forgets which faults are used up.
+pub fn reset_faults() {
+    lock(OPENED.get()).clear();
+}
+
 /// The database of a cluster that is stored in a directory.
 fn database(location: &Location) -> Option<PathBuf> {
     Store::files(location.directory()?).into_iter().next()

@@ -15,6 +15,7 @@ use cluster_setup::client_file::Level;
 use hsm::return_code::ReturnCode;
 
 use clusters::FACE;
+pub use clusters::reset;
 use refusal::{Outcome, Refusal};
 use wire::{Input, Output};
 

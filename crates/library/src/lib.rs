@@ -14,3 +14,5 @@ static ALLOCATOR: ZeroAlloc<System> = ZeroAlloc(System);
 mod java;
 mod openssl;
 mod pkcs11;
+#[allow(unsafe_code)]
+mod reset;

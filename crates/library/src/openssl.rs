@@ -14,7 +14,7 @@ mod methods;
 mod provider;
 
 use std::env;
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use client::{Client, Configured, Face, Log, PerProcess, lock, name_and_password, request};
 use cluster_setup::client_file::Level;
@@ -83,7 +83,7 @@ static LOADED: OnceLock<&Product> = OnceLock::new();
 
 /// The cluster of the program, as it was configured when the library was loaded. Later, and in the
 /// workers of a web server, the environment may be empty.
-static CLUSTER: OnceLock<Configured> = OnceLock::new();
+static CLUSTER: Mutex<Option<Configured>> = Mutex::new(None);
 
 /// The login of a process. Web servers start their workers with other users and no environment, and
 /// only workers sign, so each process opens the cluster when it needs a key.
@@ -120,8 +120,8 @@ fn load(product: &'static Product) {
 
 /// The cluster of the program.
 fn cluster() -> Outcome<Configured> {
-    if let Some(configured) = CLUSTER.get() {
-        return Ok(configured.clone());
+    if let Some(configured) = configured().clone() {
+        return Ok(configured);
     }
     let clusters = loaded().face.clusters(own_file().as_deref(), |options| Options {
         warn: |text| loaded().face.log.warn(text),
@@ -133,7 +133,21 @@ fn cluster() -> Outcome<Configured> {
     let failed = |reason| Refusal::new(CKR_GENERAL_ERROR, reason);
     let first = first.map_err(|error| failed(error.to_string()))?;
     let first = first.ok_or_else(|| failed("the configuration names no cluster".to_owned()))?;
-    Ok(CLUSTER.get_or_init(|| first).clone())
+    Ok(configured().get_or_insert(first).clone())
+}
+
+/// Locks [`CLUSTER`]. A child made by `fork` needs this lock, too, so no fork may come between waiting
+/// for it and having it, as `lock` would allow.
+fn configured() -> MutexGuard<'static, Option<Configured>> {
+    CLUSTER.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Ends the login, and forgets the configuration.
+pub fn reset() {
+    let mut login = lock(LOGIN.get());
+    *login = Login::default();
+    *configured() = None;
+    loaded().face.reset();
 }
 
 /// Runs a function of OpenSSL. If it fails, the text is for OpenSSL's errors, which web servers log.

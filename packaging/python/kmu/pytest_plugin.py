@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import ctypes
 import json
 import os
 import re
@@ -10,15 +9,17 @@ import shlex
 import shutil
 import subprocess
 import sysconfig
+import tempfile
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import pytest
 
 from kmu import library
+from kmu._libraries import reset_all
 
 if TYPE_CHECKING:
     from collections.abc import Generator
-    from pathlib import Path
 
 USER, PASSWORD = "example_user", "example_pwd"
 
@@ -69,12 +70,14 @@ class Cluster:
 
         Running programs meet it once, and so does each one that starts later.
         """
-        if ":" in line:
-            # A running program would only log a mistake, and the test would pass.
-            _run(["--ephemeral", "--fault", line], "", {"KMU_FAULTS": ""})
-            line = _slower(line, self._mendings)
+        if os.environ.get("KMU_FAULTS") != str(self._faults):
+            message = "the test has changed KMU_FAULTS, so this fault has no effect"
+            raise CommandFailedError(message)
+        lines = line.split("\n")
+        # A running program would ignore the whole file if a line were invalid.
+        _check_faults(self._faults.read_text(encoding="utf-8") + line)
         with self._faults.open("a", encoding="utf-8") as faults:
-            faults.write(line + "\n")
+            faults.write("".join(_slower(it, self._mendings) + "\n" for it in lines))
 
     def mend(self) -> None:
         """Remove all faults."""
@@ -82,14 +85,24 @@ class Cluster:
         self._mendings += 1
 
 
+def _check_faults(text: str) -> None:
+    """Let kmu read a faults file, with the cluster file and profile of the test."""
+    with tempfile.TemporaryDirectory() as folder:
+        faults = Path(folder, "faults")
+        faults.write_text(text, encoding="utf-8")
+        # Unlike a session, this also accepts faults that make the cluster unreachable.
+        variables = {"KMU_FAULTS": str(faults), "KMU_STATE": str(Path(folder, "state"))}
+        _run(["cluster", "init"], "", variables)
+
+
 def _slower(line: str, milliseconds: int) -> str:
     """Make a fault differ from one that a running program has used up before."""
-    if milliseconds == 0:
+    if milliseconds == 0 or ":" not in line:
         return line
-    given = re.search(r"\sdelay\s+(\w+)", line)
-    delay = (int(given[1], 0) if given else 0) + milliseconds
+    given = re.search(r"[:\s]delay\s+(0x)?([0-9a-fA-F]+)", line)
+    delay = (int(given[2], 16 if given[1] else 10) if given else 0) + milliseconds
     # A delay alone lets the request pass, too.
-    return re.sub(r"\bpass\b", "", line) + f" delay {delay}"
+    return re.sub(r"(?<=[:\s])(?<!user )pass(?!\S)", "", line) + f" delay {delay}"
 
 
 def _run(words: list[str], typed: str, variables: dict[str, str] | None = None) -> str:
@@ -111,29 +124,39 @@ def _run(words: list[str], typed: str, variables: dict[str, str] | None = None) 
     return done.stdout
 
 
-def _begin_anew(file: str) -> None:
-    """Let a library that an earlier test has loaded forget that test's cluster."""
-    try:
-        loaded = ctypes.CDLL(file, mode=os.RTLD_NOW | os.RTLD_NOLOAD)
-    except OSError:
-        return
-    if loaded.C_Finalize(None) == 0:
-        loaded.C_Initialize(None)
+@pytest.fixture
+def _kmu_cluster(
+    tmp_path_factory: pytest.TempPathFactory,
+) -> Generator[Cluster, None, None]:
+    """Point the environment and all loaded libraries at a new cluster, and back."""
+    folder = tmp_path_factory.mktemp("kmu")
+    cluster = Cluster(folder, folder / "kmu.log")
+    cluster.log.touch()
+    # Not the test's own monkeypatch, which the test may undo.
+    with pytest.MonkeyPatch.context() as patch:
+        for name, value in cluster.environment.items():
+            patch.setenv(name, value)
+        reset_all()
+        yield cluster
+    reset_all()
+
+
+@pytest.fixture(autouse=True)
+def _kmu_cluster_first(request: pytest.FixtureRequest) -> None:
+    """Set the cluster up before the test's other fixtures, and tear it down last."""
+    if "_kmu_cluster" in request.fixturenames:
+        request.getfixturevalue("_kmu_cluster")
 
 
 @pytest.fixture
-def kmu(
-    tmp_path_factory: pytest.TempPathFactory, monkeypatch: pytest.MonkeyPatch
-) -> Cluster:
+def kmu(_kmu_cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> Cluster:
     """Return a new cluster, which no other test uses."""
-    # A library that stays loaded goes on with its first log.
-    log = tmp_path_factory.getbasetemp() / "kmu.log"
-    log.write_text("")
-    cluster = Cluster(tmp_path_factory.mktemp("kmu"), log)
-    for name, value in cluster.environment.items():
-        monkeypatch.setenv(name, value)
-    _begin_anew(cluster.library)
-    return cluster
+    # An earlier fixture may have cleared or replaced the variables.
+    if not _kmu_cluster.environment.items() <= os.environ.items():
+        for name, value in _kmu_cluster.environment.items():
+            monkeypatch.setenv(name, value)
+        reset_all()
+    return _kmu_cluster
 
 
 @pytest.hookimpl(hookwrapper=True)

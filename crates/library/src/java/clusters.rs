@@ -128,6 +128,12 @@ pub fn close(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
     Ok(())
 }
 
+/// Closes all providers, and forgets the configuration.
+pub fn reset() {
+    lock(CLUSTERS.get()).open.clear();
+    FACE.reset();
+}
+
 impl Clusters {
     fn get(&self, number: u32) -> Outcome<Arc<Open>> {
         self.open.get(&number).cloned().ok_or_else(|| Refusal::other("the provider is closed"))

@@ -10,4 +10,4 @@ mod functions;
 mod initialization;
 mod parameters;
 
-pub use initialization::own_file;
+pub use initialization::{own_file, reset};

@@ -58,6 +58,16 @@ impl Slot {
         })
     }
 
+    /// The handle of the newest session.
+    pub fn last_session(&self) -> CK_SESSION_HANDLE {
+        self.last_session.load(Ordering::Relaxed)
+    }
+
+    /// Leaves this many session handles unused.
+    pub fn skip_sessions(&self, count: CK_ULONG) {
+        self.last_session.fetch_add(count, Ordering::Relaxed);
+    }
+
     /// Counts all sessions, and those that can make keys.
     pub fn count_sessions(&self) -> (usize, usize) {
         let sessions = lock(&self.sessions);

@@ -29,6 +29,11 @@ impl Slots {
         &self.slots
     }
 
+    /// The most sessions that one of the slots has opened or skipped.
+    pub fn opened_sessions(&self) -> CK_ULONG {
+        self.slots.iter().map(|slot| slot.last_session() % NUMBERS).max().unwrap_or(0)
+    }
+
     /// The slot with this number.
     pub fn of_slot(&self, id: CK_SLOT_ID) -> Outcome<&Slot> {
         let found = self.slots.iter().find(|slot| slot.id == id);

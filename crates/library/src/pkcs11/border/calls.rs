@@ -3,7 +3,7 @@
 use client::lock;
 use cryptoki_sys::*;
 
-use super::initialization::slots;
+use super::initialization::{open_slots, slots};
 use crate::pkcs11::call::Call;
 use crate::pkcs11::log;
 use crate::pkcs11::refusal::{Outcome, Refusal};
@@ -35,7 +35,8 @@ fn find_session(
     number: CK_SESSION_HANDLE,
     run: impl FnOnce(&Slot, Call<'_>, &OpenSession) -> Outcome<()>,
 ) -> CK_RV {
-    with_slots(name, |slots| {
+    call(name, |()| {
+        let slots = open_slots()?.ok_or(CKR_SESSION_HANDLE_INVALID)?;
         let slot = slots.of_session(number)?;
         slot.run(name, number, |call, session| run(slot, call, session))
     })

@@ -9,7 +9,7 @@ use hsm::crypto::cipher::Direction;
 use super::arguments::*;
 use super::attributes::fill_all;
 use super::calls::{call, with_all_sessions, with_operation, with_session, with_slot, with_slots};
-use super::initialization::{check_arguments, finalize, initialize};
+use super::initialization::{check_arguments, finalize, initialize, open_slots};
 use super::parameters::Mechanism;
 use crate::pkcs11::call::{begin, end, running};
 use crate::pkcs11::digest::Digest;
@@ -108,6 +108,7 @@ macro_rules! functions {
         static FUNCTIONS: FunctionList = FunctionList(CK_FUNCTION_LIST {
             version: CK_VERSION { major: 2, minor: 40 },
             C_Initialize: Some(C_Initialize),
+            C_Finalize: Some(C_Finalize),
             C_GetFunctionList: Some(C_GetFunctionList),
             C_GetFunctionStatus: Some(C_GetFunctionStatus),
             C_CancelFunction: Some(C_CancelFunction),
@@ -140,6 +141,13 @@ function! {
     }
 }
 function! {
+    C_Finalize(; reserved: *mut c_void) call() () => {
+        // An uninitialized library is the first error.
+        open_slots()?;
+        if reserved.is_null() { finalize() } else { Err(CKR_ARGUMENTS_BAD.into()) }
+    }
+}
+function! {
     C_GetFunctionStatus(_session: CK_SESSION_HANDLE;) call() () => {
         Err(CKR_FUNCTION_NOT_PARALLEL.into())
     }
@@ -152,17 +160,6 @@ function! {
 
 functions! {
     of the library {
-        C_Finalize(slots; reserved: *mut c_void) {
-            if !reserved.is_null() {
-                return Err(CKR_ARGUMENTS_BAD.into());
-            }
-            // A session that can't be closed ends with the slots. A call that is working may never
-            // end: if a signal handler ends the program, it has interrupted that call.
-            let idle = slots.all().iter().filter(|slot| slot.is_idle());
-            idle.for_each(|slot| drop(slot.close_all_sessions()));
-            finalize();
-            Ok(())
-        }
         C_GetInfo(slots; info: Place<CK_INFO>) {
             info.put(CK_INFO {
                 cryptokiVersion: CK_VERSION { major: 2, minor: 40 },

@@ -14,19 +14,45 @@ use crate::pkcs11::log::FACE;
 use crate::pkcs11::refusal::{Outcome, Refusal};
 use crate::pkcs11::slots::Slots;
 
-/// The slots between `C_Initialize` and `C_Finalize`. Running calls keep them for a while longer.
-static SLOTS: PerProcess<Mutex<Option<Arc<Slots>>>> = PerProcess::new();
+/// The state of the library.
+#[derive(Default)]
+enum State {
+    #[default]
+    Uninitialized,
+    /// Running calls keep the slots for a while after `C_Finalize`.
+    Open(Arc<Slots>),
+    /// The slots were closed behind the program's back, after this many sessions. The program may
+    /// initialize the library again, or continue without doing so.
+    Reset { sessions: CK_ULONG },
+}
 
-/// The slots.
+static STATE: PerProcess<Mutex<State>> = PerProcess::new();
+
+/// The slots. After a [`reset`], this opens them.
 pub fn slots() -> Outcome<Arc<Slots>> {
-    let slots = lock(SLOTS.get()).clone();
-    slots.ok_or_else(|| match FACE.is_inherited() {
-        true => {
-            let reason = "only the parent of this process has called C_Initialize";
-            Refusal::new(CKR_CRYPTOKI_NOT_INITIALIZED, reason)
-        }
-        false => CKR_CRYPTOKI_NOT_INITIALIZED.into(),
-    })
+    let mut state = lock(STATE.get());
+    match *state {
+        State::Uninitialized => Err(uninitialized()),
+        State::Open(ref slots) => Ok(Arc::clone(slots)),
+        State::Reset { sessions } => open(&mut state, sessions),
+    }
+}
+
+/// The slots, unless a [`reset`] has closed them.
+pub fn open_slots() -> Outcome<Option<Arc<Slots>>> {
+    match &*lock(STATE.get()) {
+        State::Uninitialized => Err(uninitialized()),
+        State::Open(slots) => Ok(Some(Arc::clone(slots))),
+        State::Reset { .. } => Ok(None),
+    }
+}
+
+fn uninitialized() -> Refusal {
+    if FACE.is_inherited() {
+        let reason = "only the parent of this process has called C_Initialize";
+        return Refusal::new(CKR_CRYPTOKI_NOT_INITIALIZED, reason);
+    }
+    CKR_CRYPTOKI_NOT_INITIALIZED.into()
 }
 
 /// Checks the arguments of `C_Initialize`. The library has locks of its own, and always uses them.
@@ -48,23 +74,46 @@ pub unsafe fn check_arguments(arguments: *const c_void) -> Outcome<()> {
 
 pub fn initialize() -> Outcome<()> {
     FACE.log.take_panics();
-    let mut slots = lock(SLOTS.get());
-    if slots.is_some() {
-        return Err(CKR_CRYPTOKI_ALREADY_INITIALIZED.into());
+    let mut state = lock(STATE.get());
+    match *state {
+        State::Uninitialized => open(&mut state, 0).map(drop),
+        State::Open(_) => Err(CKR_CRYPTOKI_ALREADY_INITIALIZED.into()),
+        State::Reset { sessions } => open(&mut state, sessions).map(drop),
     }
+}
+
+/// Opens the slots. They don't reuse the handles of this many earlier sessions.
+fn open(state: &mut State, sessions: CK_ULONG) -> Outcome<Arc<Slots>> {
     let clusters = FACE.clusters(own_file().as_deref(), |options| Options {
         warn: |text| FACE.log.warn(text),
         find_command: leave_to_tools,
         ..options
     });
     let clusters = clusters.map_err(|error| Refusal::new(CKR_GENERAL_ERROR, error.to_string()))?;
-    *slots = Some(Arc::new(Slots::open(clusters)?));
+    let slots = Arc::new(Slots::open(clusters)?);
+    slots.all().iter().for_each(|slot| slot.skip_sessions(sessions));
+    *state = State::Open(Arc::clone(&slots));
+    Ok(slots)
+}
+
+pub fn finalize() -> Outcome<()> {
+    if let Some(slots) = open_slots()? {
+        // A session that can't be closed ends with the slots. A call that is working may never end:
+        // if a signal handler ends the program, it has interrupted that call.
+        let idle = slots.all().iter().filter(|slot| slot.is_idle());
+        idle.for_each(|slot| drop(slot.close_all_sessions()));
+    }
+    *lock(STATE.get()) = State::Uninitialized;
     Ok(())
 }
 
-/// Forgets the slots.
-pub fn finalize() {
-    *lock(SLOTS.get()) = None;
+/// Closes the slots without a request to their clusters, and forgets the configuration.
+pub fn reset() {
+    let mut state = lock(STATE.get());
+    if let State::Open(slots) = &*state {
+        *state = State::Reset { sessions: slots.opened_sessions() };
+    }
+    FACE.reset();
 }
 
 /// The file that the program has loaded.

@@ -1,0 +1,18 @@
+//! The entry point with which the pytest fixture isolates tests that share a process.
+
+use std::ffi::c_int;
+
+/// Drops all sessions and logins, closes all clusters, and forgets the configuration. The next call
+/// that needs a cluster reads the environment again. Returns 0 on success.
+#[unsafe(no_mangle)]
+extern "C" fn kmu_reset() -> c_int {
+    let done = client::call(|| {
+        crate::pkcs11::border::reset();
+        crate::openssl::reset();
+        #[cfg(feature = "java")]
+        crate::java::reset();
+        client::reset_faults();
+        Ok::<_, client::Error>(())
+    });
+    done.is_err().into()
+}

@@ -1,0 +1,45 @@
+"""A developer's machine: a cluster with three keys, and libraries loaded at import."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import subprocess
+from typing import TYPE_CHECKING
+
+import pytest
+from cryptoki import Module
+
+import kmu
+
+if TYPE_CHECKING:
+    from collections.abc import Generator
+
+pytest_plugins = ["pytester"]
+
+
+@pytest.fixture(scope="session", autouse=True)
+def modules(
+    tmp_path_factory: pytest.TempPathFactory,
+) -> Generator[dict[str, Module], None, None]:
+    """Initialize the wheel's library and a copy, each on a developer's cluster."""
+    folder = tmp_path_factory.mktemp("developer")
+    paths = {"wheel": kmu.library(), "copy": str(folder / "libcloudhsm_pkcs11.so")}
+    shutil.copy(paths["wheel"], paths["copy"])
+    script = "loginHSM -u CU -s example_user -p example_pwd\n"
+    script += "genSymKey -t 31 -s 32 -l own\n" * 3
+    with pytest.MonkeyPatch.context() as patch:
+        loaded = {name: Module(path) for name, path in paths.items()}
+        for name, module in loaded.items():
+            patch.setenv("KMU_STATE", str(folder / name))
+            subprocess.run(
+                ["kmu", "--strict"], input=script, text=True, env=os.environ, check=True
+            )
+            module.call("C_Initialize", None)
+        yield loaded
+
+
+@pytest.fixture(params=["wheel", "copy"])
+def module(request: pytest.FixtureRequest, modules: dict[str, Module]) -> Module:
+    """Return each copy of the library."""
+    return modules[request.param]
