@@ -5,7 +5,7 @@
 use super::messages::warn;
 use super::secrets::Secrecy;
 use super::words::Word;
-use cluster_setup::typography::{is_dash, is_invisible, is_quote};
+use cluster_setup::typography::{in_line, is_dash, is_invisible, is_quote};
 
 /// A remark about the first such character of a line. `secrecy` says which words may be passwords:
 /// the remark doesn't quote them.
@@ -44,9 +44,10 @@ fn trailing_space(value: &str) -> Option<&'static str> {
     }
 }
 
-/// Warns if a password that isn't on a command line ends with white space. `source` says which.
+/// Warns if a password that isn't on a command line ends with white space, or has a typographic
+/// character. `source` says which password.
 pub fn check_password(source: &str, password: &str) {
-    if let Some(what) = trailing_space(password) {
+    if let Some(what) = trailing_space(password).map(str::to_owned).or_else(|| in_line(password)) {
         warn(&format_args!("{source} {what}"));
     }
 }

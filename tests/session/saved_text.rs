@@ -230,3 +230,14 @@ fn translate_drops_no_command_that_was_pasted_from_a_web_page() {
         }
     }
 }
+
+#[test]
+fn a_typographic_character_in_a_password_file_is_named() {
+    let scratch = Scratch::new();
+    let file = scratch.write("password", "example_pwd\u{a0}\n");
+    std::fs::set_permissions(file, PermissionsExt::from_mode(0o600)).unwrap();
+    let mut command = scratch.command(&["singlecmd", "findKey"]);
+    command.envs([("KMU_USER", "alice"), ("KMU_PASSWORD_FILE", "password")]);
+    let errors = Finished(command.output().unwrap()).stderr();
+    assert!(errors.contains("KMU_PASSWORD_FILE has a non-breaking space"), "{errors}");
+}
