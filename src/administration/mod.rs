@@ -17,13 +17,16 @@ use crate::cli::{ClusterAction, Format};
 use crate::shell::typography::check_password;
 use crate::shell::{ask_hidden, messages::warn, words::Word};
 use crate::tools::{environment_login, refusals};
+use cluster_setup::cluster_file::Description;
 use cluster_setup::text::Utf8;
 use cluster_setup::{
-    Options, SEED_WARNING, cluster_file, published_users, read_settings, warn_of_risks,
+    Options, SEED_WARNING, cluster_file, published_users, read_description, read_settings,
+    warn_of_risks,
 };
-use hsm::StartError;
+use hsm::clock::Clock;
 use hsm::settings::Settings;
 use hsm::store::{self, Location, Store, UserRow};
+use hsm::{Cluster, HsmType, StartError};
 
 /// An error of `kmu cluster`. Its text is shown to the user.
 #[derive(Debug, thiserror::Error)]
@@ -85,14 +88,16 @@ pub fn run(
     let settings = || read_settings(&options).map_err(Error::Refused);
     let report = match action {
         ClusterAction::Init { factory } => {
-            let mut settings = settings()?;
+            let Description { mut settings, hsm_type, .. } =
+                read_description(&options).map_err(Error::Refused)?;
             if *factory {
                 settings.users = settings.vendor.first_users();
             }
             if options.seed.is_some() {
                 warn(&SEED_WARNING);
             }
-            initialize(place.open(lock_timeout)?, place, &settings, options.seed).map(Report::from)
+            initialize(place.open(lock_timeout)?, place, &settings, hsm_type, options.seed)
+                .map(Report::from)
         }
         ClusterAction::Show => describe::describe(&open(place, lock_timeout)?, place, &settings()?),
         ClusterAction::Keys => {
@@ -155,6 +160,7 @@ fn initialize(
     mut state: Store,
     place: &Location,
     settings: &Settings,
+    hsm_type: Option<HsmType>,
     seed: Option<u64>,
 ) -> Result<String, Error> {
     if !state.is_new() {
@@ -165,6 +171,13 @@ fn initialize(
     if !first {
         // Another process was faster.
         return Err(Error::Exists(place.to_string()));
+    }
+    if let Some(hsm_type) = hsm_type {
+        // The described cluster may be unreachable, and a seed would count this as a run.
+        let reachable = Settings { users: Vec::new(), ..Settings::default() };
+        let cluster = Cluster::open(reachable, state, Clock::System, None)?;
+        cluster.set_hsm_type(hsm_type)?;
+        cluster.session()?.sync()?;
     }
     warn_of_risks(place, &published_users(settings), warn);
     Ok(format!(

@@ -1,6 +1,6 @@
 //! A setting that is valid but has no effect gets a warning, and no other one does.
 
-use crate::support::{LOGIN, Scratch, user_entry};
+use crate::support::{Finished, LOGIN, Scratch, user_entry};
 
 const PAIR: &str = "genECCKeyPair -i 2 -l k";
 
@@ -52,4 +52,49 @@ fn only_a_missing_user_whom_the_file_names_gets_a_warning() {
     assert_eq!(warnings(&scratch, &users, "") + &warnings(&scratch, &users, ""), "");
     let warning = warnings(&scratch, &(users + &user_entry("carol", "CU")), "");
     assert!(warning.contains("the cluster has no user carol"), "{warning}");
+}
+
+#[test]
+fn a_fault_for_a_missing_user_or_node_gets_a_warning() {
+    for (cluster_file, expected) in [
+        ("faults = ['sign: down user alcie']", "the user \"alcie\", who doesn't exist yet"),
+        ("faults = ['sign: down user “alice”']", "has a curly quote"),
+        ("[[fault]]\non = 'sign'\nnode = 9\ndown = true", "node 9, which the cluster doesn't have"),
+    ] {
+        let scratch = Scratch::new();
+        for _new_or_stored in 0..2 {
+            let warning = warnings(&scratch, cluster_file, "");
+            assert!(warning.contains(expected), "{cluster_file}: {warning}");
+        }
+        assert_eq!(warnings(&scratch, "faults = ['sign: down user Alice node 2']", ""), "");
+    }
+}
+
+#[test]
+fn a_misspelled_variable_gets_a_warning() {
+    for (name, meant) in [
+        ("KMU_FAULT", Some("KMU_FAULTS")),
+        ("KMU_SATE", Some("KMU_STATE")),
+        ("KMU_STATE_DIR", Some("KMU_STATE")),
+        ("kmu_profile", Some("KMU_PROFILE")),
+        ("KMU_PKCS11_LOG", None),
+        ("KMU_PASSWORD_FILE", None),
+        ("KMU_PATH", None),
+    ] {
+        let scratch = Scratch::new();
+        let output = scratch.command(&["--ephemeral"]).env(name, "x").output().unwrap();
+        let expected =
+            meant.map(|it| format!("kmu: the variable {name} has no effect; did you mean {it}?\n"));
+        assert_eq!(Finished(output).stderr(), expected.unwrap_or_default());
+    }
+}
+
+#[test]
+fn cluster_init_keeps_the_hsm_type() {
+    let scratch = Scratch::new();
+    scratch.write("cluster.toml", "hsm_type = 'hsm1.medium'\nunreachable = true");
+    scratch.run(&["--cluster", "cluster.toml", "cluster", "init"], "").succeeded();
+    assert!(
+        scratch.as_user(&[], "getPartitionInfo").contains("MaxKeys                     : 3300")
+    );
 }

@@ -4,7 +4,8 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use cluster_setup::client_file::{Behaviour, ClientFile, Server};
+use cluster_setup::client_file::{Behaviour, ClientFile, Level, Server};
+use cluster_setup::fault_words::misspelled_target;
 use cluster_setup::{Library, Options, Profile};
 use hsm::{Milliseconds, forks};
 
@@ -48,6 +49,22 @@ impl Face {
         };
         *last = Some((process, clusters.clone()));
         Ok(clusters)
+    }
+
+    /// Accepts any command in a fault line, because only the tools know whether it exists, and logs
+    /// that the line is ignored. `obeyed` says what this library triggers, other than groups.
+    pub fn ignore_command(&self, command: &str, obeyed: &str) -> Option<&'static str> {
+        let ignored = format!("the fault for {command} is");
+        match misspelled_target(command) {
+            Some(meant) => self.log.warn(&format_args!("{ignored} ignored; did you mean {meant}?")),
+            None => self.log.write(
+                Level::Info,
+                &format_args!(
+                    "{ignored} for the command-line tools: {obeyed}, and groups such as use"
+                ),
+            ),
+        }
+        Some("a command")
     }
 
     /// Forgets the clusters and the log, as if the library had just been loaded.

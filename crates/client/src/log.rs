@@ -9,6 +9,7 @@ use std::fs::{self, File, Permissions};
 use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::{FileTypeExt, MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{OnceLock, PoisonError, RwLock};
 use std::thread;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -36,11 +37,17 @@ struct Destination {
     file: OnceLock<Option<PathBuf>>,
     /// The settings of the configuration file.
     configured: OnceLock<Logging>,
+    /// Whether the user was told that the file can't be written.
+    has_failed: AtomicBool,
 }
 
 impl Destination {
     const fn new() -> Self {
-        Self { file: OnceLock::new(), configured: OnceLock::new() }
+        Self {
+            file: OnceLock::new(),
+            configured: OnceLock::new(),
+            has_failed: AtomicBool::new(false),
+        }
     }
 }
 
@@ -90,7 +97,13 @@ impl Log {
         let (process, text) = (std::process::id(), visible(&text.to_string()));
         // A log that can't be written is no reason to fail.
         if let Some(name) = self.file() {
-            return drop(append(name, false, &format!("[{process}] {text}\n")));
+            if let Err(error) = append(name, false, &format!("[{process}] {text}\n"))
+                && !is_pipe(name)
+                && !self.destination().has_failed.swap(true, Ordering::Relaxed)
+            {
+                warn_without_log(&format_args!("{} {}: {error}", self.variable, name.display()));
+            }
+            return;
         }
         let level = format!("{level:?}").to_uppercase();
         let (thread, name) = (thread::current().id(), self.name);
@@ -103,8 +116,11 @@ impl Log {
         }
     }
 
-    /// Writes a warning of the cluster.
+    /// Writes a warning. Without a log, it goes to standard error.
     pub fn warn(&self, text: &dyn Display) {
+        if !self.has(Level::Error) {
+            return warn_without_log(text);
+        }
         self.write(Level::Warn, &format_args!("warning: {text}"));
     }
 
@@ -158,6 +174,10 @@ fn create(name: &Path, is_for_all: bool) -> io::Result<File> {
 
 fn is_pipe(name: &Path) -> bool {
     name.metadata().is_ok_and(|file| file.file_type().is_fifo())
+}
+
+fn warn_without_log(text: &dyn Display) {
+    drop(write_error(&format!("kmu: {}\n", visible(&text.to_string()))));
 }
 
 /// Writes a line to standard error.

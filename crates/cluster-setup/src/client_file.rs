@@ -1,6 +1,8 @@
 //! The configuration file of AWS's client 5, which `configure-cli` and `configure-pkcs11` edit. It
 //! names the clusters of a tool or a program, and says how the client behaves.
 
+use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
@@ -9,6 +11,7 @@ use serde_json::Value;
 
 use crate::client_certificate::CertificateFiles;
 use crate::clients::Clients;
+use crate::ineffective::lookalike;
 use crate::options::Options;
 use crate::read_whole::read_text;
 use crate::text::without_string;
@@ -73,11 +76,12 @@ pub struct Behaviour {
 enum RetryMode {
     Off,
     #[default]
-    #[serde(other)]
     Standard,
+    #[serde(other)]
+    Unknown,
 }
 
-#[derive(Clone, Copy, Debug, Default, Deserialize)]
+#[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 struct Switches {
     disable_key_availability_check: Option<bool>,
@@ -88,6 +92,36 @@ struct Switches {
     default_retry_mode: Option<RetryMode>,
     /// AWS doesn't say which values there are.
     aes_key_wrap_mapping: Option<IgnoredAny>,
+    /// Options of the real client, and misspelled ones.
+    #[serde(flatten)]
+    others: BTreeMap<String, IgnoredAny>,
+}
+
+impl Switches {
+    /// The names of the fields.
+    const NAMES: [&str; 7] = [
+        "aes_key_wrap_mapping",
+        "default_retry_mode",
+        "disable_key_availability_check",
+        "ecdh_without_kdf",
+        "enable_certificate_storage",
+        "enable_clear_key_extraction_in_software",
+        "enable_ecdsa_with_weak_hash",
+    ];
+
+    /// Warns about options that are probably misspelled.
+    fn check(&self, warn: fn(&dyn Display)) {
+        for name in self.others.keys() {
+            if let Some(meant) = lookalike(&name.replace('-', "_"), Self::NAMES) {
+                warn(&format_args!(
+                    "the client option {name} has no effect; did you mean {meant}?"
+                ));
+            }
+        }
+        if self.default_retry_mode == Some(RetryMode::Unknown) {
+            warn(&"default_retry_mode is neither off nor standard, so the client uses standard");
+        }
+    }
 }
 
 /// The log of a client.
@@ -212,6 +246,7 @@ impl ClientFile {
         let mut clusters = Vec::new();
         for Entry { cluster } in &self.clusters {
             let Cluster { cluster_id, options: switches, certificate, .. } = cluster;
+            switches.check(options.warn);
             let clients = Clients {
                 key_availability_check: switches.disable_key_availability_check.map(|it| !it),
                 certificate_storage: switches.enable_certificate_storage,
@@ -271,6 +306,16 @@ mod tests {
         assert_eq!(places(state, &["b", "a"]), ["clusters/b", ""]);
         assert_eq!(places(state, &["b"]), ["clusters/b"]);
         assert_eq!(places(state, &["c", "b"]), ["", "clusters/b"]);
+    }
+
+    #[test]
+    fn the_names_of_the_options_are_those_of_the_fields() {
+        for name in Switches::NAMES {
+            let switches: Switches = serde_json::from_str(&format!("{{{name:?}: null}}")).unwrap();
+            assert!(switches.others.is_empty(), "{name}");
+        }
+        let fields = format!("{:?}", Switches::default());
+        assert_eq!(fields.matches("None").count(), Switches::NAMES.len());
     }
 
     #[test]

@@ -7,7 +7,7 @@ use hsm::return_code::ReturnCode;
 const PREFIX: &str = "C_";
 
 /// The functions that ask the cluster.
-const FUNCTIONS: [&str; 32] = [
+pub(crate) const FUNCTIONS: [&str; 32] = [
     "C_CloseAllSessions", "C_CloseSession", "C_CopyObject", "C_CreateObject", "C_Decrypt",
     "C_DecryptFinal", "C_DecryptInit", "C_DecryptUpdate", "C_DeriveKey", "C_DestroyObject",
     "C_Encrypt", "C_EncryptFinal", "C_EncryptInit", "C_EncryptUpdate", "C_FindObjectsInit",

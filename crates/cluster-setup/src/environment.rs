@@ -9,20 +9,32 @@ pub const CLUSTER: &str = "KMU_CLUSTER";
 pub const DIALECT: &str = "KMU_DIALECT";
 /// A file of fault lines.
 pub const FAULTS: &str = "KMU_FAULTS";
+/// The log file of the Java providers.
+pub const JAVA_LOG: &str = "KMU_JAVA_LOG";
 /// The longest wait for other processes that use the same cluster, in milliseconds.
 pub const LOCK_TIMEOUT: &str = "KMU_LOCK_TIMEOUT";
+/// The log file of OpenSSL's engine and provider.
+pub const OPENSSL_LOG: &str = "KMU_OPENSSL_LOG";
 /// The password of [`USER`].
 pub const PASSWORD: &str = "KMU_PASSWORD";
 /// A file whose first line is the password of [`USER`].
 pub const PASSWORD_FILE: &str = "KMU_PASSWORD_FILE";
 /// The PKCS#11 library to imitate, a word of [`LIBRARIES`](crate::LIBRARIES).
 pub const PKCS11: &str = "KMU_PKCS11";
+/// The log file of the PKCS#11 library.
+pub const PKCS11_LOG: &str = "KMU_PKCS11_LOG";
 /// The profile, a word of [`PROFILES`](crate::PROFILES).
 pub const PROFILE: &str = "KMU_PROFILE";
 /// Directory or URL of the cluster.
 pub const STATE: &str = "KMU_STATE";
 /// The crypto user whom tools log in where no command does it.
 pub const USER: &str = "KMU_USER";
+
+/// All of these variables.
+pub(crate) const NAMES: [&str; 13] = [
+    CLUSTER, DIALECT, FAULTS, JAVA_LOG, LOCK_TIMEOUT, OPENSSL_LOG, PASSWORD, PASSWORD_FILE, PKCS11,
+    PKCS11_LOG, PROFILE, STATE, USER,
+];
 
 /// The value of a variable, unless it [counts as unset](counts_as_unset).
 #[must_use]

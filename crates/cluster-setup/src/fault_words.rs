@@ -6,7 +6,7 @@ use hsm::return_code::ReturnCode;
 use hsm::settings::{Node, Settings};
 
 use crate::options::FindCommand;
-use crate::{cryptoki, typography};
+use crate::{cryptoki, ineffective, typography};
 
 /// The classes of Java whose requests a line can name. Tools and other libraries ignore such lines.
 pub const JAVA_CLASSES: [&str; 10] = [
@@ -62,6 +62,15 @@ fn apply_trimmed(
             Err(String::from(expected))
         }
     }
+}
+
+/// The function, class or group of which a word before the colon is probably a misspelling. Libraries
+/// ignore other unknown words, because they may be commands of the tools.
+#[must_use]
+pub fn misspelled_target(word: &str) -> Option<&'static str> {
+    let groups = OPERATIONS.map(|(name, _)| name).into_iter().chain(["any"]);
+    let known = groups.chain(cryptoki::FUNCTIONS).chain(JAVA_CLASSES).chain([SECURE_RANDOM]);
+    ineffective::lookalike(word, known)
 }
 
 fn end<'a>(mut words: impl Iterator<Item = &'a str>) -> Result<(), String> {

@@ -4,8 +4,10 @@
 use std::path::Path;
 
 use hsm::names::Handle;
-use hsm::settings::InitialUser;
+use hsm::settings::{InitialUser, Settings};
 use hsm::store::{self, Store};
+
+use crate::{environment, typography};
 
 /// A setting for new clusters that the stored cluster wasn't created with.
 pub enum Ignored<'a> {
@@ -41,4 +43,48 @@ pub fn in_stored_cluster<'a>(
     let user = users.iter().map(|user| user.name.as_str()).find(is_unknown).map(Ignored::User);
     let differ = !first_handles.is_empty() && hsm::contradicts_first_handles(&state, first_handles);
     Ok(user.into_iter().chain(differ.then_some(Ignored::FirstHandles)).collect())
+}
+
+/// Warnings about faults for a user or a node that the cluster doesn't have.
+pub fn faults(store: &Store, settings: &Settings) -> Result<Vec<String>, store::Error> {
+    let mut warnings = Vec::new();
+    for fault in &settings.faults {
+        if let Some(id) = fault.node.filter(|id| settings.nodes.iter().all(|node| node.id != *id)) {
+            warnings.push(format!("a fault is for node {id}, which the cluster doesn't have"));
+        }
+    }
+    let mut names: Vec<_> = settings.faults.iter().filter_map(|it| it.user.as_deref()).collect();
+    let users: Vec<_> = match (names.is_empty(), store.is_new()) {
+        (true, _) => return Ok(warnings),
+        (false, true) => settings.users.iter().map(|user| user.name.clone()).collect(),
+        (false, false) => store.read().user_rows()?.into_iter().map(|row| row.name).collect(),
+    };
+    names.retain(|name| !users.iter().any(|user| user.eq_ignore_ascii_case(name)));
+    names.sort_unstable();
+    names.dedup();
+    warnings.extend(names.into_iter().map(|name| {
+        let warning = format!("a fault is for the user {name:?}, who doesn't exist yet");
+        typography::explain_line(&warning, name)
+    }));
+    Ok(warnings)
+}
+
+/// Warnings about environment variables that are probably meant to be one of kmu's.
+pub fn variables() -> impl Iterator<Item = String> {
+    std::env::vars_os().filter(|(_, value)| !value.is_empty()).filter_map(|(name, _)| {
+        let name = name.into_string().ok().filter(|name| !environment::NAMES.contains(&&**name))?;
+        let stem = name.strip_suffix("_FILE").or_else(|| name.strip_suffix("_DIR"));
+        let similar = |word| lookalike(word, environment::NAMES);
+        let meant = similar(&name).or_else(|| similar(stem?))?;
+        let is_unset = std::env::var_os(meant).is_none();
+        is_unset.then(|| format!("the variable {name} has no effect; did you mean {meant}?"))
+    })
+}
+
+/// The known name that differs from a word by at most one typo, in any case.
+pub fn lookalike<'k>(word: &str, known: impl IntoIterator<Item = &'k str>) -> Option<&'k str> {
+    let word = word.to_ascii_lowercase();
+    let distance = |name: &&str| strsim::osa_distance(&word, &name.to_ascii_lowercase());
+    let has_length = |name: &&str| name.len().abs_diff(word.len()) <= 1;
+    known.into_iter().filter(has_length).min_by_key(distance).filter(|name| distance(name) <= 1)
 }

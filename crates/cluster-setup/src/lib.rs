@@ -29,5 +29,5 @@ pub use new_cluster::{published_users, warn_of_risks};
 pub use open::{Error, Opened, SEED_WARNING, open};
 pub use options::{FindCommand, Options};
 pub use profile::{DIALECTS, LIBRARIES, Library, PROFILES, Profile, Word};
-pub use settings_source::{keeps_audit_log, read_settings};
+pub use settings_source::{keeps_audit_log, read_description, read_settings};
 pub use sudo::work_for_caller;

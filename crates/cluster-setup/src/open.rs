@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use hsm::settings::{Firmware, Settings, Vendor};
 use hsm::store::{Location, Store};
@@ -55,6 +56,10 @@ pub const SEED_WARNING: &str =
 /// # Errors
 /// Any [`Error`]; an existing cluster is not changed.
 pub fn open(options: Options) -> Result<Opened, Error> {
+    static HAS_CHECKED_VARIABLES: AtomicBool = AtomicBool::new(false);
+    if !HAS_CHECKED_VARIABLES.swap(true, Ordering::Relaxed) {
+        ineffective::variables().for_each(|warning| (options.warn)(&warning));
+    }
     let mut source = SettingsSource::new(options.clone());
     let Description { settings, hsm_type, clients } = source.describe().map_err(Error::Invalid)?;
     let Options { warn, seed, .. } = options;
@@ -88,6 +93,9 @@ pub fn open(options: Options) -> Result<Opened, Error> {
     }
     if let Some(location) = location.as_ref().filter(|_| store.is_new()) {
         warn_of_risks(location, &published_users(&settings), warn);
+    }
+    for warning in ineffective::faults(&store, &settings).map_err(|error| failed(error.into()))? {
+        warn(&warning);
     }
     let mut current = settings.clone();
     if !store.is_new() {

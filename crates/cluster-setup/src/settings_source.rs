@@ -24,6 +24,14 @@ pub fn read_settings(options: &Options) -> Result<Settings, String> {
     SettingsSource::new(options.clone()).read()
 }
 
+/// Like [`read_settings`], with everything else that the cluster file describes.
+///
+/// # Errors
+/// As [`read_settings`].
+pub fn read_description(options: &Options) -> Result<Description, String> {
+    SettingsSource::new(options.clone()).describe()
+}
+
 /// Whether the cluster file turns the audit log on.
 ///
 /// # Errors

@@ -19,6 +19,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use client::{Client, Configured, Face, Log, PerProcess, lock, name_and_password, request};
 use cluster_setup::client_file::Level;
 use cluster_setup::cryptoki;
+use cluster_setup::environment::OPENSSL_LOG;
 use cluster_setup::{Library, Options};
 use cryptoki_sys::*;
 use hsm::crypto::cipher::{CipherScheme, Direction};
@@ -50,25 +51,22 @@ const P256: (u32, &str) = (415, "prime256v1");
 const P384: (u32, &str) = (715, "secp384r1");
 const SECP256K1: (u32, &str) = (714, "secp256k1");
 
-/// The variable that names the file for the log of both.
-const LOG: &str = "KMU_OPENSSL_LOG";
-
 static ENGINE: Product = Product {
-    face: Face::new("dyn", Log::new("cloudhsm_dyn", LOG)),
+    face: Face::new("dyn", Log::new("cloudhsm_dyn", OPENSSL_LOG)),
     curves: [P256, P384, SECP256K1],
     library: Library::Aws5,
     pin: PINS[0],
 };
 
 static AZURE_ENGINE: Product = Product {
-    face: Face::new("dyn", Log::new("azcloudhsm_openssl", LOG)),
+    face: Face::new("dyn", Log::new("azcloudhsm_openssl", OPENSSL_LOG)),
     curves: [P256, P384, SECP256K1],
     library: Library::Azure,
     pin: PINS[2],
 };
 
 static PROVIDER: Product = Product {
-    face: Face::new("openssl-provider", Log::new("cloudhsm_openssl_provider", LOG)),
+    face: Face::new("openssl-provider", Log::new("cloudhsm_openssl_provider", OPENSSL_LOG)),
     curves: [P256, P384, (716, "secp521r1")],
     library: Library::Aws5,
     pin: PINS[0],
@@ -125,8 +123,9 @@ fn cluster() -> Outcome<Configured> {
     }
     let clusters = loaded().face.clusters(own_file().as_deref(), |options| Options {
         warn: |text| loaded().face.log.warn(text),
-        // Only the tools know their commands.
-        find_command: |_| Some("a command"),
+        find_command: |name| {
+            loaded().face.ignore_command(name, "OpenSSL obeys functions such as C_Sign")
+        },
         ..options
     });
     let first = clusters.map(|clusters| clusters.into_iter().next());

@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex};
 pub use client::request;
 use client::{Client, ConfigurationError, Configured, Face, Log, PerProcess, in_file, lock};
 use cluster_setup::client_file::{ClientFile, Level};
+use cluster_setup::environment::JAVA_LOG;
 use cluster_setup::fault_words::{JAVA_CLASSES, SECURE_RANDOM};
 use cluster_setup::{Library, Options};
 use hsm::fault::Operation;
@@ -21,7 +22,7 @@ use super::wire::{Input, Output};
 use crate::pkcs11::border::own_file;
 
 /// What the provider is called.
-pub static FACE: Face = Face::new("jce", Log::new("cloudhsm_jce", "KMU_JAVA_LOG"));
+pub static FACE: Face = Face::new("jce", Log::new("cloudhsm_jce", JAVA_LOG));
 
 /// An open cluster.
 pub struct Open {
@@ -289,13 +290,7 @@ fn first(clusters: Vec<Configured>) -> Result<Configured, String> {
 
 /// Notes a fault line that names a command of the tools.
 fn leave_to_tools(name: &str) -> Option<&'static str> {
-    let classes = JAVA_CLASSES.join(", ");
-    let text = format!(
-        "the fault for {name} is for other programs: Java programs obey {classes}, {SECURE_RANDOM}, \
-         and groups such as use"
-    );
-    FACE.log.write(Level::Info, &text);
-    Some("a command")
+    FACE.ignore_command(name, &format!("Java programs obey {}", JAVA_CLASSES.join(", ")))
 }
 
 /// Logs a user in. A provider that does it by itself accepts that another one has done it.

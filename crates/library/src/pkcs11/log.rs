@@ -2,11 +2,11 @@
 
 use client::{Face, Log};
 use cluster_setup::client_file::Level;
-use cluster_setup::cryptoki;
+use cluster_setup::{cryptoki, environment};
 use cryptoki_sys::*;
 
 /// What this library is called.
-pub static FACE: Face = Face::new("pkcs11", Log::new("cloudhsm_pkcs11", "KMU_PKCS11_LOG"));
+pub static FACE: Face = Face::new("pkcs11", Log::new("cloudhsm_pkcs11", environment::PKCS11_LOG));
 
 /// Writes the result of a call.
 pub fn write_result(function: &str, code: CK_RV, reason: &str) {

@@ -23,3 +23,4 @@ mod promises;
 mod samples;
 mod suites;
 mod threads;
+mod warnings;

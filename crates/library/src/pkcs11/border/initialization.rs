@@ -7,7 +7,6 @@ use std::sync::{Arc, Mutex};
 
 use client::{PerProcess, lock};
 use cluster_setup::Options;
-use cluster_setup::client_file::Level;
 use cryptoki_sys::*;
 
 use crate::pkcs11::log::FACE;
@@ -86,7 +85,7 @@ pub fn initialize() -> Outcome<()> {
 fn open(state: &mut State, sessions: CK_ULONG) -> Outcome<Arc<Slots>> {
     let clusters = FACE.clusters(own_file().as_deref(), |options| Options {
         warn: |text| FACE.log.warn(text),
-        find_command: leave_to_tools,
+        find_command: |name| FACE.ignore_command(name, "programs obey functions such as C_Sign"),
         ..options
     });
     let clusters = clusters.map_err(|error| Refusal::new(CKR_GENERAL_ERROR, error.to_string()))?;
@@ -129,16 +128,4 @@ pub fn own_file() -> Option<PathBuf> {
         CStr::from_ptr(found.dli_fname)
     };
     Some(PathBuf::from(OsStr::from_bytes(name.to_bytes())))
-}
-
-/// Accepts every command in a fault line. Only the tools know whether it exists.
-fn leave_to_tools(command: &str) -> Option<&'static str> {
-    FACE.log.write(
-        Level::Info,
-        &format_args!(
-            "the fault for {command} is for the command-line tools: programs obey functions such as \
-         C_Sign, and groups such as use"
-        ),
-    );
-    Some("a command")
 }

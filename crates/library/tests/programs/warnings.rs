@@ -1,0 +1,47 @@
+//! A setting that the library ignores gets a warning, even if the program has no log.
+
+use std::process::Command;
+
+use crate::library::{self, Library};
+use cryptoki_sys::*;
+
+const PROGRAMS: [(&str, fn()); 1] =
+    [("initialize", || assert_eq!(Library::load().initialize(), CKR_OK))];
+
+#[test]
+fn host() {
+    library::host(&PROGRAMS);
+}
+
+/// Initializes the library with a variable that names a file, and returns its standard error.
+fn errors(variable: &str, file: &str, content: &str) -> String {
+    let home = tempfile::tempdir().unwrap();
+    std::fs::write(home.path().join("file"), content).unwrap();
+    let mut command = Command::new(std::env::current_exe().unwrap());
+    command.args(["--exact", "warnings::host", "--nocapture"]).env_clear();
+    command.env("HOME", home.path()).env("HOST_PROGRAM", "initialize");
+    let output = command.env(variable, home.path().join(file)).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stderr).unwrap()
+}
+
+#[test]
+fn what_has_no_effect_is_named_on_standard_error() {
+    let options = |text| format!(r#"{{"clusters": [{{"cluster": {{"options": {{{text}}}}}}}]}}"#);
+    let (config, faults) = ("CLOUDHSM_CONFIG_FILENAME", "KMU_FAULTS");
+    for (variable, file, content, expected) in [
+        (faults, "missing", "", "is not there yet"),
+        ("KMU_FAULT", "file", "", "did you mean KMU_FAULTS?"),
+        (faults, "file", "c_sign: down", "did you mean C_Sign?"),
+        (faults, "file", "Signatur: down", "did you mean Signature?"),
+        (faults, "file", "Any: down", "did you mean any?"),
+        ("KMU_PKCS11_LOG", "file/log", "", "Not a directory"),
+        (config, "file", &options(r#""ecdh-without-kfd": true"#), "mean ecdh_without_kdf?"),
+        (config, "file", &options(r#""default_retry_mode": "Off""#), "neither off nor standard"),
+    ] {
+        let errors = errors(variable, file, content);
+        assert_eq!(errors.matches(expected).count(), 1, "{variable}, {content}: {errors}");
+    }
+    assert_eq!(errors(faults, "file", "sign: down\nwrapKey: down\nloginHSM: down"), "");
+    assert_eq!(errors(config, "file", &options(r#""validate_key_at_init": false"#)), "");
+}
