@@ -3,14 +3,12 @@
 use std::cmp::Reverse;
 use std::path::{Path, PathBuf};
 
-use crate::shell::words::quoted;
-
 /// The file name of the library in the build directory and in kmu's packages.
 const NAME: &str =
     if cfg!(target_os = "macos") { "libkmu_pkcs11.dylib" } else { "libkmu_pkcs11.so" };
 
 /// Its directories, relative to the program: in an archive, after `cargo build` and `cargo test`,
-/// and in the Debian package.
+/// and after `packaging/install` or from the Debian package.
 const PLACES: [&str; 3] = ["", "deps", "../lib/kmu"];
 
 /// The library beside an installed program.
@@ -19,7 +17,7 @@ const INSTALLED: [&str; 2] = ["../lib/libcloudhsm_pkcs11.so", "../lib64/libazclo
 /// The directories of Python's versions, beside the one that has the programs of Python packages.
 const PYTHON: [&str; 2] = ["../lib", "../lib64"];
 
-/// Finds the newest library of this program. If it is missing, the error says how to build it.
+/// Finds the newest library of this program. If it is missing, the error says how to install it.
 pub fn find(program: &Path) -> Result<PathBuf, String> {
     // The program may be a link.
     let program = program.canonicalize().map_err(|error| error.to_string())?;
@@ -32,11 +30,8 @@ pub fn find(program: &Path) -> Result<PathBuf, String> {
         .min_by_key(|file| Reverse(file.metadata().and_then(|it| it.modified()).ok()));
     newest.and_then(|library| library.canonicalize().ok()).ok_or_else(|| {
         format!(
-            "there is no {NAME} beside kmu, so programs can't use the cluster. To build it, run \
-             this in a checkout of kmu:\n  \
-             cargo rustc --release --locked -p kmu-pkcs11 --lib --crate-type cdylib\n  \
-             cp target/release/{NAME} {}/",
-            quoted(&directory.to_string_lossy())
+            "there is no {NAME} beside kmu, so programs can't use the cluster. `cargo install` \
+             doesn't install the library; to get it, run `packaging/install` in a checkout of kmu"
         )
     })
 }

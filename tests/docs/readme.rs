@@ -57,14 +57,14 @@ const NOT_RUN: [(&str, &str); 16] = [
         "it would delete your files",
     ),
     ("jq -r '.tokens[0].unsigned' FILE | base64 -d |", "it needs the name of a token's file"),
-    ("python3 -m venv environment", "packaging/test-wheel does the same"),
+    ("python3 -m venv environment", "packaging/test-install does the same"),
     ("import pkcs11", "packaging/test-wheel runs it"),
     (
         "export CLOUDHSM_PIN=user:password MEASURE=/opt/cloudhsm/lib/libcloudhsm_pkcs11.so",
         "it asks a real cluster",
     ),
     ("steps:", "it is for GitHub"),
-    ("cargo install --locked --path .", "it compiles and installs kmu"),
+    ("packaging/install", "packaging/test-install does the same"),
     ("docker build --target program --output . .", "it needs docker and the network"),
     ("docker build --tag kmu .", "it needs docker and the network"),
     ("cargo bench --profile dist -p kmu-benches --no-run", "it compiles the benchmarks"),
@@ -248,8 +248,7 @@ fn programs_load_the_library() {
         include_str!("../../docs/pkcs11.md"),
         include_str!("../../docs/pkcs11-examples.md")
     );
-    let not_run = "cargo rustc --release --locked -p kmu-pkcs11 --lib --crate-type cdylib";
-    assert_eq!(run_blocks("docs/pkcs11.md", page), (20, vec![not_run.to_owned()]));
+    assert_eq!(run_blocks("docs/pkcs11.md", page), (20, Vec::new()));
 }
 
 #[test]

@@ -128,9 +128,7 @@ fn the_library_is_found_wherever_kmu_was_installed() {
     let missing = scratch.shell("bin/kmu library");
     assert_eq!((missing.status.code(), missing.stdout.len()), (Some(1), 0));
     let told = String::from_utf8(missing.stderr).unwrap();
-    let directory = scratch.path("bin").canonicalize().unwrap();
-    let copy = format!("cp target/release/libkmu_pkcs11.so {}/\n", directory.display());
-    assert!(told.contains("cargo rustc --release") && told.ends_with(&copy), "{told}");
+    assert!(told.contains("run `packaging/install`"), "{told}");
     for place in [
         "bin/libkmu_pkcs11.so",
         "lib/kmu/libkmu_pkcs11.so",
