@@ -14,21 +14,26 @@ env:
 jobs:
   # Formatting, lints, documentation and every test, with the oldest Rust that Cargo.toml promises.
   test:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v6
+      # The tests and the newcomer's system need more disk space than a runner has free.
+      - run: sudo rm -rf /usr/local/lib/android /usr/share/dotnet
       - run: .ci/run
 
+  # The README's script and golden test, with an installed kmu.
   macos:
     runs-on: macos-latest
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v6
-      - run: cargo test --locked
+      - run: rustup toolchain install stable --profile minimal && rustup default stable
+      - run: packaging/install --debug --prefix "$RUNNER_TEMP/kmu"
+      - run: packaging/test-program "$RUNNER_TEMP/kmu/bin/kmu"
 
   newest-rust:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v6
@@ -38,36 +43,28 @@ jobs:
 
   # The crates build from nothing but what is published.
   package:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v6
+      - run: rustup toolchain install stable --profile minimal && rustup default stable
       - run: cargo package --locked --workspace
 
-  # Licences, duplicate and banned crates, sources, advisories: .cargo/deny.toml.
-  dependencies:
-    runs-on: ubuntu-latest
+  # Known vulnerabilities and yanked crates. .ci/run checks the rest of .cargo/deny.toml.
+  advisories:
+    runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v6
-      - run: cargo install --locked cargo-deny
-      - run: cargo deny --locked check
+      - run: cargo install --debug --locked cargo-deny
+      - run: cargo deny --locked check advisories
 
-  # One file without libraries, the PKCS#11 library, and the image that holds both.
-  static:
-    runs-on: ubuntu-latest
-    timeout-minutes: 30
+  # What a release builds for Linux: the static program, the library, the packages and the image.
+  release-build:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v6
-      - run: docker build --tag kmu .
-      - name: The image works, and is small
-        run: |
-          printf 'loginHSM -u CU -s example_user -p example_pwd\ngenECCKeyPair -i 2 -l ci\n' |
-            docker run --interactive --rm kmu --ephemeral --strict
-          size=$(docker image inspect --format '{{.Size}}' kmu)
-          echo "$size bytes" && [ "$size" -lt 40000000 ]
-      - name: The library runs on the systems that docs/pkcs11.md names
-        run: |
-          docker build --target library --output . .
-          newest=$(objdump --dynamic-syms libkmu_pkcs11.so | grep -o 'GLIBC_[0-9.]*' | sort --version-sort | tail -n 1)
-          echo "$newest" && printf '%s\n' "$newest" GLIBC_2.28 | sort --version-sort --check
+      - run: rustup toolchain install stable --profile minimal && rustup default stable
+      - run: cargo install --debug --locked cargo-deb
+      - run: packaging/release build x86_64-unknown-linux-musl "$RUNNER_TEMP/artifacts"

@@ -10,5 +10,5 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       # In place of OWNER, write who owns the repository that you have kmu from.
-      - uses: OWNER/kmu@v1
+      - uses: OWNER/kmu@v0
       - run: ./test.sh
