@@ -45,3 +45,8 @@ pub fn number_from_environment(variable: &str, otherwise: u64) -> u64 {
         Err(_) => otherwise,
     }
 }
+
+/// How often a slow test repeats: `usual` times, multiplied by `KMU_TEST_EFFORT`, which CI raises.
+pub fn repetitions(usual: u64) -> u64 {
+    usual * number_from_environment("KMU_TEST_EFFORT", 1)
+}

@@ -6,32 +6,32 @@
 mod entry_points;
 use std::path::Path;
 
-use crate::support::dice::{Dice, number_from_environment};
+use crate::support::dice::{Dice, number_from_environment, repetitions};
 
 /// A target: its name, its entry point, its seeds, and the number of its inputs.
 type Target = (&'static str, fn(&[u8]), fn() -> Vec<Vec<u8>>, u64);
 
 const TARGETS: [Target; 15] = [
-    ("line", entry_points::line, || files(".fuzz/seeds/line"), 40_000),
-    ("pem", entry_points::pem, || files(".fuzz/seeds/pem"), 24_000),
-    ("wrapped_key", entry_points::wrapped_key, entry_points::wrapped_key_seeds, 12_000),
-    ("masked_object", entry_points::masked_object, entry_points::masked_object_seeds, 12_000),
-    ("token_file", entry_points::token_file, entry_points::token_file_seeds, 6_000),
+    ("line", entry_points::line, || files(".fuzz/seeds/line"), 8_000),
+    ("pem", entry_points::pem, || files(".fuzz/seeds/pem"), 4_800),
+    ("wrapped_key", entry_points::wrapped_key, entry_points::wrapped_key_seeds, 2_400),
+    ("masked_object", entry_points::masked_object, entry_points::masked_object_seeds, 2_400),
+    ("token_file", entry_points::token_file, entry_points::token_file_seeds, 1_200),
     (
         "approval_template",
         entry_points::approval_template,
         || files(".fuzz/seeds/approval_template"),
-        6_000,
+        1_200,
     ),
-    ("fault", entry_points::fault, || files(".fuzz/seeds/fault"), 16_000),
-    ("cluster_file", entry_points::cluster_file, || files(".fuzz/seeds/cluster_file"), 16_000),
-    ("state_file", entry_points::state_file, entry_points::state_file_seeds, 1_000),
-    ("translate", entry_points::translate, || files("tests/session/translated/same"), 1_000),
-    ("recording", entry_points::recording, || files("tests/promises/recordings"), 4_000),
-    ("client_file", entry_points::client_file, || files(".fuzz/seeds/client_file"), 4_000),
-    ("mgmt_file", entry_points::mgmt_file, || files(".fuzz/seeds/mgmt_file"), 4_000),
-    ("location", entry_points::location, || files(".fuzz/seeds/location"), 16_000),
-    ("certificates", entry_points::certificates, || files(".fuzz/seeds/certificates"), 6_000),
+    ("fault", entry_points::fault, || files(".fuzz/seeds/fault"), 3_200),
+    ("cluster_file", entry_points::cluster_file, || files(".fuzz/seeds/cluster_file"), 3_200),
+    ("state_file", entry_points::state_file, entry_points::state_file_seeds, 200),
+    ("translate", entry_points::translate, || files("tests/session/translated/same"), 200),
+    ("recording", entry_points::recording, || files("tests/promises/recordings"), 800),
+    ("client_file", entry_points::client_file, || files(".fuzz/seeds/client_file"), 800),
+    ("mgmt_file", entry_points::mgmt_file, || files(".fuzz/seeds/mgmt_file"), 800),
+    ("location", entry_points::location, || files(".fuzz/seeds/location"), 3_200),
+    ("certificates", entry_points::certificates, || files(".fuzz/seeds/certificates"), 1_200),
 ];
 
 /// The seeds of a target that are kept as files.
@@ -125,7 +125,7 @@ fn no_input_makes_an_entry_point_panic() {
         write_corpus();
     }
     let seed = number_from_environment("KMU_FUZZ_SEED", 1);
-    let factor = number_from_environment("KMU_FUZZ_FACTOR", 1);
+    let factor = number_from_environment("KMU_FUZZ_FACTOR", repetitions(1));
     let counts: Vec<u64> = std::thread::scope(|scope| {
         let threads: Vec<_> = TARGETS
             .iter()
@@ -146,5 +146,5 @@ fn no_input_makes_an_entry_point_panic() {
     });
     let total: u64 = counts.iter().sum();
     println!("{total} inputs, seed {seed}: 0 panics");
-    assert!(total >= 100_000);
+    assert!(total >= 20_000 * factor);
 }
