@@ -93,11 +93,11 @@ const AWS_LIBRARY: Library = Library {
         // The engine of client 3.
         "lib/libcloudhsm_openssl.so",
         // For `openssl list -providers -provider-path /opt/cloudhsm/lib -provider cloudhsm`.
-        "lib/cloudhsm.so",
+        if cfg!(target_os = "macos") { "lib/cloudhsm.dylib" } else { "lib/cloudhsm.so" },
         // The Java library of client 3.
         "lib/libcaviumjca.so",
     ],
-    module: "cloudhsm.so",
+    module: if cfg!(target_os = "macos") { "cloudhsm.dylib" } else { "cloudhsm.so" },
 };
 
 const AZURE_LIBRARY: Library = Library {
