@@ -343,6 +343,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
     fn devices_are_written_to_and_what_kmu_has_opened_is_not() {
         use std::os::fd::AsRawFd;
         write_file(Path::new("/dev/null"), b"x", Readers::Anybody).unwrap();

@@ -65,6 +65,7 @@ fn numbers_out_of_range() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_file_that_cannot_be_written() {
     let scratch = Scratch::new();
     scratch.write("keep", "precious");

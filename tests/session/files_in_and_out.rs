@@ -43,6 +43,7 @@ fn a_file_is_read_once_so_that_it_can_be_a_pipe() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn the_vector_and_the_key_are_written_together_or_not_at_all() {
     let scratch = Scratch::new();
     let wrap = "wrapKey -w 6 -k 7 -m 10 -noheader";
@@ -115,6 +116,7 @@ fn why_a_file_is_no_key_is_said_on_standard_error_only() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_wrapped_key_stays_when_the_vector_of_the_next_one_cannot_be_written() {
     let scratch = Scratch::new();
     let wrap = |vector: &str| {
@@ -236,6 +238,7 @@ fn has_known_key(bytes: &[u8]) -> bool {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn streams_that_were_opened_for_kmu_are_written_to() {
     use std::os::unix::fs::PermissionsExt;
     let scratch = Scratch::new();
@@ -304,6 +307,7 @@ fn what_kmu_has_open_for_itself_is_not_written_to() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn the_stream_of_another_process_is_not_kmus_own() {
     let scratch = Scratch::new();
     let kmu = env!("CARGO_BIN_EXE_kmu");

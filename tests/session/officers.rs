@@ -252,6 +252,7 @@ fn alibabas_tool_has_blanks_before_the_port() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_recording_with_hidden_passwords_replays() {
     let scratch = Scratch::new();
     scratch.write(

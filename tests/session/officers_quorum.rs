@@ -166,6 +166,7 @@ fn a_lower_number_needs_as_many_approvals_as_the_old_one() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_token_without_a_file_is_not_made() {
     let mut quorum = Quorum::new();
     quorum.change("setMValue 3 2");

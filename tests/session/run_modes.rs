@@ -351,6 +351,7 @@ fn the_reason_for_a_usage_text_is_on_standard_error() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn nobody_has_to_listen() {
     use std::fs::OpenOptions;
     let scratch = Scratch::new();

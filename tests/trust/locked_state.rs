@@ -65,6 +65,7 @@ fn a_new_state_that_is_locked_for_long_is_not_set_up() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_process_that_is_stopped_locks_nobody_out() {
     let scratch = Scratch::new();
     let lines = format!("{LOGIN}\n") + &"genSymKey -t 31 -s 16 -l x\n".repeat(100_000);
