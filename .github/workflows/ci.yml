@@ -48,7 +48,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - run: rustup toolchain install stable --profile minimal && rustup default stable
-      - run: cargo package --locked --workspace
+      - run: cargo package --locked
 
   # Known vulnerabilities and yanked crates. .ci/run checks the rest of .cargo/deny.toml.
   advisories:
