@@ -9,7 +9,8 @@ static CODE: Flag<ReturnCode> = Flag::required(
     &["Return code: decimal, or hexadecimal with 0x"],
     read_code,
 )
-.takes("0 to 4294967295: decimal, hexadecimal after 0x, octal after 0");
+.numbers(&[0..=u32::MAX as u64])
+.takes("{}: decimal, hexadecimal after 0x, octal after 0");
 
 pub static COMMAND: Command = Command {
     names: &["Error2String"],

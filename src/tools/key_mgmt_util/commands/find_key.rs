@@ -50,7 +50,7 @@ static SESSION: Flag<bool> = Flag::optional(
         _ => Err(Rejection::say(String::from("Invalid value for -sess."))),
     },
 )
-.takes("0 or 1")
+.numbers(&[0..=0, 1..=1])
 .default("both");
 
 static USERS: Flag<Vec<UserId>> = new_key_flags::USERS

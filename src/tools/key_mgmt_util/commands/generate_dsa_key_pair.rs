@@ -17,7 +17,8 @@ static MODULUS: Flag<u32> = Flag::required(
     &["Bits of the prime:", "2048 or 3072"],
     read::integer,
 )
-.takes("2048 or 3072; outside FIPS mode 1024, too");
+.numbers(&[2048..=2048, 3072..=3072, 1024..=1024])
+.takes("{} or {}; outside FIPS mode {}, too");
 
 /// This command names the errors for which the others show their help.
 static MINIMUM_SERVERS: Flag<u8> =

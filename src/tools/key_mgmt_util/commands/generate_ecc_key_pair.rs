@@ -18,8 +18,11 @@ static CURVE: Flag<&'static Curve> = Flag::required(
 )
 .only_of(Vendor::Aws);
 
-static AZURE_CURVE: Flag<&'static Curve> =
-    CURVE.read_by(read::azure_curve).takes("1 to 16, or 28 for Ed25519").only_of(Vendor::Azure);
+static AZURE_CURVE: Flag<&'static Curve> = CURVE
+    .read_by(read::azure_curve)
+    .numbers(&[1..=16, 28..=28])
+    .takes("{}, or {} for Ed25519")
+    .only_of(Vendor::Azure);
 
 pub static COMMAND: Command = Command {
     names: &["genECCKeyPair"],

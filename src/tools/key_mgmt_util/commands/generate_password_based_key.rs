@@ -28,7 +28,7 @@ static ITERATIONS: Flag<u32> = Flag::required(
     &["Iterations of PBKDF2-HMAC-SHA1: 1 to 10000"],
     read::integer,
 )
-.takes("1 to 10000");
+.numbers(&[1..=10_000]);
 
 pub static COMMAND: Command = Command {
     names: &["genPBEKey"],

@@ -21,7 +21,8 @@ static MODULUS: Flag<u32> = Flag::required(
     &["Bits of the modulus: 2048 to 4096, a multiple of 256"],
     read::integer,
 )
-.takes("2048 to 4096, in steps of 256; outside FIPS mode from 1024");
+.numbers(&[2048..=4096, 1024..=1024])
+.takes("{}, in steps of 256; outside FIPS mode from {}");
 
 static EXPONENT: Flag<u32> = Flag::required(
     "-e",
@@ -30,7 +31,8 @@ static EXPONENT: Flag<u32> = Flag::required(
     &["Public exponent: an odd number from 65537"],
     read_exponent,
 )
-.takes("65537 to 2147483647, odd");
+.numbers(&[65_537..=i32::MAX as u64])
+.takes("{}, odd");
 
 /// Unlike other commands, this one refuses 0.
 static M_VALUE: Flag<u8> = new_key_flags::M_VALUE
@@ -40,7 +42,8 @@ static M_VALUE: Flag<u8> = new_key_flags::M_VALUE
             "Invalid m_value.\nValid m_value range is 1 to {MAX_USERS_SHARED}"
         ))),
     })
-    .takes("1 to 8; 1 needs no approval")
+    .numbers(&[1..=8])
+    .takes("{}; 1 needs no approval")
     .default("1");
 
 pub static COMMAND: Command = Command {

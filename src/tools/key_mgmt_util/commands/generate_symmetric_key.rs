@@ -24,7 +24,8 @@ static SIZE: Flag<u32> = Flag::required(
     ],
     read::integer,
 )
-.takes("1 to 3584, as far as the type has such keys");
+.numbers(&[1..=3584])
+.takes("{}, as far as the type has such keys");
 
 pub static COMMAND: Command = Command {
     names: &["genSymKey"],

@@ -18,6 +18,7 @@ static ATTRIBUTE: Flag<AttributeNumber> = Flag::required(
     &["Number of the attribute; 512 stands for all of them"],
     read::integer,
 )
+.valid(Valid::Attribute)
 .takes("a number from listAttributes, or 512")
 .hint(ValueHint::Attribute);
 

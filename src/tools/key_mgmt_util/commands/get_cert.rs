@@ -37,7 +37,7 @@ static SUBJECT: Flag<u32> = Flag::required(
     _ => format!("\n\t\t   {name} - {value},"),
 })
 .missed_plainly()
-.takes("1, 2, 4, 8 or 16; this cluster does not have 32 and 64");
+.takes("{}, {}, {}, {} or {}; this cluster does not have {} and {}");
 
 pub static COMMAND: Command = Command {
     names: &["getCert"],

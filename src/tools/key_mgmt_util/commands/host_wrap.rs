@@ -55,7 +55,7 @@ static MODE: Flag<HostWrap> = Flag::required(
     },
 )
 .choices(&[("1", "wrap"), ("0", "unwrap")], |value, name| format!("\n {name} - {value}"))
-.takes("0 or 1");
+.numbers(&[0..=0, 1..=1]);
 
 static VECTOR: Flag<Vec<u8>> = Flag::optional(
     "-i",

@@ -45,6 +45,7 @@ pub static MECHANISM: Flag<String> = Flag::optional(
 )
 .choices(&[("4", "NIST_AES_WRAP")], |value, name| format!("\n{name} = {value}"))
 .last_counts()
+.valid(Valid::Any)
 .takes("text")
 .default("4");
 

@@ -5,7 +5,7 @@ use crate::shell::tool::NoAnswer;
 use crate::shell::words::Word;
 use crate::tools::key_mgmt_util::language::ValueHint;
 use hsm::fault::RequestInfo;
-use hsm::user::LoginType;
+use hsm::user::{LoginType, MAX_NAME_LENGTH, PASSWORD_LENGTH};
 
 static USER_TYPE: Flag<String> = Flag::required(
     "-u",
@@ -15,7 +15,7 @@ static USER_TYPE: Flag<String> = Flag::required(
     read::text,
 )
 .choices(&[("CU", ""), ("CO", ""), ("AU", ""), ("PRECO", "")], |_, _| String::new())
-.takes("CU, CO, AU, PRECO or PO");
+.valid(Valid::Words(&["CU", "CO", "AU", "PRECO", "PO"]));
 
 static NAME: Flag<String> = Flag::required(
     "-s",
@@ -24,7 +24,8 @@ static NAME: Flag<String> = Flag::required(
     &["Name of the user"],
     read::text,
 )
-.takes("name of 1 to 31 bytes")
+.valid(Valid::Length(&(1..=MAX_NAME_LENGTH)))
+.takes("name of {} bytes")
 .hint(ValueHint::UserName);
 
 static PASSWORD: Flag<Word> = Flag::required(
@@ -34,7 +35,8 @@ static PASSWORD: Flag<Word> = Flag::required(
     &["Password of the user"],
     read::password,
 )
-.takes("text of 7 to 32 bytes")
+.valid(Valid::Length(&PASSWORD_LENGTH))
+.takes("text of {} bytes")
 .secret();
 
 static HIDDEN: Flag<()> =

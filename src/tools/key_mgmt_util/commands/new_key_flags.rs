@@ -67,7 +67,7 @@ pub static WRAP_WITH_TRUSTED: Flag<bool> = Flag::optional(
     &["1: only a trusted key (attribute 134) can wrap the key"],
     read::boolean,
 )
-.takes("0 or 1")
+.numbers(&[0..=0, 1..=1])
 .default("1")
 .only_of(Vendor::Azure);
 
@@ -77,7 +77,8 @@ pub static M_VALUE: Flag<u8> = Flag::optional(
     &["Number of users who must approve each use of the key"],
     read::m_value,
 )
-.takes("0 to 8; 0 and 1 need no approval")
+.numbers(&[0..=8])
+.takes("{}; 0 and 1 need no approval")
 .default("0");
 
 pub static ATTEST: Flag<()> =
@@ -99,7 +100,7 @@ pub static MINIMUM_SERVERS: Flag<u8> = Flag::optional(
     ],
     read::minimum_servers,
 )
-.takes("0 to 32")
+.numbers(&[0..=32])
 .default("0");
 
 /// The help has an empty line after its explanation.
@@ -109,7 +110,7 @@ pub static TIMEOUT: Flag<u32> = Flag::optional(
     &["Seconds to wait for that number of HSMs; 0 waits", "without end. It needs -min_srv.", ""],
     read::timeout,
 )
-.takes("0 to 4294967295")
+.numbers(&[0..=u32::MAX as u64])
 .default("0");
 
 /// The checks of most commands that have these flags.

@@ -67,7 +67,8 @@ static SIGNATURE_MECHANISM: Flag<u32> = Flag::required(
     read::integer,
 )
 .choices(MECHANISMS, mechanism_line)
-.takes("0 to 9 for RSA keys, 15 to 19 for EC keys");
+.numbers(&[0..=9, 15..=19])
+.takes("{} for RSA keys, {} for EC keys");
 
 static VERIFY_MECHANISM: Flag<u32> = SIGNATURE_MECHANISM.shown_as("<verify mechanism>");
 

@@ -25,7 +25,8 @@ static KEY: Flag<Handle> =
 
 static USER: Flag<String> =
     Flag::required("-u", "<user_name>", "", &["Name of the user who asks: your own"], user_name)
-        .takes("name of 1 to 31 bytes")
+        .valid(Valid::Length(&(1..=MAX_NAME_LENGTH)))
+        .takes("name of {} bytes")
         .hint(ValueHint::UserName);
 
 static FILE: Flag<PathBuf> = Flag::required(
@@ -37,7 +38,7 @@ static FILE: Flag<PathBuf> = Flag::required(
 );
 
 static RECREATE: Flag<()> = Flag::optional("-F", "flags", &[" What to do besides:"], only_flag)
-    .takes("4")
+    .numbers(&[4..=4])
     .default("nothing");
 
 static TOKEN_FILE: Flag<FileContent> =
@@ -50,7 +51,7 @@ static DELETE_ALL: Flag<()> = Flag::optional(
     &["Deletes tokens without a file:", "- 4 all that you asked for"],
     only_flag,
 )
-.takes("4")
+.numbers(&[4..=4])
 .default("none");
 
 pub static GET: Command = Command {

@@ -44,7 +44,8 @@ static VECTOR_FILE: Flag<FileContent> = Flag::optional(
 static TAG_LENGTH: Flag<u8> = wrap_key::TAG_LENGTH
     .explained(&["Bytes of the tag of the GCM mechanisms: 4, 8 or 12 to 16, the default"])
     .read_by(|word| wrap_key::read_tag_length(word, 4))
-    .takes("4, 8, or 12 to 16");
+    .numbers(&[4..=4, 8..=8, 12..=16])
+    .takes("{}, {}, or {}");
 
 static CLASS: Flag<u32> =
     Flag::optional("-kc", "<key class>", &["Class of a key without header:"], read::integer)

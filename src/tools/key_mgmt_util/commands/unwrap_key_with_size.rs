@@ -36,7 +36,7 @@ static SIZE: Flag<u32> = Flag::required(
     ],
     read::integer,
 )
-.takes("1 to 4294967295")
+.numbers(&[1..=u32::MAX as u64])
 .unless("with mechanism 10");
 
 static MODULUS_BITS: Flag<u32> = Flag::optional(
@@ -48,7 +48,7 @@ static MODULUS_BITS: Flag<u32> = Flag::optional(
         other => other,
     },
 )
-.takes("1024 to 4096")
+.numbers(&[1024..=4096])
 .default("what the key has");
 
 static MECHANISM: Flag<Mechanism> =

@@ -114,7 +114,8 @@ pub static TAG_LENGTH: Flag<u8> = Flag::optional(
     &["Bytes of the tag of the GCM mechanisms: 8 or 12 to 16, the default"],
     |word| read_tag_length(word, 8),
 )
-.takes("8, or 12 to 16")
+.numbers(&[8..=8, 12..=16])
+.takes("{}, or {}")
 .default("16");
 
 /// Reads a tag length that GCM allows (SP 800-38D, section 5.2.1.2), from `minimum` bytes.

@@ -2,13 +2,13 @@
 //! missing.
 
 use std::any::Any;
-use std::borrow::Cow;
+use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
+use super::valid::Valid;
 use super::value::{FlagValue, ValueHint};
 use crate::shell::completion::Choice;
 use crate::tools::value_names;
-use hsm::attribute::{ALL_ATTRIBUTES, Attribute};
 use hsm::key::Class;
 use hsm::names::Handle;
 use hsm::settings::Vendor;
@@ -120,6 +120,9 @@ pub struct Declaration {
     /// Formats a choice at the end of the explanation, beginning with the separator from the one
     /// before.
     choice_text: fn(&str, &str) -> String,
+    /// The values that the help names. The client leaves it to the HSM to reject some others.
+    pub valid: Valid,
+    /// The template that describes them.
     takes: &'static str,
     /// The default value, in words; empty for a flag that is required or takes no value.
     pub default: &'static str,
@@ -156,42 +159,8 @@ impl Declaration {
     }
 
     /// The valid values in words; empty for a flag without a value.
-    pub fn takes(&self) -> Cow<'static, str> {
-        let values: Vec<_> = self.choices.iter().map(|(value, _)| *value).collect();
-        match &values[..] {
-            _ if !self.takes.is_empty() => self.takes.into(),
-            [first, .., last] if values.len() > 3 && is_range(&values) => {
-                format!("{first} to {last}").into()
-            }
-            [others @ .., last] if !others.is_empty() => {
-                format!("{} or {last}", others.join(", ")).into()
-            }
-            _ => values.concat().into(),
-        }
-    }
-
-    /// Whether a value is one of those that the help names. The client leaves some to the HSM.
-    pub fn admits(&self, word: &str) -> bool {
-        let takes = self.takes();
-        if self.hint == ValueHint::Attribute {
-            let number = word.parse().ok();
-            return number
-                .is_some_and(|it| it == ALL_ATTRIBUTES || Attribute::from_number(it).is_some());
-        }
-        let length =
-            takes.strip_suffix(" bytes").and_then(|text| bounds(text.split_once(" of ")?.1));
-        if let Some((least, greatest)) = length {
-            return (least..=greatest).contains(&(word.len() as u64));
-        }
-        let parts = || takes.split([',', ';']).map(str::trim_start);
-        let is_named = |part: &str| match bounds(part) {
-            Some((least, greatest)) => {
-                word.parse().is_ok_and(|number| (least..=greatest).contains(&number))
-            }
-            None => part.split(' ').any(|value| value == word),
-        };
-        let has_few = !self.choices.is_empty() || parts().any(|part| bounds(part).is_some());
-        !has_few || parts().any(is_named)
+    pub fn takes(&self) -> String {
+        self.valid.describe(self.takes)
     }
 
     /// The values that have names, in the client of this vendor.
@@ -213,18 +182,6 @@ impl Declaration {
         let question = value_names::question(&self.named_values(vendor), word);
         format!("{name} {}: must be {takes}{question}", word.escape_debug())
     }
-}
-
-/// The bounds of a phrase that begins with `A to B`.
-pub fn bounds(phrase: &str) -> Option<(u64, u64)> {
-    let (least, rest) = phrase.split_once(" to ")?;
-    let digits = rest.split(|other: char| !other.is_ascii_digit()).next()?;
-    Some((least.parse().ok()?, digits.parse().ok()?))
-}
-
-fn is_range(values: &[&str]) -> bool {
-    let numbers: Vec<u32> = values.iter().filter_map(|value| value.parse().ok()).collect();
-    numbers.len() == values.len() && numbers.windows(2).all(|pair| pair[0] + 1 == pair[1])
 }
 
 /// A flag of any type, for tables.
@@ -276,6 +233,7 @@ impl<T: FlagValue> Flag<T> {
             explanation,
             choices: &[],
             choice_text: |_, _| String::new(),
+            valid: T::VALID,
             takes: T::TAKES,
             default: "",
             repeats: false,
@@ -327,10 +285,20 @@ impl<T: FlagValue> Flag<T> {
     pub const fn choices(mut self, choices: Choices, text: fn(&str, &str) -> String) -> Self {
         self.declaration.choices = choices;
         self.declaration.choice_text = text;
+        self.valid(Valid::Choices(choices))
+    }
+
+    pub const fn valid(mut self, values: Valid) -> Self {
+        self.declaration.valid = values;
         self
     }
 
-    /// The same flag, with its valid values in words. A range `A to B` comes first.
+    /// The same flag, for the numbers in these ranges.
+    pub const fn numbers(self, ranges: &'static [RangeInclusive<u64>]) -> Self {
+        self.valid(Valid::Numbers(ranges))
+    }
+
+    /// The same flag, with a template for [`Valid::describe`].
     pub const fn takes(mut self, values: &'static str) -> Self {
         self.declaration.takes = values;
         self

@@ -6,13 +6,15 @@ mod example;
 mod flag;
 mod parse;
 pub mod read;
+mod valid;
 mod value;
 
 pub use arguments::{Arguments, Usage};
 pub use declaration::{Check, Command, Complaint, Ending, Group, PartitionQuery, Run, Words};
 pub use example::{AES_KEY, EC_PAIR, Example, GUARDED_PAIR, LOGIN, RSA_PAIR, TOKEN, WRAPPING_KEY};
 pub use flag::{
-    AnyFlag, Choices, Declaration, Flag, IfUnreadable, Message, Rejection, UnreadableFile, bounds,
+    AnyFlag, Choices, Declaration, Flag, IfUnreadable, Message, Rejection, UnreadableFile,
 };
 pub use parse::parse;
+pub use valid::Valid;
 pub use value::{FileContent, FlagValue, ValueHint};

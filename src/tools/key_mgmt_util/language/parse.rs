@@ -148,7 +148,7 @@ impl Reading {
         }
         match read {
             Ok(value) => {
-                if !declaration.admits(word) {
+                if !declaration.valid.contains(word) {
                     self.arguments.doubts.push(declaration.explain_refusal(word, vendor));
                 }
                 self.arguments.unreadable.retain(|(unreadable, _)| *unreadable != name);

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use zeroize::Zeroizing;
 
+use super::valid::Valid;
 use crate::shell::words::Word;
 use hsm::HostWrap;
 use hsm::crypto::curve::Curve;
@@ -34,7 +35,8 @@ pub struct FileContent {
 
 /// A type that the value of a flag can have.
 pub trait FlagValue: 'static {
-    /// The valid values in words; empty if the flag itself names them.
+    const VALID: Valid = Valid::Any;
+    /// The template that describes the valid values.
     const TAKES: &'static str = "";
     /// The kind of values that completion offers.
     const HINT: ValueHint = ValueHint::Nothing;
@@ -59,7 +61,7 @@ impl FlagValue for Vec<UserId> {
 }
 
 impl FlagValue for &'static Curve {
-    const TAKES: &'static str = "1 to 16";
+    const VALID: Valid = Valid::Numbers(&[1..=16]);
     const HINT: ValueHint = ValueHint::Curve;
 }
 

@@ -3,7 +3,7 @@
 mod parse;
 
 use super::*;
-use crate::tools::key_mgmt_util::language::{AnyFlag, bounds};
+use crate::tools::key_mgmt_util::language::{AnyFlag, Valid};
 
 #[test]
 fn every_declared_flag_is_explained_and_every_used_flag_is_declared() {
@@ -43,7 +43,8 @@ fn names_are_unique() {
 }
 
 /// Ranges that the HSM checks, not the reader. The tests with sessions cover them.
-const LIMITED_BY_THE_HSM: [(&str, &str); 8] = [
+const LIMITED_BY_THE_HSM: [(&str, &str); 9] = [
+    ("genDSAKeyPair", "-m"),
     ("genRSAKeyPair", "-m"),
     ("genRSAKeyPair", "-e"),
     ("genPBEKey", "-c"),
@@ -74,17 +75,18 @@ fn every_value_is_described_and_every_default_is_told() {
 fn ranges_are_those_of_the_readers() {
     let mut ranges = 0;
     for (command, flag) in every_flag() {
-        let Some((least, greatest)) = bounds(&flag.declaration().takes()) else { continue };
+        let Valid::Numbers(valid) = flag.declaration().valid else { continue };
         let name = (command.name(), flag.declaration().name);
         ranges += 1;
-        for inside in [least, greatest] {
+        for inside in valid.iter().flat_map(|range| [range.start(), range.end()]) {
             assert!(flag.read(&inside.to_string()).is_ok(), "{name:?} {inside}");
         }
         if LIMITED_BY_THE_HSM.contains(&name) {
             continue;
         }
-        let below = least.checked_sub(1).map_or("-1".to_owned(), |below| below.to_string());
-        for outside in [below, (greatest + 1).to_string()] {
+        let neighbors = valid.iter().flat_map(|it| [*it.start() as i64 - 1, *it.end() as i64 + 1]);
+        let neighbors = neighbors.map(|number| number.to_string());
+        for outside in neighbors.filter(|it| !flag.declaration().valid.contains(it)) {
             assert!(flag.read(&outside).is_err(), "{name:?} {outside}");
         }
     }
@@ -125,7 +127,7 @@ fn all_wrong_values_are_named_with_the_right_ones() {
         let is_strict = |flag: &&dyn AnyFlag| {
             let declaration = flag.declaration();
             !declaration.placeholder.is_empty()
-                && (flag.read(WRONG).is_err() || !declaration.admits(WRONG))
+                && (flag.read(WRONG).is_err() || !declaration.valid.contains(WRONG))
         };
         let strict: Vec<_> = command.flags_of(Vendor::Aws).filter(is_strict).collect();
         for (first, second) in strict.iter().zip(strict.iter().skip(1)) {
@@ -138,7 +140,7 @@ fn all_wrong_values_are_named_with_the_right_ones() {
             };
             for flag in flags {
                 let is_told = |reason: &&String| {
-                    reason.starts_with(flag.name) && reason.ends_with(&*flag.takes())
+                    reason.starts_with(flag.name) && reason.ends_with(&flag.takes())
                         || reason.starts_with(WRONG)
                 };
                 let told = reasons.iter().find(is_told);

@@ -1,0 +1,65 @@
+//! The valid values of a flag. Both the check and the description in the help come from them.
+
+use std::ops::RangeInclusive;
+
+use hsm::attribute::{ALL_ATTRIBUTES, Attribute};
+
+#[derive(Clone, Copy, Debug)]
+pub enum Valid {
+    /// Whatever the flag's reader accepts.
+    Any,
+    Numbers(&'static [RangeInclusive<u64>]),
+    Words(&'static [&'static str]),
+    /// The first word of each pair.
+    Choices(&'static [(&'static str, &'static str)]),
+    /// Text with this length in bytes.
+    Length(&'static RangeInclusive<usize>),
+    Attribute,
+}
+
+impl Valid {
+    pub fn contains(self, word: &str) -> bool {
+        match self {
+            Self::Any => true,
+            Self::Numbers(ranges) => {
+                word.parse().is_ok_and(|number| ranges.iter().any(|it| it.contains(&number)))
+            }
+            Self::Words(words) => words.contains(&word),
+            Self::Choices(choices) => choices.iter().any(|(value, _)| *value == word),
+            Self::Length(range) => range.contains(&word.len()),
+            Self::Attribute => word
+                .parse()
+                .is_ok_and(|it| it == ALL_ATTRIBUTES || Attribute::from_number(it).is_some()),
+        }
+    }
+
+    /// Describes the values by putting one range or word in the place of each `{}`. An empty
+    /// `template` lists them all.
+    pub fn describe(self, template: &str) -> String {
+        let items = match self {
+            Self::Any | Self::Attribute => Vec::new(),
+            Self::Numbers(ranges) => ranges.iter().map(range).collect(),
+            Self::Words(words) => words.iter().map(|word| (*word).to_owned()).collect(),
+            Self::Choices(choices) => choices.iter().map(|(it, _)| (*it).to_owned()).collect(),
+            Self::Length(length) => vec![range(length)],
+        };
+        match &items[..] {
+            _ if !template.is_empty() => {
+                items.iter().fold(template.to_owned(), |text, it| text.replacen("{}", it, 1))
+            }
+            [first, _, _, .., last] if is_consecutive(&items) => format!("{first} to {last}"),
+            [others @ .., last] if !others.is_empty() => format!("{} or {last}", others.join(", ")),
+            _ => items.concat(),
+        }
+    }
+}
+
+fn range<T: PartialEq + std::fmt::Display>(range: &RangeInclusive<T>) -> String {
+    let (start, end) = (range.start(), range.end());
+    if start == end { start.to_string() } else { format!("{start} to {end}") }
+}
+
+fn is_consecutive(values: &[String]) -> bool {
+    let numbers: Option<Vec<u32>> = values.iter().map(|value| value.parse().ok()).collect();
+    numbers.is_some_and(|numbers| numbers.windows(2).all(|pair| pair[0] + 1 == pair[1]))
+}
