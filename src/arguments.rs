@@ -5,7 +5,7 @@ use std::ffi::{OsStr, OsString};
 use std::path::Path;
 
 use clap::builder::Resettable;
-use clap::error::{ContextKind, ContextValue, ErrorKind};
+use clap::error::{ContextKind, ErrorKind};
 use clap::{Arg, CommandFactory, FromArgMatches};
 
 use crate::cli::Cli;
@@ -89,12 +89,9 @@ impl Cli {
             // were required.
             let command = Self::command().mut_args(|option| option.env(Resettable::Reset));
             let mut error = command.try_get_matches_from(arguments).err().unwrap_or(error);
-            if let Some(ContextValue::StyledStrs(mut tips)) = error.remove(ContextKind::Suggested) {
-                // Behind `--`, an unknown option would be taken for the name of a file.
-                tips.retain(|tip| !tip.to_string().contains("'-- "));
-                if !tips.is_empty() {
-                    error.insert(ContextKind::Suggested, ContextValue::StyledStrs(tips));
-                }
+            if error.kind() == ErrorKind::UnknownArgument {
+                // clap advises putting `--` first, which would make a file name of the option.
+                error.remove(ContextKind::Suggested);
             }
             exit_with(&error)
         })

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::ffi::OsString;
+use std::num::{IntErrorKind, ParseIntError};
 
 use clap::builder::OsStringValueParser;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
@@ -68,7 +69,8 @@ fn tolerant(command: Command, option: &str) -> Command {
 /// Adds what was probably meant: roles have other names in the older tools. For numbers, clap
 /// doesn't say that they are ones.
 fn suggest(error: &mut Error) {
-    if error.to_string().contains("invalid digit") {
+    let cause = std::error::Error::source(error).and_then(|it| it.downcast_ref::<ParseIntError>());
+    if cause.is_some_and(|cause| *cause.kind() == IntErrorKind::InvalidDigit) {
         let tip = ContextValue::StyledStrs(vec!["write a whole number".into()]);
         error.insert(ContextKind::Suggested, tip);
         return;
