@@ -22,20 +22,18 @@ use hsm::store::{Location, Store};
 use hsm::token::{Service, TOKEN_LENGTH};
 use hsm::user::{LoginType, UserType};
 use hsm::{
-    Approval, AttributeDump, ClientCertificate, Cluster, DeleteTokens, Described, FindKey,
-    GenerateRsaKeyPair, GenerateSymmetricKey, GetToken, KeyOptions, Session, UnwrapKey, WrapKey,
-    WrapMechanism,
+    Approval, ClientCertificate, Cluster, DeleteTokens, Described, FindKey, GenerateRsaKeyPair,
+    GenerateSymmetricKey, GetToken, KeyOptions, Session, UnwrapKey, WrapKey, WrapMechanism,
 };
 use kmu::replay::Recording;
 use kmu::shell::line::{Line, read};
-use kmu::shell::tool::NoAnswer;
+use kmu::shell::tool::{NoAnswer, TextConsole};
 use kmu::shell::words::{self, Word};
 use kmu::tools::cloudhsm_mgmt_util::config_file;
 use kmu::tools::find_command;
 use kmu::tools::key_mgmt_util::commands;
-use kmu::tools::key_mgmt_util::console::Console;
 use kmu::tools::key_mgmt_util::language::parse;
-use kmu::tools::key_mgmt_util::reply::Reply;
+use kmu::tools::key_mgmt_util::printer::Printer;
 use kmu::translation;
 use zeroize::Zeroizing;
 
@@ -313,25 +311,23 @@ pub fn token_file_seeds() -> Vec<Vec<u8>> {
 /// A console without a user.
 struct Nobody;
 
-impl Console for Nobody {
-    fn show(&mut self, _: &Reply) {}
+impl TextConsole for Nobody {
+    fn print(&mut self, _: &str) {}
 
-    fn ask_number(&mut self, _: &Reply) -> Result<i64, NoAnswer> {
+    fn ask(&mut self, _: &str) -> Result<Word, NoAnswer> {
         Err(NoAnswer::Unusable)
     }
 
-    fn ask_password(&mut self) -> Result<Word, NoAnswer> {
+    fn ask_hidden(&mut self, _: &str) -> Result<Word, NoAnswer> {
         Err(NoAnswer::Unusable)
     }
+
+    fn warn(&self, _: &str) {}
 
     fn begin_wait(&mut self) {}
 
     fn interrupted(&self) -> bool {
         false
-    }
-
-    fn attribute_file(&self, _: &AttributeDump) -> Vec<u8> {
-        Vec::new()
     }
 }
 
@@ -342,7 +338,7 @@ pub fn approval_template(data: &[u8]) {
         std::fs::write(&file, data).unwrap();
         let words = ["approveToken", "-af", file.to_str().unwrap()];
         let words = words.map(|word| Zeroizing::new(word.to_owned()));
-        let _ = commands::run(&mut masker.hsm, &mut Nobody, &words);
+        let _ = commands::run(&mut masker.hsm, &mut Nobody, &mut Printer::default(), &words);
     });
 }
 

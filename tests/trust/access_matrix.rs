@@ -11,13 +11,12 @@ use hsm::quorum_key::QuorumKey;
 use hsm::settings::Settings;
 use hsm::store::Store;
 use hsm::user::LoginType;
-use hsm::{AttributeDump, Cluster, Session};
-use kmu::shell::tool::{NoAnswer, Outcome};
+use hsm::{Cluster, Session};
+use kmu::shell::tool::{NoAnswer, Outcome, TextConsole};
 use kmu::shell::words::Word;
 use kmu::tools::key_mgmt_util::commands;
 use kmu::tools::key_mgmt_util::commands::COMMANDS;
-use kmu::tools::key_mgmt_util::console::Console;
-use kmu::tools::key_mgmt_util::reply::Reply;
+use kmu::tools::key_mgmt_util::printer::Printer;
 use zeroize::Zeroizing;
 
 /// A column of the table, with its login.
@@ -32,41 +31,29 @@ const COLUMNS: [Column; 6] = [
     ("nobody", None),
 ];
 
-/// A console that answers setAttribute's question with 1 and remembers the handles that it is
-/// shown.
+/// A console that answers setAttribute's question with 1 and keeps the output.
 #[derive(Default)]
-struct Listener {
-    handles: Vec<u64>,
-}
+struct Listener(String);
 
-impl Console for Listener {
-    fn show(&mut self, reply: &Reply) {
-        match reply {
-            Reply::KeyPairGenerated(answer, ..) => {
-                let pair = answer.value.iter().flat_map(|pair| [pair.public.0, pair.private.0]);
-                self.handles.extend(pair);
-            }
-            Reply::KeyMade(made) => self.handles.extend(made.answer.value.map(|handle| handle.0)),
-            _ => {}
-        }
+impl TextConsole for Listener {
+    fn print(&mut self, text: &str) {
+        self.0 += text;
     }
 
-    fn ask_number(&mut self, _: &Reply) -> Result<i64, NoAnswer> {
-        Ok(1)
+    fn ask(&mut self, _: &str) -> Result<Word, NoAnswer> {
+        Ok(Word::new(String::from("1")))
     }
 
-    fn ask_password(&mut self) -> Result<Word, NoAnswer> {
+    fn ask_hidden(&mut self, _: &str) -> Result<Word, NoAnswer> {
         Err(NoAnswer::Unusable)
     }
+
+    fn warn(&self, _: &str) {}
 
     fn begin_wait(&mut self) {}
 
     fn interrupted(&self) -> bool {
         false
-    }
-
-    fn attribute_file(&self, _: &AttributeDump) -> Vec<u8> {
-        Vec::new()
     }
 }
 
@@ -96,8 +83,13 @@ impl Fixture {
 fn run(hsm: &mut Session, line: &str) -> (u32, Vec<u64>) {
     let words: Vec<Word> = line.split(' ').map(|word| Zeroizing::new(word.to_owned())).collect();
     let mut console = Listener::default();
-    match commands::run(hsm, &mut console, &words) {
-        Outcome::Ran(code) => (code.0, console.handles),
+    let outcome = commands::run(hsm, &mut console, &mut Printer::default(), &words);
+    let output = console.0.to_lowercase();
+    let number = |text: &str| text.split_whitespace().next()?.parse().ok();
+    match outcome {
+        Outcome::Ran(code) => {
+            (code.0, output.split("key handle:").skip(1).filter_map(number).collect())
+        }
         other => panic!("{line}: {other:?}"),
     }
 }

@@ -1,33 +1,21 @@
-//! The context in which commands run: the cluster and the console.
+//! The context in which commands run: the session, the console, and the presenter of their replies.
 
 use std::fmt::Display;
 
 use super::language::arguments::Usage;
 use super::reply::Reply;
-use crate::shell::tool::NoAnswer;
+use crate::shell::tool::{NoAnswer, TextConsole};
 use crate::shell::words::Word;
 use hsm::fault::{Operation, RequestInfo};
 use hsm::return_code::ReturnCode;
 use hsm::{Admitted, AttributeDump, Session};
 
-/// The console, in front of which is a person or a script. Commands send it replies; the console
-/// chooses their texts.
-pub trait Console {
-    fn show(&mut self, reply: &Reply);
+/// Turns replies into text or JSON, so that commands needn't know the dialect.
+pub trait Presenter {
+    fn show(&mut self, reply: &Reply, console: &mut dyn TextConsole);
 
-    /// Asks a question and reads a decimal number from the same place as command lines.
-    fn ask_number(&mut self, question: &Reply) -> Result<i64, NoAnswer>;
-
-    /// Reads a password from the terminal, without showing it.
-    fn ask_password(&mut self) -> Result<Word, NoAnswer>;
-
-    /// From now to the end of the command, Ctrl-C does not end it. Instead, the command checks
-    /// [`Console::interrupted`], so that it leaves nothing half done.
-    fn begin_wait(&mut self);
-
-    /// Whether Ctrl-C was pressed since the command began. After this has returned true, the
-    /// command can roll back without being interrupted again.
-    fn interrupted(&self) -> bool;
+    /// The text of a reply that asks a question.
+    fn question(&self, reply: &Reply) -> String;
 
     fn attribute_file(&self, dump: &AttributeDump) -> Vec<u8>;
 }
@@ -36,7 +24,8 @@ pub struct Context<'a> {
     pub session: &'a mut Session,
     /// The command's request, as faults see it.
     pub request: RequestInfo<'static>,
-    pub console: &'a mut dyn Console,
+    pub console: &'a mut dyn TextConsole,
+    pub presenter: &'a mut dyn Presenter,
 }
 
 impl Context<'_> {
@@ -49,25 +38,31 @@ impl Context<'_> {
         self.session.begin(RequestInfo { operation, ..self.request })
     }
 
-    /// Like [`Console::ask_number`], but first ensures that all reported changes are on the disk.
+    /// Asks a question, and reads a decimal number from the same place as command lines.
     pub fn ask_number(&mut self, question: &Reply) -> Result<i64, NoAnswer> {
         self.sync();
-        self.console.ask_number(question)
+        let mut answer = self.console.ask(&self.presenter.question(question))?;
+        // Empty lines before the number are skipped, as the real client's scanf does.
+        while answer.trim().is_empty() {
+            answer = self.console.ask("")?;
+        }
+        answer.trim().parse().map_err(|_| NoAnswer::Unusable)
     }
 
-    /// Like [`Console::ask_password`], but first ensures that all reported changes are on the disk.
+    /// Reads a password from the terminal, without showing it.
     pub fn ask_password(&mut self) -> Result<Word, NoAnswer> {
         self.sync();
-        self.console.ask_password()
+        self.console.ask_hidden(&self.presenter.question(&Reply::AskPassword))
     }
 
+    /// Writes all reported changes to disk before waiting for the user.
     fn sync(&mut self) {
         // A failure is reported before the next prompt, where the shell tries again.
         let _ = self.session.sync();
     }
 
     pub fn show(&mut self, reply: &Reply) {
-        self.console.show(reply);
+        self.presenter.show(reply, self.console);
     }
 
     /// Shows a text, as [`Reply::Say`] describes it.

@@ -10,6 +10,7 @@ pub mod console;
 mod hints;
 pub mod language;
 pub mod output;
+pub mod printer;
 pub mod reply;
 pub mod run;
 mod secrets;

@@ -99,6 +99,7 @@ pub enum Reply {
     AttributesRead(AttributesRead),
     /// The question that setAttribute asks.
     AskBoolean,
+    AskPassword,
     /// The answer to that question is missing or not a number.
     UnreadableInput,
 

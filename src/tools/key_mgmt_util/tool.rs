@@ -5,20 +5,20 @@ use std::path::{Path, PathBuf};
 
 use super::commands;
 use super::completion;
-use super::console::Console;
+use super::console::Presenter;
 use super::hints::Hints;
-use super::output::varying::without_key_material;
-use super::output::{Output, json};
+use super::output::Output;
+use super::printer::Printer;
 use super::reply::Reply;
 use super::secrets;
 use crate::shell::completion::Completer;
 use crate::shell::progress::ProgressHook;
 use crate::shell::secrets::Secrecy;
-use crate::shell::tool::{AfterPrompt, NoAnswer, Notice, Outcome, TextConsole, Tool};
+use crate::shell::tool::{AfterPrompt, Notice, Outcome, TextConsole, Tool};
 use crate::shell::words::Word;
 use crate::tools::known::Known;
+use hsm::Session;
 use hsm::fault::Operation;
-use hsm::{AttributeDump, Session};
 
 pub struct KeyMgmtUtil {
     session: Session,
@@ -33,16 +33,6 @@ impl KeyMgmtUtil {
 
     pub(super) fn with_hints(self, hints: Hints) -> Self {
         Self { hints, ..self }
-    }
-
-    fn console<'a>(&self, text: &'a mut dyn TextConsole) -> ReplyConsole<'a> {
-        ReplyConsole {
-            output: self.output,
-            record: json::Record::default(),
-            details: Vec::new(),
-            needs_login: false,
-            text,
-        }
     }
 }
 
@@ -76,20 +66,20 @@ impl Tool for KeyMgmtUtil {
         if let Some(recorder) = console.recorder() {
             recorder.note_approvals(approval_files(words));
         }
-        let mut console = self.console(console);
-        let outcome = commands::run(&mut self.session, &mut console, words);
-        if console.needs_login {
-            console.show(&Reply::Doubts(vec![self.hints.login(&mut self.session)]));
+        let mut printer = Printer::new(self.output);
+        let outcome = commands::run(&mut self.session, console, &mut printer, words);
+        if printer.needs_login {
+            console.warn(&self.hints.login(&mut self.session));
         }
         self.session.wipe_traces();
-        console.finish(words.first(), outcome);
+        printer.finish(words.first(), outcome, console);
         outcome
     }
 
     fn refuse(&mut self, reason: &str, console: &mut dyn TextConsole) {
-        let mut console = self.console(console);
-        console.show(&Reply::refusal(reason.to_owned()));
-        console.finish(None, Outcome::Refused);
+        let mut printer = Printer::new(self.output);
+        printer.show(&Reply::refusal(reason.to_owned()), console);
+        printer.finish(None, Outcome::Refused, console);
     }
 
     /// Counts the login command, and exactly the words that its flags need.
@@ -146,92 +136,6 @@ fn approval_files(words: &[Word]) -> Vec<PathBuf> {
         Some((flag.files_in)(Path::new(pair[1].as_str())))
     };
     words.windows(2).filter_map(files_in).flatten().collect()
-}
-
-/// Shows replies in the client's words, or collects them for the JSON object of their command.
-struct ReplyConsole<'a> {
-    output: Output,
-    record: json::Record,
-    /// The details for standard error, after the object.
-    details: Vec<String>,
-    /// Whether the hint for a missing login is due. It may have a password, so JSON has a generic one.
-    needs_login: bool,
-    text: &'a mut dyn TextConsole,
-}
-
-impl ReplyConsole<'_> {
-    /// Ends the command. `name` is its first word.
-    fn finish(self, name: Option<&Word>, outcome: Outcome) {
-        if self.output.is_json() {
-            self.text.print(&self.record.finish(name, outcome));
-        }
-        for detail in self.details {
-            self.text.warn(&detail);
-        }
-    }
-}
-
-impl Console for ReplyConsole<'_> {
-    fn show(&mut self, reply: &Reply) {
-        if self.output.is_json() {
-            self.output.collect(&mut self.record, reply);
-            self.details.extend(reply.details());
-            return;
-        }
-        let is_failure = reply.is_failure();
-        if is_failure {
-            self.text.set_failing(true);
-        }
-        for part in self.output.parts(reply) {
-            match reply {
-                Reply::HostWrapped(_) => {
-                    self.text.print_secret(&part, &without_key_material(&part));
-                }
-                _ => self.text.print(&part),
-            }
-        }
-        if let Reply::AttributesRead(read) = reply
-            && let Some(recorder) = self.text.recorder().filter(|_| read.written)
-        {
-            recorder.show_file(&read.file);
-        }
-        if reply.needs_login() {
-            self.needs_login = true;
-        } else {
-            reply.details().iter().for_each(|detail| self.text.warn(detail));
-        }
-        if is_failure {
-            self.text.set_failing(false);
-        }
-    }
-
-    fn ask_number(&mut self, question: &Reply) -> Result<i64, NoAnswer> {
-        let mut question = self.output.render(question);
-        loop {
-            let answer = self.text.ask(&question)?;
-            // Empty lines before the number are skipped, as the reference client's scanf does.
-            if !answer.trim().is_empty() {
-                return answer.trim().parse().map_err(|_| NoAnswer::Unusable);
-            }
-            question.clear();
-        }
-    }
-
-    fn ask_password(&mut self) -> Result<Word, NoAnswer> {
-        self.text.ask_hidden(&self.output.password_prompt())
-    }
-
-    fn begin_wait(&mut self) {
-        self.text.begin_wait();
-    }
-
-    fn interrupted(&self) -> bool {
-        self.text.interrupted()
-    }
-
-    fn attribute_file(&self, dump: &AttributeDump) -> Vec<u8> {
-        self.output.attribute_file(dump)
-    }
 }
 
 #[cfg(test)]

@@ -46,10 +46,10 @@ mod unwrap_key_with_size;
 mod wrap_key;
 
 use crate::shell::suggest::by_meaning;
-use crate::shell::tool::{COMMENT_HINT, Outcome, asks_for_help};
+use crate::shell::tool::{COMMENT_HINT, Outcome, TextConsole, asks_for_help};
 use crate::shell::words::{Word, is_comment};
-use crate::tools::key_mgmt_util::console::{Console, Context};
-use crate::tools::key_mgmt_util::language::{Arguments, Command, PartitionQuery, parse};
+use crate::tools::key_mgmt_util::console::{Context, Presenter};
+use crate::tools::key_mgmt_util::language::{Arguments, Command, PartitionQuery, Usage, parse};
 use crate::tools::key_mgmt_util::reply::Reply;
 use crate::tools::unknown::{is_unknown_key, is_unknown_user};
 use hsm::Session;
@@ -120,7 +120,12 @@ pub fn is_other_name(word: &str) -> bool {
 }
 
 /// Runs a line that has been split into words. Without any word, shows the help.
-pub fn run(session: &mut Session, console: &mut dyn Console, words: &[Word]) -> Outcome {
+pub fn run(
+    session: &mut Session,
+    console: &mut dyn TextConsole,
+    presenter: &mut dyn Presenter,
+    words: &[Word],
+) -> Outcome {
     let (name, words) =
         words.split_first().map_or(("help", words), |(name, rest)| (name.as_str(), rest));
     if matches!(name, "exit" | "quit") {
@@ -128,55 +133,61 @@ pub fn run(session: &mut Session, console: &mut dyn Console, words: &[Word]) -> 
     }
     let Some(command) = find(name) else {
         if name == "help" || asks_for_help(name) {
-            console.show(&help_on(words.first().map(|word| word.as_str()), session.vendor()));
+            presenter
+                .show(&help_on(words.first().map(|word| word.as_str()), session.vendor()), console);
             return Outcome::Helped;
         }
-        console.show(&not_run(name, session.vendor()));
+        presenter.show(&not_run(name, session.vendor()), console);
         return Outcome::Refused;
     };
-    let (fips_mode, vendor) = (session.fips_mode(), session.vendor());
     let request = RequestInfo { command: command.name(), operation: command.operation, user: None };
-    let context = &mut Context { session, console, request };
-    let result = parse(command, words, fips_mode, vendor).and_then(|arguments| {
-        for file in arguments.unreadable_files() {
-            context.show(&Reply::UnreadableFile(file.clone()));
-        }
-        let doubts = arguments.doubts();
-        // A search for what can't exist succeeds, and finds nothing.
-        let searches = command.operation == Operation::Find;
-        match (command.run)(context, &arguments) {
-            Ok(code) if !code.is_success() || searches => {
-                let doubts = [doubts, &unknown_values(context.session, &arguments, code)].concat();
-                if !doubts.is_empty() {
-                    context.show(&Reply::Doubts(doubts));
-                }
-                Ok(code)
-            }
-            Err(mut usage) => {
-                usage.reasons.extend_from_slice(doubts);
-                Err(usage)
-            }
-            done => done,
-        }
-    });
-    match result {
+    let context = &mut Context { session, request, console, presenter };
+    match parse_and_run(command, words, context) {
         Ok(code) => Outcome::Ran(code),
-        Err(mut usage) => {
-            if command.partition_query != PartitionQuery::Never
-                && let Some(status) = context.session.unreachable()
-            {
-                let code = status.code;
-                if command.partition_query == PartitionQuery::BeforeChecks {
-                    usage.messages.truncate(usage.unchecked);
-                }
-                context.show(&Reply::PartitionUnread(usage, status));
-                return Outcome::Ran(code);
-            }
-            let outcome = if usage.help_asked { Outcome::Helped } else { Outcome::Refused };
-            context.show(&Reply::Usage(command.name(), usage));
-            outcome
+        Err(usage) => reject(command, usage, context),
+    }
+}
+
+/// Runs a command with the flags in `words`. If it fails, names the values that are the likely cause.
+fn parse_and_run(
+    command: &'static Command,
+    words: &[Word],
+    context: &mut Context<'_>,
+) -> Result<ReturnCode, Usage> {
+    let arguments = parse(command, words, context.session.fips_mode(), context.session.vendor())?;
+    for file in arguments.unreadable_files() {
+        context.show(&Reply::UnreadableFile(file.clone()));
+    }
+    let code = (command.run)(context, &arguments).map_err(|mut usage| {
+        usage.reasons.extend_from_slice(arguments.doubts());
+        usage
+    })?;
+    // A search for what can't exist succeeds, and finds nothing.
+    if !code.is_success() || command.operation == Operation::Find {
+        let doubts =
+            [arguments.doubts(), &unknown_values(context.session, &arguments, code)].concat();
+        if !doubts.is_empty() {
+            context.show(&Reply::Doubts(doubts));
         }
     }
+    Ok(code)
+}
+
+/// Shows why a command doesn't run, or its help.
+fn reject(command: &Command, mut usage: Usage, context: &mut Context<'_>) -> Outcome {
+    if command.partition_query != PartitionQuery::Never
+        && let Some(status) = context.session.unreachable()
+    {
+        let code = status.code;
+        if command.partition_query == PartitionQuery::BeforeChecks {
+            usage.messages.truncate(usage.unchecked);
+        }
+        context.show(&Reply::PartitionUnread(usage, status));
+        return Outcome::Ran(code);
+    }
+    let outcome = if usage.help_asked { Outcome::Helped } else { Outcome::Refused };
+    context.show(&Reply::Usage(command.name(), usage));
+    outcome
 }
 
 /// Names the keys and users that a failed command needs and that don't exist, unless its `code` says it

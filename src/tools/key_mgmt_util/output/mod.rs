@@ -185,10 +185,6 @@ impl Output {
         attribute_file::render(&self.templates().attribute_file, dump).into_bytes()
     }
 
-    pub fn password_prompt(&self) -> String {
-        format!("\n{}Enter password: ", self.indent.text())
-    }
-
     /// The text about an event outside of commands.
     pub fn notice(&self, notice: Notice<'_>) -> String {
         let i = self.indent.text();

@@ -144,6 +144,7 @@ pub fn render(s: Style, reply: &Reply) -> String {
             "{i}{i}This attribute is defined as a boolean value.\n\
              {i}{i}Enter the boolean attribute value (0 or 1):"
         ),
+        Reply::AskPassword => format!("\n{i}Enter password: "),
         Reply::UnreadableInput => String::from("\nError reading the user input value\n"),
 
         Reply::TokenIssued(answer) => {

@@ -188,6 +188,7 @@ impl Record {
             Reply::KeyPairHandles(_)
             | Reply::KeyHandle(..)
             | Reply::AskBoolean
+            | Reply::AskPassword
             | Reply::UnknownCommand(_)
             | Reply::Cancelled
             | Reply::Doubts(_)

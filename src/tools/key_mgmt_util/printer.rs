@@ -1,0 +1,74 @@
+//! Prints the replies of one command as text, or collects them for its JSON object.
+
+use super::console::Presenter;
+use super::output::varying::without_key_material;
+use super::output::{Output, json};
+use super::reply::Reply;
+use crate::shell::tool::{Outcome, TextConsole};
+use crate::shell::words::Word;
+use hsm::AttributeDump;
+
+#[derive(Default)]
+pub struct Printer {
+    output: Output,
+    record: json::Record,
+    /// The details for standard error, after the object.
+    details: Vec<String>,
+    /// Whether the hint for a missing login is due. It may have a password, so JSON has a generic one.
+    pub(super) needs_login: bool,
+}
+
+impl Printer {
+    pub fn new(output: Output) -> Self {
+        Self { output, ..Self::default() }
+    }
+
+    /// Ends the command. `name` is its first word.
+    pub fn finish(self, name: Option<&Word>, outcome: Outcome, console: &mut dyn TextConsole) {
+        if self.output.is_json() {
+            console.print(&self.record.finish(name, outcome));
+        }
+        self.details.iter().for_each(|detail| console.warn(detail));
+    }
+}
+
+impl Presenter for Printer {
+    fn show(&mut self, reply: &Reply, console: &mut dyn TextConsole) {
+        if self.output.is_json() {
+            self.output.collect(&mut self.record, reply);
+            self.details.extend(reply.details());
+            return;
+        }
+        let is_failure = reply.is_failure();
+        if is_failure {
+            console.set_failing(true);
+        }
+        for part in self.output.parts(reply) {
+            match reply {
+                Reply::HostWrapped(_) => console.print_secret(&part, &without_key_material(&part)),
+                _ => console.print(&part),
+            }
+        }
+        if let Reply::AttributesRead(read) = reply
+            && let Some(recorder) = console.recorder().filter(|_| read.written)
+        {
+            recorder.show_file(&read.file);
+        }
+        if reply.needs_login() {
+            self.needs_login = true;
+        } else {
+            reply.details().iter().for_each(|detail| console.warn(detail));
+        }
+        if is_failure {
+            console.set_failing(false);
+        }
+    }
+
+    fn question(&self, reply: &Reply) -> String {
+        self.output.render(reply)
+    }
+
+    fn attribute_file(&self, dump: &AttributeDump) -> Vec<u8> {
+        self.output.attribute_file(dump)
+    }
+}
