@@ -3,6 +3,7 @@
 
 mod cluster;
 pub mod crypto;
+mod deprecated;
 pub mod forks;
 mod operations;
 mod session;
@@ -21,7 +22,7 @@ pub use operations::keys::generate::{
     GeneratePasswordBasedKey, PairKind, dsa_modulus_allowed, rsa_modulus_allowed,
 };
 pub use operations::keys::import::{ExportStep, ImportKey, ImportStep, Incoming, KeyMaterial};
-pub use operations::keys::older_requests::{
+pub use operations::keys::requests::{
     GenerateDsaKeyPair, GenerateEccKeyPair, GenerateRsaKeyPair, GenerateSymmetricKey,
 };
 pub use operations::keys::unwrap_key::{BareKey, Described, UnwrapKey};

@@ -3,6 +3,7 @@
 
 pub mod audit_log;
 pub mod certificates;
+mod guest;
 pub mod information;
 pub mod keys;
 pub mod quorum;

@@ -17,7 +17,7 @@ use crate::types::{
 };
 
 /// The number of the user who owns the session keys that need no login. No cluster has that many users.
-pub(super) const GUEST: UserId = UserId::MAX;
+pub(crate) const GUEST: UserId = UserId::MAX;
 
 pub(crate) struct Login {
     pub user: UserId,

@@ -5,7 +5,6 @@ mod admitted;
 mod announced;
 mod companion;
 mod completion;
-mod guest;
 pub(crate) mod keys;
 pub(crate) mod logged;
 pub(crate) mod login;
@@ -53,7 +52,7 @@ pub struct Session {
     /// The keys that end with the session. They are never written to disk.
     pub(crate) session_keys: Store,
     /// A guest's connection to the cluster's state, which is used only to read public keys.
-    public_keys: Option<Store>,
+    pub(crate) public_keys: Option<Store>,
     pub(crate) random: Random,
     pub(crate) login: Option<Login>,
     /// The session's node, as long as it answers.
@@ -68,7 +67,7 @@ pub struct Session {
     /// The time for which the client goes on asking a busy HSM.
     pub(crate) patience: Milliseconds,
     progress: Option<ProgressHook>,
-    logged: Logged,
+    pub(crate) logged: Logged,
     losses: Losses,
 }
 
@@ -206,12 +205,6 @@ impl Session {
     /// asks once.
     pub fn set_patience(&mut self, patience: Milliseconds) {
         self.patience = patience;
-    }
-
-    /// Allows new keys to have the same id as another key.
-    #[deprecated(note = "use `set_client`")]
-    pub fn allow_same_ids(&mut self) {
-        self.allows_same_ids = true;
     }
 
     /// The status that every request would get now, if no node answers.

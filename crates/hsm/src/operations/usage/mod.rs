@@ -3,7 +3,6 @@
 mod derive_key;
 pub mod encrypt;
 pub mod host_wrap;
-mod older_signatures;
 pub mod sign;
 pub mod signature_scheme;
 pub mod strength;

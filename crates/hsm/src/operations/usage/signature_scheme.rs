@@ -43,7 +43,7 @@ impl MessageScheme {
 impl SignatureScheme {
     /// Checks that a key suits the scheme. `half` is the half of a pair that is needed. Whether a key
     /// can sign hashes and blocks shows when it does.
-    pub(super) fn check(self, key: &Key, half: Class) -> Outcome<()> {
+    pub(crate) fn check(self, key: &Key, half: Class) -> Outcome<()> {
         let fits = match self {
             Self::Hash(HashScheme::Pss(hash, salt)) => {
                 let longest = hash.longest_salt(&key.modulus);
@@ -89,7 +89,7 @@ impl SignatureScheme {
         })
     }
 
-    pub(super) fn verify(self, open: &OpenKey, data: &[u8], signature: &[u8]) -> Outcome<bool> {
+    pub(crate) fn verify(self, open: &OpenKey, data: &[u8], signature: &[u8]) -> Outcome<bool> {
         Ok(match self {
             Self::Hash(scheme) => signed_hash::verify(&open.material, scheme, data, signature)?,
             Self::Block => bare_rsa::verify(&open.material, data, signature)?,

@@ -1,5 +1,5 @@
-//! Requests for new keys from older clients: key types are numbers, both keys of a pair have the
-//! same options, and the HSM chooses most attributes.
+//! The typed requests for new keys, as `key_mgmt_util` sends them: key types are numbers, both keys
+//! of a pair have the same options, and the HSM chooses most attributes.
 
 // `KeyOptions::chosen` is still supported.
 #![allow(deprecated)]

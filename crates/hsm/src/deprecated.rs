@@ -1,10 +1,20 @@
-//! The operations of earlier versions for signatures, which programs may still call.
+//! Deprecated methods, which programs may still call. The deprecated types keep their public module,
+//! `chosen`.
+#![allow(deprecated)]
 
 use crate::crypto::mac::MacScheme;
 use crate::crypto::signed_hash::HashScheme;
 use crate::operations::usage::signature_scheme::{MessageScheme, SignatureScheme};
-use crate::session::Admitted;
+use crate::session::{Admitted, Session};
 use crate::types::{Answer, Attribute, Class, Handle};
+
+impl Session {
+    /// Allows new keys to have the same id as another key.
+    #[deprecated(note = "use `set_client`")]
+    pub fn allow_same_ids(&mut self) {
+        self.allows_same_ids = true;
+    }
+}
 
 impl Admitted<'_> {
     /// Signs a hash with a private key.
