@@ -110,3 +110,63 @@ impl Admitted<'_> {
         })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::crypto::curve::{self, Curve};
+    use crate::crypto::signature::Hash;
+    use crate::test_support::{cluster_with, logged_in};
+    use crate::types::attribute::Booleans;
+    use crate::types::{ChosenAttributes, ChosenHalf, KeyId, Label};
+    use crate::{GenerateEccKeyPair, GenerateRsaKeyPair, GenerateSymmetricKey, KeyOptions};
+
+    /// Options for keys that sign and verify, all with the same id.
+    fn options() -> KeyOptions {
+        let half = |label, usage| ChosenHalf {
+            label: Label::new(label).unwrap(),
+            id: KeyId::new("same").unwrap(),
+            booleans: Booleans::of(&[usage]),
+            modifiable: true,
+        };
+        let (public, hidden) = (half("public", Attribute::Verify), half("hidden", Attribute::Sign));
+        let chosen = Some(ChosenAttributes { public, hidden, manage_m_value: 0 });
+        KeyOptions { chosen, ..KeyOptions::default() }
+    }
+
+    #[test]
+    fn deprecated_items_still_work() {
+        let settings = crate::settings::Settings { fips_mode: false, ..Default::default() };
+        let mut session = logged_in(&cluster_with(settings), "alice");
+        session.allow_same_ids();
+        let mut hsm = session.begin_without_fault();
+        let mut pair = |curve: &'static Curve| {
+            let request = GenerateEccKeyPair { curve, options: options() };
+            hsm.generate_ecc_key_pair(&request).into_result().unwrap()
+        };
+        let (ec, ed) = (pair(&curve::CURVES[1]), pair(&curve::ED25519));
+        let request =
+            GenerateRsaKeyPair { modulus_bits: 2048, exponent: 65537, options: options() };
+        let rsa = hsm.generate_rsa_key_pair(&request).into_result().unwrap();
+        let mut options = options();
+        options.chosen.as_mut().unwrap().hidden.booleans =
+            Booleans::of(&[Attribute::Sign, Attribute::Verify]);
+        let request = GenerateSymmetricKey { key_type: 16, length: 32, options };
+        let (secret, mac) =
+            (hsm.generate_symmetric_key(&request).value.unwrap(), MacScheme::Hmac(Hash::Sha256));
+
+        let by_hash = hsm.sign_hash(ec.private, HashScheme::Ecdsa, &[1; 32]).value.unwrap();
+        let by_block = hsm.sign_block(rsa.private, &[1; 256]).value.unwrap();
+        let by_message = hsm.sign_message(ed.private, MessageScheme::Ed25519, &[1]).value.unwrap();
+        let code = hsm.authenticate(secret, mac, &[1]).value.unwrap();
+        for byte in [1, 2] {
+            let verdicts = [
+                hsm.verify_hash(ec.public, HashScheme::Ecdsa, &[byte; 32], &by_hash),
+                hsm.verify_block(rsa.public, &[byte; 256], &by_block),
+                hsm.verify_message(ed.public, MessageScheme::Ed25519, &[byte], &by_message),
+                hsm.is_authentic(secret, mac, &[byte], &code),
+            ];
+            assert_eq!(verdicts.map(|verdict| verdict.value), [Some(byte == 1); 4]);
+        }
+    }
+}
