@@ -3,11 +3,14 @@
 
 use crate::cluster::handle_plan::HandlePlan;
 use crate::cluster::{hsm_type, users};
+use crate::crypto::random::Random;
+use crate::session::login::Login;
 use crate::session::{Admitted, Session, keys, public_keys, tokens};
-use crate::store::{self, Change, KeyRow, Store, View};
+use crate::store::{self, Change, KeyRow, View};
 use crate::types::{
     Attribute, Class, ClientSdk, Handle, Key, KeyId, KeyPair, KeyTemplate, MAX_KEYS,
-    MAX_KEYS_OF_TYPE, NodeStatus, OpenKey, Outcome, Reason, Refusal, ReturnCode, UserId, UserType,
+    MAX_KEYS_OF_TYPE, Milliseconds, NodeId, NodeStatus, OpenKey, Outcome, Reason, Refusal,
+    ReturnCode, UserId, UserType,
 };
 
 /// Checks that more keys fit into a store. If the settings have no limit, the type of the HSMs
@@ -56,9 +59,23 @@ fn needs_second_type(key: &Key) -> bool {
     key.is_edwards() || key.parameter_set().is_some()
 }
 
+/// A check of the cluster's state, made while it is locked.
+type StateCheck<'c> = &'c dyn Fn(&View<'_>) -> Outcome<()>;
+
+/// Keys that are about to be stored, with the rules that apply to them.
+struct NewKeys {
+    keys: Vec<OpenKey>,
+    node: NodeId,
+    now: Milliseconds,
+    max_keys: u64,
+    needs_unique_ids: bool,
+    /// Whether using a key and managing it have separate quorums.
+    separates_management: bool,
+}
+
 /// New keys with their handles, and their rows.
 #[derive(Default)]
-struct New {
+struct Sealed {
     keys: Vec<Key>,
     token_rows: Vec<KeyRow>,
     session_rows: Vec<KeyRow>,
@@ -66,19 +83,89 @@ struct New {
     copies: Vec<(Handle, Vec<u8>)>,
 }
 
-/// Adds session keys to their store, if it still passes a check when it is locked. Other threads may
-/// be adding keys, too.
-fn add<'s>(
-    session_keys: &'s mut Store,
-    rows: &[KeyRow],
-    check: impl Fn(&View<'_>) -> Outcome<()>,
-) -> Outcome<Change<'s>> {
-    let change = session_keys.change()?;
-    check(&change.read())?;
-    for row in rows {
-        change.insert_key(row)?;
+impl NewKeys {
+    /// Makes the checks that need no lock.
+    fn check(request: &Admitted<'_>, keys: Vec<OpenKey>) -> Outcome<Self> {
+        let (session, nodes) = (&*request.session, &request.nodes);
+        nodes.check_writable()?;
+        let is_first_type = || hsm_type::is_first(&session.state.read());
+        // Only HSMs of the first type deny Client SDK 5 a second key with the same id.
+        let has_id = keys.iter().any(|new| new.key.id != KeyId::default());
+        let needs_unique_ids = !session.allows_same_ids || has_id && is_first_type()?;
+        session.login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
+        if keys.iter().any(|new| needs_second_type(&new.key)) && is_first_type()? {
+            return Err(Reason::FirstType.into());
+        }
+        let (node, now, max_keys) = (nodes.session_node(), nodes.now(), nodes.settings().max_keys);
+        let separates_management = session.client == ClientSdk::Five;
+        let new = Self { keys, node, now, max_keys, needs_unique_ids, separates_management };
+        check_room(&session.session_keys.read(), &session.state.read(), new.of(false), max_keys)?;
+        Ok(new)
     }
-    Ok(change)
+
+    /// The token keys, or the session keys.
+    fn of(&self, token: bool) -> impl Iterator<Item = &Key> {
+        self.keys.iter().map(|new| &new.key).filter(move |key| key.token == token)
+    }
+
+    fn are_session_keys(&self) -> bool {
+        self.of(true).next().is_none()
+    }
+
+    /// Whether reserved handles can be used. Only the state knows whether an id is unique.
+    fn can_use_reserve(&self) -> bool {
+        self.are_session_keys() && !self.needs_unique_ids
+    }
+
+    fn check_ids(&self, store: &View<'_>) -> Outcome<()> {
+        for OpenKey { key, .. } in self.keys.iter().filter(|_| self.needs_unique_ids) {
+            if keys::id_is_taken(store, key)? {
+                return Err(ReturnCode::DUPLICATE_KEY_ID.into());
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks the keys against the locked state, and returns the plan that assigns their handles.
+    fn plan(
+        &self,
+        state: &View<'_>,
+        session_keys: &View<'_>,
+        login: &Login,
+        check: StateCheck<'_>,
+    ) -> Outcome<HandlePlan> {
+        check_room(state, state, self.of(true), self.max_keys)?;
+        self.check_ids(state)?;
+        self.check_ids(session_keys)?;
+        let plan = HandlePlan::load(state, &login.cluster_key);
+        // Officers may have deleted users while the keys were generated.
+        let user_exists = login.check(state, self.node);
+        for OpenKey { key, .. } in &self.keys {
+            if !tokens::has_approvers(state, key)? {
+                return Err(ReturnCode::M_VALUE_TOO_LARGE.into());
+            }
+        }
+        check(state)?;
+        user_exists.and(plan)
+    }
+
+    /// Gives the keys their handles, and encrypts them under the cluster key.
+    fn seal(&self, handles: Vec<Handle>, login: &Login, random: &mut Random) -> Outcome<Sealed> {
+        let mut sealed = Sealed::default();
+        for (OpenKey { key, material }, handle) in self.keys.iter().zip(handles) {
+            let mut key = Key { handle, created: self.now, ..key.clone() };
+            if self.separates_management && key.highest_m_value() > 1 {
+                key.separate_management();
+            }
+            // Only an officer can mark a key as trusted, and only after it was created.
+            key.booleans = key.booleans.with(Attribute::Trusted, false);
+            let row = keys::to_row(&key, material, &login.cluster_key, random)?;
+            sealed.copies.extend(public_keys::copy(&key, material, &row).map(|it| (handle, it)));
+            if key.token { &mut sealed.token_rows } else { &mut sealed.session_rows }.push(row);
+            sealed.keys.push(key);
+        }
+        Ok(sealed)
+    }
 }
 
 /// Adds the handles of the new keys to an error that leaves open whether they were stored.
@@ -151,7 +238,7 @@ impl Admitted<'_> {
     pub(crate) fn create_key_if(
         &mut self,
         new: OpenKey,
-        check: &dyn Fn(&View<'_>) -> Outcome<()>,
+        check: StateCheck<'_>,
     ) -> Outcome<(Handle, Vec<NodeStatus>)> {
         let created = self.create_keys(vec![new], check)?;
         let key = created.first().ok_or(ReturnCode::INVALID_STATE)?;
@@ -159,135 +246,84 @@ impl Admitted<'_> {
     }
 
     /// Stores new keys, either all or none, and returns them with their handles.
-    fn create_keys(
-        &mut self,
-        new: Vec<OpenKey>,
-        check: &dyn Fn(&View<'_>) -> Outcome<()>,
-    ) -> Outcome<Vec<Key>> {
-        self.nodes.check_writable()?;
-        // The fields of the session are borrowed separately, so the usual methods can't be used
-        // here.
-        let node = self.nodes.session_node();
-        let now = self.nodes.now();
-        let max_keys = self.nodes.settings().max_keys;
-        // Only HSMs of the first type refuse client 5 a second key with an id.
-        let has_id = new.iter().any(|new| new.key.id != KeyId::default());
-        let is_unique = !self.session.allows_same_ids
-            || has_id && hsm_type::is_first(&self.session.state.read())?;
-        let is_separate = self.session.client == ClientSdk::Five;
-        let Session { login, state, session_keys, random, reserve, cluster, .. } =
-            &mut *self.session;
-        let login = login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
-        let cluster_key = &login.cluster_key;
-        if new.iter().any(|new| needs_second_type(&new.key)) && hsm_type::is_first(&state.read())? {
-            return Err(Reason::FirstType.into());
+    fn create_keys(&mut self, keys: Vec<OpenKey>, check: StateCheck<'_>) -> Outcome<Vec<Key>> {
+        let new = NewKeys::check(self, keys)?;
+        match self.handles_without_lock(&new) {
+            Some(handles) => self.store_in_session(&new, handles),
+            None => self.store_in_cluster(&new, check),
         }
-        let tokens = new.iter().filter(|new| new.key.token).count();
-        let of_kind = |token| new.iter().map(|new| &new.key).filter(move |key| key.token == token);
-        check_room(&session_keys.read(), &state.read(), of_kind(false), max_keys)?;
+    }
 
-        // Gives the keys their handles, and seals them.
-        let mut finish = |handles: Vec<Handle>| -> Outcome<New> {
-            let mut made = New::default();
-            for (OpenKey { key, material }, handle) in new.iter().zip(handles) {
-                let mut key = Key { handle, created: now, ..key.clone() };
-                if is_separate && key.highest_m_value() > 1 {
-                    key.separate_management();
-                }
-                // A key can be trusted only by an officer, and only after it was created.
-                key.booleans = key.booleans.with(Attribute::Trusted, false);
-                let row = keys::to_row(&key, material, cluster_key, random)?;
-                let copy = public_keys::copy(&key, material, &row);
-                made.copies.extend(copy.map(|copy| (handle, copy)));
-                if key.token { &mut made.token_rows } else { &mut made.session_rows }.push(row);
-                made.keys.push(key);
-            }
-            Ok(made)
-        };
-
-        let check_ids = |view: &View<'_>| -> Outcome<()> {
-            for OpenKey { key, .. } in new.iter().filter(|_| is_unique) {
-                if keys::id_is_taken(view, key)? {
-                    return Err(ReturnCode::DUPLICATE_KEY_ID.into());
-                }
-            }
-            Ok(())
-        };
-        let plan = |stored: &View<'_>, own: &View<'_>| -> Outcome<HandlePlan> {
-            check_room(stored, stored, of_kind(true), max_keys)?;
-            check_ids(stored)?;
-            check_ids(own)?;
-            let plan = HandlePlan::load(stored, cluster_key);
-            // Officers may have deleted users while the keys were made.
-            let known = login.check(stored, node);
-            for OpenKey { key, .. } in &new {
-                if !tokens::has_approvers(stored, key)? {
-                    return Err(ReturnCode::M_VALUE_TOO_LARGE.into());
-                }
-            }
-            check(stored)?;
-            known.and(plan)
-        };
-        reserve.handles.retain(|handle| handle.node() == node);
-        // Only the state knows whether an id is unique.
-        let can_reserve = tokens == 0 && !is_unique;
-        let own = if can_reserve { reserve.take(new.len()) } else { None };
+    /// Assigns handles to session keys without locking the state, if that is possible.
+    fn handles_without_lock(&mut self, new: &NewKeys) -> Option<Vec<Handle>> {
+        let Session { state, reserve, cluster, .. } = &mut *self.session;
+        reserve.handles.retain(|handle| handle.node() == new.node);
+        let reserved = new.can_use_reserve().then(|| reserve.take(new.keys.len())).flatten();
         // The plan of a read-only state can't advance.
-        let is_unplanned = tokens == 0 && own.is_none() && !state.is_writable();
-        let own = if is_unplanned { Some(cluster.unplanned_handles(node, new.len())) } else { own };
-        let made = if let Some(handles) = own {
-            check_ids(&state.read())?;
-            let made = finish(handles)?;
-            let own = add(session_keys, &made.session_rows, |own| {
-                check_ids(own)?;
-                // A thread that has locked the state may be waiting for this one. So don't read the
-                // type of the HSMs again.
-                let is_fixed = max_keys != MAX_KEYS_OF_TYPE;
-                if is_fixed { check_room(own, own, of_kind(false), max_keys) } else { Ok(()) }
-            })?;
-            own.commit()?;
-            made
+        let is_unplanned = reserved.is_none() && new.are_session_keys() && !state.is_writable();
+        if is_unplanned {
+            Some(cluster.unplanned_handles(new.node, new.keys.len()))
         } else {
-            state.prefetch(|view| drop(plan(view, &session_keys.read())));
-            // All keys of the cluster get their handles from one plan, so even a session key briefly
-            // locks the state.
-            let (made, reserved) = state.make(|change| {
-                let mut plan = plan(&change.read(), &session_keys.read())?;
-                let made = finish(new.iter().map(|_| plan.take(node)).collect())?;
-                let reserved = plan.reserve(node, if can_reserve { reserve.size } else { 0 });
-                plan.save(&change, cluster_key)?;
-                for row in &made.token_rows {
-                    change.insert_key(row)?;
-                }
-                for (handle, copy) in &made.copies {
-                    change.set_copy(handle.0, copy)?;
-                }
-                if let Some(key) = made.keys.iter().rfind(|key| key.token) {
-                    let keys: Vec<_> =
-                        made.keys.iter().map(|key| (key.handle, key.token)).collect();
-                    self.announced.name_keys(&keys);
-                    self.announced.write(&change, now, &self.nodes.stored_on(key))?;
-                }
-                let own = if made.session_rows.is_empty() {
-                    None
-                } else {
-                    Some(add(session_keys, &made.session_rows, |own| {
-                        check_room(own, &change.read(), of_kind(false), max_keys)?;
-                        check_ids(own)
-                    })?)
-                };
-                let committed =
-                    if tokens == 0 { change.commit_for_session() } else { change.commit() };
-                committed.map_err(|error| name_handles(error, &made.keys))?;
-                own.map_or(Ok(()), Change::commit)?;
-                Ok((made, reserved))
-            })?;
-            if can_reserve {
-                reserve.handles = reserved;
+            reserved
+        }
+    }
+
+    /// Stores session keys that already have handles.
+    fn store_in_session(&mut self, new: &NewKeys, handles: Vec<Handle>) -> Outcome<Vec<Key>> {
+        let Session { login, state, session_keys, random, .. } = &mut *self.session;
+        new.check_ids(&state.read())?;
+        let sealed = new.seal(handles, login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?, random)?;
+        // Other threads may be adding keys, so check again under the lock.
+        let change = session_keys.change()?;
+        new.check_ids(&change.read())?;
+        // A thread that has locked the state may be waiting for this one, so don't read the HSM type.
+        if new.max_keys != MAX_KEYS_OF_TYPE {
+            check_room(&change.read(), &change.read(), new.of(false), new.max_keys)?;
+        }
+        sealed.session_rows.iter().try_for_each(|row| change.insert_key(row))?;
+        change.commit()?;
+        Ok(sealed.keys)
+    }
+
+    /// Locks the state, assigns handles and stores the keys. All handles of a cluster come from one
+    /// plan, so even session keys briefly lock the state. The session's own store is locked second.
+    fn store_in_cluster(&mut self, new: &NewKeys, check: StateCheck<'_>) -> Outcome<Vec<Key>> {
+        let Session { login, state, session_keys, random, reserve, .. } = &mut *self.session;
+        let login = login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
+        state.prefetch(|view| drop(new.plan(view, &session_keys.read(), login, check)));
+        let (keys, reserved) = state.make(|change| {
+            let mut plan = new.plan(&change.read(), &session_keys.read(), login, check)?;
+            let handles = new.keys.iter().map(|_| plan.take(new.node)).collect();
+            let Sealed { keys, token_rows, session_rows, copies } =
+                new.seal(handles, login, random)?;
+            let reserved = new.can_use_reserve().then(|| plan.reserve(new.node, reserve.size));
+            plan.save(&change, &login.cluster_key)?;
+
+            token_rows.iter().try_for_each(|row| change.insert_key(row))?;
+            copies.iter().try_for_each(|(handle, copy)| change.set_copy(handle.0, copy))?;
+            if let Some(last) = keys.iter().rfind(|key| key.token) {
+                self.announced
+                    .name_keys(&keys.iter().map(|it| (it.handle, it.token)).collect::<Vec<_>>());
+                self.announced.write(&change, new.now, &self.nodes.stored_on(last))?;
             }
-            made
-        };
-        Ok(made.keys)
+            let in_session =
+                (!session_rows.is_empty()).then(|| session_keys.change()).transpose()?;
+            if let Some(in_session) = &in_session {
+                check_room(&in_session.read(), &change.read(), new.of(false), new.max_keys)?;
+                new.check_ids(&in_session.read())?;
+                session_rows.iter().try_for_each(|row| in_session.insert_key(row))?;
+            }
+
+            let committed =
+                if token_rows.is_empty() { change.commit_for_session() } else { change.commit() };
+            committed.map_err(|error| name_handles(error, &keys))?;
+            in_session.map_or(Ok(()), Change::commit)?;
+            Ok((keys, reserved))
+        })?;
+        if let Some(reserved) = reserved {
+            reserve.handles = reserved;
+        }
+        Ok(keys)
     }
 }
 
@@ -300,7 +336,7 @@ mod tests {
     use crate::cluster::fault::Operation;
     use crate::cluster::settings::Settings;
     use crate::operations::keys::new_key::{self, Origin};
-    use crate::store::KeyIndex;
+    use crate::store::{KeyIndex, Store};
     use crate::test_support::{cluster_with, logged_in};
     use crate::types::{HsmType, KeyId, KeyType};
 
