@@ -326,17 +326,17 @@ impl Shell {
     fn run_script_line(&mut self, text: Word) -> io::Result<Outcome> {
         let text = pasted::without_prompt(text, &*self.tool);
         if text.is_empty() {
-            return Ok(Outcome::Helped);
+            return Ok(Outcome::Nothing);
         }
         if text.starts_with('#') || self.is_comment(&text) {
             self.print_frame(Notice::ScriptComment(&text));
-            return self.console.check().map(|()| Outcome::Helped);
+            return self.console.check().map(|()| Outcome::Nothing);
         }
         if let Some(program) = words::after_shell(&text) {
             return self.run_program(program);
         }
         self.print_frame(Notice::ScriptLine(&text));
-        Ok(self.run_line(Line::Text(text))?.unwrap_or(Outcome::Helped))
+        Ok(self.run_line(Line::Text(text))?.unwrap_or(Outcome::Nothing))
     }
 
     /// Gives the rest of a script's `shell` line to the system's shell, if that is allowed.
@@ -350,14 +350,14 @@ impl Shell {
         self.console.check()?;
         let status = std::process::Command::new("sh").arg("-c").arg(program).status();
         let success = status.is_ok_and(|status| status.success());
-        Ok(if success { Outcome::Helped } else { Outcome::Refused })
+        Ok(if success { Outcome::Nothing } else { Outcome::Refused })
     }
 
     /// Runs a line. Returns `None` at the end of the input. An empty line succeeds without output.
     fn run_line(&mut self, line: Line) -> io::Result<Option<Outcome>> {
         let reason = match line {
             Line::End => return Ok(None),
-            Line::Interrupted => return Ok(Some(Outcome::Helped)),
+            Line::Interrupted => return Ok(Some(Outcome::Nothing)),
             Line::Unreadable(reason) => {
                 self.console.record_nothing(&reason.to_string())?;
                 reason.to_string()
@@ -365,8 +365,8 @@ impl Shell {
             Line::Text(text) => {
                 self.console.record_command(&text, &*self.tool)?;
                 match words::split(&text) {
-                    _ if self.is_comment(&text) => return Ok(Some(Outcome::Helped)),
-                    Ok(words) if words.is_empty() => return Ok(Some(Outcome::Helped)),
+                    _ if self.is_comment(&text) => return Ok(Some(Outcome::Nothing)),
+                    Ok(words) if words.is_empty() => return Ok(Some(Outcome::Nothing)),
                     Ok(words) => return self.run_split(&words).map(Some),
                     Err(reason) => reason.to_string(),
                 }

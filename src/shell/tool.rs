@@ -102,6 +102,8 @@ pub enum Outcome {
     Ran(ReturnCode),
     /// Help was shown because it was asked for.
     Helped,
+    /// Nothing reached the HSM, and nothing failed: an empty line, a comment, a declined question.
+    Nothing,
     /// There is no such command, or its words are wrong.
     Refused,
     Exit,
@@ -112,7 +114,7 @@ impl Outcome {
     pub fn is_success(self) -> bool {
         match self {
             Self::Ran(code) => code.is_success(),
-            Self::Helped | Self::Exit => true,
+            Self::Helped | Self::Nothing | Self::Exit => true,
             Self::Refused => false,
         }
     }

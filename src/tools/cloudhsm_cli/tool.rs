@@ -136,11 +136,11 @@ impl Tool for CloudhsmCli {
     fn run(&mut self, words: &[Word], console: &mut dyn TextConsole) -> Outcome {
         if self.begun.is_empty() && words[0].starts_with('#') {
             // Comments are pasted together with the commands below them.
-            return Outcome::Helped;
+            return Outcome::Nothing;
         }
         self.begun.extend_from_slice(words);
         if self.begun.pop_if(|word| word.as_str() == "\\").is_some() {
-            return Outcome::Helped;
+            return Outcome::Nothing;
         }
         let words = std::mem::take(&mut self.begun);
         let Typed { command, cluster_id, refusal } =

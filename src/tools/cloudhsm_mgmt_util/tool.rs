@@ -140,7 +140,7 @@ impl Tool for CloudhsmMgmtUtil {
     }
 
     fn run(&mut self, words: &[Word], console: &mut dyn TextConsole) -> Outcome {
-        let Some((name, words)) = words.split_first() else { return Outcome::Helped };
+        let Some((name, words)) = words.split_first() else { return Outcome::Nothing };
         let command = match commands::find(name) {
             // People want out, whatever they type.
             Found::Command(command)

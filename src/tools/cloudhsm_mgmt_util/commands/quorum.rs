@@ -29,7 +29,7 @@ pub static SET_M_VALUE: Command = Command {
             return context.show_usage();
         };
         if !context.confirm() {
-            return Outcome::Helped;
+            return Outcome::Nothing;
         }
         context.announce(&format!("Setting M Value({m_value}) for {}", service.number()));
         context.each(|request| request.set_m_value(service, m_value))
@@ -62,7 +62,7 @@ fn register(context: &mut Context<'_>, words: &[Word]) -> Outcome {
         Err(reason) => return context.refuse(&reason),
     };
     if !context.confirm() {
-        return Outcome::Helped;
+        return Outcome::Nothing;
     }
     context.each(|request| request.register_key_of(user_type, &words[1], &key))
 }

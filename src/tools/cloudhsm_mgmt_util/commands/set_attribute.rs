@@ -13,7 +13,7 @@ pub static COMMAND: Command = Command {
                 return context.show_usage();
             };
             if !context.confirm() {
-                return Outcome::Helped;
+                return Outcome::Nothing;
             }
             context.each(|request| request.change_attribute(handle, number, &words[2]))
         },

@@ -15,7 +15,7 @@ pub static COMMAND: Command = Command {
                 return context.refuse("shareKey failed: HSM Error: Invalid input data/params");
             };
             if !context.confirm() {
-                return Outcome::Helped;
+                return Outcome::Nothing;
             }
             context.each(|request| request.share_key(handle, user, words[2].as_str() == "1"))
         },

@@ -99,7 +99,7 @@ impl Record {
         });
         let code = match outcome {
             Outcome::Ran(code) => Some(code.into()),
-            Outcome::Helped | Outcome::Refused | Outcome::Exit => None,
+            Outcome::Helped | Outcome::Nothing | Outcome::Refused | Outcome::Exit => None,
         };
         line(&Object { schema: SCHEMA, command, ok: outcome.is_success(), code, record: self })
     }
