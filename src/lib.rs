@@ -1,4 +1,20 @@
-//! kmu: the CloudHSM client tools, answered by an emulated cluster ([`hsm`]).
+//! kmu: the CloudHSM client tools, backed by an emulated cluster ([`hsm`]).
+//!
+//! # The path of one command
+//!
+//! `genECCKeyPair -i 2 -l my-key` goes down as typed values, and comes back as text:
+//!
+//! | step | where |
+//! |---|---|
+//! | read the line and split it into words | [`src/shell/mod.rs`](shell) |
+//! | find the command | [`src/tools/key_mgmt_util/commands/mod.rs`](tools::key_mgmt_util::commands) |
+//! | parse its flags | [`src/tools/key_mgmt_util/language/parse.rs`](tools::key_mgmt_util::language) |
+//! | build the request | `src/tools/key_mgmt_util/commands/generate_ecc_key_pair.rs` |
+//! | turn it into key templates | [`crates/hsm/src/operations/keys/requests.rs`](hsm::GenerateEccKeyPair) |
+//! | check the policy, generate the pair | [`crates/hsm/src/operations/keys/generate.rs`](hsm::PairKind) |
+//! | assign handles, seal, store | `crates/hsm/src/operations/keys/store_key.rs` |
+//! | make a typed reply | [`src/tools/key_mgmt_util/reply.rs`](tools::key_mgmt_util::reply) |
+//! | write the `Cfm3…` text | [`src/tools/key_mgmt_util/output/keys.rs`](tools::key_mgmt_util::output) |
 //!
 //! Imports point one way: [`replay`] and [`installation`] use [`tools`], which use [`shell`], which
 //! uses [`files`]. All of them use the cluster and [`cluster_setup`], which opens it.
