@@ -39,17 +39,13 @@ const COMPATIBILITY: &str = include_str!("../../docs/compatibility.md");
 const RETURN_CODES_PAGE: &str = include_str!("../../docs/return-codes.md");
 
 /// The blocks that are not run: their first lines, and why. The documents mark them `not-run`.
-const NOT_RUN: [(&str, &str); 16] = [
+const NOT_RUN: [(&str, &str); 15] = [
     ("createuser --pwprompt kmu", "it needs a server under that name"),
     ("sudo \"$(command -v kmu)\" install", "it needs root's rights"),
     ("cargo test", "these are the tests"),
     (
         "cargo run     # builds kmu in about three minutes, and opens the shell",
         ".ci/newcomer does the same",
-    ),
-    (
-        "cargo install --locked --path .    # builds it again, for speed",
-        "it compiles and installs kmu",
     ),
     ("sudo apt install dpkg-dev", "packaging/test-deb does the same"),
     (
