@@ -31,6 +31,7 @@ use std::time::Instant;
 use crate::files::write_file::{Readers, write_file};
 use crate::session_options::SessionOptions;
 pub use header::header;
+use plan::{Action, Plan, Step};
 pub use recording::{LineKind, Recording};
 pub use report::Style;
 use report::{Report, Reporter, Verdict};
@@ -151,6 +152,10 @@ fn replay_one(
     let explained = |problem| hints::with_cause(problem, &recording);
     let plan = plan::read(&recording).map_err(explained)?;
     report.warnings.clone_from(&plan.warnings);
+    let is_command = |step: &Step| matches!(&step.action, Action::Command(it) if !it.is_empty());
+    if !plan.steps.iter().any(is_command) {
+        report.warnings.push(Problem::whole("it has no commands, so it tests nothing"));
+    }
     // Paths on the command line are relative to the directory where kmu was started.
     let mut session = session.clone();
     for named in [&mut session.cluster, &mut session.faults].into_iter().flatten() {
@@ -170,6 +175,7 @@ fn replay_one(
         let text = diff::blessed(&recording, &plan, &ran.steps);
         write_file(&report.file, text.as_bytes(), Readers::Anybody)
             .map_err(|error| Problem::whole(format!("it cannot be rewritten: {error}")))?;
+        report.warnings.extend(blessing_warnings(&plan, &ran, &context.session));
         return Ok(Verdict::Rewritten(differences));
     }
     if let Some(line) = diff::cut_off(&recording, &plan, &ran.steps) {
@@ -177,4 +183,20 @@ fn replay_one(
     }
     report.hints = hints::hints(&recording, &plan, &ran);
     Ok(Verdict::Different(differences))
+}
+
+/// Warns if `--bless` has accepted failures, or output that depends on the command line.
+fn blessing_warnings(plan: &Plan, ran: &run::Ran, session: &SessionOptions) -> Vec<Problem> {
+    let failures = plan.steps.iter().zip(&ran.steps).filter(|(_, result)| {
+        compare::differ(&result.changes) && result.outcome.is_some_and(|it| !it.is_success())
+    });
+    let reason = "this command fails, and the recording now expects that";
+    let mut warnings: Vec<_> = failures.map(|(step, _)| Problem::at(step.line, reason)).collect();
+    if !session.fault.is_empty() || session.faults.is_some() || session.cluster.is_some() {
+        warnings.push(Problem::whole(
+            "it was rewritten with faults or a cluster file that it doesn't contain; pass the same \
+             options to every replay, or add them as `# fault:` and `# cluster:` lines",
+        ));
+    }
+    warnings
 }

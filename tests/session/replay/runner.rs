@@ -213,3 +213,22 @@ fn the_help_lists_session_options_that_work_there() {
         assert!(options.iter().all(|option| all.contains(option)), "{options:?}");
     }
 }
+
+#[test]
+fn a_recording_that_may_test_nothing_gets_a_warning() {
+    let scratch = Scratch::new();
+    let warnings = |line: &str| {
+        let finished = scratch.run(&line.split(',').collect::<Vec<_>>(), "");
+        finished.succeeded();
+        finished.stderr()
+    };
+    warnings("--ephemeral,record,empty.txt");
+    assert!(warnings("replay,empty.txt").contains("it has no commands"));
+
+    let record = ["--ephemeral", "--login", "record", "good.txt"];
+    scratch.run(&record, "genECCKeyPair -i 2 -l x\n").succeeded();
+    scratch.write("typo.txt", scratch.read("good.txt").replace("genECCKeyPair", "genECCKeypair"));
+    assert!(warnings("replay,--bless,typo.txt").contains("this command fails"));
+    assert_eq!(warnings("replay,--bless,good.txt"), "");
+    assert!(warnings("replay,--bless,--fault,node 1 down,good.txt").contains("`# fault:`"));
+}
