@@ -57,7 +57,7 @@ pub enum Error {
     #[error("--client chooses a version of AWS's Client SDK: leave it out for other vendors")]
     OtherVendor,
     /// kmu has installed nothing there.
-    #[error("kmu has installed nothing in {}", .0.display())]
+    #[error("kmu has installed nothing in {}; use the same --vendor and --root as for installing", .0.display())]
     NotInstalled(PathBuf),
     /// A file can't be written or deleted.
     #[error("{}: {cause}{}", path.display(), advice(cause))]

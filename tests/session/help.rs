@@ -149,3 +149,9 @@ fn nothing_is_suggested_that_means_something_else() {
         assert!(!hint.contains("did you mean"), "{hint}");
     }
 }
+
+#[test]
+fn a_name_without_its_flag_gets_the_flag_and_the_number() {
+    let hints = Scratch::new().run(&["--ephemeral"], "genECCKeyPair p256 -l x").stderr();
+    assert!(hints.contains("; write -i 2\n"), "{hints}");
+}

@@ -5,4 +5,8 @@ from pathlib import Path
 
 def library() -> str:
     """Return the path of the PKCS#11 library, for programs that load it."""
-    return str(next(Path(__file__).parent.glob("libkmu_pkcs11.*")))
+    directory = Path(__file__).parent
+    for path in directory.glob("libkmu_pkcs11.*"):
+        return str(path)
+    message = f"the library is missing in {directory}: install kmu with pip"
+    raise FileNotFoundError(message)

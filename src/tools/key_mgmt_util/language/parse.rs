@@ -232,8 +232,15 @@ fn unknown_word(command: &Command, word: &Word, words: &[Word], vendor: Vendor) 
     }
     let is_first = words.first() == Some(word);
     let mut required = command.required.iter().filter(|_| is_first && !word.starts_with(is_dash));
-    let hint = if let Some(flag) = required.find(|flag| flag.read(word).is_ok()) {
-        format!("; write {} {}", flag.declaration().name, word.as_str())
+    let meant = required.find_map(|flag| {
+        let named =
+            flag.declaration().named_values(vendor).into_iter().find(|it| it.has_name(word));
+        let value =
+            named.map(|it| it.value).or_else(|| flag.read(word).ok().map(|_| word.to_string()));
+        Some((flag.declaration().name, value?))
+    });
+    let hint = if let Some((flag, value)) = meant {
+        format!("; write {flag} {value}")
     } else if word.contains('\t') {
         String::from("; words are separated by blanks, not by TABs")
     } else if word.starts_with(char::is_alphanumeric) {
