@@ -38,7 +38,7 @@ fn flags(vendor: Vendor, command: &Command) -> String {
         .filter(|flag| !flag.declaration().placeholder.is_empty())
         .map(|flag| {
             let declaration = flag.declaration();
-            let name = format!("{MARGIN}{}", declaration.name);
+            let name = format!("{MARGIN}{} ", declaration.name);
             let default = match declaration.default {
                 "" => String::new(),
                 default => format!(" [default: {default}]"),
