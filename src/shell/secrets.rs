@@ -93,11 +93,12 @@ pub fn echoed(
     nearest: impl Fn(&str) -> Option<&'static str>,
     secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>,
 ) -> String {
-    // A comment is prose, unless it is a command that was commented out.
-    let text = line.trim_start_matches([' ', '\t', '#']);
-    let (start, words) = (&line[..line.len() - text.len()], split_leniently(text));
+    if let Some(comment) = line.trim_start().strip_prefix('#') {
+        return format!("#{}", masked_comment(comment, secrecy));
+    }
+    let words = split_leniently(line);
     let Some(secrecy) = secrecy(&words).or_else(|| secrecy(&corrected(&words, nearest)?)) else {
-        return if words.is_empty() || start.contains('#') { line } else { MASK }.to_owned();
+        return if words.is_empty() { line } else { MASK }.to_owned();
     };
     if secrecy.iter().all(|secrecy| *secrecy == Secrecy::Plain) {
         return line.to_owned();
@@ -106,14 +107,14 @@ pub fn echoed(
         Secrecy::Plain => words::quoted(word),
         Secrecy::Secret | Secrecy::Doubtful => MASK.to_owned(),
     });
-    start.to_owned() + &shown.collect::<Vec<_>>().join(" ")
+    shown.collect::<Vec<_>>().join(" ")
 }
 
 /// A comment without the passwords of the commands in it, such as a login that is commented out.
 pub fn masked_comment(text: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> String {
     let bare = |word: &str| Word::new(word.trim_start_matches(['#', '`']).to_owned());
     let words: Vec<Word> = text.split_whitespace().map(bare).collect();
-    let mut is_hidden = vec![false; words.len()];
+    let mut is_hidden: Vec<_> = (0..words.len()).map(|at| looks_secret(&words, at)).collect();
     for start in 0..words.len().saturating_sub(1) {
         let Some(found) = secrecy(&words[start..]) else { continue };
         // Prose can name a command, too, but continues with other words than its arguments.
@@ -128,6 +129,19 @@ pub fn masked_comment(text: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrec
     }
     let words = text.split_whitespace().zip(is_hidden);
     words.flat_map(|(word, is_hidden)| [" ", if is_hidden { MASK } else { word }]).collect()
+}
+
+/// Whether a word is a password in the syntax of any tool, or in an assignment to a variable. A comment
+/// can quote another tool than the one that runs.
+fn looks_secret(words: &[Word], at: usize) -> bool {
+    let before = |count: usize| at.checked_sub(count).map_or("", |at| words[at].as_str());
+    let is_secret_variable = |name: &str| name.ends_with("PASSWORD") || name.ends_with("_PIN");
+    before(1) == "--password"
+        || words[at]
+            .split_once('=')
+            .is_some_and(|(name, _)| is_secret_variable(name) || name == "--password")
+        || ["loginHSM", "createUser", "changePswd"].contains(&before(3))
+            && ["CU", "CO", "PCO", "PRECO", "AU"].contains(&before(2))
 }
 
 /// The text in place of a password. What is too short or too long to be one stays so: in a replay, it

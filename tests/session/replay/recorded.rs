@@ -155,3 +155,15 @@ fn record_says_why_a_session_may_not_replay() {
     let told = Finished(child.wait_with_output().unwrap()).stderr();
     assert!(told.contains("faults changed during the session"), "{told}");
 }
+
+#[test]
+fn a_comment_keeps_no_password_of_another_tool() {
+    let scratch = Scratch::new();
+    let comments = "#createUser CU carol hunter2_pwd\n# loginHSM CO admin hunter2_pwd\n\
+                    # login --username bob --password hunter2_pwd\n\
+                    # export KMU_PASSWORD=hunter2_pwd CLOUDHSM_PIN=bob:hunter2_pwd\nlistUsers\n";
+    scratch.run(&["--ephemeral", "--strict", "record", "s.txt"], comments).succeeded();
+    let recording = scratch.read("s.txt");
+    assert!(recording.contains("## loginHSM CO admin ********\n"), "{recording}");
+    assert!(!recording.contains("hunter2"), "{recording}");
+}
