@@ -79,6 +79,11 @@ impl Recorder {
         options.write(true).create(true).truncate(false).mode(0o600);
         let file = options.open(path)?;
         let length = file.metadata()?.len();
+        if file.metadata()?.is_file()
+            && own::identity(path) == own::identity(Path::new("/dev/fd/0"))
+        {
+            return Err(io::Error::other("it is also standard input; record to another file"));
+        }
         if length > 0 && !force {
             let reason = "it is there already and not empty (--force replaces it)";
             return Err(io::Error::new(io::ErrorKind::AlreadyExists, reason));

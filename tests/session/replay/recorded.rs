@@ -167,3 +167,12 @@ fn a_comment_keeps_no_password_of_another_tool() {
     assert!(recording.contains("## loginHSM CO admin ********\n"), "{recording}");
     assert!(!recording.contains("hunter2"), "{recording}");
 }
+
+#[test]
+fn a_script_is_not_replaced_by_its_own_recording() {
+    let scratch = Scratch::new();
+    let script = std::fs::File::open(scratch.write("script", "listUsers\n")).unwrap();
+    let mut command = scratch.command(&["--ephemeral", "record", "--force", "script"]);
+    assert_eq!(command.stdin(script).output().unwrap().status.code(), Some(255));
+    assert_eq!(scratch.read("script"), "listUsers\n");
+}
