@@ -164,6 +164,12 @@ fn replay_one(
     let files = home.join(options.files_of(&report.file));
     let context = run::Context { home, files: &files, session, allow_shell: options.allow_shell };
     let ran = run::run(&plan, &context).map_err(explained)?;
+    report.warnings.extend(ran.unused_faults.iter().map(Problem::whole));
+    if let Some(file) = context.session.faults.as_ref().filter(|file| !file.exists()) {
+        report
+            .warnings
+            .push(Problem::whole(format!("the faults file {} is missing", file.display())));
+    }
     if options.verbose {
         report.session = ran.transcript(&plan);
     }

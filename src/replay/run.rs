@@ -23,6 +23,7 @@ use crate::tools::cloudhsm_mgmt_util::wording::Wording;
 use crate::tools::key_mgmt_util::output::varying::without_key_material;
 use crate::tools::key_mgmt_util::output::{Item, Output};
 use crate::tools::key_mgmt_util::tool::KeyMgmtUtil;
+use crate::tools::start::unused_faults;
 use hsm::settings::InitialUser;
 
 /// The beginning of a `# before:` line for `cloudhsm_mgmt_util`.
@@ -46,6 +47,8 @@ pub struct Ran {
     pub steps: Vec<StepResult>,
     /// The users that the cluster began with.
     pub users: Vec<InitialUser>,
+    /// Warnings about the `--fault` options that had no effect.
+    pub unused_faults: Vec<String>,
     guesses: Guesses,
 }
 
@@ -81,6 +84,7 @@ fn run_once(plan: &Plan, context: &Context<'_>, guesses: Guesses) -> Result<Ran,
         Problem::whole(format!("no temporary directory can be created (set TMPDIR): {error}"))
     })?;
     let setup = setup::start(plan, context.session.clone(), &directory, context.files)?;
+    let cluster = setup.opened.cluster.clone();
     let mut run = Run::new(plan, setup)?;
     run.prepared.guesses = guesses;
     run.prepare(plan)?;
@@ -101,7 +105,8 @@ fn run_once(plan: &Plan, context: &Context<'_>, guesses: Guesses) -> Result<Ran,
         }
         steps.push(result);
     }
-    Ok(Ran { steps, users: run.users, guesses: run.prepared.guesses })
+    let unused_faults = unused_faults(&context.session.fault, &cluster);
+    Ok(Ran { steps, users: run.users, unused_faults, guesses: run.prepared.guesses })
 }
 
 impl Ran {

@@ -66,22 +66,10 @@ impl Start {
     /// command. Files of faults may serve many runs, so their unused faults are not reported.
     /// Returns how the run ends: in strict mode, an unused fault is a failure.
     pub fn end(&self, ended: Ended, cluster: &Cluster) -> Ended {
-        let mut is_unused = false;
-        let mut unused = cluster.unused_faults();
-        for line in &self.cluster.faults {
-            let nodes = cluster.nodes().into_iter().map(Node::new).collect();
-            let mut described = Settings { nodes, ..Settings::default() };
-            // Lines about nodes add no faults of requests, so their errors don't matter here.
-            let _ = fault_words::apply(line, &mut described, self.cluster.find_command);
-            let at = unused.iter().position(|fault| described.faults.contains(fault));
-            if let Some(at) = at {
-                unused.remove(at);
-                is_unused = true;
-                warn(&format_args!("no request has met --fault {line:?}"));
-            }
-        }
+        let unused = unused_faults(&self.cluster.faults, cluster);
+        unused.iter().for_each(|warning| warn(warning));
         match ended {
-            Ended::Normally if is_unused && self.shell.strict => Ended::CommandFailed,
+            Ended::Normally if !unused.is_empty() && self.shell.strict => Ended::CommandFailed,
             ended => ended,
         }
     }
@@ -96,6 +84,20 @@ impl Start {
         }
         shell.run_lines()
     }
+}
+
+/// A warning for each of these `--fault` lines that no request has triggered.
+pub fn unused_faults(lines: &[String], cluster: &Cluster) -> Vec<String> {
+    let mut unused = cluster.unused_faults();
+    let warning = |line: &String| {
+        let nodes = cluster.nodes().into_iter().map(Node::new).collect();
+        let mut described = Settings { nodes, ..Settings::default() };
+        // Lines about nodes add no faults of requests, so their errors don't matter here.
+        let _ = fault_words::apply(line, &mut described, super::find_command);
+        unused.remove(unused.iter().position(|fault| described.faults.contains(fault))?);
+        Some(format!("no request has met --fault {line:?}"))
+    };
+    lines.iter().filter_map(warning).collect()
 }
 
 /// Begins a session for a tool of client 3, which knows no mutual TLS.

@@ -230,5 +230,7 @@ fn a_recording_that_may_test_nothing_gets_a_warning() {
     scratch.write("typo.txt", scratch.read("good.txt").replace("genECCKeyPair", "genECCKeypair"));
     assert!(warnings("replay,--bless,typo.txt").contains("this command fails"));
     assert_eq!(warnings("replay,--bless,good.txt"), "");
+    assert!(warnings("replay,--fault,sign: down,good.txt").contains("--fault \"sign: down\""));
+    assert!(warnings("replay,--faults,none,good.txt").contains("none is missing"));
     assert!(warnings("replay,--bless,--fault,node 1 down,good.txt").contains("`# fault:`"));
 }
