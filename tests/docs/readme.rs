@@ -20,7 +20,7 @@ const DOCUMENTS: [(&str, &str); 23] = [
     ("docs/command-line.md", COMMAND_LINE),
     ("docs/compatibility.md", COMPATIBILITY),
     ("docs/faults.md", include_str!("../../docs/faults.md")),
-    ("docs/golden-tests.md", include_str!("../../docs/golden-tests.md")),
+    GOLDEN_TESTS,
     ("docs/install.md", include_str!("../../docs/install.md")),
     ("docs/json.md", include_str!("../../docs/json.md")),
     ("docs/key_mgmt_util.md", include_str!("../../docs/key_mgmt_util.md")),
@@ -34,6 +34,8 @@ const DOCUMENTS: [(&str, &str); 23] = [
     ("docs/users.md", include_str!("../../docs/users.md")),
 ];
 
+const GOLDEN_TESTS: (&str, &str) =
+    ("docs/golden-tests.md", include_str!("../../docs/golden-tests.md"));
 const COMMAND_LINE: &str = include_str!("../../docs/command-line.md");
 const COMPATIBILITY: &str = include_str!("../../docs/compatibility.md");
 const RETURN_CODES_PAGE: &str = include_str!("../../docs/return-codes.md");
@@ -220,10 +222,10 @@ fn run_blocks_in(place: &Place, name: &str, document: &'static str) -> (usize, V
 }
 
 #[test]
-#[ignore = "needs openssl, jq and bats"]
+#[ignore = "needs openssl and jq"]
 fn the_blocks_do_what_they_show() {
     let (mut run, mut marked) = (0, Vec::new());
-    for (name, document) in DOCUMENTS {
+    for (name, document) in DOCUMENTS.into_iter().filter(|(name, _)| *name != GOLDEN_TESTS.0) {
         let (more, not_run) = run_blocks(name, document);
         run += more;
         marked.extend(not_run);
@@ -234,6 +236,13 @@ fn the_blocks_do_what_they_show() {
     marked.sort_unstable();
     marked.dedup();
     assert_eq!(marked, expected);
+}
+
+#[test]
+#[ignore = "needs openssl and bats, and access to the compiler"]
+fn golden_tests_run_with_rustc_bats_and_diff() {
+    let (run, not_run) = run_blocks(GOLDEN_TESTS.0, GOLDEN_TESTS.1);
+    assert!(run >= 4 && not_run.is_empty(), "{run} {not_run:?}");
 }
 
 #[test]
