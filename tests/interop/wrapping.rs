@@ -181,6 +181,11 @@ pub fn both_ways() -> usize {
         let opened = format!("{at}.opened");
         assert!(scratch.path(&opened).exists(), "{what}: {output}");
         assert_eq!(bytes(&scratch, &opened), bytes(&scratch, subject.file), "{what}");
+        if matches!(way.tool, Tool::Gcm { tag: 4, .. } | Tool::LeadingGcm { tag: 4, .. }) {
+            // Such a short tag can be read, but not written.
+            assert!(!scratch.path(&format!("{at}.ours")).exists(), "{what}");
+            continue;
+        }
         let blob = bytes(&scratch, &format!("{at}.ours"));
         let drawn = format!("{at}.drawn");
         let vector =
