@@ -1,10 +1,18 @@
 //! Hints for standard error, none of which the real tool prints.
 
 use super::commands;
-use super::run::LOGIN;
 use crate::shell::words::Word;
-use crate::tools::greeting::DocumentedPasswords;
+use crate::tools::greeting::{DocumentedPasswords, Login};
 use hsm::Session;
+use hsm::user::LoginType;
+
+pub const LOGIN: Login = Login {
+    login_type: LoginType::CryptoUser,
+    command: "loginHSM -u CU -s",
+    before_password: "-p ",
+    without_password: " -hpswd",
+    activation: "kmu cloudhsm-cli cluster activate",
+};
 
 /// What the hints know about the cluster.
 #[derive(Default)]

@@ -5,7 +5,7 @@ use std::io;
 use std::path::PathBuf;
 
 use super::commands;
-use super::hints::Hints;
+use super::hints::{Hints, LOGIN};
 use super::output::{Indent, Output, json};
 use super::reply::Reply;
 use super::tool::KeyMgmtUtil;
@@ -20,15 +20,6 @@ use hsm::Session;
 use hsm::fault::Operation;
 use hsm::settings::Settings;
 use hsm::store::HISTORY_NAME;
-use hsm::user::LoginType;
-
-pub(super) const LOGIN: Login = Login {
-    login_type: LoginType::CryptoUser,
-    command: "loginHSM -u CU -s",
-    before_password: "-p ",
-    without_password: " -hpswd",
-    activation: "kmu cloudhsm-cli cluster activate",
-};
 
 #[derive(Debug, PartialEq, Eq)]
 pub enum Input {
