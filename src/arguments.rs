@@ -13,7 +13,7 @@ use crate::mode::{self, MODES, NAME};
 use crate::shell::messages::exit_with;
 use crate::tools::cloudhsm_cli;
 use crate::tools::key_mgmt_util::commands;
-use cluster_setup::{Profile, environment};
+use kmu_cluster_setup::{Profile, environment};
 
 impl Cli {
     /// The options of a process that was started with these arguments; does not

@@ -14,7 +14,7 @@ use crate::session_options::SessionOptions;
 use crate::shell;
 use crate::shell::editing::Editing;
 use crate::tools::start::Start;
-use cluster_setup::{Options, environment};
+use kmu_cluster_setup::{Options, environment};
 
 /// The version, with the commit that a release was built from.
 const VERSION: &str = env!("KMU_VERSION");

@@ -1,6 +1,6 @@
 //! The tables that `kmu --help` and the manual page add to the list of options.
 
-use cluster_setup::environment;
+use kmu_cluster_setup::environment;
 
 /// A term or a command line, and what it does.
 pub type Row = (&'static str, &'static str);

@@ -10,8 +10,8 @@ use crate::shell::suggest::nearest;
 use crate::shell::words;
 use crate::tools::key_mgmt_util::commands::nearest_name;
 use crate::tools::{cloudhsm_cli, cloudhsm_mgmt_util, find_command};
-use cluster_setup::fault_words;
-use hsm::settings::{Node, Settings};
+use kmu_cluster_setup::fault_words;
+use kmu_hsm::settings::{Node, Settings};
 
 impl Cli {
     /// A mistake in `--fault` or `--faults` that would leave the faults without effect.

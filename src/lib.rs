@@ -10,8 +10,8 @@
 //! | find the command | [`src/tools/key_mgmt_util/commands/mod.rs`](tools::key_mgmt_util::commands) |
 //! | parse its flags | [`src/tools/key_mgmt_util/language/parse.rs`](tools::key_mgmt_util::language) |
 //! | build the request | `src/tools/key_mgmt_util/commands/generate_ecc_key_pair.rs` |
-//! | turn it into key templates | [`crates/hsm/src/operations/keys/requests.rs`](hsm::GenerateEccKeyPair) |
-//! | check the policy, generate the pair | [`crates/hsm/src/operations/keys/generate.rs`](hsm::PairKind) |
+//! | turn it into key templates | [`crates/hsm/src/operations/keys/requests.rs`](kmu_hsm::GenerateEccKeyPair) |
+//! | check the policy, generate the pair | [`crates/hsm/src/operations/keys/generate.rs`](kmu_hsm::PairKind) |
 //! | assign handles, seal, store | `crates/hsm/src/operations/keys/store_key.rs` |
 //! | make a typed reply | [`src/tools/key_mgmt_util/reply.rs`](tools::key_mgmt_util::reply) |
 //! | write the `Cfm3…` text | [`src/tools/key_mgmt_util/output/keys.rs`](tools::key_mgmt_util::output) |

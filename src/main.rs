@@ -9,7 +9,6 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use cluster_setup::read_settings;
 use kmu::administration;
 use kmu::cli::{Cli, ClusterAction, Format, TopCommand};
 use kmu::exit::Exit;
@@ -22,6 +21,7 @@ use kmu::tools::key_mgmt_util::output::{Output, json};
 use kmu::tools::start::Recording;
 use kmu::tools::{cloudhsm_cli, cloudhsm_mgmt_util, key_mgmt_util};
 use kmu::translation::{self, Translation};
+use kmu_cluster_setup::read_settings;
 use zeroizing_alloc::ZeroAlloc;
 
 /// Overwrites memory when it is freed: not all cryptography does that for keys.

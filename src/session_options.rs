@@ -8,8 +8,8 @@ use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use crate::shell::warn;
 use crate::tools::find_command;
 use crate::tools::key_mgmt_util::output::Indent;
-use cluster_setup::{DIALECTS, Options, PROFILES, Profile, Word, environment};
-use hsm::settings::Firmware;
+use kmu_cluster_setup::{DIALECTS, Options, PROFILES, Profile, Word, environment};
+use kmu_hsm::settings::Firmware;
 
 /// The options of a session, which recordings have, too.
 #[derive(Clone, Debug, Default, clap::Args)]

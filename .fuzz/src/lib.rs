@@ -8,23 +8,6 @@ use std::io::Cursor;
 use std::path::{Component, Path};
 use std::time::Duration;
 
-use cluster_setup::client_file::ClientFile;
-use cluster_setup::{Options, cluster_file as cluster_toml, fault_words};
-use hsm::clock::Clock;
-use hsm::crypto::asymmetric::{PrivateKey, PublicKey};
-use hsm::crypto::password::{self, Cost};
-use hsm::crypto::seal::{self, SealingKey};
-use hsm::crypto::wrap::{Hash, Mechanism};
-use hsm::crypto::{certificate, fake_pem, mac, pem as pem_file, random};
-use hsm::names::{Handle, KEY_ENCRYPTION_KEY, KeyId, Label};
-use hsm::settings::Settings;
-use hsm::store::{Location, Store};
-use hsm::token::{Service, TOKEN_LENGTH};
-use hsm::user::{LoginType, UserType};
-use hsm::{
-    Approval, ClientCertificate, Cluster, DeleteTokens, Described, FindKey, GenerateRsaKeyPair,
-    GenerateSymmetricKey, GetToken, KeyOptions, Session, UnwrapKey, WrapKey, WrapMechanism,
-};
 use kmu::replay::Recording;
 use kmu::shell::line::{Line, read};
 use kmu::shell::tool::{NoAnswer, TextConsole};
@@ -35,6 +18,23 @@ use kmu::tools::key_mgmt_util::commands;
 use kmu::tools::key_mgmt_util::language::parse;
 use kmu::tools::key_mgmt_util::printer::Printer;
 use kmu::translation;
+use kmu_cluster_setup::client_file::ClientFile;
+use kmu_cluster_setup::{Options, cluster_file as cluster_toml, fault_words};
+use kmu_hsm::clock::Clock;
+use kmu_hsm::crypto::asymmetric::{PrivateKey, PublicKey};
+use kmu_hsm::crypto::password::{self, Cost};
+use kmu_hsm::crypto::seal::{self, SealingKey};
+use kmu_hsm::crypto::wrap::{Hash, Mechanism};
+use kmu_hsm::crypto::{certificate, fake_pem, mac, pem as pem_file, random};
+use kmu_hsm::names::{Handle, KEY_ENCRYPTION_KEY, KeyId, Label};
+use kmu_hsm::settings::Settings;
+use kmu_hsm::store::{Location, Store};
+use kmu_hsm::token::{Service, TOKEN_LENGTH};
+use kmu_hsm::user::{LoginType, UserType};
+use kmu_hsm::{
+    Approval, ClientCertificate, Cluster, DeleteTokens, Described, FindKey, GenerateRsaKeyPair,
+    GenerateSymmetricKey, GetToken, KeyOptions, Session, UnwrapKey, WrapKey, WrapMechanism,
+};
 use zeroize::Zeroizing;
 
 /// The options of every new key.
@@ -74,7 +74,7 @@ pub fn line(data: &[u8]) {
                 let Ok(words) = words::split(&text) else { continue };
                 let Some((name, rest)) = words.split_first() else { continue };
                 if let Some(command) = commands::find(name) {
-                    let _ = parse(command, rest, true, hsm::settings::Vendor::Azure);
+                    let _ = parse(command, rest, true, kmu_hsm::settings::Vendor::Azure);
                 }
             }
             Ok(Line::Unreadable(_)) => {}

@@ -5,10 +5,10 @@
 use std::hint::black_box;
 
 use criterion::{Criterion, criterion_group, criterion_main};
-use hsm::crypto::curve::CURVES;
-use hsm::crypto::engine::Engine;
-use hsm::crypto::random;
-use hsm::crypto::signed_hash::HashScheme;
+use kmu_hsm::crypto::curve::CURVES;
+use kmu_hsm::crypto::engine::Engine;
+use kmu_hsm::crypto::random;
+use kmu_hsm::crypto::signed_hash::HashScheme;
 
 fn curves(criterion: &mut Criterion) {
     let mut random = random::from_system().unwrap();

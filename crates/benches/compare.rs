@@ -15,12 +15,12 @@ use cryptoki::mechanism::Mechanism;
 use cryptoki::object::Attribute;
 use cryptoki::session::UserType;
 use cryptoki::types::AuthPin;
-use hsm::crypto::curve::{CURVES, Curve};
-use hsm::crypto::engine::Engine;
-use hsm::crypto::random::{self, Random};
-use hsm::crypto::signature::Hash;
-use hsm::crypto::signed_hash::HashScheme;
 use kmu_benches::{SOFTHSM, median, softhsm_token};
+use kmu_hsm::crypto::curve::{CURVES, Curve};
+use kmu_hsm::crypto::engine::Engine;
+use kmu_hsm::crypto::random::{self, Random};
+use kmu_hsm::crypto::signature::Hash;
+use kmu_hsm::crypto::signed_hash::HashScheme;
 
 static KMU: LazyLock<String> = LazyLock::new(kmu_benches::program);
 const LOGIN: &str = "loginHSM -u CU -s example_user -p example_pwd";

@@ -10,8 +10,8 @@
 
 use std::time::Instant;
 
-use hsm::crypto::curve::CURVES;
-use hsm::crypto::random;
+use kmu_hsm::crypto::curve::CURVES;
+use kmu_hsm::crypto::random;
 use rand_core::Rng;
 
 const MEASUREMENTS: usize = 20_000;

@@ -2,8 +2,8 @@
 //! arguments are CURVE COUNT. Without them, it lists the curves.
 #![allow(missing_docs, clippy::unwrap_used)]
 
-use hsm::crypto::curve::CURVES;
-use hsm::crypto::random;
+use kmu_hsm::crypto::curve::CURVES;
+use kmu_hsm::crypto::random;
 
 fn main() {
     // `cargo bench` passes this option to every benchmark.

@@ -11,12 +11,12 @@ mod proxy;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use hsm::clock::Clock;
-use hsm::fault::Operation;
-use hsm::settings::Settings;
-use hsm::store::Location;
-use hsm::user::LoginType;
-use hsm::{Cluster, FindKey, GenerateSymmetricKey, KeyOptions, Session};
+use kmu_hsm::clock::Clock;
+use kmu_hsm::fault::Operation;
+use kmu_hsm::settings::Settings;
+use kmu_hsm::store::Location;
+use kmu_hsm::user::LoginType;
+use kmu_hsm::{Cluster, FindKey, GenerateSymmetricKey, KeyOptions, Session};
 use postgres::Server;
 use proxy::Proxy;
 

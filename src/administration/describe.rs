@@ -3,10 +3,10 @@
 use serde_json::{Value, json};
 
 use super::{Error, Report};
-use hsm::key::Class;
-use hsm::settings::{Node, Settings};
-use hsm::store::{Location, Store, UserRow};
-use hsm::user::{MAX_LOGIN_FAILURES, UserType};
+use kmu_hsm::key::Class;
+use kmu_hsm::settings::{Node, Settings};
+use kmu_hsm::store::{Location, Store, UserRow};
+use kmu_hsm::user::{MAX_LOGIN_FAILURES, UserType};
 
 /// Describes a cluster by its state and its settings.
 pub fn describe(state: &Store, place: &Location, settings: &Settings) -> Result<Report, Error> {

@@ -5,12 +5,12 @@ use serde_json::{Value, json};
 
 use super::{Error, Report};
 use crate::shell::visible::visible;
-use hsm::attribute::{Attribute, AttributeValue};
-use hsm::crypto::curve::{CURVES, ED25519};
-use hsm::key::{Class, KeyType, ML_DSA};
-use hsm::names::Handle;
-use hsm::store::{KeyFilter, KeyIndex, Store};
-use hsm::{AttributeDump, Session};
+use kmu_hsm::attribute::{Attribute, AttributeValue};
+use kmu_hsm::crypto::curve::{CURVES, ED25519};
+use kmu_hsm::key::{Class, KeyType, ML_DSA};
+use kmu_hsm::names::Handle;
+use kmu_hsm::store::{KeyFilter, KeyIndex, Store};
+use kmu_hsm::{AttributeDump, Session};
 
 /// A column: its title, and its name in JSON.
 const COLUMNS: [(&str, &str); 8] = [

@@ -8,10 +8,10 @@ use serde_json::json;
 use super::Error;
 use crate::cli::Format;
 use crate::shell::visible::{visible, visible_json};
-use cluster_setup::{Options, keeps_audit_log, own, read_settings};
-use hsm::audit_log::{LogEvent, Reader, Stream, is_kept};
-use hsm::names::NodeId;
-use hsm::store::Store;
+use kmu_cluster_setup::{Options, keeps_audit_log, own, read_settings};
+use kmu_hsm::audit_log::{LogEvent, Reader, Stream, is_kept};
+use kmu_hsm::names::NodeId;
+use kmu_hsm::store::Store;
 
 /// The interval in which `--follow` looks for new events, in nanoseconds.
 const INTERVAL: i64 = 200_000_000;

@@ -17,16 +17,16 @@ use crate::cli::{ClusterAction, Format};
 use crate::shell::typography::check_password;
 use crate::shell::{ask_hidden, messages::warn, words::Word};
 use crate::tools::{environment_login, refusals};
-use cluster_setup::cluster_file::Description;
-use cluster_setup::text::Utf8;
-use cluster_setup::{
+use kmu_cluster_setup::cluster_file::Description;
+use kmu_cluster_setup::text::Utf8;
+use kmu_cluster_setup::{
     Options, SEED_WARNING, cluster_file, published_users, read_description, read_settings,
     warn_of_risks,
 };
-use hsm::clock::Clock;
-use hsm::settings::Settings;
-use hsm::store::{self, Location, Store, UserRow};
-use hsm::{Cluster, HsmType, StartError};
+use kmu_hsm::clock::Clock;
+use kmu_hsm::settings::Settings;
+use kmu_hsm::store::{self, Location, Store, UserRow};
+use kmu_hsm::{Cluster, HsmType, StartError};
 
 /// An error of `kmu cluster`. Its text is shown to the user.
 #[derive(Debug, thiserror::Error)]
@@ -39,7 +39,7 @@ pub enum Error {
     #[error(transparent)]
     Store(#[from] store::Error),
     #[error(transparent)]
-    Open(#[from] cluster_setup::Error),
+    Open(#[from] kmu_cluster_setup::Error),
     #[error(transparent)]
     Start(#[from] StartError),
     /// A file holds no public key that can approve tokens.
@@ -82,7 +82,7 @@ pub fn run(
     options: Options,
     format: Format,
 ) -> Result<Option<Report>, Error> {
-    cluster_setup::work_for_caller();
+    kmu_cluster_setup::work_for_caller();
     let place = &options.location().map_err(Error::Refused)?;
     let lock_timeout = options.lock_timeout;
     let settings = || read_settings(&options).map_err(Error::Refused);
@@ -102,7 +102,7 @@ pub fn run(
         ClusterAction::Show => describe::describe(&open(place, lock_timeout)?, place, &settings()?),
         ClusterAction::Keys => {
             let state = open(place, lock_timeout)?;
-            let mut session = cluster_setup::open(options)?.cluster.session()?;
+            let mut session = kmu_cluster_setup::open(options)?.cluster.session()?;
             let logged_in = environment_login::log_in(&mut session).map_err(Error::Refused)?;
             keys::list(&state, logged_in.then_some(session))
         }
@@ -127,7 +127,7 @@ pub fn run(
 /// Warns if a stored cluster has what a new one hasn't: a replay of a session on it may differ.
 /// Returns whether the cluster exists.
 pub fn warn_of_use(options: &Options) -> bool {
-    cluster_setup::work_for_caller();
+    kmu_cluster_setup::work_for_caller();
     // Other errors are reported when the session opens the cluster.
     let Ok(place) = options.location() else { return false };
     let Ok(state) = open(&place, options.lock_timeout) else { return false };
@@ -166,7 +166,7 @@ fn initialize(
     if !state.is_new() {
         return Err(Error::Exists(place.to_string()));
     }
-    let (_, first) = hsm::set_up(settings, &mut state, seed)?;
+    let (_, first) = kmu_hsm::set_up(settings, &mut state, seed)?;
     state.sync()?;
     if !first {
         // Another process was faster.
@@ -237,7 +237,7 @@ fn unlock(mut state: Store, name: &str) -> Result<String, Error> {
 fn register_key(options: Options, name: &str, file: &Path) -> Result<String, Error> {
     let key = cluster_file::read_quorum_key(file)
         .map_err(|reason| Error::PublicKey { file: file.to_owned(), reason })?;
-    let mut session = cluster_setup::open(options)?.cluster.session()?;
+    let mut session = kmu_cluster_setup::open(options)?.cluster.session()?;
     let password = ask_password(name)?;
     let status = session.begin_without_fault().register_quorum_key(name, &password, &key).status;
     if !status.code.is_success() {

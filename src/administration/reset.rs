@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::{Error, confirm};
-use hsm::store::Location;
+use kmu_hsm::store::Location;
 
 /// Deletes the state in a directory or a database, after asking unless `yes`.
 pub fn reset(place: &Location, lock_timeout: Duration, yes: bool) -> Result<String, Error> {

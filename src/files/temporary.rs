@@ -8,7 +8,7 @@ use std::path::Path;
 
 use tempfile::{Builder, NamedTempFile};
 
-use cluster_setup::own;
+use kmu_cluster_setup::own;
 
 /// The prefix of temporary files, where they need a name.
 const PREFIX: &str = ".kmu-";

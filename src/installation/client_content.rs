@@ -4,7 +4,7 @@ use clap::ArgMatches;
 use serde_json::{Map, Value, json};
 
 use super::client_options::{BEHAVIOUR, CLUSTER, CLUSTER_ID, LOGGING, OPTIONS};
-use cluster_setup::client_file::NO_ADDRESS;
+use kmu_cluster_setup::client_file::NO_ADDRESS;
 
 /// The configuration file of a client as the package installs it.
 pub fn template(client: &str) -> Value {

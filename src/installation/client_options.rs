@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Arg, ArgAction, ArgMatches};
-use hsm::store::Location;
+use kmu_hsm::store::Location;
 use serde_json::Value;
 
 pub struct ClientOption {

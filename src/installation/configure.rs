@@ -10,11 +10,11 @@ use super::{configure_client, record};
 use crate::shell::{print, warn};
 use crate::tools::cloudhsm_mgmt_util::config_file;
 use crate::tools::{configuration_directory, find_command};
-use cluster_setup::environment::{self, variable};
-use cluster_setup::read_whole::read_whole;
-use cluster_setup::{Options, own, read_settings};
-use hsm::ClientCertificate;
-use hsm::crypto::pem;
+use kmu_cluster_setup::environment::{self, variable};
+use kmu_cluster_setup::read_whole::read_whole;
+use kmu_cluster_setup::{Options, own, read_settings};
+use kmu_hsm::ClientCertificate;
+use kmu_hsm::crypto::pem;
 
 const USAGE: &str =
     "configure takes -a IP, -m, --cmu IP, or --ssl --pkey FILE --cert FILE, and -i 1 before them";

@@ -14,9 +14,9 @@ use super::client_options::{
 use super::file::pretty;
 use super::record;
 use crate::tools::configuration_directory;
-use cluster_setup::client_file::NO_ADDRESS;
-use cluster_setup::read_whole::read_text;
-use cluster_setup::typography;
+use kmu_cluster_setup::client_file::NO_ADDRESS;
+use kmu_cluster_setup::read_whole::read_text;
+use kmu_cluster_setup::typography;
 
 /// A tool, and the client whose file it changes.
 pub struct Tool {

@@ -6,10 +6,10 @@ use super::Package;
 use super::configure::server;
 use super::configure_client::TOOLS;
 use super::file::{File, PROGRAM, pretty};
-use hsm::crypto::pem;
-use hsm::settings::Settings;
-use hsm::store::Store;
-use hsm::{Clock, Cluster};
+use kmu_hsm::crypto::pem;
+use kmu_hsm::settings::Settings;
+use kmu_hsm::store::Store;
+use kmu_hsm::{Clock, Cluster};
 
 /// The directory for logs, where all users can create files.
 pub const LOGS: &str = "run";

@@ -10,10 +10,10 @@ use crate::session_options::{ClockChoice, SessionOptions};
 use crate::shell::recorder::{Header, warn_of_replay};
 use crate::shell::secrets::MASK;
 use crate::tools::hexadecimal;
-use cluster_setup::key_file::read_public_key;
-use cluster_setup::read_whole::read_text;
-use cluster_setup::{DIALECTS, Options, PROFILES, Word, own, read_settings};
-use hsm::crypto::pem;
+use kmu_cluster_setup::key_file::read_public_key;
+use kmu_cluster_setup::read_whole::read_text;
+use kmu_cluster_setup::{DIALECTS, Options, PROFILES, Word, own, read_settings};
+use kmu_hsm::crypto::pem;
 
 /// The header for a session with these options, on a cluster that `is_new` or not.
 ///

@@ -14,10 +14,10 @@ use crate::shell::secrets::MASK;
 use crate::shell::tool::Outcome;
 use crate::shell::words::quoted;
 use crate::tools::key_mgmt_util::output::Output;
-use cluster_setup::typography;
-use hsm::return_code::ReturnCode;
-use hsm::settings::InitialUser;
-use hsm::user::UserType;
+use kmu_cluster_setup::typography;
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::settings::InitialUser;
+use kmu_hsm::user::UserType;
 
 /// The number of differing commands that are examined. Later ones mostly follow from these.
 const EXAMINED: usize = 5;

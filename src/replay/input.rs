@@ -13,10 +13,10 @@ use crate::tools::key_mgmt_util::language::{Command, Declaration, ValueHint};
 use crate::tools::key_mgmt_util::output::varying::SUCCEEDED;
 use crate::tools::key_mgmt_util::output::{Item, Output};
 use crate::tools::key_mgmt_util::reply::Reply;
-use hsm::fault::Operation;
-use hsm::names::Handle;
-use hsm::return_code::ReturnCode;
-use hsm::settings::InitialUser;
+use kmu_hsm::fault::Operation;
+use kmu_hsm::names::Handle;
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::settings::InitialUser;
 
 /// The error of a login that can't ask for the password.
 const NO_TERMINAL: &str = "-hpswd needs a terminal";
@@ -248,7 +248,7 @@ mod tests {
     use super::*;
     use crate::replay::plan::Action;
     use crate::replay::treatment::Treatments;
-    use hsm::settings::Settings;
+    use kmu_hsm::settings::Settings;
 
     fn line(line: &str, expected: &str, roles: &mut Roles) -> Result<String, String> {
         let mut step = Step::new(1, Action::Begin, Treatments::default());

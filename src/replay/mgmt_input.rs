@@ -10,9 +10,9 @@ use crate::tools::cloudhsm_mgmt_util::commands::{Found, find};
 use crate::tools::cloudhsm_mgmt_util::wording::{
     NO_PASSWORD, PASSWORDS_DIFFER, QUESTION, WHAT_NOW,
 };
-use hsm::fault::Operation;
-use hsm::return_code::ReturnCode;
-use hsm::settings::InitialUser;
+use kmu_hsm::fault::Operation;
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::settings::InitialUser;
 
 /// The questions that are repeated after an empty answer.
 const CHOICES: [&str; 2] = [QUESTION, WHAT_NOW.trim_ascii_start()];

@@ -71,7 +71,7 @@ pub struct Options {
 impl Options {
     /// The directory from which this recording copies files.
     fn files_of<'a>(&'a self, recording: &'a Path) -> &'a Path {
-        self.files.as_deref().unwrap_or_else(|| cluster_setup::own::directory(recording))
+        self.files.as_deref().unwrap_or_else(|| kmu_cluster_setup::own::directory(recording))
     }
 }
 

@@ -5,7 +5,7 @@
 
 use super::roles::Roles;
 use crate::tools::key_mgmt_util::output::Item::Handles;
-use hsm::names::FIRST_SERIAL;
+use kmu_hsm::names::FIRST_SERIAL;
 
 /// The keys of `# before:` lines whose handles in the recording aren't certain yet.
 #[derive(Default)]

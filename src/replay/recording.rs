@@ -6,8 +6,8 @@ use super::Problem;
 use crate::shell::recorder::{MAX_LENGTH, needs_escape};
 use crate::tools::cloudhsm_mgmt_util::wording;
 use crate::tools::key_mgmt_util::tool as key_mgmt_util;
-use cluster_setup::read_whole::read_whole;
-use cluster_setup::text::utf8;
+use kmu_cluster_setup::read_whole::read_whole;
+use kmu_cluster_setup::text::utf8;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LineKind {

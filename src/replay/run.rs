@@ -24,7 +24,7 @@ use crate::tools::key_mgmt_util::output::varying::without_key_material;
 use crate::tools::key_mgmt_util::output::{Item, Output};
 use crate::tools::key_mgmt_util::tool::KeyMgmtUtil;
 use crate::tools::start::unused_faults;
-use hsm::settings::InitialUser;
+use kmu_hsm::settings::InitialUser;
 
 /// The beginning of a `# before:` line for `cloudhsm_mgmt_util`.
 pub const MGMT_UTIL: &str = "cloudhsm_mgmt_util ";

@@ -2,8 +2,8 @@
 
 use super::treatment::{Treatment, Treatments};
 use crate::tools::find_command;
-use cluster_setup::fault_words;
-use hsm::settings::{Node, Settings};
+use kmu_cluster_setup::fault_words;
+use kmu_hsm::settings::{Node, Settings};
 
 /// The settings that describe the cluster and its files. They appear before the first prompt. Only
 /// `copy` may also appear at the command that reads the file.

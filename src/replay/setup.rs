@@ -16,7 +16,7 @@ use crate::session_options::{ClockChoice, SessionOptions};
 use crate::shell::words;
 use crate::tools::cloudhsm_mgmt_util::config_file::{Entry, PORT};
 use crate::tools::key_mgmt_util::output::Output;
-use cluster_setup::{Error, Opened, Options, open};
+use kmu_cluster_setup::{Error, Opened, Options, open};
 
 /// A new cluster, and the settings of its tools.
 pub struct Setup {

@@ -19,8 +19,8 @@ use super::tool::{NoAnswer, Outcome, TextConsole, Tool};
 use super::typography::check_password;
 use super::visible::visible;
 use super::words::{self, Word};
-use cluster_setup::text::Utf8;
-use hsm::user::PASSWORD_LENGTH;
+use kmu_cluster_setup::text::Utf8;
+use kmu_hsm::user::PASSWORD_LENGTH;
 
 const INTERRUPTED: &str = "Ctrl-C interrupted a command";
 

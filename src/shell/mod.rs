@@ -40,12 +40,12 @@ pub use alone::{argument_words, ask_hidden, has_person, print, run_alone};
 pub use messages::warn;
 pub use standard_output::StandardOutput;
 
-use cluster_setup::own;
-use cluster_setup::text::Utf8;
 use console::{Source, UserConsole};
 use editing::Editing;
-use hsm::return_code::ReturnCode;
 use interrupt::Interrupts;
+use kmu_cluster_setup::own;
+use kmu_cluster_setup::text::Utf8;
+use kmu_hsm::return_code::ReturnCode;
 use line::Line;
 use recorder::{Header, Recorder};
 use tape::Tape;

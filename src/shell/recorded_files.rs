@@ -8,7 +8,7 @@ use std::time::SystemTime;
 use super::messages::warn;
 use super::recorder::warn_of_replay;
 use super::words::{self, Word};
-use cluster_setup::own;
+use kmu_cluster_setup::own;
 
 /// The files that the commands of a session have named so far.
 pub struct RecordedFiles {

@@ -14,7 +14,7 @@ use super::recorded_files::RecordedFiles;
 use super::secrets::{self, MASK, Secrecy};
 use super::tool::{AfterPrompt, Outcome};
 use super::words::{self, Word};
-use cluster_setup::own;
+use kmu_cluster_setup::own;
 
 /// The size limit of a recording that is replayed, in bytes.
 pub const MAX_LENGTH: u64 = 16 * 1024 * 1024;

@@ -1,7 +1,7 @@
 //! Lines without their passwords, for the history and for recordings.
 
 use super::words::{self, Word};
-use hsm::user::PASSWORD_LENGTH;
+use kmu_hsm::user::PASSWORD_LENGTH;
 
 /// The text in place of a password in a recording.
 pub const MASK: &str = "********";

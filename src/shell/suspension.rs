@@ -23,7 +23,7 @@ pub fn wait_for_changes() -> io::Result<()> {
         // it.
         flag::register_conditional_default(SIGTSTP, Arc::clone(&IS_IDLE))?;
         flag::register(SIGTSTP, Arc::clone(&IS_ASKED))?;
-        hsm::store::watch_changes(watch);
+        kmu_hsm::store::watch_changes(watch);
     }
     Ok(())
 }

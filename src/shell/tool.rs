@@ -8,7 +8,7 @@ use super::progress::ProgressHook;
 use super::recorder::Recorder;
 use super::secrets::Secrecy;
 use super::words::Word;
-use hsm::return_code::ReturnCode;
+use kmu_hsm::return_code::ReturnCode;
 
 /// Returns the input on a line that begins with a prompt; `None` for other lines.
 pub type AfterPrompt = fn(&str) -> Option<&str>;

@@ -5,7 +5,7 @@
 use super::messages::warn;
 use super::secrets::Secrecy;
 use super::words::Word;
-use cluster_setup::typography::{in_line, is_dash, is_invisible, is_quote};
+use kmu_cluster_setup::typography::{in_line, is_dash, is_invisible, is_quote};
 
 /// A remark about the first such character of a line. `secrecy` says which words may be passwords:
 /// the remark doesn't quote them.

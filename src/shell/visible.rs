@@ -1,7 +1,7 @@
 //! Makes control characters visible, in text and in JSON.
 
-use client::is_hidden;
-pub use client::visible;
+use kmu_client::is_hidden;
+pub use kmu_client::visible;
 
 /// Equivalent JSON without such characters, except line ends between the values.
 pub fn visible_json(json: &str) -> String {

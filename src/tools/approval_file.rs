@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use cluster_setup::typography;
+use kmu_cluster_setup::typography;
 
 /// The most approvals that a template can name.
 pub const MAX_APPROVALS: usize = 20;
@@ -34,7 +34,7 @@ static HEADER: [Field; 3] = [
 
 static APPROVAL: [Field; 3] = [
     number("Approver Type"),
-    text("Approver Name", hsm::user::MAX_NAME_LENGTH),
+    text("Approver Name", kmu_hsm::user::MAX_NAME_LENGTH),
     text("Approval File", MAX_PATH),
 ];
 

@@ -4,12 +4,12 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use super::approval_file::{MAX_APPROVALS, Template, TemplateApproval};
-use cluster_setup::own;
-use cluster_setup::read_whole::{read_text, read_whole};
-use hsm::Approval;
-use hsm::quorum_key::APPROVAL_LENGTH;
-use hsm::token::TOKEN_LENGTH;
-use hsm::user::UserType;
+use kmu_cluster_setup::own;
+use kmu_cluster_setup::read_whole::{read_text, read_whole};
+use kmu_hsm::Approval;
+use kmu_hsm::quorum_key::APPROVAL_LENGTH;
+use kmu_hsm::token::TOKEN_LENGTH;
+use kmu_hsm::user::UserType;
 
 /// The most tokens that can be approved at once.
 const MAX_TOKENS: usize = 32;

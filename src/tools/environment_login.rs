@@ -13,11 +13,11 @@ use super::refusals;
 use crate::shell::ask_hidden;
 use crate::shell::typography::check_password;
 use crate::shell::words::Word;
-use cluster_setup::{environment, own, read_whole};
-use hsm::fault::{Operation, RequestInfo};
-use hsm::return_code::ReturnCode;
-use hsm::user::LoginType;
-use hsm::{Session, Status};
+use kmu_cluster_setup::{environment, own, read_whole};
+use kmu_hsm::fault::{Operation, RequestInfo};
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::user::LoginType;
+use kmu_hsm::{Session, Status};
 
 /// The user of `--login` if `KMU_USER` is not set.
 const DEFAULT_USER: &str = "example_user";

@@ -1,9 +1,9 @@
 //! The greeting before the first prompt of a terminal, and its advice on logging in.
 
-use cluster_setup::Opened;
-use hsm::StartError;
-use hsm::settings::Settings;
-use hsm::user::{LoginType, User, UserType};
+use kmu_cluster_setup::Opened;
+use kmu_hsm::StartError;
+use kmu_hsm::settings::Settings;
+use kmu_hsm::user::{LoginType, User, UserType};
 
 /// A tool's command for logging in.
 pub struct Login {

@@ -1,9 +1,9 @@
 //! The keys and users that completion offers.
 
 use crate::shell::completion::Choice;
-use hsm::key::Class;
-use hsm::names::{Handle, UserId};
-use hsm::{CompletionData, Session};
+use kmu_hsm::key::Class;
+use kmu_hsm::names::{Handle, UserId};
+use kmu_hsm::{CompletionData, Session};
 
 #[derive(Default)]
 pub struct Known {

@@ -1,7 +1,7 @@
 //! Explanations of refused requests, for the older tools and `kmu cluster`.
 
-use hsm::names::KEY_ENCRYPTION_KEY;
-use hsm::{Reason, Status};
+use kmu_hsm::names::KEY_ENCRYPTION_KEY;
+use kmu_hsm::{Reason, Status};
 
 /// Explains why a request was refused, and what to do about it.
 pub fn explanation(status: &Status) -> Option<String> {
@@ -23,7 +23,7 @@ pub fn explanation(status: &Status) -> Option<String> {
         Some(reason @ Reason::StateDeleted(_)) => {
             format!("{reason}: start kmu again for a new one")
         }
-        Some(Reason::FipsMode(_)) => return client::against_fips_mode(status),
+        Some(Reason::FipsMode(_)) => return kmu_client::against_fips_mode(status),
         _ => return status.detail.clone(),
     })
 }

@@ -11,9 +11,9 @@ use super::greeting::{Login, greeting};
 use crate::shell::messages::report_error;
 use crate::shell::recorder::Header;
 use crate::shell::{self, Ended, Shell, has_person, warn};
-use cluster_setup::{Error, Opened, Options, fault_words, open};
-use hsm::settings::{Node, Settings};
-use hsm::{Cluster, Session};
+use kmu_cluster_setup::{Error, Opened, Options, fault_words, open};
+use kmu_hsm::settings::{Node, Settings};
+use kmu_hsm::{Cluster, Session};
 
 pub struct Start {
     pub cluster: Options,

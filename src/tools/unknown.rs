@@ -1,9 +1,9 @@
 //! Keys and users that a failed command has named, and that don't exist. The HSM refuses the first one
 //! only; people want to know about all. No fault meets these requests.
 
-use hsm::Session;
-use hsm::names::{Handle, KEY_ENCRYPTION_KEY, UserId};
-use hsm::return_code::ReturnCode;
+use kmu_hsm::Session;
+use kmu_hsm::names::{Handle, KEY_ENCRYPTION_KEY, UserId};
+use kmu_hsm::return_code::ReturnCode;
 
 /// Whether the user who is logged in has no such key.
 pub fn is_unknown_key(session: &mut Session, key: Handle) -> bool {

@@ -2,8 +2,8 @@
 //! hints both use these tables.
 
 use crate::shell::completion::Choice;
-use hsm::attribute::{ALL_ATTRIBUTES, ATTRIBUTES};
-use hsm::settings::Vendor;
+use kmu_hsm::attribute::{ALL_ATTRIBUTES, ATTRIBUTES};
+use kmu_hsm::settings::Vendor;
 
 /// By curve id: the curve's name in FIPS 186, and its names besides those of the client and OpenSSL.
 const CURVES: [(u8, Option<&str>, &[&str]); 16] = [

@@ -4,7 +4,7 @@ use super::flags::Flags;
 use super::script::Script;
 use super::word::Word;
 use crate::tools::cloudhsm_cli::attributes::{self, BOOLEANS};
-use hsm::attribute::{ALL_ATTRIBUTES, Attribute};
+use kmu_hsm::attribute::{ALL_ATTRIBUTES, Attribute};
 
 /// More keys than a cluster holds: `key list` shows 10 by default.
 pub const EVERY_KEY: &str = "--max-items 4000";

@@ -25,9 +25,9 @@ mod wrapped_keys;
 use std::path::Path;
 
 use crate::replay::Recording;
-use cluster_setup::text::utf8;
-use cluster_setup::typography;
-use hsm::settings::InitialUser;
+use kmu_cluster_setup::text::utf8;
+use kmu_cluster_setup::typography;
+use kmu_hsm::settings::InitialUser;
 use script::Script;
 use source::{Data, Source};
 

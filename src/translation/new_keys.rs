@@ -8,10 +8,10 @@ use super::key_use::boolean;
 use super::script::Script;
 use crate::tools::cloudhsm_cli::attributes::{self, BOOLEANS};
 use crate::tools::key_mgmt_util::language::read;
-use hsm::attribute::Attribute;
-use hsm::crypto::pem;
-use hsm::initial_uses;
-use hsm::key::{Class, KeyType};
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::crypto::pem;
+use kmu_hsm::initial_uses;
+use kmu_hsm::key::{Class, KeyType};
 
 /// The curves that the new tool has, by their old numbers.
 const CURVES: [(&str, &str); 5] = [

@@ -5,7 +5,7 @@ use super::table;
 use crate::replay::{LineKind, Recording};
 use crate::tools::cloudhsm_mgmt_util::wording;
 use crate::tools::key_mgmt_util;
-use cluster_setup::typography::as_typed;
+use kmu_cluster_setup::typography::as_typed;
 
 /// What was typed after a prompt; `None` for a line without one.
 pub fn after_prompt(line: &str) -> Option<&str> {

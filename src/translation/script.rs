@@ -6,7 +6,7 @@ use std::path::Path;
 use super::logged_in::LoggedIn;
 use super::syntax::Tree;
 use super::word::{Word, quoted};
-use hsm::settings::InitialUser;
+use kmu_hsm::settings::InitialUser;
 
 /// The beginning of a comment that needs attention.
 const TODO: &str = "TODO: ";

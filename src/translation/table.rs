@@ -7,7 +7,7 @@ use super::word::Word;
 use super::{key_use, line, login, new_keys, officers, signatures, wrapped_keys};
 use crate::tools::cloudhsm_mgmt_util;
 use crate::tools::key_mgmt_util::commands;
-use cluster_setup::typography;
+use kmu_cluster_setup::typography;
 
 pub enum Translator {
     /// This equivalent, whatever follows the old name.

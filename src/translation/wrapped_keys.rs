@@ -3,7 +3,7 @@
 use super::flags::Flags;
 use super::new_keys;
 use super::script::Script;
-use hsm::key::{Class, KeyType};
+use kmu_hsm::key::{Class, KeyType};
 
 /// The mechanisms by their old numbers.
 const MECHANISMS: [(&str, &str); 8] = [

@@ -3,10 +3,10 @@
 
 use std::path::Path;
 
-use cluster_setup::Options;
-use cluster_setup::cluster_file::{self, parse};
-use hsm::settings::Settings;
 use kmu::tools::find_command;
+use kmu_cluster_setup::Options;
+use kmu_cluster_setup::cluster_file::{self, parse};
+use kmu_hsm::settings::Settings;
 
 const PAGE: &str = include_str!("../../docs/cluster-file.md");
 

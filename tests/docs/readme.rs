@@ -4,8 +4,8 @@
 use std::process::{Command, Stdio};
 
 use crate::support::Scratch;
-use hsm::return_code::{Origin, RETURN_CODES};
 use kmu::tools::key_mgmt_util::commands::COMMANDS;
+use kmu_hsm::return_code::{Origin, RETURN_CODES};
 
 /// The documents whose blocks are run, each in a directory of its own.
 const DOCUMENTS: [(&str, &str); 23] = [

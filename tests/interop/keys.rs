@@ -1,6 +1,6 @@
 //! Key files: PKCS#8, PKCS#1, SEC 1, OpenSSL's DSA form, SubjectPublicKeyInfo, raw bytes.
 
-use hsm::crypto::curve::CURVES;
+use kmu_hsm::crypto::curve::CURVES;
 
 use crate::support::{Scratch, openssl};
 use crate::{bytes, session};

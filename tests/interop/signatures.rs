@@ -1,9 +1,9 @@
 //! Signatures of every mechanism, made here and verified there, and the other
 //! way round.
 
-use hsm::crypto::curve::CURVES;
-use hsm::crypto::numbers;
-use hsm::crypto::signature::{Hash, MECHANISMS, Mechanism, Scheme};
+use kmu_hsm::crypto::curve::CURVES;
+use kmu_hsm::crypto::numbers;
+use kmu_hsm::crypto::signature::{Hash, MECHANISMS, Mechanism, Scheme};
 
 use crate::support::{Scratch, openssl};
 use crate::{bytes, session};

@@ -3,9 +3,9 @@
 use std::path::Path;
 use std::ptr::null_mut;
 
-use cluster_setup::cryptoki::code_name;
 use cryptoki_sys::*;
-use hsm::crypto::numbers;
+use kmu_cluster_setup::cryptoki::code_name;
+use kmu_hsm::crypto::numbers;
 
 use crate::library::{Library, attributes, call, checked};
 use crate::names::{CURVES, USES, number};

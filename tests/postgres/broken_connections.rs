@@ -10,9 +10,9 @@ use crate::support::dice::number_from_environment;
 use crate::support::live::{Live, code, found, wait_until};
 use crate::support::postgres::Server;
 use crate::support::{Scratch, handle};
-use hsm::settings::Settings;
-use hsm::store::Location;
-use hsm::{Clock, Cluster, StartError};
+use kmu_hsm::settings::Settings;
+use kmu_hsm::store::Location;
+use kmu_hsm::{Clock, Cluster, StartError};
 
 const CLIENTS: usize = 4;
 
@@ -160,7 +160,7 @@ fn a_further_connection_does_not_lead_to_a_new_cluster() {
     let _first = cluster.session().unwrap();
     assert_eq!(scratch.run(&["cluster", "reset", "--yes"], "").status(), 0);
     let is_refused =
-        || matches!(cluster.session(), Err(StartError::Store(hsm::store::Error::Deleted(_))));
+        || matches!(cluster.session(), Err(StartError::Store(kmu_hsm::store::Error::Deleted(_))));
     assert!(is_refused());
     assert!(!location.exists(patience).unwrap());
     assert_eq!(scratch.run(&["cluster", "init"], "").status(), 0);

@@ -3,7 +3,7 @@
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use hsm::store::{KeyFilter, KeyIndex, KeyRow, Location};
+use kmu_hsm::store::{KeyFilter, KeyIndex, KeyRow, Location};
 
 use crate::concurrency::mix;
 use crate::support::dice::number_from_environment;

@@ -7,9 +7,9 @@ use std::path::Path;
 
 use crate::support::live::{Live, code, found};
 use crate::support::{LOGIN, Scratch};
-use cluster_setup::fault_words;
-use hsm::settings::Settings;
 use kmu::tools::find_command;
+use kmu_cluster_setup::fault_words;
+use kmu_hsm::settings::Settings;
 
 const DAEMON_LOST: u32 = 0x4000_0040;
 const MADE: &str = "genSymKey -t 31 -s 32 -l x";

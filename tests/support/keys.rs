@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use hsm::crypto::signature::{self, Mechanism};
-use hsm::crypto::{pem, random};
+use kmu_hsm::crypto::signature::{self, Mechanism};
+use kmu_hsm::crypto::{pem, random};
 
 /// A file of tests/support/keys.
 pub fn file(name: &str) -> Vec<u8> {

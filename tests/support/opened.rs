@@ -4,11 +4,11 @@
 use std::path::Path;
 use std::time::Duration;
 
-use hsm::crypto::password::{self, Cost};
-use hsm::crypto::seal::{self, SealingKey};
-use hsm::key::Key;
-use hsm::record;
-use hsm::store::{KeyFilter, Store, UserRow};
+use kmu_hsm::crypto::password::{self, Cost};
+use kmu_hsm::crypto::seal::{self, SealingKey};
+use kmu_hsm::key::Key;
+use kmu_hsm::record;
+use kmu_hsm::store::{KeyFilter, Store, UserRow};
 use zeroize::Zeroizing;
 
 /// The keys that a password opens.

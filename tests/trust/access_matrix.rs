@@ -6,17 +6,17 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use crate::support::{Scratch, keys};
-use hsm::clock::Clock;
-use hsm::quorum_key::QuorumKey;
-use hsm::settings::Settings;
-use hsm::store::Store;
-use hsm::user::LoginType;
-use hsm::{Cluster, Session};
 use kmu::shell::tool::{NoAnswer, Outcome, TextConsole};
 use kmu::shell::words::Word;
 use kmu::tools::key_mgmt_util::commands;
 use kmu::tools::key_mgmt_util::commands::COMMANDS;
 use kmu::tools::key_mgmt_util::printer::Printer;
+use kmu_hsm::clock::Clock;
+use kmu_hsm::quorum_key::QuorumKey;
+use kmu_hsm::settings::Settings;
+use kmu_hsm::store::Store;
+use kmu_hsm::user::LoginType;
+use kmu_hsm::{Cluster, Session};
 use zeroize::Zeroizing;
 
 /// A column of the table, with its login.
@@ -200,7 +200,8 @@ fn every_command_allows_and_refuses_as_the_table_says() {
                     Number of Approvals = 1;\nApprover Type = 1;\nApprover Name = alice;\n\
                     Approval File = approval;\n";
     std::fs::write("template", template).unwrap();
-    let quorum_key = cluster_setup::cluster_file::read_quorum_key(Path::new("alice.pem")).unwrap();
+    let quorum_key =
+        kmu_cluster_setup::cluster_file::read_quorum_key(Path::new("alice.pem")).unwrap();
     let cluster = Fixture { state: scratch.path("s"), quorum_key };
     let mut owner = cluster.session(COLUMNS[0].1);
     let lasting = Subjects::lasting(&mut owner, &scratch.path(""));

@@ -7,18 +7,18 @@ use std::sync::Arc;
 
 use crate::access_matrix::table;
 use crate::support::{Scratch, keys};
-use hsm::clock::Clock;
-use hsm::fault::Operation;
-use hsm::settings::Settings;
-use hsm::store::Store;
-use hsm::user::LoginType;
-use hsm::{Cluster, GenerateSymmetricKey, KeyOptions};
 use kmu::shell::tool::{NoAnswer, Outcome, TextConsole, Tool};
 use kmu::shell::words::{self, Word};
 use kmu::tools::cloudhsm_mgmt_util::commands::COMMANDS;
 use kmu::tools::cloudhsm_mgmt_util::servers::Servers;
 use kmu::tools::cloudhsm_mgmt_util::tool::CloudhsmMgmtUtil;
 use kmu::tools::cloudhsm_mgmt_util::wording::Wording;
+use kmu_hsm::clock::Clock;
+use kmu_hsm::fault::Operation;
+use kmu_hsm::settings::Settings;
+use kmu_hsm::store::Store;
+use kmu_hsm::user::LoginType;
+use kmu_hsm::{Cluster, GenerateSymmetricKey, KeyOptions};
 use zeroize::Zeroizing;
 
 /// The columns, with the line that logs in.
@@ -90,7 +90,7 @@ fn every_command_of_the_officers_allows_and_refuses_as_the_table_says() {
     scratch.write("signature", keys::sign("trent", b"trent"));
     scratch.write("key", keys::file("trent.pub"));
     let server = cluster().session_on(0).unwrap().begin(Operation::Read).get_certificate(4);
-    let certificate = hsm::crypto::pem::write("CERTIFICATE", &server.value.unwrap()).unwrap();
+    let certificate = kmu_hsm::crypto::pem::write("CERTIFICATE", &server.value.unwrap()).unwrap();
     scratch.write("certificate", certificate);
     let mut differences = Vec::new();
     for (line, codes) in &table {

@@ -10,7 +10,7 @@ use crate::support::live::{Live, code};
 use crate::support::opened::{self, Opened};
 use crate::support::terminal::run_expect;
 use crate::support::{LOGIN, Scratch, keys};
-use hsm::key::Class;
+use kmu_hsm::key::Class;
 use sha2::{Digest, Sha256};
 
 /// The number of bytes of a secret that are searched for together; fewer could occur by chance.

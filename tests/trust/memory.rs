@@ -5,9 +5,9 @@ use std::io::{Read, Write};
 use std::os::unix::fs::FileExt;
 use std::process::Stdio;
 
-use hsm::crypto::asymmetric::PrivateKey;
-use hsm::crypto::numbers;
-use hsm::key::{Class, Key, KeyType};
+use kmu_hsm::crypto::asymmetric::PrivateKey;
+use kmu_hsm::crypto::numbers;
+use kmu_hsm::key::{Class, Key, KeyType};
 
 use crate::support::dice::Dice;
 use crate::support::live::{Live, code};

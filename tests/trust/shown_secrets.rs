@@ -1,13 +1,13 @@
 //! Output has no secrets: error messages, standard error, Debug texts.
 
 use crate::support::Scratch;
-use hsm::clock::Clock;
-use hsm::names::{Handle, KEY_ENCRYPTION_KEY};
-use hsm::settings::Settings;
-use hsm::store::Store;
-use hsm::user::LoginType;
-use hsm::{Cluster, GenerateSymmetricKey, KeyOptions};
 use kmu::mode::Mode;
+use kmu_hsm::clock::Clock;
+use kmu_hsm::names::{Handle, KEY_ENCRYPTION_KEY};
+use kmu_hsm::settings::Settings;
+use kmu_hsm::store::Store;
+use kmu_hsm::user::LoginType;
+use kmu_hsm::{Cluster, GenerateSymmetricKey, KeyOptions};
 
 const SECRET: &str = "Quiet-Harbour-7";
 

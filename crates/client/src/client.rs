@@ -3,12 +3,14 @@
 use std::ops::{Deref, DerefMut};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 
-use cluster_setup::client_file::Behaviour;
-use cluster_setup::{Clients, Library, Opened};
-use hsm::fault::{Operation, RequestInfo};
-use hsm::return_code::ReturnCode;
-use hsm::user::{LoginType, UserType};
-use hsm::{Admitted, ClientCertificate, ClientSdk, Cluster, Milliseconds, Session, Status, forks};
+use kmu_cluster_setup::client_file::Behaviour;
+use kmu_cluster_setup::{Clients, Library, Opened};
+use kmu_hsm::fault::{Operation, RequestInfo};
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::user::{LoginType, UserType};
+use kmu_hsm::{
+    Admitted, ClientCertificate, ClientSdk, Cluster, Milliseconds, Session, Status, forks,
+};
 
 use crate::configured::Configured;
 use crate::error::Error;
@@ -354,7 +356,7 @@ fn login_of<'a>(command: &'a str, name: &'a str) -> RequestInfo<'a> {
 
 #[cfg(test)]
 mod tests {
-    use cluster_setup::Options;
+    use kmu_cluster_setup::Options;
 
     use super::*;
 

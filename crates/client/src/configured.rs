@@ -4,10 +4,10 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use cluster_setup::client_file::{Behaviour, ClientFile, Level, Server};
-use cluster_setup::fault_words::misspelled_target;
-use cluster_setup::{Library, Options, Profile};
-use hsm::{Milliseconds, forks};
+use kmu_cluster_setup::client_file::{Behaviour, ClientFile, Level, Server};
+use kmu_cluster_setup::fault_words::misspelled_target;
+use kmu_cluster_setup::{Library, Options, Profile};
+use kmu_hsm::{Milliseconds, forks};
 
 use crate::log::Log;
 

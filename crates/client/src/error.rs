@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use hsm::return_code::ReturnCode;
-use hsm::{Reason, StartError, Status, crypto, store};
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::{Reason, StartError, Status, crypto, store};
 
 /// Why a request failed.
 #[derive(Clone, Debug)]

@@ -1,10 +1,10 @@
 //! Keys as programs give them: by the names of curves, and by their numbers.
 
-use hsm::KeyMaterial;
-use hsm::crypto::asymmetric::{PrivateKey, PublicKey};
-use hsm::crypto::curve::{self, Curve};
-use hsm::crypto::numbers;
-use hsm::key::{Class, Key, KeyType};
+use kmu_hsm::KeyMaterial;
+use kmu_hsm::crypto::asymmetric::{PrivateKey, PublicKey};
+use kmu_hsm::crypto::curve::{self, Curve};
+use kmu_hsm::crypto::numbers;
+use kmu_hsm::key::{Class, Key, KeyType};
 
 use crate::client::Client;
 use crate::error::Error;

@@ -14,8 +14,8 @@ use std::sync::{OnceLock, PoisonError, RwLock};
 use std::thread;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use cluster_setup::client_file::{Level, LogType, Logging};
 use der::DateTime;
+use kmu_cluster_setup::client_file::{Level, LogType, Logging};
 
 use crate::visible::visible;
 

@@ -7,9 +7,9 @@ use std::path::PathBuf;
 use std::sync::Mutex;
 use std::time::SystemTime;
 
-use cluster_setup::{Opened, Options, own};
-use hsm::fault::LostSessions;
-use hsm::store::{self, Location, Store};
+use kmu_cluster_setup::{Opened, Options, own};
+use kmu_hsm::fault::LostSessions;
+use kmu_hsm::store::{self, Location, Store};
 
 use crate::error::Error;
 use crate::process::{PerProcess, lock};
@@ -38,7 +38,7 @@ pub fn open(options: Options) -> Result<Opened, Error> {
         )));
     }
     let fault_files = [options.cluster_file.clone(), options.faults_file.clone()];
-    let opened = cluster_setup::open(options).map_err(|error| closed(error.to_string()))?;
+    let opened = kmu_cluster_setup::open(options).map_err(|error| closed(error.to_string()))?;
     let location = opened.location.as_ref();
     let created = location.and_then(|it| database(it)?.metadata().ok()?.created().ok());
     let identity = Identity { location: location.map(ToString::to_string), created, fault_files };

@@ -5,7 +5,7 @@ use std::ptr::null_mut;
 use std::sync::atomic::{AtomicPtr, Ordering};
 use std::sync::{Mutex, MutexGuard, Once, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
-use hsm::forks::{self, Work};
+use kmu_hsm::forks::{self, Work};
 
 use crate::error::Error;
 

@@ -1,12 +1,12 @@
 //! The rules of the client itself, beside those of the HSMs. Each face must pass them, and only words
 //! the refusals.
 
-use cluster_setup::Library;
-use hsm::crypto::asymmetric::{Algorithm, PublicKey};
-use hsm::crypto::curve::{CURVES, Curve, ED25519};
-use hsm::crypto::signature::Hash;
-use hsm::key::{Key, KeyType};
-use hsm::{PairKind, Status};
+use kmu_cluster_setup::Library;
+use kmu_hsm::crypto::asymmetric::{Algorithm, PublicKey};
+use kmu_hsm::crypto::curve::{CURVES, Curve, ED25519};
+use kmu_hsm::crypto::signature::Hash;
+use kmu_hsm::key::{Key, KeyType};
+use kmu_hsm::{PairKind, Status};
 
 use crate::client::Client;
 use crate::error::Error;
@@ -73,7 +73,7 @@ impl Client {
         }
         // Programs for client 3 know the code with which the HSM refuses short keys in FIPS mode.
         let is_strict = self.fips_mode && self.imitated != Library::Aws3;
-        if !hsm::rsa_modulus_allowed(is_strict || !self.has_short_rsa, modulus_bits) {
+        if !kmu_hsm::rsa_modulus_allowed(is_strict || !self.has_short_rsa, modulus_bits) {
             return Err(Error::invalid("an RSA modulus has 2048 to 4096 bits, in steps of 256"));
         }
         let exponent = exponent.filter(|exponent| *exponent >= MIN_EXPONENT && exponent % 2 == 1);
@@ -158,7 +158,7 @@ fn any_rsa_pair(modulus_bits: u32, exponent: Option<u32>) -> Result<PairKind, Er
     let exponent = exponent.filter(|exponent| *exponent >= 3 && exponent % 2 == 1);
     let reason = "the exponent must be odd, at least 3, and below 2^32";
     let exponent = exponent.ok_or_else(|| Error::invalid(reason))?;
-    Ok(match hsm::rsa_modulus_allowed(false, modulus_bits) && exponent >= MIN_EXPONENT {
+    Ok(match kmu_hsm::rsa_modulus_allowed(false, modulus_bits) && exponent >= MIN_EXPONENT {
         true => PairKind::Rsa { modulus_bits, exponent },
         false => PairKind::WeakRsa { modulus_bits, exponent },
     })

@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use hsm::ClientCertificate;
-use hsm::crypto::pem;
+use kmu_hsm::ClientCertificate;
+use kmu_hsm::crypto::pem;
 use nix::errno::Errno;
 use serde::Deserialize;
 use zeroize::Zeroizing;

@@ -15,11 +15,11 @@ use crate::profile::{
 };
 use crate::read_whole::{MAX_TEXT_LENGTH, read_text, read_whole};
 use crate::{fault_table, fault_words, own, text, typography};
-use hsm::HsmType;
-use hsm::names::{FIRST_SERIAL, Handle, MAX_CLUSTER_SIZE, NodeId};
-use hsm::quorum_key::QuorumKey;
-use hsm::settings::{Firmware, InitialUser, Node, Settings};
-use hsm::user::{MAX_NAME_LENGTH, PASSWORD_LENGTH, UserType};
+use kmu_hsm::HsmType;
+use kmu_hsm::names::{FIRST_SERIAL, Handle, MAX_CLUSTER_SIZE, NodeId};
+use kmu_hsm::quorum_key::QuorumKey;
+use kmu_hsm::settings::{Firmware, InitialUser, Node, Settings};
+use kmu_hsm::user::{MAX_NAME_LENGTH, PASSWORD_LENGTH, UserType};
 
 /// The content of a cluster file. Everything has a default.
 #[derive(Deserialize)]

@@ -1,7 +1,7 @@
 //! PKCS#11 in fault lines: the library's functions, and the return codes that programs get from
 //! them.
 
-use hsm::return_code::ReturnCode;
+use kmu_hsm::return_code::ReturnCode;
 
 /// The first letters of every function's name. No command of a tool begins with them.
 const PREFIX: &str = "C_";
@@ -87,7 +87,7 @@ pub fn code_of(answer: ReturnCode) -> Option<u32> {
 
 #[cfg(test)]
 mod tests {
-    use hsm::return_code::RETURN_CODES;
+    use kmu_hsm::return_code::RETURN_CODES;
 
     use super::*;
 

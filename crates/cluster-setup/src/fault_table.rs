@@ -3,7 +3,7 @@
 
 use toml::{Table, Value};
 
-use hsm::fault::Fault;
+use kmu_hsm::fault::Fault;
 
 use crate::fault_words;
 use crate::options::FindCommand;

@@ -1,9 +1,9 @@
 //! The lines of `--fault`, of the file of `--faults` and of `faults` in the cluster file: each
 //! changes the state of the cluster, or describes a fault of requests.
 
-use hsm::fault::{Fault, OPERATIONS, Stop, Target};
-use hsm::return_code::ReturnCode;
-use hsm::settings::{Node, Settings};
+use kmu_hsm::fault::{Fault, OPERATIONS, Stop, Target};
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::settings::{Node, Settings};
 
 use crate::options::FindCommand;
 use crate::{cryptoki, ineffective, typography};
@@ -218,7 +218,7 @@ fn number<'a, N: TryFrom<u64>>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use hsm::fault::Operation;
+    use kmu_hsm::fault::Operation;
     use proptest::prelude::*;
 
     fn find_command(word: &str) -> Option<&'static str> {

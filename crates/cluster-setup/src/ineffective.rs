@@ -3,9 +3,9 @@
 
 use std::path::Path;
 
-use hsm::names::Handle;
-use hsm::settings::{InitialUser, Settings};
-use hsm::store::{self, Store};
+use kmu_hsm::names::Handle;
+use kmu_hsm::settings::{InitialUser, Settings};
+use kmu_hsm::store::{self, Store};
 
 use crate::{environment, typography};
 
@@ -41,7 +41,8 @@ pub fn in_stored_cluster<'a>(
     let known = state.user_rows()?;
     let is_unknown = |name: &&str| !known.iter().any(|row| row.name.eq_ignore_ascii_case(name));
     let user = users.iter().map(|user| user.name.as_str()).find(is_unknown).map(Ignored::User);
-    let differ = !first_handles.is_empty() && hsm::contradicts_first_handles(&state, first_handles);
+    let differ =
+        !first_handles.is_empty() && kmu_hsm::contradicts_first_handles(&state, first_handles);
     Ok(user.into_iter().chain(differ.then_some(Ignored::FirstHandles)).collect())
 }
 

@@ -3,8 +3,8 @@
 
 use std::path::Path;
 
-use hsm::crypto::asymmetric::{PrivateKey, PublicKey};
-use hsm::crypto::{Error, pem};
+use kmu_hsm::crypto::asymmetric::{PrivateKey, PublicKey};
+use kmu_hsm::crypto::{Error, pem};
 
 use crate::text::utf8;
 use crate::typography;

@@ -3,8 +3,8 @@
 use std::fmt::Display;
 use std::path::Path;
 
-use hsm::settings::{InitialUser, Settings};
-use hsm::store::Location;
+use kmu_hsm::settings::{InitialUser, Settings};
+use kmu_hsm::store::Location;
 
 /// Warns of users with published passwords if the cluster is in a database: there, not only this
 /// machine's users can try them. Warns of a directory that SQLite can't share between machines.

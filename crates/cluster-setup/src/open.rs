@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use hsm::settings::{Firmware, Settings, Vendor};
-use hsm::store::{Location, Store};
-use hsm::{Cluster, StartError};
+use kmu_hsm::settings::{Firmware, Settings, Vendor};
+use kmu_hsm::store::{Location, Store};
+use kmu_hsm::{Cluster, StartError};
 
 use crate::clients::Clients;
 use crate::cluster_file::Description;

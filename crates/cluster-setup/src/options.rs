@@ -5,9 +5,9 @@ use std::fmt::Display;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use hsm::clock::Clock;
-use hsm::settings::{Firmware, Settings};
-use hsm::store::Location;
+use kmu_hsm::clock::Clock;
+use kmu_hsm::settings::{Firmware, Settings};
+use kmu_hsm::store::Location;
 
 use crate::client_certificate::CertificateFiles;
 use crate::clients::Clients;

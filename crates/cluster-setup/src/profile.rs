@@ -3,8 +3,8 @@
 use std::ffi::OsStr;
 use std::path::Path;
 
-use hsm::HsmType;
-use hsm::settings::{Firmware, Node, Settings, Vendor};
+use kmu_hsm::HsmType;
+use kmu_hsm::settings::{Firmware, Node, Settings, Vendor};
 
 /// A word for a value, in options and in the cluster file.
 pub struct Word<T> {

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use zeroize::Zeroizing;
 
-use hsm::settings::Settings;
+use kmu_hsm::settings::Settings;
 
 use crate::clients::Clients;
 use crate::cluster_file::{Description, Extras};

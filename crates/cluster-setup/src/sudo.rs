@@ -20,7 +20,7 @@ pub fn is_foreign(directory: &Path) -> bool {
 /// Creates states for the user who called `sudo` from now on.
 pub fn work_for_caller() {
     if let Some(user) = caller() {
-        hsm::store::work_for(user, id("SUDO_GID"));
+        kmu_hsm::store::work_for(user, id("SUDO_GID"));
     }
 }
 

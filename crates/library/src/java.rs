@@ -11,8 +11,8 @@ mod signatures;
 mod template;
 mod wire;
 
-use cluster_setup::client_file::Level;
-use hsm::return_code::ReturnCode;
+use kmu_cluster_setup::client_file::Level;
+use kmu_hsm::return_code::ReturnCode;
 
 use clusters::FACE;
 pub use clusters::reset;
@@ -57,7 +57,7 @@ const OPERATIONS: [(&str, Operation); 27] = [
 fn answer(request: &[u8]) -> Vec<u8> {
     let mut input = Input::new(request);
     let mut name = "a request";
-    let result = client::call(|| {
+    let result = kmu_client::call(|| {
         let operation = OPERATIONS.get(usize::from(input.byte()?));
         let (operation_name, run) = operation.ok_or_else(wire::malformed)?;
         name = operation_name;
@@ -114,6 +114,6 @@ mod tests {
             .lines()
             .find_map(|line| line.trim().strip_prefix("private static final int MOST_AT_ONCE = "));
         let limit = limit.unwrap().trim_end_matches(';').replace('_', "");
-        assert_eq!(limit, client::MAX_AT_ONCE.to_string());
+        assert_eq!(limit, kmu_client::MAX_AT_ONCE.to_string());
     }
 }

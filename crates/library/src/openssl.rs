@@ -16,21 +16,21 @@ mod provider;
 use std::env;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-use client::{Client, Configured, Face, Log, PerProcess, lock, name_and_password, request};
-use cluster_setup::client_file::Level;
-use cluster_setup::cryptoki;
-use cluster_setup::environment::OPENSSL_LOG;
-use cluster_setup::{Library, Options};
 use cryptoki_sys::*;
-use hsm::crypto::cipher::{CipherScheme, Direction};
-use hsm::crypto::signed_hash::HashScheme;
-use hsm::crypto::wrap::Hash;
-use hsm::fault::Operation;
-use hsm::key::{Class, Key, KeyType};
-use hsm::names::Handle;
-use hsm::return_code::ReturnCode;
-use hsm::user::LoginType;
-use hsm::{Admitted, KeyTemplate, SignatureScheme};
+use kmu_client::{Client, Configured, Face, Log, PerProcess, lock, name_and_password, request};
+use kmu_cluster_setup::client_file::Level;
+use kmu_cluster_setup::cryptoki;
+use kmu_cluster_setup::environment::OPENSSL_LOG;
+use kmu_cluster_setup::{Library, Options};
+use kmu_hsm::crypto::cipher::{CipherScheme, Direction};
+use kmu_hsm::crypto::signed_hash::HashScheme;
+use kmu_hsm::crypto::wrap::Hash;
+use kmu_hsm::fault::Operation;
+use kmu_hsm::key::{Class, Key, KeyType};
+use kmu_hsm::names::Handle;
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::user::LoginType;
+use kmu_hsm::{Admitted, KeyTemplate, SignatureScheme};
 use zeroize::Zeroizing;
 
 use crate::pkcs11::border::own_file;
@@ -100,7 +100,7 @@ fn loaded() -> &'static Product {
 
 /// Reads the configuration, which this process and its children will use.
 fn load(product: &'static Product) {
-    let read = client::call(|| {
+    let read = kmu_client::call(|| {
         LOADED.get_or_init(|| {
             product.face.log.take_panics();
             // The workers of a web server have no environment that names the log.
@@ -151,7 +151,7 @@ pub fn reset() {
 
 /// Runs a function of OpenSSL. If it fails, the text is for OpenSSL's errors, which web servers log.
 fn run<T>(name: &'static str, run: impl FnOnce(&Client) -> Outcome<T>) -> Result<T, String> {
-    let result = client::call(|| {
+    let result = kmu_client::call(|| {
         let client = log_in()?;
         run(&client).inspect_err(|refusal: &Refusal| {
             if refusal.code == CKR_USER_NOT_LOGGED_IN || client.role().is_none() {

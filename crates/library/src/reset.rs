@@ -6,13 +6,13 @@ use std::ffi::c_int;
 /// that needs a cluster reads the environment again. Returns 0 on success.
 #[unsafe(no_mangle)]
 extern "C" fn kmu_reset() -> c_int {
-    let done = client::call(|| {
+    let done = kmu_client::call(|| {
         crate::pkcs11::border::reset();
         crate::openssl::reset();
         #[cfg(feature = "java")]
         crate::java::reset();
-        client::reset_faults();
-        Ok::<_, client::Error>(())
+        kmu_client::reset_faults();
+        Ok::<_, kmu_client::Error>(())
     });
     done.is_err().into()
 }

@@ -3,10 +3,10 @@
 use serde::Serialize;
 
 use crate::shell::visible::visible_json;
-use client::Error;
-use hsm::names::Handle;
-use hsm::return_code::ReturnCode;
-use hsm::{Reason, Status};
+use kmu_client::Error;
+use kmu_hsm::names::Handle;
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::{Reason, Status};
 
 /// The result of a command: the text of its answer, or a failure.
 pub type CommandResult = Result<String, Failure>;
@@ -131,7 +131,7 @@ impl From<Status> for Failure {
         if let Some(text) = status.reason().and_then(explain) {
             return Self::new(text);
         }
-        if let Some(reason) = client::against_fips_mode(&status) {
+        if let Some(reason) = kmu_client::against_fips_mode(&status) {
             return Self::new(sentence(&reason));
         }
         let Status { code, detail, .. } = status;

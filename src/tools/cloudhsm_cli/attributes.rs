@@ -5,10 +5,10 @@ use serde_json::Value;
 
 use super::answer::Failure;
 use crate::tools::hexadecimal;
-use hsm::attribute::Attribute;
-use hsm::crypto::curve;
-use hsm::crypto::ml_dsa::ParameterSet;
-use hsm::key::{Class, Key, KeyType};
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::crypto::curve;
+use kmu_hsm::crypto::ml_dsa::ParameterSet;
+use kmu_hsm::key::{Class, Key, KeyType};
 
 /// The boolean attributes, in the order in which they are shown. The older tools have no attribute
 /// MODIFIABLE.

@@ -2,8 +2,8 @@
 
 use std::io;
 
-use client::{Client, Configured};
-use cluster_setup::Options;
+use kmu_client::{Client, Configured};
+use kmu_cluster_setup::Options;
 
 use super::answer::Failure;
 use super::commands::Command;

@@ -87,8 +87,8 @@ fn value(option: &Arg, shares: bool, known: &Known, choices: &mut Vec<Choice>) -
 mod tests {
     use super::*;
     use crate::shell::completion::{Completer, candidates};
-    use hsm::key::Class;
-    use hsm::names::Handle;
+    use kmu_hsm::key::Class;
+    use kmu_hsm::names::Handle;
 
     #[test]
     fn the_declarations_are_sound() {

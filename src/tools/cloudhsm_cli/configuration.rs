@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 
 use crate::tools::start::configuration_directory;
-use client::Configured;
-use cluster_setup::Options;
-use cluster_setup::client_file::ClientFile;
+use kmu_client::Configured;
+use kmu_cluster_setup::Options;
+use kmu_cluster_setup::client_file::ClientFile;
 
 pub const NAME: &str = "cloudhsm-cli.cfg";
 
@@ -26,7 +26,7 @@ pub fn file() -> Option<PathBuf> {
 pub fn cluster(options: Options, id: Option<&str>) -> Result<Configured, String> {
     let Some(file) = file().filter(|file| file.exists()) else { return Ok(options.into()) };
     let failed = |reason: String| format!("{}: {reason}", file.display());
-    let mut clusters = client::in_file(&ClientFile::read(&file)?, &options).map_err(failed)?;
+    let mut clusters = kmu_client::in_file(&ClientFile::read(&file)?, &options).map_err(failed)?;
     let has_id = |cluster: &Configured| match (&cluster.options.cluster_id, id) {
         (Some(known), Some(id)) => known == id,
         // A cluster that was configured by address has an ID that the file doesn't say, so every ID

@@ -3,12 +3,12 @@
 use super::answer::Failure;
 use super::fault_names;
 use crate::shell::warn;
-use client::{Client, Error, request};
-use hsm::fault::{Operation, RequestInfo};
-use hsm::names::NodeId;
-use hsm::return_code::ReturnCode;
-use hsm::user::LoginType;
-use hsm::{Admitted, Answer, Attempt, Session, Status};
+use kmu_client::{Client, Error, request};
+use kmu_hsm::fault::{Operation, RequestInfo};
+use kmu_hsm::names::NodeId;
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::user::LoginType;
+use kmu_hsm::{Admitted, Answer, Attempt, Session, Status};
 
 pub struct Connection {
     /// The cluster, with the session for requests about keys.

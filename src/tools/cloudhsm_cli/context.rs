@@ -8,13 +8,13 @@ use crate::files::write_file::{Readers, write_file};
 use crate::shell::tool::TextConsole;
 use crate::shell::words::Word;
 use crate::tools::base64;
-use client::request;
-use cluster_setup::read_whole::read_whole;
-use cluster_setup::{key_file, own};
-use hsm::crypto::asymmetric::PublicKey;
-use hsm::fault::Operation;
-use hsm::names::UserId;
-use hsm::user::{LoginType, User, UserType};
+use kmu_client::request;
+use kmu_cluster_setup::read_whole::read_whole;
+use kmu_cluster_setup::{key_file, own};
+use kmu_hsm::crypto::asymmetric::PublicKey;
+use kmu_hsm::fault::Operation;
+use kmu_hsm::names::UserId;
+use kmu_hsm::user::{LoginType, User, UserType};
 
 /// The longest file with a key or a token, in bytes.
 const MAX_FILE_LENGTH: u64 = 1 << 24;
@@ -160,7 +160,7 @@ impl Context<'_> {
     }
 
     /// Begins the command's request about keys.
-    pub fn begin(&mut self, operation: Operation) -> hsm::Admitted<'_> {
+    pub fn begin(&mut self, operation: Operation) -> kmu_hsm::Admitted<'_> {
         let request = request(self.connection.command, operation);
         self.connection.session().begin(request)
     }

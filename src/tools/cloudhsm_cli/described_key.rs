@@ -5,12 +5,12 @@ use serde::Serialize;
 use super::answer::{Failure, reference};
 use super::attributes::Attributes;
 use super::context::Context;
-use hsm::Answer;
-use hsm::key::Key;
-use hsm::names::{Handle, UserId};
-use hsm::return_code::ReturnCode;
-use hsm::token::Service;
-use hsm::user::User;
+use kmu_hsm::Answer;
+use kmu_hsm::key::Key;
+use kmu_hsm::names::{Handle, UserId};
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::token::Service;
+use kmu_hsm::user::User;
 
 #[derive(Serialize)]
 #[serde(rename_all = "kebab-case")]

@@ -1,7 +1,7 @@
 //! The names of the commands' requests in fault lines.
 
 use clap::ArgMatches;
-use hsm::fault::{Operation, RequestInfo};
+use kmu_hsm::fault::{Operation, RequestInfo};
 
 /// The commands that send requests to the cluster, and the names of their requests. These are the
 /// names of the older tools' commands for the same purpose, so that one fault line works for all

@@ -4,13 +4,13 @@
 use super::answer::{Failure, reference};
 use super::attributes::{self, Attributes};
 use super::context::Context;
-use client::MIN_HSMS;
-use hsm::attribute::Attribute;
-use hsm::fault::Operation;
-use hsm::key::{Class, Key};
-use hsm::names::Handle;
-use hsm::return_code::ReturnCode;
-use hsm::{FindKey, FoundKeys, Status};
+use kmu_client::MIN_HSMS;
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::fault::Operation;
+use kmu_hsm::key::{Class, Key};
+use kmu_hsm::names::Handle;
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::{FindKey, FoundKeys, Status};
 
 /// The conditions that a key must meet.
 #[derive(Default)]

@@ -3,10 +3,10 @@
 
 use super::answer::Failure;
 use super::attributes::{self, boolean};
-use hsm::KeyTemplate;
-use hsm::attribute::{Attribute, Booleans};
-use hsm::key::Class;
-use hsm::names::{KeyId, Label};
+use kmu_hsm::KeyTemplate;
+use kmu_hsm::attribute::{Attribute, Booleans};
+use kmu_hsm::key::Class;
+use kmu_hsm::names::{KeyId, Label};
 
 /// The attributes that can be chosen for new keys. Each class excludes some of them.
 const CHOOSABLE: [&str; 14] = [

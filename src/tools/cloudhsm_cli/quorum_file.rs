@@ -11,11 +11,11 @@ use super::answer::Failure;
 use super::context::Context;
 use super::fault_names::APPROVAL;
 use crate::tools::base64;
-use cluster_setup::text::utf8;
-use cluster_setup::typography;
-use hsm::return_code::ReturnCode;
-use hsm::user::UserType;
-use hsm::{Admitted, Answer, Approval, Status};
+use kmu_cluster_setup::text::utf8;
+use kmu_cluster_setup::typography;
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::user::UserType;
+use kmu_hsm::{Admitted, Answer, Approval, Status};
 
 const VERSION: &str = "2.0";
 

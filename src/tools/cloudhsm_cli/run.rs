@@ -5,7 +5,7 @@ use std::fmt::Display;
 use std::io;
 
 use clap::CommandFactory;
-use client::Client;
+use kmu_client::Client;
 
 use super::answer::Failure;
 use super::clusters::Clusters;
@@ -19,9 +19,9 @@ use crate::shell::words::Word;
 use crate::shell::{self, Ended, Shell, has_person, print, run_alone, typography, warn};
 use crate::tools::greeting::Login;
 use crate::tools::start::{Arguments, Start};
-use cluster_setup::Error;
-use hsm::store::CLI_HISTORY_NAME;
-use hsm::user::LoginType;
+use kmu_cluster_setup::Error;
+use kmu_hsm::store::CLI_HISTORY_NAME;
+use kmu_hsm::user::LoginType;
 
 const LOGIN: Login = Login {
     login_type: LoginType::CryptoUser,

@@ -15,8 +15,8 @@ use crate::shell::secrets::Secrecy;
 use crate::shell::tool::{AfterPrompt, Outcome, TextConsole, Tool};
 use crate::shell::words::Word;
 use crate::tools::known::Known;
-use client::Client;
-use hsm::return_code::ReturnCode;
+use kmu_client::Client;
+use kmu_hsm::return_code::ReturnCode;
 
 /// The prompt, unless it shows a user and a cluster.
 const PROMPT: &str = "aws-cloudhsm > ";

@@ -6,8 +6,8 @@ use clap::ArgMatches;
 use super::answer::Failure;
 use super::attributes;
 use super::filter::Filter;
-use client::Client;
-use hsm::key::KeyType;
+use kmu_client::Client;
+use kmu_hsm::key::KeyType;
 
 const FILTERS: [&str; 4] = ["filter", "key_filter", "payload_filter", "wrapping_filter"];
 const ATTRIBUTES: [&str; 3] = ["attributes", "public_attributes", "private_attributes"];

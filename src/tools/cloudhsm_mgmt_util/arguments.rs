@@ -9,10 +9,10 @@ use super::secrets;
 use crate::shell::secrets::Secrecy;
 use crate::shell::words::Word;
 use crate::tools::unknown::{is_unknown_key, is_unknown_user};
-use hsm::Session;
-use hsm::attribute::{ALL_ATTRIBUTES, Attribute};
-use hsm::names::{Handle, UserId};
-use hsm::user::PASSWORD_LENGTH;
+use kmu_hsm::Session;
+use kmu_hsm::attribute::{ALL_ATTRIBUTES, Attribute};
+use kmu_hsm::names::{Handle, UserId};
+use kmu_hsm::user::PASSWORD_LENGTH;
 
 /// A place in the syntax, whether a word fits there, and the words that do.
 type Kind = (&'static str, fn(&Word) -> bool, &'static str);

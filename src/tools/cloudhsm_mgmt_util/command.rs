@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use super::context::Context;
 use crate::shell::tool::Outcome;
 use crate::shell::words::Word;
-use hsm::fault::Operation;
+use kmu_hsm::fault::Operation;
 
 /// The modes in which a command can be used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -60,8 +60,8 @@ fn expected(place: &str, shares: bool, known: &Context<'_>) -> Expected {
 mod tests {
     use super::*;
     use crate::shell::words;
-    use hsm::key::Class;
-    use hsm::names::Handle;
+    use kmu_hsm::key::Class;
+    use kmu_hsm::names::Handle;
 
     #[test]
     fn every_place_of_a_command_is_completed() {

@@ -5,8 +5,8 @@ use std::path::Path;
 
 use serde_json::Value;
 
-use cluster_setup::read_whole::read_text;
-use cluster_setup::typography;
+use kmu_cluster_setup::read_whole::read_text;
+use kmu_cluster_setup::typography;
 
 /// Its name in AWS's package.
 pub const NAME: &str = "cloudhsm_mgmt_util.cfg";

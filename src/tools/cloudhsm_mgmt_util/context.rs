@@ -8,9 +8,9 @@ use crate::files::write_file::{Readers, write_file};
 use crate::shell::tool::{Outcome, TextConsole};
 use crate::shell::words::Word;
 use crate::tools::refusals;
-use hsm::fault::{Operation, RequestInfo};
-use hsm::return_code::ReturnCode;
-use hsm::{Admitted, Answer, Reason, Status};
+use kmu_hsm::fault::{Operation, RequestInfo};
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::{Admitted, Answer, Reason, Status};
 
 pub struct Context<'a> {
     pub servers: &'a mut Servers,

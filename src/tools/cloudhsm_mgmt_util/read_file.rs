@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use crate::shell::words::Word;
-use cluster_setup::own;
-use cluster_setup::read_whole::read_whole;
+use kmu_cluster_setup::own;
+use kmu_cluster_setup::read_whole::read_whole;
 
 /// The longest file that a command reads, in bytes.
 const MAX_FILE_LENGTH: u64 = 1 << 16;

@@ -10,9 +10,9 @@ use crate::shell::messages::report_error;
 use crate::shell::{Ended, Shell, print};
 use crate::tools::greeting::Login;
 use crate::tools::start::{Start, session_of_client_3};
-use cluster_setup::Error;
-use hsm::store::MGMT_HISTORY_NAME;
-use hsm::user::LoginType;
+use kmu_cluster_setup::Error;
+use kmu_hsm::store::MGMT_HISTORY_NAME;
+use kmu_hsm::user::LoginType;
 
 const LOGIN: Login = Login {
     login_type: LoginType::CryptoOfficer,

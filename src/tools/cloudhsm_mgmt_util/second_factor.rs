@@ -12,10 +12,10 @@ use crate::files::write_file::{Readers, write_file};
 use crate::shell::recorder::warn_of_replay;
 use crate::shell::words::Word;
 use crate::tools::base64;
-use cluster_setup::text::utf8;
-use cluster_setup::typography;
-use hsm::QuorumKey;
-use hsm::crypto::pem;
+use kmu_cluster_setup::text::utf8;
+use kmu_cluster_setup::typography;
+use kmu_hsm::QuorumKey;
+use kmu_hsm::crypto::pem;
 
 /// The text before the question for the file. The missing blanks are the real tool's.
 const EXPLANATION: &str = "Generate Base64-encoded signatures for SHA256 digests in the \

@@ -7,9 +7,9 @@ use super::config_file::{self, Entry};
 use super::owner_certificate::missing;
 use super::wording::{Connection, Wording};
 use crate::shell::warn;
-use hsm::names::NodeId;
-use hsm::settings::Vendor;
-use hsm::{Cluster, Session, StartError};
+use kmu_hsm::names::NodeId;
+use kmu_hsm::settings::Vendor;
+use kmu_hsm::{Cluster, Session, StartError};
 
 pub struct Server {
     /// Its entry in the configuration file, or the default one.

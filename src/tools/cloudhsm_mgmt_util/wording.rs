@@ -4,7 +4,7 @@ use std::fmt::Write;
 use std::path::Path;
 
 use super::config_file::Entry;
-use hsm::settings::{Firmware, Vendor};
+use kmu_hsm::settings::{Firmware, Vendor};
 
 /// The vendor whose messages the tool prints.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,7 +5,7 @@ use super::language::{Declaration, ValueHint};
 use crate::shell::completion::{Choice, Expected, Next};
 use crate::shell::words::Word;
 use crate::tools::known::{Known, user_ids};
-use hsm::settings::Vendor;
+use kmu_hsm::settings::Vendor;
 
 /// Completes the next word of a line, in a cluster of this vendor with these keys and users.
 pub fn next(words: &[Word], known: &Known, vendor: Vendor) -> Next {
@@ -52,8 +52,8 @@ fn names(others: &[&str]) -> Next {
 mod tests {
     use super::*;
     use crate::shell::completion::{Completer, Completions, candidates, hint};
-    use hsm::key::Class;
-    use hsm::names::Handle;
+    use kmu_hsm::key::Class;
+    use kmu_hsm::names::Handle;
 
     fn known() -> Known {
         let key = |handle, label: &str| (Handle(handle), Class::Private, label.to_owned());

@@ -6,9 +6,9 @@ use super::language::arguments::Usage;
 use super::reply::Reply;
 use crate::shell::tool::{NoAnswer, TextConsole};
 use crate::shell::words::Word;
-use hsm::fault::{Operation, RequestInfo};
-use hsm::return_code::ReturnCode;
-use hsm::{Admitted, AttributeDump, Session};
+use kmu_hsm::fault::{Operation, RequestInfo};
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::{Admitted, AttributeDump, Session};
 
 /// Turns replies into text or JSON, so that commands needn't know the dialect.
 pub trait Presenter {

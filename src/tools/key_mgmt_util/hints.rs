@@ -3,8 +3,8 @@
 use super::commands;
 use crate::shell::words::Word;
 use crate::tools::greeting::{DocumentedPasswords, Login};
-use hsm::Session;
-use hsm::user::LoginType;
+use kmu_hsm::Session;
+use kmu_hsm::user::LoginType;
 
 pub const LOGIN: Login = Login {
     login_type: LoginType::CryptoUser,

@@ -6,7 +6,7 @@ use super::output::{Output, json};
 use super::reply::Reply;
 use crate::shell::tool::{Outcome, TextConsole};
 use crate::shell::words::Word;
-use hsm::AttributeDump;
+use kmu_hsm::AttributeDump;
 
 #[derive(Default)]
 pub struct Printer {

@@ -6,15 +6,15 @@ use zeroize::Zeroizing;
 
 use crate::tools::key_mgmt_util::language::{UnreadableFile, Usage};
 use crate::tools::refusals;
-use cluster_setup::key_file::Unusable;
-use hsm::crypto::signature::Verdict;
-use hsm::information::{HsmInformation, PartitionInformation};
-use hsm::key::Class;
-use hsm::names::Handle;
-use hsm::return_code::{Origin, RETURN_CODES, ReturnCode};
-use hsm::user::{User, UserType};
-use hsm::{Answer, AttributeDump, IssuedToken, KeyInfo, KeyPair, Status, TokenInfo};
-use hsm::{ExportStep, HostWrap, ImportStep};
+use kmu_cluster_setup::key_file::Unusable;
+use kmu_hsm::crypto::signature::Verdict;
+use kmu_hsm::information::{HsmInformation, PartitionInformation};
+use kmu_hsm::key::Class;
+use kmu_hsm::names::Handle;
+use kmu_hsm::return_code::{Origin, RETURN_CODES, ReturnCode};
+use kmu_hsm::user::{User, UserType};
+use kmu_hsm::{Answer, AttributeDump, IssuedToken, KeyInfo, KeyPair, Status, TokenInfo};
+use kmu_hsm::{ExportStep, HostWrap, ImportStep};
 
 pub enum Reply {
     HelpTable,

@@ -15,11 +15,11 @@ use crate::shell::{self, Ended, Shell, SilentCommand, has_person, print};
 use crate::tools::environment_login::{self, LoggedIn};
 use crate::tools::greeting::{DocumentedPasswords, Login};
 use crate::tools::start::{Arguments, Start, session_of_client_3};
-use cluster_setup::{Error, read_settings};
-use hsm::Session;
-use hsm::fault::Operation;
-use hsm::settings::Settings;
-use hsm::store::HISTORY_NAME;
+use kmu_cluster_setup::{Error, read_settings};
+use kmu_hsm::Session;
+use kmu_hsm::fault::Operation;
+use kmu_hsm::settings::Settings;
+use kmu_hsm::store::HISTORY_NAME;
 
 #[derive(Debug, PartialEq, Eq)]
 pub enum Input {

@@ -4,7 +4,7 @@ use super::commands::{self, COMMANDS};
 use super::language::{Declaration, ValueHint};
 use crate::shell::secrets::Secrecy;
 use crate::shell::words::Word;
-use hsm::user::PASSWORD_LENGTH;
+use kmu_hsm::user::PASSWORD_LENGTH;
 
 /// The secrecy of each word; `None` if the line is not a command.
 pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {

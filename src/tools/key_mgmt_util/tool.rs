@@ -17,8 +17,8 @@ use crate::shell::secrets::Secrecy;
 use crate::shell::tool::{AfterPrompt, Notice, Outcome, TextConsole, Tool};
 use crate::shell::words::Word;
 use crate::tools::known::Known;
-use hsm::Session;
-use hsm::fault::Operation;
+use kmu_hsm::Session;
+use kmu_hsm::fault::Operation;
 
 pub struct KeyMgmtUtil {
     session: Session,
@@ -146,10 +146,10 @@ mod tests {
 
     use super::*;
     use crate::shell::{Ended, Options, Shell, words};
-    use hsm::Cluster;
-    use hsm::clock::Clock;
-    use hsm::settings::Settings;
-    use hsm::store::Store;
+    use kmu_hsm::Cluster;
+    use kmu_hsm::clock::Clock;
+    use kmu_hsm::settings::Settings;
+    use kmu_hsm::store::Store;
 
     fn tool() -> KeyMgmtUtil {
         let store = Store::in_memory().unwrap();

@@ -113,7 +113,7 @@ fn check(text: &str, was_doubtful: bool) -> (String, bool) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use hsm::settings::Settings;
+    use kmu_hsm::settings::Settings;
     use proptest::prelude::*;
 
     fn translated(source: &str) -> String {

@@ -5,7 +5,7 @@ use kmu::tools::key_mgmt_util::output::Output;
 use kmu::tools::key_mgmt_util::reply::Reply;
 
 use crate::support::{LOGIN, Scratch};
-use hsm::settings::Vendor;
+use kmu_hsm::settings::Vendor;
 
 pub fn render(command: &'static Command) -> String {
     [heading(command), syntax(command), flags(command), example(command)].concat()

@@ -4,7 +4,6 @@
 use std::path::Path;
 
 use clap::{Command, CommandFactory};
-use cluster_setup::{Options as ClusterOptions, cluster_file};
 use kmu::cli::Cli;
 use kmu::installation::configure_client::TOOLS;
 use kmu::tools::cloudhsm_cli::attributes;
@@ -12,6 +11,7 @@ use kmu::tools::cloudhsm_cli::commands::CommandLine;
 use kmu::tools::cloudhsm_mgmt_util;
 use kmu::tools::key_mgmt_util::commands::{COMMANDS, OTHER_NAMES};
 use kmu::tools::key_mgmt_util::language::AnyFlag;
+use kmu_cluster_setup::{Options as ClusterOptions, cluster_file};
 
 use super::Names;
 

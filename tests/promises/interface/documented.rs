@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use cluster_setup::{Profile, fault_words};
-use hsm::settings::Settings;
 use kmu::tools::find_command;
+use kmu_cluster_setup::{Profile, fault_words};
+use kmu_hsm::settings::Settings;
 
 use super::Names;
 

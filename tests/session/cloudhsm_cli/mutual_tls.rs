@@ -4,8 +4,8 @@ use std::path::Path;
 
 use super::{ADMIN, Answer, Cluster, OWNER};
 use crate::support::{Finished, keys};
-use hsm::crypto::certificate::{Issuer, Statement, issue};
-use hsm::crypto::pem;
+use kmu_hsm::crypto::certificate::{Issuer, Statement, issue};
+use kmu_hsm::crypto::pem;
 
 const REGISTER: &str = "cluster mtls register-trust-anchor --path";
 const ENFORCE: &str = "cluster mtls set-enforcement --level";

@@ -2,8 +2,8 @@
 //! them as PKCS#8 and SubjectPublicKeyInfo.
 
 use crate::scratch::{Scratch, openssl};
-use hsm::crypto::curve::CURVES;
-use hsm::crypto::{ec_key, random};
+use kmu_hsm::crypto::curve::CURVES;
+use kmu_hsm::crypto::{ec_key, random};
 
 #[test]
 #[ignore = "needs openssl"]

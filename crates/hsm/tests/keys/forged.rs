@@ -1,6 +1,6 @@
 //! Forged keys, built from their numbers, that no honest program would create.
 
-use hsm::crypto::numbers;
+use kmu_hsm::crypto::numbers;
 use pkcs8::PrivateKeyInfoRef;
 use pkcs8::der::asn1::{BitStringRef, OctetStringRef};
 use pkcs8::der::{AnyRef, Decode, Encode};

@@ -2,8 +2,6 @@
 //! vectors, files that OpenSSL writes and reads, and keys that must be refused.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
-extern crate kmu_hsm as hsm;
-
 mod ec_keys;
 mod forged;
 mod mutated_keys;

@@ -2,10 +2,10 @@
 //! may panic, and whatever is still accepted must be a complete key.
 
 use crate::forged::{EC, inner, inner_public, parameters, sequence, spki};
-use hsm::crypto::asymmetric::{Algorithm, PrivateKey, PublicKey};
-use hsm::crypto::curve::CURVES;
-use hsm::crypto::signature::{MECHANISMS, Verdict, sign, verify};
-use hsm::crypto::{fake_pem, numbers, pem, random};
+use kmu_hsm::crypto::asymmetric::{Algorithm, PrivateKey, PublicKey};
+use kmu_hsm::crypto::curve::CURVES;
+use kmu_hsm::crypto::signature::{MECHANISMS, Verdict, sign, verify};
+use kmu_hsm::crypto::{fake_pem, numbers, pem, random};
 use pkcs8::der::Encode;
 
 /// Truncates a file at every length, and changes every byte in several ways. Without `thorough`,

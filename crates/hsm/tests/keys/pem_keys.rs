@@ -2,10 +2,12 @@
 //! but a single key must be refused.
 
 use crate::scratch::{Scratch, openssl};
-use hsm::crypto::Error;
-use hsm::crypto::asymmetric::Algorithm;
-use hsm::crypto::curve::CURVES;
-use hsm::crypto::pem::{read_private_key, read_public_key, write_private_key, write_public_key};
+use kmu_hsm::crypto::Error;
+use kmu_hsm::crypto::asymmetric::Algorithm;
+use kmu_hsm::crypto::curve::CURVES;
+use kmu_hsm::crypto::pem::{
+    read_private_key, read_public_key, write_private_key, write_public_key,
+};
 use proptest::prelude::*;
 
 fn text(scratch: &Scratch, name: &str) -> Vec<u8> {
@@ -14,7 +16,7 @@ fn text(scratch: &Scratch, name: &str) -> Vec<u8> {
 
 /// Reads a private key from a file, writes it again, and checks that OpenSSL derives the same
 /// public key.
-fn read(scratch: &Scratch, name: &str) -> hsm::crypto::asymmetric::PrivateKey {
+fn read(scratch: &Scratch, name: &str) -> kmu_hsm::crypto::asymmetric::PrivateKey {
     let key =
         read_private_key(&text(scratch, name)).unwrap_or_else(|error| panic!("{name}: {error}"));
     let directory = scratch.path("");
@@ -222,8 +224,8 @@ fn dsa_keys_in_every_form() {
     assert_eq!(keys[0].der, keys[1].der);
     assert_eq!(keys[0].public.modulus_bits, 2048);
 
-    let mut random = hsm::crypto::random::from_system().unwrap();
-    let made = hsm::crypto::asymmetric::PrivateKey::generate_dsa(2048, &mut random).unwrap();
+    let mut random = kmu_hsm::crypto::random::from_system().unwrap();
+    let made = kmu_hsm::crypto::asymmetric::PrivateKey::generate_dsa(2048, &mut random).unwrap();
     scratch.write("made.pem", write_private_key(&made.der).unwrap().as_bytes());
     read(&scratch, "made.pem");
 }
@@ -259,11 +261,11 @@ fn what_is_not_one_plain_key_is_refused() {
 
 #[test]
 fn halves_that_do_not_belong_together_are_refused() {
-    let mut random = hsm::crypto::random::from_seed(3, 0);
+    let mut random = kmu_hsm::crypto::random::from_seed(3, 0);
     for curve in &CURVES {
         let secret = curve.generate_secret(&mut random);
         let other = curve.public_point(&curve.generate_secret(&mut random)).unwrap();
-        let der = hsm::crypto::ec_key::private_key_info(curve, &secret, &other).unwrap();
+        let der = kmu_hsm::crypto::ec_key::private_key_info(curve, &secret, &other).unwrap();
         let text = write_private_key(&der).unwrap();
         assert_eq!(
             read_private_key(text.as_bytes()).err(),
@@ -275,7 +277,7 @@ fn halves_that_do_not_belong_together_are_refused() {
         let mut point = curve.public_point(&secret).unwrap();
         let last = point.len() - 1;
         point[last] ^= 1;
-        let der = hsm::crypto::ec_key::subject_public_key_info(curve, &point).unwrap();
+        let der = kmu_hsm::crypto::ec_key::subject_public_key_info(curve, &point).unwrap();
         let text = write_public_key(&der).unwrap();
         assert_eq!(
             read_public_key(text.as_bytes()).err(),
@@ -292,7 +294,7 @@ proptest! {
         let _ = read_private_key(&bytes).is_ok();
         let _ = read_public_key(&bytes).is_ok();
         for label in ["PRIVATE KEY", "RSA PRIVATE KEY", "EC PRIVATE KEY", "DSA PRIVATE KEY", "PUBLIC KEY"] {
-            let text = hsm::crypto::pem::write(label, &bytes).unwrap();
+            let text = kmu_hsm::crypto::pem::write(label, &bytes).unwrap();
             let _ = read_private_key(text.as_bytes()).is_ok();
             let _ = read_public_key(text.as_bytes()).is_ok();
         }

@@ -2,13 +2,15 @@
 //! directions.
 
 use crate::scratch::{Scratch, openssl};
-use hsm::crypto::asymmetric::{Algorithm, PrivateKey, PublicKey};
-use hsm::crypto::curve::CURVES;
-use hsm::crypto::engine::Engine;
-use hsm::crypto::numbers;
-use hsm::crypto::random;
-use hsm::crypto::signature::Verdict::{Malformed, Mismatch, OtherDigest, Valid, WrongLength};
-use hsm::crypto::signature::{Hash, MECHANISMS, Mechanism, Scheme, padded_length, sign, verify};
+use kmu_hsm::crypto::asymmetric::{Algorithm, PrivateKey, PublicKey};
+use kmu_hsm::crypto::curve::CURVES;
+use kmu_hsm::crypto::engine::Engine;
+use kmu_hsm::crypto::numbers;
+use kmu_hsm::crypto::random;
+use kmu_hsm::crypto::signature::Verdict::{Malformed, Mismatch, OtherDigest, Valid, WrongLength};
+use kmu_hsm::crypto::signature::{
+    Hash, MECHANISMS, Mechanism, Scheme, padded_length, sign, verify,
+};
 
 fn digest_option(hash: Hash) -> &'static str {
     match hash {

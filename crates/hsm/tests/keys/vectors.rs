@@ -2,12 +2,12 @@
 //! Each test counts its cases, so that none gets lost.
 
 use crate::forged::{DSA, EC, NULL, RSA, integer, pkcs8, sequence, spki};
-use hsm::crypto::asymmetric::{PrivateKey, PublicKey};
-use hsm::crypto::curve::{self, Curve};
-use hsm::crypto::engine::Engine;
-use hsm::crypto::signature;
-use hsm::crypto::wrap::{self, Hash, Mechanism, Parameters, WrappingKey};
-use hsm::crypto::{Error, random};
+use kmu_hsm::crypto::asymmetric::{PrivateKey, PublicKey};
+use kmu_hsm::crypto::curve::{self, Curve};
+use kmu_hsm::crypto::engine::Engine;
+use kmu_hsm::crypto::signature;
+use kmu_hsm::crypto::wrap::{self, Hash, Mechanism, Parameters, WrappingKey};
+use kmu_hsm::crypto::{Error, random};
 use pkcs8::der::Encode;
 
 /// The expected result of a case.

@@ -4,8 +4,6 @@
 //! `KMU_MODEL_SEQUENCES` sets the number of sequences, `KMU_MODEL_SEED` selects others.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
-extern crate kmu_hsm as hsm;
-
 #[path = "../../../../tests/support/dice.rs"]
 mod dice;
 mod operation;
@@ -16,15 +14,15 @@ mod rules;
 use std::time::Duration;
 
 use dice::{Dice, number_from_environment};
-use hsm::attribute::{Attribute, AttributeValue};
-use hsm::clock::Clock;
-use hsm::crypto::curve;
-use hsm::crypto::signature::Mechanism;
-use hsm::names::{Handle, KEY_ENCRYPTION_KEY, KeyId, Label};
-use hsm::settings::Settings;
-use hsm::store::Location;
-use hsm::user::LoginType;
-use hsm::{
+use kmu_hsm::attribute::{Attribute, AttributeValue};
+use kmu_hsm::clock::Clock;
+use kmu_hsm::crypto::curve;
+use kmu_hsm::crypto::signature::Mechanism;
+use kmu_hsm::names::{Handle, KEY_ENCRYPTION_KEY, KeyId, Label};
+use kmu_hsm::settings::Settings;
+use kmu_hsm::store::Location;
+use kmu_hsm::user::LoginType;
+use kmu_hsm::{
     Answer, AttributeDump, Cluster, FindKey, GenerateEccKeyPair, GenerateSymmetricKey, KeyOptions,
     Session,
 };

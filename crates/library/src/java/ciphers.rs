@@ -1,16 +1,16 @@
 //! Encryption, wrapped keys and derived keys.
 
-use client::{Error, MAX_AT_ONCE, against_fips_mode};
-use hsm::attribute::{Attribute, Booleans};
-use hsm::crypto::cipher::{CipherScheme, Direction};
-use hsm::crypto::derivation::{CounterInput, Derivation};
-use hsm::crypto::mac::MacScheme;
-use hsm::crypto::signature::Hash;
-use hsm::crypto::wrap;
-use hsm::fault::Operation;
-use hsm::key::{Class, KeyType};
-use hsm::return_code::ReturnCode;
-use hsm::{BareKey, HsmType, KeyTemplate, WrapKey, WrapMechanism};
+use kmu_client::{Error, MAX_AT_ONCE, against_fips_mode};
+use kmu_hsm::attribute::{Attribute, Booleans};
+use kmu_hsm::crypto::cipher::{CipherScheme, Direction};
+use kmu_hsm::crypto::derivation::{CounterInput, Derivation};
+use kmu_hsm::crypto::mac::MacScheme;
+use kmu_hsm::crypto::signature::Hash;
+use kmu_hsm::crypto::wrap;
+use kmu_hsm::fault::Operation;
+use kmu_hsm::key::{Class, KeyType};
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::{BareKey, HsmType, KeyTemplate, WrapKey, WrapMechanism};
 
 use super::clusters::{client, request};
 use super::keys::{secret_length, write_new};

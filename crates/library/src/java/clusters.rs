@@ -4,17 +4,17 @@ use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::sync::{Arc, Mutex};
 
-pub use client::request;
-use client::{Client, ConfigurationError, Configured, Face, Log, PerProcess, in_file, lock};
-use cluster_setup::client_file::{ClientFile, Level};
-use cluster_setup::environment::JAVA_LOG;
-use cluster_setup::fault_words::{JAVA_CLASSES, SECURE_RANDOM};
-use cluster_setup::{Library, Options};
-use hsm::fault::Operation;
-use hsm::return_code::ReturnCode;
-use hsm::store::{self, Store};
-use hsm::user::LoginType;
-use hsm::{ClientSdk, StartError};
+pub use kmu_client::request;
+use kmu_client::{Client, ConfigurationError, Configured, Face, Log, PerProcess, in_file, lock};
+use kmu_cluster_setup::client_file::{ClientFile, Level};
+use kmu_cluster_setup::environment::JAVA_LOG;
+use kmu_cluster_setup::fault_words::{JAVA_CLASSES, SECURE_RANDOM};
+use kmu_cluster_setup::{Library, Options};
+use kmu_hsm::fault::Operation;
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::store::{self, Store};
+use kmu_hsm::user::LoginType;
+use kmu_hsm::{ClientSdk, StartError};
 use zeroize::Zeroizing;
 
 use super::refusal::{Kind, Outcome, Refusal};
@@ -225,7 +225,7 @@ impl Deref for Open {
 /// The identity of the file that has a cluster now.
 fn database(configured: &Configured) -> Option<(u64, u64)> {
     let location = configured.options.location().ok()?;
-    cluster_setup::own::identity(Store::files(location.directory()?).first()?)
+    kmu_cluster_setup::own::identity(Store::files(location.directory()?).first()?)
 }
 
 /// How Java programs open a cluster.
@@ -235,7 +235,7 @@ fn for_java(options: Options) -> Options {
 
 /// The user's own cluster, which client 3 uses. It has no file of its own that names others.
 fn own() -> Result<Configured, ConfigurationError> {
-    Ok(for_java(client::options_of(own_file().as_deref())?).into())
+    Ok(for_java(kmu_client::options_of(own_file().as_deref())?).into())
 }
 
 /// The cluster that a configuration describes: one of the file, or else a further one with this ID. So it

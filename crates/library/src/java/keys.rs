@@ -1,13 +1,13 @@
 //! Finding, making, importing and deleting keys.
 
-use client::{Client, curve_name, curve_of};
-use hsm::attribute::Attribute;
-use hsm::crypto::asymmetric::{Algorithm, PrivateKey, PublicKey};
-use hsm::crypto::ml_dsa::PARAMETER_SETS;
-use hsm::fault::Operation;
-use hsm::key::{Class, Key, KeyType, ML_DSA};
-use hsm::names::{Handle, Label};
-use hsm::{Admitted, FindKey, KeyMaterial, KeyTemplate, PairKind};
+use kmu_client::{Client, curve_name, curve_of};
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::crypto::asymmetric::{Algorithm, PrivateKey, PublicKey};
+use kmu_hsm::crypto::ml_dsa::PARAMETER_SETS;
+use kmu_hsm::fault::Operation;
+use kmu_hsm::key::{Class, Key, KeyType, ML_DSA};
+use kmu_hsm::names::{Handle, Label};
+use kmu_hsm::{Admitted, FindKey, KeyMaterial, KeyTemplate, PairKind};
 
 use super::clusters::{Open, client, request};
 use super::refusal::{Kind, Outcome, Refusal};

@@ -1,8 +1,8 @@
 //! Refusals. Their kind determines the exception that the Java program gets.
 
-use client::{ConfigurationError, Error};
-use hsm::return_code::ReturnCode;
-use hsm::{ClientSdk, Reason, Status};
+use kmu_client::{ConfigurationError, Error};
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::{ClientSdk, Reason, Status};
 
 /// The kinds, with the numbers that the Java class `Request` knows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -121,8 +121,8 @@ impl From<Status> for Refusal {
             }
             _ => "",
         };
-        let reason = if known.is_empty() { client::explain(&status) } else { known.to_owned() };
-        let is_reworded = !known.is_empty() || client::against_fips_mode(&status).is_some();
+        let reason = if known.is_empty() { kmu_client::explain(&status) } else { known.to_owned() };
+        let is_reworded = !known.is_empty() || kmu_client::against_fips_mode(&status).is_some();
         Self { kind, reason, code: Some(status.code), is_reworded, ends_session }
     }
 }
@@ -150,8 +150,8 @@ impl From<ConfigurationError> for Refusal {
     }
 }
 
-impl From<hsm::crypto::Error> for Refusal {
-    fn from(error: hsm::crypto::Error) -> Self {
+impl From<kmu_hsm::crypto::Error> for Refusal {
+    fn from(error: kmu_hsm::crypto::Error) -> Self {
         Error::from(error).into()
     }
 }

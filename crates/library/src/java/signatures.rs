@@ -1,13 +1,13 @@
 //! Signatures and authentication codes.
 
-use client::{MAX_AT_ONCE, curve_of};
-use hsm::crypto::mac::MacScheme;
-use hsm::crypto::numbers;
-use hsm::crypto::signature::Hash;
-use hsm::crypto::signed_hash::HashScheme;
-use hsm::fault::Operation;
-use hsm::names::Handle;
-use hsm::{MessageScheme, SignatureScheme};
+use kmu_client::{MAX_AT_ONCE, curve_of};
+use kmu_hsm::crypto::mac::MacScheme;
+use kmu_hsm::crypto::numbers;
+use kmu_hsm::crypto::signature::Hash;
+use kmu_hsm::crypto::signed_hash::HashScheme;
+use kmu_hsm::fault::Operation;
+use kmu_hsm::names::Handle;
+use kmu_hsm::{MessageScheme, SignatureScheme};
 
 use super::clusters::{client, request};
 use super::refusal::{Outcome, Refusal};

@@ -1,11 +1,11 @@
 //! Attributes as Java programs give them, and the defaults of those that they leave out.
 
-use client::{Client, bare, curve_name, curve_of};
-use hsm::attribute::{Attribute, AttributeNumber, Booleans};
-use hsm::crypto::ml_dsa::{PARAMETER_SETS, ParameterSet};
-use hsm::key::{Class, Key, KeyType, ML_DSA};
-use hsm::names::{KeyId, Label};
-use hsm::{ClientSdk, KeyTemplate};
+use kmu_client::{Client, bare, curve_name, curve_of};
+use kmu_hsm::attribute::{Attribute, AttributeNumber, Booleans};
+use kmu_hsm::crypto::ml_dsa::{PARAMETER_SETS, ParameterSet};
+use kmu_hsm::key::{Class, Key, KeyType, ML_DSA};
+use kmu_hsm::names::{KeyId, Label};
+use kmu_hsm::{ClientSdk, KeyTemplate};
 
 use super::refusal::{Outcome, Refusal};
 use super::wire::Input;

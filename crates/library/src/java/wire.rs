@@ -1,6 +1,6 @@
 //! The form of requests and answers. Numbers are big endian, and bytes have their length before them.
 
-use hsm::names::Handle;
+use kmu_hsm::names::Handle;
 
 use super::refusal::{Kind, Outcome, Refusal};
 

@@ -41,7 +41,7 @@ unsafe extern "C" fn bind_engine(
     // program uses engines. The ID and the name live for ever.
     unsafe {
         let known = match id.is_null() {
-            true => Some(if client::is_azure(own_file().as_deref()) { AZURE } else { AWS }),
+            true => Some(if kmu_client::is_azure(own_file().as_deref()) { AZURE } else { AWS }),
             false => [AWS, AZURE].into_iter().find(|(known, _)| *known == CStr::from_ptr(id)),
         };
         let library = Library::of((*host).state);

@@ -4,8 +4,8 @@ use std::ffi::c_int;
 use std::ptr::{null, null_mut};
 use std::sync::OnceLock;
 
-use hsm::crypto::fake_pem;
-use hsm::names::Handle;
+use kmu_hsm::crypto::fake_pem;
+use kmu_hsm::names::Handle;
 use zeroize::Zeroizing;
 
 use super::libcrypto::{

@@ -1,11 +1,11 @@
 //! The functions that read and change the attributes of objects.
 
-use client::lock;
 use cryptoki_sys::*;
-use hsm::StoredCertificate;
-use hsm::attribute::Attribute;
-use hsm::fault::Operation;
-use hsm::names::Handle;
+use kmu_client::lock;
+use kmu_hsm::StoredCertificate;
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::fault::Operation;
+use kmu_hsm::names::Handle;
 
 use super::call::Call;
 use super::kinds::Kind;

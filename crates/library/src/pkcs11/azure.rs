@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use client::curve_of;
 use cryptoki_sys::*;
-use hsm::key::Key;
+use kmu_client::curve_of;
+use kmu_hsm::key::Key;
 
 use super::refusal::{Outcome, Refusal};
 use super::token::Token;

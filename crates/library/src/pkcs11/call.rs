@@ -1,12 +1,12 @@
 //! A call of a function in a session, and the operations that run in sessions.
 
-use client::{change, lock, request};
-use cluster_setup::client_file::Level;
 use cryptoki_sys::*;
-use hsm::attribute::Attribute;
-use hsm::fault::Operation;
-use hsm::names::Handle;
-use hsm::{Admitted, FindKey, KeyTemplate};
+use kmu_client::{change, lock, request};
+use kmu_cluster_setup::client_file::Level;
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::fault::Operation;
+use kmu_hsm::names::Handle;
+use kmu_hsm::{Admitted, FindKey, KeyTemplate};
 
 use super::key_check;
 use super::log::FACE;

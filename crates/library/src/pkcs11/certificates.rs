@@ -1,9 +1,9 @@
 //! The attributes of certificates and data objects, and those objects that end with their session.
 
 use cryptoki_sys::*;
-use hsm::StoredCertificate;
-use hsm::crypto::signature::Hash;
-use hsm::names::Handle;
+use kmu_hsm::StoredCertificate;
+use kmu_hsm::crypto::signature::Hash;
+use kmu_hsm::names::Handle;
 
 use super::attribute_tables;
 use super::objects::Value;

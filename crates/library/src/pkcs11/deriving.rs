@@ -1,16 +1,16 @@
 //! The function that derives keys.
 
-use client::{bare_point, curve_of};
 use cryptoki_sys::*;
-use hsm::SignatureScheme;
-use hsm::attribute::Attribute;
-use hsm::crypto::derivation::{CounterInput, Derivation};
-use hsm::crypto::mac::MacScheme;
-use hsm::crypto::signature::Hash;
-use hsm::fault::Operation;
-use hsm::key::{Class, Key, KeyType};
-use hsm::names::Handle;
-use hsm::return_code::ReturnCode;
+use kmu_client::{bare_point, curve_of};
+use kmu_hsm::SignatureScheme;
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::crypto::derivation::{CounterInput, Derivation};
+use kmu_hsm::crypto::mac::MacScheme;
+use kmu_hsm::crypto::signature::Hash;
+use kmu_hsm::fault::Operation;
+use kmu_hsm::key::{Class, Key, KeyType};
+use kmu_hsm::names::Handle;
+use kmu_hsm::return_code::ReturnCode;
 
 use super::attribute_tables::Use;
 use super::call::Call;

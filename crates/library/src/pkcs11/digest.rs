@@ -1,9 +1,9 @@
 //! Digests of data in one part or several.
 
 use cryptoki_sys::*;
-use hsm::crypto::signature::Hasher;
-use hsm::fault::Operation;
-use hsm::key::Class;
+use kmu_hsm::crypto::signature::Hasher;
+use kmu_hsm::fault::Operation;
+use kmu_hsm::key::Class;
 
 use super::call::{Call, check_order};
 use super::parameter::RequestedMechanism;

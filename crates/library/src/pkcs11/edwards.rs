@@ -4,11 +4,11 @@
 //! the form in which they made a key. So a key has the standard's form only if it has stored its
 //! `CKA_EC_PARAMS`, and only on a plain token.
 
-use client::{Client, curve_name};
 use cryptoki_sys::*;
-use hsm::crypto::curve::ED25519;
-use hsm::key::Key;
-use hsm::{KeyMaterial, KeyTemplate};
+use kmu_client::{Client, curve_name};
+use kmu_hsm::crypto::curve::ED25519;
+use kmu_hsm::key::Key;
+use kmu_hsm::{KeyMaterial, KeyTemplate};
 
 use super::extra_attributes;
 use super::kinds::Kind;

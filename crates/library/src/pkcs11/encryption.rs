@@ -1,12 +1,12 @@
 //! The functions that encrypt and decrypt data.
 
 use cryptoki_sys::*;
-use hsm::attribute::Attribute;
-use hsm::crypto::cipher::{CipherScheme, Direction};
-use hsm::crypto::{signature, wrap};
-use hsm::fault::Operation;
-use hsm::names::Handle;
-use hsm::return_code::ReturnCode;
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::crypto::cipher::{CipherScheme, Direction};
+use kmu_hsm::crypto::{signature, wrap};
+use kmu_hsm::fault::Operation;
+use kmu_hsm::names::Handle;
+use kmu_hsm::return_code::ReturnCode;
 use zeroize::Zeroizing;
 
 use super::call::{Call, check_order, running};
@@ -56,7 +56,7 @@ pub enum Output {
 pub struct Encryption {
     direction: Direction,
     /// `None` after the end of the data.
-    work: Option<hsm::Encryption>,
+    work: Option<kmu_hsm::Encryption>,
     key: Handle,
     /// The mechanism, and the attribute of the key that allows the operation.
     use_: (&'static Mechanism, Attribute),
@@ -285,7 +285,7 @@ fn convert(
         false => (CKR_ENCRYPTED_DATA_INVALID, CKR_ENCRYPTED_DATA_LEN_RANGE),
     };
     if data.bytes().len() > running.limit {
-        let pieces = match running.work.as_ref().is_none_or(hsm::Encryption::takes_parts) {
+        let pieces = match running.work.as_ref().is_none_or(kmu_hsm::Encryption::takes_parts) {
             true => "use C_EncryptUpdate or C_DecryptUpdate for more",
             false => "encrypt longer data in pieces, each with its own vector",
         };
@@ -311,7 +311,7 @@ fn convert(
         };
         converted.into_result().map_err(|status| {
             let is_damaged = status.code == ReturnCode::UNWRAP_FAILED;
-            let forbidden = client::against_fips_mode(&status);
+            let forbidden = kmu_client::against_fips_mode(&status);
             let refusal = Refusal::from(status).for_invalid_value(too_long);
             match forbidden {
                 _ if !is_damaged => refusal,

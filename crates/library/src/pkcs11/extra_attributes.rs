@@ -2,8 +2,8 @@
 //! and its tools ignore them.
 
 use cryptoki_sys::*;
-use hsm::KeyTemplate;
-use hsm::key::Key;
+use kmu_hsm::KeyTemplate;
+use kmu_hsm::key::Key;
 
 use super::attribute_tables;
 use super::refusal::{Outcome, Refusal};

@@ -2,9 +2,9 @@
 //! accepts them in templates, but only if they match the key.
 
 use cryptoki_sys::*;
-use hsm::KeyMaterial;
-use hsm::crypto::asymmetric::{PrivateKey, PublicKey};
-use hsm::key::Key;
+use kmu_hsm::KeyMaterial;
+use kmu_hsm::crypto::asymmetric::{PrivateKey, PublicKey};
+use kmu_hsm::key::Key;
 
 use super::attribute_tables;
 use super::refusal::{Outcome, Refusal};

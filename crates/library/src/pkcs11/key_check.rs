@@ -1,11 +1,11 @@
 //! Checks whether a program can use a key for an operation.
 
 use cryptoki_sys::*;
-use hsm::Admitted;
-use hsm::attribute::Attribute;
-use hsm::key::Key;
-use hsm::names::Handle;
-use hsm::user::LoginType;
+use kmu_hsm::Admitted;
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::key::Key;
+use kmu_hsm::names::Handle;
+use kmu_hsm::user::LoginType;
 
 use super::mechanisms::Mechanism;
 use super::refusal::{Outcome, Refusal};

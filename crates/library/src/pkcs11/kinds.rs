@@ -1,7 +1,7 @@
 //! The kinds of keys.
 
 use cryptoki_sys::*;
-use hsm::key::{Class, Key, KeyType};
+use kmu_hsm::key::{Class, Key, KeyType};
 
 use super::vendor;
 

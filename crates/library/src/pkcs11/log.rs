@@ -1,9 +1,9 @@
 //! Lines of this library in its log.
 
-use client::{Face, Log};
-use cluster_setup::client_file::Level;
-use cluster_setup::{cryptoki, environment};
 use cryptoki_sys::*;
+use kmu_client::{Face, Log};
+use kmu_cluster_setup::client_file::Level;
+use kmu_cluster_setup::{cryptoki, environment};
 
 /// What this library is called.
 pub static FACE: Face = Face::new("pkcs11", Log::new("cloudhsm_pkcs11", environment::PKCS11_LOG));

@@ -1,15 +1,15 @@
 //! The mechanisms: a row for each, with the keys that it needs and what it does with them.
 
-use client::MAX_AT_ONCE;
 use cryptoki_sys::*;
-use hsm::SignatureScheme::{Block, Hash as Finished, Mac, Message as Plain};
-use hsm::attribute::Attribute;
-use hsm::crypto::mac::MacScheme;
-use hsm::crypto::signature::Hash::{self, Sha1, Sha224, Sha256, Sha384, Sha512};
-use hsm::crypto::signed_hash::HashScheme::{self, Ecdsa, Pkcs1};
-use hsm::crypto::wrap::Mechanism as Wrapping;
-use hsm::key::Key;
-use hsm::{MessageScheme, SignatureScheme};
+use kmu_client::MAX_AT_ONCE;
+use kmu_hsm::SignatureScheme::{Block, Hash as Finished, Mac, Message as Plain};
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::crypto::mac::MacScheme;
+use kmu_hsm::crypto::signature::Hash::{self, Sha1, Sha224, Sha256, Sha384, Sha512};
+use kmu_hsm::crypto::signed_hash::HashScheme::{self, Ecdsa, Pkcs1};
+use kmu_hsm::crypto::wrap::Mechanism as Wrapping;
+use kmu_hsm::key::Key;
+use kmu_hsm::{MessageScheme, SignatureScheme};
 
 use super::kinds::Kind;
 use super::vendor;

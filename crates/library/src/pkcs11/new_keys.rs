@@ -1,13 +1,13 @@
 //! The functions that make, copy and delete keys.
 
-use client::{curve_name, lock};
 use cryptoki_sys::*;
-use hsm::crypto::curve::ED25519;
-use hsm::crypto::ml_dsa::PARAMETER_SETS;
-use hsm::fault::Operation;
-use hsm::key::{Class, KeyType};
-use hsm::names::Handle;
-use hsm::{PairKind, StoredCertificate};
+use kmu_client::{curve_name, lock};
+use kmu_hsm::crypto::curve::ED25519;
+use kmu_hsm::crypto::ml_dsa::PARAMETER_SETS;
+use kmu_hsm::fault::Operation;
+use kmu_hsm::key::{Class, KeyType};
+use kmu_hsm::names::Handle;
+use kmu_hsm::{PairKind, StoredCertificate};
 
 use super::attribute_tables::{self, Use};
 use super::call::Call;

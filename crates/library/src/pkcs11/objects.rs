@@ -2,14 +2,14 @@
 
 use std::collections::{HashMap, HashSet};
 
-use client::{curve_name, curve_of};
 use cryptoki_sys::*;
-use hsm::StoredCertificate;
-use hsm::attribute::Attribute;
-use hsm::crypto::asymmetric::PublicKey;
-use hsm::crypto::curve::ED25519;
-use hsm::key::Key;
-use hsm::names::Handle;
+use kmu_client::{curve_name, curve_of};
+use kmu_hsm::StoredCertificate;
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::crypto::asymmetric::PublicKey;
+use kmu_hsm::crypto::curve::ED25519;
+use kmu_hsm::key::Key;
+use kmu_hsm::names::Handle;
 
 use super::attribute_tables::Use;
 use super::extra_attributes;

@@ -1,7 +1,7 @@
 //! Mechanisms with their parameters, as programs give them.
 
 use cryptoki_sys::*;
-use hsm::crypto::signature::Hash;
+use kmu_hsm::crypto::signature::Hash;
 
 use super::mechanisms::Mechanism;
 use super::refusal::{Outcome, Refusal};

@@ -1,9 +1,9 @@
 //! Refused calls: the code for the program, and the reason for the log.
 
-use cluster_setup::cryptoki;
 use cryptoki_sys::*;
-use hsm::return_code::ReturnCode;
-use hsm::{Reason, Status};
+use kmu_cluster_setup::cryptoki;
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::{Reason, Status};
 
 /// A code with its reason.
 #[derive(Clone, Debug)]
@@ -122,16 +122,16 @@ const CODES: [(ReturnCode, CK_RV); 18] = [
     (ReturnCode::INVALID_PARAMETERS, CKR_ATTRIBUTE_VALUE_INVALID),
 ];
 
-impl From<client::Error> for Refusal {
-    fn from(error: client::Error) -> Self {
+impl From<kmu_client::Error> for Refusal {
+    fn from(error: kmu_client::Error) -> Self {
         match error {
-            client::Error::Refused(status) => status.into(),
-            client::Error::Unsaved(reason) => Self::new(CKR_DEVICE_ERROR, reason),
-            client::Error::Invalid(reason) => Self::new(CKR_ATTRIBUTE_VALUE_INVALID, reason),
-            client::Error::Missing(name) => {
+            kmu_client::Error::Refused(status) => status.into(),
+            kmu_client::Error::Unsaved(reason) => Self::new(CKR_DEVICE_ERROR, reason),
+            kmu_client::Error::Invalid(reason) => Self::new(CKR_ATTRIBUTE_VALUE_INVALID, reason),
+            kmu_client::Error::Missing(name) => {
                 Self::new(CKR_TEMPLATE_INCOMPLETE, format!("CKA_{name} is missing"))
             }
-            client::Error::Panicked => Self::new(CKR_GENERAL_ERROR, error.to_string()),
+            kmu_client::Error::Panicked => Self::new(CKR_GENERAL_ERROR, error.to_string()),
             error => Self::new(CKR_FUNCTION_FAILED, error.to_string()),
         }
     }
@@ -157,7 +157,7 @@ impl From<Status> for Refusal {
             _ => None,
         };
         let known = CODES.iter().find(|(code, _)| *code == status.code).map(|(_, code)| *code);
-        Self::new(code.or(known).unwrap_or(CKR_FUNCTION_FAILED), client::explain(&status))
+        Self::new(code.or(known).unwrap_or(CKR_FUNCTION_FAILED), kmu_client::explain(&status))
     }
 }
 

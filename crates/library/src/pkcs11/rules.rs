@@ -1,12 +1,12 @@
 //! How the libraries differ: one set of rules for each.
 
-use cluster_setup::Library;
 use cryptoki_sys::*;
-use hsm::SignatureScheme;
-use hsm::attribute::Attribute;
-use hsm::crypto::mac::MacScheme;
-use hsm::crypto::wrap::Mechanism as Wrapping;
-use hsm::key::Key;
+use kmu_cluster_setup::Library;
+use kmu_hsm::SignatureScheme;
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::crypto::mac::MacScheme;
+use kmu_hsm::crypto::wrap::Mechanism as Wrapping;
+use kmu_hsm::key::Key;
 
 use super::attribute_tables::*;
 use super::defaults::{self, Defaults};

@@ -1,12 +1,12 @@
 //! Searches. The cluster finds keys by the attributes that it keeps in columns; the others are
 //! compared key by key.
 
-use client::lock;
 use cryptoki_sys::*;
-use hsm::fault::Operation;
-use hsm::key::KeyType;
-use hsm::names::Handle;
-use hsm::{Admitted, FindKey};
+use kmu_client::lock;
+use kmu_hsm::fault::Operation;
+use kmu_hsm::key::KeyType;
+use kmu_hsm::names::Handle;
+use kmu_hsm::{Admitted, FindKey};
 
 use super::call::Call;
 use super::kinds::Kind;
@@ -68,7 +68,7 @@ fn find_keys(
         match given.attribute {
             CKA_CLASS => filter.class = Some(number().unwrap_or(u32::MAX)),
             CKA_KEY_TYPE if number() == Some(vendor::ML_DSA_KEY as u32) => {
-                filter.key_type = Some(hsm::key::ML_DSA.into());
+                filter.key_type = Some(kmu_hsm::key::ML_DSA.into());
             }
             // The cluster keeps both as EC keys.
             CKA_KEY_TYPE

@@ -2,8 +2,8 @@
 //! decryption.
 
 use cryptoki_sys::*;
-use hsm::attribute::Attribute;
-use hsm::key::Key;
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::key::Key;
 
 use super::call::Call;
 use super::extra_attributes;
@@ -53,7 +53,8 @@ fn check_pin(token: &Token, function: &'static str, pin: &[u8]) -> Outcome<()> {
     let is_user = |(name, _): &(&str, &str)| {
         token.client.login().user().is_some_and(|(_, user)| user.eq_ignore_ascii_case(name))
     };
-    let parts = std::str::from_utf8(pin).ok().and_then(client::name_and_password).filter(is_user);
+    let parts =
+        std::str::from_utf8(pin).ok().and_then(kmu_client::name_and_password).filter(is_user);
     let reason = "the PIN must be user:password, of the user who is logged in";
     let (name, password) = parts.ok_or_else(|| Refusal::new(CKR_PIN_INCORRECT, reason))?;
     let mut session = token.client.check_password(function, name, password)?;

@@ -1,8 +1,8 @@
 //! The value of a secret key and the numbers of a private one, if the key isn't sensitive.
 
 use cryptoki_sys::*;
-use hsm::Admitted;
-use hsm::key::{Class, Key};
+use kmu_hsm::Admitted;
+use kmu_hsm::key::{Class, Key};
 use zeroize::Zeroizing;
 
 /// The secrets of a key during one call. The key leaves the HSM at most once, and not at all if the

@@ -1,7 +1,7 @@
 //! What a session of the program has.
 
 use cryptoki_sys::*;
-use hsm::names::Handle;
+use kmu_hsm::names::Handle;
 
 use super::digest::Digest;
 use super::encryption::Encryption;

@@ -2,15 +2,15 @@
 
 use std::ops::RangeInclusive;
 
-use client::curve_of;
 use cryptoki_sys::*;
-use hsm::attribute::Attribute;
-use hsm::crypto::signature::{Hash, Hasher};
-use hsm::crypto::signed_hash::HashScheme;
-use hsm::fault::Operation;
-use hsm::key::{Key, KeyType};
-use hsm::names::Handle;
-use hsm::{Admitted, MessageScheme, SignatureScheme};
+use kmu_client::curve_of;
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::crypto::signature::{Hash, Hasher};
+use kmu_hsm::crypto::signed_hash::HashScheme;
+use kmu_hsm::fault::Operation;
+use kmu_hsm::key::{Key, KeyType};
+use kmu_hsm::names::Handle;
+use kmu_hsm::{Admitted, MessageScheme, SignatureScheme};
 
 use super::call::{Call, check_order};
 use super::mechanisms::{MAX_DATA, Signs};

@@ -4,11 +4,11 @@ use std::collections::HashMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, RwLock, RwLockReadGuard};
 
-use client::{Configured, lock, share, take};
 use cryptoki_sys::*;
-use hsm::attribute::Attribute;
-use hsm::names::Handle;
-use hsm::user::LoginType;
+use kmu_client::{Configured, lock, share, take};
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::names::Handle;
+use kmu_hsm::user::LoginType;
 
 use super::call::Call;
 use super::refusal::{Outcome, Refusal};
@@ -254,7 +254,7 @@ impl Slot {
         let mut keys = lock(&self.token.objects).handles();
         let public = self.token.with(|session| {
             let request = session.begin_without_fault();
-            let is_public = |key: hsm::key::Key| !key.booleans.has(Attribute::Private);
+            let is_public = |key: kmu_hsm::key::Key| !key.booleans.has(Attribute::Private);
             keys.retain(|key| request.describe_key(*key).value.is_some_and(is_public));
             Ok(keys)
         });
@@ -389,13 +389,13 @@ fn new_pin(pin: &[u8]) -> Outcome<(&str, &str)> {
 
 /// The name and the password in a PIN.
 fn name_and_password(pin: &[u8]) -> Outcome<(&str, &str)> {
-    let parts = std::str::from_utf8(pin).ok().and_then(client::name_and_password);
+    let parts = std::str::from_utf8(pin).ok().and_then(kmu_client::name_and_password);
     parts.ok_or_else(|| Refusal::new(CKR_PIN_INCORRECT, "the PIN must be user:password"))
 }
 
 #[cfg(test)]
 mod tests {
-    use cluster_setup::Options;
+    use kmu_cluster_setup::Options;
 
     use super::*;
 

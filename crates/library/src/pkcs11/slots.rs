@@ -1,7 +1,7 @@
 //! The library between `C_Initialize` and `C_Finalize`: a slot for each cluster.
 
-use client::Configured;
 use cryptoki_sys::*;
+use kmu_client::Configured;
 
 use super::refusal::Outcome;
 use super::slot::Slot;

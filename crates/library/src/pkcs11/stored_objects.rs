@@ -1,12 +1,12 @@
 //! Certificates as objects, which are visible without a login. A plain token also has data objects,
 //! and certificates that end with their session.
 
-use client::lock;
 use cryptoki_sys::*;
-use hsm::fault::Operation;
-use hsm::names::Handle;
-use hsm::user::LoginType;
-use hsm::{Admitted, StoredCertificate};
+use kmu_client::lock;
+use kmu_hsm::fault::Operation;
+use kmu_hsm::names::Handle;
+use kmu_hsm::user::LoginType;
+use kmu_hsm::{Admitted, StoredCertificate};
 
 use super::attribute_tables::{self, Use};
 use super::call::Call;

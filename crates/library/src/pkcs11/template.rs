@@ -1,11 +1,11 @@
 //! The templates of new keys, and of changes to old ones.
 
-use cluster_setup::client_file::Level;
 use cryptoki_sys::*;
-use hsm::attribute::{Attribute, Booleans};
-use hsm::key::Key;
-use hsm::names::{KeyId, Label};
-use hsm::{AttributeTemplate, KeyTemplate};
+use kmu_cluster_setup::client_file::Level;
+use kmu_hsm::attribute::{Attribute, Booleans};
+use kmu_hsm::key::Key;
+use kmu_hsm::names::{KeyId, Label};
+use kmu_hsm::{AttributeTemplate, KeyTemplate};
 
 use super::attribute_tables::{self, Use};
 use super::kinds::Kind;

@@ -2,14 +2,14 @@
 
 use std::sync::{Mutex, MutexGuard};
 
-use client::{Client, Configured, lock, request};
-use cluster_setup::{Clients, Options};
 use cryptoki_sys::*;
-use hsm::crypto::wrap::Mechanism;
-use hsm::fault::Operation;
-use hsm::return_code::ReturnCode;
-use hsm::user::{LoginType, UserType};
-use hsm::{FindKey, Session};
+use kmu_client::{Client, Configured, lock, request};
+use kmu_cluster_setup::{Clients, Options};
+use kmu_hsm::crypto::wrap::Mechanism;
+use kmu_hsm::fault::Operation;
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::user::{LoginType, UserType};
+use kmu_hsm::{FindKey, Session};
 
 use super::azure;
 use super::certificates::SessionObjects;
@@ -236,7 +236,7 @@ impl Token {
     ) -> Outcome<()> {
         let credentials = session.new_credentials(password, None).into_result()?;
         let nodes = self.client.cluster.nodes().into_iter().map(|node| session.companion(node));
-        let mut nodes = nodes.collect::<Result<Vec<_>, _>>().map_err(client::Error::from)?;
+        let mut nodes = nodes.collect::<Result<Vec<_>, _>>().map_err(kmu_client::Error::from)?;
         let requests = Session::begin_on_each(&mut nodes, request(function, Operation::Set));
         for mut request in requests {
             let mut answer = request.change_password(role, name, &credentials);
@@ -245,7 +245,7 @@ impl Token {
             }
             answer.into_result()?;
         }
-        Ok(session.sync().map_err(client::Error::from)?)
+        Ok(session.sync().map_err(kmu_client::Error::from)?)
     }
 }
 

@@ -3,14 +3,14 @@
 use std::hash::{DefaultHasher, Hash as _, Hasher};
 
 use cryptoki_sys::*;
-use hsm::attribute::Attribute;
-use hsm::crypto::cipher::{CipherScheme, Direction};
-use hsm::crypto::wrap::{Hash, Mechanism as Wrapping};
-use hsm::fault::Operation;
-use hsm::key::Key;
-use hsm::names::Handle;
-use hsm::return_code::ReturnCode;
-use hsm::{BareKey, Reason, WrapKey, WrapMechanism};
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::crypto::cipher::{CipherScheme, Direction};
+use kmu_hsm::crypto::wrap::{Hash, Mechanism as Wrapping};
+use kmu_hsm::fault::Operation;
+use kmu_hsm::key::Key;
+use kmu_hsm::names::Handle;
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::{BareKey, Reason, WrapKey, WrapMechanism};
 
 use super::attribute_tables::Use;
 use super::call::Call;
@@ -68,7 +68,7 @@ pub fn wrap_key(
 
 /// Whether the user can still use these keys, and nobody has changed them.
 fn has_still(token: &Token, keys: &[Key]) -> bool {
-    let is_same = |session: &mut hsm::Session, key: &Key| {
+    let is_same = |session: &mut kmu_hsm::Session, key: &Key| {
         session.begin_without_fault().describe_key(key.handle).value.as_ref() == Some(key)
     };
     let all = token.with(|session| Ok(keys.iter().all(|key| is_same(session, key))));

@@ -3,16 +3,16 @@
 use std::ptr::null_mut;
 
 use crate::library::{self, CURVE, Library, Template, attributes, call, run};
-use cluster_setup::Options;
 use cryptoki_sys::*;
-use hsm::crypto::curve;
-use hsm::crypto::ml_dsa::PARAMETER_SETS;
-use hsm::crypto::signature::Hash;
-use hsm::fault::Operation;
-use hsm::key::{Class, KeyType};
-use hsm::names::Label;
-use hsm::user::LoginType;
-use hsm::{KeyTemplate, PairKind};
+use kmu_cluster_setup::Options;
+use kmu_hsm::crypto::curve;
+use kmu_hsm::crypto::ml_dsa::PARAMETER_SETS;
+use kmu_hsm::crypto::signature::Hash;
+use kmu_hsm::fault::Operation;
+use kmu_hsm::key::{Class, KeyType};
+use kmu_hsm::names::Label;
+use kmu_hsm::user::LoginType;
+use kmu_hsm::{KeyTemplate, PairKind};
 
 /// The programs, by name.
 const PROGRAMS: [(&str, fn()); 5] = [
@@ -641,7 +641,7 @@ fn java_opens_a_key_store_with_keys_of_all_types() {
 
 /// Makes keys of all types that the older tools know.
 fn make_older_keys() {
-    let opened = cluster_setup::open(Options::from_environment().unwrap()).unwrap();
+    let opened = kmu_cluster_setup::open(Options::from_environment().unwrap()).unwrap();
     let mut session = opened.cluster.session().unwrap();
     let mut request = session.begin(Operation::Create);
     request.log_in(LoginType::CryptoUser, "example_user", "example_pwd").into_result().unwrap();

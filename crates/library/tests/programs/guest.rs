@@ -9,9 +9,9 @@ use std::thread;
 use std::time::Duration;
 
 use crate::library::{self, CURVE, Library, call, mechanism, run};
-use cluster_setup::Options;
 use cryptoki_sys::*;
-use hsm::user::LoginType;
+use kmu_cluster_setup::Options;
+use kmu_hsm::user::LoginType;
 
 /// The programs, by name.
 const PROGRAMS: [(&str, fn()); 19] = [
@@ -218,7 +218,7 @@ fn change_a_key_before_its_result_is_fetched() {
 fn delete_the_user() {
     let home = std::env::var_os("HOME").unwrap();
     let name = std::fs::read_to_string(Path::new(&home).join("deleted")).unwrap();
-    let opened = cluster_setup::open(Options::from_environment().unwrap()).unwrap();
+    let opened = kmu_cluster_setup::open(Options::from_environment().unwrap()).unwrap();
     let mut session = opened.cluster.session().unwrap();
     let officer = LoginType::CryptoOfficer;
     let request = session.begin_without_fault().log_in(officer, "admin", "admin_pwd");

@@ -5,8 +5,8 @@ use std::ptr::null_mut;
 
 use crate::library::{self, CURVE, Library, attributes, call, mechanism, run};
 use cryptoki_sys::*;
-use hsm::crypto::asymmetric::PrivateKey;
-use hsm::crypto::{curve, random};
+use kmu_hsm::crypto::asymmetric::PrivateKey;
+use kmu_hsm::crypto::{curve, random};
 
 const PROGRAMS: [(&str, fn()); 4] = [
     ("agree", agree_on_keys),

@@ -234,8 +234,8 @@ impl Library {
         let mut asked =
             CK_ATTRIBUTE { type_: CKA_EC_POINT, pValue: point.as_mut_ptr().cast(), ulValueLen: 67 };
         assert_eq!(call!(self, C_GetAttributeValue(session, key, &mut asked, 1)), CKR_OK);
-        let curve = hsm::crypto::curve::by_id(2).unwrap();
-        hsm::crypto::asymmetric::PublicKey::from_point(curve, &point[2..]).unwrap().der
+        let curve = kmu_hsm::crypto::curve::by_id(2).unwrap();
+        kmu_hsm::crypto::asymmetric::PublicKey::from_point(curve, &point[2..]).unwrap().der
     }
 
     /// Creates an object.

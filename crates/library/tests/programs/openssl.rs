@@ -10,7 +10,7 @@ use std::ptr::null_mut;
 
 use crate::library::{self, Library, Template, mechanism, run};
 use cryptoki_sys::*;
-use hsm::crypto::{asymmetric::PublicKey, numbers};
+use kmu_hsm::crypto::{asymmetric::PublicKey, numbers};
 
 const PROGRAMS: [(&str, fn()); 4] = [
     ("encrypt", encrypt_data),

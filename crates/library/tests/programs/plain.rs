@@ -3,9 +3,9 @@
 use std::thread;
 
 use crate::library::{self, CURVE, Library, Template, attributes, call, run};
-use cluster_setup::Options;
 use cryptoki_sys::*;
-use hsm::fault::Operation;
+use kmu_cluster_setup::Options;
+use kmu_hsm::fault::Operation;
 
 const PROGRAMS: [(&str, fn()); 7] = [
     ("close", close_the_last_session),
@@ -231,7 +231,7 @@ fn private_objects_that_were_stored_openly_stay_readable() {
 
 /// Stores a private object beside the certificates, where earlier versions had all of them.
 fn store_as_before() {
-    let opened = cluster_setup::open(Options::from_environment().unwrap()).unwrap();
+    let opened = kmu_cluster_setup::open(Options::from_environment().unwrap()).unwrap();
     let mut session = opened.cluster.session().unwrap();
     let class = CKO_DATA.to_ne_bytes();
     let attributes = [(CKA_CLASS, &class[..]), (CKA_PRIVATE, YES), (CKA_TOKEN, YES)];

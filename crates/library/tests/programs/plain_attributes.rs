@@ -3,10 +3,10 @@
 use std::ptr::null_mut;
 use std::time::Duration;
 
-use cluster_setup::Options;
 use cryptoki_sys::*;
-use hsm::crypto::asymmetric::PrivateKey;
-use hsm::crypto::curve;
+use kmu_cluster_setup::Options;
+use kmu_hsm::crypto::asymmetric::PrivateKey;
+use kmu_hsm::crypto::curve;
 
 use crate::library::{self, CURVE, Library, Template, attributes, call, run};
 
@@ -394,9 +394,9 @@ fn the_audit_log_has_one_event_for_each_call_that_reads_numbers() {
 fn read_with_an_audit_log() {
     let token = Token::begin();
     let (_, key) = token.rsa(1024, &[READABLE, &[(CKA_TOKEN, YES)]].concat());
-    let opened = cluster_setup::open(Options::from_environment().unwrap()).unwrap();
+    let opened = kmu_cluster_setup::open(Options::from_environment().unwrap()).unwrap();
     let state = opened.location.unwrap().open(Duration::from_secs(60)).unwrap();
-    let mut reader = hsm::audit_log::Reader::default();
+    let mut reader = kmu_hsm::audit_log::Reader::default();
     let mut exports = |places: &mut [CK_ATTRIBUTE; 6]| {
         let places = places.as_mut_ptr();
         assert_eq!(

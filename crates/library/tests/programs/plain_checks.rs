@@ -1,8 +1,8 @@
 //! Attributes that a plain token checks against the key or the login, instead of just storing them.
 
 use cryptoki_sys::*;
-use hsm::crypto::asymmetric::PublicKey;
-use hsm::crypto::curve;
+use kmu_hsm::crypto::asymmetric::PublicKey;
+use kmu_hsm::crypto::curve;
 
 use crate::library::{self, Template, mechanism, run};
 use crate::plain_attributes::{AES, CERTIFICATE, NO, P_256, READABLE, Token, YES, bare, home};

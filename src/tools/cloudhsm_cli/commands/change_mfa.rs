@@ -2,8 +2,8 @@
 
 use super::prelude::*;
 use super::{NamedUser, Role};
-use hsm::QuorumKey;
-use hsm::user::{LoginType, User};
+use kmu_hsm::QuorumKey;
+use kmu_hsm::user::{LoginType, User};
 
 #[derive(Subcommand)]
 pub enum ChangeMfa {

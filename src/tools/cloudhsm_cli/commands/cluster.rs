@@ -2,9 +2,9 @@
 
 use super::mtls::Mtls;
 use super::prelude::*;
-use hsm::information::FipsState;
-use hsm::user::{LoginType, UserType};
-use hsm::{HsmInformation, HsmType};
+use kmu_hsm::information::FipsState;
+use kmu_hsm::user::{LoginType, UserType};
+use kmu_hsm::{HsmInformation, HsmType};
 
 #[derive(Subcommand)]
 pub enum ClusterCommand {
@@ -49,7 +49,7 @@ fn activate(context: &mut Context<'_>, password: Option<String>) -> CommandResul
     context.connection.log_in(role, &first.name, &delivered)?;
     let credentials = context.connection.session().new_credentials(&password, None).into_result();
     let activated = credentials.map_err(Failure::from).and_then(|credentials| {
-        let request = |request: &mut hsm::Admitted<'_>| {
+        let request = |request: &mut kmu_hsm::Admitted<'_>| {
             request.change_password(role, &first.name, &credentials)
         };
         context.connection.ask_each(Operation::Set, request)
@@ -80,7 +80,7 @@ struct Hsm {
 }
 
 fn list_hsms(context: &mut Context<'_>) -> CommandResult {
-    let ask = |request: &mut hsm::Admitted<'_>| request.hsm_information();
+    let ask = |request: &mut kmu_hsm::Admitted<'_>| request.hsm_information();
     let found = context.connection.ask_each(Operation::Read, ask)?;
     let hsm_type = context.connection.session().hsm_type();
     let hsm_type = hsm_type.map_err(|error| Failure::new(error.to_string()))?;

@@ -4,8 +4,8 @@ use super::hash_function::{HashFunction, Mgf};
 use super::prelude::*;
 use super::signed_data::{Data, Request, Signature};
 use super::whole_message::{Approval, MlDsaOptions, WholeMessage};
-use hsm::crypto::signed_hash::HashScheme;
-use hsm::{MessageScheme, SignatureScheme};
+use kmu_hsm::crypto::signed_hash::HashScheme;
+use kmu_hsm::{MessageScheme, SignatureScheme};
 
 #[derive(Subcommand)]
 pub enum CryptoCommand {

@@ -3,7 +3,7 @@
 use clap::ValueEnum;
 
 use crate::tools::cloudhsm_cli::answer::Failure;
-use hsm::crypto::signature::Hash;
+use kmu_hsm::crypto::signature::Hash;
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum HashFunction {

@@ -1,6 +1,6 @@
 //! A user as answers show them.
 
-use hsm::user::{MAX_LOGIN_FAILURES, User, UserType};
+use kmu_hsm::user::{MAX_LOGIN_FAILURES, User, UserType};
 use serde::Serialize;
 
 #[derive(Serialize)]

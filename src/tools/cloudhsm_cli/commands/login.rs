@@ -77,7 +77,7 @@ fn log_in_with_variables(
     let role = Role::from_str(&role, false).map_err(|_| {
         Failure::new(format!("{role_name} is crypto-user or admin, but not {role:?}."))
     })?;
-    let (name, password) = client::name_and_password(&pin).ok_or_else(|| {
+    let (name, password) = kmu_client::name_and_password(&pin).ok_or_else(|| {
         Failure::new(format!("{pin_name} is USERNAME:PASSWORD, but it has no colon."))
     })?;
     check_password(pin_name, password);

@@ -25,7 +25,7 @@ pub use login::log_in_from_environment;
 use super::answer::CommandResult;
 use super::context::Context;
 use super::fault_names;
-use hsm::user::LoginType;
+use kmu_hsm::user::LoginType;
 
 /// Manages the users and keys of a CloudHSM cluster
 #[derive(Parser)]

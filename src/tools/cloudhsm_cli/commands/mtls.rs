@@ -2,9 +2,9 @@
 
 use super::prelude::*;
 use crate::shell::warn;
-use cluster_setup::text::utf8;
-use cluster_setup::typography;
-use hsm::TrustAnchor;
+use kmu_cluster_setup::text::utf8;
+use kmu_cluster_setup::typography;
+use kmu_hsm::TrustAnchor;
 
 #[derive(Subcommand)]
 pub enum Mtls {
@@ -128,7 +128,7 @@ fn shown(reference: u8) -> String {
 }
 
 fn register(context: &mut Context<'_>, chain: &str) -> CommandResult {
-    let register = |node: &mut hsm::Admitted<'_>| node.register_trust_anchor(chain);
+    let register = |node: &mut kmu_hsm::Admitted<'_>| node.register_trust_anchor(chain);
     let nodes = context.connection.ask_each(Operation::Create, register)?;
     let count = nodes.iter().filter(|(_, is_new)| *is_new).count();
     if count == 0 {
@@ -147,7 +147,7 @@ fn register(context: &mut Context<'_>, chain: &str) -> CommandResult {
 }
 
 fn deregister(context: &mut Context<'_>, reference: u8) -> CommandResult {
-    let deregister = |node: &mut hsm::Admitted<'_>| node.deregister_trust_anchor(reference);
+    let deregister = |node: &mut kmu_hsm::Admitted<'_>| node.deregister_trust_anchor(reference);
     let nodes = context.connection.ask_each(Operation::Delete, deregister)?;
     let reference = shown(reference);
     if !nodes.contains(&true) {

@@ -7,4 +7,4 @@ pub use serde::Serialize;
 
 pub use crate::tools::cloudhsm_cli::answer::{CommandResult, Failure, done, reference, success};
 pub use crate::tools::cloudhsm_cli::context::Context;
-pub use hsm::fault::Operation;
+pub use kmu_hsm::fault::Operation;

@@ -2,9 +2,9 @@
 
 use super::prelude::*;
 use crate::tools::cloudhsm_cli::quorum_file::{QuorumFile, RegistrationFile};
-use hsm::names::Handle;
-use hsm::token::{Service, WHOLE_CLUSTER};
-use hsm::{DeleteTokens, GetToken, HsmType, Token, TokenInfo};
+use kmu_hsm::names::Handle;
+use kmu_hsm::token::{Service, WHOLE_CLUSTER};
+use kmu_hsm::{DeleteTokens, GetToken, HsmType, Token, TokenInfo};
 
 #[derive(Subcommand)]
 pub enum QuorumCommand {
@@ -140,7 +140,7 @@ impl QuorumCommand {
                     return Err(Failure::new(reason));
                 }
                 context.approve_admins(approval.as_deref())?;
-                let set = |request: &mut hsm::Admitted<'_>| match service {
+                let set = |request: &mut kmu_hsm::Admitted<'_>| match service {
                     AdminService::User => request.set_m_value(Service::ManageUsers, value),
                     AdminService::Quorum => request.set_m_value(Service::ManageQuorum, value),
                     AdminService::Cluster => request.set_cluster_m_value(value),
@@ -194,7 +194,7 @@ impl Generate {
         let file = if service.is_officers() {
             // Each node has a token of its own, and one signature approves them all.
             let request = request(matter);
-            let ask = |node: &mut hsm::Admitted<'_>| node.get_token(&request);
+            let ask = |node: &mut kmu_hsm::Admitted<'_>| node.get_token(&request);
             let issued = context.connection.ask_each(Operation::Token, ask)?;
             let records: Vec<_> = issued.into_iter().flat_map(|token| token.record).collect();
             // Files name this service in another way than answers do.
@@ -212,7 +212,7 @@ impl Generate {
 
 fn delete(context: &mut Context<'_>) -> CommandResult {
     if context.is_admin() {
-        let delete = |node: &mut hsm::Admitted<'_>| node.delete_tokens(DeleteTokens::AllOfUser);
+        let delete = |node: &mut kmu_hsm::Admitted<'_>| node.delete_tokens(DeleteTokens::AllOfUser);
         context.connection.ask_each(Operation::Token, delete)?;
     } else {
         context.begin(Operation::Token).delete_tokens(DeleteTokens::AllOfUser).into_result()?;

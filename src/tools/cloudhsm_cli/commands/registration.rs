@@ -3,7 +3,7 @@
 use super::prelude::*;
 use super::{NamedUser, Role};
 use crate::tools::cloudhsm_cli::quorum_file::{RegistrationFile, SignedMessage};
-use hsm::quorum_key::QuorumKey;
+use kmu_hsm::quorum_key::QuorumKey;
 
 #[derive(Subcommand)]
 pub enum Registration {

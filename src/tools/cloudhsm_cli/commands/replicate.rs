@@ -5,8 +5,8 @@ use super::listed_user::ListedUser;
 use super::prelude::*;
 use crate::tools::cloudhsm_cli::connection::Connection;
 use crate::tools::cloudhsm_cli::described_key::DescribedKey;
-use client::request;
-use hsm::{Reason, Status};
+use kmu_client::request;
+use kmu_hsm::{Reason, Status};
 
 /// The clusters between which a command copies.
 #[derive(Args)]

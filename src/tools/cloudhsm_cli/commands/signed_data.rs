@@ -4,10 +4,10 @@
 use base64ct::{Base64, Encoding};
 
 use super::prelude::*;
-use hsm::attribute::Attribute;
-use hsm::crypto::signed_hash::HashScheme;
-use hsm::key::{Class, Key, KeyType};
-use hsm::{MessageScheme, SignatureScheme};
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::crypto::signed_hash::HashScheme;
+use kmu_hsm::key::{Class, Key, KeyType};
+use kmu_hsm::{MessageScheme, SignatureScheme};
 
 #[derive(Args)]
 #[group(required = true, multiple = false)]

@@ -8,9 +8,9 @@ use super::prelude::*;
 use super::registration::Registration;
 use super::replicate::ReplicateUser;
 use super::{NamedUser, Role};
-use hsm::return_code::ReturnCode;
-use hsm::user::{LoginType, MAX_NAME_LENGTH, User, UserType};
-use hsm::{Answer, Status};
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::user::{LoginType, MAX_NAME_LENGTH, User, UserType};
+use kmu_hsm::{Answer, Status};
 
 #[derive(Subcommand)]
 pub enum UserCommand {

@@ -2,8 +2,8 @@
 
 use super::prelude::*;
 use super::signed_data::{Data, Request};
-use client::MAX_AT_ONCE;
-use hsm::{MessageScheme, SignatureScheme};
+use kmu_client::MAX_AT_ONCE;
+use kmu_hsm::{MessageScheme, SignatureScheme};
 
 /// The length of an external mu, in bytes.
 const MU_LENGTH: usize = 64;

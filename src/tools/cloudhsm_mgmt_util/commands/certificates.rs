@@ -5,10 +5,10 @@ use std::path::Path;
 use super::prelude::*;
 use crate::files::write_file::{Readers, write_file};
 use crate::tools::cloudhsm_mgmt_util::read_file::read_file;
-use cluster_setup::text::utf8;
-use cluster_setup::typography;
-use hsm::Answer;
-use hsm::crypto::pem;
+use kmu_cluster_setup::text::utf8;
+use kmu_cluster_setup::typography;
+use kmu_hsm::Answer;
+use kmu_hsm::crypto::pem;
 
 pub static GET: Command = Command {
     mode: Mode::Server,
@@ -21,7 +21,7 @@ pub static GET: Command = Command {
 pub static REQUEST: Command = Command {
     mode: Mode::Server,
     ..Command::new("getCertReq", "<file>", 1..=1, |context, words| {
-        let ask = |request: &mut hsm::Admitted<'_>| request.certificate_request();
+        let ask = |request: &mut kmu_hsm::Admitted<'_>| request.certificate_request();
         write(context, "CERTIFICATE REQUEST", &words[0], ask)
     })
 };
@@ -36,7 +36,7 @@ fn write(
     context: &mut Context<'_>,
     label: &'static str,
     file: &Word,
-    ask: impl FnMut(&mut hsm::Admitted<'_>) -> Answer<Vec<u8>>,
+    ask: impl FnMut(&mut kmu_hsm::Admitted<'_>) -> Answer<Vec<u8>>,
 ) -> Outcome {
     let mut failure = None;
     let outcome = context.each_with(ask, |context, number, der| {

@@ -2,8 +2,8 @@
 
 use super::prelude::*;
 use crate::tools::hexadecimal;
-use hsm::FoundKeys;
-use hsm::names::UserId;
+use kmu_hsm::FoundKeys;
+use kmu_hsm::names::UserId;
 
 pub static COMMAND: Command = Command {
     operation: Operation::Find,

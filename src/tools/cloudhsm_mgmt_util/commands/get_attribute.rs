@@ -4,8 +4,8 @@ use super::prelude::*;
 use crate::shell::visible::visible;
 use crate::tools::cloudhsm_mgmt_util::wording::Wording;
 use crate::tools::hexadecimal;
-use hsm::AttributeDump;
-use hsm::attribute::{ALL_ATTRIBUTES, ATTRIBUTES, Attribute, AttributeValue};
+use kmu_hsm::AttributeDump;
+use kmu_hsm::attribute::{ALL_ATTRIBUTES, ATTRIBUTES, Attribute, AttributeValue};
 
 pub static GET: Command = Command::new(
     "getAttribute",

@@ -1,8 +1,8 @@
 //! `getHSMInfo`.
 
 use crate::tools::cloudhsm_mgmt_util::command::Command;
-use hsm::HsmInformation;
-use hsm::information::FipsState;
+use kmu_hsm::HsmInformation;
+use kmu_hsm::information::FipsState;
 
 pub static COMMAND: Command = Command::new("getHSMInfo", "", 0..=0, |context, _| {
     context.announce("Getting HSM Info");

@@ -1,8 +1,8 @@
 //! `getKeyInfo`.
 
 use crate::tools::cloudhsm_mgmt_util::command::Command;
-use hsm::KeyInfo;
-use hsm::names::Handle;
+use kmu_hsm::KeyInfo;
+use kmu_hsm::names::Handle;
 
 pub static COMMAND: Command =
     Command::new("getKeyInfo", "[-k] <key-handle> [<output file>]", 1..=3, |context, words| {

@@ -1,7 +1,7 @@
 //! `listUsers`.
 
 use crate::tools::cloudhsm_mgmt_util::command::Command;
-use hsm::user::User;
+use kmu_hsm::user::User;
 
 const TITLES: &str = "    User Id    \t\tUser Type      \tUser Name      \t\t\t   MofnPubKey  \t \
                       LoginFailureCnt       \t 2FA\n";
@@ -35,7 +35,7 @@ fn row(user: &User) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use hsm::user::UserType;
+    use kmu_hsm::user::UserType;
 
     /// The row is from Alibaba's documentation, with real TABs.
     #[test]

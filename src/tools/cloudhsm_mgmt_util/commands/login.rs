@@ -3,8 +3,8 @@
 use super::prelude::*;
 use crate::tools::cloudhsm_mgmt_util::second_factor;
 use crate::tools::cloudhsm_mgmt_util::wording::without_certificate;
-use hsm::Attempt;
-use hsm::user::LoginType;
+use kmu_hsm::Attempt;
+use kmu_hsm::user::LoginType;
 
 pub static LOG_IN: Command = Command {
     operation: Operation::Login,

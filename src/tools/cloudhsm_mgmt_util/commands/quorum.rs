@@ -5,9 +5,9 @@ use std::path::Path;
 use super::prelude::*;
 use crate::tools::cloudhsm_mgmt_util::commands::login::login_type;
 use crate::tools::cloudhsm_mgmt_util::read_file::read_file;
-use cluster_setup::key_file::read_public_key;
-use hsm::QuorumKey;
-use hsm::token::Service;
+use kmu_cluster_setup::key_file::read_public_key;
+use kmu_hsm::QuorumKey;
+use kmu_hsm::token::Service;
 
 /// The longest token that a user signs to register a key, in bytes.
 const MAX_TOKEN: usize = 245;

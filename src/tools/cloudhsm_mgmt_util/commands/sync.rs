@@ -1,7 +1,7 @@
 //! `syncKey` and `syncUser`: copy a key or a user to another server.
 
 use super::prelude::*;
-use hsm::names::{NodeId, UserId};
+use kmu_hsm::names::{NodeId, UserId};
 
 /// The cluster copies keys to all servers by itself, so this only checks that the key exists.
 pub static KEY: Command = Command {

@@ -8,7 +8,7 @@ use crate::files::write_file::{NewFile, Readers};
 use crate::shell::warn;
 use crate::tools::approvals::{self, Approvals};
 use crate::tools::cloudhsm_mgmt_util::commands::quorum::service;
-use hsm::{DeleteTokens, GetToken, TokenInfo};
+use kmu_hsm::{DeleteTokens, GetToken, TokenInfo};
 
 pub static GET: Command = Command {
     operation: Operation::Token,

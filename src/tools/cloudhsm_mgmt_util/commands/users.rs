@@ -3,8 +3,8 @@
 use super::prelude::*;
 use crate::tools::cloudhsm_mgmt_util::commands::login::login_type;
 use crate::tools::cloudhsm_mgmt_util::second_factor;
-use hsm::Credentials;
-use hsm::user::{LoginType, UserType};
+use kmu_hsm::Credentials;
+use kmu_hsm::user::{LoginType, UserType};
 
 pub static CREATE: Command = Command {
     operation: Operation::Create,

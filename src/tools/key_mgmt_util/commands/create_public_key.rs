@@ -3,8 +3,8 @@
 use super::finish;
 use super::new_key_flags::{self, LABEL, MINIMUM_SERVERS, SESSION, TIMEOUT};
 use super::prelude::*;
-use hsm::crypto::asymmetric::PublicKey;
-use hsm::names::KeyId;
+use kmu_hsm::crypto::asymmetric::PublicKey;
+use kmu_hsm::names::KeyId;
 
 static MODULUS: Flag<Vec<u8>> = Flag::required(
     "-m",

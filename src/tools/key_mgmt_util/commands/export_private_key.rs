@@ -5,8 +5,8 @@ use zeroize::Zeroizing;
 use super::import_export::{HOST_UNWRAPPING_KEY, KEY_FILE, MECHANISM, export};
 use super::key_flags::{self, EXPORT_KEY};
 use super::prelude::*;
-use hsm::crypto::pem;
-use hsm::key::Class;
+use kmu_hsm::crypto::pem;
+use kmu_hsm::key::Class;
 
 static KEY: Flag<Handle> =
     key_flags::KEY.explained(&["Handle of the private key"]).class(Class::Private);

@@ -6,8 +6,8 @@ use super::import_export::KEY_FILE;
 use super::key_flags;
 use super::prelude::*;
 use crate::files::write_file::{NewFile, Readers};
-use hsm::crypto::pem;
-use hsm::key::Class;
+use kmu_hsm::crypto::pem;
+use kmu_hsm::key::Class;
 
 static KEY: Flag<Handle> =
     key_flags::KEY.explained(&["Handle of the public key"]).class(Class::Public);

@@ -3,7 +3,7 @@
 use super::import_export::{HOST_UNWRAPPING_KEY, KEY_FILE, MECHANISM, export};
 use super::key_flags;
 use super::prelude::*;
-use hsm::key::Class;
+use kmu_hsm::key::Class;
 
 static KEY: Flag<Handle> = Flag::required(
     "-k",

@@ -8,12 +8,12 @@ use super::prelude::*;
 use crate::files::write_file::{NewFile, Readers};
 use crate::tools::key_mgmt_util::language::RSA_PAIR;
 use crate::tools::key_mgmt_util::reply::{FakePem, ValidHandle};
-use cluster_setup::key_file::read_private_key;
-use hsm::attribute::{Attribute, AttributeValue};
-use hsm::crypto::curve;
-use hsm::crypto::fake_pem::{self, Examined};
-use hsm::key::{Class, KeyType};
-use hsm::{AttributeDump, FindKey};
+use kmu_cluster_setup::key_file::read_private_key;
+use kmu_hsm::attribute::{Attribute, AttributeValue};
+use kmu_hsm::crypto::curve;
+use kmu_hsm::crypto::fake_pem::{self, Examined};
+use kmu_hsm::key::{Class, KeyType};
+use kmu_hsm::{AttributeDump, FindKey};
 
 /// The handle is a number in C's notation.
 static KEY: Flag<Handle> = key_flags::KEY

@@ -5,10 +5,10 @@ use std::path::Path;
 use super::new_key_flags::{self, KEY_TYPES};
 use super::prelude::*;
 use crate::tools::key_mgmt_util::language::{UnreadableFile, ValueHint};
-use cluster_setup::text::utf8;
-use cluster_setup::typography;
-use hsm::FindKey;
-use hsm::names::UserId;
+use kmu_cluster_setup::text::utf8;
+use kmu_cluster_setup::typography;
+use kmu_hsm::FindKey;
+use kmu_hsm::names::UserId;
 
 static CLASS: Flag<u32> =
     Flag::optional("-c", "<key class>", &["Class of the keys:"], read::integer)

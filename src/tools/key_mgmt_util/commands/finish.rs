@@ -4,7 +4,7 @@
 use super::new_key_flags::{ATTEST, MINIMUM_SERVERS, TIMEOUT};
 use super::prelude::*;
 use crate::tools::key_mgmt_util::reply::{KeyMade, PairMaker, Polled, PolledKey};
-use hsm::{Answer, KeyPair, Status};
+use kmu_hsm::{Answer, KeyPair, Status};
 
 /// Shows a new pair with its attestation, and waits until enough nodes have it. Returns the code of
 /// the command.
@@ -130,7 +130,7 @@ fn wait(
                 *count = status.successes();
             }
             code = status.code;
-            let lost = status.reason().filter(|reason| *reason == hsm::Reason::SessionLost);
+            let lost = status.reason().filter(|reason| *reason == kmu_hsm::Reason::SessionLost);
             context.show(&Reply::Polled(Polled { key: *key, second, status }));
             if let Some(reason) = lost {
                 // Without a login, the key can be neither found nor deleted.

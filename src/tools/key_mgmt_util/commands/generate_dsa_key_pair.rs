@@ -7,8 +7,8 @@ use super::new_key_flags::{
 use super::prelude::*;
 use crate::tools::key_mgmt_util::language::{Complaint, PartitionQuery};
 use crate::tools::key_mgmt_util::reply::PairMaker;
-use hsm::names::MAX_CLUSTER_SIZE;
-use hsm::{GenerateDsaKeyPair, dsa_modulus_allowed};
+use kmu_hsm::names::MAX_CLUSTER_SIZE;
+use kmu_hsm::{GenerateDsaKeyPair, dsa_modulus_allowed};
 
 static MODULUS: Flag<u32> = Flag::required(
     "-m",

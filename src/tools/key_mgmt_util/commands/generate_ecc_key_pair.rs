@@ -5,9 +5,9 @@ use super::new_key_flags::{self, ATTEST, ID, LABEL, M_VALUE, MINIMUM_SERVERS, NO
 use super::new_key_flags::{SESSION, TIMEOUT, USERS, WRAP_WITH_TRUSTED};
 use super::prelude::*;
 use crate::tools::key_mgmt_util::reply::PairMaker;
-use hsm::GenerateEccKeyPair;
-use hsm::crypto::curve::Curve;
-use hsm::settings::Vendor;
+use kmu_hsm::GenerateEccKeyPair;
+use kmu_hsm::crypto::curve::Curve;
+use kmu_hsm::settings::Vendor;
 
 static CURVE: Flag<&'static Curve> = Flag::required(
     "-i",

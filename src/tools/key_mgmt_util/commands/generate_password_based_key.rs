@@ -5,7 +5,7 @@ use super::new_key_flags::{self, ATTEST, ID, LABEL_WITH_BLANK, MINIMUM_SERVERS, 
 use super::new_key_flags::{M_VALUE_UNEXPLAINED, SESSION, TIMEOUT, USERS};
 use super::prelude::*;
 use crate::shell::words::Word;
-use hsm::GeneratePasswordBasedKey;
+use kmu_hsm::GeneratePasswordBasedKey;
 
 static PASSWORD: Flag<Word> = Flag::required(
     "-p",

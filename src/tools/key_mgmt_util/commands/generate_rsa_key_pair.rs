@@ -6,8 +6,8 @@ use super::new_key_flags::{SESSION, TIMEOUT, USERS, WRAP_WITH_TRUSTED};
 use super::prelude::*;
 use crate::tools::key_mgmt_util::language::{Message, PartitionQuery, RSA_PAIR};
 use crate::tools::key_mgmt_util::reply::PairMaker;
-use hsm::names::MAX_USERS_SHARED;
-use hsm::{GenerateRsaKeyPair, rsa_modulus_allowed};
+use kmu_hsm::names::MAX_USERS_SHARED;
+use kmu_hsm::{GenerateRsaKeyPair, rsa_modulus_allowed};
 
 /// The maximum number of digits in an exponent, including leading zeros.
 const MAX_EXPONENT_DIGITS: usize = 10;

@@ -7,9 +7,9 @@ use super::new_key_flags::{
 };
 use super::new_key_flags::{SESSION, TIMEOUT, USERS, WRAP_WITH_TRUSTED};
 use super::prelude::*;
-use hsm::GenerateSymmetricKey;
-use hsm::information::FipsState;
-use hsm::key::KeyType;
+use kmu_hsm::GenerateSymmetricKey;
+use kmu_hsm::information::FipsState;
+use kmu_hsm::key::KeyType;
 
 static SIZE: Flag<u32> = Flag::required(
     "-s",

@@ -6,8 +6,8 @@ use super::prelude::*;
 use crate::files::write_file::{Readers, write_file};
 use crate::tools::key_mgmt_util::language::ValueHint;
 use crate::tools::key_mgmt_util::reply::AttributesRead;
-use hsm::attestation::attested_code;
-use hsm::attribute::AttributeNumber;
+use kmu_hsm::attestation::attested_code;
+use kmu_hsm::attribute::AttributeNumber;
 
 static OBJECT: Flag<Handle> = key_flags::OBJECT.shown_as("<object Handle>");
 

@@ -3,7 +3,7 @@
 use super::output_file;
 use super::prelude::*;
 use crate::files::write_file::Readers;
-use hsm::crypto::pem;
+use kmu_hsm::crypto::pem;
 
 static FILE: Flag<PathBuf> = Flag::required(
     "-f",

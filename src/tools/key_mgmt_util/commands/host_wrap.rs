@@ -5,7 +5,7 @@ use super::output_file;
 use super::prelude::*;
 use crate::files::write_file::Readers;
 use crate::tools::key_mgmt_util::reply::HostWrapped;
-use hsm::HostWrap;
+use kmu_hsm::HostWrap;
 
 /// The longest file that is wrapped, in bytes.
 const MAX_LENGTH: usize = 4096;

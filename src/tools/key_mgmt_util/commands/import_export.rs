@@ -6,9 +6,9 @@ use super::prelude::*;
 use super::{finish, new_key_flags, output_file};
 use crate::files::write_file::{NewFile, Readers};
 use crate::tools::key_mgmt_util::reply::Exported;
-use hsm::attribute::{Attribute, AttributeValue};
-use hsm::key::Class;
-use hsm::{AttributeDump, ImportKey, Incoming};
+use kmu_hsm::attribute::{Attribute, AttributeValue};
+use kmu_hsm::key::Class;
+use kmu_hsm::{AttributeDump, ImportKey, Incoming};
 
 /// Advice for a user who left the AES key out, where the HSM's own key can't be used.
 pub const AES_KEY_ADVICE: &str = "genSymKey -t 31 -s 32 -l wrapping -sess makes an AES key";

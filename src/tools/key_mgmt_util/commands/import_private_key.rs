@@ -7,10 +7,10 @@ use super::new_key_flags::{
 };
 use super::prelude::*;
 use crate::tools::key_mgmt_util::reply::UnreadableKey;
-use cluster_setup::key_file::read_private_key;
-use hsm::Incoming;
-use hsm::crypto::asymmetric::PrivateKey;
-use hsm::crypto::fake_pem::{self, Examined};
+use kmu_cluster_setup::key_file::read_private_key;
+use kmu_hsm::Incoming;
+use kmu_hsm::crypto::asymmetric::PrivateKey;
+use kmu_hsm::crypto::fake_pem::{self, Examined};
 
 /// The file is opened only after `-wk` has been checked.
 static FILE: Flag<PathBuf> = Flag::required(

@@ -4,8 +4,8 @@ use super::finish;
 use super::new_key_flags::{self, ID, LABEL, MINIMUM_SERVERS, SESSION, TIMEOUT};
 use super::prelude::*;
 use crate::tools::key_mgmt_util::reply::UnreadableKey;
-use cluster_setup::key_file::read_public_key;
-use hsm::crypto::asymmetric::PublicKey;
+use kmu_cluster_setup::key_file::read_public_key;
+use kmu_hsm::crypto::asymmetric::PublicKey;
 
 static FILE: Flag<FileContent> = Flag::required(
     "-f",

@@ -9,9 +9,9 @@ use super::new_key_flags::{
     SYMMETRIC_KEY_TYPE, TIMEOUT, USERS,
 };
 use super::prelude::*;
-use hsm::Incoming;
-use hsm::information::FipsState;
-use hsm::key::KeyType;
+use kmu_hsm::Incoming;
+use kmu_hsm::information::FipsState;
+use kmu_hsm::key::KeyType;
 
 static FILE: Flag<FileContent> = Flag::required(
     "-f",

@@ -4,8 +4,8 @@ use super::prelude::*;
 use crate::shell::tool::NoAnswer;
 use crate::shell::words::Word;
 use crate::tools::key_mgmt_util::language::ValueHint;
-use hsm::fault::RequestInfo;
-use hsm::user::{LoginType, MAX_NAME_LENGTH, PASSWORD_LENGTH};
+use kmu_hsm::fault::RequestInfo;
+use kmu_hsm::user::{LoginType, MAX_NAME_LENGTH, PASSWORD_LENGTH};
 
 static USER_TYPE: Flag<String> = Flag::required(
     "-u",

@@ -52,11 +52,11 @@ use crate::tools::key_mgmt_util::console::{Context, Presenter};
 use crate::tools::key_mgmt_util::language::{Arguments, Command, PartitionQuery, Usage, parse};
 use crate::tools::key_mgmt_util::reply::Reply;
 use crate::tools::unknown::{is_unknown_key, is_unknown_user};
-use hsm::Session;
-use hsm::fault::{Operation, RequestInfo};
-use hsm::names::{Handle, UserId};
-use hsm::return_code::ReturnCode;
-use hsm::settings::Vendor;
+use kmu_hsm::Session;
+use kmu_hsm::fault::{Operation, RequestInfo};
+use kmu_hsm::names::{Handle, UserId};
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::settings::Vendor;
 pub use unsupported::unsupported;
 
 /// Every command, in the order of the help table.

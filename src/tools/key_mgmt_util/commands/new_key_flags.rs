@@ -2,9 +2,9 @@
 
 use super::prelude::*;
 use crate::tools::key_mgmt_util::language::{Check, Complaint, ValueHint};
-use hsm::KeyOptions;
-use hsm::names::{KeyId, Label, UserId};
-use hsm::settings::Vendor;
+use kmu_hsm::KeyOptions;
+use kmu_hsm::names::{KeyId, Label, UserId};
+use kmu_hsm::settings::Vendor;
 
 pub const KEY_TYPES: Choices = &[
     ("0", "RSA"),

@@ -4,8 +4,8 @@ use std::io;
 use std::path::Path;
 
 use crate::files::write_file::{Readers, write_file};
-use hsm::Status;
-use hsm::return_code::ReturnCode;
+use kmu_hsm::Status;
+use kmu_hsm::return_code::ReturnCode;
 
 /// Writes a result, if the request has one. If that fails, so does the request.
 pub fn write(status: &mut Status, file: &Path, result: Option<impl AsRef<[u8]>>, readers: Readers) {

@@ -8,6 +8,6 @@ pub use crate::tools::key_mgmt_util::language::{
     LOGIN, Rejection, Usage, Valid, Words, read,
 };
 pub use crate::tools::key_mgmt_util::reply::{Maker, Reply};
-pub use hsm::fault::Operation;
-pub use hsm::names::Handle;
-pub use hsm::return_code::ReturnCode;
+pub use kmu_hsm::fault::Operation;
+pub use kmu_hsm::names::Handle;
+pub use kmu_hsm::return_code::ReturnCode;

@@ -3,8 +3,8 @@
 use super::key_flags::OBJECT;
 use super::prelude::*;
 use crate::shell::tool::NoAnswer;
-use hsm::Status;
-use hsm::attribute::{Attribute, AttributeNumber};
+use kmu_hsm::Status;
+use kmu_hsm::attribute::{Attribute, AttributeNumber};
 
 static ATTRIBUTE: Flag<AttributeNumber> = Flag::required(
     "-a",

@@ -3,10 +3,10 @@
 use super::prelude::*;
 use super::{key_flags, output_file};
 use crate::files::write_file::Readers;
-use hsm::attribute::Attribute;
-use hsm::crypto::signature::Mechanism;
-use hsm::key::Class;
-use hsm::{Answer, Status};
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::crypto::signature::Mechanism;
+use kmu_hsm::key::Class;
+use kmu_hsm::{Answer, Status};
 
 /// If the message can't be read, the help is shown without an error message.
 static SIGNED_MESSAGE: Flag<FileContent> = Flag::required(
@@ -181,7 +181,7 @@ fn say_key_type_unread(context: &mut Context<'_>, code: ReturnCode) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use hsm::crypto::signature;
+    use kmu_hsm::crypto::signature;
 
     #[test]
     fn every_mechanism_is_a_choice() {

@@ -6,9 +6,9 @@ use super::key_flags;
 use super::prelude::*;
 use crate::files::write_file::{NewFile, Readers};
 use crate::tools::key_mgmt_util::language::{Complaint, GUARDED_PAIR, Message, TOKEN, ValueHint};
-use hsm::token::{Service, TOKEN_LENGTH};
-use hsm::user::MAX_NAME_LENGTH;
-use hsm::{DeleteTokens, GetToken};
+use kmu_hsm::token::{Service, TOKEN_LENGTH};
+use kmu_hsm::user::MAX_NAME_LENGTH;
+use kmu_hsm::{DeleteTokens, GetToken};
 
 /// The only valid value of the flags `-F` and `-f`: RECREATE_IF_TOKEN_TIMED_OUT for getToken, all
 /// tokens of a user for delToken.
@@ -182,7 +182,7 @@ fn list(context: &mut Context<'_>, _arguments: &Arguments) -> Result<ReturnCode,
 #[cfg(test)]
 mod tests {
     use super::*;
-    use hsm::token::SERVICES;
+    use kmu_hsm::token::SERVICES;
 
     #[test]
     fn every_service_is_a_choice() {

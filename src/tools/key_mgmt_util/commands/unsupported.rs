@@ -1,7 +1,7 @@
 //! The commands that only the help table of Azure's client lists. Only their names are public.
 
 use crate::tools::key_mgmt_util::language::Group;
-use hsm::settings::Vendor;
+use kmu_hsm::settings::Vendor;
 
 const AZURE: [(Group, &str); 13] = [
     (Group::Administration, "getAuditUDD"),

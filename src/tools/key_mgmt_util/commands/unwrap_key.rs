@@ -11,8 +11,8 @@ use super::wrap_key::{
 };
 use super::{finish, key_flags};
 use crate::tools::key_mgmt_util::language::WRAPPING_KEY as WRAPPING_AES_KEY;
-use hsm::crypto::wrap::Mechanism;
-use hsm::{Described, UnwrapKey};
+use kmu_hsm::crypto::wrap::Mechanism;
+use kmu_hsm::{Described, UnwrapKey};
 
 static UNWRAPPING_KEY: Flag<Handle> =
     key_flags::IMPORT_KEY.explained(&["Handle of the key that unwraps it; 4 is the HSM's own"]);
@@ -58,7 +58,7 @@ static KEY_TYPE: Flag<u32> =
         .default("the header's");
 
 /// Required only without a header.
-static LABEL: Flag<hsm::names::Label> = Flag::optional(
+static LABEL: Flag<kmu_hsm::names::Label> = Flag::optional(
     "-l",
     "<label>",
     &["Label of the key; the header's is the default"],

@@ -6,10 +6,10 @@ use super::prelude::*;
 use super::unwrap_key::FILE;
 use crate::tools::key_mgmt_util::language::{Message, WRAPPING_KEY};
 use crate::tools::key_mgmt_util::reply::KeyMade;
-use hsm::crypto::wrap::Mechanism;
-use hsm::names::KeyId;
-use hsm::settings::Vendor;
-use hsm::{KeyOptions, UnwrapWithSize};
+use kmu_hsm::crypto::wrap::Mechanism;
+use kmu_hsm::names::KeyId;
+use kmu_hsm::settings::Vendor;
+use kmu_hsm::{KeyOptions, UnwrapWithSize};
 
 /// The length of an initialization vector, in a flag or at the beginning of a file, in bytes.
 const VECTOR_LENGTH: usize = 8;

@@ -7,9 +7,9 @@ use super::prelude::*;
 use super::{key_flags, output_file};
 use crate::files::write_file::{NewFile, Readers, is_same_file};
 use crate::tools::key_mgmt_util::language::WRAPPING_KEY as WRAPPING_AES_KEY;
-use hsm::crypto::wrap::{Hash, Mechanism};
-use hsm::settings::{Firmware, Vendor};
-use hsm::{WrapKey, WrapMechanism};
+use kmu_hsm::crypto::wrap::{Hash, Mechanism};
+use kmu_hsm::settings::{Firmware, Vendor};
+use kmu_hsm::{WrapKey, WrapMechanism};
 
 static KEY: Flag<Handle> = Flag::required(
     "-k",

@@ -3,7 +3,7 @@
 use std::any::Any;
 
 use super::flag::{Flag, Message, UnreadableFile};
-use hsm::settings::Vendor;
+use kmu_hsm::settings::Vendor;
 
 /// The arguments of a command: the value of each given flag, read as soon as its word was reached.
 /// No value is read twice, so that a file may be a pipe.

@@ -5,9 +5,9 @@ use super::example::Example;
 use super::flag::{AnyFlag, Declaration};
 use crate::shell::words::Word;
 use crate::tools::key_mgmt_util::console::Context;
-use hsm::fault::Operation;
-use hsm::return_code::ReturnCode;
-use hsm::settings::Vendor;
+use kmu_hsm::fault::Operation;
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::settings::Vendor;
 
 /// A group of the help table, in the table's order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

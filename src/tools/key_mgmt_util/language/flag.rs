@@ -9,9 +9,9 @@ use super::valid::Valid;
 use super::value::{FlagValue, ValueHint};
 use crate::shell::completion::Choice;
 use crate::tools::value_names;
-use hsm::key::Class;
-use hsm::names::Handle;
-use hsm::settings::Vendor;
+use kmu_hsm::key::Class;
+use kmu_hsm::names::Handle;
+use kmu_hsm::settings::Vendor;
 
 /// A message about a line that is not run. The variants differ in how it begins.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -8,8 +8,8 @@ use super::flag::{AnyFlag, Declaration, IfUnreadable, Message, Rejection};
 use crate::shell::suggest;
 use crate::shell::tool::asks_for_help;
 use crate::shell::words::Word;
-use cluster_setup::typography::is_dash;
-use hsm::settings::Vendor;
+use kmu_cluster_setup::typography::is_dash;
+use kmu_hsm::settings::Vendor;
 
 /// Reads the words after a command. The [`Usage`] says what to print if the command must not run.
 pub fn parse(

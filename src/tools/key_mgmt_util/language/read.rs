@@ -9,15 +9,15 @@ use super::flag::{IfUnreadable, Message, Rejection, UnreadableFile};
 use super::value::FileContent;
 use crate::shell::words::Word;
 use crate::tools::hexadecimal;
-use cluster_setup::own;
-use cluster_setup::read_whole::read_whole;
-use cluster_setup::text::Utf8;
-use hsm::crypto::curve::{self, Curve};
-use hsm::crypto::pem;
-use hsm::names::{
+use kmu_cluster_setup::own;
+use kmu_cluster_setup::read_whole::read_whole;
+use kmu_cluster_setup::text::Utf8;
+use kmu_hsm::crypto::curve::{self, Curve};
+use kmu_hsm::crypto::pem;
+use kmu_hsm::names::{
     Handle, KeyId, Label, MAX_CLUSTER_SIZE, MAX_TEXT_LENGTH, MAX_USERS_SHARED, UserId,
 };
-use hsm::settings::Vendor;
+use kmu_hsm::settings::Vendor;
 
 /// A decimal number of up to 32 bits; anything else counts as missing.
 pub fn integer(word: &str) -> Result<u32, Rejection> {

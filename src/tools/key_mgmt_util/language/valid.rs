@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use hsm::attribute::{ALL_ATTRIBUTES, Attribute};
+use kmu_hsm::attribute::{ALL_ATTRIBUTES, Attribute};
 
 #[derive(Clone, Copy, Debug)]
 pub enum Valid {

@@ -6,11 +6,11 @@ use zeroize::Zeroizing;
 
 use super::valid::Valid;
 use crate::shell::words::Word;
-use hsm::HostWrap;
-use hsm::crypto::curve::Curve;
-use hsm::crypto::wrap::{Hash, Mechanism};
-use hsm::names::{Handle, KeyId, Label, UserId};
-use hsm::return_code::ReturnCode;
+use kmu_hsm::HostWrap;
+use kmu_hsm::crypto::curve::Curve;
+use kmu_hsm::crypto::wrap::{Hash, Mechanism};
+use kmu_hsm::names::{Handle, KeyId, Label, UserId};
+use kmu_hsm::return_code::ReturnCode;
 
 /// The kind of values that completion offers, beside the choices that the flag declares.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

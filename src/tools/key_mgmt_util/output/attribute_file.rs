@@ -2,8 +2,8 @@
 //! a line with the value.
 
 use crate::tools::hexadecimal;
-use hsm::AttributeDump;
-use hsm::attribute::{Attribute, AttributeValue};
+use kmu_hsm::AttributeDump;
+use kmu_hsm::attribute::{Attribute, AttributeValue};
 
 /// The form of the attribute files in a dialect.
 pub struct Form {

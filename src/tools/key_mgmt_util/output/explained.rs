@@ -4,7 +4,7 @@
 use super::help;
 use super::templates::Style;
 use crate::tools::key_mgmt_util::language::{Command, Example};
-use hsm::settings::Vendor;
+use kmu_hsm::settings::Vendor;
 
 /// The indent of flags, as in the helps, and of the lines to type.
 const MARGIN: &str = "       ";

@@ -6,10 +6,10 @@ use super::templates::Style;
 use super::varying::RESULT_DATA;
 use crate::tools::key_mgmt_util::language::UnreadableFile;
 use crate::tools::key_mgmt_util::reply::{FakePem, HostWrapped, UnreadableKey, ValidHandle};
-use hsm::crypto;
-use hsm::crypto::signature::Verdict;
-use hsm::return_code::ReturnCode;
-use hsm::{HostWrap, Status};
+use kmu_hsm::crypto;
+use kmu_hsm::crypto::signature::Verdict;
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::{HostWrap, Status};
 
 /// The message about a key whose algorithm the HSM doesn't support. The client has no number for
 /// its type.

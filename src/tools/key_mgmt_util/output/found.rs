@@ -3,8 +3,8 @@
 use std::fmt::Write;
 
 use super::templates::{Style, Templates};
-use hsm::Answer;
-use hsm::names::Handle;
+use kmu_hsm::Answer;
+use kmu_hsm::names::Handle;
 
 /// The number of handles in a part, which fill whole lines in every dialect.
 const PART: usize = 1500;
@@ -44,9 +44,9 @@ fn lines(s: Style, handles: &[Handle], first: usize) -> String {
 mod tests {
     use super::*;
     use crate::tools::key_mgmt_util::output::{classic, v3};
-    use hsm::Status;
-    use hsm::return_code::ReturnCode;
-    use hsm::settings::Vendor;
+    use kmu_hsm::Status;
+    use kmu_hsm::return_code::ReturnCode;
+    use kmu_hsm::settings::Vendor;
 
     fn text(style: Style, count: u64) -> Vec<String> {
         let handles = (6..6 + count).map(Handle).collect();

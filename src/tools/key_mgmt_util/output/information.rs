@@ -1,7 +1,7 @@
 //! The listings of getHSMInfo and getPartitionInfo, the same in every dialect.
 
-use hsm::information::{FipsState, HsmInformation, OFFICER_SERVICES, PartitionInformation};
-use hsm::names::{MAX_PASSWORD_LENGTH, MIN_PASSWORD_LENGTH};
+use kmu_hsm::information::{FipsState, HsmInformation, OFFICER_SERVICES, PartitionInformation};
+use kmu_hsm::names::{MAX_PASSWORD_LENGTH, MIN_PASSWORD_LENGTH};
 
 /// The label, model and build number of the emulated nodes.
 const LABEL: &str = "kmu";

@@ -4,9 +4,9 @@ use std::path::Path;
 
 use super::templates::Style;
 use crate::tools::key_mgmt_util::reply::{Exported, KeyMade, Maker, PairMaker};
-use hsm::key::Class;
-use hsm::return_code::ReturnCode;
-use hsm::{Answer, ExportStep, ImportStep, KeyInfo, KeyPair, Status};
+use kmu_hsm::key::Class;
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::{Answer, ExportStep, ImportStep, KeyInfo, KeyPair, Status};
 
 pub fn key_pair(
     s: Style,

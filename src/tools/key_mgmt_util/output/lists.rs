@@ -3,8 +3,8 @@
 use super::templates::Style;
 use crate::tools::key_mgmt_util::commands::{COMMANDS, unsupported};
 use crate::tools::key_mgmt_util::language::Group;
-use hsm::attribute::Attribute;
-use hsm::settings::Vendor;
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::settings::Vendor;
 
 /// The headings of the help table, in its order. A heading may stand over the
 /// first of several groups.
@@ -80,14 +80,14 @@ fn row(name: &str, summary: &[&str]) -> String {
 /// The curves with their numbers, as genECCKeyPair prints them.
 pub fn curves(vendor: Vendor) -> String {
     let row =
-        |curve: &hsm::crypto::curve::Curve| format!("\n      {:<25}- {}", curve.name, curve.id);
+        |curve: &kmu_hsm::crypto::curve::Curve| format!("\n      {:<25}- {}", curve.name, curve.id);
     let rows: String = vendor.curves().map(row).collect();
     format!("The following are the HSM supported ECC Curves\n{rows}\n")
 }
 
 pub fn curve_ids(vendor: Vendor) -> String {
     let row =
-        |curve: &hsm::crypto::curve::Curve| format!("\n      {:<32}= {}", curve.name, curve.id);
+        |curve: &kmu_hsm::crypto::curve::Curve| format!("\n      {:<32}= {}", curve.name, curve.id);
     described("The following are HSM supported ECC CurveIds", vendor.curves().map(row))
 }
 

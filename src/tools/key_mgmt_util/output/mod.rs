@@ -25,9 +25,9 @@ use std::path::Path;
 
 use crate::shell::tool::Notice;
 use crate::tools::key_mgmt_util::reply::Reply;
-use hsm::AttributeDump;
-use hsm::information::FipsState;
-use hsm::settings::{Firmware, Vendor};
+use kmu_hsm::AttributeDump;
+use kmu_hsm::information::FipsState;
+use kmu_hsm::settings::{Firmware, Vendor};
 use templates::{Style, Templates};
 pub use varying::Item;
 
@@ -245,7 +245,7 @@ impl Output {
     /// The message if no node of the cluster answers at the start.
     pub fn daemon_unreachable(&self) -> String {
         let i = self.indent.text();
-        let code = hsm::return_code::ReturnCode::DAEMON_UNREACHABLE;
+        let code = kmu_hsm::return_code::ReturnCode::DAEMON_UNREACHABLE;
         if self.is_json() {
             return json::failure(Some(code), "The cluster does not answer.");
         }

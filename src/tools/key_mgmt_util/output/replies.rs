@@ -12,10 +12,10 @@ use crate::tools::key_mgmt_util::commands::find;
 use crate::tools::key_mgmt_util::language::{Command, Message, Usage};
 use crate::tools::key_mgmt_util::reply::Reply;
 use crate::tools::key_mgmt_util::reply::{AttributesRead, Polled, PolledKey};
-use hsm::crypto;
-use hsm::return_code::ReturnCode;
-use hsm::user::UserType;
-use hsm::{AttributeDump, Status};
+use kmu_hsm::crypto;
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::user::UserType;
+use kmu_hsm::{AttributeDump, Status};
 
 pub fn render(s: Style, reply: &Reply) -> String {
     let i = s.indent;

@@ -5,12 +5,12 @@ use std::path::Path;
 
 use super::attribute_file::Form;
 use crate::tools::key_mgmt_util::reply::Maker;
-use hsm::crypto::signature::Verdict;
-use hsm::names::Handle;
-use hsm::return_code::ReturnCode;
-use hsm::settings::Vendor;
-use hsm::user::User;
-use hsm::{Answer, NodeStatus, Status};
+use kmu_hsm::crypto::signature::Verdict;
+use kmu_hsm::names::Handle;
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::settings::Vendor;
+use kmu_hsm::user::User;
+use kmu_hsm::{Answer, NodeStatus, Status};
 
 /// The texts of a dialect. `{i}` is the indent of a line; each `{}` is a value.
 pub struct Templates {

@@ -1,7 +1,7 @@
 //! Texts about quorum tokens.
 
 use crate::tools::hexadecimal;
-use hsm::TokenInfo;
+use kmu_hsm::TokenInfo;
 
 /// The properties of a token, one on a line.
 pub fn token(i: &str, info: &TokenInfo) -> String {

@@ -6,10 +6,10 @@ use std::path::Path;
 use super::attribute_file::Form;
 use super::files::{signature_fault, unfit_mechanism};
 use super::templates::{Calls, Style, Templates};
-use hsm::crypto::signature::Verdict;
-use hsm::return_code::ReturnCode;
-use hsm::user::User;
-use hsm::{Answer, Status};
+use kmu_hsm::crypto::signature::Verdict;
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::user::User;
+use kmu_hsm::{Answer, Status};
 
 pub const TEMPLATES: Templates = Templates {
     start: "\n{i}Cfm3Initialize() returned app id : 01000000 \n\n{i}session_handle 1000000 \n",

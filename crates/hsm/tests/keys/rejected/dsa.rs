@@ -2,9 +2,9 @@
 
 use crypto_bigint::modular::{BoxedMontyForm, BoxedMontyParams};
 use crypto_bigint::{BoxedUint, ConcatenatingMul, NonZero, Odd, RandomBits, Resize};
-use hsm::crypto::asymmetric::{PrivateKey, PublicKey};
-use hsm::crypto::pem::{read_private_key, write};
-use hsm::crypto::{Error, numbers, random};
+use kmu_hsm::crypto::asymmetric::{PrivateKey, PublicKey};
+use kmu_hsm::crypto::pem::{read_private_key, write};
+use kmu_hsm::crypto::{Error, numbers, random};
 
 use super::{Numbers, bytes, large, plus, read};
 use crate::forged::{self, DSA, inner, inner_public, integer, pkcs8, sequence, spki};

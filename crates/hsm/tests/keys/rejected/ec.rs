@@ -1,9 +1,9 @@
 //! Invalid EC keys.
 
-use hsm::crypto::asymmetric::{PrivateKey, PublicKey};
-use hsm::crypto::curve::CURVES;
-use hsm::crypto::pem::{read_private_key, read_public_key};
-use hsm::crypto::{Error, numbers, random};
+use kmu_hsm::crypto::asymmetric::{PrivateKey, PublicKey};
+use kmu_hsm::crypto::curve::CURVES;
+use kmu_hsm::crypto::pem::{read_private_key, read_public_key};
+use kmu_hsm::crypto::{Error, numbers, random};
 use pkcs8::der::Encode;
 
 use super::{bytes, large, plus};

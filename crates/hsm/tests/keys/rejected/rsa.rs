@@ -1,9 +1,9 @@
 //! Invalid RSA keys.
 
 use crypto_bigint::{BoxedUint, ConcatenatingMul};
-use hsm::crypto::asymmetric::{PrivateKey, PublicKey};
-use hsm::crypto::pem::{read_private_key, read_public_key, write};
-use hsm::crypto::{Error, numbers, random};
+use kmu_hsm::crypto::asymmetric::{PrivateKey, PublicKey};
+use kmu_hsm::crypto::pem::{read_private_key, read_public_key, write};
+use kmu_hsm::crypto::{Error, numbers, random};
 use rsa::pkcs1::EncodeRsaPrivateKey;
 
 use super::{Numbers, bytes, large, plus, read};

@@ -1,7 +1,7 @@
 //! Runs the functions for the program.
 
-use client::lock;
 use cryptoki_sys::*;
+use kmu_client::lock;
 
 use super::initialization::{open_slots, slots};
 use crate::pkcs11::call::Call;
@@ -13,7 +13,7 @@ use crate::pkcs11::slots::Slots;
 
 /// Runs a function and catches its panics. The program gets only the return code.
 pub fn call(name: &str, run: impl FnOnce(()) -> Outcome<()>) -> CK_RV {
-    let result = client::call(|| run(()));
+    let result = kmu_client::call(|| run(()));
     let refusal = result.err().unwrap_or_else(|| Refusal::new(CKR_OK, ""));
     log::write_result(name, refusal.code, &refusal.reason);
     refusal.code

@@ -3,8 +3,8 @@
 use std::ffi::c_void;
 
 use cryptoki_sys::*;
-use hsm::attribute::Attribute;
-use hsm::crypto::cipher::Direction;
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::crypto::cipher::Direction;
 
 use super::arguments::*;
 use super::attributes::fill_all;

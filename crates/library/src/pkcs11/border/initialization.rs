@@ -5,9 +5,9 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
-use client::{PerProcess, lock};
-use cluster_setup::Options;
 use cryptoki_sys::*;
+use kmu_client::{PerProcess, lock};
+use kmu_cluster_setup::Options;
 
 use crate::pkcs11::log::FACE;
 use crate::pkcs11::refusal::{Outcome, Refusal};

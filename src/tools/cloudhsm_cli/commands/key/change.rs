@@ -4,8 +4,8 @@ use super::Selection;
 use crate::tools::cloudhsm_cli::attributes::{self, boolean};
 use crate::tools::cloudhsm_cli::commands::prelude::*;
 use crate::tools::cloudhsm_cli::new_key::key_id;
-use hsm::attribute::Attribute;
-use hsm::return_code::ReturnCode;
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::return_code::ReturnCode;
 
 #[derive(Args)]
 pub struct SetAttribute {

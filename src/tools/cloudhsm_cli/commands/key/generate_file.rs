@@ -1,10 +1,10 @@
 //! `key generate-file`.
 
 use crate::tools::cloudhsm_cli::commands::prelude::*;
-use hsm::Status;
-use hsm::crypto::{curve, fake_pem, pem};
-use hsm::key::{Class, Key, KeyType};
-use hsm::return_code::ReturnCode;
+use kmu_hsm::Status;
+use kmu_hsm::crypto::{curve, fake_pem, pem};
+use kmu_hsm::key::{Class, Key, KeyType};
+use kmu_hsm::return_code::ReturnCode;
 
 #[derive(Args)]
 pub struct GenerateFile {

@@ -4,10 +4,10 @@ use super::require_approvals;
 use crate::tools::cloudhsm_cli::commands::prelude::*;
 use crate::tools::cloudhsm_cli::described_key::DescribedKey;
 use crate::tools::cloudhsm_cli::new_key::template;
-use hsm::crypto::curve::{self, Curve};
-use hsm::crypto::ml_dsa::ParameterSet;
-use hsm::key::Class;
-use hsm::{KeyTemplate, PairKind};
+use kmu_hsm::crypto::curve::{self, Curve};
+use kmu_hsm::crypto::ml_dsa::ParameterSet;
+use kmu_hsm::key::Class;
+use kmu_hsm::{KeyTemplate, PairKind};
 
 #[derive(Subcommand)]
 pub enum GeneratePair {

@@ -2,7 +2,7 @@
 
 use super::NewSecretKey;
 use crate::tools::cloudhsm_cli::commands::prelude::*;
-use hsm::key::{Class, KeyType};
+use kmu_hsm::key::{Class, KeyType};
 
 #[derive(Subcommand)]
 pub enum GenerateSymmetric {

@@ -3,9 +3,9 @@
 use crate::tools::cloudhsm_cli::commands::prelude::*;
 use crate::tools::cloudhsm_cli::described_key::OneKey;
 use crate::tools::cloudhsm_cli::new_key::template;
-use hsm::KeyMaterial;
-use hsm::crypto::asymmetric::Algorithm;
-use hsm::key::Class;
+use kmu_hsm::KeyMaterial;
+use kmu_hsm::crypto::asymmetric::Algorithm;
+use kmu_hsm::key::Class;
 
 #[derive(Subcommand)]
 pub enum Import {

@@ -5,8 +5,8 @@ use clap::Args;
 use crate::tools::cloudhsm_cli::answer::Failure;
 use crate::tools::cloudhsm_cli::attributes;
 use crate::tools::cloudhsm_cli::commands::hash_function::{HashFunction, Mgf};
-use hsm::WrapMechanism;
-use hsm::crypto::wrap::{Hash, Mechanism};
+use kmu_hsm::WrapMechanism;
+use kmu_hsm::crypto::wrap::{Hash, Mechanism};
 
 /// The options of AES-GCM.
 #[derive(Args)]

@@ -15,8 +15,8 @@ mod wrap;
 use super::prelude::*;
 use super::replicate::ReplicateKey;
 use crate::tools::cloudhsm_cli::new_key::template;
-use hsm::KeyTemplate;
-use hsm::key::Class;
+use kmu_hsm::KeyTemplate;
+use kmu_hsm::key::Class;
 
 #[derive(Subcommand)]
 pub enum KeyCommand {

@@ -3,10 +3,10 @@
 use super::mechanism::{Gcm, Oaep, hexadecimal, plain};
 use super::{NewSecretKey, Selection};
 use crate::tools::cloudhsm_cli::commands::prelude::*;
-use hsm::attribute::Attribute;
-use hsm::crypto::wrap::Mechanism;
-use hsm::key::{Class, KeyType};
-use hsm::{BareKey, WrapMechanism};
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::crypto::wrap::Mechanism;
+use kmu_hsm::key::{Class, KeyType};
+use kmu_hsm::{BareKey, WrapMechanism};
 
 #[derive(Subcommand)]
 pub enum Unwrap {

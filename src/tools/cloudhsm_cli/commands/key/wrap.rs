@@ -5,9 +5,9 @@ use base64ct::{Base64, Encoding};
 use super::mechanism::{Gcm, Oaep, plain};
 use crate::tools::cloudhsm_cli::attributes::hexadecimal;
 use crate::tools::cloudhsm_cli::commands::prelude::*;
-use hsm::attribute::Attribute;
-use hsm::crypto::wrap::Mechanism;
-use hsm::{WrapKey, WrapMechanism};
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::crypto::wrap::Mechanism;
+use kmu_hsm::{WrapKey, WrapMechanism};
 
 #[derive(Subcommand)]
 pub enum Wrap {

@@ -5,7 +5,7 @@ use crate::tools::key_mgmt_util::commands::find;
 use crate::tools::key_mgmt_util::commands::import_export::HOST_KEY;
 use crate::tools::key_mgmt_util::commands::new_key_flags::{LABEL, NON_EXTRACTABLE, SESSION};
 use crate::tools::key_mgmt_util::language::{Arguments, Flag, Message, Usage, parse, read};
-use hsm::settings::Vendor;
+use kmu_hsm::settings::Vendor;
 
 fn parsed(line: &str) -> Result<Arguments, Usage> {
     let words: Vec<_> = line.split(' ').map(|word| Word::new(word.to_owned())).collect();

@@ -10,7 +10,7 @@ use crate::shell::tool::Outcome;
 use crate::shell::visible::visible_json;
 use crate::shell::words::Word;
 use crate::tools::key_mgmt_util::commands;
-use hsm::return_code::ReturnCode;
+use kmu_hsm::return_code::ReturnCode;
 use values::Node;
 
 /// The version of the objects' schema. New fields don't change it; every other change does.

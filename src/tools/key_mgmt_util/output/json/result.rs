@@ -12,9 +12,9 @@ use crate::tools::key_mgmt_util::output::templates::Style;
 use crate::tools::key_mgmt_util::output::{files, replies};
 use crate::tools::key_mgmt_util::reply::Reply;
 use crate::tools::key_mgmt_util::reply::{Exported, FakePem, KeyMade, PolledKey, ValidHandle};
-use hsm::crypto::signature::Verdict;
-use hsm::return_code::ReturnCode;
-use hsm::{Answer, ExportStep, ImportStep, KeyPair, Status};
+use kmu_hsm::crypto::signature::Verdict;
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::{Answer, ExportStep, ImportStep, KeyPair, Status};
 
 /// The steps of an import, in their order.
 const IMPORT_STEPS: [(ImportStep, &str); 3] = [

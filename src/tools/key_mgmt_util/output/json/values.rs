@@ -9,11 +9,11 @@ use super::{Code, Ended};
 use crate::tools::hexadecimal;
 use crate::tools::key_mgmt_util::commands::COMMANDS;
 use crate::tools::key_mgmt_util::language::Command;
-use hsm::attribute::{Attribute, AttributeValue};
-use hsm::information::{FipsState, HsmInformation, PartitionInformation};
-use hsm::settings::Vendor;
-use hsm::user::User;
-use hsm::{AttributeDump, NodeStatus, Status, TokenInfo};
+use kmu_hsm::attribute::{Attribute, AttributeValue};
+use kmu_hsm::information::{FipsState, HsmInformation, PartitionInformation};
+use kmu_hsm::settings::Vendor;
+use kmu_hsm::user::User;
+use kmu_hsm::{AttributeDump, NodeStatus, Status, TokenInfo};
 
 #[derive(Serialize)]
 pub(super) struct Node {
