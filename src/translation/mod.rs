@@ -1,6 +1,6 @@
 //! Translates scripts for `key_mgmt_util` and `cloudhsm_mgmt_util` into shell scripts for
 //! `cloudhsm-cli`. It reads text and writes text: no cluster is opened, and nothing is run.
-//! docs/migrating.md has the table of commands.
+//! docs/guides/migrating.md has the table of commands.
 
 mod documents;
 mod flags;

@@ -12,7 +12,7 @@ pub fn sign(script: &mut Script<'_>, flags: &Flags) -> Result<String, String> {
     if command.contains(" ecdsa ") {
         script.ask(
             "Check who reads this signature. It is no longer DER, but the numbers r and s, one after \
-             the other. For openssl, convert it as docs/cloudhsm-cli.md shows.",
+             the other. For openssl, convert it as docs/guides/cloudhsm-cli.md shows.",
         );
     }
     let file = flags.written("-out")?;

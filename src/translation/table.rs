@@ -23,9 +23,9 @@ pub enum Translator {
 use Translator::{Always, ByFlags, Missing, Needless};
 
 const KEY_IN: &str = "cloudhsm-cli takes no private or secret key in plain text. Wrap it outside \
-    with a public key of the HSM, and use key unwrap: docs/migrating.md shows how.";
+    with a public key of the HSM, and use key unwrap: docs/guides/migrating.md shows how.";
 const KEY_OUT: &str = "cloudhsm-cli hands out no private or secret key in plain text. Import a \
-    public key of your own, and use key wrap: docs/migrating.md shows how.";
+    public key of your own, and use key wrap: docs/guides/migrating.md shows how.";
 const DATA: &str = "cloudhsm-cli encrypts no data. Use the PKCS #11 library or the JCE provider.";
 const APPROVAL: &str = "Approvals work differently. Make a token with quorum token-sign generate, \
     let others sign it with openssl, and add --approval FILE to the command that needs it.";

@@ -1,4 +1,4 @@
-//! docs/cluster-file.md against the reader of cluster files: no key without a
+//! docs/reference/cluster-file.md against the reader of cluster files: no key without a
 //! row, no row without a key, and defaults, bounds and blocks that hold.
 
 use std::path::Path;
@@ -8,7 +8,7 @@ use kmu_cluster_setup::Options;
 use kmu_cluster_setup::cluster_file::{self, parse};
 use kmu_hsm::settings::Settings;
 
-const PAGE: &str = include_str!("../../docs/cluster-file.md");
+const PAGE: &str = include_str!("../../docs/reference/cluster-file.md");
 
 /// The tables by their headings, each with the text that completes a file with one of its keys.
 const TABLES: [(&str, &str); 3] = [

@@ -64,7 +64,7 @@ fn the_example_of_approve_token_works_with_the_files_of_its_documentation() {
         openssl(&directory, &["dgst", "-sha256", "-sign", &key, "-out", &signature, "token"]);
     }
     // The template is the one that the documentation shows.
-    let page = include_str!("../../docs/tokens.md");
+    let page = include_str!("../../docs/guides/quorum-tokens.md");
     let start = page.find("Token File Path").unwrap();
     let template = &page[start..start + page[start..].find("```").unwrap()];
     scratch.write("template", template);

@@ -12,33 +12,33 @@ const DOCUMENTS: [(&str, &str); 23] = [
     ("README.md", include_str!("../../README.md")),
     ("docs/CONTRIBUTING.md", include_str!("../../docs/CONTRIBUTING.md")),
     ("docs/README.md", include_str!("../../docs/README.md")),
-    ("docs/access.md", include_str!("../../docs/access.md")),
-    ("docs/admins.md", include_str!("../../docs/admins.md")),
-    ("docs/ci.md", include_str!("../../docs/ci.md")),
-    ("docs/cloudhsm-cli.md", include_str!("../../docs/cloudhsm-cli.md")),
-    ("docs/cluster-file.md", include_str!("../../docs/cluster-file.md")),
-    ("docs/command-line.md", COMMAND_LINE),
-    ("docs/compatibility.md", COMPATIBILITY),
-    ("docs/faults.md", include_str!("../../docs/faults.md")),
+    ("tests/trust/access.md", include_str!("../../tests/trust/access.md")),
+    ("docs/guides/administration.md", include_str!("../../docs/guides/administration.md")),
+    ("docs/guides/ci.md", include_str!("../../docs/guides/ci.md")),
+    ("docs/guides/cloudhsm-cli.md", include_str!("../../docs/guides/cloudhsm-cli.md")),
+    ("docs/reference/cluster-file.md", include_str!("../../docs/reference/cluster-file.md")),
+    ("docs/reference/command-line.md", COMMAND_LINE),
+    ("docs/reference/compatibility.md", COMPATIBILITY),
+    ("docs/guides/faults.md", include_str!("../../docs/guides/faults.md")),
     GOLDEN_TESTS,
-    ("docs/install.md", include_str!("../../docs/install.md")),
-    ("docs/json.md", include_str!("../../docs/json.md")),
-    ("docs/key_mgmt_util.md", include_str!("../../docs/key_mgmt_util.md")),
-    ("docs/migrating.md", include_str!("../../docs/migrating.md")),
-    ("docs/performance.md", include_str!("../../docs/performance.md")),
-    ("docs/profiles.md", include_str!("../../docs/profiles.md")),
-    ("docs/return-codes.md", RETURN_CODES_PAGE),
-    ("docs/security.md", include_str!("../../docs/security.md")),
-    ("docs/shared-cluster.md", include_str!("../../docs/shared-cluster.md")),
-    ("docs/tokens.md", include_str!("../../docs/tokens.md")),
-    ("docs/users.md", include_str!("../../docs/users.md")),
+    ("docs/guides/install.md", include_str!("../../docs/guides/install.md")),
+    ("docs/reference/json.md", include_str!("../../docs/reference/json.md")),
+    ("docs/guides/prompt.md", include_str!("../../docs/guides/prompt.md")),
+    ("docs/guides/migrating.md", include_str!("../../docs/guides/migrating.md")),
+    ("docs/reference/performance.md", include_str!("../../docs/reference/performance.md")),
+    ("docs/reference/profiles.md", include_str!("../../docs/reference/profiles.md")),
+    ("docs/reference/return-codes.md", RETURN_CODES_PAGE),
+    ("docs/reference/security.md", include_str!("../../docs/reference/security.md")),
+    ("docs/guides/shared-cluster.md", include_str!("../../docs/guides/shared-cluster.md")),
+    ("docs/guides/quorum-tokens.md", include_str!("../../docs/guides/quorum-tokens.md")),
+    ("docs/guides/users.md", include_str!("../../docs/guides/users.md")),
 ];
 
 const GOLDEN_TESTS: (&str, &str) =
-    ("docs/golden-tests.md", include_str!("../../docs/golden-tests.md"));
-const COMMAND_LINE: &str = include_str!("../../docs/command-line.md");
-const COMPATIBILITY: &str = include_str!("../../docs/compatibility.md");
-const RETURN_CODES_PAGE: &str = include_str!("../../docs/return-codes.md");
+    ("docs/guides/golden-tests.md", include_str!("../../docs/guides/golden-tests.md"));
+const COMMAND_LINE: &str = include_str!("../../docs/reference/command-line.md");
+const COMPATIBILITY: &str = include_str!("../../docs/reference/compatibility.md");
+const RETURN_CODES_PAGE: &str = include_str!("../../docs/reference/return-codes.md");
 
 /// The blocks that are not run: their first lines, and why. The documents mark them `not-run`.
 const NOT_RUN: [(&str, &str); 15] = [
@@ -250,26 +250,29 @@ fn golden_tests_run_with_rustc_bats_and_diff() {
 fn programs_load_the_library() {
     // The examples continue the first page.
     let page = concat!(
-        include_str!("../../docs/pkcs11.md"),
-        include_str!("../../docs/pkcs11-examples.md")
+        include_str!("../../docs/libraries/pkcs11.md"),
+        include_str!("../../docs/libraries/pkcs11-examples.md")
     );
-    assert_eq!(run_blocks("docs/pkcs11.md", page), (20, Vec::new()));
+    assert_eq!(run_blocks("docs/libraries/pkcs11.md", page), (20, Vec::new()));
 }
 
 #[test]
 #[ignore = "needs opensc"]
 fn a_plain_token_makes_an_ed25519_key() {
-    let page = include_str!("../../docs/plain-token.md");
-    assert_eq!(run_blocks("docs/plain-token.md", page), (2, Vec::new()));
+    let page = include_str!("../../docs/libraries/plain-token.md");
+    assert_eq!(run_blocks("docs/libraries/plain-token.md", page), (2, Vec::new()));
 }
 
 #[test]
 #[ignore = "needs nginx, apache2, haproxy and tomcat10-user, and another user than root"]
 fn web_servers_sign_in_the_cluster() {
-    let page = include_str!("../../docs/web-servers.md");
+    let page = include_str!("../../docs/libraries/web-servers.md");
     let not_run = vec!["sudo install -d -o www-data -m 700 /var/lib/kmu".to_owned()];
-    assert_eq!(run_blocks("docs/web-servers.md", page), (12, not_run));
-    assert_eq!(run_blocks("docs/tomcat.md", include_str!("../../docs/tomcat.md")), (2, Vec::new()));
+    assert_eq!(run_blocks("docs/libraries/web-servers.md", page), (12, not_run));
+    assert_eq!(
+        run_blocks("docs/libraries/tomcat.md", include_str!("../../docs/libraries/tomcat.md")),
+        (2, Vec::new())
+    );
 }
 
 /// Requests that the page's own script doesn't make, from another directory.
@@ -290,15 +293,15 @@ aws ec2 describe-vpcs --query 'Vpcs[0].State' --output text"#;
 #[test]
 #[ignore = "needs openssl, jq, awscli and moto"]
 fn setup_scripts_run_to_their_last_line() {
-    let page = include_str!("../../docs/aws.md");
+    let page = include_str!("../../docs/guides/aws.md");
     let not_run = vec!["pip install awscli 'moto[server]'".to_owned()];
     let (setup, end) = page.split_at(page.rfind("At the end").unwrap());
     let place = Place::new();
     let docs = concat!(env!("CARGO_MANIFEST_DIR"), "/docs");
     std::os::unix::fs::symlink(docs, place.scratch.path("docs")).unwrap();
-    assert_eq!(run_blocks_in(&place, "docs/aws.md", setup), (3, not_run));
+    assert_eq!(run_blocks_in(&place, "docs/guides/aws.md", setup), (3, not_run));
     let printed = place.run(&format!("(\n{MORE_AWS}\n) 2>&1 | cat"), "more requests");
-    assert_eq!(run_blocks_in(&place, "docs/aws.md", end), (1, Vec::new()));
+    assert_eq!(run_blocks_in(&place, "docs/guides/aws.md", end), (1, Vec::new()));
     let expected =
         "[\"10.0.0.1\",\"10.0.0.2\"]\nACTIVE\n10.0.0.1\nUNINITIALIZED\n1\n1\n1\navailable\n";
     assert_eq!(printed, expected);
@@ -307,15 +310,15 @@ fn setup_scripts_run_to_their_last_line() {
 #[test]
 #[ignore = "needs openssl, libengine-pkcs11-openssl, osslsigncode, apksigner and java"]
 fn the_recipes_work() {
-    let page = include_str!("../../docs/recipes.md");
-    assert_eq!(run_blocks("docs/recipes.md", page), (9, Vec::new()));
+    let page = include_str!("../../docs/guides/recipes.md");
+    assert_eq!(run_blocks("docs/guides/recipes.md", page), (9, Vec::new()));
 }
 
 #[test]
 #[ignore = "needs java"]
 fn java_programs_load_the_provider() {
-    let page = include_str!("../../docs/java.md");
-    assert_eq!(run_blocks("docs/java.md", page), (6, Vec::new()));
+    let page = include_str!("../../docs/libraries/java.md");
+    assert_eq!(run_blocks("docs/libraries/java.md", page), (6, Vec::new()));
 }
 
 /// The cells of the table of commands.
@@ -405,7 +408,7 @@ fn the_readme_is_short_and_names_the_oldest_rust() {
 #[test]
 fn one_sentence_says_what_kmu_is() {
     let wheel = include_str!("../../packaging/python/README.md");
-    let architecture = include_str!("../../docs/ARCHITECTURE.md");
+    let architecture = include_str!("../../docs/dev/architecture.md");
     for document in [DOCUMENTS[0].1, wheel, architecture] {
         assert!(document.contains(env!("CARGO_PKG_DESCRIPTION")), "{document}");
     }

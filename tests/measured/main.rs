@@ -187,13 +187,16 @@ fn open_questions_can_be_asked() {
 
 #[test]
 fn the_documentation_has_the_differences() {
-    let document = include_str!("../../docs/compatibility.md");
+    let document = include_str!("../../docs/reference/compatibility.md");
     let (_, section) = document.split_once("\n## Measured on real clusters\n").unwrap();
     let section = section.split("\n## ").next().unwrap();
     let listed: Vec<_> = section.lines().filter_map(|line| line.strip_prefix("- ")).collect();
     let answers = read();
     let differences: Vec<_> = answers.differences.values().collect();
-    assert_eq!(listed, differences, "docs/compatibility.md must have the list of answers.toml");
+    assert_eq!(
+        listed, differences,
+        "docs/reference/compatibility.md must have the list of answers.toml"
+    );
     let count = |group: &Group| {
         group.lines().filter(|line| parts(line).2.is_none()).count() * group.clusters.len()
     };

@@ -56,7 +56,7 @@ fn create(server: &Server, host: &str, options: &str) -> String {
 fn the_documented_certificate_proves_who_the_server_is() {
     let server = Server::start("fsync = off\n");
     let (_, command) =
-        include_str!("../../docs/shared-cluster.md").split_once("```sh\nopenssl ").unwrap();
+        include_str!("../../docs/guides/shared-cluster.md").split_once("```sh\nopenssl ").unwrap();
     let command = command.split("```").next().unwrap().replace("db.example.com", "localhost");
     let certificate = server.encrypt(&format!("openssl {command}")).join("server.crt");
     let known = format!("sslmode=verify-full&sslrootcert={}", certificate.display());

@@ -451,7 +451,7 @@ fn a_new_cluster_on_a_network_disk_points_to_databases() {
         Finished(command.output().unwrap()).stderr()
     };
     let warning = "kmu: s is on a network disk (NFS): use the cluster on one machine only, or keep \
-                   it in PostgreSQL (docs/shared-cluster.md)\n";
+                   it in PostgreSQL (docs/guides/shared-cluster.md)\n";
     assert_eq!(run(&["cluster", "init"]), warning);
     assert_eq!(run(&["singlecmd", "listUsers"]), "");
 }

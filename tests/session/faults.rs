@@ -382,7 +382,7 @@ fn document(name: &str) -> String {
 
 #[test]
 fn the_lines_of_the_reference_are_understood() {
-    let reference = document("docs/faults.md");
+    let reference = document("docs/guides/faults.md");
     let mut lines = 0;
     for (_, content) in blocks(&reference).into_iter().filter(|(kind, _)| *kind == "faults") {
         for line in content.lines() {

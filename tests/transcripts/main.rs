@@ -1,4 +1,4 @@
-//! Replays every recording in tests/transcripts, to the byte. docs/golden-tests.md
+//! Replays every recording in tests/transcripts, to the byte. docs/guides/golden-tests.md
 //! describes the format; `copy` takes files of tests/support/keys.
 //!
 //! The recordings of the folder itself are the scenarios, in the classic dialect. v3/ repeats

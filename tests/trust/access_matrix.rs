@@ -1,4 +1,4 @@
-//! Every command by every kind of user, as the table of docs/access.md says.
+//! Every command by every kind of user, as the table of tests/trust/access.md says.
 //! The table is the test's data: its lines are run and its cells are compared.
 
 use std::collections::BTreeSet;
@@ -186,11 +186,14 @@ pub fn table(text: &str, columns: &[&str]) -> Vec<(String, Vec<u32>)> {
 #[test]
 fn every_command_allows_and_refuses_as_the_table_says() {
     let columns = COLUMNS.map(|(name, _)| name);
-    let table = table(include_str!("../../docs/access.md"), &columns);
+    let table = table(include_str!("access.md"), &columns);
     let mentioned: BTreeSet<&str> =
         table.iter().map(|(line, _)| line.split(' ').next().unwrap()).collect();
     let all: BTreeSet<&str> = COMMANDS.iter().map(|command| command.name()).collect();
-    assert_eq!(mentioned, all, "docs/access.md has a row for every command and for nothing else");
+    assert_eq!(
+        mentioned, all,
+        "tests/trust/access.md has a row for every command and for nothing else"
+    );
 
     let scratch = Scratch::new();
     // The lines name files without a directory, and no other test of this program does.

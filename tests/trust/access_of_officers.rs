@@ -1,5 +1,5 @@
 //! Every command of `cloudhsm_mgmt_util` by every kind of user, as the second table of
-//! docs/access.md says.
+//! tests/trust/access.md says.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -77,12 +77,15 @@ fn run(tool: &mut CloudhsmMgmtUtil, line: &str) -> u32 {
 #[test]
 fn every_command_of_the_officers_allows_and_refuses_as_the_table_says() {
     let columns: Vec<&str> = COLUMNS.iter().map(|column| column.0).collect();
-    let table = table(include_str!("../../docs/access.md"), &columns);
+    let table = table(include_str!("access.md"), &columns);
     let mentioned: BTreeSet<&str> =
         table.iter().map(|(line, _)| line.split(' ').next().unwrap()).collect();
     let all = COMMANDS.iter().map(|command| command.name);
     let all: BTreeSet<&str> = all.filter(|name| !["exit", "quit"].contains(name)).collect();
-    assert_eq!(mentioned, all, "docs/access.md has a row for every command and for nothing else");
+    assert_eq!(
+        mentioned, all,
+        "tests/trust/access.md has a row for every command and for nothing else"
+    );
 
     let scratch = Scratch::new();
     let path = |name: &str| scratch.path(name).display().to_string();

@@ -301,7 +301,7 @@ fn a_state_without_its_users_is_not_set_up_anew() {
     assert_eq!(std::fs::read(clusters.scratch.path(FILE)).unwrap(), before);
 }
 
-/// docs/security.md names these: anyone who can write the file can restore an earlier state of it,
+/// docs/reference/security.md names these: anyone who can write the file can restore an earlier state of it,
 /// whole or by rows.
 #[test]
 fn what_cannot_be_noticed_is_known() {

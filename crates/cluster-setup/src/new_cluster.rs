@@ -21,7 +21,7 @@ pub fn warn_of_risks(location: &Location, published: &[&str], warn: fn(&dyn Disp
     if let Some(name) = network_file_system(directory) {
         warn(&format_args!(
             "{} is on a network disk ({name}): use the cluster on one machine only, or keep it in \
-             PostgreSQL (docs/shared-cluster.md)",
+             PostgreSQL (docs/guides/shared-cluster.md)",
             directory.display()
         ));
     }

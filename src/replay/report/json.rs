@@ -1,4 +1,4 @@
-//! The result of a recording as a JSON object on one line. docs/golden-tests.md describes it.
+//! The result of a recording as a JSON object on one line. docs/guides/golden-tests.md describes it.
 
 use serde_json::{Value, json};
 

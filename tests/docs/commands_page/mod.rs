@@ -1,4 +1,4 @@
-//! The page of all commands, docs/commands/README.md, which follows from their declarations:
+//! The page of all commands, docs/reference/commands.md, which follows from their declarations:
 //! `UPDATE_DOCS=1 cargo test --test docs` writes it anew.
 
 mod section;
@@ -30,7 +30,7 @@ fn render() -> String {
          `help` lists them, `help COMMAND` explains one, and `COMMAND -h` shows its help as the real program lays it out.\n\
          `exit` (or `quit`) ends the session. Flags stand in any order.\n\n\
          The examples run on a new cluster, after `{LOGIN}`.\n\n\
-         [Access](../access.md) says who may run a command, and [Compatibility](../compatibility.md#each-command) what differs\n\
+         [Access](../../tests/trust/access.md) says who may run a command, and [Compatibility](compatibility.md#each-command) what differs\n\
          from the real tool.\n\n\
          | for | commands |\n|---|---|\n"
     );
@@ -50,7 +50,7 @@ fn render() -> String {
 
 #[test]
 fn the_page_is_what_the_commands_declare() {
-    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/commands/README.md");
+    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/reference/commands.md");
     let text = render();
     if std::env::var_os("UPDATE_DOCS").is_some() {
         std::fs::write(file, &text).unwrap();

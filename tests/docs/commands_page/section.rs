@@ -106,7 +106,7 @@ fn example(command: &Command) -> String {
     let mut conditions = Vec::new();
     if !example.cluster.is_empty() {
         conditions
-            .push(format!("with `{}` in the [cluster file](../cluster-file.md)", example.cluster));
+            .push(format!("with `{}` in the [cluster file](cluster-file.md)", example.cluster));
     }
     let before: Vec<_> = example.lines[..first].iter().filter(|line| **line != LOGIN).collect();
     if !before.is_empty() {

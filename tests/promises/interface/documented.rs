@@ -59,13 +59,15 @@ pub fn faults(promised: &Names) -> Names {
             .iter()
             .any(|line| fault_words::apply(line, &mut Settings::default(), find_command).is_ok())
     };
-    working("fault", include_str!("../../../docs/faults.md"), promised, is_understood)
+    working("fault", include_str!("../../../docs/guides/faults.md"), promised, is_understood)
 }
 
 /// The names under which kmu behaves like another program.
 pub fn programs(promised: &Names) -> Names {
-    let pages =
-        concat!(include_str!("../../../docs/profiles.md"), include_str!("../../../docs/users.md"));
+    let pages = concat!(
+        include_str!("../../../docs/reference/profiles.md"),
+        include_str!("../../../docs/guides/users.md")
+    );
     working("program", pages, promised, |name| Profile::of_program(name.as_ref()).is_some())
 }
 

@@ -1,4 +1,4 @@
-//! Every kind of user runs the commands of the last table in docs/access.md. The table is the
+//! Every kind of user runs the commands of the last table in tests/trust/access.md. The table is the
 //! test's data.
 
 use super::mutual_tls::certificate;
@@ -43,7 +43,7 @@ fn every_user_may_do_what_the_table_says() {
     let kept = cluster.scratch.shell("cp -r .local/share/kmu kept");
     assert!(kept.status.success());
 
-    let text = include_str!("../../../docs/access.md");
+    let text = include_str!("../../trust/access.md");
     let is_heading = |line: &&str| cells(line)[1..] == COLUMNS.map(|column| column.0);
     let rows = text.lines().skip_while(|line| !is_heading(line)).skip(2);
     let rows: Vec<_> = rows.take_while(|line| line.starts_with('|')).map(cells).collect();

@@ -27,7 +27,7 @@ pub static COMMAND: Command = Command {
     gap: 1,
     column: 12,
     example: Example::new(&[LOGIN, GUARDED_PAIR, TOKEN, "approveToken -af template"])
-        .with("`template`, made as docs/tokens.md shows"),
+        .with("`template`, made as docs/guides/quorum-tokens.md shows"),
     ..Command::new(run)
 };
 

@@ -73,7 +73,7 @@ impl Tls {
                 checked
                     + ". sslmode=verify-full needs a certificate with the server's name as \
                        subjectAltName, and sslrootcert=FILE with the one that signed it: \
-                       docs/shared-cluster.md shows how to make them"
+                       docs/guides/shared-cluster.md shows how to make them"
             }
             Some(rustls::Error::AlertReceived(AlertDescription::ProtocolVersion)) => format!(
                 ". The server has no TLS version between {} and {}",

@@ -1,4 +1,4 @@
-//! Replies as JSON: one object for a command, on one line. docs/json.md describes it.
+//! Replies as JSON: one object for a command, on one line. docs/reference/json.md describes it.
 
 mod result;
 mod values;
