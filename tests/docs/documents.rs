@@ -2,28 +2,29 @@
 
 use std::path::Path;
 
-fn read(name: &str) -> String {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(name);
-    std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{name}: {error}"))
+fn root() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
-/// Every document in the repository that people read.
-fn documents() -> Vec<String> {
-    let mut found = vec![];
-    let mut folders = vec![String::new(), String::from("docs/")];
-    while let Some(folder) = folders.pop() {
-        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(&folder);
-        for entry in std::fs::read_dir(path).unwrap().map(|entry| entry.unwrap()) {
-            let name = folder.clone() + entry.file_name().to_str().unwrap();
-            if name.ends_with(".md") {
-                found.push(name);
-            } else if !folder.is_empty() && entry.path().is_dir() {
-                folders.push(name + "/");
-            }
-        }
-    }
-    found.sort();
-    found
+pub fn read(name: &str) -> String {
+    std::fs::read_to_string(root().join(name)).unwrap_or_else(|error| panic!("{name}: {error}"))
+}
+
+/// The files below a directory of the repository, whose name ends with a slash.
+fn files(directory: &str) -> Vec<String> {
+    let entries = std::fs::read_dir(root().join(directory)).unwrap().map(Result::unwrap);
+    entries
+        .flat_map(|entry| {
+            let name = format!("{directory}{}", entry.file_name().display());
+            if entry.file_type().unwrap().is_dir() { files(&(name + "/")) } else { vec![name] }
+        })
+        .collect()
+}
+
+/// The README and the manual.
+pub fn documents() -> Vec<String> {
+    let manual = files("docs/").into_iter().filter(|name| name.ends_with(".md"));
+    manual.chain(["README.md".to_owned()]).collect()
 }
 
 #[test]
@@ -64,7 +65,7 @@ fn links_lead_somewhere() {
                 "" => Path::new(&document).to_owned(),
                 _ => Path::new(&document).parent().unwrap().join(file),
             };
-            let target = Path::new(env!("CARGO_MANIFEST_DIR")).join(target);
+            let target = root().join(target);
             assert!(target.exists(), "{document} links to {link}");
             followed += 1;
             if !wanted.is_empty() {
@@ -78,4 +79,32 @@ fn links_lead_somewhere() {
         }
     }
     assert!(followed > 150, "{followed}");
+}
+
+/// Messages, comments and scripts refer to pages by their path from the top of the repository.
+#[test]
+fn the_pages_that_the_source_names_exist() {
+    let page = regex::Regex::new(r"docs/[A-Za-z0-9_/-]+\.md").unwrap();
+    let sources = ["src/", "crates/", "packaging/", "docs/examples/"].into_iter().flat_map(files);
+    let mut named = 0;
+    for source in sources {
+        let text = std::fs::read(root().join(&source)).unwrap_or_default();
+        for found in page.find_iter(&String::from_utf8_lossy(&text)) {
+            assert!(root().join(found.as_str()).exists(), "{source} names {}", found.as_str());
+            named += 1;
+        }
+    }
+    assert!(named > 10, "{named}");
+}
+
+/// Every path in backticks on the architecture page is relative to the top of the repository.
+#[test]
+fn the_paths_on_the_architecture_page_exist() {
+    let page = read("docs/dev/architecture.md");
+    let path = regex::Regex::new(r"`([\w.-]+/[\w./-]*|[\w-]+\.rs)`").unwrap();
+    let paths: Vec<_> = path.captures_iter(&page).map(|found| found.extract::<1>().1[0]).collect();
+    let missing: Vec<_> = paths.iter().filter(|path| !root().join(path).exists()).collect();
+    assert!(missing.is_empty(), "{missing:?}");
+    assert!(paths.len() > 20, "{paths:?}");
+    assert!(!page.contains("```text"), "paths in a block of text would go unchecked");
 }

@@ -7,7 +7,10 @@ mod commands_page;
 mod documents;
 mod examples;
 mod manual;
+mod pages;
 mod pictures;
+mod reader;
 mod readme;
 #[path = "../support/mod.rs"]
 mod support;
+mod tables;

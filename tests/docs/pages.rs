@@ -1,0 +1,90 @@
+//! The commands on every page run, and print what the page shows.
+
+use crate::documents::{documents, read};
+use crate::reader::Reader;
+
+/// Declares a test for each line: its name, the pages that it follows in one shell, and the
+/// programs that they need.
+macro_rules! pages {
+    ($($name:ident: $($page:literal),+ $(=> $needs:literal)?;)*) => {
+        const PAGES: &[&str] = &[$($($page),+),*];
+        $(
+            #[test]
+            $(#[ignore = $needs])?
+            fn $name() {
+                let reader = Reader::new();
+                $(reader.follow($page, &read($page));)+
+            }
+        )*
+    };
+}
+
+pages! {
+    readme: "README.md";
+    contributing: "docs/CONTRIBUTING.md";
+    administration: "docs/guides/administration.md" => "needs openssl and jq";
+    audit_log: "docs/guides/audit-log.md" => "needs jq";
+    ci: "docs/guides/ci.md" => "needs jq";
+    cloudhsm_cli: "docs/guides/cloudhsm-cli.md" => "needs openssl and jq";
+    faults: "docs/guides/faults.md" => "needs jq";
+    golden_tests_with_rustc: "docs/guides/golden-tests.md" => "needs openssl and bats, and access to the compiler";
+    install: "docs/guides/install.md" => "needs openssl and jq";
+    migrating: "docs/guides/migrating.md" => "needs openssl and jq";
+    prompt: "docs/guides/prompt.md" => "needs openssl";
+    quorum_tokens: "docs/guides/quorum-tokens.md" => "needs openssl";
+    recipes: "docs/guides/recipes.md" => "needs openssl, libengine-pkcs11-openssl, osslsigncode, apksigner and java";
+    shared_cluster: "docs/guides/shared-cluster.md" => "needs openssl";
+    users: "docs/guides/users.md" => "needs openssl";
+    azure: "docs/libraries/azure.md" => "needs opensc and openssl";
+    java: "docs/libraries/java.md" => "needs java";
+    pkcs11: "docs/libraries/pkcs11.md", "docs/libraries/pkcs11-examples.md" => "needs opensc, libengine-pkcs11-openssl, java, python-pkcs11, PyKCS11 and pkcs11js";
+    plain_token: "docs/libraries/plain-token.md" => "needs opensc";
+    web_servers: "docs/libraries/web-servers.md", "docs/libraries/tomcat.md" => "needs nginx, apache2, haproxy and tomcat10-user, and a user other than root";
+    cluster_file: "docs/reference/cluster-file.md";
+    command_line: "docs/reference/command-line.md";
+    compatibility: "docs/reference/compatibility.md";
+    json: "docs/reference/json.md" => "needs jq";
+    performance: "docs/reference/performance.md";
+    profiles: "docs/reference/profiles.md";
+    return_codes: "docs/reference/return-codes.md";
+}
+
+const AWS: &str = "docs/guides/aws.md";
+
+#[test]
+fn every_page_with_commands_has_a_test() {
+    for page in documents().iter().filter(|page| read(page).contains("\n```sh\n")) {
+        assert!(page == AWS || PAGES.contains(&page.as_str()), "{page} has no test");
+    }
+}
+
+/// Requests that the page's own script doesn't make, from another directory.
+const MORE_AWS: &str = r#"cd /
+describe() { aws cloudhsmv2 describe-clusters --query "Clusters[0].$1" --output text; }
+id=$(describe ClusterId)
+hsm=$(aws cloudhsmv2 create-hsm --cluster-id "$id" --availability-zone eu-central-1b | jq -r .Hsm.HsmId)
+aws cloudhsmv2 describe-clusters --query 'Clusters[].Hsms[].EniIp' | jq -c .
+describe State
+aws cloudhsmv2 delete-hsm --cluster-id "$id" --hsm-id "$hsm" > /dev/null
+describe 'Hsms[].EniIp'
+aws cloudhsmv2 create-cluster --hsm-type hsm2m.medium --subnet-ids subnet-1 | jq -r .Cluster.State
+aws cloudhsmv2 describe-clusters --filters states=ACTIVE --query 'length(Clusters)'
+aws cloudhsmv2 create-hsm --cluster-id none --availability-zone eu-central-1b 2>&1 | grep -c InvalidRequest
+aws cloudhsmv2 initialize-cluster --cluster-id "$id" --signed-cert a --trust-anchor b 2>&1 | grep -c InvalidRequest
+aws ec2 describe-vpcs --query 'Vpcs[0].State' --output text"#;
+
+#[test]
+#[ignore = "needs openssl, jq, awscli and moto"]
+fn aws() {
+    let page = read(AWS);
+    let (setup, end) = page.split_at(page.rfind("```sh").unwrap());
+    let reader = Reader::new();
+    let docs = concat!(env!("CARGO_MANIFEST_DIR"), "/docs");
+    std::os::unix::fs::symlink(docs, reader.scratch.path("docs")).unwrap();
+    reader.follow(AWS, setup);
+    let printed = reader.run(&format!("(\n{MORE_AWS}\n) 2>&1 | cat"), "more requests");
+    reader.follow(AWS, end);
+    let expected =
+        "[\"10.0.0.1\",\"10.0.0.2\"]\nACTIVE\n10.0.0.1\nUNINITIALIZED\n1\n1\n1\navailable\n";
+    assert_eq!(printed, expected);
+}

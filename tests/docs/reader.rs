@@ -1,0 +1,161 @@
+//! Runs the code blocks of a page, and compares their output with what the page shows.
+
+use std::process::{Command, Stdio};
+
+use crate::support::Scratch;
+
+/// A block of a document.
+struct Block<'a> {
+    /// The text after the opening fence.
+    kind: &'a str,
+    /// The number of its first line in the document, from 1.
+    line: usize,
+    text: String,
+}
+
+fn blocks(document: &str) -> Vec<Block<'_>> {
+    let mut blocks = Vec::new();
+    let mut open: Option<Block> = None;
+    for (number, line) in (1..).zip(document.lines()) {
+        match (line.strip_prefix("```"), &mut open) {
+            (Some(kind), None) => {
+                open = Some(Block { kind, line: number + 1, text: String::new() });
+            }
+            (Some(_), Some(_)) => blocks.extend(open.take()),
+            (None, Some(block)) => block.text += &format!("{line}\n"),
+            (None, None) => {}
+        }
+    }
+    assert!(open.is_none(), "a block has no end");
+    blocks
+}
+
+/// Keeps variables and the directory for the next block, as a reader's shell does.
+const REMEMBER: &str = "{ export -p; echo \"cd '$PWD'\"; } > \"$HOME/variables\"";
+
+/// A reader's shell: a page's blocks run in it one after the other, with kmu on the PATH.
+pub struct Reader {
+    pub scratch: Scratch,
+}
+
+impl Reader {
+    pub fn new() -> Self {
+        let scratch = Scratch::new();
+        for name in ["home", "home/programs"] {
+            std::fs::create_dir(scratch.path(name)).unwrap();
+        }
+        scratch.write("home/variables", "");
+        let program = std::path::Path::new(env!("CARGO_BIN_EXE_kmu"));
+        let library = program.with_file_name("deps").join("libkmu_pkcs11.so");
+        for file in [program, &library] {
+            let link = scratch.path("home/programs").join(file.file_name().unwrap());
+            std::os::unix::fs::symlink(file, link).unwrap();
+        }
+        Self { scratch }
+    }
+
+    /// Runs a script, which must succeed, and returns what it prints.
+    pub fn run(&self, script: &str, at: &str) -> String {
+        let programs = self.scratch.path("home/programs");
+        let path = format!("{}:{}", programs.display(), std::env::var("PATH").unwrap());
+        let whole = format!(". \"$HOME/variables\"\n{script}\n{REMEMBER}");
+        let output = Command::new("sh")
+            .args(["-e", "-c", &whole])
+            .current_dir(self.scratch.path(""))
+            .env_clear()
+            .env("PATH", path)
+            .env("HOME", self.scratch.path("home"))
+            .envs(std::env::var_os("NODE_PATH").map(|path| ("NODE_PATH", path)))
+            .stdin(Stdio::null())
+            .output()
+            .unwrap();
+        let errors = String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.success(), "{at}: {script}: {errors}");
+        String::from_utf8(output.stdout).unwrap()
+    }
+
+    /// Runs a console: `$` lines with their output. A line that starts kmu is followed by the input
+    /// for it. If the document shows nothing else of the session, all of it must succeed. `...` below
+    /// a command stands for its output.
+    fn run_console(&self, text: &str, at: &str) {
+        for part in text.split("$ ").skip(1) {
+            let (line, shown) = part.split_once('\n').unwrap();
+            let typed: Vec<_> =
+                shown.lines().filter_map(|it| it.strip_prefix("Command:  ")).collect();
+            let printed = if typed.is_empty() {
+                self.run(line, at)
+            } else {
+                let options = line.strip_prefix("kmu").unwrap();
+                self.scratch.write("home/typed", typed.join("\n") + "\n");
+                let printed = self.run(&format!("kmu --echo --strict{options} < ~/typed"), at);
+                if typed.len() == shown.lines().count() {
+                    continue;
+                }
+                printed
+            };
+            let parts =
+                |text: &str| text.split("Command:  ").map(|part| part.trim().to_owned()).collect();
+            let (printed, shown): (Vec<String>, Vec<String>) = (parts(&printed), parts(shown));
+            assert_eq!(printed.len(), shown.len(), "{at}: {line}");
+            for (printed, shown) in printed.iter().zip(&shown) {
+                assert_shows(printed, shown, at);
+            }
+        }
+    }
+
+    /// Runs the blocks of a page, of which there must be at least one.
+    pub fn follow(&self, name: &str, page: &str) {
+        let blocks = blocks(page);
+        assert!(!blocks.is_empty(), "{name} has no code block");
+        let mut printed: Option<String> = None;
+        for block in blocks {
+            let at = format!("{name}, line {}", block.line);
+            let before = printed.take();
+            match block.kind {
+                "sh" => printed = Some(self.run(&block.text, &at)),
+                "console" => self.run_console(&block.text, &at),
+                "text" | "json" => {
+                    let printed = before.unwrap_or_else(|| panic!("{at}: nothing prints this"));
+                    assert_shows(&printed, &block.text, &at);
+                }
+                "toml" => {
+                    self.scratch.write("cluster.toml", &block.text);
+                    self.run("kmu --ephemeral --cluster cluster.toml < /dev/null", &at);
+                }
+                "faults" => {
+                    self.scratch.write("faults", &block.text);
+                    self.run("kmu --ephemeral --faults faults < /dev/null", &at);
+                }
+                "rust" => {
+                    self.scratch.write("test.rs", &block.text);
+                    // The compiler that built this test needs no settings from the home directory.
+                    let rustc = std::path::Path::new(env!("CARGO")).with_file_name("rustc");
+                    let report =
+                        self.run(&format!("'{}' --test test.rs; ./test", rustc.display()), &at);
+                    assert!(report.contains(" 1 passed"), "{at}: {report}");
+                }
+                "bats" => {
+                    self.scratch.write("test.bats", &block.text);
+                    let report = self.run("bats --tap test.bats", &at);
+                    assert!(report.contains("\nok 1 "), "{at}: {report}");
+                }
+                // `documents` compares excerpts with their files.
+                kind if kind.starts_with("rust ") || kind.contains(" not-run: ") => {}
+                kind => panic!("{at}: unknown kind of block: {kind:?}"),
+            }
+        }
+    }
+}
+
+/// Compares output with what a page shows. A line `...` stands for any number of lines.
+fn assert_shows(printed: &str, shown: &str, at: &str) {
+    fn matches(printed: &[&str], shown: &[&str]) -> bool {
+        match shown.split_first() {
+            None => printed.is_empty(),
+            Some((&"...", rest)) => (0..=printed.len()).any(|skip| matches(&printed[skip..], rest)),
+            Some((line, rest)) => printed.first() == Some(line) && matches(&printed[1..], rest),
+        }
+    }
+    let [actual, expected] = [printed, shown].map(|text| Vec::from_iter(text.trim_end().lines()));
+    assert!(matches(&actual, &expected), "{at} shows\n{shown}\nbut the output is\n{printed}");
+}
