@@ -69,7 +69,7 @@ const ADVICE: [(CK_RV, &str); 29] = [
     (
         CKR_MECHANISM_INVALID,
         "the library doesn't offer this mechanism, or not for this function: see \
-         C_GetMechanismInfo, and the mechanisms in docs/libraries/pkcs11-reference.md",
+         C_GetMechanismInfo, and the mechanisms in docs/libraries/pkcs11.md",
     ),
     (CKR_MECHANISM_PARAM_INVALID, "the parameter belongs to another mechanism"),
     (CKR_OPERATION_ACTIVE, "an operation of this kind is running: end it, or open another session"),

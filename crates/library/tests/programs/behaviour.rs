@@ -567,7 +567,7 @@ fn mechanisms_and_words() -> impl Iterator<Item = [&'static str; 3]> {
 
 #[test]
 fn the_docs_have_a_word_for_each_mechanism() {
-    let docs = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/libraries/pkcs11-reference.md");
+    let docs = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/libraries/pkcs11.md");
     let docs = std::fs::read_to_string(docs).unwrap();
     let section = docs.split("\n## ").find(|section| section.starts_with("Mechanisms\n")).unwrap();
     for [mechanism, _, word] in mechanisms_and_words().filter(|[.., word]| *word != "-") {
