@@ -24,7 +24,7 @@ impl Cli {
         // Other tools than key_mgmt_util are modes, which their names stand for.
         let stem = arguments.first().and_then(|name| Path::new(name).file_stem());
         let is_mode =
-            |stem: &&OsStr| *stem == cloudhsm_cli::NAME || mode::officers_tool(stem).is_some();
+            |stem: &&OsStr| *stem == cloudhsm_cli::NAME || mode::mgmt_util_wording(stem).is_some();
         if let Some(stem) = stem.filter(is_mode) {
             let (program, words) = arguments.split_at(1);
             let (options, words) = options_of_tool(stem, words);

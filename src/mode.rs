@@ -55,7 +55,7 @@ impl Mode {
                 let files = rest.len();
                 Self::Unknown(format!("scriptfile takes one file, and there are {files} words"))
             }
-            [first, rest @ ..] => match (officers_tool(first), rest) {
+            [first, rest @ ..] => match (mgmt_util_wording(first), rest) {
                 (Some(wording), []) => Self::CloudhsmMgmtUtil(wording, None),
                 (Some(wording), [file]) => Self::CloudhsmMgmtUtil(wording, Some(file.into())),
                 (Some(_), _) => {
@@ -72,7 +72,7 @@ impl Mode {
 }
 
 /// The wording of `cloudhsm_mgmt_util` under this name, if it is one of the tool's names.
-pub fn officers_tool(name: &OsStr) -> Option<Wording> {
+pub fn mgmt_util_wording(name: &OsStr) -> Option<Wording> {
     NAMES.iter().find(|(known, _)| name == *known).map(|(_, wording)| *wording)
 }
 

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use kmu::replay::Recording;
 use kmu::shell::line::{Line, read};
-use kmu::shell::tool::{NoAnswer, TextConsole};
+use kmu::shell::tool::{Console, NoAnswer};
 use kmu::shell::words::{self, Word};
 use kmu::tools::cloudhsm_mgmt_util::config_file;
 use kmu::tools::find_command;
@@ -311,7 +311,7 @@ pub fn token_file_seeds() -> Vec<Vec<u8>> {
 /// A console without a user.
 struct Nobody;
 
-impl TextConsole for Nobody {
+impl Console for Nobody {
     fn print(&mut self, _: &str) {}
 
     fn ask(&mut self, _: &str) -> Result<Word, NoAnswer> {

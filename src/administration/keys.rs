@@ -4,7 +4,7 @@
 use serde_json::{Value, json};
 
 use super::{Error, Report};
-use crate::shell::visible::visible;
+use crate::shell::escape::visible;
 use kmu_hsm::attribute::{Attribute, AttributeValue};
 use kmu_hsm::crypto::curve::{CURVES, ED25519};
 use kmu_hsm::key::{Class, KeyType, ML_DSA};

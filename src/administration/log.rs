@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::Error;
 use crate::cli::Format;
-use crate::shell::visible::{visible, visible_json};
+use crate::shell::escape::{escape_json, visible};
 use kmu_cluster_setup::{Options, keeps_audit_log, own, read_settings};
 use kmu_hsm::audit_log::{LogEvent, Reader, Stream, is_kept};
 use kmu_hsm::names::NodeId;
@@ -99,7 +99,7 @@ impl<W: Write> Page<W> {
             "eventId": format!("{:020}{:020}", event.time, event.sequence),
         });
         let before = if is_first { "{\"events\":[" } else { "," };
-        write!(self.output, "{before}{}", visible_json(&object.to_string()))
+        write!(self.output, "{before}{}", escape_json(&object.to_string()))
     }
 
     /// Ends the page. An empty one is printed unless there will be others.

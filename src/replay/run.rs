@@ -14,7 +14,7 @@ use super::setup::{self, Setup, not_started};
 use super::treatment::Treatment;
 use super::units::{handles_in, units};
 use crate::session_options::SessionOptions;
-use crate::shell::tape::{MAX_OUTPUT_LENGTH, Tape};
+use crate::shell::memory_io::{MAX_OUTPUT_LENGTH, MemoryIo};
 use crate::shell::tool::Outcome;
 use crate::shell::{self, Shell};
 use crate::tools::cloudhsm_mgmt_util::servers::Servers;
@@ -146,7 +146,7 @@ struct Run {
     shell: Shell,
     /// The other tool, if the recording needs `cloudhsm_mgmt_util`.
     other_shell: Option<Shell>,
-    tape: Tape,
+    memory: MemoryIo,
     output: Output,
     roles: Roles,
     prepared: PreparedKeys,
@@ -160,9 +160,9 @@ impl Run {
     fn new(plan: &Plan, Setup { opened, output, servers }: Setup) -> Result<Self, Problem> {
         let (cluster, settings) = (opened.cluster, opened.settings);
         let session = cluster.session().map_err(|error| not_started(&error))?;
-        let tape = Tape::default();
+        let memory = MemoryIo::default();
         let options = shell::Options { echo: true, ..shell::Options::default() };
-        let shell = Shell::on_tape(KeyMgmtUtil::new(session, output), options, &tape);
+        let shell = Shell::in_memory(KeyMgmtUtil::new(session, output), options, &memory);
         let mut other_shell = None;
         if plan.mgmt_util.is_some()
             || plan.values_of("before").any(|it| it.1.starts_with(MGMT_UTIL))
@@ -171,7 +171,7 @@ impl Run {
             let wording = wording.of(settings.firmware, settings.vendor);
             let servers = Servers::connect_to(&cluster, wording, servers, None);
             let tool = CloudhsmMgmtUtil::new(servers.map_err(|error| not_started(&error))?);
-            other_shell = Some(Shell::on_tape(tool, options, &tape));
+            other_shell = Some(Shell::in_memory(tool, options, &memory));
         }
         let mut roles = Roles::default();
         for step in &plan.steps {
@@ -183,7 +183,7 @@ impl Run {
         Ok(Self {
             shell,
             other_shell,
-            tape,
+            memory,
             output,
             roles,
             prepared: PreparedKeys::default(),
@@ -268,7 +268,11 @@ impl Run {
             return Ok(StepResult::default());
         }
         self.shell.begin().map_err(Problem::system)?;
-        Ok(StepResult::new(String::new(), &String::from_utf8_lossy(&self.tape.take_output()), None))
+        Ok(StepResult::new(
+            String::new(),
+            &String::from_utf8_lossy(&self.memory.take_output()),
+            None,
+        ))
     }
 
     /// Runs a command of the session.
@@ -307,11 +311,11 @@ impl Run {
         answers: &str,
     ) -> Result<(String, Outcome), Problem> {
         let lines = format!("{}\n{answers}", *typed.line);
-        self.tape.feed(&lines, typed.passwords.clone());
+        self.memory.feed(&lines, typed.passwords.clone());
         let prompt = self.shell.prompt();
         let ran = self.shell.run_next();
-        let printed = String::from_utf8_lossy(&self.tape.take_output()).into_owned();
-        if self.tape.overflowed() {
+        let printed = String::from_utf8_lossy(&self.memory.take_output()).into_owned();
+        if self.memory.overflowed() {
             let reason = format!("the command prints more than {MAX_OUTPUT_LENGTH} bytes");
             return Err(Problem::at(line, reason));
         }

@@ -6,7 +6,7 @@ use std::path::Path;
 use rustyline::completion::Pair;
 
 pub use super::choice::Choice;
-use super::visible::visible;
+use super::escape::visible;
 use super::words::{self, Word};
 
 /// Says what a tool expects after the words of a line.

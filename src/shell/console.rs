@@ -4,8 +4,10 @@ use std::io::{self, Read, Write};
 
 use super::color;
 use super::completion::Expected;
+use super::escape::visible;
 use super::interrupt::Interrupts;
 use super::line::{self, Line};
+use super::memory_io::MemoryIo;
 use super::messages::warn;
 use super::password;
 use super::pasted::without_prompt;
@@ -13,11 +15,9 @@ use super::recorded_files::NamedFile;
 use super::recorder::{Recorder, warn_of_replay};
 use super::secrets;
 use super::standard_input::{self, Wiping};
-use super::tape::Tape;
 use super::terminal::Terminal;
-use super::tool::{NoAnswer, Outcome, TextConsole, Tool};
+use super::tool::{Console, NoAnswer, Outcome, Tool};
 use super::typography::check_password;
-use super::visible::visible;
 use super::words::{self, Word};
 use kmu_cluster_setup::text::Utf8;
 use kmu_hsm::user::PASSWORD_LENGTH;
@@ -47,7 +47,7 @@ enum Echo {
     Masked,
 }
 
-pub struct UserConsole {
+pub struct ShellConsole {
     source: Source,
     sink: Box<dyn Write>,
     /// Whether prompts and the lines typed after them are left out of the output.
@@ -60,11 +60,11 @@ pub struct UserConsole {
     /// The first error of the sink. It ends the session.
     broken: Option<io::Error>,
     /// The source of passwords in place of a terminal.
-    tape: Option<Tape>,
+    memory: Option<MemoryIo>,
     recorder: Option<Recorder>,
 }
 
-impl UserConsole {
+impl ShellConsole {
     /// Reads from `source` and prints to `sink`; with `echo`, lines from a
     /// pipe are printed after their prompts; with `json`, neither is printed.
     pub fn new(
@@ -75,7 +75,7 @@ impl UserConsole {
         interrupts: Interrupts,
     ) -> Self {
         let echo = if echo { Echo::Verbatim } else { Echo::Off };
-        let (broken, tape, recorder) = (None, None, None);
+        let (broken, memory, recorder) = (None, None, None);
         Self {
             source,
             sink,
@@ -85,7 +85,7 @@ impl UserConsole {
             lines_read: 0,
             interrupts,
             broken,
-            tape,
+            memory,
             recorder,
         }
     }
@@ -103,8 +103,8 @@ impl UserConsole {
     }
 
     /// Reads hidden passwords from this tape from now on, and prints no warnings.
-    pub fn ask_tape_for_passwords(&mut self, tape: Tape) {
-        self.tape = Some(tape);
+    pub fn read_passwords_from(&mut self, memory: MemoryIo) {
+        self.memory = Some(memory);
     }
 
     pub fn record(&mut self, recorder: Recorder) {
@@ -276,8 +276,8 @@ impl UserConsole {
     }
 }
 
-impl TextConsole for UserConsole {
-    /// After an error, which [`UserConsole::check`] reports, nothing more is printed.
+impl Console for ShellConsole {
+    /// After an error, which [`ShellConsole::check`] reports, nothing more is printed.
     fn print(&mut self, text: &str) {
         self.record_output(text);
         self.write(text);
@@ -315,11 +315,11 @@ impl TextConsole for UserConsole {
         self.begin_wait();
         self.recorder.iter_mut().for_each(Recorder::note_password_prompt);
         let prompt = if self.is_terminal() { self.print_to_prompt(question) } else { "" };
-        let answer = match (&mut self.source, self.tape.clone()) {
+        let answer = match (&mut self.source, self.memory.clone()) {
             (Source::Terminal(terminal), _) => terminal.ask_password(prompt),
-            (Source::Piped(_), Some(tape)) => {
+            (Source::Piped(_), Some(memory)) => {
                 self.print(question);
-                tape.password().map(Line::Text).ok_or_else(|| io::ErrorKind::NotFound.into())
+                memory.password().map(Line::Text).ok_or_else(|| io::ErrorKind::NotFound.into())
             }
             (Source::Piped(_), None) => {
                 self.record_output(question);
@@ -330,7 +330,7 @@ impl TextConsole for UserConsole {
     }
 
     fn ask_password(&mut self, question: &str) -> Result<Word, NoAnswer> {
-        if self.is_terminal() || self.tape.is_some() || password::has_terminal() {
+        if self.is_terminal() || self.memory.is_some() || password::has_terminal() {
             return self.ask_hidden(question);
         }
         self.recorder.iter_mut().for_each(Recorder::note_password_prompt);
@@ -352,7 +352,7 @@ impl TextConsole for UserConsole {
     }
 
     fn warn(&self, text: &str) {
-        if self.tape.is_none() {
+        if self.memory.is_none() {
             warn(&text);
         }
     }

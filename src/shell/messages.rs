@@ -4,7 +4,7 @@ use std::fmt::Display;
 use std::io::{self, IsTerminal, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::visible::visible;
+use super::escape::visible;
 
 /// Whether the terminal shows only the client's own output and errors.
 static ONLY_CLIENT: AtomicBool = AtomicBool::new(false);

@@ -2,15 +2,16 @@
 //! (`scriptfile`), and gives them to a client tool. It knows no tool, only the trait
 //! [`tool::Tool`].
 
-mod alone;
 mod choice;
 pub mod color;
 pub mod completion;
 mod console;
 pub mod editing;
 mod editor;
+pub mod escape;
 mod interrupt;
 pub mod line;
+pub mod memory_io;
 pub mod messages;
 mod password;
 mod pasted;
@@ -24,38 +25,37 @@ pub mod secrets;
 pub mod signals;
 mod standard_input;
 mod standard_output;
+mod stdio;
 pub mod suggest;
 pub mod suspension;
-pub mod tape;
 mod terminal;
 pub mod tool;
 pub mod typography;
-pub mod visible;
 pub mod words;
 
 use std::io::{self, BufRead, BufReader, IsTerminal, Write};
 use std::path::Path;
 
-pub use alone::{argument_words, ask_hidden, has_person, print, run_alone};
 pub use messages::warn;
 pub use standard_output::StandardOutput;
+pub use stdio::{argument_words, ask_hidden, is_interactive, print, run_standalone};
 
-use console::{Source, UserConsole};
+use console::{ShellConsole, Source};
 use editing::Editing;
 use interrupt::Interrupts;
 use kmu_cluster_setup::own;
 use kmu_cluster_setup::text::Utf8;
 use kmu_hsm::return_code::ReturnCode;
 use line::Line;
+use memory_io::MemoryIo;
 use recorder::{Header, Recorder};
-use tape::Tape;
 use terminal::Terminal;
-use tool::{Notice, Outcome, TextConsole, Tool};
+use tool::{Console, Notice, Outcome, Tool};
 use words::Word;
 
 pub struct Shell {
     tool: Box<dyn Tool>,
-    console: UserConsole,
+    console: ShellConsole,
     options: Options,
     silent_command: Option<SilentCommand>,
 }
@@ -137,7 +137,7 @@ impl Shell {
         options: Options,
         history: Option<&Path>,
     ) -> io::Result<Self> {
-        if has_person() {
+        if is_interactive() {
             let edited = options.editing.is_some() || !options.as_client;
             let edited = edited && terminal::can_redraw();
             let terminal = match edited {
@@ -159,12 +159,12 @@ impl Shell {
     }
 
     /// A shell that reads from this tape, and prints to it.
-    pub fn on_tape(mut tool: impl Tool + 'static, options: Options, tape: &Tape) -> Self {
-        tool.report_progress(progress::hook(tape.interrupts(), false));
-        let source = Source::piped(tape.clone());
-        let sink = Box::new(tape.clone());
-        let mut shell = Self::with_source(tool, options, source, sink, tape.interrupts());
-        shell.console.ask_tape_for_passwords(tape.clone());
+    pub fn in_memory(mut tool: impl Tool + 'static, options: Options, memory: &MemoryIo) -> Self {
+        tool.report_progress(progress::hook(memory.interrupts(), false));
+        let source = Source::piped(memory.clone());
+        let sink = Box::new(memory.clone());
+        let mut shell = Self::with_source(tool, options, source, sink, memory.interrupts());
+        shell.console.read_passwords_from(memory.clone());
         shell
     }
 
@@ -198,7 +198,7 @@ impl Shell {
         sink: Box<dyn Write>,
         interrupts: Interrupts,
     ) -> Self {
-        let console = UserConsole::new(source, sink, options.json, options.echo, interrupts);
+        let console = ShellConsole::new(source, sink, options.json, options.echo, interrupts);
         Self { tool: Box::new(tool), console, options, silent_command: None }
     }
 

@@ -58,7 +58,7 @@ enum Entry {
     LeftOut,
     /// A word of the line may be a password. It isn't one if the command prompts for its password
     /// and succeeds.
-    Doubtful {
+    Suspect {
         prompt: String,
         line: Word,
         has_prompted: bool,
@@ -134,7 +134,7 @@ impl Recorder {
 
     /// Notes that the current command prompts for a password.
     pub fn note_password_prompt(&mut self) {
-        if let Some(Entry::Doubtful { has_prompted, .. }) = &mut self.entry {
+        if let Some(Entry::Suspect { has_prompted, .. }) = &mut self.entry {
             *has_prompted = true;
         }
     }
@@ -183,7 +183,7 @@ impl Recorder {
             return self.leave_out(MAY_BE_SECRET);
         }
         let (prompt, line) = (prompt.to_owned(), Word::new(line.to_owned()));
-        self.entry = Some(Entry::Doubtful { prompt, line, has_prompted: false });
+        self.entry = Some(Entry::Suspect { prompt, line, has_prompted: false });
         Ok(())
     }
 
@@ -198,10 +198,10 @@ impl Recorder {
     /// Writes the files and the output of the command that has ended.
     pub fn end_command(&mut self, outcome: Outcome) -> io::Result<()> {
         match self.entry.take() {
-            Some(Entry::Doubtful { prompt, line, has_prompted: true }) if outcome.is_success() => {
+            Some(Entry::Suspect { prompt, line, has_prompted: true }) if outcome.is_success() => {
                 self.write_command(&prompt, &line)?;
             }
-            Some(Entry::Doubtful { .. }) => {
+            Some(Entry::Suspect { .. }) => {
                 self.shown.clear();
                 self.leave_out(MAY_BE_SECRET)?;
             }

@@ -20,7 +20,7 @@ use std::time::Duration;
 use signal_hook::consts::SIGWINCH;
 
 use super::color::{GRAY, RESET};
-use super::visible::visible;
+use super::escape::visible;
 
 /// The pause in typing before a hint appears.
 const PAUSE: Duration = Duration::from_millis(300);

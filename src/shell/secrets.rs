@@ -15,7 +15,7 @@ pub enum Secrecy {
     Plain,
     Secret,
     /// It is in a wrong place, and may be a password.
-    Doubtful,
+    Suspect,
 }
 
 /// The line for the history, without secret and doubtful words. `None` if the line is not a
@@ -66,7 +66,7 @@ pub fn masked(line: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> 
         return None;
     }
     let secrecy = if words.is_empty() { Vec::new() } else { secrecy(&words)? };
-    if secrecy.contains(&Secrecy::Doubtful) {
+    if secrecy.contains(&Secrecy::Suspect) {
         return None;
     }
     let mut masked = String::new();
@@ -105,7 +105,7 @@ pub fn echoed(
     }
     let shown = words.iter().zip(secrecy).map(|(word, secrecy)| match secrecy {
         Secrecy::Plain => words::quoted(word),
-        Secrecy::Secret | Secrecy::Doubtful => MASK.to_owned(),
+        Secrecy::Secret | Secrecy::Suspect => MASK.to_owned(),
     });
     shown.collect::<Vec<_>>().join(" ")
 }

@@ -53,10 +53,10 @@ pub trait Tool {
     }
 
     /// Runs a line that has been split into words.
-    fn run(&mut self, words: &[Word], console: &mut dyn TextConsole) -> Outcome;
+    fn run(&mut self, words: &[Word], console: &mut dyn Console) -> Outcome;
 
     /// Prints why a line can't be split into words.
-    fn refuse(&mut self, reason: &str, console: &mut dyn TextConsole);
+    fn refuse(&mut self, reason: &str, console: &mut dyn Console);
 
     /// The number of words at the start of a single command that log in a user for the rest.
     fn login_length(&self, _words: &[Word]) -> usize {
@@ -121,7 +121,7 @@ impl Outcome {
 }
 
 /// The console as commands see it: it prints text and asks questions.
-pub trait TextConsole {
+pub trait Console {
     /// Prints at once.
     fn print(&mut self, text: &str);
 
@@ -153,7 +153,7 @@ pub trait TextConsole {
     /// Asks for a password at the terminal that the process belongs to, without showing it.
     fn ask_hidden(&mut self, question: &str) -> Result<Word, NoAnswer>;
 
-    /// Like [`TextConsole::ask_hidden`], but without a terminal, the next line of the input is the
+    /// Like [`Console::ask_hidden`], but without a terminal, the next line of the input is the
     /// password.
     fn ask_password(&mut self, question: &str) -> Result<Word, NoAnswer> {
         self.ask_hidden(question)
@@ -163,7 +163,7 @@ pub trait TextConsole {
     fn warn(&self, text: &str);
 
     /// Begins a wait. Until the end of the command, Ctrl-C doesn't end the process: the command
-    /// checks [`TextConsole::interrupted`], and leaves nothing unfinished.
+    /// checks [`Console::interrupted`], and leaves nothing unfinished.
     fn begin_wait(&mut self);
 
     /// Whether Ctrl-C was pressed since the command began. After this has returned true, the

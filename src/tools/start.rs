@@ -10,7 +10,7 @@ use super::environment_login::user_name;
 use super::greeting::{Login, greeting};
 use crate::shell::messages::report_error;
 use crate::shell::recorder::Header;
-use crate::shell::{self, Ended, Shell, has_person, warn};
+use crate::shell::{self, Ended, Shell, is_interactive, warn};
 use kmu_cluster_setup::{Error, Opened, Options, fault_words, open};
 use kmu_hsm::settings::{Node, Settings};
 use kmu_hsm::{Cluster, Session};
@@ -50,7 +50,7 @@ impl Start {
     ) -> Result<(T, Opened), Error> {
         let mut opened = open(self.cluster.clone())?;
         let connected = connect(&opened)?;
-        if let Some(login) = prompt.filter(|_| !self.shell.as_client && has_person()) {
+        if let Some(login) = prompt.filter(|_| !self.shell.as_client && is_interactive()) {
             let first_line = match self.login {
                 true => format!("logged in as {}", *user_name().map_err(Error::Invalid)?),
                 false => login.first_step(&opened)?,

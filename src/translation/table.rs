@@ -4,7 +4,7 @@ use super::flags::Flags;
 use super::script::Script;
 use super::syntax::Tree;
 use super::word::Word;
-use super::{key_use, line, login, new_keys, officers, signatures, wrapped_keys};
+use super::{key_use, line, login, mgmt_util, new_keys, signatures, wrapped_keys};
 use crate::tools::cloudhsm_mgmt_util;
 use crate::tools::key_mgmt_util::commands;
 use kmu_cluster_setup::typography;
@@ -174,7 +174,7 @@ fn translate(script: &mut Script<'_>, name: &str, words: &[Word]) -> Result<Stri
     }
     // Both tools have commands of the same names. Only one has flags.
     let has_flags = words.first().is_some_and(|word| word.written.starts_with('-'));
-    if !has_flags && let Some(command) = officers::translate(script, name, words) {
+    if !has_flags && let Some(command) = mgmt_util::translate(script, name, words) {
         return command;
     }
     if name.is_empty() {

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use crate::support::{Scratch, keys};
-use kmu::shell::tool::{NoAnswer, Outcome, TextConsole};
+use kmu::shell::tool::{Console, NoAnswer, Outcome};
 use kmu::shell::words::Word;
 use kmu::tools::key_mgmt_util::commands;
 use kmu::tools::key_mgmt_util::commands::COMMANDS;
@@ -35,7 +35,7 @@ const COLUMNS: [Column; 6] = [
 #[derive(Default)]
 struct Listener(String);
 
-impl TextConsole for Listener {
+impl Console for Listener {
     fn print(&mut self, text: &str) {
         self.0 += text;
     }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use crate::access_matrix::table;
 use crate::support::{Scratch, keys};
-use kmu::shell::tool::{NoAnswer, Outcome, TextConsole, Tool};
+use kmu::shell::tool::{Console, NoAnswer, Outcome, Tool};
 use kmu::shell::words::{self, Word};
 use kmu::tools::cloudhsm_mgmt_util::commands::COMMANDS;
 use kmu::tools::cloudhsm_mgmt_util::servers::Servers;
@@ -33,7 +33,7 @@ const COLUMNS: [(&str, &str); 5] = [
 /// Confirms changes, and stops after a failure.
 struct Yes;
 
-impl TextConsole for Yes {
+impl Console for Yes {
     fn print(&mut self, _: &str) {}
 
     fn ask(&mut self, question: &str) -> Result<Word, NoAnswer> {

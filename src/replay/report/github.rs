@@ -4,8 +4,8 @@ use sha2::{Digest, Sha256};
 
 use super::{Report, Verdict, text};
 use crate::replay::Problem;
+use crate::shell::escape::visible;
 use crate::shell::messages::without_passwords;
-use crate::shell::visible::visible;
 use crate::tools::hexadecimal;
 
 /// The start of a workflow command in the older syntax, which counts anywhere in a line.

@@ -5,8 +5,8 @@ use serde_json::{Value, json};
 use super::{Report, Verdict};
 use crate::replay::diff::Difference;
 use crate::replay::{Problem, ReplayResult};
+use crate::shell::escape::escape_json;
 use crate::shell::messages::without_passwords;
-use crate::shell::visible::visible_json;
 
 pub fn object(report: &Report) -> String {
     let (status, differences) = match &report.verdict {
@@ -28,7 +28,7 @@ pub fn object(report: &Report) -> String {
     if !report.session.is_empty() {
         object["session"] = report.session.as_str().into();
     }
-    visible_json(&object.to_string()) + "\n"
+    escape_json(&object.to_string()) + "\n"
 }
 
 fn difference(difference: &Difference) -> Value {

@@ -2,8 +2,8 @@
 
 use super::{Report, Verdict, text};
 use crate::replay::ReplayResult;
+use crate::shell::escape::visible;
 use crate::shell::messages::without_passwords;
-use crate::shell::visible::visible;
 
 pub fn document(reports: &[Report]) -> String {
     let count = |result| reports.iter().filter(|report| report.result() == result).count();

@@ -13,8 +13,8 @@ use super::diff::Difference;
 use super::{Options, Problem, Recording, ReplayResult, plan};
 use crate::files::write_file::{Readers, write_file};
 use crate::session_options::SessionOptions;
+use crate::shell::escape::visible;
 use crate::shell::messages::without_passwords;
-use crate::shell::visible::visible;
 use crate::shell::{color, warn};
 
 /// The format of the results on standard output.

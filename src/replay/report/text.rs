@@ -9,7 +9,7 @@ use crate::replay::header::option_words;
 use crate::replay::{Options, ReplayResult};
 use crate::session_options::SessionOptions;
 use crate::shell::color::{BOLD, GREEN, RED, RESET, YELLOW};
-use crate::shell::visible::visible;
+use crate::shell::escape::visible;
 
 /// The number of lines shown around a difference.
 const CONTEXT: usize = 3;

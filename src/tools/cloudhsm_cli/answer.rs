@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use crate::shell::visible::visible_json;
+use crate::shell::escape::escape_json;
 use kmu_client::Error;
 use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;
@@ -27,7 +27,7 @@ struct Envelope<T> {
 impl<T: Serialize> Envelope<T> {
     fn text(&self) -> String {
         // Answers can always be serialized.
-        visible_json(&serde_json::to_string_pretty(self).unwrap_or_default()) + "\n"
+        escape_json(&serde_json::to_string_pretty(self).unwrap_or_default()) + "\n"
     }
 }
 

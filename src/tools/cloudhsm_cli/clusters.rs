@@ -10,7 +10,7 @@ use super::commands::Command;
 use super::configuration::{self, related_cluster};
 use super::connection::Connection;
 use super::context::Context;
-use crate::shell::tool::TextConsole;
+use crate::shell::tool::Console;
 
 /// Connections with clusters, each made when it is first needed.
 pub struct Clusters {
@@ -59,7 +59,7 @@ impl Clusters {
     /// is public. Returns whether both have succeeded.
     pub fn answer(
         &mut self,
-        console: &mut dyn TextConsole,
+        console: &mut dyn Console,
         command: Command,
         name: &'static str,
         log_in: impl FnOnce(&mut Context<'_>, bool) -> Result<(), Failure>,

@@ -5,7 +5,7 @@ use std::path::Path;
 use super::answer::{CommandResult, Failure};
 use super::connection::Connection;
 use crate::files::write_file::{Readers, write_file};
-use crate::shell::tool::TextConsole;
+use crate::shell::tool::Console;
 use crate::shell::words::Word;
 use crate::tools::base64;
 use kmu_client::request;
@@ -26,7 +26,7 @@ pub struct Context<'a> {
     pub connection: &'a mut Connection,
     /// The connection with the cluster to which a command replicates.
     pub destination: Option<&'a mut Connection>,
-    pub console: &'a mut dyn TextConsole,
+    pub console: &'a mut dyn Console,
 }
 
 impl Context<'_> {

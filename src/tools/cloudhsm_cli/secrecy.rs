@@ -33,7 +33,7 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
             (None, Some(option)) if is_value(option, word) => Secrecy::Plain,
             // A backslash means that the command goes on in the next line.
             _ if word.as_str() == "\\" => Secrecy::Plain,
-            _ => Secrecy::Doubtful,
+            _ => Secrecy::Suspect,
         });
         expected = match option {
             Some(option) => Some(option).filter(|option| option.get_action().takes_values()),

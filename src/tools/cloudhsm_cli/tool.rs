@@ -12,7 +12,7 @@ use super::{completion, mistakes, secrecy, values};
 use crate::shell::completion::Completer;
 use crate::shell::progress::ProgressHook;
 use crate::shell::secrets::Secrecy;
-use crate::shell::tool::{AfterPrompt, Outcome, TextConsole, Tool};
+use crate::shell::tool::{AfterPrompt, Console, Outcome, Tool};
 use crate::shell::words::Word;
 use crate::tools::known::Known;
 use kmu_client::Client;
@@ -42,7 +42,7 @@ impl CloudhsmCli {
         &mut self,
         (command, name): (Command, &'static str),
         id: Option<&str>,
-        console: &mut dyn TextConsole,
+        console: &mut dyn Console,
     ) -> bool {
         let before = self.clusters.current;
         if let Err(failure) = id.map_or(Ok(()), |id| self.clusters.choose(id)) {
@@ -133,7 +133,7 @@ impl Tool for CloudhsmCli {
         String::new()
     }
 
-    fn run(&mut self, words: &[Word], console: &mut dyn TextConsole) -> Outcome {
+    fn run(&mut self, words: &[Word], console: &mut dyn Console) -> Outcome {
         if self.begun.is_empty() && words[0].starts_with('#') {
             // Comments are pasted together with the commands below them.
             return Outcome::Nothing;
@@ -165,7 +165,7 @@ impl Tool for CloudhsmCli {
         }
     }
 
-    fn refuse(&mut self, reason: &str, console: &mut dyn TextConsole) {
+    fn refuse(&mut self, reason: &str, console: &mut dyn Console) {
         console.print_failure(&Failure::new(reason).text());
     }
 

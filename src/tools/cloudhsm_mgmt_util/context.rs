@@ -5,7 +5,7 @@ use std::path::Path;
 use super::servers::{Server, Servers};
 use super::wording::{FAREWELL, NO_PASSWORD, NOT_AN_ANSWER, PASSWORDS_DIFFER, QUESTION, WHAT_NOW};
 use crate::files::write_file::{Readers, write_file};
-use crate::shell::tool::{Outcome, TextConsole};
+use crate::shell::tool::{Console, Outcome};
 use crate::shell::words::Word;
 use crate::tools::refusals;
 use kmu_hsm::fault::{Operation, RequestInfo};
@@ -21,7 +21,7 @@ pub struct Context<'a> {
     pub usage: String,
     /// The name of the user who logs in, so that faults for this user apply.
     pub user: Option<String>,
-    pub console: &'a mut dyn TextConsole,
+    pub console: &'a mut dyn Console,
 }
 
 enum Next {

@@ -11,7 +11,7 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     let of = |at: usize| match &found {
         Found::Command(command) if at > 0 => of_argument(command, &words[1..], at - 1),
         // The help explains one command. A whole line after it may have a password.
-        Found::Help if at > 1 => Secrecy::Doubtful,
+        Found::Help if at > 1 => Secrecy::Suspect,
         _ => Secrecy::Plain,
     };
     matches!(found, Found::Command(_) | Found::Help).then(|| (0..words.len()).map(of).collect())
@@ -30,7 +30,7 @@ fn of_argument(command: &Command, words: &[Word], at: usize) -> Secrecy {
         _ => false,
     };
     // A surplus word may be a password in the wrong place.
-    if doubtful || at >= *command.words.end() { Secrecy::Doubtful } else { Secrecy::Plain }
+    if doubtful || at >= *command.words.end() { Secrecy::Suspect } else { Secrecy::Plain }
 }
 
 #[cfg(test)]

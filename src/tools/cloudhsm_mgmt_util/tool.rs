@@ -12,12 +12,12 @@ use super::secrets;
 use super::servers::Servers;
 use super::wording::{FAREWELL, after_prompt};
 use crate::shell::completion::Completer;
+use crate::shell::escape::visible;
 use crate::shell::progress::ProgressHook;
 use crate::shell::recorder::warn_of_replay;
 use crate::shell::secrets::Secrecy;
 use crate::shell::suggest::nearest;
-use crate::shell::tool::{AfterPrompt, COMMENT_HINT, Outcome, TextConsole, Tool, asks_for_help};
-use crate::shell::visible::visible;
+use crate::shell::tool::{AfterPrompt, COMMENT_HINT, Console, Outcome, Tool, asks_for_help};
 use crate::shell::words::{Word, is_comment, quoted};
 use crate::tools::known::Known;
 
@@ -66,7 +66,7 @@ impl CloudhsmMgmtUtil {
         &mut self,
         command: &Command,
         words: &[Word],
-        console: &mut dyn TextConsole,
+        console: &mut dyn Console,
     ) -> Outcome {
         let mut context = Context {
             servers: &mut self.servers,
@@ -139,7 +139,7 @@ impl Tool for CloudhsmMgmtUtil {
         self.servers.entries.iter().map(line).collect()
     }
 
-    fn run(&mut self, words: &[Word], console: &mut dyn TextConsole) -> Outcome {
+    fn run(&mut self, words: &[Word], console: &mut dyn Console) -> Outcome {
         let Some((name, words)) = words.split_first() else { return Outcome::Nothing };
         let command = match commands::find(name) {
             // People want out, whatever they type.
@@ -181,7 +181,7 @@ impl Tool for CloudhsmMgmtUtil {
         outcome
     }
 
-    fn refuse(&mut self, reason: &str, console: &mut dyn TextConsole) {
+    fn refuse(&mut self, reason: &str, console: &mut dyn Console) {
         console.print_failure(&format!("{reason}\n"));
     }
 

@@ -4,7 +4,7 @@ use std::fmt::Display;
 
 use super::language::arguments::Usage;
 use super::reply::Reply;
-use crate::shell::tool::{NoAnswer, TextConsole};
+use crate::shell::tool::{Console, NoAnswer};
 use crate::shell::words::Word;
 use kmu_hsm::fault::{Operation, RequestInfo};
 use kmu_hsm::return_code::ReturnCode;
@@ -12,7 +12,7 @@ use kmu_hsm::{Admitted, AttributeDump, Session};
 
 /// Turns replies into text or JSON, so that commands needn't know the dialect.
 pub trait Presenter {
-    fn show(&mut self, reply: &Reply, console: &mut dyn TextConsole);
+    fn show(&mut self, reply: &Reply, console: &mut dyn Console);
 
     /// The text of a reply that asks a question.
     fn question(&self, reply: &Reply) -> String;
@@ -24,7 +24,7 @@ pub struct Context<'a> {
     pub session: &'a mut Session,
     /// The command's request, as faults see it.
     pub request: RequestInfo<'static>,
-    pub console: &'a mut dyn TextConsole,
+    pub console: &'a mut dyn Console,
     pub presenter: &'a mut dyn Presenter,
 }
 

@@ -4,7 +4,7 @@ use super::console::Presenter;
 use super::output::varying::without_key_material;
 use super::output::{Output, json};
 use super::reply::Reply;
-use crate::shell::tool::{Outcome, TextConsole};
+use crate::shell::tool::{Console, Outcome};
 use crate::shell::words::Word;
 use kmu_hsm::AttributeDump;
 
@@ -24,7 +24,7 @@ impl Printer {
     }
 
     /// Ends the command. `name` is its first word.
-    pub fn finish(self, name: Option<&Word>, outcome: Outcome, console: &mut dyn TextConsole) {
+    pub fn finish(self, name: Option<&Word>, outcome: Outcome, console: &mut dyn Console) {
         if self.output.is_json() {
             console.print(&self.record.finish(name, outcome));
         }
@@ -33,7 +33,7 @@ impl Printer {
 }
 
 impl Presenter for Printer {
-    fn show(&mut self, reply: &Reply, console: &mut dyn TextConsole) {
+    fn show(&mut self, reply: &Reply, console: &mut dyn Console) {
         if self.output.is_json() {
             self.output.collect(&mut self.record, reply);
             self.details.extend(reply.details());

@@ -11,7 +11,7 @@ use super::reply::Reply;
 use super::tool::KeyMgmtUtil;
 use crate::shell::messages::report_error;
 use crate::shell::words::quoted;
-use crate::shell::{self, Ended, Shell, SilentCommand, has_person, print};
+use crate::shell::{self, Ended, Shell, SilentCommand, is_interactive, print};
 use crate::tools::environment_login::{self, LoggedIn};
 use crate::tools::greeting::{DocumentedPasswords, Login};
 use crate::tools::start::{Arguments, Start, session_of_client_3};
@@ -71,7 +71,7 @@ pub fn run(start: &Start, input: Input, indent: Option<Indent>) -> io::Result<En
         }
     };
     let Settings { firmware, vendor, .. } = opened.settings;
-    let is_at_prompt = matches!(input, Input::Lines) && !start.shell.as_client && has_person();
+    let is_at_prompt = matches!(input, Input::Lines) && !start.shell.as_client && is_interactive();
     let output = Output::new(firmware, vendor, indent)
         .with_json(is_json)
         .with_brief_help(is_at_prompt)

@@ -12,7 +12,7 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     let mut found = vec![Secrecy::Plain];
     if commands::is_other_name(name) {
         let known = |word: &Word| commands::find(word).is_some();
-        let secrecy = |word| if known(word) { Secrecy::Plain } else { Secrecy::Doubtful };
+        let secrecy = |word| if known(word) { Secrecy::Plain } else { Secrecy::Suspect };
         found.extend(rest.iter().map(secrecy));
         return Some(found);
     }
@@ -32,11 +32,11 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
             Some(flag) => {
                 let value = rest.get(found.len());
                 let is_value = value.is_none_or(|value| is_value(flag, value));
-                let secrecy = if is_value { Secrecy::Plain } else { Secrecy::Doubtful };
+                let secrecy = if is_value { Secrecy::Plain } else { Secrecy::Suspect };
                 found.extend([Secrecy::Plain, secrecy]);
             }
             // The word may be a password, or the flag of one.
-            None => found.extend([Secrecy::Doubtful; 2]),
+            None => found.extend([Secrecy::Suspect; 2]),
         }
     }
     found.truncate(words.len());

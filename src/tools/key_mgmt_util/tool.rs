@@ -14,7 +14,7 @@ use super::secrets;
 use crate::shell::completion::Completer;
 use crate::shell::progress::ProgressHook;
 use crate::shell::secrets::Secrecy;
-use crate::shell::tool::{AfterPrompt, Notice, Outcome, TextConsole, Tool};
+use crate::shell::tool::{AfterPrompt, Console, Notice, Outcome, Tool};
 use crate::shell::words::Word;
 use crate::tools::known::Known;
 use kmu_hsm::Session;
@@ -61,7 +61,7 @@ impl Tool for KeyMgmtUtil {
         self.output.notice(notice)
     }
 
-    fn run(&mut self, words: &[Word], console: &mut dyn TextConsole) -> Outcome {
+    fn run(&mut self, words: &[Word], console: &mut dyn Console) -> Outcome {
         self.hints.slips(words).iter().for_each(|slip| console.warn(slip));
         if let Some(recorder) = console.recorder() {
             recorder.note_approvals(approval_files(words));
@@ -76,7 +76,7 @@ impl Tool for KeyMgmtUtil {
         outcome
     }
 
-    fn refuse(&mut self, reason: &str, console: &mut dyn TextConsole) {
+    fn refuse(&mut self, reason: &str, console: &mut dyn Console) {
         let mut printer = Printer::new(self.output);
         printer.show(&Reply::refusal(reason.to_owned()), console);
         printer.finish(None, Outcome::Refused, console);

@@ -1,7 +1,7 @@
 //! `getAttribute` and `listAttributes`.
 
 use super::prelude::*;
-use crate::shell::visible::visible;
+use crate::shell::escape::visible;
 use crate::tools::cloudhsm_mgmt_util::wording::Wording;
 use crate::tools::hexadecimal;
 use kmu_hsm::AttributeDump;

@@ -46,7 +46,7 @@ mod unwrap_key_with_size;
 mod wrap_key;
 
 use crate::shell::suggest::by_meaning;
-use crate::shell::tool::{COMMENT_HINT, Outcome, TextConsole, asks_for_help};
+use crate::shell::tool::{COMMENT_HINT, Console, Outcome, asks_for_help};
 use crate::shell::words::{Word, is_comment};
 use crate::tools::key_mgmt_util::console::{Context, Presenter};
 use crate::tools::key_mgmt_util::language::{Arguments, Command, PartitionQuery, Usage, parse};
@@ -122,7 +122,7 @@ pub fn is_other_name(word: &str) -> bool {
 /// Runs a line that has been split into words. Without any word, shows the help.
 pub fn run(
     session: &mut Session,
-    console: &mut dyn TextConsole,
+    console: &mut dyn Console,
     presenter: &mut dyn Presenter,
     words: &[Word],
 ) -> Outcome {

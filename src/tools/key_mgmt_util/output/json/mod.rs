@@ -6,8 +6,8 @@ mod values;
 use serde::Serialize;
 use serde_json::{Map, Value};
 
+use crate::shell::escape::escape_json;
 use crate::shell::tool::Outcome;
-use crate::shell::visible::visible_json;
 use crate::shell::words::Word;
 use crate::tools::key_mgmt_util::commands;
 use kmu_hsm::return_code::ReturnCode;
@@ -134,5 +134,5 @@ fn bare(message: &str) -> String {
 
 fn line(object: &Object<'_>) -> String {
     // Texts, numbers and lists of them can always be serialized.
-    visible_json(&serde_json::to_string(object).unwrap_or_default()) + "\n"
+    escape_json(&serde_json::to_string(object).unwrap_or_default()) + "\n"
 }

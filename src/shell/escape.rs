@@ -4,7 +4,7 @@ use kmu_client::is_hidden;
 pub use kmu_client::visible;
 
 /// Equivalent JSON without such characters, except line ends between the values.
-pub fn visible_json(json: &str) -> String {
+pub fn escape_json(json: &str) -> String {
     let mut shown = String::with_capacity(json.len());
     for character in json.chars() {
         if character != '\n' && is_hidden(character) {
@@ -23,7 +23,7 @@ mod tests {
     #[test]
     fn json_keeps_its_meaning() {
         let value = serde_json::json!({ "label": "\u{7f}\u{9b}\u{202e}\x1b\n\u{1f511}" });
-        let json = visible_json(&serde_json::to_string_pretty(&value).unwrap());
+        let json = escape_json(&serde_json::to_string_pretty(&value).unwrap());
         assert!(json.contains(r#""\u007f\u009b\u202e\u001b\n🔑""#), "{json}");
         assert_eq!(serde_json::from_str::<serde_json::Value>(&json).unwrap(), value);
     }

@@ -3,12 +3,12 @@
 use std::ffi::OsString;
 use std::io::{self, IsTerminal, Write};
 
-use super::console::{Source, UserConsole};
+use super::console::{ShellConsole, Source};
 use super::interrupt::Interrupts;
-use super::tool::TextConsole;
+use super::tool::Console;
 use super::typography::check_password;
 use super::words::Word;
-use super::{StandardOutput, password, standard_input, visible};
+use super::{StandardOutput, escape, password, standard_input};
 
 /// Prints to standard output at once.
 pub fn print(text: &str) -> io::Result<()> {
@@ -16,16 +16,16 @@ pub fn print(text: &str) -> io::Result<()> {
 }
 
 /// Runs one command outside of a shell. It prints to standard output, and asks at the terminal.
-pub fn run_alone(command: impl FnOnce(&mut dyn TextConsole)) -> io::Result<()> {
+pub fn run_standalone(command: impl FnOnce(&mut dyn Console)) -> io::Result<()> {
     let source = Source::piped(standard_input::open());
     let interrupts = Interrupts::deadly()?;
-    let mut console = UserConsole::new(source, Box::new(StandardOutput), false, false, interrupts);
+    let mut console = ShellConsole::new(source, Box::new(StandardOutput), false, false, interrupts);
     command(&mut console);
     console.check()
 }
 
 /// Whether standard input and output are both terminals.
-pub fn has_person() -> bool {
+pub fn is_interactive() -> bool {
     io::stdin().is_terminal() && io::stdout().is_terminal()
 }
 
@@ -33,7 +33,7 @@ pub fn has_person() -> bool {
 pub fn ask_hidden(question: &str) -> io::Result<Word> {
     // Ctrl-C must not end the process before the terminal is restored.
     let _noted = Interrupts::noted()?;
-    password::ask(&visible::visible(question)).inspect(|it| check_password("the password", it))
+    password::ask(&escape::visible(question)).inspect(|it| check_password("the password", it))
 }
 
 /// Turns the process's arguments into words. The error is the first one that is not UTF-8.

@@ -16,7 +16,7 @@ pub const MAX_OUTPUT_LENGTH: usize = 16 * 1024 * 1024;
 /// Both ends of a shell: its input, its output, and the passwords that it would ask for at a
 /// terminal.
 #[derive(Clone, Default)]
-pub struct Tape {
+pub struct MemoryIo {
     ends: Rc<RefCell<Ends>>,
     interrupts: Interrupts,
 }
@@ -29,7 +29,7 @@ struct Ends {
     overflowed: bool,
 }
 
-impl Tape {
+impl MemoryIo {
     /// Replaces the unread input by these lines, and sets the passwords that the shell may ask for.
     pub fn feed(&self, lines: &str, passwords: Vec<Word>) {
         let mut ends = self.ends.borrow_mut();
@@ -56,8 +56,8 @@ impl Tape {
     }
 }
 
-impl Read for Tape {
-    /// Reads one line at most, so that [`Tape::feed`] can replace the rest.
+impl Read for MemoryIo {
+    /// Reads one line at most, so that [`MemoryIo::feed`] can replace the rest.
     fn read(&mut self, target: &mut [u8]) -> io::Result<usize> {
         let mut ends = self.ends.borrow_mut();
         let newline = ends.input.iter().position(|byte| *byte == b'\n');
@@ -69,7 +69,7 @@ impl Read for Tape {
     }
 }
 
-impl Write for Tape {
+impl Write for MemoryIo {
     fn write(&mut self, text: &[u8]) -> io::Result<usize> {
         let mut ends = self.ends.borrow_mut();
         if ends.output.len() + text.len() > MAX_OUTPUT_LENGTH {
@@ -93,23 +93,23 @@ mod tests {
 
     #[test]
     fn a_read_gives_one_line_and_new_lines_replace_the_rest() {
-        let mut tape = Tape::default();
-        tape.feed("one\ntwo\n", Vec::new());
+        let mut memory = MemoryIo::default();
+        memory.feed("one\ntwo\n", Vec::new());
         let mut target = [0; 16];
-        let length = tape.read(&mut target).unwrap();
+        let length = memory.read(&mut target).unwrap();
         assert_eq!(&target[..length], b"one\n");
-        tape.feed("three\n", Vec::new());
-        let length = tape.read(&mut target).unwrap();
+        memory.feed("three\n", Vec::new());
+        let length = memory.read(&mut target).unwrap();
         assert_eq!(&target[..length], b"three\n");
-        assert_eq!(tape.read(&mut target).unwrap(), 0);
+        assert_eq!(memory.read(&mut target).unwrap(), 0);
     }
 
     #[test]
     fn output_without_end_interrupts_whoever_prints_it() {
-        let mut tape = Tape::default();
-        tape.write_all(&vec![b'x'; MAX_OUTPUT_LENGTH]).unwrap();
-        assert!(!tape.overflowed() && !tape.interrupts().pressed());
-        assert!(tape.write_all(b"x").is_err());
-        assert!(tape.overflowed() && tape.interrupts().pressed());
+        let mut memory = MemoryIo::default();
+        memory.write_all(&vec![b'x'; MAX_OUTPUT_LENGTH]).unwrap();
+        assert!(!memory.overflowed() && !memory.interrupts().pressed());
+        assert!(memory.write_all(b"x").is_err());
+        assert!(memory.overflowed() && memory.interrupts().pressed());
     }
 }
