@@ -16,7 +16,7 @@ use super::tool::CloudhsmCli;
 use super::{NAME, configuration, mistakes, values};
 use crate::shell::messages::{exit_with, report_error};
 use crate::shell::words::Word;
-use crate::shell::{self, Ended, Shell, is_interactive, print, run_standalone, typography, warn};
+use crate::shell::{self, Ended, Shell, print, run_standalone, typography, warn};
 use crate::tools::greeting::Login;
 use crate::tools::start::{Arguments, Start};
 use kmu_cluster_setup::Error;
@@ -72,7 +72,7 @@ pub fn run(start: &Start, arguments: Arguments) -> io::Result<Ended> {
     };
     let ended = if is_interactive {
         // Without a terminal, standard output has JSON only.
-        let options = shell::Options { json: !is_interactive(), ..start.shell };
+        let options = shell::Options { json: !shell::is_interactive(), ..start.shell };
         let history = opened.history(CLI_HISTORY_NAME);
         Shell::for_user(CloudhsmCli::new(clusters), options, history.as_deref())?.run_lines()?
     } else if let Some(failure) = values::refuse_several(&matches, &clusters.current().client) {
