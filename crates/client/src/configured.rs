@@ -12,7 +12,7 @@ use kmu_hsm::{Milliseconds, forks};
 use crate::log::Log;
 
 /// A library that programs load, as the user knows it.
-pub struct Face {
+pub struct Frontend {
     /// Its part of the names `cloudhsm-pkcs11.cfg` and `configure-pkcs11`.
     name: &'static str,
     /// Its log.
@@ -21,7 +21,7 @@ pub struct Face {
     last: Mutex<Option<(u32, Vec<Configured>)>>,
 }
 
-impl Face {
+impl Frontend {
     /// Describes a library.
     #[must_use]
     pub const fn new(name: &'static str, log: Log) -> Self {

@@ -1,5 +1,5 @@
 //! For kmu's own use: a client of the cluster. The libraries that programs load, and `cloudhsm-cli`,
-//! are faces of it. A face says how it is called ([`Face`]), and words the errors.
+//! are faces of it. A face says how it is called ([`Frontend`]), and words the errors.
 //!
 //! - `configured` finds the clusters that the vendor's configuration file names;
 //! - `open_clusters` opens them, but not if another copy of the library has;
@@ -20,7 +20,7 @@ mod rules;
 mod visible;
 
 pub use client::{Client, Login, change, request};
-pub use configured::{ConfigurationError, Configured, Face, in_file, is_azure, options_of};
+pub use configured::{ConfigurationError, Configured, Frontend, in_file, is_azure, options_of};
 pub use error::{Error, against_fips_mode, explain};
 pub use keys::{bare, bare_point, curve_name, curve_of};
 pub use log::Log;

@@ -1,10 +1,10 @@
 //! CloudHSM's Java provider, whose classes are in the folder `java`. A request comes as bytes, and its
 //! answer goes back as bytes. Between two requests, only the clusters and their logins stay here.
 
-#[allow(unsafe_code)]
-mod border;
 mod ciphers;
 mod clusters;
+#[allow(unsafe_code)]
+mod ffi;
 mod keys;
 mod refusal;
 mod signatures;
@@ -14,7 +14,7 @@ mod wire;
 use kmu_cluster_setup::client_file::Level;
 use kmu_hsm::return_code::ReturnCode;
 
-use clusters::FACE;
+use clusters::FRONTEND;
 pub use clusters::reset;
 use refusal::{Outcome, Refusal};
 use wire::{Input, Output};
@@ -68,11 +68,11 @@ fn answer(request: &[u8]) -> Vec<u8> {
     });
     match result {
         Ok(output) => {
-            FACE.log.write(Level::Debug, &format_args!("{name}: done"));
+            FRONTEND.log.write(Level::Debug, &format_args!("{name}: done"));
             output.into_bytes()
         }
         Err(Refusal { kind, reason, code, is_reworded, .. }) => {
-            FACE.log.write(Level::Error, &format_args!("{name}: {reason}"));
+            FRONTEND.log.write(Level::Error, &format_args!("{name}: {reason}"));
             let mut output = Output::default();
             output.byte(kind as u8);
             output.bytes(reason.as_bytes());

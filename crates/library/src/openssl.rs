@@ -17,7 +17,7 @@ use std::env;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use cryptoki_sys::*;
-use kmu_client::{Client, Configured, Face, Log, PerProcess, lock, name_and_password, request};
+use kmu_client::{Client, Configured, Frontend, Log, PerProcess, lock, name_and_password, request};
 use kmu_cluster_setup::client_file::Level;
 use kmu_cluster_setup::cryptoki;
 use kmu_cluster_setup::environment::OPENSSL_LOG;
@@ -33,12 +33,12 @@ use kmu_hsm::user::LoginType;
 use kmu_hsm::{Admitted, KeyTemplate, SignatureScheme};
 use zeroize::Zeroizing;
 
-use crate::pkcs11::border::own_file;
+use crate::pkcs11::ffi::library_path;
 use crate::pkcs11::refusal::{Outcome, Refusal};
 
 /// A library of CloudHSM for OpenSSL.
 struct Product {
-    face: Face,
+    frontend: Frontend,
     /// The curves of its EC keys, with OpenSSL's numbers.
     curves: [(u32, &'static str); 3],
     /// The client whose rules it follows.
@@ -52,21 +52,21 @@ const P384: (u32, &str) = (715, "secp384r1");
 const SECP256K1: (u32, &str) = (714, "secp256k1");
 
 static ENGINE: Product = Product {
-    face: Face::new("dyn", Log::new("cloudhsm_dyn", OPENSSL_LOG)),
+    frontend: Frontend::new("dyn", Log::new("cloudhsm_dyn", OPENSSL_LOG)),
     curves: [P256, P384, SECP256K1],
     library: Library::Aws5,
     pin: PINS[0],
 };
 
 static AZURE_ENGINE: Product = Product {
-    face: Face::new("dyn", Log::new("azcloudhsm_openssl", OPENSSL_LOG)),
+    frontend: Frontend::new("dyn", Log::new("azcloudhsm_openssl", OPENSSL_LOG)),
     curves: [P256, P384, SECP256K1],
     library: Library::Azure,
     pin: PINS[2],
 };
 
 static PROVIDER: Product = Product {
-    face: Face::new("openssl-provider", Log::new("cloudhsm_openssl_provider", OPENSSL_LOG)),
+    frontend: Frontend::new("openssl-provider", Log::new("cloudhsm_openssl_provider", OPENSSL_LOG)),
     curves: [P256, P384, (716, "secp521r1")],
     library: Library::Aws5,
     pin: PINS[0],
@@ -102,9 +102,9 @@ fn loaded() -> &'static Product {
 fn load(product: &'static Product) {
     let read = kmu_client::call(|| {
         LOADED.get_or_init(|| {
-            product.face.log.take_panics();
+            product.frontend.log.take_panics();
             // The workers of a web server have no environment that names the log.
-            product.face.log.file();
+            product.frontend.log.file();
             product
         });
         cluster()
@@ -112,7 +112,7 @@ fn load(product: &'static Product) {
     if let Err(refusal) = read {
         // The program gets the reason when it needs a key. If loading failed, some would go on
         // without the library, and sign with the reference.
-        loaded().face.log.write(Level::Error, &refusal.reason);
+        loaded().frontend.log.write(Level::Error, &refusal.reason);
     }
 }
 
@@ -121,10 +121,10 @@ fn cluster() -> Outcome<Configured> {
     if let Some(configured) = configured().clone() {
         return Ok(configured);
     }
-    let clusters = loaded().face.clusters(own_file().as_deref(), |options| Options {
-        warn: |text| loaded().face.log.warn(text),
+    let clusters = loaded().frontend.clusters(library_path().as_deref(), |options| Options {
+        warn: |text| loaded().frontend.log.warn(text),
         find_command: |name| {
-            loaded().face.ignore_command(name, "OpenSSL obeys functions such as C_Sign")
+            loaded().frontend.ignore_command(name, "OpenSSL obeys functions such as C_Sign")
         },
         ..options
     });
@@ -146,7 +146,7 @@ pub fn reset() {
     let mut login = lock(LOGIN.get());
     *login = Login::default();
     *configured() = None;
-    loaded().face.reset();
+    loaded().frontend.reset();
 }
 
 /// Runs a function of OpenSSL. If it fails, the text is for OpenSSL's errors, which web servers log.
@@ -160,7 +160,7 @@ fn run<T>(name: &'static str, run: impl FnOnce(&Client) -> Outcome<T>) -> Result
             }
         })
     });
-    let log = &loaded().face.log;
+    let log = &loaded().frontend.log;
     match result {
         Ok(result) => {
             log.write(Level::Debug, &format_args!("{name}: CKR_OK"));
@@ -199,7 +199,7 @@ fn log_in() -> Outcome<Arc<Client>> {
     let (name, password) = name_and_password(&pin).ok_or_else(|| {
         Refusal::new(CKR_PIN_INCORRECT, format!("{variable} must be user:password"))
     })?;
-    let mut client = Client::open(&cluster()?, &loaded().face.configure())?;
+    let mut client = Client::open(&cluster()?, &loaded().frontend.configure())?;
     client.imitate(loaded().library);
     // Unlike Azure's PKCS#11 library, its engine generates no short keys.
     client.has_short_rsa = false;

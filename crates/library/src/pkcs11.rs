@@ -1,6 +1,6 @@
 //! CloudHSM's PKCS#11 library.
 //!
-//! - `border` turns the pointers of C into slices, and back. It gives each function a `Call`: its name,
+//! - `ffi` turns the pointers of C into slices, and back. It gives each function a `Call`: its name,
 //!   its token and its session.
 //! - `Slots` has a `Slot` for each cluster, with its token, its sessions and their login.
 //! - `search`, `digest`, `signing`, `encryption`, `wrapping`, `deriving`, `new_keys`, `attributes` and
@@ -13,8 +13,6 @@
 mod attribute_tables;
 mod attributes;
 mod azure;
-#[allow(unsafe_code)]
-pub mod border;
 mod call;
 mod certificates;
 mod defaults;
@@ -23,6 +21,8 @@ mod digest;
 mod edwards;
 mod encryption;
 mod extra_attributes;
+#[allow(unsafe_code)]
+pub mod ffi;
 mod implied_attributes;
 mod key_check;
 mod kinds;

@@ -7,7 +7,7 @@ use std::ffi::c_int;
 #[unsafe(no_mangle)]
 extern "C" fn kmu_reset() -> c_int {
     let done = kmu_client::call(|| {
-        crate::pkcs11::border::reset();
+        crate::pkcs11::ffi::reset();
         crate::openssl::reset();
         #[cfg(feature = "java")]
         crate::java::reset();

@@ -5,7 +5,9 @@ use std::ops::Deref;
 use std::sync::{Arc, Mutex};
 
 pub use kmu_client::request;
-use kmu_client::{Client, ConfigurationError, Configured, Face, Log, PerProcess, in_file, lock};
+use kmu_client::{
+    Client, ConfigurationError, Configured, Frontend, Log, PerProcess, in_file, lock,
+};
 use kmu_cluster_setup::client_file::{ClientFile, Level};
 use kmu_cluster_setup::environment::JAVA_LOG;
 use kmu_cluster_setup::fault_words::{JAVA_CLASSES, SECURE_RANDOM};
@@ -19,10 +21,10 @@ use zeroize::Zeroizing;
 
 use super::refusal::{Kind, Outcome, Refusal};
 use super::wire::{Input, Output};
-use crate::pkcs11::border::own_file;
+use crate::pkcs11::ffi::library_path;
 
 /// What the provider is called.
-pub static FACE: Face = Face::new("jce", Log::new("cloudhsm_jce", JAVA_LOG));
+pub static FRONTEND: Frontend = Frontend::new("jce", Log::new("cloudhsm_jce", JAVA_LOG));
 
 /// An open cluster.
 pub struct Open {
@@ -132,7 +134,7 @@ pub fn close(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
 /// Closes all providers, and forgets the configuration.
 pub fn reset() {
     lock(CLUSTERS.get()).open.clear();
-    FACE.reset();
+    FRONTEND.reset();
 }
 
 impl Clusters {
@@ -156,9 +158,11 @@ impl Clusters {
         is_default: bool,
     ) -> Outcome<Arc<Open>> {
         if let Ok(location) = configured.options.location() {
-            FACE.log.write(Level::Info, &format!("the provider uses the cluster in {location}"));
+            FRONTEND
+                .log
+                .write(Level::Info, &format!("the provider uses the cluster in {location}"));
         }
-        let mut client = Client::open(&configured, &FACE.configure())
+        let mut client = Client::open(&configured, &FRONTEND.configure())
             .map_err(|error| Refusal::other(error.to_string()))?;
         if sdk == ClientSdk::Three {
             client.imitate(Library::Aws3);
@@ -230,18 +234,18 @@ fn database(configured: &Configured) -> Option<(u64, u64)> {
 
 /// How Java programs open a cluster.
 fn for_java(options: Options) -> Options {
-    Options { warn: |text| FACE.log.warn(text), find_command: leave_to_tools, ..options }
+    Options { warn: |text| FRONTEND.log.warn(text), find_command: leave_to_tools, ..options }
 }
 
 /// The user's own cluster, which client 3 uses. It has no file of its own that names others.
 fn own() -> Result<Configured, ConfigurationError> {
-    Ok(for_java(kmu_client::options_of(own_file().as_deref())?).into())
+    Ok(for_java(kmu_client::options_of(library_path().as_deref())?).into())
 }
 
 /// The cluster that a configuration describes: one of the file, or else a further one with this ID. So it
 /// doesn't depend on what else the program uses.
 fn configured(text: &str) -> Result<Configured, ConfigurationError> {
-    let installed = FACE.clusters(own_file().as_deref(), for_java);
+    let installed = FRONTEND.clusters(library_path().as_deref(), for_java);
     if text.is_empty() {
         return Ok(first(installed?)?);
     }
@@ -250,7 +254,7 @@ fn configured(text: &str) -> Result<Configured, ConfigurationError> {
     let mut described = first(in_file(&content, &options)?)?;
     // A program that describes its clusters may have no valid file.
     let known = installed.unwrap_or_default();
-    FACE.log.configure(content.logging);
+    FRONTEND.log.configure(content.logging);
     let id = &described.options.cluster_id;
     let has_id = |known: &Configured| id.is_some() && known.options.cluster_id == *id;
     let has_address =
@@ -270,7 +274,7 @@ fn configured(text: &str) -> Result<Configured, ConfigurationError> {
             .into());
         }
         (None, Some(id)) => {
-            FACE.log.write(
+            FRONTEND.log.write(
                 Level::Info,
                 &format!(
                     "cloudhsm-jce.cfg has neither {id} nor its address, so it is a cluster of its own: \
@@ -290,7 +294,7 @@ fn first(clusters: Vec<Configured>) -> Result<Configured, String> {
 
 /// Notes a fault line that names a command of the tools.
 fn leave_to_tools(name: &str) -> Option<&'static str> {
-    FACE.ignore_command(name, &format!("Java programs obey {}", JAVA_CLASSES.join(", ")))
+    FRONTEND.ignore_command(name, &format!("Java programs obey {}", JAVA_CLASSES.join(", ")))
 }
 
 /// Logs a user in. A provider that does it by itself accepts that another one has done it.
@@ -374,6 +378,6 @@ pub fn random(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
 /// Writes a refusal of the classes themselves to the log.
 pub fn log(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
     let (_cluster, _age) = (input.number()?, input.number()?);
-    FACE.log.write(Level::Error, &input.text()?);
+    FRONTEND.log.write(Level::Error, &input.text()?);
     Ok(())
 }

@@ -4,7 +4,7 @@ use std::ffi::{CStr, c_char, c_int, c_ulong, c_void};
 
 use super::libcrypto::{Engine, EngineFunctions, Library};
 use super::{builtin, methods};
-use crate::pkcs11::border::own_file;
+use crate::pkcs11::ffi::library_path;
 
 /// The version of OpenSSL's rules for engines.
 const VERSION: c_ulong = 0x30000;
@@ -41,7 +41,7 @@ unsafe extern "C" fn bind_engine(
     // program uses engines. The ID and the name live for ever.
     unsafe {
         let known = match id.is_null() {
-            true => Some(if kmu_client::is_azure(own_file().as_deref()) { AZURE } else { AWS }),
+            true => Some(if kmu_client::is_azure(library_path().as_deref()) { AZURE } else { AWS }),
             false => [AWS, AZURE].into_iter().find(|(known, _)| *known == CStr::from_ptr(id)),
         };
         let library = Library::of((*host).state);

@@ -9,7 +9,7 @@ use kmu_hsm::names::Handle;
 use kmu_hsm::{Admitted, FindKey, KeyTemplate};
 
 use super::key_check;
-use super::log::FACE;
+use super::log::FRONTEND;
 use super::refusal::{Outcome, Refusal};
 use super::token::Token;
 
@@ -68,7 +68,7 @@ impl Call<'_> {
         if !token {
             keys.push(handle);
         }
-        if !self.token.rules.is_standard && FACE.log.has(Level::Warn) {
+        if !self.token.rules.is_standard && FRONTEND.log.has(Level::Warn) {
             self.compare_id(handle);
         }
         lock(&self.token.objects).number(handle)
@@ -85,7 +85,7 @@ impl Call<'_> {
             Ok(is_named && request.find_key(&same).into_result()?.len() > 1)
         });
         if found.unwrap_or(false) {
-            FACE.log.warn(
+            FRONTEND.log.warn(
                 &"another key has the same CKA_ID, which HSMs of the type hsm1.medium refuse",
             );
         }

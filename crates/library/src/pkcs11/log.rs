@@ -1,12 +1,13 @@
 //! Lines of this library in its log.
 
 use cryptoki_sys::*;
-use kmu_client::{Face, Log};
+use kmu_client::{Frontend, Log};
 use kmu_cluster_setup::client_file::Level;
 use kmu_cluster_setup::{cryptoki, environment};
 
 /// What this library is called.
-pub static FACE: Face = Face::new("pkcs11", Log::new("cloudhsm_pkcs11", environment::PKCS11_LOG));
+pub static FRONTEND: Frontend =
+    Frontend::new("pkcs11", Log::new("cloudhsm_pkcs11", environment::PKCS11_LOG));
 
 /// Writes the result of a call.
 pub fn write_result(function: &str, code: CK_RV, reason: &str) {
@@ -16,11 +17,11 @@ pub fn write_result(function: &str, code: CK_RV, reason: &str) {
         CKR_ATTRIBUTE_TYPE_INVALID | CKR_ATTRIBUTE_SENSITIVE | CKR_BUFFER_TOO_SMALL => Level::Info,
         _ => Level::Error,
     };
-    if !FACE.log.has(level) {
+    if !FRONTEND.log.has(level) {
         return;
     }
     // The real library writes only the number, and people search for it.
-    let failure = match FACE.log.file() {
+    let failure = match FRONTEND.log.file() {
         None if code != CKR_OK => format!(" failed, returning {code:#010x}"),
         _ => String::new(),
     };
@@ -28,5 +29,5 @@ pub fn write_result(function: &str, code: CK_RV, reason: &str) {
     let number = format!("{code:#x}");
     let separator = if reason.is_empty() { "" } else { ": " };
     let name = name.unwrap_or(&number);
-    FACE.log.write(level, &format_args!("{function}{failure}: {name}{separator}{reason}"));
+    FRONTEND.log.write(level, &format_args!("{function}{failure}: {name}{separator}{reason}"));
 }

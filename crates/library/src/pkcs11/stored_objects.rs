@@ -12,7 +12,7 @@ use super::attribute_tables::{self, Use};
 use super::call::Call;
 use super::certificates::{self, Row, class, is_of_session, is_set, kept, rows, stored};
 use super::key_check;
-use super::log::FACE;
+use super::log::FRONTEND;
 use super::objects::Value;
 use super::refusal::{Outcome, Refusal};
 use super::template::{self, TemplateAttribute};
@@ -71,7 +71,7 @@ pub fn read(call: Call<'_>, handle: Handle) -> Outcome<StoredCertificate> {
     let read = |request: &mut Admitted<'_>| one(call.token, request, handle);
     let certificate = call.on_cluster(Operation::Read, read)?;
     if certificate.is_shared() && is_set(&certificate, CKA_PRIVATE) {
-        FACE.log.warn(
+        FRONTEND.log.warn(
             &"an older version of kmu has stored this private object: every crypto user can \
               read it. Copy it with C_CopyObject, and delete the old one",
         );

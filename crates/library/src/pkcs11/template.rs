@@ -9,7 +9,7 @@ use kmu_hsm::{AttributeTemplate, KeyTemplate};
 
 use super::attribute_tables::{self, Use};
 use super::kinds::Kind;
-use super::log::FACE;
+use super::log::FRONTEND;
 use super::refusal::{Outcome, Refusal};
 use super::rules::Rules;
 pub use super::template_attribute::{TemplateAttribute, boolean, find};
@@ -231,7 +231,7 @@ fn check(rules: &Rules, what: Use, kind: Kind, template: &[TemplateAttribute<'_>
         let name = || attribute_tables::name(given.attribute);
         check_repetition(rules, &template[..at], given)?;
         match rules.sign(what, kind, given.attribute) {
-            b'-' if given.is_implied() => FACE.log.write(
+            b'-' if given.is_implied() => FRONTEND.log.write(
                 Level::Info,
                 &format_args!("{} is accepted, though AWS's table has none for such a key", name()),
             ),

@@ -13,7 +13,7 @@ use kmu_hsm::{FindKey, Session};
 
 use super::azure;
 use super::certificates::SessionObjects;
-use super::log::FACE;
+use super::log::FRONTEND;
 use super::mechanisms::{self, Wraps};
 use super::objects::Objects;
 use super::refusal::{Outcome, Refusal};
@@ -47,7 +47,7 @@ impl Token {
     pub fn open(configured: Configured, last: CK_ULONG) -> Outcome<Self> {
         let failed = |reason: String| Refusal::new(CKR_GENERAL_ERROR, reason);
         let Options { library, .. } = configured.options;
-        let client = Client::open(&configured, &FACE.configure());
+        let client = Client::open(&configured, &FRONTEND.configure());
         let mut client = client.map_err(|error| failed(error.to_string()))?;
         let settings = client.rules;
         let Clients { library: of_cluster, .. } = settings;
@@ -142,7 +142,9 @@ impl Token {
             if answer.is_ok()
                 && let Err(status) = login.refresh_public_keys().into_result()
             {
-                FACE.log.warn(&format_args!("some public keys may still need a login: {status}"));
+                FRONTEND
+                    .log
+                    .warn(&format_args!("some public keys may still need a login: {status}"));
             }
         }
         answer.map_err(|status| match status.code {

@@ -10,4 +10,4 @@ mod functions;
 mod initialization;
 mod parameters;
 
-pub use initialization::{own_file, reset};
+pub use initialization::{library_path, reset};

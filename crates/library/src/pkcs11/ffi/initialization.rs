@@ -9,7 +9,7 @@ use cryptoki_sys::*;
 use kmu_client::{PerProcess, lock};
 use kmu_cluster_setup::Options;
 
-use crate::pkcs11::log::FACE;
+use crate::pkcs11::log::FRONTEND;
 use crate::pkcs11::refusal::{Outcome, Refusal};
 use crate::pkcs11::slots::Slots;
 
@@ -47,7 +47,7 @@ pub fn open_slots() -> Outcome<Option<Arc<Slots>>> {
 }
 
 fn uninitialized() -> Refusal {
-    if FACE.is_inherited() {
+    if FRONTEND.is_inherited() {
         let reason = "only the parent of this process has called C_Initialize";
         return Refusal::new(CKR_CRYPTOKI_NOT_INITIALIZED, reason);
     }
@@ -72,7 +72,7 @@ pub unsafe fn check_arguments(arguments: *const c_void) -> Outcome<()> {
 }
 
 pub fn initialize() -> Outcome<()> {
-    FACE.log.take_panics();
+    FRONTEND.log.take_panics();
     let mut state = lock(STATE.get());
     match *state {
         State::Uninitialized => open(&mut state, 0).map(drop),
@@ -83,9 +83,11 @@ pub fn initialize() -> Outcome<()> {
 
 /// Opens the slots. They don't reuse the handles of this many earlier sessions.
 fn open(state: &mut State, sessions: CK_ULONG) -> Outcome<Arc<Slots>> {
-    let clusters = FACE.clusters(own_file().as_deref(), |options| Options {
-        warn: |text| FACE.log.warn(text),
-        find_command: |name| FACE.ignore_command(name, "programs obey functions such as C_Sign"),
+    let clusters = FRONTEND.clusters(library_path().as_deref(), |options| Options {
+        warn: |text| FRONTEND.log.warn(text),
+        find_command: |name| {
+            FRONTEND.ignore_command(name, "programs obey functions such as C_Sign")
+        },
         ..options
     });
     let clusters = clusters.map_err(|error| Refusal::new(CKR_GENERAL_ERROR, error.to_string()))?;
@@ -112,12 +114,12 @@ pub fn reset() {
     if let State::Open(slots) = &*state {
         *state = State::Reset { sessions: slots.opened_sessions() };
     }
-    FACE.reset();
+    FRONTEND.reset();
 }
 
 /// The file that the program has loaded.
-pub fn own_file() -> Option<PathBuf> {
-    let symbol: *const c_void = (own_file as *const ()).cast();
+pub fn library_path() -> Option<PathBuf> {
+    let symbol: *const c_void = (library_path as *const ()).cast();
     // SAFETY: the structure has only pointers and addresses, and the name in it lives as long as the
     // library, which is never unloaded.
     let name = unsafe {
