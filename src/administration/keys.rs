@@ -4,7 +4,7 @@
 use serde_json::{Value, json};
 
 use super::{Error, Report};
-use crate::shell::escape::visible;
+use crate::shell::escape::escape_controls;
 use kmu_hsm::attribute::{Attribute, AttributeValue};
 use kmu_hsm::crypto::curve::{CURVES, ED25519};
 use kmu_hsm::key::{Class, KeyType, ML_DSA};
@@ -73,7 +73,7 @@ fn table(keys: &[[Value; 8]]) -> String {
 fn cell(value: &Value) -> String {
     match value {
         Value::Null => String::from("?"),
-        Value::String(text) => visible(text),
+        Value::String(text) => escape_controls(text),
         Value::Array(names) => names.iter().map(cell).collect::<Vec<_>>().join(","),
         other => other.to_string(),
     }

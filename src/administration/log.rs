@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::Error;
 use crate::cli::Format;
-use crate::shell::escape::{escape_json, visible};
+use crate::shell::escape::{escape_controls, escape_json};
 use kmu_cluster_setup::{Options, keeps_audit_log, own, read_settings};
 use kmu_hsm::audit_log::{LogEvent, Reader, Stream, is_kept};
 use kmu_hsm::names::NodeId;
@@ -87,7 +87,7 @@ impl<W: Write> Page<W> {
             event
                 .message
                 .lines()
-                .try_for_each(|line| writeln!(self.output, "{}", visible(line)))?;
+                .try_for_each(|line| writeln!(self.output, "{}", escape_controls(line)))?;
             return writeln!(self.output);
         }
         let milliseconds = event.time / 1000;

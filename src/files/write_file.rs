@@ -155,7 +155,7 @@ fn write_directly(file: &mut File, content: &[u8]) -> io::Result<()> {
 /// Content as it is safe to show on a terminal, which another user's label could otherwise control.
 fn escaped(content: &[u8]) -> String {
     let escape = |chunk: std::str::Utf8Chunk<'_>| {
-        let lines: Vec<_> = chunk.valid().split('\n').map(kmu_client::visible).collect();
+        let lines: Vec<_> = chunk.valid().split('\n').map(kmu_client::escape_controls).collect();
         format!("{}{}", lines.join("\n"), chunk.invalid().escape_ascii())
     };
     content.utf8_chunks().map(escape).collect()

@@ -6,7 +6,7 @@ use std::path::Path;
 use rustyline::completion::Pair;
 
 pub use super::choice::Choice;
-use super::escape::visible;
+use super::escape::escape_controls;
 use super::words::{self, Word};
 
 /// Says what a tool expects after the words of a line.
@@ -64,7 +64,7 @@ pub fn candidates(line: &str, completer: &Completer) -> Completions {
     completions.pairs.retain(|pair| !pair.replacement.contains(char::is_control));
     let displays = completions.pairs.iter_mut().map(|pair| &mut pair.display);
     for text in displays.chain(&mut completions.meanings) {
-        *text = visible(text);
+        *text = escape_controls(text);
     }
     completions
 }

@@ -4,7 +4,7 @@ use std::io::{self, Read, Write};
 
 use super::color;
 use super::completion::Expected;
-use super::escape::visible;
+use super::escape::escape_controls;
 use super::interrupt::Interrupts;
 use super::line::{self, Line};
 use super::memory_io::MemoryIo;
@@ -251,7 +251,9 @@ impl ShellConsole {
         match (self.echo, &line) {
             (Echo::Off, _) | (Echo::Verbatim, Line::Interrupted | Line::End) => {}
             (Echo::Verbatim, Line::Text(text)) => self.print_frame(&format!("{}\n", text.as_str())),
-            (Echo::Masked, Line::Text(text)) => self.print_frame(&(visible(&masked(text)) + "\n")),
+            (Echo::Masked, Line::Text(text)) => {
+                self.print_frame(&(escape_controls(&masked(text)) + "\n"))
+            }
             _ => self.print_frame("\n"),
         }
         Ok(line)

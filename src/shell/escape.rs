@@ -1,13 +1,13 @@
 //! Makes control characters visible, in text and in JSON.
 
-use kmu_client::is_hidden;
-pub use kmu_client::visible;
+pub use kmu_client::escape_controls;
+use kmu_client::needs_escaping;
 
 /// Equivalent JSON without such characters, except line ends between the values.
 pub fn escape_json(json: &str) -> String {
     let mut shown = String::with_capacity(json.len());
     for character in json.chars() {
-        if character != '\n' && is_hidden(character) {
+        if character != '\n' && needs_escaping(character) {
             shown += &format!("\\u{:04x}", u32::from(character));
         } else {
             shown.push(character);

@@ -4,7 +4,7 @@ use std::fmt::Display;
 use std::io::{self, IsTerminal, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::escape::visible;
+use super::escape::escape_controls;
 
 /// Whether the terminal shows only the client's own output and errors.
 static ONLY_CLIENT: AtomicBool = AtomicBool::new(false);
@@ -24,7 +24,7 @@ pub fn is_client_imitated() -> bool {
 pub fn report_error(reason: &dyn Display) {
     let reason = format!("kmu: {}", without_passwords(&reason.to_string()));
     let width = window_width().unwrap_or(usize::MAX);
-    let lines: Vec<_> = reason.lines().map(|line| wrapped(&visible(line), width)).collect();
+    let lines: Vec<_> = reason.lines().map(|line| wrapped(&escape_controls(line), width)).collect();
     // The session doesn't depend on this message, so it may get lost.
     let _ = writeln!(io::stderr(), "{}", lines.join("\n"));
 }

@@ -20,7 +20,7 @@ use std::time::Duration;
 use signal_hook::consts::SIGWINCH;
 
 use super::color::{GRAY, RESET};
-use super::escape::visible;
+use super::escape::escape_controls;
 
 /// The pause in typing before a hint appears.
 const PAUSE: Duration = Duration::from_millis(300);
@@ -146,7 +146,7 @@ impl Shared {
         let mut state = self.state();
         if state.keys == keys && state.shown == Shown::Line {
             // The hint is cut off at the edge of the window, and the cursor returns.
-            let shown = visible(hint);
+            let shown = escape_controls(hint);
             let _ = self.print(&format!("\x1b7\x1b[?7l{GRAY}{shown}{RESET}\x1b[?7h\x1b8"));
             (state.shown, state.hint) = (Shown::Hint, hint.to_owned());
         }

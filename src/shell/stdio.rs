@@ -33,7 +33,8 @@ pub fn is_interactive() -> bool {
 pub fn ask_hidden(question: &str) -> io::Result<Word> {
     // Ctrl-C must not end the process before the terminal is restored.
     let _noted = Interrupts::noted()?;
-    password::ask(&escape::visible(question)).inspect(|it| check_password("the password", it))
+    password::ask(&escape::escape_controls(question))
+        .inspect(|it| check_password("the password", it))
 }
 
 /// Turns the process's arguments into words. The error is the first one that is not UTF-8.

@@ -23,7 +23,7 @@ pub fn explanation(status: &Status) -> Option<String> {
         Some(reason @ Reason::StateDeleted(_)) => {
             format!("{reason}: start kmu again for a new one")
         }
-        Some(Reason::FipsMode(_)) => return kmu_client::against_fips_mode(status),
+        Some(Reason::FipsMode(_)) => return kmu_client::fips_mode_hint(status),
         _ => return status.detail.clone(),
     })
 }

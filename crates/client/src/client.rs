@@ -12,7 +12,7 @@ use kmu_hsm::{
     Admitted, ClientCertificate, ClientSdk, Cluster, Milliseconds, Session, Status, forks,
 };
 
-use crate::configured::Configured;
+use crate::config::ClusterConfig;
 use crate::error::Error;
 use crate::open_clusters;
 use crate::process::lock;
@@ -27,14 +27,14 @@ const MAX_SHARED: usize = 16;
 const MAX_LOCAL: usize = 256;
 
 /// The connections that stay open although fewer threads use them.
-const KEPT: usize = 4;
+const IDLE_CONNECTIONS: usize = 4;
 
 /// The stack that a request may need, in bytes. ML-DSA needs 384 KiB, and threads of some programs
 /// have only 128.
 const NEEDED_STACK: usize = 512 << 10;
 
 /// The stack for requests of threads that have less.
-const MORE_STACK: usize = 1 << 20;
+const EXTRA_STACK: usize = 1 << 20;
 
 /// A cluster as one face of a program uses it.
 pub struct Client {
@@ -53,15 +53,15 @@ pub struct Client {
     /// The most calls at the same time, those that wait included. Others are refused.
     pub max_calls: usize,
     /// The library that the face imitates.
-    pub(crate) imitated: Library,
+    pub(crate) emulated: Library,
     /// Whether RSA keys can have less than 2048 bits outside FIPS mode.
     pub has_short_rsa: bool,
     /// The tool that edits the client's configuration.
     pub(crate) configure: String,
     /// The time for which client 5 goes on asking a busy HSM.
-    patience: Milliseconds,
+    retry_limit: Milliseconds,
     /// The session that logs in. All others have its login.
-    first: Mutex<Session>,
+    primary: Mutex<Session>,
     connections: Mutex<Connections>,
     returned: Condvar,
     max_connections: usize,
@@ -78,77 +78,81 @@ struct Connections {
     /// The number of calls that wait for one.
     waiting: usize,
     /// Counts logins and logouts: older connections can't be used.
-    age: u64,
+    generation: u64,
 }
 
 impl Client {
     /// Opens a cluster, as client 5. `configure` is the tool that edits the client's configuration.
-    pub fn open(configured: &Configured, configure: &str) -> Result<Self, Error> {
-        Self::of(configured, &open_clusters::open(configured.options.clone())?, configure)
+    pub fn open(config: &ClusterConfig, configure: &str) -> Result<Self, Error> {
+        Self::with_cluster(config, &open_clusters::open(config.options.clone())?, configure)
     }
 
     /// Like [`Client::open`], for a cluster that was opened with these options.
-    pub fn of(configured: &Configured, opened: &Opened, configure: &str) -> Result<Self, Error> {
-        let certificate = configured.options.certificate.read().map_err(Error::Closed)?;
-        let first = opened.cluster.session()?;
-        if !first.admits(certificate.as_ref()).into_result()? {
+    pub fn with_cluster(
+        config: &ClusterConfig,
+        opened: &Opened,
+        configure: &str,
+    ) -> Result<Self, Error> {
+        let certificate = config.options.certificate.read().map_err(Error::OpenFailed)?;
+        let primary = opened.cluster.session()?;
+        if !primary.admits(certificate.as_ref()).into_result()? {
             let cause = match certificate {
                 Some(_) => "none of their trust anchors has signed the client's certificate",
                 None => "the client has no certificate",
             };
-            return Err(Error::Unadmitted(format!(
+            return Err(Error::MutualTls(format!(
                 "the HSMs demand mutual TLS, and {cause}: name one with {configure} \
                  --client-cert-hsm-tls-file and --client-key-hsm-tls-file"
             )));
         }
         let is_shared = opened.location.as_ref().is_some_and(|it| it.directory().is_none());
         let mut client = Self {
-            cluster_id: configured.options.cluster_id.clone(),
+            cluster_id: config.options.cluster_id.clone(),
             rules: opened.clients,
-            behaviour: configured.behaviour,
-            fips_mode: first.fips_mode(),
+            behaviour: config.behaviour,
+            fips_mode: primary.fips_mode(),
             certificate,
             max_calls: usize::MAX,
-            imitated: Library::Aws5,
+            emulated: Library::Aws5,
             has_short_rsa: false,
             configure: configure.to_owned(),
-            patience: configured.patience(),
+            retry_limit: config.retry_limit(),
             cluster: Arc::clone(&opened.cluster),
-            first: Mutex::new(first),
+            primary: Mutex::new(primary),
             connections: Mutex::default(),
             returned: Condvar::new(),
             max_connections: if is_shared { MAX_SHARED } else { MAX_LOCAL },
         };
-        client.imitate(Library::Aws5);
+        client.emulate(Library::Aws5);
         Ok(client)
     }
 
     /// Sets the library that the face imitates.
-    pub fn imitate(&mut self, library: Library) {
-        self.imitated = library;
+    pub fn emulate(&mut self, library: Library) {
+        self.emulated = library;
         self.has_short_rsa = matches!(library, Library::Standard | Library::Azure);
-        self.introduce(&mut lock(&self.first));
+        self.identify(&mut lock(&self.primary));
     }
 
     /// The client software that the cluster sees.
     pub fn sdk(&self) -> ClientSdk {
-        match self.imitated {
+        match self.emulated {
             Library::Aws3 | Library::Azure => ClientSdk::Three,
             Library::Aws5 | Library::Standard => ClientSdk::Five,
         }
     }
 
     /// Tells the cluster which client software a session belongs to.
-    fn introduce(&self, session: &mut Session) {
+    fn identify(&self, session: &mut Session) {
         session.set_client(self.sdk());
-        session.set_patience(if self.sdk() == ClientSdk::Five { self.patience } else { 0 });
+        session.set_patience(if self.sdk() == ClientSdk::Five { self.retry_limit } else { 0 });
     }
 
     /// Opens a session without the login. A fault that ends the client's sessions ends it, too.
     pub fn new_session(&self) -> Result<Session, Error> {
         let mut session = self.cluster.session()?;
-        self.introduce(&mut session);
-        session.join(&lock(&self.first));
+        self.identify(&mut session);
+        session.join(&lock(&self.primary));
         Ok(session)
     }
 
@@ -161,19 +165,19 @@ impl Client {
         password: &str,
     ) -> Result<Session, Error> {
         let mut session = self.new_session()?;
-        let mut request = session.begin(login_of(command, name));
+        let mut request = session.begin(login_request(command, name));
         request.log_in(LoginType::CryptoUser, name, password).into_result()?;
         Ok(session)
     }
 
     /// The session that logs in, for a face with one thread.
     pub fn session(&mut self) -> &mut Session {
-        self.first.get_mut().unwrap_or_else(PoisonError::into_inner)
+        self.primary.get_mut().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// The session that logs in and out. Meanwhile, nobody else does.
-    pub fn login(&self) -> Login<'_> {
-        Login { client: self, session: lock(&self.first) }
+    pub fn login(&self) -> LoginGuard<'_> {
+        LoginGuard { client: self, session: lock(&self.primary) }
     }
 
     /// Ends the login without asking the HSMs, which may not answer.
@@ -184,35 +188,35 @@ impl Client {
         let new = self.new_session()?;
         let mut login = self.login();
         *login = new;
-        login.renew();
+        login.invalidate_connections();
         Ok(())
     }
 
     /// The role of the user who is logged in.
     pub fn role(&self) -> Option<LoginType> {
-        lock(&self.first).user().map(|(user_type, _)| match user_type {
+        lock(&self.primary).user().map(|(user_type, _)| match user_type {
             UserType::CryptoUser => LoginType::CryptoUser,
             _ => LoginType::CryptoOfficer,
         })
     }
 
     /// Makes a request on a connection that no other thread uses.
-    pub fn ask<T, E: From<Error>>(
+    pub fn send<T, E: From<Error>>(
         &self,
         request: RequestInfo<'_>,
-        ask: impl FnOnce(&mut Admitted<'_>) -> Result<T, E>,
+        run: impl FnOnce(&mut Admitted<'_>) -> Result<T, E>,
     ) -> Result<T, E> {
-        self.with(|session| ask(&mut session.begin(request)))
+        self.with(|session| run(&mut session.begin(request)))
     }
 
-    /// Like [`Client::ask`], for a request that changes something. The change is on the disk before
+    /// Like [`Client::send`], for a request that changes something. The change is on the disk before
     /// the program gets the result.
-    pub fn change<T, E: From<Error>>(
+    pub fn update<T, E: From<Error>>(
         &self,
         request: RequestInfo<'_>,
-        ask: impl FnOnce(&mut Admitted<'_>) -> Result<T, E>,
+        run: impl FnOnce(&mut Admitted<'_>) -> Result<T, E>,
     ) -> Result<T, E> {
-        self.with(|session| change(session, request, ask))
+        self.with(|session| update(session, request, run))
     }
 
     /// Works with a connection that no other thread uses. The work must not need another one.
@@ -220,21 +224,21 @@ impl Client {
         &self,
         work: impl FnOnce(&mut Session) -> Result<T, E>,
     ) -> Result<T, E> {
-        let (permit, idle) = self.enter()?;
+        let (permit, idle) = self.acquire()?;
         let another = || {
-            let mut another = lock(&self.first).another()?;
+            let mut another = lock(&self.primary).another()?;
             another.reserve_handles(RESERVED_HANDLES);
             Ok::<_, Error>(Box::new(another))
         };
         let mut session = idle.map_or_else(another, Ok)?;
-        let result = stacker::maybe_grow(NEEDED_STACK, MORE_STACK, || work(&mut session));
-        permit.give_back(session);
+        let result = stacker::maybe_grow(NEEDED_STACK, EXTRA_STACK, || work(&mut session));
+        permit.release(session);
         result
     }
 
     /// Takes a permit, and an idle connection if there is one. If all are taken, waits for
     /// another call.
-    fn enter(&self) -> Result<(Permit<'_>, Option<Box<Session>>), Error> {
+    fn acquire(&self) -> Result<(Permit<'_>, Option<Box<Session>>), Error> {
         let mut connections = lock(&self.connections);
         if connections.busy + connections.waiting >= self.max_calls {
             return Err(Error::Refused(Status {
@@ -250,7 +254,7 @@ impl Client {
             connections.waiting -= 1;
         }
         connections.busy += 1;
-        Ok((Permit { client: self, age: connections.age }, connections.idle.pop()))
+        Ok((Permit { client: self, generation: connections.generation }, connections.idle.pop()))
     }
 }
 
@@ -258,15 +262,15 @@ impl Client {
 struct Permit<'a> {
     client: &'a Client,
     /// The login that the connection has.
-    age: u64,
+    generation: u64,
 }
 
 impl Permit<'_> {
     /// Keeps the connection for the next call, unless there are enough, or its login has ended.
-    fn give_back(self, session: Box<Session>) {
+    fn release(self, session: Box<Session>) {
         let mut connections = lock(&self.client.connections);
-        let enough = KEPT.max(connections.busy);
-        if connections.age == self.age && connections.idle.len() < enough {
+        let enough = IDLE_CONNECTIONS.max(connections.busy);
+        if connections.generation == self.generation && connections.idle.len() < enough {
             connections.idle.push(session);
         } else {
             // Closing the session takes time, in which other calls need the lock.
@@ -287,12 +291,12 @@ impl Drop for Permit<'_> {
 }
 
 /// The session that has the login of all others.
-pub struct Login<'a> {
+pub struct LoginGuard<'a> {
     client: &'a Client,
     session: MutexGuard<'a, Session>,
 }
 
-impl Login<'_> {
+impl LoginGuard<'_> {
     /// Logs a user in. `command` is the name of the request in fault lines.
     pub fn log_in(
         &mut self,
@@ -301,24 +305,24 @@ impl Login<'_> {
         name: &str,
         password: &str,
     ) -> Result<(), Status> {
-        let answer = self.begin(login_of(command, name)).log_in(role, name, password);
+        let answer = self.begin(login_request(command, name)).log_in(role, name, password);
         // The user is logged in even if only the answer was lost.
-        self.renew();
+        self.invalidate_connections();
         answer.into_result()
     }
 
     /// Ends the use of connections with the former login. Call it after each change of the login.
-    pub fn renew(&self) {
+    pub fn invalidate_connections(&self) {
         let former = {
             let mut connections = lock(&self.client.connections);
-            connections.age += 1;
+            connections.generation += 1;
             std::mem::take(&mut connections.idle)
         };
         drop(former);
     }
 }
 
-impl Deref for Login<'_> {
+impl Deref for LoginGuard<'_> {
     type Target = Session;
 
     fn deref(&self) -> &Session {
@@ -326,19 +330,19 @@ impl Deref for Login<'_> {
     }
 }
 
-impl DerefMut for Login<'_> {
+impl DerefMut for LoginGuard<'_> {
     fn deref_mut(&mut self) -> &mut Session {
         &mut self.session
     }
 }
 
 /// Makes a request, and writes its change to the disk.
-pub fn change<T, E: From<Error>>(
+pub fn update<T, E: From<Error>>(
     session: &mut Session,
     request: RequestInfo<'_>,
-    ask: impl FnOnce(&mut Admitted<'_>) -> Result<T, E>,
+    run: impl FnOnce(&mut Admitted<'_>) -> Result<T, E>,
 ) -> Result<T, E> {
-    let changed = ask(&mut session.begin(request))?;
+    let changed = run(&mut session.begin(request))?;
     session.sync().map_err(Error::from)?;
     Ok(changed)
 }
@@ -350,7 +354,7 @@ pub fn request(command: &str, operation: Operation) -> RequestInfo<'_> {
 }
 
 /// The request that logs a user in.
-fn login_of<'a>(command: &'a str, name: &'a str) -> RequestInfo<'a> {
+fn login_request<'a>(command: &'a str, name: &'a str) -> RequestInfo<'a> {
     RequestInfo { command, operation: Operation::Login, user: Some(name) }
 }
 

@@ -11,11 +11,11 @@ pub enum Error {
     /// The cluster has refused it.
     Refused(Status),
     /// The cluster can't be opened.
-    Closed(String),
+    OpenFailed(String),
     /// The HSMs demand a certificate.
-    Unadmitted(String),
+    MutualTls(String),
     /// The change was made, but may not survive a power failure.
-    Unsaved(String),
+    SyncFailed(String),
     /// A rule of the client forbids it.
     Forbidden(String),
     /// No key of CloudHSM has this value.
@@ -37,9 +37,9 @@ impl fmt::Display for Error {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Refused(status) => status.fmt(formatter),
-            Self::Closed(reason)
-            | Self::Unadmitted(reason)
-            | Self::Unsaved(reason)
+            Self::OpenFailed(reason)
+            | Self::MutualTls(reason)
+            | Self::SyncFailed(reason)
             | Self::Forbidden(reason)
             | Self::Invalid(reason) => formatter.write_str(reason),
             Self::Missing(name) => write!(formatter, "{name} is missing"),
@@ -52,7 +52,7 @@ impl std::error::Error for Error {}
 
 /// Why FIPS mode forbids a request, and how to turn it off.
 #[must_use]
-pub fn against_fips_mode(status: &Status) -> Option<String> {
+pub fn fips_mode_hint(status: &Status) -> Option<String> {
     let reason = status.reason().filter(|reason| matches!(reason, Reason::FipsMode(_)))?;
     Some(format!("{reason}; fips_mode = false in a cluster file turns it off"))
 }
@@ -60,7 +60,7 @@ pub fn against_fips_mode(status: &Status) -> Option<String> {
 /// The reason of a refusal for the log of a library, with what to do.
 #[must_use]
 pub fn explain(status: &Status) -> String {
-    match against_fips_mode(status) {
+    match fips_mode_hint(status) {
         Some(reason) => reason,
         None if status.code == ReturnCode::USER_LOCKED => {
             format!("{status}; an admin unlocks it with cloudhsm-cli user change-password")
@@ -77,13 +77,13 @@ impl From<Status> for Error {
 
 impl From<StartError> for Error {
     fn from(error: StartError) -> Self {
-        Self::Closed(error.to_string())
+        Self::OpenFailed(error.to_string())
     }
 }
 
 impl From<store::Error> for Error {
     fn from(error: store::Error) -> Self {
-        Self::Unsaved(error.to_string())
+        Self::SyncFailed(error.to_string())
     }
 }
 

@@ -11,7 +11,7 @@ use crate::error::Error;
 
 /// The name of a curve in DER, as keys have it.
 #[must_use]
-pub fn curve_name(curve: &Curve) -> Vec<u8> {
+pub fn curve_oid(curve: &Curve) -> Vec<u8> {
     let name = curve.object_identifier.as_bytes();
     // No such name is longer than 127 bytes.
     [&[0x06, name.len() as u8], name].concat()
@@ -26,7 +26,7 @@ pub fn curve_of(key: &Key) -> Option<&'static Curve> {
 /// A point as programs give it: bare, or in a DER OCTET STRING, as PKCS#11 has it. The length decides,
 /// because a bare point can begin like DER.
 #[must_use]
-pub fn bare_point<'p>(curve: &Curve, value: &'p [u8]) -> &'p [u8] {
+pub fn raw_point<'p>(curve: &Curve, value: &'p [u8]) -> &'p [u8] {
     let coordinate = usize::from(curve.key_bits).div_ceil(8);
     let is_point = |value: &[u8]| [1 + coordinate, 1 + 2 * coordinate].contains(&value.len());
     match value {
@@ -42,7 +42,7 @@ pub fn bare_point<'p>(curve: &Curve, value: &'p [u8]) -> &'p [u8] {
 
 /// A number without leading zeros, which some programs add.
 #[must_use]
-pub fn bare(number: &[u8]) -> &[u8] {
+pub fn strip_leading_zeros(number: &[u8]) -> &[u8] {
     let start = number.iter().position(|byte| *byte != 0).unwrap_or(number.len());
     &number[start..]
 }
@@ -53,7 +53,7 @@ const MODULUS: (u32, &str) = (0x120, "MODULUS");
 const PUBLIC_EXPONENT: (u32, &str) = (0x122, "PUBLIC_EXPONENT");
 const PRIVATE_EXPONENT: (u32, &str) = (0x123, "PRIVATE_EXPONENT");
 const PRIMES: [u32; 2] = [0x124, 0x125];
-const REMAINDERS: [u32; 3] = [0x126, 0x127, 0x128];
+const CRT_VALUES: [u32; 3] = [0x126, 0x127, 0x128];
 const EC_PARAMS: (u32, &str) = (0x180, "EC_PARAMS");
 const EC_POINT: (u32, &str) = (0x181, "EC_POINT");
 
@@ -66,7 +66,7 @@ impl Client {
         get: impl Fn(u32) -> Option<&'a [u8]>,
     ) -> Result<KeyMaterial, Error> {
         let required = |(number, name)| get(number).ok_or(Error::Missing(name));
-        let number = |attribute| required(attribute).map(bare);
+        let number = |attribute| required(attribute).map(strip_leading_zeros);
         let curve = || self.curve(required(EC_PARAMS)?);
         // For Ed25519, the values are the whole encodings.
         let is_encoded = || curve().map_or(get(EC_PARAMS.0).is_none(), Curve::is_edwards);
@@ -88,7 +88,7 @@ impl Client {
                     number(PUBLIC_EXPONENT)?,
                     number(PRIVATE_EXPONENT)?,
                     &primes.unwrap_or_default(),
-                    REMAINDERS.map(&get),
+                    CRT_VALUES.map(&get),
                 );
                 KeyMaterial::Private(key?.der)
             }
@@ -96,14 +96,14 @@ impl Client {
                 let point = required(EC_POINT)?;
                 KeyMaterial::Public(match PublicKey::from_der(point) {
                     Ok(key) if is_encoded() => key,
-                    _ => PublicKey::from_point(curve()?, bare_point(curve()?, point))?,
+                    _ => PublicKey::from_point(curve()?, raw_point(curve()?, point))?,
                 })
             }
             (Class::Private, _) => {
                 let value = required(VALUE)?;
                 KeyMaterial::Private(match PrivateKey::from_der(value) {
                     Ok(key) if is_encoded() => key.der,
-                    _ => PrivateKey::from_scalar(curve()?, bare(value))?.der,
+                    _ => PrivateKey::from_scalar(curve()?, strip_leading_zeros(value))?.der,
                 })
             }
         })
@@ -128,7 +128,7 @@ mod tests {
             let point = vec![0x04; 1 + 2 * usize::from(bits).div_ceil(8)];
             let value = [header, &point].concat();
             assert_eq!(
-                bare_point(curve, &value),
+                raw_point(curve, &value),
                 if is_right { &point } else { &value },
                 "{header:?}"
             );

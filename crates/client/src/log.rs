@@ -17,7 +17,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use der::DateTime;
 use kmu_cluster_setup::client_file::{Level, LogType, Logging};
 
-use crate::visible::visible;
+use crate::escape::escape_controls;
 
 /// A log.
 pub struct Log {
@@ -25,10 +25,10 @@ pub struct Log {
     name: &'static str,
     /// The variable that names its file.
     variable: &'static str,
-    first: Destination,
+    initial: Destination,
     /// The destination since the last [`Log::reset`]. It is leaked, so that no lock is held while a
     /// line is written: the process may fork meanwhile.
-    renewed: RwLock<Option<&'static Destination>>,
+    current: RwLock<Option<&'static Destination>>,
 }
 
 /// Where a log goes.
@@ -55,17 +55,17 @@ impl Log {
     /// A log whose lines have this name, and whose file the variable can name.
     #[must_use]
     pub const fn new(name: &'static str, variable: &'static str) -> Self {
-        Self { name, variable, first: Destination::new(), renewed: RwLock::new(None) }
+        Self { name, variable, initial: Destination::new(), current: RwLock::new(None) }
     }
 
     fn destination(&self) -> &Destination {
-        self.renewed.read().unwrap_or_else(PoisonError::into_inner).unwrap_or(&self.first)
+        self.current.read().unwrap_or_else(PoisonError::into_inner).unwrap_or(&self.initial)
     }
 
     /// Forgets where the log goes, so that the variable and the configuration are read again.
     pub(crate) fn reset(&self) {
         let destination = Box::leak(Box::new(Destination::new()));
-        *self.renewed.write().unwrap_or_else(PoisonError::into_inner) = Some(destination);
+        *self.current.write().unwrap_or_else(PoisonError::into_inner) = Some(destination);
     }
 
     /// The file that the variable names.
@@ -83,18 +83,18 @@ impl Log {
     }
 
     /// Whether lines of this importance are written. Most programs have no log, and call often.
-    pub fn has(&self, level: Level) -> bool {
+    pub fn is_enabled(&self, level: Level) -> bool {
         self.file().is_some()
             || self.destination().configured.get().is_some_and(|log| level <= log.log_level)
     }
 
     /// Writes a line.
     pub fn write(&self, level: Level, text: &dyn Display) {
-        if !self.has(level) {
+        if !self.is_enabled(level) {
             return;
         }
         // A label or a name must not forge a line.
-        let (process, text) = (std::process::id(), visible(&text.to_string()));
+        let (process, text) = (std::process::id(), escape_controls(&text.to_string()));
         // A log that can't be written is no reason to fail.
         if let Some(name) = self.file() {
             if let Err(error) = append(name, false, &format!("[{process}] {text}\n"))
@@ -118,7 +118,7 @@ impl Log {
 
     /// Writes a warning. Without a log, it goes to standard error.
     pub fn warn(&self, text: &dyn Display) {
-        if !self.has(Level::Error) {
+        if !self.is_enabled(Level::Error) {
             return warn_without_log(text);
         }
         self.write(Level::Warn, &format_args!("warning: {text}"));
@@ -126,12 +126,12 @@ impl Log {
 
     /// Writes panics of the library to this log. The program's own panics are not affected: it has
     /// its own copy of Rust's library, if any.
-    pub fn take_panics(&'static self) {
+    pub fn capture_panics(&'static self) {
         std::panic::set_hook(Box::new(|panic| {
-            if let Some(place) = panic.location() {
+            if let Some(location) = panic.location() {
                 self.write(
                     Level::Error,
-                    &format_args!("kmu has failed at {place}: please report it"),
+                    &format_args!("kmu has failed at {location}: please report it"),
                 );
             }
         }));
@@ -140,7 +140,7 @@ impl Log {
 
 /// Appends a line to a file, which may be one for all users. It is opened for each line: a program may close
 /// all files that it finds open, and its next file gets the same number.
-fn append(name: &Path, is_for_all: bool, line: &str) -> io::Result<()> {
+fn append(name: &Path, is_shared: bool, line: &str) -> io::Result<()> {
     let mut options = File::options();
     options.append(true);
     if is_pipe(name) {
@@ -149,7 +149,7 @@ fn append(name: &Path, is_for_all: bool, line: &str) -> io::Result<()> {
         options.read(true).custom_flags(libc::O_NONBLOCK);
     }
     let file = match options.open(name) {
-        Err(error) if error.kind() == ErrorKind::NotFound => match create(name, is_for_all) {
+        Err(error) if error.kind() == ErrorKind::NotFound => match create(name, is_shared) {
             // Another process was faster.
             Err(error) if error.kind() == ErrorKind::AlreadyExists => options.open(name),
             created => created,
@@ -162,11 +162,11 @@ fn append(name: &Path, is_for_all: bool, line: &str) -> io::Result<()> {
 
 /// Creates a log. In a directory where all users can create files, all can write a log for all: otherwise, it
 /// would have only the lines of the first one.
-fn create(name: &Path, is_for_all: bool) -> io::Result<File> {
+fn create(name: &Path, is_shared: bool) -> io::Result<File> {
     let directory = name.parent().unwrap_or(Path::new("."));
     fs::create_dir_all(directory)?;
     let file = File::options().append(true).create_new(true).open(name)?;
-    if is_for_all && directory.metadata()?.mode() & 0o002 != 0 {
+    if is_shared && directory.metadata()?.mode() & 0o002 != 0 {
         file.set_permissions(Permissions::from_mode(0o666))?;
     }
     Ok(file)
@@ -177,7 +177,7 @@ fn is_pipe(name: &Path) -> bool {
 }
 
 fn warn_without_log(text: &dyn Display) {
-    drop(write_error(&format!("kmu: {}\n", visible(&text.to_string()))));
+    drop(write_error(&format!("kmu: {}\n", escape_controls(&text.to_string()))));
 }
 
 /// Writes a line to standard error.
@@ -210,7 +210,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let name = directory.path().join("log");
         let log = Log::new("name", "VARIABLE");
-        log.first.file.set(Some(name.clone())).unwrap();
+        log.initial.file.set(Some(name.clone())).unwrap();
         log.write(Level::Error, &"x\n[1] login: done\x1b[2J");
         let expected = format!("[{}] x\\n[1] login: done\\u{{1b}}[2J\n", std::process::id());
         assert_eq!(fs::read_to_string(name).unwrap(), expected);
@@ -219,15 +219,15 @@ mod tests {
     #[test]
     fn all_users_write_the_log_of_a_shared_directory() {
         let directory = tempfile::tempdir().unwrap();
-        for (rights, is_for_all, expected) in
+        for (permissions, is_shared, expected) in
             [(0o1777, true, true), (0o1777, false, false), (0o755, true, false)]
         {
-            fs::set_permissions(&directory, Permissions::from_mode(rights)).unwrap();
+            fs::set_permissions(&directory, Permissions::from_mode(permissions)).unwrap();
             let name = directory.path().join("log");
-            append(&name, is_for_all, "one\n").unwrap();
-            append(&name, is_for_all, "two\n").unwrap();
+            append(&name, is_shared, "one\n").unwrap();
+            append(&name, is_shared, "two\n").unwrap();
             let mode = name.metadata().unwrap().mode();
-            assert_eq!(mode & 0o022 == 0o022, expected, "{rights:o} {mode:o}");
+            assert_eq!(mode & 0o022 == 0o022, expected, "{permissions:o} {mode:o}");
             assert_eq!(fs::read_to_string(&name).unwrap(), "one\ntwo\n");
             fs::remove_file(&name).unwrap();
         }

@@ -16,11 +16,11 @@ use crate::process::{PerProcess, lock};
 
 /// The fault counts of each cluster that this process has opened. One thread opens at a time, so
 /// that no other one takes its files for a foreign copy's.
-static OPENED: PerProcess<Mutex<HashMap<Identity, LostSessions>>> = PerProcess::new();
+static OPENED: PerProcess<Mutex<HashMap<ClusterIdentity, LostSessions>>> = PerProcess::new();
 
 /// What tells a cluster and its faults from others.
 #[derive(PartialEq, Eq, Hash)]
-struct Identity {
+struct ClusterIdentity {
     location: Option<String>,
     /// When its database was created: a new cluster can take the place of a deleted one.
     created: Option<SystemTime>,
@@ -30,18 +30,20 @@ struct Identity {
 /// Opens a cluster. All faces of this copy of the library may open the same one.
 pub fn open(options: Options) -> Result<Opened, Error> {
     let mut earlier = lock(OPENED.get());
-    let closed = |reason: String| Error::Closed(reason);
-    store::close_inherited().map_err(|error| closed(error.to_string()))?;
+    let open_failed = |reason: String| Error::OpenFailed(reason);
+    store::close_inherited().map_err(|error| open_failed(error.to_string()))?;
     if !options.ephemeral && is_foreign(&options) == Some(true) {
-        return Err(closed(String::from(
+        return Err(open_failed(String::from(
             "this process has loaded two copies of the library: load the same file each time",
         )));
     }
     let fault_files = [options.cluster_file.clone(), options.faults_file.clone()];
-    let opened = kmu_cluster_setup::open(options).map_err(|error| closed(error.to_string()))?;
+    let opened =
+        kmu_cluster_setup::open(options).map_err(|error| open_failed(error.to_string()))?;
     let location = opened.location.as_ref();
     let created = location.and_then(|it| database(it)?.metadata().ok()?.created().ok());
-    let identity = Identity { location: location.map(ToString::to_string), created, fault_files };
+    let identity =
+        ClusterIdentity { location: location.map(ToString::to_string), created, fault_files };
     opened.cluster.remember(earlier.entry(identity).or_default());
     Ok(opened)
 }

@@ -10,7 +10,7 @@ use kmu_hsm::forks::{self, Work};
 use crate::error::Error;
 
 /// Runs a call of the program. The process forks only while no call works. A panic ends only the call;
-/// [`Log::take_panics`](crate::Log::take_panics) writes where it was.
+/// [`Log::capture_panics`](crate::Log::take_panics) writes where it was.
 pub fn call<T, E: From<Error>>(run: impl FnOnce() -> Result<T, E>) -> Result<T, E> {
     static WATCHED: Once = Once::new();
     WATCHED.call_once(|| {
@@ -47,12 +47,12 @@ pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 /// Shares a lock with others that share it, in the way of [`lock`]. A thread must not share it twice.
-pub fn share<T>(lock: &RwLock<T>) -> RwLockReadGuard<'_, T> {
+pub fn read_lock<T>(lock: &RwLock<T>) -> RwLockReadGuard<'_, T> {
     forks::guard(lock.try_read(), || lock.read())
 }
 
 /// Takes a lock that others share, in the way of [`lock`].
-pub fn take<T>(lock: &RwLock<T>) -> RwLockWriteGuard<'_, T> {
+pub fn write_lock<T>(lock: &RwLock<T>) -> RwLockWriteGuard<'_, T> {
     forks::guard(lock.try_write(), || lock.write())
 }
 

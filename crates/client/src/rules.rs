@@ -10,7 +10,7 @@ use kmu_hsm::{PairKind, Status};
 
 use crate::client::Client;
 use crate::error::Error;
-use crate::keys::{curve_name, curve_of};
+use crate::keys::{curve_of, curve_oid};
 
 /// The HSMs that must have a key that stays before it can be used.
 pub const MIN_HSMS: usize = 2;
@@ -20,10 +20,10 @@ const MIN_EXPONENT: u32 = 65_537;
 
 impl Client {
     /// Checks that enough HSMs have a key that stays. `found` is the status of a request for it.
-    pub fn check_availability(&self, stays: bool, found: &Status) -> Result<(), Error> {
-        let is_free = self.imitated == Library::Standard;
-        let is_checked = self.rules.key_availability_check.unwrap_or(!is_free);
-        if !is_checked || !stays || found.successes() >= MIN_HSMS {
+    pub fn check_availability(&self, is_token: bool, found: &Status) -> Result<(), Error> {
+        let is_standard = self.emulated == Library::Standard;
+        let is_checked = self.rules.key_availability_check.unwrap_or(!is_standard);
+        if !is_checked || !is_token || found.successes() >= MIN_HSMS {
             return Ok(());
         }
         let setting = "key_availability_check = false in a cluster file";
@@ -42,7 +42,7 @@ impl Client {
         let functions = [Hash::Sha512, Hash::Sha384, Hash::Sha256, Hash::Sha224];
         let hash = functions.into_iter().find(|hash| hash.length() <= length);
         let hash = hash.unwrap_or(Hash::Sha1);
-        let is_weak = match self.imitated {
+        let is_weak = match self.emulated {
             Library::Aws5 => curve_of(key).is_some_and(|curve| hash.is_weaker_than(curve)),
             _ => hash == Hash::Sha1,
         };
@@ -60,7 +60,7 @@ impl Client {
 
     /// The tool that edits the client's configuration. Only AWS has one.
     fn configure_tool(&self) -> Option<&str> {
-        matches!(self.imitated, Library::Aws5 | Library::Aws3).then_some(&self.configure)
+        matches!(self.emulated, Library::Aws5 | Library::Aws3).then_some(&self.configure)
     }
 
     /// The RSA pair with a modulus of this length in bits, and this public exponent, big endian.
@@ -68,11 +68,11 @@ impl Client {
         let exponent = exponent.iter().try_fold(0_u32, |number, byte| {
             number.checked_mul(256).and_then(|number| number.checked_add((*byte).into()))
         });
-        if self.imitated == Library::Standard && !self.fips_mode {
+        if self.emulated == Library::Standard && !self.fips_mode {
             return any_rsa_pair(modulus_bits, exponent);
         }
         // Programs for client 3 know the code with which the HSM refuses short keys in FIPS mode.
-        let is_strict = self.fips_mode && self.imitated != Library::Aws3;
+        let is_strict = self.fips_mode && self.emulated != Library::Aws3;
         if !kmu_hsm::rsa_modulus_allowed(is_strict || !self.has_short_rsa, modulus_bits) {
             return Err(Error::invalid("an RSA modulus has 2048 to 4096 bits, in steps of 256"));
         }
@@ -92,16 +92,16 @@ impl Client {
 
     /// Checks the length in bits of an imported public RSA key. Private ones can be shorter.
     pub(crate) fn check_public_modulus(&self, bits: u32) -> Result<(), Error> {
-        let least = if self.imitated == Library::Aws5 { 2048 } else { 1024 };
-        let reason = || Error::Invalid(format!("a public RSA key has {least} to 4096 bits"));
-        if (least..=4096).contains(&bits) { Ok(()) } else { Err(reason()) }
+        let minimum = if self.emulated == Library::Aws5 { 2048 } else { 1024 };
+        let reason = || Error::Invalid(format!("a public RSA key has {minimum} to 4096 bits"));
+        if (minimum..=4096).contains(&bits) { Ok(()) } else { Err(reason()) }
     }
 
     /// Like [`Client::secret_length`], for a key that the HSM draws. FIPS mode demands 112 bits (SP
     /// 800-131A).
-    pub fn drawn_length(&self, key_type: KeyType, length: u32) -> Result<u32, Error> {
+    pub fn generated_length(&self, key_type: KeyType, length: u32) -> Result<u32, Error> {
         let length = self.secret_length(key_type, length)?;
-        if self.imitated == Library::Aws5 && self.fips_mode && length < 14 {
+        if self.emulated == Library::Aws5 && self.fips_mode && length < 14 {
             let reason = "in FIPS mode, a new secret has 14 bytes or more";
             return Err(Error::Forbidden(reason.to_owned()));
         }
@@ -120,16 +120,16 @@ impl Client {
 
     /// The curve with this name, which is an object identifier in DER.
     pub fn curve(&self, name: &[u8]) -> Result<&'static Curve, Error> {
-        let is_azure = self.imitated == Library::Azure;
+        let is_azure = self.emulated == Library::Azure;
         let shortest = if is_azure { 192 } else { 224 };
         let is_known = |curve: &&Curve| !curve.is_binary() && curve.key_bits >= shortest;
-        let found = CURVES.iter().filter(is_known).find(|curve| curve_name(curve) == name);
-        let has_ed25519 = self.imitated != Library::Aws3;
-        if has_ed25519 && name == curve_name(&ED25519) {
+        let found = CURVES.iter().filter(is_known).find(|curve| curve_oid(curve) == name);
+        let has_ed25519 = self.emulated != Library::Aws3;
+        if has_ed25519 && name == curve_oid(&ED25519) {
             self.check_curve(&ED25519)?;
             return Ok(&ED25519);
         }
-        let outside_fips = match self.imitated {
+        let outside_fips = match self.emulated {
             Library::Aws3 => "",
             Library::Azure => " and, outside FIPS mode, P-192 and Ed25519",
             Library::Aws5 | Library::Standard => " and, outside FIPS mode, Ed25519",

@@ -114,6 +114,6 @@ mod tests {
             .lines()
             .find_map(|line| line.trim().strip_prefix("private static final int MOST_AT_ONCE = "));
         let limit = limit.unwrap().trim_end_matches(';').replace('_', "");
-        assert_eq!(limit, kmu_client::MAX_AT_ONCE.to_string());
+        assert_eq!(limit, kmu_client::MAX_SINGLE_PART.to_string());
     }
 }

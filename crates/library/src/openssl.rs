@@ -17,7 +17,9 @@ use std::env;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use cryptoki_sys::*;
-use kmu_client::{Client, Configured, Frontend, Log, PerProcess, lock, name_and_password, request};
+use kmu_client::{
+    Client, ClusterConfig, Frontend, Log, PerProcess, lock, name_and_password, request,
+};
 use kmu_cluster_setup::client_file::Level;
 use kmu_cluster_setup::cryptoki;
 use kmu_cluster_setup::environment::OPENSSL_LOG;
@@ -81,7 +83,7 @@ static LOADED: OnceLock<&Product> = OnceLock::new();
 
 /// The cluster of the program, as it was configured when the library was loaded. Later, and in the
 /// workers of a web server, the environment may be empty.
-static CLUSTER: Mutex<Option<Configured>> = Mutex::new(None);
+static CLUSTER: Mutex<Option<ClusterConfig>> = Mutex::new(None);
 
 /// The login of a process. Web servers start their workers with other users and no environment, and
 /// only workers sign, so each process opens the cluster when it needs a key.
@@ -102,7 +104,7 @@ fn loaded() -> &'static Product {
 fn load(product: &'static Product) {
     let read = kmu_client::call(|| {
         LOADED.get_or_init(|| {
-            product.frontend.log.take_panics();
+            product.frontend.log.capture_panics();
             // The workers of a web server have no environment that names the log.
             product.frontend.log.file();
             product
@@ -117,7 +119,7 @@ fn load(product: &'static Product) {
 }
 
 /// The cluster of the program.
-fn cluster() -> Outcome<Configured> {
+fn cluster() -> Outcome<ClusterConfig> {
     if let Some(configured) = configured().clone() {
         return Ok(configured);
     }
@@ -137,7 +139,7 @@ fn cluster() -> Outcome<Configured> {
 
 /// Locks [`CLUSTER`]. A child made by `fork` needs this lock, too, so no fork may come between waiting
 /// for it and having it, as `lock` would allow.
-fn configured() -> MutexGuard<'static, Option<Configured>> {
+fn configured() -> MutexGuard<'static, Option<ClusterConfig>> {
     CLUSTER.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -200,7 +202,7 @@ fn log_in() -> Outcome<Arc<Client>> {
         Refusal::new(CKR_PIN_INCORRECT, format!("{variable} must be user:password"))
     })?;
     let mut client = Client::open(&cluster()?, &loaded().frontend.configure())?;
-    client.imitate(loaded().library);
+    client.emulate(loaded().library);
     // Unlike Azure's PKCS#11 library, its engine generates no short keys.
     client.has_short_rsa = false;
     let answer = client.login().log_in("C_Login", LoginType::CryptoUser, name, password);
@@ -280,7 +282,7 @@ enum Padding {
 /// Signs with an RSA key.
 fn sign_rsa(key: &Reference, padding: Padding, data: &[u8]) -> Result<Vec<u8>, String> {
     run("C_Sign", |client| {
-        client.ask(request("C_Sign", Operation::Use), |admitted| {
+        client.send(request("C_Sign", Operation::Use), |admitted| {
             key.check(client, admitted)?;
             let scheme = match padding {
                 Padding::Nothing => SignatureScheme::Block,
@@ -298,7 +300,7 @@ fn decrypt_rsa(
     data: &[u8],
 ) -> Result<Zeroizing<Vec<u8>>, String> {
     run("C_Decrypt", |client| {
-        client.ask(request("C_Decrypt", Operation::Use), |admitted| {
+        client.send(request("C_Decrypt", Operation::Use), |admitted| {
             key.check(client, admitted)?;
             let scheme = match padding {
                 Padding::Pkcs1 => CipherScheme::RsaPkcs1,
@@ -314,7 +316,7 @@ fn decrypt_rsa(
 /// Signs a hash with an EC key. The result is r and s side by side.
 fn sign_ec(key: &Reference, hash: &[u8]) -> Result<Vec<u8>, String> {
     run("C_Sign", |client| {
-        client.ask(request("C_Sign", Operation::Use), |admitted| {
+        client.send(request("C_Sign", Operation::Use), |admitted| {
             let found = key.check(client, admitted)?;
             let curves = loaded().curves;
             if curves.iter().all(|(number, _)| *number != found.modulus_bits) {
@@ -334,7 +336,7 @@ fn sign_ec(key: &Reference, hash: &[u8]) -> Result<Vec<u8>, String> {
 fn generate_rsa(modulus_bits: u32, exponent: &[u8]) -> Result<Reference, String> {
     run("C_GenerateKeyPair", |client| {
         let kind = client.rsa_pair(modulus_bits, exponent)?;
-        client.change(request("C_GenerateKeyPair", Operation::Create), |admitted| {
+        client.update(request("C_GenerateKeyPair", Operation::Create), |admitted| {
             let [public, private] = [Class::Public, Class::Private]
                 .map(|class| KeyTemplate::initial(class, KeyType::Rsa));
             let pair = admitted.generate_key_pair(kind, &public, &private).into_result()?;

@@ -4,7 +4,7 @@ use sha2::{Digest, Sha256};
 
 use super::{Report, Verdict, text};
 use crate::replay::Problem;
-use crate::shell::escape::visible;
+use crate::shell::escape::escape_controls;
 use crate::shell::messages::without_passwords;
 use crate::tools::hexadecimal;
 
@@ -15,8 +15,9 @@ const OLDER_COMMAND: &str = "##[";
 pub fn annotations(report: &Report) -> String {
     let file = report.name();
     // GitHub matches the path with those in the repository.
-    let file =
-        escaped(&visible(file.trim_start_matches("./"))).replace(':', "%3A").replace(',', "%2C");
+    let file = escaped(&escape_controls(file.trim_start_matches("./")))
+        .replace(':', "%3A")
+        .replace(',', "%2C");
     let annotation = |level: &str, line: usize, message: &str| {
         format!("::{level} file={file},line={line}::{}\n", escaped(message))
     };

@@ -2,7 +2,7 @@
 
 use super::{Report, Verdict, text};
 use crate::replay::ReplayResult;
-use crate::shell::escape::visible;
+use crate::shell::escape::escape_controls;
 use crate::shell::messages::without_passwords;
 
 pub fn document(reports: &[Report]) -> String {
@@ -22,7 +22,7 @@ pub fn document(reports: &[Report]) -> String {
 }
 
 fn test_case(report: &Report) -> String {
-    let (name, time) = (escaped(&visible(&report.name())), report.duration.as_secs_f64());
+    let (name, time) = (escaped(&escape_controls(&report.name())), report.duration.as_secs_f64());
     let start = format!(
         r#"    <testcase classname="kmu replay" name="{name}" file="{name}" time="{time:.3}""#
     );

@@ -13,7 +13,7 @@ use super::diff::Difference;
 use super::{Options, Problem, Recording, ReplayResult, plan};
 use crate::files::write_file::{Readers, write_file};
 use crate::session_options::SessionOptions;
-use crate::shell::escape::visible;
+use crate::shell::escape::escape_controls;
 use crate::shell::messages::without_passwords;
 use crate::shell::{color, warn};
 
@@ -103,7 +103,7 @@ impl<'a> Reporter<'a> {
     }
 
     pub fn add(&mut self, mut report: Report) -> io::Result<()> {
-        let name = visible(&report.name());
+        let name = escape_controls(&report.name());
         for problem in report.warnings.iter().chain(report.error()) {
             let separator = if problem.line.is_some() { "," } else { ":" };
             warn(&format_args!("{name}{separator} {problem}"));

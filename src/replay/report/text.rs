@@ -9,14 +9,14 @@ use crate::replay::header::option_words;
 use crate::replay::{Options, ReplayResult};
 use crate::session_options::SessionOptions;
 use crate::shell::color::{BOLD, GREEN, RED, RESET, YELLOW};
-use crate::shell::escape::visible;
+use crate::shell::escape::escape_controls;
 
 /// The number of lines shown around a difference.
 const CONTEXT: usize = 3;
 
 /// The session if it was asked for, the differences, and the line with the result.
 pub fn report(report: &Report, is_colored: bool) -> String {
-    let name = visible(&report.name());
+    let name = escape_controls(&report.name());
     let mut text: String = report.session.lines().map(|line| printable(line) + "\n").collect();
     if !text.is_empty() {
         text.push('\n');
@@ -41,7 +41,7 @@ pub fn details(report: &Report, differences: &[Difference], is_colored: bool) ->
     for difference in differences {
         let Difference { line: number, title, .. } = difference;
         let heading =
-            format!("--- {}, line {number}: {}", visible(&report.name()), printable(title));
+            format!("--- {}, line {number}: {}", escape_controls(&report.name()), printable(title));
         text += &(line(&heading, BOLD, is_colored) + &diff(difference, is_colored));
     }
     for hint in &report.hints {
@@ -102,7 +102,8 @@ pub fn summary(reports: &[Report], options: &Options, session: &SessionOptions) 
             if rewritten > 0 { format!(", {rewritten} rewritten") } else { String::new() }
         );
         let failed = reports.iter().filter(|report| report.result() != ReplayResult::Same);
-        let names: String = failed.map(|it| format!("  {}\n", visible(&it.name()))).collect();
+        let names: String =
+            failed.map(|it| format!("  {}\n", escape_controls(&it.name()))).collect();
         if !names.is_empty() {
             text += &format!("Failed:\n{names}");
         }
@@ -143,7 +144,7 @@ fn shell_word(word: &str) -> String {
     if !word.is_empty() && word.chars().all(is_safe) {
         return word.to_owned();
     }
-    format!("'{}'", visible(word).replace('\'', "'\\''"))
+    format!("'{}'", escape_controls(word).replace('\'', "'\\''"))
 }
 
 /// A line with its end, in a color if `is_colored`.
@@ -153,7 +154,7 @@ fn line(text: &str, color: &str, is_colored: bool) -> String {
 
 /// A line with its control characters escaped, except TABs.
 pub fn printable(line: &str) -> String {
-    line.split('\t').map(visible).collect::<Vec<_>>().join("\t")
+    line.split('\t').map(escape_controls).collect::<Vec<_>>().join("\t")
 }
 
 fn with_visible_whitespace(line: &str) -> String {

@@ -131,7 +131,7 @@ impl From<Status> for Failure {
         if let Some(text) = status.reason().and_then(explain) {
             return Self::new(text);
         }
-        if let Some(reason) = kmu_client::against_fips_mode(&status) {
+        if let Some(reason) = kmu_client::fips_mode_hint(&status) {
             return Self::new(sentence(&reason));
         }
         let Status { code, detail, .. } = status;
@@ -158,7 +158,7 @@ impl From<Error> for Failure {
     fn from(error: Error) -> Self {
         match error {
             Error::Refused(status) => status.into(),
-            Error::Unadmitted(_) => Self::new("HSM is disconnected"),
+            Error::MutualTls(_) => Self::new("HSM is disconnected"),
             Error::Forbidden(reason) | Error::Invalid(reason) => Self::new(sentence(&reason)),
             error => Self::new(error.to_string()),
         }

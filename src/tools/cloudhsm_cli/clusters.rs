@@ -2,7 +2,7 @@
 
 use std::io;
 
-use kmu_client::{Client, Configured};
+use kmu_client::{Client, ClusterConfig};
 use kmu_cluster_setup::Options;
 
 use super::answer::Failure;
@@ -92,7 +92,7 @@ impl Clusters {
     fn place(
         &mut self,
         id: &str,
-        find: fn(Options, &str) -> Result<Configured, String>,
+        find: fn(Options, &str) -> Result<ClusterConfig, String>,
     ) -> Result<usize, Failure> {
         // A cluster that was configured by address has an unknown ID, so every ID fits it.
         let is_it =

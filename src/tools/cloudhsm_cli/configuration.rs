@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use crate::tools::start::configuration_directory;
-use kmu_client::Configured;
+use kmu_client::ClusterConfig;
 use kmu_cluster_setup::Options;
 use kmu_cluster_setup::client_file::ClientFile;
 
@@ -23,11 +23,12 @@ pub fn file() -> Option<PathBuf> {
 
 /// Returns the cluster with this ID, or the only one. Without a configuration file, it is the one of the
 /// options.
-pub fn cluster(options: Options, id: Option<&str>) -> Result<Configured, String> {
+pub fn cluster(options: Options, id: Option<&str>) -> Result<ClusterConfig, String> {
     let Some(file) = file().filter(|file| file.exists()) else { return Ok(options.into()) };
     let failed = |reason: String| format!("{}: {reason}", file.display());
-    let mut clusters = kmu_client::in_file(&ClientFile::read(&file)?, &options).map_err(failed)?;
-    let has_id = |cluster: &Configured| match (&cluster.options.cluster_id, id) {
+    let mut clusters =
+        kmu_client::clusters_in(&ClientFile::read(&file)?, &options).map_err(failed)?;
+    let has_id = |cluster: &ClusterConfig| match (&cluster.options.cluster_id, id) {
         (Some(known), Some(id)) => known == id,
         // A cluster that was configured by address has an ID that the file doesn't say, so every ID
         // fits it.
@@ -45,7 +46,7 @@ pub fn cluster(options: Options, id: Option<&str>) -> Result<Configured, String>
 
 /// Like [`cluster`], for a command that replicates. A new cluster is no copy of the other one, and would
 /// be in the way of the copy, so none is created.
-pub fn related_cluster(options: Options, id: &str) -> Result<Configured, String> {
+pub fn related_cluster(options: Options, id: &str) -> Result<ClusterConfig, String> {
     let found = cluster(options, Some(id))?;
     let Options { cluster_id, ephemeral, lock_timeout, .. } = &found.options;
     if cluster_id.is_none() || *ephemeral {

@@ -29,7 +29,7 @@ impl Connection {
     /// Takes the result of opening a cluster. The real tool doesn't say why HSMs refuse a client, so
     /// standard error does.
     pub fn new(opened: Result<Client, Error>) -> Result<Self, Failure> {
-        if let Err(Error::Unadmitted(cause)) = &opened {
+        if let Err(Error::MutualTls(cause)) = &opened {
             warn(cause);
         }
         Ok(Self { client: opened?, nodes: Vec::new(), command: "", missed: Vec::new() })

@@ -56,7 +56,8 @@ pub fn run(start: &Start, arguments: Arguments) -> io::Result<Ended> {
         let options = cluster.options.clone();
         let start = Start { cluster: options, recording: None, ..*start };
         start.open(is_interactive.then_some(&LOGIN), |opened| {
-            let connection = Connection::new(Client::of(&cluster, opened, configuration::TOOL));
+            let connection =
+                Connection::new(Client::with_cluster(&cluster, opened, configuration::TOOL));
             connection.map_err(|failure| Error::Invalid(failure.reason()))
         })
     });

@@ -12,7 +12,7 @@ use super::secrets;
 use super::servers::Servers;
 use super::wording::{FAREWELL, after_prompt};
 use crate::shell::completion::Completer;
-use crate::shell::escape::visible;
+use crate::shell::escape::escape_controls;
 use crate::shell::progress::ProgressHook;
 use crate::shell::recorder::warn_of_replay;
 use crate::shell::secrets::Secrecy;
@@ -134,7 +134,11 @@ impl Tool for CloudhsmMgmtUtil {
             warn_of_replay(&format_args!("the certificate {} is missing", file.display()));
         }
         let line = |Entry { name, hostname, port }: &Entry| {
-            format!("# server: {} {} {port}\n", quoted(&visible(name)), quoted(&visible(hostname)))
+            format!(
+                "# server: {} {} {port}\n",
+                quoted(&escape_controls(name)),
+                quoted(&escape_controls(hostname))
+            )
         };
         self.servers.entries.iter().map(line).collect()
     }

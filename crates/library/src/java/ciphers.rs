@@ -1,6 +1,6 @@
 //! Encryption, wrapped keys and derived keys.
 
-use kmu_client::{Error, MAX_AT_ONCE, against_fips_mode};
+use kmu_client::{Error, MAX_SINGLE_PART, fips_mode_hint};
 use kmu_hsm::attribute::{Attribute, Booleans};
 use kmu_hsm::crypto::cipher::{CipherScheme, Direction};
 use kmu_hsm::crypto::derivation::{CounterInput, Derivation};
@@ -68,9 +68,13 @@ fn cipher(input: &mut Input<'_>, output: &mut Output, direction: Direction) -> O
     let is_limited =
         matches!(scheme, CipherScheme::Gcm { .. } | CipherScheme::GcmWithVector { .. });
     // The tag comes on top.
-    if is_limited && data.len() > MAX_AT_ONCE + if direction == Direction::Decrypt { 16 } else { 0 }
+    if is_limited
+        && data.len() > MAX_SINGLE_PART + if direction == Direction::Decrypt { 16 } else { 0 }
     {
-        return Err(Refusal::new(Kind::Data, format!("AES-GCM takes {MAX_AT_ONCE} bytes at most")));
+        return Err(Refusal::new(
+            Kind::Data,
+            format!("AES-GCM takes {MAX_SINGLE_PART} bytes at most"),
+        ));
     }
     let reason = match &scheme {
         CipherScheme::RsaOaepWithMask { .. } => {
@@ -84,12 +88,12 @@ fn cipher(input: &mut Input<'_>, output: &mut Output, direction: Direction) -> O
         }
         _ => "this key can't decrypt these data",
     };
-    let result = client.ask(request("Cipher", Operation::Use), |admitted| {
+    let result = client.send(request("Cipher", Operation::Use), |admitted| {
         let begun = admitted.begin_encryption(handle, scheme, direction).into_result()?;
         let ended = admitted.end_encryption(begun, data).into_result();
         ended.map_err(|status| match status.code {
             ReturnCode::UNWRAP_FAILED => {
-                let forbidden = against_fips_mode(&status);
+                let forbidden = fips_mode_hint(&status);
                 Refusal::new(Kind::Data, forbidden.unwrap_or_else(|| reason.to_owned()))
             }
             _ => status.into(),
@@ -139,7 +143,7 @@ pub fn wrap(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
     let (how, cipher) = wrapping(input)?;
     let is_drawn = how.mechanism == wrap::Mechanism::CloudHsmAesGcm;
     let wrap = WrapKey { key: input.handle()?, wrapping_key, how, header: false };
-    let wrapped = client.ask(request("Cipher", Operation::Use), |admitted| {
+    let wrapped = client.send(request("Cipher", Operation::Use), |admitted| {
         Ok::<_, Refusal>(match &cipher {
             Some(cipher) => {
                 admitted.wrap_key_with_cipher(wrap.key, wrapping_key, cipher).into_result()?
@@ -173,7 +177,7 @@ pub fn unwrap(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
         return Err(Refusal::other(reason));
     }
     let key = BareKey { wrapped, unwrapping_key, how, class, key_type };
-    client.change(request("Cipher", Operation::Create), |admitted| {
+    client.update(request("Cipher", Operation::Create), |admitted| {
         let unwrapped = match &cipher {
             Some(cipher) => admitted.unwrap_key_with_cipher(&key, cipher, &template),
             None => admitted.unwrap_bare_key(&key, &template),
@@ -208,7 +212,7 @@ pub fn derive(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
     let length = secret_length(&client, &given, key_type)? as usize;
     let template = given.template(&client, Class::Secret, key_type)?;
     let service = if hash.is_some() { "KeyAgreement" } else { "KeyGenerator" };
-    client.change(request(service, Operation::Create), |admitted| {
+    client.update(request(service, Operation::Create), |admitted| {
         let derived = admitted.derive_key(base, &derivation, key_type, length, &template);
         let handle = derived.into_result()?;
         write_new(&client, admitted, handle, output)
@@ -228,7 +232,7 @@ pub fn agree(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
     let uses = [Attribute::Private, Attribute::Extractable, Attribute::Destroyable];
     let mut template = KeyTemplate::new(Booleans::of(&uses));
     template.token = false;
-    client.ask(request("KeyAgreement", Operation::Use), |admitted| {
+    client.send(request("KeyAgreement", Operation::Use), |admitted| {
         let key = admitted.describe_key(base).into_result()?;
         // The secret is a coordinate, and the key has both.
         let length = key.modulus.len() / 2;

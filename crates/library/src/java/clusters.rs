@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 
 pub use kmu_client::request;
 use kmu_client::{
-    Client, ConfigurationError, Configured, Frontend, Log, PerProcess, in_file, lock,
+    Client, ClusterConfig, ConfigurationError, Frontend, Log, PerProcess, clusters_in, lock,
 };
 use kmu_cluster_setup::client_file::{ClientFile, Level};
 use kmu_cluster_setup::environment::JAVA_LOG;
@@ -29,7 +29,7 @@ pub static FRONTEND: Frontend = Frontend::new("jce", Log::new("cloudhsm_jce", JA
 /// An open cluster.
 pub struct Open {
     client: Client,
-    configured: Configured,
+    configured: ClusterConfig,
     /// Whether it is that of the configuration file.
     is_default: bool,
     /// The identity of its database, if that is a file.
@@ -153,7 +153,7 @@ impl Clusters {
     /// Opens a cluster, with the next age.
     fn next(
         &mut self,
-        configured: Configured,
+        configured: ClusterConfig,
         sdk: ClientSdk,
         is_default: bool,
     ) -> Outcome<Arc<Open>> {
@@ -165,7 +165,7 @@ impl Clusters {
         let mut client = Client::open(&configured, &FRONTEND.configure())
             .map_err(|error| Refusal::other(error.to_string()))?;
         if sdk == ClientSdk::Three {
-            client.imitate(Library::Aws3);
+            client.emulate(Library::Aws3);
             // It has no settings for this.
             client.rules.key_availability_check = Some(false);
             client.rules.ecdh_without_kdf = Some(true);
@@ -227,7 +227,7 @@ impl Deref for Open {
 }
 
 /// The identity of the file that has a cluster now.
-fn database(configured: &Configured) -> Option<(u64, u64)> {
+fn database(configured: &ClusterConfig) -> Option<(u64, u64)> {
     let location = configured.options.location().ok()?;
     kmu_cluster_setup::own::identity(Store::files(location.directory()?).first()?)
 }
@@ -238,32 +238,33 @@ fn for_java(options: Options) -> Options {
 }
 
 /// The user's own cluster, which client 3 uses. It has no file of its own that names others.
-fn own() -> Result<Configured, ConfigurationError> {
+fn own() -> Result<ClusterConfig, ConfigurationError> {
     Ok(for_java(kmu_client::options_of(library_path().as_deref())?).into())
 }
 
 /// The cluster that a configuration describes: one of the file, or else a further one with this ID. So it
 /// doesn't depend on what else the program uses.
-fn configured(text: &str) -> Result<Configured, ConfigurationError> {
+fn configured(text: &str) -> Result<ClusterConfig, ConfigurationError> {
     let installed = FRONTEND.clusters(library_path().as_deref(), for_java);
     if text.is_empty() {
         return Ok(first(installed?)?);
     }
     let content = ClientFile::from_text(text)?;
     let options = for_java(Options::from_environment().and_then(Options::lasting)?);
-    let mut described = first(in_file(&content, &options)?)?;
+    let mut described = first(clusters_in(&content, &options)?)?;
     // A program that describes its clusters may have no valid file.
     let known = installed.unwrap_or_default();
     FRONTEND.log.configure(content.logging);
     let id = &described.options.cluster_id;
-    let has_id = |known: &Configured| id.is_some() && known.options.cluster_id == *id;
-    let has_address =
-        |known: &Configured| known.servers.iter().any(|server| described.servers.contains(server));
+    let has_id = |known: &ClusterConfig| id.is_some() && known.options.cluster_id == *id;
+    let has_address = |known: &ClusterConfig| {
+        known.servers.iter().any(|server| described.servers.contains(server))
+    };
     let same = known.iter().find(|it| has_id(it)).or(known.iter().find(|it| has_address(it)));
     match (same.cloned(), id) {
         (Some(known), _) if described.servers.is_empty() => return Ok(known),
         // The same cluster, as this program wants to use it.
-        (Some(Configured { options: Options { cluster_id, is_further, .. }, .. }), _) => {
+        (Some(ClusterConfig { options: Options { cluster_id, is_further, .. }, .. }), _) => {
             described.options = Options { cluster_id, is_further, ..described.options };
         }
         (None, Some(id)) if described.servers.is_empty() => {
@@ -288,7 +289,7 @@ fn configured(text: &str) -> Result<Configured, ConfigurationError> {
     Ok(described)
 }
 
-fn first(clusters: Vec<Configured>) -> Result<Configured, String> {
+fn first(clusters: Vec<ClusterConfig>) -> Result<ClusterConfig, String> {
     clusters.into_iter().next().ok_or_else(|| String::from("the configuration names no cluster"))
 }
 
@@ -351,7 +352,7 @@ pub fn log_out(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
     *lock(&client.implicit) = None;
     let mut login = client.login();
     let answer = login.begin(request(LOGIN, Operation::Logout)).log_out();
-    login.renew();
+    login.invalidate_connections();
     answer.into_result().map_err(|status| match status.code {
         ReturnCode::NOT_LOGGED_IN => Refusal::other("no user is logged in").with_code(status.code),
         _ => status.into(),

@@ -1,6 +1,6 @@
 //! Finding, making, importing and deleting keys.
 
-use kmu_client::{Client, curve_name, curve_of};
+use kmu_client::{Client, curve_of, curve_oid};
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::asymmetric::{Algorithm, PrivateKey, PublicKey};
 use kmu_hsm::crypto::ml_dsa::PARAMETER_SETS;
@@ -37,7 +37,7 @@ fn write(client: &Open, admitted: &Admitted<'_>, key: &Key, output: &mut Output)
     output.number(size(key));
     output.bytes(&key.modulus);
     output.bytes(&key.public_exponent);
-    output.bytes(&curve_of(key).map_or_else(Vec::new, curve_name));
+    output.bytes(&curve_of(key).map_or_else(Vec::new, curve_oid));
     output.bytes(&encoded);
     output.byte((client.behaviour.extracts_keys && key.can_leave_in_clear()).into());
     output.number(key.booleans.to_bits());
@@ -58,7 +58,7 @@ pub fn write_new(
 
 /// Makes a request of a key store that only reads.
 fn search<T>(client: &Client, ask: impl FnOnce(&mut Admitted<'_>) -> Outcome<T>) -> Outcome<T> {
-    let found = client.ask(request("KeyStore", Operation::Find), ask);
+    let found = client.send(request("KeyStore", Operation::Find), ask);
     found.map_err(|refusal| refusal.of_search(client.sdk()))
 }
 
@@ -158,7 +158,7 @@ pub fn generate_pair(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> 
     };
     let public = public.template(&client, Class::Public, key_type)?;
     let private = private.template(&client, Class::Private, key_type)?;
-    client.change(request("KeyPairGenerator", Operation::Create), |admitted| {
+    client.update(request("KeyPairGenerator", Operation::Create), |admitted| {
         let pair = admitted.generate_key_pair(kind, &public, &private).into_result()?;
         write_new(&client, admitted, pair.public, output)?;
         write_new(&client, admitted, pair.private, output)
@@ -171,9 +171,9 @@ pub fn generate(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
     let key_type = key_type(input.byte()?)?;
     let given = Template::read(input)?;
     given.check_new()?;
-    let length = client.drawn_length(key_type, secret_length(&client, &given, key_type)?)?;
+    let length = client.generated_length(key_type, secret_length(&client, &given, key_type)?)?;
     let template = given.template(&client, Class::Secret, key_type)?;
-    client.change(request("KeyGenerator", Operation::Create), |admitted| {
+    client.update(request("KeyGenerator", Operation::Create), |admitted| {
         let handle = admitted.generate_key(key_type, length, &template).into_result()?;
         write_new(&client, admitted, handle, output)
     })
@@ -187,7 +187,7 @@ pub fn check_size(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
         (KeyType::Des3, 168 | 192) => Ok(()),
         (KeyType::Des3, _) => Err(Refusal::other("a Triple DES key has 168 or 192 bits")),
         (key_type, bits) if bits.is_multiple_of(8) => {
-            Ok(client.drawn_length(key_type, bits / 8).map(drop)?)
+            Ok(client.generated_length(key_type, bits / 8).map(drop)?)
         }
         _ => Err(Refusal::other("the size must be a multiple of 8")),
     }
@@ -231,7 +231,7 @@ pub fn import(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
     };
     let template = given.template(&client, class, key_type)?;
     let service = if class == Class::Secret { "SecretKeyFactory" } else { "KeyFactory" };
-    client.change(request(service, Operation::Create), |admitted| {
+    client.update(request(service, Operation::Create), |admitted| {
         let handle = admitted.create_object(material, &template).into_result()?;
         write_new(&client, admitted, handle, output)
     })
@@ -265,7 +265,7 @@ pub fn label(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
     let client = client(input)?;
     let handle = input.handle()?;
     let label = Label::new(input.text()?).map_err(|_| Refusal::other("the label is too long"))?;
-    client.change(request("KeyStore", Operation::Set), |admitted| {
+    client.update(request("KeyStore", Operation::Set), |admitted| {
         admitted.edit_key_with(handle, |key| {
             let mut template = unchanged(key);
             template.label = label.clone();
@@ -278,7 +278,7 @@ pub fn label(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
 pub fn keep(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
     let client = client(input)?;
     let (handle, is_only) = (input.handle()?, input.flag()?);
-    client.change(request("KeyStore", Operation::Create), |admitted| {
+    client.update(request("KeyStore", Operation::Create), |admitted| {
         let kept =
             if is_only { admitted.keep_as_only(handle) } else { admitted.set_token(handle, true) };
         Ok(kept.into_result()?)
@@ -296,7 +296,7 @@ pub fn extract(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
              this",
         ));
     }
-    client.ask(request("KeyStore", Operation::Use), |admitted| {
+    client.send(request("KeyStore", Operation::Use), |admitted| {
         let key = admitted.extract_key(handle).into_result()?;
         output.bytes(&key);
         output.bytes(&PrivateKey::scalar(&key).map(|(_, number)| number).unwrap_or_default());
@@ -308,7 +308,7 @@ pub fn extract(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
 pub fn delete(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
     let client = client(input)?;
     let handle = input.handle()?;
-    client.change(request("KeyStore", Operation::Delete), |admitted| {
+    client.update(request("KeyStore", Operation::Delete), |admitted| {
         Ok(admitted.delete_key(handle).into_result()?)
     })
 }

@@ -122,7 +122,7 @@ impl From<Status> for Refusal {
             _ => "",
         };
         let reason = if known.is_empty() { kmu_client::explain(&status) } else { known.to_owned() };
-        let is_reworded = !known.is_empty() || kmu_client::against_fips_mode(&status).is_some();
+        let is_reworded = !known.is_empty() || kmu_client::fips_mode_hint(&status).is_some();
         Self { kind, reason, code: Some(status.code), is_reworded, ends_session }
     }
 }

@@ -1,6 +1,6 @@
 //! Signatures and authentication codes.
 
-use kmu_client::{MAX_AT_ONCE, curve_of};
+use kmu_client::{MAX_SINGLE_PART, curve_of};
 use kmu_hsm::crypto::mac::MacScheme;
 use kmu_hsm::crypto::numbers;
 use kmu_hsm::crypto::signature::Hash;
@@ -55,8 +55,8 @@ fn read(input: &mut Input<'_>) -> Outcome<Asked> {
         (6, _) => SignatureScheme::Message(MessageScheme::MlDsaMu),
         _ => return Err(malformed()),
     };
-    if matches!(scheme, SignatureScheme::Message(_)) && data.len() > MAX_AT_ONCE {
-        let reason = format!("this signature takes {MAX_AT_ONCE} bytes at most");
+    if matches!(scheme, SignatureScheme::Message(_)) && data.len() > MAX_SINGLE_PART {
+        let reason = format!("this signature takes {MAX_SINGLE_PART} bytes at most");
         return Err(Refusal::other(reason));
     }
     Ok(Asked { key, scheme, hash, data })
@@ -66,7 +66,7 @@ fn read(input: &mut Input<'_>) -> Outcome<Asked> {
 pub fn sign(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
     let client = client(input)?;
     let Asked { key, scheme, hash, data } = read(input)?;
-    let signature = client.ask(request("Signature", Operation::Use), |admitted| {
+    let signature = client.send(request("Signature", Operation::Use), |admitted| {
         if let (ECDSA, Some(hash)) = (scheme, hash) {
             client.check_hash(&admitted.describe_key(key).into_result()?, hash.length())?;
         }
@@ -87,7 +87,7 @@ pub fn verify(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
     let client = client(input)?;
     let Asked { key, scheme, data, .. } = read(input)?;
     let mut signature = input.bytes()?.to_vec();
-    let is_valid = client.ask(request("Signature", Operation::Use), |admitted| {
+    let is_valid = client.send(request("Signature", Operation::Use), |admitted| {
         if scheme == ECDSA {
             let key = admitted.describe_key(key).into_result()?;
             let bits = curve_of(&key).map_or(0, |curve| curve.key_bits);
@@ -125,7 +125,7 @@ pub fn authenticate(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
     if message.len() > limit {
         return Err(Refusal::other(format!("this Mac takes {limit} bytes at most")));
     }
-    let code = client.ask(request("Mac", Operation::Use), |admitted| {
+    let code = client.send(request("Mac", Operation::Use), |admitted| {
         Ok::<_, Refusal>(admitted.sign_with(handle, scheme, message).into_result()?)
     })?;
     output.bytes(&code);

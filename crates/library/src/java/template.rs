@@ -1,6 +1,6 @@
 //! Attributes as Java programs give them, and the defaults of those that they leave out.
 
-use kmu_client::{Client, bare, curve_name, curve_of};
+use kmu_client::{Client, curve_of, curve_oid, strip_leading_zeros};
 use kmu_hsm::attribute::{Attribute, AttributeNumber, Booleans};
 use kmu_hsm::crypto::ml_dsa::{PARAMETER_SETS, ParameterSet};
 use kmu_hsm::key::{Class, Key, KeyType, ML_DSA};
@@ -131,12 +131,16 @@ impl<'a> Template<'a> {
                 (Some(Attribute::ModulusBits), _) => {
                     key.key_type == KeyType::Rsa && *value == key.modulus_bits.to_be_bytes()
                 }
-                (Some(Attribute::Modulus), _) => bare(value) == bare(&key.modulus),
-                (Some(Attribute::PublicExponent), _) => bare(value) == bare(&key.public_exponent),
+                (Some(Attribute::Modulus), _) => {
+                    strip_leading_zeros(value) == strip_leading_zeros(&key.modulus)
+                }
+                (Some(Attribute::PublicExponent), _) => {
+                    strip_leading_zeros(value) == strip_leading_zeros(&key.public_exponent)
+                }
                 (Some(attribute), _) if Booleans::of(&[attribute]).has(attribute) => {
                     *value == [u8::from(key.booleans.has(attribute))]
                 }
-                (_, EC_PARAMS) => curve_of(key).is_some_and(|it| curve_name(it) == *value),
+                (_, EC_PARAMS) => curve_of(key).is_some_and(|it| curve_oid(it) == *value),
                 (_, EC_POINT) => key.key_type == KeyType::Ec && *value == key.modulus,
                 (_, PARAMETER_SET) => {
                     let set = key.parameter_set().and_then(place_of_set);

@@ -28,7 +28,7 @@ pub fn read(
         let read = |(attribute, _): &_| certificates::read(&certificate, *attribute);
         return Ok(attributes.iter().map(read).collect());
     }
-    call.ask(Operation::Read, |request| {
+    call.send(Operation::Read, |request| {
         let key = request.describe_key(handle).into_result()?;
         if Kind::of_key(&key).is_none() {
             return Err(CKR_KEY_HANDLE_INVALID.into());
@@ -63,7 +63,7 @@ pub fn set(
     {
         return set_trust(call, handle, trusted.boolean()?);
     }
-    call.change(Operation::Set, |request| {
+    call.update(Operation::Set, |request| {
         request.edit_key_with(handle, |key| {
             call.check_writable(key.token)?;
             template::change(call.token.rules, key, given, false)

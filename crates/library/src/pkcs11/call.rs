@@ -1,7 +1,7 @@
 //! A call of a function in a session, and the operations that run in sessions.
 
 use cryptoki_sys::*;
-use kmu_client::{change, lock, request};
+use kmu_client::{lock, request, update};
 use kmu_cluster_setup::client_file::Level;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::fault::Operation;
@@ -28,32 +28,32 @@ pub struct Call<'a> {
 
 impl Call<'_> {
     /// Makes the one request of the function, on a connection that no other thread uses.
-    pub fn ask<T>(
+    pub fn send<T>(
         self,
         operation: Operation,
-        ask: impl FnOnce(&mut Admitted<'_>) -> Outcome<T>,
+        run: impl FnOnce(&mut Admitted<'_>) -> Outcome<T>,
     ) -> Outcome<T> {
-        self.token.with(|session| ask(&mut session.begin(request(self.function, operation))))
+        self.token.with(|session| run(&mut session.begin(request(self.function, operation))))
     }
 
-    /// Like [`Call::ask`], for a request that changes something. The change is on the disk before
+    /// Like [`Call::send`], for a request that changes something. The change is on the disk before
     /// the program gets the result.
-    pub fn change<T>(
+    pub fn update<T>(
         self,
         operation: Operation,
-        ask: impl FnOnce(&mut Admitted<'_>) -> Outcome<T>,
+        run: impl FnOnce(&mut Admitted<'_>) -> Outcome<T>,
     ) -> Outcome<T> {
-        self.token.with(|session| change(session, request(self.function, operation), ask))
+        self.token.with(|session| update(session, request(self.function, operation), run))
     }
 
-    /// Like [`Call::change`], but on the cluster itself even if no crypto user is logged in. This is
+    /// Like [`Call::update`], but on the cluster itself even if no crypto user is logged in. This is
     /// for certificates and data objects, which everybody can read, and for officers.
     pub fn on_cluster<T>(
         self,
         operation: Operation,
-        ask: impl FnOnce(&mut Admitted<'_>) -> Outcome<T>,
+        run: impl FnOnce(&mut Admitted<'_>) -> Outcome<T>,
     ) -> Outcome<T> {
-        self.token.with_user(|session| change(session, request(self.function, operation), ask))
+        self.token.with_user(|session| update(session, request(self.function, operation), run))
     }
 
     /// The key with this number.
@@ -68,7 +68,7 @@ impl Call<'_> {
         if !token {
             keys.push(handle);
         }
-        if !self.token.rules.is_standard && FRONTEND.log.has(Level::Warn) {
+        if !self.token.rules.is_standard && FRONTEND.log.is_enabled(Level::Warn) {
             self.compare_id(handle);
         }
         lock(&self.token.objects).number(handle)

@@ -1,7 +1,7 @@
 //! The function that derives keys.
 
 use cryptoki_sys::*;
-use kmu_client::{bare_point, curve_of};
+use kmu_client::{curve_of, raw_point};
 use kmu_hsm::SignatureScheme;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::derivation::{CounterInput, Derivation};
@@ -50,7 +50,7 @@ pub fn derive_key(
     if is_whole && kind == Kind::Aes && !matches!(derivation, Derivation::Ecdh { .. }) {
         return Err(Refusal::new(CKR_TEMPLATE_INCOMPLETE, "CKA_VALUE_LEN is missing"));
     }
-    let handle = call.change(Operation::Create, |request| {
+    let handle = call.update(Operation::Create, |request| {
         let fits = |key: &Key| match (&derivation, key.key_type) {
             (Derivation::Ecdh { .. }, KeyType::Ec) => key.class == Class::Private,
             (Derivation::Counter { function: MacScheme::Cmac, .. }, KeyType::Aes) => true,
@@ -65,7 +65,7 @@ pub fn derive_key(
         if let Derivation::Ecdh { point, .. } = &mut derivation
             && let Some(curve) = curve_of(&own)
         {
-            *point = bare_point(curve, point).to_vec();
+            *point = raw_point(curve, point).to_vec();
         }
         // Without a length, ECDH gives the whole secret, which is half a point, or the longest AES key
         // in it.

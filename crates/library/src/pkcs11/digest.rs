@@ -35,7 +35,7 @@ impl Digest {
     /// Adds the value of a key. Only a plain token does that.
     pub fn add_key(&mut self, call: Call<'_>, key: CK_OBJECT_HANDLE) -> Outcome<()> {
         let handle = call.object(key)?;
-        let value = call.ask(Operation::Use, |request| {
+        let value = call.send(Operation::Use, |request| {
             let key = request.describe_key(handle).into_result()?;
             if key.class != Class::Secret {
                 return Err(CKR_KEY_INDIGESTIBLE.into());

@@ -5,7 +5,7 @@
 //! `CKA_EC_PARAMS`, and only on a plain token.
 
 use cryptoki_sys::*;
-use kmu_client::{Client, curve_name};
+use kmu_client::{Client, curve_oid};
 use kmu_hsm::crypto::curve::ED25519;
 use kmu_hsm::key::Key;
 use kmu_hsm::{KeyMaterial, KeyTemplate};
@@ -28,7 +28,7 @@ pub fn has_standard_form(key: &Key) -> bool {
 
 /// Gives a new key the standard's form, with the curve's name as the template has it.
 pub fn give_standard_form(key: &mut KeyTemplate, given: &[TemplateAttribute<'_>]) -> Outcome<()> {
-    let identifier = curve_name(&ED25519);
+    let identifier = curve_oid(&ED25519);
     let name = match find(given, CKA_EC_PARAMS) {
         Some(name) if name.value == NAME || name.value == identifier => name.value,
         Some(name) => return Err(name.invalid("Ed25519: there is no other Edwards curve")),
@@ -52,7 +52,7 @@ pub fn key_from(
         [0x04, 0x20, point @ ..] if point.len() == LENGTH && kind == Kind::EdPublic => point,
         _ => return Err(given.invalid("32 bytes long")),
     };
-    let name = curve_name(&ED25519);
+    let name = curve_oid(&ED25519);
     let get = |number: u32| Some(if number == CKA_EC_PARAMS as u32 { &name[..] } else { value });
     Ok(client.key_from(kind.class_and_type(), get)?)
 }

@@ -93,7 +93,7 @@ impl Encryption {
             }
             _ => None,
         };
-        let begun = call.ask(Operation::Read, |request| {
+        let begun = call.send(Operation::Read, |request| {
             let use_ = (row, ability);
             let key = key_check::check_key(call.token, request, handle, use_)?;
             let begun = request.begin_encryption(handle, scheme.clone(), direction);
@@ -300,7 +300,7 @@ fn convert(
         );
         return Err(Refusal::new(CKR_MECHANISM_INVALID, reason));
     }
-    call.ask(Operation::Use, |request| {
+    call.send(Operation::Use, |request| {
         let converted = match data {
             Data::Part(part) => {
                 let converted = request.encrypt_part(&mut work, part);
@@ -311,7 +311,7 @@ fn convert(
         };
         converted.into_result().map_err(|status| {
             let is_damaged = status.code == ReturnCode::UNWRAP_FAILED;
-            let forbidden = kmu_client::against_fips_mode(&status);
+            let forbidden = kmu_client::fips_mode_hint(&status);
             let refusal = Refusal::from(status).for_invalid_value(too_long);
             match forbidden {
                 _ if !is_damaged => refusal,

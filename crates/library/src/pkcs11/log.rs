@@ -17,7 +17,7 @@ pub fn write_result(function: &str, code: CK_RV, reason: &str) {
         CKR_ATTRIBUTE_TYPE_INVALID | CKR_ATTRIBUTE_SENSITIVE | CKR_BUFFER_TOO_SMALL => Level::Info,
         _ => Level::Error,
     };
-    if !FRONTEND.log.has(level) {
+    if !FRONTEND.log.is_enabled(level) {
         return;
     }
     // The real library writes only the number, and people search for it.

@@ -1,7 +1,7 @@
 //! The mechanisms: a row for each, with the keys that it needs and what it does with them.
 
 use cryptoki_sys::*;
-use kmu_client::MAX_AT_ONCE;
+use kmu_client::MAX_SINGLE_PART;
 use kmu_hsm::SignatureScheme::{Block, Hash as Finished, Mac, Message as Plain};
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::mac::MacScheme;
@@ -262,7 +262,7 @@ pub static MECHANISMS: &[Mechanism] = &[
     row(CKM_ECDSA_SHA384, EC).signs(Message(Ecdsa, Sha384)),
     row(CKM_ECDSA_SHA512, EC).signs(Message(Ecdsa, Sha512)),
     row(CKM_ECDH1_DERIVE, EC).derives(Shape::Ecdh),
-    row(vendor::EDDSA, ED25519).signs(Edwards).up_to(MAX_AT_ONCE),
+    row(vendor::EDDSA, ED25519).signs(Edwards).up_to(MAX_SINGLE_PART),
     row(CKM_EC_EDWARDS_KEY_PAIR_GEN, EDWARDS).makes().only_standard(),
     row(CKM_EDDSA, ED25519).signs(Edwards).only_standard(),
     row(vendor::ML_DSA_KEY_PAIR_GEN, ML_DSA).makes(),

@@ -1,7 +1,7 @@
 //! The functions that make, copy and delete keys.
 
 use cryptoki_sys::*;
-use kmu_client::{curve_name, lock};
+use kmu_client::{curve_oid, lock};
 use kmu_hsm::crypto::curve::ED25519;
 use kmu_hsm::crypto::ml_dsa::PARAMETER_SETS;
 use kmu_hsm::fault::Operation;
@@ -52,8 +52,9 @@ pub fn generate(
     let (_, key_type) = kind.class_and_type();
     let key = template::read(call.token.rules, Use::Generate, kind, given)?;
     call.check_new(&key)?;
-    let length = call.token.client.drawn_length(key_type, length(call.token, given, key_type)?)?;
-    let handle = call.change(Operation::Create, |request| {
+    let length =
+        call.token.client.generated_length(key_type, length(call.token, given, key_type)?)?;
+    let handle = call.update(Operation::Create, |request| {
         Ok(request.generate_key(key_type, length, &key).into_result()?)
     })?;
     Ok(call.created(keys, handle, key.token))
@@ -84,7 +85,7 @@ pub fn generate_pair(
     } else {
         pair_kind(call.token, public)?
     };
-    let pair = call.change(Operation::Create, |request| {
+    let pair = call.update(Operation::Create, |request| {
         Ok(request.generate_key_pair(kind, &public_key, &private_key).into_result()?)
     })?;
     let public = call.created(keys, pair.public, public_key.token);
@@ -105,7 +106,7 @@ pub fn create(
     let key = template::read(call.token.rules, Use::Create, kind, given)?;
     call.check_new(&key)?;
     let value = |attribute: u32| template::find(given, attribute.into()).map(|given| given.value);
-    let is_ed25519 = |name: &[u8]| name == curve_name(&ED25519);
+    let is_ed25519 = |name: &[u8]| name == curve_oid(&ED25519);
     if !call.token.rules.is_standard && value(CKA_EC_PARAMS as u32).is_some_and(is_ed25519) {
         let reason = "CloudHSM imports no Ed25519 keys";
         return Err(Refusal::new(CKR_ATTRIBUTE_VALUE_INVALID, reason));
@@ -115,7 +116,7 @@ pub fn create(
         false => call.token.client.key_from(kind.class_and_type(), value)?,
     };
     implied_attributes::check_import(given, &material)?;
-    let handle = call.change(Operation::Create, |request| {
+    let handle = call.update(Operation::Create, |request| {
         Ok(request.create_object(material, &key).into_result()?)
     })?;
     Ok(call.created(keys, handle, key.token))
@@ -127,7 +128,7 @@ pub fn destroy(call: Call<'_>, keys: &mut Vec<Handle>, object: CK_OBJECT_HANDLE)
     if StoredCertificate::has(handle) {
         return stored_objects::destroy(call, handle);
     }
-    let deleted = call.change(Operation::Delete, |request| {
+    let deleted = call.update(Operation::Delete, |request| {
         let key = request.describe_key(handle).into_result()?;
         call.check_writable(key.token)?;
         Ok(request.delete_key(handle).into_result()?)
@@ -150,7 +151,7 @@ pub fn copy(
     }
     check_edits(call)?;
     let handle = call.object(object)?;
-    let copied = call.change(Operation::Create, |request| {
+    let copied = call.update(Operation::Create, |request| {
         let key = request.describe_key(handle).into_result()?;
         let copy = template::change(call.token.rules, &key, given, true)?;
         call.check_new(&copy)?;

@@ -3,7 +3,7 @@
 use std::collections::{HashMap, HashSet};
 
 use cryptoki_sys::*;
-use kmu_client::{curve_name, curve_of};
+use kmu_client::{curve_of, curve_oid};
 use kmu_hsm::StoredCertificate;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::asymmetric::PublicKey;
@@ -142,7 +142,7 @@ fn bytes(key: &Key, kind: Kind, attribute: CK_ATTRIBUTE_TYPE) -> Vec<u8> {
         CKA_MODULUS | CKA_VALUE => key.modulus.clone(),
         CKA_MODULUS_BITS => number(key.modulus_bits),
         CKA_PUBLIC_EXPONENT => key.public_exponent.clone(),
-        CKA_EC_PARAMS => curve_of(key).map_or_else(Vec::new, curve_name),
+        CKA_EC_PARAMS => curve_of(key).map_or_else(Vec::new, curve_oid),
         // The whole SubjectPublicKeyInfo.
         CKA_EC_POINT if key.is_edwards() && !kind.is_edwards() => {
             PublicKey::from_point(&ED25519, &key.modulus).map_or_else(|_| Vec::new(), |key| key.der)

@@ -126,7 +126,7 @@ impl From<kmu_client::Error> for Refusal {
     fn from(error: kmu_client::Error) -> Self {
         match error {
             kmu_client::Error::Refused(status) => status.into(),
-            kmu_client::Error::Unsaved(reason) => Self::new(CKR_DEVICE_ERROR, reason),
+            kmu_client::Error::SyncFailed(reason) => Self::new(CKR_DEVICE_ERROR, reason),
             kmu_client::Error::Invalid(reason) => Self::new(CKR_ATTRIBUTE_VALUE_INVALID, reason),
             kmu_client::Error::Missing(name) => {
                 Self::new(CKR_TEMPLATE_INCOMPLETE, format!("CKA_{name} is missing"))

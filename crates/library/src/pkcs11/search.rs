@@ -29,7 +29,7 @@ pub fn find(call: Call<'_>, given: &[TemplateAttribute<'_>]) -> Outcome<Vec<CK_O
         token.keeps_certificates && template::find(given, CKA_CLASS).is_none_or(is_class);
     let mut found = Vec::new();
     if sees_keys {
-        found = call.ask(Operation::Find, |request| find_keys(token.rules, request, given))?;
+        found = call.send(Operation::Find, |request| find_keys(token.rules, request, given))?;
     }
     if wants_certificates {
         found.extend(

@@ -91,7 +91,7 @@ impl Signing {
     ) -> Outcome<Self> {
         key_check::check_login(call.token)?;
         let handle = call.object(key)?;
-        call.ask(Operation::Read, |request| {
+        call.send(Operation::Read, |request| {
             Self::begin_with(call.token, request, mechanism, handle, ability)
         })
     }
@@ -175,7 +175,7 @@ impl Signing {
             self.update(data, true)?;
         }
         let data = self.finish();
-        call.ask(Operation::Use, |request| {
+        call.send(Operation::Use, |request| {
             let invalid = |status| Refusal::from(status).for_invalid_value(CKR_DATA_INVALID);
             request.sign_with(self.key, self.scheme, &data).into_result().map_err(invalid)
         })
@@ -188,7 +188,7 @@ impl Signing {
             self.update(data, true)?;
         }
         let data = self.finish();
-        call.ask(Operation::Use, |request| {
+        call.send(Operation::Use, |request| {
             if signature.len() != self.length {
                 return Err(CKR_SIGNATURE_LEN_RANGE.into());
             }

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, RwLock, RwLockReadGuard};
 
 use cryptoki_sys::*;
-use kmu_client::{Configured, lock, share, take};
+use kmu_client::{ClusterConfig, lock, read_lock, write_lock};
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::names::Handle;
 use kmu_hsm::user::LoginType;
@@ -46,7 +46,7 @@ pub struct Slot {
 impl Slot {
     /// Opens the cluster of the slot with this place. The numbers of its sessions and objects are
     /// above `last`.
-    pub fn new(place: CK_SLOT_ID, last: CK_ULONG, configured: Configured) -> Outcome<Self> {
+    pub fn new(place: CK_SLOT_ID, last: CK_ULONG, configured: ClusterConfig) -> Outcome<Self> {
         let token = Token::open(configured, last)?;
         Ok(Self {
             id: token.rules.first_slot + place,
@@ -88,7 +88,7 @@ impl Slot {
 
     /// Keeps the login as it is, until the guard is dropped.
     pub fn keep_login(&self) -> RwLockReadGuard<'_, ()> {
-        share(&self.login)
+        read_lock(&self.login)
     }
 
     /// Whether no call is working.
@@ -147,7 +147,7 @@ impl Slot {
         if !lock(&self.sessions).is_empty() {
             return Ok(());
         }
-        let _login = take(&self.login);
+        let _login = write_lock(&self.login);
         // Another thread may have opened a session meanwhile.
         if !lock(&self.sessions).is_empty() {
             return Ok(());
@@ -168,7 +168,7 @@ impl Slot {
     }
 
     pub fn log_out(&self, call: Call<'_>) -> Outcome<()> {
-        let _login = take(&self.login);
+        let _login = write_lock(&self.login);
         self.end_login(Some(call.function))
     }
 
@@ -205,7 +205,7 @@ impl Slot {
         if self.losses.load(Ordering::Relaxed) >= losses {
             return Ok(());
         }
-        let _login = take(&self.login);
+        let _login = write_lock(&self.login);
         if self.losses.fetch_max(losses, Ordering::Relaxed) >= losses {
             return Ok(());
         }
@@ -224,7 +224,7 @@ impl Slot {
         if !self.token.has_deleted_user() {
             return Ok(());
         }
-        let _login = take(&self.login);
+        let _login = write_lock(&self.login);
         self.end_login(None)
     }
 
@@ -304,7 +304,7 @@ impl Slot {
         let code = self.token.rules.nameless_pin;
         let parts = name_and_password(pin).map_err(|refusal| Refusal { code, ..refusal });
         let (name, password) = parts?;
-        let _login = take(&self.login);
+        let _login = write_lock(&self.login);
         // Another thread may have lost the session while this one waited.
         self.call(call.function, call.session)?;
         self.check_login(login)?;

@@ -1,7 +1,7 @@
 //! The library between `C_Initialize` and `C_Finalize`: a slot for each cluster.
 
 use cryptoki_sys::*;
-use kmu_client::Configured;
+use kmu_client::ClusterConfig;
 
 use super::refusal::Outcome;
 use super::slot::Slot;
@@ -16,7 +16,7 @@ pub struct Slots {
 
 impl Slots {
     /// Opens the clusters.
-    pub fn open(clusters: Vec<Configured>) -> Outcome<Self> {
+    pub fn open(clusters: Vec<ClusterConfig>) -> Outcome<Self> {
         let mut slots = Vec::new();
         for (place, configured) in (0..).zip(clusters) {
             slots.push(Slot::new(place, place * NUMBERS, configured)?);

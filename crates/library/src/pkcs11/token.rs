@@ -3,7 +3,7 @@
 use std::sync::{Mutex, MutexGuard};
 
 use cryptoki_sys::*;
-use kmu_client::{Client, Configured, lock, request};
+use kmu_client::{Client, ClusterConfig, lock, request};
 use kmu_cluster_setup::{Clients, Options};
 use kmu_hsm::crypto::wrap::Mechanism;
 use kmu_hsm::fault::Operation;
@@ -44,7 +44,7 @@ pub struct Token {
 
 impl Token {
     /// Opens a cluster of the configuration. The numbers of its objects are above `last`.
-    pub fn open(configured: Configured, last: CK_ULONG) -> Outcome<Self> {
+    pub fn open(configured: ClusterConfig, last: CK_ULONG) -> Outcome<Self> {
         let failed = |reason: String| Refusal::new(CKR_GENERAL_ERROR, reason);
         let Options { library, .. } = configured.options;
         let client = Client::open(&configured, &FRONTEND.configure());
@@ -53,7 +53,7 @@ impl Token {
         let Clients { library: of_cluster, .. } = settings;
         let library = library.or(of_cluster).unwrap_or_default();
         let rules = Rules::of(library);
-        client.imitate(library);
+        client.emulate(library);
         let id = client.cluster_id.as_deref().unwrap_or("kmu");
         let guests = rules.is_standard.then(|| client.cluster.guest_session()).transpose();
         let mut guests = guests.map_err(|error| failed(error.to_string()))?;
@@ -178,7 +178,7 @@ impl Token {
         };
         // If the user was deleted, the logout fails, and yet ends the login.
         if was_logged_in && login.user().is_none() {
-            login.renew();
+            login.invalidate_connections();
             forget();
         } else if let Some(guests) = &mut guests {
             take_public_keys(&mut login, guests)?;

@@ -86,7 +86,7 @@ fn wrap_in_cluster(
     let wrapping_key = call.object(wrapping_key).map_err(for_wrapping_key)?;
     let key = call.object(key)?;
     let request = WrapKey { key, wrapping_key, how, header: false };
-    call.ask(Operation::Use, |admitted| {
+    call.send(Operation::Use, |admitted| {
         let ability = (row, Attribute::Wrap);
         let wrapping = key_check::check_key(call.token, admitted, wrapping_key, ability)
             .map_err(for_wrapping_key)?;
@@ -139,7 +139,7 @@ pub fn unwrap_key(
     }
     let (class, key_type) = kind.class_and_type();
     let request = BareKey { wrapped: wrapped.to_vec(), unwrapping_key, how, class, key_type };
-    let handle = call.change(Operation::Create, |admitted| {
+    let handle = call.update(Operation::Create, |admitted| {
         let ability = (row, Attribute::Unwrap);
         let own = key_check::check_key(call.token, admitted, unwrapping_key, ability)
             .map_err(for_unwrapping_key)?;

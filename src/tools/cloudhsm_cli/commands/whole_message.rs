@@ -2,7 +2,7 @@
 
 use super::prelude::*;
 use super::signed_data::{Data, Request};
-use kmu_client::MAX_AT_ONCE;
+use kmu_client::MAX_SINGLE_PART;
 use kmu_hsm::{MessageScheme, SignatureScheme};
 
 /// The length of an external mu, in bytes.
@@ -70,8 +70,8 @@ impl WholeMessage {
         if scheme == MessageScheme::MlDsaMu && data.len() != MU_LENGTH {
             return Err(Failure::new(format!("An external mu has {MU_LENGTH} bytes.")));
         }
-        if data.len() > MAX_AT_ONCE {
-            let reason = format!("The data has more than {MAX_AT_ONCE} bytes.");
+        if data.len() > MAX_SINGLE_PART {
+            let reason = format!("The data has more than {MAX_SINGLE_PART} bytes.");
             return Err(Failure::new(match scheme {
                 MessageScheme::MlDsa => reason + " Use --data-type external-mu.",
                 _ => reason + " Use ed25519ph.",

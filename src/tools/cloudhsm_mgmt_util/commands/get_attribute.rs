@@ -1,7 +1,7 @@
 //! `getAttribute` and `listAttributes`.
 
 use super::prelude::*;
-use crate::shell::escape::visible;
+use crate::shell::escape::escape_controls;
 use crate::tools::cloudhsm_mgmt_util::wording::Wording;
 use crate::tools::hexadecimal;
 use kmu_hsm::AttributeDump;
@@ -62,7 +62,7 @@ fn describe((attribute, value): &(Attribute, AttributeValue)) -> String {
     let value = match value {
         AttributeValue::Byte(byte) => format!("0x{byte:08x}"),
         AttributeValue::Number(number) => format!("0x{number:08x}"),
-        AttributeValue::Text(text) => visible(text),
+        AttributeValue::Text(text) => escape_controls(text),
         AttributeValue::Integer(value) | AttributeValue::Bytes(value) => {
             String::from("0x") + &hexadecimal::encode(value)
         }

@@ -72,7 +72,7 @@ pub unsafe fn check_arguments(arguments: *const c_void) -> Outcome<()> {
 }
 
 pub fn initialize() -> Outcome<()> {
-    FRONTEND.log.take_panics();
+    FRONTEND.log.capture_panics();
     let mut state = lock(STATE.get());
     match *state {
         State::Uninitialized => open(&mut state, 0).map(drop),

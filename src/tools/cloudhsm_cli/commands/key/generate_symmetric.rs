@@ -28,7 +28,7 @@ impl GenerateSymmetric {
             Self::Aes(command) => (KeyType::Aes, command),
             Self::GenericSecret(command) => (KeyType::GenericSecret, command),
         };
-        let length = context.connection.client.drawn_length(key_type, key_length_bytes)?;
+        let length = context.connection.client.generated_length(key_type, key_length_bytes)?;
         let template = key.template(context, Class::Secret)?;
         let mut request = context.begin(Operation::Create);
         let handle = request.generate_key(key_type, length, &template).into_result()?;

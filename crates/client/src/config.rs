@@ -18,7 +18,7 @@ pub struct Frontend {
     /// Its log.
     pub log: Log,
     /// The clusters that a process has found last.
-    last: Mutex<Option<(u32, Vec<Configured>)>>,
+    last: Mutex<Option<(u32, Vec<ClusterConfig>)>>,
 }
 
 impl Frontend {
@@ -40,27 +40,29 @@ impl Frontend {
         &self,
         library: Option<&Path>,
         options: impl FnOnce(Options) -> Options,
-    ) -> Result<Vec<Configured>, ConfigurationError> {
+    ) -> Result<Vec<ClusterConfig>, ConfigurationError> {
         let mut last = self.last();
         let process = forks::process();
         let clusters = match last.take() {
             Some((owner, clusters)) if owner != process => clusters,
-            _ => self.in_configuration(library, options(options_of(library)?))?,
+            _ => self.read_clusters(library, options(options_of(library)?))?,
         };
         *last = Some((process, clusters.clone()));
         Ok(clusters)
     }
 
     /// Accepts any command in a fault line, because only the tools know whether it exists, and logs
-    /// that the line is ignored. `obeyed` says what this library triggers, other than groups.
-    pub fn ignore_command(&self, command: &str, obeyed: &str) -> Option<&'static str> {
+    /// that the line is ignored. `supported` says what this library triggers, other than groups.
+    pub fn ignore_command(&self, command: &str, supported: &str) -> Option<&'static str> {
         let ignored = format!("the fault for {command} is");
         match misspelled_target(command) {
-            Some(meant) => self.log.warn(&format_args!("{ignored} ignored; did you mean {meant}?")),
+            Some(suggestion) => {
+                self.log.warn(&format_args!("{ignored} ignored; did you mean {suggestion}?"))
+            }
             None => self.log.write(
                 Level::Info,
                 &format_args!(
-                    "{ignored} for the command-line tools: {obeyed}, and groups such as use"
+                    "{ignored} for the command-line tools: {supported}, and groups such as use"
                 ),
             ),
         }
@@ -80,16 +82,16 @@ impl Frontend {
 
     /// Locks the clusters. A child made by `fork` needs this lock, too, so no fork may come between
     /// waiting for it and having it, as `lock` would allow.
-    fn last(&self) -> MutexGuard<'_, Option<(u32, Vec<Configured>)>> {
+    fn last(&self) -> MutexGuard<'_, Option<(u32, Vec<ClusterConfig>)>> {
         self.last.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// The clusters of the configuration file, or the user's own one if there is no file.
-    fn in_configuration(
+    fn read_clusters(
         &self,
         library: Option<&Path>,
         options: Options,
-    ) -> Result<Vec<Configured>, ConfigurationError> {
+    ) -> Result<Vec<ClusterConfig>, ConfigurationError> {
         let name = format!("cloudhsm-{}.cfg", self.name);
         let Some(file) = file(&name, library) else { return Ok(vec![options.into()]) };
         let content = ClientFile::read(&file)?;
@@ -99,7 +101,8 @@ impl Frontend {
         if let Err(reason) = content.check_addresses_of(&self.configure()) {
             return Err(ConfigurationError::NoAddress { file, reason });
         }
-        Ok(in_file(&content, &options).map_err(|reason| format!("{}: {reason}", file.display()))?)
+        Ok(clusters_in(&content, &options)
+            .map_err(|reason| format!("{}: {reason}", file.display()))?)
     }
 }
 
@@ -147,7 +150,7 @@ pub fn is_azure(library: Option<&Path>) -> bool {
 
 /// A cluster of the configuration.
 #[derive(Clone)]
-pub struct Configured {
+pub struct ClusterConfig {
     /// How to open it.
     pub options: Options,
     /// The settings of the libraries.
@@ -158,17 +161,17 @@ pub struct Configured {
 
 /// The time for which client 5 goes on asking a busy HSM: it asks three times more, after 100, 200 and 400
 /// milliseconds.
-const PATIENCE: Milliseconds = 700;
+const RETRY_LIMIT: Milliseconds = 700;
 
-impl Configured {
+impl ClusterConfig {
     /// The time for which the client goes on asking a busy HSM.
     #[must_use]
-    pub fn patience(&self) -> Milliseconds {
-        if self.behaviour.asks_once { 0 } else { PATIENCE }
+    pub fn retry_limit(&self) -> Milliseconds {
+        if self.behaviour.asks_once { 0 } else { RETRY_LIMIT }
     }
 }
 
-impl From<Options> for Configured {
+impl From<Options> for ClusterConfig {
     /// A cluster without a configuration file.
     fn from(options: Options) -> Self {
         Self { options, behaviour: Behaviour::default(), servers: Vec::new() }
@@ -176,15 +179,15 @@ impl From<Options> for Configured {
 }
 
 /// The clusters of a configuration file.
-pub fn in_file(content: &ClientFile, options: &Options) -> Result<Vec<Configured>, String> {
+pub fn clusters_in(content: &ClientFile, options: &Options) -> Result<Vec<ClusterConfig>, String> {
     let details = content.behaviours().zip(content.servers());
     let clusters = content.clusters(options)?.into_iter().zip(details);
-    let configured = |(options, (behaviour, servers)): (_, (_, &[Server]))| Configured {
+    let config = |(options, (behaviour, servers)): (_, (_, &[Server]))| ClusterConfig {
         options,
         behaviour,
         servers: servers.to_vec(),
     };
-    Ok(clusters.map(configured).collect())
+    Ok(clusters.map(config).collect())
 }
 
 /// The log of an installation below another directory than `/`, where its configuration file is.

@@ -3,21 +3,21 @@
 
 /// The text with such characters written as Rust writes them, such as `\u{1b}`.
 #[must_use]
-pub fn visible(text: &str) -> String {
-    let mut shown = String::with_capacity(text.len());
+pub fn escape_controls(text: &str) -> String {
+    let mut escaped = String::with_capacity(text.len());
     for character in text.chars() {
-        if is_hidden(character) {
-            shown.extend(character.escape_default());
+        if needs_escaping(character) {
+            escaped.extend(character.escape_default());
         } else {
-            shown.push(character);
+            escaped.push(character);
         }
     }
-    shown
+    escaped
 }
 
 /// Control characters, and those that end lines or change the direction of the text.
 #[must_use]
-pub fn is_hidden(character: char) -> bool {
+pub fn needs_escaping(character: char) -> bool {
     character.is_control()
         || matches!(character, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}')
         || ('\u{2066}'..='\u{2069}').contains(&character)
@@ -29,7 +29,7 @@ mod tests {
 
     #[test]
     fn what_a_terminal_obeys_is_shown_and_everything_else_stays() {
-        assert_eq!(visible("a\x1b]0;b\x07\u{9b}c\r\n"), "a\\u{1b}]0;b\\u{7}\\u{9b}c\\r\\n");
-        assert_eq!(visible("schl\u{fc}ssel \u{1f511}"), "schl\u{fc}ssel \u{1f511}");
+        assert_eq!(escape_controls("a\x1b]0;b\x07\u{9b}c\r\n"), "a\\u{1b}]0;b\\u{7}\\u{9b}c\\r\\n");
+        assert_eq!(escape_controls("schl\u{fc}ssel \u{1f511}"), "schl\u{fc}ssel \u{1f511}");
     }
 }
