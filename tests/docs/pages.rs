@@ -33,7 +33,7 @@ pages! {
     prompt: "docs/guides/prompt.md" => "needs openssl";
     quorum_tokens: "docs/guides/quorum-tokens.md" => "needs openssl";
     recipes: "docs/guides/recipes.md" => "needs openssl, libengine-pkcs11-openssl, osslsigncode, apksigner and java";
-    scripts: "docs/guides/scripts.md";
+    scripts: "docs/guides/scripts.md" => "needs jq";
     shared_cluster: "docs/guides/shared-cluster.md" => "needs openssl";
     users: "docs/guides/users.md" => "needs openssl";
     azure: "docs/libraries/azure.md" => "needs opensc and openssl";
@@ -41,7 +41,7 @@ pages! {
     pkcs11: "docs/libraries/pkcs11.md", "docs/libraries/pkcs11-examples.md" => "needs opensc, libengine-pkcs11-openssl, java, python-pkcs11, PyKCS11 and pkcs11js";
     plain_token: "docs/libraries/plain-token.md" => "needs opensc";
     web_servers: "docs/libraries/web-servers.md" => "needs nginx, apache2, haproxy and tomcat10-user, and a user other than root";
-    cluster_file: "docs/reference/cluster-file.md";
+    cluster_file: "docs/reference/cluster-file.md" => "needs openssl";
     command_line: "docs/reference/command-line.md";
     compatibility: "docs/reference/compatibility.md";
     json: "docs/reference/json.md" => "needs jq";
