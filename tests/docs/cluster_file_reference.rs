@@ -12,7 +12,7 @@ const PAGE: &str = include_str!("../../docs/reference/cluster-file.md");
 
 /// The tables by their headings, each with the text that completes a file with one of its keys.
 const TABLES: [(&str, &str); 3] = [
-    ("## The cluster", ""),
+    ("## Top-level settings", ""),
     ("## `[[node]]`", "[[node]]\nid = 0\n"),
     ("## `[[user]]`", "[[user]]\nname = 'u'\ntype = 'CU'\npassword = 'long enough'\n"),
 ];
