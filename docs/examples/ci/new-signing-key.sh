@@ -1,10 +1,11 @@
 #!/bin/sh
-# Makes a signing key that never leaves the HSM, and writes its public half to a
-# file. This stands for a script of your own: it knows nothing of kmu.
+# Generates a non-extractable signing key and writes its public key to a file.
+# This is a stand-in for your own script. Nothing in it is specific to kmu.
 #
 #   new-signing-key.sh LABEL FILE
 #
-# KEY_MGMT_UTIL is the program, HSM_USER and HSM_PASSWORD are the crypto user.
+# KEY_MGMT_UTIL is the program to run. HSM_USER and HSM_PASSWORD are the crypto
+# user's credentials.
 set -eu
 
 util=${KEY_MGMT_UTIL:-/opt/cloudhsm/bin/key_mgmt_util}
@@ -18,11 +19,11 @@ fail() {
     exit 1
 }
 
-made=$(hsm genECCKeyPair -i 2 -l "$1" -nex)
-# The exit status says nothing: the result line does.
-echo "$made" | grep -q 'Cfm3GenerateKeyPair returned: 0x00' || fail "no key was made"
-handle=$(echo "$made" | sed -n 's/.*public key handle: \([0-9]*\).*/\1/p')
+output=$(hsm genECCKeyPair -i 2 -l "$1" -nex)
+# key_mgmt_util exits with 0 even on failure, so check its output.
+echo "$output" | grep -q 'Cfm3GenerateKeyPair returned: 0x00' || fail "could not generate the key"
+handle=$(echo "$output" | sed -n 's/.*public key handle: \([0-9]*\).*/\1/p')
 
 hsm exportPubKey -k "$handle" -out "$2" |
-    grep -q 'Cfm3ExportPubKey returned: 0x00' || fail "the public key $handle was not written"
+    grep -q 'Cfm3ExportPubKey returned: 0x00' || fail "could not export public key $handle"
 echo "$1: $2"

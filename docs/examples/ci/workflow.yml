@@ -1,5 +1,5 @@
-# Copy this to .github/workflows/ of your repository, with new-signing-key.sh
-# and test.sh as models of your own script and its test.
+# Copy this to .github/workflows/ in your repository. Use new-signing-key.sh
+# and test.sh as templates for your own script and its tests.
 name: HSM scripts
 
 on: [push, pull_request]
@@ -9,6 +9,6 @@ jobs:
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@v6
-      # In place of OWNER, write who owns the repository that you have kmu from.
+      # Replace OWNER with the owner of the kmu repository.
       - uses: OWNER/kmu@v0
       - run: ./test.sh

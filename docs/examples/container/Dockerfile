@@ -1,4 +1,4 @@
-# In place of this line, the original installs the vendor's package.
+# A production image would install the vendor's package instead of kmu.
 FROM kmu AS kmu
 
 FROM debian:stable-slim

@@ -1,7 +1,7 @@
 #!/bin/bash
-# How a container with the CloudHSM client typically starts: it runs the client, waits for it, creates
-# a user, and makes a signing key. kmu takes part only where the client is installed: instead of
-# installing the vendor's package, the Dockerfile runs `kmu install`.
+# A typical entry point for a container with the CloudHSM client. It starts the client, waits until
+# it is ready, creates a user, and generates a signing key. Nothing here is specific to kmu: the
+# Dockerfile runs `kmu install` instead of installing the vendor's package.
 set -eu
 
 cloudhsm=${CLOUDHSM:-/opt/cloudhsm}
@@ -14,7 +14,7 @@ trap 'kill "$client"' EXIT
 until grep -q 'libevmulti_init: Ready !' client.log; do sleep 0.1; done
 "$cloudhsm/bin/configure" -m
 
-echo "* Creating the user of the application"
+echo "* Creating the application user"
 expect > users.log <<END
 set timeout 20
 spawn $cloudhsm/bin/cloudhsm_mgmt_util $cloudhsm/etc/cloudhsm_mgmt_util.cfg
@@ -31,7 +31,7 @@ send "quit\r"
 expect eof
 END
 
-echo "* Making a signing key"
+echo "* Generating a signing key"
 hsm() {
     "$cloudhsm/bin/key_mgmt_util" singlecmd loginHSM -u CU -s application -p "$CU_PASSWORD" "$@"
 }
