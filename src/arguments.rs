@@ -18,7 +18,7 @@ use kmu_cluster_setup::{Profile, environment};
 impl Cli {
     /// The options of a process that was started with these arguments; does not
     /// return when they do not parse.
-    pub fn of_process(arguments: Vec<OsString>) -> Self {
+    pub fn from_process(arguments: Vec<OsString>) -> Self {
         let name = arguments.first().and_then(|name| Profile::of_program(name));
         let mut arguments = arguments;
         // Other tools than key_mgmt_util are modes, which their names stand for.
@@ -176,31 +176,31 @@ fn split_options(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::mode::Mode;
+    use crate::mode::RunMode;
     use crate::tools::key_mgmt_util::run::Input;
     use crate::tools::start::Arguments;
 
-    fn mode(words: &[&str]) -> Mode {
+    fn mode(words: &[&str]) -> RunMode {
         let words = [&["kmu"], words].concat().into_iter().map(OsString::from);
-        Cli::of_process(words.collect()).mode()
+        Cli::from_process(words.collect()).mode()
     }
 
     #[test]
     fn words_after_the_options_choose_the_mode() {
-        let lines = Mode::KeyMgmtUtil(Input::Lines);
-        assert_eq!((mode(&[]), mode(&["Cfm3Util"])), (lines, Mode::KeyMgmtUtil(Input::Lines)));
+        let lines = RunMode::KeyMgmtUtil(Input::Lines);
+        assert_eq!((mode(&[]), mode(&["Cfm3Util"])), (lines, RunMode::KeyMgmtUtil(Input::Lines)));
         let single = Input::Single(Arguments(vec!["findKey".into(), "-h".into()]));
-        let single = Mode::KeyMgmtUtil(single);
+        let single = RunMode::KeyMgmtUtil(single);
         assert_eq!(mode(&["--ephemeral", "singlecmd", "findKey", "-h"]), single);
         assert_eq!(mode(&["Cfm3Util", "singlecmd", "findKey", "-h"]), single);
-        assert_eq!(mode(&["scriptfile", "x"]), Mode::KeyMgmtUtil(Input::Script("x".into())));
+        assert_eq!(mode(&["scriptfile", "x"]), RunMode::KeyMgmtUtil(Input::Script("x".into())));
         assert_eq!(mode(&["Cfm3Util", "--echo", "singlecmd", "findKey", "-h"]), single);
         assert_eq!(mode(&["--echo", "Cfm3Util", "singlecmd", "findKey", "-h"]), single);
         let around = ["--echo", "Cfm3Util", "--strict", "singlecmd", "findKey", "-h"];
         assert_eq!(mode(&around), single);
         assert_eq!(mode(&["findKey", "--strict", "-h"]), single);
         for unknown in [&["scriptfile"][..], &["scriptfile", "x", "y"], &["findkey"]] {
-            assert!(matches!(mode(unknown), Mode::Unknown(_)), "{unknown:?}");
+            assert!(matches!(mode(unknown), RunMode::Unknown(_)), "{unknown:?}");
         }
     }
 

@@ -8,7 +8,7 @@ use clap::{ArgAction, Parser, Subcommand, ValueEnum};
 
 use crate::help;
 use crate::installation::{Package, Sdk};
-use crate::mode::Mode;
+use crate::mode::RunMode;
 use crate::replay;
 use crate::session_options::SessionOptions;
 use crate::shell;
@@ -164,7 +164,7 @@ pub enum TopCommand {
         recordings: Vec<PathBuf>,
         /// The options of the replay.
         #[command(flatten)]
-        options: replay::Options,
+        options: replay::ReplayOptions,
     },
     /// Runs a session and records it for replay
     ///
@@ -297,7 +297,7 @@ impl Cli {
     }
 
     pub fn start(&self) -> Start {
-        let shell = shell::Options {
+        let shell = shell::ShellOptions {
             json: self.output == Format::Json,
             echo: self.echo,
             strict: self.strict,
@@ -309,8 +309,8 @@ impl Cli {
     }
 
     /// The mode that the words after the options ask for.
-    pub fn mode(&self) -> Mode {
-        Mode::of_words(self.words())
+    pub fn mode(&self) -> RunMode {
+        RunMode::from_words(self.words())
     }
 
     /// The words of the mode.
@@ -370,8 +370,8 @@ mod tests {
             let parsed = parse(words);
             assert_eq!((parsed.command, parsed.mode.len()), (None, words.len()));
         }
-        assert_eq!(parse(&["keys"]).meant().as_deref(), Some("kmu cluster keys"));
-        assert_eq!(parse(&["singelcmd"]).meant().as_deref(), Some("kmu singlecmd"));
-        assert_eq!(parse(&["something"]).meant(), None);
+        assert_eq!(parse(&["keys"]).suggestion().as_deref(), Some("kmu cluster keys"));
+        assert_eq!(parse(&["singelcmd"]).suggestion().as_deref(), Some("kmu singlecmd"));
+        assert_eq!(parse(&["something"]).suggestion(), None);
     }
 }

@@ -8,11 +8,11 @@ use crate::shell::Ended;
 pub enum Exit {
     Shell(Ended),
     /// Input or output failed on the way.
-    Broken,
+    IoError,
     /// `kmu cluster` succeeded.
-    Administered,
+    Succeeded,
     /// `kmu cluster` failed.
-    NotAdministered,
+    Failed,
     Replayed(ReplayResult),
     Translated {
         /// Whether a person must look at it.
@@ -28,12 +28,12 @@ impl Exit {
     pub fn status(self) -> u8 {
         match self {
             Self::Shell(Ended::Normally)
-            | Self::Administered
+            | Self::Succeeded
             | Self::Translated { needs_attention: false }
             | Self::Replayed(ReplayResult::Same) => 0,
             Self::Shell(Ended::CommandFailed)
-            | Self::Broken
-            | Self::NotAdministered
+            | Self::IoError
+            | Self::Failed
             | Self::Translated { needs_attention: true }
             | Self::Replayed(ReplayResult::Different) => 1,
             Self::Shell(Ended::Refused)

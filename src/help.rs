@@ -3,10 +3,10 @@
 use kmu_cluster_setup::environment;
 
 /// A term or a command line, and what it does.
-pub type Row = (&'static str, &'static str);
+pub type HelpRow = (&'static str, &'static str);
 
 /// `kmu -h` has room for the first [`SHORT_EXAMPLES`] of them.
-pub const EXAMPLES: [Row; 7] = [
+pub const EXAMPLES: [HelpRow; 7] = [
     ("kmu --login", "Open the key_mgmt_util prompt"),
     ("kmu --login genECCKeyPair -i 2 -l my-key", "Run one command"),
     ("kmu --ephemeral --strict < script.txt", "Run a script on a temporary cluster"),
@@ -18,7 +18,7 @@ pub const EXAMPLES: [Row; 7] = [
 
 pub const SHORT_EXAMPLES: usize = 4;
 
-pub const MODES: [Row; 6] = [
+pub const MODES: [HelpRow; 6] = [
     ("(none)", "Run key_mgmt_util at a prompt, or on standard input"),
     ("COMMAND...", "Run one key_mgmt_util command; `kmu singlecmd help` lists them"),
     ("singlecmd COMMAND...", "The same in the real tool's syntax; loginHSM may come first"),
@@ -27,7 +27,7 @@ pub const MODES: [Row; 6] = [
     ("cloudhsm-cli COMMAND...", "Manage users and keys with the Client SDK 5 tool"),
 ];
 
-pub const VARIABLES: [Row; 10] = [
+pub const VARIABLES: [HelpRow; 10] = [
     (environment::USER, "The crypto user for --login; singlecmd also logs this user in"),
     (environment::PASSWORD, "That user's password"),
     (environment::PASSWORD_FILE, "A file, readable only by its owner, that holds the password"),
@@ -41,7 +41,7 @@ pub const VARIABLES: [Row; 10] = [
 ];
 
 /// A section of `--help`, without a final line end.
-pub fn section(heading: &str, rows: &[Row]) -> String {
+pub fn section(heading: &str, rows: &[HelpRow]) -> String {
     let style = *clap::builder::Styles::default().get_header();
     let width = rows.iter().map(|(term, _)| term.len()).max().unwrap_or_default();
     let rows: String =

@@ -5,7 +5,7 @@ use std::path::Path;
 use clap::CommandFactory;
 
 use crate::cli::{Cli, TopCommand};
-use crate::mode::{MODES, Mode};
+use crate::mode::{MODES, RunMode};
 use crate::shell::suggest::nearest;
 use crate::shell::words;
 use crate::tools::key_mgmt_util::commands::nearest_name;
@@ -15,7 +15,7 @@ use kmu_hsm::settings::{Node, Settings};
 
 impl Cli {
     /// A mistake in `--fault` or `--faults` that would leave the faults without effect.
-    pub fn mistaken_fault(&self) -> Option<String> {
+    pub fn fault_option_error(&self) -> Option<String> {
         let is_fault = |line: &str| {
             let nodes = (0..=u8::MAX).map(Node::new).collect();
             let mut settings = Settings { nodes, ..Settings::default() };
@@ -43,10 +43,12 @@ impl Cli {
     }
 
     /// The error for `--login` where it would have no effect.
-    pub fn misplaced_login(&self) -> Option<String> {
+    pub fn login_option_error(&self) -> Option<String> {
         let advice = match (&self.command, self.mode()) {
-            (_, Mode::CloudhsmCli(_)) => "; for cloudhsm-cli, set CLOUDHSM_ROLE and CLOUDHSM_PIN",
-            (_, Mode::CloudhsmMgmtUtil(..)) => "; in cloudhsm_mgmt_util, use loginHSM CO NAME",
+            (_, RunMode::CloudhsmCli(_)) => {
+                "; for cloudhsm-cli, set CLOUDHSM_ROLE and CLOUDHSM_PIN"
+            }
+            (_, RunMode::CloudhsmMgmtUtil(..)) => "; in cloudhsm_mgmt_util, use loginHSM CO NAME",
             (None | Some(TopCommand::Record { .. }), _) => return None,
             (Some(TopCommand::Replay { .. }), _) => "; a recording contains its own login",
             _ => "",
@@ -55,7 +57,7 @@ impl Cli {
     }
 
     /// The mode or command that was probably meant by an unknown word.
-    pub fn meant(&self) -> Option<String> {
+    pub fn suggestion(&self) -> Option<String> {
         let word = self.mode.first()?.to_str()?;
         // No mode has a dot or a slash in its name, so that is a file, even if it isn't there.
         if word.contains(['.', '/']) || Path::new(word).is_file() {

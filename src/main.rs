@@ -14,7 +14,7 @@ use kmu::cli::{Cli, ClusterAction, Format, TopCommand};
 use kmu::exit::Exit;
 use kmu::installation;
 use kmu::manual;
-use kmu::mode::Mode;
+use kmu::mode::RunMode;
 use kmu::replay;
 use kmu::shell::{Ended, StandardOutput, messages, print, suspension, warn};
 use kmu::tools::key_mgmt_util::output::{Output, json};
@@ -31,18 +31,18 @@ static ALLOCATOR: ZeroAlloc<System> = ZeroAlloc(System);
 fn main() -> ExitCode {
     // Exceeding the file size limit is an error to report, and should not end the process.
     let _ = signal_hook::flag::register(signal_hook::consts::SIGXFSZ, Arc::default());
-    let _ = suspension::wait_for_changes();
+    let _ = suspension::defer_during_transactions();
     let arguments: Vec<_> = std::env::args_os().collect();
     if let Some(done) = installation::run_as_named(&arguments) {
         return done;
     }
-    let cli = Cli::of_process(arguments);
+    let cli = Cli::from_process(arguments);
     if cli.strict {
         StandardOutput::fail_when_closed();
     }
     let exit = run(&cli).unwrap_or_else(|error| {
         fail(&cli, &error);
-        Exit::Broken
+        Exit::IoError
     });
     ExitCode::from(exit.status())
 }
@@ -55,15 +55,15 @@ fn run(cli: &Cli) -> io::Result<Exit> {
         return Ok(Exit::Shell(Ended::Normally));
     }
     if let None | Some(TopCommand::Record { .. } | TopCommand::Replay { .. }) = &cli.command
-        && let Some(mistake) = cli.mistaken_fault()
+        && let Some(reason) = cli.fault_option_error()
     {
-        fail(cli, &mistake);
+        fail(cli, &reason);
         return Ok(Exit::Shell(match cli.mode() {
-            Mode::CloudhsmCli(_) => Ended::CommandFailed,
+            RunMode::CloudhsmCli(_) => Ended::CommandFailed,
             _ => Ended::NotStarted,
         }));
     }
-    if let Some(reason) = cli.misplaced_login() {
+    if let Some(reason) = cli.login_option_error() {
         fail(cli, &reason);
         return Ok(Exit::Shell(Ended::Refused));
     }
@@ -71,9 +71,9 @@ fn run(cli: &Cli) -> io::Result<Exit> {
         None | Some(TopCommand::Record { .. }) => run_tool(cli),
         Some(TopCommand::Cluster { action }) => administer(cli, action),
         Some(TopCommand::Replay { recordings, options }) => {
-            let options = replay::Options {
+            let options = replay::ReplayOptions {
                 allow_shell: cli.allow_shell,
-                style: replay::Style::of_process(cli.output == Format::Json),
+                style: replay::ReportStyle::from_process(cli.output == Format::Json),
                 ..options.clone()
             };
             let replayed = replay::replay(recordings, &options, &cli.session, &mut StandardOutput);
@@ -107,26 +107,26 @@ fn run_tool(cli: &Cli) -> io::Result<Exit> {
     }
     let (mut start, indent) = (cli.start(), cli.session.indent);
     if let Some(TopCommand::Record { file, force, .. }) = &cli.command {
-        let is_new = cli.ephemeral || !administration::warn_of_use(&start.cluster);
+        let is_new = cli.ephemeral || !administration::warn_if_used(&start.cluster);
         let header = replay::header(&cli.session, &mut start.cluster, is_new);
         start.recording = Some(Recording { file: file.clone(), force: *force, header });
     }
     let ended = match cli.mode() {
-        Mode::KeyMgmtUtil(input) => key_mgmt_util::run::run(&start, input, indent),
-        Mode::CloudhsmMgmtUtil(wording, file) => {
+        RunMode::KeyMgmtUtil(input) => key_mgmt_util::run::run(&start, input, indent),
+        RunMode::CloudhsmMgmtUtil(wording, file) => {
             cloudhsm_mgmt_util::run::run(&start, wording, file.as_deref())
         }
-        Mode::CloudhsmCli(arguments) => cloudhsm_cli::run::run(&start, arguments),
+        RunMode::CloudhsmCli(arguments) => cloudhsm_cli::run::run(&start, arguments),
         // Without a client to imitate, the error takes one line.
-        Mode::Unknown(reason) if !start.shell.as_client => {
-            let meant = cli.meant().map_or_else(
+        RunMode::Unknown(reason) if !start.shell.as_client => {
+            let meant = cli.suggestion().map_or_else(
                 || String::from("kmu --help lists what there is"),
                 |meant| format!("did you mean {meant}?"),
             );
             fail(cli, &format_args!("{reason}; {meant}"));
             return Ok(Exit::Shell(start.shell.refused()));
         }
-        Mode::Unknown(reason) => {
+        RunMode::Unknown(reason) => {
             return Ok(match key_mgmt_util::run::refuse_arguments(&start, indent, &reason)? {
                 true => Exit::Shell(start.shell.refused()),
                 false => Exit::Shell(Ended::NotStarted),
@@ -139,7 +139,7 @@ fn run_tool(cli: &Cli) -> io::Result<Exit> {
 /// Reports why kmu stops, in the format of the tool that runs.
 fn fail(cli: &Cli, reason: &dyn Display) {
     match cli.mode() {
-        Mode::CloudhsmCli(_) => cloudhsm_cli::run::fail(reason),
+        RunMode::CloudhsmCli(_) => cloudhsm_cli::run::fail(reason),
         _ => key_mgmt_util::run::fail(cli.output == Format::Json, reason),
     }
 }
@@ -180,14 +180,14 @@ fn administer(cli: &Cli, action: &ClusterAction) -> io::Result<Exit> {
     if cli.ephemeral {
         return report(cli, Err("--ephemeral keeps nothing: there is no state to work on"));
     }
-    let text = |done: administration::Report| match cli.output {
+    let text = |done: administration::ActionOutput| match cli.output {
         Format::Json => json::administered(action.name(), &done.text, done.result),
         Format::Text => done.text,
     };
     match administration::run(action, cli.cluster(), cli.output) {
         // The audit log ends with its reader, as in `kmu cluster log --follow | head`.
         Err(administration::Error::Io(error)) if error.kind() == io::ErrorKind::BrokenPipe => {
-            if cli.strict { Err(error) } else { Ok(Exit::Administered) }
+            if cli.strict { Err(error) } else { Ok(Exit::Succeeded) }
         }
         done => report(cli, done.map(|done| done.map(text).unwrap_or_default())),
     }
@@ -196,10 +196,10 @@ fn administer(cli: &Cli, action: &ClusterAction) -> io::Result<Exit> {
 /// Prints what a command of kmu itself has done, or why it has failed.
 fn report(cli: &Cli, done: Result<String, impl Display>) -> io::Result<Exit> {
     match done {
-        Ok(text) => print(&text).map(|()| Exit::Administered),
+        Ok(text) => print(&text).map(|()| Exit::Succeeded),
         Err(reason) => {
             fail(cli, &reason);
-            Ok(Exit::NotAdministered)
+            Ok(Exit::Failed)
         }
     }
 }

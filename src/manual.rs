@@ -10,7 +10,7 @@ use clap_mangen::Man;
 use clap_mangen::roff::{Roff, bold, roman};
 
 use crate::cli::Cli;
-use crate::help::{self, Row};
+use crate::help::{self, HelpRow};
 use crate::tools::cloudhsm_cli::commands::CommandLine;
 use crate::tools::key_mgmt_util::commands::COMMANDS;
 
@@ -78,7 +78,7 @@ fn commands() -> Roff {
     roff
 }
 
-const STATUSES: [Row; 4] = [
+const STATUSES: [HelpRow; 4] = [
     ("0", "kmu ran, even if commands failed, as in the real program."),
     (
         "1",
@@ -93,7 +93,7 @@ const STATUSES: [Row; 4] = [
     ("255", "The start, --login, or the login of singlecmd failed."),
 ];
 
-fn table(heading: &str, rows: &[Row]) -> Roff {
+fn table(heading: &str, rows: &[HelpRow]) -> Roff {
     let mut roff = Roff::new();
     roff.control("SH", [heading]);
     for (term, text) in rows {

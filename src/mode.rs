@@ -25,7 +25,7 @@ pub const SINGLE_COMMAND: &str = "singlecmd";
 pub const MODES: [&str; 3] = [SINGLE_COMMAND, "scriptfile", AWS_NAME];
 
 #[derive(Debug, PartialEq, Eq)]
-pub enum Mode {
+pub enum RunMode {
     KeyMgmtUtil(Input),
     /// Run `cloudhsm_mgmt_util`, with the texts of a vendor and a configuration file.
     CloudhsmMgmtUtil(Wording, Option<PathBuf>),
@@ -34,12 +34,12 @@ pub enum Mode {
     Unknown(String),
 }
 
-impl Mode {
+impl RunMode {
     /// The mode that these words ask for. A name of `key_mgmt_util` may stand before it.
-    pub fn of_words(words: &[OsString]) -> Self {
+    pub fn from_words(words: &[OsString]) -> Self {
         match words {
             [first, rest @ ..] if [NAME, AWS_NAME, AZURE_NAME].iter().any(|it| first == it) => {
-                Self::of_words(rest)
+                Self::from_words(rest)
             }
             [] => Self::KeyMgmtUtil(Input::Lines),
             [first, rest @ ..] if first == SINGLE_COMMAND => {

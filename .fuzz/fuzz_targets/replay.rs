@@ -2,7 +2,7 @@
 //! own.
 #![no_main]
 
-use kmu::replay::{Options, replay};
+use kmu::replay::{ReplayOptions, replay};
 use kmu::session_options::SessionOptions;
 
 libfuzzer_sys::fuzz_target!(|data: &[u8]| {
@@ -10,5 +10,5 @@ libfuzzer_sys::fuzz_target!(|data: &[u8]| {
     let file = directory.path().join("recording");
     std::fs::write(&file, data).unwrap();
     let session = SessionOptions { seed: Some(1), ..SessionOptions::default() };
-    let _ = replay(&[file], &Options::default(), &session, &mut std::io::sink());
+    let _ = replay(&[file], &ReplayOptions::default(), &session, &mut std::io::sink());
 });

@@ -2,14 +2,18 @@
 
 use serde_json::{Value, json};
 
-use super::{Error, Report};
+use super::{ActionOutput, Error};
 use kmu_hsm::key::Class;
 use kmu_hsm::settings::{Node, Settings};
 use kmu_hsm::store::{Location, Store, UserRow};
 use kmu_hsm::user::{MAX_LOGIN_FAILURES, UserType};
 
 /// Describes a cluster by its state and its settings.
-pub fn describe(state: &Store, place: &Location, settings: &Settings) -> Result<Report, Error> {
+pub fn describe(
+    state: &Store,
+    location: &Location,
+    settings: &Settings,
+) -> Result<ActionOutput, Error> {
     state.check()?;
     let view = state.read();
     let (users, tokens) = (view.users()?, view.tokens()?.len());
@@ -19,11 +23,11 @@ pub fn describe(state: &Store, place: &Location, settings: &Settings) -> Result<
         found.map_or(0, |(_, count)| *count)
     };
     let keys = [Class::Public, Class::Private, Class::Secret].map(count);
-    let size = place.directory().map(Store::size);
+    let size = location.directory().map(Store::size);
     let bytes = size.map_or_else(String::new, |size| format!(", {size} bytes"));
     let mode = if settings.fips_mode { "FIPS mode" } else { "no FIPS mode" };
     let text = [
-        format!("Cluster state in {place}\n"),
+        format!("Cluster state in {location}\n"),
         format!("  format {}{bytes}\n\nUsers\n", Store::FORMAT),
         format!(
             "  {:>5}  {:<5}  {:<31}  {:<10}  {}\n",
@@ -37,7 +41,7 @@ pub fn describe(state: &Store, place: &Location, settings: &Settings) -> Result<
     ]
     .concat();
     let cluster = json!({
-        "directory": place.to_string(),
+        "directory": location.to_string(),
         "format": Store::FORMAT,
         "bytes": size,
         "users": users.iter().map(user_object).collect::<Value>(),
@@ -47,7 +51,7 @@ pub fn describe(state: &Store, place: &Location, settings: &Settings) -> Result<
         "session_node": settings.session_node,
         "nodes": settings.nodes.iter().map(node_object).collect::<Value>(),
     });
-    Ok(Report { text, result: Some(json!({ "cluster": cluster })) })
+    Ok(ActionOutput { text, result: Some(json!({ "cluster": cluster })) })
 }
 
 fn type_word(row: &UserRow) -> &'static str {

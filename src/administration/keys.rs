@@ -3,7 +3,7 @@
 
 use serde_json::{Value, json};
 
-use super::{Error, Report};
+use super::{ActionOutput, Error};
 use crate::shell::escape::escape_controls;
 use kmu_hsm::attribute::{Attribute, AttributeValue};
 use kmu_hsm::crypto::curve::{CURVES, ED25519};
@@ -25,7 +25,7 @@ const COLUMNS: [(&str, &str); 8] = [
 ];
 
 /// Lists the keys. Secret keys have a size if the session's user may see them.
-pub fn list(state: &Store, mut session: Option<Session>) -> Result<Report, Error> {
+pub fn list(state: &Store, mut session: Option<Session>) -> Result<ActionOutput, Error> {
     let view = state.read();
     let users = view.users()?;
     let name = |id: &u16| {
@@ -52,7 +52,7 @@ pub fn list(state: &Store, mut session: Option<Session>) -> Result<Report, Error
         COLUMNS.iter().zip(key).map(|((_, name), value)| (*name, value.clone())).collect()
     };
     let result = json!({ "keys": keys.iter().map(object).collect::<Value>() });
-    Ok(Report { text: table(&keys), result: Some(result) })
+    Ok(ActionOutput { text: table(&keys), result: Some(result) })
 }
 
 fn table(keys: &[[Value; 8]]) -> String {

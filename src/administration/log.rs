@@ -30,14 +30,14 @@ pub fn print(
     }
     let settings = read_settings(options).map_err(Error::Refused)?;
     let database = || {
-        let place = options.location().ok()?;
-        own::identity(Store::files(place.directory()?).first()?)
+        let location = options.location().ok()?;
+        own::identity(Store::files(location.directory()?).first()?)
     };
     let (output, opened) = (io::stdout(), database());
     let mut reader = Reader::default();
     let is_wanted = |event: &LogEvent| hsm.is_none_or(|node| event.stream == Stream::Hsm(node));
     loop {
-        let mut page = Page { output: BufWriter::new(output.lock()), format, hsm, events: 0 };
+        let mut page = EventPage { output: BufWriter::new(output.lock()), format, hsm, events: 0 };
         loop {
             let events = reader.read(state)?;
             if events.is_empty() {
@@ -69,14 +69,14 @@ pub fn print(
 }
 
 /// Events that are printed together.
-struct Page<W> {
+struct EventPage<W> {
     output: W,
     format: Format,
     hsm: Option<NodeId>,
     events: u64,
 }
 
-impl<W: Write> Page<W> {
+impl<W: Write> EventPage<W> {
     fn add(&mut self, event: &LogEvent) -> io::Result<()> {
         let is_first = self.events == 0;
         self.events += 1;

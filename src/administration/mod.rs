@@ -55,21 +55,21 @@ pub enum Error {
     Refused(String),
     /// Deleting needs a confirmation, but there is neither a terminal nor `--yes`.
     #[error("deleting needs a terminal to ask on, or --yes")]
-    NobodyToAsk,
+    NoTerminal,
     #[error("nothing was deleted")]
     NotConfirmed,
     #[error(transparent)]
     Io(#[from] io::Error),
 }
 
-pub struct Report {
+pub struct ActionOutput {
     /// The text for people.
     pub text: String,
     /// The JSON value for programs, if the action is a query.
     pub result: Option<Value>,
 }
 
-impl From<String> for Report {
+impl From<String> for ActionOutput {
     fn from(text: String) -> Self {
         Self { text, result: None }
     }
@@ -81,9 +81,9 @@ pub fn run(
     action: &ClusterAction,
     options: Options,
     format: Format,
-) -> Result<Option<Report>, Error> {
+) -> Result<Option<ActionOutput>, Error> {
     kmu_cluster_setup::work_for_caller();
-    let place = &options.location().map_err(Error::Refused)?;
+    let location = &options.location().map_err(Error::Refused)?;
     let lock_timeout = options.lock_timeout;
     let settings = || read_settings(&options).map_err(Error::Refused);
     let report = match action {
@@ -96,29 +96,33 @@ pub fn run(
             if options.seed.is_some() {
                 warn(&SEED_WARNING);
             }
-            initialize(place.open(lock_timeout)?, place, &settings, hsm_type, options.seed)
-                .map(Report::from)
+            initialize(location.open(lock_timeout)?, location, &settings, hsm_type, options.seed)
+                .map(ActionOutput::from)
         }
-        ClusterAction::Show => describe::describe(&open(place, lock_timeout)?, place, &settings()?),
+        ClusterAction::Show => {
+            describe::describe(&open(location, lock_timeout)?, location, &settings()?)
+        }
         ClusterAction::Keys => {
-            let state = open(place, lock_timeout)?;
+            let state = open(location, lock_timeout)?;
             let mut session = kmu_cluster_setup::open(options)?.cluster.session()?;
             let logged_in = environment_login::log_in(&mut session).map_err(Error::Refused)?;
             keys::list(&state, logged_in.then_some(session))
         }
         ClusterAction::Log { hsm, follow } => {
-            let state = open(place, lock_timeout)?;
+            let state = open(location, lock_timeout)?;
             log::print(&state, &options, *hsm, *follow, format)?;
             return Ok(None);
         }
-        ClusterAction::Reset { yes } => reset::reset(place, lock_timeout, *yes).map(Report::from),
-        ClusterAction::Unlock { name } => {
-            unlock(open(place, lock_timeout)?, name).map(Report::from)
+        ClusterAction::Reset { yes } => {
+            reset::reset(location, lock_timeout, *yes).map(ActionOutput::from)
         }
-        ClusterAction::Copy { from, to } => copy(from, to, lock_timeout).map(Report::from),
+        ClusterAction::Unlock { name } => {
+            unlock(open(location, lock_timeout)?, name).map(ActionOutput::from)
+        }
+        ClusterAction::Copy { from, to } => copy(from, to, lock_timeout).map(ActionOutput::from),
         ClusterAction::RegisterKey { name, file } => {
-            open(place, lock_timeout)?;
-            register_key(options, name, file).map(Report::from)
+            open(location, lock_timeout)?;
+            register_key(options, name, file).map(ActionOutput::from)
         }
     };
     report.map(Some)
@@ -126,11 +130,11 @@ pub fn run(
 
 /// Warns if a stored cluster has what a new one hasn't: a replay of a session on it may differ.
 /// Returns whether the cluster exists.
-pub fn warn_of_use(options: &Options) -> bool {
+pub fn warn_if_used(options: &Options) -> bool {
     kmu_cluster_setup::work_for_caller();
     // Other errors are reported when the session opens the cluster.
-    let Ok(place) = options.location() else { return false };
-    let Ok(state) = open(&place, options.lock_timeout) else { return false };
+    let Ok(location) = options.location() else { return false };
+    let Ok(state) = open(&location, options.lock_timeout) else { return false };
     let Ok(settings) = read_settings(options) else { return true };
     let view = state.read();
     let has_keys = view.keys_by_class().is_ok_and(|counts| counts.iter().any(|it| it.1 > 0));
@@ -158,19 +162,19 @@ pub fn warn_of_use(options: &Options) -> bool {
 
 fn initialize(
     mut state: Store,
-    place: &Location,
+    location: &Location,
     settings: &Settings,
     hsm_type: Option<HsmType>,
     seed: Option<u64>,
 ) -> Result<String, Error> {
     if !state.is_new() {
-        return Err(Error::Exists(place.to_string()));
+        return Err(Error::Exists(location.to_string()));
     }
     let (_, first) = kmu_hsm::set_up(settings, &mut state, seed)?;
     state.sync()?;
     if !first {
         // Another process was faster.
-        return Err(Error::Exists(place.to_string()));
+        return Err(Error::Exists(location.to_string()));
     }
     if let Some(hsm_type) = hsm_type {
         // The described cluster may be unreachable, and a seed would count this as a run.
@@ -179,22 +183,22 @@ fn initialize(
         cluster.set_hsm_type(hsm_type)?;
         cluster.session()?.sync()?;
     }
-    warn_of_risks(place, &published_users(settings), warn);
+    warn_of_risks(location, &published_users(settings), warn);
     Ok(format!(
-        "A cluster of {} nodes with {} users was created in {place}\n",
+        "A cluster of {} nodes with {} users was created in {location}\n",
         settings.nodes.len(),
         settings.users.len(),
     ))
 }
 
 /// Opens the state of an existing cluster.
-fn open(place: &Location, lock_timeout: Duration) -> Result<Store, Error> {
-    let missing = || Error::Missing(place.to_string());
+fn open(location: &Location, lock_timeout: Duration) -> Result<Store, Error> {
+    let missing = || Error::Missing(location.to_string());
     // Opening a state creates it if it is missing.
-    if !place.exists(lock_timeout)? {
+    if !location.exists(lock_timeout)? {
         return Err(missing());
     }
-    let state = place.open(lock_timeout)?;
+    let state = location.open(lock_timeout)?;
     if state.is_new() { Err(missing()) } else { Ok(state) }
 }
 
@@ -267,7 +271,7 @@ fn ask_password(name: &str) -> io::Result<Word> {
 /// Asks for a confirmation at the terminal. Only the whole word `yes` confirms.
 fn confirm(question: &str) -> Result<(), Error> {
     if !io::stdin().is_terminal() {
-        return Err(Error::NobodyToAsk);
+        return Err(Error::NoTerminal);
     }
     let mut output = io::stdout();
     write!(output, "{question} Type yes to go on: ")?;

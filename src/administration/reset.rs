@@ -6,20 +6,20 @@ use super::{Error, confirm};
 use kmu_hsm::store::Location;
 
 /// Deletes the state in a directory or a database, after asking unless `yes`.
-pub fn reset(place: &Location, lock_timeout: Duration, yes: bool) -> Result<String, Error> {
-    if !place.exists(lock_timeout)? {
-        return Err(Error::Missing(place.to_string()));
+pub fn reset(location: &Location, lock_timeout: Duration, yes: bool) -> Result<String, Error> {
+    if !location.exists(lock_timeout)? {
+        return Err(Error::Missing(location.to_string()));
     }
-    let contents = place.examine(lock_timeout)?;
+    let contents = location.examine(lock_timeout)?;
     if !yes {
         confirm(&format!(
-            "This deletes the cluster in {place}: {} users and {} keys, for good.",
+            "This deletes the cluster in {location}: {} users and {} keys, for good.",
             contents.users, contents.keys
         ))?;
     }
-    place.delete(lock_timeout)?;
+    location.delete(lock_timeout)?;
     // A directory with other files in it stays.
-    let emptied = place.directory().is_none_or(|path| std::fs::remove_dir(path).is_ok());
+    let emptied = location.directory().is_none_or(|path| std::fs::remove_dir(path).is_ok());
     let rest = if emptied { "" } else { "; other files there were left alone" };
-    Ok(format!("The cluster in {place} was deleted{rest}\n"))
+    Ok(format!("The cluster in {location} was deleted{rest}\n"))
 }

@@ -23,13 +23,13 @@ pub enum Readers {
 }
 
 /// A file that has not been moved to its place yet.
-pub enum Temporary {
+pub enum TempFile {
     Unnamed(File),
     /// A named file, for file systems that have no others.
     Named(NamedTempFile),
 }
 
-impl Temporary {
+impl TempFile {
     /// Creates a file in a directory, with these permissions less the umask.
     pub fn create(directory: &Path, mode: u32) -> io::Result<Self> {
         #[cfg(target_os = "linux")]
@@ -115,9 +115,9 @@ mod tests {
             [("new", Readers::Owner), ("secret", Readers::Owner), ("open", Readers::Anybody)];
         for (content, readers) in contents {
             let before = std::fs::read_dir(directory.path()).unwrap().count();
-            let mut file = Temporary::create(directory.path(), 0o600).unwrap();
+            let mut file = TempFile::create(directory.path(), 0o600).unwrap();
             file.file().write_all(content.as_bytes()).unwrap();
-            if let Temporary::Unnamed(_) = file {
+            if let TempFile::Unnamed(_) = file {
                 assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), before);
             }
             file.persist(&target, readers).unwrap();

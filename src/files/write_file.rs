@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 
 use zeroize::Zeroizing;
 
-use super::temporary::Temporary;
+use super::temporary::TempFile;
 use kmu_cluster_setup::own::{self, directory};
 
 pub use super::temporary::Readers;
@@ -29,7 +29,7 @@ pub fn write_file(path: &Path, content: &[u8], readers: Readers) -> io::Result<(
 pub enum NewFile {
     /// An ordinary file, new or replaced: the temporary file, its target, and a copy of the
     /// content.
-    Replacement(Temporary, PathBuf, Readers, Zeroizing<Vec<u8>>),
+    Replacement(TempFile, PathBuf, Readers, Zeroizing<Vec<u8>>),
     /// An ordinary file that can't be replaced, and its new content.
     InPlace(File, Zeroizing<Vec<u8>>),
     /// A device, a pipe or an open descriptor.
@@ -59,7 +59,7 @@ impl NewFile {
         let target = resolved(path)?;
         // The permissions of any new file; the umask reduces them.
         let mode = if readers == Readers::Owner { 0o600 } else { 0o666 };
-        let mut file = match Temporary::create(directory(&target), mode).map_err(without_path) {
+        let mut file = match TempFile::create(directory(&target), mode).map_err(without_path) {
             Err(error) if existing.is_some() && is_irreplaceable(&error) => {
                 return Ok(Self::InPlace(
                     open_in_place(&target, readers, false)?,
@@ -136,7 +136,7 @@ fn open_in_place(path: &Path, readers: Readers, at_end: bool) -> io::Result<File
     let file = File::options().write(true).append(at_end).open(path)?;
     if readers == Readers::Owner {
         check_owner(path)?;
-        file.set_permissions(Permissions::from_mode(0o600)).map_err(|_| another_users())?;
+        file.set_permissions(Permissions::from_mode(0o600)).map_err(|_| foreign_owner_error())?;
     }
     Ok(file)
 }
@@ -242,16 +242,16 @@ fn resolved(path: &Path) -> io::Result<PathBuf> {
 /// Refuses a pipe or an ordinary file of another user in a directory where others can create files:
 /// that user could read a secret written to it.
 fn check_owner(path: &Path) -> io::Result<()> {
-    let (found, shelf) = (path.metadata()?, directory(&resolved(path)?).metadata()?);
+    let (found, parent) = (path.metadata()?, directory(&resolved(path)?).metadata()?);
     let user = rustix::process::geteuid().as_raw();
     let kind = found.file_type();
-    if (kind.is_file() || kind.is_fifo()) && is_trap(found.uid(), user, shelf.mode()) {
-        return Err(another_users());
+    if (kind.is_file() || kind.is_fifo()) && is_trap(found.uid(), user, parent.mode()) {
+        return Err(foreign_owner_error());
     }
     Ok(())
 }
 
-fn another_users() -> io::Error {
+fn foreign_owner_error() -> io::Error {
     io::Error::other("it belongs to another user")
 }
 

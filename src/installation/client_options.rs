@@ -12,16 +12,16 @@ pub struct ClientOption {
     pub object: &'static [&'static str],
     /// The name of its value there.
     pub field: &'static str,
-    kind: Kind,
+    kind: OptionValue,
     /// Whether only libraries for programs have it.
-    is_for_programs: bool,
+    is_for_libraries: bool,
     help: &'static str,
 }
 
 /// The paths of objects in the file. [`LOGGING`] begins at the top, the others at a cluster.
 pub const LOGGING: &[&str] = &["logging"];
 pub const CLUSTER: &[&str] = &["cluster"];
-pub const BEHAVIOUR: &[&str] = &["cluster", "options"];
+pub const BEHAVIOR: &[&str] = &["cluster", "options"];
 
 /// The value that lets programs store certificates.
 pub const CERTIFICATE_STORAGE: &str = "enable_certificate_storage";
@@ -36,7 +36,7 @@ pub const RAW_ECDH: &str = "ecdh_without_kdf";
 pub const CLUSTER_ID: &str = "cluster-id";
 
 /// The value that an option takes.
-enum Kind {
+enum OptionValue {
     /// Any text, with its placeholder in the help.
     Any(&'static str),
     /// The path of a file.
@@ -49,20 +49,20 @@ enum Kind {
     Is(bool),
 }
 
-use Kind::{Any, File, Id, Is, OneOf};
+use OptionValue::{Any, File, Id, Is, OneOf};
 
 const fn option(
     name: &'static str,
     object: &'static [&'static str],
     field: &'static str,
-    kind: Kind,
+    kind: OptionValue,
     help: &'static str,
 ) -> ClientOption {
-    ClientOption { name, object, field, kind, is_for_programs: false, help }
+    ClientOption { name, object, field, kind, is_for_libraries: false, help }
 }
 
-const fn for_programs(option: ClientOption) -> ClientOption {
-    ClientOption { is_for_programs: true, ..option }
+const fn for_libraries(option: ClientOption) -> ClientOption {
+    ClientOption { is_for_libraries: true, ..option }
 }
 
 /// The options that change a value in the file.
@@ -76,18 +76,18 @@ pub const OPTIONS: [ClientOption; 24] = [
     option("client-key-hsm-tls-file", CLUSTER, "client_key_hsm_tls_path", File, "Its private key"),
     option("server-client-cert-file", CLUSTER, "client_cert_path", File, "The same certificate for older HSMs"),
     option("server-client-key-file", CLUSTER, "client_key_path", File, "Its private key"),
-    option("disable-key-availability-check", BEHAVIOUR, "disable_key_availability_check", Is(true), "Use keys that only one HSM has"),
-    option("enable-key-availability-check", BEHAVIOUR, "disable_key_availability_check", Is(false), "Use keys only if at least two HSMs have them"),
-    option("disable-validate-key-at-init", BEHAVIOUR, "disable_validate_key_at_init", Is(true), "Check a key when it is used; no effect"),
-    option("enable-validate-key-at-init", BEHAVIOUR, "disable_validate_key_at_init", Is(false), "Check a key when an operation begins; no effect"),
-    option("default-retry-mode", BEHAVIOUR, "default_retry_mode", OneOf("MODE", &["off", "standard"]), "Whether the client asks a busy HSM again, for 0.7 seconds"),
-    option("enable-ecdsa-with-weak-hash-function", BEHAVIOUR, "enable_ecdsa_with_weak_hash", Is(true), "Sign with ECDSA in FIPS mode also if the hash is weaker than the key"),
-    option("enable-clear-key-extraction-in-software", BEHAVIOUR, CLEAR_EXTRACTION, Is(true), "Give programs the bytes of extractable keys"),
-    option("disable-clear-key-extraction-in-software", BEHAVIOUR, CLEAR_EXTRACTION, Is(false), "Keep the bytes of all keys in the HSM"),
-    for_programs(option("enable-certificate-storage", BEHAVIOUR, CERTIFICATE_STORAGE, Is(true), "Store certificates")),
-    for_programs(option("disable-certificate-storage", BEHAVIOUR, CERTIFICATE_STORAGE, Is(false), "Store no certificates")),
-    for_programs(option("enable-ecdh-without-kdf", BEHAVIOUR, RAW_ECDH, Is(true), "Allow ECDH without a derivation function")),
-    for_programs(option("aes-key-wrap-mapping", BEHAVIOUR, "aes_key_wrap_mapping", Any("MAPPING"), "Wrap with CKM_AES_KEY_WRAP and CKM_AES_KEY_WRAP_PAD as client 3 does")),
+    option("disable-key-availability-check", BEHAVIOR, "disable_key_availability_check", Is(true), "Use keys that only one HSM has"),
+    option("enable-key-availability-check", BEHAVIOR, "disable_key_availability_check", Is(false), "Use keys only if at least two HSMs have them"),
+    option("disable-validate-key-at-init", BEHAVIOR, "disable_validate_key_at_init", Is(true), "Check a key when it is used; no effect"),
+    option("enable-validate-key-at-init", BEHAVIOR, "disable_validate_key_at_init", Is(false), "Check a key when an operation begins; no effect"),
+    option("default-retry-mode", BEHAVIOR, "default_retry_mode", OneOf("MODE", &["off", "standard"]), "Whether the client asks a busy HSM again, for 0.7 seconds"),
+    option("enable-ecdsa-with-weak-hash-function", BEHAVIOR, "enable_ecdsa_with_weak_hash", Is(true), "Sign with ECDSA in FIPS mode also if the hash is weaker than the key"),
+    option("enable-clear-key-extraction-in-software", BEHAVIOR, CLEAR_EXTRACTION, Is(true), "Give programs the bytes of extractable keys"),
+    option("disable-clear-key-extraction-in-software", BEHAVIOR, CLEAR_EXTRACTION, Is(false), "Keep the bytes of all keys in the HSM"),
+    for_libraries(option("enable-certificate-storage", BEHAVIOR, CERTIFICATE_STORAGE, Is(true), "Store certificates")),
+    for_libraries(option("disable-certificate-storage", BEHAVIOR, CERTIFICATE_STORAGE, Is(false), "Store no certificates")),
+    for_libraries(option("enable-ecdh-without-kdf", BEHAVIOR, RAW_ECDH, Is(true), "Allow ECDH without a derivation function")),
+    for_libraries(option("aes-key-wrap-mapping", BEHAVIOR, "aes_key_wrap_mapping", Any("MAPPING"), "Wrap with CKM_AES_KEY_WRAP and CKM_AES_KEY_WRAP_PAD as client 3 does")),
     option("log-type", LOGGING, "log_type", OneOf("TYPE", &["term", "file"]), "Where messages go"),
     option("log-file", LOGGING, "log_file", File, "File for messages"),
     option("log-level", LOGGING, "log_level", OneOf("LEVEL", &["error", "warn", "info", "debug", "trace"]), "Least important messages that are written"),
@@ -101,8 +101,8 @@ fn cluster_id(text: &str) -> Result<String, String> {
 
 impl ClientOption {
     /// Whether a tool has the option.
-    pub fn is_known(&self, has_programs: bool) -> bool {
-        has_programs || !self.is_for_programs
+    pub fn is_known(&self, is_library: bool) -> bool {
+        is_library || !self.is_for_libraries
     }
 
     /// The option as clap reads it.

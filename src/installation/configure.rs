@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use serde_json::{Value, json};
 
 use super::file::pretty;
-use super::{configure_client, record};
+use super::{configure_client, manifest};
 use crate::shell::{print, warn};
 use crate::tools::cloudhsm_mgmt_util::config_file;
 use crate::tools::{configuration_directory, find_command};
@@ -21,7 +21,7 @@ const USAGE: &str =
 
 /// What `configure` is to write.
 #[derive(Default)]
-struct Wanted {
+struct ConfigureArgs {
     /// An address of the cluster.
     address: Option<String>,
     /// Whether the servers of `cloudhsm_mgmt_util` follow the cluster.
@@ -34,40 +34,40 @@ struct Wanted {
     certificate: Option<PathBuf>,
 }
 
-impl Wanted {
+impl ConfigureArgs {
     /// Reads the arguments.
-    fn of_words(words: &[OsString]) -> Result<Self, String> {
-        let mut wanted = Self::default();
+    fn parse(words: &[OsString]) -> Result<Self, String> {
+        let mut arguments = Self::default();
         let mut words = words.iter();
         while let Some(word) = words.next() {
             let mut value =
                 || words.next().ok_or_else(|| format!("{} needs a value", word.display()));
             match word.to_str() {
                 Some("-a") => {
-                    wanted.address = Some(value()?.to_string_lossy().into_owned());
-                    wanted.client = true;
+                    arguments.address = Some(value()?.to_string_lossy().into_owned());
+                    arguments.client = true;
                 }
                 Some("--cmu") => {
-                    wanted.address = Some(value()?.to_string_lossy().into_owned());
-                    wanted.servers = true;
+                    arguments.address = Some(value()?.to_string_lossy().into_owned());
+                    arguments.servers = true;
                 }
-                Some("-m") => wanted.servers = true,
-                Some("--ssl") => wanted.ssl = true,
-                Some("--pkey") => wanted.private_key = Some(value()?.into()),
-                Some("--cert") => wanted.certificate = Some(value()?.into()),
+                Some("-m") => arguments.servers = true,
+                Some("--ssl") => arguments.ssl = true,
+                Some("--pkey") => arguments.private_key = Some(value()?.into()),
+                Some("--cert") => arguments.certificate = Some(value()?.into()),
                 Some("-i") if value()? == "1" => {}
                 Some("-i") => return Err(String::from("there is only the client daemon 1")),
                 _ => return Err(USAGE.to_owned()),
             }
         }
-        let has_files = wanted.private_key.is_some() && wanted.certificate.is_some();
-        let has_file = wanted.private_key.is_some() || wanted.certificate.is_some();
-        let tasks = [wanted.client, wanted.servers, wanted.ssl];
+        let has_files = arguments.private_key.is_some() && arguments.certificate.is_some();
+        let has_file = arguments.private_key.is_some() || arguments.certificate.is_some();
+        let tasks = [arguments.client, arguments.servers, arguments.ssl];
         let is_clear = tasks.into_iter().filter(|task| *task).count() == 1;
-        if !is_clear || wanted.ssl != has_files || has_file != has_files {
+        if !is_clear || arguments.ssl != has_files || has_file != has_files {
             return Err(USAGE.to_owned());
         }
-        Ok(wanted)
+        Ok(arguments)
     }
 }
 
@@ -78,18 +78,18 @@ pub fn run(words: &[OsString]) -> Result<(), String> {
     {
         return print(&format!("{USAGE}\n")).map_err(|error| error.to_string());
     }
-    let wanted = Wanted::of_words(words)?;
+    let arguments = ConfigureArgs::parse(words)?;
     let directory = configuration_directory().ok_or("there is no directory etc")?;
-    let _lock = record::lock(&directory)?;
+    let _lock = manifest::lock(&directory)?;
     let client = directory.join("cloudhsm_client.cfg");
     let management = directory.join(config_file::NAME);
     let updated = |file: &Path| format!("Updating server config in {}\n", file.display());
-    let report = match (&wanted.private_key, &wanted.certificate, &wanted.address) {
+    let report = match (&arguments.private_key, &arguments.certificate, &arguments.address) {
         (Some(private_key), Some(certificate), _) => {
-            present(&client, &management, private_key, certificate)?;
+            set_client_certificate(&client, &management, private_key, certificate)?;
             updated(&client) + &updated(&management)
         }
-        (_, _, Some(address)) if wanted.client => {
+        (_, _, Some(address)) if arguments.client => {
             change(&client, "/server", "hostname", address.as_str().into())?;
             change(&management, "", "servers", json!([server(address)]))?;
             configure_client::share_address(&directory, address)?;
@@ -111,7 +111,7 @@ pub fn run(words: &[OsString]) -> Result<(), String> {
 
 /// Writes the certificate that the client shows to the servers, and its private key, into both
 /// files.
-fn present(
+fn set_client_certificate(
     client: &Path,
     management: &Path,
     private_key: &Path,
@@ -180,6 +180,6 @@ fn change(file: &Path, pointer: &str, name: &str, value: Value) -> Result<(), St
     let object = content.pointer_mut(pointer).and_then(Value::as_object_mut);
     let missing = || format!("{}: there is no object for {name:?}", file.display());
     object.ok_or_else(missing)?.insert(name.to_owned(), value);
-    record::configure(file, pretty(&content).as_bytes())
+    manifest::configure(file, pretty(&content).as_bytes())
         .map_err(|error| format!("{}: {error}", file.display()))
 }

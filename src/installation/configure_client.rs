@@ -7,78 +7,78 @@ use std::path::Path;
 use clap::{Arg, ArgAction, Command};
 use serde_json::Value;
 
-use super::client_content;
+use super::client_config;
 use super::client_options::{
     CERTIFICATE_STORAGE, CLEAR_EXTRACTION, CLUSTER, CLUSTER_ID, ClientOption, OPTIONS, RAW_ECDH,
 };
 use super::file::pretty;
-use super::record;
+use super::manifest;
 use crate::tools::configuration_directory;
 use kmu_cluster_setup::client_file::NO_ADDRESS;
 use kmu_cluster_setup::read_whole::read_text;
 use kmu_cluster_setup::typography;
 
 /// A tool, and the client whose file it changes.
-pub struct Tool {
+pub struct ConfigureTool {
     /// The name of the tool.
     pub name: &'static str,
     client: &'static str,
     about: &'static str,
-    is_for_programs: bool,
+    is_for_libraries: bool,
     /// The values in the file that this client has beyond those of its kind.
     own_values: &'static [&'static str],
 }
 
 /// The tool for `cloudhsm-cli`.
-const CLI: Tool = Tool {
+const CLI: ConfigureTool = ConfigureTool {
     name: "configure-cli",
     client: "cloudhsm-cli",
     about: "Configures cloudhsm-cli",
-    is_for_programs: false,
+    is_for_libraries: false,
     own_values: &[],
 };
 
 /// The tool for the PKCS#11 library.
-const PKCS11: Tool = Tool {
+const PKCS11: ConfigureTool = ConfigureTool {
     name: "configure-pkcs11",
     client: "cloudhsm-pkcs11",
     about: "Configures the PKCS#11 library",
-    is_for_programs: true,
+    is_for_libraries: true,
     own_values: &[CERTIFICATE_STORAGE],
 };
 
 /// The tool for OpenSSL's engine.
-const DYN: Tool = Tool {
+const DYN: ConfigureTool = ConfigureTool {
     name: "configure-dyn",
     client: "cloudhsm-dyn",
     about: "Configures the OpenSSL engine",
-    is_for_programs: true,
+    is_for_libraries: true,
     own_values: &[],
 };
 
 /// The tool for OpenSSL's provider.
-const OPENSSL_PROVIDER: Tool = Tool {
+const OPENSSL_PROVIDER: ConfigureTool = ConfigureTool {
     name: "configure-openssl-provider",
     client: "cloudhsm-openssl-provider",
     about: "Configures the OpenSSL provider",
-    is_for_programs: true,
+    is_for_libraries: true,
     own_values: &[],
 };
 
 /// The tool for the Java provider.
-const JCE: Tool = Tool {
+const JCE: ConfigureTool = ConfigureTool {
     name: "configure-jce",
     client: "cloudhsm-jce",
     about: "Configures the Java provider",
     // It has no mechanisms to choose.
-    is_for_programs: false,
+    is_for_libraries: false,
     own_values: &[CLEAR_EXTRACTION, RAW_ECDH],
 };
 
 /// All tools.
-pub const TOOLS: [Tool; 5] = [CLI, PKCS11, DYN, OPENSSL_PROVIDER, JCE];
+pub const TOOLS: [ConfigureTool; 5] = [CLI, PKCS11, DYN, OPENSSL_PROVIDER, JCE];
 
-impl Tool {
+impl ConfigureTool {
     /// The name of the configuration file below the directory of the package.
     pub fn file(&self) -> String {
         format!("etc/{}", self.file_name())
@@ -90,7 +90,7 @@ impl Tool {
 
     /// The configuration file as the package installs it.
     pub fn template(&self) -> Value {
-        client_content::template(self.client)
+        client_config::template(self.client)
     }
 
     /// The tool's command line.
@@ -98,7 +98,7 @@ impl Tool {
     pub fn command(&self) -> Command {
         let is_known = |option: &&ClientOption| {
             let is_common = ![CERTIFICATE_STORAGE, CLEAR_EXTRACTION].contains(&option.field);
-            is_common && option.is_known(self.is_for_programs)
+            is_common && option.is_known(self.is_for_libraries)
                 || self.own_values.contains(&option.field)
         };
         let known = || OPTIONS.iter().filter(is_known);
@@ -122,7 +122,7 @@ impl Tool {
             .arg(addresses.help("IP addresses of the HSMs"))
             .args(known().map(ClientOption::argument))
             .subcommands([add, remove].map(id));
-        if !self.is_for_programs {
+        if !self.is_for_libraries {
             return tool;
         }
         // Older versions had -v.
@@ -135,11 +135,11 @@ impl Tool {
     pub fn run(&self, arguments: &[OsString]) -> Result<(), String> {
         let arguments = self.command().get_matches_from(arguments);
         let directory = configuration_directory().ok_or("there is no directory etc")?;
-        let _lock = record::lock(&directory)?;
+        let _lock = manifest::lock(&directory)?;
         self.change(&directory, |content| match arguments.subcommand() {
-            Some(("add-cluster", arguments)) => client_content::add(content, arguments),
-            Some((_, arguments)) => client_content::remove(content, arguments),
-            None => client_content::change(content, &arguments),
+            Some(("add-cluster", arguments)) => client_config::add(content, arguments),
+            Some((_, arguments)) => client_config::remove(content, arguments),
+            None => client_config::change(content, &arguments),
         })
     }
 
@@ -155,7 +155,7 @@ impl Tool {
                 serde_json::from_str(&text).map_err(|error| typography::explain(&error, &text))?;
             change(&mut content)?;
             let text = pretty(&content);
-            record::configure(&file, text.as_bytes()).map_err(|error| error.to_string())
+            manifest::configure(&file, text.as_bytes()).map_err(|error| error.to_string())
         });
         changed.map_err(|reason| format!("{}: {reason}", file.display()))
     }
@@ -164,13 +164,13 @@ impl Tool {
 /// Gives this address to each library that client 3 has, too, and that has none yet. There,
 /// `configure` serves all of them.
 pub fn share_address(directory: &Path, address: &str) -> Result<(), String> {
-    let lacks_address = |tool: &Tool| {
+    let lacks_address = |tool: &ConfigureTool| {
         let text = read_text(&directory.join(tool.file_name()));
         text.is_ok_and(|text| text.contains(NO_ADDRESS))
     };
     [PKCS11, DYN, JCE].into_iter().filter(lacks_address).try_for_each(|tool| {
         tool.change(directory, |content| {
-            client_content::fill_address(content, address);
+            client_config::fill_address(content, address);
             Ok(())
         })
     })

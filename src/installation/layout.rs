@@ -77,7 +77,7 @@ const AZURE_JARS: &[(&str, &[u8])] = &[
 
 /// The library that programs load, and its other names. All must lead to one file: a process can't
 /// use two copies.
-pub struct Library {
+pub struct LibraryNames {
     /// Its name below the directory of the package.
     pub name: &'static str,
     links: &'static [&'static str],
@@ -85,7 +85,7 @@ pub struct Library {
     pub module: &'static str,
 }
 
-const AWS_LIBRARY: Library = Library {
+const AWS_LIBRARY: LibraryNames = LibraryNames {
     name: "lib/libcloudhsm_pkcs11.so",
     links: &[
         "lib/libcloudhsm_openssl_engine.so",
@@ -100,7 +100,7 @@ const AWS_LIBRARY: Library = Library {
     module: if cfg!(target_os = "macos") { "cloudhsm.dylib" } else { "cloudhsm.so" },
 };
 
-const AZURE_LIBRARY: Library = Library {
+const AZURE_LIBRARY: LibraryNames = LibraryNames {
     name: "lib64/libazcloudhsm_pkcs11.so",
     links: &[
         "lib64/azcloudhsm_openssl.so",
@@ -115,7 +115,7 @@ const AZURE_LIBRARY: Library = Library {
 pub struct Layout {
     package: Package,
     /// Their directory, below the root directory.
-    pub home: &'static str,
+    pub prefix: &'static str,
     /// Its subdirectories, parents first.
     pub directories: &'static [&'static str],
 }
@@ -127,20 +127,20 @@ impl Layout {
             Package::Aws => {
                 let directories =
                     &["bin", "etc", "etc/certs", "include", "include/pkcs11", "java", "lib", LOGS];
-                Self { package, home: "opt/cloudhsm", directories }
+                Self { package, prefix: "opt/cloudhsm", directories }
             }
             Package::Azure => {
                 let directories = &[
                     "bin", "cert", "jce", "jce/jce-11", "jce/jce-1.8.0", "lib64", "pkcs11_headers",
                     "pkcs11_headers/include",
                 ];
-                Self { package, home: "opt/azurecloudhsm", directories }
+                Self { package, prefix: "opt/azurecloudhsm", directories }
             }
         }
     }
 
     /// The library of the package.
-    pub fn library(&self) -> &'static Library {
+    pub fn library(&self) -> &'static LibraryNames {
         match self.package {
             Package::Aws => &AWS_LIBRARY,
             Package::Azure => &AZURE_LIBRARY,

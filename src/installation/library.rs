@@ -9,7 +9,7 @@ const NAME: &str =
 
 /// Its directories, relative to the program: in an archive, after `cargo build` and `cargo test`,
 /// and after `packaging/install` or from the Debian package.
-const PLACES: [&str; 3] = ["", "deps", "../lib/kmu"];
+const SEARCH_DIRECTORIES: [&str; 3] = ["", "deps", "../lib/kmu"];
 
 /// The library beside an installed program.
 const INSTALLED: [&str; 2] = ["../lib/libcloudhsm_pkcs11.so", "../lib64/libazcloudhsm_pkcs11.so"];
@@ -22,10 +22,10 @@ pub fn find(program: &Path) -> Result<PathBuf, String> {
     // The program may be a link.
     let program = program.canonicalize().map_err(|error| error.to_string())?;
     let directory = program.parent().unwrap_or(Path::new("/"));
-    let places = PLACES.iter().map(|place| directory.join(place).join(NAME));
-    let newest = places
-        .chain(INSTALLED.map(|place| directory.join(place)))
-        .chain(PYTHON.iter().flat_map(|place| in_wheel(&directory.join(place))))
+    let paths = SEARCH_DIRECTORIES.iter().map(|path| directory.join(path).join(NAME));
+    let newest = paths
+        .chain(INSTALLED.map(|path| directory.join(path)))
+        .chain(PYTHON.iter().flat_map(|path| in_wheel(&directory.join(path))))
         .filter(|file| file.is_file())
         .min_by_key(|file| Reverse(file.metadata().and_then(|it| it.modified()).ok()));
     newest.and_then(|library| library.canonicalize().ok()).ok_or_else(|| {
@@ -41,9 +41,9 @@ fn in_wheel(libraries: &Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(libraries).into_iter().flatten().flatten();
     let versions =
         entries.filter(|entry| entry.file_name().to_string_lossy().starts_with("python"));
-    let places = |version: PathBuf| {
+    let paths = |version: PathBuf| {
         ["site-packages", "dist-packages"]
             .map(|packages| version.join(packages).join("kmu").join(NAME))
     };
-    versions.flat_map(|version| places(version.path())).collect()
+    versions.flat_map(|version| paths(version.path())).collect()
 }

@@ -1,16 +1,16 @@
 //! `kmu install` puts the files of a vendor's package where scripts expect them. The programs among
 //! them are kmu under other names.
 
-mod client;
-mod client_content;
+mod client_config;
 mod client_options;
 mod configure;
 pub mod configure_client;
+mod daemon;
 mod file;
 mod layout;
 mod library;
+mod manifest;
 mod openssl;
-mod record;
 
 use std::ffi::OsString;
 use std::fmt::Write;
@@ -24,7 +24,7 @@ use clap::ValueEnum;
 use crate::shell::warn;
 use configure_client::TOOLS;
 use layout::{LOGS, Layout, SDK_3_FILES};
-use record::{Record, State};
+use manifest::{FileState, Manifest};
 
 /// Whose package is imitated.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
@@ -83,7 +83,7 @@ pub fn run_as_named(arguments: &[OsString]) -> Option<ExitCode> {
     let (name, words) = arguments.split_first()?;
     let done = match Path::new(name).file_name()?.to_str()? {
         "configure" => configure::run(words),
-        "cloudhsm_client" | "azcloudhsm_client" => client::run(words),
+        "cloudhsm_client" | "azcloudhsm_client" => daemon::run(words),
         name => TOOLS.iter().find(|tool| tool.name == name)?.run(arguments),
     };
     Some(done.map_or_else(
@@ -107,7 +107,7 @@ pub fn install(package: Package, only: Option<Sdk>, root: &Path) -> Result<Strin
         (Some(_), _) => return Err(Error::OtherVendor),
     };
     let layout = Layout::of(package);
-    let home = root.join(layout.home);
+    let prefix = root.join(layout.prefix);
     let program = std::env::current_exe().map_err(failed(Path::new("kmu")))?;
     let mut files = layout.files(&fs::read(&program).map_err(failed(&program))?);
     let library = library::find(&program);
@@ -117,28 +117,28 @@ pub fn install(package: Package, only: Option<Sdk>, root: &Path) -> Result<Strin
     files.retain(|(name, _)| !unwanted.contains(&name.as_str()));
     let names = files.iter().map(|(name, _)| name.as_str());
     refuse_links(root, &layout, names.chain(unwanted.iter().copied()))?;
-    let list = home.join(record::NAME);
-    let mut record = match Record::read(&home) {
-        Some(record) => record,
+    let list = prefix.join(manifest::NAME);
+    let mut manifest = match Manifest::read(&prefix) {
+        Some(manifest) => manifest,
         None if list.symlink_metadata().is_ok() => return Err(Error::Exists(list)),
-        None => Record::default(),
+        None => Manifest::default(),
     };
     let mut report = String::new();
     let mut created = Vec::new();
     for (name, file) in files {
-        let path = home.join(&name);
-        match record.state(&home, &name) {
-            State::Foreign => return Err(Error::Exists(path)),
-            State::Changed | State::Configured => report += &kept(&path),
-            State::Missing | State::Unchanged => {
-                record.add(&name, file.fingerprint());
+        let path = prefix.join(&name);
+        match manifest.state(&prefix, &name) {
+            FileState::Foreign => return Err(Error::Exists(path)),
+            FileState::Changed | FileState::Configured => report += &kept(&path),
+            FileState::Missing | FileState::Unchanged => {
+                manifest.add(&name, file.fingerprint());
                 created.push((path, file));
             }
         }
     }
     fs::create_dir_all(root).map_err(failed(root))?;
     for directory in layout.directories {
-        let path = home.join(directory);
+        let path = prefix.join(directory);
         let is_new = !path.exists();
         file::create_directory(&path).map_err(failed(&path))?;
         if is_new && *directory == LOGS {
@@ -146,12 +146,12 @@ pub fn install(package: Package, only: Option<Sdk>, root: &Path) -> Result<Strin
         }
     }
     // The record comes first, so that everything can be removed after a failure.
-    record.to_file().create(&list).map_err(failed(&list))?;
+    manifest.to_file().create(&list).map_err(failed(&list))?;
     for (path, file) in created {
         file.create(&path).map_err(failed(&path))?;
         let _ = writeln!(report, "created {}", path.display());
     }
-    remove_files(&home, &record, unwanted.iter().copied(), &mut report)?;
+    remove_files(&prefix, &manifest, unwanted.iter().copied(), &mut report)?;
     match library {
         Ok(_) => link_for_openssl(root, &layout, &mut report),
         Err(reason) => warn(&format_args!("{reason}\nThen install again.")),
@@ -161,10 +161,10 @@ pub fn install(package: Package, only: Option<Sdk>, root: &Path) -> Result<Strin
 
 /// Creates the links through which OpenSSL finds the library, and adds them to the report.
 fn link_for_openssl(root: &Path, layout: &Layout, report: &mut String) {
-    for link in openssl::links(root, layout.home, layout.library()) {
+    for link in openssl::links(root, layout.prefix, layout.library()) {
         let path = link.path.display();
         match link.create() {
-            _ if link.is_there() => {
+            _ if link.exists() => {
                 let _ = writeln!(report, "created {path}");
             }
             Err(error) => warn(&format_args!("{path}: {error}: OpenSSL doesn't find kmu there")),
@@ -189,19 +189,19 @@ pub fn library_path() -> Result<PathBuf, String> {
 /// [`Error::NotInstalled`] and [`Error::Link`] before anything is changed, and [`Error::File`].
 pub fn remove(package: Package, root: &Path) -> Result<String, Error> {
     let layout = Layout::of(package);
-    let home = root.join(layout.home);
-    refuse_links(root, &layout, [record::NAME].into_iter())?;
-    let record = Record::read(&home).ok_or_else(|| Error::NotInstalled(home.clone()))?;
-    refuse_links(root, &layout, record.names())?;
+    let prefix = root.join(layout.prefix);
+    refuse_links(root, &layout, [manifest::NAME].into_iter())?;
+    let manifest = Manifest::read(&prefix).ok_or_else(|| Error::NotInstalled(prefix.clone()))?;
+    refuse_links(root, &layout, manifest.names())?;
     let mut report = String::new();
-    let is_empty = remove_files(&home, &record, record.names(), &mut report)?;
-    for link in openssl::links(root, layout.home, layout.library()) {
-        if link.is_there() {
+    let is_empty = remove_files(&prefix, &manifest, manifest.names(), &mut report)?;
+    for link in openssl::links(root, layout.prefix, layout.library()) {
+        if link.exists() {
             link.remove(root).map_err(failed(&link.path))?;
             let _ = writeln!(report, "removed {}", link.path.display());
         }
     }
-    let list = home.join(record::NAME);
+    let list = prefix.join(manifest::NAME);
     if is_empty {
         fs::remove_file(&list).map_err(failed(&list))?;
     } else {
@@ -210,30 +210,30 @@ pub fn remove(package: Package, root: &Path) -> Result<String, Error> {
     }
     for directory in layout.directories.iter().rev() {
         // A directory with other files in it stays.
-        let _ = fs::remove_dir(home.join(directory));
+        let _ = fs::remove_dir(prefix.join(directory));
     }
-    let _ = fs::remove_dir(&home);
+    let _ = fs::remove_dir(&prefix);
     Ok(report)
 }
 
 /// Deletes the named files that only kmu has written, and reports on each. Returns whether all are
 /// gone.
 fn remove_files<'a>(
-    home: &Path,
-    record: &Record,
+    prefix: &Path,
+    manifest: &Manifest,
     names: impl Iterator<Item = &'a str>,
     report: &mut String,
 ) -> Result<bool, Error> {
     let mut are_gone = true;
     for name in names {
-        let path = home.join(name);
-        match record.state(home, name) {
-            State::Missing => {}
-            State::Unchanged | State::Configured => {
+        let path = prefix.join(name);
+        match manifest.state(prefix, name) {
+            FileState::Missing => {}
+            FileState::Unchanged | FileState::Configured => {
                 fs::remove_file(&path).map_err(failed(&path))?;
                 let _ = writeln!(report, "removed {}", path.display());
             }
-            State::Changed | State::Foreign => {
+            FileState::Changed | FileState::Foreign => {
                 *report += &kept(&path);
                 are_gone = false;
             }
@@ -249,7 +249,7 @@ fn refuse_links<'a>(
     mut names: impl Iterator<Item = &'a str>,
 ) -> Result<(), Error> {
     let link = names.find_map(|name| {
-        let file = Path::new(layout.home).join(name);
+        let file = Path::new(layout.prefix).join(name);
         let directories = file.ancestors().skip(1).filter(|it| !it.as_os_str().is_empty());
         directories.map(|directory| root.join(directory)).find(|path| path.is_symlink())
     });

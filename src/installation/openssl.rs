@@ -5,7 +5,7 @@ use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
 use super::file::create_directory;
-use super::layout::Library;
+use super::layout::LibraryNames;
 
 /// The directories for libraries, below the root. Debian has one for each kind of processor.
 const LIBRARIES: [&str; 4] = ["usr/lib", "usr/lib64", "usr/local/lib", "usr/local/lib64"];
@@ -14,13 +14,13 @@ const LIBRARIES: [&str; 4] = ["usr/lib", "usr/lib64", "usr/local/lib", "usr/loca
 const MODULES: [&[&str]; 2] = [&["engines-3", "ossl-modules"], &["engines-1.1"]];
 
 /// A link, and where it leads.
-pub struct Link {
+pub struct ModuleLink {
     pub path: PathBuf,
     target: PathBuf,
 }
 
 /// The links that a library needs. A root directory without OpenSSL gets those of this machine.
-pub fn links(root: &Path, home: &str, library: &Library) -> Vec<Link> {
+pub fn links(root: &Path, prefix: &str, library: &LibraryNames) -> Vec<ModuleLink> {
     let mut directories = directories(root);
     if directories.is_empty() {
         directories = self::directories(Path::new("/"));
@@ -28,12 +28,12 @@ pub fn links(root: &Path, home: &str, library: &Library) -> Vec<Link> {
     let link = |directory: PathBuf| {
         let path = root.join(&directory).join(library.module);
         // The target is relative, so that it stays right if the root moves into an image.
-        let place = match (root.join(&directory).canonicalize(), root.canonicalize()) {
+        let relative = match (root.join(&directory).canonicalize(), root.canonicalize()) {
             (Ok(real), Ok(root)) => real.strip_prefix(root).ok()?.to_owned(),
             _ => directory,
         };
-        let up: PathBuf = place.components().map(|_| "..").collect();
-        Some(Link { path, target: up.join(home).join(library.name) })
+        let up: PathBuf = relative.components().map(|_| "..").collect();
+        Some(ModuleLink { path, target: up.join(prefix).join(library.name) })
     };
     directories.into_iter().filter_map(link).collect()
 }
@@ -44,10 +44,10 @@ fn directories(root: &Path) -> Vec<PathBuf> {
     for libraries in LIBRARIES.map(PathBuf::from) {
         let entries = std::fs::read_dir(root.join(&libraries)).into_iter().flatten().flatten();
         let further = entries.map(|entry| libraries.join(entry.file_name()));
-        for place in further.chain([libraries.clone()]) {
+        for relative in further.chain([libraries.clone()]) {
             for modules in MODULES {
-                if modules.iter().any(|module| root.join(&place).join(module).is_dir()) {
-                    found.extend(modules.iter().map(|module| place.join(module)));
+                if modules.iter().any(|module| root.join(&relative).join(module).is_dir()) {
+                    found.extend(modules.iter().map(|module| relative.join(module)));
                 }
             }
         }
@@ -56,9 +56,9 @@ fn directories(root: &Path) -> Vec<PathBuf> {
     found
 }
 
-impl Link {
+impl ModuleLink {
     /// Whether the link is there and leads to kmu's library.
-    pub fn is_there(&self) -> bool {
+    pub fn exists(&self) -> bool {
         self.path.read_link().is_ok_and(|target| target == self.target)
     }
 

@@ -5,18 +5,18 @@ use std::time::{Duration, Instant};
 use similar::{Algorithm, DiffTag, capture_diff_slices_deadline};
 
 use super::corrections;
-use super::plan::Step;
+use super::match_mode::{MatchMode, MatchModes};
+use super::plan::ReplayStep;
 use super::roles::Roles;
-use super::treatment::{Treatment, Treatments};
-use super::units::{Unit, units};
+use super::tokenize::{Segment, tokenize};
 use crate::tools::key_mgmt_util::output::Item;
 
 /// The time to look for the shortest difference. After that, any will do.
-const PATIENCE: Duration = Duration::from_secs(1);
+const DIFF_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A part of the comparison's result.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Change {
+pub enum Hunk {
     /// These expected lines were printed; lines count from 0.
     Same(Vec<usize>),
     /// These expected lines were not printed.
@@ -25,18 +25,18 @@ pub enum Change {
     Added(Vec<String>),
 }
 
-pub fn differ(changes: &[Change]) -> bool {
-    changes.iter().any(|change| !matches!(change, Change::Same(_)))
+pub fn differ(hunks: &[Hunk]) -> bool {
+    hunks.iter().any(|hunk| !matches!(hunk, Hunk::Same(_)))
 }
 
 /// Compares the output of a step. The lines in the result count as in the recording.
 pub fn compare_step(
-    step: &Step,
+    step: &ReplayStep,
     mut printed: &[String],
-    treatments: &Treatments,
+    modes: &MatchModes,
     roles: &mut Roles,
-) -> Vec<Change> {
-    let is_trimmed = treatments.of(Item::Layout) == Treatment::Trimmed;
+) -> Vec<Hunk> {
+    let is_trimmed = modes.of(Item::Layout) == MatchMode::Trimmed;
     let empty = printed.iter().rev().take_while(|line| line.trim().is_empty()).count();
     let (lines, texts): (Vec<usize>, Vec<String>) = step.trimmed(empty).iter().cloned().unzip();
     if is_trimmed && step.is_last() {
@@ -46,13 +46,13 @@ pub fn compare_step(
     }
     let is_optional = |at: &usize| is_trimmed && step.around_comments.contains(at);
     let numbered = |at: Vec<usize>| -> Vec<usize> { at.into_iter().map(|at| lines[at]).collect() };
-    let changes = compare(&texts, printed, treatments, roles).into_iter();
-    changes
-        .map(|change| match change {
-            Change::Same(at) => Change::Same(numbered(at)),
-            Change::Missing(at) => match numbered(at) {
-                at if at.iter().all(is_optional) => Change::Same(at),
-                at => Change::Missing(at),
+    let hunks = compare(&texts, printed, modes, roles).into_iter();
+    hunks
+        .map(|hunk| match hunk {
+            Hunk::Same(at) => Hunk::Same(numbered(at)),
+            Hunk::Missing(at) => match numbered(at) {
+                at if at.iter().all(is_optional) => Hunk::Same(at),
+                at => Hunk::Missing(at),
             },
             added => added,
         })
@@ -63,13 +63,13 @@ pub fn compare_step(
 fn compare(
     expected: &[String],
     printed: &[String],
-    treatments: &Treatments,
+    modes: &MatchModes,
     roles: &mut Roles,
-) -> Vec<Change> {
+) -> Vec<Hunk> {
     let printed = &corrections::undo(printed, expected);
-    let wanted = units(expected, treatments);
-    let got = if printed == expected { wanted.clone() } else { units(printed, treatments) };
-    let deadline = Instant::now() + PATIENCE;
+    let wanted = tokenize(expected, modes);
+    let got = if printed == expected { wanted.clone() } else { tokenize(printed, modes) };
+    let deadline = Instant::now() + DIFF_TIMEOUT;
     let (old, new) = (skeletons(&wanted), skeletons(&got));
     let operations = capture_diff_slices_deadline(Algorithm::Myers, &old, &new, Some(deadline));
     let mut parts = Vec::new();
@@ -83,31 +83,32 @@ fn compare(
         }
         // Lines that replace others probably have the same roles.
         bind_loosely(&wanted[old.clone()], &got[new.clone()], roles);
-        parts.extend(wanted[old].iter().map(|unit| (Some(unit), None, false)));
-        parts.extend(got[new].iter().map(|unit| (None, Some(unit), false)));
+        parts.extend(wanted[old].iter().map(|segment| (Some(segment), None, false)));
+        parts.extend(got[new].iter().map(|segment| (None, Some(segment), false)));
     }
-    let mut changes = Vec::new();
+    let mut hunks = Vec::new();
     for (wanted, got, same) in parts {
         if same {
-            changes.extend(wanted.map(|unit| Change::Same(unit.lines.clone())));
+            hunks.extend(wanted.map(|segment| Hunk::Same(segment.lines.clone())));
             continue;
         }
-        changes.extend(wanted.map(|unit| Change::Missing(unit.lines.clone())));
-        changes.extend(got.map(|unit| Change::Added(translated(unit, printed, treatments, roles))));
+        hunks.extend(wanted.map(|segment| Hunk::Missing(segment.lines.clone())));
+        hunks.extend(got.map(|segment| Hunk::Added(translated(segment, printed, modes, roles))));
     }
-    changes
+    hunks
 }
 
-fn skeletons(units: &[Unit]) -> Vec<&str> {
-    units.iter().map(|unit| unit.skeleton.as_str()).collect()
+fn skeletons(segments: &[Segment]) -> Vec<&str> {
+    segments.iter().map(|segment| segment.skeleton.as_str()).collect()
 }
 
 /// Binds the values of two lines with the same skeleton. Returns whether their roles agree.
-fn bind(wanted: &Unit, got: &Unit, roles: &mut Roles) -> bool {
+fn bind(wanted: &Segment, got: &Segment, roles: &mut Roles) -> bool {
     let pairs = || wanted.values.iter().zip(&got.values);
-    let text = |(wanted, got): (&'_ super::units::Value, &'_ super::units::Value)| {
-        (wanted.item, wanted.text.clone(), got.text.clone())
-    };
+    let text =
+        |(wanted, got): (&'_ super::tokenize::VaryingValue, &'_ super::tokenize::VaryingValue)| {
+            (wanted.item, wanted.text.clone(), got.text.clone())
+        };
     for (item, recorded, run) in pairs().filter(|(wanted, _)| !wanted.strict).map(text) {
         roles.bind(item, &recorded, &run);
     }
@@ -116,9 +117,13 @@ fn bind(wanted: &Unit, got: &Unit, roles: &mut Roles) -> bool {
 }
 
 /// Binds the values of lines that differ, if both sides have the same items in the same order.
-fn bind_loosely(wanted: &[Unit], got: &[Unit], roles: &mut Roles) {
-    let values = |units: &[Unit]| -> Vec<_> {
-        units.iter().flat_map(|unit| unit.values.clone()).map(|it| (it.item, it.text)).collect()
+fn bind_loosely(wanted: &[Segment], got: &[Segment], roles: &mut Roles) {
+    let values = |segments: &[Segment]| -> Vec<_> {
+        segments
+            .iter()
+            .flat_map(|segment| segment.values.clone())
+            .map(|it| (it.item, it.text))
+            .collect()
     };
     let (wanted, got) = (values(wanted), values(got));
     let items = |values: &[(_, String)]| values.iter().map(|(item, _)| *item).collect::<Vec<_>>();
@@ -131,21 +136,21 @@ fn bind_loosely(wanted: &[Unit], got: &[Unit], roles: &mut Roles) {
 
 /// Printed lines, with the recording's values instead of the run's.
 fn translated(
-    unit: &Unit,
+    segment: &Segment,
     printed: &[String],
-    treatments: &Treatments,
+    modes: &MatchModes,
     roles: &mut Roles,
 ) -> Vec<String> {
     let mut lines: Vec<String> =
-        unit.lines.iter().filter_map(|at| printed.get(*at)).cloned().collect();
-    let ([line], true) = (lines.as_mut_slice(), treatments != &Treatments::exact()) else {
+        segment.lines.iter().filter_map(|at| printed.get(*at)).cloned().collect();
+    let ([line], true) = (lines.as_mut_slice(), modes != &MatchModes::exact()) else {
         return lines;
     };
-    for value in unit.values.iter().rev() {
-        if let Some(place) = value.place.clone()
-            && treatments.of(value.item) != Treatment::Exact
+    for value in segment.values.iter().rev() {
+        if let Some(span) = value.span.clone()
+            && modes.of(value.item) != MatchMode::Exact
         {
-            line.replace_range(place, &roles.name(value.item, &value.text));
+            line.replace_range(span, &roles.name(value.item, &value.text));
         }
     }
     lines
@@ -159,8 +164,8 @@ mod tests {
         text.lines().map(str::to_owned).collect()
     }
 
-    fn compared(expected: &str, printed: &str, roles: &mut Roles) -> Vec<Change> {
-        compare(&lines(expected), &lines(printed), &Treatments::default(), roles)
+    fn compared(expected: &str, printed: &str, roles: &mut Roles) -> Vec<Hunk> {
+        compare(&lines(expected), &lines(printed), &MatchModes::default(), roles)
     }
 
     #[test]
@@ -177,9 +182,9 @@ mod tests {
         let mut roles = Roles::default();
         compared("Key Handle: 7", "Key Handle: 6", &mut roles);
         let expected = [
-            Change::Missing(vec![0]),
-            Change::Added(vec![String::from("some Key Handle: 7")]),
-            Change::Same(vec![1]),
+            Hunk::Missing(vec![0]),
+            Hunk::Added(vec![String::from("some Key Handle: 7")]),
+            Hunk::Same(vec![1]),
         ];
         assert_eq!(compared("other\nend", "some Key Handle: 6\nend", &mut roles), expected);
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::compare::{Change, differ};
+use super::compare::{Hunk, differ};
 use super::plan::Plan;
 use super::recording::{Recording, escaped};
 use super::run::StepResult;
@@ -13,11 +13,11 @@ pub struct Difference {
     pub line: usize,
     /// The text of that line; empty for the output before the first prompt.
     pub title: String,
-    pub rows: Vec<Row>,
+    pub rows: Vec<DiffLine>,
 }
 
 /// A line of the recording with its number from 1, or a line that the recording lacks.
-pub enum Row {
+pub enum DiffLine {
     Kept(usize, String),
     Missing(usize, String),
     Added(String),
@@ -27,26 +27,26 @@ impl Difference {
     /// The lines that were expected, and not printed.
     pub fn missing(&self) -> impl Iterator<Item = &str> {
         self.rows.iter().filter_map(|row| match row {
-            Row::Missing(_, line) => Some(line.as_str()),
-            Row::Kept(..) | Row::Added(_) => None,
+            DiffLine::Missing(_, line) => Some(line.as_str()),
+            DiffLine::Kept(..) | DiffLine::Added(_) => None,
         })
     }
 
     /// The lines that were printed, and not expected.
     pub fn added(&self) -> impl Iterator<Item = &str> {
         self.rows.iter().filter_map(|row| match row {
-            Row::Added(line) => Some(line.as_str()),
-            Row::Kept(..) | Row::Missing(..) => None,
+            DiffLine::Added(line) => Some(line.as_str()),
+            DiffLine::Kept(..) | DiffLine::Missing(..) => None,
         })
     }
 }
 
 pub fn differences(recording: &Recording, plan: &Plan, results: &[StepResult]) -> Vec<Difference> {
-    let differing = plan.steps.iter().zip(results).filter(|(_, result)| differ(&result.changes));
+    let differing = plan.steps.iter().zip(results).filter(|(_, result)| differ(&result.hunks));
     differing
         .map(|(step, result)| {
             let title = step.line.checked_sub(1).map_or("", |at| recording.lines()[at].trim());
-            let rows = rows(recording, step.region.clone(), &result.changes);
+            let rows = rows(recording, step.region.clone(), &result.hunks);
             Difference { line: step.line.max(1), title: title.to_owned(), rows }
         })
         .collect()
@@ -57,11 +57,11 @@ pub fn blessed(recording: &Recording, plan: &Plan, results: &[StepResult]) -> St
     let mut lines = Vec::new();
     for (step, result) in plan.steps.iter().zip(results) {
         lines.extend(step.line.checked_sub(1).map(|at| recording.lines()[at].clone()));
-        for row in rows(recording, step.region.clone(), &result.changes) {
+        for row in rows(recording, step.region.clone(), &result.hunks) {
             match row {
-                Row::Kept(_, line) => lines.push(line),
-                Row::Missing(..) => {}
-                Row::Added(line) => lines.push(escaped(&line)),
+                DiffLine::Kept(_, line) => lines.push(line),
+                DiffLine::Missing(..) => {}
+                DiffLine::Added(line) => lines.push(escaped(&line)),
             }
         }
     }
@@ -70,26 +70,26 @@ pub fn blessed(recording: &Recording, plan: &Plan, results: &[StepResult]) -> St
 
 /// The last line of the recording, from 1, if the file ends in the middle of a line's output.
 pub fn cut_off(recording: &Recording, plan: &Plan, results: &[StepResult]) -> Option<usize> {
-    let (step, result) = (plan.steps.last()?, &results.last()?.changes);
+    let (step, result) = (plan.steps.last()?, &results.last()?.hunks);
     let last = recording.lines().last()?;
     let number = recording.lines().len();
-    let begun = |change: &Change| matches!(change, Change::Added(lines) if lines.iter().any(|line| line.starts_with(last)));
+    let begun = |hunk: &Hunk| matches!(hunk, Hunk::Added(lines) if lines.iter().any(|line| line.starts_with(last)));
     let within = step.line == number || result.iter().any(begun);
     (recording.lacks_end() && differ(result) && within).then_some(number)
 }
 
 /// Every line of a step, and every line that it lacks, in order.
-fn rows(recording: &Recording, region: std::ops::Range<usize>, changes: &[Change]) -> Vec<Row> {
+fn rows(recording: &Recording, region: std::ops::Range<usize>, hunks: &[Hunk]) -> Vec<DiffLine> {
     let mut missing: BTreeSet<usize> = BTreeSet::new();
     // If the order of nodes is free, changes are not in the order of lines.
     let mut added: Vec<(usize, &str)> = Vec::new();
     let mut next = region.start;
-    for change in changes {
-        match change {
-            Change::Added(lines) => added.extend(lines.iter().map(|line| (next, line.as_str()))),
-            Change::Same(lines) | Change::Missing(lines) => {
+    for hunk in hunks {
+        match hunk {
+            Hunk::Added(lines) => added.extend(lines.iter().map(|line| (next, line.as_str()))),
+            Hunk::Same(lines) | Hunk::Missing(lines) => {
                 next = lines.iter().map(|at| at + 1).fold(next, usize::max);
-                if matches!(change, Change::Missing(_)) {
+                if matches!(hunk, Hunk::Missing(_)) {
                     missing.extend(lines);
                 }
             }
@@ -99,11 +99,11 @@ fn rows(recording: &Recording, region: std::ops::Range<usize>, changes: &[Change
     let mut rows = Vec::new();
     for at in region {
         while let Some((_, line)) = added.next_if(|(before, _)| *before <= at) {
-            rows.push(Row::Added(line.to_owned()));
+            rows.push(DiffLine::Added(line.to_owned()));
         }
-        let row = if missing.contains(&at) { Row::Missing } else { Row::Kept };
+        let row = if missing.contains(&at) { DiffLine::Missing } else { DiffLine::Kept };
         rows.push(row(at + 1, recording.lines()[at].clone()));
     }
-    rows.extend(added.map(|(_, line)| Row::Added(line.to_owned())));
+    rows.extend(added.map(|(_, line)| DiffLine::Added(line.to_owned())));
     rows
 }

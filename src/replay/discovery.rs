@@ -6,14 +6,14 @@ use std::path::{Path, PathBuf};
 
 use super::recording::{LineKind, Recording};
 use super::scratch_dir::copied_names;
-use super::{Options, Problem};
+use super::{Diagnostic, ReplayOptions};
 
 /// A file to replay, or a path with the reason why it can't be searched.
-pub type Found = (PathBuf, Option<Problem>);
+pub type Found = (PathBuf, Option<Diagnostic>);
 
 /// The path itself, unless it is a directory. Then the `*.txt` below it, sorted by name, without
 /// the files that recordings copy.
-pub fn recordings(path: &Path, options: &Options) -> Vec<Found> {
+pub fn recordings(path: &Path, options: &ReplayOptions) -> Vec<Found> {
     if !path.is_dir() {
         return vec![(path.to_owned(), None)];
     }
@@ -24,8 +24,8 @@ pub fn recordings(path: &Path, options: &Options) -> Vec<Found> {
         found.retain(|(file, _)| !file.canonicalize().is_ok_and(|file| inputs.contains(&file)));
     }
     if found.is_empty() {
-        let problem = Problem::whole("the directory has no recordings (*.txt)");
-        found.push((path.to_owned(), Some(problem)));
+        let diagnostic = Diagnostic::whole("the directory has no recordings (*.txt)");
+        found.push((path.to_owned(), Some(diagnostic)));
     }
     found
 }
@@ -36,8 +36,8 @@ fn search(directory: &Path, visited: &mut HashSet<PathBuf>, found: &mut Vec<Foun
         return;
     }
     let paths = sorted_entries(directory).unwrap_or_else(|error| {
-        let problem = Problem::whole(format!("it cannot be searched: {error}"));
-        found.push((directory.to_owned(), Some(problem)));
+        let diagnostic = Diagnostic::whole(format!("it cannot be searched: {error}"));
+        found.push((directory.to_owned(), Some(diagnostic)));
         Vec::new()
     });
     for path in paths {
@@ -57,7 +57,7 @@ fn sorted_entries(directory: &Path) -> io::Result<Vec<PathBuf>> {
 }
 
 /// The other files that a recording copies.
-fn inputs_of(file: &Path, options: &Options) -> Vec<PathBuf> {
+fn inputs_of(file: &Path, options: &ReplayOptions) -> Vec<PathBuf> {
     let recording = Recording::read(file).unwrap_or_default();
     let names = recording.kinds().flat_map(|kind| match kind {
         LineKind::Comment(name, value) if name == "copy" => copied_names(&value),

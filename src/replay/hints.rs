@@ -1,15 +1,15 @@
 //! Explains why a recording fails, where a line that it lacks or a character that was pasted into it
 //! is the likely cause.
 
-use super::Problem;
-use super::compare::{Change, compare_step, differ};
-use super::input::{self, Login};
+use super::Diagnostic;
+use super::compare::{Hunk, compare_step, differ};
+use super::input::{self, RecordedLogin};
+use super::match_mode::MatchMode;
 use super::mgmt_input;
-use super::plan::{Action, Plan, Step};
+use super::plan::{Plan, ReplayStep, StepAction};
 use super::recording::{Recording, after_prompt};
 use super::roles::Roles;
-use super::run::{MGMT_UTIL, Ran, StepResult};
-use super::treatment::Treatment;
+use super::run::{MGMT_UTIL, RunResult, StepResult};
 use crate::shell::secrets::MASK;
 use crate::shell::tool::Outcome;
 use crate::shell::words::quoted;
@@ -27,11 +27,11 @@ const FOREIGN_ITEMS: [&str; 5] =
     ["node-order", "node-count", "layout", "layout, node-order", "layout, node-order, node-count"];
 
 /// A command that differs, with its result.
-type Failure<'a> = (&'a Step, &'a StepResult);
+type Failure<'a> = (&'a ReplayStep, &'a StepResult);
 
 /// The hints for a run that differs. Each may have several lines.
-pub fn hints(recording: &Recording, plan: &Plan, ran: &Ran) -> Vec<String> {
-    let failures = plan.steps.iter().zip(&ran.steps).filter(|(_, it)| differ(&it.changes));
+pub fn hints(recording: &Recording, plan: &Plan, ran: &RunResult) -> Vec<String> {
+    let failures = plan.steps.iter().zip(&ran.steps).filter(|(_, it)| differ(&it.hunks));
     let failures: Vec<Failure<'_>> = failures.take(EXAMINED).collect();
     let first =
         |hint: &dyn Fn(Failure<'_>) -> Option<String>| failures.iter().copied().find_map(hint);
@@ -46,21 +46,21 @@ pub fn hints(recording: &Recording, plan: &Plan, ran: &Ran) -> Vec<String> {
 }
 
 /// Adds to an error that a pasted character may have caused it.
-pub fn with_cause(mut problem: Problem, recording: &Recording) -> Problem {
+pub fn with_cause(mut diagnostic: Diagnostic, recording: &Recording) -> Diagnostic {
     let is_suspect = |line: &str, number: usize| match line.strip_prefix('#') {
         // An error in a cluster or a fault doesn't name its own line.
         Some(comment) => {
             let setting = comment.trim_start();
-            problem.line == Some(number)
+            diagnostic.line == Some(number)
                 || ["cluster:", "fault:"].iter().any(|it| setting.starts_with(it))
         }
         None => has_damaged_prompt(line),
     };
     let mut suspects = recording.lines().iter().zip(1..).filter(|(line, at)| is_suspect(line, *at));
     if let Some(cause) = suspects.find_map(|(line, number)| describe_line(line, number)) {
-        problem.reason += &format!("\n{cause}");
+        diagnostic.reason += &format!("\n{cause}");
     }
-    problem
+    diagnostic
 }
 
 /// Whether a line would be a prompt with ordinary spaces.
@@ -73,17 +73,17 @@ fn describe_line(line: &str, number: usize) -> Option<String> {
 }
 
 fn pasted_character((step, result): Failure<'_>, recording: &Recording) -> Option<String> {
-    let missing = result.changes.iter().flat_map(|change| match change {
-        Change::Missing(lines) => lines.as_slice(),
-        Change::Same(_) | Change::Added(_) => &[],
+    let missing = result.hunks.iter().flat_map(|hunk| match hunk {
+        Hunk::Missing(lines) => lines.as_slice(),
+        Hunk::Same(_) | Hunk::Added(_) => &[],
     });
     let mut lines = step.line.checked_sub(1).into_iter().chain(missing.copied());
     lines.find_map(|at| describe_line(recording.lines().get(at)?, at + 1))
 }
 
 fn missing_file((_, result): Failure<'_>) -> Option<String> {
-    let misses_file = |change: &Change| matches!(change, Change::Added(lines) if lines.iter().any(|it| Output::names_unreadable_file(it)));
-    result.changes.iter().any(misses_file).then(|| {
+    let misses_file = |hunk: &Hunk| matches!(hunk, Hunk::Added(lines) if lines.iter().any(|it| Output::names_unreadable_file(it)));
+    result.hunks.iter().any(misses_file).then(|| {
         add(
             "a file that the session reads is missing; put it next to the recording",
             &["copy: NAME".into()],
@@ -112,8 +112,8 @@ fn missing_login(
 
 /// The hint for a login that succeeded in the recording, and failed in the run.
 fn failed_login((step, result): Failure<'_>, plan: &Plan, users: &[InitialUser]) -> Option<String> {
-    let Action::Command(line) = &step.action else { return None };
-    let Login { user_type, name, password } = match plan.mgmt_util {
+    let StepAction::Command(line) = &step.action else { return None };
+    let RecordedLogin { user_type, name, password } = match plan.mgmt_util {
         Some(_) => mgmt_input::login(line, step),
         None => input::login(line, step),
     }?;
@@ -185,9 +185,9 @@ fn servers_in(lines: &[String]) -> Vec<String> {
 /// The hint for a command that differs only in its nodes or its whitespace.
 fn foreign_items((step, result): Failure<'_>) -> Option<String> {
     let passes = |items: &&str| {
-        let mut treatments = step.treatments.clone();
-        treatments.set(items, Treatment::Free).is_ok()
-            && !differ(&compare_step(step, &result.printed, &treatments, &mut Roles::default()))
+        let mut modes = step.modes.clone();
+        modes.set(items, MatchMode::Free).is_ok()
+            && !differ(&compare_step(step, &result.printed, &modes, &mut Roles::default()))
     };
     // Without the roles of earlier commands, it may pass as it is.
     let items = FOREIGN_ITEMS.into_iter().find(passes).filter(|_| !passes(&""))?;

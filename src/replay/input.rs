@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use super::plan::Step;
+use super::plan::ReplayStep;
 use super::roles::Roles;
 use crate::shell::recorded_files::is_plain;
 use crate::shell::secrets::{MASK, SHORT_MASK};
@@ -24,7 +24,7 @@ const NO_TERMINAL: &str = "-hpswd needs a terminal";
 /// The password for a login that failed in the recording.
 pub const WRONG_PASSWORD: &str = "a wrong password";
 
-pub struct Typed {
+pub struct CommandInput {
     pub line: Word,
     /// The line with the passwords of the recording.
     pub shown: String,
@@ -33,14 +33,14 @@ pub struct Typed {
 }
 
 /// A login that succeeded in the recording.
-pub struct Login {
+pub struct RecordedLogin {
     pub user_type: String,
     pub name: String,
     /// The password, unless the command prompted for it.
     pub password: Option<Word>,
 }
 
-impl Typed {
+impl CommandInput {
     pub fn unchanged(line: &str) -> Self {
         Self { line: word(line), shown: line.to_owned(), passwords: Vec::new() }
     }
@@ -80,12 +80,12 @@ pub fn word(text: &str) -> Word {
 /// right; without a step, it was.
 pub fn typed(
     line: &str,
-    step: Option<&Step>,
+    step: Option<&ReplayStep>,
     users: &[InitialUser],
     roles: &mut Roles,
-) -> Result<Typed, String> {
+) -> Result<CommandInput, String> {
     // The shell itself reports a line that is no command.
-    let Some(parsed) = Parsed::of(line) else { return Ok(Typed::unchanged(line)) };
+    let Some(parsed) = Parsed::of(line) else { return Ok(CommandInput::unchanged(line)) };
     let mut words = parsed.words.clone();
     let mut masked = None;
     for (at, declaration) in parsed.values() {
@@ -115,7 +115,7 @@ pub fn typed(
         _ => Some(password.clone()),
     };
     let unmasked = masked.map(|at| (at, password));
-    Typed::new(line, &parsed.words, &words, unmasked, prompted.into_iter().collect())
+    CommandInput::new(line, &parsed.words, &words, unmasked, prompted.into_iter().collect())
 }
 
 /// The key handles that a line uses.
@@ -125,9 +125,9 @@ pub fn handles(line: &str) -> Vec<String> {
 }
 
 /// The login on a line, if it succeeded in the recording.
-pub fn login(line: &str, step: &Step) -> Option<Login> {
+pub fn login(line: &str, step: &ReplayStep) -> Option<RecordedLogin> {
     let parsed = Parsed::of(line).filter(|it| it.is_login() && step.expects(SUCCEEDED))?;
-    Some(Login {
+    Some(RecordedLogin {
         user_type: parsed.value(|flag| flag.name == "-u")?.to_string(),
         name: parsed.user_name()?.to_string(),
         password: parsed.value(|flag| flag.secret).cloned(),
@@ -143,7 +143,7 @@ pub fn derives_key_from_mask(line: &str) -> bool {
 
 /// The answers to a command's questions. Each stands behind its question, or on the lines after it,
 /// because an empty line is no answer.
-pub fn answers(step: &Step, output: Output) -> String {
+pub fn answers(step: &ReplayStep, output: Output) -> String {
     let question = output.render(&Reply::AskBoolean);
     let question = question.lines().last().unwrap_or_default().trim();
     let mut answers = String::new();
@@ -205,7 +205,7 @@ impl Parsed {
     }
 
     /// The password that a mask stands for.
-    fn password(&self, step: Option<&Step>, users: &[InitialUser]) -> Word {
+    fn password(&self, step: Option<&ReplayStep>, users: &[InitialUser]) -> Word {
         // If the connection broke, the login may have taken effect.
         let lost = ReturnCode::DAEMON_UNREACHABLE.text();
         if self.is_login() && step.is_some_and(|it| !it.expects(SUCCEEDED) && !it.expects(&lost)) {
@@ -246,12 +246,12 @@ pub fn check_path(name: &str) -> Result<(), String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::replay::plan::Action;
-    use crate::replay::treatment::Treatments;
+    use crate::replay::match_mode::MatchModes;
+    use crate::replay::plan::StepAction;
     use kmu_hsm::settings::Settings;
 
     fn line(line: &str, expected: &str, roles: &mut Roles) -> Result<String, String> {
-        let mut step = Step::new(1, Action::Begin, Treatments::default());
+        let mut step = ReplayStep::new(1, StepAction::Begin, MatchModes::default());
         step.expected.push((1, expected.to_owned()));
         typed(line, Some(&step), &Settings::default().users, roles)
             .map(|typed| typed.line.to_string())

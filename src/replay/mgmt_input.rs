@@ -1,8 +1,8 @@
 //! The input for recorded lines of `cloudhsm_mgmt_util`: passwords where they were masked, the
 //! run's handles, and the answers to its questions.
 
-use super::input::{Login, Typed, WRONG_PASSWORD, check_path, handle, word};
-use super::plan::Step;
+use super::input::{CommandInput, RecordedLogin, WRONG_PASSWORD, check_path, handle, word};
+use super::plan::ReplayStep;
 use super::roles::Roles;
 use crate::shell::secrets::{MASK, SHORT_MASK};
 use crate::shell::words::{self, Word};
@@ -37,10 +37,15 @@ impl Passwords {
     }
 
     /// The input for a recorded line.
-    pub fn typed(&mut self, line: &str, step: &Step, roles: &mut Roles) -> Result<Typed, String> {
-        let Ok(recorded) = words::split(line) else { return Ok(Typed::unchanged(line)) };
+    pub fn typed(
+        &mut self,
+        line: &str,
+        step: &ReplayStep,
+        roles: &mut Roles,
+    ) -> Result<CommandInput, String> {
+        let Ok(recorded) = words::split(line) else { return Ok(CommandInput::unchanged(line)) };
         let Some(Found::Command(command)) = recorded.first().map(|name| find(name)) else {
-            return Ok(Typed::unchanged(line));
+            return Ok(CommandInput::unchanged(line));
         };
         for word in recorded.iter().skip(1).filter(|word| word.contains('/')) {
             check_path(word)?;
@@ -49,8 +54,8 @@ impl Passwords {
         if let Some((at, recorded)) = handle_in(&recorded) {
             words[at] = Word::new(handle(&recorded, roles));
         }
-        let (Some(place), Some(name)) = (command.password, recorded.get(2)) else {
-            return Typed::new(line, &recorded, &words, None, Vec::new());
+        let (Some(index), Some(name)) = (command.password, recorded.get(2)) else {
+            return CommandInput::new(line, &recorded, &words, None, Vec::new());
         };
         let (name, succeeded) = (name.to_lowercase(), step.expects(SUCCEEDED));
         let password = if command.operation != Operation::Login {
@@ -61,9 +66,9 @@ impl Passwords {
         } else {
             word(WRONG_PASSWORD)
         };
-        let masked = Some(place + 1).filter(|at| words.get(*at).is_some_and(|it| **it == MASK));
+        let masked = Some(index + 1).filter(|at| words.get(*at).is_some_and(|it| **it == MASK));
         let prompted = prompted(step, &password);
-        Typed::new(line, &recorded, &words, masked.map(|at| (at, password)), prompted)
+        CommandInput::new(line, &recorded, &words, masked.map(|at| (at, password)), prompted)
     }
 
     fn of(&self, name: &str) -> Word {
@@ -74,7 +79,7 @@ impl Passwords {
 }
 
 /// The answers to the password prompts of a command that lead to its expected output.
-fn prompted(step: &Step, password: &Word) -> Vec<Word> {
+fn prompted(step: &ReplayStep, password: &Word) -> Vec<Word> {
     if step.expects(NO_PASSWORD) {
         // Only the last prompt was left unanswered.
         let prompts = step.texts().concat().matches("password:").count();
@@ -104,12 +109,12 @@ fn handle_in(words: &[Word]) -> Option<(usize, String)> {
 }
 
 /// The login on a line, if it succeeded in the recording.
-pub fn login(line: &str, step: &Step) -> Option<Login> {
+pub fn login(line: &str, step: &ReplayStep) -> Option<RecordedLogin> {
     let words = words::split(line).ok()?;
     let Found::Command(command) = find(words.first()?) else { return None };
     let [_, user_type, name, rest @ ..] = words.as_slice() else { return None };
     let password = rest.first().filter(|word| word.as_str() != "-hpswd").cloned();
-    (command.operation == Operation::Login && step.expects(SUCCEEDED)).then(|| Login {
+    (command.operation == Operation::Login && step.expects(SUCCEEDED)).then(|| RecordedLogin {
         user_type: user_type.to_string(),
         name: name.to_string(),
         password,
@@ -117,7 +122,7 @@ pub fn login(line: &str, step: &Step) -> Option<Login> {
 }
 
 /// The answers to a command's questions. Each stands behind its question.
-pub fn answers(step: &Step) -> String {
+pub fn answers(step: &ReplayStep) -> String {
     let answer = |line: &str| {
         let mut questions = CHOICES.iter().chain(&[FILE_QUESTION]);
         questions.find_map(|question| Some((*question, line.split_once(question)?.1.to_owned())))

@@ -10,6 +10,7 @@ mod discovery;
 mod header;
 mod hints;
 mod input;
+mod match_mode;
 mod mgmt_input;
 mod plan;
 mod prepared_keys;
@@ -20,8 +21,7 @@ mod run;
 mod scratch_dir;
 mod settings;
 mod setup;
-mod treatment;
-mod units;
+mod tokenize;
 
 use std::fmt;
 use std::io::{self, Write};
@@ -31,14 +31,14 @@ use std::time::Instant;
 use crate::files::write_file::{Readers, write_file};
 use crate::session_options::SessionOptions;
 pub use header::header;
-use plan::{Action, Plan, Step};
+use plan::{Plan, ReplayStep, StepAction};
 pub use recording::{LineKind, Recording};
-pub use report::Style;
-use report::{Report, Reporter, Verdict};
+pub use report::ReportStyle;
+use report::{ReplayReport, ReplayStatus, Reporter};
 
 /// The options of a replay.
 #[derive(Clone, Debug, Default, PartialEq, Eq, clap::Args)]
-pub struct Options {
+pub struct ReplayOptions {
     /// Accept the new output: rewrite the recordings that differ
     #[arg(long)]
     pub bless: bool,
@@ -65,10 +65,10 @@ pub struct Options {
 
     /// The format of the results.
     #[arg(skip)]
-    pub style: Style,
+    pub style: ReportStyle,
 }
 
-impl Options {
+impl ReplayOptions {
     /// The directory from which this recording copies files.
     fn files_of<'a>(&'a self, recording: &'a Path) -> &'a Path {
         self.files.as_deref().unwrap_or_else(|| kmu_cluster_setup::own::directory(recording))
@@ -77,13 +77,13 @@ impl Options {
 
 /// An error in a recording, or a warning about it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Problem {
+pub struct Diagnostic {
     /// The line, from 1; `None` if the reason concerns the whole recording.
     line: Option<usize>,
     reason: String,
 }
 
-impl Problem {
+impl Diagnostic {
     fn at(line: usize, reason: impl Into<String>) -> Self {
         Self { line: Some(line), reason: reason.into() }
     }
@@ -97,7 +97,7 @@ impl Problem {
     }
 }
 
-impl fmt::Display for Problem {
+impl fmt::Display for Diagnostic {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let Some(line) = self.line {
             write!(formatter, "line {line}: ")?;
@@ -121,20 +121,20 @@ pub enum ReplayResult {
 /// changes while a session runs.
 pub fn replay(
     paths: &[PathBuf],
-    options: &Options,
+    options: &ReplayOptions,
     session: &SessionOptions,
     sink: &mut dyn Write,
 ) -> io::Result<ReplayResult> {
-    let home = std::env::current_dir()?;
+    let start_dir = std::env::current_dir()?;
     let mut reporter = Reporter::new(options, session, sink)?;
-    for (file, problem) in paths.iter().flat_map(|path| discovery::recordings(path, options)) {
+    for (file, diagnostic) in paths.iter().flat_map(|path| discovery::recordings(path, options)) {
         let start = Instant::now();
-        let mut report = Report::new(file);
-        let replayed = match problem {
-            Some(problem) => Err(problem),
-            None => replay_one(&mut report, &home, options, session),
+        let mut report = ReplayReport::new(file);
+        let replayed = match diagnostic {
+            Some(diagnostic) => Err(diagnostic),
+            None => replay_one(&mut report, &start_dir, options, session),
         };
-        report.verdict = replayed.unwrap_or_else(Verdict::Error);
+        report.status = replayed.unwrap_or_else(ReplayStatus::Error);
         report.duration = start.elapsed();
         reporter.add(report)?;
     }
@@ -143,63 +143,70 @@ pub fn replay(
 
 /// Replays the file of a report, and adds the warnings and the session to the report.
 fn replay_one(
-    report: &mut Report,
-    home: &Path,
-    options: &Options,
+    report: &mut ReplayReport,
+    start_dir: &Path,
+    options: &ReplayOptions,
     session: &SessionOptions,
-) -> Result<Verdict, Problem> {
+) -> Result<ReplayStatus, Diagnostic> {
     let recording = Recording::read(&report.file)?;
-    let explained = |problem| hints::with_cause(problem, &recording);
+    let explained = |diagnostic| hints::with_cause(diagnostic, &recording);
     let plan = plan::read(&recording).map_err(explained)?;
     report.warnings.clone_from(&plan.warnings);
-    let is_command = |step: &Step| matches!(&step.action, Action::Command(it) if !it.is_empty());
+    let is_command =
+        |step: &ReplayStep| matches!(&step.action, StepAction::Command(it) if !it.is_empty());
     if !plan.steps.iter().any(is_command) {
-        report.warnings.push(Problem::whole("it has no commands, so it tests nothing"));
+        report.warnings.push(Diagnostic::whole("it has no commands, so it tests nothing"));
     }
     // Paths on the command line are relative to the directory where kmu was started.
     let mut session = session.clone();
     for named in [&mut session.cluster, &mut session.faults].into_iter().flatten() {
-        *named = home.join(&*named);
+        *named = start_dir.join(&*named);
     }
-    let files = home.join(options.files_of(&report.file));
-    let context = run::Context { home, files: &files, session, allow_shell: options.allow_shell };
+    let files = start_dir.join(options.files_of(&report.file));
+    let context =
+        run::RunContext { start_dir, files: &files, session, allow_shell: options.allow_shell };
     let ran = run::run(&plan, &context).map_err(explained)?;
-    report.warnings.extend(ran.unused_faults.iter().map(Problem::whole));
+    report.warnings.extend(ran.unused_faults.iter().map(Diagnostic::whole));
     if let Some(file) = context.session.faults.as_ref().filter(|file| !file.exists()) {
         report
             .warnings
-            .push(Problem::whole(format!("the faults file {} is missing", file.display())));
+            .push(Diagnostic::whole(format!("the faults file {} is missing", file.display())));
     }
     if options.verbose {
         report.session = ran.transcript(&plan);
     }
     let differences = diff::differences(&recording, &plan, &ran.steps);
     if differences.is_empty() {
-        return Ok(Verdict::Same);
+        return Ok(ReplayStatus::Same);
     }
     if options.bless {
         let text = diff::blessed(&recording, &plan, &ran.steps);
         write_file(&report.file, text.as_bytes(), Readers::Anybody)
-            .map_err(|error| Problem::whole(format!("it cannot be rewritten: {error}")))?;
+            .map_err(|error| Diagnostic::whole(format!("it cannot be rewritten: {error}")))?;
         report.warnings.extend(blessing_warnings(&plan, &ran, &context.session));
-        return Ok(Verdict::Rewritten(differences));
+        return Ok(ReplayStatus::Rewritten(differences));
     }
     if let Some(line) = diff::cut_off(&recording, &plan, &ran.steps) {
-        return Err(Problem::at(line, "the recording is cut off here"));
+        return Err(Diagnostic::at(line, "the recording is cut off here"));
     }
     report.hints = hints::hints(&recording, &plan, &ran);
-    Ok(Verdict::Different(differences))
+    Ok(ReplayStatus::Different(differences))
 }
 
 /// Warns if `--bless` has accepted failures, or output that depends on the command line.
-fn blessing_warnings(plan: &Plan, ran: &run::Ran, session: &SessionOptions) -> Vec<Problem> {
+fn blessing_warnings(
+    plan: &Plan,
+    ran: &run::RunResult,
+    session: &SessionOptions,
+) -> Vec<Diagnostic> {
     let failures = plan.steps.iter().zip(&ran.steps).filter(|(_, result)| {
-        compare::differ(&result.changes) && result.outcome.is_some_and(|it| !it.is_success())
+        compare::differ(&result.hunks) && result.outcome.is_some_and(|it| !it.is_success())
     });
     let reason = "this command fails, and the recording now expects that";
-    let mut warnings: Vec<_> = failures.map(|(step, _)| Problem::at(step.line, reason)).collect();
+    let mut warnings: Vec<_> =
+        failures.map(|(step, _)| Diagnostic::at(step.line, reason)).collect();
     if !session.fault.is_empty() || session.faults.is_some() || session.cluster.is_some() {
-        warnings.push(Problem::whole(
+        warnings.push(Diagnostic::whole(
             "it was rewritten with faults or a cluster file that it doesn't contain; pass the same \
              options to every replay, or add them as `# fault:` and `# cluster:` lines",
         ));

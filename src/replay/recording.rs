@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::Problem;
+use super::Diagnostic;
 use crate::shell::recorder::{MAX_LENGTH, needs_escape};
 use crate::tools::cloudhsm_mgmt_util::wording;
 use crate::tools::key_mgmt_util::tool as key_mgmt_util;
@@ -16,7 +16,7 @@ pub enum LineKind {
     /// A prompt, with what was typed after it.
     Prompt(String),
     /// `$ WORDS`, which looks at the files that the session left.
-    Look(String),
+    Inspect(String),
     /// Output, without the `\` that kept it from being read as something else.
     Output(String),
 }
@@ -30,28 +30,28 @@ pub struct Recording {
 }
 
 impl Recording {
-    pub fn read(path: &Path) -> Result<Self, Problem> {
+    pub fn read(path: &Path) -> Result<Self, Diagnostic> {
         let unreadable =
-            |error: std::io::Error| Problem::whole(format!("it cannot be read: {error}"));
+            |error: std::io::Error| Diagnostic::whole(format!("it cannot be read: {error}"));
         // Opening a named pipe would wait for a writer.
         if !path.metadata().map_err(unreadable)?.is_file() {
-            return Err(Problem::whole("it is not a file"));
+            return Err(Diagnostic::whole("it is not a file"));
         }
         let file = std::fs::File::open(path).map_err(unreadable)?;
         Self::parse(&read_whole(file, MAX_LENGTH).map_err(unreadable)?)
     }
 
     /// Reads a text. Line ends may be LF or CRLF, also mixed.
-    pub fn parse(bytes: &[u8]) -> Result<Self, Problem> {
+    pub fn parse(bytes: &[u8]) -> Result<Self, Diagnostic> {
         let bytes: &[u8] = &utf8(bytes);
         let ended = bytes.is_empty() || bytes.ends_with(b"\n");
-        let lines: Result<Vec<_>, Problem> = bytes
+        let lines: Result<Vec<_>, Diagnostic> = bytes
             .strip_suffix(b"\n")
             .unwrap_or(bytes)
             .split(|byte| *byte == b'\n')
             .zip(1..)
             .filter(|_| !bytes.is_empty())
-            .map(|(line, number)| text_of(line).map_err(|reason| Problem::at(number, reason)))
+            .map(|(line, number)| text_of(line).map_err(|reason| Diagnostic::at(number, reason)))
             .collect();
         Ok(Self { lines: lines?, ended })
     }
@@ -100,8 +100,8 @@ fn kind_of(line: &str) -> LineKind {
             None => LineKind::Comment(String::new(), comment.to_owned()),
         };
     }
-    if let Some(look) = line.strip_prefix("$ ") {
-        return LineKind::Look(look.trim_matches(' ').to_owned());
+    if let Some(inspect) = line.strip_prefix("$ ") {
+        return LineKind::Inspect(inspect.trim_matches(' ').to_owned());
     }
     after_prompt(line).map_or_else(
         || LineKind::Output(line.to_owned()),
@@ -135,7 +135,7 @@ mod tests {
             LineKind::Comment(String::new(), " A note: x".into()),
             LineKind::Output(String::new()),
             LineKind::Prompt("findKey".into()),
-            LineKind::Look("cat f".into()),
+            LineKind::Inspect("cat f".into()),
             LineKind::Output("# x".into()),
         ];
         assert_eq!(kinds(text), expected);

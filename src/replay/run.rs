@@ -2,17 +2,17 @@
 
 use std::path::Path;
 
-use super::Problem;
-use super::compare::{Change, compare_step, differ};
-use super::input::{self, Typed};
+use super::Diagnostic;
+use super::compare::{Hunk, compare_step, differ};
+use super::input::{self, CommandInput};
+use super::match_mode::MatchMode;
 use super::mgmt_input::{self, Passwords};
-use super::plan::{Action, Plan, Step};
+use super::plan::{Plan, ReplayStep, StepAction};
 use super::prepared_keys::{Guesses, PreparedKeys};
 use super::roles::Roles;
 use super::scratch_dir::ScratchDir;
 use super::setup::{self, Setup, not_started};
-use super::treatment::Treatment;
-use super::units::{handles_in, units};
+use super::tokenize::{handles_in, tokenize};
 use crate::session_options::SessionOptions;
 use crate::shell::memory_io::{MAX_OUTPUT_LENGTH, MemoryIo};
 use crate::shell::tool::Outcome;
@@ -33,9 +33,9 @@ pub const MGMT_UTIL: &str = "cloudhsm_mgmt_util ";
 const MAX_RETRIES: usize = 50;
 
 /// What a replay takes from the command line.
-pub struct Context<'a> {
+pub struct RunContext<'a> {
     /// The directory in which kmu was started.
-    pub home: &'a Path,
+    pub start_dir: &'a Path,
     /// The directory of the files that the recording copies.
     pub files: &'a Path,
     pub session: SessionOptions,
@@ -43,7 +43,7 @@ pub struct Context<'a> {
 }
 
 /// The result of a run.
-pub struct Ran {
+pub struct RunResult {
     pub steps: Vec<StepResult>,
     /// The users that the cluster began with.
     pub users: Vec<InitialUser>,
@@ -60,12 +60,12 @@ pub struct StepResult {
     /// The outcome, if the step is a command.
     pub outcome: Option<Outcome>,
     /// The comparison. Lines count as in the recording, from 0.
-    pub changes: Vec<Change>,
+    pub hunks: Vec<Hunk>,
 }
 
 /// Runs every step, and compares its output with the expected one. If guesses were needed, this
 /// returns the run that came furthest.
-pub fn run(plan: &Plan, context: &Context<'_>) -> Result<Ran, Problem> {
+pub fn run(plan: &Plan, context: &RunContext<'_>) -> Result<RunResult, Diagnostic> {
     let mut best = run_once(plan, context, Guesses::default())?;
     let mut guesses = best.next_guesses(plan);
     for _ in 0..MAX_RETRIES {
@@ -79,9 +79,13 @@ pub fn run(plan: &Plan, context: &Context<'_>) -> Result<Ran, Problem> {
     Ok(best)
 }
 
-fn run_once(plan: &Plan, context: &Context<'_>, guesses: Guesses) -> Result<Ran, Problem> {
-    let directory = ScratchDir::enter(context.home).map_err(|error| {
-        Problem::whole(format!("no temporary directory can be created (set TMPDIR): {error}"))
+fn run_once(
+    plan: &Plan,
+    context: &RunContext<'_>,
+    guesses: Guesses,
+) -> Result<RunResult, Diagnostic> {
+    let directory = ScratchDir::enter(context.start_dir).map_err(|error| {
+        Diagnostic::whole(format!("no temporary directory can be created (set TMPDIR): {error}"))
     })?;
     let setup = setup::start(plan, context.session.clone(), &directory, context.files)?;
     let cluster = setup.opened.cluster.clone();
@@ -91,25 +95,25 @@ fn run_once(plan: &Plan, context: &Context<'_>, guesses: Guesses) -> Result<Ran,
     let mut steps = Vec::with_capacity(plan.steps.len());
     for step in &plan.steps {
         let mut result = match &step.action {
-            Action::Begin => run.begin(step)?,
-            Action::Command(line) => run.command(line, step)?,
-            Action::Look(look) => {
-                let printed = directory.look(look, context.allow_shell);
-                let printed = printed.map_err(|reason| Problem::at(step.line, reason))?;
-                StepResult::new(format!("\n$ {look}\n"), &printed, None)
+            StepAction::Begin => run.begin(step)?,
+            StepAction::Command(line) => run.command(line, step)?,
+            StepAction::Inspect(inspect) => {
+                let printed = directory.inspect(inspect, context.allow_shell);
+                let printed = printed.map_err(|reason| Diagnostic::at(step.line, reason))?;
+                StepResult::new(format!("\n$ {inspect}\n"), &printed, None)
             }
         };
-        result.changes = compare_step(step, &result.printed, &step.treatments, &mut run.roles);
+        result.hunks = compare_step(step, &result.printed, &step.modes, &mut run.roles);
         if !run.prepared.is_empty() {
             run.prepared.note_output(&handles_in(&step.texts()), step.line, &run.roles);
         }
         steps.push(result);
     }
     let unused_faults = unused_faults(&context.session.fault, &cluster);
-    Ok(Ran { steps, users: run.users, unused_faults, guesses: run.prepared.guesses })
+    Ok(RunResult { steps, users: run.users, unused_faults, guesses: run.prepared.guesses })
 }
 
-impl Ran {
+impl RunResult {
     /// The session as it ran, with the comments of the recording.
     pub fn transcript(&self, plan: &Plan) -> String {
         let (mut text, mut comments) = (String::new(), String::new());
@@ -127,7 +131,7 @@ impl Ran {
 
     /// The index of the first step that differs, or the number of steps.
     fn first_difference(&self) -> usize {
-        self.steps.iter().take_while(|step| !differ(&step.changes)).count()
+        self.steps.iter().take_while(|step| !differ(&step.hunks)).count()
     }
 
     fn next_guesses(&self, plan: &Plan) -> Option<Guesses> {
@@ -138,7 +142,7 @@ impl Ran {
 impl StepResult {
     fn new(heading: String, printed: &str, outcome: Option<Outcome>) -> Self {
         let printed = printed.lines().map(|line| line.trim_end_matches('\r').to_owned()).collect();
-        Self { heading, printed, outcome, changes: Vec::new() }
+        Self { heading, printed, outcome, hunks: Vec::new() }
     }
 }
 
@@ -157,11 +161,11 @@ struct Run {
 }
 
 impl Run {
-    fn new(plan: &Plan, Setup { opened, output, servers }: Setup) -> Result<Self, Problem> {
+    fn new(plan: &Plan, Setup { opened, output, servers }: Setup) -> Result<Self, Diagnostic> {
         let (cluster, settings) = (opened.cluster, opened.settings);
         let session = cluster.session().map_err(|error| not_started(&error))?;
         let memory = MemoryIo::default();
-        let options = shell::Options { echo: true, ..shell::Options::default() };
+        let options = shell::ShellOptions { echo: true, ..shell::ShellOptions::default() };
         let shell = Shell::in_memory(KeyMgmtUtil::new(session, output), options, &memory);
         let mut other_shell = None;
         if plan.mgmt_util.is_some()
@@ -175,8 +179,7 @@ impl Run {
         }
         let mut roles = Roles::default();
         for step in &plan.steps {
-            for value in units(&step.texts(), &step.treatments).into_iter().flat_map(|it| it.values)
-            {
+            for value in tokenize(&step.texts(), &step.modes).into_iter().flat_map(|it| it.values) {
                 roles.reserve(value.item, value.text);
             }
         }
@@ -195,7 +198,7 @@ impl Run {
 
     /// Runs the `# before:` commands. Their keys keep the handles that the recording mentions, and
     /// the others can take any handle of the recording.
-    fn prepare(&mut self, plan: &Plan) -> Result<(), Problem> {
+    fn prepare(&mut self, plan: &Plan) -> Result<(), Diagnostic> {
         let mut created = Vec::new();
         for (line, command) in plan.values_of("before") {
             let printed = self.before(line, command)?;
@@ -210,11 +213,11 @@ impl Run {
         let mut mentioned = Vec::new();
         for step in &plan.steps {
             mentioned.extend(handles_in(&step.texts()));
-            if let Action::Command(line) = &step.action {
+            if let StepAction::Command(line) = &step.action {
                 mentioned.extend(self.handles_used_by(line));
             }
         }
-        let is_exact = |step: &Step| step.treatments.of(Item::Handles) == Treatment::Exact;
+        let is_exact = |step: &ReplayStep| step.modes.of(Item::Handles) == MatchMode::Exact;
         let is_exact = plan.steps.iter().any(is_exact);
         // Several commands can print the same handle.
         created.sort_by_key(|handle| handle.parse::<u64>().ok());
@@ -230,21 +233,21 @@ impl Run {
     }
 
     /// Runs a `# before:` command, which must succeed, and returns its output.
-    fn before(&mut self, line: usize, command: &str) -> Result<String, Problem> {
+    fn before(&mut self, line: usize, command: &str) -> Result<String, Diagnostic> {
         let (printed, outcome) = if let Some(command) = command.strip_prefix(MGMT_UTIL) {
             self.change_tool();
-            let ran = self.run(line, &Typed::unchanged(command), "y\n");
+            let ran = self.run(line, &CommandInput::unchanged(command), "y\n");
             self.change_tool();
             ran?
         } else {
             let typed = input::typed(command, None, &self.users, &mut self.roles)
-                .map_err(|reason| Problem::at(line, reason))?;
+                .map_err(|reason| Diagnostic::at(line, reason))?;
             self.run(line, &typed, "")?
         };
         if !outcome.is_success() {
             let printed = without_key_material(&printed);
             let reason = format!("the command before the session failed:\n{printed}");
-            return Err(Problem::at(line, reason));
+            return Err(Diagnostic::at(line, reason));
         }
         Ok(printed)
     }
@@ -263,11 +266,11 @@ impl Run {
     }
 
     /// Prints the text before the first prompt, if the recording has that.
-    fn begin(&mut self, step: &Step) -> Result<StepResult, Problem> {
+    fn begin(&mut self, step: &ReplayStep) -> Result<StepResult, Diagnostic> {
         if step.expected.iter().all(|(_, line)| line.trim().is_empty()) {
             return Ok(StepResult::default());
         }
-        self.shell.begin().map_err(Problem::system)?;
+        self.shell.begin().map_err(Diagnostic::system)?;
         Ok(StepResult::new(
             String::new(),
             &String::from_utf8_lossy(&self.memory.take_output()),
@@ -276,9 +279,9 @@ impl Run {
     }
 
     /// Runs a command of the session.
-    fn command(&mut self, line: &str, step: &Step) -> Result<StepResult, Problem> {
+    fn command(&mut self, line: &str, step: &ReplayStep) -> Result<StepResult, Diagnostic> {
         if self.ended {
-            return Err(Problem::at(step.line, "the session has ended before this line"));
+            return Err(Diagnostic::at(step.line, "the session has ended before this line"));
         }
         if !self.prepared.is_empty() {
             for handle in self.handles_used_by(line) {
@@ -294,7 +297,7 @@ impl Run {
                 input::answers(step, self.output),
             ),
         };
-        let typed = typed.map_err(|reason| Problem::at(step.line, reason))?;
+        let typed = typed.map_err(|reason| Diagnostic::at(step.line, reason))?;
         let heading = format!("{}{}\n", self.shell.prompt(), typed.shown);
         let (mut printed, outcome) = self.run(step.line, &typed, &answers)?;
         self.ended = outcome == Outcome::Exit;
@@ -307,9 +310,9 @@ impl Run {
     fn run(
         &mut self,
         line: usize,
-        typed: &Typed,
+        typed: &CommandInput,
         answers: &str,
-    ) -> Result<(String, Outcome), Problem> {
+    ) -> Result<(String, Outcome), Diagnostic> {
         let lines = format!("{}\n{answers}", *typed.line);
         self.memory.feed(&lines, typed.passwords.clone());
         let prompt = self.shell.prompt();
@@ -317,9 +320,9 @@ impl Run {
         let printed = String::from_utf8_lossy(&self.memory.take_output()).into_owned();
         if self.memory.overflowed() {
             let reason = format!("the command prints more than {MAX_OUTPUT_LENGTH} bytes");
-            return Err(Problem::at(line, reason));
+            return Err(Diagnostic::at(line, reason));
         }
-        let outcome = ran.map_err(Problem::system)?.unwrap_or(Outcome::Exit);
+        let outcome = ran.map_err(Diagnostic::system)?.unwrap_or(Outcome::Exit);
         let echo = format!("{prompt}{}\n", *typed.line);
         let printed = printed.strip_prefix(&echo).map(str::to_owned).unwrap_or(printed);
         Ok((printed, outcome))

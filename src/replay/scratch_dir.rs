@@ -16,22 +16,22 @@ use crate::tools::hexadecimal;
 /// A private temporary directory. It is the current directory until it is dropped.
 pub struct ScratchDir {
     directory: TempDir,
-    home: PathBuf,
+    start_dir: PathBuf,
 }
 
 impl ScratchDir {
     /// Creates the directory and enters it. Without a writable `TMPDIR`, it is created in `home`,
     /// which is the current directory before and afterward.
-    pub fn enter(home: &Path) -> io::Result<Self> {
+    pub fn enter(start_dir: &Path) -> io::Result<Self> {
         let mut cleanup = cleanup::lock();
         cleanup.watch_signals()?;
         let mut builder = tempfile::Builder::new();
         builder.prefix(".kmu-replay-").permissions(Permissions::from_mode(0o700));
         let directory =
-            builder.tempdir().or_else(|error| builder.tempdir_in(home).or(Err(error)))?;
+            builder.tempdir().or_else(|error| builder.tempdir_in(start_dir).or(Err(error)))?;
         std::env::set_current_dir(directory.path())?;
         cleanup.directory = Some(directory.path().to_owned());
-        Ok(Self { directory, home: home.to_owned() })
+        Ok(Self { directory, start_dir: start_dir.to_owned() })
     }
 
     /// Creates files as a comment `copy`, `file` or `hex` of a recording describes them. Files are
@@ -75,8 +75,9 @@ impl ScratchDir {
     }
 
     /// The output of a line that begins with `$`.
-    pub fn look(&self, look: &str, allow_programs: bool) -> Result<String, String> {
-        let words = if look.starts_with("openssl") { split_at_spaces(look) } else { split(look) };
+    pub fn inspect(&self, inspect: &str, allow_programs: bool) -> Result<String, String> {
+        let words =
+            if inspect.starts_with("openssl") { split_at_spaces(inspect) } else { split(inspect) };
         let words: Vec<&str> = words.iter().map(String::as_str).collect();
         let bytes = |name: &str| -> Result<Result<Vec<u8>, String>, String> {
             check_path(name)?;
@@ -101,7 +102,7 @@ impl ScratchDir {
             ["openssl", words @ ..] if allow_programs => self.openssl(words),
             ["openssl", ..] => Err(String::from("programs are run with --allow-shell only")),
             _ => Err(format!(
-                "{look:?} cannot be replayed: after $ stands cat FILE, hex FILE, cmp FILE FILE or ls"
+                "{inspect:?} cannot be replayed: after $ stands cat FILE, hex FILE, cmp FILE FILE or ls"
             )),
         }
     }
@@ -136,7 +137,7 @@ impl Drop for ScratchDir {
         // deleted directory is neither reported nor blessed.
         let mut cleanup = cleanup::lock();
         // If even that fails, the next replay reports it.
-        let _ = std::env::set_current_dir(&self.home);
+        let _ = std::env::set_current_dir(&self.start_dir);
         let _ = std::fs::remove_dir_all(self.directory.path());
         self.directory.disable_cleanup(true);
         cleanup.directory = None;

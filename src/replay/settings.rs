@@ -1,6 +1,6 @@
 //! The names of a recording's settings, and comments that were probably meant to be one.
 
-use super::treatment::{Treatment, Treatments};
+use super::match_mode::{MatchMode, MatchModes};
 use crate::tools::find_command;
 use kmu_cluster_setup::fault_words;
 use kmu_hsm::settings::{Node, Settings};
@@ -42,7 +42,7 @@ pub fn near_miss(comment: &str) -> Option<String> {
 }
 
 fn names() -> impl Iterator<Item = &'static str> {
-    SETUP.into_iter().chain(Treatment::NAMES.map(|(name, _)| name))
+    SETUP.into_iter().chain(MatchMode::NAMES.map(|(name, _)| name))
 }
 
 fn is_typo(word: &str, name: &str) -> bool {
@@ -61,7 +61,9 @@ fn is_value(name: &str, text: &str) -> bool {
         "before" => find_command(first).is_some() && text.contains(" -"),
         "kmu" => first.strip_prefix("--").is_some_and(|option| OPTIONS.contains(&option)),
         "cluster" => text.parse::<toml::Table>().is_ok_and(|table| !table.is_empty()),
-        _ => Treatment::of_name(name).is_some_and(|it| Treatments::default().set(text, it).is_ok()),
+        _ => {
+            MatchMode::from_name(name).is_some_and(|it| MatchModes::default().set(text, it).is_ok())
+        }
     }
 }
 

@@ -7,7 +7,7 @@ use std::path::Path;
 use clap::builder::Resettable;
 use clap::{CommandFactory, FromArgMatches, Parser};
 
-use super::Problem;
+use super::Diagnostic;
 use super::header::faults_in;
 use super::input::check_path;
 use super::plan::Plan;
@@ -48,11 +48,11 @@ pub fn start(
     session: SessionOptions,
     directory: &ScratchDir,
     files: &Path,
-) -> Result<Setup, Problem> {
+) -> Result<Setup, Diagnostic> {
     let mut options = RecordedOptions { session, ..RecordedOptions::default() };
     let (mut cluster, mut servers) = (String::new(), Vec::new());
     for (line, name, value) in &plan.settings {
-        let at = |reason: String| Problem::at(*line, reason);
+        let at = |reason: String| Diagnostic::at(*line, reason);
         match name.as_str() {
             "kmu" => options.add(value).map_err(at)?,
             "cluster" => cluster = cluster + value + "\n",
@@ -69,7 +69,7 @@ pub fn start(
     let opened = match plan.values_of("cluster").next() {
         Some((line, _)) => open_described(&session, &cluster, line)?,
         None => open(cluster_options(&session)).map_err(|error| match error {
-            Error::Invalid(reason) => Problem::whole(reason),
+            Error::Invalid(reason) => Diagnostic::whole(reason),
             error => not_started(&error),
         })?,
     };
@@ -79,8 +79,8 @@ pub fn start(
     Ok(Setup { opened, output, servers })
 }
 
-pub fn not_started(error: &dyn std::error::Error) -> Problem {
-    Problem::whole(format!("its cluster does not start: {error}"))
+pub fn not_started(error: &dyn std::error::Error) -> Diagnostic {
+    Diagnostic::whole(format!("its cluster does not start: {error}"))
 }
 
 fn cluster_options(session: &SessionOptions) -> Options {
@@ -88,19 +88,19 @@ fn cluster_options(session: &SessionOptions) -> Options {
 }
 
 /// Opens the cluster of the `# cluster:` lines, the first of which is `line`.
-fn open_described(session: &SessionOptions, text: &str, line: usize) -> Result<Opened, Problem> {
-    check_files(text).map_err(|reason| Problem::at(line, reason))?;
+fn open_described(session: &SessionOptions, text: &str, line: usize) -> Result<Opened, Diagnostic> {
+    check_files(text).map_err(|reason| Diagnostic::at(line, reason))?;
     // The cluster file can name files of the session, so it lies beside them. It is deleted before
     // the session begins.
-    let mut file = tempfile::NamedTempFile::new_in(".").map_err(Problem::system)?;
-    file.write_all(text.as_bytes()).map_err(Problem::system)?;
+    let mut file = tempfile::NamedTempFile::new_in(".").map_err(Diagnostic::system)?;
+    file.write_all(text.as_bytes()).map_err(Diagnostic::system)?;
     let options =
         Options { cluster_file: Some(file.path().to_owned()), ..cluster_options(session) };
     open(options).map_err(|error| match error {
         Error::Invalid(reason) => {
             match reason.strip_prefix(&format!("cluster file {}: ", file.path().display())) {
-                Some(rest) => Problem::at(line, format!("the cluster that begins here: {rest}")),
-                None => Problem::whole(reason),
+                Some(rest) => Diagnostic::at(line, format!("the cluster that begins here: {rest}")),
+                None => Diagnostic::whole(reason),
             }
         }
         error => not_started(&error),

@@ -10,11 +10,11 @@ use super::escape::escape_controls;
 use super::words::{self, Word};
 
 /// Says what a tool expects after the words of a line.
-pub type Completer = Box<dyn Fn(&[Word]) -> Next>;
+pub type Completer = Box<dyn Fn(&[Word]) -> NextWord>;
 
 /// The continuation that a tool expects after some words.
 #[derive(Default)]
-pub struct Next {
+pub struct NextWord {
     pub expected: Expected,
     /// A hint after the cursor, shown until the next word is typed.
     pub hint: Option<String>,
@@ -138,7 +138,7 @@ mod tests {
 
     fn replacements(line: &str, expected: impl Fn() -> Expected + 'static) -> Vec<String> {
         let completer: Completer =
-            Box::new(move |_| Next { expected: expected(), ..Next::default() });
+            Box::new(move |_| NextWord { expected: expected(), ..NextWord::default() });
         let Completions { start, pairs, .. } = candidates(line, &completer);
         pairs.into_iter().map(|pair| line[..start].to_owned() + &pair.replacement).collect()
     }
@@ -158,9 +158,9 @@ mod tests {
     #[test]
     fn control_characters_do_not_get_to_the_terminal() {
         let choices = vec![Choice::new(6, "\x1b]0;title\x07"), Choice::new("\x1b[2J", "")];
-        let completer: Completer = Box::new(move |_| Next {
+        let completer: Completer = Box::new(move |_| NextWord {
             expected: Expected::Values(choices.clone()),
-            ..Next::default()
+            ..NextWord::default()
         });
         let pairs = candidates("x ", &completer).pairs;
         let shown: Vec<_> = pairs.iter().map(|pair| pair.display.as_str()).collect();

@@ -14,7 +14,7 @@ use super::pasted::without_prompt;
 use super::recorded_files::NamedFile;
 use super::recorder::{Recorder, warn_of_replay};
 use super::secrets;
-use super::standard_input::{self, Wiping};
+use super::standard_input::{self, WipingReader};
 use super::terminal::Terminal;
 use super::tool::{Console, NoAnswer, Outcome, Tool};
 use super::typography::check_password;
@@ -25,16 +25,16 @@ use kmu_hsm::user::PASSWORD_LENGTH;
 const INTERRUPTED: &str = "Ctrl-C interrupted a command";
 
 /// A source of command lines.
-pub enum Source {
+pub enum LineSource {
     Terminal(Terminal),
     /// A pipe or a file.
-    Piped(Wiping<Box<dyn Read>>),
+    Piped(WipingReader<Box<dyn Read>>),
 }
 
-impl Source {
+impl LineSource {
     /// A pipe or a file with this text.
     pub fn piped(text: impl Read + 'static) -> Self {
-        Self::Piped(Wiping::new(Box::new(Utf8::new(text))))
+        Self::Piped(WipingReader::new(Box::new(Utf8::new(text))))
     }
 }
 
@@ -48,7 +48,7 @@ enum Echo {
 }
 
 pub struct ShellConsole {
-    source: Source,
+    source: LineSource,
     sink: Box<dyn Write>,
     /// Whether prompts and the lines typed after them are left out of the output.
     json: bool,
@@ -58,7 +58,7 @@ pub struct ShellConsole {
     lines_read: usize,
     interrupts: Interrupts,
     /// The first error of the sink. It ends the session.
-    broken: Option<io::Error>,
+    write_error: Option<io::Error>,
     /// The source of passwords in place of a terminal.
     memory: Option<MemoryIo>,
     recorder: Option<Recorder>,
@@ -68,14 +68,14 @@ impl ShellConsole {
     /// Reads from `source` and prints to `sink`; with `echo`, lines from a
     /// pipe are printed after their prompts; with `json`, neither is printed.
     pub fn new(
-        source: Source,
+        source: LineSource,
         sink: Box<dyn Write>,
         json: bool,
         echo: bool,
         interrupts: Interrupts,
     ) -> Self {
         let echo = if echo { Echo::Verbatim } else { Echo::Off };
-        let (broken, memory, recorder) = (None, None, None);
+        let (write_error, memory, recorder) = (None, None, None);
         Self {
             source,
             sink,
@@ -84,7 +84,7 @@ impl ShellConsole {
             color: false,
             lines_read: 0,
             interrupts,
-            broken,
+            write_error,
             memory,
             recorder,
         }
@@ -153,7 +153,7 @@ impl ShellConsole {
     }
 
     pub fn is_terminal(&self) -> bool {
-        matches!(self.source, Source::Terminal(_))
+        matches!(self.source, LineSource::Terminal(_))
     }
 
     /// Prompts for a command line and reads it.
@@ -164,13 +164,13 @@ impl ShellConsole {
         let printed = if self.is_terminal() { last_line } else { prompt.len() };
         self.print_frame(&prompt[..printed]);
         self.check()?;
-        let Source::Terminal(terminal) = &mut self.source else {
+        let LineSource::Terminal(terminal) = &mut self.source else {
             let masked = |line: &str| {
                 secrets::echoed(line, |name| tool.nearest_command(name), |it| tool.secrecy(it))
             };
             return self.read_piped(|line| without_prompt(line, tool), masked);
         };
-        self.interrupts.forget();
+        self.interrupts.clear();
         let has_history = matches!(terminal, Terminal::Edited(_));
         terminal.complete_with(tool.completer());
         let line = match terminal.read_command(&prompt[last_line..], &self.interrupts)? {
@@ -206,23 +206,23 @@ impl ShellConsole {
     }
 
     fn write(&mut self, text: &str) {
-        if self.broken.is_none() {
+        if self.write_error.is_none() {
             let written = self.sink.write_all(text.as_bytes()).and_then(|()| self.sink.flush());
-            self.broken = written.err();
+            self.write_error = written.err();
         }
     }
 
     /// Whether the next line can be read without waiting for it.
     pub fn has_waiting_input(&self) -> bool {
         match &self.source {
-            Source::Terminal(_) => false,
-            Source::Piped(input) => input.has_waiting_line() || standard_input::is_ready(),
+            LineSource::Terminal(_) => false,
+            LineSource::Piped(input) => input.has_waiting_line() || standard_input::is_ready(),
         }
     }
 
     /// Returns the first error of printing, if there was one.
     pub fn check(&mut self) -> io::Result<()> {
-        self.broken.take().map_or(Ok(()), Err)
+        self.write_error.take().map_or(Ok(()), Err)
     }
 
     /// Prints a question; on a terminal without its last line, which is
@@ -242,7 +242,7 @@ impl ShellConsole {
         typed: impl FnOnce(Word) -> Word,
         masked: impl FnOnce(&str) -> String,
     ) -> io::Result<Line> {
-        let Source::Piped(input) = &mut self.source else { return Ok(Line::End) };
+        let LineSource::Piped(input) = &mut self.source else { return Ok(Line::End) };
         let line = match line::read(input)? {
             Line::Text(text) => Line::Text(typed(text)),
             line => line,
@@ -303,8 +303,8 @@ impl Console for ShellConsole {
     fn ask(&mut self, question: &str) -> Result<Word, NoAnswer> {
         let prompt = self.print_to_prompt(question);
         let answer = match &mut self.source {
-            Source::Terminal(terminal) => terminal.ask(prompt, &self.interrupts),
-            Source::Piped(_) => self.read_piped(|answer| answer, masked_answer),
+            LineSource::Terminal(terminal) => terminal.ask(prompt, &self.interrupts),
+            LineSource::Piped(_) => self.read_piped(|answer| answer, masked_answer),
         };
         if let (Some(recorder), Ok(Line::Text(text))) = (&mut self.recorder, &answer) {
             recorder.answer(text);
@@ -318,12 +318,12 @@ impl Console for ShellConsole {
         self.recorder.iter_mut().for_each(Recorder::note_password_prompt);
         let prompt = if self.is_terminal() { self.print_to_prompt(question) } else { "" };
         let answer = match (&mut self.source, self.memory.clone()) {
-            (Source::Terminal(terminal), _) => terminal.ask_password(prompt),
-            (Source::Piped(_), Some(memory)) => {
+            (LineSource::Terminal(terminal), _) => terminal.ask_password(prompt),
+            (LineSource::Piped(_), Some(memory)) => {
                 self.print(question);
                 memory.password().map(Line::Text).ok_or_else(|| io::ErrorKind::NotFound.into())
             }
-            (Source::Piped(_), None) => {
+            (LineSource::Piped(_), None) => {
                 self.record_output(question);
                 password::ask(question).map(Line::Text)
             }
@@ -348,7 +348,7 @@ impl Console for ShellConsole {
     fn interrupted(&self) -> bool {
         let pressed = self.interrupts.pressed();
         if pressed {
-            self.interrupts.answer();
+            self.interrupts.mark_handled();
         }
         pressed
     }

@@ -16,22 +16,22 @@ pub enum Editing {
 impl Editing {
     /// Reads the editing mode from readline's own file: `INPUTRC`, or `.inputrc` in the home
     /// directory.
-    pub fn of_readline() -> Option<Self> {
+    pub fn from_inputrc() -> Option<Self> {
         let file = match std::env::var_os("INPUTRC") {
             Some(file) => PathBuf::from(file),
             None => PathBuf::from(std::env::var_os("HOME")?).join(".inputrc"),
         };
-        Self::said_in(&std::fs::read_to_string(file).ok()?)
+        Self::parse_inputrc(&std::fs::read_to_string(file).ok()?)
     }
 
     /// The last `set editing-mode` of such a file.
-    fn said_in(text: &str) -> Option<Self> {
-        let said = |line: &str| match line.split_whitespace().collect::<Vec<_>>()[..] {
+    fn parse_inputrc(text: &str) -> Option<Self> {
+        let mode_in = |line: &str| match line.split_whitespace().collect::<Vec<_>>()[..] {
             ["set", "editing-mode", "vi"] => Some(Self::Vi),
             ["set", "editing-mode", "emacs"] => Some(Self::Emacs),
             _ => None,
         };
-        text.lines().filter_map(said).next_back()
+        text.lines().filter_map(mode_in).next_back()
     }
 }
 
@@ -51,7 +51,7 @@ mod tests {
     #[test]
     fn the_last_word_of_readline_counts() {
         let text = "# set editing-mode emacs\n$if mode=vi\n set editing-mode emacs\nset  editing-mode vi\n";
-        assert_eq!(Editing::said_in(text), Some(Editing::Vi));
-        assert_eq!(Editing::said_in("set bell-style none\n# set editing-mode vi\n"), None);
+        assert_eq!(Editing::parse_inputrc(text), Some(Editing::Vi));
+        assert_eq!(Editing::parse_inputrc("set bell-style none\n# set editing-mode vi\n"), None);
     }
 }

@@ -29,7 +29,7 @@ const HISTORY_SIZE: usize = 1000;
 
 /// A terminal's line editor. It keeps what it has read beyond a line for the next one.
 pub struct LineEditor {
-    editor: Editor<Assistant, DefaultHistory>,
+    editor: Editor<EditorHelper, DefaultHistory>,
     /// The history's file, with the lines to save in it.
     saved: Option<(PathBuf, DefaultHistory)>,
     screen: Screen,
@@ -40,7 +40,7 @@ impl LineEditor {
     /// Takes the terminal. The file `history` keeps lines between sessions; `editing` chooses the
     /// keys.
     pub fn new(history: Option<&Path>, editing: Option<Editing>) -> io::Result<Self> {
-        let editing = editing.or_else(Editing::of_readline).unwrap_or(Editing::Emacs);
+        let editing = editing.or_else(Editing::from_inputrc).unwrap_or(Editing::Emacs);
         let mut config = Config::builder()
             .max_history_size(HISTORY_SIZE)
             .and_then(|config| config.history_ignore_dups(true))
@@ -62,9 +62,9 @@ impl LineEditor {
         });
         let mut editor = Editor::with_config(config).map_err(io::Error::other)?;
         let (screen, hidden) = (Screen::new()?, Arc::new(AtomicBool::new(false)));
-        editor.set_helper(Some(Assistant {
+        editor.set_helper(Some(EditorHelper {
             completes: false,
-            completer: Box::new(|_| completion::Next::default()),
+            completer: Box::new(|_| completion::NextWord::default()),
             hints: color::is_wanted(),
             screen: screen.clone(),
             hidden: Arc::clone(&hidden),
@@ -73,7 +73,7 @@ impl LineEditor {
         for bracket in [KeyCode::BracketedPasteStart, KeyCode::BracketedPasteEnd] {
             editor.bind_sequence(KeyEvent(bracket, Modifiers::NONE), Cmd::Noop);
         }
-        let keys = Keys { screen: screen.clone(), hidden: Arc::clone(&hidden) };
+        let keys = KeyHandler { screen: screen.clone(), hidden: Arc::clone(&hidden) };
         editor.bind_sequence(Event::Any, EventHandler::Conditional(Box::new(keys)));
         if let Some(file) = history {
             let _ = editor.load_history(file);
@@ -82,8 +82,8 @@ impl LineEditor {
     }
 
     pub fn complete_with(&mut self, completer: completion::Completer) {
-        if let Some(assistant) = self.editor.helper_mut() {
-            assistant.completer = completer;
+        if let Some(helper) = self.editor.helper_mut() {
+            helper.completer = completer;
         }
     }
 
@@ -104,8 +104,8 @@ impl LineEditor {
     }
 
     fn read(&mut self, prompt: &str, completes: bool) -> io::Result<Line> {
-        if let Some(assistant) = self.editor.helper_mut() {
-            assistant.completes = completes;
+        if let Some(helper) = self.editor.helper_mut() {
+            helper.completes = completes;
         }
         let _guard = RawModeGuard::new(io::stdin());
         let read = self.editor.readline(prompt);
@@ -133,7 +133,7 @@ impl LineEditor {
 
 /// Answers the editor's requests while a line is typed.
 #[derive(Helper, Validator)]
-struct Assistant {
+struct EditorHelper {
     /// Whether the line is a command, which can be completed.
     completes: bool,
     /// Finds what can follow the words of a line.
@@ -144,7 +144,7 @@ struct Assistant {
     hidden: Arc<AtomicBool>,
 }
 
-impl Completer for Assistant {
+impl Completer for EditorHelper {
     type Candidate = Pair;
 
     fn complete(
@@ -165,7 +165,7 @@ impl Completer for Assistant {
     }
 }
 
-impl Hinter for Assistant {
+impl Hinter for EditorHelper {
     type Hint = String;
 
     /// The editor itself would show a hint at once, and redraw the line for it.
@@ -178,7 +178,7 @@ impl Hinter for Assistant {
     }
 }
 
-impl Highlighter for Assistant {
+impl Highlighter for EditorHelper {
     fn highlight<'l>(&self, line: &'l str, _position: usize) -> Cow<'l, str> {
         if self.hidden.load(Ordering::Relaxed) {
             return Cow::Owned("*".repeat(line.chars().count()));
@@ -199,12 +199,12 @@ impl Highlighter for Assistant {
 }
 
 /// Sees every key before the editor does.
-struct Keys {
+struct KeyHandler {
     screen: Screen,
     hidden: Arc<AtomicBool>,
 }
 
-impl ConditionalEventHandler for Keys {
+impl ConditionalEventHandler for KeyHandler {
     /// In a password, only the keys below have an effect. Others could save a part of it for the
     /// next prompt, or insert an earlier line.
     fn handle(

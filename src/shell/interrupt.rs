@@ -15,58 +15,59 @@ pub struct Interrupts {
     pressed: Arc<AtomicBool>,
     /// Whether Ctrl-C was pressed at a terminal and not checked since. The next one then ends the
     /// process.
-    unheeded: Arc<AtomicBool>,
+    unchecked: Arc<AtomicBool>,
     /// Whether the command has reacted to Ctrl-C.
-    answered: Arc<AtomicBool>,
+    handled: Arc<AtomicBool>,
     /// Whether Ctrl-C ends the process at once.
-    deadly: Arc<AtomicBool>,
+    fatal: Arc<AtomicBool>,
     /// The value of `deadly` outside of waits.
-    usually_deadly: bool,
+    fatal_by_default: bool,
 }
 
 impl Interrupts {
     /// For a shell at a terminal: Ctrl-C only sets a flag. Work that never checks
     /// [`Interrupts::pressed`], such as reading a pipe without a writer, ends with the process at
     /// the second Ctrl-C.
-    pub fn noted() -> io::Result<Self> {
+    pub fn caught() -> io::Result<Self> {
         let interrupts = Self::default();
-        if !ignored_from_the_start(SIGINT) {
+        if !is_ignored(SIGINT) {
             // The order matters: the second Ctrl-C must find the flag of the first.
-            flag::register_conditional_default(SIGINT, Arc::clone(&interrupts.unheeded))?;
-            flag::register(SIGINT, Arc::clone(&interrupts.unheeded))?;
+            flag::register_conditional_default(SIGINT, Arc::clone(&interrupts.unchecked))?;
+            flag::register(SIGINT, Arc::clone(&interrupts.unchecked))?;
         }
         interrupts.registered()
     }
 
     /// For a run without a terminal: Ctrl-C ends the process, except between
     /// [`Interrupts::begin_wait`] and [`Interrupts::end_wait`].
-    pub fn deadly() -> io::Result<Self> {
-        Self { deadly: Arc::new(true.into()), usually_deadly: true, ..Self::default() }.registered()
+    pub fn fatal() -> io::Result<Self> {
+        Self { fatal: Arc::new(true.into()), fatal_by_default: true, ..Self::default() }
+            .registered()
     }
 
     fn registered(self) -> io::Result<Self> {
-        if !ignored_from_the_start(SIGINT) {
+        if !is_ignored(SIGINT) {
             // The order matters: a Ctrl-C that ends the process needs no flag.
-            flag::register_conditional_default(SIGINT, Arc::clone(&self.deadly))?;
+            flag::register_conditional_default(SIGINT, Arc::clone(&self.fatal))?;
             flag::register(SIGINT, Arc::clone(&self.pressed))?;
         }
         Ok(self)
     }
 
-    /// Whether Ctrl-C was pressed since [`Interrupts::forget`].
+    /// Whether Ctrl-C was pressed since [`Interrupts::clear`].
     pub fn pressed(&self) -> bool {
-        self.unheeded.store(false, Ordering::Relaxed);
+        self.unchecked.store(false, Ordering::Relaxed);
         self.pressed.load(Ordering::Relaxed)
     }
 
     /// Whether Ctrl-C was pressed and the command has not reacted yet.
-    pub fn unanswered(&self) -> bool {
-        self.pressed() && !self.answered.load(Ordering::Relaxed)
+    pub fn is_pending(&self) -> bool {
+        self.pressed() && !self.handled.load(Ordering::Relaxed)
     }
 
     /// Marks Ctrl-C as handled, so that the rollback is not interrupted.
-    pub fn answer(&self) {
-        self.answered.store(true, Ordering::Relaxed);
+    pub fn mark_handled(&self) {
+        self.handled.store(true, Ordering::Relaxed);
     }
 
     /// Acts like Ctrl-C on a running command.
@@ -74,22 +75,22 @@ impl Interrupts {
         self.pressed.store(true, Ordering::Relaxed);
     }
 
-    pub fn forget(&self) {
-        for flag in [&self.unheeded, &self.pressed, &self.answered] {
+    pub fn clear(&self) {
+        for flag in [&self.unchecked, &self.pressed, &self.handled] {
             flag.store(false, Ordering::Relaxed);
         }
     }
 
     /// Begins a wait, in which Ctrl-C only sets a flag.
     pub fn begin_wait(&self) {
-        self.deadly.store(false, Ordering::Relaxed);
+        self.fatal.store(false, Ordering::Relaxed);
     }
 
     /// Ends a wait, if one began. If Ctrl-C was pressed meanwhile, the process ends now, except at
     /// a terminal.
     pub fn end_wait(&self) {
-        self.deadly.store(self.usually_deadly, Ordering::Relaxed);
-        if self.usually_deadly && self.pressed() {
+        self.fatal.store(self.fatal_by_default, Ordering::Relaxed);
+        if self.fatal_by_default && self.pressed() {
             // This returns only on systems where a process can't end itself by a signal.
             let _ = low_level::emulate_default_handler(SIGINT);
         }
@@ -98,7 +99,7 @@ impl Interrupts {
 
 /// Whether the process was started with a signal ignored, as shells do with SIGINT for background
 /// jobs. It stays ignored.
-pub(super) fn ignored_from_the_start(signal: i32) -> bool {
+pub(super) fn is_ignored(signal: i32) -> bool {
     let Ok(status) = std::fs::read_to_string("/proc/self/status") else { return false };
     let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
     let mask = mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok());

@@ -17,12 +17,12 @@ pub const MAX_OUTPUT_LENGTH: usize = 16 * 1024 * 1024;
 /// terminal.
 #[derive(Clone, Default)]
 pub struct MemoryIo {
-    ends: Rc<RefCell<Ends>>,
+    buffers: Rc<RefCell<Buffers>>,
     interrupts: Interrupts,
 }
 
 #[derive(Default)]
-struct Ends {
+struct Buffers {
     input: Zeroizing<Vec<u8>>,
     output: Zeroizing<Vec<u8>>,
     passwords: Vec<Word>,
@@ -32,17 +32,17 @@ struct Ends {
 impl MemoryIo {
     /// Replaces the unread input by these lines, and sets the passwords that the shell may ask for.
     pub fn feed(&self, lines: &str, passwords: Vec<Word>) {
-        let mut ends = self.ends.borrow_mut();
-        ends.input = Zeroizing::new(lines.as_bytes().to_vec());
-        ends.passwords = passwords;
+        let mut buffers = self.buffers.borrow_mut();
+        buffers.input = Zeroizing::new(lines.as_bytes().to_vec());
+        buffers.passwords = passwords;
     }
 
     pub fn take_output(&self) -> Zeroizing<Vec<u8>> {
-        std::mem::take(&mut self.ends.borrow_mut().output)
+        std::mem::take(&mut self.buffers.borrow_mut().output)
     }
 
     pub fn overflowed(&self) -> bool {
-        self.ends.borrow().overflowed
+        self.buffers.borrow().overflowed
     }
 
     pub(super) fn interrupts(&self) -> Interrupts {
@@ -51,7 +51,7 @@ impl MemoryIo {
 
     /// The answer to the next password prompt.
     pub(super) fn password(&self) -> Option<Word> {
-        let passwords = &mut self.ends.borrow_mut().passwords;
+        let passwords = &mut self.buffers.borrow_mut().passwords;
         (!passwords.is_empty()).then(|| passwords.remove(0))
     }
 }
@@ -59,26 +59,26 @@ impl MemoryIo {
 impl Read for MemoryIo {
     /// Reads one line at most, so that [`MemoryIo::feed`] can replace the rest.
     fn read(&mut self, target: &mut [u8]) -> io::Result<usize> {
-        let mut ends = self.ends.borrow_mut();
-        let newline = ends.input.iter().position(|byte| *byte == b'\n');
-        let line = newline.map_or(ends.input.len(), |at| at + 1);
+        let mut buffers = self.buffers.borrow_mut();
+        let newline = buffers.input.iter().position(|byte| *byte == b'\n');
+        let line = newline.map_or(buffers.input.len(), |at| at + 1);
         let length = line.min(target.len());
-        target[..length].copy_from_slice(&ends.input[..length]);
-        ends.input.drain(..length);
+        target[..length].copy_from_slice(&buffers.input[..length]);
+        buffers.input.drain(..length);
         Ok(length)
     }
 }
 
 impl Write for MemoryIo {
     fn write(&mut self, text: &[u8]) -> io::Result<usize> {
-        let mut ends = self.ends.borrow_mut();
-        if ends.output.len() + text.len() > MAX_OUTPUT_LENGTH {
-            ends.overflowed = true;
+        let mut buffers = self.buffers.borrow_mut();
+        if buffers.output.len() + text.len() > MAX_OUTPUT_LENGTH {
+            buffers.overflowed = true;
             // Otherwise a command that waits and prints would never end.
             self.interrupts.press();
             return Err(io::ErrorKind::FileTooLarge.into());
         }
-        ends.output.extend_from_slice(text);
+        buffers.output.extend_from_slice(text);
         Ok(text.len())
     }
 

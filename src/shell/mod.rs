@@ -40,7 +40,7 @@ pub use messages::warn;
 pub use standard_output::StandardOutput;
 pub use stdio::{argument_words, ask_hidden, is_interactive, print, run_standalone};
 
-use console::{ShellConsole, Source};
+use console::{LineSource, ShellConsole};
 use editing::Editing;
 use interrupt::Interrupts;
 use kmu_cluster_setup::own;
@@ -56,7 +56,7 @@ use words::Word;
 pub struct Shell {
     tool: Box<dyn Tool>,
     console: ShellConsole,
-    options: Options,
+    options: ShellOptions,
     silent_command: Option<SilentCommand>,
 }
 
@@ -67,7 +67,7 @@ pub struct SilentCommand {
 }
 
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Options {
+pub struct ShellOptions {
     /// Whether standard output gets JSON objects, and so no prompts.
     pub json: bool,
     /// Whether lines from a pipe are printed after their prompts.
@@ -83,7 +83,7 @@ pub struct Options {
     pub as_client: bool,
 }
 
-impl Options {
+impl ShellOptions {
     /// The end of a run whose command line is wrong. The clients count that as success.
     pub fn refused(self) -> Ended {
         match (self.strict, self.as_client) {
@@ -112,20 +112,20 @@ impl Shell {
     /// A shell that reads lines from `input` and prints to `sink`.
     pub fn new(
         tool: impl Tool + 'static,
-        options: Options,
+        options: ShellOptions,
         input: Box<dyn BufRead>,
         sink: Box<dyn Write>,
     ) -> Self {
-        let source = Source::piped(input);
+        let source = LineSource::piped(input);
         Self::with_source(tool, options, source, sink, Interrupts::default())
     }
 
     pub fn on_standard_streams(
         mut tool: impl Tool + 'static,
-        options: Options,
+        options: ShellOptions,
     ) -> io::Result<Self> {
-        let source = Source::piped(standard_input::open());
-        let (sink, interrupts) = (Box::new(StandardOutput), Interrupts::deadly()?);
+        let source = LineSource::piped(standard_input::open());
+        let (sink, interrupts) = (Box::new(StandardOutput), Interrupts::fatal()?);
         tool.report_progress(progress::hook(interrupts.clone(), true));
         Ok(Self::with_source(tool, options, source, sink, interrupts))
     }
@@ -134,7 +134,7 @@ impl Shell {
     /// otherwise. The file `history` keeps the terminal's lines.
     pub fn for_user(
         mut tool: impl Tool + 'static,
-        options: Options,
+        options: ShellOptions,
         history: Option<&Path>,
     ) -> io::Result<Self> {
         if is_interactive() {
@@ -144,8 +144,8 @@ impl Shell {
                 true => Terminal::with_editor(history, options.editing)?,
                 false => Terminal::plain()?,
             };
-            let terminal = Source::Terminal(terminal);
-            let (sink, interrupts) = (Box::new(io::stdout()), Interrupts::noted()?);
+            let terminal = LineSource::Terminal(terminal);
+            let (sink, interrupts) = (Box::new(io::stdout()), Interrupts::caught()?);
             tool.report_progress(progress::hook(interrupts.clone(), true));
             let mut shell = Self::with_source(tool, options, terminal, sink, interrupts);
             shell.console.set_color(edited && !options.as_client && color::is_wanted());
@@ -159,9 +159,13 @@ impl Shell {
     }
 
     /// A shell that reads from this tape, and prints to it.
-    pub fn in_memory(mut tool: impl Tool + 'static, options: Options, memory: &MemoryIo) -> Self {
+    pub fn in_memory(
+        mut tool: impl Tool + 'static,
+        options: ShellOptions,
+        memory: &MemoryIo,
+    ) -> Self {
         tool.report_progress(progress::hook(memory.interrupts(), false));
-        let source = Source::piped(memory.clone());
+        let source = LineSource::piped(memory.clone());
         let sink = Box::new(memory.clone());
         let mut shell = Self::with_source(tool, options, source, sink, memory.interrupts());
         shell.console.read_passwords_from(memory.clone());
@@ -193,8 +197,8 @@ impl Shell {
 
     fn with_source(
         tool: impl Tool + 'static,
-        options: Options,
-        source: Source,
+        options: ShellOptions,
+        source: LineSource,
         sink: Box<dyn Write>,
         interrupts: Interrupts,
     ) -> Self {
@@ -227,7 +231,7 @@ impl Shell {
     pub fn run_lines(&mut self) -> io::Result<Ended> {
         self.begin()?;
         let mut failed = false;
-        let mut lines = progress::Lines::begin();
+        let mut lines = progress::LineCounter::begin();
         for number in 0.. {
             lines.count(number);
             StandardOutput::count_line()?;

@@ -12,7 +12,7 @@ use super::words::Word;
 /// Asks for a password. It is shown as asterisks, or not at all if the client is imitated. After
 /// Ctrl-C, the error is [`io::ErrorKind::Interrupted`].
 pub fn ask(question: &str) -> io::Result<Word> {
-    let _silent = Silent::new()?;
+    let _silent = NoEchoGuard::new()?;
     let config = match is_client_imitated() {
         true => rpassword::ConfigBuilder::new(),
         false => rpassword::ConfigBuilder::new().password_feedback_mask('*'),
@@ -26,13 +26,13 @@ pub fn has_terminal() -> bool {
 
 /// A terminal without echo, lines and signals, until this is dropped. The reader of passwords turns
 /// the echo off only after the prompt, so the answer of a program that types at once would be shown.
-struct Silent {
+struct NoEchoGuard {
     terminal: File,
     before: Termios,
     _guard: RawModeGuard,
 }
 
-impl Silent {
+impl NoEchoGuard {
     fn new() -> io::Result<Self> {
         let terminal = File::options().read(true).write(true).open("/dev/tty")?;
         let before = tcgetattr(&terminal)?;
@@ -44,7 +44,7 @@ impl Silent {
     }
 }
 
-impl Drop for Silent {
+impl Drop for NoEchoGuard {
     fn drop(&mut self) {
         // This fails only if the terminal has gone.
         let _ = tcsetattr(&self.terminal, OptionalActions::Now, &self.before);

@@ -14,23 +14,23 @@ use super::{messages, terminal};
 pub type ProgressHook = Box<dyn Fn(Option<&str>) -> bool + Send>;
 
 /// The delay before progress is shown.
-const SILENCE: Duration = Duration::from_secs(1);
+const DELAY: Duration = Duration::from_secs(1);
 
 /// A progress line, which disappears when it is dropped.
-struct Sign {
+struct Spinner {
     begin: Instant,
     bar: Option<ProgressBar>,
     template: &'static str,
 }
 
-impl Sign {
+impl Spinner {
     fn new(template: &'static str) -> Self {
         Self { begin: Instant::now(), bar: None, template }
     }
 
     /// The line, once the delay is over.
     fn line(&mut self) -> Option<&ProgressBar> {
-        if self.bar.is_none() && self.begin.elapsed() > SILENCE {
+        if self.bar.is_none() && self.begin.elapsed() > DELAY {
             let bar = ProgressBar::new_spinner().with_elapsed(self.begin.elapsed());
             if let Ok(style) = ProgressStyle::with_template(self.template) {
                 bar.set_style(style);
@@ -41,7 +41,7 @@ impl Sign {
     }
 }
 
-impl Drop for Sign {
+impl Drop for Spinner {
     fn drop(&mut self) {
         if let Some(bar) = &self.bar {
             bar.finish_and_clear();
@@ -56,37 +56,38 @@ fn can_be_shown() -> bool {
 /// Shows long work if `shown`, and gives it up after Ctrl-C.
 pub fn hook(interrupts: Interrupts, shown: bool) -> ProgressHook {
     let shown = shown && can_be_shown();
-    let sign: RefCell<Option<Sign>> = RefCell::default();
+    let spinner: RefCell<Option<Spinner>> = RefCell::default();
     Box::new(move |what| {
-        let mut sign = sign.borrow_mut();
+        let mut spinner = spinner.borrow_mut();
         match what {
-            None => *sign = None,
+            None => *spinner = None,
             Some(what) if shown => {
-                let sign = sign.get_or_insert_with(|| Sign::new("{spinner} {msg}, {elapsed}"));
-                if let Some(line) = sign.line() {
+                let spinner =
+                    spinner.get_or_insert_with(|| Spinner::new("{spinner} {msg}, {elapsed}"));
+                if let Some(line) = spinner.line() {
                     line.set_message(what.to_owned());
                     line.tick();
                 }
             }
             Some(_) => {}
         }
-        interrupts.unanswered()
+        interrupts.is_pending()
     })
 }
 
 /// Shows the number of lines that have run, if the output doesn't go to the terminal.
-pub struct Lines(Option<Sign>);
+pub struct LineCounter(Option<Spinner>);
 
-impl Lines {
+impl LineCounter {
     /// Begins to count, if the number can be shown.
     pub fn begin() -> Self {
         let shown = !io::stdout().is_terminal() && can_be_shown();
-        Self(shown.then(|| Sign::new("{spinner} {pos} lines, {elapsed}")))
+        Self(shown.then(|| Spinner::new("{spinner} {pos} lines, {elapsed}")))
     }
 
     /// Sets the number of lines that have run.
     pub fn count(&mut self, done: u64) {
-        if let Some(line) = self.0.as_mut().and_then(Sign::line) {
+        if let Some(line) = self.0.as_mut().and_then(Spinner::line) {
             line.set_position(done);
         }
     }

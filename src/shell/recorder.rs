@@ -41,10 +41,10 @@ pub struct Recorder {
     after_prompt: AfterPrompt,
     is_seeded: bool,
     /// The current line; `None` before the first one.
-    entry: Option<Entry>,
+    line_state: Option<LineState>,
     has_commands: bool,
     /// The output since the last prompt.
-    shown: Zeroizing<String>,
+    pending_output: Zeroizing<String>,
     /// The comments that go above the next prompt.
     comments: String,
     /// A text file that the current command wrote.
@@ -53,7 +53,7 @@ pub struct Recorder {
 }
 
 /// What becomes of a line of input and its output.
-enum Entry {
+enum LineState {
     Recorded,
     LeftOut,
     /// A word of the line may be a password. It isn't one if the command prompts for its password
@@ -101,9 +101,9 @@ impl Recorder {
             length: 0,
             after_prompt,
             is_seeded: header.is_seeded,
-            entry: None,
+            line_state: None,
             has_commands: false,
-            shown: Zeroizing::default(),
+            pending_output: Zeroizing::default(),
             comments: String::new(),
             text_file: None,
             files: RecordedFiles::new(path, &header.sources),
@@ -113,8 +113,8 @@ impl Recorder {
     }
 
     pub fn print(&mut self, text: &str) {
-        if !matches!(self.entry, Some(Entry::LeftOut)) {
-            self.shown.push_str(text);
+        if !matches!(self.line_state, Some(LineState::LeftOut)) {
+            self.pending_output.push_str(text);
         }
     }
 
@@ -134,7 +134,7 @@ impl Recorder {
 
     /// Notes that the current command prompts for a password.
     pub fn note_password_prompt(&mut self) {
-        if let Some(Entry::Suspect { has_prompted, .. }) = &mut self.entry {
+        if let Some(LineState::Suspect { has_prompted, .. }) = &mut self.line_state {
             *has_prompted = true;
         }
     }
@@ -168,11 +168,11 @@ impl Recorder {
         if line.contains(|character: char| character.is_control() && character != '\t') {
             return self.leave_out("it has control characters");
         }
-        self.write_shown()?;
+        self.flush_output()?;
         if let Some(comment) = line.trim_start().strip_prefix('#') {
             // No setting begins with ##.
             self.comments += &format!("##{}\n", secrets::masked_comment(comment, secrecy));
-            self.entry = Some(Entry::LeftOut);
+            self.line_state = Some(LineState::LeftOut);
             return Ok(());
         }
         if let Some(masked) = secrets::masked(line, &secrecy) {
@@ -183,51 +183,53 @@ impl Recorder {
             return self.leave_out(MAY_BE_SECRET);
         }
         let (prompt, line) = (prompt.to_owned(), Word::new(line.to_owned()));
-        self.entry = Some(Entry::Suspect { prompt, line, has_prompted: false });
+        self.line_state = Some(LineState::Suspect { prompt, line, has_prompted: false });
         Ok(())
     }
 
     /// Leaves out a line that can't be replayed, and its output.
     pub fn leave_out(&mut self, reason: &str) -> io::Result<()> {
-        self.write_shown()?;
-        self.entry = Some(Entry::LeftOut);
+        self.flush_output()?;
+        self.line_state = Some(LineState::LeftOut);
         self.comments += &format!("# A line is left out here: {reason}\n");
         Ok(())
     }
 
     /// Writes the files and the output of the command that has ended.
     pub fn end_command(&mut self, outcome: Outcome) -> io::Result<()> {
-        match self.entry.take() {
-            Some(Entry::Suspect { prompt, line, has_prompted: true }) if outcome.is_success() => {
+        match self.line_state.take() {
+            Some(LineState::Suspect { prompt, line, has_prompted: true })
+                if outcome.is_success() =>
+            {
                 self.write_command(&prompt, &line)?;
             }
-            Some(Entry::Suspect { .. }) => {
-                self.shown.clear();
+            Some(LineState::Suspect { .. }) => {
+                self.pending_output.clear();
                 self.leave_out(MAY_BE_SECRET)?;
             }
-            entry => self.entry = entry,
+            line_state => self.line_state = line_state,
         }
         let (files, text_file) = (self.files.end(), self.text_file.take());
-        if matches!(self.entry, Some(Entry::LeftOut)) {
+        if matches!(self.line_state, Some(LineState::LeftOut)) {
             if matches!(outcome, Outcome::Ran(_)) {
                 warn_of_replay(&"this command ran, but is left out; a comment there says why");
             }
             return Ok(());
         }
         self.write(&files)?;
-        self.write_shown()?;
+        self.flush_output()?;
         let Some((name, text)) = text_file.and_then(|file| RecordedFiles::text_of(&file)) else {
             return Ok(());
         };
         self.write(&format!("$ cat {}\n", words::quoted(&name)))?;
         self.print(&text);
-        self.write_shown()
+        self.flush_output()
     }
 
     /// Ends the recording at the end of the input. A recording needs at least one prompt.
     pub fn finish(&mut self, prompt: &str) -> io::Result<()> {
         if !self.has_commands {
-            self.write_shown()?;
+            self.flush_output()?;
             return self.write_command(prompt, "");
         }
         let comments = std::mem::take(&mut self.comments);
@@ -238,15 +240,15 @@ impl Recorder {
     fn write_command(&mut self, prompt: &str, line: &str) -> io::Result<()> {
         let (spacing, prompt) = prompt.split_at(prompt.rfind('\n').map_or(0, |end| end + 1));
         let comments = std::mem::take(&mut self.comments);
-        (self.entry, self.has_commands) = (Some(Entry::Recorded), true);
+        (self.line_state, self.has_commands) = (Some(LineState::Recorded), true);
         self.write(&format!("{spacing}{comments}{prompt}{}\n", with_trailing_tab_quoted(line)))
     }
 
     /// Writes the output so far to the file.
-    fn write_shown(&mut self) -> io::Result<()> {
-        let shown = std::mem::take(&mut self.shown);
-        let mut written = String::with_capacity(shown.len() + 64);
-        for line in shown.split_inclusive('\n') {
+    fn flush_output(&mut self) -> io::Result<()> {
+        let pending_output = std::mem::take(&mut self.pending_output);
+        let mut written = String::with_capacity(pending_output.len() + 64);
+        for line in pending_output.split_inclusive('\n') {
             if needs_escape(line.trim_end_matches(['\r', '\n']), self.after_prompt) {
                 written.push('\\');
             }

@@ -28,19 +28,19 @@ const PAUSE: Duration = Duration::from_millis(300);
 /// The terminal as the line editor uses it.
 #[derive(Clone)]
 pub struct Screen {
-    shared: Arc<Shared>,
+    shared: Arc<ScreenInner>,
     hints: Sender<(u64, String)>,
 }
 
-struct Shared {
+struct ScreenInner {
     terminal: File,
-    nowhere: File,
-    state: Mutex<State>,
+    dev_null: File,
+    state: Mutex<ScreenState>,
 }
 
 #[derive(Default)]
-struct State {
-    shown: Shown,
+struct ScreenState {
+    shown: LastLine,
     /// Counts keys, so that a hint is dropped if one was pressed since.
     keys: u64,
     hint: String,
@@ -49,7 +49,7 @@ struct State {
 
 /// The content of the terminal's last line.
 #[derive(Default, PartialEq, Eq)]
-enum Shown {
+enum LastLine {
     #[default]
     Output,
     /// The prompt. The editor's own drawing is discarded.
@@ -60,8 +60,8 @@ enum Shown {
 
 impl Screen {
     pub fn new() -> io::Result<Self> {
-        let (terminal, nowhere) = (terminal()?, nowhere()?);
-        let shared = Arc::new(Shared { terminal, nowhere, state: Mutex::default() });
+        let (terminal, dev_null) = (terminal()?, dev_null()?);
+        let shared = Arc::new(ScreenInner { terminal, dev_null, state: Mutex::default() });
         let (hints, received) = mpsc::channel::<(u64, String)>();
         let shown = Arc::clone(&shared);
         thread::Builder::new().name("hints".into()).spawn(move || {
@@ -79,10 +79,10 @@ impl Screen {
     pub fn draw_prompt(&self, prompt: &str) -> String {
         let mut state = self.shared.state();
         state.prompt_width = prompt.chars().count();
-        if state.shown == Shown::Output {
+        if state.shown == LastLine::Output {
             // An error comes up again when the editor reads.
-            let _ = self.shared.print(prompt).and_then(|()| redirect(&self.shared.nowhere));
-            state.shown = Shown::Prompt;
+            let _ = self.shared.print(prompt).and_then(|()| redirect(&self.shared.dev_null));
+            state.shown = LastLine::Prompt;
         }
         prompt.chars().flat_map(|letter| [letter, '\x1b', '[', 'm']).collect()
     }
@@ -91,17 +91,17 @@ impl Screen {
     pub fn key_pressed(&self) -> Option<String> {
         let mut state = self.shared.state();
         state.keys += 1;
-        let hint = (state.shown == Shown::Hint).then(|| std::mem::take(&mut state.hint));
+        let hint = (state.shown == LastLine::Hint).then(|| std::mem::take(&mut state.hint));
         match state.shown {
-            Shown::Prompt => {
+            LastLine::Prompt => {
                 let _ = restore(&self.shared.terminal);
             }
-            Shown::Hint => {
+            LastLine::Hint => {
                 let _ = self.shared.print("\x1b[J");
             }
-            Shown::Output | Shown::Line => {}
+            LastLine::Output | LastLine::Line => {}
         }
-        state.shown = Shown::Line;
+        state.shown = LastLine::Line;
         hint
     }
 
@@ -121,20 +121,20 @@ impl Screen {
         let columns = size.ok().map(|size| size.ws_col).filter(|it| *it > 0).unwrap_or(80);
         let row = |text: &str| (prompt_width + text.chars().count()) / usize::from(columns);
         let (last_row, rows_below) = (row(line), row(line) - row(before_cursor));
-        let (down, room) = ("\n".repeat(rows_below), "\n".repeat(last_row));
+        let (down, padding) = ("\n".repeat(rows_below), "\n".repeat(last_row));
         let up = "\x1b[A".repeat(rows_below);
-        let _ = self.shared.print(&format!("{down}\n{note}\n{room}{up}"));
+        let _ = self.shared.print(&format!("{down}\n{note}\n{padding}{up}"));
     }
 
     /// Resets the state after the editor has read a line, or failed to.
     pub fn line_ended(&self) {
         self.key_pressed();
-        self.shared.state().shown = Shown::Output;
+        self.shared.state().shown = LastLine::Output;
     }
 }
 
-impl Shared {
-    fn state(&self) -> MutexGuard<'_, State> {
+impl ScreenInner {
+    fn state(&self) -> MutexGuard<'_, ScreenState> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -144,11 +144,11 @@ impl Shared {
 
     fn draw_hint(&self, keys: u64, hint: &str) {
         let mut state = self.state();
-        if state.keys == keys && state.shown == Shown::Line {
+        if state.keys == keys && state.shown == LastLine::Line {
             // The hint is cut off at the edge of the window, and the cursor returns.
             let shown = escape_controls(hint);
             let _ = self.print(&format!("\x1b7\x1b[?7l{GRAY}{shown}{RESET}\x1b[?7h\x1b8"));
-            (state.shown, state.hint) = (Shown::Hint, hint.to_owned());
+            (state.shown, state.hint) = (LastLine::Hint, hint.to_owned());
         }
     }
 }
@@ -157,7 +157,7 @@ fn terminal() -> io::Result<File> {
     Ok(io::stdout().as_fd().try_clone_to_owned()?.into())
 }
 
-fn nowhere() -> io::Result<File> {
+fn dev_null() -> io::Result<File> {
     File::options().write(true).open("/dev/null")
 }
 

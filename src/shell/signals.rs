@@ -9,7 +9,7 @@ use std::thread;
 use signal_hook::consts::{SIGALRM, SIGHUP, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
 use signal_hook::{flag, low_level};
 
-use super::interrupt::ignored_from_the_start;
+use super::interrupt::is_ignored;
 
 /// The signals that are sent to end a process, except SIGINT, which a prompt survives.
 const FATAL: [i32; 6] = [SIGTERM, SIGHUP, SIGQUIT, SIGALRM, SIGUSR1, SIGUSR2];
@@ -17,7 +17,7 @@ const FATAL: [i32; 6] = [SIGTERM, SIGHUP, SIGQUIT, SIGALRM, SIGUSR1, SIGUSR2];
 /// The fatal signals and `others`, without those that the process was started to ignore.
 pub fn fatal_and(others: &[i32]) -> Vec<i32> {
     let signals = FATAL.iter().chain(others).copied();
-    signals.filter(|signal| !ignored_from_the_start(*signal)).collect()
+    signals.filter(|signal| !is_ignored(*signal)).collect()
 }
 
 /// Runs `clean_up` on another thread when one of these signals arrives, and then takes the signal's

@@ -30,7 +30,7 @@ pub fn is_ready() -> bool {
 }
 
 /// A reader whose buffer is wiped as it is read.
-pub struct Wiping<R> {
+pub struct WipingReader<R> {
     source: R,
     buffer: Zeroizing<Vec<u8>>,
     /// The bytes in the buffer that have not been consumed yet.
@@ -38,7 +38,7 @@ pub struct Wiping<R> {
     end: usize,
 }
 
-impl<R: Read> Wiping<R> {
+impl<R: Read> WipingReader<R> {
     pub fn new(source: R) -> Self {
         Self { source, buffer: Zeroizing::new(vec![0; BUFFER_LENGTH]), start: 0, end: 0 }
     }
@@ -48,7 +48,7 @@ impl<R: Read> Wiping<R> {
     }
 }
 
-impl<R: Read> BufRead for Wiping<R> {
+impl<R: Read> BufRead for WipingReader<R> {
     fn fill_buf(&mut self) -> io::Result<&[u8]> {
         if self.start == self.end {
             (self.start, self.end) = (0, 0);
@@ -64,7 +64,7 @@ impl<R: Read> BufRead for Wiping<R> {
     }
 }
 
-impl<R: Read> Read for Wiping<R> {
+impl<R: Read> Read for WipingReader<R> {
     fn read(&mut self, target: &mut [u8]) -> io::Result<usize> {
         let available = self.fill_buf()?;
         let length = available.len().min(target.len());
@@ -81,7 +81,7 @@ mod tests {
 
     #[test]
     fn what_has_been_read_is_gone() {
-        let mut reader = Wiping::new(&b"first line\nsecond line\n"[..]);
+        let mut reader = WipingReader::new(&b"first line\nsecond line\n"[..]);
         let mut line = String::new();
         reader.read_line(&mut line).unwrap();
         assert_eq!(line, "first line\n");
@@ -99,7 +99,7 @@ mod tests {
             bytes in proptest::collection::vec(any::<u8>(), 0..3 * BUFFER_LENGTH),
             step in 1..BUFFER_LENGTH * 2,
         ) {
-            let mut reader = Wiping::new(bytes.as_slice());
+            let mut reader = WipingReader::new(bytes.as_slice());
             let mut read = Vec::new();
             let mut part = vec![0; step];
             loop {

@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::io::{self, IsTerminal, Write};
 
-use super::console::{ShellConsole, Source};
+use super::console::{LineSource, ShellConsole};
 use super::interrupt::Interrupts;
 use super::tool::Console;
 use super::typography::check_password;
@@ -17,8 +17,8 @@ pub fn print(text: &str) -> io::Result<()> {
 
 /// Runs one command outside of a shell. It prints to standard output, and asks at the terminal.
 pub fn run_standalone(command: impl FnOnce(&mut dyn Console)) -> io::Result<()> {
-    let source = Source::piped(standard_input::open());
-    let interrupts = Interrupts::deadly()?;
+    let source = LineSource::piped(standard_input::open());
+    let interrupts = Interrupts::fatal()?;
     let mut console = ShellConsole::new(source, Box::new(StandardOutput), false, false, interrupts);
     command(&mut console);
     console.check()
@@ -32,7 +32,7 @@ pub fn is_interactive() -> bool {
 /// Asks for a password at the terminal, outside of a shell.
 pub fn ask_hidden(question: &str) -> io::Result<Word> {
     // Ctrl-C must not end the process before the terminal is restored.
-    let _noted = Interrupts::noted()?;
+    let _caught = Interrupts::caught()?;
     password::ask(&escape::escape_controls(question))
         .inspect(|it| check_password("the password", it))
 }

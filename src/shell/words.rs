@@ -10,7 +10,7 @@ pub const MAX_WORDS: usize = 98;
 
 /// The reason why a line can't be split.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Unsplittable {
+pub enum SplitError {
     #[error("a quote is not closed.")]
     OpenQuote,
     #[error("the line has more than {MAX_WORDS} words.")]
@@ -23,7 +23,7 @@ pub enum Unsplittable {
 ///
 /// The real tools' rules for quotes are unknown, so kmu follows other shells: between double
 /// quotes, `\"` is a quote.
-pub fn split(line: &str) -> Result<Vec<Word>, Unsplittable> {
+pub fn split(line: &str) -> Result<Vec<Word>, SplitError> {
     let mut words = Vec::new();
     let mut word: Option<Word> = None;
     let mut quote = None;
@@ -43,11 +43,11 @@ pub fn split(line: &str) -> Result<Vec<Word>, Unsplittable> {
         }
     }
     if quote.is_some() {
-        return Err(Unsplittable::OpenQuote);
+        return Err(SplitError::OpenQuote);
     }
     words.extend(word);
     if words.len() > MAX_WORDS {
-        return Err(Unsplittable::TooManyWords);
+        return Err(SplitError::TooManyWords);
     }
     Ok(words)
 }
@@ -88,7 +88,7 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn split_plain(line: &str) -> Result<Vec<String>, Unsplittable> {
+    fn split_plain(line: &str) -> Result<Vec<String>, SplitError> {
         Ok(split(line)?.iter().map(|word| word.to_string()).collect())
     }
 
@@ -109,7 +109,7 @@ mod tests {
             split_plain(r#""a\b" 'c\' d\"e"#),
             Ok(vec![r"a\b".into(), r"c\".into(), r#"d\"e"#.into()])
         );
-        assert_eq!(split_plain("-l 'open"), Err(Unsplittable::OpenQuote));
+        assert_eq!(split_plain("-l 'open"), Err(SplitError::OpenQuote));
     }
 
     #[test]
@@ -124,7 +124,7 @@ mod tests {
     #[test]
     fn ninety_eight_words_are_enough() {
         assert_eq!(split_plain(&"x ".repeat(98)).unwrap().len(), 98);
-        assert_eq!(split_plain(&"x ".repeat(99)), Err(Unsplittable::TooManyWords));
+        assert_eq!(split_plain(&"x ".repeat(99)), Err(SplitError::TooManyWords));
     }
 
     #[test]

@@ -17,7 +17,7 @@ use kmu_hsm::{Cluster, Session};
 
 pub struct Start {
     pub cluster: Options,
-    pub shell: shell::Options,
+    pub shell: shell::ShellOptions,
     /// Whether `--login` was given.
     pub login: bool,
     /// The recording of the session, if one is wanted.

@@ -1,14 +1,14 @@
 //! The flags of a `key_mgmt_util` command, by its declaration. Their values aren't checked: a shell
 //! may fill them in, and files may not exist yet.
 
-use super::word::Word;
+use super::word::ShellWord;
 use crate::tools::key_mgmt_util::language::Command;
 
-pub struct Flags(Vec<(&'static str, Word)>);
+pub struct Flags(Vec<(&'static str, ShellWord)>);
 
 impl Flags {
     /// Reads the words after a command.
-    pub fn read(command: &'static Command, words: &[Word]) -> Result<Self, String> {
+    pub fn read(command: &'static Command, words: &[ShellWord]) -> Result<Self, String> {
         let mut flags = Vec::new();
         let mut words = words.iter();
         while let Some(word) = words.next() {
@@ -19,7 +19,7 @@ impl Flags {
                 ));
             };
             let value = match declaration.placeholder {
-                "" => Word::literal(""),
+                "" => ShellWord::literal(""),
                 _ => words
                     .next()
                     .cloned()
@@ -39,7 +39,7 @@ impl Flags {
     }
 
     /// The value of a flag that may be missing. The last one counts.
-    pub fn get(&self, name: &str) -> Option<&Word> {
+    pub fn get(&self, name: &str) -> Option<&ShellWord> {
         self.0.iter().rev().find(|(flag, _)| *flag == name).map(|(_, value)| value)
     }
 

@@ -1,8 +1,8 @@
 //! Commands that find, describe, change and delete keys.
 
 use super::flags::Flags;
-use super::script::Script;
-use super::word::Word;
+use super::script::ScriptWriter;
+use super::word::ShellWord;
 use crate::tools::cloudhsm_cli::attributes::{self, BOOLEANS};
 use kmu_hsm::attribute::{ALL_ATTRIBUTES, Attribute};
 
@@ -27,13 +27,13 @@ const OTHER_ATTRIBUTES: [(Attribute, &str); 9] = [
     (Attribute::CheckValue, "check-value"),
 ];
 
-fn filter(script: &mut Script<'_>, flags: &Flags, flag: &str) -> String {
+fn filter(script: &mut ScriptWriter<'_>, flags: &Flags, flag: &str) -> String {
     let key = flags.get(flag).map(|handle| script.key(handle));
     format!("--filter {}", key.unwrap_or_default())
 }
 
 /// `findKey`.
-pub fn find(script: &mut Script<'_>, flags: &Flags) -> Result<String, String> {
+pub fn find(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let mut filter = String::new();
     for (flag, attribute, names) in [("-c", "class", &CLASSES[..]), ("-t", "key-type", &TYPES)] {
         if flags.has(flag) {
@@ -64,20 +64,21 @@ pub fn find(script: &mut Script<'_>, flags: &Flags) -> Result<String, String> {
         filter += &format!(" attr.modulus=0x$(tr -d ' \\n' < {} | sed 's/^0x//')", file.written);
     }
     if flags.has("-u") {
-        script
-            .ask("key list can't filter by user. Use --verbose, and look at shared-users with jq.");
+        script.add_todo(
+            "key list can't filter by user. Use --verbose, and look at shared-users with jq.",
+        );
     }
     let filter = if filter.is_empty() { filter } else { format!(" --filter{filter}") };
     Ok(format!("cloudhsm-cli key list {EVERY_KEY}{filter}"))
 }
 
 /// `findSingleKey` and `getKeyInfo`.
-pub fn describe(script: &mut Script<'_>, flags: &Flags) -> Result<String, String> {
+pub fn describe(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     Ok(format!("cloudhsm-cli key list --verbose {}", filter(script, flags, "-k")))
 }
 
 /// `getAttribute`.
-pub fn get_attribute(script: &mut Script<'_>, flags: &Flags) -> Result<String, String> {
+pub fn get_attribute(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let query = attribute_query(flags.known("-a")?)?;
     script.warn_of_file(
         "The file has only the value, without a title. Values are words such as true.",
@@ -107,38 +108,45 @@ pub fn attribute_name(number: &str) -> Result<&'static str, String> {
 }
 
 /// `setAttribute`, which makes a session key permanent.
-pub fn set_attribute(script: &mut Script<'_>, flags: &Flags) -> Result<String, String> {
+pub fn set_attribute(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let name = attribute_name(flags.known("-a")?)?;
     if name == "token" {
-        script.remark("setAttribute: Keys of this script are permanent from the beginning.");
+        script.note("setAttribute: Keys of this script are permanent from the beginning.");
         return Ok(String::new());
     }
     let filter = filter(script, flags, "-o");
     Ok(format!("cloudhsm-cli key set-attribute {filter} --name {name} --value true"))
 }
 
-pub fn delete(script: &mut Script<'_>, flags: &Flags) -> Result<String, String> {
+pub fn delete(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     Ok(format!("cloudhsm-cli key delete {}", filter(script, flags, "-k")))
 }
 
 /// `exportPubKey`.
-pub fn public_key_file(script: &mut Script<'_>, flags: &Flags) -> Result<String, String> {
+pub fn public_key_file(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     key_file(script, flags, "pem")
 }
 
 /// `getCaviumPrivKey`.
-pub fn private_key_reference(script: &mut Script<'_>, flags: &Flags) -> Result<String, String> {
+pub fn private_key_reference(
+    script: &mut ScriptWriter<'_>,
+    flags: &Flags,
+) -> Result<String, String> {
     key_file(script, flags, "reference-pem")
 }
 
-fn key_file(script: &mut Script<'_>, flags: &Flags, encoding: &str) -> Result<String, String> {
+fn key_file(
+    script: &mut ScriptWriter<'_>,
+    flags: &Flags,
+    encoding: &str,
+) -> Result<String, String> {
     let filter = filter(script, flags, "-k");
     let file = flags.written("-out")?;
     Ok(format!("cloudhsm-cli key generate-file --encoding {encoding} --path {file} {filter}"))
 }
 
 /// Reads a boolean of the old tools: 0 or 1.
-pub fn boolean(word: &Word) -> Result<bool, String> {
+pub fn boolean(word: &ShellWord) -> Result<bool, String> {
     match word.value.as_deref() {
         Some("0") => Ok(false),
         Some("1") => Ok(true),

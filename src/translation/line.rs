@@ -2,11 +2,11 @@
 
 use super::syntax::Tree;
 use super::values::unescaped;
-use super::word::Word;
+use super::word::ShellWord;
 use crate::shell::words;
 
 /// Splits a line into words. In a here-document, the shell fills in variables.
-pub fn split(line: &str, in_shell: bool) -> Result<Vec<Word>, String> {
+pub fn split(line: &str, in_shell: bool) -> Result<Vec<ShellWord>, String> {
     // The blanks in a command don't separate words.
     let inner = if in_shell { substitutions(line) } else { Vec::new() };
     let mark = |at| format!("${{kmu_{at}}}");
@@ -18,10 +18,10 @@ pub fn split(line: &str, in_shell: bool) -> Result<Vec<Word>, String> {
     let is_plain = |it: char| it.is_ascii_alphanumeric() || " ${}_-.,:/=+@%".contains(it);
     let word = |word: &words::Word| {
         if !in_shell || !word.contains(['$', '`', '\\']) {
-            return Ok(Word::literal(word));
+            return Ok(ShellWord::literal(word));
         }
         if is_literal(word) {
-            return Ok(Word::literal(&unescaped(word, |it| "$`\\".contains(it))));
+            return Ok(ShellWord::literal(&unescaped(word, |it| "$`\\".contains(it))));
         }
         if !word.chars().all(is_plain) {
             return Err(String::from("the shell puts one of its words together."));
@@ -30,17 +30,17 @@ pub fn split(line: &str, in_shell: bool) -> Result<Vec<Word>, String> {
             .iter()
             .enumerate()
             .fold(word.as_str().to_owned(), |word, (at, command)| word.replace(&mark(at), command));
-        Ok(Word { value: None, written: format!("\"{written}\"") })
+        Ok(ShellWord { value: None, written: format!("\"{written}\"") })
     };
     words.iter().map(word).collect()
 }
 
 /// Whether a backslash stands before each sign that the shell would read.
 fn is_literal(word: &str) -> bool {
-    let mut signs = word.chars();
-    while let Some(sign) = signs.next() {
-        match sign {
-            '\\' => drop(signs.next()),
+    let mut characters = word.chars();
+    while let Some(character) = characters.next() {
+        match character {
+            '\\' => drop(characters.next()),
             '$' | '`' => return false,
             _ => {}
         }
@@ -59,5 +59,5 @@ fn substitutions(line: &str) -> Vec<String> {
     let is_outer = |at: &usize| tree.around(*at, &kinds).is_none();
     let found = kinds.iter().flat_map(|kind| tree.all(kind)).filter(is_outer);
     let texts = found.map(|at| tree.text(at).trim()).filter(|text| text.starts_with("$("));
-    if tree.doubtful < script.len() { Vec::new() } else { texts.map(str::to_owned).collect() }
+    if tree.parsed_until < script.len() { Vec::new() } else { texts.map(str::to_owned).collect() }
 }

@@ -1,18 +1,21 @@
 //! Logins. cloudhsm-cli reads role, name and password from the environment of each command.
 
 use super::flags::Flags;
-use super::script::Script;
-use super::word::Word;
+use super::script::ScriptWriter;
+use super::word::ShellWord;
 use crate::tools::key_mgmt_util::commands;
 
 /// A login for all commands after it.
-pub fn log_in(script: &mut Script<'_>, flags: &Flags) -> Result<String, String> {
+pub fn log_in(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     Ok(format!("export {}", of_flags(script, flags)?))
 }
 
 /// The login of a single command, as assignments before the new command, and the number of its
 /// words.
-pub fn before_command(script: &mut Script<'_>, words: &[Word]) -> Result<(String, usize), String> {
+pub fn before_command(
+    script: &mut ScriptWriter<'_>,
+    words: &[ShellWord],
+) -> Result<(String, usize), String> {
     let Some(login) =
         commands::find("loginHSM").filter(|_| words.first().is_some_and(|it| it.is("loginHSM")))
     else {
@@ -23,19 +26,19 @@ pub fn before_command(script: &mut Script<'_>, words: &[Word]) -> Result<(String
         end += if flag.declaration().placeholder.is_empty() { 1 } else { 2 };
     }
     let end = end.min(words.len());
-    if let Some(variable) = words.get(1).filter(|_| end == 1).and_then(Word::variable) {
+    if let Some(variable) = words.get(1).filter(|_| end == 1).and_then(ShellWord::variable) {
         let reason = format!("Put loginHSM into ${variable}, too, and translate the script again.");
         return Err(reason);
     }
     Ok((of_flags(script, &Flags::read(login, &words[1..end])?)? + " ", end))
 }
 
-fn of_flags(script: &mut Script<'_>, flags: &Flags) -> Result<String, String> {
+fn of_flags(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let missing = || String::from("The user is missing.");
     let name = flags.get("-s").ok_or_else(missing)?;
     let user_type = flags.get("-u");
     if let Some(unknown) = user_type.filter(|word| word.value.is_none()) {
-        script.ask(&format!(
+        script.add_todo(&format!(
             "Is {} always CU? This logs in a crypto user, and the old tool refused others.",
             unknown.written
         ));
@@ -46,13 +49,13 @@ fn of_flags(script: &mut Script<'_>, flags: &Flags) -> Result<String, String> {
 
 /// The environment variables that log in a user.
 pub fn variables(
-    script: &mut Script<'_>,
+    script: &mut ScriptWriter<'_>,
     role: &str,
-    name: &Word,
-    password: Option<&Word>,
+    name: &ShellWord,
+    password: Option<&ShellWord>,
 ) -> Result<String, String> {
     if password.and_then(|it| it.value.as_ref()).is_some_and(|password| password.contains(':')) {
-        script.ask("CLOUDHSM_PIN can't hold a password with a colon. Change the password.");
+        script.add_todo("CLOUDHSM_PIN can't hold a password with a colon. Change the password.");
     }
     let password = self::password(script, name, password, "PASSWORD");
     Ok(format!("CLOUDHSM_ROLE={role} CLOUDHSM_PIN={}:{password}", name.written))
@@ -69,16 +72,16 @@ pub fn role(user_type: &str) -> Result<&'static str, String> {
 /// A password for the new script. Only published passwords are copied; others come from a variable,
 /// whose name ends with `purpose`.
 pub fn password(
-    script: &mut Script<'_>,
-    name: &Word,
-    password: Option<&Word>,
+    script: &mut ScriptWriter<'_>,
+    name: &ShellWord,
+    password: Option<&ShellWord>,
     purpose: &str,
 ) -> String {
     let is_published = |password: &str| {
         script.users.iter().any(|user| user.published_password() == Some(password))
     };
     // A word that the shell expands holds no secret, unless a default is written in it.
-    let is_copied = |word: &&Word| {
+    let is_copied = |word: &&ShellWord| {
         let text = word.written.trim_matches('"');
         let default = text.strip_prefix("${").and_then(|text| text.split_once(":-"));
         match (&word.value, default) {
@@ -101,7 +104,7 @@ pub fn password(
     let others = (2..).map(|number| format!("{first}_{number}"));
     let new = || std::iter::once(first.clone()).chain(others).find(is_free);
     let variable = known.map(|(variable, _)| variable.clone()).or_else(new).unwrap_or_default();
-    script.remark(&format!("Set {variable} before you run this. Passwords are not copied."));
+    script.note(&format!("Set {variable} before you run this. Passwords are not copied."));
     let password = format!("\"${{{variable}:?}}\"");
     script.passwords.insert(variable, owner);
     password

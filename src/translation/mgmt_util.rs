@@ -2,16 +2,16 @@
 
 use super::key_use::{EVERY_KEY, attribute_name, attribute_query, boolean};
 use super::login::{password, role, variables};
-use super::script::Script;
-use super::word::{Word, quoted};
+use super::script::ScriptWriter;
+use super::word::{ShellWord, quoted};
 use crate::tools::cloudhsm_mgmt_util::commands::{Found, find};
 
 /// The equivalent of a command of `cloudhsm_mgmt_util`; `None` if the command is left to
 /// `key_mgmt_util`.
 pub fn translate(
-    script: &mut Script<'_>,
+    script: &mut ScriptWriter<'_>,
     name: &str,
-    words: &[Word],
+    words: &[ShellWord],
 ) -> Option<Result<String, String>> {
     let Found::Command(command) = find(name) else { return None };
     if !command.words.contains(&words.len()) {
@@ -23,9 +23,9 @@ pub fn translate(
 }
 
 fn equivalent(
-    script: &mut Script<'_>,
+    script: &mut ScriptWriter<'_>,
     name: &str,
-    words: &[Word],
+    words: &[ShellWord],
 ) -> Result<Option<String>, String> {
     let value =
         |at: usize| words.get(at).and_then(|word| word.value.as_deref()).unwrap_or_default();
@@ -45,13 +45,13 @@ fn equivalent(
     let command = match name {
         // cluster activate needs no login.
         "loginHSM" if value(0) == "PRECO" => {
-            script.logged_in.begin_factory(&words[1]);
+            script.login_state.begin_factory(&words[1]);
             String::new()
         }
         "loginHSM" => {
             let role = role(value(0))?;
             let login = variables(script, role, &words[1], typed_password(words))?;
-            script.logged_in.begin(role, &words[1]);
+            script.login_state.begin(role, &words[1]);
             format!("export {login}")
         }
         "createUser" => {
@@ -72,8 +72,9 @@ fn equivalent(
             format!("cloudhsm-cli user list | jq {user}{}", to_file(1))
         }
         "findAllKeys" => {
-            script
-                .ask("key list shows the keys that the user may see, and doesn't filter by owner.");
+            script.add_todo(
+                "key list shows the keys that the user may see, and doesn't filter by owner.",
+            );
             format!("cloudhsm-cli key list {EVERY_KEY}{}", to_file(2))
         }
         "getKeyInfo" => {
@@ -119,13 +120,13 @@ fn equivalent(
             ));
         }
         "enable_e2e" | "server" | "info" | "getClusterInfo" => {
-            script.remark(&format!("{name} isn't needed: cloudhsm-cli always talks to all HSMs."));
+            script.note(&format!("{name} isn't needed: cloudhsm-cli always talks to all HSMs."));
             String::new()
         }
         // The other tool has the same command.
         _ => return Ok(None),
     };
-    if script.logged_in.is_too_early(&command) {
+    if script.login_state.is_too_early(&command) {
         return Err(String::from(
             "cloudhsm-cli can do this only after cluster activate. Put changePswd PRECO before it.",
         ));
@@ -134,10 +135,10 @@ fn equivalent(
 }
 
 fn change_password(
-    script: &mut Script<'_>,
+    script: &mut ScriptWriter<'_>,
     user_type: &str,
-    name: &Word,
-    new: Option<&Word>,
+    name: &ShellWord,
+    new: Option<&ShellWord>,
 ) -> Result<String, String> {
     let is_factory = user_type == "PRECO";
     let role = if is_factory { "admin" } else { role(user_type)? };
@@ -148,9 +149,9 @@ fn change_password(
         old.for_each(|owner| owner.1 = Some(String::new()));
     }
     let password = password(script, name, new, "NEW_PASSWORD");
-    if let Some(condition) = script.logged_in.condition(role, name) {
+    if let Some(condition) = script.login_state.condition(role, name) {
         let login = variables(script, role, name, new)?;
-        script.logged_in.log_in_again(format!("{condition}export {login}"));
+        script.login_state.log_in_again(format!("{condition}export {login}"));
     }
     let name = &name.written;
     Ok(match is_factory {
@@ -166,6 +167,6 @@ fn user(user_type: &str, name: &str) -> Result<String, String> {
 }
 
 /// The password, unless the old tool asked for it.
-fn typed_password(words: &[Word]) -> Option<&Word> {
+fn typed_password(words: &[ShellWord]) -> Option<&ShellWord> {
     words.get(2).filter(|word| !word.is("-hpswd"))
 }

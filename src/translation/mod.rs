@@ -2,12 +2,12 @@
 //! `cloudhsm-cli`. It reads text and writes text: no cluster is opened, and nothing is run.
 //! docs/guides/migrating.md has the table of commands.
 
-mod documents;
 mod flags;
+mod heredocs;
 mod key_use;
 mod line;
-mod logged_in;
 mod login;
+mod login_state;
 mod mgmt_util;
 mod new_keys;
 mod prompts;
@@ -28,15 +28,15 @@ use crate::replay::Recording;
 use kmu_cluster_setup::text::utf8;
 use kmu_cluster_setup::typography;
 use kmu_hsm::settings::InitialUser;
-use script::Script;
-use source::{Data, Source};
+use script::ScriptWriter;
+use source::{SourceFile, TrailingData};
 
 #[derive(Debug)]
 pub struct Translation {
     /// The script for the shell, in the encoding of the old one.
     pub text: Vec<u8>,
     /// What follows it in the file.
-    pub data: Option<Data>,
+    pub data: Option<TrailingData>,
     /// Whether something in it needs attention: a comment that begins with TODO says what.
     pub needs_attention: bool,
     /// A description of the first typographic character in the old script.
@@ -50,11 +50,12 @@ pub fn translate(
     users: &[InitialUser],
     are_users_described: bool,
 ) -> Result<Translation, String> {
-    let mut script = Script::new(users);
+    let mut script = ScriptWriter::new(users);
     script.are_users_described = are_users_described;
-    let Source { script: bytes, data } = Source::read(file).map_err(|error| error.to_string())?;
+    let SourceFile { script: bytes, data } =
+        SourceFile::read(file).map_err(|error| error.to_string())?;
     let typography = typography::in_text(&String::from_utf8_lossy(&utf8(&bytes)));
-    if shell_scripts::is_one(&bytes) {
+    if shell_scripts::is_shell_script(&bytes) {
         let (text, needs_attention) = shell_scripts::translate(&mut script, &bytes);
         return Ok(Translation { text, data: Some(data), needs_attention, typography });
     }

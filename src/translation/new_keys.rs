@@ -5,7 +5,7 @@ use std::path::Path;
 
 use super::flags::Flags;
 use super::key_use::boolean;
-use super::script::Script;
+use super::script::ScriptWriter;
 use crate::tools::cloudhsm_cli::attributes::{self, BOOLEANS};
 use crate::tools::key_mgmt_util::language::read;
 use kmu_hsm::attribute::Attribute;
@@ -27,7 +27,7 @@ const SYMMETRIC_KEYS: [(&str, (&str, KeyType)); 2] =
     [("31", ("aes", KeyType::Aes)), ("16", ("generic-secret", KeyType::GenericSecret))];
 
 /// `genSymKey`.
-pub fn symmetric_key(script: &mut Script<'_>, flags: &Flags) -> Result<String, String> {
+pub fn symmetric_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let (name, key_type) = flags.choice("-t", "", &SYMMETRIC_KEYS, "Use AES.")?;
     let (size, label) = (flags.written("-s")?, flags.written("-l")?);
     Ok(format!(
@@ -38,7 +38,7 @@ pub fn symmetric_key(script: &mut Script<'_>, flags: &Flags) -> Result<String, S
 }
 
 /// `genRSAKeyPair`.
-pub fn rsa_pair(script: &mut Script<'_>, flags: &Flags) -> Result<String, String> {
+pub fn rsa_pair(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let size = format!(
         "rsa --modulus-size-bits {} --public-exponent {}",
         flags.written("-m")?,
@@ -48,13 +48,13 @@ pub fn rsa_pair(script: &mut Script<'_>, flags: &Flags) -> Result<String, String
 }
 
 /// `genECCKeyPair`.
-pub fn ec_pair(script: &mut Script<'_>, flags: &Flags) -> Result<String, String> {
+pub fn ec_pair(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let curve = flags.choice("-i", "", &CURVES, "Use prime256v1 or another prime curve.")?;
     pair(script, flags, &format!("ec --curve {curve}"), KeyType::Ec)
 }
 
 fn pair(
-    script: &mut Script<'_>,
+    script: &mut ScriptWriter<'_>,
     flags: &Flags,
     size: &str,
     key_type: KeyType,
@@ -70,7 +70,7 @@ fn pair(
 }
 
 /// `importPubKey`. The new tool must know the type of the key.
-pub fn public_key(script: &mut Script<'_>, flags: &Flags) -> Result<String, String> {
+pub fn public_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let file = flags.get("-f").and_then(|file| file.value.as_deref()).unwrap_or_default();
     let content = read::key_text(Path::new(file)).unwrap_or_default();
     let key_type = match pem::read_public_key(&content) {
@@ -80,7 +80,7 @@ pub fn public_key(script: &mut Script<'_>, flags: &Flags) -> Result<String, Stri
         }
         Ok(_) => KeyType::Rsa,
         Err(_) => {
-            script.ask("The file can't be read now. If the key isn't RSA, write ec-public.");
+            script.add_todo("The file can't be read now. If the key isn't RSA, write ec-public.");
             KeyType::Rsa
         }
     };
@@ -124,19 +124,19 @@ pub fn attributes(flags: &Flags, class: Class, key_type: KeyType) -> Result<Stri
 }
 
 /// The options of all new keys. `half` restricts the names of some to the private key of a pair.
-pub fn options(script: &mut Script<'_>, flags: &Flags, half: &str) -> Result<String, String> {
+pub fn options(script: &mut ScriptWriter<'_>, flags: &Flags, half: &str) -> Result<String, String> {
     let mut options = String::new();
     if flags.has("-sess") {
-        script.ask(
+        script.add_todo(
             "Delete this key when you no longer need it. Session keys end with each command of \
              cloudhsm-cli, so this one is permanent.",
         );
     }
     if flags.has("-id") {
-        let remark = "The old tool refused a second key with this id. cloudhsm-cli makes one: check first \
+        let note = "The old tool refused a second key with this id. cloudhsm-cli makes one: check first \
                       that there is none.";
         // Shell scripts often run several times.
-        if script.is_for_shell { script.ask(remark) } else { script.remark(remark) }
+        if script.is_for_shell { script.add_todo(note) } else { script.note(note) }
     }
     if flags.has("-u") {
         let names: Result<Vec<_>, _> =
@@ -150,7 +150,7 @@ pub fn options(script: &mut Script<'_>, flags: &Flags, half: &str) -> Result<Str
         );
     }
     if ["-min_srv", "-timeout", "-attest"].iter().any(|flag| flags.has(flag)) {
-        script.remark(
+        script.note(
             "-min_srv, -timeout and -attest are gone: cloudhsm-cli itself checks that 2 HSMs have a key.",
         );
     }

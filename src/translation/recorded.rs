@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::iter::repeat;
 
-use super::script::Script;
+use super::script::ScriptWriter;
 use super::shell_scripts::{self, STOP, session_tool};
 use super::{prompts, table};
 use crate::replay::{LineKind, Recording};
@@ -20,7 +20,7 @@ const ANNOUNCEMENTS: [(&str, &str); 3] = [
 ];
 
 /// Translates the commands. Where a later command uses a new key, a variable holds its reference.
-pub fn translate(script: &mut Script<'_>, source: &Recording) {
+pub fn translate(script: &mut ScriptWriter<'_>, source: &Recording) {
     let is_question = |line: &str| line.ends_with(QUESTION);
     let mut commands: Vec<(String, Vec<(String, &str)>)> = Vec::new();
     for line in prompts::lines(source) {
@@ -35,7 +35,7 @@ pub fn translate(script: &mut Script<'_>, source: &Recording) {
                     handles.extend(announced(&line));
                 }
             }
-            LineKind::Look(line) => commands.push((format!("{SHELL_PROMPT}{line}"), Vec::new())),
+            LineKind::Inspect(line) => commands.push((format!("{SHELL_PROMPT}{line}"), Vec::new())),
             LineKind::Comment(..) => {}
         }
     }
@@ -59,10 +59,10 @@ pub fn translate(script: &mut Script<'_>, source: &Recording) {
             continue;
         }
         script.write_command(&format!("answer=$({command})"));
-        for (handle, place) in used {
+        for (handle, position) in used {
             let variable = format!("key_{handle}");
             script.write(&format!(
-                "{variable}=$(printf '%s\\n' \"$answer\" | jq -r '{place}[\"key-reference\"]')"
+                "{variable}=$(printf '%s\\n' \"$answer\" | jq -r '{position}[\"key-reference\"]')"
             ));
             script.references.insert(handle.clone(), variable);
         }
@@ -70,21 +70,21 @@ pub fn translate(script: &mut Script<'_>, source: &Recording) {
 }
 
 /// Translates a command of the session for the shell. Those that open a tool's prompt are over.
-fn translate_for_shell(script: &mut Script<'_>, command: &str) {
+fn translate_for_shell(script: &mut ScriptWriter<'_>, command: &str) {
     if session_tool(command).is_none() {
-        let mut own = Script::new(script.users);
-        let (text, is_open) = shell_scripts::translate(&mut own, command.as_bytes());
+        let mut own = ScriptWriter::new(script.users);
+        let (text, has_todo) = shell_scripts::translate(&mut own, command.as_bytes());
         let text = String::from_utf8_lossy(&text);
         text.lines().filter(|line| line.trim() != STOP.trim()).for_each(|line| script.write(line));
-        script.needs_attention |= is_open;
+        script.needs_attention |= has_todo;
     }
 }
 
 /// The handles that a line of output announces.
 fn announced(line: &str) -> impl Iterator<Item = (String, &'static str)> {
-    ANNOUNCEMENTS.iter().filter_map(|(text, place)| {
+    ANNOUNCEMENTS.iter().filter_map(|(text, position)| {
         let (_, after) = line.split_once(text)?;
         let digits: String = after.chars().take_while(char::is_ascii_digit).collect();
-        (!digits.is_empty()).then_some((digits, *place))
+        (!digits.is_empty()).then_some((digits, *position))
     })
 }

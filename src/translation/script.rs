@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::Path;
 
-use super::logged_in::LoggedIn;
+use super::login_state::LoginState;
 use super::syntax::Tree;
-use super::word::{Word, quoted};
+use super::word::{ShellWord, quoted};
 use kmu_hsm::settings::InitialUser;
 
 /// The beginning of a comment that needs attention.
@@ -15,7 +15,7 @@ const TODO: &str = "TODO: ";
 const WIDTH: usize = 100;
 
 #[derive(Default)]
-pub struct Script<'a> {
+pub struct ScriptWriter<'a> {
     /// The users of the cluster, whose ids count from 1.
     pub users: &'a [InitialUser],
     /// The variables that hold references of keys, by their old handles.
@@ -28,15 +28,15 @@ pub struct Script<'a> {
     pub are_users_described: bool,
     /// The variables that must hold passwords, with the user and the old password of each.
     pub passwords: BTreeMap<String, (String, Option<String>)>,
-    pub logged_in: LoggedIn,
+    pub login_state: LoginState,
     text: String,
     /// Comments for the next command.
     comments: Vec<String>,
-    said: HashSet<String>,
+    emitted: HashSet<String>,
     pub needs_attention: bool,
 }
 
-impl<'a> Script<'a> {
+impl<'a> ScriptWriter<'a> {
     pub fn new(users: &'a [InitialUser]) -> Self {
         Self { users, ..Self::default() }
     }
@@ -55,8 +55,8 @@ impl<'a> Script<'a> {
     }
 
     /// Explains the next command; each explanation is given once.
-    pub fn remark(&mut self, text: &str) {
-        if self.said.insert(text.to_owned()) {
+    pub fn note(&mut self, text: &str) {
+        if self.emitted.insert(text.to_owned()) {
             self.comments.push(text.to_owned());
         }
     }
@@ -64,11 +64,11 @@ impl<'a> Script<'a> {
     /// Notes that a file has another format now. In a shell script this needs attention, because
     /// other commands may read the file.
     pub fn warn_of_file(&mut self, text: &str) {
-        if self.is_for_shell { self.ask(text) } else { self.remark(text) }
+        if self.is_for_shell { self.add_todo(text) } else { self.note(text) }
     }
 
     /// Adds a TODO about the next command.
-    pub fn ask(&mut self, text: &str) {
+    pub fn add_todo(&mut self, text: &str) {
         self.comments.push(format!("{TODO}{text}"));
         self.needs_attention = true;
     }
@@ -81,7 +81,7 @@ impl<'a> Script<'a> {
     /// Drops the comments that wait, because there is no new command. Later ones may need them.
     pub fn forget_comments(&mut self) {
         for comment in self.take_comments() {
-            self.said.remove(comment.strip_prefix(TODO).unwrap_or(&comment));
+            self.emitted.remove(comment.strip_prefix(TODO).unwrap_or(&comment));
         }
     }
 
@@ -104,7 +104,7 @@ impl<'a> Script<'a> {
         if command.is_empty() {
             return self.write_comments("");
         }
-        if let Some(login) = self.logged_in.login_before(command) {
+        if let Some(login) = self.login_state.login_before(command) {
             self.write(&command_lines(&login, ""));
         }
         self.write(&command_lines(command, ""));
@@ -116,7 +116,7 @@ impl<'a> Script<'a> {
     }
 
     /// A filter that selects the key with this handle.
-    pub fn key(&mut self, handle: &Word) -> String {
+    pub fn key(&mut self, handle: &ShellWord) -> String {
         let Some(value) = &handle.value else {
             return format!("key-reference={}", handle.written);
         };
@@ -128,8 +128,8 @@ impl<'a> Script<'a> {
             "Is key {value} still the one that you mean, also below? cloudhsm-cli key list --verbose \
              --filter key-reference={value} shows it. attr.label=LABEL attr.class=CLASS selects a key, too."
         );
-        if self.said.insert(question.clone()) {
-            self.ask(&question);
+        if self.emitted.insert(question.clone()) {
+            self.add_todo(&question);
         }
         filter
     }
@@ -146,7 +146,7 @@ impl<'a> Script<'a> {
             ));
         };
         if !self.are_users_described {
-            self.ask(&format!(
+            self.add_todo(&format!(
                 "In kmu's default cluster, user {id} is {name}. Who is it in yours? {advice}"
             ));
         }
@@ -158,8 +158,8 @@ impl<'a> Script<'a> {
 pub fn comment_lines(comment: &str, indent: &str) -> String {
     // Text after a line break would be a command.
     let comment = comment.replace(char::is_control, " ");
-    let blanks = comment.match_indices(' ').map(|(at, _)| at);
-    let lines = broken(&comment, blanks, WIDTH - 2);
+    let spaces = comment.match_indices(' ').map(|(at, _)| at);
+    let lines = broken(&comment, spaces, WIDTH - 2);
     lines.iter().map(|line| format!("{indent}# {line}\n")).collect()
 }
 
@@ -167,16 +167,16 @@ pub fn comment_lines(comment: &str, indent: &str) -> String {
 pub fn command_lines(command: &str, indent: &str) -> String {
     let tree = Tree::read(command);
     let options = tree.all("word").filter(|at| tree.text(*at).starts_with("--"));
-    let blanks = options.filter_map(|at| tree.start(at).checked_sub(1));
-    broken(command, blanks, WIDTH - 2 - indent.len().min(WIDTH / 2))
+    let spaces = options.filter_map(|at| tree.start(at).checked_sub(1));
+    broken(command, spaces, WIDTH - 2 - indent.len().min(WIDTH / 2))
         .join(&format!(" \\\n{indent}  "))
 }
 
 /// Breaks a text at some of these blanks, so that its lines are not longer than this.
-fn broken(text: &str, blanks: impl Iterator<Item = usize>, width: usize) -> Vec<String> {
+fn broken(text: &str, spaces: impl Iterator<Item = usize>, width: usize) -> Vec<String> {
     let mut lines = vec![String::new()];
     let mut begin = 0;
-    for end in blanks.chain([text.len()]).filter(|end| *end > 0) {
+    for end in spaces.chain([text.len()]).filter(|end| *end > 0) {
         let part = &text[begin..end];
         match lines.last_mut() {
             Some(line) if line.is_empty() || line.len() + part.len() <= width => {

@@ -1,16 +1,16 @@
 //! `sign` and `verify`.
 
 use super::flags::Flags;
-use super::script::Script;
+use super::script::ScriptWriter;
 
 /// The hashes of the mechanisms, from number 0 on for RSA and from 15 on for ECDSA.
 const RSA_HASHES: [&str; 5] = ["sha1", "sha256", "sha384", "sha512", "sha224"];
 const ECDSA_HASHES: [&str; 5] = ["sha1", "sha224", "sha256", "sha384", "sha512"];
 
-pub fn sign(script: &mut Script<'_>, flags: &Flags) -> Result<String, String> {
+pub fn sign(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let command = with_key(script, flags, "sign")?;
     if command.contains(" ecdsa ") {
-        script.ask(
+        script.add_todo(
             "Check who reads this signature. It is no longer DER, but the numbers r and s, one after \
              the other. For openssl, convert it as docs/guides/cloudhsm-cli.md shows.",
         );
@@ -22,15 +22,15 @@ pub fn sign(script: &mut Script<'_>, flags: &Flags) -> Result<String, String> {
     ))
 }
 
-pub fn verify(script: &mut Script<'_>, flags: &Flags) -> Result<String, String> {
+pub fn verify(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let command = with_key(script, flags, "verify")?;
     if command.contains(" ecdsa ") {
-        script.remark("This verifies signatures of cloudhsm-cli, but none in DER.");
+        script.note("This verifies signatures of cloudhsm-cli, but none in DER.");
     }
     Ok(format!("{command} --signature-path {}", flags.written("-s")?))
 }
 
-fn with_key(script: &mut Script<'_>, flags: &Flags, verb: &str) -> Result<String, String> {
+fn with_key(script: &mut ScriptWriter<'_>, flags: &Flags, verb: &str) -> Result<String, String> {
     let number = flags.known("-m")?;
     let unknown = || format!("There is no mechanism {number}.");
     let index: usize = number.parse().map_err(|_| unknown())?;

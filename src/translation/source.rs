@@ -9,20 +9,20 @@ use super::shell_scripts::split_data;
 /// The longest script, in bytes. Data behind it can be longer.
 const MAX_LENGTH: u64 = 16 << 20;
 
-pub struct Source {
+pub struct SourceFile {
     pub script: Vec<u8>,
-    pub data: Data,
+    pub data: TrailingData,
 }
 
 /// What stands behind a script, and stays as it is.
 #[derive(Debug)]
-pub struct Data {
+pub struct TrailingData {
     begin: Vec<u8>,
     /// The file, if it goes on.
     rest: Option<File>,
 }
 
-impl Source {
+impl SourceFile {
     /// Reads the script of a file, and no more than that.
     pub fn read(path: &Path) -> io::Result<Self> {
         let file = File::open(path)?;
@@ -38,11 +38,11 @@ impl Source {
             let reason = format!("it is longer than {MAX_LENGTH} bytes");
             return Err(io::Error::new(io::ErrorKind::FileTooLarge, reason));
         }
-        Ok(Self { script, data: Data { begin, rest } })
+        Ok(Self { script, data: TrailingData { begin, rest } })
     }
 }
 
-impl Data {
+impl TrailingData {
     pub fn write_to(mut self, output: &mut impl Write) -> io::Result<()> {
         output.write_all(&self.begin)?;
         self.rest.as_mut().map_or(Ok(0), |rest| io::copy(rest, output)).map(|_| ())

@@ -7,10 +7,10 @@ use std::rc::Rc;
 
 use tree_sitter::{Parser, TreeCursor};
 
-use super::documents::{Document, Flat};
+use super::heredocs::{Flattened, Heredoc};
 
 /// Deeper nodes are left out: real scripts have none.
-const DEEPEST: usize = 200;
+const MAX_DEPTH: usize = 200;
 
 /// Nodes whose parts are commands, so that a comment can stand between them.
 pub const BLOCKS: [&str; 9] = [
@@ -28,7 +28,7 @@ const ONE_LINE: [&str; 8] = [
 ];
 
 #[derive(Clone, Debug)]
-pub struct Node {
+pub struct SyntaxNode {
     pub kind: &'static str,
     /// The name of its place in the parent; empty if it has none.
     pub role: &'static str,
@@ -41,16 +41,16 @@ pub struct Node {
 
 pub struct Tree<'a> {
     pub source: &'a str,
-    pub nodes: Vec<Node>,
+    pub nodes: Vec<SyntaxNode>,
     /// The beginnings of the lines that a comment can precede.
     pub gaps: Vec<usize>,
     /// The first byte that the grammar doesn't understand. What follows may not be what it seems.
-    pub doubtful: usize,
+    pub parsed_until: usize,
     /// The variables that have one value in the whole script.
     pub known: Rc<HashMap<String, String>>,
     /// The here-documents. Each is a string in a redirection, and its lines are a part of that
     /// string alone.
-    documents: Vec<Document>,
+    heredocs: Vec<Heredoc>,
     /// The nodes by their places in the script.
     order: Vec<usize>,
     /// The nodes of kind `word`, `command_name` and `variable_name`, by their texts.
@@ -59,7 +59,7 @@ pub struct Tree<'a> {
 
 impl<'a> Tree<'a> {
     pub fn read(source: &'a str) -> Self {
-        let mut flat = Flat::new(source);
+        let mut flat = Flattened::new(source);
         let mut tree = Self::parse(source, &flat.text);
         for _ in 0..MAX_TRIES {
             let Some((_, rest)) = tree.overlooked_line_end(&flat.text) else { break };
@@ -68,12 +68,12 @@ impl<'a> Tree<'a> {
             tree = Self::parse(source, &flat.text);
         }
         let overlooked = tree.overlooked_line_end(&flat.text).map(|(at, _)| at);
-        let wrong = (1..tree.nodes.len()).find(|at| tree.is_wrong(*at));
+        let wrong = (1..tree.nodes.len()).find(|at| tree.is_misparsed(*at));
         let statements = (1..tree.nodes.len()).filter(|it| tree.parent(*it) == 0);
-        let doubts = overlooked.into_iter().chain(wrong);
-        let doubts = doubts.filter_map(|at| statements.clone().rfind(|it| *it <= at));
-        let doubt = doubts.map(|statement| tree.start(statement)).min();
-        tree.doubtful = tree.doubtful.min(doubt.unwrap_or(usize::MAX));
+        let errors = overlooked.into_iter().chain(wrong);
+        let errors = errors.filter_map(|at| statements.clone().rfind(|it| *it <= at));
+        let first_error = errors.map(|statement| tree.start(statement)).min();
+        tree.parsed_until = tree.parsed_until.min(first_error.unwrap_or(usize::MAX));
         tree.return_to_source(flat);
         tree.find_gaps();
         for at in 0..tree.nodes.len() {
@@ -90,9 +90,9 @@ impl<'a> Tree<'a> {
             source,
             nodes: Vec::new(),
             gaps: Vec::new(),
-            doubtful: usize::MAX,
+            parsed_until: usize::MAX,
             known: Rc::default(),
-            documents: Vec::new(),
+            heredocs: Vec::new(),
             order: Vec::new(),
             names: HashMap::new(),
         };
@@ -100,51 +100,51 @@ impl<'a> Tree<'a> {
         let language = tree_sitter_bash::LANGUAGE.into();
         match parser.set_language(&language).ok().and_then(|()| parser.parse(text, None)) {
             Some(parsed) => tree.add(&mut parsed.walk(), 0, 0),
-            None => tree.doubtful = 0,
+            None => tree.parsed_until = 0,
         }
         tree
     }
 
     /// Moves the nodes to their places in the script.
-    fn return_to_source(&mut self, flat: Flat) {
+    fn return_to_source(&mut self, flat: Flattened) {
         let source = self.source;
         // A document without an end can end within a character.
         let whole = |at: usize| {
             (at..source.len()).find(|at| source.is_char_boundary(*at)).unwrap_or(source.len())
         };
-        let place = |range: Range<usize>| {
-            let range = flat.place(range);
+        let position = |range: Range<usize>| {
+            let range = flat.position(range);
             whole(range.start)..whole(range.end.max(range.start))
         };
-        if self.doubtful != usize::MAX {
+        if self.parsed_until != usize::MAX {
             // Where a script is cut, something is missing behind its last byte.
             let last = source.len().saturating_sub(1);
-            self.doubtful = place(self.doubtful..self.doubtful).start.min(last);
+            self.parsed_until = position(self.parsed_until..self.parsed_until).start.min(last);
         }
         for node in &mut self.nodes {
-            node.range = place(node.range.clone());
+            node.range = position(node.range.clone());
         }
-        if let Some(document) = flat.unfinished() {
+        if let Some(heredoc) = flat.unfinished() {
             let mut statements = (1..self.nodes.len()).filter(|it| self.parent(*it) == 0);
-            let statement = statements.rfind(|it| self.start(*it) <= document).unwrap_or_default();
-            self.doubtful = self.doubtful.min(self.start(statement));
+            let statement = statements.rfind(|it| self.start(*it) <= heredoc).unwrap_or_default();
+            self.parsed_until = self.parsed_until.min(self.start(statement));
         }
         self.order = (0..self.nodes.len()).collect();
         self.order.sort_by_key(|at| self.nodes[*at].range.start);
-        self.documents = flat.documents;
+        self.heredocs = flat.heredocs;
     }
 
     fn add(&mut self, cursor: &mut TreeCursor<'_>, parent: usize, depth: usize) {
         let node = cursor.node();
-        if node.is_error() || node.is_missing() || depth > DEEPEST {
-            self.doubtful = self.doubtful.min(node.start_byte());
+        if node.is_error() || node.is_missing() || depth > MAX_DEPTH {
+            self.parsed_until = self.parsed_until.min(node.start_byte());
         }
-        if !node.is_named() || depth > DEEPEST {
+        if !node.is_named() || depth > MAX_DEPTH {
             return;
         }
         let at = self.nodes.len();
         let (kind, role) = (node.kind(), cursor.field_name().unwrap_or_default());
-        self.nodes.push(Node { kind, role, range: node.byte_range(), parent, end: at + 1 });
+        self.nodes.push(SyntaxNode { kind, role, range: node.byte_range(), parent, end: at + 1 });
         if cursor.goto_first_child() {
             self.add(cursor, at, depth + 1);
             while cursor.goto_next_sibling() {
@@ -167,15 +167,15 @@ impl<'a> Tree<'a> {
             let between = text.get(end..self.start(self.after(at).next()?))?;
             // A line can end after an operator, and after a backslash.
             let before = between.split(['|', '&']).next().unwrap_or_default();
-            let mut ends = before.match_indices('\n').map(|(place, _)| place);
-            let place = ends.find(|place| !before[..*place].ends_with('\\'))?;
-            Some((at, end..end + place + 1))
+            let mut ends = before.match_indices('\n').map(|(position, _)| position);
+            let position = ends.find(|position| !before[..*position].ends_with('\\'))?;
+            Some((at, end..end + position + 1))
         })
     }
 
     /// Whether the grammar has misread a redirection: it takes words after the name of a file for
     /// names of files.
-    fn is_wrong(&self, at: usize) -> bool {
+    fn is_misparsed(&self, at: usize) -> bool {
         let node = &self.nodes[at];
         let mut earlier = self.row(node.parent + 1, at);
         node.kind == "heredoc_redirect"
@@ -200,8 +200,8 @@ impl<'a> Tree<'a> {
     }
 
     /// The beginning of the line above which a comment on this place can stand.
-    pub fn gap_before(&self, place: usize) -> usize {
-        let after = self.gaps.partition_point(|gap| *gap <= place);
+    pub fn gap_before(&self, position: usize) -> usize {
+        let after = self.gaps.partition_point(|gap| *gap <= position);
         self.gaps[after.saturating_sub(1)]
     }
 
@@ -244,9 +244,9 @@ impl<'a> Tree<'a> {
         self.parts(at).filter(|part| self.nodes[*part].role == "redirect")
     }
 
-    pub fn document(&self, redirection: usize) -> Option<&Document> {
+    pub fn heredoc(&self, redirection: usize) -> Option<&Heredoc> {
         let end = self.nodes[redirection].range.end;
-        self.documents.iter().find(|document| document.start.end == end)
+        self.heredocs.iter().find(|heredoc| heredoc.start.end == end)
     }
 
     /// Whether bash runs the script, and no other shell.
@@ -256,8 +256,8 @@ impl<'a> Tree<'a> {
     }
 
     /// The indentation of a comment on this place.
-    pub fn indent(&self, place: usize) -> &'a str {
-        let line = &self.source[self.gap_before(place)..];
+    pub fn indent(&self, position: usize) -> &'a str {
+        let line = &self.source[self.gap_before(position)..];
         &line[..line.len() - line.trim_start_matches([' ', '\t']).len()]
     }
 

@@ -1,26 +1,26 @@
 //! The translations of the commands of `key_mgmt_util`.
 
 use super::flags::Flags;
-use super::script::Script;
+use super::script::ScriptWriter;
 use super::syntax::Tree;
-use super::word::Word;
+use super::word::ShellWord;
 use super::{key_use, line, login, mgmt_util, new_keys, signatures, wrapped_keys};
 use crate::tools::cloudhsm_mgmt_util;
 use crate::tools::key_mgmt_util::commands;
 use kmu_cluster_setup::typography;
 
-pub enum Translator {
+pub enum Rule {
     /// This equivalent, whatever follows the old name.
     Always(&'static str),
     /// A function of its flags.
-    ByFlags(fn(&mut Script<'_>, &Flags) -> Result<String, String>),
+    ByFlags(fn(&mut ScriptWriter<'_>, &Flags) -> Result<String, String>),
     /// Nothing: the new script doesn't need it, for this reason.
-    Needless(&'static str),
+    Unnecessary(&'static str),
     /// There is no equivalent. This says why, and what to do.
     Missing(&'static str),
 }
 
-use Translator::{Always, ByFlags, Missing, Needless};
+use Rule::{Always, ByFlags, Missing, Unnecessary};
 
 const KEY_IN: &str = "cloudhsm-cli takes no private or secret key in plain text. Wrap it outside \
     with a public key of the HSM, and use key unwrap: docs/guides/migrating.md shows how.";
@@ -34,7 +34,7 @@ const CLONE: &str =
 const INFORMATION: &str = "This only shows information, and has no equivalent.";
 
 /// The commands by their first names.
-const COMMANDS: [(&[&str], Translator); 33] = [
+const COMMANDS: [(&[&str], Rule); 33] = [
     (&["getHSMInfo"], Always("cloudhsm-cli cluster hsm-info")),
     (&["listUsers"], Always("cloudhsm-cli user list")),
     (&["loginHSM"], ByFlags(login::log_in)),
@@ -66,13 +66,13 @@ const COMMANDS: [(&[&str], Translator); 33] = [
     (&["verify"], ByFlags(signatures::verify)),
     (&["aesWrapUnwrap", "aesUnwrapPkcs8Buffer"], Missing(DATA)),
     (&["getCaviumPrivKey"], ByFlags(key_use::private_key_reference)),
-    (&["getPartitionInfo", "loginStatus", "Error2String"], Needless(INFORMATION)),
-    (&["IsValidKeyHandlefile", "listAttributes", "listECCCurveIds"], Needless(INFORMATION)),
+    (&["getPartitionInfo", "loginStatus", "Error2String"], Unnecessary(INFORMATION)),
+    (&["IsValidKeyHandlefile", "listAttributes", "listECCCurveIds"], Unnecessary(INFORMATION)),
 ];
 
 /// The commands of `cloudhsm_mgmt_util` that ask whether to go on. The lines after them are
 /// answers, up to a `y` or an `n`.
-pub const ASKING: [&str; 6] =
+pub const CONFIRMING: [&str; 6] =
     ["changePswd", "createUser", "registerQuorumPubKey", "setAttribute", "setMValue", "shareKey"];
 
 /// Whether one of the old tools has this command.
@@ -81,7 +81,7 @@ pub fn is_known(name: &str) -> bool {
 }
 
 /// Translates the lines of a file that an old tool read.
-pub fn translate_lines(script: &mut Script<'_>, lines: &[String]) {
+pub fn translate_lines(script: &mut ScriptWriter<'_>, lines: &[String]) {
     // The other tool goes on after `exit`.
     let is_for_keys = lines.iter().any(|line| line.starts_with("loginHSM -"));
     let next_lines = lines.iter().skip(1).map(Some).chain([None]);
@@ -92,14 +92,14 @@ pub fn translate_lines(script: &mut Script<'_>, lines: &[String]) {
             return;
         }
         // The answer n cancels the command.
-        if !(ASKING.contains(&name) && next.is_some_and(|answer| answer.trim() == "n")) {
+        if !(CONFIRMING.contains(&name) && next.is_some_and(|answer| answer.trim() == "n")) {
             translate_line(script, line);
         }
     }
 }
 
 /// Translates a line that the old tool read, and writes it.
-pub fn translate_line(script: &mut Script<'_>, line: &str) {
+pub fn translate_line(script: &mut ScriptWriter<'_>, line: &str) {
     let line = line.trim();
     if line.is_empty() || line.starts_with('#') {
         return script.write(line);
@@ -110,13 +110,13 @@ pub fn translate_line(script: &mut Script<'_>, line: &str) {
 
 /// Translates a command of the old tool. If that isn't possible, returns an empty line, and a
 /// comment in the script says why.
-pub fn new_command(script: &mut Script<'_>, line: &str) -> String {
+pub fn new_command(script: &mut ScriptWriter<'_>, line: &str) -> String {
     let words = read_line(line, false).map_err(|reason| script.about_line(&reason));
     let command = words.and_then(|words| translate_words(script, &words));
     command.unwrap_or_else(|reason| {
-        script.ask(&reason);
+        script.add_todo(&reason);
         if let Some(cause) = typography::in_line(line) {
-            script.ask(&script.about_line(&format!("{cause}.")));
+            script.add_todo(&script.about_line(&format!("{cause}.")));
         }
         String::new()
     })
@@ -124,7 +124,7 @@ pub fn new_command(script: &mut Script<'_>, line: &str) -> String {
 
 /// The words of a line that the old tool read. In a here-document, the shell fills in variables.
 /// The error says what is the matter with the line, without naming it.
-pub fn read_line(line: &str, in_shell: bool) -> Result<Vec<Word>, String> {
+pub fn read_line(line: &str, in_shell: bool) -> Result<Vec<ShellWord>, String> {
     if line.starts_with("shell ") {
         return Err(String::from("starts another program. Write it down by hand."));
     }
@@ -132,7 +132,10 @@ pub fn read_line(line: &str, in_shell: bool) -> Result<Vec<Word>, String> {
 }
 
 /// Like [`translate`], but errors begin with the name of the command.
-pub fn translate_words(script: &mut Script<'_>, words: &[Word]) -> Result<String, String> {
+pub fn translate_words(
+    script: &mut ScriptWriter<'_>,
+    words: &[ShellWord],
+) -> Result<String, String> {
     let Some((name, words)) = words.split_first() else { return Ok(String::new()) };
     let name = name.value.clone().unwrap_or_default();
     match translate(script, &name, words) {
@@ -165,7 +168,11 @@ fn with_marked_values(command: &str) -> String {
 
 /// The new command for an old one; empty if none is needed. The error says why there is none, and
 /// what to do instead.
-fn translate(script: &mut Script<'_>, name: &str, words: &[Word]) -> Result<String, String> {
+fn translate(
+    script: &mut ScriptWriter<'_>,
+    name: &str,
+    words: &[ShellWord],
+) -> Result<String, String> {
     // Some lines only answer a question.
     if matches!(name, "exit" | "quit" | "help" | "-h" | "y" | "n" | "0" | "1")
         || words.iter().any(|it| it.is("-h"))
@@ -186,12 +193,12 @@ fn translate(script: &mut Script<'_>, name: &str, words: &[Word]) -> Result<Stri
         return Err(script.about_line("begins with no known command. Check it."));
     };
     let row = COMMANDS.iter().find(|(names, _)| names.contains(&command.name()));
-    match row.map(|(_, translator)| translator) {
+    match row.map(|(_, rule)| rule) {
         Some(Always(equivalent)) => Ok((*equivalent).to_owned()),
         Some(ByFlags(translate)) => translate(script, &Flags::read(command, words)?),
         Some(Missing(reason)) => Err((*reason).to_owned()),
-        Some(Needless(reason)) => {
-            script.remark(&format!("{}: {reason}", command.name()));
+        Some(Unnecessary(reason)) => {
+            script.note(&format!("{}: {reason}", command.name()));
             Ok(String::new())
         }
         None => Err(String::from("It has no equivalent.")),

@@ -3,10 +3,10 @@
 use std::collections::HashMap;
 
 use super::syntax::Tree;
-use super::word::Word;
+use super::word::ShellWord;
 
 /// The limit for the value of a variable. Variables can double each other many times.
-const LONGEST: usize = 4096;
+const MAX_VALUE_LENGTH: usize = 4096;
 
 impl Tree<'_> {
     /// The variables that have one value in the whole script.
@@ -36,7 +36,7 @@ impl Tree<'_> {
                 && is_always_run
                 && is_whole
                 && changes.get(name) == Some(&1)
-                && value.len() <= LONGEST
+                && value.len() <= MAX_VALUE_LENGTH
             {
                 known.insert(name.to_owned(), value);
             }
@@ -44,8 +44,8 @@ impl Tree<'_> {
         known
     }
 
-    pub fn word(&self, at: usize) -> Word {
-        Word { value: self.value(at, &self.known), written: self.text(at).to_owned() }
+    pub fn word(&self, at: usize) -> ShellWord {
+        ShellWord { value: self.value(at, &self.known), written: self.text(at).to_owned() }
     }
 
     fn value(&self, at: usize, known: &HashMap<String, String>) -> Option<String> {

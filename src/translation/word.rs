@@ -1,14 +1,14 @@
 //! Words of old commands, and how the new script writes them.
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Word {
+pub struct ShellWord {
     /// Its value, unless only the shell knows it, as for most variables.
     pub value: Option<String>,
     /// The word as a shell script writes it.
     pub written: String,
 }
 
-impl Word {
+impl ShellWord {
     /// A word that the old tool read itself.
     pub fn literal(value: &str) -> Self {
         Self { value: Some(value.to_owned()), written: quoted(value) }

@@ -2,7 +2,7 @@
 
 use super::flags::Flags;
 use super::new_keys;
-use super::script::Script;
+use super::script::ScriptWriter;
 use kmu_hsm::key::{Class, KeyType};
 
 /// The mechanisms by their old numbers.
@@ -29,7 +29,7 @@ const KEY_TYPES: [(&str, (&str, Class, KeyType)); 5] = [
     ("31", ("aes", Class::Secret, KeyType::Aes)),
 ];
 
-pub fn wrap(script: &mut Script<'_>, flags: &Flags) -> Result<String, String> {
+pub fn wrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let (mechanism, mut options) = mechanism(flags)?;
     let [payload, wrapping] = ["-k", "-w"].map(|flag| flags.get(flag).map(|key| script.key(key)));
     let file = flags.written("-out")?;
@@ -38,9 +38,9 @@ pub fn wrap(script: &mut Script<'_>, flags: &Flags) -> Result<String, String> {
             "The file has no header now. key unwrap gets type and label of the key from its options.",
         );
     }
-    if let (Some(vector), "aes-gcm") = (flags.get("-iv_file"), mechanism) {
-        let vector = &vector.written;
-        options += &format!(" | jq -r .data.iv | sed 's/^0x//' | xxd -r -p > {vector}");
+    if let (Some(iv_file), "aes-gcm") = (flags.get("-iv_file"), mechanism) {
+        let iv_file = &iv_file.written;
+        options += &format!(" | jq -r .data.iv | sed 's/^0x//' | xxd -r -p > {iv_file}");
     }
     Ok(format!(
         "cloudhsm-cli key wrap {mechanism} --payload-filter {} --wrapping-filter {} --path {file}{options}",
@@ -50,14 +50,14 @@ pub fn wrap(script: &mut Script<'_>, flags: &Flags) -> Result<String, String> {
 }
 
 /// `unWrapKey`. The new tool needs options for the facts that a header held.
-pub fn unwrap(script: &mut Script<'_>, flags: &Flags) -> Result<String, String> {
+pub fn unwrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let (mechanism, mut options) = mechanism(flags)?;
     if mechanism == "aes-gcm" {
         options += &format!(" --iv $(xxd -p {})", flags.written("-iv_file")?);
     }
     let wrapping = flags.get("-w").map(|key| script.key(key)).unwrap_or_default();
     if !flags.has("-noheader") {
-        script.ask(
+        script.add_todo(
             "Check type and label, which the header of the file said. cloudhsm-cli reads only files \
              without a header: wrap the key again with it, or with wrapKey -noheader.",
         );

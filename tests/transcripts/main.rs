@@ -12,7 +12,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
-use kmu::replay::{Options, ReplayResult, replay};
+use kmu::replay::{ReplayOptions, ReplayResult, replay};
 use kmu::session_options::SessionOptions;
 
 /// The line of a recording in v3/ before those of its scenario.
@@ -50,11 +50,11 @@ fn replay_those(chosen: impl Fn(&str) -> bool) {
     let mut files = ["", "v3", "profiles", "officers"].map(recordings).concat();
     files.retain(|file| chosen(&read(file)));
     assert!(!files.is_empty());
-    let options = Options {
+    let options = ReplayOptions {
         bless,
         files: Some(root().join("tests/support/keys")),
         allow_shell: true,
-        ..Options::default()
+        ..ReplayOptions::default()
     };
     let mut report = Vec::new();
     let verdict = replay(&files, &options, &SessionOptions::default(), &mut report).unwrap();

@@ -1,7 +1,7 @@
 //! Output has no secrets: error messages, standard error, Debug texts.
 
 use crate::support::Scratch;
-use kmu::mode::Mode;
+use kmu::mode::RunMode;
 use kmu_hsm::clock::Clock;
 use kmu_hsm::names::{Handle, KEY_ENCRYPTION_KEY};
 use kmu_hsm::settings::Settings;
@@ -68,7 +68,7 @@ fn no_message_about_a_line_quotes_a_password() {
 
 #[test]
 fn what_can_be_printed_for_debugging_holds_no_secret() {
-    let mode = Mode::of_words(&["singlecmd", "loginHSM", "-p", SECRET].map(Into::into));
+    let mode = RunMode::from_words(&["singlecmd", "loginHSM", "-p", SECRET].map(Into::into));
     assert!(!format!("{mode:?}").contains(SECRET));
 
     let store = Store::in_memory().unwrap();

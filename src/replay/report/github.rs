@@ -2,8 +2,8 @@
 
 use sha2::{Digest, Sha256};
 
-use super::{Report, Verdict, text};
-use crate::replay::Problem;
+use super::{ReplayReport, ReplayStatus, text};
+use crate::replay::Diagnostic;
 use crate::shell::escape::escape_controls;
 use crate::shell::messages::without_passwords;
 use crate::tools::hexadecimal;
@@ -12,7 +12,7 @@ use crate::tools::hexadecimal;
 const OLDER_COMMAND: &str = "##[";
 
 /// An annotation for each warning, error and differing command.
-pub fn annotations(report: &Report) -> String {
+pub fn annotations(report: &ReplayReport) -> String {
     let file = report.name();
     // GitHub matches the path with those in the repository.
     let file = escaped(&escape_controls(file.trim_start_matches("./")))
@@ -21,12 +21,12 @@ pub fn annotations(report: &Report) -> String {
     let annotation = |level: &str, line: usize, message: &str| {
         format!("::{level} file={file},line={line}::{}\n", escaped(message))
     };
-    let of_problem = |level: &str, problem: &Problem| {
-        annotation(level, problem.line.unwrap_or(1), &without_passwords(&problem.reason))
+    let of_diagnostic = |level: &str, diagnostic: &Diagnostic| {
+        annotation(level, diagnostic.line.unwrap_or(1), &without_passwords(&diagnostic.reason))
     };
-    let mut lines: String = report.warnings.iter().map(|it| of_problem("warning", it)).collect();
-    lines.extend(report.error().map(|problem| of_problem("error", problem)));
-    if let Verdict::Different(differences) = &report.verdict {
+    let mut lines: String = report.warnings.iter().map(|it| of_diagnostic("warning", it)).collect();
+    lines.extend(report.error().map(|diagnostic| of_diagnostic("error", diagnostic)));
+    if let ReplayStatus::Different(differences) = &report.status {
         for difference in differences {
             let message = format!("The output differs:\n{}", text::diff(difference, false));
             lines += &annotation("error", difference.line, message.trim_end());

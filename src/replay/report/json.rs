@@ -2,18 +2,18 @@
 
 use serde_json::{Value, json};
 
-use super::{Report, Verdict};
+use super::{ReplayReport, ReplayStatus};
 use crate::replay::diff::Difference;
-use crate::replay::{Problem, ReplayResult};
+use crate::replay::{Diagnostic, ReplayResult};
 use crate::shell::escape::escape_json;
 use crate::shell::messages::without_passwords;
 
-pub fn object(report: &Report) -> String {
-    let (status, differences) = match &report.verdict {
-        Verdict::Same => ("same", &[][..]),
-        Verdict::Rewritten(differences) => ("rewritten", &differences[..]),
-        Verdict::Different(differences) => ("different", &differences[..]),
-        Verdict::Error(_) => ("error", &[][..]),
+pub fn object(report: &ReplayReport) -> String {
+    let (status, differences) = match &report.status {
+        ReplayStatus::Same => ("same", &[][..]),
+        ReplayStatus::Rewritten(differences) => ("rewritten", &differences[..]),
+        ReplayStatus::Different(differences) => ("different", &differences[..]),
+        ReplayStatus::Error(_) => ("error", &[][..]),
     };
     let mut object = json!({
         "schema": 1,
@@ -21,8 +21,8 @@ pub fn object(report: &Report) -> String {
         "ok": report.result() == ReplayResult::Same,
         "status": status,
         "differences": differences.iter().map(difference).collect::<Value>(),
-        "errors": report.error().into_iter().map(problem).collect::<Value>(),
-        "warnings": report.warnings.iter().map(problem).collect::<Value>(),
+        "errors": report.error().into_iter().map(diagnostic).collect::<Value>(),
+        "warnings": report.warnings.iter().map(diagnostic).collect::<Value>(),
         "hints": report.hints,
     });
     if !report.session.is_empty() {
@@ -40,6 +40,6 @@ fn difference(difference: &Difference) -> Value {
     })
 }
 
-fn problem(problem: &Problem) -> Value {
-    json!({ "line": problem.line, "message": without_passwords(&problem.reason) })
+fn diagnostic(diagnostic: &Diagnostic) -> Value {
+    json!({ "line": diagnostic.line, "message": without_passwords(&diagnostic.reason) })
 }

@@ -1,11 +1,11 @@
 //! A JUnit XML report with a test case for each recording.
 
-use super::{Report, Verdict, text};
+use super::{ReplayReport, ReplayStatus, text};
 use crate::replay::ReplayResult;
 use crate::shell::escape::escape_controls;
 use crate::shell::messages::without_passwords;
 
-pub fn document(reports: &[Report]) -> String {
+pub fn document(reports: &[ReplayReport]) -> String {
     let count = |result| reports.iter().filter(|report| report.result() == result).count();
     let attributes = format!(
         r#"name="kmu replay" tests="{}" failures="{}" errors="{}" time="{:.3}""#,
@@ -21,18 +21,18 @@ pub fn document(reports: &[Report]) -> String {
     )
 }
 
-fn test_case(report: &Report) -> String {
+fn test_case(report: &ReplayReport) -> String {
     let (name, time) = (escaped(&escape_controls(&report.name())), report.duration.as_secs_f64());
     let start = format!(
         r#"    <testcase classname="kmu replay" name="{name}" file="{name}" time="{time:.3}""#
     );
-    let (element, message, details) = match &report.verdict {
-        Verdict::Same | Verdict::Rewritten(_) => return start + "/>\n",
-        Verdict::Different(differences) => {
+    let (element, message, details) = match &report.status {
+        ReplayStatus::Same | ReplayStatus::Rewritten(_) => return start + "/>\n",
+        ReplayStatus::Different(differences) => {
             ("failure", text::count(differences), text::details(report, differences, false))
         }
-        Verdict::Error(problem) => {
-            let details = without_passwords(&problem.to_string());
+        ReplayStatus::Error(diagnostic) => {
+            let details = without_passwords(&diagnostic.to_string());
             ("error", details.lines().next().unwrap_or_default().to_owned(), details)
         }
     };

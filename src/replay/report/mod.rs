@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use super::diff::Difference;
-use super::{Options, Problem, Recording, ReplayResult, plan};
+use super::{Diagnostic, Recording, ReplayOptions, ReplayResult, plan};
 use crate::files::write_file::{Readers, write_file};
 use crate::session_options::SessionOptions;
 use crate::shell::escape::escape_controls;
@@ -19,16 +19,16 @@ use crate::shell::{color, warn};
 
 /// The format of the results on standard output.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Style {
+pub struct ReportStyle {
     is_json: bool,
     is_colored: bool,
     /// Whether failures are also printed as annotations for GitHub Actions.
     is_annotated: bool,
 }
 
-impl Style {
+impl ReportStyle {
     /// The style that suits this process's standard output and environment.
-    pub fn of_process(is_json: bool) -> Self {
+    pub fn from_process(is_json: bool) -> Self {
         let variable = |name| std::env::var_os(name).unwrap_or_default();
         let is_color_wanted = color::is_wanted() && variable("TERM") != "dumb";
         let is_colored = is_color_wanted && io::stdout().is_terminal();
@@ -37,27 +37,27 @@ impl Style {
 }
 
 /// The result of one recording.
-pub struct Report {
+pub struct ReplayReport {
     pub file: PathBuf,
-    pub verdict: Verdict,
-    pub warnings: Vec<Problem>,
+    pub status: ReplayStatus,
+    pub warnings: Vec<Diagnostic>,
     pub hints: Vec<String>,
     /// The session as it ran, if that was asked for.
     pub session: String,
     pub duration: Duration,
 }
 
-pub enum Verdict {
+pub enum ReplayStatus {
     Same,
     Rewritten(Vec<Difference>),
     Different(Vec<Difference>),
-    Error(Problem),
+    Error(Diagnostic),
 }
 
-impl Report {
+impl ReplayReport {
     pub fn new(file: PathBuf) -> Self {
         let (warnings, hints, session, duration) = Default::default();
-        Self { file, verdict: Verdict::Same, warnings, hints, session, duration }
+        Self { file, status: ReplayStatus::Same, warnings, hints, session, duration }
     }
 
     /// The path of the recording. An argument in the wrong place may be a URL with a password.
@@ -66,30 +66,30 @@ impl Report {
     }
 
     fn result(&self) -> ReplayResult {
-        match self.verdict {
-            Verdict::Same | Verdict::Rewritten(_) => ReplayResult::Same,
-            Verdict::Different(_) => ReplayResult::Different,
-            Verdict::Error(_) => ReplayResult::Unreadable,
+        match self.status {
+            ReplayStatus::Same | ReplayStatus::Rewritten(_) => ReplayResult::Same,
+            ReplayStatus::Different(_) => ReplayResult::Different,
+            ReplayStatus::Error(_) => ReplayResult::Unreadable,
         }
     }
 
-    fn error(&self) -> Option<&Problem> {
-        if let Verdict::Error(problem) = &self.verdict { Some(problem) } else { None }
+    fn error(&self) -> Option<&Diagnostic> {
+        if let ReplayStatus::Error(diagnostic) = &self.status { Some(diagnostic) } else { None }
     }
 }
 
 /// Prints each report as it arrives, and the summary of all of them.
 pub struct Reporter<'a> {
-    options: &'a Options,
+    options: &'a ReplayOptions,
     session: &'a SessionOptions,
     sink: &'a mut dyn Write,
-    reports: Vec<Report>,
+    reports: Vec<ReplayReport>,
 }
 
 impl<'a> Reporter<'a> {
     /// Fails if the JUnit file would replace a recording, as with `--junit *.txt`.
     pub fn new(
-        options: &'a Options,
+        options: &'a ReplayOptions,
         session: &'a SessionOptions,
         sink: &'a mut dyn Write,
     ) -> io::Result<Self> {
@@ -102,15 +102,15 @@ impl<'a> Reporter<'a> {
         Ok(Self { options, session, sink, reports: Vec::new() })
     }
 
-    pub fn add(&mut self, mut report: Report) -> io::Result<()> {
+    pub fn add(&mut self, mut report: ReplayReport) -> io::Result<()> {
         let name = escape_controls(&report.name());
-        for problem in report.warnings.iter().chain(report.error()) {
-            let separator = if problem.line.is_some() { "," } else { ":" };
-            warn(&format_args!("{name}{separator} {problem}"));
+        for diagnostic in report.warnings.iter().chain(report.error()) {
+            let separator = if diagnostic.line.is_some() { "," } else { ":" };
+            warn(&format_args!("{name}{separator} {diagnostic}"));
         }
-        let Options { style, quiet, .. } = *self.options;
-        let printed = match &report.verdict {
-            Verdict::Same if quiet => String::new(),
+        let ReplayOptions { style, quiet, .. } = *self.options;
+        let printed = match &report.status {
+            ReplayStatus::Same if quiet => String::new(),
             _ if style.is_json => json::object(&report),
             _ => text::report(&report, style.is_colored),
         };
@@ -127,7 +127,8 @@ impl<'a> Reporter<'a> {
 
     /// Ends the run, and returns its worst result.
     pub fn finish(mut self) -> io::Result<ReplayResult> {
-        let result = self.reports.iter().map(Report::result).max().unwrap_or(ReplayResult::Same);
+        let result =
+            self.reports.iter().map(ReplayReport::result).max().unwrap_or(ReplayResult::Same);
         if let Some(file) = &self.options.junit {
             write_file(file, junit::document(&self.reports).as_bytes(), Readers::Anybody).map_err(
                 |error| io::Error::other(format!("--junit {}: {error}", file.display())),
@@ -143,8 +144,8 @@ impl<'a> Reporter<'a> {
 
     fn print(&mut self, text: &str) -> io::Result<()> {
         let text = match self.options.style {
-            Style { is_annotated: true, is_json: true, .. } => github::inert_json(text),
-            Style { is_annotated: true, .. } => github::inert(text),
+            ReportStyle { is_annotated: true, is_json: true, .. } => github::inert_json(text),
+            ReportStyle { is_annotated: true, .. } => github::inert(text),
             _ => text.to_owned(),
         };
         self.sink.write_all(text.as_bytes())

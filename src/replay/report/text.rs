@@ -3,10 +3,10 @@
 use std::collections::HashSet;
 use std::path::Path;
 
-use super::{Report, Verdict};
-use crate::replay::diff::{Difference, Row};
+use super::{ReplayReport, ReplayStatus};
+use crate::replay::diff::{DiffLine, Difference};
 use crate::replay::header::option_words;
-use crate::replay::{Options, ReplayResult};
+use crate::replay::{ReplayOptions, ReplayResult};
 use crate::session_options::SessionOptions;
 use crate::shell::color::{BOLD, GREEN, RED, RESET, YELLOW};
 use crate::shell::escape::escape_controls;
@@ -15,28 +15,28 @@ use crate::shell::escape::escape_controls;
 const CONTEXT: usize = 3;
 
 /// The session if it was asked for, the differences, and the line with the result.
-pub fn report(report: &Report, is_colored: bool) -> String {
+pub fn report(report: &ReplayReport, is_colored: bool) -> String {
     let name = escape_controls(&report.name());
     let mut text: String = report.session.lines().map(|line| printable(line) + "\n").collect();
     if !text.is_empty() {
         text.push('\n');
     }
-    let (color, result) = match &report.verdict {
-        Verdict::Same => (GREEN, format!("ok    {name}")),
-        Verdict::Rewritten(differences) => {
+    let (color, result) = match &report.status {
+        ReplayStatus::Same => (GREEN, format!("ok    {name}")),
+        ReplayStatus::Rewritten(differences) => {
             (YELLOW, format!("new   {name}: {}", count(differences)))
         }
-        Verdict::Different(differences) => {
+        ReplayStatus::Different(differences) => {
             text += &details(report, differences, is_colored);
             (RED, format!("FAIL  {name}: {}", count(differences)))
         }
-        Verdict::Error(_) => (RED, format!("ERROR {name}")),
+        ReplayStatus::Error(_) => (RED, format!("ERROR {name}")),
     };
     text + &line(&result, color, is_colored)
 }
 
 /// The differences of a recording, and its hints.
-pub fn details(report: &Report, differences: &[Difference], is_colored: bool) -> String {
+pub fn details(report: &ReplayReport, differences: &[Difference], is_colored: bool) -> String {
     let mut text = String::new();
     for difference in differences {
         let Difference { line: number, title, .. } = difference;
@@ -71,14 +71,14 @@ pub fn diff(difference: &Difference, is_colored: bool) -> String {
     let (rows, mut text, mut is_skipping) = (&difference.rows, String::new(), false);
     for (index, row) in rows.iter().enumerate() {
         let around = index.saturating_sub(CONTEXT)..(index + CONTEXT + 1).min(rows.len());
-        let is_skipped = rows[around].iter().all(|row| matches!(row, Row::Kept(..)));
+        let is_skipped = rows[around].iter().all(|row| matches!(row, DiffLine::Kept(..)));
         text += &match row {
             _ if is_skipped => String::from(if is_skipping { "" } else { "   ...\n" }),
-            Row::Kept(number, kept) => format!("{number:>6}   {}\n", printable(kept)),
-            Row::Missing(number, missing) => {
+            DiffLine::Kept(number, kept) => format!("{number:>6}   {}\n", printable(kept)),
+            DiffLine::Missing(number, missing) => {
                 line(&format!("{number:>6} - {}", changed(missing, &added)), RED, is_colored)
             }
-            Row::Added(added) => {
+            DiffLine::Added(added) => {
                 line(&format!("       + {}", changed(added, &missing)), GREEN, is_colored)
             }
         };
@@ -88,12 +88,16 @@ pub fn diff(difference: &Difference, is_colored: bool) -> String {
 }
 
 /// The counts, the names of the failed recordings, and the command that accepts their new output.
-pub fn summary(reports: &[Report], options: &Options, session: &SessionOptions) -> String {
+pub fn summary(
+    reports: &[ReplayReport],
+    options: &ReplayOptions,
+    session: &SessionOptions,
+) -> String {
     let with = |result| reports.iter().filter(move |report| report.result() == result);
     let mut text = String::new();
     if reports.len() > 1 {
         let rewritten =
-            reports.iter().filter(|it| matches!(it.verdict, Verdict::Rewritten(_))).count();
+            reports.iter().filter(|it| matches!(it.status, ReplayStatus::Rewritten(_))).count();
         text += &format!(
             "{} same, {} different, {} not replayed{}\n",
             with(ReplayResult::Same).count() - rewritten,
@@ -118,7 +122,7 @@ pub fn summary(reports: &[Report], options: &Options, session: &SessionOptions) 
 }
 
 /// The options of this run that affect the output of sessions.
-fn repeated_options(options: &Options, session: &SessionOptions) -> Vec<String> {
+fn repeated_options(options: &ReplayOptions, session: &SessionOptions) -> Vec<String> {
     let mut words = option_words(session);
     let files = [
         ("--files", &options.files),

@@ -3,12 +3,12 @@
 use clap::{Arg, Command};
 
 use super::commands::prompt_commands;
-use crate::shell::completion::{Choice, Expected, Next};
+use crate::shell::completion::{Choice, Expected, NextWord};
 use crate::shell::words::Word;
 use crate::tools::known::Known;
 
 /// Completes the next word of a line.
-pub fn next(words: &[Word], known: &Known) -> Next {
+pub fn next(words: &[Word], known: &Known) -> NextWord {
     let mut root = prompt_commands();
     root.build();
     let (command, rest) = command_of(&root, words);
@@ -20,10 +20,10 @@ pub fn next(words: &[Word], known: &Known) -> Next {
     let mut choices = Vec::new();
     if let Some(option) = option.filter(takes_more) {
         if let Expected::File = value(option, shares, known, &mut choices) {
-            return Next { expected: Expected::File, hint: None };
+            return NextWord { expected: Expected::File, hint: None };
         }
         if is_open {
-            return Next { expected: Expected::Names(choices), hint: None };
+            return NextWord { expected: Expected::Names(choices), hint: None };
         }
     }
     let subcommands = command.get_subcommands().filter(|_| rest.is_empty());
@@ -32,7 +32,7 @@ pub fn next(words: &[Word], known: &Known) -> Next {
     let options = names.map(|name| format!("--{name}"));
     let missing = options.filter(|option| rest.iter().all(|word| word.as_str() != option));
     choices.extend(missing.map(|option| Choice::new(option, "")));
-    Next { expected: Expected::Names(choices), hint: None }
+    NextWord { expected: Expected::Names(choices), hint: None }
 }
 
 /// Finds the command that the first words name. Returns it with the words after it.

@@ -73,7 +73,7 @@ pub fn run(start: &Start, arguments: Arguments) -> io::Result<Ended> {
     };
     let ended = if is_interactive {
         // Without a terminal, standard output has JSON only.
-        let options = shell::Options { json: !shell::is_interactive(), ..start.shell };
+        let options = shell::ShellOptions { json: !shell::is_interactive(), ..start.shell };
         let history = opened.history(CLI_HISTORY_NAME);
         Shell::for_user(CloudhsmCli::new(clusters), options, history.as_deref())?.run_lines()?
     } else if let Some(failure) = values::refuse_several(&matches, &clusters.current().client) {

@@ -2,7 +2,7 @@
 
 use super::commands::{Found, find, names};
 use super::wording::Wording;
-use crate::shell::completion::{Choice, Expected, Next};
+use crate::shell::completion::{Choice, Expected, NextWord};
 use crate::shell::words::Word;
 use crate::tools::known::{Known, user_ids};
 use crate::tools::value_names;
@@ -14,22 +14,22 @@ pub struct Context<'a> {
     pub data: &'a Known,
 }
 
-pub fn next(words: &[Word], known: &Context<'_>) -> Next {
+pub fn next(words: &[Word], known: &Context<'_>) -> NextWord {
     let names = || {
         let names = names(known.wording, known.in_server_mode).into_iter();
         Expected::Names(names.map(|name| Choice::new(name, "")).collect())
     };
     match words {
-        [] => Next { expected: names(), hint: None },
-        [help] if help.as_str() == "help" => Next { expected: names(), hint: None },
+        [] => NextWord { expected: names(), hint: None },
+        [help] if help.as_str() == "help" => NextWord { expected: names(), hint: None },
         [name, rest @ ..] => {
-            let Found::Command(command) = find(name) else { return Next::default() };
+            let Found::Command(command) = find(name) else { return NextWord::default() };
             let place = command.syntax.split(" <").nth(rest.len());
             let Some(place) = place.map(|it| it.trim_start_matches(['[', '<'])) else {
-                return Next::default();
+                return NextWord::default();
             };
             let hint = (!command.syntax.is_empty()).then(|| format!("<{place}"));
-            Next { expected: expected(place, command.name == "shareKey", known), hint }
+            NextWord { expected: expected(place, command.name == "shareKey", known), hint }
         }
     }
 }

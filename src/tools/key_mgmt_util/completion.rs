@@ -2,22 +2,22 @@
 
 use super::commands::{self, COMMANDS, OTHER_NAMES};
 use super::language::{Declaration, ValueHint};
-use crate::shell::completion::{Choice, Expected, Next};
+use crate::shell::completion::{Choice, Expected, NextWord};
 use crate::shell::words::Word;
 use crate::tools::known::{Known, user_ids};
 use kmu_hsm::settings::Vendor;
 
 /// Completes the next word of a line, in a cluster of this vendor with these keys and users.
-pub fn next(words: &[Word], known: &Known, vendor: Vendor) -> Next {
+pub fn next(words: &[Word], known: &Known, vendor: Vendor) -> NextWord {
     let Some((name, rest)) = words.split_first() else { return names(&OTHER_NAMES) };
     if name.as_str() == "help" && rest.is_empty() {
         return names(&[]);
     }
-    let Some(command) = commands::find(name) else { return Next::default() };
+    let Some(command) = commands::find(name) else { return NextWord::default() };
     let given = command.flags_in(rest);
     if let Some((flag, None)) = given.last().filter(|(flag, _)| !flag.placeholder.is_empty()) {
         let hint = Some(flag.placeholder.to_owned());
-        return Next { expected: value(flag, known, vendor), hint };
+        return NextWord { expected: value(flag, known, vendor), hint };
     }
     let given: Vec<_> = given.iter().map(|(flag, _)| flag.name).collect();
     let flags = command.flags_of(vendor).map(|flag| flag.declaration());
@@ -26,7 +26,7 @@ pub fn next(words: &[Word], known: &Known, vendor: Vendor) -> Next {
     let mut required = command.required.iter().map(|flag| flag.declaration());
     let hint = required.find(|flag| !given.contains(&flag.name));
     let hint = hint.map(|flag| format!("{} {}", flag.name, flag.placeholder));
-    Next { expected: Expected::Names(choices), hint }
+    NextWord { expected: Expected::Names(choices), hint }
 }
 
 fn value(flag: &Declaration, known: &Known, vendor: Vendor) -> Expected {
@@ -42,10 +42,10 @@ fn value(flag: &Declaration, known: &Known, vendor: Vendor) -> Expected {
 }
 
 /// Offers the commands and these other words.
-fn names(others: &[&str]) -> Next {
+fn names(others: &[&str]) -> NextWord {
     let names = COMMANDS.iter().flat_map(|command| command.names).chain(others);
     let names = names.map(|name| Choice::new(name, "")).collect();
-    Next { expected: Expected::Names(names), hint: None }
+    NextWord { expected: Expected::Names(names), hint: None }
 }
 
 #[cfg(test)]

@@ -145,7 +145,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::shell::{Ended, Options, Shell, words};
+    use crate::shell::{Ended, Shell, ShellOptions, words};
     use kmu_hsm::Cluster;
     use kmu_hsm::clock::Clock;
     use kmu_hsm::settings::Settings;
@@ -169,7 +169,7 @@ mod tests {
 
     fn run(input: &[u8]) -> Ended {
         let input = Box::new(Cursor::new(input.to_vec()));
-        let mut shell = Shell::new(tool(), Options::default(), input, Box::new(io::sink()));
+        let mut shell = Shell::new(tool(), ShellOptions::default(), input, Box::new(io::sink()));
         shell.run_lines().unwrap()
     }
 

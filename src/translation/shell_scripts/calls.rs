@@ -3,20 +3,20 @@
 use std::collections::HashMap;
 use std::rc::Rc;
 
-use super::answers::Answers;
+use super::consumers::{Consumer, DataFlow, StatusConsumer};
 use super::edits::Edits;
 use super::encoding::CARRIAGE_RETURN;
-use super::filters::Answer;
-use super::input::Input;
-use super::readers::{Dependent, Reader, Usage};
-use super::set_up::SetUp;
-use super::starts::{self, Meaning, Start, TOOLS, Tool};
-use super::{mentions, sessions, set_up};
+use super::filters::ToolOutput;
+use super::input::SessionInput;
+use super::invocations::{self, Invocation, InvocationKind, LegacyTool, TOOLS};
+use super::outputs::OutputTracker;
+use super::setup::ClientSetup;
+use super::{mentions, sessions, setup};
 use crate::tools::key_mgmt_util::commands;
-use crate::translation::script::{Script, command_lines};
+use crate::translation::script::{ScriptWriter, command_lines};
 use crate::translation::syntax::{BLOCKS, Tree};
 use crate::translation::table;
-use crate::translation::word::Word;
+use crate::translation::word::ShellWord;
 
 const JSON: &str = "The output is JSON now. Change the commands that read it.";
 
@@ -40,47 +40,49 @@ const WINDOWS: &str = "The line ends as on Windows, and the shell takes that for
 
 /// Translates the calls, and the commands that read their answers.
 pub fn translate<'a>(
-    script: &mut Script<'_>,
+    script: &mut ScriptWriter<'_>,
     tree: &'a Tree<'a>,
-    usage: &'a Usage<'a>,
+    flow: &'a DataFlow<'a>,
 ) -> Edits<'a> {
-    let mut translator = Translator {
+    let mut translator = CallTranslator {
         script,
         tree,
-        usage,
-        answers: Answers::new(tree, usage),
+        flow,
+        outputs: OutputTracker::new(tree, flow),
         edits: Edits::new(tree),
-        libraries: set_up::libraries(tree),
+        libraries: setup::libraries(tree),
         meanings: HashMap::new(),
         is_done: vec![false; tree.nodes.len()],
         has_warned: false,
     };
     (0..tree.nodes.len()).for_each(|at| translator.translate_node(at));
     translator.mark_variables();
-    let Translator { answers, mut edits, .. } = translator;
-    answers.mark(&mut edits, JSON);
+    let CallTranslator { outputs, mut edits, .. } = translator;
+    outputs.mark(&mut edits, JSON);
     edits
 }
 
-struct Translator<'a, 's, 'u> {
-    script: &'s mut Script<'u>,
+struct CallTranslator<'a, 's, 'u> {
+    script: &'s mut ScriptWriter<'u>,
     tree: &'a Tree<'a>,
-    usage: &'a Usage<'a>,
-    answers: Answers<'a>,
+    flow: &'a DataFlow<'a>,
+    outputs: OutputTracker<'a>,
     edits: Edits<'a>,
     /// The tools that configure the libraries which the script uses.
     libraries: Vec<&'static str>,
     /// The variables and functions that begin calls.
-    meanings: HashMap<String, Meaning>,
+    meanings: HashMap<String, InvocationKind>,
     is_done: Vec<bool>,
     /// Whether a comment says that the script may end earlier.
     has_warned: bool,
 }
 
-impl Translator<'_, '_, '_> {
+impl CallTranslator<'_, '_, '_> {
     fn translate_node(&mut self, at: usize) {
         let node = &self.tree.nodes[at];
-        if node.range.end >= self.tree.doubtful || std::mem::replace(&mut self.is_done[at], true) {
+        if node.range.end >= self.tree.parsed_until
+            || std::mem::replace(&mut self.is_done[at], true)
+        {
             return;
         }
         match node.kind {
@@ -116,7 +118,7 @@ impl Translator<'_, '_, '_> {
                     && mentions::FINDERS.iter().any(|name| finder.starts_with(name))
                     && let Some((_, tool)) = TOOLS.iter().find(|(name, _)| *name == program)
                 {
-                    self.meanings.insert(tree.name(at).to_owned(), Meaning::Program(*tool));
+                    self.meanings.insert(tree.name(at).to_owned(), InvocationKind::Program(*tool));
                 }
                 return;
             }
@@ -133,11 +135,11 @@ impl Translator<'_, '_, '_> {
         if words.len() < inner.parts(command).count() {
             return;
         }
-        let start = starts::read(self.script, &words, &self.meanings);
+        let start = invocations::read(self.script, &words, &self.meanings);
         let comments = self.script.take_comments();
         let Ok(Some(start)) = start else { return };
         // The configuration file of cloudhsm_mgmt_util has no equivalent.
-        let has_file = start.meaning == Meaning::Program(Tool::Users);
+        let has_file = start.meaning == InvocationKind::Program(LegacyTool::Users);
         if !(start.length..=start.length + usize::from(has_file)).contains(&words.len()) {
             return;
         }
@@ -152,7 +154,7 @@ impl Translator<'_, '_, '_> {
         self.edits.replace(range.clone(), new);
         let earlier = self.meanings.insert(tree.name(at).to_owned(), start.meaning);
         if earlier.is_some_and(|earlier| earlier != start.meaning) {
-            self.edits.ask(range.start, VALUE);
+            self.edits.add_todo(range.start, VALUE);
         }
     }
 
@@ -160,13 +162,13 @@ impl Translator<'_, '_, '_> {
     fn mark_variables(&mut self) {
         for at in self.tree.all("variable_assignment") {
             let Some(value) = self.tree.after(at + 1).next() else { continue };
-            let place = self.tree.start(value);
+            let position = self.tree.start(value);
             let text = self.tree.text(value).trim_matches(['"', '\'']);
             // Such a value turns the calls off.
             let is_off = ["", "echo", ":", "true"].contains(&text);
             let is_used = self.meanings.contains_key(self.tree.name(at));
-            if is_used && !is_off && !starts::names_tool(text) && !self.edits.has(place) {
-                self.edits.ask(place, VALUE);
+            if is_used && !is_off && !invocations::names_tool(text) && !self.edits.has(position) {
+                self.edits.add_todo(position, VALUE);
             }
         }
     }
@@ -192,9 +194,9 @@ impl Translator<'_, '_, '_> {
         {
             return;
         }
-        if let Ok(Some(start)) = starts::read(self.script, words, &self.meanings)
+        if let Ok(Some(start)) = invocations::read(self.script, words, &self.meanings)
             && start.length == words.len()
-            && matches!(start.meaning, Meaning::Single(_))
+            && matches!(start.meaning, InvocationKind::Single(_))
         {
             let new = format!("{}{} {}", start.login, start.program, last.written);
             self.replace_command(command, &new, None);
@@ -205,36 +207,42 @@ impl Translator<'_, '_, '_> {
     }
 
     fn translate_command(&mut self, at: usize) {
-        self.answers.translate_command(&mut self.edits, at);
+        self.outputs.translate_command(&mut self.edits, at);
         let words = self.edits.words(at);
-        if let Some(SetUp { commands, remark }) = set_up::translate(&words, &self.libraries) {
-            let place = self.tree.start(at);
+        if let Some(ClientSetup { commands, note }) = setup::translate(&words, &self.libraries) {
+            let position = self.tree.start(at);
             let is_alone = BLOCKS.contains(&self.tree.kind(self.tree.parent(at)));
             let new = match commands.len() {
                 1 => commands.concat(),
-                _ if is_alone => commands.join(&format!(" &&\n{}  ", self.tree.indent(place))),
+                _ if is_alone => commands.join(&format!(" &&\n{}  ", self.tree.indent(position))),
                 _ => format!("{{ {}; }}", commands.join(" && ")),
             };
             self.replace_command(at, &new, None);
-            let remark = Some(remark.to_owned()).filter(|it| !it.is_empty());
-            self.edits.explain(place, remark);
-            return self.explain_output(at, &self.usage.readers(at).output, "");
+            let note = Some(note.to_owned()).filter(|it| !it.is_empty());
+            self.edits.explain(position, note);
+            return self.explain_output(at, &self.flow.consumers(at).output, "");
         }
-        match starts::read(self.script, &words, &self.meanings) {
+        match invocations::read(self.script, &words, &self.meanings) {
             Ok(None) => {}
             Err(reason) => self.leave(at, &reason),
             Ok(Some(start)) => match start.meaning {
-                Meaning::Program(tool) => self.translate_session(at, tool, &start, &words),
-                Meaning::Single(logs_in) => {
+                InvocationKind::Program(tool) => self.translate_session(at, tool, &start, &words),
+                InvocationKind::Single(logs_in) => {
                     self.translate_single(at, &start, logs_in, &words[start.length..]);
                 }
-                Meaning::Login => {}
+                InvocationKind::Login => {}
             },
         }
     }
 
     /// Translates `key_mgmt_util singlecmd …`.
-    fn translate_single(&mut self, at: usize, start: &Start, logs_in: bool, words: &[Word]) {
+    fn translate_single(
+        &mut self,
+        at: usize,
+        start: &Invocation,
+        logs_in: bool,
+        words: &[ShellWord],
+    ) {
         if words.iter().any(|word| word.written.contains(CARRIAGE_RETURN)) {
             return self.leave(at, WINDOWS);
         }
@@ -249,50 +257,66 @@ impl Translator<'_, '_, '_> {
         };
         // The new command writes the file in place of the old tool.
         let writes = new.contains(" > ");
-        let answers = !writes && new != "true";
+        let prints = !writes && new != "true";
         let new = command_lines(&new, self.tree.indent(self.tree.start(at)));
         self.replace_command(at, &new, None);
         self.explain(at);
-        let readers = self.usage.readers(at);
+        let consumers = self.flow.consumers(at);
         let command = words.first().and_then(|word| commands::find(word.value.as_deref()?));
         let command = command.map_or("", |command| command.name());
-        let answer = Answer { command, logs_in };
-        if !(answers && self.answers.translate_reader(&mut self.edits, answer, &readers.output)) {
-            self.explain_output(at, &readers.output, command);
+        let output = ToolOutput { command, logs_in };
+        if !(prints && self.outputs.translate_consumer(&mut self.edits, output, &consumers.output))
+        {
+            self.explain_output(at, &consumers.output, command);
         }
-        let place = self.tree.start(at);
-        match readers.status {
-            Dependent::Command => self.edits.ask(place, STATUS),
-            Dependent::Shell if !std::mem::replace(&mut self.has_warned, true) => {
-                self.edits.ask(place, ENDS);
+        let position = self.tree.start(at);
+        match consumers.status {
+            StatusConsumer::Command => self.edits.add_todo(position, STATUS),
+            StatusConsumer::Shell if !std::mem::replace(&mut self.has_warned, true) => {
+                self.edits.add_todo(position, ENDS);
             }
-            Dependent::Caller => self.edits.explain(place, [LAST.to_owned()]),
-            Dependent::Shell | Dependent::Nothing => {}
+            StatusConsumer::Caller => self.edits.explain(position, [LAST.to_owned()]),
+            StatusConsumer::Shell | StatusConsumer::Nothing => {}
         }
-        if self.edits.is_open(place) {
+        if self.edits.has_todo(position) {
             let old: String = words.iter().map(|word| format!(" {}", word.written)).collect();
-            self.edits.explain(place, [format!("The old command was:{old}")]);
+            self.edits.explain(position, [format!("The old command was:{old}")]);
         }
     }
 
     /// Translates the commands that a script gives to a tool.
-    fn translate_session(&mut self, at: usize, tool: Tool, start: &Start, words: &[Word]) {
+    fn translate_session(
+        &mut self,
+        at: usize,
+        tool: LegacyTool,
+        start: &Invocation,
+        words: &[ShellWord],
+    ) {
         let is_translated = self.try_session(at, tool, start, words);
         // Where the tool has its own name, `mentions` marks that.
-        let is_named = words[..start.length].iter().any(|word| starts::names_tool(&word.written));
+        let is_named =
+            words[..start.length].iter().any(|word| invocations::names_tool(&word.written));
         if !is_translated && !is_named {
             self.leave(at, mentions::OLD_TOOL);
         }
     }
 
     /// Returns whether the session is translated, or has a comment that says why it isn't.
-    fn try_session(&mut self, at: usize, tool: Tool, start: &Start, words: &[Word]) -> bool {
+    fn try_session(
+        &mut self,
+        at: usize,
+        tool: LegacyTool,
+        start: &Invocation,
+        words: &[ShellWord],
+    ) -> bool {
         let tree = self.tree;
         // The configuration file of cloudhsm_mgmt_util has no equivalent.
-        if words.len() - start.length > usize::from(tool == Tool::Users) || !start.takes_variables {
+        if words.len() - start.length > usize::from(tool == LegacyTool::Users)
+            || !start.takes_variables
+        {
             return false;
         }
-        let Some(input) = Input::of(tree, at) else { return false };
+        let Some(input) = SessionInput::of(tree, at) else { return false };
         let (text, in_shell) = input.text();
         let is_variable = |part: &usize| tree.kind(*part) == "variable_assignment";
         let variables: Vec<_> = tree.parts(at).filter(is_variable).collect();
@@ -311,40 +335,42 @@ impl Translator<'_, '_, '_> {
                 return true;
             }
         };
-        let readers = self.usage.readers(at);
+        let consumers = self.flow.consumers(at);
         // The old tool returned 0 after each session.
-        match (readers.status, input.is_alone) {
-            (Dependent::Nothing, _) => {}
+        match (consumers.status, input.is_alone) {
+            (StatusConsumer::Nothing, _) => {}
             (_, true) => new += " || true",
             (_, false) => new = format!("{{ {new} || true; }}"),
         }
-        let place = tree.start(at);
-        let new = new.replace('\n', &format!("\n{}", tree.indent(place)));
+        let position = tree.start(at);
+        let new = new.replace('\n', &format!("\n{}", tree.indent(position)));
         self.replace_command(at, &new, Some(&input));
-        self.explain_output(at, &readers.output, "");
+        self.explain_output(at, &consumers.output, "");
         true
     }
 
     /// Adds a TODO if another command reads the output, which is JSON now, and says where the answer
     /// to the old `command` has handles.
-    fn explain_output(&mut self, at: usize, reader: &Reader, command: &str) {
-        if *reader == Reader::Nobody {
+    fn explain_output(&mut self, at: usize, consumer: &Consumer, command: &str) {
+        if *consumer == Consumer::Nobody {
             return;
         }
         let handle = HANDLES.iter().find(|(name, _)| *name == command);
         let more = match handle {
-            Some((_, place)) => {
-                format!(" This prints handles as before: jq -r '{place}' | xargs -r printf '%d\\n'")
+            Some((_, position)) => {
+                format!(
+                    " This prints handles as before: jq -r '{position}' | xargs -r printf '%d\\n'"
+                )
             }
             None => String::from(" After a success, .error_code is 0."),
         };
-        self.edits.ask(self.tree.start(at), &format!("{JSON}{more}"));
+        self.edits.add_todo(self.tree.start(at), &format!("{JSON}{more}"));
     }
 
     /// Leaves an old command as it is, with a TODO above it.
     fn leave(&mut self, at: usize, reason: &str) {
         self.script.forget_comments();
-        self.edits.ask(self.tree.start(at), reason);
+        self.edits.add_todo(self.tree.start(at), reason);
     }
 
     /// Puts the waiting comments above a command.
@@ -354,7 +380,7 @@ impl Translator<'_, '_, '_> {
 
     /// Replaces a command. Its variables and redirections stay around the new one, unless that is a
     /// whole session with `input`.
-    fn replace_command(&mut self, at: usize, new: &str, input: Option<&Input>) {
+    fn replace_command(&mut self, at: usize, new: &str, input: Option<&SessionInput>) {
         let tree = self.tree;
         let (mut before, mut after) = (String::new(), String::new());
         for part in tree.parts(at) {
@@ -373,8 +399,8 @@ impl Translator<'_, '_, '_> {
             true => format!("({before}{new}){after}"),
             false => format!("{before}{new}{after}"),
         };
-        for place in input.iter().flat_map(|input| &input.places) {
-            self.edits.replace(place.clone(), String::new());
+        for position in input.iter().flat_map(|input| &input.positions) {
+            self.edits.replace(position.clone(), String::new());
         }
         self.edits.replace(tree.nodes[at].range.clone(), new);
     }

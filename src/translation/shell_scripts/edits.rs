@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use crate::translation::script::comment_lines;
 use crate::translation::syntax::Tree;
-use crate::translation::word::Word;
+use crate::translation::word::ShellWord;
 
 /// The beginning of a comment that needs attention.
 const TODO: &str = "TODO";
@@ -16,19 +16,20 @@ pub struct Edits<'a> {
     replaced: BTreeMap<usize, (usize, String)>,
     /// Comments by the lines that they stand above.
     comments: BTreeMap<usize, Vec<String>>,
-    said: HashSet<(usize, String)>,
+    emitted: HashSet<(usize, String)>,
 }
 
 impl<'a> Edits<'a> {
     pub fn new(tree: &'a Tree<'a>) -> Self {
-        Self { tree, replaced: BTreeMap::new(), comments: BTreeMap::new(), said: HashSet::new() }
+        Self { tree, replaced: BTreeMap::new(), comments: BTreeMap::new(), emitted: HashSet::new() }
     }
 
     /// Replaces a place, with all that has been replaced in it.
-    pub fn replace(&mut self, place: Range<usize>, text: String) {
-        let inner: Vec<_> = self.replaced.range(place.clone()).map(|(begin, _)| *begin).collect();
+    pub fn replace(&mut self, position: Range<usize>, text: String) {
+        let inner: Vec<_> =
+            self.replaced.range(position.clone()).map(|(begin, _)| *begin).collect();
         inner.iter().for_each(|begin| drop(self.replaced.remove(begin)));
-        self.replaced.insert(place.start, (place.end, text));
+        self.replaced.insert(position.start, (position.end, text));
     }
 
     pub fn has(&self, byte: usize) -> bool {
@@ -36,32 +37,32 @@ impl<'a> Edits<'a> {
     }
 
     /// Puts comments above the line of a place, each once.
-    pub fn explain(&mut self, place: usize, comments: impl IntoIterator<Item = String>) {
-        let gap = self.tree.gap_before(place);
+    pub fn explain(&mut self, position: usize, comments: impl IntoIterator<Item = String>) {
+        let gap = self.tree.gap_before(position);
         for comment in comments {
-            if self.said.insert((gap, comment.clone())) {
+            if self.emitted.insert((gap, comment.clone())) {
                 self.comments.entry(gap).or_default().push(comment);
             }
         }
     }
 
     /// Puts a TODO above the line of a place.
-    pub fn ask(&mut self, place: usize, request: &str) {
-        self.explain(place, [format!("{TODO}: {request}")]);
+    pub fn add_todo(&mut self, position: usize, request: &str) {
+        self.explain(position, [format!("{TODO}: {request}")]);
     }
 
     /// Whether the line of a place has a TODO.
-    pub fn is_open(&self, place: usize) -> bool {
-        let gap = self.tree.gap_before(place);
+    pub fn has_todo(&self, position: usize) -> bool {
+        let gap = self.tree.gap_before(position);
         self.comments.get(&gap).into_iter().flatten().any(|comment| comment.starts_with(TODO))
     }
 
     /// A part of the new text.
-    pub fn text(&self, place: Range<usize>) -> String {
+    pub fn text(&self, position: Range<usize>) -> String {
         let source = self.tree.source;
         let mut text = String::new();
-        let mut at = place.start;
-        for (begin, (end, new)) in self.replaced.range(place.clone()) {
+        let mut at = position.start;
+        for (begin, (end, new)) in self.replaced.range(position.clone()) {
             // Changes within a replaced place are obsolete.
             let Some(kept) = source.get(at..*begin) else { continue };
             text += kept;
@@ -70,14 +71,14 @@ impl<'a> Edits<'a> {
             text += new;
             at = *end;
         }
-        text + &source[at..place.end.max(at)]
+        text + &source[at..position.end.max(at)]
     }
 
     /// The words of a command, with what has been replaced in them.
-    pub fn words(&self, command: usize) -> Vec<Word> {
+    pub fn words(&self, command: usize) -> Vec<ShellWord> {
         let text = |part: usize| self.text(self.tree.nodes[part].range.clone());
         let words = self.tree.words(command);
-        words.map(|part| Word { written: text(part), ..self.tree.word(part) }).collect()
+        words.map(|part| ShellWord { written: text(part), ..self.tree.word(part) }).collect()
     }
 
     /// The new text with its comments, and whether it needs attention.
@@ -91,7 +92,7 @@ impl<'a> Edits<'a> {
             text.extend(comments.iter().map(|comment| comment_lines(comment, indent)));
             at = *gap;
         }
-        let is_open = self.comments.values().flatten().any(|it| it.starts_with(TODO));
-        (text + &self.text(at..source.len()), is_open)
+        let has_todo = self.comments.values().flatten().any(|it| it.starts_with(TODO));
+        (text + &self.text(at..source.len()), has_todo)
     }
 }

@@ -4,7 +4,7 @@
 use regex::{Captures, Regex, RegexBuilder};
 
 /// The handles of the sample answers, and the places in the new answer that they stand for.
-const PLACES: [(&str, &str); 4] = [
+const JSON_PATHS: [(&str, &str); 4] = [
     ("7000001", ".data.key?[\"key-reference\"]"),
     ("7000002", ".data.public_key?[\"key-reference\"]"),
     ("7000003", ".data.private_key?[\"key-reference\"]"),
@@ -13,7 +13,7 @@ const PLACES: [(&str, &str); 4] = [
 
 /// The commands whose answers are known: the name in the result line, and the text before it. An
 /// answer with several forms has several entries.
-const ANSWERS: [(&str, &str, &str); 11] = [
+const SAMPLES: [(&str, &str, &str); 11] = [
     ("genSymKey", "Cfm3GenerateSymmetricKey", "\tSymmetric Key Created.  Key Handle: 7000001"),
     ("genRSAKeyPair", "Cfm3GenerateKeyPair", PAIR),
     ("genECCKeyPair", "Cfm3GenerateKeyPair", PAIR),
@@ -39,7 +39,7 @@ const START: &str = "\n\tCfm3Initialize() returned app id : 01000000 \n\n\tsessi
 
 /// An answer of `key_mgmt_util`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Answer {
+pub struct ToolOutput {
     pub command: &'static str,
     /// Whether it began with a login, which has a result line of its own.
     pub logs_in: bool,
@@ -47,8 +47,8 @@ pub struct Answer {
 
 /// Translates filters of the old answer into a command for the new one, if the result is certain.
 /// `of_status` says that something depends on the exit status of the filters.
-pub fn translate(answer: &Answer, filters: &[Vec<String>], of_status: bool) -> Option<String> {
-    let Answer { command, logs_in } = *answer;
+pub fn translate(output: &ToolOutput, filters: &[Vec<String>], of_status: bool) -> Option<String> {
+    let ToolOutput { command, logs_in } = *output;
     let result = |function: &str, code: &str, end: &str, text: &str| {
         let nodes =
             [0, 1].map(|node| format!("\tNode id {node} status: 0x000000{code} : {text}\n"));
@@ -61,8 +61,8 @@ pub fn translate(answer: &Answer, filters: &[Vec<String>], of_status: bool) -> O
     let failure = |function: &str| result(function, "a3", "\n\n\t", "HSM Error: RET");
     let login = if logs_in { success("Cfm3LoginHSM") } else { String::new() };
     let begin = format!("{START}{login}Command: {command}  \n");
-    let (_, function, _) = ANSWERS.iter().find(|(name, ..)| *name == command)?;
-    let texts = ANSWERS.iter().filter(|(name, ..)| *name == command).map(|(.., text)| text);
+    let (_, function, _) = SAMPLES.iter().find(|(name, ..)| *name == command)?;
+    let texts = SAMPLES.iter().filter(|(name, ..)| *name == command).map(|(.., text)| text);
     let mut successes =
         texts.map(|text| run(filters, format!("{begin}\n{text}\n{}", success(function))));
     let first = successes.next()?;
@@ -85,16 +85,16 @@ pub fn translate(answer: &Answer, filters: &[Vec<String>], of_status: bool) -> O
         };
         return Some(format!("jq -se '{test}' > /dev/null"));
     }
-    let (number, place) = PLACES.iter().find(|(number, _)| text.contains(number))?;
+    let (number, position) = JSON_PATHS.iter().find(|(number, _)| text.contains(number))?;
     let format = text.replace(number, "%d").replace('\n', "\\n");
-    let signs = format.matches(|it: char| it.is_ascii_digit() || "%'\\".contains(it)).count();
+    let characters = format.matches(|it: char| it.is_ascii_digit() || "%'\\".contains(it)).count();
     // One number, and at most one end of a line.
-    if signs > 2 || failures.iter().any(|(text, _)| !text.trim().is_empty()) {
+    if characters > 2 || failures.iter().any(|(text, _)| !text.trim().is_empty()) {
         return None;
     }
     let fails = of_status && failures.iter().any(|(_, is_found)| !is_found);
     let end = if fails { " | grep ." } else { "" };
-    Some(format!("jq -r '{place}' | xargs -r printf '{format}'{end}"))
+    Some(format!("jq -r '{position}' | xargs -r printf '{format}'{end}"))
 }
 
 /// Runs filters on a text. Returns their output, and whether the last one succeeds; `None` if that
@@ -221,10 +221,10 @@ fn sed(options: &[&str], program: &str, text: &str) -> Option<Vec<String>> {
 /// Converts a basic expression to the syntax of the crate, where these signs are special without a
 /// backslash.
 fn basic(pattern: &str) -> Option<String> {
-    let signs = Regex::new(r"(\\?)([+?|(){}])").ok()?;
+    let characters = Regex::new(r"(\\?)([+?|(){}])").ok()?;
     let other = |found: &Captures<'_>| match &found[1] {
         "" => format!(r"\{}", &found[2]),
         _ => found[2].to_owned(),
     };
-    Some(signs.replace_all(pattern, other).into_owned())
+    Some(characters.replace_all(pattern, other).into_owned())
 }

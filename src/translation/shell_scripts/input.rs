@@ -7,19 +7,19 @@ use crate::translation::syntax::{BLOCKS, Tree};
 use crate::translation::values::unescaped;
 
 /// The commands for a tool.
-pub struct Input {
+pub struct SessionInput {
     /// Their text. As in a here-document, the shell fills in variables, unless a backslash precedes
     /// their dollar.
     text: String,
     /// The redirection that holds them, if it is one.
     pub redirection: Option<usize>,
     /// The places that the new script doesn't need, because they only make the text.
-    pub places: Vec<Range<usize>>,
+    pub positions: Vec<Range<usize>>,
     /// Whether the tool has a statement for itself.
     pub is_alone: bool,
 }
 
-impl Input {
+impl SessionInput {
     /// The input of a command; `None` if it isn't fixed, or if there are several.
     pub fn of(tree: &Tree<'_>, command: usize) -> Option<Self> {
         let mut redirections: Vec<_> = tree.redirections(command).collect();
@@ -50,27 +50,27 @@ impl Input {
             return None;
         }
         is_alone &= redirections.len() == usize::from(redirection.is_some());
-        let mut places = Vec::new();
+        let mut positions = Vec::new();
         let text = if let Some(feeder) = feeder {
             let range = tree.start(feeder)..tree.start(command);
             // A comment between them must stay.
             let between = tree.source.get(tree.nodes[feeder].range.end..range.end)?;
-            places.push(range);
-            printed(tree, feeder, &mut places).filter(|_| !between.contains('#'))?
+            positions.push(range);
+            printed(tree, feeder, &mut positions).filter(|_| !between.contains('#'))?
         } else {
             let range = tree.nodes[redirection?].range.clone();
-            places.push(tree.source[..range.start].trim_end_matches(' ').len()..range.end);
-            redirected(tree, redirection?, &mut places)?
+            positions.push(tree.source[..range.start].trim_end_matches(' ').len()..range.end);
+            redirected(tree, redirection?, &mut positions)?
         };
-        Some(Self { text, redirection, places, is_alone })
+        Some(Self { text, redirection, positions, is_alone })
     }
 
     /// The text, and whether the shell fills in variables. If not, the old tool read it like this.
     pub fn text(&self) -> (String, bool) {
-        let mut signs = self.text.chars();
-        while let Some(sign) = signs.next() {
-            match sign {
-                '\\' => drop(signs.next()),
+        let mut characters = self.text.chars();
+        while let Some(character) = characters.next() {
+            match character {
+                '\\' => drop(characters.next()),
                 '$' | '`' => return (self.text.clone(), true),
                 _ => {}
             }
@@ -87,33 +87,33 @@ fn reads(tree: &Tree<'_>, redirection: usize) -> bool {
 fn redirected(
     tree: &Tree<'_>,
     redirection: usize,
-    places: &mut Vec<Range<usize>>,
+    positions: &mut Vec<Range<usize>>,
 ) -> Option<String> {
     let target = tree.parts(redirection).last()?;
-    if let Some(document) = tree.document(redirection) {
-        places.push(document.text.start..document.end);
-        let text = &tree.source[document.text.clone()];
-        let text = match document.has_tabs {
+    if let Some(heredoc) = tree.heredoc(redirection) {
+        positions.push(heredoc.text.start..heredoc.end);
+        let text = &tree.source[heredoc.text.clone()];
+        let text = match heredoc.has_tabs {
             true => text.split_inclusive('\n').map(|line| line.trim_start_matches('\t')).collect(),
             false => text.to_owned(),
         };
-        return Some(if document.is_expanded { text } else { literal(&text) });
+        return Some(if heredoc.is_expanded { text } else { literal(&text) });
     }
     match tree.kind(redirection) {
         "herestring_redirect" => Some(word(tree, target)? + "\n"),
-        _ if tree.kind(target) == "process_substitution" => printed(tree, target, places),
+        _ if tree.kind(target) == "process_substitution" => printed(tree, target, positions),
         _ => None,
     }
 }
 
 /// The text that a statement prints.
-fn printed(tree: &Tree<'_>, at: usize, places: &mut Vec<Range<usize>>) -> Option<String> {
+fn printed(tree: &Tree<'_>, at: usize, positions: &mut Vec<Range<usize>>) -> Option<String> {
     match tree.kind(at) {
         "subshell" | "compound_statement" | "process_substitution" => {
-            tree.parts(at).map(|part| printed(tree, part, places)).collect()
+            tree.parts(at).map(|part| printed(tree, part, positions)).collect()
         }
         "list" if !tree.text(at).contains("||") => {
-            tree.parts(at).map(|part| printed(tree, part, places)).collect()
+            tree.parts(at).map(|part| printed(tree, part, positions)).collect()
         }
         "redirected_statement" | "command" => {
             let command = if tree.kind(at) == "command" { at } else { at + 1 };
@@ -126,7 +126,7 @@ fn printed(tree: &Tree<'_>, at: usize, places: &mut Vec<Range<usize>>) -> Option
             if name == "cat" && arguments.is_empty() {
                 let only = redirections.next().filter(|it| reads(tree, *it))?;
                 let is_only = redirections.all(|it| it == only);
-                return redirected(tree, only, places).filter(|_| is_only);
+                return redirected(tree, only, positions).filter(|_| is_only);
             }
             if redirections.next().is_some() {
                 return None;
@@ -167,16 +167,16 @@ fn printf(texts: &[String]) -> Option<String> {
     let mut text = String::new();
     loop {
         let before = values.len();
-        let mut signs = format.chars();
-        while let Some(sign) = signs.next() {
-            match (sign, if sign == '%' { signs.next() } else { None }) {
+        let mut characters = format.chars();
+        while let Some(character) = characters.next() {
+            match (character, if character == '%' { characters.next() } else { None }) {
                 ('%', Some('%')) => text.push('%'),
                 ('%', Some('s' | 'd')) => {
                     text += values.first().map_or("", String::as_str);
                     values = values.get(1..).unwrap_or_default();
                 }
                 ('%', _) => return None,
-                _ => text.push(sign),
+                _ => text.push(character),
             }
         }
         if values.is_empty() || values.len() == before {
@@ -192,7 +192,7 @@ fn escapes(text: &str) -> Option<String> {
     while let Some((before, after)) = rest.split_once('\\') {
         new += before;
         // A backslash of the text itself has another one before it.
-        let (length, sign) = match after.as_bytes() {
+        let (length, character) = match after.as_bytes() {
             [b'\\', b'n', ..] => (2, "\n"),
             [b'\\', b't', ..] => (2, "\t"),
             [b'\\', b'"', ..] => (2, "\""),
@@ -201,7 +201,7 @@ fn escapes(text: &str) -> Option<String> {
             [b'`', ..] => (1, "\\`"),
             _ => return None,
         };
-        new += sign;
+        new += character;
         rest = &after[length..];
     }
     Some(new + rest)
@@ -209,8 +209,8 @@ fn escapes(text: &str) -> Option<String> {
 
 /// A text that the shell leaves as it is, written for a here-document.
 fn literal(text: &str) -> String {
-    let sign = |it: char| if "$`\\".contains(it) { format!("\\{it}") } else { it.to_string() };
-    text.chars().map(sign).collect()
+    let character = |it: char| if "$`\\".contains(it) { format!("\\{it}") } else { it.to_string() };
+    text.chars().map(character).collect()
 }
 
 /// The text of a word, with its variables.

@@ -2,9 +2,9 @@
 
 use regex::Regex;
 
+use super::consumers::{Consumer, DataFlow};
 use super::edits::Edits;
-use super::readers::{Reader, Usage};
-use super::starts::TOOLS;
+use super::invocations::TOOLS;
 use crate::translation::syntax::Tree;
 
 /// Names and words of the old tools, and advice where they remain. Advice on a call comes before
@@ -38,7 +38,7 @@ pub const OLD_TOOL: &str = "This still uses an old tool. Do the same with cloudh
 const OUTPUT: &str = "This reads the output of an old tool, which is JSON now.";
 
 /// Commands that only show a text.
-const SPEAKERS: [&str; 4] = ["cat", "echo", "logger", "printf"];
+const PRINTERS: [&str; 4] = ["cat", "echo", "logger", "printf"];
 
 /// Commands that look for a program.
 pub const FINDERS: [&str; 4] = ["command", "which", "type", "hash"];
@@ -53,27 +53,27 @@ const SECRET: &str = "This comment may hold a password. Take it out.";
 
 /// Marks the remaining mentions of the old tools. A script that checks whether an old tool exists
 /// checks for the new one instead.
-pub fn mark(tree: &Tree<'_>, usage: &Usage<'_>, edits: &mut Edits<'_>) {
+pub fn mark(tree: &Tree<'_>, flow: &DataFlow<'_>, edits: &mut Edits<'_>) {
     for (pattern, advice) in MENTIONS {
         let Ok(pattern) = Regex::new(pattern) else { continue };
         for mention in pattern.find_iter(tree.source) {
-            let place = mention.start();
+            let position = mention.start();
             // A tool's name can be the beginning of a file's.
             if tree.source[mention.end()..].starts_with(".cfg")
-                || edits.has(place)
-                || edits.is_open(place)
-                || is_shown(tree, usage, place)
-                || advice == OUTPUT && is_written(tree, place)
+                || edits.has(position)
+                || edits.has_todo(position)
+                || is_shown(tree, flow, position)
+                || advice == OUTPUT && is_written(tree, position)
             {
                 continue;
             }
             let is_tool = TOOLS.iter().any(|(name, _)| *name == mention.as_str());
-            if tree.kind(tree.node_at(place)) == "comment" {
-                edits.ask(place, SECRET);
-            } else if is_tool && is_searched(tree, place) {
+            if tree.kind(tree.node_at(position)) == "comment" {
+                edits.add_todo(position, SECRET);
+            } else if is_tool && is_searched(tree, position) {
                 edits.replace(mention.range(), String::from("cloudhsm-cli"));
             } else {
-                edits.ask(place, advice);
+                edits.add_todo(position, advice);
             }
         }
     }
@@ -81,8 +81,8 @@ pub fn mark(tree: &Tree<'_>, usage: &Usage<'_>, edits: &mut Edits<'_>) {
 
 /// Whether a place is only shown to people. A comment that may hold a password doesn't count, so
 /// that it is marked.
-fn is_shown(tree: &Tree<'_>, usage: &Usage<'_>, place: usize) -> bool {
-    let at = tree.node_at(place);
+fn is_shown(tree: &Tree<'_>, flow: &DataFlow<'_>, position: usize) -> bool {
+    let at = tree.node_at(position);
     if tree.kind(at) == "comment" {
         return !(tree.text(at).contains("loginHSM") && tree.text(at).contains("-p "));
     }
@@ -91,21 +91,21 @@ fn is_shown(tree: &Tree<'_>, usage: &Usage<'_>, place: usize) -> bool {
     let is_statement = tree.kind(around) == "redirected_statement";
     let command = if is_statement { around + 1 } else { around };
     let name = tree.name(command);
-    (SPEAKERS.contains(&name) || usage.only_shows(name))
-        && usage.readers(command).output == Reader::Nobody
+    (PRINTERS.contains(&name) || flow.only_shows(name))
+        && flow.consumers(command).output == Consumer::Nobody
 }
 
 /// Whether the script itself writes the text, and doesn't look for it.
-fn is_written(tree: &Tree<'_>, place: usize) -> bool {
-    tree.around(tree.node_at(place), &["command"]).is_some_and(|command| {
+fn is_written(tree: &Tree<'_>, position: usize) -> bool {
+    tree.around(tree.node_at(position), &["command"]).is_some_and(|command| {
         let words: Vec<_> = tree.words(command).map(|word| tree.text(word)).collect();
-        SPEAKERS.contains(&words[0]) || words[0] == "xargs" && words.contains(&"printf")
+        PRINTERS.contains(&words[0]) || words[0] == "xargs" && words.contains(&"printf")
     })
 }
 
 /// Whether the script checks here if a tool exists.
-fn is_searched(tree: &Tree<'_>, place: usize) -> bool {
-    tree.around(tree.node_at(place), &AROUND).is_some_and(|around| {
+fn is_searched(tree: &Tree<'_>, position: usize) -> bool {
+    tree.around(tree.node_at(position), &AROUND).is_some_and(|around| {
         let is_test = tree.kind(around) == "test_command";
         is_test && FILE_TESTS.iter().any(|test| tree.text(around).contains(test))
             || FINDERS.contains(&tree.name(around))

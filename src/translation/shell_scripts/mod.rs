@@ -1,30 +1,30 @@
 //! Shell scripts. A call of an old tool is replaced together with the commands that read its
 //! answer. All other bytes stay, and comments mark the places where kmu isn't sure.
 
-mod answers;
 mod calls;
+mod consumers;
 mod edits;
 mod encoding;
 mod filters;
 mod input;
+mod invocations;
 mod mentions;
-mod notes;
-mod readers;
+mod outputs;
+mod runbooks;
 mod sessions;
-mod set_up;
-mod starts;
+mod setup;
 
 use std::rc::Rc;
 
 use edits::Edits;
-use notes::Notes;
+use runbooks::Runbook;
 
-use super::script::Script;
+use super::script::ScriptWriter;
 use super::syntax::Tree;
 use super::{prompts, table};
 use crate::replay::Recording;
-use readers::Usage;
-pub use starts::session_tool;
+use consumers::DataFlow;
+pub use invocations::session_tool;
 
 /// The first command of a script that needs attention.
 pub const STOP: &str =
@@ -38,14 +38,14 @@ const WRONG: &str = "kmu has written something here that it can't read itself. C
 const REMAINS: &str = "This still calls an old tool. Write it for cloudhsm-cli by hand.";
 
 /// Whether a file is a shell script, and not a list of commands or a recorded session.
-pub fn is_one(file: &[u8]) -> bool {
+pub fn is_shell_script(file: &[u8]) -> bool {
     let text = String::from_utf8_lossy(file);
     let mut code = text.lines().map(str::trim).filter(|it| !it.is_empty() && !it.starts_with('#'));
     let first_word = code.next().and_then(|line| line.split(' ').next());
     let is_for_the_tool = first_word.is_some_and(table::is_known);
-    let starts_a_tool = || starts::names_tool(&text) || text.contains("singlecmd ");
+    let starts_a_tool = || invocations::names_tool(&text) || text.contains("singlecmd ");
     let is_recorded =
-        || !notes::are_in(&text) && Recording::parse(file).is_ok_and(|it| prompts::are_in(&it));
+        || !runbooks::are_in(&text) && Recording::parse(file).is_ok_and(|it| prompts::are_in(&it));
     text.starts_with("#!") || !is_for_the_tool && starts_a_tool() && !is_recorded()
 }
 
@@ -54,16 +54,16 @@ pub fn is_one(file: &[u8]) -> bool {
 pub fn split_data(file: &mut Vec<u8>) -> Vec<u8> {
     let Some(nul) = file.iter().position(|byte| *byte == 0) else { return Vec::new() };
     let end = file[..nul].iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
-    match end > 0 && starts::names_tool(&String::from_utf8_lossy(&file[end..])) {
+    match end > 0 && invocations::names_tool(&String::from_utf8_lossy(&file[end..])) {
         true => Vec::new(),
         false => file.split_off(end),
     }
 }
 
 /// Translates a shell script. Returns whether it needs attention.
-pub fn translate(script: &mut Script<'_>, file: &[u8]) -> (Vec<u8>, bool) {
+pub fn translate(script: &mut ScriptWriter<'_>, file: &[u8]) -> (Vec<u8>, bool) {
     script.is_for_shell = true;
-    let Notes { text: source, variables } = Notes::read(&encoding::decode(file));
+    let Runbook { text: source, variables } = Runbook::read(&encoding::decode(file));
     let mut tree = Tree::read(&source);
     tree.known = Rc::new(tree.constants());
     let first_line = &source[..tree.gaps[0]];
@@ -71,40 +71,40 @@ pub fn translate(script: &mut Script<'_>, file: &[u8]) -> (Vec<u8>, bool) {
         && !first_line.trim_end().split([' ', '/']).any(|it| it.ends_with("sh"))
     {
         // This is a program in another language.
-        tree.doubtful = 0;
+        tree.parsed_until = 0;
     }
-    let usage = Usage::of(&tree);
-    let mut edits = calls::translate(script, &tree, &usage);
-    mentions::mark(&tree, &usage, &mut edits);
-    if tree.doubtful < source.len() && starts::names_tool(&source) {
-        edits.ask(tree.doubtful, UNREADABLE);
+    let flow = DataFlow::of(&tree);
+    let mut edits = calls::translate(script, &tree, &flow);
+    mentions::mark(&tree, &flow, &mut edits);
+    if tree.parsed_until < source.len() && invocations::names_tool(&source) {
+        edits.add_todo(tree.parsed_until, UNREADABLE);
     }
-    let (text, is_open) = edits.finish();
-    let (text, is_wrong) = check(&text, tree.doubtful < source.len());
-    let is_open = is_open || script.needs_attention || is_wrong;
-    let stop = if is_open { STOP } else { "" };
+    let (text, has_todo) = edits.finish();
+    let (text, is_misparsed) = check(&text, tree.parsed_until < source.len());
+    let has_todo = has_todo || script.needs_attention || is_misparsed;
+    let stop = if has_todo { STOP } else { "" };
     // Sessions that weren't translated need no passwords.
     let is_needed = |name: &&String| text.contains(&format!("${{{name}:?}}"));
     let names = script.passwords.keys().filter(is_needed).chain(&variables);
     let needed: String = names.map(|name| format!(": \"${{{name}:?Set it first}}\"\n")).collect();
     let text = format!("{first_line}{stop}{needed}{}", &text[first_line.len()..]);
-    (encoding::encode(&text), is_open)
+    (encoding::encode(&text), has_todo)
 }
 
 /// Reads a finished translation as the shell will. Asks about what is wrong with it, and about
 /// calls of old tools that remain.
-fn check(text: &str, was_doubtful: bool) -> (String, bool) {
+fn check(text: &str, had_syntax_error: bool) -> (String, bool) {
     let tree = Tree::read(text);
     let mut edits = Edits::new(&tree);
-    if tree.doubtful < text.len() && !was_doubtful {
-        edits.ask(tree.doubtful, WRONG);
+    if tree.parsed_until < text.len() && !had_syntax_error {
+        edits.add_todo(tree.parsed_until, WRONG);
     }
     for at in tree.all("command") {
         let words: Vec<_> = tree.words(at).map(|word| tree.word(word)).collect();
         let above = text[..tree.gap_before(tree.start(at))].lines().rev();
         let mut comments = above.take_while(|line| line.trim_start().starts_with('#'));
-        if starts::calls_tool(&words) && !comments.any(|line| line.contains("TODO")) {
-            edits.ask(tree.start(at), REMAINS);
+        if invocations::calls_tool(&words) && !comments.any(|line| line.contains("TODO")) {
+            edits.add_todo(tree.start(at), REMAINS);
         }
     }
     edits.finish()
@@ -118,7 +118,7 @@ mod tests {
 
     fn translated(source: &str) -> String {
         let users = Settings::default().users;
-        let (text, _) = translate(&mut Script::new(&users), source.as_bytes());
+        let (text, _) = translate(&mut ScriptWriter::new(&users), source.as_bytes());
         String::from_utf8(text).unwrap()
     }
 

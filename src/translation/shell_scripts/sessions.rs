@@ -4,32 +4,32 @@
 use std::cell::Cell;
 
 use super::encoding::CARRIAGE_RETURN;
-use super::starts::Tool;
+use super::invocations::LegacyTool;
 use crate::tools::cloudhsm_mgmt_util::commands::{Found, find};
-use crate::translation::logged_in::LoggedIn;
-use crate::translation::script::{Script, command_lines, comment_lines};
-use crate::translation::word::Word;
+use crate::translation::login_state::LoginState;
+use crate::translation::script::{ScriptWriter, command_lines, comment_lines};
+use crate::translation::word::ShellWord;
 use crate::translation::{prompts, table};
 
 /// Translates a session. `program` starts the new tool, and `variables` are set before it. If a
 /// line can't be translated, the whole session must stay.
 pub fn translate(
-    script: &mut Script<'_>,
-    tool: Tool,
+    script: &mut ScriptWriter<'_>,
+    tool: LegacyTool,
     text: &str,
     in_shell: bool,
     program: &str,
     variables: &[String],
 ) -> Result<String, Vec<String>> {
-    let is_blank = |it: char| it == ' ' || it == CARRIAGE_RETURN;
-    let lines = text.lines().map(|line| line.trim_matches(is_blank));
+    let is_space = |it: char| it == ' ' || it == CARRIAGE_RETURN;
+    let lines = text.lines().map(|line| line.trim_matches(is_space));
     // The lines may have been copied with their prompts.
     let lines = lines.map(|line| prompts::after_prompt(line).unwrap_or(line));
     let number = Cell::new(0);
     let mut lines = lines.inspect(|_| number.update(|number| number + 1));
     let (mut commands, mut reasons) = (Vec::new(), Vec::new());
     let mut is_logged_in = false;
-    script.logged_in = LoggedIn::default();
+    script.login_state = LoginState::default();
     while let Some(line) = lines.next() {
         script.line = Some(format!("Line {} of the session below", number.get()));
         if line.trim().is_empty()
@@ -49,7 +49,7 @@ pub fn translate(
             }
         };
         let name = words[0].value.clone().unwrap_or_default();
-        if name == "quit" || name == "exit" && tool == Tool::Keys {
+        if name == "quit" || name == "exit" && tool == LegacyTool::Keys {
             break;
         }
         if name == "loginHSM" && is_logged_in {
@@ -59,14 +59,14 @@ pub fn translate(
         let command = answer(tool, &words, &mut lines).and_then(|is_wanted| match is_wanted {
             true => translate_command(script, tool, line, words),
             false => {
-                script.remark(&format!("{name}: The answer was n, so nothing was done."));
+                script.note(&format!("{name}: The answer was n, so nothing was done."));
                 Ok(String::new())
             }
         });
         match command {
             Ok(command) if command.is_empty() => {}
             Ok(command) => {
-                let login = script.logged_in.login_before(&command);
+                let login = script.login_state.login_before(&command);
                 commands.extend(login.map(|login| (Vec::new(), login)));
                 commands.push((script.take_comments(), command));
             }
@@ -86,24 +86,24 @@ pub fn translate(
 }
 
 /// The words of a command with its whole name, which `cloudhsm_mgmt_util` lets users abbreviate.
-fn with_whole_name(tool: Tool, mut words: Vec<Word>) -> Vec<Word> {
-    if tool == Tool::Users
+fn with_whole_name(tool: LegacyTool, mut words: Vec<ShellWord>) -> Vec<ShellWord> {
+    if tool == LegacyTool::Users
         && let Some(typed) = &words[0].value
         && let Found::Command(command) = find(typed)
     {
-        words[0] = Word::literal(command.name);
+        words[0] = ShellWord::literal(command.name);
     }
     words
 }
 
 /// Whether a command is carried out. If it asks a question, the next lines answer it.
 fn answer<'a>(
-    tool: Tool,
-    words: &[Word],
+    tool: LegacyTool,
+    words: &[ShellWord],
     lines: &mut impl Iterator<Item = &'a str>,
 ) -> Result<bool, String> {
     let name = words[0].value.as_deref().unwrap_or_default();
-    if tool == Tool::Keys {
+    if tool == LegacyTool::Keys {
         return match name {
             "setAttribute" if lines.next() != Some("1") => {
                 Err("setAttribute: The old tool asked for the value. Only 1 can be set.".into())
@@ -122,7 +122,7 @@ fn answer<'a>(
         "createUser" | "changePswd" if is_refused => {
             Err(format!("{name}: The old tool refused a password of this length."))
         }
-        _ if table::ASKING.contains(&name) => {
+        _ if table::CONFIRMING.contains(&name) => {
             let answer = lines.find(|answer| ["y", "n"].contains(answer));
             answer.map(|answer| answer == "y").ok_or_else(|| {
                 format!("{name}: The old tool asked whether to go on, and did nothing without a y.")
@@ -133,13 +133,13 @@ fn answer<'a>(
 }
 
 fn translate_command(
-    script: &mut Script<'_>,
-    tool: Tool,
+    script: &mut ScriptWriter<'_>,
+    tool: LegacyTool,
     line: &str,
-    mut words: Vec<Word>,
+    mut words: Vec<ShellWord>,
 ) -> Result<String, String> {
     let name = words[0].value.clone().unwrap_or_default();
-    if tool == Tool::Keys && name != "loginHSM" {
+    if tool == LegacyTool::Keys && name != "loginHSM" {
         // The old tool refused a variable that became several words, unless it stood in quotes.
         for word in words.iter_mut().filter(|word| word.value.is_none()) {
             let is_quoted =
@@ -148,20 +148,20 @@ fn translate_command(
         }
     }
     let command = table::translate_words(script, &words)?;
-    if tool == Tool::Users && command.contains(" > ") {
-        script.ask("The file holds JSON now. Change the commands that read it.");
+    if tool == LegacyTool::Users && command.contains(" > ") {
+        script.add_todo("The file holds JSON now. Change the commands that read it.");
         return Ok(command);
     }
     // cloudhsm_mgmt_util fails if there is nothing to list; cloudhsm-cli succeeds.
     Ok(match (tool, name.as_str()) {
-        (Tool::Users, "getUserInfo") => command.replacen("| jq ", "| jq -e ", 1),
-        (Tool::Users, "getKeyInfo") => command + " | jq -e '.data.matched_keys[0]'",
+        (LegacyTool::Users, "getUserInfo") => command.replacen("| jq ", "| jq -e ", 1),
+        (LegacyTool::Users, "getKeyInfo") => command + " | jq -e '.data.matched_keys[0]'",
         _ => command,
     })
 }
 
 fn subshell(
-    tool: Tool,
+    tool: LegacyTool,
     commands: &[(Vec<String>, String)],
     last_comments: &[String],
     program: &str,
@@ -190,9 +190,9 @@ fn subshell(
         text += &command_lines(&command.replacen("cloudhsm-cli", program, 1), "  ");
         let is_last = at + 1 == commands.len();
         // After a failure, cloudhsm_mgmt_util read the next lines as answers to a question.
-        text += if tool == Tool::Users && !is_last { " &&\n" } else { "\n" };
+        text += if tool == LegacyTool::Users && !is_last { " &&\n" } else { "\n" };
         // Otherwise, each command would try a wrong password again.
-        if tool == Tool::Keys && command.starts_with("export ") && at + 2 < commands.len() {
+        if tool == LegacyTool::Keys && command.starts_with("export ") && at + 2 < commands.len() {
             text += &format!("  {program} key list --max-items 1 > /dev/null || exit\n");
         }
     }

@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use regex::{Captures, Regex};
 
 use super::encoding::CARRIAGE_RETURN;
-use super::starts::{Tool, names_tool, session_tool};
-use crate::translation::documents::{Document, Flat};
+use super::invocations::{LegacyTool, names_tool, session_tool};
+use crate::translation::heredocs::{Flattened, Heredoc};
 use crate::translation::{prompts, table};
 
 /// What the old tools print after most commands.
@@ -21,7 +21,7 @@ pub fn are_in(text: &str) -> bool {
 
 /// Notes as a shell script.
 #[derive(Default)]
-pub struct Notes {
+pub struct Runbook {
     pub text: String,
     /// The variables for what the notes leave open, as in `-p <password>`.
     pub variables: BTreeSet<String>,
@@ -41,41 +41,42 @@ const SHELL_WORDS: &str = "aws case cat cd cp do docker echo else for git grep i
 const FIRST_WORDS: &str = "add after afterwards before change check create delete finally first generate \
                            list log next note now open please run start step then use";
 
-const LITTLE_WORDS: &str =
+const FUNCTION_WORDS: &str =
     "a an and are as for from in into is of on our that the this to with your";
 
-impl Notes {
+impl Runbook {
     /// Reads a text. It stays as it is if it has no lines for a tool's prompt.
     pub fn read(source: &str) -> Self {
-        let mut notes = Self::default();
+        let mut runbook = Self::default();
         if !names_tool(source) {
-            notes.text = source.to_owned();
-            return notes;
+            runbook.text = source.to_owned();
+            return runbook;
         }
-        let documents = Flat::new(source).documents;
-        let code = code_of_markdown(source, &documents);
-        let is_text = |place| code.is_none() && documents.iter().any(|it| it.text.contains(&place));
-        let (places, lines): (Vec<_>, Vec<_>) = lines(code.as_deref().unwrap_or(source)).unzip();
+        let heredocs = Flattened::new(source).heredocs;
+        let code = code_of_markdown(source, &heredocs);
+        let is_text =
+            |position| code.is_none() && heredocs.iter().any(|it| it.text.contains(&position));
+        let (positions, lines): (Vec<_>, Vec<_>) = lines(code.as_deref().unwrap_or(source)).unzip();
         let (mut at, mut prose, mut has_session) = (0, Vec::new(), false);
         while let Some(line) = lines.get(at) {
             let call = after_shell_prompt(line);
-            let tool = session_tool(call).filter(|_| !is_text(places[at]));
+            let tool = session_tool(call).filter(|_| !is_text(positions[at]));
             let length = tool.map_or(0, |tool| session_length(tool, &lines[at + 1..]));
             match length {
-                0 if code.is_none() && is_prose(line) && !is_text(places[at]) => {
-                    prose.push(notes.text.len());
-                    notes.text += line;
+                0 if code.is_none() && is_prose(line) && !is_text(positions[at]) => {
+                    prose.push(runbook.text.len());
+                    runbook.text += line;
                 }
-                0 => notes.text += line,
-                _ => notes.add_session(call, &lines[at + 1..=at + length]),
+                0 => runbook.text += line,
+                _ => runbook.add_session(call, &lines[at + 1..=at + length]),
             }
             has_session |= length > 0;
             at += 1 + length;
         }
         if has_session && !source.starts_with("#!") {
-            prose.iter().rev().for_each(|place| notes.text.insert_str(*place, "# "));
+            prose.iter().rev().for_each(|position| runbook.text.insert_str(*position, "# "));
         }
-        notes
+        runbook
     }
 
     fn add_session(&mut self, call: &str, lines: &[&str]) {
@@ -118,8 +119,8 @@ fn escaped(line: &str) -> String {
         let name = word.strip_prefix('$').unwrap_or_default().trim_matches(['{', '}']);
         !name.is_empty() && name.chars().all(|it| it.is_ascii_alphanumeric() || it == '_')
     };
-    let signs = |word: &str| word.replace('\\', r"\\").replace('$', r"\$").replace('`', r"\`");
-    let word = |word: &str| if is_variable(word) { word.to_owned() } else { signs(word) };
+    let characters = |word: &str| word.replace('\\', r"\\").replace('$', r"\$").replace('`', r"\`");
+    let word = |word: &str| if is_variable(word) { word.to_owned() } else { characters(word) };
     line.split(' ').map(word).collect::<Vec<_>>().join(" ")
 }
 
@@ -144,7 +145,7 @@ fn is_remark(text: &str) -> bool {
         || *first == "then" && words.get(1).is_some_and(|next| is_among(SHELL_WORDS, next));
     let is_sentence = text.ends_with(|it: char| ".:".contains(it)) && !text.ends_with(" .")
         || is_among(FIRST_WORDS, first) && words.len() > 1
-        || words.windows(2).any(|pair| is_among(LITTLE_WORDS, pair[0]) && pair[1].len() > 1);
+        || words.windows(2).any(|pair| is_among(FUNCTION_WORDS, pair[0]) && pair[1].len() > 1);
     text.trim_end_matches(['.', '!']).chars().all(is_plain) && !is_command && is_sentence
 }
 
@@ -166,7 +167,7 @@ fn after_shell_prompt(line: &str) -> &str {
 }
 
 /// The number of lines that are typed at the tool's prompt.
-fn session_length(tool: Tool, lines: &[&str]) -> usize {
+fn session_length(tool: LegacyTool, lines: &[&str]) -> usize {
     let name = |line: &&str| typed(line).split(' ').next().unwrap_or_default().to_owned();
     let first =
         lines.iter().filter(|line| !is_comment(line)).map(name).find(|name| !name.is_empty());
@@ -185,7 +186,7 @@ fn session_length(tool: Tool, lines: &[&str]) -> usize {
         }
         let name = name(line);
         let is_end = ["exit", "quit"].contains(&&*name);
-        if is_end && !(tool == Tool::Users && in_server_mode) {
+        if is_end && !(tool == LegacyTool::Users && in_server_mode) {
             return at + 1;
         }
         in_server_mode = name == "server" || in_server_mode && !is_end;
@@ -198,10 +199,10 @@ fn session_length(tool: Tool, lines: &[&str]) -> usize {
 
 /// The code blocks of a text in Markdown, with comments for the lines around them; `None` for other
 /// texts.
-fn code_of_markdown(source: &str, documents: &[Document]) -> Option<String> {
+fn code_of_markdown(source: &str, heredocs: &[Heredoc]) -> Option<String> {
     let mut fences = lines(source).filter(|(_, line)| is_fence(line) || line.contains("<pre>"));
     let (first, _) = fences.next()?;
-    let is_text = documents.iter().any(|it| it.text.contains(&first));
+    let is_text = heredocs.iter().any(|it| it.text.contains(&first));
     if source.starts_with("#!") || is_text || fences.next().is_none() {
         return None;
     }
@@ -231,6 +232,6 @@ fn is_fence(line: &str) -> bool {
 
 /// A line of HTML as a text.
 fn unescaped(line: &str) -> String {
-    let signs = [("<pre>", ""), ("</pre>", ""), ("&lt;", "<"), ("&gt;", ">"), ("&amp;", "&")];
-    signs.iter().fold(line.to_owned(), |line, (html, text)| line.replace(html, text))
+    let characters = [("<pre>", ""), ("</pre>", ""), ("&lt;", "<"), ("&gt;", ">"), ("&amp;", "&")];
+    characters.iter().fold(line.to_owned(), |line, (html, text)| line.replace(html, text))
 }

@@ -3,9 +3,9 @@
 
 use regex::Regex;
 
-use super::starts::{program, renamed};
+use super::invocations::{program, renamed};
 use crate::translation::syntax::Tree;
-use crate::translation::word::Word;
+use crate::translation::word::ShellWord;
 
 const CLIENT: &str = "cloudhsm-client";
 
@@ -24,15 +24,15 @@ const OTHERS: &str = "configure-cli serves cloudhsm-cli alone. Programs that use
 
 /// The new commands for a part of the set-up.
 #[derive(Debug, PartialEq, Eq)]
-pub struct SetUp {
+pub struct ClientSetup {
     /// Each of them runs only if the one before it has succeeded.
     pub commands: Vec<String>,
-    pub remark: &'static str,
+    pub note: &'static str,
 }
 
-impl SetUp {
-    fn needless(remark: &'static str) -> Self {
-        Self { commands: vec![String::from("true")], remark }
+impl ClientSetup {
+    fn unnecessary(note: &'static str) -> Self {
+        Self { commands: vec![String::from("true")], note }
     }
 }
 
@@ -40,23 +40,25 @@ impl SetUp {
 pub fn libraries(tree: &Tree<'_>) -> Vec<&'static str> {
     let is_used = |pattern: &str| {
         let pattern = Regex::new(pattern).ok()?;
-        let mut places = pattern.find_iter(tree.source).map(|found| found.end() - 1);
-        places.find(|place| tree.kind(tree.node_at(*place)) != "comment")
+        let mut positions = pattern.find_iter(tree.source).map(|found| found.end() - 1);
+        positions.find(|position| tree.kind(tree.node_at(*position)) != "comment")
     };
     LIBRARIES.iter().filter(|(_, it)| is_used(it).is_some()).map(|(tool, _)| *tool).collect()
 }
 
 /// Translates a part of the set-up; returns `None` for other commands.
-pub fn translate(words: &[Word], libraries: &[&str]) -> Option<SetUp> {
+pub fn translate(words: &[ShellWord], libraries: &[&str]) -> Option<ClientSetup> {
     let (before, words) = words.split_at(program(words)?);
     let (program, arguments) = words.split_first()?;
     let path = program.value.as_deref().unwrap_or(&program.written);
     let values: Vec<_> =
         arguments.iter().map(|word| word.value.as_deref().unwrap_or_default()).collect();
     let is_client = |name: &str| name.trim_end_matches(".service") == CLIENT;
-    let service = SetUp::needless("cloudhsm-cli needs no client that runs beside it.");
+    let service = ClientSetup::unnecessary("cloudhsm-cli needs no client that runs beside it.");
     match (path.rsplit('/').next()?, values.as_slice()) {
-        ("configure", ["-m"]) => Some(SetUp::needless("cloudhsm-cli finds the other HSMs itself.")),
+        ("configure", ["-m"]) => {
+            Some(ClientSetup::unnecessary("cloudhsm-cli finds the other HSMs itself."))
+        }
         ("configure", [option, ..]) if path != "./configure" => {
             let options = new_options(option, &values, arguments)?;
             // --cmu was for cloudhsm_mgmt_util alone.
@@ -66,8 +68,8 @@ pub fn translate(words: &[Word], libraries: &[&str]) -> Option<SetUp> {
             let command =
                 |tool: &&str| format!("{before}{} {options}", renamed(program, "configure", tool));
             let commands: Vec<_> = ["configure-cli"].iter().chain(libraries).map(command).collect();
-            let remark = if is_for_all && commands.len() == 1 { OTHERS } else { "" };
-            Some(SetUp { commands, remark })
+            let note = if is_for_all && commands.len() == 1 { OTHERS } else { "" };
+            Some(ClientSetup { commands, note })
         }
         ("service", [name, action]) | ("systemctl", [action, name])
             if is_client(name) && ACTIONS.contains(action) =>
@@ -82,7 +84,7 @@ pub fn translate(words: &[Word], libraries: &[&str]) -> Option<SetUp> {
 }
 
 /// The options of the new tools for those of `configure`.
-fn new_options(option: &str, values: &[&str], arguments: &[Word]) -> Option<String> {
+fn new_options(option: &str, values: &[&str], arguments: &[ShellWord]) -> Option<String> {
     let is_option = |value: &&str| value.starts_with('-');
     let after = |name: &str| arguments.get(values.iter().position(|value| *value == name)? + 1);
     match option {

@@ -4,9 +4,9 @@
 use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 
+use super::consumers::{Consumer, DataFlow, StatusConsumer};
 use super::edits::Edits;
-use super::filters::{self, Answer};
-use super::readers::{Dependent, Reader, Usage};
+use super::filters::{self, ToolOutput};
 use crate::translation::syntax::Tree;
 
 /// The most commands of a pipeline that are tried together.
@@ -16,50 +16,50 @@ const MAX_FILTERS: usize = 8;
 const LONG: usize = 60;
 
 /// The answers in the variables of a script.
-pub struct Answers<'a> {
+pub struct OutputTracker<'a> {
     tree: &'a Tree<'a>,
-    usage: &'a Usage<'a>,
+    flow: &'a DataFlow<'a>,
     /// The answers by their variables, with the nodes of the assignments.
-    held: HashMap<&'a str, Vec<(usize, Answer)>>,
+    held: HashMap<&'a str, Vec<(usize, ToolOutput)>>,
     /// The commands that read an answer and are translated.
     translated: HashSet<usize>,
 }
 
-impl<'a> Answers<'a> {
-    pub fn new(tree: &'a Tree<'a>, usage: &'a Usage<'a>) -> Self {
-        Self { tree, usage, held: HashMap::new(), translated: HashSet::new() }
+impl<'a> OutputTracker<'a> {
+    pub fn new(tree: &'a Tree<'a>, flow: &'a DataFlow<'a>) -> Self {
+        Self { tree, flow, held: HashMap::new(), translated: HashSet::new() }
     }
 
     /// Translates the commands that read an answer, or remembers the variable that holds it.
     /// Returns whether all readers are known.
-    pub fn translate_reader(
+    pub fn translate_consumer(
         &mut self,
         edits: &mut Edits<'_>,
-        answer: Answer,
-        reader: &Reader,
+        output: ToolOutput,
+        consumer: &Consumer,
     ) -> bool {
-        match reader {
-            Reader::Nobody => true,
-            Reader::Filters(filters) => {
-                let Some((place, new)) = self.translate_filters(edits, &answer, filters) else {
+        match consumer {
+            Consumer::Nobody => true,
+            Consumer::Filters(filters) => {
+                let Some((position, new)) = self.translate_filters(edits, &output, filters) else {
                     return false;
                 };
                 // The new command is long, so a long reader gets a line of its own.
-                let before = self.tree.source[..place.start].trim_end_matches(' ');
+                let before = self.tree.source[..position.start].trim_end_matches(' ');
                 if new.len() < LONG || before.ends_with('\n') {
-                    edits.replace(place, new);
+                    edits.replace(position, new);
                 } else {
-                    let indent = self.tree.indent(place.start);
-                    edits.replace(before.len()..place.end, format!("\n{indent}  {new}"));
+                    let indent = self.tree.indent(position.start);
+                    edits.replace(before.len()..position.end, format!("\n{indent}  {new}"));
                 }
                 true
             }
-            Reader::Variable(assignment) => {
+            Consumer::Variable(assignment) => {
                 let variable = self.tree.name(*assignment);
-                self.held.entry(variable).or_default().push((*assignment, answer));
+                self.held.entry(variable).or_default().push((*assignment, output));
                 true
             }
-            Reader::Other => false,
+            Consumer::Other => false,
         }
     }
 
@@ -78,14 +78,14 @@ impl<'a> Answers<'a> {
             _ => return,
         };
         let Some(variable) = word.variable() else { return };
-        let answer = self.held.get(variable).and_then(|held| self.find(at, held)).cloned();
-        let Some(answer) = answer else { return };
+        let output = self.held.get(variable).and_then(|held| self.find(at, held)).cloned();
+        let Some(output) = output else { return };
         let mut filters = Vec::from_iter(text.map(|_| at));
-        if let Reader::Filters(others) = self.usage.readers(at).output {
+        if let Consumer::Filters(others) = self.flow.consumers(at).output {
             filters.extend(others);
         }
-        if let Some((place, new)) = self.translate_filters(edits, &answer, &filters) {
-            edits.replace(place, new);
+        if let Some((position, new)) = self.translate_filters(edits, &output, &filters) {
+            edits.replace(position, new);
             let range = tree.nodes[at].range.clone();
             let filter =
                 text.map(|_| format!(" | {}", edits.text(range.clone()))).unwrap_or_default();
@@ -95,21 +95,21 @@ impl<'a> Answers<'a> {
     }
 
     /// The answer that a variable holds at a command, if that is certain.
-    fn find<'h>(&self, at: usize, held: &'h [(usize, Answer)]) -> Option<&'h Answer> {
+    fn find<'h>(&self, at: usize, held: &'h [(usize, ToolOutput)]) -> Option<&'h ToolOutput> {
         let (_, first) = held.first()?;
-        if held.iter().all(|(_, answer)| answer == first) {
+        if held.iter().all(|(_, output)| output == first) {
             return Some(first);
         }
         // The statements of one block run one after the other.
-        let (assignment, answer) = held.iter().rfind(|(assignment, _)| *assignment < at)?;
-        (self.tree.block(*assignment) == self.tree.block(at)).then_some(answer)
+        let (assignment, output) = held.iter().rfind(|(assignment, _)| *assignment < at)?;
+        (self.tree.block(*assignment) == self.tree.block(at)).then_some(output)
     }
 
     /// The place of the filters that read an answer, and the command that replaces them.
     fn translate_filters(
         &self,
         edits: &mut Edits<'_>,
-        answer: &Answer,
+        output: &ToolOutput,
         nodes: &[usize],
     ) -> Option<(Range<usize>, String)> {
         let tree = self.tree;
@@ -121,8 +121,8 @@ impl<'a> Answers<'a> {
         // Filters that kmu doesn't understand stay, and read the output of those before them.
         (1..=texts.len()).rev().find_map(|count| {
             let last = nodes[count - 1];
-            let of_status = self.usage.readers(last).status != Dependent::Nothing;
-            let new = filters::translate(answer, &texts[..count], of_status)?;
+            let of_status = self.flow.consumers(last).status != StatusConsumer::Nothing;
+            let new = filters::translate(output, &texts[..count], of_status)?;
             Some((tree.nodes[nodes[0]].range.start..tree.nodes[last].range.end, new))
         })
     }
@@ -136,10 +136,10 @@ impl<'a> Answers<'a> {
             let is_known = command.is_some_and(|command| {
                 let shows = ["echo", "printf"].contains(&tree.name(command));
                 self.translated.contains(&command)
-                    || shows && self.usage.readers(command).output == Reader::Nobody
+                    || shows && self.flow.consumers(command).output == Consumer::Nobody
             });
             if is_read && !is_known {
-                edits.ask(tree.start(at), request);
+                edits.add_todo(tree.start(at), request);
             }
         }
     }

@@ -4,7 +4,7 @@ use crate::tools::key_mgmt_util::output::Item;
 
 /// The way to compare an item.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Treatment {
+pub enum MatchMode {
     /// Byte by byte.
     Exact,
     /// The layout, without trailing whitespace and the empty lines around comments.
@@ -15,20 +15,20 @@ pub enum Treatment {
     Free,
 }
 
-use Treatment::{ByRole, Exact, Free, Trimmed};
+use MatchMode::{ByRole, Exact, Free, Trimmed};
 
-impl Treatment {
+impl MatchMode {
     /// The settings that choose a treatment.
     pub const NAMES: [(&str, Self); 3] = [("exact", Exact), ("role", ByRole), ("free", Free)];
 
     /// The treatment that a comment of this name asks for.
-    pub fn of_name(name: &str) -> Option<Self> {
-        Self::NAMES.into_iter().find(|(known, _)| *known == name).map(|(_, treatment)| treatment)
+    pub fn from_name(name: &str) -> Option<Self> {
+        Self::NAMES.into_iter().find(|(known, _)| *known == name).map(|(_, mode)| mode)
     }
 }
 
 /// Every item, its name in comment lines, and its default treatment.
-const ITEMS: [(Item, &str, Treatment); 11] = [
+const ITEMS: [(Item, &str, MatchMode); 11] = [
     (Item::Handles, "handles", ByRole),
     (Item::CheckValues, "check-values", ByRole),
     (Item::Moduli, "moduli", ByRole),
@@ -43,21 +43,21 @@ const ITEMS: [(Item, &str, Treatment); 11] = [
 ];
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Treatments([Treatment; ITEMS.len()]);
+pub struct MatchModes([MatchMode; ITEMS.len()]);
 
-impl Default for Treatments {
+impl Default for MatchModes {
     fn default() -> Self {
-        Self(ITEMS.map(|(_, _, treatment)| treatment))
+        Self(ITEMS.map(|(_, _, mode)| mode))
     }
 }
 
-impl Treatments {
+impl MatchModes {
     /// Compares everything byte by byte.
     pub fn exact() -> Self {
         Self([Exact; ITEMS.len()])
     }
 
-    pub fn of(&self, item: Item) -> Treatment {
+    pub fn of(&self, item: Item) -> MatchMode {
         ITEMS.iter().zip(self.0).find(|((known, ..), _)| *known == item).map_or(Exact, |(_, it)| it)
     }
 
@@ -76,16 +76,16 @@ impl Treatments {
     }
 
     /// Sets the treatment of the items in a list. With [`Exact`], `all` stands for every item.
-    pub fn set(&mut self, list: &str, treatment: Treatment) -> Result<(), String> {
+    pub fn set(&mut self, list: &str, mode: MatchMode) -> Result<(), String> {
         for name in list.split([',', ' ']).filter(|name| !name.is_empty()) {
             let mut found = false;
             for ((item, known, _), entry) in ITEMS.iter().zip(&mut self.0) {
                 let structure = matches!(item, Item::NodeOrder | Item::NodeCount | Item::Layout);
-                if name == *known || name == "all" && treatment == Exact {
-                    if structure && treatment == ByRole {
+                if name == *known || name == "all" && mode == Exact {
+                    if structure && mode == ByRole {
                         return Err(format!("{name} can be exact or free only"));
                     }
-                    (*entry, found) = (treatment, true);
+                    (*entry, found) = (mode, true);
                 }
             }
             if !found {
@@ -103,14 +103,14 @@ mod tests {
 
     #[test]
     fn a_list_sets_what_it_names() {
-        let mut treatments = Treatments::default();
-        treatments.set("handles, node-order layout", Free).unwrap();
-        assert!(treatments.frees(Item::Handles) && treatments.frees(Item::Layout));
-        assert_eq!(treatments.of(Item::NodeCount), Exact);
-        treatments.set("all", Exact).unwrap();
-        assert_eq!(treatments, Treatments::exact());
-        for (list, treatment) in [("all", Free), ("layout", ByRole), ("handle", Exact)] {
-            assert!(treatments.set(list, treatment).is_err(), "{list}");
+        let mut modes = MatchModes::default();
+        modes.set("handles, node-order layout", Free).unwrap();
+        assert!(modes.frees(Item::Handles) && modes.frees(Item::Layout));
+        assert_eq!(modes.of(Item::NodeCount), Exact);
+        modes.set("all", Exact).unwrap();
+        assert_eq!(modes, MatchModes::exact());
+        for (list, mode) in [("all", Free), ("layout", ByRole), ("handle", Exact)] {
+            assert!(modes.set(list, mode).is_err(), "{list}");
         }
     }
 }

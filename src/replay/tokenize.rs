@@ -3,7 +3,7 @@
 
 use std::ops::Range;
 
-use super::treatment::{Treatment, Treatments};
+use super::match_mode::{MatchMode, MatchModes};
 use crate::tools::key_mgmt_util::output::Item;
 use crate::tools::key_mgmt_util::output::varying::{
     AFTER_HANDLES, BEFORE_HANDLES, KEY_LENGTH, KEY_MATERIAL, LISTS, RESULT_DATA, ROWS,
@@ -12,41 +12,41 @@ use crate::tools::key_mgmt_util::output::varying::{
 
 /// A line, or several that are one value, such as the rows of a modulus.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Unit {
+pub struct Segment {
     /// The text that must be the same.
     pub skeleton: String,
     /// The values that the skeleton leaves out.
-    pub values: Vec<Value>,
+    pub values: Vec<VaryingValue>,
     /// The numbers of its lines, from 0.
     pub lines: Vec<usize>,
 }
 
 /// A value that may differ from the recording's.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Value {
+pub struct VaryingValue {
     pub item: Item,
     pub text: String,
     /// Its position in the line, if its unit is one line.
-    pub place: Option<Range<usize>>,
+    pub span: Option<Range<usize>>,
     /// Whether it must have the same role.
     pub strict: bool,
 }
 
-pub fn units(lines: &[String], treatments: &Treatments) -> Vec<Unit> {
-    let mut units: Vec<Unit> = Vec::new();
+pub fn tokenize(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
+    let mut segments: Vec<Segment> = Vec::new();
     let mut nodes: Vec<Option<u64>> = Vec::new();
     let mut before = "";
     let mut in_list = false;
     let mut at = 0;
     while let Some(line) = lines.get(at) {
         let trimmed = line.trim();
-        if trimmed.is_empty() && treatments.frees(Item::Layout) {
+        if trimmed.is_empty() && modes.frees(Item::Layout) {
             at += 1;
             continue;
         }
-        if let Some((item, length)) = rows_after(before, &lines[at..], treatments) {
+        if let Some((item, length)) = rows_after(before, &lines[at..], modes) {
             let range = at..at + length;
-            units.push(merged(&lines[range.clone()], range, item, treatments));
+            segments.push(merged(&lines[range.clone()], range, item, modes));
             nodes.push(None);
             at += length;
             before = "";
@@ -54,38 +54,37 @@ pub fn units(lines: &[String], treatments: &Treatments) -> Vec<Unit> {
         }
         in_list =
             is_list(trimmed) && (in_list || LISTS.iter().any(|list| before.starts_with(list)));
-        units.push(single(line, at, in_list, treatments));
+        segments.push(single(line, at, in_list, modes));
         nodes.push(node_of(trimmed));
         if !trimmed.is_empty() {
             before = trimmed;
         }
         at += 1;
     }
-    with_nodes(units, &nodes, treatments)
+    with_nodes(segments, &nodes, modes)
 }
 
 /// The key handles in lines of output.
 pub fn handles_in(lines: &[String]) -> Vec<String> {
-    let values = units(lines, &Treatments::default()).into_iter().flat_map(|unit| unit.values);
+    let values =
+        tokenize(lines, &MatchModes::default()).into_iter().flat_map(|segment| segment.values);
     values.filter(|value| value.item == Item::Handles).map(|value| value.text).collect()
 }
 
 /// The number of lines that form one value, and its kind, which follow from the line before them.
-fn rows_after(before: &str, next: &[String], treatments: &Treatments) -> Option<(Item, usize)> {
+fn rows_after(before: &str, next: &[String], modes: &MatchModes) -> Option<(Item, usize)> {
     let rows = |is_row: fn(&str) -> bool| next.iter().take_while(|row| is_row(row.trim())).count();
     let (item, length) = match before {
         RESULT_DATA => (Item::Data, rows(|row| row == KEY_MATERIAL || is_bytes(row))),
         "OBJ_ATTR_VALUE_LEN" => (Item::Data, rows(is_random_length).min(1)),
         "OBJ_ATTR_KCV" | "Key Hash:" => (Item::CheckValues, rows(is_hexadecimal).min(1)),
         // The user guide breaks a modulus into several lines; the client prints it on one.
-        "OBJ_ATTR_MODULUS" if treatments.frees(Item::Layout) => {
-            (Item::Moduli, rows(is_hexadecimal))
-        }
+        "OBJ_ATTR_MODULUS" if modes.frees(Item::Layout) => (Item::Moduli, rows(is_hexadecimal)),
         "OBJ_ATTR_MODULUS" => (Item::Moduli, rows(is_hexadecimal).min(1)),
         _ if before.starts_with("-----BEGIN ") => (Item::Data, rows(is_base64)),
         _ => return None,
     };
-    (length > 0 && treatments.of(item) != Treatment::Exact).then_some((item, length))
+    (length > 0 && modes.of(item) != MatchMode::Exact).then_some((item, length))
 }
 
 /// Whether a length can be that of an encoded RSA or DSA key, which depends on the key's numbers.
@@ -112,48 +111,48 @@ fn is_list(row: &str) -> bool {
 }
 
 /// The unit of several lines that are one value.
-fn merged(rows: &[String], range: Range<usize>, item: Item, treatments: &Treatments) -> Unit {
-    let separator = if treatments.frees(Item::Layout) { "" } else { "\n" };
+fn merged(rows: &[String], range: Range<usize>, item: Item, modes: &MatchModes) -> Segment {
+    let separator = if modes.frees(Item::Layout) { "" } else { "\n" };
     let text = rows.iter().map(|row| row.trim()).collect::<Vec<_>>().join(separator);
     // The indentation is compared, unless the layout is free.
     let indent = rows.first().map_or(0, |row| row.len() - row.trim_start().len());
-    let indent = if treatments.frees(Item::Layout) { "" } else { &" ".repeat(indent) };
+    let indent = if modes.frees(Item::Layout) { "" } else { &" ".repeat(indent) };
     let skeleton = format!("{indent}{}", placeholder(item));
-    let mut unit = Unit { skeleton, values: Vec::new(), lines: range.clone().collect() };
-    if treatments.of(item) == Treatment::ByRole {
+    let mut segment = Segment { skeleton, values: Vec::new(), lines: range.clone().collect() };
+    if modes.of(item) == MatchMode::ByRole {
         let row = rows.first().filter(|_| range.len() == 1);
-        let place = row.map(|row| row.len() - row.trim_start().len()..row.trim_end().len());
-        unit.values.push(Value { item, text, place, strict: true });
+        let span = row.map(|row| row.len() - row.trim_start().len()..row.trim_end().len());
+        segment.values.push(VaryingValue { item, text, span, strict: true });
     }
-    unit
+    segment
 }
 
-fn single(line: &str, at: usize, in_list: bool, treatments: &Treatments) -> Unit {
+fn single(line: &str, at: usize, in_list: bool, modes: &MatchModes) -> Segment {
     let mut skeleton = String::with_capacity(line.len());
     let mut values = Vec::new();
     let mut end = 0;
-    for (item, place) in places(line, in_list) {
-        let treatment = treatments.of(item);
-        if treatment == Treatment::Exact {
+    for (item, span) in spans(line, in_list) {
+        let mode = modes.of(item);
+        if mode == MatchMode::Exact {
             continue;
         }
-        skeleton.push_str(&line[end..place.start]);
+        skeleton.push_str(&line[end..span.start]);
         skeleton.push_str(&placeholder(item));
-        end = place.end;
+        end = span.end;
         // Later commands need the handles, even if they are not compared here.
-        let strict = treatment == Treatment::ByRole;
+        let strict = mode == MatchMode::ByRole;
         if strict || item == Item::Handles {
-            let text = line[place.clone()].to_owned();
-            values.push(Value { item, text, place: Some(place), strict });
+            let text = line[span.clone()].to_owned();
+            values.push(VaryingValue { item, text, span: Some(span), strict });
         }
     }
     skeleton.push_str(&line[end..]);
-    match treatments.of(Item::Layout) {
-        Treatment::Free => skeleton = skeleton.split_whitespace().collect::<Vec<_>>().join(" "),
-        Treatment::Trimmed => skeleton.truncate(skeleton.trim_end_matches([' ', '\t']).len()),
-        Treatment::Exact | Treatment::ByRole => {}
+    match modes.of(Item::Layout) {
+        MatchMode::Free => skeleton = skeleton.split_whitespace().collect::<Vec<_>>().join(" "),
+        MatchMode::Trimmed => skeleton.truncate(skeleton.trim_end_matches([' ', '\t']).len()),
+        MatchMode::Exact | MatchMode::ByRole => {}
     }
-    Unit { skeleton, values, lines: vec![at] }
+    Segment { skeleton, values, lines: vec![at] }
 }
 
 /// The placeholder of an item. No text has its control characters.
@@ -162,9 +161,9 @@ fn placeholder(item: Item) -> String {
 }
 
 /// The positions of the values in a line, from left to right.
-fn places(line: &str, in_list: bool) -> Vec<(Item, Range<usize>)> {
+fn spans(line: &str, in_list: bool) -> Vec<(Item, Range<usize>)> {
     if in_list {
-        return numbers(line).map(|place| (Item::Handles, place)).collect();
+        return numbers(line).map(|span| (Item::Handles, span)).collect();
     }
     let start = line.len() - line.trim_start().len();
     if AFTER_HANDLES.iter().any(|after| line.contains(after)) {
@@ -189,15 +188,15 @@ fn places(line: &str, in_list: bool) -> Vec<(Item, Range<usize>)> {
     if let Some(number) = line.strip_prefix(KEY_LENGTH) {
         return vec![(Item::Data, KEY_LENGTH.len()..KEY_LENGTH.len() + digits(number))];
     }
-    let mut places: Vec<_> = BEFORE_HANDLES
+    let mut spans: Vec<_> = BEFORE_HANDLES
         .iter()
         .flat_map(|before| line.match_indices(before).map(|(at, before)| at + before.len()))
         .map(|at| line.len() - line[at..].trim_start().len())
         .map(|from| (Item::Handles, from..from + digits(&line[from..])))
-        .filter(|(_, place)| !place.is_empty())
+        .filter(|(_, span)| !span.is_empty())
         .collect();
-    places.sort_by_key(|(_, place)| place.start);
-    places
+    spans.sort_by_key(|(_, span)| span.start);
+    spans
 }
 
 fn digits(text: &str) -> usize {
@@ -223,40 +222,40 @@ fn node_of(trimmed: &str) -> Option<u64> {
 
 /// Sorts the lines of each cluster block if the order of nodes is free, and leaves out the nodes if
 /// their number is free.
-fn with_nodes(units: Vec<Unit>, nodes: &[Option<u64>], treatments: &Treatments) -> Vec<Unit> {
-    let (any_order, any_count) =
-        (treatments.frees(Item::NodeOrder), treatments.frees(Item::NodeCount));
+fn with_nodes(segments: Vec<Segment>, nodes: &[Option<u64>], modes: &MatchModes) -> Vec<Segment> {
+    let (any_order, any_count) = (modes.frees(Item::NodeOrder), modes.frees(Item::NodeCount));
     if !any_order && !any_count {
-        return units;
+        return segments;
     }
-    let mut result: Vec<Unit> = Vec::new();
-    let mut block: Vec<(u64, Unit)> = Vec::new();
-    for (mut unit, node) in units.into_iter().zip(nodes) {
+    let mut result: Vec<Segment> = Vec::new();
+    let mut block: Vec<(u64, Segment)> = Vec::new();
+    for (mut segment, node) in segments.into_iter().zip(nodes) {
         let Some(node) = node else {
             result.extend(ordered(std::mem::take(&mut block), any_order));
-            result.push(unit);
+            result.push(segment);
             continue;
         };
         if any_count {
-            unit.skeleton = unit.skeleton.replacen(&format!("Node id {node} "), "Node id * ", 1);
+            segment.skeleton =
+                segment.skeleton.replacen(&format!("Node id {node} "), "Node id * ", 1);
             if let Some((_, same)) =
-                block.iter_mut().find(|(_, same)| same.skeleton == unit.skeleton)
+                block.iter_mut().find(|(_, same)| same.skeleton == segment.skeleton)
             {
-                same.lines.append(&mut unit.lines);
+                same.lines.append(&mut segment.lines);
                 continue;
             }
         }
-        block.push((*node, unit));
+        block.push((*node, segment));
     }
     result.extend(ordered(block, any_order));
     result
 }
 
-fn ordered(mut block: Vec<(u64, Unit)>, any_order: bool) -> impl Iterator<Item = Unit> {
+fn ordered(mut block: Vec<(u64, Segment)>, any_order: bool) -> impl Iterator<Item = Segment> {
     if any_order {
         block.sort_by_key(|(node, _)| *node);
     }
-    block.into_iter().map(|(_, unit)| unit)
+    block.into_iter().map(|(_, segment)| segment)
 }
 
 #[cfg(test)]
@@ -265,8 +264,12 @@ mod tests {
 
     fn values(text: &str) -> Vec<(Item, String)> {
         let lines: Vec<_> = text.lines().map(str::to_owned).collect();
-        let units = units(&lines, &Treatments::default());
-        units.into_iter().flat_map(|unit| unit.values).map(|it| (it.item, it.text)).collect()
+        let segments = tokenize(&lines, &MatchModes::default());
+        segments
+            .into_iter()
+            .flat_map(|segment| segment.values)
+            .map(|it| (it.item, it.text))
+            .collect()
     }
 
     #[test]
@@ -297,23 +300,26 @@ mod tests {
 
     #[test]
     fn a_free_layout_joins_rows_and_drops_empty_lines() {
-        let mut treatments = Treatments::default();
-        treatments.set("layout", Treatment::Free).unwrap();
+        let mut modes = MatchModes::default();
+        modes.set("layout", MatchMode::Free).unwrap();
         let lines = ["", "  OBJ_ATTR_MODULUS", "ab", "cd", "", "a   b"].map(str::to_owned);
-        let units = units(&lines, &treatments);
-        assert_eq!(units.len(), 3);
-        assert_eq!((units[1].values[0].text.as_str(), &units[1].lines[..]), ("abcd", &[2, 3][..]));
-        assert_eq!(units[2].skeleton, "a b");
+        let segments = tokenize(&lines, &modes);
+        assert_eq!(segments.len(), 3);
+        assert_eq!(
+            (segments[1].values[0].text.as_str(), &segments[1].lines[..]),
+            ("abcd", &[2, 3][..])
+        );
+        assert_eq!(segments[2].skeleton, "a b");
     }
 
     #[test]
     fn nodes_lose_their_order_and_their_number_where_that_is_free() {
         let line = |node: u64| format!("  Node id {node} and err state 0x00000000 : fine");
         let skeletons = |nodes: &[u64], free: &str| -> Vec<String> {
-            let mut treatments = Treatments::default();
-            treatments.set(free, Treatment::Free).unwrap();
+            let mut modes = MatchModes::default();
+            modes.set(free, MatchMode::Free).unwrap();
             let lines: Vec<_> = nodes.iter().map(|node| line(*node)).collect();
-            units(&lines, &treatments).into_iter().map(|unit| unit.skeleton).collect()
+            tokenize(&lines, &modes).into_iter().map(|segment| segment.skeleton).collect()
         };
         assert_eq!(skeletons(&[2, 1, 0], "node-order"), skeletons(&[0, 1, 2], "node-order"));
         assert_ne!(skeletons(&[2, 1], "times"), skeletons(&[1, 2], "times"));

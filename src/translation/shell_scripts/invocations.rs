@@ -4,27 +4,30 @@
 use std::collections::HashMap;
 
 use crate::translation::login;
-use crate::translation::script::Script;
-use crate::translation::word::{Word, quoted};
+use crate::translation::script::ScriptWriter;
+use crate::translation::word::{ShellWord, quoted};
 
 /// The old tools.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Tool {
+pub enum LegacyTool {
     /// `key_mgmt_util`, for keys.
     Keys,
     /// `cloudhsm_mgmt_util`, for users.
     Users,
 }
 
-pub const TOOLS: [(&str, Tool); 3] =
-    [("key_mgmt_util", Tool::Keys), ("Cfm3Util", Tool::Keys), ("cloudhsm_mgmt_util", Tool::Users)];
+pub const TOOLS: [(&str, LegacyTool); 3] = [
+    ("key_mgmt_util", LegacyTool::Keys),
+    ("Cfm3Util", LegacyTool::Keys),
+    ("cloudhsm_mgmt_util", LegacyTool::Users),
+];
 
 pub fn names_tool(text: &str) -> bool {
     TOOLS.iter().any(|(name, _)| text.contains(name))
 }
 
 /// Programs that start another one, whose name follows their options.
-const STARTERS: [&str; 9] =
+const WRAPPERS: [&str; 9] =
     ["command", "env", "exec", "nice", "nohup", "stdbuf", "sudo", "time", "timeout"];
 
 /// Words before a program that keep variables from it, or that no variable can precede everywhere.
@@ -32,51 +35,51 @@ const BARRIERS: [&str; 7] = ["-", "-i", "--ignore-environment", "--login", "-l",
 
 /// The meaning of a variable or a function of the script.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Meaning {
+pub enum InvocationKind {
     /// The program itself.
-    Program(Tool),
+    Program(LegacyTool),
     /// `key_mgmt_util singlecmd`, and whether a login follows.
     Single(bool),
     Login,
 }
 
 /// The words before a command of an old tool.
-pub struct Start {
+pub struct Invocation {
     /// The login: variables before the new command.
     pub login: String,
     /// Whether variables reach the program if they are set before all of these words.
     pub takes_variables: bool,
     /// The new program, and what starts it.
     pub program: String,
-    pub meaning: Meaning,
+    pub meaning: InvocationKind,
     pub length: usize,
 }
 
 /// Reads the start of an old tool from a command's words; `None` if they start none.
 pub fn read(
-    script: &mut Script<'_>,
-    words: &[Word],
-    meanings: &HashMap<String, Meaning>,
-) -> Result<Option<Start>, String> {
+    script: &mut ScriptWriter<'_>,
+    words: &[ShellWord],
+    meanings: &HashMap<String, InvocationKind>,
+) -> Result<Option<Invocation>, String> {
     let Some(first) = words.first() else { return Ok(None) };
-    let known = |word: &Word| meanings.get(word.variable().unwrap_or(&word.written)).copied();
-    if first.is("loginHSM") || known(first) == Some(Meaning::Login) {
+    let known = |word: &ShellWord| meanings.get(word.variable().unwrap_or(&word.written)).copied();
+    if first.is("loginHSM") || known(first) == Some(InvocationKind::Login) {
         let (login, length) = read_login(script, words, meanings)?;
-        let (program, meaning) = (String::new(), Meaning::Login);
-        return Ok(Some(Start { login, takes_variables: true, program, meaning, length }));
+        let (program, meaning) = (String::new(), InvocationKind::Login);
+        return Ok(Some(Invocation { login, takes_variables: true, program, meaning, length }));
     }
-    let tool = |word: &Word| TOOLS.iter().find(|(name, _)| base_name(word) == Some(*name));
-    let meaning = |word: &Word| match known(word) {
-        None => tool(word).map(|(_, tool)| Meaning::Program(*tool)),
-        known => known.filter(|it| *it != Meaning::Login),
+    let tool = |word: &ShellWord| TOOLS.iter().find(|(name, _)| base_name(word) == Some(*name));
+    let meaning = |word: &ShellWord| match known(word) {
+        None => tool(word).map(|(_, tool)| InvocationKind::Program(*tool)),
+        known => known.filter(|it| *it != InvocationKind::Login),
     };
     let found = words.iter().enumerate().find_map(|(at, word)| Some((at, meaning(word)?)));
-    let Some((at, mut meaning)) = found.filter(|(at, _)| starts_another(&words[..*at])) else {
+    let Some((at, mut meaning)) = found.filter(|(at, _)| is_wrapper_prefix(&words[..*at])) else {
         return Ok(None);
     };
     let takes_variables =
         !words[..at].iter().any(|word| BARRIERS.iter().any(|barrier| word.is(barrier)));
-    let before = |word: &Word| match word.is("sudo") && takes_variables {
+    let before = |word: &ShellWord| match word.is("sudo") && takes_variables {
         // By default, sudo keeps the login from the program.
         true => String::from("sudo -E "),
         false => word.written.clone() + " ",
@@ -94,66 +97,66 @@ pub fn read(
     };
     // AWS's guide writes `key_mgmt_util Cfm3Util singlecmd`.
     follows("Cfm3Util");
-    if meaning == Meaning::Program(Tool::Keys) && follows("singlecmd") {
-        meaning = Meaning::Single(false);
+    if meaning == InvocationKind::Program(LegacyTool::Keys) && follows("singlecmd") {
+        meaning = InvocationKind::Single(false);
     }
     let mut login = String::new();
-    if let Meaning::Single(logs_in) = meaning {
+    if let InvocationKind::Single(logs_in) = meaning {
         let (text, count) = read_login(script, &words[length..], meanings)?;
         (login, length) = (text, length + count);
-        meaning = Meaning::Single(logs_in || !login.is_empty());
+        meaning = InvocationKind::Single(logs_in || !login.is_empty());
     }
     if !takes_variables && !login.is_empty() {
         let set = if login.starts_with("env ") { "" } else { "env " };
         program = format!("{set}{}{program}", std::mem::take(&mut login));
     }
     program = before + &program;
-    Ok(Some(Start { login, takes_variables, program, meaning, length }))
+    Ok(Some(Invocation { login, takes_variables, program, meaning, length }))
 }
 
 fn read_login(
-    script: &mut Script<'_>,
-    words: &[Word],
-    meanings: &HashMap<String, Meaning>,
+    script: &mut ScriptWriter<'_>,
+    words: &[ShellWord],
+    meanings: &HashMap<String, InvocationKind>,
 ) -> Result<(String, usize), String> {
-    let variable = words.first().and_then(Word::variable);
+    let variable = words.first().and_then(ShellWord::variable);
     match variable.and_then(|name| meanings.get(name)) {
-        Some(Meaning::Login) => Ok((format!("env {} ", words[0].written), 1)),
+        Some(InvocationKind::Login) => Ok((format!("env {} ", words[0].written), 1)),
         _ => login::before_command(script, words),
     }
 }
 
-pub fn calls_tool(words: &[Word]) -> bool {
+pub fn calls_tool(words: &[ShellWord]) -> bool {
     let program = program(words).and_then(|at| base_name(&words[at]));
     TOOLS.iter().any(|(name, _)| program == Some(*name))
 }
 
 /// The tool whose prompt this command opens: nothing stands after the tool but its configuration
 /// file.
-pub fn session_tool(command: &str) -> Option<Tool> {
-    let words: Vec<_> = command.split_whitespace().map(Word::literal).collect();
+pub fn session_tool(command: &str) -> Option<LegacyTool> {
+    let words: Vec<_> = command.split_whitespace().map(ShellWord::literal).collect();
     let at = program(&words)?;
     let (_, tool) = TOOLS.iter().find(|(name, _)| base_name(&words[at]) == Some(*name))?;
     let is_alone = match &words[at + 1..] {
         [] => true,
-        [file] => *tool == Tool::Users && file.written.ends_with(".cfg"),
+        [file] => *tool == LegacyTool::Users && file.written.ends_with(".cfg"),
         _ => false,
     };
     is_alone.then_some(*tool)
 }
 
 /// The place of the program among the words of a command, after `sudo` and the like.
-pub fn program(words: &[Word]) -> Option<usize> {
-    (0..words.len()).find(|at| !starts_another(&words[..=*at]))
+pub fn program(words: &[ShellWord]) -> Option<usize> {
+    (0..words.len()).find(|at| !is_wrapper_prefix(&words[..=*at]))
 }
 
 /// Whether these words only start the program after them.
-fn starts_another(words: &[Word]) -> bool {
-    let is_starter = |word: &Word| base_name(word).is_some_and(|it| STARTERS.contains(&it));
-    let is_option = |(at, word): (usize, &Word)| {
+fn is_wrapper_prefix(words: &[ShellWord]) -> bool {
+    let is_wrapper = |word: &ShellWord| base_name(word).is_some_and(|it| WRAPPERS.contains(&it));
+    let is_option = |(at, word): (usize, &ShellWord)| {
         let takes_value = at > 0 && ["-u", "-g", "-n", "-s"].iter().any(|it| words[at - 1].is(it));
         let first = word.written.chars().next().unwrap_or(' ');
-        is_starter(word)
+        is_wrapper(word)
             || takes_value
             || first == '-'
             || first.is_ascii_digit()
@@ -161,18 +164,18 @@ fn starts_another(words: &[Word]) -> bool {
     };
     // command -v only asks for a program.
     let asks = words.iter().any(|word| word.is("-v") || word.is("-V"));
-    words.is_empty() || is_starter(&words[0]) && !asks && words.iter().enumerate().all(is_option)
+    words.is_empty() || is_wrapper(&words[0]) && !asks && words.iter().enumerate().all(is_option)
 }
 
 /// The name of a program without its directory.
-fn base_name(word: &Word) -> Option<&str> {
+fn base_name(word: &ShellWord) -> Option<&str> {
     // The directory may be a variable.
     let path = word.value.as_deref().unwrap_or_else(|| word.written.trim_matches('"'));
     path.rsplit('/').next()
 }
 
 /// The path of a new tool beside an old one.
-pub fn renamed(word: &Word, old: &str, new: &str) -> String {
+pub fn renamed(word: &ShellWord, old: &str, new: &str) -> String {
     match word.written.rsplit_once(old) {
         Some((before, after)) => format!("{before}{new}{after}"),
         None => quoted(&word.value.as_deref().unwrap_or(old).replace(old, new)),

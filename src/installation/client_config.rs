@@ -3,7 +3,7 @@
 use clap::ArgMatches;
 use serde_json::{Map, Value, json};
 
-use super::client_options::{BEHAVIOUR, CLUSTER, CLUSTER_ID, LOGGING, OPTIONS};
+use super::client_options::{BEHAVIOR, CLUSTER, CLUSTER_ID, LOGGING, OPTIONS};
 use kmu_cluster_setup::client_file::NO_ADDRESS;
 
 /// The configuration file of a client as the package installs it.
@@ -107,7 +107,7 @@ fn configure(cluster: &mut Value, arguments: &ArgMatches) -> Result<(), String> 
         object(cluster, CLUSTER)?.insert(String::from("servers"), servers);
     }
     set(cluster, CLUSTER, arguments)?;
-    set(cluster, BEHAVIOUR, arguments)
+    set(cluster, BEHAVIOR, arguments)
 }
 
 /// Sets the values of the options that belong to an object.
@@ -127,13 +127,13 @@ fn clusters(content: &mut Value) -> Result<&mut Vec<Value>, String> {
 
 /// The object at a path, which is created if the file lacks it.
 fn object<'v>(
-    mut place: &'v mut Value,
+    mut value: &'v mut Value,
     path: &[&str],
 ) -> Result<&'v mut Map<String, Value>, String> {
     let expected = || format!("{} must be an object", path.join("."));
     for name in path {
-        let object = place.as_object_mut().ok_or_else(expected)?;
-        place = object.entry(*name).or_insert_with(|| json!({}));
+        let object = value.as_object_mut().ok_or_else(expected)?;
+        value = object.entry(*name).or_insert_with(|| json!({}));
     }
-    place.as_object_mut().ok_or_else(expected)
+    value.as_object_mut().ok_or_else(expected)
 }

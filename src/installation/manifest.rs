@@ -15,7 +15,7 @@ pub const NAME: &str = ".installed-by-kmu";
 /// The fingerprints of each file, by its name below the directory. A file that kmu has replaced has
 /// several.
 #[derive(Default)]
-pub struct Record(BTreeMap<String, BTreeSet<String>>);
+pub struct Manifest(BTreeMap<String, BTreeSet<String>>);
 
 /// The beginning of a fingerprint in the record if one of kmu's tools has configured the file.
 const CONFIGURED: &str = "configured:";
@@ -34,23 +34,24 @@ pub fn lock(directory: &Path) -> Result<std::fs::File, String> {
 /// Writes a configuration file that kmu may have installed, `FILE` in `HOME/etc`. Only if nobody else
 /// has changed it, kmu may remove it later.
 pub fn configure(file: &Path, content: &[u8]) -> io::Result<()> {
-    let installed = file.ancestors().nth(2).and_then(|home| {
-        let (name, record) = (file.strip_prefix(home).ok()?.to_str()?, Record::read(home)?);
-        let is_own = [State::Unchanged, State::Configured].contains(&record.state(home, name));
-        is_own.then_some((home, name, record))
+    let installed = file.ancestors().nth(2).and_then(|prefix| {
+        let (name, manifest) = (file.strip_prefix(prefix).ok()?.to_str()?, Manifest::read(prefix)?);
+        let is_own =
+            [FileState::Unchanged, FileState::Configured].contains(&manifest.state(prefix, name));
+        is_own.then_some((prefix, name, manifest))
     });
     write_file(file, content, Readers::Anybody)?;
-    if let Some((home, name, mut record)) = installed {
-        record.add(name, format!("{CONFIGURED}{}", fingerprint(file).unwrap_or_default()));
+    if let Some((prefix, name, mut manifest)) = installed {
+        manifest.add(name, format!("{CONFIGURED}{}", fingerprint(file).unwrap_or_default()));
         // Without this entry, the file counts as changed by the user and is kept.
-        let _ = record.to_file().create(&home.join(NAME));
+        let _ = manifest.to_file().create(&prefix.join(NAME));
     }
     Ok(())
 }
 
 /// The state of a file that kmu wants to create or remove.
 #[derive(Debug, PartialEq, Eq)]
-pub enum State {
+pub enum FileState {
     /// It is not there.
     Missing,
     /// It is as kmu created it.
@@ -63,18 +64,18 @@ pub enum State {
     Foreign,
 }
 
-impl Record {
+impl Manifest {
     /// The record in a directory, if there is one.
-    pub fn read(home: &Path) -> Option<Self> {
-        let file = home.join(NAME);
+    pub fn read(prefix: &Path) -> Option<Self> {
+        let file = prefix.join(NAME);
         // Reading a pipe would wait for its writer.
         let is_plain = file.symlink_metadata().ok()?.is_file();
         let text = is_plain.then(|| std::fs::read_to_string(file).ok())??;
-        let mut record = Self::default();
+        let mut manifest = Self::default();
         for (name, fingerprint) in text.lines().filter_map(parse) {
-            record.add(name, fingerprint.to_owned());
+            manifest.add(name, fingerprint.to_owned());
         }
-        (!record.0.is_empty()).then_some(record)
+        (!manifest.0.is_empty()).then_some(manifest)
     }
 
     /// Adds a file that kmu is about to create.
@@ -88,16 +89,16 @@ impl Record {
     }
 
     /// Compares a file on disk with the record.
-    pub fn state(&self, home: &Path, name: &str) -> State {
-        let path = home.join(name);
+    pub fn state(&self, prefix: &Path, name: &str) -> FileState {
+        let path = prefix.join(name);
         if path.symlink_metadata().is_err() {
-            return State::Missing;
+            return FileState::Missing;
         }
-        let Some(known) = self.0.get(name) else { return State::Foreign };
+        let Some(known) = self.0.get(name) else { return FileState::Foreign };
         match fingerprint(&path) {
-            Some(found) if known.contains(&found) => State::Unchanged,
-            Some(found) if known.contains(&format!("{CONFIGURED}{found}")) => State::Configured,
-            _ => State::Changed,
+            Some(found) if known.contains(&found) => FileState::Unchanged,
+            Some(found) if known.contains(&format!("{CONFIGURED}{found}")) => FileState::Configured,
+            _ => FileState::Changed,
         }
     }
 

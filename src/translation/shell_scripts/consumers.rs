@@ -8,7 +8,7 @@ use regex::Regex;
 use crate::translation::syntax::Tree;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Reader {
+pub enum Consumer {
     /// No command, only a person.
     Nobody,
     /// These commands of a pipeline, one after the other.
@@ -20,7 +20,7 @@ pub enum Reader {
 
 /// The dependent on a command's exit status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Dependent {
+pub enum StatusConsumer {
     Nothing,
     /// The caller of the script: the status is also the script's.
     Caller,
@@ -31,16 +31,16 @@ pub enum Dependent {
 
 /// The readers of a command's output and exit status.
 #[derive(Clone, Debug)]
-pub struct Readers {
-    pub output: Reader,
-    pub status: Dependent,
+pub struct Consumers {
+    pub output: Consumer,
+    pub status: StatusConsumer,
 }
 
 /// Facts about a whole script.
-pub struct Usage<'a> {
+pub struct DataFlow<'a> {
     tree: &'a Tree<'a>,
     /// The readers of functions, by their names.
-    functions: RefCell<HashMap<&'a str, Readers>>,
+    functions: RefCell<HashMap<&'a str, Consumers>>,
     /// The number of functions that are being followed.
     depth: Cell<usize>,
     /// The files with "log" in their names that the script only writes.
@@ -50,15 +50,15 @@ pub struct Usage<'a> {
     /// Whether a pipeline fails if one of its commands does.
     pipelines_fail: bool,
     /// The reader of the script's own output.
-    of_script: Reader,
+    of_script: Consumer,
     /// Whether the script asks for the status of commands in the background.
     waits: bool,
     /// The dependent on the exit status of the script.
-    caller: Dependent,
+    caller: StatusConsumer,
 }
 
 /// The most functions that are followed from one to the next.
-const DEEPEST: usize = 200;
+const MAX_DEPTH: usize = 200;
 
 /// An expansion of the shell.
 const EXPANSION: &str = r"\$\{[^}]*\}|\$\([^)]*\)|`[^`]*`|\$\w+|\$.";
@@ -74,7 +74,7 @@ const DECLARATIONS: [&str; 4] =
 const RUNNERS: [&str; 12] =
     [".", "bash", "command", "env", "eval", "exec", "sh", "source", "ssh", "su", "sudo", "xargs"];
 
-impl<'a> Usage<'a> {
+impl<'a> DataFlow<'a> {
     pub fn of(tree: &'a Tree<'a>) -> Self {
         let first_line = tree.source.lines().next().unwrap_or_default();
         let setters = tree.commands("set").chain(tree.commands("trap"));
@@ -87,7 +87,7 @@ impl<'a> Usage<'a> {
             .commands("trap")
             .flat_map(|it| tree.words(it))
             .any(|word| ["EXIT", "0"].contains(&tree.text(word)));
-        let mut usage = Self {
+        let mut flow = Self {
             tree,
             functions: RefCell::default(),
             depth: Cell::new(0),
@@ -95,20 +95,20 @@ impl<'a> Usage<'a> {
             stops: first_line.starts_with("#!") && first_line.contains(" -e")
                 || options.iter().any(is_e),
             pipelines_fail: options.contains(&"pipefail"),
-            of_script: Reader::Nobody,
+            of_script: Consumer::Nobody,
             waits: tree.commands("wait").any(|it| tree.words(it).count() > 1),
             // The trap may be a function.
             caller: match ends_with_trap && tree.source.contains("$?") {
-                true => Dependent::Command,
-                false => Dependent::Caller,
+                true => StatusConsumer::Command,
+                false => StatusConsumer::Caller,
             },
         };
         // `exec > FILE` is for all that follows.
         for command in tree.commands("exec").filter(|it| tree.words(*it).count() == 1) {
-            let reader = usage.redirected(tree.parent(command));
-            usage.of_script = reader.unwrap_or(usage.of_script);
+            let consumer = flow.redirected(tree.parent(command));
+            flow.of_script = consumer.unwrap_or(flow.of_script);
         }
-        usage
+        flow
     }
 
     /// Whether a function of the script only shows its words, and neither runs nor writes them.
@@ -118,7 +118,7 @@ impl<'a> Usage<'a> {
             let (name, text) = (tree.name(*command), tree.text(*command));
             !name.contains('$')
                 && !RUNNERS.contains(&name)
-                && (!text.contains('$') || self.readers(*command).output == Reader::Nobody)
+                && (!text.contains('$') || self.consumers(*command).output == Consumer::Nobody)
         };
         let bodies = tree.functions(function).flat_map(|it| it..tree.nodes[it].end);
         let commands: Vec<_> = bodies.filter(|at| tree.kind(*at) == "command").collect();
@@ -126,22 +126,22 @@ impl<'a> Usage<'a> {
     }
 
     /// The readers of a command, found by going up from its node.
-    pub fn readers(&self, command: usize) -> Readers {
+    pub fn consumers(&self, command: usize) -> Consumers {
         let tree = self.tree;
         // The last redirection counts, and those after the words come last.
         let parent = Some(tree.parent(command));
         let parent = parent.filter(|parent| tree.kind(*parent) == "redirected_statement");
         let output = parent.and_then(|parent| self.redirected(parent));
         let mut output = output.or_else(|| self.redirected(command));
-        let mut status = Dependent::Nothing;
-        let depends = |counts, dependent| if counts { dependent } else { Dependent::Nothing };
+        let mut status = StatusConsumer::Nothing;
+        let depends = |counts, dependent| if counts { dependent } else { StatusConsumer::Nothing };
         // Whether the status of the command is still that of the node.
         let mut counts = true;
         // A redirection belongs to the last command before it.
         let mut is_last = true;
         // Whether the output has one answer, and nothing else.
         let mut is_alone = true;
-        let unless_mixed = |reader, is_alone| if is_alone { reader } else { Reader::Other };
+        let unless_mixed = |consumer, is_alone| if is_alone { consumer } else { Consumer::Other };
         let mut at = command;
         while at != 0 {
             let (node, parent) = (&tree.nodes[at], tree.parent(at));
@@ -156,20 +156,20 @@ impl<'a> Usage<'a> {
                     is_last = true;
                 }
                 "pipeline" if next.is_some() => {
-                    let filters = || Reader::Filters(tree.after(at).collect());
+                    let filters = || Consumer::Filters(tree.after(at).collect());
                     output.get_or_insert_with(|| unless_mixed(filters(), is_alone));
                     counts &= self.pipelines_fail;
                     is_last = false;
                 }
                 "list" if next.is_some() => {
                     let is_ignored = next.is_some_and(|it| ["true", ":"].contains(&tree.text(it)));
-                    status = status.max(depends(counts && !is_ignored, Dependent::Command));
+                    status = status.max(depends(counts && !is_ignored, StatusConsumer::Command));
                     (counts, is_last) = (false, false);
                 }
-                "negated_command" => status = status.max(depends(counts, Dependent::Command)),
+                "negated_command" => status = status.max(depends(counts, StatusConsumer::Command)),
                 "command_substitution" | "process_substitution" => {
                     let assignment = self.assignment(parent);
-                    let variable = assignment.map_or(Reader::Other, Reader::Variable);
+                    let variable = assignment.map_or(Consumer::Other, Consumer::Variable);
                     output.get_or_insert(unless_mixed(variable, is_alone));
                     // `local x=$(false)` succeeds.
                     counts &= assignment.is_some_and(|assignment| {
@@ -177,16 +177,16 @@ impl<'a> Usage<'a> {
                     });
                 }
                 "function_definition" => {
-                    let readers = self.function(tree.name(parent));
-                    return Readers {
-                        output: output.unwrap_or(readers.output),
-                        status: status.max(depends(counts, readers.status)),
+                    let consumers = self.function(tree.name(parent));
+                    return Consumers {
+                        output: output.unwrap_or(consumers.output),
+                        status: status.max(depends(counts, consumers.status)),
                     };
                 }
                 _ if node.role == "condition"
                     || kind == "elif_clause" && tree.parts(parent).next() == Some(at) =>
                 {
-                    status = status.max(depends(counts, Dependent::Command));
+                    status = status.max(depends(counts, StatusConsumer::Command));
                     counts = false;
                 }
                 _ => {
@@ -194,8 +194,8 @@ impl<'a> Usage<'a> {
                     let after = tree.source.get(node.range.end..end).unwrap_or_default();
                     let is_asked = ["$?", "PIPESTATUS"].iter().any(|it| after.contains(it))
                         || self.waits && after.trim_start().starts_with('&');
-                    status = status.max(depends(counts && is_asked, Dependent::Command));
-                    status = status.max(depends(counts && self.stops, Dependent::Shell));
+                    status = status.max(depends(counts && is_asked, StatusConsumer::Command));
+                    status = status.max(depends(counts && self.stops, StatusConsumer::Shell));
                     let branches = ["elif_clause", "else_clause", "case_item"];
                     counts &= next.is_none_or(|next| {
                         // These return the status of the command before them.
@@ -207,7 +207,7 @@ impl<'a> Usage<'a> {
             at = parent;
         }
         let output = output.unwrap_or_else(|| self.of_script.clone());
-        Readers { output, status: status.max(depends(counts, self.caller)) }
+        Consumers { output, status: status.max(depends(counts, self.caller)) }
     }
 
     /// Whether a statement runs its part once, and prints nothing else.
@@ -227,7 +227,7 @@ impl<'a> Usage<'a> {
         }
     }
 
-    fn function(&self, name: &'a str) -> Readers {
+    fn function(&self, name: &'a str) -> Consumers {
         if let Some(known) = self.functions.borrow().get(name) {
             return known.clone();
         }
@@ -238,19 +238,19 @@ impl<'a> Usage<'a> {
             tree.kind(tree.parent(word)) == "command"
                 && (RUNNERS.contains(&command) || tree.functions(command).next().is_some())
         };
-        let is_deep = self.depth.get() == DEEPEST;
+        let is_deep = self.depth.get() == MAX_DEPTH;
         if is_deep || tree.named("word", name).any(is_run) {
-            return Readers { output: Reader::Other, status: Dependent::Command };
+            return Consumers { output: Consumer::Other, status: StatusConsumer::Command };
         }
-        let mut all = Readers { output: Reader::Nobody, status: Dependent::Nothing };
+        let mut all = Consumers { output: Consumer::Nobody, status: StatusConsumer::Nothing };
         // A function that calls itself is followed once.
         self.functions.borrow_mut().insert(name, all.clone());
         self.depth.update(|depth| depth + 1);
         for call in tree.commands(name) {
-            let readers = self.readers(call);
-            all.status = all.status.max(readers.status);
-            if readers.output != Reader::Nobody {
-                all.output = Reader::Other;
+            let consumers = self.consumers(call);
+            all.status = all.status.max(consumers.status);
+            if consumers.output != Consumer::Nobody {
+                all.output = Consumer::Other;
             }
         }
         self.depth.update(|depth| depth - 1);
@@ -281,9 +281,9 @@ impl<'a> Usage<'a> {
     }
 
     /// The reader behind the redirections of a statement; `None` if they don't redirect its output.
-    fn redirected(&self, statement: usize) -> Option<Reader> {
+    fn redirected(&self, statement: usize) -> Option<Consumer> {
         let tree = self.tree;
-        let mut reader = None;
+        let mut consumer = None;
         for at in tree.redirections(statement) {
             let Some(target) = written_file(tree.text(at)) else { continue };
             let copy = target.strip_prefix("(tee ").map(|it| it.trim_end_matches(')'));
@@ -292,9 +292,9 @@ impl<'a> Usage<'a> {
                 || target.starts_with("(logger ")
                 || copy.is_some_and(|file| !is_read(tree, file, 1))
                 || self.logs.contains(target);
-            reader = Some(if is_shown { Reader::Nobody } else { Reader::Other });
+            consumer = Some(if is_shown { Consumer::Nobody } else { Consumer::Other });
         }
-        reader
+        consumer
     }
 }
 
@@ -330,9 +330,9 @@ fn is_read(tree: &Tree<'_>, file: &str, writes: usize) -> bool {
         // Other commands may name the file in another way, so look for its fixed part.
         let Ok(expansion) = Regex::new(EXPANSION) else { return true };
         let fixed = expansion.replace_all(file, "/");
-        let is_sign = |it: char| !it.is_alphanumeric() && !"_-".contains(it);
-        let fixed = fixed.split(is_sign).max_by_key(|it| it.len()).unwrap_or_default();
-        let parts = tree.source.split(is_sign).filter(|it| *it == fixed);
+        let is_separator = |it: char| !it.is_alphanumeric() && !"_-".contains(it);
+        let fixed = fixed.split(is_separator).max_by_key(|it| it.len()).unwrap_or_default();
+        let parts = tree.source.split(is_separator).filter(|it| *it == fixed);
         return fixed.is_empty() || parts.count() > writes;
     }
     let variables = tree.named("variable_name", name);

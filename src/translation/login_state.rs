@@ -1,12 +1,12 @@
 //! The user whom an old tool has logged in. They stay logged in after they have changed their own
 //! password. Each new command logs in by itself, so it needs the new password from there on.
 
-use super::word::Word;
+use super::word::ShellWord;
 
 #[derive(Default)]
-pub struct LoggedIn {
+pub struct LoginState {
     /// The role and the name.
-    user: Option<(&'static str, Word)>,
+    user: Option<(&'static str, ShellWord)>,
     /// Whether this is the first officer of a cluster that isn't activated yet.
     is_factory: bool,
     /// The login that the next command needs first.
@@ -19,13 +19,13 @@ pub struct LoggedIn {
 const PUBLIC: [&str; 3] =
     ["cloudhsm-cli user list", "cloudhsm-cli cluster ", "token-sign list-quorum-values"];
 
-impl LoggedIn {
-    pub fn begin(&mut self, role: &'static str, name: &Word) {
+impl LoginState {
+    pub fn begin(&mut self, role: &'static str, name: &ShellWord) {
         *self = Self { user: Some((role, name.clone())), ..Self::default() };
     }
 
     /// Logs in the first officer of a new cluster.
-    pub fn begin_factory(&mut self, name: &Word) {
+    pub fn begin_factory(&mut self, name: &ShellWord) {
         self.begin("admin", name);
         self.is_factory = true;
     }
@@ -39,7 +39,7 @@ impl LoggedIn {
 
     /// The beginning of a command that runs only if this user is the one who is logged in. It is
     /// empty if they certainly are; `None` if they aren't.
-    pub fn condition(&self, role: &str, name: &Word) -> Option<String> {
+    pub fn condition(&self, role: &str, name: &ShellWord) -> Option<String> {
         let (_, own) = self.user.as_ref().filter(|(own, _)| *own == role)?;
         match (&own.value, &name.value) {
             (Some(own), Some(name)) => (own == name).then(String::new),

@@ -4,7 +4,7 @@
 use std::ops::Range;
 
 #[derive(Clone, Debug)]
-pub struct Document {
+pub struct Heredoc {
     /// Its operator and the word after it: `<<END`.
     pub start: Range<usize>,
     /// Its lines, without the last one.
@@ -19,60 +19,60 @@ pub struct Document {
     missing: Option<String>,
 }
 
-pub struct Flat {
+pub struct Flattened {
     pub text: String,
-    pub documents: Vec<Document>,
+    pub heredocs: Vec<Heredoc>,
     /// The beginnings of parts in the text and in the script, with the document that they are from.
     parts: Vec<(usize, usize, Option<usize>)>,
 }
 
-impl Flat {
+impl Flattened {
     pub fn new(source: &str) -> Self {
-        let (documents, _) = scan(source, Around::Commands { cases: 0, end: 0 });
-        let starts = documents.iter().enumerate().map(|(at, it)| (it.start.clone(), Some(at)));
-        let bodies = documents.iter().map(|it| (it.text.start..it.end, None));
+        let (heredocs, _) = scan(source, ScanContext::Commands { cases: 0, end: 0 });
+        let starts = heredocs.iter().enumerate().map(|(at, it)| (it.start.clone(), Some(at)));
+        let bodies = heredocs.iter().map(|it| (it.text.start..it.end, None));
         let mut cuts: Vec<_> = starts.chain(bodies).collect();
-        cuts.sort_by_key(|(range, document)| (range.start, document.is_none()));
+        cuts.sort_by_key(|(range, heredoc)| (range.start, heredoc.is_none()));
         let (mut text, mut parts, mut at) = (String::new(), Vec::new(), 0);
-        for (range, document) in cuts {
+        for (range, heredoc) in cuts {
             parts.push((text.len(), at, None));
             text += source.get(at..range.start).unwrap_or_default();
             at = at.max(range.end);
-            let Some(document) = document else { continue };
+            let Some(heredoc) = heredoc else { continue };
             parts.push((text.len(), range.start, None));
             text.push('<');
             // The quotes stand for the ends of the lines before and in the document.
-            parts.push((text.len(), documents[document].text.start - 1, Some(document)));
-            text += &documents[document].as_string(source);
+            parts.push((text.len(), heredocs[heredoc].text.start - 1, Some(heredoc)));
+            text += &heredocs[heredoc].as_string(source);
         }
         parts.push((text.len(), at, None));
         text += source.get(at..).unwrap_or_default();
-        Self { text, documents, parts }
+        Self { text, heredocs, parts }
     }
 
     /// The place in the script of a range of the text.
-    pub fn place(&self, range: Range<usize>) -> Range<usize> {
+    pub fn position(&self, range: Range<usize>) -> Range<usize> {
         let part = |at: usize| {
             let after = self.parts.partition_point(|(begin, ..)| *begin <= at);
-            let (begin, source, document) = self.parts[after.saturating_sub(1)];
-            (source + at - begin, document)
+            let (begin, source, heredoc) = self.parts[after.saturating_sub(1)];
+            (source + at - begin, heredoc)
         };
         let (start, within) = part(range.start);
-        let (last, document) = part(range.end.saturating_sub(1).max(range.start));
-        match document.filter(|_| within != document) {
-            Some(document) => start..self.documents[document].start.end,
+        let (last, heredoc) = part(range.end.saturating_sub(1).max(range.start));
+        match heredoc.filter(|_| within != heredoc) {
+            Some(heredoc) => start..self.heredocs[heredoc].start.end,
             None => start..last + usize::from(!range.is_empty()),
         }
     }
 
     /// The first document whose end is missing.
     pub fn unfinished(&self) -> Option<usize> {
-        let document = self.documents.iter().find(|it| it.missing.is_some());
-        document.map(|it| it.start.start)
+        let heredoc = self.heredocs.iter().find(|it| it.missing.is_some());
+        heredoc.map(|it| it.start.start)
     }
 }
 
-impl Document {
+impl Heredoc {
     /// The document as a string of the shell. Signs that would end it are replaced.
     fn as_string(&self, source: &str) -> String {
         let text = &source[self.text.clone()];
@@ -81,7 +81,7 @@ impl Document {
             return format!("'{}'", text.replace('\'', "."));
         }
         let mut string = format!("\"{text}\"");
-        for at in scan(text, Around::Document).1 {
+        for at in scan(text, ScanContext::Heredoc).1 {
             string.replace_range(at + 1..at + 2, ".");
         }
         if text.ends_with('\\') {
@@ -93,7 +93,7 @@ impl Document {
 
 /// What a byte is a part of.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Around {
+enum ScanContext {
     /// Commands, up to the sign `end`, with the number of `case` that still lack their `esac`.
     Commands {
         cases: usize,
@@ -107,17 +107,17 @@ enum Around {
         in_string: bool,
     },
     String,
-    Document,
+    Heredoc,
 }
 
 /// Finds the documents, and the quotes that belong to the text of a document itself.
-fn scan(source: &str, whole: Around) -> (Vec<Document>, Vec<usize>) {
-    use Around::{Arithmetic, Braces, Commands, Document as Text, Group, String as Quoted};
+fn scan(source: &str, whole: ScanContext) -> (Vec<Heredoc>, Vec<usize>) {
+    use ScanContext::{Arithmetic, Braces, Commands, Group, Heredoc as Text, String as Quoted};
     let bytes = source.as_bytes();
-    let (mut stack, mut documents, mut quotes) = (vec![whole], Vec::new(), Vec::new());
+    let (mut stack, mut heredocs, mut quotes) = (vec![whole], Vec::new(), Vec::new());
     let (mut at, mut complete) = (0, 0);
-    let until = |from: usize, sign: u8| {
-        let length = bytes.get(from..).unwrap_or_default().iter().position(|it| *it == sign);
+    let until = |from: usize, character: u8| {
+        let length = bytes.get(from..).unwrap_or_default().iter().position(|it| *it == character);
         length.map_or(bytes.len(), |length| from + length)
     };
     while let Some(rest) = bytes.get(at..).filter(|rest| !rest.is_empty()) {
@@ -164,18 +164,18 @@ fn scan(source: &str, whole: Around) -> (Vec<Document>, Vec<usize>) {
             }
             (Commands { .. }, [b'<', b'<', b'<', ..]) => (3, None),
             (Commands { .. }, [b'<', b'<', ..]) => {
-                let document = start(source, at);
-                let length = document.start.len();
-                documents.push(document);
+                let heredoc = start(source, at);
+                let length = heredoc.start.len();
+                heredocs.push(heredoc);
                 (length, None)
             }
             (Commands { .. }, [b'\n', ..]) => {
                 at += 1;
-                for document in &mut documents[complete..] {
-                    document.finish(source, at);
-                    at = document.end;
+                for heredoc in &mut heredocs[complete..] {
+                    heredoc.finish(source, at);
+                    at = heredoc.end;
                 }
-                complete = documents.len();
+                complete = heredocs.len();
                 (0, None)
             }
             (Commands { cases, end }, [b'c' | b'e', ..]) => {
@@ -198,39 +198,39 @@ fn scan(source: &str, whole: Around) -> (Vec<Document>, Vec<usize>) {
         at += length;
     }
     // No line follows the last one.
-    documents[complete..].iter_mut().for_each(|document| document.finish(source, source.len()));
-    (documents, quotes)
+    heredocs[complete..].iter_mut().for_each(|heredoc| heredoc.finish(source, source.len()));
+    (heredocs, quotes)
 }
 
 /// Reads the operator of a document, and the word that ends it.
-fn start(source: &str, begin: usize) -> Document {
+fn start(source: &str, begin: usize) -> Heredoc {
     let has_tabs = source[begin..].starts_with("<<-");
     let operator = begin + if has_tabs { 3 } else { 2 };
     let rest = &source[operator..];
-    let blanks = rest.len() - rest.trim_start_matches([' ', '\t']).len();
+    let spaces = rest.len() - rest.trim_start_matches([' ', '\t']).len();
     let (mut word, mut quote, mut length) = (String::new(), None, rest.len());
     let mut is_expanded = true;
-    let mut signs = rest[blanks..].char_indices().peekable();
-    while let Some((at, sign)) = signs.next() {
-        match (quote, sign) {
-            (None, '\'' | '"') => (quote, is_expanded) = (Some(sign), false),
-            (Some(open), _) if sign == open => quote = None,
+    let mut characters = rest[spaces..].char_indices().peekable();
+    while let Some((at, character)) = characters.next() {
+        match (quote, character) {
+            (None, '\'' | '"') => (quote, is_expanded) = (Some(character), false),
+            (Some(open), _) if character == open => quote = None,
             (None, '\\') => {
                 is_expanded = false;
-                word.extend(signs.next().map(|(_, next)| next));
+                word.extend(characters.next().map(|(_, next)| next));
             }
             (None, ' ' | '\t' | '\n' | ';' | '&' | '|' | '<' | '>' | '(' | ')' | '`') => {
-                length = blanks + at;
+                length = spaces + at;
                 break;
             }
-            _ => word.push(sign),
+            _ => word.push(character),
         }
     }
     let (start, text, end) = (begin..operator + length, 0..0, 0);
-    Document { start, text, end, is_expanded, has_tabs, missing: Some(word) }
+    Heredoc { start, text, end, is_expanded, has_tabs, missing: Some(word) }
 }
 
-impl Document {
+impl Heredoc {
     /// Finds the lines of the document, which begin here.
     fn finish(&mut self, source: &str, begin: usize) {
         let mut end = begin;
