@@ -1,5 +1,5 @@
-//! Reads the arguments of the process. The name of the program may choose a tool, and kmu's options may
-//! stand behind the mode.
+//! Parses the process's arguments. The program name can select a tool, and kmu's own options are
+//! accepted after the mode as well as before it.
 
 use std::ffi::{OsStr, OsString};
 use std::path::Path;

@@ -1,7 +1,7 @@
-//! Tells the program the commit that it is built from, for `kmu --version`.
+//! Embeds the Git commit in the version that `kmu --version` prints.
 //!
-//! Only release builds ask for it: everything is compiled anew when it
-//! changes, which is too much for every commit of somebody who develops.
+//! Only release builds do this, because a new commit would otherwise trigger a full rebuild during
+//! development.
 
 use std::env;
 use std::fs;

@@ -1,4 +1,4 @@
-//! kmu's own options.
+//! kmu's own options and subcommands. The doc comments in this file are the text of `kmu --help`.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};

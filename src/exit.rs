@@ -1,4 +1,5 @@
-//! The exit status. Only options that don't parse end the process earlier, with clap's 2.
+//! Maps the result of a run to an exit status. Invalid options never get this far: clap exits with
+//! 2.
 
 use crate::replay::ReplayResult;
 use crate::shell::Ended;

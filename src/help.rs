@@ -1,4 +1,4 @@
-//! The tables that `kmu --help` and the manual page add to the list of options.
+//! The examples, modes and environment variables that `kmu --help` and the manual page list.
 
 use kmu_cluster_setup::environment;
 

@@ -1,4 +1,4 @@
-//! Hints about mistakes on the command line that clap doesn't notice.
+//! Detects command-line errors that clap can't, and suggests corrections.
 
 use std::path::Path;
 

@@ -1,10 +1,10 @@
-//! kmu: the CloudHSM client tools, backed by an emulated cluster ([`hsm`]).
+//! kmu: the CloudHSM client tools, backed by an emulated cluster ([`kmu_hsm`]).
 //!
 //! # The path of one command
 //!
-//! `genECCKeyPair -i 2 -l my-key` goes down as typed values, and comes back as text:
+//! `genECCKeyPair -i 2 -l my-key` becomes a typed request, and its result becomes text only in the last step:
 //!
-//! | step | where |
+//! | Step | File |
 //! |---|---|
 //! | read the line and split it into words | [`src/shell/mod.rs`](shell) |
 //! | find the command | [`src/tools/key_mgmt_util/commands/mod.rs`](tools::key_mgmt_util::commands) |
@@ -13,14 +13,14 @@
 //! | turn it into key templates | [`crates/hsm/src/operations/keys/requests.rs`](kmu_hsm::GenerateEccKeyPair) |
 //! | check the policy, generate the pair | [`crates/hsm/src/operations/keys/generate.rs`](kmu_hsm::PairKind) |
 //! | assign handles, seal, store | `crates/hsm/src/operations/keys/store_key.rs` |
-//! | make a typed reply | [`src/tools/key_mgmt_util/reply.rs`](tools::key_mgmt_util::reply) |
+//! | build a typed reply | [`src/tools/key_mgmt_util/reply.rs`](tools::key_mgmt_util::reply) |
 //! | write the `Cfm3…` text | [`src/tools/key_mgmt_util/output/keys.rs`](tools::key_mgmt_util::output) |
 //!
 //! Imports point one way: [`replay`] and [`installation`] use [`tools`], which use [`shell`], which
-//! uses [`files`]. All of them use the cluster and [`cluster_setup`], which opens it.
+//! uses [`files`]. All of them use the cluster and [`kmu_cluster_setup`], which opens it.
 
 #![deny(unsafe_code)]
-// Only the program uses these items, so a comment stands where a name doesn't say enough.
+// Only the program uses these items, so they are documented only where the name isn't enough.
 #![allow(missing_docs)]
 
 pub mod administration;

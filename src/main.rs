@@ -1,4 +1,4 @@
-//! The `kmu` program: decides what to run.
+//! The `kmu` binary: parses the command line and dispatches to a tool or a subcommand.
 
 #![forbid(unsafe_code)]
 

@@ -1,5 +1,4 @@
-//! The manual page and the completions of system shells, from the declaration
-//! of the command line and of the commands.
+//! Generates the manual page and the shell completions from the command-line definition.
 
 use std::collections::VecDeque;
 use std::io::{self, Write};

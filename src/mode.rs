@@ -1,4 +1,5 @@
-//! The words after kmu's options: which tool runs, and how it gets its commands.
+//! The positional arguments after kmu's options, which select a tool and the source of its
+//! commands.
 
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;

@@ -1,4 +1,4 @@
-//! The options that describe a session and its cluster, on the command line and in a recording.
+//! The session and cluster options that both the command line and a recording can set.
 
 use std::path::PathBuf;
 

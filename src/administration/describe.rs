@@ -1,4 +1,4 @@
-//! `kmu cluster show`: everything about a cluster that is readable without a password.
+//! `kmu cluster show`: prints everything about a cluster that is readable without a password.
 
 use serde_json::{Value, json};
 

@@ -1,5 +1,5 @@
-//! `kmu cluster keys`: a table of the keys, from what the state shows without a password.
-//! Only the size of a secret key needs a login, because it is sealed with the key.
+//! `kmu cluster keys`: lists the keys in a table. No password is needed, except for the size of a
+//! secret key, which is encrypted along with the key.
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,4 @@
-//! `kmu cluster log`: prints the audit log, as text or as CloudWatch returns it.
+//! `kmu cluster log`: prints the audit log as text or in CloudWatch's JSON format.
 
 use std::io::{self, BufWriter, Write};
 

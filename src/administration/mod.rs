@@ -1,5 +1,5 @@
-//! `kmu cluster` creates, describes and deletes the state of a cluster, unlocks accounts and
-//! registers public keys. It knows no client tool.
+//! The `kmu cluster` subcommands, which create, inspect, copy and delete a cluster, unlock
+//! accounts, and register quorum keys. They work on the cluster directly, without a client tool.
 
 mod describe;
 mod keys;

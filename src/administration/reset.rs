@@ -1,4 +1,4 @@
-//! `kmu cluster reset`: deletes the files of a cluster's state, and nothing else.
+//! `kmu cluster reset`: deletes a cluster's state and leaves any other files in place.
 
 use std::time::Duration;
 

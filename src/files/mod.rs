@@ -1,4 +1,4 @@
-//! Reads and writes whole files of any content.
+//! Atomic writes of output files.
 
 mod temporary;
 pub mod write_file;

@@ -1,5 +1,5 @@
-//! A file that has no name until all of it is written: a process that is killed leaves
-//! nothing behind, least of all a key.
+//! A temporary file that has no name until it is fully written, so that a killed process can't
+//! leave a key behind. File systems without `O_TMPFILE` get a named file instead.
 
 use std::fs::{File, Permissions};
 use std::io;

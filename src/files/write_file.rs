@@ -1,9 +1,8 @@
-//! Writing a result to the file that the user names.
+//! Writes a result to a path that the user specified.
 //!
-//! A file appears whole or not at all: a temporary file takes its place, and keeps its
-//! rights unless it holds a secret. A file that can't be replaced is written in place, for
-//! example if something is mounted on it. Devices, pipes and open descriptors such as
-//! `/dev/stdout` are written to directly.
+//! Writes are atomic: a temporary file replaces the target and inherits its permissions, unless it
+//! contains a secret. A file that can't be replaced, such as a mount point, is overwritten in
+//! place. Devices, pipes and open descriptors such as `/dev/stdout` are written to directly.
 
 use std::fs::{File, Permissions};
 use std::io::{self, IsTerminal, Write};

@@ -1,4 +1,4 @@
-//! The configuration files of AWS's client 5: their first content, and changes by options.
+//! The default contents of the Client SDK 5 configuration files, and the edits that options make.
 
 use clap::ArgMatches;
 use serde_json::{Map, Value, json};

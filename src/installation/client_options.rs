@@ -1,4 +1,5 @@
-//! The options of `configure-cli`, `configure-pkcs11` and their like, and where the file has their values.
+//! The options of `configure-cli`, `configure-pkcs11` and the related tools, each with the JSON
+//! field that it sets.
 
 use std::path::PathBuf;
 

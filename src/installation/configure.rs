@@ -1,4 +1,5 @@
-//! `configure`: writes the addresses of the servers into the configuration files beside it.
+//! The `configure` tool of Client SDK 3, which writes server addresses and the client certificate
+//! to the configuration files in `etc`.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};

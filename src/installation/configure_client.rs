@@ -1,5 +1,5 @@
-//! `configure-cli`, `configure-pkcs11` and their like: they change the configuration files of AWS's
-//! client 5. Unlike the real tools, they ask no service for addresses.
+//! `configure-cli`, `configure-pkcs11` and the related tools, which edit the Client SDK 5
+//! configuration files. Unlike the real tools, they never query AWS for addresses.
 
 use std::ffi::OsString;
 use std::path::Path;

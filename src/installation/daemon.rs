@@ -1,5 +1,5 @@
-//! `cloudhsm_client`, the daemon of the real tools. kmu needs none, so this one only reports that
-//! it is ready, which start scripts wait for, and runs until it is stopped.
+//! A stand-in for the `cloudhsm_client` daemon. kmu doesn't need a daemon, so this one prints the
+//! line that startup scripts wait for and then sleeps until it is killed.
 
 use std::ffi::OsString;
 use std::io::{self, Write};

@@ -1,4 +1,4 @@
-//! The files that kmu installs, and fingerprints to recognise them later.
+//! Creates installed files, and computes the fingerprints that detect later changes to them.
 
 use std::fs;
 use std::io::{self, Write};

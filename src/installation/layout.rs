@@ -1,4 +1,4 @@
-//! The files of the vendors' packages.
+//! The directories and files in each vendor's package.
 
 use serde_json::{Value, json};
 

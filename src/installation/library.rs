@@ -1,4 +1,4 @@
-//! Finds the PKCS#11 library that belongs to this program.
+//! Locates the PKCS#11 library that was built or installed with this binary.
 
 use std::cmp::Reverse;
 use std::path::{Path, PathBuf};

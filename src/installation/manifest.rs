@@ -1,6 +1,6 @@
-//! The record of the files that kmu has installed in a directory. Only those may be replaced or
-//! removed, and only while the user hasn't changed them. What `configure` and its like write may be
-//! removed, but not replaced.
+//! The manifest of the files that kmu installed. kmu replaces or removes a file only if it is
+//! listed here and the user hasn't modified it. A file that a `configure` tool edited can be
+//! removed, but is never replaced.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;

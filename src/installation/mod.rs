@@ -1,5 +1,5 @@
-//! `kmu install` puts the files of a vendor's package where scripts expect them. The programs among
-//! them are kmu under other names.
+//! `kmu install`: puts the files of a vendor's package where scripts expect them. Most of the
+//! installed programs are symbolic links to kmu.
 
 mod client_config;
 mod client_options;

@@ -1,4 +1,4 @@
-//! The links in OpenSSL's directories, under which it finds the vendor's engine and provider.
+//! The symbolic links in OpenSSL's module directories that let it find the engine and the provider.
 
 use std::io;
 use std::os::unix::fs::symlink;

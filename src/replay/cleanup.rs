@@ -1,4 +1,4 @@
-//! Deletes the directory of a replay when a signal ends the process: it may hold exported keys.
+//! Deletes a replay's scratch directory on a fatal signal, because it may contain exported keys.
 
 use std::io;
 use std::path::PathBuf;

@@ -1,4 +1,4 @@
-//! Compares the output of a run with the one that the recording expects.
+//! Compares a command's actual output with the output in the recording.
 
 use std::time::{Duration, Instant};
 

@@ -1,4 +1,4 @@
-//! Output that earlier versions of kmu got wrong. Recordings that contain it still pass.
+//! Known errors in the output of earlier kmu versions. Recordings that contain them still pass.
 
 /// The corrected part of a line, and what earlier versions printed in its place.
 const REPLACED: [(&str, &str); 2] = [

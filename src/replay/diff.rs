@@ -1,4 +1,4 @@
-//! The lines in which a recording differs from its run, and the corrected recording.
+//! Builds the diff between a recording and its replay, and the updated recording for `--bless`.
 
 use std::collections::BTreeSet;
 

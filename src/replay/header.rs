@@ -1,5 +1,5 @@
-//! The first lines of a new recording: what a replay needs to start the same cluster, and which
-//! values it can compare exactly.
+//! Writes the header of a new recording: the settings that recreate its cluster, and the list of
+//! values that a replay can compare exactly.
 
 use std::path::{Path, PathBuf};
 

@@ -1,5 +1,4 @@
-//! Explains why a recording fails, where a line that it lacks or a character that was pasted into it
-//! is the likely cause.
+//! Suggests likely causes of a failed replay, such as a missing setting or a pasted character.
 
 use super::Diagnostic;
 use super::compare::{Hunk, compare_step, differ};

@@ -1,5 +1,5 @@
-//! Turns a recorded command line into the one to type in this run: with the run's handles, and with
-//! passwords where they were masked. Files must lie in the replay's directory.
+//! Converts a recorded `key_mgmt_util` command into input for this run: maps its handles, restores
+//! masked passwords, and rejects paths outside the scratch directory.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! The treatment of values that differ from run to run. A recording can change it.
+//! How values that vary between runs are compared. A recording can override the defaults.
 
 use crate::tools::key_mgmt_util::output::Item;
 

@@ -1,5 +1,5 @@
-//! The input for recorded lines of `cloudhsm_mgmt_util`: passwords where they were masked, the
-//! run's handles, and the answers to its questions.
+//! Converts a recorded `cloudhsm_mgmt_util` command into input for this run: maps its handles,
+//! restores masked passwords, and extracts the answers to its prompts.
 
 use super::input::{CommandInput, RecordedLogin, WRONG_PASSWORD, check_path, handle, word};
 use super::plan::ReplayStep;

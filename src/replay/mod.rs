@@ -1,6 +1,6 @@
-//! Replays recorded sessions of `key_mgmt_util` and `cloudhsm_mgmt_util` on a new cluster in
-//! memory, and compares their output with the recording. Of the command line, this knows only the
-//! options of a session. docs/guides/golden-tests.md describes the format.
+//! `kmu replay`: runs recorded `key_mgmt_util` and `cloudhsm_mgmt_util` sessions on a fresh
+//! in-memory cluster, and compares their output with the recording. docs/guides/golden-tests.md
+//! describes the format.
 
 mod cleanup;
 mod compare;

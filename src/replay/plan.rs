@@ -1,5 +1,4 @@
-//! The plan of a replay: the settings of the cluster, then commands and looks with their expected
-//! output.
+//! Parses a recording into a plan: the cluster's settings, followed by the steps to run.
 
 use std::collections::BTreeSet;
 use std::ops::Range;

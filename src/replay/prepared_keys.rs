@@ -1,7 +1,7 @@
-//! Matches the keys of `# before:` lines with the handles that they had on another cluster.
+//! Maps the keys that `# before:` lines create to the handles that they had on another cluster.
 //!
-//! Where a recording prints such a handle, the output shows which key it is. Where a command uses
-//! it first, the replay guesses, and runs again with another guess if the output differs.
+//! If the recording prints a handle first, the output identifies the key. If a command uses the
+//! handle first, the replay guesses, and retries with another guess when the output differs.
 
 use super::roles::Roles;
 use crate::tools::key_mgmt_util::output::Item::Handles;

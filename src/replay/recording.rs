@@ -1,4 +1,4 @@
-//! The text of a recording: its lines and their kinds.
+//! Reads a recording and classifies its lines.
 
 use std::path::Path;
 

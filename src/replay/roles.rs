@@ -1,4 +1,4 @@
-//! Matches the values of the run with those of the recording.
+//! Maps values in the recording, such as handles, to the corresponding values in this run.
 
 use std::collections::{HashMap, HashSet};
 

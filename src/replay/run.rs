@@ -1,4 +1,4 @@
-//! Runs the steps of a recording, one by one, on a new cluster in memory.
+//! Runs the steps of a recording in order on a fresh in-memory cluster.
 
 use std::path::Path;
 

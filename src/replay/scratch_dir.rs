@@ -1,5 +1,5 @@
-//! The directory in which a session runs. It holds the files that the session needs, and a
-//! recording can look at those that the session leaves.
+//! The temporary directory that a replay runs in. It holds the session's input files, and `$` lines
+//! inspect the files that the session writes there.
 
 use std::fs::Permissions;
 use std::io;

@@ -1,4 +1,5 @@
-//! The names of a recording's settings, and comments that were probably meant to be one.
+//! The names of a recording's settings, and detection of comments that look like misspelled
+//! settings.
 
 use super::match_mode::{MatchMode, MatchModes};
 use crate::tools::find_command;

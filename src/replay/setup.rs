@@ -1,4 +1,4 @@
-//! Starts the cluster that the settings of a recording describe.
+//! Starts a cluster from a recording's settings.
 
 use std::ffi::OsString;
 use std::io::Write;

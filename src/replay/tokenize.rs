@@ -1,5 +1,5 @@
-//! Splits lines for the comparison: each has a skeleton, without the values that may differ, and
-//! these values.
+//! Splits output for comparison into a skeleton, which must match exactly, and the values that may
+//! vary between runs.
 
 use std::ops::Range;
 

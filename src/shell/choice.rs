@@ -1,4 +1,4 @@
-//! The words that can be typed in one place, and the names by which people look for them.
+//! A completion candidate, with the aliases that users can search for it by.
 
 /// A word that can be typed.
 #[derive(Clone, Debug, PartialEq, Eq)]

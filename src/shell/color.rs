@@ -1,4 +1,4 @@
-//! The colors of the prompt and of diffs, as ECMA-48 escape sequences.
+//! ANSI color codes for the prompt and for diffs.
 
 pub const RED: &str = "\x1b[31m";
 pub const GREEN: &str = "\x1b[32m";

@@ -1,5 +1,5 @@
-//! Completes the word before the cursor, and hints at the next one. The tool says what it expects
-//! after the words of a line; the shell finds the matches for the word that is being typed.
+//! Tab completion and inline hints. The tool reports what can follow the words typed so far, and
+//! the shell matches that against the word under the cursor.
 
 use std::path::Path;
 

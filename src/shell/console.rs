@@ -1,4 +1,5 @@
-//! The console of a shell: the source of its lines, and the sink of its output.
+//! The shell's [`Console`]: reads lines from a terminal or a pipe, writes output, and passes both
+//! to the recorder.
 
 use std::io::{self, Read, Write};
 

@@ -1,4 +1,4 @@
-//! The keys that edit a line.
+//! The line editor's key bindings: Emacs or vi.
 
 use std::path::PathBuf;
 

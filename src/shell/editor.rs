@@ -1,4 +1,4 @@
-//! The line editor: keys, completion, a history, and passwords that are not shown.
+//! The line editor, built on rustyline, with completion, history and masked password input.
 
 use std::borrow::Cow;
 use std::io;

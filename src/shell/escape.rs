@@ -1,4 +1,4 @@
-//! Makes control characters visible, in text and in JSON.
+//! Escapes control characters in text and JSON, so that they are safe to print on a terminal.
 
 pub use kmu_client::escape_controls;
 use kmu_client::needs_escaping;

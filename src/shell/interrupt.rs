@@ -1,6 +1,6 @@
-//! Ctrl-C. At a terminal it ends a question, a wait or long work, but not the shell, unless a
-//! second one follows before the first has an effect. Without a terminal it ends the process at
-//! once, except while an unfinished change must be rolled back.
+//! Ctrl-C handling. At a terminal, Ctrl-C cancels the current question, wait or long operation, and
+//! exits the shell only if it is pressed again before the first press takes effect. Without a
+//! terminal, it exits immediately, unless an unfinished transaction must be rolled back first.
 
 use std::io;
 use std::sync::Arc;

@@ -1,5 +1,4 @@
-//! Reading lines of bytes, of any length and content, without keeping more
-//! than a command line can need.
+//! Reads input lines with bounded memory, and rejects those that are too long or aren't text.
 
 use std::io::{self, BufRead};
 

@@ -1,5 +1,4 @@
-//! Input and output for a shell without a terminal or a pipe: it gets its lines one at a time, and
-//! its output is collected.
+//! In-memory input and output for a shell. A replay feeds it lines and collects what it prints.
 
 use std::cell::RefCell;
 use std::io::{self, Read, Write};

@@ -1,4 +1,4 @@
-//! kmu's own messages on standard error, beside what the client prints.
+//! kmu's own warnings and errors, which go to standard error.
 
 use std::fmt::Display;
 use std::io::{self, IsTerminal, Write};

@@ -1,6 +1,5 @@
-//! The shell reads lines from a terminal, a pipe, the command line (`singlecmd`) or a file
-//! (`scriptfile`), and gives them to a client tool. It knows no tool, only the trait
-//! [`tool::Tool`].
+//! The read-eval-print loop. It reads lines from a terminal, a pipe, the command line (`singlecmd`)
+//! or a file (`scriptfile`), and passes them to a client tool through the [`tool::Tool`] trait.
 
 mod choice;
 pub mod color;

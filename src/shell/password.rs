@@ -1,4 +1,4 @@
-//! Asks for a password at the process's terminal, even if standard input is something else.
+//! Prompts for a password on the controlling terminal, even if standard input is redirected.
 
 use std::fs::File;
 use std::io;

@@ -1,4 +1,4 @@
-//! Lines that were copied together with their prompt, as guides print them.
+//! Strips the prompt from lines that were pasted from a guide or a transcript.
 
 use super::tool::Tool;
 use super::words::Word;

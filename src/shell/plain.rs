@@ -1,4 +1,4 @@
-//! Reads lines of a terminal without a line editor. Ctrl-C ends the wait for one.
+//! Reads from a terminal without a line editor. Ctrl-C interrupts the read.
 
 use std::fs::File;
 use std::io::{self, BufReader};

@@ -1,4 +1,4 @@
-//! Shows progress on standard error during long work, if that is a terminal that can redraw lines.
+//! Shows a spinner on standard error during long operations, if the terminal supports it.
 
 use std::cell::RefCell;
 use std::io::{self, IsTerminal};

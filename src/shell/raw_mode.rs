@@ -1,7 +1,7 @@
-//! Restores the terminal if a signal ends the process while echo and line buffering are off.
+//! Restores the terminal's settings if a signal kills the process in raw mode.
 //!
-//! Outside raw mode, these signals keep their default action. In raw mode they wake a thread, which
-//! restores the terminal and then takes that action.
+//! Outside raw mode, fatal signals keep their default action. In raw mode, they wake a thread that
+//! restores the terminal first.
 
 use std::fs::File;
 use std::io;

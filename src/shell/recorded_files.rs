@@ -1,5 +1,6 @@
-//! The files of a recorded session. A replay needs those that the session read and didn't write
-//! itself, so the recording names them. Their contents, which may be keys, never go into it.
+//! Tracks the files that a recorded session uses. A replay needs every file that the session read
+//! but didn't create, so the recording lists their names. It never includes input files' contents,
+//! which may be keys.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};

@@ -1,5 +1,4 @@
-//! Records a session while it runs: the input after prompts and questions, and the output, in the
-//! format that `kmu replay` reads.
+//! Records a session's input and output in the format that `kmu replay` reads.
 
 use std::fmt::Display;
 use std::fs::{File, Permissions};

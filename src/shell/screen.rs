@@ -1,13 +1,12 @@
-//! Controls the output of the line editor, for programs that read the terminal.
+//! Keeps the line editor's output compatible with expect and similar programs.
 //!
-//! Programs wait for the prompt, send a line, and wait for the next prompt. rustyline draws the
-//! prompt when it starts and again while a line is typed, always followed by escape sequences,
-//! so those programs would see it too often and never at the end of the output. Therefore:
-//! - The prompt is printed here, once and as it is. What rustyline draws before the first key
-//!   goes to /dev/null.
-//! - Where rustyline draws the prompt again, escape sequences without effect stand between its
-//!   letters.
-//! - A hint appears only when nothing has been typed for a while, and any key removes it.
+//! These programs wait for the prompt, send a line, and wait for the next prompt. rustyline redraws
+//! the prompt during typing and always follows it with escape sequences, so they would match it too
+//! often, and never at the end of the output. To prevent that:
+//! - This module prints the prompt once, unchanged. Whatever rustyline draws before the first key
+//!   press goes to /dev/null.
+//! - When rustyline redraws the prompt, no-op escape sequences separate its characters.
+//! - A hint appears only after a pause in typing, and any key removes it.
 
 use std::fs::File;
 use std::io::{self, Write};

@@ -1,4 +1,4 @@
-//! Lines without their passwords, for the history and for recordings.
+//! Removes or masks the passwords in a line before it is echoed, recorded or saved to the history.
 
 use super::words::{self, Word};
 use kmu_hsm::user::PASSWORD_LENGTH;

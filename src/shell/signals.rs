@@ -1,4 +1,4 @@
-//! Cleaning up before a signal ends the process.
+//! Runs cleanup code before a fatal signal terminates the process.
 
 use std::io::{self, Read};
 use std::os::unix::net::UnixStream;

@@ -1,5 +1,5 @@
-//! Standard input for the shell. The buffer is wiped as it is read: a line may hold a password, and
-//! the buffer outlives it.
+//! Standard input with a buffer that is wiped as it is consumed, because lines may contain
+//! passwords.
 
 use std::io::{self, BufRead, Read};
 

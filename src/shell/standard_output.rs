@@ -1,7 +1,7 @@
-//! Standard output, which can outlive its reader.
+//! Standard output that tolerates a closed pipe.
 //!
-//! When a reader such as `head` closes the pipe, the work must still be done and decide the exit
-//! status, so further output is discarded.
+//! When a reader such as `head` exits early, the remaining commands must still run and determine
+//! the exit status, so further output is discarded.
 
 use std::io::{self, Write};
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};

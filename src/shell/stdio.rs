@@ -1,4 +1,4 @@
-//! The standard streams, the terminal and the arguments, for what runs without a shell.
+//! Helpers for using the standard streams, the terminal and the arguments outside a shell session.
 
 use std::ffi::OsString;
 use std::io::{self, IsTerminal, Write};

@@ -1,4 +1,4 @@
-//! The nearest known word to one that is unknown.
+//! "Did you mean" suggestions for misspelled commands and flags.
 
 /// The candidate that a person may have meant: the one with the fewest
 /// characters added, left out, changed or exchanged (Damerau and Levenshtein),

@@ -1,5 +1,5 @@
-//! Ctrl-Z. A process that stopped during a change would keep the cluster locked for all others, so
-//! it stops only after the change.
+//! Defers Ctrl-Z until the current transaction ends. A process that was suspended in the middle of
+//! one would lock every other process out of the cluster.
 
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};

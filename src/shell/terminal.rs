@@ -1,5 +1,4 @@
-//! Reads lines from a terminal: with an editor if the terminal supports one, otherwise as the
-//! system gives them.
+//! Reads lines from a terminal, with a line editor if the terminal supports one.
 
 use std::io::{self, Write};
 use std::path::Path;

@@ -1,6 +1,6 @@
-//! Characters that word processors, web pages and PDFs substitute for typed ones. Like the real
-//! tools, kmu takes them literally: a label “backup” has its quotes. But kmu warns, because the
-//! difference is hard to see.
+//! Detects curly quotes, long dashes and other characters that come from pasting formatted text.
+//! Like the real tools, kmu takes them literally, so the label “backup” includes its quotes. kmu
+//! also prints a warning, because the difference is hard to see.
 
 use super::messages::warn;
 use super::secrets::Secrecy;

@@ -1,4 +1,4 @@
-//! Splits a line into words, by the client's rules and with quotes added.
+//! Splits a line into words, following the real client's rules plus support for quotes.
 
 use zeroize::Zeroizing;
 

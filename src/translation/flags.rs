@@ -1,5 +1,5 @@
-//! The flags of a `key_mgmt_util` command, by its declaration. Their values aren't checked: a shell
-//! may fill them in, and files may not exist yet.
+//! Parses the flags of a `key_mgmt_util` command. Values aren't validated, because the shell may
+//! expand them at run time and files may not exist yet.
 
 use super::word::ShellWord;
 use crate::tools::key_mgmt_util::language::Command;

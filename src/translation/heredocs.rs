@@ -1,5 +1,5 @@
-//! Here-documents. The grammar misreads many lines that have one, so it gets a string in its place:
-//! `cat <"TEXT"; …` for `cat <<END; …`.
+//! Finds here-documents. The tree-sitter grammar misparses many lines that contain one, so each is
+//! replaced with a string before parsing: `cat <<END; …` becomes `cat <"TEXT"; …`.
 
 use std::ops::Range;
 

@@ -1,4 +1,4 @@
-//! Commands that find, describe, change and delete keys.
+//! Translates the commands that find, describe, modify, export and delete keys.
 
 use super::flags::Flags;
 use super::script::ScriptWriter;

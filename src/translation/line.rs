@@ -1,4 +1,4 @@
-//! Lines that the old tools read.
+//! Splits a command line for an SDK 3 tool into words, allowing for shell expansions.
 
 use super::syntax::Tree;
 use super::values::unescaped;

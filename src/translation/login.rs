@@ -1,4 +1,4 @@
-//! Logins. cloudhsm-cli reads role, name and password from the environment of each command.
+//! Translates logins into the environment variables that `cloudhsm-cli` reads its credentials from.
 
 use super::flags::Flags;
 use super::script::ScriptWriter;

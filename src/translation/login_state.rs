@@ -1,5 +1,6 @@
-//! The user whom an old tool has logged in. They stay logged in after they have changed their own
-//! password. Each new command logs in by itself, so it needs the new password from there on.
+//! Tracks who is logged in. The SDK 3 tools keep users logged in after they change their own
+//! password, but every `cloudhsm-cli` command logs in again, so later commands need the new
+//! password.
 
 use super::word::ShellWord;
 

@@ -1,4 +1,4 @@
-//! The commands of `cloudhsm_mgmt_util`, whose words have fixed places.
+//! Translates `cloudhsm_mgmt_util` commands, whose arguments are positional.
 
 use super::key_use::{EVERY_KEY, attribute_name, attribute_query, boolean};
 use super::login::{password, role, variables};

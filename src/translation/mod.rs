@@ -1,6 +1,6 @@
-//! Translates scripts for `key_mgmt_util` and `cloudhsm_mgmt_util` into shell scripts for
-//! `cloudhsm-cli`. It reads text and writes text: no cluster is opened, and nothing is run.
-//! docs/guides/migrating.md has the table of commands.
+//! `kmu translate`: converts scripts for the SDK 3 tools (`key_mgmt_util` and `cloudhsm_mgmt_util`)
+//! into shell scripts for `cloudhsm-cli`. It never opens a cluster or runs a command.
+//! docs/guides/migrating.md lists the equivalent commands.
 
 mod flags;
 mod heredocs;

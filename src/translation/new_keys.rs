@@ -1,5 +1,5 @@
-//! Commands that create keys. With the old tool, the HSM chose the permitted uses of a key;
-//! cloudhsm-cli needs them as attributes.
+//! Translates the commands that create keys. `key_mgmt_util` lets the HSM choose a key's permitted
+//! uses, whereas `cloudhsm-cli` needs them as explicit attributes.
 
 use std::path::Path;
 

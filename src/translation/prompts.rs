@@ -1,5 +1,5 @@
-//! Prompts that were copied together with the commands after them: those of the old tools, and
-//! others that people write in their notes, such as `> `, `cloudhsm> ` and `* Command: `.
+//! Recognizes prompts that were pasted along with commands: those of the SDK 3 tools, and informal
+//! ones such as `> `, `cloudhsm> ` and `* Command: `.
 
 use super::table;
 use crate::replay::{LineKind, Recording};

@@ -1,4 +1,4 @@
-//! Recorded sessions. Their output shows the handles that the old commands made.
+//! Translates recorded sessions, using their output to find out which command created each handle.
 
 use std::collections::HashMap;
 use std::iter::repeat;

@@ -1,4 +1,4 @@
-//! The new script while it is written, and facts about the old one.
+//! Accumulates the translated script, along with what is known about the original.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::Path;

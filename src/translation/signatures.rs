@@ -1,4 +1,4 @@
-//! `sign` and `verify`.
+//! Translates `sign` and `verify`.
 
 use super::flags::Flags;
 use super::script::ScriptWriter;

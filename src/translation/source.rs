@@ -1,4 +1,4 @@
-//! The file that is translated: a script, and perhaps data behind it, such as an archive.
+//! Reads the file to translate: a script, optionally followed by binary data such as an archive.
 
 use std::fs::File;
 use std::io::{self, Read, Write};

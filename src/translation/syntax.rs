@@ -1,5 +1,4 @@
-//! A shell script as a tree, which tree-sitter reads. The nodes stand in a list, each before its
-//! parts.
+//! The syntax tree of a shell script, parsed by tree-sitter and stored as a flat list in preorder.
 
 use std::collections::HashMap;
 use std::ops::Range;

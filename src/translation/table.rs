@@ -1,4 +1,4 @@
-//! The translations of the commands of `key_mgmt_util`.
+//! The translation rule for each `key_mgmt_util` command, and the code that applies it to a line.
 
 use super::flags::Flags;
 use super::script::ScriptWriter;

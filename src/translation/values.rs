@@ -1,4 +1,4 @@
-//! The values of the words and variables of a shell script, as far as they are known before it runs.
+//! Evaluates the words and variables of a shell script whose values are known statically.
 
 use std::collections::HashMap;
 

@@ -1,4 +1,4 @@
-//! Words of old commands, and how the new script writes them.
+//! A command argument with its shell syntax and, if known, its value.
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShellWord {

@@ -1,4 +1,4 @@
-//! `wrapKey` and `unWrapKey`.
+//! Translates `wrapKey` and `unWrapKey`.
 
 use super::flags::Flags;
 use super::new_keys;

@@ -1,4 +1,4 @@
-//! Workflow commands for GitHub Actions, which show failures next to the lines of a recording.
+//! GitHub Actions workflow commands that annotate the failing lines of a recording.
 
 use sha2::{Digest, Sha256};
 

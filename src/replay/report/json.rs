@@ -1,4 +1,4 @@
-//! The result of a recording as a JSON object on one line. docs/guides/golden-tests.md describes it.
+//! Formats the result of a replay as one line of JSON, as described in docs/guides/golden-tests.md.
 
 use serde_json::{Value, json};
 

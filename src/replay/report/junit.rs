@@ -1,4 +1,4 @@
-//! A JUnit XML report with a test case for each recording.
+//! A JUnit XML report with one test case per recording.
 
 use super::{ReplayReport, ReplayStatus, text};
 use crate::replay::ReplayResult;

@@ -1,4 +1,4 @@
-//! Reports the results of a run: as text or JSON, as annotations for GitHub, and in a JUnit file.
+//! Reports replay results as text, JSON, GitHub annotations or JUnit XML.
 
 mod github;
 mod json;

@@ -1,4 +1,4 @@
-//! The results for people: diffs, a line for each recording, and a summary.
+//! Human-readable results: diffs, one status line per recording, and a summary.
 
 use std::collections::HashSet;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! The calls of the old tools in a shell script.
+//! Finds and translates the calls to the SDK 3 tools in a shell script.
 
 use std::collections::HashMap;
 use std::rc::Rc;

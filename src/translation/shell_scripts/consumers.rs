@@ -1,4 +1,4 @@
-//! Finds the readers of a command's output and exit status.
+//! Data-flow analysis that finds what consumes a command's output and its exit status.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{HashMap, HashSet};

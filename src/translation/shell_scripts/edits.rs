@@ -1,4 +1,4 @@
-//! A text in which some places are replaced, and comments are put above lines.
+//! Collects replacements and comments, and applies them to the source of a script.
 
 use std::collections::{BTreeMap, HashSet};
 use std::ops::Range;

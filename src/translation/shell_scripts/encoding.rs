@@ -1,5 +1,5 @@
-//! Scripts in any encoding. The shell treats bytes that aren't UTF-8, and carriage returns at the
-//! ends of lines, as letters. Here they become characters for private use.
+//! Lossless decoding of scripts in any encoding. The shell treats invalid UTF-8 and trailing
+//! carriage returns as ordinary characters, so they are mapped to private-use code points and back.
 
 /// The character for the byte 0.
 const FIRST: u32 = 0xf700;

@@ -1,5 +1,5 @@
-//! Translates commands such as grep and awk that read the answers of the old tools. They are tried
-//! on sample answers, whose handles stand for places in the new answer.
+//! Translates filters such as grep and awk that parse an SDK 3 tool's output. Each filter is
+//! simulated on sample output whose marker handles identify the JSON fields to read instead.
 
 use regex::{Captures, Regex, RegexBuilder};
 

@@ -1,5 +1,5 @@
-//! The fixed text that a script gives to an old tool: by a here-document, a here-string, or a pipe
-//! from echo, printf and cat.
+//! Extracts the commands that a script feeds to an SDK 3 tool through a here-document, a
+//! here-string, or a pipe from echo, printf or cat.
 
 use std::ops::Range;
 

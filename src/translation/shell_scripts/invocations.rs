@@ -1,5 +1,5 @@
-//! The ways in which scripts start the old tools: by path, with `sudo`, from a variable or a
-//! function.
+//! Recognizes the ways that a script can invoke an SDK 3 tool: by path, through `sudo`, or through
+//! a variable or a function.
 
 use std::collections::HashMap;
 

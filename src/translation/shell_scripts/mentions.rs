@@ -1,4 +1,4 @@
-//! Other mentions of the old tools in a shell script.
+//! Flags the references to the SDK 3 tools that remain after the calls are translated.
 
 use regex::Regex;
 

@@ -1,5 +1,6 @@
-//! Shell scripts. A call of an old tool is replaced together with the commands that read its
-//! answer. All other bytes stay, and comments mark the places where kmu isn't sure.
+//! Translates shell scripts. Each call to an SDK 3 tool is replaced, along with the commands that
+//! parse its output. Everything else is preserved byte for byte, and TODO comments mark whatever
+//! needs review.
 
 mod calls;
 mod consumers;

@@ -1,4 +1,4 @@
-//! Commands that read the answers of the old tools: filters in a pipeline, also later from a
+//! Translates the commands that parse an SDK 3 tool's output, in a pipeline or later from a
 //! variable.
 
 use std::collections::{HashMap, HashSet};

@@ -1,5 +1,5 @@
-//! Notes and runbooks: they name an old tool on one line, and what is typed there on the next ones.
-//! In a shell script, those lines are a here-document.
+//! Handles runbooks and notes, where one line starts an SDK 3 tool and the next lines show what to
+//! type at its prompt. Those lines are converted to a here-document.
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,5 @@
-//! The commands that a here-document gives to an old tool. They become a subshell, so that their
-//! login ends with them.
+//! Translates a sequence of commands for an SDK 3 tool into a subshell, which limits the scope of
+//! their login.
 
 use std::cell::Cell;
 

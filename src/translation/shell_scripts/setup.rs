@@ -1,5 +1,5 @@
-//! The set-up before the old tools start: scripts tell the client where the HSMs are, and start it.
-//! All old tools and libraries got the address from `configure`; each new one has a tool of its own.
+//! Translates the commands that configure and start the client daemon. Client SDK 3 has a single
+//! `configure` tool, whereas Client SDK 5 has one for each component.
 
 use regex::Regex;
 
