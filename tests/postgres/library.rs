@@ -33,7 +33,7 @@ fn a_further_cluster_of_the_configuration_is_in_the_same_database() {
     let (database, first) = url.split_once("cluster=").unwrap();
     let further = format!("{first}-b");
     let cluster = |id: &str| format!(r#"{{ "cluster": {{ "cluster_id": "{id}" }} }}"#);
-    let scratch = Scratch::new();
+    let scratch = Scratch::on_postgres();
     let clusters = format!("{}, {}", cluster("a"), cluster(&further));
     let file = scratch.write("file", format!(r#"{{ "clusters": [{clusters}] }}"#));
     let mut tool = Command::new("timeout");

@@ -13,7 +13,7 @@ use crate::support::{Scratch, handle};
 
 #[test]
 fn users_and_keys_of_one_machine_are_there_on_the_other() {
-    let here = Scratch::new();
+    let here = Scratch::on_postgres();
     let url = here.cluster().unwrap();
     let there = Scratch::on_cluster(url);
     let mut officer = Live::officer(&here, &[]);
@@ -47,14 +47,14 @@ fn users_and_keys_of_one_machine_are_there_on_the_other() {
 fn sixteen_machines_lose_nothing_and_make_nothing_twice() {
     let time = Duration::from_secs(number_from_environment("KMU_SECONDS", 5));
     let begin = Instant::now();
-    let commands = mix(&Scratch::new(), 16, |_| begin.elapsed() > time);
+    let commands = mix(&Scratch::on_postgres(), 16, |_| begin.elapsed() > time);
     assert!(commands > 16);
 }
 
 /// Earlier versions of kmu accepted a NUL in a label, which PostgreSQL can't store.
 #[test]
 fn a_label_with_a_nul_is_the_same_in_both_stores() {
-    let scratch = Scratch::new();
+    let scratch = Scratch::on_postgres();
     let url = scratch.cluster().unwrap();
     let wait = Duration::from_secs(10);
     let places = [scratch.path("one").into_os_string(), url.into(), scratch.path("two").into()];
@@ -96,7 +96,7 @@ fn a_label_with_a_nul_is_the_same_in_both_stores() {
 
 #[test]
 fn a_cluster_is_copied_between_a_directory_and_a_database() {
-    let scratch = Scratch::new();
+    let scratch = Scratch::on_postgres();
     let url = scratch.cluster().unwrap();
     let run = |arguments: &[&str], input: &str| {
         let mut command = scratch.command(arguments);

@@ -29,3 +29,8 @@ mod state;
 mod support;
 mod tampering;
 mod urls;
+
+/// The machine for the tests that this program shares with `session` and `trust`.
+fn new_scratch() -> support::Scratch {
+    support::Scratch::on_postgres()
+}

@@ -6,7 +6,7 @@ use crate::support::{Finished, LOGIN, Scratch};
 
 /// A cluster as delivered, and its first officer in two prompts.
 fn new_cluster() -> (Scratch, [Live; 2]) {
-    let scratch = Scratch::new();
+    let scratch = crate::new_scratch();
     scratch.run(&["cluster", "init", "--factory"], "").succeeded();
     let officers = [(); 2].map(|()| {
         let mut officer = Live::at_officers_prompt(&scratch, &[]);
@@ -49,7 +49,7 @@ fn the_first_officer_manages_the_cluster_from_the_new_password_on() {
 
 #[test]
 fn what_can_not_be_a_password_locks_no_account() {
-    let scratch = Scratch::new();
+    let scratch = crate::new_scratch();
     assert_eq!(code(&scratch.run(&[], LOGIN).stdout()), 0);
     let too_long = "x".repeat(33);
     for password in ["", "short", &too_long, "example_pwd\n", "example_pwd\r\n", "example_pwd\r"] {
@@ -73,7 +73,7 @@ fn what_can_not_be_a_password_locks_no_account() {
 
 #[test]
 fn a_line_end_is_named_and_opens_an_account_that_has_it() {
-    let scratch = Scratch::new();
+    let scratch = crate::new_scratch();
     let run = |role, pin, words: &[&str]| {
         let mut command = scratch.command(&[&["cloudhsm-cli"], words].concat());
         Finished(command.envs([("CLOUDHSM_ROLE", role), ("CLOUDHSM_PIN", pin)]).output().unwrap())

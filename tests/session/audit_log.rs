@@ -14,7 +14,7 @@ const SUCCESS: &str = "0:HSM Return: SUCCESS";
 
 /// A machine whose cluster file turns the log on, for two HSMs.
 fn machine() -> Scratch {
-    let scratch = Scratch::new();
+    let scratch = crate::new_scratch();
     scratch.write("cluster.toml", "audit_log = true\n[[node]]\nid = 0\n[[node]]\nid = 1\n");
     scratch
 }
@@ -173,7 +173,7 @@ fn filters_for_cloudwatch_find_their_events() {
 
 #[test]
 fn there_is_no_log_unless_the_cluster_file_asks_for_it() {
-    let scratch = Scratch::new();
+    let scratch = crate::new_scratch();
     scratch.run(&[], ALICE);
     let finished = scratch.run(&["cluster", "log"], "");
     assert_eq!((finished.status(), finished.stdout().as_str()), (1, ""));

@@ -50,3 +50,8 @@ mod translated_scripts;
 mod unwrap_with_size;
 mod user_rights;
 mod wrapped_keys;
+
+/// The machine for the tests that `postgres` runs, too.
+fn new_scratch() -> support::Scratch {
+    support::Scratch::new()
+}

@@ -15,7 +15,7 @@ const SUDO: &str = "#!/bin/sh\n[ \"$1\" = -E ] && shift\nexec \"$@\"\n";
 
 /// A machine with a new cluster, and with the files of CloudHSM's packages.
 fn new_machine() -> Scratch {
-    let scratch = Scratch::new();
+    let scratch = crate::new_scratch();
     for words in [&["cluster", "init", "--factory"][..], &["install", "--root", "root"]] {
         scratch.run(words, "").succeeded();
     }

@@ -19,17 +19,21 @@ pub use scratch::*;
 
 /// The program runs in a scratch directory with a clean environment.
 impl Scratch {
-    /// The URL of the cluster, if the tests of this program use databases.
-    pub fn cluster(&self) -> Option<&str> {
-        let is_shared = env!("CARGO_CRATE_NAME") == "postgres";
-        self.cluster.get_or_init(|| is_shared.then(postgres::fresh_cluster)).as_deref()
+    /// A machine that uses a new cluster in PostgreSQL.
+    pub fn on_postgres() -> Self {
+        Self::on_cluster(&postgres::fresh_cluster())
     }
 
     /// A machine of its own that uses this cluster.
     pub fn on_cluster(url: &str) -> Self {
-        let scratch = Self::new();
-        scratch.cluster.set(Some(url.to_owned())).unwrap();
+        let mut scratch = Self::new();
+        scratch.cluster = Some(url.to_owned());
         scratch
+    }
+
+    /// The URL of the cluster, if it is in a database.
+    pub fn cluster(&self) -> Option<&str> {
+        self.cluster.as_deref()
     }
 
     /// The program, which finds its home and its state here.

@@ -3,7 +3,6 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::OnceLock;
 
 use tempfile::TempDir;
 
@@ -11,12 +10,12 @@ use tempfile::TempDir;
 pub struct Scratch {
     directory: TempDir,
     /// The URL of a cluster in a database, if the test uses one in place of a directory.
-    pub cluster: OnceLock<Option<String>>,
+    pub cluster: Option<String>,
 }
 
 impl Scratch {
     pub fn new() -> Self {
-        Self { directory: tempfile::tempdir().unwrap(), cluster: OnceLock::new() }
+        Self { directory: tempfile::tempdir().unwrap(), cluster: None }
     }
 
     pub fn path(&self, name: &str) -> PathBuf {

@@ -274,7 +274,7 @@ fn all_at_once<T: Send>(action: impl Fn(usize) -> T + Sync) -> Vec<T> {
 
 #[test]
 fn eight_processes_lose_nothing_and_make_nothing_twice() {
-    let commands = mix(&Scratch::new(), PROCESSES, |commands| commands == COMMANDS);
+    let commands = mix(&crate::new_scratch(), PROCESSES, |commands| commands == COMMANDS);
     assert_eq!(commands, PROCESSES * COMMANDS);
 }
 
@@ -343,7 +343,7 @@ pub fn mix(scratch: &Scratch, processes: usize, is_enough: impl Fn(usize) -> boo
 #[test]
 fn eight_processes_that_start_at_once_set_up_one_cluster() {
     for _ in 0..10 {
-        let scratch = Scratch::new();
+        let scratch = crate::new_scratch();
         let handles = all_at_once(|number| {
             let lines = format!("{LOGIN}\ngenECCKeyPair -i 2 -l w{number}\nfindKey\n");
             let output = scratch.run(&["--state", "fresh/state"], lines).succeeded();
@@ -359,7 +359,7 @@ fn eight_processes_that_start_at_once_set_up_one_cluster() {
 
 #[test]
 fn an_id_that_eight_processes_want_is_given_once() {
-    let scratch = Scratch::new();
+    let scratch = crate::new_scratch();
     drop(Live::start(&scratch, &[]));
     let live = all_at_once(|number| Mutex::new(Live::logged_in(&scratch, &[], USERS[number].0)));
     for round in 0..25 {
@@ -372,7 +372,7 @@ fn an_id_that_eight_processes_want_is_given_once() {
 
 #[test]
 fn sessions_are_separate_and_what_one_deletes_is_gone_in_the_other() {
-    let scratch = Scratch::new();
+    let scratch = crate::new_scratch();
     let mut one = Live::logged_in(&scratch, &[], "example_user");
     let mut other = Live::logged_in(&scratch, &[], "example_user");
     let reply = one.say("genSymKey -t 31 -s 16 -l mine -sess");
@@ -407,7 +407,7 @@ fn sessions_are_separate_and_what_one_deletes_is_gone_in_the_other() {
 
 #[test]
 fn wrong_passwords_in_several_processes_share_one_count() {
-    let scratch = Scratch::new();
+    let scratch = crate::new_scratch();
     drop(Live::start(&scratch, &[]));
     let codes = all_at_once(|_| {
         let mut live = Live::start(&scratch, &[]);

@@ -270,7 +270,7 @@ impl Ledger {
 }
 
 fn kill_often(seed: u64, kills: u64) -> Figures {
-    let scratch = Scratch::new();
+    let scratch = crate::new_scratch();
     scratch.write("cluster.toml", "max_keys = 1000000\n");
     let mut dice = Dice::new(seed);
     let mut ledger = Ledger::default();
@@ -315,7 +315,7 @@ fn a_cluster_whose_set_up_is_killed_is_set_up_by_the_next_process() {
     let mut dice = Dice::from_environment("KMU_CRASH_SEED", 20_261_125);
     let mut half_made = 0;
     for _ in 0..kills {
-        let scratch = Scratch::new();
+        let scratch = crate::new_scratch();
         let mut child = scratch
             .command(&["--state", "s"])
             .stdin(Stdio::null())

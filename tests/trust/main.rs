@@ -18,3 +18,8 @@ mod state_files;
 mod support;
 mod synced;
 mod tampering;
+
+/// The machine for the tests that `postgres` runs, too.
+fn new_scratch() -> support::Scratch {
+    support::Scratch::new()
+}

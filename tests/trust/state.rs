@@ -8,7 +8,7 @@ pub fn run(scratch: &Scratch, lines: &str) -> String {
 
 #[test]
 fn a_key_is_found_by_the_next_process_and_handles_go_on() {
-    let scratch = Scratch::new();
+    let scratch = crate::new_scratch();
     let first = run(&scratch, "genECCKeyPair -i 14 -l kept -id k1");
     assert_eq!(handle(&first, "private key handle"), 7);
     let second =
@@ -24,7 +24,7 @@ fn a_key_is_found_by_the_next_process_and_handles_go_on() {
 
 #[test]
 fn a_deleted_handle_is_not_given_again() {
-    let scratch = Scratch::new();
+    let scratch = crate::new_scratch();
     run(&scratch, "genECCKeyPair -i 2 -l x\ndeleteKey -k 6\ndeleteKey -k 7");
     let output = run(&scratch, "findSingleKey -k 7\ngenECCKeyPair -i 2 -l y");
     assert!(output.contains("Cfm3FindKey returned: 0xa8"));
@@ -33,7 +33,7 @@ fn a_deleted_handle_is_not_given_again() {
 
 #[test]
 fn session_keys_are_invisible_elsewhere_and_gone_later() {
-    let scratch = Scratch::new();
+    let scratch = crate::new_scratch();
     let output = run(&scratch, "genECCKeyPair -i 2 -l x -sess\nfindKey -sess 1");
     assert!(output.contains("\n6, 7\n"));
     let output = run(&scratch, "findKey\ngetKeyInfo -k 7\ngenECCKeyPair -i 2 -l y");
@@ -44,7 +44,7 @@ fn session_keys_are_invisible_elsewhere_and_gone_later() {
 
 #[test]
 fn a_lock_outlives_the_process() {
-    let scratch = Scratch::new();
+    let scratch = crate::new_scratch();
     for _ in 0..5 {
         scratch.run(&[], "loginHSM -u CU -s bob -p wrong_pwd\n");
     }
@@ -56,7 +56,7 @@ fn a_lock_outlives_the_process() {
 
 #[test]
 fn a_seed_does_not_repeat_keys_on_one_state() {
-    let scratch = Scratch::new();
+    let scratch = crate::new_scratch();
     let point = || {
         let lines = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x\n");
         let output = scratch.run(&["--seed", "1"], lines).stdout();
@@ -69,7 +69,7 @@ fn a_seed_does_not_repeat_keys_on_one_state() {
 
 #[test]
 fn users_come_with_the_cluster_and_not_later() {
-    let scratch = Scratch::new();
+    let scratch = crate::new_scratch();
     run(&scratch, "findKey");
     scratch
         .write("cluster.toml", "[[user]]\nname = 'late'\ntype = 'CU'\npassword = 'example_pwd'\n");
@@ -83,7 +83,7 @@ fn users_come_with_the_cluster_and_not_later() {
 
 #[test]
 fn a_node_that_was_down_has_the_key_when_it_is_back() {
-    let scratch = Scratch::new();
+    let scratch = crate::new_scratch();
     let nodes = |up: bool| format!("[[node]]\nid = 0\n[[node]]\nid = 1\nup = {up}\n");
     scratch.write("down.toml", nodes(false));
     scratch.write("up.toml", nodes(true));
@@ -97,7 +97,7 @@ fn a_node_that_was_down_has_the_key_when_it_is_back() {
 
 #[test]
 fn a_planned_handle_of_a_node_that_is_not_there_works_for_session_keys_too() {
-    let scratch = Scratch::new();
+    let scratch = crate::new_scratch();
     scratch.write("cluster.toml", "first_handles = [2100177, 2100426]\n");
     let lines = format!(
         "{LOGIN}\ngenECCKeyPair -i 2 -l x -sess\ngetAttribute -o 2100426 -a 3 -out label\n\
