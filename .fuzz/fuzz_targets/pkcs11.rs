@@ -7,11 +7,7 @@ use std::ptr::null_mut;
 use cryptoki_sys::*;
 use kmu_pkcs11 as _;
 
-#[allow(dead_code, reason = "tests use the rest")]
-#[path = "../../crates/library/tests/programs/library.rs"]
-mod library;
-
-use library::{Library, attributes, call};
+use kmu_test_support::library::{self, Library, attributes, call};
 
 unsafe extern "C" {
     fn C_GetFunctionList(functions: *mut *mut CK_FUNCTION_LIST) -> CK_RV;

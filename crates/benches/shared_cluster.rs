@@ -3,11 +3,6 @@
 //! before the next one is made.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
-#[path = "../../tests/support/postgres.rs"]
-mod postgres;
-#[path = "../../tests/support/proxy.rs"]
-mod proxy;
-
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -17,8 +12,8 @@ use kmu_hsm::settings::Settings;
 use kmu_hsm::store::Location;
 use kmu_hsm::user::LoginType;
 use kmu_hsm::{Cluster, FindKey, GenerateSymmetricKey, KeyOptions, Session};
-use postgres::Server;
-use proxy::Proxy;
+use kmu_test_support::postgres::Server;
+use kmu_test_support::proxy::Proxy;
 
 const RUNS: usize = 41;
 const TIME: Duration = Duration::from_secs(3);

@@ -11,6 +11,6 @@ mod pages;
 mod pictures;
 mod reader;
 mod readme;
-#[path = "../support/mod.rs"]
-mod support;
 mod tables;
+
+use kmu_test_support as support;

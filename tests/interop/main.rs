@@ -9,16 +9,14 @@
 mod azure;
 mod certificates;
 mod client_rules;
-mod ghash;
 mod java;
 mod keys;
 mod signatures;
-#[path = "../support/mod.rs"]
-mod support;
 mod tools;
 mod web_servers;
 mod wrapping;
 
+use kmu_test_support::{self as support, ghash};
 use support::Scratch;
 
 /// A part of the test: its name, the function that runs it and counts, and the number of

@@ -2,16 +2,13 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
 #[allow(dead_code, reason = "the tests of the library use the rest")]
-#[path = "../../crates/library/tests/programs/library.rs"]
-mod library;
 mod names;
 mod steps;
-#[path = "../support/mod.rs"]
-mod support;
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use kmu_test_support::{self as support, library};
 use serde::Deserialize;
 use support::Scratch;
 

@@ -17,18 +17,16 @@ mod concurrency;
 mod crash;
 mod library;
 mod machines;
-#[path = "../support/proxy.rs"]
-mod proxy;
 mod round_trips;
 mod server_settings;
 #[path = "../session/set_up_guides.rs"]
 mod set_up_guides;
 #[path = "../trust/state.rs"]
 mod state;
-#[path = "../support/mod.rs"]
-mod support;
 mod tampering;
 mod urls;
+
+use kmu_test_support::{self as support, proxy};
 
 /// The machine for the tests that this program shares with `session` and `trust`.
 fn new_scratch() -> support::Scratch {

@@ -7,5 +7,5 @@ mod damaged;
 mod interface;
 mod interrupted;
 mod recordings;
-#[path = "../support/mod.rs"]
-mod support;
+
+use kmu_test_support as support;

@@ -43,13 +43,13 @@ mod seeded_state;
 mod set_up_guides;
 mod size_limits;
 mod sudo;
-#[path = "../support/mod.rs"]
-mod support;
 mod translate;
 mod translated_scripts;
 mod unwrap_with_size;
 mod user_rights;
 mod wrapped_keys;
+
+use kmu_test_support as support;
 
 /// The machine for the tests that `postgres` runs, too.
 fn new_scratch() -> support::Scratch {

@@ -1,5 +1,4 @@
 //! Random choices that follow from a number, so that a run can be repeated.
-#![allow(dead_code)]
 
 /// SplitMix64 (Steele, Lea, Flood 2014).
 pub struct Dice(u64);
@@ -14,6 +13,7 @@ impl Dice {
         Self(seed)
     }
 
+    #[expect(clippy::should_implement_trait, reason = "the sequence never ends")]
     pub fn next(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut mixed = self.0;

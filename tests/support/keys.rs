@@ -7,7 +7,7 @@ use kmu_hsm::crypto::{pem, random};
 
 /// A file of tests/support/keys.
 pub fn file(name: &str) -> Vec<u8> {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/support/keys").join(name);
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("keys").join(name);
     std::fs::read(&path).unwrap_or_else(|error| panic!("{name}: {error}"))
 }
 

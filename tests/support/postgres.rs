@@ -1,6 +1,5 @@
 //! PostgreSQL servers of the tests' own, in a temporary directory. They end with the test program,
 //! however that ends.
-#![allow(dead_code)]
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::{TcpListener, TcpStream};

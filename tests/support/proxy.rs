@@ -1,5 +1,4 @@
 //! A proxy between kmu and a database: it counts the trips, delays them, or cuts the connections.
-#![allow(dead_code)]
 
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};

@@ -1,5 +1,4 @@
 //! A directory of a test's own, and the openssl command, run there.
-#![allow(dead_code)]
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -10,10 +9,11 @@ use tempfile::TempDir;
 pub struct Scratch {
     directory: TempDir,
     /// The URL of a cluster in a database, if the test uses one in place of a directory.
-    pub cluster: Option<String>,
+    pub(crate) cluster: Option<String>,
 }
 
 impl Scratch {
+    #[expect(clippy::new_without_default, reason = "it creates a directory")]
     pub fn new() -> Self {
         Self { directory: tempfile::tempdir().unwrap(), cluster: None }
     }

@@ -1,5 +1,4 @@
 //! The program on a real terminal, driven by the expect command, as users do.
-#![allow(dead_code, clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
 use super::Scratch;
 

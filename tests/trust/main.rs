@@ -14,10 +14,10 @@ mod own_files;
 mod shown_secrets;
 mod state;
 mod state_files;
-#[path = "../support/mod.rs"]
-mod support;
 mod synced;
 mod tampering;
+
+use kmu_test_support as support;
 
 /// The machine for the tests that `postgres` runs, too.
 fn new_scratch() -> support::Scratch {

@@ -1,9 +1,9 @@
 //! EC keys of all sixteen curves, checked by the openssl command, which reads
 //! them as PKCS#8 and SubjectPublicKeyInfo.
 
-use crate::scratch::{Scratch, openssl};
 use kmu_hsm::crypto::curve::CURVES;
 use kmu_hsm::crypto::{ec_key, random};
+use kmu_test_support::{Scratch, openssl};
 
 #[test]
 #[ignore = "needs openssl"]

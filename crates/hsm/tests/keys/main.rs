@@ -7,7 +7,5 @@ mod forged;
 mod mutated_keys;
 mod pem_keys;
 mod rejected;
-#[path = "../../../../tests/support/scratch.rs"]
-mod scratch;
 mod signatures;
 mod vectors;

@@ -1,13 +1,13 @@
 //! Reads keys that the openssl command writes, in all of its forms, and has it read ours. Anything
 //! but a single key must be refused.
 
-use crate::scratch::{Scratch, openssl};
 use kmu_hsm::crypto::Error;
 use kmu_hsm::crypto::asymmetric::Algorithm;
 use kmu_hsm::crypto::curve::CURVES;
 use kmu_hsm::crypto::pem::{
     read_private_key, read_public_key, write_private_key, write_public_key,
 };
+use kmu_test_support::{Scratch, openssl};
 use proptest::prelude::*;
 
 fn text(scratch: &Scratch, name: &str) -> Vec<u8> {

@@ -1,7 +1,6 @@
 //! Compares every signature mechanism, with every type of key, with the openssl command in both
 //! directions.
 
-use crate::scratch::{Scratch, openssl};
 use kmu_hsm::crypto::asymmetric::{Algorithm, PrivateKey, PublicKey};
 use kmu_hsm::crypto::curve::CURVES;
 use kmu_hsm::crypto::engine::Engine;
@@ -11,6 +10,7 @@ use kmu_hsm::crypto::signature::Verdict::{Malformed, Mismatch, OtherDigest, Vali
 use kmu_hsm::crypto::signature::{
     Hash, MECHANISMS, Mechanism, Scheme, padded_length, sign, verify,
 };
+use kmu_test_support::{Scratch, openssl};
 
 fn digest_option(hash: Hash) -> &'static str {
     match hash {

@@ -4,11 +4,7 @@
 //! `KMU_MODEL_SEQUENCES` sets the number of sequences, `KMU_MODEL_SEED` selects others.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
-#[path = "../../../../tests/support/dice.rs"]
-mod dice;
 mod operation;
-#[path = "../../../../tests/support/postgres.rs"]
-mod postgres;
 mod rules;
 
 use std::time::Duration;
@@ -26,6 +22,7 @@ use kmu_hsm::{
     Answer, AttributeDump, Cluster, FindKey, GenerateEccKeyPair, GenerateSymmetricKey, KeyOptions,
     Session,
 };
+use kmu_test_support::{dice, postgres};
 use operation::{Filter, Operation, Options};
 use rules::{Class, Expected, Model};
 

@@ -11,7 +11,6 @@ mod guest;
 #[cfg(feature = "java")]
 mod java;
 mod keys;
-mod library;
 mod lost_sessions;
 mod openssl;
 mod plain;
@@ -24,3 +23,5 @@ mod samples;
 mod suites;
 mod threads;
 mod warnings;
+
+use kmu_test_support::library;

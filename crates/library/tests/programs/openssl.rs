@@ -1,9 +1,6 @@
 //! Encryption, wrapping and derivation, each mechanism against the `openssl` command in both
 //! directions.
 
-#[path = "../../../../tests/interop/ghash.rs"]
-mod ghash;
-
 use std::io::Write;
 use std::process::{Command, Stdio};
 use std::ptr::null_mut;
@@ -11,6 +8,7 @@ use std::ptr::null_mut;
 use crate::library::{self, Library, Template, mechanism, run};
 use cryptoki_sys::*;
 use kmu_hsm::crypto::{asymmetric::PublicKey, numbers};
+use kmu_test_support::ghash;
 
 const PROGRAMS: [(&str, fn()); 4] = [
     ("encrypt", encrypt_data),

@@ -8,7 +8,7 @@ use kmu_hsm::crypto::{Error, numbers, random};
 
 use super::{Numbers, bytes, large, plus, read};
 use crate::forged::{self, DSA, inner, inner_public, integer, pkcs8, sequence, spki};
-use crate::scratch::{Scratch, openssl};
+use kmu_test_support::{Scratch, openssl};
 
 /// A key with the 1024-bit domain parameters.
 fn key() -> PrivateKey {

@@ -8,7 +8,7 @@ use pkcs8::der::Encode;
 
 use super::{bytes, large, plus};
 use crate::forged::{EC, pkcs8, spki};
-use crate::scratch::{Scratch, openssl};
+use kmu_test_support::{Scratch, openssl};
 
 /// The order of the base point, as OpenSSL prints it.
 fn order(scratch: &Scratch, name: &str) -> Vec<u8> {

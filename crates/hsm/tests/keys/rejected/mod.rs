@@ -5,12 +5,12 @@ mod dsa;
 mod ec;
 mod rsa;
 use crate::forged::{DSA, EC, NULL, RSA, inner, inner_public, pkcs8, spki};
-use crate::scratch::{Scratch, openssl};
 use crypto_bigint::BoxedUint;
 use kmu_hsm::crypto::asymmetric::{PrivateKey, PublicKey};
 use kmu_hsm::crypto::curve::CURVES;
 use kmu_hsm::crypto::pem::{read_private_key, read_public_key};
 use kmu_hsm::crypto::{Error, numbers, random};
+use kmu_test_support::{Scratch, openssl};
 
 /// Numbers of a SEQUENCE, big endian.
 pub type Numbers<const COUNT: usize> = [Vec<u8>; COUNT];

@@ -8,7 +8,7 @@ use rsa::pkcs1::EncodeRsaPrivateKey;
 
 use super::{Numbers, bytes, large, plus, read};
 use crate::forged::{NULL, RSA, inner, pkcs8, sequence, spki};
-use crate::scratch::{Scratch, openssl};
+use kmu_test_support::{Scratch, openssl};
 
 /// Checks that a key is refused, as PKCS#8 and as PKCS#1 in PEM.
 fn refuse_rsa(numbers: &Numbers<9>, what: &str) {

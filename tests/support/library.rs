@@ -67,6 +67,8 @@ pub fn attributes(template: Template<'_>) -> Vec<CK_ATTRIBUTE> {
     template.iter().map(attribute).collect()
 }
 
+/// Calls a function of a [`Library`].
+#[macro_export]
 macro_rules! call {
     ($library:expr, $name:ident($($argument:expr),*)) => {
         // SAFETY: the arguments live as long as the call.
@@ -74,7 +76,7 @@ macro_rules! call {
     };
 }
 
-pub(crate) use call;
+pub use call;
 
 /// A mechanism with a parameter that lives as long.
 pub fn mechanism<T: ?Sized>(mechanism: CK_MECHANISM_TYPE, parameter: &mut T) -> CK_MECHANISM {

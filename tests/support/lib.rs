@@ -1,11 +1,14 @@
-//! Helpers for several test files: the program, run in a directory of its own.
-#![allow(dead_code, clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+//! Code that the test programs share. Most tests start with a [`Scratch`] directory, and run kmu in it.
+#![allow(clippy::macro_metavars_in_unsafe, reason = "the arguments of `call!` are raw pointers")]
 
 pub mod dice;
+pub mod ghash;
 pub mod keys;
+pub mod library;
 pub mod live;
 pub mod opened;
 pub mod postgres;
+pub mod proxy;
 pub mod pty;
 mod scratch;
 pub mod terminal;
@@ -16,6 +19,13 @@ use std::path::PathBuf;
 use std::process::{Child, Command, Output, Stdio};
 
 pub use scratch::*;
+
+/// The path of the program under test.
+pub fn kmu() -> PathBuf {
+    // Cargo sets the variable, but a runner such as sudo drops it.
+    let built = || std::env::current_exe().unwrap().parent().unwrap().with_file_name("kmu");
+    std::env::var_os("CARGO_BIN_EXE_kmu").map_or_else(built, PathBuf::from)
+}
 
 /// The program runs in a scratch directory with a clean environment.
 impl Scratch {
@@ -38,7 +48,7 @@ impl Scratch {
 
     /// The program, which finds its home and its state here.
     pub fn command(&self, arguments: &[&str]) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kmu"));
+        let mut command = Command::new(kmu());
         command.current_dir(self.path("")).env_clear().env("HOME", self.path(""));
         let Some(cluster) = self.cluster() else {
             command.args(arguments);
@@ -67,7 +77,7 @@ impl Scratch {
 
     /// Gives the program this name here, and returns its path.
     pub fn link(&self, name: &str) -> PathBuf {
-        std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_kmu"), self.path(name)).unwrap();
+        std::os::unix::fs::symlink(kmu(), self.path(name)).unwrap();
         self.path(name)
     }
 
@@ -84,7 +94,7 @@ impl Scratch {
     /// Copies the program here. This process doesn't write the file itself: children of other tests
     /// would inherit it, and a file that is open for writing can't be run.
     pub fn copy_program(&self) {
-        let copied = Command::new("cp").arg(env!("CARGO_BIN_EXE_kmu")).arg(self.path("")).status();
+        let copied = Command::new("cp").arg(kmu()).arg(self.path("")).status();
         assert!(copied.unwrap().success());
     }
 
