@@ -24,6 +24,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
+use crate::support::pty::Pty;
 use crate::support::{Finished, Scratch};
 
 /// A user of the default cluster: the values of `CLOUDHSM_ROLE` and `CLOUDHSM_PIN`.
@@ -47,6 +48,12 @@ struct Answer {
 impl Cluster {
     fn new() -> Self {
         Self { scratch: Scratch::new() }
+    }
+
+    /// The interactive mode on a terminal.
+    fn on_terminal(&self) -> Pty {
+        let pty = self.scratch.on_plain_terminal("xterm", &["cloudhsm-cli", "interactive"]);
+        pty.with_prompt("aws-cloudhsm > ")
     }
 
     /// A cluster that its file describes.

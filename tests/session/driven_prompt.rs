@@ -4,7 +4,8 @@ use std::path::Path;
 use std::process::Stdio;
 
 use crate::support::Scratch;
-use crate::support::terminal::run_expect_with;
+use crate::support::pty::Pty;
+use crate::support::terminal::{run_expect, run_expect_with};
 
 /// The names of terminals; the last one has none.
 const TERMINALS: [Option<&str>; 4] = [Some("xterm"), Some("xterm-256color"), Some("dumb"), None];
@@ -46,6 +47,31 @@ fn pexpect_reads_lines_answers_and_one_prompt_each() {
 
 #[test]
 #[ignore = "needs expect"]
+fn a_script_logs_in_makes_a_key_reads_both_handles_and_exits() {
+    let scratch = Scratch::new();
+    let script = r#"
+expect "Command:"
+send "loginHSM -u CU -s example_user -p example_pwd\r"
+expect "Cfm3LoginHSM returned: 0x00 : HSM Return: SUCCESS"
+expect "Command:"
+send "genECCKeyPair -i 12 -l ecc12\r"
+expect -re {public key handle: (\d+)    private key handle: (\d+)}
+set public $expect_out(1,string)
+set private $expect_out(2,string)
+expect "Command:"
+send "exit\r"
+expect_end
+lassign [wait] pid spawn os status
+set file [open result w]
+puts $file "HANDLES $public $private STATUS $status"
+close $file
+"#;
+    run_expect(&scratch, "dumb", &format!("{} --ephemeral", named(&scratch, "kmu")), script);
+    assert_eq!(scratch.read("result"), "HANDLES 6 7 STATUS 0\n");
+}
+
+#[test]
+#[ignore = "needs expect"]
 fn expect_finds_the_answer_before_the_next_prompt() {
     let script = r#"
 expect -re {Command:\s*$}
@@ -77,78 +103,60 @@ expect_end
 }
 
 #[test]
-#[ignore = "needs expect"]
 fn a_command_that_is_longer_than_the_window_is_shown_once() {
     let scratch = Scratch::new();
     let label = "a-label-that-is-long-enough-to-pass-the-right-edge-of-the-window-twice-or-more";
-    for (name, arguments, command) in [
-        ("cloudhsm-cli", "interactive", "key list --filter attr.label="),
-        ("key_mgmt_util", "--ephemeral", "findKey -l "),
-        ("cloudhsm_mgmt_util", "", "help "),
+    for (name, arguments, prompt, command) in [
+        ("cloudhsm-cli", "interactive", "aws-cloudhsm > ", "key list --filter attr.label="),
+        ("key_mgmt_util", "--ephemeral", "Command:  ", "findKey -l "),
+        ("cloudhsm_mgmt_util", "", "aws-cloudhsm>", "help "),
     ] {
         for (terminal, columns) in TERMINALS.into_iter().flat_map(|it| [(it, 80), (it, 38)]) {
-            let environment: Vec<_> = terminal.iter().map(|name| ("TERM", *name)).collect();
-            let program = named(&scratch, name);
-            let tool = format!("sh -c {{stty columns {columns}; exec {program} {arguments}}}");
-            let script = format!(
-                "expect -re {{[>:]\\s*$}}\nsend -- \"{command}{label}\\r\"\n\
-                 expect -re {{\\n.*[>:]\\s*$}}\nsend \"quit\\r\"\nexpect_end"
-            );
-            let text = run_expect_with(&scratch, &environment, &tool, &script);
+            let script =
+                format!("stty columns {columns}; exec {} {arguments}", named(&scratch, name));
+            let mut shell = scratch.program("sh");
+            shell.args(["-c", &script]).envs(terminal.map(|name| ("TERM", name)));
+            let mut pty = Pty::spawn(&mut shell, None).with_prompt(prompt);
+            pty.enter(&format!("{command}{label}")).enter("quit").wait();
+            let text = pty.output();
             assert_eq!(text.matches(label).count(), 1, "{name} on {terminal:?}: {text}");
             assert!(!text.contains('\x1b'), "{name} on {terminal:?}: {text:?}");
         }
     }
 }
 
-/// Runs `genEccKeypair` under this name with these options, with pauses in which a hint can appear.
-fn mistyped(name: &str, options: &str) -> String {
-    let scratch = Scratch::new();
-    let script = r#"
-expect "Command:"
-send "genECCKeyPair "
-sleep 0.5
-send "\025genEccKeypair\r"
-expect -re {listECCCurveIds|did you mean genECCKeyPair}
-expect "Command:"
-send "exit\r"
-expect_end
-"#;
-    let command = format!("{} --ephemeral {options}", named(&scratch, name));
-    run_expect_with(&scratch, &[("TERM", "xterm")], &command, script)
-}
-
 #[test]
-#[ignore = "needs expect"]
 fn under_a_clients_name_a_terminal_gets_only_what_the_client_prints() {
-    let text = mistyped("key_mgmt_util", "--seed 1");
-    assert!(!text.contains("kmu: ") && !text.contains('\x1b'), "{text}");
-    assert!(mistyped("kmu", "--seed 1").contains("did you mean genECCKeyPair?"));
-    // The editor, if it is asked for, shows hints.
-    assert!(mistyped("key_mgmt_util", "--editing emacs").contains("<EC curve id>"));
-    // The reason why it can't start is printed in any case.
     let scratch = Scratch::new();
-    let command = format!("{} --cluster missing.toml", named(&scratch, "key_mgmt_util"));
-    let script = "expect \"kmu: cluster file missing.toml\"\nexpect_end";
-    run_expect_with(&scratch, &[("TERM", "xterm")], &command, script);
+    let start = |name: &str, options: [&str; 2]| {
+        let mut command = scratch.program(named(&scratch, name));
+        Pty::spawn(command.arg("--ephemeral").args(options).env("TERM", "xterm"), None)
+    };
+    let mut client = start("key_mgmt_util", ["--seed", "1"]);
+    client.prompt().send("genECCKeyPair ").idle();
+    // The editor, if it is asked for, shows hints. Meanwhile, the client has had time for one.
+    start("key_mgmt_util", ["--editing", "emacs"])
+        .prompt()
+        .send("genECCKeyPair ")
+        .expect("<EC curve id>");
+    let text = client.send("\x15genEccKeypair\r").expect("listECCCurveIds").exit();
+    assert!(!text.contains("kmu: ") && !text.contains('\x1b'), "{text}");
+    start("kmu", ["--seed", "1"])
+        .enter("genEccKeypair")
+        .expect("did you mean genECCKeyPair?")
+        .exit();
+    // The reason why it can't start is printed in any case.
+    start("key_mgmt_util", ["--cluster", "missing.toml"])
+        .expect("kmu: cluster file missing.toml")
+        .wait();
 }
 
+#[cfg(target_os = "linux")]
 #[test]
-#[ignore = "needs expect"]
 fn a_window_can_change_its_size_before_the_first_key() {
-    let script = r#"
-expect "Command:"
-exec stty rows 20 columns 30 < $spawn_out(slave,name)
-exec kill -WINCH [exp_pid]
-sleep 0.2
-send "a"
-sleep 0.2
-send "bcdefghijklmnopqrstuvwxyz\001"
-# From the second row of the line to its beginning.
-expect -ex "\033\[A"
-send "\013exit\r"
-expect_end
-"#;
-    let command = format!("{} --ephemeral", env!("CARGO_BIN_EXE_kmu"));
-    run_expect_with(&Scratch::new(), &[("TERM", "xterm")], &command, script);
+    let scratch = Scratch::new();
+    let mut pty = scratch.on_terminal(&["--ephemeral"]);
+    pty.prompt().idle().resize(20, 30).idle().send("a").idle();
+    // Ctrl-A moves up from the second row of the line.
+    pty.send("bcdefghijklmnopqrstuvwxyz\x01").expect("\x1b[A").send("\x0bexit\r").wait();
 }

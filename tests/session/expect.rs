@@ -1,26 +1,22 @@
-//! Drives the program on a real terminal with the expect command, as users do.
+//! Sessions at a terminal: questions, passwords, typing ahead and Ctrl-C.
 
 use std::process::Command;
 
-use crate::support::Scratch;
-use crate::support::terminal::run_expect;
+use crate::support::pty::Pty;
+use crate::support::{LOGIN, Scratch};
 
 /// A terminal without line editing, and one with it.
 const TERMINALS: [&str; 2] = ["dumb", "xterm"];
 
-/// Runs an expect script in which `kmu` is the program on a plain terminal, and returns its output.
-fn expect(scratch: &Scratch, arguments: &str, script: &str) -> String {
-    let program = env!("CARGO_BIN_EXE_kmu");
-    run_expect(scratch, "dumb", &format!("{program} {arguments}"), script)
-}
+const HIDDEN_LOGIN: &str = "loginHSM -u CU -s example_user -hpswd";
 
-/// Runs an expect script on each kind of terminal.
-fn expect_on_both(arguments: &str, script: &str) {
+/// Runs a session on each kind of terminal.
+fn on_both_terminals(arguments: &[&str], session: impl Fn(&mut Pty)) {
     for terminal in TERMINALS {
         let scratch = Scratch::new();
         scratch.write("slow.toml", SLOW);
-        let program = env!("CARGO_BIN_EXE_kmu");
-        run_expect(&scratch, terminal, &format!("{program} {arguments}"), script);
+        let arguments = [&["--ephemeral"], arguments].concat();
+        session(&mut scratch.on_plain_terminal(terminal, &arguments));
     }
 }
 
@@ -35,101 +31,30 @@ const SLOW: &str = "[[node]]\nid = 0\n[[node]]\nid = 1\nsynchronization_delay = 
                     [[node]]\nid = 2\nup = false\n";
 
 #[test]
-#[ignore = "needs expect"]
-fn a_script_logs_in_makes_a_key_reads_both_handles_and_exits() {
-    let scratch = Scratch::new();
-    expect(
-        &scratch,
-        "--ephemeral",
-        r#"
-expect "Command:"
-send "loginHSM -u CU -s example_user -p example_pwd\r"
-expect "Cfm3LoginHSM returned: 0x00 : HSM Return: SUCCESS"
-expect "Command:"
-send "genECCKeyPair -i 12 -l ecc12\r"
-expect -re {public key handle: (\d+)    private key handle: (\d+)}
-set public $expect_out(1,string)
-set private $expect_out(2,string)
-expect "Command:"
-send "exit\r"
-expect_end
-lassign [wait] pid spawn os status
-set file [open result w]
-puts $file "HANDLES $public $private STATUS $status"
-close $file
-"#,
-    );
-    assert_eq!(scratch.read("result"), "HANDLES 6 7 STATUS 0\n");
-}
-
-#[test]
-#[ignore = "needs expect"]
 fn a_hidden_password_is_asked_for_and_not_shown() {
     let scratch = Scratch::new();
-    let text = expect(
-        &scratch,
-        "--ephemeral",
-        r#"
-expect "Command:"
-send "loginHSM -u CU -s example_user -hpswd\r"
-expect "Enter password: "
-send "example_pwd\r"
-expect "Cfm3LoginHSM returned: 0x00"
-expect "Command:"
-send "exit\r"
-expect_end
-"#,
-    );
+    let mut pty = scratch.on_plain_terminal("dumb", &["--ephemeral"]);
+    pty.enter(HIDDEN_LOGIN).expect("Enter password: ").send("example_pwd\r");
+    let text = pty.expect("Cfm3LoginHSM returned: 0x00").exit();
     assert!(!after_greeting(&text).contains("example_pwd"), "{text}");
 }
 
 #[test]
-#[ignore = "needs expect"]
 fn set_attribute_asks_on_the_terminal() {
-    let text = expect(
-        &Scratch::new(),
-        "--ephemeral",
-        r#"
-expect "Command:"
-send "loginHSM -u CU -s example_user -p example_pwd\r"
-expect "Command:"
-send "genECCKeyPair -i 2 -l x -sess\r"
-expect "Command:"
-send "setAttribute -o 7 -a 1\r"
-expect "Enter the boolean attribute value (0 or 1):"
-send "1\r"
-expect "Cfm3SetAttribute returned: 0x00"
-expect "Command:"
-send "findKey -sess 0\r"
-expect -re {start index 0::0\s+7}
-expect "Command:"
-send "\004"
-expect_end
-"#,
-    );
-    assert!(!text.contains("panicked"), "{text}");
+    let scratch = Scratch::new();
+    let mut pty = scratch.on_plain_terminal("dumb", &["--ephemeral"]);
+    pty.enter(LOGIN).enter("genECCKeyPair -i 2 -l x -sess").enter("setAttribute -o 7 -a 1");
+    pty.expect("Enter the boolean attribute value (0 or 1):").send("1\r");
+    pty.expect("Cfm3SetAttribute returned: 0x00");
+    pty.enter("findKey -sess 0").expect("start index 0::0\r\n7\r");
+    assert!(pty.prompt().send("\x04").wait().success());
 }
 
 #[test]
-#[ignore = "needs expect"]
 fn the_history_is_kept_without_the_password() {
     let scratch = Scratch::new();
-    run_expect(
-        &scratch,
-        "xterm",
-        &format!("{} --state state", env!("CARGO_BIN_EXE_kmu")),
-        r#"
-expect "Command:"
-send "loginHSM -u CU -s example_user -p example_pwd\r"
-expect "Command:"
-send "findKey -l something\r"
-expect "Command:"
-send "my_secret\r"
-expect "Command:"
-send "exit\r"
-expect_end
-"#,
-    );
+    let mut pty = scratch.on_plain_terminal("xterm", &["--state", "state"]);
+    pty.enter(LOGIN).enter("findKey -l something").enter("my_secret").exit();
     let history = scratch.read("state/history");
     assert!(history.contains("findKey -l something"), "{history}");
     assert!(history.contains("loginHSM -u CU -s example_user -p"), "{history}");
@@ -154,242 +79,125 @@ fn a_hidden_password_needs_a_terminal() {
 }
 
 #[test]
-#[ignore = "needs expect"]
 fn reset_asks_and_register_key_hides_the_password() {
     let scratch = Scratch::new();
     scratch.write("key.pem", crate::support::keys::file("rsa.pub"));
     scratch.run(&["cluster", "init"], "");
-    let text = expect(
-        &scratch,
-        "cluster register-key alice key.pem",
-        r#"
-expect "Password of alice: "
-send "example_pwd\r"
-expect "The public key of alice was registered"
-expect_end
-"#,
-    );
-    assert!(!after_greeting(&text).contains("example_pwd"), "{text}");
+    let mut pty =
+        scratch.on_plain_terminal("dumb", &["cluster", "register-key", "alice", "key.pem"]);
+    pty.expect("Password of alice: ").send("example_pwd\r");
+    pty.expect("The public key of alice was registered").wait();
+    assert!(!pty.output().contains("example_pwd"), "{}", pty.screen());
     let answer = |answer: &str, expected: &str| {
-        let script = format!(
-            "expect \"6 users and 0 keys, for good. Type yes to go on: \"\n\
-             send \"{answer}\\r\"\nexpect \"{expected}\"\nexpect_end\n"
-        );
-        expect(&scratch, "cluster reset", &script);
+        let mut pty = scratch.on_plain_terminal("dumb", &["cluster", "reset"]);
+        pty.expect("6 users and 0 keys, for good. Type yes to go on: ");
+        pty.send(answer).expect(expected).wait();
         scratch.path(".local/share/kmu").exists()
     };
-    assert!(answer("y", "kmu: nothing was deleted"));
-    assert!(!answer("yes", "was deleted"));
+    assert!(answer("y\r", "kmu: nothing was deleted"));
+    assert!(!answer("yes\r", "was deleted"));
 }
 
 #[test]
-#[ignore = "needs expect"]
 fn lines_that_are_sent_at_once_are_all_run() {
-    expect_on_both(
-        "--ephemeral",
-        r#"
-expect "Command:"
-send "loginHSM -u CU -s example_user -p example_pwd\rgenECCKeyPair -i 2 -l one -sess\r"
-send "setAttribute -o 7 -a 1\r1\rlogoutHSM\rloginHSM -u CU -s example_user -hpswd\rexample_pwd\r"
-send "logoutHSM\rloginHSM -u CU -s example_user -hpswd\rexample_pwd\rfindKey -sess 0\rexit\r"
-expect "Cfm3GenerateKeyPair returned: 0x00"
-expect "Cfm3SetAttribute returned: 0x00"
-expect "Cfm3LogoutHSM returned: 0x00"
-expect "Cfm3LoginHSM returned: 0x00"
-expect -re {start index 0::0\s+7}
-expect_end
-"#,
-    );
+    on_both_terminals(&[], |pty| {
+        let again = format!("logoutHSM\r{HIDDEN_LOGIN}\rexample_pwd\r");
+        pty.enter(LOGIN).send("genECCKeyPair -i 2 -l one -sess\rsetAttribute -o 7 -a 1\r1\r");
+        pty.send(&again).send(&again).send("findKey -sess 0\rexit\r");
+        for call in ["GenerateKeyPair", "SetAttribute", "LogoutHSM", "LoginHSM"] {
+            pty.expect(&format!("Cfm3{call} returned: 0x00"));
+        }
+        pty.expect("start index 0::0\r\n7\r").wait();
+    });
 }
 
 #[test]
-#[ignore = "needs expect"]
 fn lines_that_are_typed_during_a_wait_are_run_after_it() {
-    expect_on_both(
-        "--ephemeral --cluster slow.toml",
-        r#"
-expect "Command:"
-send "loginHSM -u CU -s example_user -p example_pwd\r"
-expect "Command:"
-send "genECCKeyPair -i 2 -l two -min_srv 2\r"
-expect "Checking private key status (0 seconds)"
-send "findKey -l two\rloginStatus\rexit\r"
-expect "public key handle: 6    private key handle: 7"
-expect -re {start index 0::1\s+6, 7}
-expect "CU has logged-in"
-expect_end
-"#,
-    );
+    on_both_terminals(&["--cluster", "slow.toml"], |pty| {
+        pty.enter(LOGIN).enter("genECCKeyPair -i 2 -l two -min_srv 2");
+        pty.expect("Checking private key status (0 seconds)");
+        pty.send("findKey -l two\rloginStatus\rexit\r");
+        pty.expect("public key handle: 6    private key handle: 7");
+        pty.expect("start index 0::1\r\n6, 7").expect("CU has logged-in").wait();
+    });
 }
 
 #[test]
-#[ignore = "needs expect"]
 fn pasted_lines_are_run_one_by_one() {
-    let text = run_expect(
-        &Scratch::new(),
-        "xterm",
-        &format!("{} --ephemeral", env!("CARGO_BIN_EXE_kmu")),
-        r#"
-expect "Command:"
-send "\033\[200~loginStatus\rloginHSM -u CU -s example_user -p example_pwd\rfindKey -l x\r\033\[201~"
-expect "No user has logged-in"
-expect "Cfm3LoginHSM returned: 0x00"
-expect "Total number of keys present 0"
-expect "Command:"
-send "exit\r"
-expect_end
-"#,
-    );
+    let scratch = Scratch::new();
+    let mut pty = scratch.on_plain_terminal("xterm", &["--ephemeral"]);
+    pty.prompt().send(format!("\x1b[200~loginStatus\r{LOGIN}\rfindKey -l x\r\x1b[201~"));
+    pty.expect("No user has logged-in").expect("Cfm3LoginHSM returned: 0x00");
+    let text = pty.expect("Total number of keys present 0").exit();
     // The terminal is not asked to bracket what is pasted.
     assert!(!text.contains("[?2004h"), "{text}");
 }
 
 /// After a login: Ctrl-C ends the wait for nodes that never get a key, and nothing of it stays.
-const TAKEN_BACK: &str = r#"expect "Command:"
-send "genECCKeyPair -i 2 -l two -min_srv 3\r"
-expect "Checking private key status (0 seconds)"
-send "\003"
-expect "kmu: the waiting was ended"
-expect "Couldn't verify key sync on 3 servers"
-expect "Rolling back"
-expect "Command:"
-send "findKey\r"
-expect "Total number of keys present 0"
-expect "Command:"
-send "exit\r"
-expect_end
-"#;
+fn interrupt_a_wait(pty: &mut Pty) {
+    pty.enter("genECCKeyPair -i 2 -l two -min_srv 3");
+    pty.expect("Checking private key status (0 seconds)").send("\x03");
+    pty.expect("kmu: the waiting was ended").expect("Couldn't verify key sync on 3 servers");
+    pty.expect("Rolling back").enter("findKey").expect("Total number of keys present 0").exit();
+}
 
 #[test]
-#[ignore = "needs expect"]
 fn control_c_cancels_a_question_and_ends_a_wait_and_never_the_shell() {
-    let script = r#"
-expect "Command:"
-send "loginHSM -u CU -s example_user -p example_pwd\r"
-expect "Command:"
-send "genECCKeyPair -i 2 -l one -sess\r"
-expect "Command:"
-send "setAttribute -o 7 -a 1\r"
-expect "(0 or 1):"
-send "\003"
-expect "kmu: cancelled; nothing has been done"
-expect "Command:"
-send "logoutHSM\r"
-expect "Command:"
-send "loginHSM -u CU -s example_user -hpswd\r"
-expect "Enter password: "
-send "example\003"
-expect "kmu: cancelled; nothing has been done"
-expect "Command:"
-send "half a command\003"
-expect "Command:"
-send "loginHSM -u CU -s example_user -p example_pwd\r"
-expect "Cfm3LoginHSM returned: 0x00"
-"#;
-    expect_on_both("--ephemeral --cluster slow.toml", &format!("{script}{TAKEN_BACK}"));
+    on_both_terminals(&["--cluster", "slow.toml"], |pty| {
+        let canceled = "kmu: cancelled; nothing has been done";
+        pty.enter(LOGIN).enter("genECCKeyPair -i 2 -l one -sess").enter("setAttribute -o 7 -a 1");
+        pty.expect("(0 or 1):").idle().send("\x03").expect(canceled);
+        pty.enter("logoutHSM").enter(HIDDEN_LOGIN);
+        pty.expect("Enter password: ").idle().send("example\x03").expect(canceled);
+        pty.prompt().idle().send("half a command\x03");
+        interrupt_a_wait(pty.enter(LOGIN).expect("Cfm3LoginHSM returned: 0x00"));
+    });
 }
 
 #[test]
-#[ignore = "needs expect"]
 fn control_c_in_a_wait_does_not_give_up_what_takes_the_key_back() {
-    let script = r#"
-expect "Command:"
-send "loginHSM -u CU -s example_user -p example_pwd\r"
-"#;
-    expect_on_both(
-        "--ephemeral --cluster slow.toml --fault {delete: delay 400 always}",
-        &format!("{script}{TAKEN_BACK}"),
-    );
+    let arguments = ["--cluster", "slow.toml", "--fault", "delete: delay 400 always"];
+    on_both_terminals(&arguments, |pty| interrupt_a_wait(pty.enter(LOGIN)));
 }
 
 #[test]
-#[ignore = "needs expect"]
 fn a_password_is_never_shown_and_the_terminal_echoes_after_it() {
-    let program = env!("CARGO_BIN_EXE_kmu");
-    for terminal in TERMINALS {
-        // Cut off with Ctrl-C and typed again, with a mistake and with keys that bring up other
-        // lines.
-        let text = run_expect(
-            &Scratch::new(),
-            terminal,
-            &format!("sh -c \"{program} --ephemeral; stty -a\""),
-            r#"
-expect "Command:"
-send "loginHSM -u CU -s example_user -hpswd\r"
-expect "Enter password: "
-send "secret\003"
-expect "cancelled"
-expect "Command:"
-send "loginHSM -u CU -s example_user -hpswd\r"
-expect "Enter password: "
-send "secret\025examplf\177e_pwd\r"
-expect "Cfm3LoginHSM returned: 0x00"
-expect "Command:"
-send "exit\r"
-expect " echo "
-expect_end
-"#,
-        );
-        let text = after_greeting(&text);
-        assert!(
-            !text.contains("secret") && !text.contains("exampl_") && !text.contains("e_pwd"),
-            "{text}"
-        );
-    }
-    let text = run_expect(
-        &Scratch::new(),
-        "xterm",
-        &format!(
-            "sh -c \"{program} --ephemeral singlecmd loginHSM -u CU -s example_user -hpswd findKey; stty -a\""
-        ),
-        r#"
-expect "Enter password: "
-send "secret\003"
-expect " echo "
-expect_end
-"#,
-    );
-    assert!(!text.contains("secret") && !text.contains("Command:"), "{text}");
+    on_both_terminals(&[], |pty| {
+        // Canceled with Ctrl-C, then typed again and corrected with Ctrl-U and Backspace.
+        pty.enter(HIDDEN_LOGIN)
+            .expect("Enter password: ")
+            .idle()
+            .send("secret\x03")
+            .expect("cancelled");
+        pty.enter(HIDDEN_LOGIN).expect("Enter password: ").send("secret\x15examplf\x7fe_pwd\r");
+        let text = pty.expect("Cfm3LoginHSM returned: 0x00").exit();
+        for part in ["secret", "exampl_", "e_pwd"] {
+            assert!(!after_greeting(&text).contains(part), "{text}");
+        }
+        assert!(pty.is_cooked());
+    });
+    let line = format!("--ephemeral singlecmd {HIDDEN_LOGIN} findKey");
+    let scratch = Scratch::new();
+    let mut pty = scratch.on_plain_terminal("xterm", &line.split(' ').collect::<Vec<_>>());
+    pty.expect("Enter password: ").idle().send("secret\x03").wait();
+    let text = pty.output();
+    assert!(pty.is_cooked() && !text.contains("secret") && !text.contains("Command:"), "{text}");
 }
 
 #[test]
-#[ignore = "needs expect"]
 fn keys_of_the_line_editor_bring_no_line_into_a_password_and_no_password_out() {
-    let text = run_expect(
-        &Scratch::new(),
-        "xterm",
-        &format!("{} --ephemeral", env!("CARGO_BIN_EXE_kmu")),
-        r#"
-expect "Command:"
-send "loginHSM -u CU -s example_user -hpswd\r"
-expect "Enter password: "
-send "sec\tret\027\013\033\[A\022\001\025\r"
-expect "Cfm3LoginHSM returned"
-expect "Command:"
-send "\031\r"
-expect "Command:"
-send "exit\r"
-expect_end
-"#,
-    );
+    let scratch = Scratch::new();
+    let mut pty = scratch.on_plain_terminal("xterm", &["--ephemeral"]);
+    pty.enter(HIDDEN_LOGIN).expect("Enter password: ").send("sec\tret\x17\x0b\x1b[A\x12\x01\x15\r");
+    // Ctrl-Y pastes the last deleted text.
+    let text = pty.expect("Cfm3LoginHSM returned").enter("\x19").exit();
     assert!(!text.contains("sec") && !text.contains("ret\r"), "{text}");
 }
 
 #[test]
-#[ignore = "needs expect"]
 fn bytes_that_are_no_text_do_not_end_the_shell() {
-    expect_on_both(
-        "--ephemeral",
-        r#"
-expect "Command:"
-send "\xff\r"
-expect "Error: the line is not valid UTF-8."
-expect "Command:"
-send "loginStatus\r"
-expect "No user has logged-in"
-expect "Command:"
-send "exit\r"
-expect_end
-"#,
-    );
+    on_both_terminals(&[], |pty| {
+        pty.prompt().send(b"\xff\r").expect("Error: the line is not valid UTF-8.");
+        pty.enter("loginStatus").expect("No user has logged-in").exit();
+    });
 }

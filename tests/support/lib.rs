@@ -15,6 +15,7 @@ pub mod terminal;
 
 use std::ffi::OsStr;
 use std::io::Write;
+use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::{Child, Command, Output, Stdio};
 
@@ -25,6 +26,13 @@ pub fn kmu() -> PathBuf {
     // Cargo sets the variable, but a runner such as sudo drops it.
     let built = || std::env::current_exe().unwrap().parent().unwrap().with_file_name("kmu");
     std::env::var_os("CARGO_BIN_EXE_kmu").map_or_else(built, PathBuf::from)
+}
+
+/// Lets Ctrl-C reach a command even if the tests run as a background job, which ignores SIGINT.
+pub fn with_default_sigint(command: &mut Command) -> &mut Command {
+    use nix::sys::signal::{SigHandler, Signal, signal};
+    // SAFETY: between fork and exec, the closure makes one system call, which installs no handler.
+    unsafe { command.pre_exec(|| Ok(signal(Signal::SIGINT, SigHandler::SigDfl).map(drop)?)) }
 }
 
 /// The program runs in a scratch directory with a clean environment.

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::{FdFlags, fcntl_setfd};
 use rustix::process::{Pid, Signal, ioctl_tiocsctty, kill_process, setsid};
-use rustix::termios::{LocalModes, tcgetattr};
+use rustix::termios::{LocalModes, Winsize, tcgetattr, tcsetwinsize};
 
 use super::Scratch;
 
@@ -26,6 +26,7 @@ pub struct Pty {
     child: Child,
     master: File,
     slave: OwnedFd,
+    prompt: &'static str,
     output: Vec<u8>,
     /// The end of the last match in `output`.
     matched: usize,
@@ -35,6 +36,11 @@ impl Scratch {
     /// Starts the program on an xterm.
     pub fn on_terminal(&self, arguments: &[&str]) -> Pty {
         Pty::spawn(self.command(arguments).env("TERM", "xterm"), None)
+    }
+
+    /// Starts the program without colors on a terminal of this type.
+    pub fn on_plain_terminal(&self, term: &str, arguments: &[&str]) -> Pty {
+        Pty::spawn(self.command(arguments).env("TERM", term).env("NO_COLOR", "1"), None)
     }
 }
 
@@ -57,12 +63,55 @@ impl Pty {
                 Ok(ioctl_tiocsctty(rustix::stdio::stdout())?)
             });
         }
-        let child = command.spawn().unwrap();
-        Self { child, master: master.into(), slave, output: Vec::new(), matched: 0 }
+        let child = super::with_default_sigint(command).spawn().unwrap();
+        let prompt = "Command:  ";
+        Self { child, master: master.into(), slave, prompt, output: Vec::new(), matched: 0 }
     }
 
-    pub fn send(&mut self, keys: &str) -> &mut Self {
-        self.master.write_all(keys.as_bytes()).unwrap();
+    /// Sets the prompt, for tools other than `key_mgmt_util`.
+    pub fn with_prompt(mut self, prompt: &'static str) -> Self {
+        self.prompt = prompt;
+        self
+    }
+
+    pub fn send(&mut self, keys: impl AsRef<[u8]>) -> &mut Self {
+        self.master.write_all(keys.as_ref()).unwrap();
+        self
+    }
+
+    /// Waits for the next prompt, types a line and presses Enter.
+    #[track_caller]
+    pub fn enter(&mut self, line: &str) -> &mut Self {
+        self.prompt().send(format!("{line}\r"))
+    }
+
+    /// Types `exit` at the next prompt, and returns the output of the session, which must succeed.
+    #[track_caller]
+    pub fn exit(&mut self) -> String {
+        assert!(self.enter("exit").wait().success(), "{}", self.screen());
+        self.output()
+    }
+
+    /// Resizes the window, which also sends SIGWINCH.
+    pub fn resize(&mut self, ws_row: u16, ws_col: u16) -> &mut Self {
+        tcsetwinsize(&self.master, Winsize { ws_row, ws_col, ws_xpixel: 0, ws_ypixel: 0 }).unwrap();
+        self
+    }
+
+    /// Waits until the process has read all input and, on Linux, has taken all signals and sleeps.
+    #[track_caller]
+    pub fn idle(&mut self) -> &mut Self {
+        self.read_until("an idle process", |pty| {
+            let input = &mut [PollFd::new(&pty.slave, PollFlags::IN)];
+            let has_input = poll(input, Some(&Timespec::default())).unwrap() > 0;
+            let status = std::fs::read_to_string(format!("/proc/{}/status", pty.child.id()));
+            let is_busy = |line: &str| match line.split_once(":\t") {
+                Some(("State", state)) => !state.starts_with('S'),
+                Some(("ShdPnd", signals)) => signals.contains(|digit| digit != '0'),
+                _ => false,
+            };
+            !has_input && !status.unwrap_or_default().lines().any(is_busy)
+        });
         self
     }
 
@@ -77,10 +126,10 @@ impl Pty {
         self
     }
 
-    /// Waits for the next prompt of `key_mgmt_util`.
+    /// Waits for the next prompt.
     #[track_caller]
     pub fn prompt(&mut self) -> &mut Self {
-        self.expect("Command:  ")
+        self.expect(self.prompt)
     }
 
     /// Waits until this is the text before the cursor.
@@ -100,6 +149,7 @@ impl Pty {
     pub fn wait(&mut self) -> ExitStatus {
         self.read_until("the end of the process", |pty| pty.child.try_wait().unwrap().is_some());
         while self.read() {}
+        assert!(!self.output().contains("panicked"), "{}", self.screen());
         self.child.wait().unwrap()
     }
 

@@ -8,7 +8,6 @@ use std::path::Path;
 use crate::support::dice::Dice;
 use crate::support::live::{Live, code};
 use crate::support::opened::{self, Opened};
-use crate::support::terminal::run_expect;
 use crate::support::{LOGIN, Scratch, keys};
 use kmu_hsm::key::Class;
 use sha2::{Digest, Sha256};
@@ -173,19 +172,6 @@ const COMMANDS: &[&str] = &[
     "loginHSM -u CO -s admin -p admin_pwd",
 ];
 
-/// Passwords typed at a terminal.
-const TERMINAL: &str = r#"
-proc say {line} { expect "Command:" ; send "$line\r" }
-say "loginHSM -u CU -s example_user -p wrong_secret_1"
-say "loginHSM -u CU -s example_user -pw typo-secret-1"
-say "loginHSM -u CU -s example_user -p example_pwd"
-say "genPBEKey -l pbe2 -p pbe-secret-1 -s salt -c 1000"
-say "findKey -l pbe2"
-expect "Cfm3FindKey returned"
-say "exit"
-expect_end
-"#;
-
 fn secrets_of(opened: &Opened, files: &[(Vec<u8>, Vec<u8>)]) -> Secrets {
     let mut secrets = Secrets::default();
     let publics: Vec<&[u8]> = opened
@@ -281,12 +267,14 @@ fn no_secret_is_found_in_the_state_during_or_after_a_session() {
 }
 
 #[test]
-#[ignore = "needs expect"]
 fn no_secret_is_found_in_the_state_after_a_session_at_a_terminal() {
     let scratch = Scratch::new();
     scratch.write("cluster.toml", "fips_mode = false\n");
-    let program = env!("CARGO_BIN_EXE_kmu");
-    run_expect(&scratch, "dumb", &format!("{program} --state s --cluster cluster.toml"), TERMINAL);
+    let mut pty = scratch.on_plain_terminal("dumb", &["--state", "s", "--cluster", "cluster.toml"]);
+    pty.enter("loginHSM -u CU -s example_user -p wrong_secret_1");
+    pty.enter("loginHSM -u CU -s example_user -pw typo-secret-1");
+    pty.enter(LOGIN).enter("genPBEKey -l pbe2 -p pbe-secret-1 -s salt -c 1000");
+    pty.enter("findKey -l pbe2").expect("Cfm3FindKey returned").exit();
     let opened = opened::open(&scratch.path("s"), "example_user", "example_pwd");
     let secrets = secrets_of(&opened, &[]);
     let after = content(&scratch.path("s"));

@@ -1,7 +1,6 @@
 //! Commands one after the other: from a pipe, and at a terminal.
 
 use super::{Answer, Cluster};
-use crate::support::terminal::run_expect;
 
 #[test]
 fn a_pipe_gets_json_only() {
@@ -23,60 +22,34 @@ fn a_pipe_gets_json_only() {
 
 /// Expect scripts and people type ahead. What they type must not run as a command.
 #[test]
-#[ignore = "needs expect"]
 fn every_command_for_a_password_asks_for_it_before_it_refuses() {
     let cluster = Cluster::new();
-    let command = format!("{} cloudhsm-cli interactive", env!("CARGO_BIN_EXE_kmu"));
-    let script = r#"
-expect "aws-cloudhsm > "
-send "login --username admin --role admin --password admin_pwd\r"
-expect "aws-cloudhsm > "
-foreach command {
-    "user create --username alice --role crypto-user"
-    "user create --username no-name --role crypto-user"
-    "user change-password --username nobody --role crypto-user"
-    "cluster activate"
-} {
-    send "$command\r"
-    expect {
-        "Enter password:" {}
-        "aws-cloudhsm > " { fail $command }
+    let mut pty = cluster.on_terminal();
+    pty.enter("login --username admin --role admin --password admin_pwd");
+    for command in [
+        "user create --username alice --role crypto-user",
+        "user create --username no-name --role crypto-user",
+        "user change-password --username nobody --role crypto-user",
+        "cluster activate",
+    ] {
+        pty.enter(command).expect("Enter password:").send("new_passw0rd\r");
+        pty.expect("Confirm password:").send("new_passw0rd\r").expect("\"error_code\": 1");
     }
-    send "new_passw0rd\r"
-    expect "Confirm password:"
-    send "new_passw0rd\r"
-    expect "\"error_code\": 1"
-    expect "aws-cloudhsm > "
-}
-send "quit\r"
-expect_end
-"#;
-    run_expect(&cluster.scratch, "xterm", &command, script);
+    pty.enter("quit").wait();
 }
 
 #[test]
-#[ignore = "needs expect"]
 fn a_terminal_has_a_prompt_completion_and_a_history_without_passwords() {
     let cluster = Cluster::new();
-    let command = format!("{} cloudhsm-cli interactive", env!("CARGO_BIN_EXE_kmu"));
-    let script = r#"
-expect "log in with login --role crypto-user --username example_user --password example_pwd"
-expect "aws-cloudhsm > "
-send "user li\t\r"
-expect "internal(APPLIANCE_USER)"
-expect "aws-cloudhsm > "
-send "login --username example_user --role crypto-user\r"
-expect "Enter password:"
-send "example_pwd\r"
-expect "\"role\": \"crypto-user\""
-expect "aws-cloudhsm > "
-send "login --username alice --role crypto-user --password example_pwd\r"
-expect "already logged in"
-expect "aws-cloudhsm > "
-send "quit\r"
-expect_end
-"#;
-    run_expect(&cluster.scratch, "xterm", &command, script);
+    let mut pty = cluster.on_terminal();
+    pty.expect(
+        "log in with login --role crypto-user --username example_user --password example_pwd",
+    );
+    pty.enter("user li\t").expect("internal(APPLIANCE_USER)");
+    pty.enter("login --username example_user --role crypto-user").expect("Enter password:");
+    pty.send("example_pwd\r").expect("\"role\": \"crypto-user\"");
+    pty.enter("login --username alice --role crypto-user --password example_pwd");
+    pty.expect("already logged in").enter("quit").wait();
     let history = cluster.scratch.read(".local/share/kmu/history-cloudhsm-cli");
     assert!(history.contains("login --username alice"), "{history}");
     assert!(!history.contains("example_pwd"), "{history}");

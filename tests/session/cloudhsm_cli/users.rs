@@ -5,7 +5,6 @@ use std::process::Stdio;
 
 use super::{ADMIN, Answer, Cluster};
 use crate::support::Finished;
-use crate::support::terminal::run_expect;
 
 #[test]
 fn admins_manage_users() {
@@ -81,26 +80,16 @@ fn an_admin_who_is_being_deleted_changes_no_node() {
 }
 
 #[test]
-#[ignore = "needs expect"]
 fn the_second_of_two_admins_who_create_a_user_is_refused() {
     let cluster = Cluster::new();
-    let program = env!("CARGO_BIN_EXE_kmu");
-    let script = r#"
-expect "aws-cloudhsm > "
-send "login --username admin --role admin --password admin_pwd\r"
-expect "aws-cloudhsm > "
-send "user create --username late --role crypto-user\r"
-expect "Enter password:"
-exec -ignorestderr PROGRAM cloudhsm_mgmt_util << "loginHSM CO admin admin_pwd\nserver 0\ncreateUser CU late early_pwd\ny\nexit\nquit\n"
-send "late_pwd\r"
-expect "Confirm password:"
-send "late_pwd\r"
-expect "User already exists"
-send "quit\r"
-expect_end
-"#;
-    let command = format!("{program} cloudhsm-cli interactive");
-    run_expect(&cluster.scratch, "xterm", &command, &script.replace("PROGRAM", program));
+    let mut pty = cluster.on_terminal();
+    pty.enter("login --username admin --role admin --password admin_pwd");
+    pty.enter("user create --username late --role crypto-user").expect("Enter password:");
+    let first =
+        "loginHSM CO admin admin_pwd\nserver 0\ncreateUser CU late early_pwd\ny\nexit\nquit\n";
+    cluster.scratch.run(&["cloudhsm_mgmt_util"], first).succeeded();
+    pty.send("late_pwd\r").expect("Confirm password:").send("late_pwd\r");
+    pty.expect("User already exists").enter("quit").wait();
 }
 
 #[test]

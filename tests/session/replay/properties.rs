@@ -171,7 +171,7 @@ impl Session {
         if is_typed {
             let mut terminal = crate::support::pty::Pty::spawn(command.env("TERM", "dumb"), None);
             // Ctrl-D ends a question, and then the session.
-            terminal.send(&format!("{}\x04\x04", self.lines)).wait();
+            terminal.send(format!("{}\x04\x04", self.lines)).wait();
         } else {
             let input = std::fs::File::open(scratch.write("input", &self.lines)).unwrap();
             let output = command.stdin(input).output().unwrap();

@@ -118,7 +118,7 @@ fn passwords_that_are_typed_at_a_prompt_replay() {
         if !prompt.ends_with(['>', ' ']) {
             terminal.expect("aws-cloudhsm>");
         }
-        terminal.send(&format!("{line}\r"));
+        terminal.send(format!("{line}\r"));
     }
     assert!(terminal.wait().success());
     let recording = scratch.read("s.txt");
