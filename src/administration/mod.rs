@@ -16,7 +16,7 @@ use serde_json::Value;
 use crate::cli::{ClusterAction, Format};
 use crate::shell::typography::check_password;
 use crate::shell::{ask_hidden, messages::warn, words::Word};
-use crate::tools::{environment_login, refusals};
+use crate::tools::{environment_login, error_hints};
 use kmu_cluster_setup::cluster_file::Description;
 use kmu_cluster_setup::text::Utf8;
 use kmu_cluster_setup::{
@@ -245,7 +245,7 @@ fn register_key(options: Options, name: &str, file: &Path) -> Result<String, Err
     let password = ask_password(name)?;
     let status = session.begin_without_fault().register_quorum_key(name, &password, &key).status;
     if !status.code.is_success() {
-        return Err(Error::Refused(refusals::text(&status)));
+        return Err(Error::Refused(error_hints::text(&status)));
     }
     Ok(format!("The public key of {name} was registered\n"))
 }

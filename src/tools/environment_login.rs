@@ -8,8 +8,8 @@ use std::path::Path;
 
 use zeroize::Zeroizing;
 
+use super::error_hints;
 use super::greeting::DocumentedPasswords;
-use super::refusals;
 use crate::shell::ask_hidden;
 use crate::shell::typography::check_password;
 use crate::shell::words::Word;
@@ -35,7 +35,7 @@ pub fn log_in(session: &mut Session) -> Result<bool, String> {
     let password = password()?.ok_or("KMU_USER needs KMU_PASSWORD or KMU_PASSWORD_FILE")?;
     attempt(session, &name, &password)
         .map(|_| true)
-        .map_err(|status| format!("login of KMU_USER {}: {}", *name, refusals::text(&status)))
+        .map_err(|status| format!("login of KMU_USER {}: {}", *name, error_hints::text(&status)))
 }
 
 /// The user of `--login`.
@@ -73,7 +73,7 @@ pub fn log_in_by_option(
             result => result,
         },
     };
-    result.map_err(|status| failure(&refusals::text(&status)))
+    result.map_err(|status| failure(&error_hints::text(&status)))
 }
 
 fn attempt(session: &mut Session, name: &Word, password: &str) -> Result<LoggedIn, Status> {

@@ -7,14 +7,14 @@ pub mod approvals;
 mod base64;
 pub mod cloudhsm_cli;
 pub mod cloudhsm_mgmt_util;
+mod completion_source;
 pub mod environment_login;
+pub mod error_hints;
+mod existence;
 pub mod greeting;
 pub mod hexadecimal;
 pub mod key_mgmt_util;
-mod known;
-pub mod refusals;
 pub mod start;
-mod unknown;
 mod value_names;
 
 pub use start::configuration_directory;

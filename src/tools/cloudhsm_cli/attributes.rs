@@ -3,7 +3,7 @@
 use serde::ser::{Serialize, SerializeMap, Serializer};
 use serde_json::Value;
 
-use super::answer::Failure;
+use super::response::Failure;
 use crate::tools::hexadecimal;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::curve;

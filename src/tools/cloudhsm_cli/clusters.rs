@@ -5,11 +5,11 @@ use std::io;
 use kmu_client::{Client, ClusterConfig};
 use kmu_cluster_setup::Options;
 
-use super::answer::Failure;
 use super::commands::Command;
 use super::configuration::{self, related_cluster};
 use super::connection::Connection;
 use super::context::Context;
+use super::response::Failure;
 use crate::shell::tool::Console;
 
 /// Connections with clusters, each made when it is first needed.

@@ -5,7 +5,7 @@ use clap::{Arg, Command};
 use super::commands::prompt_commands;
 use crate::shell::completion::{Choice, Expected, NextWord};
 use crate::shell::words::Word;
-use crate::tools::known::Known;
+use crate::tools::completion_source::Known;
 
 /// Completes the next word of a line.
 pub fn next(words: &[Word], known: &Known) -> NextWord {

@@ -1,7 +1,7 @@
 //! The sessions with the cluster.
 
-use super::answer::Failure;
 use super::fault_names;
+use super::response::Failure;
 use crate::shell::warn;
 use kmu_client::{Client, Error, request};
 use kmu_hsm::fault::{Operation, RequestInfo};

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use super::answer::{CommandResult, Failure};
 use super::connection::Connection;
+use super::response::{CommandResult, Failure};
 use crate::files::write_file::{Readers, write_file};
 use crate::shell::tool::Console;
 use crate::shell::words::Word;

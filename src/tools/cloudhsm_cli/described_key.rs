@@ -2,9 +2,9 @@
 
 use serde::Serialize;
 
-use super::answer::{Failure, reference};
 use super::attributes::Attributes;
 use super::context::Context;
+use super::response::{Failure, reference};
 use kmu_hsm::Answer;
 use kmu_hsm::key::Key;
 use kmu_hsm::names::{Handle, UserId};

@@ -1,9 +1,9 @@
 //! Filters, by which commands select keys: `key-reference=0x80007`, or `attr.label=mine` and other
 //! attributes, all of which the key must have.
 
-use super::answer::{Failure, reference};
 use super::attributes::{self, Attributes};
 use super::context::Context;
+use super::response::{Failure, reference};
 use kmu_client::MIN_HSMS;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::fault::Operation;

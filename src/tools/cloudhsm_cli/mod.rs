@@ -3,7 +3,6 @@
 //! `commands` has the commands: clap reads their options from there, and makes the help.
 //! `client` has the sessions with the cluster, `filter` finds keys, and `described_key` shows them.
 
-mod answer;
 pub mod attributes;
 mod clusters;
 pub mod commands;
@@ -14,13 +13,14 @@ mod context;
 mod described_key;
 pub mod fault_names;
 mod filter;
-mod mistakes;
+mod invalid_values;
 mod new_key;
 mod quorum_file;
+mod response;
 pub mod run;
 mod second_factor;
 mod secrecy;
 pub mod tool;
-mod values;
+mod usage_errors;
 
 pub const NAME: &str = "cloudhsm-cli";

@@ -1,8 +1,8 @@
 //! The attributes of a new key. By default it has no abilities, except that secret keys sign and
 //! verify.
 
-use super::answer::Failure;
 use super::attributes::{self, boolean};
+use super::response::Failure;
 use kmu_hsm::KeyTemplate;
 use kmu_hsm::attribute::{Attribute, Booleans};
 use kmu_hsm::key::Class;

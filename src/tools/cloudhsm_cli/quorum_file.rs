@@ -7,9 +7,9 @@ use base64ct::{Base64, Encoding};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use super::answer::Failure;
 use super::context::Context;
 use super::fault_names::APPROVAL;
+use super::response::Failure;
 use crate::tools::base64;
 use kmu_cluster_setup::text::utf8;
 use kmu_cluster_setup::typography;

@@ -7,13 +7,13 @@ use std::io;
 use clap::CommandFactory;
 use kmu_client::Client;
 
-use super::answer::Failure;
 use super::clusters::Clusters;
 use super::commands::{Command, CommandLine, command_of, log_in_from_environment};
 use super::connection::Connection;
+use super::response::Failure;
 use super::secrecy::secrecy;
 use super::tool::CloudhsmCli;
-use super::{NAME, configuration, mistakes, values};
+use super::{NAME, configuration, invalid_values, usage_errors};
 use crate::shell::messages::{exit_with, report_error};
 use crate::shell::words::Word;
 use crate::shell::{self, Ended, Shell, print, run_standalone, typography, warn};
@@ -43,7 +43,7 @@ pub fn run(start: &Start, arguments: Arguments) -> io::Result<Ended> {
         warn(&remark);
     }
     let arguments = [OsString::from(NAME)].into_iter().chain(arguments.0);
-    let matches = mistakes::parse(CommandLine::command(), arguments.collect());
+    let matches = usage_errors::parse(CommandLine::command(), arguments.collect());
     let matches = matches.unwrap_or_else(|error| exit_with(&error));
     let (command, name) = command_of(&matches).unwrap_or_else(|error| exit_with(&error));
     let is_interactive = matches!(command, Command::Interactive);
@@ -76,7 +76,9 @@ pub fn run(start: &Start, arguments: Arguments) -> io::Result<Ended> {
         let options = shell::ShellOptions { json: !shell::is_interactive(), ..start.shell };
         let history = opened.history(CLI_HISTORY_NAME);
         Shell::for_user(CloudhsmCli::new(clusters), options, history.as_deref())?.run_lines()?
-    } else if let Some(failure) = values::refuse_several(&matches, &clusters.current().client) {
+    } else if let Some(failure) =
+        invalid_values::refuse_several(&matches, &clusters.current().client)
+    {
         print(&failure.text())?;
         Ended::CommandFailed
     } else {

@@ -3,9 +3,9 @@
 
 use std::path::{Path, PathBuf};
 
-use super::answer::Failure;
 use super::context::Context;
 use super::quorum_file::{RegistrationFile, SignedMessage};
+use super::response::Failure;
 
 impl Context<'_> {
     /// Writes tokens to a file, waits for the signatures, and returns them.

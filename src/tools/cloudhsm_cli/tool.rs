@@ -5,16 +5,16 @@ use std::io;
 
 use clap::error::ErrorKind;
 
-use super::answer::Failure;
 use super::clusters::Clusters;
 use super::commands::{Command, command_of, prompt_commands};
-use super::{completion, mistakes, secrecy, values};
+use super::response::Failure;
+use super::{completion, invalid_values, secrecy, usage_errors};
 use crate::shell::completion::Completer;
 use crate::shell::progress::ProgressHook;
 use crate::shell::secrets::Secrecy;
 use crate::shell::tool::{AfterPrompt, Console, Outcome, Tool};
 use crate::shell::words::Word;
-use crate::tools::known::Known;
+use crate::tools::completion_source::Known;
 use kmu_client::Client;
 use kmu_hsm::return_code::ReturnCode;
 
@@ -77,11 +77,11 @@ fn parse(words: &[Word], client: &Client) -> Result<Typed, clap::Error> {
         words.push(String::from(if words.is_empty() { "help" } else { "--help" }));
     }
     let matches =
-        mistakes::parse(prompt_commands(), words.into_iter().map(OsString::from).collect())?;
+        usage_errors::parse(prompt_commands(), words.into_iter().map(OsString::from).collect())?;
     Ok(Typed {
         command: command_of(&matches)?,
         cluster_id: matches.get_one::<String>("cluster_id").cloned(),
-        refusal: values::refuse_several(&matches, client),
+        refusal: invalid_values::refuse_several(&matches, client),
     })
 }
 

@@ -8,7 +8,7 @@ use super::commands::{login_type, service};
 use super::secrets;
 use crate::shell::secrets::Secrecy;
 use crate::shell::words::Word;
-use crate::tools::unknown::{is_unknown_key, is_unknown_user};
+use crate::tools::existence::{is_unknown_key, is_unknown_user};
 use kmu_hsm::Session;
 use kmu_hsm::attribute::{ALL_ATTRIBUTES, Attribute};
 use kmu_hsm::names::{Handle, UserId};

@@ -4,7 +4,7 @@ use super::commands::{Found, find, names};
 use super::wording::Wording;
 use crate::shell::completion::{Choice, Expected, NextWord};
 use crate::shell::words::Word;
-use crate::tools::known::{Known, user_ids};
+use crate::tools::completion_source::{Known, user_ids};
 use crate::tools::value_names;
 
 pub struct Context<'a> {

@@ -7,7 +7,7 @@ use super::wording::{FAREWELL, NO_PASSWORD, NOT_AN_ANSWER, PASSWORDS_DIFFER, QUE
 use crate::files::write_file::{Readers, write_file};
 use crate::shell::tool::{Console, Outcome};
 use crate::shell::words::Word;
-use crate::tools::refusals;
+use crate::tools::error_hints;
 use kmu_hsm::fault::{Operation, RequestInfo};
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Admitted, Answer, Reason, Status};
@@ -146,7 +146,7 @@ impl Context<'_> {
             text += &format!("{name} failed on {}\n", self.place(number));
         }
         self.console.print_failure(&text);
-        if let Some(explanation) = refusals::explanation(status) {
+        if let Some(explanation) = error_hints::explanation(status) {
             self.console.warn(&explanation);
         }
         if self.servers.selected.is_some() {

@@ -19,7 +19,7 @@ use crate::shell::secrets::Secrecy;
 use crate::shell::suggest::nearest;
 use crate::shell::tool::{AfterPrompt, COMMENT_HINT, Console, Outcome, Tool, asks_for_help};
 use crate::shell::words::{Word, is_comment, quoted};
-use crate::tools::known::Known;
+use crate::tools::completion_source::Known;
 
 pub struct CloudhsmMgmtUtil {
     servers: Servers,

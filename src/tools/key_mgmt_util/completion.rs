@@ -4,7 +4,7 @@ use super::commands::{self, COMMANDS, OTHER_NAMES};
 use super::language::{Declaration, ValueHint};
 use crate::shell::completion::{Choice, Expected, NextWord};
 use crate::shell::words::Word;
-use crate::tools::known::{Known, user_ids};
+use crate::tools::completion_source::{Known, user_ids};
 use kmu_hsm::settings::Vendor;
 
 /// Completes the next word of a line, in a cluster of this vendor with these keys and users.

@@ -6,7 +6,7 @@
 
 pub mod commands;
 mod completion;
-pub mod console;
+pub mod context;
 mod hints;
 pub mod language;
 pub mod output;

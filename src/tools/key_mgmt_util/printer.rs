@@ -1,6 +1,6 @@
 //! Prints the replies of one command as text, or collects them for its JSON object.
 
-use super::console::Presenter;
+use super::context::Presenter;
 use super::output::varying::without_key_material;
 use super::output::{Output, json};
 use super::reply::Reply;

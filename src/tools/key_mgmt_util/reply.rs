@@ -4,8 +4,8 @@ use std::path::PathBuf;
 
 use zeroize::Zeroizing;
 
+use crate::tools::error_hints;
 use crate::tools::key_mgmt_util::language::{UnreadableFile, Usage};
-use crate::tools::refusals;
 use kmu_cluster_setup::key_file::Unusable;
 use kmu_hsm::crypto::signature::Verdict;
 use kmu_hsm::information::{HsmInformation, PartitionInformation};
@@ -289,7 +289,7 @@ impl Reply {
             }
             _ => {
                 let status = self.status()?;
-                refusals::explanation(status).or_else(|| advice(status.code).map(str::to_owned))
+                error_hints::explanation(status).or_else(|| advice(status.code).map(str::to_owned))
             }
         }
     }

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use super::commands;
 use super::completion;
-use super::console::Presenter;
+use super::context::Presenter;
 use super::hints::Hints;
 use super::output::Output;
 use super::printer::Printer;
@@ -16,7 +16,7 @@ use crate::shell::progress::ProgressHook;
 use crate::shell::secrets::Secrecy;
 use crate::shell::tool::{AfterPrompt, Console, Notice, Outcome, Tool};
 use crate::shell::words::Word;
-use crate::tools::known::Known;
+use crate::tools::completion_source::Known;
 use kmu_hsm::Session;
 use kmu_hsm::fault::Operation;
 

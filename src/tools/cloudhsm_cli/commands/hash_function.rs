@@ -2,7 +2,7 @@
 
 use clap::ValueEnum;
 
-use crate::tools::cloudhsm_cli::answer::Failure;
+use crate::tools::cloudhsm_cli::response::Failure;
 use kmu_hsm::crypto::signature::Hash;
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]

@@ -22,9 +22,9 @@ use clap::{
 
 pub use login::log_in_from_environment;
 
-use super::answer::CommandResult;
 use super::context::Context;
 use super::fault_names;
+use super::response::CommandResult;
 use kmu_hsm::user::LoginType;
 
 /// Manages the users and keys of a CloudHSM cluster

@@ -2,7 +2,7 @@
 
 pub use std::path::PathBuf;
 
-pub use crate::tools::key_mgmt_util::console::Context;
+pub use crate::tools::key_mgmt_util::context::Context;
 pub use crate::tools::key_mgmt_util::language::{
     AES_KEY, Arguments, Choices, Command, EC_PAIR, Ending, Example, FileContent, Flag, Group,
     LOGIN, Rejection, Usage, Valid, Words, read,

@@ -6,12 +6,12 @@
 
 mod attribute_file;
 mod classic;
-mod explained;
+mod extended_help;
 mod files;
-mod found;
 mod help;
 mod information;
 pub mod json;
+mod key_list;
 mod keys;
 mod lists;
 mod replies;
@@ -176,7 +176,7 @@ impl Output {
     /// The text of a reply in parts. Each can be printed before the next one is made.
     pub fn parts<'r>(&self, reply: &'r Reply) -> Box<dyn Iterator<Item = String> + 'r> {
         match reply {
-            Reply::KeysFound(answer) => Box::new(found::parts(self.style(), answer)),
+            Reply::KeysFound(answer) => Box::new(key_list::parts(self.style(), answer)),
             reply => Box::new(std::iter::once(self.render(reply))),
         }
     }

@@ -7,7 +7,7 @@ use super::files::{
     unreadable_file, unreadable_public_key,
 };
 use super::templates::Style;
-use super::{attribute_file, explained, found, help, information, keys, lists, tokens};
+use super::{attribute_file, extended_help, help, information, key_list, keys, lists, tokens};
 use crate::tools::key_mgmt_util::commands::find;
 use crate::tools::key_mgmt_util::language::{Command, Message, Usage};
 use crate::tools::key_mgmt_util::reply::Reply;
@@ -21,7 +21,7 @@ pub fn render(s: Style, reply: &Reply) -> String {
     let i = s.indent;
     match reply {
         Reply::HelpTable | Reply::UnknownCommand(_) => lists::help_table(s),
-        Reply::Explained(name) => on_command(name, |command| explained::render(s, command)),
+        Reply::Explained(name) => on_command(name, |command| extended_help::render(s, command)),
         Reply::Cancelled | Reply::Doubts(_) => String::new(),
         // On a terminal, the line has ^C already.
         Reply::WaitEnded => String::from("\n"),
@@ -129,7 +129,7 @@ pub fn render(s: Style, reply: &Reply) -> String {
                 }
         }
         Reply::CertificateRead(status, file) => certificate_read(i, status, file),
-        Reply::KeysFound(answer) => found::parts(s, answer).collect(),
+        Reply::KeysFound(answer) => key_list::parts(s, answer).collect(),
         Reply::SingleKeyFound(status) => {
             s.result(s.templates.calls.find_single_key, status.code) + &s.cluster(status)
         }

@@ -2,9 +2,9 @@
 
 use clap::Args;
 
-use crate::tools::cloudhsm_cli::answer::Failure;
 use crate::tools::cloudhsm_cli::attributes;
 use crate::tools::cloudhsm_cli::commands::hash_function::{HashFunction, Mgf};
+use crate::tools::cloudhsm_cli::response::Failure;
 use kmu_hsm::WrapMechanism;
 use kmu_hsm::crypto::wrap::{Hash, Mechanism};
 

@@ -3,9 +3,9 @@
 
 use clap::ArgMatches;
 
-use super::answer::Failure;
 use super::attributes;
 use super::filter::Filter;
+use super::response::Failure;
 use kmu_client::Client;
 use kmu_hsm::key::KeyType;
 
