@@ -177,8 +177,8 @@ fn split_options(
 mod tests {
     use super::*;
     use crate::mode::RunMode;
-    use crate::tools::key_mgmt_util::run::Input;
-    use crate::tools::start::Arguments;
+    use crate::tools::key_mgmt_util::run::InputMode;
+    use crate::tools::start::RawArguments;
 
     fn mode(words: &[&str]) -> RunMode {
         let words = [&["kmu"], words].concat().into_iter().map(OsString::from);
@@ -187,13 +187,16 @@ mod tests {
 
     #[test]
     fn words_after_the_options_choose_the_mode() {
-        let lines = RunMode::KeyMgmtUtil(Input::Lines);
-        assert_eq!((mode(&[]), mode(&["Cfm3Util"])), (lines, RunMode::KeyMgmtUtil(Input::Lines)));
-        let single = Input::Single(Arguments(vec!["findKey".into(), "-h".into()]));
+        let lines = RunMode::KeyMgmtUtil(InputMode::Lines);
+        assert_eq!(
+            (mode(&[]), mode(&["Cfm3Util"])),
+            (lines, RunMode::KeyMgmtUtil(InputMode::Lines))
+        );
+        let single = InputMode::Single(RawArguments(vec!["findKey".into(), "-h".into()]));
         let single = RunMode::KeyMgmtUtil(single);
         assert_eq!(mode(&["--ephemeral", "singlecmd", "findKey", "-h"]), single);
         assert_eq!(mode(&["Cfm3Util", "singlecmd", "findKey", "-h"]), single);
-        assert_eq!(mode(&["scriptfile", "x"]), RunMode::KeyMgmtUtil(Input::Script("x".into())));
+        assert_eq!(mode(&["scriptfile", "x"]), RunMode::KeyMgmtUtil(InputMode::Script("x".into())));
         assert_eq!(mode(&["Cfm3Util", "--echo", "singlecmd", "findKey", "-h"]), single);
         assert_eq!(mode(&["--echo", "Cfm3Util", "singlecmd", "findKey", "-h"]), single);
         let around = ["--echo", "Cfm3Util", "--strict", "singlecmd", "findKey", "-h"];

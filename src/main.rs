@@ -17,8 +17,8 @@ use kmu::manual;
 use kmu::mode::RunMode;
 use kmu::replay;
 use kmu::shell::{Ended, StandardOutput, messages, print, suspension, warn};
-use kmu::tools::key_mgmt_util::output::{Output, json};
-use kmu::tools::start::Recording;
+use kmu::tools::key_mgmt_util::output::{OutputFormat, json};
+use kmu::tools::start::RecordingTarget;
 use kmu::tools::{cloudhsm_cli, cloudhsm_mgmt_util, key_mgmt_util};
 use kmu::translation::{self, Translation};
 use kmu_cluster_setup::read_settings;
@@ -51,7 +51,7 @@ fn run(cli: &Cli) -> io::Result<Exit> {
     if cli.versions {
         let number = |text: &str| text.parse().unwrap_or(0);
         let major = number(env!("CARGO_PKG_VERSION_MAJOR"));
-        print(&Output::versions(major, number(env!("CARGO_PKG_VERSION_MINOR"))))?;
+        print(&OutputFormat::versions(major, number(env!("CARGO_PKG_VERSION_MINOR"))))?;
         return Ok(Exit::Shell(Ended::Normally));
     }
     if let None | Some(TopCommand::Record { .. } | TopCommand::Replay { .. }) = &cli.command
@@ -109,7 +109,7 @@ fn run_tool(cli: &Cli) -> io::Result<Exit> {
     if let Some(TopCommand::Record { file, force, .. }) = &cli.command {
         let is_new = cli.ephemeral || !administration::warn_if_used(&start.cluster);
         let header = replay::header(&cli.session, &mut start.cluster, is_new);
-        start.recording = Some(Recording { file: file.clone(), force: *force, header });
+        start.recording = Some(RecordingTarget { file: file.clone(), force: *force, header });
     }
     let ended = match cli.mode() {
         RunMode::KeyMgmtUtil(input) => key_mgmt_util::run::run(&start, input, indent),
@@ -127,7 +127,7 @@ fn run_tool(cli: &Cli) -> io::Result<Exit> {
             return Ok(Exit::Shell(start.shell.refused()));
         }
         RunMode::Unknown(reason) => {
-            return Ok(match key_mgmt_util::run::refuse_arguments(&start, indent, &reason)? {
+            return Ok(match key_mgmt_util::run::reject_arguments(&start, indent, &reason)? {
                 true => Exit::Shell(start.shell.refused()),
                 false => Exit::Shell(Ended::NotStarted),
             });

@@ -8,8 +8,8 @@ use crate::tools::cloudhsm_cli;
 use crate::tools::cloudhsm_mgmt_util::NAMES;
 use crate::tools::cloudhsm_mgmt_util::wording::Wording;
 use crate::tools::key_mgmt_util::commands;
-use crate::tools::key_mgmt_util::run::Input;
-use crate::tools::start::Arguments;
+use crate::tools::key_mgmt_util::run::InputMode;
+use crate::tools::start::RawArguments;
 
 /// The reference client's name for itself, which may stand before the mode.
 pub const NAME: &str = "Cfm3Util";
@@ -27,10 +27,10 @@ pub const MODES: [&str; 3] = [SINGLE_COMMAND, "scriptfile", AWS_NAME];
 
 #[derive(Debug, PartialEq, Eq)]
 pub enum RunMode {
-    KeyMgmtUtil(Input),
+    KeyMgmtUtil(InputMode),
     /// Run `cloudhsm_mgmt_util`, with the texts of a vendor and a configuration file.
     CloudhsmMgmtUtil(Wording, Option<PathBuf>),
-    CloudhsmCli(Arguments),
+    CloudhsmCli(RawArguments),
     /// The words name no mode, for this reason.
     Unknown(String),
 }
@@ -42,15 +42,15 @@ impl RunMode {
             [first, rest @ ..] if [NAME, AWS_NAME, AZURE_NAME].iter().any(|it| first == it) => {
                 Self::from_words(rest)
             }
-            [] => Self::KeyMgmtUtil(Input::Lines),
+            [] => Self::KeyMgmtUtil(InputMode::Lines),
             [first, rest @ ..] if first == SINGLE_COMMAND => {
-                Self::KeyMgmtUtil(Input::Single(Arguments(rest.to_vec())))
+                Self::KeyMgmtUtil(InputMode::Single(RawArguments(rest.to_vec())))
             }
             [first, rest @ ..] if first == cloudhsm_cli::NAME => {
-                Self::CloudhsmCli(Arguments(rest.to_vec()))
+                Self::CloudhsmCli(RawArguments(rest.to_vec()))
             }
             [first, file] if first == "scriptfile" => {
-                Self::KeyMgmtUtil(Input::Script(PathBuf::from(file)))
+                Self::KeyMgmtUtil(InputMode::Script(PathBuf::from(file)))
             }
             [first, rest @ ..] if first == "scriptfile" => {
                 let files = rest.len();

@@ -12,7 +12,7 @@ use super::run::{MGMT_UTIL, RunResult, StepResult};
 use crate::shell::secrets::MASK;
 use crate::shell::tool::Outcome;
 use crate::shell::words::quoted;
-use crate::tools::key_mgmt_util::output::Output;
+use crate::tools::key_mgmt_util::output::OutputFormat;
 use kmu_cluster_setup::typography;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::settings::InitialUser;
@@ -81,7 +81,7 @@ fn pasted_character((step, result): Failure<'_>, recording: &Recording) -> Optio
 }
 
 fn missing_file((_, result): Failure<'_>) -> Option<String> {
-    let misses_file = |hunk: &Hunk| matches!(hunk, Hunk::Added(lines) if lines.iter().any(|it| Output::names_unreadable_file(it)));
+    let misses_file = |hunk: &Hunk| matches!(hunk, Hunk::Added(lines) if lines.iter().any(|it| OutputFormat::names_unreadable_file(it)));
     result.hunks.iter().any(misses_file).then(|| {
         add(
             "a file that the session reads is missing; put it next to the recording",

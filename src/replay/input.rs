@@ -11,7 +11,7 @@ use crate::shell::words::{self, Word};
 use crate::tools::key_mgmt_util::commands;
 use crate::tools::key_mgmt_util::language::{Command, Declaration, ValueHint};
 use crate::tools::key_mgmt_util::output::varying::SUCCEEDED;
-use crate::tools::key_mgmt_util::output::{Item, Output};
+use crate::tools::key_mgmt_util::output::{Item, OutputFormat};
 use crate::tools::key_mgmt_util::reply::Reply;
 use kmu_hsm::fault::Operation;
 use kmu_hsm::names::Handle;
@@ -143,7 +143,7 @@ pub fn derives_key_from_mask(line: &str) -> bool {
 
 /// The answers to a command's questions. Each stands behind its question, or on the lines after it,
 /// because an empty line is no answer.
-pub fn answers(step: &ReplayStep, output: Output) -> String {
+pub fn answers(step: &ReplayStep, output: OutputFormat) -> String {
     let question = output.render(&Reply::AskBoolean);
     let question = question.lines().last().unwrap_or_default().trim();
     let mut answers = String::new();

@@ -6,16 +6,16 @@ use super::plan::ReplayStep;
 use super::roles::Roles;
 use crate::shell::secrets::{MASK, SHORT_MASK};
 use crate::shell::words::{self, Word};
-use crate::tools::cloudhsm_mgmt_util::commands::{Found, find};
+use crate::tools::cloudhsm_mgmt_util::commands::{Lookup, find};
 use crate::tools::cloudhsm_mgmt_util::wording::{
-    NO_PASSWORD, PASSWORDS_DIFFER, QUESTION, WHAT_NOW,
+    NO_PASSWORD, PASSWORDS_DIFFER, QUESTION, RETRY_PROMPT,
 };
 use kmu_hsm::fault::Operation;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::settings::InitialUser;
 
 /// The questions that are repeated after an empty answer.
-const CHOICES: [&str; 2] = [QUESTION, WHAT_NOW.trim_ascii_start()];
+const CHOICES: [&str; 2] = [QUESTION, RETRY_PROMPT.trim_ascii_start()];
 
 /// The question that takes an empty answer.
 const FILE_QUESTION: &str = "Enter filename:";
@@ -44,7 +44,7 @@ impl Passwords {
         roles: &mut Roles,
     ) -> Result<CommandInput, String> {
         let Ok(recorded) = words::split(line) else { return Ok(CommandInput::unchanged(line)) };
-        let Some(Found::Command(command)) = recorded.first().map(|name| find(name)) else {
+        let Some(Lookup::Command(command)) = recorded.first().map(|name| find(name)) else {
             return Ok(CommandInput::unchanged(line));
         };
         for word in recorded.iter().skip(1).filter(|word| word.contains('/')) {
@@ -101,7 +101,7 @@ pub fn handles(line: &str) -> Vec<String> {
 
 /// The index and the number of the key handle among the words of a line.
 fn handle_in(words: &[Word]) -> Option<(usize, String)> {
-    let Found::Command(command) = find(words.first()?) else { return None };
+    let Lookup::Command(command) = find(words.first()?) else { return None };
     let takes_handle = command.syntax.trim_start_matches("[-k] ").starts_with("<key");
     let at = if words.get(1)?.as_str() == "-k" { 2 } else { 1 };
     let word = words.get(at).filter(|word| takes_handle && word.parse::<u64>().is_ok())?;
@@ -111,7 +111,7 @@ fn handle_in(words: &[Word]) -> Option<(usize, String)> {
 /// The login on a line, if it succeeded in the recording.
 pub fn login(line: &str, step: &ReplayStep) -> Option<RecordedLogin> {
     let words = words::split(line).ok()?;
-    let Found::Command(command) = find(words.first()?) else { return None };
+    let Lookup::Command(command) = find(words.first()?) else { return None };
     let [_, user_type, name, rest @ ..] = words.as_slice() else { return None };
     let password = rest.first().filter(|word| word.as_str() != "-hpswd").cloned();
     (command.operation == Operation::Login && step.expects(SUCCEEDED)).then(|| RecordedLogin {

@@ -21,7 +21,7 @@ use crate::tools::cloudhsm_mgmt_util::servers::Servers;
 use crate::tools::cloudhsm_mgmt_util::tool::CloudhsmMgmtUtil;
 use crate::tools::cloudhsm_mgmt_util::wording::Wording;
 use crate::tools::key_mgmt_util::output::varying::without_key_material;
-use crate::tools::key_mgmt_util::output::{Item, Output};
+use crate::tools::key_mgmt_util::output::{Item, OutputFormat};
 use crate::tools::key_mgmt_util::tool::KeyMgmtUtil;
 use crate::tools::start::unused_faults;
 use kmu_hsm::settings::InitialUser;
@@ -151,7 +151,7 @@ struct Run {
     /// The other tool, if the recording needs `cloudhsm_mgmt_util`.
     other_shell: Option<Shell>,
     memory: MemoryIo,
-    output: Output,
+    output: OutputFormat,
     roles: Roles,
     prepared: PreparedKeys,
     users: Vec<InitialUser>,

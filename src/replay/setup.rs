@@ -14,16 +14,16 @@ use super::plan::Plan;
 use super::scratch_dir::ScratchDir;
 use crate::session_options::{ClockChoice, SessionOptions};
 use crate::shell::words;
-use crate::tools::cloudhsm_mgmt_util::config_file::{Entry, PORT};
-use crate::tools::key_mgmt_util::output::Output;
+use crate::tools::cloudhsm_mgmt_util::config_file::{PORT, ServerEntry};
+use crate::tools::key_mgmt_util::output::OutputFormat;
 use kmu_cluster_setup::{Error, Opened, Options, open};
 
 /// A new cluster, and the settings of its tools.
 pub struct Setup {
     pub opened: Opened,
-    pub output: Output,
+    pub output: OutputFormat,
     /// The servers of `cloudhsm_mgmt_util`.
-    pub servers: Vec<Entry>,
+    pub servers: Vec<ServerEntry>,
 }
 
 /// A `# kmu:` line, which says how the session was started.
@@ -73,9 +73,10 @@ pub fn start(
             error => not_started(&error),
         })?,
     };
-    let output = Output::new(opened.settings.firmware, opened.settings.vendor, session.indent)
-        .with_brief_help(brief_help)
-        .with_program(program.as_deref());
+    let output =
+        OutputFormat::new(opened.settings.firmware, opened.settings.vendor, session.indent)
+            .with_brief_help(brief_help)
+            .with_program(program.as_deref());
     Ok(Setup { opened, output, servers })
 }
 
@@ -117,13 +118,13 @@ fn check_files(cluster: &str) -> Result<(), String> {
 }
 
 /// Parses the value of a `# server:` line.
-fn server(value: &str) -> Result<Entry, String> {
+fn server(value: &str) -> Result<ServerEntry, String> {
     let words = words::split(value).unwrap_or_default();
     let port = words.get(2).map_or(Ok(PORT), |port| port.parse());
     match (words.first(), port) {
         (Some(name), Ok(port)) if words.len() <= 3 => {
             let hostname = words.get(1).unwrap_or(name).to_string();
-            Ok(Entry { name: name.to_string(), hostname, port })
+            Ok(ServerEntry { name: name.to_string(), hostname, port })
         }
         _ => Err(String::from("expected \"# server: NAME [HOST [PORT]]\"")),
     }

@@ -12,34 +12,34 @@ const MAX_PATH: usize = 255;
 
 /// A field of a template: the name that begins its line, and the limit of its value.
 #[derive(Debug)]
-struct Field {
+struct TemplateField {
     name: &'static str,
     /// The maximum length of a text, in bytes; `None` for a number.
-    longest: Option<usize>,
+    max_length: Option<usize>,
 }
 
-const fn text(name: &'static str, longest: usize) -> Field {
-    Field { name, longest: Some(longest) }
+const fn text(name: &'static str, max_length: usize) -> TemplateField {
+    TemplateField { name, max_length: Some(max_length) }
 }
 
-const fn number(name: &'static str) -> Field {
-    Field { name, longest: None }
+const fn number(name: &'static str) -> TemplateField {
+    TemplateField { name, max_length: None }
 }
 
-static HEADER: [Field; 3] = [
+static HEADER: [TemplateField; 3] = [
     text("Token File Path", MAX_PATH),
     text("Multi Token File Path", MAX_PATH),
     number("Number of Approvals"),
 ];
 
-static APPROVAL: [Field; 3] = [
+static APPROVAL: [TemplateField; 3] = [
     number("Approver Type"),
     text("Approver Name", kmu_hsm::user::MAX_NAME_LENGTH),
     text("Approval File", MAX_PATH),
 ];
 
 #[derive(Debug, Default, PartialEq, Eq)]
-pub struct Template {
+pub struct ApprovalTemplate {
     /// The path of a file with one token, or empty.
     pub token_file: PathBuf,
     /// The path of a file with one or several tokens, or empty.
@@ -47,7 +47,7 @@ pub struct Template {
     /// The number of approvals that the header claims.
     pub claimed: usize,
     /// The approvals that were found, up to the claimed number.
-    pub approvals: Vec<TemplateApproval>,
+    pub approvals: Vec<ApproverEntry>,
     /// The fields with invalid values: their names, and the lengths of the values in bytes.
     pub incompatible: Vec<(&'static str, usize)>,
     /// A description of its first typographic character, which may explain a failure.
@@ -55,13 +55,13 @@ pub struct Template {
 }
 
 #[derive(Debug, PartialEq, Eq)]
-pub struct TemplateApproval {
+pub struct ApproverEntry {
     pub user_type: u32,
     pub name: String,
     pub file: PathBuf,
 }
 
-impl Template {
+impl ApprovalTemplate {
     /// Reads a template line by line: three valid fields of the header, then three for each
     /// approval. Other lines, and indentation, are ignored.
     pub fn parse(content: &str) -> Self {
@@ -79,7 +79,7 @@ impl Template {
             }
             let [user_type, name, file] = values;
             let user_type = to_number(&user_type).unwrap_or(0);
-            template.approvals.push(TemplateApproval { user_type, name, file: file.into() });
+            template.approvals.push(ApproverEntry { user_type, name, file: file.into() });
         }
         template
     }
@@ -88,7 +88,7 @@ impl Template {
 /// Reads lines until three of them held valid values of these fields. Returns the values, and false
 /// if the text ended first.
 fn read_fields<'a>(
-    fields: &'static [Field; 3],
+    fields: &'static [TemplateField; 3],
     lines: &mut impl Iterator<Item = &'a str>,
     incompatible: &mut Vec<(&'static str, usize)>,
 ) -> ([String; 3], bool) {
@@ -96,18 +96,18 @@ fn read_fields<'a>(
     let mut counted = 0;
     while counted < fields.len() {
         let Some(line) = lines.next() else { return (values, false) };
-        let here = fields.iter().zip(&mut values);
+        let pairs = fields.iter().zip(&mut values);
         let found =
-            here.filter_map(|(field, value)| Some((field, value, line.strip_prefix(field.name)?)));
-        for (field, place, rest) in found {
+            pairs.filter_map(|(field, value)| Some((field, value, line.strip_prefix(field.name)?)));
+        for (field, slot, rest) in found {
             let rest = rest.trim_start_matches([' ', '\t', ':', '=']);
             let value = rest.split(';').next().unwrap_or_default().trim_end();
-            let fits = match field.longest {
-                Some(longest) => value.len() <= longest,
+            let is_valid = match field.max_length {
+                Some(max_length) => value.len() <= max_length,
                 None => to_number(value).is_some(),
             };
-            if fits {
-                value.clone_into(place);
+            if is_valid {
+                value.clone_into(slot);
                 counted += 1;
             } else {
                 incompatible.push((field.name, value.len()));
@@ -130,13 +130,13 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn approval(user_type: u32, name: &str, file: &str) -> TemplateApproval {
-        TemplateApproval { user_type, name: name.to_owned(), file: file.into() }
+    fn approval(user_type: u32, name: &str, file: &str) -> ApproverEntry {
+        ApproverEntry { user_type, name: name.to_owned(), file: file.into() }
     }
 
     #[test]
     fn a_template_is_read_in_any_spelling() {
-        let template = Template::parse(
+        let template = ApprovalTemplate::parse(
             "# two of three\r\nToken File Path = token;\nMulti Token File Path:\n\
              Number of Approvals := 0x2;  (hexadecimal)\n\n\
              Approver Type: 1\nApprover Name: alice\nApproval File: alice.sig\n\
@@ -155,7 +155,7 @@ mod tests {
     #[test]
     fn what_does_not_fit_is_named_and_not_counted() {
         let long = "x".repeat(300);
-        let template = Template::parse(&format!(
+        let template = ApprovalTemplate::parse(&format!(
             "Token File Path: {long}\nToken File Path: token\nMulti Token File Path: m\n\
              Number of Approvals: many\nNumber of Approvals: 1\n Approver Type: 1\n"
         ));
@@ -168,14 +168,14 @@ mod tests {
         let header =
             "Token File Path:\nMulti Token File Path: m\nNumber of Approvals: 4000000000\n";
         let approval = "Approver Type: 1\nApprover Name: a\nApproval File: f\n";
-        let template = Template::parse(&(header.to_owned() + &approval.repeat(30)));
+        let template = ApprovalTemplate::parse(&(header.to_owned() + &approval.repeat(30)));
         assert_eq!((template.claimed, template.approvals.len()), (4_000_000_000, MAX_APPROVALS));
     }
 
     proptest! {
         #[test]
         fn no_text_makes_it_panic(text in "(Token File Path|Number of Approvals|[:=; 0x\\n]|\\PC){0,40}") {
-            let _ = Template::parse(&text);
+            let _ = ApprovalTemplate::parse(&text);
         }
     }
 }

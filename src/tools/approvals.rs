@@ -3,7 +3,7 @@
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use super::approval_file::{MAX_APPROVALS, Template, TemplateApproval};
+use super::approval_file::{ApprovalTemplate, ApproverEntry, MAX_APPROVALS};
 use kmu_cluster_setup::own;
 use kmu_cluster_setup::read_whole::{read_text, read_whole};
 use kmu_hsm::Approval;
@@ -23,7 +23,7 @@ const APPROVER_TYPES: [(u32, UserType); 2] =
 
 /// An error in a template, or in a file that it names.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum ApprovalFault {
+pub enum ApprovalError {
     /// The template cannot be read, for this reason.
     #[error("Failed to open file: {}", .0.display())]
     TemplateNotOpened(PathBuf, String),
@@ -46,12 +46,12 @@ pub enum ApprovalFault {
     #[error(" number of tokens in the file is more than {MAX_TOKENS}")]
     TooManyTokens,
     /// The template has fewer approvals than it claims.
-    #[error("Failed to read Approver Details\nCould only read {done}/{wanted} approvers info")]
+    #[error("Failed to read Approver Details\nCould only read {found}/{expected} approvers info")]
     TooFewApprovers {
         /// The number of approvals it has.
-        done: usize,
+        found: usize,
         /// The number it claims.
-        wanted: usize,
+        expected: usize,
     },
     /// Users of the type with this number can't approve; with the approver's name.
     #[error("Invalid User Type {0} for {1}")]
@@ -61,7 +61,7 @@ pub enum ApprovalFault {
     ApprovalNotRead(PathBuf),
 }
 
-impl ApprovalFault {
+impl ApprovalError {
     /// The cause that the real tool's message leaves out.
     pub fn detail(&self) -> Option<String> {
         match self {
@@ -85,7 +85,7 @@ pub struct Approvals {
 
 impl Approvals {
     /// Reads the files that a template names.
-    pub fn load(template: &Template) -> Result<Self, ApprovalFault> {
+    pub fn load(template: &ApprovalTemplate) -> Result<Self, ApprovalError> {
         Ok(Self { tokens: load_tokens(template)?, approvals: load_approvals(template)? })
     }
 }
@@ -97,68 +97,68 @@ pub fn files_in(template: &Path) -> Vec<PathBuf> {
     [template.token_file, template.multi_token_file].into_iter().chain(approvals).collect()
 }
 
-pub fn read_template(file: &Path) -> Result<Template, ApprovalFault> {
+pub fn read_template(file: &Path) -> Result<ApprovalTemplate, ApprovalError> {
     let text = read_text(file).map_err(|error| match error.kind() {
-        ErrorKind::InvalidData => ApprovalFault::NotText(file.to_owned(), error.to_string()),
-        _ => ApprovalFault::TemplateNotOpened(file.to_owned(), error.to_string()),
+        ErrorKind::InvalidData => ApprovalError::NotText(file.to_owned(), error.to_string()),
+        _ => ApprovalError::TemplateNotOpened(file.to_owned(), error.to_string()),
     })?;
-    Ok(Template::parse(&text))
+    Ok(ApprovalTemplate::parse(&text))
 }
 
 /// Reads the signed tokens. One of the two files is enough. If both hold one token, the token file
 /// counts.
-fn load_tokens(template: &Template) -> Result<Vec<u8>, ApprovalFault> {
+fn load_tokens(template: &ApprovalTemplate) -> Result<Vec<u8>, ApprovalError> {
     let (token_file, multi_file) = (&template.token_file, &template.multi_token_file);
-    let given = |file: &Path| !file.as_os_str().is_empty();
-    let token = if given(token_file) {
+    let is_set = |file: &Path| !file.as_os_str().is_empty();
+    let token = if is_set(token_file) {
         let token = read_file(token_file)?;
         if token.len() != TOKEN_LENGTH {
-            return Err(ApprovalFault::TokenNotRead(token_file.clone()));
+            return Err(ApprovalError::TokenNotRead(token_file.clone()));
         }
         Some(token)
     } else {
         None
     };
     let multi = match &token {
-        Some(token) if !given(multi_file) => token.clone(),
+        Some(token) if !is_set(multi_file) => token.clone(),
         _ => read_file(multi_file)?,
     };
     if multi.is_empty() || !multi.len().is_multiple_of(TOKEN_LENGTH) {
-        return Err(ApprovalFault::TokenSize(multi.len()));
+        return Err(ApprovalError::TokenSize(multi.len()));
     }
     if template.claimed > MAX_APPROVALS {
-        return Err(ApprovalFault::TooManyApprovals);
+        return Err(ApprovalError::TooManyApprovals);
     }
     match multi.len() / TOKEN_LENGTH {
         1 => Ok(token.unwrap_or(multi)),
         2..=MAX_TOKENS => Ok(multi),
-        _ => Err(ApprovalFault::TooManyTokens),
+        _ => Err(ApprovalError::TooManyTokens),
     }
 }
 
-fn load_approvals(template: &Template) -> Result<Vec<Approval>, ApprovalFault> {
+fn load_approvals(template: &ApprovalTemplate) -> Result<Vec<Approval>, ApprovalError> {
     let approvals = template.approvals.iter().map(load_approval).collect::<Result<Vec<_>, _>>()?;
     if approvals.len() < template.claimed {
-        let (done, wanted) = (approvals.len(), template.claimed);
-        return Err(ApprovalFault::TooFewApprovers { done, wanted });
+        let (found, expected) = (approvals.len(), template.claimed);
+        return Err(ApprovalError::TooFewApprovers { found, expected });
     }
     Ok(approvals)
 }
 
-fn load_approval(approval: &TemplateApproval) -> Result<Approval, ApprovalFault> {
-    let TemplateApproval { user_type, name, file } = approval;
+fn load_approval(approval: &ApproverEntry) -> Result<Approval, ApprovalError> {
+    let ApproverEntry { user_type, name, file } = approval;
     let known = APPROVER_TYPES.iter().find(|row| row.0 == *user_type);
-    let user_type = known.ok_or_else(|| ApprovalFault::UserType(*user_type, name.clone()))?.1;
+    let user_type = known.ok_or_else(|| ApprovalError::UserType(*user_type, name.clone()))?.1;
     let signature = read_file(file)?;
     if signature.len() != APPROVAL_LENGTH {
-        return Err(ApprovalFault::ApprovalNotRead(file.clone()));
+        return Err(ApprovalError::ApprovalNotRead(file.clone()));
     }
     Ok(Approval { user_type, name: name.clone(), signature })
 }
 
-fn read_file(file: &Path) -> Result<Vec<u8>, ApprovalFault> {
+fn read_file(file: &Path) -> Result<Vec<u8>, ApprovalError> {
     match own::open(file).and_then(|opened| read_whole(opened, MAX_FILE_LENGTH)) {
         Ok(content) => Ok(content.to_vec()),
-        Err(error) => Err(ApprovalFault::NotOpened(file.to_owned(), error.to_string())),
+        Err(error) => Err(ApprovalError::NotOpened(file.to_owned(), error.to_string())),
     }
 }

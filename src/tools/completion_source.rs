@@ -6,7 +6,7 @@ use kmu_hsm::names::{Handle, UserId};
 use kmu_hsm::{CompletionData, Session};
 
 #[derive(Default)]
-pub struct Known {
+pub struct CompletionSource {
     /// The newest keys that the user may see, with their classes and labels.
     pub keys: Vec<(Handle, Class, String)>,
     pub users: Vec<(UserId, String)>,
@@ -14,9 +14,9 @@ pub struct Known {
     pub other_crypto_users: Vec<(UserId, String)>,
 }
 
-impl Known {
+impl CompletionSource {
     /// What is known to the user of a session.
-    pub fn to(session: &Session) -> Self {
+    pub fn new(session: &Session) -> Self {
         let CompletionData { keys, users } = session.completion_data();
         Self { keys, users, other_crypto_users: session.other_crypto_users() }
     }

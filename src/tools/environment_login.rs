@@ -23,7 +23,7 @@ use kmu_hsm::{Session, Status};
 const DEFAULT_USER: &str = "example_user";
 
 /// A login that succeeded.
-pub struct LoggedIn {
+pub struct CompletedLogin {
     pub name: Word,
     pub password: Word,
     pub status: Status,
@@ -48,7 +48,7 @@ pub fn user_name() -> Result<Word, String> {
 pub fn log_in_by_option(
     session: &mut Session,
     documented: &DocumentedPasswords,
-) -> Result<LoggedIn, String> {
+) -> Result<CompletedLogin, String> {
     let name = user_name()?;
     let failure = |reason: &str| format!("--login as {} failed: {reason}", *name);
     let ask = |why: &str| {
@@ -76,7 +76,7 @@ pub fn log_in_by_option(
     result.map_err(|status| failure(&error_hints::text(&status)))
 }
 
-fn attempt(session: &mut Session, name: &Word, password: &str) -> Result<LoggedIn, Status> {
+fn attempt(session: &mut Session, name: &Word, password: &str) -> Result<CompletedLogin, Status> {
     let request =
         RequestInfo { command: "loginHSM", operation: Operation::Login, user: Some(name) };
     let status = session.begin(request).log_in(LoginType::CryptoUser, name, password).status;
@@ -84,7 +84,7 @@ fn attempt(session: &mut Session, name: &Word, password: &str) -> Result<LoggedI
     if !status.code.is_success() {
         return Err(status);
     }
-    Ok(LoggedIn { name: name.clone(), password: Word::new(password.to_owned()), status })
+    Ok(CompletedLogin { name: name.clone(), password: Word::new(password.to_owned()), status })
 }
 
 /// The password in the environment, if there is one.

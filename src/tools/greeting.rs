@@ -6,7 +6,7 @@ use kmu_hsm::settings::Settings;
 use kmu_hsm::user::{LoginType, User, UserType};
 
 /// A tool's command for logging in.
-pub struct Login {
+pub struct LoginSyntax {
     /// The users who can log in.
     pub login_type: LoginType,
     /// The command, up to the user's name.
@@ -40,16 +40,17 @@ impl DocumentedPasswords {
     }
 }
 
-impl Login {
+impl LoginSyntax {
     /// A command that logs in one of these users, preferably with a documented password. `None` if
     /// none of them can log in.
     pub fn example(&self, users: &[User], documented: &DocumentedPasswords) -> Option<String> {
         let Self { login_type, command, before_password, without_password, .. } = self;
-        let mut able = users.iter().filter(|user| login_type.admits(user.user_type));
-        let known = able.clone().find_map(|user| Some((&user.name, documented.of(&user.name)?)));
+        let mut eligible = users.iter().filter(|user| login_type.admits(user.user_type));
+        let known =
+            eligible.clone().find_map(|user| Some((&user.name, documented.of(&user.name)?)));
         Some(match known {
             Some((name, password)) => format!("{command} {name} {before_password}{password}"),
-            None => format!("{command} {}{without_password}", able.next()?.name),
+            None => format!("{command} {}{without_password}", eligible.next()?.name),
         })
     }
 
@@ -69,9 +70,9 @@ impl Login {
 
 /// Adds to a first line where the cluster is kept, and how to get help.
 pub fn greeting(opened: &Opened, first_line: &str) -> String {
-    let place = opened.location.as_ref().map_or_else(
+    let location = opened.location.as_ref().map_or_else(
         || String::from("The cluster is in memory: it is gone when you exit."),
-        |place| format!("The cluster is kept in {place}."),
+        |location| format!("The cluster is kept in {location}."),
     );
-    format!("{first_line}\n{place} \"help\" lists the commands.")
+    format!("{first_line}\n{location} \"help\" lists the commands.")
 }

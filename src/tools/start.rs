@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::environment_login::user_name;
-use super::greeting::{Login, greeting};
+use super::greeting::{LoginSyntax, greeting};
 use crate::shell::messages::report_error;
 use crate::shell::recorder::Header;
 use crate::shell::{self, Ended, Shell, is_interactive, warn};
@@ -21,10 +21,10 @@ pub struct Start {
     /// Whether `--login` was given.
     pub login: bool,
     /// The recording of the session, if one is wanted.
-    pub recording: Option<Recording>,
+    pub recording: Option<RecordingTarget>,
 }
 
-pub struct Recording {
+pub struct RecordingTarget {
     pub file: PathBuf,
     pub force: bool,
     pub header: Header,
@@ -32,9 +32,9 @@ pub struct Recording {
 
 /// Words of the command line. One of them may be a password, so they are not shown.
 #[derive(PartialEq, Eq)]
-pub struct Arguments(pub Vec<OsString>);
+pub struct RawArguments(pub Vec<OsString>);
 
-impl fmt::Debug for Arguments {
+impl fmt::Debug for RawArguments {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{} words", self.0.len())
     }
@@ -45,7 +45,7 @@ impl Start {
     /// command, for the greeting.
     pub fn open<T>(
         &self,
-        prompt: Option<&Login>,
+        prompt: Option<&LoginSyntax>,
         connect: impl FnOnce(&Opened) -> Result<T, Error>,
     ) -> Result<(T, Opened), Error> {
         let mut opened = open(self.cluster.clone())?;
@@ -76,7 +76,7 @@ impl Start {
 
     /// Runs lines from a terminal or a pipe, and records them if a recording is wanted.
     pub fn run_lines(&self, mut shell: Shell) -> io::Result<Ended> {
-        if let Some(Recording { file, force, header }) = &self.recording
+        if let Some(RecordingTarget { file, force, header }) = &self.recording
             && let Err(error) = shell.record(file, *force, header)
         {
             report_error(&format_args!("{}: {error}", file.display()));
@@ -104,7 +104,7 @@ pub fn unused_faults(lines: &[String], cluster: &Cluster) -> Vec<String> {
 ///
 /// # Errors
 /// If the HSMs demand mutual TLS, and those of [`Cluster::session`].
-pub fn session_of_client_3(cluster: &Arc<Cluster>) -> Result<Session, Error> {
+pub fn sdk3_session(cluster: &Arc<Cluster>) -> Result<Session, Error> {
     let session = cluster.session()?;
     let is_admitted = session.admits(None).into_result();
     if is_admitted.map_err(|status| Error::Invalid(status.to_string()))? {

@@ -60,8 +60,8 @@ pub fn curves(vendor: Vendor) -> Vec<Choice> {
         let row = CURVES.iter().find(|(id, ..)| *id == curve.id);
         let (nist, others) = row.map_or((None, &[][..]), |(_, nist, others)| (*nist, *others));
         let nist_names = nist.into_iter().flat_map(|it| [it.to_owned(), format!("nist{it}")]);
-        let own = [curve.name, curve.name.trim_start_matches("NID_"), curve.openssl_name];
-        let names = own.iter().chain(others).map(|name| (*name).to_owned()).chain(nist_names);
+        let builtin = [curve.name, curve.name.trim_start_matches("NID_"), curve.openssl_name];
+        let names = builtin.iter().chain(others).map(|name| (*name).to_owned()).chain(nist_names);
         let meaning = nist.map_or(curve.name.to_owned(), |it| format!("{} ({it})", curve.name));
         Choice::new(curve.id, &meaning).known_as(names)
     });
@@ -83,14 +83,14 @@ pub fn named(value: impl ToString, name: &str) -> Choice {
     } else if !name.is_empty() {
         names.extend([format!("CKK_{name}"), format!("CKM_{name}")]);
     }
-    let synonyms = SYNONYMS.iter().filter(|(own, _)| *own == name).flat_map(|(_, it)| *it);
+    let synonyms = SYNONYMS.iter().filter(|(builtin, _)| *builtin == name).flat_map(|(_, it)| *it);
     names.extend(synonyms.map(|synonym| (*synonym).to_owned()));
     Choice::new(value, name).known_as(names)
 }
 
 /// A question for the end of a message about a rejected word: which of these values did it mean?
 /// Empty if the word names none of them, or too many.
-pub fn question(choices: &[Choice], word: &str) -> String {
+pub fn suggestion(choices: &[Choice], word: &str) -> String {
     let described = |it: &&Choice| format!("{} for {}", it.value, it.meaning);
     let meant = match &Choice::named(choices, word)[..] {
         [only] if only.has_name(word) => only.value.clone(),
@@ -113,11 +113,11 @@ mod tests {
                      p192=1 P-224=13 p384=14 nistp521=15 K-163=3 B-163=4 k233=5 b233=6 K-283=7 \
                      nistb283=8 K-409=9 B-409=10 K-571=11 B-571=12 k256=16 ed25519=28";
         for (name, id) in usual.split(' ').map(|it| it.split_once('=').unwrap()) {
-            assert_eq!(question(&curves, name), format!("; did you mean {id}?"), "{name}");
+            assert_eq!(suggestion(&curves, name), format!("; did you mean {id}?"), "{name}");
         }
         for curve in Vendor::Azure.curves() {
             for name in [curve.name, curve.openssl_name] {
-                assert_eq!(question(&curves, name), format!("; did you mean {}?", curve.id));
+                assert_eq!(suggestion(&curves, name), format!("; did you mean {}?", curve.id));
             }
         }
     }
@@ -127,10 +127,10 @@ mod tests {
         let curves = curves(Vendor::Aws);
         let both = "; did you mean 2 for NID_X9_62_prime256v1 (P-256), or 16 for NID_secp256k1?";
         for word in ["256", "secp256"] {
-            assert_eq!(question(&curves, word), both);
+            assert_eq!(suggestion(&curves, word), both);
         }
         for word in ["17", "22", "sect", "-", ""] {
-            assert_eq!(question(&curves, word), "", "{word}");
+            assert_eq!(suggestion(&curves, word), "", "{word}");
         }
     }
 }

@@ -4,7 +4,7 @@ use super::key_use::{EVERY_KEY, attribute_name, attribute_query, boolean};
 use super::login::{password, role, variables};
 use super::script::ScriptWriter;
 use super::word::{ShellWord, quoted};
-use crate::tools::cloudhsm_mgmt_util::commands::{Found, find};
+use crate::tools::cloudhsm_mgmt_util::commands::{Lookup, find};
 
 /// The equivalent of a command of `cloudhsm_mgmt_util`; `None` if the command is left to
 /// `key_mgmt_util`.
@@ -13,7 +13,7 @@ pub fn translate(
     name: &str,
     words: &[ShellWord],
 ) -> Option<Result<String, String>> {
-    let Found::Command(command) = find(name) else { return None };
+    let Lookup::Command(command) = find(name) else { return None };
     if !command.words.contains(&words.len()) {
         let usage = format!("The old tool expects {}.", command.usage());
         // Without words, it may be a command of the other tool.

@@ -78,8 +78,8 @@ impl Attributes {
             (*name, value.into())
         }));
         if let Some(set) = key.parameter_set() {
-            let place = all.iter().position(|(name, _)| *name == "sensitive").unwrap_or(all.len());
-            all.insert(place, ("mldsa-algorithm", format!("ML-DSA-{}", set.number()).into()));
+            let index = all.iter().position(|(name, _)| *name == "sensitive").unwrap_or(all.len());
+            all.insert(index, ("mldsa-algorithm", format!("ML-DSA-{}", set.number()).into()));
         }
         all.push(("key-length-bytes", length(key).into()));
         match key.key_type {
@@ -100,7 +100,7 @@ impl Attributes {
 
     /// An attribute's value, as filters write it; `None` if the key doesn't have the attribute.
     pub fn text(&self, name: &str) -> Option<String> {
-        let (_, value) = self.0.iter().find(|(own, _)| *own == name)?;
+        let (_, value) = self.0.iter().find(|(actual, _)| *actual == name)?;
         Some(value.as_str().map_or_else(|| value.to_string(), str::to_owned))
     }
 }

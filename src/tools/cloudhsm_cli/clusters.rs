@@ -13,7 +13,7 @@ use super::response::Failure;
 use crate::shell::tool::Console;
 
 /// Connections with clusters, each made when it is first needed.
-pub struct Clusters {
+pub struct ClusterConnections {
     /// The options of the process, before the configuration chooses a cluster.
     options: Options,
     /// The connections, at least one.
@@ -22,7 +22,7 @@ pub struct Clusters {
     pub current: usize,
 }
 
-impl Clusters {
+impl ClusterConnections {
     /// Begins with the connection to one cluster.
     pub fn new(options: Options, first: Connection) -> Self {
         Self { options, all: vec![first], current: 0 }
@@ -39,7 +39,7 @@ impl Clusters {
 
     /// Makes the cluster with this ID the current one.
     pub fn choose(&mut self, id: &str) -> Result<(), Failure> {
-        self.current = self.place(id, |options, id| configuration::cluster(options, Some(id)))?;
+        self.current = self.index(id, |options, id| configuration::cluster(options, Some(id)))?;
         Ok(())
     }
 
@@ -48,8 +48,8 @@ impl Clusters {
         first: &str,
         second: &str,
     ) -> Result<(&mut Connection, Option<&mut Connection>), Failure> {
-        let places = [self.place(first, related_cluster)?, self.place(second, related_cluster)?];
-        match self.all.get_disjoint_mut(places) {
+        let indexes = [self.index(first, related_cluster)?, self.index(second, related_cluster)?];
+        match self.all.get_disjoint_mut(indexes) {
             Ok([first, second]) => Ok((first, Some(second))),
             Err(_) => Err(Failure::new("The source and the destination are the same cluster.")),
         }
@@ -57,7 +57,7 @@ impl Clusters {
 
     /// Runs a command and prints its answer. Calls `log_in` first, and tells it whether the command
     /// is public. Returns whether both have succeeded.
-    pub fn answer(
+    pub fn execute(
         &mut self,
         console: &mut dyn Console,
         command: Command,
@@ -75,7 +75,7 @@ impl Clusters {
                 return false;
             }
         };
-        Context { connection, destination, console }.answer(name, |context| {
+        Context { connection, destination, console }.execute(name, |context| {
             log_in(context, command.is_public())?;
             command.run(context)
         })
@@ -89,16 +89,16 @@ impl Clusters {
     }
 
     /// The index of the cluster with this ID. If it isn't open yet, `find` says where it is.
-    fn place(
+    fn index(
         &mut self,
         id: &str,
         find: fn(Options, &str) -> Result<ClusterConfig, String>,
     ) -> Result<usize, Failure> {
         // A cluster that was configured by address has an unknown ID, so every ID fits it.
-        let is_it =
+        let is_match =
             |known: &Connection| known.client.cluster_id.as_deref().is_none_or(|known| known == id);
-        if let Some(place) = self.all.iter().position(is_it) {
-            return Ok(place);
+        if let Some(index) = self.all.iter().position(is_match) {
+            return Ok(index);
         }
         let cluster = find(self.options.clone(), id).map_err(Failure::new)?;
         self.all.push(Connection::new(Client::open(&cluster, configuration::TOOL))?);

@@ -5,10 +5,10 @@ use clap::{Arg, Command};
 use super::commands::prompt_commands;
 use crate::shell::completion::{Choice, Expected, NextWord};
 use crate::shell::words::Word;
-use crate::tools::completion_source::Known;
+use crate::tools::completion_source::CompletionSource;
 
 /// Completes the next word of a line.
-pub fn next(words: &[Word], known: &Known) -> NextWord {
+pub fn next(words: &[Word], known: &CompletionSource) -> NextWord {
     let mut root = prompt_commands();
     root.build();
     let (command, rest) = command_of(&root, words);
@@ -58,7 +58,12 @@ pub fn takes_several(option: &Arg) -> bool {
 
 /// Adds the known values of an option to `choices`, unless it takes a file. `shares` says whether
 /// the command shares a key.
-fn value(option: &Arg, shares: bool, known: &Known, choices: &mut Vec<Choice>) -> Expected {
+fn value(
+    option: &Arg,
+    shares: bool,
+    known: &CompletionSource,
+    choices: &mut Vec<Choice>,
+) -> Expected {
     let name = option.get_long().unwrap_or_default();
     let is_path = matches!(option.get_value_hint(), clap::ValueHint::AnyPath);
     if is_path {
@@ -101,7 +106,11 @@ mod tests {
             let keys = vec![(Handle(6), Class::Secret, String::from("mine"))];
             next(
                 words,
-                &Known { keys, users: vec![(3, String::from("alice"))], ..Known::default() },
+                &CompletionSource {
+                    keys,
+                    users: vec![(3, String::from("alice"))],
+                    ..CompletionSource::default()
+                },
             )
         });
         let complete = |line: &str| {

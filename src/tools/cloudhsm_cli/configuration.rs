@@ -36,7 +36,7 @@ pub fn cluster(options: Options, id: Option<&str>) -> Result<ClusterConfig, Stri
     };
     match (clusters.iter().position(has_id), id) {
         (Some(_), None) if clusters.len() > 1 => Err(SEVERAL.to_owned()),
-        (Some(place), _) => Ok(clusters.swap_remove(place)),
+        (Some(index), _) => Ok(clusters.swap_remove(index)),
         (None, _) => Err(failed(format!(
             "there is no cluster {}: configure-cli add-cluster adds it",
             id.unwrap_or_default()

@@ -49,7 +49,7 @@ impl Connection {
         let certificate = self.client.certificate.take();
         let enforce =
             |node: &mut Admitted<'_>| node.enforce_mutual_tls(is_enforced, certificate.as_ref());
-        let enforced = self.ask_each(Operation::Set, enforce);
+        let enforced = self.on_each_node(Operation::Set, enforce);
         self.client.certificate = certificate;
         enforced.map(|_| ())
     }
@@ -105,20 +105,20 @@ impl Connection {
 
     /// Sends the command's request to each node. Returns the values of the nodes that succeed.
     /// Fails if no node succeeds, or the request needs a quorum approval.
-    pub fn ask_each<T>(
+    pub fn on_each_node<T>(
         &mut self,
         operation: Operation,
-        ask: impl FnMut(&mut Admitted<'_>) -> Answer<T>,
+        send: impl FnMut(&mut Admitted<'_>) -> Answer<T>,
     ) -> Result<Vec<T>, Failure> {
-        self.ask_nodes(Some(request(self.command, operation)), ask)
+        self.on_nodes(Some(request(self.command, operation)), send)
     }
 
-    /// Like [`Connection::ask_each`], for another request than the command's. Without a `request`,
+    /// Like [`Connection::on_each_node`], for another request than the command's. Without a `request`,
     /// no fault applies.
-    pub fn ask_nodes<T>(
+    pub fn on_nodes<T>(
         &mut self,
         request: Option<RequestInfo<'_>>,
-        mut ask: impl FnMut(&mut Admitted<'_>) -> Answer<T>,
+        mut send: impl FnMut(&mut Admitted<'_>) -> Answer<T>,
     ) -> Result<Vec<T>, Failure> {
         let ids = self.node_ids();
         self.nodes()?;
@@ -130,7 +130,7 @@ impl Connection {
         let mut values = Vec::new();
         let (mut failure, mut missed) = (None, Vec::new());
         for (node, mut request) in ids.into_iter().zip(requests) {
-            let answer = ask(&mut request);
+            let answer = send(&mut request);
             let code = answer.status.code;
             let needs_approval = code == ReturnCode::QUORUM_NOT_MET;
             if !code.is_success() && !DONE.contains(&code) {

@@ -32,7 +32,7 @@ pub struct Context<'a> {
 impl Context<'_> {
     /// Runs a command and prints its answer. `name` is the name of its requests in fault lines.
     /// Returns whether it has succeeded.
-    pub fn answer(
+    pub fn execute(
         &mut self,
         name: &'static str,
         command: impl FnOnce(&mut Self) -> CommandResult,
@@ -81,8 +81,8 @@ impl Context<'_> {
 
     /// Returns the password of an option, or else asks for it. A new one is typed twice, and has no
     /// colon, which ends the name in `CLOUDHSM_PIN` and in the PINs of PKCS#11.
-    pub fn password(&mut self, given: Option<String>, is_new: bool) -> Result<Word, Failure> {
-        let password = match given {
+    pub fn password(&mut self, option: Option<String>, is_new: bool) -> Result<Word, Failure> {
+        let password = match option {
             Some(password) => Word::new(password),
             None => self.ask_password(is_new)?,
         };
@@ -93,9 +93,11 @@ impl Context<'_> {
     }
 
     fn ask_password(&mut self, is_new: bool) -> Result<Word, Failure> {
-        let unasked = |_| Failure::new("There is no terminal to type a password. Use --password.");
-        let password = self.console.ask_hidden("Enter password: ").map_err(unasked)?;
-        if is_new && self.console.ask_hidden("Confirm password: ").map_err(unasked)? != password {
+        let no_terminal =
+            |_| Failure::new("There is no terminal to type a password. Use --password.");
+        let password = self.console.ask_hidden("Enter password: ").map_err(no_terminal)?;
+        if is_new && self.console.ask_hidden("Confirm password: ").map_err(no_terminal)? != password
+        {
             return Err(Failure::new("The passwords are different."));
         }
         Ok(password)
@@ -113,10 +115,10 @@ impl Context<'_> {
         }
         let users = self.users()?;
         let id = |name: &String| {
-            let fits = |user: &&User| {
+            let matches = |user: &&User| {
                 user.name.eq_ignore_ascii_case(name) && user.user_type == UserType::CryptoUser
             };
-            users.iter().find(fits).map(|user| user.id)
+            users.iter().find(matches).map(|user| user.id)
         };
         let unknown = names.iter().filter(|name| id(name).is_none());
         let unknown: Vec<_> = unknown.map(|name| format!("{name:?}")).collect();

@@ -16,17 +16,17 @@ use kmu_hsm::user::User;
 #[serde(rename_all = "kebab-case")]
 pub struct DescribedKey {
     key_reference: String,
-    key_info: KeyInfo,
+    key_info: KeyAccess,
     attributes: Attributes,
 }
 
 /// The users of a key, the approvals it needs, and its presence on the nodes.
 #[derive(Serialize)]
 #[serde(rename_all = "kebab-case")]
-struct KeyInfo {
+struct KeyAccess {
     key_owners: Vec<KeyUser>,
     shared_users: Vec<KeyUser>,
-    key_quorum_values: QuorumValues,
+    key_quorum_values: KeyQuorumValues,
     cluster_coverage: &'static str,
 }
 
@@ -39,7 +39,7 @@ struct KeyUser {
 
 #[derive(Serialize)]
 #[serde(rename_all = "kebab-case")]
-struct QuorumValues {
+struct KeyQuorumValues {
     manage_key_quorum_value: u8,
     use_key_quorum_value: u8,
 }
@@ -87,10 +87,10 @@ impl DescribedKey {
         };
         Self {
             key_reference: reference(key.handle),
-            key_info: KeyInfo {
+            key_info: KeyAccess {
                 key_owners: vec![user(&key.owner)],
                 shared_users: key.shared_with.iter().map(user).collect(),
-                key_quorum_values: QuorumValues {
+                key_quorum_values: KeyQuorumValues {
                     manage_key_quorum_value: key.m_value_for(Service::ManageKey),
                     use_key_quorum_value: key.m_value_for(Service::UseKey),
                 },

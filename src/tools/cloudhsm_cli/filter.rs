@@ -49,7 +49,7 @@ impl Filter {
     /// The conditions that the cluster can check itself, which is faster.
     fn request(&self) -> FindKey {
         let text = |name: &str| {
-            let found = self.attributes.iter().find(|(own, _)| own == name);
+            let found = self.attributes.iter().find(|(actual, _)| actual == name);
             found.map(|(_, value)| value.clone())
         };
         let class = |class: Class| u32::from(class.number());
@@ -70,16 +70,16 @@ impl Filter {
         self.attributes.iter().any(|(_, value)| value.starts_with(['"', '\'']))
     }
 
-    fn fits(&self, key: &Key) -> bool {
+    fn matches(&self, key: &Key) -> bool {
         let attributes = Attributes::of(key);
-        let fits = |(name, value): &(String, String)| match attributes.text(name) {
-            Some(own) if name == "label" => own == *value,
+        let matches = |(name, value): &(String, String)| match attributes.text(name) {
+            Some(actual) if name == "label" => actual == *value,
             // Hexadecimal numbers can have capital letters.
-            Some(own) => own.eq_ignore_ascii_case(value),
+            Some(actual) => actual.eq_ignore_ascii_case(value),
             None => false,
         };
         self.reference.is_none_or(|reference| key.handle == reference)
-            && self.attributes.iter().all(fits)
+            && self.attributes.iter().all(matches)
     }
 }
 
@@ -98,12 +98,12 @@ impl Context<'_> {
     /// Finds the keys that match the filter and are visible to the user, oldest first. Officers see
     /// all keys. Faults apply only if the command `lists` keys.
     pub fn find(&mut self, filter: &Filter, lists: bool) -> Result<Vec<Handle>, Failure> {
-        let is_officer = self.is_admin();
+        let is_admin = self.is_admin();
         let request = match lists {
             true => self.begin(Operation::Find),
             false => self.connection.session().begin_without_fault(),
         };
-        let (handles, status) = if is_officer {
+        let (handles, status) = if is_admin {
             let found = request.find_all_keys(0);
             let handles = found
                 .value
@@ -119,11 +119,11 @@ impl Context<'_> {
             return Ok(handles);
         }
         let request = self.connection.session().begin_without_fault();
-        let fits = |handle: &Handle| {
+        let matches = |handle: &Handle| {
             filter.reference.is_none_or(|reference| reference == *handle)
-                && request.describe_key(*handle).value.is_some_and(|key| filter.fits(&key))
+                && request.describe_key(*handle).value.is_some_and(|key| filter.matches(&key))
         };
-        let found: Vec<_> = handles.into_iter().filter(fits).collect();
+        let found: Vec<_> = handles.into_iter().filter(matches).collect();
         if found.is_empty() && filter.has_open_quote() {
             self.console.warn("the filter has a quote without the one that closes it");
         }
@@ -153,13 +153,13 @@ impl Context<'_> {
     }
 
     /// Finds the only key that matches a filter. Its attribute `ability` must be true.
-    pub fn select_for(&mut self, filter: &[String], ability: Attribute) -> Result<Key, Failure> {
+    pub fn select_for(&mut self, filter: &[String], usage: Attribute) -> Result<Key, Failure> {
         let key = self.select(filter)?;
-        if key.booleans.has(ability) {
+        if key.booleans.has(usage) {
             return Ok(key);
         }
         let name =
-            attributes::BOOLEANS.iter().find(|row| row.1 == Some(ability)).map_or("", |row| row.0);
+            attributes::BOOLEANS.iter().find(|row| row.1 == Some(usage)).map_or("", |row| row.0);
         Err(Failure::new(format!(
             "The key {} doesn't allow this: its attribute {name} is false. Its owner can change \
              that with key set-attribute.",
@@ -171,12 +171,12 @@ impl Context<'_> {
     /// refusal in the real tool's words, to which this adds how to turn the check off.
     fn check_status(
         &self,
-        stays: bool,
+        is_token_key: bool,
         status: &Status,
         reason: impl FnOnce() -> String,
     ) -> Result<(), Failure> {
         let advice = "key_availability_check = false in a cluster file turns this check off";
-        let checked = self.connection.client.check_availability(stays, status);
+        let checked = self.connection.client.check_availability(is_token_key, status);
         checked.map_err(|_| Failure::advised(reason(), advice))
     }
 

@@ -13,7 +13,7 @@ const FILTERS: [&str; 4] = ["filter", "key_filter", "payload_filter", "wrapping_
 const ATTRIBUTES: [&str; 3] = ["attributes", "public_attributes", "private_attributes"];
 
 /// One failure for all wrong values of a command, if there are several.
-pub fn refuse_several(mut matches: &ArgMatches, client: &Client) -> Option<Failure> {
+pub fn combined_failure(mut matches: &ArgMatches, client: &Client) -> Option<Failure> {
     let mut command = "";
     while let Some((name, inner)) = matches.subcommand() {
         (command, matches) = (name, inner);

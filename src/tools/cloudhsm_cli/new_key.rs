@@ -9,7 +9,7 @@ use kmu_hsm::key::Class;
 use kmu_hsm::names::{KeyId, Label};
 
 /// The attributes that can be chosen for new keys. Each class excludes some of them.
-const CHOOSABLE: [&str; 14] = [
+const SETTABLE: [&str; 14] = [
     "private", "sensitive", "encrypt", "decrypt", "wrap", "unwrap", "sign", "verify", "derive",
     "extractable", "destroyable", "wrap-with-trusted", "modifiable", "id",
 ];
@@ -26,7 +26,7 @@ pub fn template(class: Class, label: &str, words: &[String]) -> Result<KeyTempla
             continue;
         };
         attributes::check_name(name)?;
-        if !is_choosable(class, name) {
+        if !is_settable(class, name) {
             return Err(attributes::unsettable(name, value));
         }
         if name == "id" {
@@ -56,11 +56,11 @@ fn defaults(class: Class) -> Booleans {
         .with(Attribute::Verify, class == Class::Secret)
 }
 
-fn is_choosable(class: Class, name: &str) -> bool {
+fn is_settable(class: Class, name: &str) -> bool {
     let excluded = match class {
         Class::Public => &["unwrap", "sensitive"][..],
         Class::Private => &["wrap"],
         Class::Secret => &["sensitive"],
     };
-    CHOOSABLE.contains(&name) && !excluded.contains(&name)
+    SETTABLE.contains(&name) && !excluded.contains(&name)
 }

@@ -31,11 +31,11 @@ pub struct QuorumFile {
     approval_data: String,
     /// The SHA-256 of the approval data, which the approvers sign.
     token: String,
-    signatures: Vec<Signature>,
+    signatures: Vec<ApproverSignature>,
 }
 
 #[derive(Serialize, Deserialize)]
-struct Signature {
+struct ApproverSignature {
     username: String,
     /// Without it, those approve who can: crypto users for a key, and otherwise admins.
     role: Option<String>,
@@ -49,7 +49,7 @@ pub struct RegistrationFile {
     tokens: Vec<RegistrationToken>,
     /// The real tool writes this list, too, but leaves it empty.
     #[serde(default)]
-    signatures: Vec<Signature>,
+    signatures: Vec<ApproverSignature>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -74,7 +74,7 @@ impl QuorumFile {
     }
 
     fn approvals(&self) -> Result<(Vec<u8>, Vec<Approval>), Failure> {
-        let approval = |it: &Signature| {
+        let approval = |it: &ApproverSignature| {
             let user_type = match it.role.as_deref() {
                 Some("crypto-user") => UserType::CryptoUser,
                 Some("admin") => UserType::CryptoOfficer,
@@ -140,7 +140,7 @@ impl Context<'_> {
         let Some(file) = file else { return Ok(()) };
         let (token, approvals) = self.approvals(file)?;
         let approve = |request: &mut Admitted<'_>| approve_once(request, &token, &approvals);
-        self.connection.ask_nodes(Some(APPROVAL), approve).map(|_| ())
+        self.connection.on_nodes(Some(APPROVAL), approve).map(|_| ())
     }
 
     /// Reads the token and the approvals of a file.

@@ -7,7 +7,7 @@ use std::io;
 use clap::CommandFactory;
 use kmu_client::Client;
 
-use super::clusters::Clusters;
+use super::clusters::ClusterConnections;
 use super::commands::{Command, CommandLine, command_of, log_in_from_environment};
 use super::connection::Connection;
 use super::response::Failure;
@@ -17,13 +17,13 @@ use super::{NAME, configuration, invalid_values, usage_errors};
 use crate::shell::messages::{exit_with, report_error};
 use crate::shell::words::Word;
 use crate::shell::{self, Ended, Shell, print, run_standalone, typography, warn};
-use crate::tools::greeting::Login;
-use crate::tools::start::{Arguments, Start};
+use crate::tools::greeting::LoginSyntax;
+use crate::tools::start::{RawArguments, Start};
 use kmu_cluster_setup::Error;
 use kmu_hsm::store::CLI_HISTORY_NAME;
 use kmu_hsm::user::LoginType;
 
-const LOGIN: Login = Login {
+const LOGIN: LoginSyntax = LoginSyntax {
     login_type: LoginType::CryptoUser,
     command: "login --role crypto-user --username",
     before_password: "--password ",
@@ -32,7 +32,7 @@ const LOGIN: Login = Login {
 };
 
 /// Runs the tool with these arguments. If they are invalid, ends the process with exit status 2.
-pub fn run(start: &Start, arguments: Arguments) -> io::Result<Ended> {
+pub fn run(start: &Start, arguments: RawArguments) -> io::Result<Ended> {
     if start.recording.is_some() {
         report_error(&"record doesn't take cloudhsm-cli: its answers are JSON already");
         return Ok(Ended::NotStarted);
@@ -62,7 +62,9 @@ pub fn run(start: &Start, arguments: Arguments) -> io::Result<Ended> {
         })
     });
     let (clusters, opened) = match opened {
-        Ok((connection, opened)) => (Clusters::new(start.cluster.clone(), connection), opened),
+        Ok((connection, opened)) => {
+            (ClusterConnections::new(start.cluster.clone(), connection), opened)
+        }
         Err(error) => {
             match error {
                 Error::Unreachable { .. } => fail(&"no HSM of the cluster can be reached"),
@@ -77,7 +79,7 @@ pub fn run(start: &Start, arguments: Arguments) -> io::Result<Ended> {
         let history = opened.history(CLI_HISTORY_NAME);
         Shell::for_user(CloudhsmCli::new(clusters), options, history.as_deref())?.run_lines()?
     } else if let Some(failure) =
-        invalid_values::refuse_several(&matches, &clusters.current().client)
+        invalid_values::combined_failure(&matches, &clusters.current().client)
     {
         print(&failure.text())?;
         Ended::CommandFailed
@@ -88,10 +90,14 @@ pub fn run(start: &Start, arguments: Arguments) -> io::Result<Ended> {
 }
 
 /// Runs a command, after the login from the environment if it needs one.
-fn run_command(mut clusters: Clusters, command: Command, name: &'static str) -> io::Result<Ended> {
+fn run_command(
+    mut clusters: ClusterConnections,
+    command: Command,
+    name: &'static str,
+) -> io::Result<Ended> {
     let mut succeeded = false;
     run_standalone(|console| {
-        succeeded = clusters.answer(console, command, name, |context, is_public| {
+        succeeded = clusters.execute(console, command, name, |context, is_public| {
             if is_public { Ok(()) } else { log_in_from_environment(context) }
         });
     })?;

@@ -5,7 +5,7 @@ use std::io;
 
 use clap::error::ErrorKind;
 
-use super::clusters::Clusters;
+use super::clusters::ClusterConnections;
 use super::commands::{Command, command_of, prompt_commands};
 use super::response::Failure;
 use super::{completion, invalid_values, secrecy, usage_errors};
@@ -14,7 +14,7 @@ use crate::shell::progress::ProgressHook;
 use crate::shell::secrets::Secrecy;
 use crate::shell::tool::{AfterPrompt, Console, Outcome, Tool};
 use crate::shell::words::Word;
-use crate::tools::completion_source::Known;
+use crate::tools::completion_source::CompletionSource;
 use kmu_client::Client;
 use kmu_hsm::return_code::ReturnCode;
 
@@ -23,22 +23,22 @@ const PROMPT: &str = "aws-cloudhsm > ";
 
 /// The prompt of `cloudhsm-cli`, connected to a cluster.
 pub struct CloudhsmCli {
-    clusters: Clusters,
+    clusters: ClusterConnections,
     /// Whether the prompt shows the user and the cluster: the last login has named a cluster.
     shows_cluster: bool,
     /// The words so far of a command that goes on in the next line, after a backslash.
-    begun: Vec<Word>,
+    pending: Vec<Word>,
 }
 
 impl CloudhsmCli {
     /// Creates the prompt with connections to these clusters.
-    pub fn new(clusters: Clusters) -> Self {
-        Self { clusters, shows_cluster: false, begun: Vec::new() }
+    pub fn new(clusters: ClusterConnections) -> Self {
+        Self { clusters, shows_cluster: false, pending: Vec::new() }
     }
 
     /// Runs a command on the cluster with this ID, or on that of the last login. Returns whether it
     /// has succeeded.
-    fn answer(
+    fn execute(
         &mut self,
         (command, name): (Command, &'static str),
         id: Option<&str>,
@@ -50,7 +50,7 @@ impl CloudhsmCli {
             return false;
         }
         let is_login = matches!(command, Command::Login(_));
-        let succeeded = self.clusters.answer(console, command, name, |_, _| Ok(()));
+        let succeeded = self.clusters.execute(console, command, name, |_, _| Ok(()));
         if is_login && succeeded {
             self.shows_cluster = id.is_some();
         } else {
@@ -61,16 +61,16 @@ impl CloudhsmCli {
 }
 
 /// A command that was typed at the prompt.
-struct Typed {
+struct ParsedLine {
     command: (Command, &'static str),
     /// The ID of its cluster.
     cluster_id: Option<String>,
     /// The failure if several of its values are wrong.
-    refusal: Option<Failure>,
+    invalid_values: Option<Failure>,
 }
 
 /// Parses a command, without the name of the program.
-fn parse(words: &[Word], client: &Client) -> Result<Typed, clap::Error> {
+fn parse(words: &[Word], client: &Client) -> Result<ParsedLine, clap::Error> {
     let mut words = joined(words);
     if words.pop_if(|word| word == "?").is_some() {
         // Alone, it means the list of commands.
@@ -78,10 +78,10 @@ fn parse(words: &[Word], client: &Client) -> Result<Typed, clap::Error> {
     }
     let matches =
         usage_errors::parse(prompt_commands(), words.into_iter().map(OsString::from).collect())?;
-    Ok(Typed {
+    Ok(ParsedLine {
         command: command_of(&matches)?,
         cluster_id: matches.get_one::<String>("cluster_id").cloned(),
-        refusal: invalid_values::refuse_several(&matches, client),
+        invalid_values: invalid_values::combined_failure(&matches, client),
     })
 }
 
@@ -113,7 +113,7 @@ fn joined(words: &[Word]) -> Vec<String> {
 
 impl Tool for CloudhsmCli {
     fn prompt(&self) -> String {
-        if !self.begun.is_empty() {
+        if !self.pending.is_empty() {
             return String::from("> ");
         }
         let current = self.clusters.current();
@@ -134,19 +134,19 @@ impl Tool for CloudhsmCli {
     }
 
     fn run(&mut self, words: &[Word], console: &mut dyn Console) -> Outcome {
-        if self.begun.is_empty() && words[0].starts_with('#') {
+        if self.pending.is_empty() && words[0].starts_with('#') {
             // Comments are pasted together with the commands below them.
             return Outcome::Nothing;
         }
-        self.begun.extend_from_slice(words);
-        if self.begun.pop_if(|word| word.as_str() == "\\").is_some() {
+        self.pending.extend_from_slice(words);
+        if self.pending.pop_if(|word| word.as_str() == "\\").is_some() {
             return Outcome::Nothing;
         }
-        let words = std::mem::take(&mut self.begun);
-        let Typed { command, cluster_id, refusal } =
+        let words = std::mem::take(&mut self.pending);
+        let ParsedLine { command, cluster_id, invalid_values } =
             match parse(&words, &self.clusters.current().client) {
-                Ok(Typed { command: (Command::Quit, _), .. }) => return Outcome::Exit,
-                Ok(typed) => typed,
+                Ok(ParsedLine { command: (Command::Quit, _), .. }) => return Outcome::Exit,
+                Ok(parsed) => parsed,
                 Err(error) => {
                     let is_help =
                         matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion);
@@ -155,11 +155,11 @@ impl Tool for CloudhsmCli {
                     return if is_help { Outcome::Helped } else { Outcome::Refused };
                 }
             };
-        if let Some(failure) = refusal {
+        if let Some(failure) = invalid_values {
             console.print_failure(&failure.text());
             return Outcome::Refused;
         }
-        match self.answer(command, cluster_id.as_deref(), console) {
+        match self.execute(command, cluster_id.as_deref(), console) {
             true => Outcome::Ran(ReturnCode::SUCCESS),
             false => Outcome::Refused,
         }
@@ -182,7 +182,7 @@ impl Tool for CloudhsmCli {
     }
 
     fn completer(&self) -> Completer {
-        let known = Known::to(&self.clusters.current().client.login());
+        let known = CompletionSource::new(&self.clusters.current().client.login());
         Box::new(move |words| completion::next(words, &known))
     }
 

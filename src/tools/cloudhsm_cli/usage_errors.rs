@@ -9,17 +9,17 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgMatches, Command, Error};
 
 /// The most mistakes that are named.
-const MOST: usize = 8;
+const MAX_ERRORS: usize = 8;
 
 /// Parses a command line. One error has all mistakes.
 pub fn parse(mut command: Command, mut words: Vec<OsString>) -> Result<ArgMatches, Error> {
-    let mut mistakes: Vec<Error> = Vec::new();
+    let mut errors: Vec<Error> = Vec::new();
     loop {
         let mut error = match command.clone().try_get_matches_from(&words) {
-            Ok(matches) if mistakes.is_empty() => return Ok(matches),
+            Ok(matches) if errors.is_empty() => return Ok(matches),
             Ok(_) => break,
             Err(error) if error.use_stderr() => error,
-            Err(help) if mistakes.is_empty() => return Err(help),
+            Err(help) if errors.is_empty() => return Err(help),
             Err(_) => break,
         };
         let argument = match error.get(ContextKind::InvalidArg) {
@@ -30,40 +30,40 @@ pub fn parse(mut command: Command, mut words: Vec<OsString>) -> Result<ArgMatche
         let text = error.to_string();
         // An option that was misspelt isn't missing, and nothing is said twice.
         let follows = kind == ErrorKind::MissingRequiredArgument
-            && mistakes.iter().any(|it| it.kind() == ErrorKind::UnknownArgument);
-        if follows || mistakes.iter().any(|known| known.to_string() == text) {
+            && errors.iter().any(|it| it.kind() == ErrorKind::UnknownArgument);
+        if follows || errors.iter().any(|known| known.to_string() == text) {
             break;
         }
         suggest(&mut error);
-        mistakes.push(error);
+        errors.push(error);
         // Go on as if this mistake weren't there.
         match kind {
-            _ if mistakes.len() == MOST || argument.is_empty() => break,
+            _ if errors.len() == MAX_ERRORS || argument.is_empty() => break,
             ErrorKind::InvalidValue | ErrorKind::ValueValidation => {
                 let name = argument.split([' ', '=']).next().unwrap_or_default();
-                command = tolerant(command, name.trim_start_matches('-'));
+                command = accepting_any_value(command, name.trim_start_matches('-'));
             }
             ErrorKind::UnknownArgument => {
                 let texts: Vec<_> = words.iter().map(|word| word.to_string_lossy()).collect();
-                let is_it = |word: &Cow<'_, str>| word.split('=').next() == Some(&*argument);
-                let Some(place) = texts.iter().position(is_it) else { break };
-                let values = texts[place + 1..].iter().take_while(|word| !word.starts_with('-'));
-                let end = place + 1 + values.count();
-                words.drain(place..end);
+                let is_match = |word: &Cow<'_, str>| word.split('=').next() == Some(&*argument);
+                let Some(index) = texts.iter().position(is_match) else { break };
+                let values = texts[index + 1..].iter().take_while(|word| !word.starts_with('-'));
+                let end = index + 1 + values.count();
+                words.drain(index..end);
             }
             _ => break,
         }
     }
-    Err(joined(mistakes))
+    Err(joined(errors))
 }
 
 /// The same command, which takes any value of the option with this name.
-fn tolerant(command: Command, option: &str) -> Command {
+fn accepting_any_value(command: Command, option: &str) -> Command {
     let command = command.mut_args(|argument| match argument.get_long() == Some(option) {
         true => argument.value_parser(OsStringValueParser::new()),
         false => argument,
     });
-    command.mut_subcommands(|command| tolerant(command, option))
+    command.mut_subcommands(|command| accepting_any_value(command, option))
 }
 
 /// Adds what was probably meant: roles have other names in the older tools. For numbers, clap
@@ -88,12 +88,12 @@ fn suggest(error: &mut Error) {
     error.insert(ContextKind::SuggestedValue, ContextValue::String(role.to_owned()));
 }
 
-fn joined(mut mistakes: Vec<Error>) -> Error {
-    if mistakes.len() == 1 {
-        return mistakes.remove(0);
+fn joined(mut errors: Vec<Error>) -> Error {
+    if errors.len() == 1 {
+        return errors.remove(0);
     }
-    let kind = mistakes[0].kind();
-    let texts: Vec<_> = mistakes.iter().map(ToString::to_string).collect();
+    let kind = errors[0].kind();
+    let texts: Vec<_> = errors.iter().map(ToString::to_string).collect();
     let (last, others) = texts.split_last().unwrap_or((&texts[0], &[]));
     // The usage and the way to the help stand once, at the end.
     let others = others.iter().map(|text| {

@@ -15,9 +15,9 @@ use kmu_hsm::names::{Handle, UserId};
 use kmu_hsm::user::PASSWORD_LENGTH;
 
 /// A place in the syntax, whether a word fits there, and the words that do.
-type Kind = (&'static str, fn(&Word) -> bool, &'static str);
+type ArgumentRule = (&'static str, fn(&Word) -> bool, &'static str);
 
-const KINDS: [Kind; 17] = [
+const RULES: [ArgumentRule; 17] = [
     ("user-type", |it| login_type(it).is_some(), "CU, CO or PRECO"),
     ("password | -hpswd", is_password, "text of 7 to 32 bytes"),
     ("new-password | -hpswd", is_password, "text of 7 to 32 bytes"),
@@ -63,27 +63,27 @@ fn is_file(word: &Word) -> bool {
 }
 
 /// The places of the arguments in a command's syntax. Those of optional flags are left out.
-pub fn places(command: &Command) -> Vec<&'static str> {
-    let (mut places, mut rest) = (Vec::new(), command.syntax);
+pub fn parameters(command: &Command) -> Vec<&'static str> {
+    let (mut parameters, mut rest) = (Vec::new(), command.syntax);
     while !rest.is_empty() && !rest.starts_with("[-2fa") {
         let end = if rest.starts_with(['<', '[']) { ">" } else { " " };
-        let (place, after) = rest.split_once(end).unwrap_or((rest, ""));
+        let (parameter, after) = rest.split_once(end).unwrap_or((rest, ""));
         rest = after.trim_start_matches([']', ' ']);
-        places.push(place.trim_start_matches("[-k] ").trim_start_matches(['[', '<']));
+        parameters.push(parameter.trim_start_matches("[-k] ").trim_start_matches(['[', '<']));
     }
-    places
+    parameters
 }
 
 /// Explains each word that doesn't fit in its place.
-pub fn mistakes(command: &Command, words: &[Word], servers: usize) -> Vec<String> {
+pub fn invalid_values(command: &Command, words: &[Word], servers: usize) -> Vec<String> {
     let name = Word::new(command.name.to_owned());
     let line: Vec<_> = std::iter::once(name).chain(words.iter().cloned()).collect();
     let secrecy = secrets::secrecy(&line).unwrap_or_default();
     let words = words.iter().zip(secrecy.iter().skip(1)).filter(|(word, _)| word.as_str() != "-k");
-    let mistake = |(place, (word, secrecy)): (&str, (&Word, &Secrecy))| {
-        let takes = match KINDS.iter().find(|(known, ..)| *known == place) {
-            Some((_, fits, takes)) => Some(*takes).filter(|_| !fits(word))?.to_owned(),
-            None if place == "server ID" => {
+    let error = |(parameter, (word, secrecy)): (&str, (&Word, &Secrecy))| {
+        let takes = match RULES.iter().find(|(known, ..)| *known == parameter) {
+            Some((_, accepts, takes)) => Some(*takes).filter(|_| !accepts(word))?.to_owned(),
+            None if parameter == "server ID" => {
                 let is_server = word.parse().is_ok_and(|number: usize| number < servers);
                 format!("0 to {}", Some(servers - 1).filter(|_| !is_server)?)
             }
@@ -91,34 +91,34 @@ pub fn mistakes(command: &Command, words: &[Word], servers: usize) -> Vec<String
         };
         // The word may be a password in the wrong place.
         let word = if *secrecy == Secrecy::Plain { word.as_str() } else { "" };
-        let place = place.split(['(', ':', '|']).next().unwrap_or_default().trim();
-        let what = [place, word].into_iter().filter(|it| !it.is_empty()).collect::<Vec<_>>();
+        let parameter = parameter.split(['(', ':', '|']).next().unwrap_or_default().trim();
+        let what = [parameter, word].into_iter().filter(|it| !it.is_empty()).collect::<Vec<_>>();
         Some(format!("{}: must be {takes}", what.join(" ")))
     };
-    places(command).into_iter().zip(words).filter_map(mistake).collect()
+    parameters(command).into_iter().zip(words).filter_map(error).collect()
 }
 
 /// Names each key and user in these words that doesn't exist.
 pub fn unknown(command: &Command, words: &[Word], session: &mut Session) -> Vec<String> {
-    let unknown = |(place, word): (&str, &Word)| match place {
+    let unknown = |(parameter, word): (&str, &Word)| match parameter {
         // 0 stands for all users.
         "user id" if is_unknown_user(session, word.parse().ok().filter(|id| *id != 0)?) => {
-            Some(format!("{place} {}: there is no such user", **word))
+            Some(format!("{parameter} {}: there is no such user", **word))
         }
         "key handle" | "key-handle" if is_unknown_key(session, Handle(word.parse().ok()?)) => {
-            Some(format!("{place} {}: there is no such key", **word))
+            Some(format!("{parameter} {}: there is no such key", **word))
         }
         _ => None,
     };
     let words = words.iter().filter(|word| word.as_str() != "-k");
-    places(command).into_iter().zip(words).filter_map(unknown).collect()
+    parameters(command).into_iter().zip(words).filter_map(unknown).collect()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::shell::words::split;
-    use crate::tools::cloudhsm_mgmt_util::commands::{COMMANDS, Found, find};
+    use crate::tools::cloudhsm_mgmt_util::commands::{COMMANDS, Lookup, find};
 
     /// Places where any text fits, or none is checked.
     const FREE: [&str; 9] = [
@@ -129,19 +129,19 @@ mod tests {
     #[test]
     fn every_place_is_known() {
         for command in COMMANDS {
-            for place in places(command) {
-                let is_known = KINDS.iter().any(|(known, ..)| *known == place);
-                assert!(is_known || FREE.contains(&place), "{}: {place}", command.name);
+            for parameter in parameters(command) {
+                let is_known = RULES.iter().any(|(known, ..)| *known == parameter);
+                assert!(is_known || FREE.contains(&parameter), "{}: {parameter}", command.name);
             }
         }
     }
 
     #[test]
     fn all_wrong_words_are_named_but_no_password() {
-        let mistakes = |line: &str| {
+        let invalid_values = |line: &str| {
             let words = split(line).unwrap();
-            let Found::Command(command) = find(&words[0]) else { panic!("{line}") };
-            mistakes(command, &words[1..], 3).join("\n")
+            let Lookup::Command(command) = find(&words[0]) else { panic!("{line}") };
+            invalid_values(command, &words[1..], 3).join("\n")
         };
         for (line, expected) in [
             (
@@ -153,7 +153,7 @@ mod tests {
             ("server 3", "server ID 3: must be 0 to 2"),
             ("shareKey 6 4 1", ""),
         ] {
-            assert_eq!(mistakes(line), expected, "{line}");
+            assert_eq!(invalid_values(line), expected, "{line}");
         }
     }
 }

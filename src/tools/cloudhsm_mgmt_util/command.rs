@@ -9,7 +9,7 @@ use kmu_hsm::fault::Operation;
 
 /// The modes in which a command can be used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Mode {
+pub enum CommandMode {
     /// Global mode and server mode.
     Both,
     /// Only global mode, before `server`.
@@ -24,7 +24,7 @@ pub struct Command {
     /// The allowed number of arguments.
     pub words: RangeInclusive<usize>,
     /// The modes in which it can be used.
-    pub mode: Mode,
+    pub mode: CommandMode,
     /// Whether it can be used while the certificate of the cluster's owner is missing.
     pub needs_no_certificate: bool,
     /// The kind of its requests, as faults distinguish them.
@@ -42,7 +42,7 @@ impl Command {
         words: RangeInclusive<usize>,
         run: fn(&mut Context<'_>, &[Word]) -> Outcome,
     ) -> Self {
-        let (mode, operation) = (Mode::Both, Operation::Read);
+        let (mode, operation) = (CommandMode::Both, Operation::Read);
         let needs_no_certificate = false;
         Self { name, syntax, words, mode, needs_no_certificate, operation, password: None, run }
     }

@@ -1,20 +1,20 @@
 //! Completion at kmu's own prompt.
 
-use super::commands::{Found, find, names};
+use super::commands::{Lookup, find, names};
 use super::wording::Wording;
 use crate::shell::completion::{Choice, Expected, NextWord};
 use crate::shell::words::Word;
-use crate::tools::completion_source::{Known, user_ids};
+use crate::tools::completion_source::{CompletionSource, user_ids};
 use crate::tools::value_names;
 
-pub struct Context<'a> {
+pub struct CompletionContext<'a> {
     pub wording: Wording,
     pub in_server_mode: bool,
     pub servers: usize,
-    pub data: &'a Known,
+    pub data: &'a CompletionSource,
 }
 
-pub fn next(words: &[Word], known: &Context<'_>) -> NextWord {
+pub fn next(words: &[Word], known: &CompletionContext<'_>) -> NextWord {
     let names = || {
         let names = names(known.wording, known.in_server_mode).into_iter();
         Expected::Names(names.map(|name| Choice::new(name, "")).collect())
@@ -23,24 +23,24 @@ pub fn next(words: &[Word], known: &Context<'_>) -> NextWord {
         [] => NextWord { expected: names(), hint: None },
         [help] if help.as_str() == "help" => NextWord { expected: names(), hint: None },
         [name, rest @ ..] => {
-            let Found::Command(command) = find(name) else { return NextWord::default() };
-            let place = command.syntax.split(" <").nth(rest.len());
-            let Some(place) = place.map(|it| it.trim_start_matches(['[', '<'])) else {
+            let Lookup::Command(command) = find(name) else { return NextWord::default() };
+            let parameter = command.syntax.split(" <").nth(rest.len());
+            let Some(parameter) = parameter.map(|it| it.trim_start_matches(['[', '<'])) else {
                 return NextWord::default();
             };
-            let hint = (!command.syntax.is_empty()).then(|| format!("<{place}"));
-            NextWord { expected: expected(place, command.name == "shareKey", known), hint }
+            let hint = (!command.syntax.is_empty()).then(|| format!("<{parameter}"));
+            NextWord { expected: expected(parameter, command.name == "shareKey", known), hint }
         }
     }
 }
 
 /// The values for an argument in a command's syntax, such as `user-name>`. `shares` says whether the
 /// command shares a key.
-fn expected(place: &str, shares: bool, known: &Context<'_>) -> Expected {
+fn expected(parameter: &str, shares: bool, known: &CompletionContext<'_>) -> Expected {
     let plain = |words: &[&str]| words.iter().map(|word| Choice::new(word, "")).collect();
-    let Known { users, other_crypto_users, .. } = known.data;
-    let place = place.split('>').next().unwrap_or_default();
-    Expected::Values(match place {
+    let CompletionSource { users, other_crypto_users, .. } = known.data;
+    let parameter = parameter.split('>').next().unwrap_or_default();
+    Expected::Values(match parameter {
         "user-type" => plain(&["CO", "CU", "PRECO"]),
         "user-name" | "CO name" => users.iter().map(|(_, name)| Choice::new(name, "")).collect(),
         "user id" if shares => user_ids(other_crypto_users),
@@ -49,7 +49,10 @@ fn expected(place: &str, shares: bool, known: &Context<'_>) -> Expected {
         "attribute id" => value_names::attributes(),
         "server ID" => (0..known.servers).map(|number| Choice::new(number, "")).collect(),
         "service" => vec![Choice::new(3, "USER_MGMT"), Choice::new(4, "MISC_CO")],
-        _ if place.contains("file") || place.contains("token") || place.contains("-key") => {
+        _ if parameter.contains("file")
+            || parameter.contains("token")
+            || parameter.contains("-key") =>
+        {
             return Expected::File;
         }
         _ => return Expected::Unknown,
@@ -65,13 +68,17 @@ mod tests {
 
     #[test]
     fn every_place_of_a_command_is_completed() {
-        let data = Known {
+        let data = CompletionSource {
             keys: vec![(Handle(6), Class::Private, String::from("mine"))],
             users: vec![(4, String::from("alice"))],
             other_crypto_users: vec![(5, String::from("bob"))],
         };
-        let known =
-            Context { wording: Wording::Aws, in_server_mode: false, servers: 2, data: &data };
+        let known = CompletionContext {
+            wording: Wording::Aws,
+            in_server_mode: false,
+            servers: 2,
+            data: &data,
+        };
         let offered = |line: &str| match next(&words::split(line).unwrap(), &known).expected {
             Expected::Values(choices) => choices.into_iter().map(|it| it.value).collect(),
             Expected::File => vec![String::from("file")],

@@ -19,14 +19,14 @@ const MAX_BRACKETS: usize = 1000;
 pub const PORT: u16 = 2225;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Entry {
+pub struct ServerEntry {
     /// Its name in the tool's messages.
     pub name: String,
     pub hostname: String,
     pub port: u16,
 }
 
-impl Entry {
+impl ServerEntry {
     /// The default address of a server: 10.0.0.1 for number 0, and so on.
     pub fn of_number(number: usize) -> Self {
         let address = format!("10.0.0.{}", number + 1);
@@ -34,7 +34,7 @@ impl Entry {
     }
 }
 
-pub fn read(file: &Path) -> Result<Vec<Entry>, String> {
+pub fn read(file: &Path) -> Result<Vec<ServerEntry>, String> {
     entries(&read_value(file)?)
 }
 
@@ -49,7 +49,7 @@ fn parse_value(text: &str) -> Result<Value, String> {
     json5::from_str(text).map_err(|error| typography::explain(&error, text))
 }
 
-fn entries(content: &Value) -> Result<Vec<Entry>, String> {
+fn entries(content: &Value) -> Result<Vec<ServerEntry>, String> {
     let servers = content.get("servers").and_then(Value::as_array).into_iter().flatten();
     let servers: Vec<_> = servers.filter_map(entry).collect();
     if servers.is_empty() {
@@ -58,11 +58,11 @@ fn entries(content: &Value) -> Result<Vec<Entry>, String> {
     Ok(servers)
 }
 
-fn entry(server: &Value) -> Option<Entry> {
+fn entry(server: &Value) -> Option<ServerEntry> {
     let text = |name: &str| server.get(name).and_then(Value::as_str).map(str::to_owned);
     let hostname = text("hostname").or_else(|| text("name"))?;
     let port = server.get("port").and_then(Value::as_u64).and_then(|port| port.try_into().ok());
-    Some(Entry {
+    Some(ServerEntry {
         name: text("name").unwrap_or_else(|| hostname.clone()),
         hostname,
         port: port.unwrap_or(PORT),
@@ -73,7 +73,7 @@ fn entry(server: &Value) -> Option<Entry> {
 mod tests {
     use super::*;
 
-    fn parse(text: &str) -> Result<Vec<Entry>, String> {
+    fn parse(text: &str) -> Result<Vec<ServerEntry>, String> {
         entries(&parse_value(text)?)
     }
 

@@ -3,7 +3,9 @@
 use std::path::Path;
 
 use super::servers::{Server, Servers};
-use super::wording::{FAREWELL, NO_PASSWORD, NOT_AN_ANSWER, PASSWORDS_DIFFER, QUESTION, WHAT_NOW};
+use super::wording::{
+    FAREWELL, INVALID_CHOICE, NO_PASSWORD, PASSWORDS_DIFFER, QUESTION, RETRY_PROMPT,
+};
 use crate::files::write_file::{Readers, write_file};
 use crate::shell::tool::{Console, Outcome};
 use crate::shell::words::Word;
@@ -24,7 +26,7 @@ pub struct Context<'a> {
     pub console: &'a mut dyn Console,
 }
 
-enum Next {
+enum Recovery {
     Retry,
     Ignore,
     Abort,
@@ -44,13 +46,13 @@ impl Context<'_> {
     }
 
     /// Prints the reason why the command does nothing.
-    pub fn refuse(&mut self, reason: &str) -> Outcome {
+    pub fn reject(&mut self, reason: &str) -> Outcome {
         self.console.print_failure(&format!("{reason}\n"));
         Outcome::Refused
     }
 
     pub fn show_usage(&mut self) -> Outcome {
-        self.refuse(&format!("Syntax: {}", self.usage))
+        self.reject(&format!("Syntax: {}", self.usage))
     }
 
     /// Warns that each server is changed separately, and asks whether to continue.
@@ -60,7 +62,7 @@ impl Context<'_> {
             match self.console.ask(&question).as_ref().map(|answer| answer.trim()) {
                 Ok("y") => return true,
                 Ok("n") | Err(_) => return false,
-                Ok(_) => question = format!("{NOT_AN_ANSWER}{QUESTION}"),
+                Ok(_) => question = format!("{INVALID_CHOICE}{QUESTION}"),
             }
         }
     }
@@ -79,11 +81,11 @@ impl Context<'_> {
         let mut typed: Option<Word> = None;
         for question in questions {
             let Ok(again) = self.console.ask_password(question) else {
-                self.refuse(NO_PASSWORD);
+                self.reject(NO_PASSWORD);
                 return None;
             };
             if typed.as_ref().is_some_and(|typed| *typed != again) {
-                self.refuse(PASSWORDS_DIFFER);
+                self.reject(PASSWORDS_DIFFER);
                 return None;
             }
             typed = Some(again);
@@ -92,8 +94,8 @@ impl Context<'_> {
     }
 
     /// Sends a request to each server in turn, and prints a line for each success.
-    pub fn each<T>(&mut self, ask: impl FnMut(&mut Admitted<'_>) -> Answer<T>) -> Outcome {
-        self.each_with(ask, |context, number, _| {
+    pub fn each<T>(&mut self, send: impl FnMut(&mut Admitted<'_>) -> Answer<T>) -> Outcome {
+        self.each_with(send, |context, number, _| {
             let line = context.success(number);
             context.print(&line);
         })
@@ -103,7 +105,7 @@ impl Context<'_> {
     /// mode, the user chooses to retry, ignore or abort.
     pub fn each_with<T>(
         &mut self,
-        mut ask: impl FnMut(&mut Admitted<'_>) -> Answer<T>,
+        mut send: impl FnMut(&mut Admitted<'_>) -> Answer<T>,
         mut show: impl FnMut(&mut Self, usize, T),
     ) -> Outcome {
         let mut code = ReturnCode::SUCCESS;
@@ -113,7 +115,7 @@ impl Context<'_> {
                 let is_listed = *is_listed;
                 let (name, operation) = (self.name, self.operation);
                 let request = RequestInfo { command: name, operation, user: self.user.as_deref() };
-                let answer = ask(&mut session.begin(request));
+                let answer = send(&mut session.begin(request));
                 session.wipe_traces();
                 if !is_listed {
                     break;
@@ -126,12 +128,12 @@ impl Context<'_> {
                 let is_lost = answer.status.reason() == Some(Reason::SessionLost);
                 match self.fail(number, &answer.status) {
                     // The servers before this one have lost the new login, too.
-                    Next::Retry if is_lost && operation == Operation::Login => {
-                        return self.each_with(ask, show);
+                    Recovery::Retry if is_lost && operation == Operation::Login => {
+                        return self.each_with(send, show);
                     }
-                    Next::Retry => code = ReturnCode::SUCCESS,
-                    Next::Ignore => break,
-                    Next::Abort => return Outcome::Ran(code),
+                    Recovery::Retry => code = ReturnCode::SUCCESS,
+                    Recovery::Ignore => break,
+                    Recovery::Abort => return Outcome::Ran(code),
                 }
             }
         }
@@ -139,24 +141,24 @@ impl Context<'_> {
     }
 
     /// Prints a failure. In global mode, asks whether to retry, ignore or abort.
-    fn fail(&mut self, number: usize, status: &Status) -> Next {
+    fn fail(&mut self, number: usize, status: &Status) -> Recovery {
         let name = self.name;
         let mut text = format!("{name} failed: {}\n", self.failure(status.code));
         if self.servers.selected.is_none() {
-            text += &format!("{name} failed on {}\n", self.place(number));
+            text += &format!("{name} failed on {}\n", self.server_name(number));
         }
         self.console.print_failure(&text);
         if let Some(explanation) = error_hints::explanation(status) {
             self.console.warn(&explanation);
         }
         if self.servers.selected.is_some() {
-            return Next::Abort;
+            return Recovery::Abort;
         }
         loop {
-            match self.console.ask(WHAT_NOW).as_ref().map(|answer| answer.trim()) {
-                Ok("R" | "r") => return Next::Retry,
-                Ok("I" | "i") => return Next::Ignore,
-                Ok("A" | "a") | Err(_) => return Next::Abort,
+            match self.console.ask(RETRY_PROMPT).as_ref().map(|answer| answer.trim()) {
+                Ok("R" | "r") => return Recovery::Retry,
+                Ok("I" | "i") => return Recovery::Ignore,
+                Ok("A" | "a") | Err(_) => return Recovery::Abort,
                 Ok(_) => {}
             }
         }
@@ -167,17 +169,17 @@ impl Context<'_> {
         let name = self.name;
         match self.servers.selected {
             Some(_) => format!("{name} success\n"),
-            None => format!("{name} success on {}\n", self.place(number)),
+            None => format!("{name} success on {}\n", self.server_name(number)),
         }
     }
 
     /// The name of a server in messages: `server 0(10.0.0.1)`.
-    pub fn place(&self, number: usize) -> String {
+    pub fn server_name(&self, number: usize) -> String {
         format!("server {number}({})", self.servers.list[number].entry.name)
     }
 
     /// Writes the servers' answers to a file, or prints them if no file is named.
-    pub fn deliver_after(&mut self, outcome: Outcome, text: &str, file: Option<&Word>) -> Outcome {
+    pub fn write_or_print(&mut self, outcome: Outcome, text: &str, file: Option<&Word>) -> Outcome {
         if let Some((file, recorder)) = file.zip(self.console.recorder()) {
             recorder.files.add_output(file);
         }
@@ -188,13 +190,13 @@ impl Context<'_> {
         match write_file(Path::new(file.as_str()), text.as_bytes(), Readers::Anybody) {
             Ok(()) => outcome,
             Err(error) => {
-                self.refuse(&format!("{} can't be written: {error}", file.as_str()));
+                self.reject(&format!("{} can't be written: {error}", file.as_str()));
                 Outcome::Ran(ReturnCode::WRITE_OUTPUT_FILE)
             }
         }
     }
 
-    pub fn say_farewell(&mut self) {
+    pub fn print_farewell(&mut self) {
         self.print(FAREWELL);
     }
 

@@ -20,14 +20,15 @@ pub fn missing(configuration: &Path) -> Option<PathBuf> {
     }
     let certificate = named(&config_file::read_value(configuration).ok()?)?;
     let is_packaged = certificate == Path::new(PACKAGED);
-    let mut places = vec![certificate];
+    let mut candidates = vec![certificate];
     if is_packaged {
         // `kmu install --root DIR` puts it below that directory.
         let beside = configuration.parent().map(Path::to_owned);
-        places.extend(beside.into_iter().chain([installed]).map(|it| it.join("customerCA.crt")));
+        candidates
+            .extend(beside.into_iter().chain([installed]).map(|it| it.join("customerCA.crt")));
     }
-    let is_missing = !places.iter().any(|place| place.exists());
-    places.pop().filter(|_| is_missing)
+    let is_missing = !candidates.iter().any(|path| path.exists());
+    candidates.pop().filter(|_| is_missing)
 }
 
 fn named(configuration: &Value) -> Option<PathBuf> {

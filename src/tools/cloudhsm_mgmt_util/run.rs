@@ -8,13 +8,13 @@ use super::tool::CloudhsmMgmtUtil;
 use super::wording::Wording;
 use crate::shell::messages::report_error;
 use crate::shell::{Ended, Shell, print};
-use crate::tools::greeting::Login;
-use crate::tools::start::{Start, session_of_client_3};
+use crate::tools::greeting::LoginSyntax;
+use crate::tools::start::{Start, sdk3_session};
 use kmu_cluster_setup::Error;
 use kmu_hsm::store::MGMT_HISTORY_NAME;
 use kmu_hsm::user::LoginType;
 
-const LOGIN: Login = Login {
+const LOGIN: LoginSyntax = LoginSyntax {
     login_type: LoginType::CryptoOfficer,
     command: "loginHSM CO",
     before_password: "",
@@ -29,7 +29,7 @@ pub fn run(start: &Start, wording: Wording, file: Option<&Path>) -> io::Result<E
         return Ok(Ended::NotStarted);
     }
     let connected = start.open(Some(&LOGIN), |opened| {
-        session_of_client_3(&opened.cluster)?;
+        sdk3_session(&opened.cluster)?;
         let wording = wording.of(opened.settings.firmware, opened.settings.vendor);
         Ok(Servers::connect(&opened.cluster, wording, file)?)
     });

@@ -25,7 +25,7 @@ const EXPLANATION: &str = "Generate Base64-encoded signatures for SHA256 digests
     Leave this field blank to use the path initially provided.\nEnter filename:";
 
 /// A signature by a user's second factor.
-pub struct Factor {
+pub struct SignedChallenge {
     /// The message whose digest was in the file.
     pub message: [u8; 32],
     pub signature: Vec<u8>,
@@ -39,7 +39,7 @@ pub fn file(words: &[Word]) -> Option<&Word> {
 }
 
 /// Writes a file with digests, waits until the user has signed them, and reads the signature.
-pub fn sign(context: &mut Context<'_>, file: &Word) -> Result<Factor, String> {
+pub fn sign(context: &mut Context<'_>, file: &Word) -> Result<SignedChallenge, String> {
     if context.console.recorder().is_some() {
         warn_of_replay(&"-2fa needs another program to sign during the command");
     }
@@ -57,7 +57,7 @@ pub fn sign(context: &mut Context<'_>, file: &Word) -> Result<Factor, String> {
     read(signed, message).map_err(|reason| format!("{}: {reason}", signed.as_str()))
 }
 
-fn read(file: &Word, message: [u8; 32]) -> Result<Factor, String> {
+fn read(file: &Word, message: [u8; 32]) -> Result<SignedChallenge, String> {
     let text = utf8(&read_file(file)?);
     let content: Value = serde_json::from_slice(&text)
         .map_err(|error| typography::explain(&error, &String::from_utf8_lossy(&text)))?;
@@ -66,10 +66,10 @@ fn read(file: &Word, message: [u8; 32]) -> Result<Factor, String> {
         .filter(|signature| !signature.is_empty())
         .ok_or("\"Signature\" isn't valid Base64")?;
     let public_key = content["PublicKey"].as_str().unwrap_or_default().to_owned();
-    Ok(Factor { message, signature, public_key })
+    Ok(SignedChallenge { message, signature, public_key })
 }
 
-impl Factor {
+impl SignedChallenge {
     /// Returns the public key, after checking the signature with it.
     pub fn checked(self) -> Result<QuorumKey, String> {
         let key = pem::read_public_key(self.public_key.as_bytes())

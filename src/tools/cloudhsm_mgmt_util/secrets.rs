@@ -1,7 +1,7 @@
 //! Finds the words of a line that are passwords, or may be.
 
 use super::command::Command;
-use super::commands::{Found, find, login_type};
+use super::commands::{Lookup, find, login_type};
 use crate::shell::secrets::Secrecy;
 use crate::shell::words::Word;
 
@@ -9,24 +9,24 @@ use crate::shell::words::Word;
 pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     let found = find(words.first()?);
     let of = |at: usize| match &found {
-        Found::Command(command) if at > 0 => of_argument(command, &words[1..], at - 1),
+        Lookup::Command(command) if at > 0 => of_argument(command, &words[1..], at - 1),
         // The help explains one command. A whole line after it may have a password.
-        Found::Help if at > 1 => Secrecy::Suspect,
+        Lookup::Help if at > 1 => Secrecy::Suspect,
         _ => Secrecy::Plain,
     };
-    matches!(found, Found::Command(_) | Found::Help).then(|| (0..words.len()).map(of).collect())
+    matches!(found, Lookup::Command(_) | Lookup::Help).then(|| (0..words.len()).map(of).collect())
 }
 
 fn of_argument(command: &Command, words: &[Word], at: usize) -> Secrecy {
     let doubtful = match command.password {
         // No name has a colon, but `user:password` does.
         _ if words[at].contains(':') => true,
-        Some(place) if at == place && words[at].as_str() != "-hpswd" => return Secrecy::Secret,
+        Some(index) if at == index && words[at].as_str() != "-hpswd" => return Secrecy::Secret,
         // The password may stand in the place of the type or the name.
-        Some(place) if at == 0 || words.len() <= place => {
+        Some(index) if at == 0 || words.len() <= index => {
             login_type(&words[at].to_ascii_uppercase()).is_none()
         }
-        Some(place) if at > place => words[place + 1].as_str() != "-2fa",
+        Some(index) if at > index => words[index + 1].as_str() != "-2fa",
         _ => false,
     };
     // A surplus word may be a password in the wrong place.

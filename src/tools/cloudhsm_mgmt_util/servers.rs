@@ -3,9 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::config_file::{self, Entry};
+use super::config_file::{self, ServerEntry};
 use super::owner_certificate::missing;
-use super::wording::{Connection, Wording};
+use super::wording::{ConnectionState, Wording};
 use crate::shell::warn;
 use kmu_hsm::names::NodeId;
 use kmu_hsm::settings::Vendor;
@@ -13,7 +13,7 @@ use kmu_hsm::{Cluster, Session, StartError};
 
 pub struct Server {
     /// Its entry in the configuration file, or the default one.
-    pub entry: Entry,
+    pub entry: ServerEntry,
     pub node: NodeId,
     /// Whether it is shown as connected. Requests to all servers go to the others, too.
     pub is_listed: bool,
@@ -24,7 +24,7 @@ pub struct Server {
 const GIVING_UP: &str = "Connection to one of servers failed, exiting...\n";
 
 /// Reads the servers of a configuration file. If that fails, warns that all nodes are used.
-fn entries(file: Option<&Path>) -> Vec<Entry> {
+fn entries(file: Option<&Path>) -> Vec<ServerEntry> {
     let read = |file: &Path| {
         config_file::read(file).unwrap_or_else(|reason| {
             warn(&format_args!("{}: {reason}; all nodes are used", file.display()));
@@ -44,7 +44,7 @@ pub struct Servers {
     /// The servers. The number of a server is its index.
     pub list: Vec<Server>,
     /// The servers of the configuration file.
-    pub entries: Vec<Entry>,
+    pub entries: Vec<ServerEntry>,
     /// The selected server in server mode; `None` in global mode.
     pub selected: Option<usize>,
     pub wording: Wording,
@@ -70,7 +70,7 @@ impl Servers {
     pub fn connect_to(
         cluster: &Arc<Cluster>,
         wording: Wording,
-        entries: Vec<Entry>,
+        entries: Vec<ServerEntry>,
         missing_certificate: Option<PathBuf>,
     ) -> Result<Self, StartError> {
         // Azure's tool finds the other servers by itself.
@@ -87,15 +87,15 @@ impl Servers {
             list.push(Server {
                 // Azure starts the other servers once the first one has been set up.
                 is_listed: (all || entry.is_some()) && !(is_new && number > 0),
-                entry: entry.unwrap_or_else(|| Entry::of_number(number)),
+                entry: entry.unwrap_or_else(|| ServerEntry::of_number(number)),
                 node,
                 session,
             });
         }
         let connection = |server: &Server| match server.session.unreachable() {
-            None if server.is_listed && is_new => Connection::Unencrypted,
-            None if server.is_listed => Connection::Encrypted,
-            _ => Connection::Failed,
+            None if server.is_listed && is_new => ConnectionState::Unencrypted,
+            None if server.is_listed => ConnectionState::Encrypted,
+            _ => ConnectionState::Failed,
         };
         let mut connections: Vec<_> = list
             .iter()
@@ -104,8 +104,8 @@ impl Servers {
             .collect();
         // A server without a node in the cluster never answers.
         let beyond = entries.iter().skip(list.len());
-        connections.extend(beyond.map(|entry| (entry, Connection::Failed)));
-        let up = connections.iter().filter(|(_, it)| *it != Connection::Failed).count();
+        connections.extend(beyond.map(|entry| (entry, ConnectionState::Failed)));
+        let up = connections.iter().filter(|(_, it)| *it != ConnectionState::Failed).count();
         let is_connected = match wording {
             Wording::Azure => up > 0,
             Wording::FirstAws | Wording::Aws => up == connections.len(),
@@ -127,8 +127,8 @@ impl Servers {
 
     /// The tool's first text if no node of the cluster answers.
     pub fn unreachable(wording: Wording, file: Option<&Path>) -> String {
-        let first = entries(file).into_iter().next().unwrap_or_else(|| Entry::of_number(0));
-        wording.start(&[(&first, Connection::Failed)], None) + GIVING_UP
+        let first = entries(file).into_iter().next().unwrap_or_else(|| ServerEntry::of_number(0));
+        wording.start(&[(&first, ConnectionState::Failed)], None) + GIVING_UP
     }
 
     /// The numbers of the servers to which a command is sent.

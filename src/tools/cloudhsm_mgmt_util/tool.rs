@@ -3,10 +3,10 @@
 use std::io;
 
 use super::arguments;
-use super::command::{Command, Mode};
-use super::commands::{self, COMMANDS, Found};
+use super::command::{Command, CommandMode};
+use super::commands::{self, COMMANDS, Lookup};
 use super::completion;
-use super::config_file::Entry;
+use super::config_file::ServerEntry;
 use super::context::Context;
 use super::secrets;
 use super::servers::Servers;
@@ -19,7 +19,7 @@ use crate::shell::secrets::Secrecy;
 use crate::shell::suggest::nearest;
 use crate::shell::tool::{AfterPrompt, COMMENT_HINT, Console, Outcome, Tool, asks_for_help};
 use crate::shell::words::{Word, is_comment, quoted};
-use crate::tools::completion_source::Known;
+use crate::tools::completion_source::CompletionSource;
 
 pub struct CloudhsmMgmtUtil {
     servers: Servers,
@@ -34,10 +34,10 @@ impl CloudhsmMgmtUtil {
     fn check(&self, command: &Command, words: &[Word]) -> Result<(), String> {
         let in_server_mode = self.servers.selected.is_some();
         match command.mode {
-            Mode::Global if in_server_mode => {
+            CommandMode::Global if in_server_mode => {
                 return Err(format!("{} is a command of global mode: exit first", command.name));
             }
-            Mode::Server if !in_server_mode => {
+            CommandMode::Server if !in_server_mode => {
                 return Err(format!(
                     "{} is a command of server mode: server 0 first",
                     command.name
@@ -81,22 +81,22 @@ impl CloudhsmMgmtUtil {
 
     /// The syntax of a command, or the names of all commands.
     fn help(&self, word: Option<&Word>) -> String {
-        let Some(word) = word.filter(|it| !matches!(commands::find(it), Found::Help)) else {
+        let Some(word) = word.filter(|it| !matches!(commands::find(it), Lookup::Help)) else {
             let names = commands::names(self.servers.wording, self.servers.selected.is_some());
             return names.join("\n") + "\n";
         };
         match commands::find(word) {
-            Found::Command(command) => format!("Syntax: {}\n", command.usage()),
+            Lookup::Command(command) => format!("Syntax: {}\n", command.usage()),
             found => explain(word, &found),
         }
     }
 }
 
 /// The message for a word that names no command of kmu.
-fn explain(word: &Word, found: &Found) -> String {
+fn explain(word: &Word, found: &Lookup) -> String {
     match found {
-        Found::Unsupported(name) => format!("kmu doesn't support {name}\n"),
-        Found::Ambiguous(names) => {
+        Lookup::Unsupported(name) => format!("kmu doesn't support {name}\n"),
+        Lookup::Ambiguous(names) => {
             format!("{:?} can mean {}\n", word.as_str(), names.join(", "))
         }
         _ => {
@@ -133,7 +133,7 @@ impl Tool for CloudhsmMgmtUtil {
         if let Some(file) = &self.servers.missing_certificate {
             warn_of_replay(&format_args!("the certificate {} is missing", file.display()));
         }
-        let line = |Entry { name, hostname, port }: &Entry| {
+        let line = |ServerEntry { name, hostname, port }: &ServerEntry| {
             format!(
                 "# server: {} {} {port}\n",
                 quoted(&escape_controls(name)),
@@ -147,17 +147,17 @@ impl Tool for CloudhsmMgmtUtil {
         let Some((name, words)) = words.split_first() else { return Outcome::Nothing };
         let command = match commands::find(name) {
             // People want out, whatever they type.
-            Found::Command(command)
+            Lookup::Command(command)
                 if command.name == "exit" && self.servers.selected.is_none() =>
             {
                 &commands::QUIT
             }
-            Found::Command(_) if words.first().is_some_and(|it| asks_for_help(it)) => {
+            Lookup::Command(_) if words.first().is_some_and(|it| asks_for_help(it)) => {
                 console.print(&self.help(Some(name)));
                 return Outcome::Helped;
             }
-            Found::Command(command) => command,
-            Found::Help => {
+            Lookup::Command(command) => command,
+            Lookup::Help => {
                 console.print(&self.help(words.first()));
                 return Outcome::Helped;
             }
@@ -169,7 +169,7 @@ impl Tool for CloudhsmMgmtUtil {
                 return Outcome::Refused;
             }
         };
-        let mistakes = arguments::mistakes(command, words, self.servers.count());
+        let invalid_values = arguments::invalid_values(command, words, self.servers.count());
         let outcome = match self.check(command, words) {
             Ok(()) => self.run_command(command, words, console),
             Err(reason) => {
@@ -180,7 +180,7 @@ impl Tool for CloudhsmMgmtUtil {
         if !outcome.is_success() {
             let server = self.servers.list.get_mut(self.servers.selected.unwrap_or(0));
             let unknown = server.map(|it| arguments::unknown(command, words, &mut it.session));
-            mistakes.iter().chain(unknown.iter().flatten()).for_each(|it| console.warn(it));
+            invalid_values.iter().chain(unknown.iter().flatten()).for_each(|it| console.warn(it));
         }
         outcome
     }
@@ -195,7 +195,7 @@ impl Tool for CloudhsmMgmtUtil {
 
     fn nearest_command(&self, name: &str) -> Option<&'static str> {
         match commands::find(name) {
-            Found::Command(command) => Some(command.name),
+            Lookup::Command(command) => Some(command.name),
             _ => nearest(name, COMMANDS.iter().map(|command| command.name)),
         }
     }
@@ -203,12 +203,12 @@ impl Tool for CloudhsmMgmtUtil {
     fn completer(&self) -> Completer {
         let (wording, in_server_mode) = (self.servers.wording, self.servers.selected.is_some());
         let first = self.servers.list.first();
-        let known = first.map(|server| Known::to(&server.session)).unwrap_or_default();
+        let known = first.map(|server| CompletionSource::new(&server.session)).unwrap_or_default();
         let servers = self.servers.count();
         Box::new(move |words| {
             completion::next(
                 words,
-                &completion::Context { wording, in_server_mode, servers, data: &known },
+                &completion::CompletionContext { wording, in_server_mode, servers, data: &known },
             )
         })
     }

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 use std::path::Path;
 
-use super::config_file::Entry;
+use super::config_file::ServerEntry;
 use kmu_hsm::settings::{Firmware, Vendor};
 
 /// The vendor whose messages the tool prints.
@@ -18,7 +18,7 @@ pub enum Wording {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Connection {
+pub enum ConnectionState {
     Encrypted,
     Unencrypted,
     Failed,
@@ -28,10 +28,10 @@ pub enum Connection {
 pub const QUESTION: &str = "Do you want to continue(y/n)?";
 
 /// The reply to an answer other than y and n.
-pub const NOT_AN_ANSWER: &str = "Invalid option, please type 'y' or 'n'\n\n";
+pub const INVALID_CHOICE: &str = "Invalid option, please type 'y' or 'n'\n\n";
 
 /// The question after a failure.
-pub const WHAT_NOW: &str = "\nRetry/Ignore/Abort?(R/I/A):";
+pub const RETRY_PROMPT: &str = "\nRetry/Ignore/Abort?(R/I/A):";
 
 /// The replies to password prompts that get no answer, or two different ones.
 pub const NO_PASSWORD: &str = "No password was typed";
@@ -85,7 +85,7 @@ impl Wording {
     /// The messages while the tool connects to the servers.
     pub fn start(
         self,
-        servers: &[(&Entry, Connection)],
+        servers: &[(&ServerEntry, ConnectionState)],
         missing_certificate: Option<&Path>,
     ) -> String {
         let mut text = match self {
@@ -109,14 +109,16 @@ impl Wording {
                 Self::FirstAws | Self::Aws => aws_connection(entry, *connection),
                 Self::Azure => azure_connection(number, entry, *connection),
             };
-            if let Some(file) = missing_certificate.filter(|_| *connection != Connection::Failed) {
+            if let Some(file) =
+                missing_certificate.filter(|_| *connection != ConnectionState::Failed)
+            {
                 text += &without_certificate(number, entry, file);
             }
         }
         if missing_certificate.is_some() {
             return text;
         }
-        if self == Self::Aws && servers.iter().all(|(_, it)| *it == Connection::Encrypted) {
+        if self == Self::Aws && servers.iter().all(|(_, it)| *it == ConnectionState::Encrypted) {
             for (number, (entry, _)) in servers.iter().enumerate() {
                 text += &format!("E2E enabled on server {number}({})\n", entry.name);
             }
@@ -126,7 +128,7 @@ impl Wording {
 }
 
 /// The text of AWS's tool for a server if the certificate of the cluster's owner is missing.
-pub fn without_certificate(number: usize, entry: &Entry, file: &Path) -> String {
+pub fn without_certificate(number: usize, entry: &ServerEntry, file: &Path) -> String {
     format!(
         "{},\npartition owner certificate not exist at given path\n\
          Server {number}({}) is in unencrypted mode now...\n\
@@ -140,11 +142,11 @@ pub fn without_certificate(number: usize, entry: &Entry, file: &Path) -> String 
     )
 }
 
-fn aws_connection(entry: &Entry, connection: Connection) -> String {
-    let Entry { name, hostname, port } = entry;
+fn aws_connection(entry: &ServerEntry, connection: ConnectionState) -> String {
+    let ServerEntry { name, hostname, port } = entry;
     let mut text =
         format!("\nConnecting to server '{name}': hostname '{hostname}', port {port}...\n");
-    let _ = if connection != Connection::Failed {
+    let _ = if connection != ConnectionState::Failed {
         writeln!(text, "Connected to server '{name}': hostname '{hostname}', port {port}.")
     } else {
         writeln!(
@@ -155,24 +157,24 @@ fn aws_connection(entry: &Entry, connection: Connection) -> String {
     text
 }
 
-fn azure_connection(number: usize, entry: &Entry, connection: Connection) -> String {
-    let Entry { name, hostname, port } = entry;
-    let place = format!("'server {number}': hostname '{hostname}', port {port}...\n");
+fn azure_connection(number: usize, entry: &ServerEntry, connection: ConnectionState) -> String {
+    let ServerEntry { name, hostname, port } = entry;
+    let server_name = format!("'server {number}': hostname '{hostname}', port {port}...\n");
     let others = if number == 1 { "\nConnecting to servers in the cluster.\n" } else { "" };
-    let mut text = format!("{others}\nConnecting to {place}");
-    if connection != Connection::Failed {
+    let mut text = format!("{others}\nConnecting to {server_name}");
+    if connection != ConnectionState::Failed {
         text += "Received server version : 2.09.07.02, SDK version: 2.09.07.02, SDK Package \
                  Version: 2.0.1.0\n";
-        text += &format!("Connected to {place}");
+        text += &format!("Connected to {server_name}");
     }
     text += &match connection {
-        Connection::Encrypted => format!("\nE2E enabled on server {number}({name})\n"),
-        Connection::Unencrypted => format!(
+        ConnectionState::Encrypted => format!("\nE2E enabled on server {number}({name})\n"),
+        ConnectionState::Unencrypted => format!(
             "/opt/azurecloudhsm/cert/PO.crt,\npartition owner certificate not exist at given \
              path\n\nServer {number}({name}) is in unencrypted mode now...\n\
              running in limited commands mode\n"
         ),
-        Connection::Failed => format!(
+        ConnectionState::Failed => format!(
             "Connetion to server {hostname}({hostname}) on port {port} failed\n\n\
              Server {number}({name}) is not connected\n"
         ),

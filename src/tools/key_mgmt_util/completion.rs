@@ -4,32 +4,32 @@ use super::commands::{self, COMMANDS, OTHER_NAMES};
 use super::language::{Declaration, ValueHint};
 use crate::shell::completion::{Choice, Expected, NextWord};
 use crate::shell::words::Word;
-use crate::tools::completion_source::{Known, user_ids};
+use crate::tools::completion_source::{CompletionSource, user_ids};
 use kmu_hsm::settings::Vendor;
 
 /// Completes the next word of a line, in a cluster of this vendor with these keys and users.
-pub fn next(words: &[Word], known: &Known, vendor: Vendor) -> NextWord {
+pub fn next(words: &[Word], known: &CompletionSource, vendor: Vendor) -> NextWord {
     let Some((name, rest)) = words.split_first() else { return names(&OTHER_NAMES) };
     if name.as_str() == "help" && rest.is_empty() {
         return names(&[]);
     }
     let Some(command) = commands::find(name) else { return NextWord::default() };
-    let given = command.flags_in(rest);
-    if let Some((flag, None)) = given.last().filter(|(flag, _)| !flag.placeholder.is_empty()) {
+    let present = command.flags_in(rest);
+    if let Some((flag, None)) = present.last().filter(|(flag, _)| !flag.placeholder.is_empty()) {
         let hint = Some(flag.placeholder.to_owned());
         return NextWord { expected: value(flag, known, vendor), hint };
     }
-    let given: Vec<_> = given.iter().map(|(flag, _)| flag.name).collect();
+    let present: Vec<_> = present.iter().map(|(flag, _)| flag.name).collect();
     let flags = command.flags_of(vendor).map(|flag| flag.declaration());
-    let missing = flags.filter(|flag| !given.contains(&flag.name));
+    let missing = flags.filter(|flag| !present.contains(&flag.name));
     let choices = missing.map(|flag| Choice::new(flag.name, flag.placeholder)).collect();
     let mut required = command.required.iter().map(|flag| flag.declaration());
-    let hint = required.find(|flag| !given.contains(&flag.name));
+    let hint = required.find(|flag| !present.contains(&flag.name));
     let hint = hint.map(|flag| format!("{} {}", flag.name, flag.placeholder));
     NextWord { expected: Expected::Names(choices), hint }
 }
 
-fn value(flag: &Declaration, known: &Known, vendor: Vendor) -> Expected {
+fn value(flag: &Declaration, known: &CompletionSource, vendor: Vendor) -> Expected {
     Expected::Values(match flag.hint {
         ValueHint::Nothing | ValueHint::Curve | ValueHint::Attribute => flag.named_values(vendor),
         ValueHint::File => return Expected::File,
@@ -55,11 +55,11 @@ mod tests {
     use kmu_hsm::key::Class;
     use kmu_hsm::names::Handle;
 
-    fn known() -> Known {
+    fn known() -> CompletionSource {
         let key = |handle, label: &str| (Handle(handle), Class::Private, label.to_owned());
         let users = vec![(3, String::from("example_user")), (4, String::from("alice"))];
         let keys = vec![key(6, "mine"), key(7, "mine"), key(60, "a b")];
-        Known { keys, other_crypto_users: users[1..].to_vec(), users }
+        CompletionSource { keys, other_crypto_users: users[1..].to_vec(), users }
     }
 
     fn completer() -> Completer {
@@ -131,7 +131,7 @@ mod tests {
 
     fn offers(command: &str, name: &str) -> Vec<(String, String)> {
         let flag = commands::find(command).unwrap().flag(name).unwrap();
-        let known = Known {
+        let known = CompletionSource {
             keys: vec![(Handle(6), Class::Public, String::from("a label"))],
             users: vec![(3, String::from("example_user"))],
             other_crypto_users: vec![(4, String::from("alice"))],

@@ -66,8 +66,8 @@ impl Context<'_> {
     }
 
     /// Shows a text, as [`Reply::Say`] describes it.
-    pub fn say(&mut self, template: &'static str, values: &[&dyn Display]) {
-        self.show(&Reply::Say(template, values.iter().map(ToString::to_string).collect()));
+    pub fn error(&mut self, template: &'static str, values: &[&dyn Display]) {
+        self.show(&Reply::Error(template, values.iter().map(ToString::to_string).collect()));
     }
 
     /// Shows a text, as [`Reply::Warn`] describes it.

@@ -2,11 +2,11 @@
 
 use super::commands;
 use crate::shell::words::Word;
-use crate::tools::greeting::{DocumentedPasswords, Login};
+use crate::tools::greeting::{DocumentedPasswords, LoginSyntax};
 use kmu_hsm::Session;
 use kmu_hsm::user::LoginType;
 
-pub const LOGIN: Login = Login {
+pub const LOGIN: LoginSyntax = LoginSyntax {
     login_type: LoginType::CryptoUser,
     command: "loginHSM -u CU -s",
     before_password: "-p ",
@@ -35,25 +35,26 @@ impl Hints {
     }
 
     /// Warnings about values that the command accepts, but that are probably slips.
-    pub fn slips(&self, words: &[Word]) -> Vec<String> {
+    pub fn warnings(&self, words: &[Word]) -> Vec<String> {
         let Some(command) = words.first().and_then(|name| commands::find(name)) else {
             return Vec::new();
         };
-        let mut slips = Vec::new();
+        let mut warnings = Vec::new();
         for (flag, value) in command.flags_in(&words[1..]) {
             let (name, Some(value)) = (flag.name, value.map(|value| value.as_str())) else {
                 continue;
             };
             if !flag.secret && (value == "-h" || command.flag(value).is_some()) {
-                slips.push(format!("{value} is taken as the value of {name}; is a value missing?"));
+                warnings
+                    .push(format!("{value} is taken as the value of {name}; is a value missing?"));
             }
             if name == "-min_srv" && value.parse().is_ok_and(|wanted: usize| wanted > self.nodes) {
-                slips.push(format!(
+                warnings.push(format!(
                     "{name} {value} can't be met: the cluster has {} HSM(s)",
                     self.nodes
                 ));
             }
         }
-        slips
+        warnings
     }
 }

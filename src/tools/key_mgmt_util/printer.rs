@@ -2,7 +2,7 @@
 
 use super::context::Presenter;
 use super::output::varying::without_key_material;
-use super::output::{Output, json};
+use super::output::{OutputFormat, json};
 use super::reply::Reply;
 use crate::shell::tool::{Console, Outcome};
 use crate::shell::words::Word;
@@ -10,8 +10,8 @@ use kmu_hsm::AttributeDump;
 
 #[derive(Default)]
 pub struct Printer {
-    output: Output,
-    record: json::Record,
+    output: OutputFormat,
+    record: json::JsonRecord,
     /// The details for standard error, after the object.
     details: Vec<String>,
     /// Whether the hint for a missing login is due. It may have a password, so JSON has a generic one.
@@ -19,7 +19,7 @@ pub struct Printer {
 }
 
 impl Printer {
-    pub fn new(output: Output) -> Self {
+    pub fn new(output: OutputFormat) -> Self {
         Self { output, ..Self::default() }
     }
 

@@ -19,18 +19,18 @@ use kmu_hsm::{ExportStep, HostWrap, ImportStep};
 pub enum Reply {
     HelpTable,
     /// The help of the command with this name, the values of its flags, and an example.
-    Explained(&'static str),
+    ExtendedHelp(&'static str),
     /// The table of commands, because a command is unknown, and a hint for the person.
     UnknownCommand(String),
     /// The errors in a line, and the help of the command with this name.
     Usage(&'static str, Usage),
     /// The errors in a line, for a command that asks the partition first, if no node answers.
-    PartitionUnread(Usage, Status),
+    PartitionQueryFailed(Usage, Status),
     /// The values that are probably the reason why a command has failed.
-    Doubts(Vec<String>),
+    Hints(Vec<String>),
     /// An error message, in which `{i}` stands for the indent, and each `{}` for the next value. JSON
     /// has it as a message.
-    Say(&'static str, Vec<String>),
+    Error(&'static str, Vec<String>),
     /// A message of the same form, after which the command continues.
     Warn(&'static str, Vec<String>),
     /// The result of the call with this name.
@@ -44,18 +44,18 @@ pub enum Reply {
     LoginReturned(&'static str, Status),
     /// The type of the user who is logged in.
     LoginStatus(Option<UserType>),
-    LoginStatusUnread(Status),
+    LoginStatusFailed(Status),
     Users(Answer<Vec<User>>),
 
     /// The result of generating a pair, with the verdict of its attestation if one was requested.
-    KeyPairGenerated(Answer<KeyPair>, Option<bool>, PairMaker),
+    KeyPairGenerated(Answer<KeyPair>, Option<bool>, PairAlgorithm),
     /// The handles of a pair once more, after it was found on enough nodes.
     KeyPairHandles(KeyPair),
-    KeyMade(KeyMade),
+    KeyCreated(KeyCreated),
     /// The result of an import, its last step, and whether the client itself wrapped the key.
-    KeyImported(KeyMade, ImportStep, bool),
+    KeyImported(KeyCreated, ImportStep, bool),
     /// The result of unWrapKey without a header, and its last step.
-    BareKeyUnwrapped(KeyMade, ImportStep),
+    BareKeyUnwrapped(KeyCreated, ImportStep),
     /// The length of an imported private key in PKCS#8, in bytes.
     BerLength(usize),
     KeyExported(Exported),
@@ -78,7 +78,7 @@ pub enum Reply {
     Signed(Status, PathBuf),
     Verified(Answer<Verdict>),
     /// The handle of a key once more, after it was found on enough nodes.
-    KeyHandle(Maker, Handle),
+    KeyHandle(KeyOrigin, Handle),
     /// The cluster has fewer nodes than asked for. This many hold the key.
     TooFewServers(usize),
     Polled(Polled),
@@ -113,8 +113,8 @@ pub enum Reply {
     CurveList,
 }
 
-pub struct KeyMade {
-    pub maker: Maker,
+pub struct KeyCreated {
+    pub origin: KeyOrigin,
     /// The key's handle, if there is one.
     pub answer: Answer<Handle>,
     /// The verdict of its attestation, if one was requested.
@@ -162,14 +162,14 @@ pub enum ValidHandle {
     /// The file holds a real key.
     RealKey,
     /// The file holds the handle of a private key that the user may see.
-    Known(u32),
+    CompletionSource(u32),
     /// The file holds another handle.
     Unknown(u32),
 }
 
 /// The commands that make a pair.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum PairMaker {
+pub enum PairAlgorithm {
     Ecc,
     Rsa,
     Dsa,
@@ -177,7 +177,7 @@ pub enum PairMaker {
 
 /// The commands that make one key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Maker {
+pub enum KeyOrigin {
     GenerateSymmetric,
     GeneratePasswordBased,
     InsertMasked,
@@ -228,20 +228,22 @@ pub struct AttributesRead {
 
 impl Reply {
     /// The reply to a line that is not run, for this reason.
-    pub fn refusal(reason: String) -> Self {
-        Self::Say("\n{i}Error: {}\n", vec![reason])
+    pub fn rejection(reason: String) -> Self {
+        Self::Error("\n{i}Error: {}\n", vec![reason])
     }
 
     /// Whether the reply reports that the command, or a part of it, failed.
     pub fn is_failure(&self) -> bool {
         match self {
-            Self::Usage(_, usage) => !usage.help_asked,
+            Self::Usage(_, usage) => !usage.help_requested,
             Self::FakePemWritten(result) => !matches!(result, FakePem::Written(_)),
-            Self::HandleFileExamined(_, handle) => !matches!(handle, ValidHandle::Known(_)),
+            Self::HandleFileExamined(_, handle) => {
+                !matches!(handle, ValidHandle::CompletionSource(_))
+            }
             Self::UnknownCommand(_)
-            | Self::PartitionUnread(..)
-            | Self::Say(..)
-            | Self::LoginStatusUnread(_)
+            | Self::PartitionQueryFailed(..)
+            | Self::Error(..)
+            | Self::LoginStatusFailed(_)
             | Self::UnreadablePublicKey(_)
             | Self::UnreadablePrivateKey(_)
             | Self::KeyFileNotOpened(..)
@@ -262,8 +264,8 @@ impl Reply {
     /// failure of the emulator itself. They go to standard error.
     pub fn details(&self) -> Vec<String> {
         match self {
-            Self::Usage(_, usage) | Self::PartitionUnread(usage, _) => usage.reasons.clone(),
-            Self::Doubts(doubts) => doubts.clone(),
+            Self::Usage(_, usage) | Self::PartitionQueryFailed(usage, _) => usage.reasons.clone(),
+            Self::Hints(hints) => hints.clone(),
             _ => self.detail().into_iter().collect(),
         }
     }
@@ -282,9 +284,9 @@ impl Reply {
                 Some("the waiting was ended before enough servers had the key".into())
             }
             Self::ErrorText(code) => {
-                let is_own =
+                let is_invented =
                     |row: &&(ReturnCode, &str, Origin)| row.0 == *code && row.2 == Origin::Kmu;
-                RETURN_CODES.iter().find(is_own)?;
+                RETURN_CODES.iter().find(is_invented)?;
                 Some("kmu chose this code: the real one is not public".into())
             }
             _ => {
@@ -305,9 +307,9 @@ impl Reply {
             Self::KeyPairGenerated(answer, ..) => &answer.status,
             Self::TokenIssued(answer) => &answer.status,
             Self::TokensListed(answer) => &answer.status,
-            Self::KeyMade(made) | Self::KeyImported(made, ..) | Self::BareKeyUnwrapped(made, _) => {
-                &made.answer.status
-            }
+            Self::KeyCreated(created)
+            | Self::KeyImported(created, ..)
+            | Self::BareKeyUnwrapped(created, _) => &created.answer.status,
             Self::KeyExported(exported) => &exported.status,
             Self::HostWrapped(wrapped) => &wrapped.status,
             Self::PublicKeyExported(status, _)

@@ -6,15 +6,15 @@ use std::path::PathBuf;
 
 use super::commands;
 use super::hints::{Hints, LOGIN};
-use super::output::{Indent, Output, json};
+use super::output::{Indent, OutputFormat, json};
 use super::reply::Reply;
 use super::tool::KeyMgmtUtil;
 use crate::shell::messages::report_error;
 use crate::shell::words::quoted;
 use crate::shell::{self, Ended, Shell, SilentCommand, is_interactive, print};
-use crate::tools::environment_login::{self, LoggedIn};
-use crate::tools::greeting::{DocumentedPasswords, Login};
-use crate::tools::start::{Arguments, Start, session_of_client_3};
+use crate::tools::environment_login::{self, CompletedLogin};
+use crate::tools::greeting::{DocumentedPasswords, LoginSyntax};
+use crate::tools::start::{RawArguments, Start, sdk3_session};
 use kmu_cluster_setup::{Error, read_settings};
 use kmu_hsm::Session;
 use kmu_hsm::fault::Operation;
@@ -22,17 +22,17 @@ use kmu_hsm::settings::Settings;
 use kmu_hsm::store::HISTORY_NAME;
 
 #[derive(Debug, PartialEq, Eq)]
-pub enum Input {
+pub enum InputMode {
     /// A prompt, or standard input.
     Lines,
-    Single(Arguments),
+    Single(RawArguments),
     Script(PathBuf),
 }
 
-impl Input {
+impl InputMode {
     /// Whether this is a single command that does not begin with a login of its own.
     fn runs_without_login(&self) -> bool {
-        let Self::Single(Arguments(words)) = self else { return false };
+        let Self::Single(RawArguments(words)) = self else { return false };
         words.first().is_some_and(|word| {
             let command = commands::find(&word.to_string_lossy());
             command.is_none_or(|command| command.operation != Operation::Login)
@@ -40,19 +40,19 @@ impl Input {
     }
 }
 
-pub fn run(start: &Start, input: Input, indent: Option<Indent>) -> io::Result<Ended> {
+pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Result<Ended> {
     let is_json = start.shell.json;
     if is_json && start.recording.is_some() {
         report_error(&"a recording is a session in text: record takes no --output json");
         return Ok(Ended::NotStarted);
     }
-    if start.recording.is_some() && !matches!(input, Input::Lines) {
+    if start.recording.is_some() && !matches!(input, InputMode::Lines) {
         report_error(&"record writes down what is typed or piped in: it takes no mode");
         return Ok(Ended::NotStarted);
     }
-    let prompt = matches!(input, Input::Lines).then_some(&LOGIN);
+    let prompt = matches!(input, InputMode::Lines).then_some(&LOGIN);
     let opened = start.open(prompt, |opened| {
-        let mut session = session_of_client_3(&opened.cluster)?;
+        let mut session = sdk3_session(&opened.cluster)?;
         let documented = DocumentedPasswords::new(&opened.settings);
         let login = log_in(start, &input, &mut session, &documented).map_err(Error::Invalid)?;
         Ok((session, Hints { documented, nodes: opened.cluster.nodes().len() }, login))
@@ -60,7 +60,7 @@ pub fn run(start: &Start, input: Input, indent: Option<Indent>) -> io::Result<En
     let ((session, hints, login), opened) = match opened {
         Ok(opened) => opened,
         Err(Error::Unreachable { firmware, vendor }) => {
-            let output = Output::new(firmware, vendor, indent).with_json(is_json);
+            let output = OutputFormat::new(firmware, vendor, indent).with_json(is_json);
             // An error of standard output doesn't matter: the start has failed anyway.
             let _ = print(&output.daemon_unreachable());
             return Ok(Ended::NotStarted);
@@ -71,8 +71,9 @@ pub fn run(start: &Start, input: Input, indent: Option<Indent>) -> io::Result<En
         }
     };
     let Settings { firmware, vendor, .. } = opened.settings;
-    let is_at_prompt = matches!(input, Input::Lines) && !start.shell.as_client && is_interactive();
-    let output = Output::new(firmware, vendor, indent)
+    let is_at_prompt =
+        matches!(input, InputMode::Lines) && !start.shell.as_client && is_interactive();
+    let output = OutputFormat::new(firmware, vendor, indent)
         .with_json(is_json)
         .with_brief_help(is_at_prompt)
         .with_program(std::env::args_os().next().as_deref());
@@ -80,13 +81,13 @@ pub fn run(start: &Start, input: Input, indent: Option<Indent>) -> io::Result<En
     // Only a recording needs the password any longer.
     let login = login.filter(|_| start.recording.is_some()).map(|it| as_typed(it, output));
     let ended = match input {
-        Input::Lines => {
+        InputMode::Lines => {
             let history = opened.history(HISTORY_NAME);
             let shell = Shell::for_user(tool, start.shell, history.as_deref())?;
             start.run_lines(shell.after(login))
         }
-        Input::Script(file) => Shell::on_standard_streams(tool, start.shell)?.run_script(&file),
-        Input::Single(Arguments(words)) => match shell::argument_words(words) {
+        InputMode::Script(file) => Shell::on_standard_streams(tool, start.shell)?.run_script(&file),
+        InputMode::Single(RawArguments(words)) => match shell::argument_words(words) {
             Ok(words) => Shell::on_standard_streams(tool, start.shell)?.run_single(&words),
             Err(argument) => {
                 fail(is_json, &format_args!("the argument {argument:?} is not valid UTF-8"));
@@ -101,10 +102,10 @@ pub fn run(start: &Start, input: Input, indent: Option<Indent>) -> io::Result<En
 /// of `--login`.
 fn log_in(
     start: &Start,
-    input: &Input,
+    input: &InputMode,
     session: &mut Session,
     documented: &DocumentedPasswords,
-) -> Result<Option<LoggedIn>, String> {
+) -> Result<Option<CompletedLogin>, String> {
     if start.login {
         return environment_login::log_in_by_option(session, documented).map(Some);
     }
@@ -115,8 +116,11 @@ fn log_in(
 }
 
 /// The `loginHSM` command that stands for `--login` in a recording.
-fn as_typed(LoggedIn { name, password, status }: LoggedIn, output: Output) -> SilentCommand {
-    let Login { command, before_password, .. } = LOGIN;
+fn as_typed(
+    CompletedLogin { name, password, status }: CompletedLogin,
+    output: OutputFormat,
+) -> SilentCommand {
+    let LoginSyntax { command, before_password, .. } = LOGIN;
     let line = format!("{command} {} {before_password}{}", quoted(&name), quoted(&password));
     let output = output.render(&Reply::LoginReturned("Cfm3LoginHSM", status));
     SilentCommand { line: line.into(), output }
@@ -124,7 +128,7 @@ fn as_typed(LoggedIn { name, password, status }: LoggedIn, output: Output) -> Si
 
 /// Reports that the arguments select no mode, as the real tool does, and then the `reason`. Returns
 /// false if the settings can't be read.
-pub fn refuse_arguments(start: &Start, indent: Option<Indent>, reason: &str) -> io::Result<bool> {
+pub fn reject_arguments(start: &Start, indent: Option<Indent>, reason: &str) -> io::Result<bool> {
     let settings = match read_settings(&start.cluster) {
         Ok(settings) => settings,
         Err(reason) => {
@@ -133,7 +137,7 @@ pub fn refuse_arguments(start: &Start, indent: Option<Indent>, reason: &str) -> 
         }
     };
     let output =
-        Output::new(settings.firmware, settings.vendor, indent).with_json(start.shell.json);
+        OutputFormat::new(settings.firmware, settings.vendor, indent).with_json(start.shell.json);
     print(&(output.start(settings.fips_state()) + &output.unknown_mode()))?;
     report_error(&format_args!("{reason}; kmu --help says more"));
     Ok(true)

@@ -7,7 +7,7 @@ use super::commands;
 use super::completion;
 use super::context::Presenter;
 use super::hints::Hints;
-use super::output::Output;
+use super::output::OutputFormat;
 use super::printer::Printer;
 use super::reply::Reply;
 use super::secrets;
@@ -16,18 +16,18 @@ use crate::shell::progress::ProgressHook;
 use crate::shell::secrets::Secrecy;
 use crate::shell::tool::{AfterPrompt, Console, Notice, Outcome, Tool};
 use crate::shell::words::Word;
-use crate::tools::completion_source::Known;
+use crate::tools::completion_source::CompletionSource;
 use kmu_hsm::Session;
 use kmu_hsm::fault::Operation;
 
 pub struct KeyMgmtUtil {
     session: Session,
-    output: Output,
+    output: OutputFormat,
     hints: Hints,
 }
 
 impl KeyMgmtUtil {
-    pub fn new(session: Session, output: Output) -> Self {
+    pub fn new(session: Session, output: OutputFormat) -> Self {
         Self { session, output, hints: Hints::default() }
     }
 
@@ -38,7 +38,7 @@ impl KeyMgmtUtil {
 
 impl Tool for KeyMgmtUtil {
     fn prompt(&self) -> String {
-        Output::PROMPT.to_owned()
+        OutputFormat::PROMPT.to_owned()
     }
 
     fn after_prompt(&self) -> AfterPrompt {
@@ -62,7 +62,7 @@ impl Tool for KeyMgmtUtil {
     }
 
     fn run(&mut self, words: &[Word], console: &mut dyn Console) -> Outcome {
-        self.hints.slips(words).iter().for_each(|slip| console.warn(slip));
+        self.hints.warnings(words).iter().for_each(|warning| console.warn(warning));
         if let Some(recorder) = console.recorder() {
             recorder.note_approvals(approval_files(words));
         }
@@ -78,7 +78,7 @@ impl Tool for KeyMgmtUtil {
 
     fn refuse(&mut self, reason: &str, console: &mut dyn Console) {
         let mut printer = Printer::new(self.output);
-        printer.show(&Reply::refusal(reason.to_owned()), console);
+        printer.show(&Reply::rejection(reason.to_owned()), console);
         printer.finish(None, Outcome::Refused, console);
     }
 
@@ -107,7 +107,7 @@ impl Tool for KeyMgmtUtil {
     }
 
     fn completer(&self) -> Completer {
-        let (known, vendor) = (Known::to(&self.session), self.session.vendor());
+        let (known, vendor) = (CompletionSource::new(&self.session), self.session.vendor());
         Box::new(move |words| completion::next(words, &known, vendor))
     }
 
@@ -123,9 +123,9 @@ impl Tool for KeyMgmtUtil {
 /// Returns the input after the prompt. The line can be written as the client prints it or as in the
 /// guide: indented, or with a single blank after the prompt.
 pub fn after_prompt(line: &str) -> Option<&str> {
-    let typed = line.trim_start_matches([' ', '\t']).strip_prefix(Output::PROMPT.trim())?;
-    let blank = |text: &&str| text.is_empty() || text.starts_with([' ', '\t']);
-    Some(typed).filter(blank).map(|typed| typed.trim_matches([' ', '\t']))
+    let typed = line.trim_start_matches([' ', '\t']).strip_prefix(OutputFormat::PROMPT.trim())?;
+    let is_separated = |text: &&str| text.is_empty() || text.starts_with([' ', '\t']);
+    Some(typed).filter(is_separated).map(|typed| typed.trim_matches([' ', '\t']))
 }
 
 /// The files that the approval template of a command line names.
@@ -155,7 +155,7 @@ mod tests {
         let store = Store::in_memory().unwrap();
         let cluster =
             Cluster::open(Settings::default(), store, Clock::new_virtual(), Some(1)).unwrap();
-        KeyMgmtUtil::new(cluster.session().unwrap(), Output::default())
+        KeyMgmtUtil::new(cluster.session().unwrap(), OutputFormat::default())
     }
 
     #[test]

@@ -5,7 +5,7 @@ use std::cell::Cell;
 
 use super::encoding::CARRIAGE_RETURN;
 use super::invocations::LegacyTool;
-use crate::tools::cloudhsm_mgmt_util::commands::{Found, find};
+use crate::tools::cloudhsm_mgmt_util::commands::{Lookup, find};
 use crate::translation::login_state::LoginState;
 use crate::translation::script::{ScriptWriter, command_lines, comment_lines};
 use crate::translation::word::ShellWord;
@@ -89,7 +89,7 @@ pub fn translate(
 fn with_whole_name(tool: LegacyTool, mut words: Vec<ShellWord>) -> Vec<ShellWord> {
     if tool == LegacyTool::Users
         && let Some(typed) = &words[0].value
-        && let Found::Command(command) = find(typed)
+        && let Lookup::Command(command) = find(typed)
     {
         words[0] = ShellWord::literal(command.name);
     }

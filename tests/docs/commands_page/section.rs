@@ -1,7 +1,7 @@
 //! The section of a command.
 
 use kmu::tools::key_mgmt_util::language::{AnyFlag, Command, Usage};
-use kmu::tools::key_mgmt_util::output::Output;
+use kmu::tools::key_mgmt_util::output::OutputFormat;
 use kmu::tools::key_mgmt_util::reply::Reply;
 
 use crate::support::{LOGIN, Scratch};
@@ -56,8 +56,8 @@ fn after_flags(command: &'static Command) -> String {
 }
 
 fn help(command: &'static Command) -> String {
-    let asked = Usage { help_asked: true, ..Usage::default() };
-    Output::default().render(&Reply::Usage(command.name(), asked))
+    let asked = Usage { help_requested: true, ..Usage::default() };
+    OutputFormat::default().render(&Reply::Usage(command.name(), asked))
 }
 
 fn row(flag: &dyn AnyFlag) -> String {
@@ -83,7 +83,7 @@ fn row(flag: &dyn AnyFlag) -> String {
         "" => String::from("required"),
         case => format!("required, but {case}"),
     };
-    let vendor = match declaration.only_of {
+    let vendor = match declaration.only_for {
         None => "",
         Some(Vendor::Aws) => " (AWS)",
         Some(Vendor::Azure) => " (Azure)",

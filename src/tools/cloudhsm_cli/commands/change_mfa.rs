@@ -8,11 +8,11 @@ use kmu_hsm::user::{LoginType, User};
 #[derive(Subcommand)]
 pub enum ChangeMfa {
     /// Register or Deregister a public key using token-sign mfa strategy
-    TokenSign(TokenSign),
+    TokenSign(TokenSignArgs),
 }
 
 #[derive(Args)]
-pub struct TokenSign {
+pub struct TokenSignArgs {
     /// Username of the user that will be modified
     #[arg(long)]
     username: String,
@@ -42,7 +42,7 @@ pub struct TokenSign {
     change_quorum: bool,
 }
 
-impl TokenSign {
+impl TokenSignArgs {
     pub fn run(self, context: &mut Context<'_>) -> CommandResult {
         let role = self.role.login_type();
         let password = context.password(self.change_password.clone(), true)?;
@@ -65,7 +65,7 @@ impl TokenSign {
         context.approve_admins(self.approval.as_deref())?;
         let credentials = context.connection.session().new_credentials(&password, key);
         let credentials = credentials.into_result()?;
-        context.connection.ask_each(Operation::Set, |request| {
+        context.connection.on_each_node(Operation::Set, |request| {
             request.change_password(role, &self.username, &credentials)
         })?;
         success(NamedUser::new(&self.username, self.role))

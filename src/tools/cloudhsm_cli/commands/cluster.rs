@@ -43,16 +43,16 @@ fn activate(context: &mut Context<'_>, password: Option<String>) -> CommandResul
     let first = users.find(|user| user.user_type == UserType::PrecryptoOfficer);
     let first = first.ok_or_else(|| Failure::new("Cluster has already been activated"))?;
     let mut users = context.connection.session().vendor().first_users().into_iter();
-    let delivered = users.find(|user| user.user_type == UserType::PrecryptoOfficer);
-    let delivered = delivered.map(|user| user.password).unwrap_or_default();
+    let initial = users.find(|user| user.user_type == UserType::PrecryptoOfficer);
+    let initial = initial.map(|user| user.password).unwrap_or_default();
     let role = LoginType::PrecryptoOfficer;
-    context.connection.log_in(role, &first.name, &delivered)?;
+    context.connection.log_in(role, &first.name, &initial)?;
     let credentials = context.connection.session().new_credentials(&password, None).into_result();
     let activated = credentials.map_err(Failure::from).and_then(|credentials| {
         let request = |request: &mut kmu_hsm::Admitted<'_>| {
             request.change_password(role, &first.name, &credentials)
         };
-        context.connection.ask_each(Operation::Set, request)
+        context.connection.on_each_node(Operation::Set, request)
     });
     context.connection.log_out()?;
     activated?;
@@ -80,8 +80,8 @@ struct Hsm {
 }
 
 fn list_hsms(context: &mut Context<'_>) -> CommandResult {
-    let ask = |request: &mut kmu_hsm::Admitted<'_>| request.hsm_information();
-    let found = context.connection.ask_each(Operation::Read, ask)?;
+    let send = |request: &mut kmu_hsm::Admitted<'_>| request.hsm_information();
+    let found = context.connection.on_each_node(Operation::Read, send)?;
     let hsm_type = context.connection.session().hsm_type();
     let hsm_type = hsm_type.map_err(|error| Failure::new(error.to_string()))?;
     success(Hsms { hsms: found.into_iter().map(|hsm| Hsm::new(hsm_type, hsm)).collect() })

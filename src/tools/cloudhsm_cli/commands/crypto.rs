@@ -2,8 +2,8 @@
 
 use super::hash_function::{HashFunction, Mgf};
 use super::prelude::*;
-use super::signed_data::{Data, Request, Signature};
-use super::whole_message::{Approval, MlDsaOptions, WholeMessage};
+use super::signed_data::{InputData, SignatureArgs, SignatureRequest};
+use super::whole_message::{ApprovalArgs, MlDsaOptions, WholeMessage};
 use kmu_hsm::crypto::signed_hash::HashScheme;
 use kmu_hsm::{MessageScheme, SignatureScheme};
 
@@ -11,25 +11,25 @@ use kmu_hsm::{MessageScheme, SignatureScheme};
 pub enum CryptoCommand {
     /// Perform a signature operation
     #[command(subcommand)]
-    Sign(Sign),
+    Sign(SignCommand),
     /// Perform a verify operation
     #[command(subcommand)]
-    Verify(Verify),
+    Verify(VerifyCommand),
 }
 
 #[derive(Subcommand)]
-pub enum Sign {
+pub enum SignCommand {
     /// Sign with the ECDSA mechanism
-    Ecdsa(Message),
+    Ecdsa(SignArgs),
     /// Sign with the Ed25519 mechanism
     Ed25519 {
         #[command(flatten)]
         message: WholeMessage,
         #[command(flatten)]
-        approval: Approval,
+        approval: ApprovalArgs,
     },
     /// Sign with the Ed25519ph mechanism
-    Ed25519ph(Message),
+    Ed25519ph(SignArgs),
     /// Sign with the ML-DSA mechanism
     MlDsa {
         #[command(flatten)]
@@ -37,32 +37,32 @@ pub enum Sign {
         #[command(flatten)]
         options: MlDsaOptions,
         #[command(flatten)]
-        approval: Approval,
+        approval: ApprovalArgs,
     },
     /// Sign with the RSA-PKCS mechanism
-    RsaPkcs(Message),
+    RsaPkcs(SignArgs),
     /// Sign with the RSA-PKCS-PSS mechanism
     RsaPkcsPss {
         #[command(flatten)]
-        message: Message,
+        message: SignArgs,
         #[command(flatten)]
-        pss: Pss,
+        pss: PssArgs,
     },
 }
 
 #[derive(Subcommand)]
-pub enum Verify {
+pub enum VerifyCommand {
     /// Verify with the ECDSA mechanism
-    Ecdsa(Signed),
+    Ecdsa(VerifyArgs),
     /// Verify with the Ed25519 mechanism
     Ed25519 {
         #[command(flatten)]
         message: WholeMessage,
         #[command(flatten)]
-        signature: Signature,
+        signature: SignatureArgs,
     },
     /// Verify with the Ed25519ph mechanism
-    Ed25519ph(Signed),
+    Ed25519ph(VerifyArgs),
     /// Verify with the ML-DSA mechanism
     MlDsa {
         #[command(flatten)]
@@ -70,22 +70,22 @@ pub enum Verify {
         #[command(flatten)]
         options: MlDsaOptions,
         #[command(flatten)]
-        signature: Signature,
+        signature: SignatureArgs,
     },
     /// Verify with the RSA-PKCS mechanism
-    RsaPkcs(Signed),
+    RsaPkcs(VerifyArgs),
     /// Verify with the RSA-PKCS-PSS mechanism
     RsaPkcsPss {
         #[command(flatten)]
-        signed: Signed,
+        signed: VerifyArgs,
         #[command(flatten)]
-        pss: Pss,
+        pss: PssArgs,
     },
 }
 
 /// The key and the data.
 #[derive(Args)]
-pub struct Message {
+pub struct SignArgs {
     /// Key reference (e.g. key-reference=0xabc) or space separated list of key attributes in the form of attr.KEY_ATTRIBUTE_NAME=KEY_ATTRIBUTE_VALUE to select a matching key
     #[arg(long, required = true, num_args = 0.., value_name = "KEY_FILTER")]
     key_filter: Vec<String>,
@@ -95,7 +95,7 @@ pub struct Message {
     hash_function: HashFunction,
 
     #[command(flatten)]
-    data: Data,
+    data: InputData,
 
     /// The type of data passed in, either raw or digest
     #[arg(long, value_enum, default_value_t = DataType::Raw)]
@@ -108,17 +108,17 @@ pub struct Message {
 
 /// The key, the data and the signature.
 #[derive(Args)]
-pub struct Signed {
+pub struct VerifyArgs {
     #[command(flatten)]
-    message: Message,
+    message: SignArgs,
 
     #[command(flatten)]
-    signature: Signature,
+    signature: SignatureArgs,
 }
 
 /// The options of RSA-PSS.
 #[derive(Args)]
-pub struct Pss {
+pub struct PssArgs {
     /// The mask generation function
     #[arg(long, value_enum)]
     mgf: Mgf,
@@ -144,7 +144,7 @@ impl CryptoCommand {
     }
 }
 
-impl Sign {
+impl SignCommand {
     fn run(self, context: &mut Context<'_>) -> CommandResult {
         let request = match self {
             Self::Ecdsa(message) => message.request(context, HashScheme::Ecdsa)?,
@@ -165,18 +165,19 @@ impl Sign {
     }
 }
 
-impl Verify {
+impl VerifyCommand {
     fn run(self, context: &mut Context<'_>) -> CommandResult {
-        let (Signed { message, signature }, scheme) = match self {
+        let (VerifyArgs { message, signature }, scheme) = match self {
             Self::Ecdsa(signed) => (signed, HashScheme::Ecdsa),
             Self::Ed25519ph(signed) => (signed, HashScheme::Ed25519ph),
             Self::Ed25519 { message, signature } => {
                 let request =
-                    message.request(context, MessageScheme::Ed25519, Approval::default())?;
+                    message.request(context, MessageScheme::Ed25519, ApprovalArgs::default())?;
                 return request.verify(context, &signature);
             }
             Self::MlDsa { message, options, signature } => {
-                let request = message.request(context, options.scheme(), Approval::default())?;
+                let request =
+                    message.request(context, options.scheme(), ApprovalArgs::default())?;
                 return request.verify(context, &signature);
             }
             Self::RsaPkcs(signed) => (signed, HashScheme::Pkcs1),
@@ -189,9 +190,13 @@ impl Verify {
     }
 }
 
-impl Message {
-    fn request(self, context: &Context<'_>, scheme: HashScheme) -> Result<Request, Failure> {
-        Ok(Request {
+impl SignArgs {
+    fn request(
+        self,
+        context: &Context<'_>,
+        scheme: HashScheme,
+    ) -> Result<SignatureRequest, Failure> {
+        Ok(SignatureRequest {
             data: self.hash(context, scheme)?,
             key_filter: self.key_filter,
             scheme: SignatureScheme::Hash(scheme),
@@ -224,7 +229,7 @@ impl Message {
     }
 }
 
-impl Pss {
+impl PssArgs {
     fn scheme(&self, hash: HashFunction) -> Result<HashScheme, Failure> {
         self.mgf.check(hash)?;
         Ok(HashScheme::Pss(hash.hash(), self.salt_length.into()))

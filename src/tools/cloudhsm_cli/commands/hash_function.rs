@@ -32,7 +32,7 @@ pub enum Mgf {
 impl Mgf {
     /// Checks that the mask generation uses the same hash function.
     pub fn check(self, hash: HashFunction) -> Result<(), Failure> {
-        let own = match self {
+        let actual = match self {
             Self::Sha1 => HashFunction::Sha1,
             Self::Sha224 => HashFunction::Sha224,
             Self::Sha256 => HashFunction::Sha256,
@@ -40,7 +40,7 @@ impl Mgf {
             Self::Sha512 => HashFunction::Sha512,
         };
         let reason = "--mgf and --hash-function must name the same hash function.";
-        if own == hash { Ok(()) } else { Err(Failure::new(reason)) }
+        if actual == hash { Ok(()) } else { Err(Failure::new(reason)) }
     }
 }
 

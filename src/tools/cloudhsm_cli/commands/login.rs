@@ -8,7 +8,7 @@ use crate::shell::typography::check_password;
 use crate::tools::cloudhsm_cli::connection::Connection;
 
 #[derive(Args)]
-pub struct Login {
+pub struct LoginArgs {
     /// Username to access the Cluster
     #[arg(long)]
     username: String,
@@ -22,11 +22,11 @@ pub struct Login {
     password: Option<String>,
 
     #[command(subcommand)]
-    factor: Option<Factor>,
+    factor: Option<MfaMethod>,
 }
 
 #[derive(Subcommand)]
-enum Factor {
+enum MfaMethod {
     /// Login with token-sign mfa
     MfaTokenSign {
         /// Filepath where the unsigned token file will be written
@@ -35,11 +35,11 @@ enum Factor {
     },
 }
 
-impl Login {
+impl LoginArgs {
     pub fn run(self, context: &mut Context<'_>) -> CommandResult {
         let password = context.password(self.password, false)?;
         let signed = match self.factor {
-            Some(Factor::MfaTokenSign { token }) => context.signed_tokens(&token)?,
+            Some(MfaMethod::MfaTokenSign { token }) => context.signed_tokens(&token)?,
             None => Vec::new(),
         };
         let factors: Vec<_> =

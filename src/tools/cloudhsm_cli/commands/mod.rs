@@ -66,7 +66,7 @@ pub enum Command {
     #[command(subcommand)]
     Key(key::KeyCommand),
     /// Log in to the cluster
-    Login(login::Login),
+    Login(login::LoginArgs),
     /// Log out of the cluster
     Logout,
     /// Manage the quorum authentication of the cluster
@@ -94,7 +94,7 @@ impl Command {
     }
 
     /// The source and the destination, if the command replicates.
-    pub fn replication(&self) -> Option<&replicate::Clusters> {
+    pub fn replication(&self) -> Option<&replicate::ClusterIds> {
         match self {
             Self::Key(key::KeyCommand::Replicate(command)) => Some(&command.clusters),
             Self::User(user::UserCommand::Replicate(command)) => Some(&command.clusters),

@@ -34,7 +34,7 @@ pub enum Mtls {
     SetEnforcement {
         /// Level to be set for mtls in the cluster
         #[arg(long, value_enum)]
-        level: Level,
+        level: EnforcementLevel,
         /// Filepath of signed quorum token file to approve operation
         #[arg(long)]
         approval: Option<PathBuf>,
@@ -43,7 +43,7 @@ pub enum Mtls {
 
 #[derive(Clone, Copy, Serialize, ValueEnum)]
 #[serde(rename_all = "lowercase")]
-pub enum Level {
+pub enum EnforcementLevel {
     /// Nobody needs a certificate
     None,
     /// Every client needs a certificate
@@ -53,7 +53,7 @@ pub enum Level {
 #[derive(Serialize)]
 struct Enforcement {
     #[serde(rename = "mtls-enforcement-level")]
-    level: Level,
+    level: EnforcementLevel,
 }
 
 #[derive(Serialize)]
@@ -89,7 +89,11 @@ impl Mtls {
                 let request = context.begin(Operation::Read);
                 let is_enforced = request.is_mutual_tls_enforced().into_result()?;
                 success(Enforcement {
-                    level: if is_enforced { Level::Cluster } else { Level::None },
+                    level: if is_enforced {
+                        EnforcementLevel::Cluster
+                    } else {
+                        EnforcementLevel::None
+                    },
                 })
             }
             Self::ListTrustAnchors => success(Anchors { trust_anchors: list(context)? }),
@@ -105,10 +109,14 @@ impl Mtls {
             }
             Self::SetEnforcement { level, approval } => {
                 context.approve_admins(approval.as_deref())?;
-                context.connection.enforce_mutual_tls(matches!(level, Level::Cluster))?;
+                context
+                    .connection
+                    .enforce_mutual_tls(matches!(level, EnforcementLevel::Cluster))?;
                 done(match level {
-                    Level::None => "Mtls enforcement level set to None successfully",
-                    Level::Cluster => "Mtls enforcement level set to Cluster successfully",
+                    EnforcementLevel::None => "Mtls enforcement level set to None successfully",
+                    EnforcementLevel::Cluster => {
+                        "Mtls enforcement level set to Cluster successfully"
+                    }
                 })
             }
         }
@@ -123,13 +131,13 @@ fn parse_reference(text: &str) -> Result<u8, String> {
     number.map_err(|_| String::from("expected a reference such as 0x01"))
 }
 
-fn shown(reference: u8) -> String {
+fn format_reference(reference: u8) -> String {
     format!("{reference:#04x}")
 }
 
 fn register(context: &mut Context<'_>, chain: &str) -> CommandResult {
     let register = |node: &mut kmu_hsm::Admitted<'_>| node.register_trust_anchor(chain);
-    let nodes = context.connection.ask_each(Operation::Create, register)?;
+    let nodes = context.connection.on_each_node(Operation::Create, register)?;
     let count = nodes.iter().filter(|(_, is_new)| *is_new).count();
     if count == 0 {
         return Err(Failure::new("Invalid Certificate: Trust anchor already exists."));
@@ -140,7 +148,7 @@ fn register(context: &mut Context<'_>, chain: &str) -> CommandResult {
             "Certificate error received from Hsm. Trust anchor is already installed in Hsm.",
         ));
     }
-    let reference = nodes.first().map(|(reference, _)| shown(*reference));
+    let reference = nodes.first().map(|(reference, _)| format_reference(*reference));
     let mut anchors = list(context)?.into_iter();
     let anchor = anchors.find(|anchor| Some(&anchor.certificate_reference) == reference.as_ref());
     success(OneAnchor { trust_anchor: anchor.ok_or_else(|| Failure::new("The anchor is gone."))? })
@@ -148,8 +156,8 @@ fn register(context: &mut Context<'_>, chain: &str) -> CommandResult {
 
 fn deregister(context: &mut Context<'_>, reference: u8) -> CommandResult {
     let deregister = |node: &mut kmu_hsm::Admitted<'_>| node.deregister_trust_anchor(reference);
-    let nodes = context.connection.ask_each(Operation::Delete, deregister)?;
-    let reference = shown(reference);
+    let nodes = context.connection.on_each_node(Operation::Delete, deregister)?;
+    let reference = format_reference(reference);
     if !nodes.contains(&true) {
         return Err(Failure::new(format!(
             "There is no trust anchor with reference {reference}. Use cluster mtls \
@@ -165,7 +173,7 @@ fn list(context: &mut Context<'_>) -> Result<Vec<ListedAnchor>, Failure> {
     let listed = |anchor: TrustAnchor| {
         let is_everywhere = nodes.iter().all(|node| anchor.nodes.contains(node));
         ListedAnchor {
-            certificate_reference: shown(anchor.reference),
+            certificate_reference: format_reference(anchor.reference),
             certificate: anchor.certificate,
             cluster_coverage: if is_everywhere { "full" } else { "inconsistent" },
         }

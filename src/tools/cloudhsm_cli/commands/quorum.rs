@@ -10,11 +10,11 @@ use kmu_hsm::{DeleteTokens, GetToken, HsmType, Token, TokenInfo};
 pub enum QuorumCommand {
     /// Manage token-sign quorum in the cluster
     #[command(subcommand)]
-    TokenSign(TokenSign),
+    TokenSign(TokenSignCommand),
 }
 
 #[derive(Subcommand)]
-pub enum TokenSign {
+pub enum TokenSignCommand {
     /// Delete one or more Quorum tokens
     Delete {
         /// Scope of which token(s) will be deleted
@@ -22,7 +22,7 @@ pub enum TokenSign {
         scope: Scope,
     },
     /// Generate a token for quorum authentication
-    Generate(Generate),
+    Generate(GenerateToken),
     /// List the token-sign tokens in the cluster
     List,
     /// List the quorum values set in the cluster
@@ -74,7 +74,7 @@ pub enum TokenService {
 }
 
 #[derive(Args)]
-pub struct Generate {
+pub struct GenerateToken {
     /// Service the token will be used for
     #[arg(long, value_enum)]
     service: TokenService,
@@ -130,11 +130,11 @@ impl QuorumCommand {
     pub fn run(self, context: &mut Context<'_>) -> CommandResult {
         let Self::TokenSign(command) = self;
         match command {
-            TokenSign::Delete { scope: Scope::User | Scope::All } => delete(context),
-            TokenSign::Generate(command) => command.run(context),
-            TokenSign::List => list(context),
-            TokenSign::ListQuorumValues => list_values(context),
-            TokenSign::SetQuorumValue { service, value, approval } => {
+            TokenSignCommand::Delete { scope: Scope::User | Scope::All } => delete(context),
+            TokenSignCommand::Generate(command) => command.run(context),
+            TokenSignCommand::List => list(context),
+            TokenSignCommand::ListQuorumValues => list_values(context),
+            TokenSignCommand::SetQuorumValue { service, value, approval } => {
                 if !(1..=8).contains(&value) {
                     let reason = "A quorum value is 2 to 8, or 1 to end the approvals.";
                     return Err(Failure::new(reason));
@@ -145,7 +145,7 @@ impl QuorumCommand {
                     AdminService::Quorum => request.set_m_value(Service::ManageQuorum, value),
                     AdminService::Cluster => request.set_cluster_m_value(value),
                 };
-                context.connection.ask_each(Operation::Set, set)?;
+                context.connection.on_each_node(Operation::Set, set)?;
                 success("Set Quorum Value successful")
             }
         }
@@ -164,26 +164,27 @@ const SERVICES: [(TokenService, &str, Service, Handle); 5] = [
 
 /// The name of a token's service in answers.
 fn name(token: &Token) -> &'static str {
-    let is_it = |service: Service, key: Handle| {
+    let is_match = |service: Service, key: Handle| {
         service == token.service && (key != WHOLE_CLUSTER || key == token.key)
     };
-    SERVICES.iter().find(|row| is_it(row.2, row.3)).map_or("", |row| row.1)
+    SERVICES.iter().find(|row| is_match(row.2, row.3)).map_or("", |row| row.1)
 }
 
 fn list_values(context: &mut Context<'_>) -> CommandResult {
     let hsm_type = context.connection.session().hsm_type();
     let hsm_type = hsm_type.map_err(|error| Failure::new(error.to_string()))?;
     // The state keeps the values for all nodes.
-    let values = context.connection.ask_each(Operation::Read, |request| request.list_m_values())?;
+    let values =
+        context.connection.on_each_node(Operation::Read, |request| request.list_m_values())?;
     let [user, quorum, cluster] = values.first().copied().unwrap_or([1; 3]);
     let cluster = (hsm_type == HsmType::Hsm2m).then_some(cluster);
     success(QuorumValues { user, quorum, cluster })
 }
 
-impl Generate {
+impl GenerateToken {
     fn run(self, context: &mut Context<'_>) -> CommandResult {
         let known = SERVICES.iter().find(|row| row.0 == self.service);
-        let Some(&(_, name, service, matter)) = known else {
+        let Some(&(_, name, service, subject)) = known else {
             let (message, _) = context.connection.session().challenge();
             context.write_token(&self.token, &RegistrationFile::new(&[message.to_vec()]))?;
             return success(TokenPath { path: self.token });
@@ -193,9 +194,9 @@ impl Generate {
         let request = |key| GetToken { service, key, user_name, recreate: true };
         let file = if service.is_officers() {
             // Each node has a token of its own, and one signature approves them all.
-            let request = request(matter);
-            let ask = |node: &mut kmu_hsm::Admitted<'_>| node.get_token(&request);
-            let issued = context.connection.ask_each(Operation::Token, ask)?;
+            let request = request(subject);
+            let send = |node: &mut kmu_hsm::Admitted<'_>| node.get_token(&request);
+            let issued = context.connection.on_each_node(Operation::Token, send)?;
             let records: Vec<_> = issued.into_iter().flat_map(|token| token.record).collect();
             // Files name this service in another way than answers do.
             let name = if name == "user" { "user-management" } else { name };
@@ -213,7 +214,7 @@ impl Generate {
 fn delete(context: &mut Context<'_>) -> CommandResult {
     if context.is_admin() {
         let delete = |node: &mut kmu_hsm::Admitted<'_>| node.delete_tokens(DeleteTokens::AllOfUser);
-        context.connection.ask_each(Operation::Token, delete)?;
+        context.connection.on_each_node(Operation::Token, delete)?;
     } else {
         context.begin(Operation::Token).delete_tokens(DeleteTokens::AllOfUser).into_result()?;
     }
@@ -231,7 +232,8 @@ fn list(context: &mut Context<'_>) -> CommandResult {
         };
         return success(Tokens { tokens: tokens.into_iter().map(listed).collect() });
     }
-    let nodes = context.connection.ask_each(Operation::Token, |request| request.list_tokens())?;
+    let nodes =
+        context.connection.on_each_node(Operation::Token, |request| request.list_tokens())?;
     let listed = |info: &TokenInfo| {
         let is_same = |other: &TokenInfo| name(&other.token) == name(&info.token);
         let is_everywhere = nodes.iter().all(|node| node.iter().any(is_same));

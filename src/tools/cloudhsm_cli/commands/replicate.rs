@@ -10,7 +10,7 @@ use kmu_hsm::{Reason, Status};
 
 /// The clusters between which a command copies.
 #[derive(Args)]
-pub struct Clusters {
+pub struct ClusterIds {
     /// Source cluster ID
     #[arg(long)]
     pub source_cluster_id: String,
@@ -27,7 +27,7 @@ pub struct ReplicateKey {
     filter: Vec<String>,
 
     #[command(flatten)]
-    pub clusters: Clusters,
+    pub clusters: ClusterIds,
 }
 
 #[derive(Args)]
@@ -41,7 +41,7 @@ pub struct ReplicateUser {
     role: Role,
 
     #[command(flatten)]
-    pub clusters: Clusters,
+    pub clusters: ClusterIds,
 }
 
 #[derive(Serialize)]
@@ -62,7 +62,7 @@ fn destination<'a>(context: &mut Context<'a>) -> Result<&'a mut Connection, Fail
 }
 
 /// Words a refusal as the real tool does.
-fn refusal(status: Status, what: &str, inconsistent: &str) -> Failure {
+fn replication_failure(status: Status, what: &str, inconsistent: &str) -> Failure {
     let advice = match status.reason() {
         Some(Reason::NotEverywhere) => return Failure::new(inconsistent),
         Some(Reason::OtherVersion) => {
@@ -85,9 +85,13 @@ impl ReplicateKey {
         let connection = destination(context)?;
         let request = request(context.connection.command, Operation::Create);
         let mut source = context.connection.session().begin(request);
-        let mut there = connection.session().begin_without_fault();
-        let copy = source.replicate_key(key, &mut there).into_result().map_err(|status| {
-            refusal(status, "Key", "The selected key is not synchronized throughout the cluster")
+        let mut target = connection.session().begin_without_fault();
+        let copy = source.replicate_key(key, &mut target).into_result().map_err(|status| {
+            replication_failure(
+                status,
+                "Key",
+                "The selected key is not synchronized throughout the cluster",
+            )
         })?;
         let console = &mut *context.console;
         let key = Context { connection, destination: None, console }.describe_one(copy)?.key;
@@ -100,12 +104,18 @@ impl ReplicateUser {
         let connection = destination(context)?;
         let request = request(context.connection.command, Operation::Create);
         let mut source = context.connection.session().begin(request);
-        let mut there = connection.session().begin_without_fault();
+        let mut target = connection.session().begin_without_fault();
         let role = self.role.login_type();
-        source.replicate_user(role, &self.username, &mut there).into_result().map_err(
-            |status| refusal(status, "User", "Specified user is inconsistent across the cluster"),
+        source.replicate_user(role, &self.username, &mut target).into_result().map_err(
+            |status| {
+                replication_failure(
+                    status,
+                    "User",
+                    "Specified user is inconsistent across the cluster",
+                )
+            },
         )?;
-        let user = there.find_user(&self.username).into_result()?;
+        let user = target.find_user(&self.username).into_result()?;
         success(CopiedUser {
             user: ListedUser::new(&user),
             message: "Successfully replicated user",

@@ -11,7 +11,7 @@ use kmu_hsm::{MessageScheme, SignatureScheme};
 
 #[derive(Args)]
 #[group(required = true, multiple = false)]
-pub struct Data {
+pub struct InputData {
     /// The path to the file containing the data
     #[arg(long)]
     data_path: Option<PathBuf>,
@@ -23,7 +23,7 @@ pub struct Data {
 
 #[derive(Args)]
 #[group(required = true, multiple = false)]
-pub struct Signature {
+pub struct SignatureArgs {
     /// The path to the file containing the signature
     #[arg(long)]
     signature_path: Option<PathBuf>,
@@ -42,14 +42,14 @@ struct NewSignature {
 }
 
 /// What is signed, how, and with which key.
-pub struct Request {
+pub struct SignatureRequest {
     pub key_filter: Vec<String>,
     pub scheme: SignatureScheme,
     pub data: Vec<u8>,
     pub approval: Option<PathBuf>,
 }
 
-impl Request {
+impl SignatureRequest {
     pub fn sign(self, context: &mut Context<'_>) -> CommandResult {
         let key = context.select_for(&self.key_filter, Attribute::Sign)?;
         self.check_key(&key, Class::Private)?;
@@ -66,7 +66,7 @@ impl Request {
         })
     }
 
-    pub fn verify(self, context: &mut Context<'_>, signature: &Signature) -> CommandResult {
+    pub fn verify(self, context: &mut Context<'_>, signature: &SignatureArgs) -> CommandResult {
         let (path, text) = (signature.signature_path.as_deref(), signature.signature.as_deref());
         let signature = context.read_either(path, text, "--signature")?;
         let key = context.select_for(&self.key_filter, Attribute::Verify)?;
@@ -80,7 +80,7 @@ impl Request {
 
     /// Checks that a key has this class, and the type that the scheme needs.
     fn check_key(&self, key: &Key, class: Class) -> Result<(), Failure> {
-        let (fits, name) = match self.scheme {
+        let (matches, name) = match self.scheme {
             SignatureScheme::Hash(HashScheme::Ecdsa) => {
                 (key.key_type == KeyType::Ec && !key.is_edwards(), "EC")
             }
@@ -89,7 +89,7 @@ impl Request {
             SignatureScheme::Message(_) => (key.parameter_set().is_some(), "ML-DSA"),
             _ => (key.key_type == KeyType::Rsa, "RSA"),
         };
-        if fits && key.class == class {
+        if matches && key.class == class {
             return Ok(());
         }
         let reference = reference(key.handle);
@@ -98,7 +98,7 @@ impl Request {
     }
 }
 
-impl Data {
+impl InputData {
     pub fn read(&self, context: &Context<'_>) -> Result<Vec<u8>, Failure> {
         context.read_either(self.data_path.as_deref(), self.data.as_deref(), "--data")
     }

@@ -18,12 +18,12 @@ pub enum UserCommand {
     #[command(subcommand)]
     ChangeMfa(ChangeMfa),
     /// Change a user's password
-    ChangePassword(ChangedPassword),
+    ChangePassword(ChangePasswordArgs),
     /// Change a user's quorum strategy
     #[command(subcommand)]
     ChangeQuorum(Registration),
     /// Create a user
-    Create(NewPassword),
+    Create(CredentialArgs),
     /// Delete a user
     Delete(Account),
     /// List the users in the cluster
@@ -48,7 +48,7 @@ pub struct Account {
 }
 
 #[derive(Args)]
-pub struct NewPassword {
+pub struct CredentialArgs {
     #[command(flatten)]
     account: Account,
 
@@ -58,9 +58,9 @@ pub struct NewPassword {
 }
 
 #[derive(Args)]
-pub struct ChangedPassword {
+pub struct ChangePasswordArgs {
     #[command(flatten)]
-    new: NewPassword,
+    new: CredentialArgs,
 
     /// Deregister the MFA public key, if present
     #[arg(long, num_args = 0..=1, default_missing_value = "true", action = ArgAction::Set)]
@@ -89,11 +89,11 @@ impl UserCommand {
     }
 }
 
-impl NewPassword {
+impl CredentialArgs {
     fn create(self, context: &mut Context<'_>) -> CommandResult {
         let Self { account: Account { username, role, approval }, password } = self;
         // Another admin may create the user while this one types the password.
-        let known = context.connection.ask_nodes(None, |request| request.list_users());
+        let known = context.connection.on_nodes(None, |request| request.list_users());
         // Refusals come after the question: a password that is typed ahead must not become the next
         // command.
         let password = context.password(password, true)?;
@@ -109,7 +109,7 @@ impl NewPassword {
         };
         let mut lacks_user = roles.iter().map(Option::is_none);
         let mut is_late = false;
-        context.connection.ask_each(Operation::Create, |request| {
+        context.connection.on_each_node(Operation::Create, |request| {
             let lacked_user = lacks_user.next() == Some(true);
             if is_late {
                 return Answer { status: Status::local(ReturnCode::USER_EXISTS), value: None };
@@ -144,15 +144,15 @@ fn known_roles(
     if is_missing { Ok(roles) } else { Err(Status::local(ReturnCode::USER_EXISTS).into()) }
 }
 
-impl ChangedPassword {
+impl ChangePasswordArgs {
     fn change(self, context: &mut Context<'_>) -> CommandResult {
-        let NewPassword { account: Account { username, role, approval }, password } = self.new;
+        let CredentialArgs { account: Account { username, role, approval }, password } = self.new;
         let password = context.password(password, true)?;
         context.approve_admins(approval.as_deref())?;
         let credentials = context.connection.session().new_credentials(&password, None);
         let mut credentials = credentials.into_result().inspect_err(|_| {
-            let is_it = |user: &User| user.name.eq_ignore_ascii_case(&username);
-            if context.users().is_ok_and(|users| !users.iter().any(is_it)) {
+            let is_match = |user: &User| user.name.eq_ignore_ascii_case(&username);
+            if context.users().is_ok_and(|users| !users.iter().any(is_match)) {
                 context.console.warn("--username is wrong, too: user list shows the users");
             }
         })?;
@@ -162,7 +162,7 @@ impl ChangedPassword {
         if self.deregister_quorum.unwrap_or_default() {
             credentials = credentials.without_quorum_key();
         }
-        context.connection.ask_each(Operation::Set, |request| {
+        context.connection.on_each_node(Operation::Set, |request| {
             request.change_password(role.login_type(), &username, &credentials)
         })?;
         success(NamedUser::new(&username, role))
@@ -172,7 +172,7 @@ impl ChangedPassword {
 impl Account {
     fn delete(self, context: &mut Context<'_>) -> CommandResult {
         context.approve_admins(self.approval.as_deref())?;
-        context.connection.ask_each(Operation::Delete, |request| {
+        context.connection.on_each_node(Operation::Delete, |request| {
             request.delete_user(self.role.login_type(), &self.username)
         })?;
         success(NamedUser::new(&self.username, self.role))
@@ -185,7 +185,7 @@ struct Users {
 }
 
 fn list(context: &mut Context<'_>) -> CommandResult {
-    let nodes = context.connection.ask_each(Operation::Read, |request| request.list_users())?;
+    let nodes = context.connection.on_each_node(Operation::Read, |request| request.list_users())?;
     let is_same = |one: &User, other: &User| one.name.eq_ignore_ascii_case(&other.name);
     let mut users: Vec<&User> = Vec::new();
     for user in nodes.iter().flatten() {

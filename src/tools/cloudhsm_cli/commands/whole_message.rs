@@ -1,7 +1,7 @@
 //! Signatures of whole messages: Ed25519 and ML-DSA.
 
 use super::prelude::*;
-use super::signed_data::{Data, Request};
+use super::signed_data::{InputData, SignatureRequest};
 use kmu_client::MAX_SINGLE_PART;
 use kmu_hsm::{MessageScheme, SignatureScheme};
 
@@ -16,11 +16,11 @@ pub struct WholeMessage {
     key_filter: Vec<String>,
 
     #[command(flatten)]
-    data: Data,
+    data: InputData,
 }
 
 #[derive(Args, Default)]
-pub struct Approval {
+pub struct ApprovalArgs {
     /// Filepath of signed quorum token file to approve operation
     #[arg(long)]
     approval: Option<PathBuf>,
@@ -64,8 +64,8 @@ impl WholeMessage {
         self,
         context: &Context<'_>,
         scheme: MessageScheme,
-        Approval { approval }: Approval,
-    ) -> Result<Request, Failure> {
+        ApprovalArgs { approval }: ApprovalArgs,
+    ) -> Result<SignatureRequest, Failure> {
         let data = self.data.read(context)?;
         if scheme == MessageScheme::MlDsaMu && data.len() != MU_LENGTH {
             return Err(Failure::new(format!("An external mu has {MU_LENGTH} bytes.")));
@@ -78,6 +78,6 @@ impl WholeMessage {
             }));
         }
         let (key_filter, scheme) = (self.key_filter, SignatureScheme::Message(scheme));
-        Ok(Request { key_filter, scheme, data, approval })
+        Ok(SignatureRequest { key_filter, scheme, data, approval })
     }
 }

@@ -11,7 +11,7 @@ use kmu_hsm::Answer;
 use kmu_hsm::crypto::pem;
 
 pub static GET: Command = Command {
-    mode: Mode::Server,
+    mode: CommandMode::Server,
     ..Command::new("getCert", "<file> <type: 1, 2, 4, 8 or 16>", 2..=2, |context, words| {
         let Ok(subject) = words[1].parse() else { return context.show_usage() };
         write(context, "CERTIFICATE", &words[0], |request| request.get_certificate(subject))
@@ -19,15 +19,15 @@ pub static GET: Command = Command {
 };
 
 pub static REQUEST: Command = Command {
-    mode: Mode::Server,
+    mode: CommandMode::Server,
     ..Command::new("getCertReq", "<file>", 1..=1, |context, words| {
-        let ask = |request: &mut kmu_hsm::Admitted<'_>| request.certificate_request();
-        write(context, "CERTIFICATE REQUEST", &words[0], ask)
+        let send = |request: &mut kmu_hsm::Admitted<'_>| request.certificate_request();
+        write(context, "CERTIFICATE REQUEST", &words[0], send)
     })
 };
 
 pub static STORE: Command = Command {
-    mode: Mode::Server,
+    mode: CommandMode::Server,
     ..Command::new("storeCert", "<file> <type: 4 or 8>", 2..=2, store)
 };
 
@@ -36,10 +36,10 @@ fn write(
     context: &mut Context<'_>,
     label: &'static str,
     file: &Word,
-    ask: impl FnMut(&mut kmu_hsm::Admitted<'_>) -> Answer<Vec<u8>>,
+    send: impl FnMut(&mut kmu_hsm::Admitted<'_>) -> Answer<Vec<u8>>,
 ) -> Outcome {
     let mut failure = None;
-    let outcome = context.each_with(ask, |context, number, der| {
+    let outcome = context.each_with(send, |context, number, der| {
         let path = Path::new(file.as_str());
         let written = pem::write(label, &der).map_err(std::io::Error::other);
         let written = written.and_then(|text| write_file(path, text.as_bytes(), Readers::Anybody));
@@ -52,7 +52,7 @@ fn write(
         }
     });
     let Some(reason) = failure else { return outcome };
-    context.refuse(&reason);
+    context.reject(&reason);
     Outcome::Ran(ReturnCode::WRITE_OUTPUT_FILE)
 }
 
@@ -60,7 +60,7 @@ fn store(context: &mut Context<'_>, words: &[Word]) -> Outcome {
     let Ok(subject) = words[1].parse() else { return context.show_usage() };
     let content = match read_file(&words[0]) {
         Ok(content) => content,
-        Err(reason) => return context.refuse(&reason),
+        Err(reason) => return context.reject(&reason),
     };
     let text = utf8(&content);
     let certificate = match pem::read_certificate(&text) {
@@ -68,7 +68,7 @@ fn store(context: &mut Context<'_>, words: &[Word]) -> Outcome {
         Err(error) => {
             let reason =
                 typography::explain(&error, std::str::from_utf8(&text).unwrap_or_default());
-            return context.refuse(&format!("{}: {reason}", words[0].as_str()));
+            return context.reject(&format!("{}: {reason}", words[0].as_str()));
         }
     };
     let outcome = context.each(|request| request.store_certificate(subject, &certificate));
@@ -76,8 +76,8 @@ fn store(context: &mut Context<'_>, words: &[Word]) -> Outcome {
     if subject == 8 && outcome.is_success() {
         let number = context.servers.selected.unwrap_or(0);
         context.servers.list[number].session.begin_without_fault().log_out();
-        let place = context.place(number);
-        context.print(&format!("logging out\nE2E enabled on {place}\n"));
+        let server_name = context.server_name(number);
+        context.print(&format!("logging out\nE2E enabled on {server_name}\n"));
     }
     outcome
 }

@@ -21,8 +21,9 @@ pub static COMMAND: Command = Command {
             let outcome = context.each_with(
                 |request| request.find_all_keys(user),
                 |context, number, found| {
-                    let (place, success) = (context.place(number), context.success(number));
-                    text += &format!("Keys on {place}:\n{}", keys(&found));
+                    let (server_name, success) =
+                        (context.server_name(number), context.success(number));
+                    text += &format!("Keys on {server_name}:\n{}", keys(&found));
                     // The hash covers all keys. It is left out for a user without keys.
                     if with_hash && !found.keys.is_empty() {
                         let hash = hexadecimal::encode(&found.hash);
@@ -39,7 +40,7 @@ pub static COMMAND: Command = Command {
                     context.print(&std::mem::take(&mut text));
                 },
             );
-            context.deliver_after(outcome, &text, words.get(2))
+            context.write_or_print(outcome, &text, words.get(2))
         },
     )
 };

@@ -24,10 +24,10 @@ pub static GET: Command = Command::new(
                     AttributeDump::All(values) => values,
                 };
                 let values: String = values.iter().map(describe).collect();
-                text += &format!("Attribute Value on {}:\n{values}\n", context.place(number));
+                text += &format!("Attribute Value on {}:\n{values}\n", context.server_name(number));
             },
         );
-        let outcome = context.deliver_after(outcome, &text, words.get(2));
+        let outcome = context.write_or_print(outcome, &text, words.get(2));
         if let Some(file) = words.get(2).filter(|_| outcome.is_success())
             && let Some(recorder) = context.console.recorder()
         {

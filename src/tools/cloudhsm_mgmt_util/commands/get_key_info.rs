@@ -14,10 +14,11 @@ pub static COMMAND: Command =
         let outcome = context.each_with(
             |request| request.get_key_info(handle),
             |context, number, info| {
-                text += &format!("Key Info on {}:\n\n{}", context.place(number), describe(&info));
+                text +=
+                    &format!("Key Info on {}:\n\n{}", context.server_name(number), describe(&info));
             },
         );
-        context.deliver_after(outcome, &text, words.get(1))
+        context.write_or_print(outcome, &text, words.get(1))
     });
 
 fn describe(info: &KeyInfo) -> String {

@@ -7,7 +7,7 @@ const TITLES: &str = "Id     \tName   \t\t\tHostname       \t Port  \tState  \t 
                       LoginState\n";
 
 pub static COMMAND: Command = Command {
-    mode: Mode::Global,
+    mode: CommandMode::Global,
     needs_no_certificate: true,
     ..Command::new("info", "server <server ID>", 2..=2, |context, words| {
         let number = words[1].parse().ok().filter(|number| *number < context.servers.count());
@@ -21,11 +21,11 @@ pub static COMMAND: Command = Command {
 };
 
 pub static CLUSTER: Command = Command {
-    mode: Mode::Global,
+    mode: CommandMode::Global,
     needs_no_certificate: true,
     ..Command::new("getClusterInfo", "", 0..=0, |context, _| {
-        let place = context.place(0);
-        let mut text = format!("\nCluster info from {place}:\nNode Id\t\tHostname\t\tPort\n");
+        let server_name = context.server_name(0);
+        let mut text = format!("\nCluster info from {server_name}:\nNode Id\t\tHostname\t\tPort\n");
         let finds_all = context.servers.wording == Wording::Azure;
         let servers = context.servers.list.iter().filter(|server| server.is_listed || finds_all);
         for (number, server) in (1..).zip(servers.clone()) {

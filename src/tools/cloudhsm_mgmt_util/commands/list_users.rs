@@ -10,10 +10,10 @@ pub static COMMAND: Command = Command::new("listUsers", "", 0..=0, |context, _| 
     context.each_with(
         |request| request.list_users(),
         |context, number, users| {
-            let (place, count) = (context.place(number), users.len());
+            let (server_name, count) = (context.server_name(number), users.len());
             let rows: String = users.iter().map(row).collect();
             context.print(&format!(
-                "Users on {place}:\nNumber of users found:{count}\n\n{TITLES}{rows}"
+                "Users on {server_name}:\nNumber of users found:{count}\n\n{TITLES}{rows}"
             ));
         },
     )

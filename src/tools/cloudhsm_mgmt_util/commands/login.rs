@@ -35,7 +35,7 @@ pub static ENABLE_E2E: Command = Command {
             if server.is_listed {
                 let text = match &missing {
                     Some(file) => without_certificate(number, &server.entry, file),
-                    None => format!("E2E enabled on {}\n", context.place(number)),
+                    None => format!("E2E enabled on {}\n", context.server_name(number)),
                 };
                 context.print(&text);
             }
@@ -51,7 +51,7 @@ pub fn login_type(word: &str) -> Option<LoginType> {
 
 fn log_in(context: &mut Context<'_>, words: &[Word]) -> Outcome {
     let Some(login_type) = login_type(&words[0]) else {
-        return context.refuse("invalid user type");
+        return context.reject("invalid user type");
     };
     let name = words[1].as_str();
     let Some(password) = context.password(words.get(2), &["Enter password: "]) else {
@@ -60,7 +60,7 @@ fn log_in(context: &mut Context<'_>, words: &[Word]) -> Outcome {
     let factor = match second_factor::file(words) {
         Some(file) => match second_factor::sign(context, file) {
             Ok(factor) => Some(factor),
-            Err(reason) => return context.refuse(&reason),
+            Err(reason) => return context.reject(&reason),
         },
         None => None,
     };

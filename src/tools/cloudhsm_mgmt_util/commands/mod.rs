@@ -21,7 +21,7 @@ pub use login::login_type;
 pub use quorum::service;
 pub use server::QUIT;
 
-use super::command::{Command, Mode};
+use super::command::{Command, CommandMode};
 use super::wording::Wording;
 use crate::shell::tool::asks_for_help;
 
@@ -107,7 +107,7 @@ const UNSUPPORTED: [&str; 42] = [
     "help",
 ];
 
-pub enum Found {
+pub enum Lookup {
     Command(&'static Command),
     Help,
     /// A command of the real tool that kmu doesn't have.
@@ -118,29 +118,30 @@ pub enum Found {
 
 /// Finds a command by its name, or by the beginning of only one name. Commands that kmu lacks count
 /// only if no other fits.
-pub fn find(word: &str) -> Found {
+pub fn find(word: &str) -> Lookup {
     if asks_for_help(word) {
-        return Found::Help;
+        return Lookup::Help;
     }
-    let fits = |name: &&'static str| name.starts_with(word);
-    let mut fitting: Vec<_> = COMMANDS.iter().map(|command| command.name).filter(fits).collect();
-    if fitting.is_empty() {
-        fitting = UNSUPPORTED.into_iter().filter(fits).collect();
+    let has_prefix = |name: &&'static str| name.starts_with(word);
+    let mut matching: Vec<_> =
+        COMMANDS.iter().map(|command| command.name).filter(has_prefix).collect();
+    if matching.is_empty() {
+        matching = UNSUPPORTED.into_iter().filter(has_prefix).collect();
     }
-    let name = match fitting.as_slice() {
-        _ if word.is_empty() => return Found::Nothing,
-        [] => return Found::Nothing,
+    let name = match matching.as_slice() {
+        _ if word.is_empty() => return Lookup::Nothing,
+        [] => return Lookup::Nothing,
         [name] => *name,
         // A whole name wins over longer ones.
         several => match several.iter().find(|name| **name == word) {
             Some(name) => *name,
-            None => return Found::Ambiguous(fitting),
+            None => return Lookup::Ambiguous(matching),
         },
     };
     match COMMANDS.iter().find(|command| command.name == name) {
-        Some(command) => Found::Command(command),
-        None if name == "help" => Found::Help,
-        None => Found::Unsupported(name),
+        Some(command) => Lookup::Command(command),
+        None if name == "help" => Lookup::Help,
+        None => Lookup::Unsupported(name),
     }
 }
 
@@ -150,9 +151,9 @@ pub fn named(word: &str) -> Option<&'static str> {
 
 pub fn names(wording: Wording, in_server_mode: bool) -> Vec<&'static str> {
     let usable = |command: &&&Command| match command.mode {
-        Mode::Both => true,
-        Mode::Global => !in_server_mode,
-        Mode::Server => in_server_mode,
+        CommandMode::Both => true,
+        CommandMode::Global => !in_server_mode,
+        CommandMode::Server => in_server_mode,
     };
     let mut names: Vec<_> = COMMANDS.iter().filter(usable).map(|command| command.name).collect();
     // AWS documents only what it supports.
@@ -167,11 +168,11 @@ mod tests {
 
     fn name(word: &str) -> &'static str {
         match find(word) {
-            Found::Command(command) => command.name,
-            Found::Help => "the help",
-            Found::Unsupported(_) => "unsupported",
-            Found::Ambiguous(_) => "ambiguous",
-            Found::Nothing => "nothing",
+            Lookup::Command(command) => command.name,
+            Lookup::Help => "the help",
+            Lookup::Unsupported(_) => "unsupported",
+            Lookup::Ambiguous(_) => "ambiguous",
+            Lookup::Nothing => "nothing",
         }
     }
 

@@ -2,7 +2,7 @@
 
 pub use crate::shell::tool::Outcome;
 pub use crate::shell::words::Word;
-pub use crate::tools::cloudhsm_mgmt_util::command::{Command, Mode};
+pub use crate::tools::cloudhsm_mgmt_util::command::{Command, CommandMode};
 pub use crate::tools::cloudhsm_mgmt_util::context::Context;
 pub use kmu_hsm::fault::Operation;
 pub use kmu_hsm::names::Handle;

@@ -56,10 +56,10 @@ pub fn service(word: &Word) -> Option<Service> {
 }
 
 fn register(context: &mut Context<'_>, words: &[Word]) -> Outcome {
-    let Some(user_type) = login_type(&words[0]) else { return context.refuse("invalid user type") };
+    let Some(user_type) = login_type(&words[0]) else { return context.reject("invalid user type") };
     let key = match signed_key(&words[2], &words[3], &words[4]) {
         Ok(key) => key,
-        Err(reason) => return context.refuse(&reason),
+        Err(reason) => return context.reject(&reason),
     };
     if !context.confirm() {
         return Outcome::Nothing;

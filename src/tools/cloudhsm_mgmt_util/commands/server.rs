@@ -4,7 +4,7 @@ use super::prelude::*;
 use crate::tools::cloudhsm_mgmt_util::servers::is_unencrypted;
 
 pub static SERVER: Command = Command {
-    mode: Mode::Global,
+    mode: CommandMode::Global,
     needs_no_certificate: true,
     ..Command::new("server", "<server ID>", 1..=1, |context, words| {
         let number = words[0].parse().ok().filter(|number| *number < context.servers.count());
@@ -18,7 +18,7 @@ pub static SERVER: Command = Command {
 };
 
 pub static EXIT: Command = Command {
-    mode: Mode::Server,
+    mode: CommandMode::Server,
     needs_no_certificate: true,
     ..Command::new("exit", "", 0..=0, |context, _| {
         context.servers.selected = None;
@@ -27,10 +27,10 @@ pub static EXIT: Command = Command {
 };
 
 pub static QUIT: Command = Command {
-    mode: Mode::Global,
+    mode: CommandMode::Global,
     needs_no_certificate: true,
     ..Command::new("quit", "", 0..=0, |context, _| {
-        context.say_farewell();
+        context.print_farewell();
         Outcome::Exit
     })
 };

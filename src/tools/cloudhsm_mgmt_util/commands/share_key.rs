@@ -12,7 +12,7 @@ pub static COMMAND: Command = Command {
             let (Ok(handle), Ok(user), "0" | "1") =
                 (words[0].parse().map(Handle), words[1].parse(), words[2].as_str())
             else {
-                return context.refuse("shareKey failed: HSM Error: Invalid input data/params");
+                return context.reject("shareKey failed: HSM Error: Invalid input data/params");
             };
             if !context.confirm() {
                 return Outcome::Nothing;

@@ -5,7 +5,7 @@ use kmu_hsm::names::{NodeId, UserId};
 
 /// The cluster copies keys to all servers by itself, so this only checks that the key exists.
 pub static KEY: Command = Command {
-    mode: Mode::Server,
+    mode: CommandMode::Server,
     operation: Operation::Set,
     ..Command::new("syncKey", "<key handle> <server ID>", 2..=2, |context, words| {
         let (Ok(handle), Some(_)) = (words[0].parse().map(Handle), target(context, &words[1]))
@@ -17,7 +17,7 @@ pub static KEY: Command = Command {
 };
 
 pub static USER: Command = Command {
-    mode: Mode::Server,
+    mode: CommandMode::Server,
     operation: Operation::Set,
     ..Command::new("syncUser", "<user id> <server ID>", 2..=2, |context, words| {
         let (Ok(user), Some(target)) = (words[0].parse::<UserId>(), target(context, &words[1]))

@@ -44,7 +44,7 @@ pub static GET: Command = Command {
 };
 
 fn not_written(context: &mut Context<'_>, file: &str, error: &io::Error) -> Outcome {
-    context.refuse(&format!("{file} can't be written: {error}"));
+    context.reject(&format!("{file} can't be written: {error}"));
     Outcome::Ran(ReturnCode::WRITE_OUTPUT_FILE)
 }
 
@@ -61,9 +61,9 @@ pub static APPROVE: Command = Command {
             Ok(Approvals { tokens, approvals }) => {
                 context.each(|request| request.approve_tokens(&tokens, &approvals))
             }
-            Err(fault) => {
-                fault.detail().inspect(|detail| warn(detail));
-                context.refuse(&fault.to_string())
+            Err(error) => {
+                error.detail().inspect(|detail| warn(detail));
+                context.reject(&error.to_string())
             }
         };
         if let Some(cause) = cause.filter(|_| !outcome.is_success()) {

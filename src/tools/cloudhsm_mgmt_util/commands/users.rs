@@ -32,7 +32,7 @@ pub static DELETE: Command = Command {
     operation: Operation::Delete,
     ..Command::new("deleteUser", "<user-type> <user-name>", 2..=2, |context, words| {
         let (word, name) = (words[0].as_str(), words[1].as_str());
-        let Some(user_type) = login_type(word) else { return context.refuse("invalid user type") };
+        let Some(user_type) = login_type(word) else { return context.reject("invalid user type") };
         context.announce(&format!("Deleting user {name}({word})"));
         context.each(|request| request.delete_user(user_type, name))
     })
@@ -55,9 +55,9 @@ pub static GET_INFO: Command =
         let outcome = context.each_with(
             |request| request.find_user(name),
             |context, number, user| {
-                let (place, success) = (context.place(number), context.success(number));
+                let (server_name, success) = (context.server_name(number), context.success(number));
                 let info = format!(
-                    "getUserInfo on {place}\nUser ID: {}\nUser Type: {}\nUser Name: {}\n\
+                    "getUserInfo on {server_name}\nUser ID: {}\nUser Type: {}\nUser Name: {}\n\
                      LoginFailureCnt: {}\n{success}",
                     user.id,
                     user.user_type.word(),
@@ -67,13 +67,13 @@ pub static GET_INFO: Command =
                 text += &info;
             },
         );
-        context.deliver_after(outcome, &text, words.get(1))
+        context.write_or_print(outcome, &text, words.get(1))
     });
 
 fn create(context: &mut Context<'_>, words: &[Word]) -> Outcome {
     let (word, name) = (words[0].as_str(), words[1].as_str());
     let Some(user_type) = UserType::from_word(word) else {
-        return context.refuse("invalid user type");
+        return context.reject("invalid user type");
     };
     let questions = ["Enter password: ", "Re-enter password: "];
     let what = format!("Creating User {name}({word})");
@@ -85,7 +85,7 @@ fn create(context: &mut Context<'_>, words: &[Word]) -> Outcome {
 
 fn change_password(context: &mut Context<'_>, words: &[Word]) -> Outcome {
     let (word, name) = (words[0].as_str(), words[1].as_str());
-    let Some(user_type) = login_type(word) else { return context.refuse("invalid user type") };
+    let Some(user_type) = login_type(word) else { return context.reject("invalid user type") };
     let questions = ["Enter new password: ", "Re-enter new password: "];
     let what = format!("Changing password for {name}({word})");
     let Some(credentials) = credentials(context, words, &questions, &what) else {
@@ -104,7 +104,7 @@ fn credentials(
 ) -> Option<Credentials> {
     let second_factor = second_factor::file(words);
     if second_factor.is_some() && login_type(&words[0]) == Some(LoginType::CryptoUser) {
-        context.refuse("Only crypto officers can have a second factor");
+        context.reject("Only crypto officers can have a second factor");
         return None;
     }
     let password = context.password(words.get(2), questions)?;
@@ -117,7 +117,7 @@ fn credentials(
             match second_factor::sign(context, file).and_then(|factor| factor.checked()) {
                 Ok(key) => Some(key),
                 Err(reason) => {
-                    context.refuse(&reason);
+                    context.reject(&reason);
                     return None;
                 }
             }
@@ -131,7 +131,7 @@ fn credentials(
             ReturnCode::INVALID_PASSWORD => String::from("min pswd len 7 and max pswd len 32"),
             _ => answer.status.to_string(),
         };
-        context.refuse(&format!("{} failed: HSM Error: {reason}", context.name));
+        context.reject(&format!("{} failed: HSM Error: {reason}", context.name));
     }
     answer.value
 }

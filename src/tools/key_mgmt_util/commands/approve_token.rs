@@ -1,8 +1,8 @@
 //! `approveToken`: sends the signed tokens that a template names to the HSM.
 
 use super::prelude::*;
-use crate::tools::approval_file::Template;
-use crate::tools::approvals::{self, ApprovalFault, Approvals};
+use crate::tools::approval_file::ApprovalTemplate;
+use crate::tools::approvals::{self, ApprovalError, Approvals};
 use crate::tools::key_mgmt_util::language::{GUARDED_PAIR, TOKEN};
 
 static TEMPLATE: Flag<PathBuf> = Flag::required(
@@ -13,7 +13,7 @@ static TEMPLATE: Flag<PathBuf> = Flag::required(
     read::path,
 )
 .takes("text file of up to 1 MiB")
-.naming(approvals::files_in);
+.lists_files(approvals::files_in);
 
 pub static COMMAND: Command = Command {
     names: &["approveToken"],
@@ -35,26 +35,26 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     let file = arguments.required(&TEMPLATE)?;
     let template = match approvals::read_template(&file) {
         Ok(template) => template,
-        Err(fault) => {
-            report(context, &fault);
+        Err(error) => {
+            report(context, &error);
             return Ok(ReturnCode::OPEN_FILE);
         }
     };
     let code = approve(context, &template)?;
     if let Some(cause) = template.typography.filter(|_| !code.is_success()) {
-        context.show(&Reply::Doubts(vec![format!("{}: {cause}", file.display())]));
+        context.show(&Reply::Hints(vec![format!("{}: {cause}", file.display())]));
     }
     Ok(code)
 }
 
-fn approve(context: &mut Context<'_>, template: &Template) -> Result<ReturnCode, Usage> {
+fn approve(context: &mut Context<'_>, template: &ApprovalTemplate) -> Result<ReturnCode, Usage> {
     for (name, length) in &template.incompatible {
         context.warn("Field {} has incompatible value of size {}\n", &[name, length]);
     }
     let Approvals { tokens, approvals } = match Approvals::load(template) {
         Ok(loaded) => loaded,
-        Err(fault) => {
-            report(context, &fault);
+        Err(error) => {
+            report(context, &error);
             return Ok(ReturnCode::INVALID_INPUT);
         }
     };
@@ -62,7 +62,7 @@ fn approve(context: &mut Context<'_>, template: &Template) -> Result<ReturnCode,
     context.end(&Reply::Returned("Cfm3ApproveToken", status))
 }
 
-fn report(context: &mut Context<'_>, fault: &ApprovalFault) {
-    context.say("{}\n", &[fault]);
-    context.show(&Reply::Doubts(fault.detail().into_iter().collect()));
+fn report(context: &mut Context<'_>, error: &ApprovalError) {
+    context.error("{}\n", &[error]);
+    context.show(&Reply::Hints(error.detail().into_iter().collect()));
 }

@@ -57,7 +57,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     let exponent = arguments.required(&EXPONENT)?.to_be_bytes();
     let options = new_key_flags::options(arguments)?;
     let key = PublicKey::from_rsa(&modulus, &exponent)
-        .map_err(|_| Usage::say("Modulus (-m) and exponent (-e) make no RSA key."))?;
+        .map_err(|_| Usage::error("Modulus (-m) and exponent (-e) make no RSA key."))?;
     let answer = context.begin().import_public_key(&key, &options);
-    Ok(finish::key(context, arguments, Maker::CreatePublic, answer, Reply::KeyMade))
+    Ok(finish::key(context, arguments, KeyOrigin::CreatePublic, answer, Reply::KeyCreated))
 }

@@ -37,7 +37,7 @@ fn read_code(word: &str) -> Result<ReturnCode, Rejection> {
     let number = read::c_number(word).and_then(|number| u32::try_from(number).ok());
     let number = number.or_else(without_prefix);
     number.map(ReturnCode).ok_or_else(|| {
-        Rejection::say(String::from("Response code (-r) is not a number of up to 32 bits."))
+        Rejection::error(String::from("Response code (-r) is not a number of up to 32 bits."))
     })
 }
 

@@ -16,7 +16,7 @@ static KEY: Flag<Handle> = Flag::required(
 
 static WRAPPING_KEY: Flag<Handle> = key_flags::EXPORT_KEY
     .shown_as("<wrapping key>")
-    .missed_as("Handle of wrapping Key (-w) is missing.");
+    .if_missing("Handle of wrapping Key (-w) is missing.");
 
 pub static COMMAND: Command = Command {
     names: &["exSymKey"],

@@ -143,7 +143,7 @@ fn verdict(context: &mut Context<'_>, file: &Path) -> (ReturnCode, ValidHandle) 
     match fake_pem::examine(&text) {
         Err(_) => {
             if let Err(reason) = read_private_key(file, &text) {
-                context.show(&Reply::Doubts(vec![format!("{}: {reason}", file.display())]));
+                context.show(&Reply::Hints(vec![format!("{}: {reason}", file.display())]));
             }
             (ReturnCode::INVALID_INPUT, ValidHandle::NotRead)
         }
@@ -159,7 +159,7 @@ fn verdict(context: &mut Context<'_>, file: &Path) -> (ReturnCode, ValidHandle) 
                 // The client reports this like a handle that it doesn't find.
                 (answer.status.code, ValidHandle::Unknown(handle))
             } else if found.iter().any(|key| key.0 as u32 == handle) {
-                (ReturnCode::SUCCESS, ValidHandle::Known(handle))
+                (ReturnCode::SUCCESS, ValidHandle::CompletionSource(handle))
             } else {
                 (ReturnCode::INVALID_HANDLE, ValidHandle::Unknown(handle))
             }

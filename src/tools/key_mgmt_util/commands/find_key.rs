@@ -47,7 +47,7 @@ static SESSION: Flag<bool> = Flag::optional(
         "0" => Ok(false),
         "1" => Ok(true),
         number if read::integer(number).is_ok() => Err(Rejection::ShowHelp),
-        _ => Err(Rejection::say(String::from("Invalid value for -sess."))),
+        _ => Err(Rejection::error(String::from("Invalid value for -sess."))),
     },
 )
 .numbers(&[0..=0, 1..=1])
@@ -96,7 +96,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     let id = match (arguments.get(&ID), arguments.get(&ID_HEXADECIMAL)) {
         (Some(_), Some(_)) => {
             let (text, bytes) = (ID.declaration.name, ID_HEXADECIMAL.declaration.name);
-            return Err(Usage::because(format!("{text} and {bytes} exclude each other")));
+            return Err(Usage::with_reason(format!("{text} and {bytes} exclude each other")));
         }
         (text, bytes) => text.map(String::into_bytes).or(bytes),
     };

@@ -3,7 +3,7 @@
 
 use super::new_key_flags::{ATTEST, MINIMUM_SERVERS, TIMEOUT};
 use super::prelude::*;
-use crate::tools::key_mgmt_util::reply::{KeyMade, PairMaker, Polled, PolledKey};
+use crate::tools::key_mgmt_util::reply::{KeyCreated, PairAlgorithm, Polled, PolledKey};
 use kmu_hsm::{Answer, KeyPair, Status};
 
 /// Shows a new pair with its attestation, and waits until enough nodes have it. Returns the code of
@@ -11,7 +11,7 @@ use kmu_hsm::{Answer, KeyPair, Status};
 pub fn pair(
     context: &mut Context<'_>,
     arguments: &Arguments,
-    maker: PairMaker,
+    algorithm: PairAlgorithm,
     answer: Answer<KeyPair>,
 ) -> ReturnCode {
     let attested = arguments
@@ -19,10 +19,10 @@ pub fn pair(
         .then(|| context.session.begin_without_fault().attest_key_pair(&answer))
         .flatten();
     let (status, pair) = (answer.status.clone(), answer.value);
-    context.show(&Reply::KeyPairGenerated(answer, attested, maker));
+    context.show(&Reply::KeyPairGenerated(answer, attested, algorithm));
     let Some(pair) = pair else { return status.code };
     let again = Some(Reply::KeyPairHandles(pair));
-    let code = wait(context, arguments, &status, &Made::Pair(pair), again);
+    let code = wait(context, arguments, &status, &NewKeys::Pair(pair), again);
     // The client only shows the verdict. The code makes a strict run fail.
     if code.is_success() && attested == Some(false) { ReturnCode::ATTESTATION_CHECK } else { code }
 }
@@ -32,41 +32,42 @@ pub fn pair(
 pub fn key(
     context: &mut Context<'_>,
     arguments: &Arguments,
-    maker: Maker,
+    origin: KeyOrigin,
     answer: Answer<Handle>,
-    reply: impl FnOnce(KeyMade) -> Reply,
+    reply: impl FnOnce(KeyCreated) -> Reply,
 ) -> ReturnCode {
     let attested = arguments
         .has(&ATTEST)
         .then(|| context.session.begin_without_fault().attest_key(&answer))
         .flatten();
     let (mut status, handle) = (answer.status.clone(), answer.value);
-    context.show(&reply(KeyMade { maker, answer, attested }));
+    context.show(&reply(KeyCreated { origin, answer, attested }));
     let Some(handle) = handle else { return status.code };
     // The verdict replaces the code: a key that doesn't pass is a failure. A generated key that
     // passes counts as complete, so the command doesn't wait for other nodes.
-    let generated = matches!(maker, Maker::GenerateSymmetric | Maker::GeneratePasswordBased);
+    let generated =
+        matches!(origin, KeyOrigin::GenerateSymmetric | KeyOrigin::GeneratePasswordBased);
     match attested {
         Some(true) if generated => status.code = ReturnCode::SUCCESS,
         Some(false) => return ReturnCode::ATTESTATION_CHECK,
         _ => {}
     }
     // The client shows the handle of a PBE key only once.
-    let repeats = maker != Maker::GeneratePasswordBased;
-    let again = repeats.then_some(Reply::KeyHandle(maker, handle));
-    wait(context, arguments, &status, &Made::Key(handle), again)
+    let repeats = origin != KeyOrigin::GeneratePasswordBased;
+    let again = repeats.then_some(Reply::KeyHandle(origin, handle));
+    wait(context, arguments, &status, &NewKeys::Key(handle), again)
 }
 
 /// The seconds after which a wait on a virtual clock ends, if the cluster has settled by then. Only
 /// waiting moves such a clock, so nothing else can happen.
 const LONGEST_VIRTUAL_WAIT: u64 = 3600;
 
-enum Made {
+enum NewKeys {
     Key(Handle),
     Pair(KeyPair),
 }
 
-impl Made {
+impl NewKeys {
     /// The keys to look for in each round, in order. The first one decides whether all are deleted
     /// again.
     fn polled(&self) -> Vec<(PolledKey, Handle)> {
@@ -96,7 +97,7 @@ fn wait(
     context: &mut Context<'_>,
     arguments: &Arguments,
     status: &Status,
-    made: &Made,
+    created: &NewKeys,
     again: Option<Reply>,
 ) -> ReturnCode {
     let minimum_servers = arguments.get(&MINIMUM_SERVERS).unwrap_or(0);
@@ -108,7 +109,7 @@ fn wait(
     if status.code != ReturnCode::INCOMPLETE {
         return status.code;
     }
-    let polled = made.polled();
+    let polled = created.polled();
     // The first key's count is known already; the others begin at zero.
     let mut counts = vec![0; polled.len()];
     counts[0] = status.successes();
@@ -134,7 +135,7 @@ fn wait(
             context.show(&Reply::Polled(Polled { key: *key, second, status }));
             if let Some(reason) = lost {
                 // Without a login, the key can be neither found nor deleted.
-                context.show(&Reply::Doubts(vec![format!("{reason}; the key stays")]));
+                context.show(&Reply::Hints(vec![format!("{reason}; the key stays")]));
                 return code;
             }
         }

@@ -4,7 +4,7 @@ use super::finish;
 use super::new_key_flags::{self, ATTEST, ID, LABEL, M_VALUE, MINIMUM_SERVERS, NON_EXTRACTABLE};
 use super::new_key_flags::{SESSION, TIMEOUT, USERS, WRAP_WITH_TRUSTED};
 use super::prelude::*;
-use crate::tools::key_mgmt_util::reply::PairMaker;
+use crate::tools::key_mgmt_util::reply::PairAlgorithm;
 use kmu_hsm::GenerateEccKeyPair;
 use kmu_hsm::crypto::curve::Curve;
 use kmu_hsm::settings::Vendor;
@@ -16,13 +16,13 @@ static CURVE: Flag<&'static Curve> = Flag::required(
     &["Number of the curve, from the list below"],
     read::curve,
 )
-.only_of(Vendor::Aws);
+.only_for(Vendor::Aws);
 
 static AZURE_CURVE: Flag<&'static Curve> = CURVE
     .read_by(read::azure_curve)
     .numbers(&[1..=16, 28..=28])
     .takes("{}, or {} for Ed25519")
-    .only_of(Vendor::Azure);
+    .only_for(Vendor::Azure);
 
 pub static COMMAND: Command = Command {
     names: &["genECCKeyPair"],
@@ -57,5 +57,5 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         options: new_key_flags::options(arguments)?,
     };
     let answer = context.begin().generate_ecc_key_pair(&request);
-    Ok(finish::pair(context, arguments, PairMaker::Ecc, answer))
+    Ok(finish::pair(context, arguments, PairAlgorithm::Ecc, answer))
 }

@@ -1,7 +1,7 @@
 //! `genPBEKey`.
 
 use super::finish;
-use super::new_key_flags::{self, ATTEST, ID, LABEL_WITH_BLANK, MINIMUM_SERVERS, NON_EXTRACTABLE};
+use super::new_key_flags::{self, ATTEST, ID, LABEL_WITH_SPACE, MINIMUM_SERVERS, NON_EXTRACTABLE};
 use super::new_key_flags::{M_VALUE_UNEXPLAINED, SESSION, TIMEOUT, USERS};
 use super::prelude::*;
 use crate::shell::words::Word;
@@ -37,10 +37,10 @@ pub static COMMAND: Command = Command {
     summary: &["Generates a PBE DES3 key"],
     purpose: &["Makes a DES3 key from a password; FIPS mode refuses it."],
     flags: &[
-        &LABEL_WITH_BLANK, &PASSWORD, &SALT, &ITERATIONS, &SESSION, &ID, &NON_EXTRACTABLE, &USERS,
+        &LABEL_WITH_SPACE, &PASSWORD, &SALT, &ITERATIONS, &SESSION, &ID, &NON_EXTRACTABLE, &USERS,
         &M_VALUE_UNEXPLAINED, &ATTEST, &MINIMUM_SERVERS, &TIMEOUT,
     ],
-    required: &[&ITERATIONS, &PASSWORD, &SALT, &LABEL_WITH_BLANK],
+    required: &[&ITERATIONS, &PASSWORD, &SALT, &LABEL_WITH_SPACE],
     checks: new_key_flags::CHECKS,
     syntax: &[
         "Syntax: genPBEKey -h -l <label > -p <password> -s <salt> -c <iteration count>",
@@ -62,5 +62,5 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         options: new_key_flags::options(arguments)?,
     };
     let answer = context.begin().generate_password_based_key(&request);
-    Ok(finish::key(context, arguments, Maker::GeneratePasswordBased, answer, Reply::KeyMade))
+    Ok(finish::key(context, arguments, KeyOrigin::GeneratePasswordBased, answer, Reply::KeyCreated))
 }

@@ -5,7 +5,7 @@ use super::new_key_flags::{self, ATTEST, ID, LABEL, MINIMUM_SERVERS, NON_EXTRACT
 use super::new_key_flags::{SESSION, TIMEOUT, USERS, WRAP_WITH_TRUSTED};
 use super::prelude::*;
 use crate::tools::key_mgmt_util::language::{Message, PartitionQuery, RSA_PAIR};
-use crate::tools::key_mgmt_util::reply::PairMaker;
+use crate::tools::key_mgmt_util::reply::PairAlgorithm;
 use kmu_hsm::names::MAX_USERS_SHARED;
 use kmu_hsm::{GenerateRsaKeyPair, rsa_modulus_allowed};
 
@@ -38,7 +38,7 @@ static EXPONENT: Flag<u32> = Flag::required(
 static M_VALUE: Flag<u8> = new_key_flags::M_VALUE
     .read_by(|word| match read::m_value(word) {
         Ok(value) if value > 0 => Ok(value),
-        _ => Err(Rejection::say(format!(
+        _ => Err(Rejection::error(format!(
             "Invalid m_value.\nValid m_value range is 1 to {MAX_USERS_SHARED}"
         ))),
     })
@@ -78,37 +78,37 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     // The client asks for the mode before it checks the modulus.
     if let Some(status) = context.session.unreachable() {
         let code = status.code;
-        context.show(&Reply::PartitionUnread(Usage::default(), status));
+        context.show(&Reply::PartitionQueryFailed(Usage::default(), status));
         return Ok(code);
     }
     let fips_mode = context.session.fips_mode();
     if !rsa_modulus_allowed(fips_mode, modulus_bits) {
         let text = new_key_flags::incorrect_modulus(fips_mode).to_owned();
-        return Err(Usage::warn(Message::Remark(text)));
+        return Err(Usage::with_message(Message::Remark(text)));
     }
     let mut options = new_key_flags::options(arguments)?;
     options.m_value = arguments.get(&M_VALUE).unwrap_or(1);
     let request =
         GenerateRsaKeyPair { modulus_bits, exponent: arguments.required(&EXPONENT)?, options };
     let answer = context.begin().generate_rsa_key_pair(&request);
-    Ok(finish::pair(context, arguments, PairMaker::Rsa, answer))
+    Ok(finish::pair(context, arguments, PairAlgorithm::Rsa, answer))
 }
 
 /// Parses a decimal number. The client names an error in it, and then counts the flag as missing.
 fn read_exponent(word: &str) -> Result<u32, Rejection> {
-    let say = |message| Err(Rejection::SayAndCountAsMissing(message));
+    let reject = |message| Err(Rejection::ErrorAndMissing(message));
     if word.len() > MAX_EXPONENT_DIGITS {
         let length = word.len();
-        return say(format!(
+        return reject(format!(
             "input length {length} is more than {MAX_EXPONENT_DIGITS} digits and input is {word}"
         ));
     }
     if let Some(other) = word.chars().find(|character| !character.is_ascii_digit()) {
-        return say(format!("char {other} is not a digit "));
+        return reject(format!("char {other} is not a digit "));
     }
     match word.parse::<u64>() {
         Ok(value) if value <= MAX_EXPONENT => Ok(value as u32),
-        Ok(_) => say(format!("exponent value {word} is more than {MAX_EXPONENT}")),
+        Ok(_) => reject(format!("exponent value {word} is more than {MAX_EXPONENT}")),
         // The word is empty.
         Err(_) => Err(Rejection::CountsAsMissing),
     }
@@ -120,18 +120,18 @@ mod tests {
 
     #[test]
     fn exponents_are_named_when_wrong() {
-        let said = |word| match read_exponent(word) {
-            Err(Rejection::SayAndCountAsMissing(message)) => message,
+        let message = |word| match read_exponent(word) {
+            Err(Rejection::ErrorAndMissing(message)) => message,
             other => format!("{other:?}"),
         };
         assert_eq!(read_exponent("65537"), Ok(65_537));
         assert_eq!(read_exponent("2147483647"), Ok(2_147_483_647));
         assert_eq!(
-            said("00000065537"),
+            message("00000065537"),
             "input length 11 is more than 10 digits and input is 00000065537"
         );
-        assert_eq!(said("65x37"), "char x is not a digit ");
-        assert_eq!(said("2147483648"), "exponent value 2147483648 is more than 2147483647");
+        assert_eq!(message("65x37"), "char x is not a digit ");
+        assert_eq!(message("2147483648"), "exponent value 2147483648 is more than 2147483647");
         assert_eq!(read_exponent(""), Err(Rejection::CountsAsMissing));
     }
 }

@@ -2,7 +2,7 @@
 
 use super::finish;
 use super::new_key_flags::{
-    self, ATTEST, ID, LABEL_WITH_BLANK, M_VALUE, MINIMUM_SERVERS, NON_EXTRACTABLE,
+    self, ATTEST, ID, LABEL_WITH_SPACE, M_VALUE, MINIMUM_SERVERS, NON_EXTRACTABLE,
     SYMMETRIC_KEY_TYPE,
 };
 use super::new_key_flags::{SESSION, TIMEOUT, USERS, WRAP_WITH_TRUSTED};
@@ -34,10 +34,10 @@ pub static COMMAND: Command = Command {
     summary: &["Generates a Symmetric keys"],
     purpose: &["Makes a symmetric key on the HSM."],
     flags: &[
-        &LABEL_WITH_BLANK, &SYMMETRIC_KEY_TYPE, &SIZE, &SESSION, &ID, &NON_EXTRACTABLE, &USERS,
+        &LABEL_WITH_SPACE, &SYMMETRIC_KEY_TYPE, &SIZE, &SESSION, &ID, &NON_EXTRACTABLE, &USERS,
         &M_VALUE, &MINIMUM_SERVERS, &TIMEOUT, &ATTEST, &WRAP_WITH_TRUSTED,
     ],
-    required: &[&SYMMETRIC_KEY_TYPE, &SIZE, &LABEL_WITH_BLANK],
+    required: &[&SYMMETRIC_KEY_TYPE, &SIZE, &LABEL_WITH_SPACE],
     checks: new_key_flags::CHECKS,
     syntax: &[
         "Syntax: genSymKey -h -l <label > -t <key type> -s <key size>",
@@ -57,7 +57,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     if arguments.required(&SYMMETRIC_KEY_TYPE)? == u32::from(KeyType::Rc4.number())
         && state != FipsState::Off
     {
-        context.say(
+        context.error(
             "\n RC4 is not allowed in FIPS mode\n\n Current FIPS mode: {}\n",
             &[&format_args!("{:08x}", state.number())],
         );
@@ -69,5 +69,5 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         options: new_key_flags::options(arguments)?,
     };
     let answer = context.begin().generate_symmetric_key(&request);
-    Ok(finish::key(context, arguments, Maker::GenerateSymmetric, answer, Reply::KeyMade))
+    Ok(finish::key(context, arguments, KeyOrigin::GenerateSymmetric, answer, Reply::KeyCreated))
 }

@@ -12,7 +12,7 @@ static FILE: Flag<PathBuf> = Flag::required(
     &["File to write the certificate to"],
     read::path,
 )
-.missed_plainly();
+.plain_if_missing();
 
 const CERTIFICATES: Choices = &[
     ("1", "CAVIUM"),
@@ -36,7 +36,7 @@ static SUBJECT: Flag<u32> = Flag::required(
     "64" => format!("\n\t\t   {name} - {value})"),
     _ => format!("\n\t\t   {name} - {value},"),
 })
-.missed_plainly()
+.plain_if_missing()
 .takes("{}, {}, {}, {} or {}; this cluster does not have {} and {}");
 
 pub static COMMAND: Command = Command {

@@ -38,10 +38,10 @@ static KEY: Flag<Handle> = Flag::required(
     &["Handle of the AES key"],
     read::handle,
 )
-.advised(AES_KEY_ADVICE);
+.advice(AES_KEY_ADVICE);
 
 static UNWRAPPING_KEY: Flag<Handle> =
-    KEY.shown_as("<unwrapping key handle>").missed_as("Handle of unwrapping Key (-w) is missing.");
+    KEY.shown_as("<unwrapping key handle>").if_missing("Handle of unwrapping Key (-w) is missing.");
 
 static MODE: Flag<HostWrap> = Flag::required(
     "-m",
@@ -51,17 +51,17 @@ static MODE: Flag<HostWrap> = Flag::required(
     |word| match word {
         "1" => Ok(HostWrap::Wrap),
         "0" => Ok(HostWrap::Unwrap),
-        _ => Err(Rejection::say(String::from("wrapping or unwrapping mode should be 0 or 1."))),
+        _ => Err(Rejection::error(String::from("wrapping or unwrapping mode should be 0 or 1."))),
     },
 )
 .choices(&[("1", "wrap"), ("0", "unwrap")], |value, name| format!("\n {name} - {value}"))
 .numbers(&[0..=0, 1..=1]);
 
-static VECTOR: Flag<Vec<u8>> = Flag::optional(
+static IV: Flag<Vec<u8>> = Flag::optional(
     "-i",
     "<wrapping IV>",
     &["Initialization vector: 8 bytes in hexadecimal"],
-    read::vector,
+    read::iv,
 )
 .takes("16 hexadecimal digits")
 .default("a6a6a6a6a6a6a6a6");
@@ -88,7 +88,7 @@ pub static WRAP_UNWRAP: Command = Command {
     operation: Operation::Use,
     summary: &["Does NIST AES Wrap/Unwrap"],
     purpose: &["Wraps or unwraps a file with an AES key of the HSM."],
-    flags: &[&KEY, &FILE, &MODE, &VECTOR, &OUTPUT],
+    flags: &[&KEY, &FILE, &MODE, &IV, &OUTPUT],
     // The mode is checked in the command, after the warning about the vector.
     required: &[&FILE, &KEY],
     syntax: &[
@@ -111,7 +111,7 @@ pub static UNWRAP_PKCS8: Command = Command {
     operation: Operation::Use,
     summary: &["Does NIST AES Unwrap of a PKCS8 buffer"],
     purpose: &["Unwraps a file, such as a wrapped private key, with an AES key of the HSM."],
-    flags: &[&UNWRAPPING_KEY, &WRAPPED_FILE, &VECTOR, &UNWRAPPED_OUTPUT],
+    flags: &[&UNWRAPPING_KEY, &WRAPPED_FILE, &IV, &UNWRAPPED_OUTPUT],
     required: &[&WRAPPED_FILE, &UNWRAPPING_KEY],
     syntax: &[
         "Syntax: aesUnwrapPkcs8Buffer -h -f <file to unwrap> -w <unwrapping key handle>",
@@ -137,7 +137,7 @@ fn input(
     let file = arguments.required(flag)?;
     let limit = if direction == Some(HostWrap::Unwrap) { MAX_WRAPPED_LENGTH } else { MAX_LENGTH };
     if file.content.len() > limit {
-        return Err(Usage::say(format!("{} is longer than {limit} bytes.", file.path.display())));
+        return Err(Usage::error(format!("{} is longer than {limit} bytes.", file.path.display())));
     }
     Ok(file)
 }
@@ -164,7 +164,7 @@ fn unwrap_pkcs8(context: &mut Context<'_>, arguments: &Arguments) -> Result<Retu
 }
 
 fn warn(context: &mut Context<'_>, arguments: &Arguments) {
-    if !arguments.has(&VECTOR) {
+    if !arguments.has(&IV) {
         context.warn(
             "\n{i}Warning: IV (-i) is missing.\n\
              {i}{i} 0xA6A6A6A6A6A6A6A6 is considered as default IV\n",
@@ -182,8 +182,8 @@ fn run(
     file: PathBuf,
     pkcs8: bool,
 ) -> ReturnCode {
-    let vector = arguments.get(&VECTOR);
-    let answer = context.begin().wrap_on_host(direction, key, vector.as_deref(), &input.content);
+    let iv = arguments.get(&IV);
+    let answer = context.begin().wrap_on_host(direction, key, iv.as_deref(), &input.content);
     let mut status = answer.status;
     let readers = if direction == HostWrap::Wrap { Readers::Anybody } else { Readers::Owner };
     output_file::write(&mut status, &file, answer.value.as_deref(), readers);

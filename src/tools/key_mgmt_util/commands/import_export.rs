@@ -18,7 +18,7 @@ pub static HOST_KEY: Flag<FileContent> = Flag::optional(
     "-wk",
     "<wrapping key file>",
     &["File with the bytes of the wrapping key, to wrap outside the HSM"],
-    read::file_or_go_on,
+    read::file_or_continue,
 )
 .takes("file of 16, 24 or 32 bytes")
 .default("none: the HSM wraps");
@@ -44,7 +44,7 @@ pub static MECHANISM: Flag<String> = Flag::optional(
     read::text,
 )
 .choices(&[("4", "NIST_AES_WRAP")], |value, name| format!("\n{name} = {value}"))
-.last_counts()
+.repeatable()
 .valid(Valid::Any)
 .takes("text")
 .default("4");
@@ -60,7 +60,7 @@ pub fn host_key(
         None if !arguments.is_unreadable(flag) => Ok(None),
         Some(file) if matches!(file.content.len(), 16 | 24 | 32) => Ok(Some(file.content)),
         _ => {
-            context.say("\nInvalid file. Should be an AES key\n", &[]);
+            context.error("\nInvalid file. Should be an AES key\n", &[]);
             Err(ReturnCode::INVALID_INPUT)
         }
     }
@@ -71,7 +71,7 @@ pub fn host_key(
 pub fn import(
     context: &mut Context<'_>,
     arguments: &Arguments,
-    maker: Maker,
+    origin: KeyOrigin,
     incoming: Incoming,
     wrapping_key: Handle,
     host_key: Option<Zeroizing<Vec<u8>>>,
@@ -80,8 +80,8 @@ pub fn import(
     let on_host = host_key.is_some();
     let (step, answer) =
         context.begin().import_key(&ImportKey { incoming, wrapping_key, host_key, options });
-    let reply = |made| Reply::KeyImported(made, step, on_host);
-    Ok(finish::key(context, arguments, maker, answer, reply))
+    let reply = |created| Reply::KeyImported(created, step, on_host);
+    Ok(finish::key(context, arguments, origin, answer, reply))
 }
 
 pub type Encode = fn(Zeroizing<Vec<u8>>) -> Option<Zeroizing<Vec<u8>>>;
@@ -108,7 +108,7 @@ pub fn export(
         && number != class.number()
     {
         let wanted = if class == Class::Secret { "symmetric" } else { "private" };
-        context.say("\n{i}{} is not a {} key\n", &[&key, &wanted]);
+        context.error("\n{i}{} is not a {} key\n", &[&key, &wanted]);
         return Ok(ReturnCode::INVALID_INPUT);
     }
     let on_host = host_key.is_some();

@@ -23,7 +23,7 @@ static FILE: Flag<PathBuf> = Flag::required(
 .takes("PEM file of up to 64 KiB");
 
 static WRAPPING_KEY: Flag<Handle> =
-    key_flags::IMPORT_KEY.missed_as("wrapping Key handle (-w) is missing.");
+    key_flags::IMPORT_KEY.if_missing("wrapping Key handle (-w) is missing.");
 
 pub static COMMAND: Command = Command {
     names: &["importPrivateKey"],
@@ -77,7 +77,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         Ok(key) => {
             context.show(&Reply::BerLength(key.der.len()));
             let incoming = Incoming::Private(key.der);
-            import(context, arguments, Maker::ImportPrivate, incoming, wrapping_key, host_key)
+            import(context, arguments, KeyOrigin::ImportPrivate, incoming, wrapping_key, host_key)
         }
         Err(error) => {
             context.show(&Reply::UnreadablePrivateKey(UnreadableKey { file, reason: error }));

@@ -49,7 +49,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     match read_public_key(&file.path, &file.content).and_then(known) {
         Ok(key) => {
             let answer = context.begin().import_public_key(&key, &options);
-            Ok(finish::key(context, arguments, Maker::ImportPublic, answer, Reply::KeyMade))
+            Ok(finish::key(context, arguments, KeyOrigin::ImportPublic, answer, Reply::KeyCreated))
         }
         Err(error) => {
             let file = file.path;

@@ -70,7 +70,9 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     let incoming = Incoming::Symmetric(key_type, content);
     let wrapping_key = arguments.required(&IMPORT_KEY)?;
     match host_key(context, arguments, &HOST_KEY) {
-        Ok(key) => import(context, arguments, Maker::ImportSymmetric, incoming, wrapping_key, key),
+        Ok(key) => {
+            import(context, arguments, KeyOrigin::ImportSymmetric, incoming, wrapping_key, key)
+        }
         Err(code) => Ok(code),
     }
 }

@@ -30,7 +30,7 @@ pub static EXPORT_KEY: Flag<Handle> = Flag::required(
     &["Handle of the AES key that wraps it on its way; 4 is the HSM's own"],
     read::handle,
 )
-.advised(WRAPPING_KEY_ADVICE);
+.advice(WRAPPING_KEY_ADVICE);
 
 /// `-w` of the commands by which a key enters the HSM.
 pub static IMPORT_KEY: Flag<Handle> = Flag::required(
@@ -40,5 +40,5 @@ pub static IMPORT_KEY: Flag<Handle> = Flag::required(
     &["Handle of the AES key that wraps it on its way; 4 is the HSM's own"],
     read::handle,
 )
-.advised(WRAPPING_KEY_ADVICE)
-.last_counts();
+.advice(WRAPPING_KEY_ADVICE)
+.repeatable();

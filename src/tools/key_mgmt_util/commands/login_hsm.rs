@@ -64,7 +64,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         arguments.required(&PASSWORD)?;
     }
     let login_type = LoginType::from_word(&user_type)
-        .ok_or_else(|| Usage::say("Invalid user type specified."))?;
+        .ok_or_else(|| Usage::error("Invalid user type specified."))?;
     let name = arguments.required(&NAME)?;
     let password = if hidden {
         match context.ask_password() {
@@ -72,7 +72,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
             Err(reason) => {
                 match reason {
                     NoAnswer::Cancelled => context.show(&Reply::Cancelled),
-                    NoAnswer::Unusable => context.say(
+                    NoAnswer::Unusable => context.error(
                         "\n{i}Error: -hpswd needs a terminal to read the password from.\n",
                         &[],
                     ),

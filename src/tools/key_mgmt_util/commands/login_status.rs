@@ -18,7 +18,7 @@ fn run(context: &mut Context<'_>, _arguments: &Arguments) -> Result<ReturnCode, 
     let code = answer.status.code;
     context.show(&match answer.value {
         Some(user_type) => Reply::LoginStatus(user_type),
-        None => Reply::LoginStatusUnread(answer.status),
+        None => Reply::LoginStatusFailed(answer.status),
     });
     Ok(code)
 }

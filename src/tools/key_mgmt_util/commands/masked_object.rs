@@ -64,7 +64,7 @@ fn insert(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode
     let masked = arguments.required(&FILE)?.content;
     let minimum_servers = arguments.get(&MINIMUM_SERVERS).unwrap_or(0);
     let answer = context.begin().insert_masked_object(&masked, minimum_servers);
-    Ok(finish::key(context, arguments, Maker::InsertMasked, answer, Reply::KeyMade))
+    Ok(finish::key(context, arguments, KeyOrigin::InsertMasked, answer, Reply::KeyCreated))
 }
 
 fn extract(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {

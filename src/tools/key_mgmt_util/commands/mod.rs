@@ -159,15 +159,15 @@ fn parse_and_run(
         context.show(&Reply::UnreadableFile(file.clone()));
     }
     let code = (command.run)(context, &arguments).map_err(|mut usage| {
-        usage.reasons.extend_from_slice(arguments.doubts());
+        usage.reasons.extend_from_slice(arguments.hints());
         usage
     })?;
     // A search for what can't exist succeeds, and finds nothing.
     if !code.is_success() || command.operation == Operation::Find {
-        let doubts =
-            [arguments.doubts(), &unknown_values(context.session, &arguments, code)].concat();
-        if !doubts.is_empty() {
-            context.show(&Reply::Doubts(doubts));
+        let hints =
+            [arguments.hints(), &unknown_values(context.session, &arguments, code)].concat();
+        if !hints.is_empty() {
+            context.show(&Reply::Hints(hints));
         }
     }
     Ok(code)
@@ -182,10 +182,10 @@ fn reject(command: &Command, mut usage: Usage, context: &mut Context<'_>) -> Out
         if command.partition_query == PartitionQuery::BeforeChecks {
             usage.messages.truncate(usage.unchecked);
         }
-        context.show(&Reply::PartitionUnread(usage, status));
+        context.show(&Reply::PartitionQueryFailed(usage, status));
         return Outcome::Ran(code);
     }
-    let outcome = if usage.help_asked { Outcome::Helped } else { Outcome::Refused };
+    let outcome = if usage.help_requested { Outcome::Helped } else { Outcome::Refused };
     context.show(&Reply::Usage(command.name(), usage));
     outcome
 }
@@ -225,14 +225,14 @@ fn help_on(word: Option<&str>, vendor: Vendor) -> Reply {
         None => Reply::HelpTable,
         Some(name) if is_other_name(name) => Reply::HelpTable,
         Some(name) => find(name)
-            .map_or_else(|| not_run(name, vendor), |command| Reply::Explained(command.name())),
+            .map_or_else(|| not_run(name, vendor), |command| Reply::ExtendedHelp(command.name())),
     }
 }
 
 /// The reply to a name that runs nothing in kmu.
 fn not_run(name: &str, vendor: Vendor) -> Reply {
     if unsupported(vendor).any(|(_, unsupported)| unsupported == name) {
-        return Reply::refusal(format!("kmu doesn't support {name}"));
+        return Reply::rejection(format!("kmu doesn't support {name}"));
     }
     Reply::UnknownCommand(unknown_command(name))
 }
@@ -246,8 +246,9 @@ fn unknown_command(name: &str) -> String {
     if name.contains('\t') {
         return String::from("unknown command; separate words with blanks, not with TABs");
     }
-    if let Some((_, advice)) =
-        HABITS.iter().find(|(words, _)| words.iter().any(|it| it.eq_ignore_ascii_case(name)))
+    if let Some((_, advice)) = COMMON_GUESSES
+        .iter()
+        .find(|(words, _)| words.iter().any(|it| it.eq_ignore_ascii_case(name)))
     {
         return format!("unknown command {name:?}; {advice}");
     }
@@ -258,7 +259,7 @@ fn unknown_command(name: &str) -> String {
 }
 
 /// Words that people know from other tools, and advice for them.
-const HABITS: [(&[&str], &str); 7] = [
+const COMMON_GUESSES: [(&[&str], &str); 7] = [
     (&["listKeys"], "findKey lists the keys"),
     (&["list", "ls"], "findKey lists the keys, and listUsers the users"),
     (&["clear"], "Ctrl-L clears the screen"),

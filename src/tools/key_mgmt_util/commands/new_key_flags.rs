@@ -1,7 +1,7 @@
 //! The flags that the commands for new keys share.
 
 use super::prelude::*;
-use crate::tools::key_mgmt_util::language::{Check, Complaint, ValueHint};
+use crate::tools::key_mgmt_util::language::{Check, CheckFailure, ValueHint};
 use kmu_hsm::KeyOptions;
 use kmu_hsm::names::{KeyId, Label, UserId};
 use kmu_hsm::settings::Vendor;
@@ -40,7 +40,7 @@ pub static LABEL: Flag<Label> = Flag::required(
 );
 
 /// `-l` of the commands whose syntax has a blank in `<label >`.
-pub static LABEL_WITH_BLANK: Flag<Label> = LABEL.shown_as("<label >");
+pub static LABEL_WITH_SPACE: Flag<Label> = LABEL.shown_as("<label >");
 
 pub static ID: Flag<KeyId> =
     Flag::optional("-id", "<key ID>", &["ID of the key, unique in the cluster"], read::key_id)
@@ -69,7 +69,7 @@ pub static WRAP_WITH_TRUSTED: Flag<bool> = Flag::optional(
 )
 .numbers(&[0..=0, 1..=1])
 .default("1")
-.only_of(Vendor::Azure);
+.only_for(Vendor::Azure);
 
 pub static M_VALUE: Flag<u8> = Flag::optional(
     "-m_value",
@@ -116,15 +116,15 @@ pub static TIMEOUT: Flag<u32> = Flag::optional(
 /// The checks of most commands that have these flags.
 pub const CHECKS: &[Check] = &[timeout_needs_minimum_servers, session_keys_are_not_shared];
 
-pub fn timeout_needs_minimum_servers(arguments: &Arguments) -> Option<Complaint> {
+pub fn timeout_needs_minimum_servers(arguments: &Arguments) -> Option<CheckFailure> {
     (arguments.has(&TIMEOUT) && !arguments.has(&MINIMUM_SERVERS))
-        .then_some(Complaint::Error("Minimum servers (-min_srv) option is missing"))
+        .then_some(CheckFailure::Error("Minimum servers (-min_srv) option is missing"))
 }
 
 /// Checks that a session key is not shared: it belongs to its session.
-pub fn session_keys_are_not_shared(arguments: &Arguments) -> Option<Complaint> {
+pub fn session_keys_are_not_shared(arguments: &Arguments) -> Option<CheckFailure> {
     (arguments.has(&SESSION) && arguments.has(&USERS))
-        .then_some(Complaint::Error("sharing session keys is not allowed"))
+        .then_some(CheckFailure::Error("sharing session keys is not allowed"))
 }
 
 /// The message for a modulus length that the HSM doesn't support.

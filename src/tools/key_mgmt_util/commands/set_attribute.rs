@@ -50,7 +50,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
             }
         }
     } else {
-        context.say("\n{i}This attribute is either not modifiable or unknown", &[]);
+        context.error("\n{i}This attribute is either not modifiable or unknown", &[]);
         Status::local(ReturnCode::ARGUMENTS_BAD)
     };
     context.end(&Reply::Returned("Cfm3SetAttribute", status))

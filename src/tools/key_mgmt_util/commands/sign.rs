@@ -28,7 +28,7 @@ static SIGNATURE: Flag<FileContent> = Flag::required(
 );
 
 static PRIVATE_KEY: Flag<Handle> = key_flags::KEY
-    .missed_as("Private Key (-k) is missing.")
+    .if_missing("Private Key (-k) is missing.")
     .explained(&["Handle of the private key"])
     .class(Class::Private);
 
@@ -133,7 +133,7 @@ fn run_sign(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCo
     }
     let answer = context.begin().sign(key, mechanism, &message.content);
     let mut status = answer.status;
-    say_if_lost(context, status.code);
+    report_if_unreachable(context, status.code);
     output_file::write(&mut status, &file, answer.value, Readers::Anybody);
     context.end(&Reply::Signed(status, file))
 }
@@ -147,7 +147,7 @@ fn run_verify(context: &mut Context<'_>, arguments: &Arguments) -> Result<Return
         Ok(()) => {
             let answer =
                 context.begin().verify(key, mechanism, &message.content, &signature.content);
-            say_if_lost(context, answer.status.code);
+            report_if_unreachable(context, answer.status.code);
             answer
         }
         Err(status) => Answer { status, value: None },
@@ -162,20 +162,20 @@ fn read_key_type(context: &mut Context<'_>, key: Handle) -> Result<(), Status> {
     if status.code.is_success() {
         return Ok(());
     }
-    say_key_type_unread(context, status.code);
+    report_unreadable_key_type(context, status.code);
     Err(status)
 }
 
 /// Reports the key's type as unreadable if the cluster is unreachable: the client reads it first.
-fn say_if_lost(context: &mut Context<'_>, code: ReturnCode) {
+fn report_if_unreachable(context: &mut Context<'_>, code: ReturnCode) {
     if code == ReturnCode::DAEMON_UNREACHABLE {
-        say_key_type_unread(context, code);
+        report_unreadable_key_type(context, code);
     }
 }
 
-fn say_key_type_unread(context: &mut Context<'_>, code: ReturnCode) {
+fn report_unreadable_key_type(context: &mut Context<'_>, code: ReturnCode) {
     let template = "Cfm3GetAttribute to get key type failed {} : {} \n";
-    context.say(template, &[&code.0, &code.text()]);
+    context.error(template, &[&code.0, &code.text()]);
 }
 
 #[cfg(test)]

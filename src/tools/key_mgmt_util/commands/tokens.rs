@@ -5,7 +5,9 @@ use std::io;
 use super::key_flags;
 use super::prelude::*;
 use crate::files::write_file::{NewFile, Readers};
-use crate::tools::key_mgmt_util::language::{Complaint, GUARDED_PAIR, Message, TOKEN, ValueHint};
+use crate::tools::key_mgmt_util::language::{
+    CheckFailure, GUARDED_PAIR, Message, TOKEN, ValueHint,
+};
 use kmu_hsm::token::{Service, TOKEN_LENGTH};
 use kmu_hsm::user::MAX_NAME_LENGTH;
 use kmu_hsm::{DeleteTokens, GetToken};
@@ -21,7 +23,7 @@ static SERVICE: Flag<u32> =
         });
 
 static KEY: Flag<Handle> =
-    key_flags::KEY.shown_as("<Key>").missed_as("Key Handle (-k) is missing.");
+    key_flags::KEY.shown_as("<Key>").if_missing("Key Handle (-k) is missing.");
 
 static USER: Flag<String> =
     Flag::required("-u", "<user_name>", "", &["Name of the user who asks: your own"], user_name)
@@ -119,9 +121,9 @@ fn key_service(number: u32) -> Option<Service> {
 }
 
 /// The client checks the number whatever else is wrong. A missing one counts as 0.
-fn service_is_known(arguments: &Arguments) -> Option<Complaint> {
+fn service_is_known(arguments: &Arguments) -> Option<CheckFailure> {
     let service = arguments.get(&SERVICE).and_then(key_service);
-    service.is_none().then_some(Complaint::Remark("Invalid service number"))
+    service.is_none().then_some(CheckFailure::Remark("Invalid service number"))
 }
 
 fn get(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
@@ -162,11 +164,11 @@ fn delete(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode
         _ if arguments.has(&DELETE_ALL) => DeleteTokens::AllOfUser,
         None => {
             let (file, all) = (TOKEN_FILE.declaration.name, DELETE_ALL.declaration.name);
-            return Err(Usage::because(format!("either {file} or {all} is needed")));
+            return Err(Usage::with_reason(format!("either {file} or {all} is needed")));
         }
         Some(file) if !file.content.len().is_multiple_of(TOKEN_LENGTH) => {
             let text = String::from("Improper token passed");
-            return Err(Usage::warn(Message::Remark(text)));
+            return Err(Usage::with_message(Message::Remark(text)));
         }
         Some(file) => DeleteTokens::These(&file.content),
     };

@@ -6,8 +6,8 @@ use super::new_key_flags::{
 use super::new_key_flags::{KEY_TYPES, TIMEOUT, USERS, listed};
 use super::prelude::*;
 use super::wrap_key::{
-    self, ADDITIONAL_DATA, HASH, MECHANISMS, NO_HEADER, VECTOR, check_mechanism, default_mark, how,
-    read_mechanism, without_effect,
+    self, ADDITIONAL_DATA, HASH, IV, MECHANISMS, NO_HEADER, check_mechanism, default_mark,
+    ignored_flags, read_mechanism, wrap_mechanism,
 };
 use super::{finish, key_flags};
 use crate::tools::key_mgmt_util::language::WRAPPING_KEY as WRAPPING_AES_KEY;
@@ -32,7 +32,7 @@ static MECHANISM: Flag<Mechanism> =
         })
         .default("the header's; without one, none as `aws-3`, otherwise 4");
 
-static VECTOR_FILE: Flag<FileContent> = Flag::optional(
+static IV_FILE: Flag<FileContent> = Flag::optional(
     "-iv_file",
     "<IV file>",
     &["File with the IV of AES_GCM, when there is no header"],
@@ -74,8 +74,8 @@ pub static COMMAND: Command = Command {
     purpose: &["Stores a key from a file, encrypted under a key of the HSM, on the HSM."],
     flags: &[
         &FILE, &UNWRAPPING_KEY, &MECHANISM, &SESSION, &ATTEST_ONCE, &MINIMUM_SERVERS, &TIMEOUT,
-        &HASH, &ADDITIONAL_DATA, &NO_HEADER, &VECTOR, &VECTOR_FILE, &TAG_LENGTH, &LABEL, &ID,
-        &CLASS, &KEY_TYPE, &NON_EXTRACTABLE, &USERS, &M_VALUE,
+        &HASH, &ADDITIONAL_DATA, &NO_HEADER, &IV, &IV_FILE, &TAG_LENGTH, &LABEL, &ID, &CLASS,
+        &KEY_TYPE, &NON_EXTRACTABLE, &USERS, &M_VALUE,
     ],
     required: &[&UNWRAPPING_KEY, &FILE],
     checks: new_key_flags::CHECKS,
@@ -106,34 +106,34 @@ fn unwrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode
     let label = arguments.get(&LABEL);
     let described = if bare {
         if label.is_none() {
-            return Err(Usage::say("Key label (-l) is missing."));
+            return Err(Usage::error("Key label (-l) is missing."));
         }
         let class = arguments.get(&CLASS);
-        let class = class.ok_or_else(|| Usage::say("Key class (-kc) is missing."))?;
+        let class = class.ok_or_else(|| Usage::error("Key class (-kc) is missing."))?;
         let key_type = arguments.get(&KEY_TYPE);
-        let key_type = key_type.ok_or_else(|| Usage::say("Key type (-kt) is missing."))?;
+        let key_type = key_type.ok_or_else(|| Usage::error("Key type (-kt) is missing."))?;
         Some(Described { class, key_type })
     } else {
         None
     };
-    let vector = arguments.get(&VECTOR_FILE).map(|file| file.content.to_vec());
+    let iv = arguments.get(&IV_FILE).map(|file| file.content.to_vec());
     let request = UnwrapKey {
         wrapped: file.content.to_vec(),
         unwrapping_key: arguments.required(&UNWRAPPING_KEY)?,
-        how: how(arguments, vector),
+        how: wrap_mechanism(arguments, iv),
         mechanism_given: arguments.has(&MECHANISM),
         described,
         labelled: label.is_some(),
         options: new_key_flags::options_with_label(arguments, label.unwrap_or_default()),
     };
     // With a header, the header determines the mechanism.
-    let without_effect = without_effect(arguments, request.how.mechanism).filter(|_| bare);
+    let ignored_flags = ignored_flags(arguments, request.how.mechanism).filter(|_| bare);
     let (step, mut answer) = context.begin().unwrap_key(&request);
     if answer.status.code.is_success() {
-        answer.status.detail = answer.status.detail.or(without_effect);
+        answer.status.detail = answer.status.detail.or(ignored_flags);
     }
-    Ok(finish::key(context, arguments, Maker::Unwrap, answer, |made| match bare {
-        true => Reply::BareKeyUnwrapped(made, step),
-        false => Reply::KeyMade(made),
+    Ok(finish::key(context, arguments, KeyOrigin::Unwrap, answer, |created| match bare {
+        true => Reply::BareKeyUnwrapped(created, step),
+        false => Reply::KeyCreated(created),
     }))
 }

@@ -5,14 +5,14 @@ use super::new_key_flags::{self, KEY_TYPES, LABEL, SESSION, listed};
 use super::prelude::*;
 use super::unwrap_key::FILE;
 use crate::tools::key_mgmt_util::language::{Message, WRAPPING_KEY};
-use crate::tools::key_mgmt_util::reply::KeyMade;
+use crate::tools::key_mgmt_util::reply::KeyCreated;
 use kmu_hsm::crypto::wrap::Mechanism;
 use kmu_hsm::names::KeyId;
 use kmu_hsm::settings::Vendor;
 use kmu_hsm::{KeyOptions, UnwrapWithSize};
 
 /// The length of an initialization vector, in a flag or at the beginning of a file, in bytes.
-const VECTOR_LENGTH: usize = 8;
+const IV_LENGTH: usize = 8;
 
 static KEY: Flag<Handle> =
     key_flags::IMPORT_KEY.explained(&["Handle of the AES key that unwraps it; 4 is the HSM's own"]);
@@ -44,7 +44,9 @@ static MODULUS_BITS: Flag<u32> = Flag::optional(
     "modlen",
     &[" Bits of an RSA modulus;", "\t\t             needed without -template"],
     |word| match read::integer(word) {
-        Ok(0) => Err(Rejection::Say(Message::Plain(String::from("modules should not be zero")))),
+        Ok(0) => {
+            Err(Rejection::Message(Message::Plain(String::from("modules should not be zero"))))
+        }
         other => other,
     },
 )
@@ -59,7 +61,7 @@ static MECHANISM: Flag<Mechanism> =
             Ok(10) => Ok(Mechanism::AesKeyWrapPadPkcs5),
             Ok(_) => Err(Rejection::ShowHelp),
             Err(_) => {
-                Err(Rejection::Say(Message::AtMargin(String::from("Invalid mech type passed"))))
+                Err(Rejection::Message(Message::AtMargin(String::from("Invalid mech type passed"))))
             }
         }
     })
@@ -72,14 +74,14 @@ static MECHANISM: Flag<Mechanism> =
 static TEMPLATE: Flag<()> =
     Flag::switch("-template", &["The file begins with the IV, as wrapKey of old clients wrote it"]);
 
-static VECTOR: Flag<Vec<u8>> = Flag::optional(
+static IV: Flag<Vec<u8>> = Flag::optional(
     "-i",
     "<Unwrapping IV>",
     &["Initialization vector: 8 bytes in hexadecimal"],
     |word| {
-        read::vector(word).map_err(|rejection| match rejection {
-            Rejection::Say(Message::AtMargin(text)) => {
-                Rejection::Say(Message::AtMargin(format!("{text} {word}")))
+        read::iv(word).map_err(|rejection| match rejection {
+            Rejection::Message(Message::AtMargin(text)) => {
+                Rejection::Message(Message::AtMargin(format!("{text} {word}")))
             }
             other => other,
         })
@@ -98,8 +100,8 @@ pub static COMMAND: Command = Command {
     summary: &["UnWraps a key of a given size into HSM"],
     purpose: &["Stores a key that was wrapped elsewhere on the HSM."],
     flags: &[
-        &LABEL, &FILE, &KEY, &KEY_TYPE, &SIZE, &MODULUS_BITS, &MECHANISM, &TEMPLATE, &SESSION,
-        &VECTOR, &EXTRACTABLE,
+        &LABEL, &FILE, &KEY, &KEY_TYPE, &SIZE, &MODULUS_BITS, &MECHANISM, &TEMPLATE, &SESSION, &IV,
+        &EXTRACTABLE,
     ],
     // The other flags depend on the mechanism, and are reported as missing before the label.
     required: &[&KEY, &FILE, &KEY_TYPE],
@@ -129,7 +131,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     let size = if used == Mechanism::AesKeyWrapPadPkcs5 {
         if arguments.has(&SIZE) {
             let message = "don't pass key size for CRYPTO_MECH_AES_KEY_WRAP_PKCS_PAD";
-            return Err(Usage::warn(Message::Open(String::from(message))));
+            return Err(Usage::with_message(Message::Open(String::from(message))));
         }
         None
     } else {
@@ -139,11 +141,11 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     let template = arguments.has(&TEMPLATE);
     let modulus_bits = arguments.get(&MODULUS_BITS);
     if key_type == 0 && !template && modulus_bits.is_none() {
-        return Err(Usage::say(
+        return Err(Usage::error(
             "Modulus size in bits (-m) is missing for RSA key type in no template case",
         ));
     }
-    if !arguments.has(&VECTOR) {
+    if !arguments.has(&IV) {
         context.warn(
             "\n{i}Warning: IV (-i) is missing.\n\
              {i}{i} 0xA6A6A6A6A6A6A6A6/0x0 is considered as default IV based on fw ver\n",
@@ -162,11 +164,11 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         false => "\n{i}WARN template option is missing.\n{i}so unwrapping key without template.\n",
     };
     context.warn(warning, &[]);
-    let (vector, wrapped) = match file.content.split_at_checked(VECTOR_LENGTH) {
+    let (vector, wrapped) = match file.content.split_at_checked(IV_LENGTH) {
         Some((vector, wrapped)) if template => (Some(vector.to_vec()), wrapped),
         // A file that is too short for the vector holds no key either.
         None if template => (None, &[][..]),
-        _ => (arguments.get(&VECTOR), file.content.as_slice()),
+        _ => (arguments.get(&IV), file.content.as_slice()),
     };
     // Zeros mean that the mechanism's own vector was used.
     let vector = vector.filter(|vector| vector.iter().any(|byte| *byte != 0));
@@ -190,5 +192,9 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
             chosen: None,
         },
     });
-    context.end(&Reply::KeyMade(KeyMade { maker: Maker::UnwrapWithSize, answer, attested: None }))
+    context.end(&Reply::KeyCreated(KeyCreated {
+        origin: KeyOrigin::UnwrapWithSize,
+        answer,
+        attested: None,
+    }))
 }

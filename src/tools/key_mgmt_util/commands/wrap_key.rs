@@ -20,9 +20,9 @@ static KEY: Flag<Handle> = Flag::required(
 );
 
 static WRAPPING_KEY: Flag<Handle> = key_flags::EXPORT_KEY
-    .missed_as("wrapping Key handle (-w) is missing.")
+    .if_missing("wrapping Key handle (-w) is missing.")
     .explained(&["Handle of the key that wraps it; 4 is the HSM's own"])
-    .last_counts();
+    .repeatable();
 
 static OUTPUT: Flag<PathBuf> = Flag::required(
     "-out",
@@ -87,20 +87,20 @@ pub static ADDITIONAL_DATA: Flag<FileContent> = Flag::optional(
 pub static NO_HEADER: Flag<()> =
     Flag::switch("-noheader", &["Without kmu's header: the bare wrapped key of other tools"]);
 
-pub static VECTOR: Flag<Vec<u8>> = Flag::optional(
+pub static IV: Flag<Vec<u8>> = Flag::optional(
     "-i",
     "<wrapping IV>",
     &["Initialization vector of mechanisms 4 and 5: 8 bytes in hexadecimal"],
     |word| match read::hexadecimal(word) {
-        Ok(vector) if vector.len() == 8 => Ok(vector),
-        _ => Err(Rejection::say(String::from("Invalid IV length, 8 bytes are needed."))),
+        Ok(iv) if iv.len() == 8 => Ok(iv),
+        _ => Err(Rejection::error(String::from("Invalid IV length, 8 bytes are needed."))),
     },
 )
 .takes("16 hexadecimal digits")
 .default("a6a6a6a6a6a6a6a6");
 
 /// The file for the initialization vector that the HSM has drawn.
-static VECTOR_OUTPUT: Flag<PathBuf> = Flag::optional(
+static IV_OUTPUT: Flag<PathBuf> = Flag::optional(
     "-iv_file",
     "<IV file>",
     &["File to write the IV of AES_GCM to, when there is no header"],
@@ -122,7 +122,7 @@ pub static TAG_LENGTH: Flag<u8> = Flag::optional(
 pub fn read_tag_length(word: &str, minimum: u32) -> Result<u8, Rejection> {
     match read::integer(word) {
         Ok(length @ (4 | 8 | 12..=16)) if length >= minimum => Ok(length as u8),
-        _ => Err(Rejection::say(String::from("Invalid value for -tag_size."))),
+        _ => Err(Rejection::error(String::from("Invalid value for -tag_size."))),
     }
 }
 
@@ -133,8 +133,8 @@ pub static COMMAND: Command = Command {
     summary: &["Wraps a key from from HSM using the specified handle"],
     purpose: &["Writes a key of yours, encrypted under another key, to a file."],
     flags: &[
-        &KEY, &WRAPPING_KEY, &OUTPUT, &MECHANISM, &HASH, &ADDITIONAL_DATA, &NO_HEADER, &VECTOR,
-        &VECTOR_OUTPUT, &TAG_LENGTH,
+        &KEY, &WRAPPING_KEY, &OUTPUT, &MECHANISM, &HASH, &ADDITIONAL_DATA, &NO_HEADER, &IV,
+        &IV_OUTPUT, &TAG_LENGTH,
     ],
     required: &[&WRAPPING_KEY, &KEY, &OUTPUT],
     syntax: &[
@@ -154,11 +154,11 @@ pub static COMMAND: Command = Command {
 };
 
 /// Builds the mechanism from the flags. A `vector` that is passed in replaces that of `-i`.
-pub fn how(arguments: &Arguments, vector: Option<Vec<u8>>) -> WrapMechanism {
+pub fn wrap_mechanism(arguments: &Arguments, iv: Option<Vec<u8>>) -> WrapMechanism {
     WrapMechanism {
         mechanism: arguments.get(&MECHANISM).unwrap_or(Mechanism::AesKeyWrapPadPkcs5),
         hash: arguments.get(&HASH).unwrap_or(Hash::Sha1),
-        initialization_vector: vector.or_else(|| arguments.get(&VECTOR)),
+        initialization_vector: iv.or_else(|| arguments.get(&IV)),
         additional_data: arguments
             .get(&ADDITIONAL_DATA)
             .map(|file| file.content.to_vec())
@@ -174,17 +174,17 @@ pub fn check_mechanism(context: &Context<'_>, is_given: bool) -> Result<(), Usag
     if is_given || has_default {
         return Ok(());
     }
-    Err(Usage::say("Wrapping mechanism (-m) is missing."))
+    Err(Usage::error("Wrapping mechanism (-m) is missing."))
 }
 
 /// Names the given flags that have no effect. The client doesn't mention them.
-pub fn without_effect(arguments: &Arguments, mechanism: Mechanism) -> Option<String> {
+pub fn ignored_flags(arguments: &Arguments, mechanism: Mechanism) -> Option<String> {
     let data = ADDITIONAL_DATA.declaration.name;
-    let vector = VECTOR_OUTPUT.declaration.name;
+    let iv = IV_OUTPUT.declaration.name;
     let authenticates = matches!(mechanism, Mechanism::AesGcm | Mechanism::CloudHsmAesGcm);
     let warnings: Vec<_> = [
         (arguments.has(&ADDITIONAL_DATA) && !authenticates).then_some(data),
-        (arguments.has(&VECTOR_OUTPUT) && mechanism != Mechanism::AesGcm).then_some(vector),
+        (arguments.has(&IV_OUTPUT) && mechanism != Mechanism::AesGcm).then_some(iv),
     ]
     .into_iter()
     .flatten()
@@ -197,15 +197,15 @@ fn wrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, 
     check_mechanism(context, arguments.has(&MECHANISM))?;
     let file = arguments.required(&OUTPUT)?;
     let header = !arguments.has(&NO_HEADER);
-    let how = how(arguments, None);
-    let vector_file = arguments.get(&VECTOR_OUTPUT);
-    if how.mechanism == Mechanism::AesGcm && !header && vector_file.is_none() {
-        return Err(Usage::say("IV file (-iv_file) is missing for AES_GCM without header."));
+    let how = wrap_mechanism(arguments, None);
+    let iv_file = arguments.get(&IV_OUTPUT);
+    if how.mechanism == Mechanism::AesGcm && !header && iv_file.is_none() {
+        return Err(Usage::error("IV file (-iv_file) is missing for AES_GCM without header."));
     }
-    if vector_file.as_ref().is_some_and(|vector| is_same_file(vector, &file)) {
-        return Err(Usage::say("IV file (-iv_file) and wrapped key file (-out) are the same."));
+    if iv_file.as_ref().is_some_and(|iv| is_same_file(iv, &file)) {
+        return Err(Usage::error("IV file (-iv_file) and wrapped key file (-out) are the same."));
     }
-    let without_effect = without_effect(arguments, how.mechanism);
+    let ignored_flags = ignored_flags(arguments, how.mechanism);
     let request = WrapKey {
         key: arguments.required(&KEY)?,
         wrapping_key: arguments.required(&WRAPPING_KEY)?,
@@ -217,13 +217,13 @@ fn wrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, 
     let mut length = 0;
     if let Some(wrapped) = &answer.value {
         length = wrapped.length;
-        let vector = wrapped.drawn_vector.as_deref().zip(vector_file.as_deref());
-        if let Err((file, error)) = write_wrapped(&file, &wrapped.file, vector) {
+        let iv = wrapped.drawn_vector.as_deref().zip(iv_file.as_deref());
+        if let Err((file, error)) = write_wrapped(&file, &wrapped.file, iv) {
             output_file::fail(&mut status, file, &error);
         }
     }
     if status.code.is_success() {
-        status.detail = status.detail.or(without_effect);
+        status.detail = status.detail.or(ignored_flags);
     }
     context.end(&Reply::KeyWrapped(status, file, length))
 }
@@ -233,10 +233,10 @@ fn wrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, 
 fn write_wrapped<'path>(
     file: &'path Path,
     wrapped: &[u8],
-    vector: Option<(&[u8], &'path Path)>,
+    iv: Option<(&[u8], &'path Path)>,
 ) -> Result<(), (&'path Path, io::Error)> {
     let mut files = Vec::new();
-    for (content, path) in [Some((wrapped, file)), vector].into_iter().flatten() {
+    for (content, path) in [Some((wrapped, file)), iv].into_iter().flatten() {
         let new = NewFile::open(path, Readers::Anybody).map_err(|error| (path, error))?;
         files.push((new, content, path));
     }

@@ -16,9 +16,9 @@ pub struct Arguments {
     pub(super) fips_mode: bool,
     pub(super) vendor: Vendor,
     /// Whether the help is shown in any case, so that some checks add no message.
-    pub(super) help_due: bool,
+    pub(super) shows_help: bool,
     /// Explanations of values that are probably the reason if the command fails.
-    pub(super) doubts: Vec<String>,
+    pub(super) hints: Vec<String>,
 }
 
 /// The reasons why a command doesn't run.
@@ -32,7 +32,7 @@ pub struct Usage {
     /// Whether the message about an unknown curve comes last, in place of the help.
     pub unknown_curve: bool,
     /// Whether the user asked for the help and made no mistake.
-    pub help_asked: bool,
+    pub help_requested: bool,
     /// The mistakes in the line, with the values that are right. The client doesn't print them, so
     /// they go to standard error.
     pub reasons: Vec<String>,
@@ -40,16 +40,16 @@ pub struct Usage {
 
 impl Usage {
     /// A refusal with one message, after `Error: `.
-    pub fn say(message: impl Into<String>) -> Self {
-        Self::warn(Message::Error(message.into()))
+    pub fn error(message: impl Into<String>) -> Self {
+        Self::with_message(Message::Error(message.into()))
     }
 
     /// A refusal for this reason. The client only shows its help.
-    pub fn because(reason: String) -> Self {
+    pub fn with_reason(reason: String) -> Self {
         Self { reasons: vec![reason], ..Self::default() }
     }
 
-    pub fn warn(message: Message) -> Self {
+    pub fn with_message(message: Message) -> Self {
         Self { messages: vec![message], ..Self::default() }
     }
 }
@@ -61,7 +61,7 @@ impl Arguments {
     }
 
     pub fn required<T: Clone + 'static>(&self, flag: &Flag<T>) -> Result<T, Usage> {
-        self.get(flag).ok_or_else(|| Usage::say(flag.declaration.missing))
+        self.get(flag).ok_or_else(|| Usage::error(flag.declaration.missing))
     }
 
     pub fn has<T>(&self, flag: &Flag<T>) -> bool {
@@ -74,8 +74,8 @@ impl Arguments {
     }
 
     /// The values that the client leaves to the HSM, although the help does not list them.
-    pub fn doubts(&self) -> &[String] {
-        &self.doubts
+    pub fn hints(&self) -> &[String] {
+        &self.hints
     }
 
     /// The files that can't be read, though the command runs.
@@ -92,8 +92,8 @@ impl Arguments {
     }
 
     /// Whether the help is shown whatever the checks find.
-    pub fn help_due(&self) -> bool {
-        self.help_due
+    pub fn shows_help(&self) -> bool {
+        self.shows_help
     }
 
     /// The flags that were given with a value of this type, and their values.
@@ -102,12 +102,12 @@ impl Arguments {
     }
 
     pub(super) fn value(&self, name: &str) -> Option<&dyn Any> {
-        let given = self.values.iter().find(|(given, _)| *given == name);
-        given.map(|(_, value)| value.as_ref())
+        let flag = self.values.iter().find(|(flag, _)| *flag == name);
+        flag.map(|(_, value)| value.as_ref())
     }
 
     pub(super) fn set(&mut self, name: &'static str, value: Box<dyn Any>) {
-        self.values.retain(|(given, _)| *given != name);
+        self.values.retain(|(flag, _)| *flag != name);
         self.values.push((name, value));
     }
 }

@@ -52,7 +52,7 @@ pub enum Ending {
 
 /// An error in the combination of arguments, and the form of its message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Complaint {
+pub enum CheckFailure {
     /// Indented, after `Error: `.
     Error(&'static str),
     /// At the margin, without a prefix.
@@ -60,7 +60,7 @@ pub enum Complaint {
 }
 
 /// Checks several arguments together. Returns the error, if there is one.
-pub type Check = fn(&Arguments) -> Option<Complaint>;
+pub type Check = fn(&Arguments) -> Option<CheckFailure>;
 
 /// Whether a command asks the partition for its FIPS state even if its words are wrong.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -71,7 +71,7 @@ pub enum PartitionQuery {
     BeforeChecks,
 }
 
-pub type Run = fn(&mut Context<'_>, &Arguments) -> Result<ReturnCode, Usage>;
+pub type Handler = fn(&mut Context<'_>, &Arguments) -> Result<ReturnCode, Usage>;
 
 pub struct Command {
     /// Its name, and other spellings that run it.
@@ -104,12 +104,12 @@ pub struct Command {
     /// Checks of several arguments together.
     pub checks: &'static [Check],
     pub example: Example,
-    pub run: Run,
+    pub run: Handler,
 }
 
 impl Command {
     /// The defaults of a declaration: the command only reads, and has no flags yet.
-    pub const fn new(run: Run) -> Self {
+    pub const fn new(run: Handler) -> Self {
         Self {
             names: &[],
             group: Group::Helper,
@@ -139,7 +139,7 @@ impl Command {
     /// Its flags in the client of this vendor.
     pub fn flags_of(&self, vendor: Vendor) -> impl Iterator<Item = &'static dyn AnyFlag> {
         let flags = self.flags.iter().copied();
-        flags.filter(move |flag| flag.declaration().only_of.is_none_or(|only| only == vendor))
+        flags.filter(move |flag| flag.declaration().only_for.is_none_or(|only| only == vendor))
     }
 
     /// Finds its flag of this name, in the client of any vendor.

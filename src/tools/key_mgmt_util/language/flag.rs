@@ -51,7 +51,7 @@ pub enum IfUnreadable {
     CountAsMissing,
     ShowHelp,
     /// The command runs, and refuses the request itself ([`super::Arguments::is_unreadable`]).
-    GoOn,
+    Continue,
 }
 
 /// The reason why a reader refuses a value, and the consequence.
@@ -61,13 +61,13 @@ pub enum Rejection {
     /// value of an optional one is called invalid.
     CountsAsMissing,
     /// This message is shown (after `Error: `), and the flag counts as missing.
-    SayAndCountAsMissing(String),
+    ErrorAndMissing(String),
     /// A file can't be read, which is reported.
     UnreadableFile(UnreadableFile, IfUnreadable),
     /// The command's help is shown without a message.
     ShowHelp,
     /// This message is shown, then the command's help.
-    Say(Message),
+    Message(Message),
     /// The message about an unknown curve and the list of curves are shown. The words after the
     /// flag are ignored.
     UnknownCurve,
@@ -75,8 +75,8 @@ pub enum Rejection {
 
 impl Rejection {
     /// Shows this text after `Error: `, and then the help.
-    pub fn say(text: impl Into<String>) -> Self {
-        Self::Say(Message::Error(text.into()))
+    pub fn error(text: impl Into<String>) -> Self {
+        Self::Message(Message::Error(text.into()))
     }
 }
 
@@ -137,7 +137,7 @@ pub struct Declaration {
     /// The class of the keys that completion offers; `None` for all.
     pub class: Option<Class>,
     /// The only vendor whose client has the flag; `None` if all have it.
-    pub only_of: Option<Vendor>,
+    pub only_for: Option<Vendor>,
     /// Advice on how to get a value, if the flag was left out; may be empty.
     pub advice: &'static str,
 }
@@ -174,13 +174,13 @@ impl Declaration {
 
     /// Explains a refusal: names the valid values, and the refused word unless it may be a
     /// password.
-    pub(super) fn explain_refusal(&self, word: &str, vendor: Vendor) -> String {
+    pub(super) fn explain_rejection(&self, word: &str, vendor: Vendor) -> String {
         let (name, takes) = (self.name, self.takes());
         if self.secret {
             return format!("{name}: must be {takes}");
         }
-        let question = value_names::question(&self.named_values(vendor), word);
-        format!("{name} {}: must be {takes}{question}", word.escape_debug())
+        let suggestion = value_names::suggestion(&self.named_values(vendor), word);
+        format!("{name} {}: must be {takes}{suggestion}", word.escape_debug())
     }
 }
 
@@ -241,7 +241,7 @@ impl<T: FlagValue> Flag<T> {
             files_in: |_| Vec::new(),
             hint: T::HINT,
             class: None,
-            only_of: None,
+            only_for: None,
             advice: "",
         };
         Self { declaration, read }
@@ -264,7 +264,7 @@ impl<T: FlagValue> Flag<T> {
     }
 
     /// The same flag, with this message for when it is missing.
-    pub const fn missed_as(mut self, message: &'static str) -> Self {
+    pub const fn if_missing(mut self, message: &'static str) -> Self {
         self.declaration.missing = message;
         self
     }
@@ -311,7 +311,7 @@ impl<T: FlagValue> Flag<T> {
     }
 
     /// The same flag, whose absence is reported without `Error: `.
-    pub const fn missed_plainly(mut self) -> Self {
+    pub const fn plain_if_missing(mut self) -> Self {
         self.declaration.missing_plainly = true;
         self
     }
@@ -323,7 +323,7 @@ impl<T: FlagValue> Flag<T> {
     }
 
     /// The same flag, with advice on how to get a value.
-    pub const fn advised(mut self, advice: &'static str) -> Self {
+    pub const fn advice(mut self, advice: &'static str) -> Self {
         self.declaration.advice = advice;
         self
     }
@@ -335,8 +335,8 @@ impl<T: FlagValue> Flag<T> {
     }
 
     /// The same flag, which only this vendor's client has.
-    pub const fn only_of(mut self, vendor: Vendor) -> Self {
-        self.declaration.only_of = Some(vendor);
+    pub const fn only_for(mut self, vendor: Vendor) -> Self {
+        self.declaration.only_for = Some(vendor);
         self
     }
 
@@ -347,13 +347,13 @@ impl<T: FlagValue> Flag<T> {
     }
 
     /// The same flag, whose file names other files, listed by `files_in`.
-    pub const fn naming(mut self, files_in: fn(&Path) -> Vec<PathBuf>) -> Self {
+    pub const fn lists_files(mut self, files_in: fn(&Path) -> Vec<PathBuf>) -> Self {
         self.declaration.files_in = files_in;
         self
     }
 
     /// The same flag, which may be given again: the last one counts.
-    pub const fn last_counts(mut self) -> Self {
+    pub const fn repeatable(mut self) -> Self {
         self.declaration.repeats = true;
         self
     }

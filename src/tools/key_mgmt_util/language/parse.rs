@@ -3,7 +3,7 @@
 //! reported. The reasons on standard error are kmu's own, and name every mistake.
 
 use super::arguments::{Arguments, Usage};
-use super::declaration::{Command, Complaint, Words};
+use super::declaration::{CheckFailure, Command, Words};
 use super::flag::{AnyFlag, Declaration, IfUnreadable, Message, Rejection};
 use crate::shell::suggest;
 use crate::shell::tool::asks_for_help;
@@ -22,45 +22,45 @@ pub fn parse(
         Words::Ignored => return Ok(Arguments::default()),
         Words::None if words.is_empty() => return Ok(Arguments::default()),
         Words::None => {
-            let help_asked = words.len() == 1 && asks_for_help(&words[0]);
-            let reason = (!help_asked).then(|| format!("{} takes no words", command.name()));
+            let help_requested = words.len() == 1 && asks_for_help(&words[0]);
+            let reason = (!help_requested).then(|| format!("{} takes no words", command.name()));
             let reasons = reason.into_iter().collect();
-            return Err(Usage { help_asked, reasons, ..Usage::default() });
+            return Err(Usage { help_requested, reasons, ..Usage::default() });
         }
         Words::Flags | Words::FlagsUntilHelp => {}
     }
-    let mut reading = Reading::default();
-    reading.arguments.fips_mode = fips_mode;
-    reading.arguments.vendor = vendor;
-    let rest = reading.read(command, words, vendor);
-    if reading.usage.unknown_curve {
+    let mut parser = Parser::default();
+    parser.arguments.fips_mode = fips_mode;
+    parser.arguments.vendor = vendor;
+    let rest = parser.read(command, words, vendor);
+    if parser.usage.unknown_curve {
         // The client looks at no further word. People want to know about all.
-        let mut further = Reading::default();
+        let mut further = Parser::default();
         further.read(command, rest, vendor);
-        reading.usage.reasons.append(&mut further.usage.reasons);
-        reading.usage.reasons.append(&mut further.arguments.doubts);
-        return Err(reading.usage);
+        parser.usage.reasons.append(&mut further.usage.reasons);
+        parser.usage.reasons.append(&mut further.arguments.hints);
+        return Err(parser.usage);
     }
-    reading.finish(command)
+    parser.finish(command)
 }
 
 /// The state of parsing after some of the words.
 #[derive(Default)]
-struct Reading {
+struct Parser {
     arguments: Arguments,
     usage: Usage,
-    asked: bool,
+    help_requested: bool,
     /// Whether a mistake was made that shows the help.
-    mistaken: bool,
+    has_error: bool,
     /// Whether the last word was unknown. Then the next one may be a part of the same mistake.
-    is_astray: bool,
+    follows_unknown: bool,
     /// Whether any word was unknown. Then it may have been meant for a flag that is missing.
-    was_astray: bool,
+    saw_unknown: bool,
     /// The flags whose values were refused.
-    refused: Vec<&'static str>,
+    rejected: Vec<&'static str>,
 }
 
-impl Reading {
+impl Parser {
     /// Reads words up to the end, or up to an unknown curve. Returns those that are left.
     fn read<'w>(
         &mut self,
@@ -71,7 +71,7 @@ impl Reading {
         let mut rest = words.iter();
         while let Some(word) = rest.next() {
             if asks_for_help(word) {
-                self.asked = true;
+                self.help_requested = true;
                 if matches!(command.words, Words::FlagsUntilHelp) {
                     break;
                 }
@@ -83,12 +83,14 @@ impl Reading {
             let Some(flag) = flag.filter(|flag| !self.is_repetition(*flag)) else {
                 match flag {
                     Some(_) => self.reject(format!("{} is given twice", word.as_str())),
-                    None => self.stray(word, || unknown_word(command, word, words, vendor)),
+                    None => {
+                        self.reject_unknown(word, || unknown_word(command, word, words, vendor))
+                    }
                 }
                 rest.next();
                 continue;
             };
-            self.is_astray = false;
+            self.follows_unknown = false;
             let nothing = Word::default();
             let value = match flag.declaration().placeholder {
                 "" => &nothing,
@@ -96,7 +98,7 @@ impl Reading {
                     Some(value) => value,
                     None => {
                         let placeholder = flag.declaration().placeholder;
-                        self.refused.push(flag.declaration().name);
+                        self.rejected.push(flag.declaration().name);
                         self.reject(format!("{} needs a value: {placeholder}", word.as_str()));
                         continue;
                     }
@@ -118,60 +120,60 @@ impl Reading {
 
     /// Records a mistake that shows the help, and its reason.
     fn reject(&mut self, reason: String) {
-        self.mistaken = true;
+        self.has_error = true;
         self.usage.reasons.push(reason);
     }
 
     /// Records an unknown word.
-    fn stray(&mut self, word: &str, reason: impl FnOnce() -> String) {
-        self.mistaken = true;
-        if !self.is_astray || word.starts_with(is_dash) {
+    fn reject_unknown(&mut self, word: &str, reason: impl FnOnce() -> String) {
+        self.has_error = true;
+        if !self.follows_unknown || word.starts_with(is_dash) {
             self.usage.reasons.push(reason());
         }
-        (self.is_astray, self.was_astray) = (true, true);
+        (self.follows_unknown, self.saw_unknown) = (true, true);
     }
 
     fn take(&mut self, flag: &dyn AnyFlag, word: &str, vendor: Vendor) {
         let declaration = flag.declaration();
         let name = declaration.name;
-        let say = |text: String| Message::Error(text);
+        let error = |text: String| Message::Error(text);
         let read = flag.read(word);
         let reason = match &read {
             Ok(_) => None,
-            Err(Rejection::UnreadableFile(_, IfUnreadable::GoOn)) => None,
+            Err(Rejection::UnreadableFile(_, IfUnreadable::Continue)) => None,
             Err(Rejection::UnreadableFile(file, _)) => Some(file.detail()),
-            Err(_) => Some(declaration.explain_refusal(word, vendor)),
+            Err(_) => Some(declaration.explain_rejection(word, vendor)),
         };
         if let Some(reason) = reason {
             self.usage.reasons.push(reason);
-            self.refused.push(name);
+            self.rejected.push(name);
         }
         match read {
             Ok(value) => {
                 if !declaration.valid.contains(word) {
-                    self.arguments.doubts.push(declaration.explain_refusal(word, vendor));
+                    self.arguments.hints.push(declaration.explain_rejection(word, vendor));
                 }
                 self.arguments.unreadable.retain(|(unreadable, _)| *unreadable != name);
                 self.arguments.set(name, value);
             }
             Err(Rejection::CountsAsMissing) if declaration.optional => {
-                self.usage.messages.push(say(format!("Invalid value for {name}.")));
-                self.mistaken = true;
+                self.usage.messages.push(error(format!("Invalid value for {name}.")));
+                self.has_error = true;
             }
             Err(Rejection::CountsAsMissing) => {}
-            Err(Rejection::SayAndCountAsMissing(text)) => self.usage.messages.push(say(text)),
-            Err(Rejection::UnreadableFile(file, IfUnreadable::GoOn)) => {
+            Err(Rejection::ErrorAndMissing(text)) => self.usage.messages.push(error(text)),
+            Err(Rejection::UnreadableFile(file, IfUnreadable::Continue)) => {
                 self.usage.unreadable_files.push(file.clone());
                 self.arguments.unreadable.push((name, file));
             }
             Err(Rejection::UnreadableFile(file, effect)) => {
                 self.usage.unreadable_files.push(file);
-                self.mistaken |= declaration.optional || effect == IfUnreadable::ShowHelp;
+                self.has_error |= declaration.optional || effect == IfUnreadable::ShowHelp;
             }
-            Err(Rejection::ShowHelp) => self.mistaken = true,
-            Err(Rejection::Say(message)) => {
+            Err(Rejection::ShowHelp) => self.has_error = true,
+            Err(Rejection::Message(message)) => {
                 self.usage.messages.push(message);
-                self.mistaken = true;
+                self.has_error = true;
             }
             Err(Rejection::UnknownCurve) => self.usage.unknown_curve = true,
         }
@@ -182,8 +184,8 @@ impl Reading {
         let missing =
             |flag: &&&dyn AnyFlag| self.arguments.value(flag.declaration().name).is_none();
         let missing: Vec<_> = command.required.iter().filter(missing).collect();
-        if !self.asked && !self.was_astray {
-            let is_left_out = |name| !self.refused.contains(&name);
+        if !self.help_requested && !self.saw_unknown {
+            let is_left_out = |name| !self.rejected.contains(&name);
             let left_out = missing.iter().map(|flag| flag.declaration());
             let left_out = left_out.filter(|flag| is_left_out(flag.name));
             self.usage.reasons.extend(left_out.map(|flag| match flag.advice {
@@ -191,8 +193,8 @@ impl Reading {
                 advice => advice.to_owned(),
             }));
         }
-        if !self.asked
-            && !self.mistaken
+        if !self.help_requested
+            && !self.has_error
             && let Some(flag) = missing.first()
         {
             let declaration = flag.declaration();
@@ -202,20 +204,20 @@ impl Reading {
                 let message = if plainly { Message::Plain(text) } else { Message::Error(text) };
                 self.usage.messages.push(message);
             }
-            self.mistaken = true;
+            self.has_error = true;
         }
-        let Self { mut arguments, mut usage, asked, mistaken, .. } = self;
-        arguments.help_due = asked || mistaken || !usage.messages.is_empty();
+        let Self { mut arguments, mut usage, help_requested, has_error, .. } = self;
+        arguments.shows_help = help_requested || has_error || !usage.messages.is_empty();
         usage.unchecked = usage.messages.len();
         for check in command.checks {
-            usage.messages.extend(check(&arguments).map(|complaint| match complaint {
-                Complaint::Error(text) => Message::Error(text.to_owned()),
-                Complaint::Remark(text) => Message::Remark(text.to_owned()),
+            usage.messages.extend(check(&arguments).map(|failure| match failure {
+                CheckFailure::Error(text) => Message::Error(text.to_owned()),
+                CheckFailure::Remark(text) => Message::Remark(text.to_owned()),
             }));
         }
-        if asked || mistaken || !usage.messages.is_empty() {
-            usage.help_asked = asked && !mistaken && usage.messages.is_empty();
-            usage.reasons.append(&mut arguments.doubts);
+        if help_requested || has_error || !usage.messages.is_empty() {
+            usage.help_requested = help_requested && !has_error && usage.messages.is_empty();
+            usage.reasons.append(&mut arguments.hints);
             // Only a command that runs reports these files itself.
             usage.reasons.extend(arguments.unreadable.iter().map(|(_, file)| file.detail()));
             return Err(usage);
@@ -258,8 +260,8 @@ fn unknown_secret(command: &Command, word: &Word, words: &[Word], vendor: Vendor
     let flags = || command.flags.iter().map(|flag| flag.declaration());
     let is_value =
         flags().any(|flag| flag.choices.iter().any(|(value, _)| *value == word.as_str()));
-    let place = words.iter().position(|it| std::ptr::eq(it, word)).unwrap_or_default() + 1;
-    let what = if is_value { format!("{:?}", word.as_str()) } else { format!("word {place}") };
+    let position = words.iter().position(|it| std::ptr::eq(it, word)).unwrap_or_default() + 1;
+    let what = if is_value { format!("{:?}", word.as_str()) } else { format!("word {position}") };
     let name = command.name();
     if let Some(meant) = flag_meant(command, word, vendor).filter(|_| word.starts_with('-')) {
         return format!("{name}: {what} is not a flag; did you mean {meant}?");

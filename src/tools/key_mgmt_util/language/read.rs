@@ -40,16 +40,16 @@ pub fn password(word: &str) -> Result<Word, Rejection> {
 
 pub fn label(word: &str) -> Result<Label, Rejection> {
     if word.contains('\0') {
-        return Err(Rejection::say(String::from("Key label (-l) has a zero byte.")));
+        return Err(Rejection::error(String::from("Key label (-l) has a zero byte.")));
     }
     Label::new(word).map_err(|_| {
-        Rejection::say(format!("Key label (-l) is longer than {MAX_TEXT_LENGTH} bytes."))
+        Rejection::error(format!("Key label (-l) is longer than {MAX_TEXT_LENGTH} bytes."))
     })
 }
 
 pub fn key_id(word: &str) -> Result<KeyId, Rejection> {
     KeyId::new(word).map_err(|_| {
-        Rejection::say(format!("Key ID (-id) is longer than {MAX_TEXT_LENGTH} bytes."))
+        Rejection::error(format!("Key ID (-id) is longer than {MAX_TEXT_LENGTH} bytes."))
     })
 }
 
@@ -84,10 +84,10 @@ pub fn users(word: &str) -> Result<Vec<UserId>, Rejection> {
     });
     match users {
         Some(users) if users.len() <= MAX_USERS_SHARED => Ok(users),
-        Some(_) => Err(Rejection::say(format!(
+        Some(_) => Err(Rejection::error(format!(
             "more than {MAX_USERS_SHARED} user ids are passed with -u."
         ))),
-        None => Err(Rejection::say(format!("Invalid value for -u: {word}."))),
+        None => Err(Rejection::error(format!("Invalid value for -u: {word}."))),
     }
 }
 
@@ -96,7 +96,7 @@ pub fn m_value(word: &str) -> Result<u8, Rejection> {
     match digits::<u64>(word) {
         Some(value) if value <= MAX_USERS_SHARED as u64 => Ok(value as u8),
         Some(_) => Err(Rejection::ShowHelp),
-        None => Err(Rejection::say(String::from("Invalid value for -m_value."))),
+        None => Err(Rejection::error(String::from("Invalid value for -m_value."))),
     }
 }
 
@@ -105,13 +105,13 @@ pub fn minimum_servers(word: &str) -> Result<u8, Rejection> {
     match digits::<u64>(word) {
         Some(value) if value <= u64::from(MAX_CLUSTER_SIZE) => Ok(value as u8),
         Some(_) => Err(Rejection::ShowHelp),
-        None => Err(Rejection::say(String::from("Invalid value for -min_srv."))),
+        None => Err(Rejection::error(String::from("Invalid value for -min_srv."))),
     }
 }
 
 /// `-timeout`: seconds, 32 bits.
 pub fn timeout(word: &str) -> Result<u32, Rejection> {
-    digits(word).ok_or_else(|| Rejection::say(String::from("Invalid value for -timeout.")))
+    digits(word).ok_or_else(|| Rejection::error(String::from("Invalid value for -timeout.")))
 }
 
 /// Bytes as hexadecimal digits, with or without `0x`. If their number is odd, the first one is a
@@ -119,17 +119,17 @@ pub fn timeout(word: &str) -> Result<u32, Rejection> {
 pub fn hexadecimal(word: &str) -> Result<Vec<u8>, Rejection> {
     let digits = word.strip_prefix("0x").or_else(|| word.strip_prefix("0X")).unwrap_or(word);
     hexadecimal::decode(digits)
-        .ok_or_else(|| Rejection::say(format!("{word} is not a hexadecimal value.")))
+        .ok_or_else(|| Rejection::error(format!("{word} is not a hexadecimal value.")))
 }
 
 /// An initialization vector of 8 bytes: hexadecimal digits without `0x`.
-pub fn vector(word: &str) -> Result<Vec<u8>, Rejection> {
+pub fn iv(word: &str) -> Result<Vec<u8>, Rejection> {
     match hexadecimal::decode(word) {
-        Some(vector) if vector.len() == 8 => Ok(vector),
-        Some(vector) => {
-            Err(Rejection::Say(Message::AtMargin(format!("Invalid IV length {}", vector.len()))))
+        Some(iv) if iv.len() == 8 => Ok(iv),
+        Some(iv) => {
+            Err(Rejection::Message(Message::AtMargin(format!("Invalid IV length {}", iv.len()))))
         }
-        None => Err(Rejection::Say(Message::AtMargin(String::from("Invalid IV")))),
+        None => Err(Rejection::Message(Message::AtMargin(String::from("Invalid IV")))),
     }
 }
 
@@ -152,8 +152,8 @@ pub fn file_or_help(word: &str) -> Result<FileContent, Rejection> {
 }
 
 /// Like [`file()`], but the command runs even if the file is unreadable.
-pub fn file_or_go_on(word: &str) -> Result<FileContent, Rejection> {
-    read_file_or(word, IfUnreadable::GoOn)
+pub fn file_or_continue(word: &str) -> Result<FileContent, Rejection> {
+    read_file_or(word, IfUnreadable::Continue)
 }
 
 fn read_file_or(word: &str, effect: IfUnreadable) -> Result<FileContent, Rejection> {
@@ -260,10 +260,10 @@ mod tests {
         assert_eq!((minimum_servers("0"), minimum_servers("32")), (Ok(0), Ok(32)));
         assert_eq!(m_value("9"), Err(Rejection::ShowHelp));
         assert_eq!(minimum_servers("33"), Err(Rejection::ShowHelp));
-        assert!(matches!(m_value("x"), Err(Rejection::Say(_))));
-        assert!(matches!(minimum_servers("x"), Err(Rejection::Say(_))));
+        assert!(matches!(m_value("x"), Err(Rejection::Message(_))));
+        assert!(matches!(minimum_servers("x"), Err(Rejection::Message(_))));
         assert_eq!(timeout("4294967295"), Ok(u32::MAX));
-        assert!(matches!(timeout("4294967296"), Err(Rejection::Say(_))));
+        assert!(matches!(timeout("4294967296"), Err(Rejection::Message(_))));
         assert_eq!(curve("2").map(|curve| curve.id), Ok(2));
         assert_eq!(curve("17").err(), Some(Rejection::UnknownCurve));
         assert_eq!(users("8,7,6,5,4,3,2,1").map(|users| users.len()), Ok(8));
@@ -271,10 +271,10 @@ mod tests {
 
     #[test]
     fn a_vector_has_eight_bytes() {
-        assert_eq!(vector("0102030405060708"), Ok(vec![1, 2, 3, 4, 5, 6, 7, 8]));
-        let said = |text: &str| Err(Rejection::Say(Message::AtMargin(text.to_owned())));
-        assert_eq!(vector("010203"), said("Invalid IV length 3"));
-        assert_eq!(vector("0x02030405060708"), said("Invalid IV"));
+        assert_eq!(iv("0102030405060708"), Ok(vec![1, 2, 3, 4, 5, 6, 7, 8]));
+        let message = |text: &str| Err(Rejection::Message(Message::AtMargin(text.to_owned())));
+        assert_eq!(iv("010203"), message("Invalid IV length 3"));
+        assert_eq!(iv("0x02030405060708"), message("Invalid IV"));
     }
 
     #[test]
@@ -286,7 +286,7 @@ mod tests {
             name(file)
         };
         std::fs::write(name("file"), "content").unwrap();
-        for reader in [file, file_or_help, file_or_go_on] {
+        for reader in [file, file_or_help, file_or_continue] {
             let read = reader(&name("file")).ok().unwrap();
             assert_eq!((read.path, &**read.content), (name("file").into(), &b"content"[..]));
         }

@@ -6,7 +6,7 @@ use kmu_hsm::AttributeDump;
 use kmu_hsm::attribute::{Attribute, AttributeValue};
 
 /// The form of the attribute files in a dialect.
-pub struct Form {
+pub struct AttributeFormat {
     /// The text before a dump of all attributes (512).
     pub dump_begins: &'static str,
     /// Whether the files have the attributes that only later clients know.
@@ -87,7 +87,7 @@ const LISTED: [Attribute; 25] = [
     Attribute::WrapWithTrusted,
 ];
 
-impl Form {
+impl AttributeFormat {
     fn has(&self, attribute: Attribute) -> bool {
         self.later_attributes || !LATER.contains(&attribute)
     }
@@ -101,10 +101,10 @@ impl Form {
 /// The length that the HSM counts for the header of each value: its type and length, in bytes.
 const HEADER: usize = 8;
 
-pub fn render(form: &Form, dump: &AttributeDump) -> String {
+pub fn render(form: &AttributeFormat, dump: &AttributeDump) -> String {
     match dump {
         AttributeDump::One(attribute, value) => {
-            format!("{}\n{}\n", attribute.name(), alone(form, value))
+            format!("{}\n{}\n", attribute.name(), standalone(form, value))
         }
         AttributeDump::All(all) => {
             let lines = dumped(form, all).map(|(attribute, value)| {
@@ -116,7 +116,10 @@ pub fn render(form: &Form, dump: &AttributeDump) -> String {
 }
 
 /// The size and count that the client prints for a 512 dump.
-pub fn size_and_count(form: &Form, all: &[(Attribute, AttributeValue)]) -> (usize, usize) {
+pub fn size_and_count(
+    form: &AttributeFormat,
+    all: &[(Attribute, AttributeValue)],
+) -> (usize, usize) {
     dumped(form, all).fold((form.label_and_id, 0), |(size, count), (_, value)| {
         let length = match value {
             AttributeValue::Byte(_) => 1,
@@ -129,7 +132,7 @@ pub fn size_and_count(form: &Form, all: &[(Attribute, AttributeValue)]) -> (usiz
 }
 
 fn dumped<'a>(
-    form: &Form,
+    form: &AttributeFormat,
     all: &'a [(Attribute, AttributeValue)],
 ) -> impl Iterator<Item = (Attribute, &'a AttributeValue)> {
     DUMPED.iter().filter(|wanted| form.has(**wanted)).filter_map(|wanted| {
@@ -138,15 +141,15 @@ fn dumped<'a>(
 }
 
 /// A value in a dump of all attributes: numbers in their own width.
-fn in_dump(form: &Form, value: &AttributeValue) -> String {
+fn in_dump(form: &AttributeFormat, value: &AttributeValue) -> String {
     match value {
         AttributeValue::Byte(byte) => format!("0x{byte:02x}"),
-        value => alone(form, value),
+        value => standalone(form, value),
     }
 }
 
 /// A value on its own: numbers in 32 bits.
-fn alone(form: &Form, value: &AttributeValue) -> String {
+fn standalone(form: &AttributeFormat, value: &AttributeValue) -> String {
     match value {
         AttributeValue::Byte(byte) => format!("0x{byte:08x}"),
         AttributeValue::Number(number) => format!("0x{number:08x}"),
@@ -162,8 +165,8 @@ mod tests {
     use crate::tools::key_mgmt_util::output::{classic, v3};
     use AttributeValue::{Byte, Bytes, Integer, Number, Text};
 
-    const CLASSIC: &Form = &classic::TEMPLATES.attribute_file;
-    const V3: &Form = &v3::TEMPLATES.attribute_file;
+    const CLASSIC: &AttributeFormat = &classic::TEMPLATES.attribute_file;
+    const V3: &AttributeFormat = &v3::TEMPLATES.attribute_file;
 
     /// A key with every boolean, and a modulus and exponent of these lengths.
     fn key(modulus: usize, exponent: usize) -> Vec<(Attribute, AttributeValue)> {

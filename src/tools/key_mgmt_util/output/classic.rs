@@ -3,8 +3,8 @@
 
 use std::path::Path;
 
-use super::attribute_file::Form;
-use super::files::unfit_mechanism;
+use super::attribute_file::AttributeFormat;
+use super::files::unsupported_mechanism;
 use super::templates::{Calls, Style, Templates};
 use kmu_hsm::crypto::signature::Verdict;
 use kmu_hsm::return_code::ReturnCode;
@@ -56,7 +56,7 @@ pub const TEMPLATES: Templates = Templates {
     shared: "\n{i}also, shared to following {} user(s):\n",
     attributes_counted: "got all attributes of size {} attr cnt {}\n",
     attributes_written: "Attributes dumped into {}\n",
-    attribute_file: Form {
+    attribute_file: AttributeFormat {
         dump_begins: "\n",
         later_attributes: false,
         label_and_id: 288,
@@ -66,16 +66,16 @@ pub const TEMPLATES: Templates = Templates {
 
 fn signed(s: Style, status: &Status, file: &Path) -> String {
     let i = s.indent;
-    let said = match status.code {
+    let message = match status.code {
         // The client names the file even if it could not be written.
         ReturnCode::SUCCESS | ReturnCode::WRITE_OUTPUT_FILE => {
             format!("\n{i}signature is written to file {}\n", file.display())
         }
         _ => String::new(),
     };
-    unfit_mechanism(i, status, "signature")
+    unsupported_mechanism(i, status, "signature")
         + &s.returned("Cfm3Sign", status.code)
-        + &said
+        + &message
         + &s.cluster(status)
 }
 
@@ -88,7 +88,7 @@ fn verified(s: Style, answer: &Answer<Verdict>) -> String {
             let code = status.code;
             format!("\n{i}Cfm3Verify returned: 0x{:02x}\n\n{i}{}\n", code.0, code.text())
         }
-        _ => unfit_mechanism(i, status, "verification") + &result,
+        _ => unsupported_mechanism(i, status, "verification") + &result,
     }
 }
 

@@ -65,12 +65,12 @@ fn example(command: &Command) -> String {
 mod tests {
     use super::*;
     use crate::tools::key_mgmt_util::commands::COMMANDS;
-    use crate::tools::key_mgmt_util::output::Output;
+    use crate::tools::key_mgmt_util::output::OutputFormat;
 
     #[test]
     fn what_is_added_fits_a_terminal() {
         for command in COMMANDS {
-            let style = Output::default().style();
+            let style = OutputFormat::default().style();
             let text = render(style, command);
             let (_, added) = text.split_at(help::render(style, command).trim_end().len());
             // The line with the modulus of a key can't be shorter.

@@ -74,7 +74,7 @@ pub fn handle_file(i: &str, file: &Path, verdict: ValidHandle) -> String {
         ValidHandle::NotOpened => format!("\n\n {i} error in opening file {file} \n\n"),
         ValidHandle::NotRead => format!("\n\n: {i}error in Reading private key file {file} \n\n"),
         ValidHandle::RealKey => format!("\n\n {i}Input key file has real private key \n\n"),
-        ValidHandle::Known(handle) => {
+        ValidHandle::CompletionSource(handle) => {
             format!("\n\n {i}Input file has key handle: {handle} \n\n")
         }
         ValidHandle::Unknown(handle) => {
@@ -84,7 +84,7 @@ pub fn handle_file(i: &str, file: &Path, verdict: ValidHandle) -> String {
 }
 
 /// The message about a mechanism that doesn't fit the key; empty if it fits.
-pub fn unfit_mechanism(i: &str, status: &Status, what: &str) -> String {
+pub fn unsupported_mechanism(i: &str, status: &Status, what: &str) -> String {
     if status.code != ReturnCode::INVALID_USER_INPUT {
         return String::new();
     }
@@ -93,7 +93,7 @@ pub fn unfit_mechanism(i: &str, status: &Status, what: &str) -> String {
 
 /// The message of later clients about a signature that they refuse without asking the HSM, or
 /// because of what they compute from its answer.
-pub fn signature_fault(verdict: Verdict) -> Option<&'static str> {
+pub fn signature_error(verdict: Verdict) -> Option<&'static str> {
     match verdict {
         Verdict::WrongLength => Some("Invalid signature length"),
         Verdict::OtherDigest => Some("Failed to verify signature"),

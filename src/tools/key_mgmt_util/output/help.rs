@@ -19,15 +19,15 @@ pub fn render(s: Style, command: &Command) -> String {
     let syntax = syntax + &"\n".repeat(command.gap);
     // The syntax shows the flags that every client has; those of one vendor follow it.
     let (syntax, end) = syntax.split_at(syntax.trim_end().len());
-    let own: String = declarations()
-        .filter(|flag| flag.only_of.is_some() && flag.optional)
+    let vendor_flags: String = declarations()
+        .filter(|flag| flag.only_for.is_some() && flag.optional)
         .map(|flag| format!("\n\t\t\t[{} {}]", flag.name, flag.placeholder))
         .collect();
-    let syntax = [syntax, &own, end].concat().replace('\t', i);
+    let syntax = [syntax, &vendor_flags, end].concat().replace('\t', i);
     let mut text = format!("\n\nDescription\n===========\n{purpose}\n\n{syntax}\n");
     // The client has blanks here.
-    let blanks = if command.group == Group::Quorum { "   " } else { "" };
-    let help_flag = format!("Shows this text{blanks}");
+    let spaces = if command.group == Group::Quorum { "   " } else { "" };
+    let help_flag = format!("Shows this text{spaces}");
     text += &explained(i, "Where: -h", &[help_flag], command.column);
     for declaration in declarations() {
         let explanation = declaration.explanation();
@@ -52,10 +52,10 @@ fn explained(i: &str, flag: &str, explanation: &[String], column: usize) -> Stri
     let text = explanation.iter().take(1).cloned().chain(others).collect::<String>();
     // A flag that reaches the column keeps a blank before its explanation.
     let length = flag.trim_start_matches('\n').len();
-    let blanks = " ".repeat(column.saturating_sub(length).max(1));
+    let spaces = " ".repeat(column.saturating_sub(length).max(1));
     match text.strip_prefix('\t') {
         Some(text) => format!("{flag}  {text}"),
-        None => format!("{flag}{blanks}{text}"),
+        None => format!("{flag}{spaces}{text}"),
     }
 }
 

@@ -21,39 +21,39 @@ fn fips(state: FipsState) -> String {
 pub fn hsm(i: &str, information: &HsmInformation) -> String {
     let row = |name: &str, value: &str| format!("{i}{name:<21}:{value}\n");
     let number = |name: &str, value: u64| row(name, &value.to_string());
-    let blank = String::from("\n");
+    let newline = String::from("\n");
     [
-        blank.clone(),
+        newline.clone(),
         row("Label", LABEL),
         row("Model", MODEL),
         row("Serial Number", &information.serial_number),
         number("HSM Flags", 0),
         row("FIPS state", &fips(information.fips_state)),
-        blank.clone(),
+        newline.clone(),
         row("Manufacturer ID", " "),
         row("Device ID", "00"),
         row("Class Code", "00"),
         row("System vendor ID", "00"),
         row("SubSystem ID", "00"),
-        blank.clone(),
-        blank.clone(),
+        newline.clone(),
+        newline.clone(),
         number("TotalPublicMemory", information.public_memory),
         number("FreePublicMemory", information.free_public_memory),
         number("TotalPrivateMemory", information.private_memory),
         number("FreePrivateMemory", information.free_private_memory),
-        blank.clone(),
+        newline.clone(),
         row("Hardware Major", "0"),
         row("Hardware Minor", "0"),
-        blank.clone(),
+        newline.clone(),
         row("Firmware Major", env!("CARGO_PKG_VERSION_MAJOR")),
         row("Firmware Minor", &format!("{:0>2}", env!("CARGO_PKG_VERSION_MINOR"))),
-        blank.clone(),
+        newline.clone(),
         row("Temperature", "0 C"),
-        blank.clone(),
+        newline.clone(),
         row("Build Number", BUILD),
-        blank.clone(),
+        newline.clone(),
         row("Firmware ID", concat!("kmu-", env!("CARGO_PKG_VERSION"))),
-        blank,
+        newline,
     ]
     .concat()
 }

@@ -60,7 +60,7 @@ mod tests {
             indent: "  ",
             templates: &classic::TEMPLATES,
             vendor: Vendor::Aws,
-            is_alibabas: false,
+            is_alibaba: false,
         };
         let v3 = Style { templates: &v3::TEMPLATES, indent: "\t", ..classic };
         for count in [1, 14, 15, 16, 30, 1499, 1500, 1501, 4000] {

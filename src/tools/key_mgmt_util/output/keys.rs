@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::templates::Style;
-use crate::tools::key_mgmt_util::reply::{Exported, KeyMade, Maker, PairMaker};
+use crate::tools::key_mgmt_util::reply::{Exported, KeyCreated, KeyOrigin, PairAlgorithm};
 use kmu_hsm::key::Class;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Answer, ExportStep, ImportStep, KeyInfo, KeyPair, Status};
@@ -12,15 +12,15 @@ pub fn key_pair(
     s: Style,
     answer: &Answer<KeyPair>,
     attestation: Option<bool>,
-    maker: PairMaker,
+    algorithm: PairAlgorithm,
 ) -> String {
     let i = s.indent;
     let lost = answer.status.code == ReturnCode::DAEMON_UNREACHABLE;
-    let name = match maker {
+    let name = match algorithm {
         // These two ask the partition for its FIPS state first.
-        PairMaker::Rsa | PairMaker::Dsa if lost => "Cfm3GetPartitionInfo",
-        PairMaker::Dsa => "Cfm3GenerateKeyPair:",
-        PairMaker::Rsa | PairMaker::Ecc => "Cfm3GenerateKeyPair",
+        PairAlgorithm::Rsa | PairAlgorithm::Dsa if lost => "Cfm3GetPartitionInfo",
+        PairAlgorithm::Dsa => "Cfm3GenerateKeyPair:",
+        PairAlgorithm::Rsa | PairAlgorithm::Ecc => "Cfm3GenerateKeyPair",
     };
     let result = s.returned(name, answer.status.code);
     let handles = answer.value.map_or_else(String::new, |pair| key_pair_handles(i, pair));
@@ -36,9 +36,9 @@ pub fn key_pair_handles(i: &str, pair: KeyPair) -> String {
 }
 
 /// imSymKey and importPrivateKey.
-pub fn key_imported(s: Style, made: &KeyMade, reached: ImportStep, on_host: bool) -> String {
-    let calls = match made.maker {
-        Maker::ImportPrivate => s.templates.calls.import_private,
+pub fn key_imported(s: Style, created: &KeyCreated, reached: ImportStep, on_host: bool) -> String {
+    let calls = match created.origin {
+        KeyOrigin::ImportPrivate => s.templates.calls.import_private,
         _ => s.templates.calls.import_secret,
     };
     let [wrap, template, unwrap] = calls;
@@ -48,28 +48,28 @@ pub fn key_imported(s: Style, made: &KeyMade, reached: ImportStep, on_host: bool
     let (silent, shown) = steps.split_at(usize::from(on_host));
     let host_failed = silent.iter().any(|(step, _)| *step == reached);
     let host = if host_failed { "AES_wrap_key failed\n" } else { "" };
-    host.to_owned() + &import_steps(s, shown, made, reached) + &handle_and_rest(s, made)
+    host.to_owned() + &import_steps(s, shown, created, reached) + &handle_and_rest(s, created)
 }
 
 /// unWrapKey without a header.
-pub fn bare_key_unwrapped(s: Style, made: &KeyMade, reached: ImportStep) -> String {
+pub fn bare_key_unwrapped(s: Style, created: &KeyCreated, reached: ImportStep) -> String {
     let steps = [
         (ImportStep::Template, "Cfm3CreateUnwrapTemplate2 returned"),
         (ImportStep::Unwrap, "Cfm2UnWrapWithTemplate3 returned"),
     ];
-    import_steps(s, &steps, made, reached) + &handle_and_rest(s, made)
+    import_steps(s, &steps, created, reached) + &handle_and_rest(s, created)
 }
 
 /// The result lines of an import up to the step that it reached.
 fn import_steps(
     s: Style,
     steps: &[(ImportStep, &str)],
-    made: &KeyMade,
+    created: &KeyCreated,
     reached: ImportStep,
 ) -> String {
     let line = |(step, words): &(ImportStep, &str)| {
         let last = *step == reached;
-        s.result(words, if last { made.answer.status.code } else { ReturnCode::SUCCESS })
+        s.result(words, if last { created.answer.status.code } else { ReturnCode::SUCCESS })
     };
     steps.iter().filter(|(step, _)| *step <= reached).map(line).collect()
 }
@@ -126,44 +126,48 @@ pub fn key_wrapped(s: Style, status: &Status, file: &Path, length: usize) -> Str
     if s.templates.wrap_result_first { result + &wrapped } else { wrapped + &result }
 }
 
-pub fn key_made(s: Style, made: &KeyMade) -> String {
-    let code = made.answer.status.code;
-    match made.maker {
-        Maker::CreatePublic => {
+pub fn key_created(s: Style, created: &KeyCreated) -> String {
+    let code = created.answer.status.code;
+    match created.origin {
+        KeyOrigin::CreatePublic => {
             let result = s.returned("Cfm3CreateRSAPublicKey", code);
-            handle_when_complete(s, made) + &result + &s.cluster(&made.answer.status)
+            handle_when_complete(s, created) + &result + &s.cluster(&created.answer.status)
         }
-        Maker::ImportPublic => {
+        KeyOrigin::ImportPublic => {
             let result = s.returned("Cfm3CreatePublicKey", code);
-            result + &handle_when_complete(s, made) + &s.cluster(&made.answer.status)
+            result + &handle_when_complete(s, created) + &s.cluster(&created.answer.status)
         }
-        Maker::GeneratePasswordBased => {
-            s.returned("Cfm3GeneratePBEKey", code) + &handle_and_rest(s, made)
+        KeyOrigin::GeneratePasswordBased => {
+            s.returned("Cfm3GeneratePBEKey", code) + &handle_and_rest(s, created)
         }
-        Maker::Unwrap => s.result(s.templates.calls.unwrap, code) + &handle_and_rest(s, made),
-        Maker::UnwrapWithSize => s.result("Cfm3UnWrapKeyWithSize", code) + &handle_line(s, made),
-        Maker::InsertMasked => {
-            s.returned("Cfm3InsertMaskedObject", code) + &handle_and_rest(s, made)
+        KeyOrigin::Unwrap => {
+            s.result(s.templates.calls.unwrap, code) + &handle_and_rest(s, created)
         }
-        _ => s.returned("Cfm3GenerateSymmetricKey", code) + &handle_and_rest(s, made),
+        KeyOrigin::UnwrapWithSize => {
+            s.result("Cfm3UnWrapKeyWithSize", code) + &handle_line(s, created)
+        }
+        KeyOrigin::InsertMasked => {
+            s.returned("Cfm3InsertMaskedObject", code) + &handle_and_rest(s, created)
+        }
+        _ => s.returned("Cfm3GenerateSymmetricKey", code) + &handle_and_rest(s, created),
     }
 }
 
 /// The line with the handle, if enough nodes have the key. Otherwise it follows after the wait.
-fn handle_when_complete(s: Style, made: &KeyMade) -> String {
-    if made.answer.status.code.is_success() { handle_line(s, made) } else { String::new() }
+fn handle_when_complete(s: Style, created: &KeyCreated) -> String {
+    if created.answer.status.code.is_success() { handle_line(s, created) } else { String::new() }
 }
 
 /// The line with the handle, if there is one.
-fn handle_line(s: Style, made: &KeyMade) -> String {
-    made.answer.value.map_or_else(String::new, |key| s.new_handle(made.maker, key))
+fn handle_line(s: Style, created: &KeyCreated) -> String {
+    created.answer.value.map_or_else(String::new, |key| s.new_handle(created.origin, key))
 }
 
 /// The handle, the attestation and the cluster block.
-fn handle_and_rest(s: Style, made: &KeyMade) -> String {
+fn handle_and_rest(s: Style, created: &KeyCreated) -> String {
     let i = s.indent;
-    let attestation = made.attested.map_or_else(String::new, |passed| attested(i, passed));
-    handle_line(s, made) + &attestation + &s.cluster(&made.answer.status)
+    let attestation = created.attested.map_or_else(String::new, |passed| attested(i, passed));
+    handle_line(s, created) + &attestation + &s.cluster(&created.answer.status)
 }
 
 pub fn attested(i: &str, passed: bool) -> String {

@@ -51,8 +51,8 @@ pub fn help_table(s: Style) -> String {
 pub fn brief_help(vendor: Vendor) -> String {
     let mut text = String::from("\n\"help COMMAND\" explains a command. There are:\n");
     for (group, headings) in GROUPS {
-        let own = COMMANDS.iter().filter(|command| command.group == group);
-        let names = own.map(|command| command.name()).collect::<Vec<_>>();
+        let members = COMMANDS.iter().filter(|command| command.group == group);
+        let names = members.map(|command| command.name()).collect::<Vec<_>>();
         let heading = headings.last().unwrap_or(&"").trim_end_matches(':');
         let mut line = format!("  {heading}:");
         for name in names {

@@ -57,7 +57,7 @@ const AZURE_VERSION: &str = "Version info, Client Version: 2.09.07.02, \
 const ALIBABA_NAME: &str = "key_mgmt_tool";
 
 #[derive(Clone, Copy, Debug)]
-pub struct Output {
+pub struct OutputFormat {
     firmware: Firmware,
     vendor: Vendor,
     indent: Indent,
@@ -66,16 +66,16 @@ pub struct Output {
     /// Whether the list of commands fits on a screen, and is printed only on request.
     is_brief: bool,
     /// Whether the client is Alibaba's, which spells a word correctly.
-    is_alibabas: bool,
+    is_alibaba: bool,
 }
 
-impl Default for Output {
+impl Default for OutputFormat {
     fn default() -> Self {
         Self::new(Firmware::default(), Vendor::default(), None)
     }
 }
 
-impl Output {
+impl OutputFormat {
     /// The prompt, which is the same everywhere.
     pub const PROMPT: &'static str = "\nCommand:  ";
 
@@ -86,7 +86,7 @@ impl Output {
             Firmware::First => Indent::Blanks,
             Firmware::Later => Indent::Tab,
         });
-        Self { firmware, vendor, indent, is_json: false, is_brief: false, is_alibabas: false }
+        Self { firmware, vendor, indent, is_json: false, is_brief: false, is_alibaba: false }
     }
 
     /// The same output, as JSON or not.
@@ -102,13 +102,13 @@ impl Output {
     /// The same output, of the client that has this name.
     pub fn with_program(self, name: Option<&OsStr>) -> Self {
         let stem = name.and_then(|name| Path::new(name).file_stem());
-        Self { is_alibabas: stem.is_some_and(|stem| stem == ALIBABA_NAME), ..self }
+        Self { is_alibaba: stem.is_some_and(|stem| stem == ALIBABA_NAME), ..self }
     }
 
     /// The options with which a replay prints the same, apart from those of the session.
     pub fn recorded_options(self) -> impl Iterator<Item = String> {
         let brief = self.is_brief.then(|| String::from("--brief-help"));
-        brief.into_iter().chain(self.is_alibabas.then(|| format!("--program {ALIBABA_NAME}")))
+        brief.into_iter().chain(self.is_alibaba.then(|| format!("--program {ALIBABA_NAME}")))
     }
 
     /// Whether a command's replies are collected into one object.
@@ -117,7 +117,7 @@ impl Output {
     }
 
     /// Adds a reply to the record of its command.
-    pub fn collect(self, record: &mut json::Record, reply: &Reply) {
+    pub fn collect(self, record: &mut json::JsonRecord, reply: &Reply) {
         record.add(self.style(), reply);
     }
 
@@ -133,7 +133,7 @@ impl Output {
             indent: self.indent.text(),
             templates: self.templates(),
             vendor: self.vendor,
-            is_alibabas: self.is_alibabas,
+            is_alibaba: self.is_alibaba,
         }
     }
 
@@ -166,7 +166,7 @@ impl Output {
             Reply::HelpTable if self.is_brief => lists::brief_help(self.vendor),
             // The hint on standard error is enough.
             Reply::UnknownCommand(_) if self.is_brief => String::new(),
-            Reply::Usage(command, usage) if self.is_brief && !usage.help_asked => {
+            Reply::Usage(command, usage) if self.is_brief && !usage.help_requested => {
                 replies::brief_usage(self.style(), command, usage)
             }
             reply => replies::render(self.style(), reply),

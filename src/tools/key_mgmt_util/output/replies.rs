@@ -21,15 +21,15 @@ pub fn render(s: Style, reply: &Reply) -> String {
     let i = s.indent;
     match reply {
         Reply::HelpTable | Reply::UnknownCommand(_) => lists::help_table(s),
-        Reply::Explained(name) => on_command(name, |command| extended_help::render(s, command)),
-        Reply::Cancelled | Reply::Doubts(_) => String::new(),
+        Reply::ExtendedHelp(name) => on_command(name, |command| extended_help::render(s, command)),
+        Reply::Cancelled | Reply::Hints(_) => String::new(),
         // On a terminal, the line has ^C already.
         Reply::WaitEnded => String::from("\n"),
-        Reply::PartitionUnread(usage, status) => {
+        Reply::PartitionQueryFailed(usage, status) => {
             usage_text(i, usage) + &s.returned("Cfm3GetPartitionInfo", status.code)
         }
         Reply::Usage(name, usage) => usage_text(i, usage) + &usage_help(s, name, usage),
-        Reply::Say(template, values) | Reply::Warn(template, values) => {
+        Reply::Error(template, values) | Reply::Warn(template, values) => {
             let values: Vec<_> = values.iter().map(|value| value as &dyn Display).collect();
             s.fill(template, &values)
         }
@@ -39,7 +39,7 @@ pub fn render(s: Style, reply: &Reply) -> String {
             s.returned(name, status.code) + &s.login_cluster(status)
         }
         Reply::LoginStatus(user_type) => login_status(i, *user_type),
-        Reply::LoginStatusUnread(status) => {
+        Reply::LoginStatusFailed(status) => {
             let code = status.code;
             format!("\n{i}Cfm3GetLoginStatus Failure: 0x{:02x} : {}\n", code.0, code.text())
         }
@@ -49,13 +49,15 @@ pub fn render(s: Style, reply: &Reply) -> String {
             users + &s.returned("Cfm3ListUsers", answer.status.code)
         }
 
-        Reply::KeyPairGenerated(answer, attestation, maker) => {
-            keys::key_pair(s, answer, *attestation, *maker)
+        Reply::KeyPairGenerated(answer, attestation, algorithm) => {
+            keys::key_pair(s, answer, *attestation, *algorithm)
         }
         Reply::KeyPairHandles(pair) => keys::key_pair_handles(i, *pair),
-        Reply::KeyMade(made) => keys::key_made(s, made),
-        Reply::KeyImported(made, step, on_host) => keys::key_imported(s, made, *step, *on_host),
-        Reply::BareKeyUnwrapped(made, step) => keys::bare_key_unwrapped(s, made, *step),
+        Reply::KeyCreated(created) => keys::key_created(s, created),
+        Reply::KeyImported(created, step, on_host) => {
+            keys::key_imported(s, created, *step, *on_host)
+        }
+        Reply::BareKeyUnwrapped(created, step) => keys::bare_key_unwrapped(s, created, *step),
         Reply::BerLength(length) => format!("BER encoded key length is {length}\n"),
         Reply::KeyExported(exported) => keys::key_exported(s, exported),
         Reply::PublicKeyExported(status, file) => {
@@ -82,7 +84,7 @@ pub fn render(s: Style, reply: &Reply) -> String {
         },
         Reply::KeyWrapped(status, file, length) => keys::key_wrapped(s, status, file, *length),
         Reply::MaskedObjectExtracted(status, file) => {
-            let said = match status.code {
+            let message = match status.code {
                 ReturnCode::SUCCESS => {
                     let file = file.display();
                     format!("\n{i}Object was masked and written to file \"{file}\" \n")
@@ -92,14 +94,14 @@ pub fn render(s: Style, reply: &Reply) -> String {
                 }
                 _ => String::new(),
             };
-            said + &s.returned("Cfm3ExtractMaskedObject", status.code)
+            message + &s.returned("Cfm3ExtractMaskedObject", status.code)
         }
         Reply::HostWrapped(wrapped) => host_wrapped(s, wrapped),
         Reply::FakePemWritten(outcome) => fake_pem(s, outcome),
         Reply::HandleFileExamined(file, verdict) => handle_file(i, file, *verdict),
         Reply::Signed(status, file) => (s.templates.signed)(s, status, file),
         Reply::Verified(answer) => (s.templates.verified)(s, answer),
-        Reply::KeyHandle(maker, handle) => s.new_handle(*maker, *handle),
+        Reply::KeyHandle(origin, handle) => s.new_handle(*origin, *handle),
         Reply::TooFewServers(successes) => too_few_servers(*successes),
         Reply::Polled(polled) => polled_key(s, polled),
         Reply::RollingBack(wanted) => {

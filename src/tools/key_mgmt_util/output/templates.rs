@@ -3,8 +3,8 @@
 use std::fmt::Display;
 use std::path::Path;
 
-use super::attribute_file::Form;
-use crate::tools::key_mgmt_util::reply::Maker;
+use super::attribute_file::AttributeFormat;
+use crate::tools::key_mgmt_util::reply::KeyOrigin;
 use kmu_hsm::crypto::signature::Verdict;
 use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;
@@ -63,7 +63,7 @@ pub struct Templates {
     pub attributes_counted: &'static str,
     /// getAttribute: the file.
     pub attributes_written: &'static str,
-    pub attribute_file: Form,
+    pub attribute_file: AttributeFormat,
 }
 
 /// The names that a dialect's result lines have for the steps of a command, with the word that
@@ -91,7 +91,7 @@ pub struct Style {
     pub indent: &'static str,
     pub templates: &'static Templates,
     pub vendor: Vendor,
-    pub is_alibabas: bool,
+    pub is_alibaba: bool,
 }
 
 impl Style {
@@ -148,17 +148,17 @@ impl Style {
     }
 
     /// The line with the handle of a new key.
-    pub fn new_handle(self, maker: Maker, handle: Handle) -> String {
-        let template = match maker {
-            Maker::GenerateSymmetric => "\n{i}Symmetric Key Created.  Key Handle: {}\n",
-            Maker::GeneratePasswordBased => "\n{i}PBE Key Created.  Key Handle: {}\n",
-            Maker::InsertMasked => "{i}New Key Handle: {} \n",
-            Maker::CreatePublic => "\n{i}Public Key Created.  Key Handle: {}\n",
-            Maker::ImportPublic => "\nPublic Key Handle: {} \n",
-            Maker::UnwrapWithSize => "\n{i}Key Unwrapped.  Key Handle: {} \n",
-            Maker::Unwrap => self.templates.unwrapped,
-            Maker::ImportSymmetric => self.templates.secret_imported,
-            Maker::ImportPrivate => self.templates.private_imported,
+    pub fn new_handle(self, origin: KeyOrigin, handle: Handle) -> String {
+        let template = match origin {
+            KeyOrigin::GenerateSymmetric => "\n{i}Symmetric Key Created.  Key Handle: {}\n",
+            KeyOrigin::GeneratePasswordBased => "\n{i}PBE Key Created.  Key Handle: {}\n",
+            KeyOrigin::InsertMasked => "{i}New Key Handle: {} \n",
+            KeyOrigin::CreatePublic => "\n{i}Public Key Created.  Key Handle: {}\n",
+            KeyOrigin::ImportPublic => "\nPublic Key Handle: {} \n",
+            KeyOrigin::UnwrapWithSize => "\n{i}Key Unwrapped.  Key Handle: {} \n",
+            KeyOrigin::Unwrap => self.templates.unwrapped,
+            KeyOrigin::ImportSymmetric => self.templates.secret_imported,
+            KeyOrigin::ImportPrivate => self.templates.private_imported,
         };
         self.fill(template, &[&handle])
     }

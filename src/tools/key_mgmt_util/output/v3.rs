@@ -3,8 +3,8 @@
 
 use std::path::Path;
 
-use super::attribute_file::Form;
-use super::files::{signature_fault, unfit_mechanism};
+use super::attribute_file::AttributeFormat;
+use super::files::{signature_error, unsupported_mechanism};
 use super::templates::{Calls, Style, Templates};
 use kmu_hsm::crypto::signature::Verdict;
 use kmu_hsm::return_code::ReturnCode;
@@ -55,7 +55,7 @@ pub const TEMPLATES: Templates = Templates {
     shared: "\n{i}Shared with following {} user(s):",
     attributes_counted: "\nAttribute size: {}, count: {}\n",
     attributes_written: "Written to: {} file\n",
-    attribute_file: Form {
+    attribute_file: AttributeFormat {
         dump_begins: "",
         later_attributes: true,
         label_and_id: 304,
@@ -65,7 +65,7 @@ pub const TEMPLATES: Templates = Templates {
 
 fn signed(s: Style, status: &Status, file: &Path) -> String {
     let i = s.indent;
-    let said = match status.code {
+    let message = match status.code {
         // The client names the file even if it could not be written.
         ReturnCode::SUCCESS | ReturnCode::WRITE_OUTPUT_FILE => {
             let file = file.display();
@@ -73,28 +73,28 @@ fn signed(s: Style, status: &Status, file: &Path) -> String {
                 "\n{i}Signature creation successful\n\n{i}signature is written to file {file}\n"
             )
         }
-        _ => unfit_mechanism(i, status, "signature"),
+        _ => unsupported_mechanism(i, status, "signature"),
     };
-    said + &s.result("Cfm3Sign: sign returned", status.code)
+    message + &s.result("Cfm3Sign: sign returned", status.code)
 }
 
 fn verified(s: Style, answer: &Answer<Verdict>) -> String {
     let (i, status) = (s.indent, &answer.status);
     let line = |words: &str| format!("\n{i}{words}\n");
-    let (said, code) = match answer.value {
+    let (message, code) = match answer.value {
         // AWS's client misspells this word, too.
         Some(Verdict::Valid) => {
-            let word = if s.is_alibabas { "verification" } else { "verifition" };
+            let word = if s.is_alibaba { "verification" } else { "verifition" };
             (line(&format!("Signature {word} successful")), status.code)
         }
         // Errors that the client finds by itself have a code of their own.
-        Some(verdict) => match signature_fault(verdict) {
+        Some(verdict) => match signature_error(verdict) {
             Some(words) => (line(words), ReturnCode::INVALID_INPUT),
             None => (String::new(), status.code),
         },
-        None => (unfit_mechanism(i, status, "verification"), status.code),
+        None => (unsupported_mechanism(i, status, "verification"), status.code),
     };
-    said + &s.returned("Cfm3Verify", code)
+    message + &s.returned("Cfm3Verify", code)
 }
 
 fn users(i: &str, users: &[User]) -> String {

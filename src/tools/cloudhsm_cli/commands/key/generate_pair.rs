@@ -98,7 +98,7 @@ pub struct NewPair {
 }
 
 #[derive(Serialize)]
-struct Pair {
+struct GeneratedPair {
     public_key: DescribedKey,
     private_key: DescribedKey,
 }
@@ -130,7 +130,7 @@ impl GeneratePair {
         let described = context.describe(&[created.public, created.private])?;
         let [public_key, private_key] =
             <[_; 2]>::try_from(described).map_err(|_| Failure::new("The new keys are gone."))?;
-        success(Pair { public_key, private_key })
+        success(GeneratedPair { public_key, private_key })
     }
 }
 

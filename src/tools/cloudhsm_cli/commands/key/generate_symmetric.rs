@@ -7,13 +7,13 @@ use kmu_hsm::key::{Class, KeyType};
 #[derive(Subcommand)]
 pub enum GenerateSymmetric {
     /// Generate an AES key
-    Aes(Generate),
+    Aes(GenerateKey),
     /// Generate a Generic Secret key
-    GenericSecret(Generate),
+    GenericSecret(GenerateKey),
 }
 
 #[derive(Args)]
-pub struct Generate {
+pub struct GenerateKey {
     #[command(flatten)]
     key: NewSecretKey,
 
@@ -24,7 +24,7 @@ pub struct Generate {
 
 impl GenerateSymmetric {
     pub fn run(self, context: &mut Context<'_>) -> CommandResult {
-        let (key_type, Generate { key, key_length_bytes }) = match self {
+        let (key_type, GenerateKey { key, key_length_bytes }) = match self {
             Self::Aes(command) => (KeyType::Aes, command),
             Self::GenericSecret(command) => (KeyType::GenericSecret, command),
         };

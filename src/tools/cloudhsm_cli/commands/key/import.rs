@@ -19,7 +19,7 @@ pub enum Import {
         label: String,
         /// Key type and class of the imported key
         #[arg(long, value_enum)]
-        key_type_class: KeyTypeClass,
+        key_type_class: PublicKeyType,
         /// Space separated list of key attributes in the form of KEY_ATTRIBUTE_NAME=KEY_ATTRIBUTE_VALUE for the imported key
         #[arg(long, num_args = 0.., value_name = "IMPORT_KEY_ATTRIBUTES")]
         attributes: Vec<String>,
@@ -27,7 +27,7 @@ pub enum Import {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum KeyTypeClass {
+pub enum PublicKeyType {
     EcPublic,
     RsaPublic,
 }
@@ -45,8 +45,8 @@ impl Import {
         let template = template(Class::Public, &label, &attributes)?;
         let key = context.read_public_key(&path)?;
         let wanted = match key_type_class {
-            KeyTypeClass::EcPublic => Algorithm::Ec,
-            KeyTypeClass::RsaPublic => Algorithm::Rsa,
+            PublicKeyType::EcPublic => Algorithm::Ec,
+            PublicKeyType::RsaPublic => Algorithm::Rsa,
         };
         if key.algorithm != wanted {
             return Err(Failure::new(format!(

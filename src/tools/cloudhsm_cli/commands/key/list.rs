@@ -7,7 +7,7 @@ use crate::tools::cloudhsm_cli::described_key::{DescribedKey, unless_deleted};
 use crate::tools::cloudhsm_cli::filter::Filter;
 
 #[derive(Args)]
-pub struct List {
+pub struct ListKeys {
     /// Key reference (e.g. key-reference=0xabc) or space separated list of key attributes in the form of attr.KEY_ATTRIBUTE_NAME=KEY_ATTRIBUTE_VALUE to select matching key(s) to list
     #[arg(long, num_args = 0.., value_name = "FILTER")]
     filter: Vec<String>,
@@ -26,7 +26,7 @@ pub struct List {
 }
 
 #[derive(Serialize)]
-struct Page {
+struct KeyPage {
     matched_keys: Vec<Matched>,
     total_key_count: usize,
     returned_key_count: usize,
@@ -41,16 +41,16 @@ enum Matched {
     #[serde(rename_all = "kebab-case")]
     Brief {
         key_reference: String,
-        attributes: Label,
+        attributes: LabelOnly,
     },
 }
 
 #[derive(Serialize)]
-struct Label {
+struct LabelOnly {
     label: String,
 }
 
-impl List {
+impl ListKeys {
     pub fn run(self, context: &mut Context<'_>) -> CommandResult {
         let start = match &self.starting_token {
             Some(token) => token.parse().map_err(|_| {
@@ -71,13 +71,13 @@ impl List {
             let brief = |handle: &_| {
                 let key = unless_deleted(request.describe_key(*handle))?;
                 Some(key.map(|key| {
-                    let attributes = Label { label: key.label.as_str().to_owned() };
+                    let attributes = LabelOnly { label: key.label.as_str().to_owned() };
                     Matched::Brief { key_reference: reference(*handle), attributes }
                 }))
             };
             page.iter().filter_map(brief).collect::<Result<_, Failure>>()?
         };
-        success(Page {
+        success(KeyPage {
             returned_key_count: matched_keys.len(),
             matched_keys,
             total_key_count: found.len(),

@@ -10,7 +10,7 @@ use kmu_hsm::crypto::wrap::{Hash, Mechanism};
 
 /// The options of AES-GCM.
 #[derive(Args)]
-pub struct Gcm {
+pub struct GcmArgs {
     /// Aes GCM tag length in bits
     #[arg(long)]
     tag_length_bits: u32,
@@ -22,7 +22,7 @@ pub struct Gcm {
 
 /// The options of RSA-OAEP.
 #[derive(Args)]
-pub struct Oaep {
+pub struct OaepArgs {
     /// Hash function
     #[arg(long, value_enum)]
     hash_function: HashFunction,
@@ -42,7 +42,7 @@ pub fn plain(mechanism: Mechanism) -> WrapMechanism {
     }
 }
 
-impl Gcm {
+impl GcmArgs {
     pub fn of(&self, mechanism: Mechanism) -> Result<WrapMechanism, Failure> {
         let bits = self.tag_length_bits;
         let tag_length = u8::try_from(bits / 8).ok().filter(|_| bits.is_multiple_of(8));
@@ -54,7 +54,7 @@ impl Gcm {
     }
 }
 
-impl Oaep {
+impl OaepArgs {
     pub fn of(&self, mechanism: Mechanism) -> Result<WrapMechanism, Failure> {
         self.mgf.check(self.hash_function)?;
         Ok(WrapMechanism { hash: self.hash_function.hash().into(), ..plain(mechanism) })

@@ -34,7 +34,7 @@ pub enum KeyCommand {
     #[command(subcommand)]
     Import(import::Import),
     /// List keys the current user owns, shared and public keys in the HSM cluster
-    List(list::List),
+    List(list::ListKeys),
     /// Replicate a key from a source to a destination cluster
     Replicate(ReplicateKey),
     /// Set an attribute for a key in the HSM cluster

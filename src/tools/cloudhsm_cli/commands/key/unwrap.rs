@@ -1,6 +1,6 @@
 //! `key unwrap`.
 
-use super::mechanism::{Gcm, Oaep, hexadecimal, plain};
+use super::mechanism::{GcmArgs, OaepArgs, hexadecimal, plain};
 use super::{NewSecretKey, Selection};
 use crate::tools::cloudhsm_cli::commands::prelude::*;
 use kmu_hsm::attribute::Attribute;
@@ -13,56 +13,56 @@ pub enum Unwrap {
     /// Unwraps a key with AES-GCM
     AesGcm {
         #[command(flatten)]
-        key: WrappedKey,
+        key: UnwrapArgs,
         #[command(flatten)]
-        gcm: Gcm,
+        gcm: GcmArgs,
         /// Initial value used to wrap the key, in hex
         #[arg(long)]
         iv: String,
     },
     /// Unwraps a key with AES key wrap, without padding
-    AesNoPad(WrappedKey),
+    AesNoPad(UnwrapArgs),
     /// Unwraps a key with AES key wrap and PKCS5 padding
-    AesPkcs5Pad(WrappedKey),
+    AesPkcs5Pad(UnwrapArgs),
     /// Unwraps a key with AES key wrap and zero padding
-    AesZeroPad(WrappedKey),
+    AesZeroPad(UnwrapArgs),
     /// Unwraps a key with AES-GCM. The initialization vector precedes the wrapped key
     CloudhsmAesGcm {
         #[command(flatten)]
-        key: WrappedKey,
+        key: UnwrapArgs,
         #[command(flatten)]
-        gcm: Gcm,
+        gcm: GcmArgs,
     },
     /// Unwraps an AES key with RSA-OAEP, and the key with that one
     RsaAes {
         #[command(flatten)]
-        key: WrappedKey,
+        key: UnwrapArgs,
         #[command(flatten)]
-        oaep: Oaep,
+        oaep: OaepArgs,
     },
     /// Unwraps a key with RSA-OAEP
     RsaOaep {
         #[command(flatten)]
-        key: WrappedKey,
+        key: UnwrapArgs,
         #[command(flatten)]
-        oaep: Oaep,
+        oaep: OaepArgs,
     },
     /// Unwraps a key with RSA and PKCS#1 v1.5 padding
-    RsaPkcs(WrappedKey),
+    RsaPkcs(UnwrapArgs),
 }
 
 /// The wrapped key, the key that opens it, and what the new key is to be.
 #[derive(Args)]
-pub struct WrappedKey {
+pub struct UnwrapArgs {
     #[command(flatten)]
     unwrapping: Selection,
 
     #[command(flatten)]
-    data: Data,
+    data: WrappedData,
 
     /// Key type and class of wrapped key
     #[arg(long, value_enum)]
-    key_type_class: KeyTypeClass,
+    key_type_class: WrappedKeyType,
 
     #[command(flatten)]
     key: NewSecretKey,
@@ -70,7 +70,7 @@ pub struct WrappedKey {
 
 #[derive(Args)]
 #[group(required = true, multiple = false)]
-struct Data {
+struct WrappedData {
     /// Path to the binary file containing the wrapped key data
     #[arg(long)]
     data_path: Option<PathBuf>,
@@ -81,7 +81,7 @@ struct Data {
 }
 
 #[derive(Clone, Copy, ValueEnum)]
-enum KeyTypeClass {
+enum WrappedKeyType {
     Aes,
     Des3,
     EcPrivate,
@@ -108,7 +108,7 @@ impl Unwrap {
     }
 }
 
-impl WrappedKey {
+impl UnwrapArgs {
     fn unwrap(self, context: &mut Context<'_>, how: WrapMechanism) -> CommandResult {
         let (path, text) = (self.data.data_path.as_deref(), self.data.data.as_deref());
         let wrapped = context.read_either(path, text, "--data")?;
@@ -123,7 +123,7 @@ impl WrappedKey {
     }
 }
 
-impl KeyTypeClass {
+impl WrappedKeyType {
     fn described(self) -> (Class, KeyType) {
         match self {
             Self::Aes => (Class::Secret, KeyType::Aes),

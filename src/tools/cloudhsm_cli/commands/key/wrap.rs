@@ -2,7 +2,7 @@
 
 use base64ct::{Base64, Encoding};
 
-use super::mechanism::{Gcm, Oaep, plain};
+use super::mechanism::{GcmArgs, OaepArgs, plain};
 use crate::tools::cloudhsm_cli::attributes::hexadecimal;
 use crate::tools::cloudhsm_cli::commands::prelude::*;
 use kmu_hsm::attribute::Attribute;
@@ -14,44 +14,44 @@ pub enum Wrap {
     /// Wraps a payload key with AES-GCM. The answer has the initialization vector
     AesGcm {
         #[command(flatten)]
-        keys: Keys,
+        keys: WrapArgs,
         #[command(flatten)]
-        gcm: Gcm,
+        gcm: GcmArgs,
     },
     /// Wraps a payload key with AES key wrap, without padding
-    AesNoPad(Keys),
+    AesNoPad(WrapArgs),
     /// Wraps a payload key with AES key wrap and PKCS5 padding
-    AesPkcs5Pad(Keys),
+    AesPkcs5Pad(WrapArgs),
     /// Wraps a payload key with AES key wrap and zero padding
-    AesZeroPad(Keys),
+    AesZeroPad(WrapArgs),
     /// Wraps a payload key with AES-GCM. The initialization vector precedes the wrapped key
     CloudhsmAesGcm {
         #[command(flatten)]
-        keys: Keys,
+        keys: WrapArgs,
         #[command(flatten)]
-        gcm: Gcm,
+        gcm: GcmArgs,
     },
     /// Wraps a payload key with a new AES key, and that one with RSA-OAEP
     RsaAes {
         #[command(flatten)]
-        keys: Keys,
+        keys: WrapArgs,
         #[command(flatten)]
-        oaep: Oaep,
+        oaep: OaepArgs,
     },
     /// Wraps a payload key with RSA-OAEP
     RsaOaep {
         #[command(flatten)]
-        keys: Keys,
+        keys: WrapArgs,
         #[command(flatten)]
-        oaep: Oaep,
+        oaep: OaepArgs,
     },
     /// Wraps a payload key with RSA and PKCS#1 v1.5 padding
-    RsaPkcs(Keys),
+    RsaPkcs(WrapArgs),
 }
 
 /// The keys, and where the result goes.
 #[derive(Args)]
-pub struct Keys {
+pub struct WrapArgs {
     /// Key reference (e.g. key-reference=0xabc) or space separated list of key attributes in the form of attr.KEY_ATTRIBUTE_NAME=KEY_ATTRIBUTE_VALUE to select a payload key
     #[arg(long, required = true, num_args = 0.., value_name = "PAYLOAD_FILTER")]
     payload_filter: Vec<String>,
@@ -75,7 +75,7 @@ pub struct Keys {
 
 /// The answer for most mechanisms.
 #[derive(Serialize)]
-struct Wrapped {
+struct WrapResponse {
     payload_key_reference: String,
     wrapping_key_reference: String,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -87,7 +87,7 @@ struct Wrapped {
 /// The answer for RSA-OAEP and RSA-AES, whose names the real tool writes with hyphens.
 #[derive(Serialize)]
 #[serde(rename_all = "kebab-case")]
-struct WrappedWithOaep {
+struct OaepWrapResponse {
     payload_key_reference: String,
     wrapping_key_reference: String,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -110,7 +110,7 @@ impl Wrap {
     }
 }
 
-impl Keys {
+impl WrapArgs {
     fn wrap(self, context: &mut Context<'_>, how: WrapMechanism) -> CommandResult {
         let payload =
             context.select(&self.payload_filter).and_then(|key| match key.parameter_set() {
@@ -132,13 +132,18 @@ impl Keys {
         let payload_key_reference = reference(payload);
         let wrapping_key_reference = reference(wrapping);
         if has_oaep {
-            return success(WrappedWithOaep {
+            return success(OaepWrapResponse {
                 payload_key_reference,
                 wrapping_key_reference,
                 wrapped_key_data,
             });
         }
         let iv = wrapped.drawn_vector.as_deref().map(hexadecimal);
-        success(Wrapped { payload_key_reference, wrapping_key_reference, iv, wrapped_key_data })
+        success(WrapResponse {
+            payload_key_reference,
+            wrapping_key_reference,
+            iv,
+            wrapped_key_data,
+        })
     }
 }

@@ -16,7 +16,7 @@ fn every_declared_flag_is_explained_and_every_used_flag_is_declared() {
         let syntax = command.syntax.join(" ");
         let words: Vec<_> = syntax.split([' ', '[', ']', '\t']).collect();
         // The help itself adds the flags of a single vendor to the syntax.
-        let of_all = command.flags.iter().filter(|flag| flag.declaration().only_of.is_none());
+        let of_all = command.flags.iter().filter(|flag| flag.declaration().only_for.is_none());
         for flag in of_all.map(name) {
             assert!(words.contains(&flag), "{} {flag}", command.name());
         }
@@ -135,7 +135,7 @@ fn all_wrong_values_are_named_with_the_right_ones() {
             let words = flags.iter().flat_map(|flag| [flag.name, WRONG]);
             let words: Vec<_> = words.map(|word| Word::new(word.to_owned())).collect();
             let reasons = match parse(command, &words, true, Vendor::Aws) {
-                Ok(arguments) => arguments.doubts().to_vec(),
+                Ok(arguments) => arguments.hints().to_vec(),
                 Err(usage) => usage.reasons,
             };
             for flag in flags {

@@ -49,7 +49,7 @@ fn what_is_missing_is_named_or_comes_with_advice() {
 #[test]
 fn one_command_looks_at_nothing_after_the_question_for_help() {
     let usage = parsed("importPubKey -h -f /no/such -l x").err().unwrap();
-    assert!(usage.help_asked && usage.unreadable_files.is_empty());
+    assert!(usage.help_requested && usage.unreadable_files.is_empty());
     let usage = parsed("insertMaskedObject -h x -f /no/such").err().unwrap();
     assert_eq!(usage.unreadable_files.len(), 1);
 }
@@ -76,7 +76,7 @@ fn an_optional_file_that_cannot_be_read_is_named_and_shows_the_help() {
 fn what_was_given_is_known_and_nothing_else() {
     let arguments = parsed("genSymKey -sess -l x -t 31 -s 32").ok().unwrap();
     assert!(arguments.has(&SESSION) && !arguments.has(&NON_EXTRACTABLE));
-    assert!(arguments.fips_mode() && !arguments.help_due());
+    assert!(arguments.fips_mode() && !arguments.shows_help());
     assert!(!arguments.is_unreadable(&SESSION) && arguments.unreadable_files().count() == 0);
     let outside = parse(find("listUsers").unwrap(), &[], false, Vendor::Aws).ok().unwrap();
     assert!(!outside.fips_mode());
@@ -106,7 +106,7 @@ fn commands_without_words_take_none() {
         let usage = parsed(line).err().unwrap();
         let reasons: Vec<&str> = reason.into_iter().collect();
         assert_eq!(
-            (usage.help_asked, &usage.reasons[..]),
+            (usage.help_requested, &usage.reasons[..]),
             (asked, &reasons.iter().map(|it| (*it).to_owned()).collect::<Vec<_>>()[..]),
             "{line}"
         );
@@ -160,7 +160,7 @@ fn help_is_asked_for_only_without_a_mistake() {
         ("createPublicKey -h x -m zz", false),
         ("deleteKey", false),
     ] {
-        assert_eq!(parsed(line).err().unwrap().help_asked, asked, "{line}");
+        assert_eq!(parsed(line).err().unwrap().help_requested, asked, "{line}");
     }
 }
 

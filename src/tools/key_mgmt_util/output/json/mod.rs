@@ -11,25 +11,25 @@ use crate::shell::tool::Outcome;
 use crate::shell::words::Word;
 use crate::tools::key_mgmt_util::commands;
 use kmu_hsm::return_code::ReturnCode;
-use values::Node;
+use values::NodeResult;
 
 /// The version of the objects' schema. New fields don't change it; every other change does.
 pub const SCHEMA: u32 = 1;
 
 /// The replies of a command so far.
 #[derive(Default, Serialize)]
-pub struct Record {
+pub struct JsonRecord {
     #[serde(skip_serializing_if = "Map::is_empty")]
     result: Map<String, Value>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    nodes: Option<Vec<Node>>,
+    nodes: Option<Vec<NodeResult>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    steps: Vec<Step>,
+    steps: Vec<StepResult>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     polls: Vec<Poll>,
     /// Present as soon as new keys are being deleted again.
     #[serde(skip_serializing_if = "Option::is_none")]
-    rollback: Option<Vec<Ended>>,
+    rollback: Option<Vec<RequestResult>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     messages: Vec<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -38,7 +38,7 @@ pub struct Record {
 
 /// A part of a command that has a result line of its own.
 #[derive(Serialize)]
-struct Step {
+struct StepResult {
     step: &'static str,
     #[serde(flatten)]
     code: Code,
@@ -50,16 +50,16 @@ struct Poll {
     key: &'static str,
     second: u64,
     #[serde(flatten)]
-    ended: Ended,
+    ended: RequestResult,
 }
 
 /// The result of a request, with its nodes.
 #[derive(Serialize)]
-struct Ended {
+struct RequestResult {
     #[serde(flatten)]
     code: Code,
     #[serde(skip_serializing_if = "Option::is_none")]
-    nodes: Option<Vec<Node>>,
+    nodes: Option<Vec<NodeResult>>,
 }
 
 /// A return code with its text.
@@ -83,10 +83,10 @@ struct Object<'a> {
     #[serde(flatten)]
     code: Option<Code>,
     #[serde(flatten)]
-    record: Record,
+    record: JsonRecord,
 }
 
-impl Record {
+impl JsonRecord {
     /// Returns the object of a command with this outcome, with the end of its line. `name` is
     /// `None` for an unreadable line. Unknown names are left out: they may be passwords.
     pub fn finish(self, name: Option<&Word>, outcome: Outcome) -> String {
@@ -108,7 +108,7 @@ impl Record {
 /// The object of a failure outside of a command, with the end of its line.
 pub fn failure(code: Option<ReturnCode>, message: &str) -> String {
     let messages = vec![bare(message)];
-    let record = Record { messages, ..Record::default() };
+    let record = JsonRecord { messages, ..JsonRecord::default() };
     let code = code.map(Into::into);
     line(&Object { schema: SCHEMA, command: None, ok: false, code, record })
 }
@@ -121,7 +121,7 @@ pub fn administered(action: &str, text: &str, result: Option<Value>) -> String {
         _ => Map::new(),
     };
     let messages = if found { Vec::new() } else { vec![bare(text)] };
-    let record = Record { result, messages, ..Record::default() };
+    let record = JsonRecord { result, messages, ..JsonRecord::default() };
     let command = format!("cluster {action}");
     line(&Object { schema: SCHEMA, command: Some(&command), ok: true, code: None, record })
 }

@@ -5,13 +5,13 @@ use std::path::Path;
 use serde_json::Value;
 
 use super::values::{self, ended, file, nodes};
-use super::{Poll, Record, Step, bare};
+use super::{JsonRecord, Poll, StepResult, bare};
 use crate::tools::key_mgmt_util::commands::find;
 use crate::tools::key_mgmt_util::language::{Message, Usage};
 use crate::tools::key_mgmt_util::output::templates::Style;
 use crate::tools::key_mgmt_util::output::{files, replies};
 use crate::tools::key_mgmt_util::reply::Reply;
-use crate::tools::key_mgmt_util::reply::{Exported, FakePem, KeyMade, PolledKey, ValidHandle};
+use crate::tools::key_mgmt_util::reply::{Exported, FakePem, KeyCreated, PolledKey, ValidHandle};
 use kmu_hsm::crypto::signature::Verdict;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Answer, ExportStep, ImportStep, KeyPair, Status};
@@ -27,11 +27,11 @@ const IMPORT_STEPS: [(ImportStep, &str); 3] = [
 const EXPORT_STEPS: [(ExportStep, &str); 2] =
     [(ExportStep::Wrap, "wrap"), (ExportStep::Unwrap, "unwrap")];
 
-impl Record {
+impl JsonRecord {
     /// Adds a reply. Without data, it becomes a message in the wording of `style`.
     pub fn add(&mut self, style: Style, reply: &Reply) {
         match reply {
-            Reply::Explained(name) => {
+            Reply::ExtendedHelp(name) => {
                 self.add_help(style, name);
                 let example = find(name).map(|command| command.example.lines.to_vec());
                 self.set("example", example);
@@ -39,7 +39,7 @@ impl Record {
             Reply::HelpTable => self.set("commands", values::commands()),
             Reply::Usage(name, usage) => {
                 self.add_usage(usage);
-                if usage.help_asked {
+                if usage.help_requested {
                     self.add_help(style, name);
                 }
                 if usage.unknown_curve {
@@ -47,7 +47,7 @@ impl Record {
                     self.set("curves", values::curves(style.vendor));
                 }
             }
-            Reply::PartitionUnread(usage, _) => self.add_usage(usage),
+            Reply::PartitionQueryFailed(usage, _) => self.add_usage(usage),
 
             Reply::Returned(_, status)
             | Reply::LoginReturned(_, status)
@@ -61,12 +61,12 @@ impl Record {
                 self.add_pair(answer);
                 self.add_attestation(*attested);
             }
-            Reply::KeyMade(made) => self.add_key(made),
-            Reply::KeyImported(made, reached, on_host) => {
-                self.add_import(&IMPORT_STEPS[usize::from(*on_host)..], *reached, made);
+            Reply::KeyCreated(created) => self.add_key(created),
+            Reply::KeyImported(created, reached, on_host) => {
+                self.add_import(&IMPORT_STEPS[usize::from(*on_host)..], *reached, created);
             }
-            Reply::BareKeyUnwrapped(made, reached) => {
-                self.add_import(&IMPORT_STEPS[1..], *reached, made);
+            Reply::BareKeyUnwrapped(created, reached) => {
+                self.add_import(&IMPORT_STEPS[1..], *reached, created);
             }
             Reply::BerLength(length) => self.set("ber_length", *length),
             Reply::KeyExported(exported) => self.add_export(exported),
@@ -75,7 +75,7 @@ impl Record {
             | Reply::CertificateRead(status, path) => self.add_file(status, path),
             Reply::Signed(status, path) => {
                 self.add_file(status, path);
-                self.add_lines(&files::unfit_mechanism("", status, "signature"));
+                self.add_lines(&files::unsupported_mechanism("", status, "signature"));
             }
             Reply::KeyWrapped(status, path, length) => {
                 if status.code.is_success() {
@@ -100,7 +100,7 @@ impl Record {
                     ValidHandle::NotOpened => ("not opened", None),
                     ValidHandle::NotRead => ("not read", None),
                     ValidHandle::RealKey => ("real key", None),
-                    ValidHandle::Known(handle) => ("known handle", Some(*handle)),
+                    ValidHandle::CompletionSource(handle) => ("known handle", Some(*handle)),
                     ValidHandle::Unknown(handle) => ("unknown handle", Some(*handle)),
                 };
                 self.set("verdict", words);
@@ -110,9 +110,9 @@ impl Record {
             }
             Reply::Verified(answer) => {
                 self.add_value(answer, "valid", |verdict| (*verdict == Verdict::Valid).into());
-                let fault = answer.value.and_then(files::signature_fault);
-                self.messages.extend(fault.map(String::from));
-                self.add_lines(&files::unfit_mechanism("", &answer.status, "verification"));
+                let error = answer.value.and_then(files::signature_error);
+                self.messages.extend(error.map(String::from));
+                self.add_lines(&files::unsupported_mechanism("", &answer.status, "verification"));
             }
             // Only the message is added: the result line has the code of the command.
             Reply::UnreadablePublicKey(key) => {
@@ -120,7 +120,7 @@ impl Record {
             }
             Reply::TooFewServers(successes) => {
                 self.set("servers", *successes);
-                self.say(style, reply);
+                self.add_text(style, reply);
             }
             Reply::Polled(polled) => {
                 let key = match polled.key {
@@ -191,17 +191,17 @@ impl Record {
             | Reply::AskPassword
             | Reply::UnknownCommand(_)
             | Reply::Cancelled
-            | Reply::Doubts(_)
+            | Reply::Hints(_)
             | Reply::WaitEnded
-            | Reply::LoginStatusUnread(_) => {}
-            Reply::Say(..)
+            | Reply::LoginStatusFailed(_) => {}
+            Reply::Error(..)
             | Reply::Warn(..)
             | Reply::UnreadablePrivateKey(_)
             | Reply::KeyFileNotOpened(..)
             | Reply::FakePemWritten(_)
             | Reply::UnreadableFile(_)
             | Reply::UnreadableInput
-            | Reply::TokenFileNotOpened(..) => self.say(style, reply),
+            | Reply::TokenFileNotOpened(..) => self.add_text(style, reply),
         }
         self.details.extend(reply.details());
     }
@@ -211,7 +211,7 @@ impl Record {
     }
 
     /// Adds a reply as messages, in the client's words.
-    fn say(&mut self, style: Style, reply: &Reply) {
+    fn add_text(&mut self, style: Style, reply: &Reply) {
         self.add_lines(&replies::render(style, reply));
     }
 
@@ -249,8 +249,8 @@ impl Record {
     }
 
     fn add_value<T>(&mut self, answer: &Answer<T>, name: &str, value: impl Fn(&T) -> Value) {
-        if let Some(brought) = &answer.value {
-            self.set(name, value(brought));
+        if let Some(found) = &answer.value {
+            self.set(name, value(found));
         }
     }
 
@@ -268,22 +268,22 @@ impl Record {
         }
     }
 
-    fn add_key(&mut self, made: &KeyMade) {
-        self.nodes = nodes(&made.answer.status);
-        if let Some(handle) = made.answer.value {
+    fn add_key(&mut self, created: &KeyCreated) {
+        self.nodes = nodes(&created.answer.status);
+        if let Some(handle) = created.answer.value {
             self.set("handle", handle.0);
         }
-        self.add_attestation(made.attested);
+        self.add_attestation(created.attested);
     }
 
     fn add_import(
         &mut self,
         steps: &[(ImportStep, &'static str)],
         reached: ImportStep,
-        made: &KeyMade,
+        created: &KeyCreated,
     ) {
-        self.add_steps(steps, reached, &made.answer.status);
-        self.add_key(made);
+        self.add_steps(steps, reached, &created.answer.status);
+        self.add_key(created);
     }
 
     fn add_export(&mut self, exported: &Exported) {
@@ -308,7 +308,7 @@ impl Record {
         let done = steps.iter().filter(|(step, _)| *step <= reached);
         self.steps.extend(done.map(|(step, name)| {
             let code = if *step == reached { status.code } else { ReturnCode::SUCCESS };
-            Step { step: name, code: code.into() }
+            StepResult { step: name, code: code.into() }
         }));
     }
 }

@@ -5,7 +5,7 @@ use std::path::Path;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::{Code, Ended};
+use super::{Code, RequestResult};
 use crate::tools::hexadecimal;
 use crate::tools::key_mgmt_util::commands::COMMANDS;
 use crate::tools::key_mgmt_util::language::Command;
@@ -16,23 +16,23 @@ use kmu_hsm::user::User;
 use kmu_hsm::{AttributeDump, NodeStatus, Status, TokenInfo};
 
 #[derive(Serialize)]
-pub(super) struct Node {
+pub(super) struct NodeResult {
     node: u32,
     #[serde(flatten)]
     code: Code,
 }
 
 /// The nodes of a status, ascending.
-pub(super) fn nodes(status: &Status) -> Option<Vec<Node>> {
-    let node = |NodeStatus { node, code }: &NodeStatus| Node {
+pub(super) fn nodes(status: &Status) -> Option<Vec<NodeResult>> {
+    let node = |NodeStatus { node, code }: &NodeStatus| NodeResult {
         node: (*node).into(),
         code: (*code).into(),
     };
     Some(status.nodes.as_ref()?.iter().map(node).collect())
 }
 
-pub(super) fn ended(status: &Status) -> Ended {
-    Ended { code: status.code.into(), nodes: nodes(status) }
+pub(super) fn ended(status: &Status) -> RequestResult {
+    RequestResult { code: status.code.into(), nodes: nodes(status) }
 }
 
 /// A file's name. Invalid UTF-8 in it is replaced.
