@@ -16,7 +16,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use crate::crypto::random::{self, Random};
-use crate::store::{self, Place, Store};
+use crate::store::{self, Endpoint, Store};
 use crate::types::clock::instant;
 use crate::types::{Clock, FipsState, Handle, NodeId};
 use fault::{Asked, Fault, LostSessions, Queue, RequestInfo};
@@ -65,7 +65,7 @@ pub struct Cluster {
     seeded: bool,
     /// The random generator of the next session.
     random: Mutex<Random>,
-    place: Place,
+    endpoint: Endpoint,
     /// The connection that opened the state. The first session takes it, unless the state is in
     /// memory: then it must stay open, because the state disappears with the last connection.
     pub(crate) first: Mutex<Option<Store>>,
@@ -139,7 +139,7 @@ impl Cluster {
             clock,
             seeded: seed.is_some(),
             random: Mutex::new(random),
-            place: state.place(),
+            endpoint: state.endpoint(),
             first: Mutex::new(Some(state)),
             changing: Mutex::new(Changing { condition, faults, watch: None }),
             log: Log::default(),
@@ -209,7 +209,7 @@ impl Cluster {
     /// Opens a connection to the state for one session.
     pub(crate) fn connect(&self) -> Result<Store, store::Error> {
         let first = locked(&self.first).take_if(|first| first.is_on_disk());
-        first.map_or_else(|| Store::connect(self.place.clone()), Ok)
+        first.map_or_else(|| Store::connect(self.endpoint.clone()), Ok)
     }
 
     /// Handles for session keys, if the state can't be written. The plan never gives them.

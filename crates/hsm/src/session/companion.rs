@@ -24,7 +24,7 @@ impl Session {
     /// If the state can't be opened again.
     pub fn another(&self) -> Result<Self, StartError> {
         let mut session = self.cluster.session_with(self.node, self.is_pinned)?;
-        session.session_keys = self.session_keys.again()?;
+        session.session_keys = self.session_keys.reconnect()?;
         self.with_login(session)
     }
 

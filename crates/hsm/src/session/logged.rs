@@ -171,7 +171,7 @@ impl Admitted<'_> {
         for code in codes.into_iter().filter(|code| is_answer(*code) && is_event(*code)) {
             // The log must not make a request fail.
             let event = event.answered(code, &nodes).encode();
-            let _ = self.session.state.add_event_alone(self.nodes.now(), &event);
+            let _ = self.session.state.add_event_autocommit(self.nodes.now(), &event);
         }
     }
 }
@@ -212,7 +212,7 @@ impl Session {
             numbers: [type_number(LoginType::of(login.user_type())), 0],
             name: printable(login.name()),
         };
-        let _ = self.state.add_event_alone(self.clock().now(), &event.encode());
+        let _ = self.state.add_event_autocommit(self.clock().now(), &event.encode());
     }
 }
 

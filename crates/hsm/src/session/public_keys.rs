@@ -110,7 +110,7 @@ fn refresh(state: &mut Store, cluster_key: &SealingKey) -> Outcome<()> {
     if !state.is_writable() || is_current(state.read())? {
         return Ok(());
     }
-    state.make(|change| {
+    state.transact(|change| {
         for (handle, copy) in corrections(&change.read(), cluster_key)? {
             match copy {
                 Some(copy) => change.set_copy(handle, &copy)?,

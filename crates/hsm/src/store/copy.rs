@@ -1,7 +1,7 @@
 //! Copying a whole state to another place, with any combination of database engines.
 
 use super::value::Row;
-use super::{Error, Place, Store, keys, users};
+use super::{Endpoint, Error, Store, keys, users};
 
 /// All tables with their columns.
 const TABLES: [(&str, &str); 5] = [
@@ -23,11 +23,11 @@ impl Store {
         // A read-only state needs no lock.
         let is_locked = self.is_writable();
         if is_locked {
-            self.engine.begin()?;
+            self.backend.begin()?;
         }
         let outcome = self.copy_tables(target);
         if is_locked {
-            self.engine.roll_back();
+            self.backend.roll_back();
         }
         outcome?;
         target.mark_set_up();
@@ -35,24 +35,24 @@ impl Store {
     }
 
     fn copy_tables(&self, target: &mut Self) -> Result<(), Error> {
-        if !matches!(target.place, Place::Sqlite(_)) {
+        if !matches!(target.endpoint, Endpoint::Sqlite(_)) {
             self.check_upgraded()?;
         }
         let change = target.change()?;
         if change.read().has_users()? {
             return Err(Error::NotEmpty);
         }
-        let old_keys = match self.engine.is_upgrading()? {
+        let old_keys = match self.backend.is_upgrading()? {
             true => Some(change.make_old_keys(&self.read())?),
             false => None,
         };
         for (table, columns) in TABLES {
             let columns = old_keys.as_deref().filter(|_| table == "keys").unwrap_or(columns);
             let count = columns.split(',').count();
-            let places: Vec<_> = (1..=count).map(|place| format!("?{place}")).collect();
+            let places: Vec<_> = (1..=count).map(|endpoint| format!("?{endpoint}")).collect();
             let insert = format!("INSERT INTO {table} ({columns}) VALUES ({})", places.join(", "));
-            for Row(values) in self.engine.query(&format!("SELECT {columns} FROM {table}"), &[])? {
-                change.engine.execute(&insert, &values)?;
+            for Row(values) in self.backend.query(&format!("SELECT {columns} FROM {table}"), &[])? {
+                change.backend.execute(&insert, &values)?;
             }
         }
         change.commit()
@@ -75,7 +75,7 @@ mod tests {
             users::COLUMNS
         );
         let values = [Value::Integer(7), Value::Blob(vec![1, 2]), Value::Null];
-        change.engine.execute(&sql, &values).unwrap();
+        change.backend.execute(&sql, &values).unwrap();
         change.commit().unwrap();
         source.copy_to(&mut target).unwrap();
         assert_eq!(target.read().user_rows().unwrap(), source.read().user_rows().unwrap());

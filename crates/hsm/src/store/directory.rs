@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use rusqlite::{Connection, OpenFlags};
 
-use super::{Contents, Error, Place, Store, protection, sqlite};
+use super::{Contents, Endpoint, Error, Store, permissions, sqlite};
 
 /// The number of attempts to make a directory while other processes delete it.
 const ATTEMPTS: u32 = 100;
@@ -35,9 +35,9 @@ impl Store {
         let mut attempts = 0;
         loop {
             attempts += 1;
-            let made = protection::make(directory, &file)
+            let made = permissions::make(directory, &file)
                 .map_err(|cause| Error::Directory { path: directory.to_owned(), cause })
-                .and_then(|()| protection::check(directory, &file));
+                .and_then(|()| permissions::check(directory, &file));
             match made {
                 // Another process may have deleted the directory that was just made.
                 Err(Error::Directory { cause, .. })
@@ -47,12 +47,12 @@ impl Store {
                 }
                 made => made?,
             }
-            let opened = protection::identity(file.metadata());
-            let place = sqlite::Place::on_disk(directory, file.clone(), lock_timeout);
-            let store = Self::connect(Place::Sqlite(place));
+            let opened = permissions::identity(file.metadata());
+            let endpoint = sqlite::Endpoint::on_disk(directory, file.clone(), lock_timeout);
+            let store = Self::connect(Endpoint::Sqlite(endpoint));
             // While this process waited for the lock, another one may have deleted or replaced the
             // state.
-            if protection::identity(file.metadata()) == opened {
+            if permissions::identity(file.metadata()) == opened {
                 return store;
             }
         }
@@ -93,7 +93,7 @@ impl Store {
         if !file.symlink_metadata().is_ok_and(|found| found.is_file()) {
             return Err(Error::NotAFile(file));
         }
-        if !protection::is_writable(&file) {
+        if !permissions::is_writable(&file) {
             let cause = std::io::ErrorKind::PermissionDenied.into();
             return Err(Error::Directory { path: file, cause });
         }

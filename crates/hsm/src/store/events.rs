@@ -30,7 +30,7 @@ pub(crate) struct EventRow {
 impl View<'_> {
     /// Whether the table exists.
     pub(crate) fn has_log(&self) -> Result<bool, Error> {
-        let tables: Option<u64> = self.first(self.engine.count_tables(), &["audit_log".into()])?;
+        let tables: Option<u64> = self.first(self.backend.count_tables(), &["audit_log".into()])?;
         Ok(tables.is_some_and(|count| count > 0))
     }
 
@@ -38,7 +38,7 @@ impl View<'_> {
     pub(crate) fn events(&self, after: i64, most: u64) -> Result<Vec<EventRow>, Error> {
         let sql = "SELECT id, at, event FROM audit_log WHERE id > ?1 AND cluster = ?2
                    ORDER BY id LIMIT ?3";
-        let values = [after.into(), self.engine.identity().into(), most.into()];
+        let values = [after.into(), self.backend.identity().into(), most.into()];
         let event = |Row(columns)| {
             let columns = &mut Vec::into_iter(columns);
             Ok(EventRow {
@@ -47,13 +47,13 @@ impl View<'_> {
                 event: Row::next(columns)?,
             })
         };
-        self.engine.query(sql, &values)?.into_iter().map(event).collect()
+        self.backend.query(sql, &values)?.into_iter().map(event).collect()
     }
 
     /// The numbers of the first and of the last row, of any cluster.
     pub(crate) fn range_of_events(&self) -> Result<(i64, i64), Error> {
         let sql = "SELECT coalesce(min(id), 0), coalesce(max(id), 0) FROM audit_log";
-        let row = self.engine.query(sql, &[])?.into_iter().next();
+        let row = self.backend.query(sql, &[])?.into_iter().next();
         let columns = &mut row.ok_or(Error::Record)?.0.into_iter();
         Ok((Row::next(columns)?, Row::next(columns)?))
     }
@@ -62,33 +62,33 @@ impl View<'_> {
 impl Change<'_> {
     /// Creates the table if it doesn't exist.
     pub(crate) fn create_log(&self) -> Result<(), Error> {
-        self.engine.execute(CREATE, &[])
+        self.backend.execute(CREATE, &[])
     }
 
     /// Adds an event, which is stored together with the rest of the change.
     pub(crate) fn add_event(&self, at: u64, event: &str) -> Result<(), Error> {
         self.owes_event.set(false);
-        self.engine.execute(ADD, &values(self.engine.identity(), at, event))
+        self.backend.execute(ADD, &values(self.backend.identity(), at, event))
     }
 
     /// Replaces all rows up to a number by a single one.
     pub(crate) fn replace_events(&self, last: i64, at: u64, event: &str) -> Result<(), Error> {
-        self.engine.execute("DELETE FROM audit_log WHERE id <= ?1", &[last.into()])?;
+        self.backend.execute("DELETE FROM audit_log WHERE id <= ?1", &[last.into()])?;
         let sql = "INSERT INTO audit_log (id, cluster, at, event) VALUES (?4, ?1, ?2, ?3)";
-        let [cluster, at, event] = values(self.engine.identity(), at, event);
-        self.engine.execute(sql, &[cluster, at, event, last.into()])
+        let [cluster, at, event] = values(self.backend.identity(), at, event);
+        self.backend.execute(sql, &[cluster, at, event, last.into()])
     }
 }
 
 impl Store {
     /// Adds an event without a change. This waits neither for the disk nor for long, so the event
     /// is lost if another process locks the state.
-    pub(crate) fn add_event_alone(&self, at: u64, event: &str) -> Result<(), Error> {
+    pub(crate) fn add_event_autocommit(&self, at: u64, event: &str) -> Result<(), Error> {
         if !self.is_writable() {
             return Ok(());
         }
         let _watched = self.watch();
-        self.engine.execute_alone(ADD, &values(self.engine.identity(), at, event))
+        self.backend.execute_autocommit(ADD, &values(self.backend.identity(), at, event))
     }
 }
 

@@ -144,7 +144,7 @@ impl View<'_> {
     /// When the state cannot be read.
     pub fn key(&self, handle: u64) -> Result<Option<KeyRow>, Error> {
         let sql = format!("SELECT {COLUMNS} FROM keys WHERE handle = ?1");
-        let row = self.engine.query(&sql, &[handle.into()])?.into_iter().next();
+        let row = self.backend.query(&sql, &[handle.into()])?.into_iter().next();
         row.map(|Row(columns)| key_of(&mut columns.into_iter())).transpose()
     }
 
@@ -169,7 +169,7 @@ impl View<'_> {
     /// # Errors
     /// When the state cannot be read.
     pub fn keys_by_class(&self) -> Result<Vec<(u8, u64)>, Error> {
-        let rows = self.engine.query("SELECT class, count(*) FROM keys GROUP BY class", &[])?;
+        let rows = self.backend.query("SELECT class, count(*) FROM keys GROUP BY class", &[])?;
         let count = |Row(columns)| {
             let mut columns = columns.into_iter();
             Ok((Row::next(&mut columns)?, Row::next(&mut columns)?))
@@ -197,7 +197,7 @@ impl View<'_> {
     pub(crate) fn rows_of_keys(&self, filter: &KeyFilter) -> Result<Vec<KeyRow>, Error> {
         let (condition, values) = condition(filter);
         let sql = format!("SELECT {COLUMNS} FROM keys WHERE {condition}");
-        let rows = self.engine.query(&sql, &values)?.into_iter();
+        let rows = self.backend.query(&sql, &values)?.into_iter();
         rows.map(|Row(columns)| key_of(&mut columns.into_iter())).collect()
     }
 
@@ -212,7 +212,7 @@ impl View<'_> {
             condition += &format!(" AND key_type <> {hidden}");
         }
         let sql = format!("SELECT handle FROM keys WHERE {condition} ORDER BY serial, handle");
-        self.engine.query(&sql, &values)?.into_iter().map(Row::only).collect()
+        self.backend.query(&sql, &values)?.into_iter().map(Row::only).collect()
     }
 
     /// The handles, classes and labels of the newest matching keys, newest first.
@@ -232,7 +232,7 @@ impl View<'_> {
             let mut columns = columns.into_iter();
             Ok((Row::next(&mut columns)?, Row::next(&mut columns)?, Row::next(&mut columns)?))
         };
-        self.engine.query(&sql, &values)?.into_iter().map(key).collect()
+        self.backend.query(&sql, &values)?.into_iter().map(key).collect()
     }
 }
 
@@ -261,7 +261,7 @@ impl Change<'_> {
             index.created.into(),
             key.sealed.as_slice().into(),
         ];
-        self.engine.execute(&sql, &values)
+        self.backend.execute(&sql, &values)
     }
 
     /// Deletes a key, if it exists.
@@ -270,6 +270,6 @@ impl Change<'_> {
     /// When the state cannot be written.
     pub fn delete_key(&self, handle: u64) -> Result<(), Error> {
         self.owes_event.set(true);
-        self.engine.execute("DELETE FROM keys WHERE handle = ?1", &[handle.into()])
+        self.backend.execute("DELETE FROM keys WHERE handle = ?1", &[handle.into()])
     }
 }

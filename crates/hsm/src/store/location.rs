@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::cluster_name::check_name;
 use super::{Contents, Error, Store};
 #[cfg(feature = "postgres")]
-use super::{Place, postgres};
+use super::{Endpoint, postgres};
 
 /// The location of a cluster's state.
 #[derive(Clone, Debug)]
@@ -79,7 +79,7 @@ impl Location {
             Self::Directory(path) => Store::open(path, lock_timeout),
             #[cfg(feature = "postgres")]
             Self::Database(url) => {
-                Store::connect(Place::Postgres(postgres::Place::new(url, lock_timeout)))
+                Store::connect(Endpoint::Postgres(postgres::Endpoint::new(url, lock_timeout)))
             }
         }
     }
@@ -93,7 +93,7 @@ impl Location {
             Self::Directory(path) => Ok(Store::exists(path)),
             #[cfg(feature = "postgres")]
             Self::Database(url) => {
-                Ok(postgres::Place::new(url, lock_timeout).contents()?.is_some())
+                Ok(postgres::Endpoint::new(url, lock_timeout).contents()?.is_some())
             }
         }
     }
@@ -107,7 +107,7 @@ impl Location {
             Self::Directory(path) => Store::examine(path),
             #[cfg(feature = "postgres")]
             Self::Database(url) => {
-                let contents = postgres::Place::new(url, lock_timeout).contents()?;
+                let contents = postgres::Endpoint::new(url, lock_timeout).contents()?;
                 contents.ok_or_else(|| Error::Deleted(url.to_string()))
             }
         }
@@ -121,7 +121,7 @@ impl Location {
         match self {
             Self::Directory(path) => Store::delete(path),
             #[cfg(feature = "postgres")]
-            Self::Database(url) => postgres::Place::new(url, lock_timeout).delete(),
+            Self::Database(url) => postgres::Endpoint::new(url, lock_timeout).delete(),
         }
     }
 }
@@ -164,8 +164,8 @@ impl fmt::Display for Location {
 mod tests {
     use super::*;
 
-    fn further(place: &str, name: &str) -> Result<String, String> {
-        let location = Location::parse(OsStr::new(place)).unwrap();
+    fn further(endpoint: &str, name: &str) -> Result<String, String> {
+        let location = Location::parse(OsStr::new(endpoint)).unwrap();
         location.further(name).map(|further| further.to_string())
     }
 

@@ -1,19 +1,19 @@
 //! Storage for a cluster's state: a database in a directory of its own, in memory, or on a server
 //! that several machines share. The store only keeps rows, and doesn't know their meaning.
 
+mod backend;
 mod cluster_name;
 mod copy;
 mod directory;
-mod engine;
 mod error;
 mod events;
 mod format;
 mod keys;
 mod location;
 mod old_keys;
+mod permissions;
 #[cfg(feature = "postgres")]
 mod postgres;
-mod protection;
 mod public_keys;
 #[cfg(test)]
 pub(crate) mod races;
@@ -27,13 +27,13 @@ use std::cell::Cell;
 use std::sync::OnceLock;
 
 use crate::types::Outcome;
-use engine::Engine;
+use backend::Backend;
 
 pub use directory::{CLI_HISTORY_NAME, HISTORY_NAME, MGMT_HISTORY_NAME};
 pub use error::Error;
 pub use keys::{KeyFilter, KeyIndex, KeyRow};
 pub use location::Location;
-pub use protection::work_for;
+pub use permissions::work_for;
 pub use sqlite::{close_inherited, has as is_open};
 pub use tokens::TokenRow;
 pub use users::{UserList, UserRow, known_to};
@@ -59,26 +59,26 @@ pub struct Contents {
 
 /// The location of a state, for more connections to it.
 #[derive(Clone)]
-pub(crate) enum Place {
-    Sqlite(sqlite::Place),
+pub(crate) enum Endpoint {
+    Sqlite(sqlite::Endpoint),
     #[cfg(feature = "postgres")]
-    Postgres(postgres::Place),
+    Postgres(postgres::Endpoint),
 }
 
-impl Place {
-    fn connect(&self) -> Result<Box<dyn Engine>, Error> {
+impl Endpoint {
+    fn connect(&self) -> Result<Box<dyn Backend>, Error> {
         Ok(match self {
-            Self::Sqlite(place) => sqlite::connect(place)?,
+            Self::Sqlite(endpoint) => sqlite::connect(endpoint)?,
             #[cfg(feature = "postgres")]
-            Self::Postgres(place) => Box::new(place.connect()?),
+            Self::Postgres(endpoint) => Box::new(endpoint.connect()?),
         })
     }
 }
 
 /// A connection to a state. Each thread has its own.
 pub struct Store {
-    engine: Box<dyn Engine>,
-    place: Place,
+    backend: Box<dyn Backend>,
+    endpoint: Endpoint,
     is_new: bool,
     /// Whether each change of keys and users needs an event for the log.
     pub(crate) is_logged: bool,
@@ -93,47 +93,47 @@ impl Store {
     /// # Errors
     /// If there isn't enough memory.
     pub fn in_memory() -> Result<Self, Error> {
-        Self::connect(Place::Sqlite(sqlite::Place::in_memory()))
+        Self::connect(Endpoint::Sqlite(sqlite::Endpoint::in_memory()))
     }
 
     /// Connects to a state.
-    pub(crate) fn connect(place: Place) -> Result<Self, Error> {
-        let engine = place.connect()?;
+    pub(crate) fn connect(endpoint: Endpoint) -> Result<Self, Error> {
+        let backend = endpoint.connect()?;
         #[cfg(feature = "postgres")]
-        let place = match place {
-            Place::Postgres(place) => Place::Postgres(place.of(engine.identity())),
-            place => place,
+        let endpoint = match endpoint {
+            Endpoint::Postgres(endpoint) => Endpoint::Postgres(endpoint.of(backend.identity())),
+            endpoint => endpoint,
         };
-        let is_new = !View { engine: &*engine }.has_users()?;
-        Ok(Self { engine, place, is_new, is_logged: false })
+        let is_new = !View { backend: &*backend }.has_users()?;
+        Ok(Self { backend, endpoint, is_new, is_logged: false })
     }
 
     /// Opens another connection. It copies `is_new`, because a store for session keys never has
     /// users.
-    pub(crate) fn again(&self) -> Result<Self, Error> {
-        let engine = self.place.connect()?;
-        Ok(Self { engine, place: self.place.clone(), is_new: self.is_new, is_logged: false })
+    pub(crate) fn reconnect(&self) -> Result<Self, Error> {
+        let backend = self.endpoint.connect()?;
+        Ok(Self { backend, endpoint: self.endpoint.clone(), is_new: self.is_new, is_logged: false })
     }
 
     /// The location of the state.
-    pub(crate) fn place(&self) -> Place {
-        self.place.clone()
+    pub(crate) fn endpoint(&self) -> Endpoint {
+        self.endpoint.clone()
     }
 
     /// Whether the state remains after its connections are closed.
     #[must_use]
     pub fn is_on_disk(&self) -> bool {
-        match &self.place {
-            Place::Sqlite(place) => place.is_on_disk(),
+        match &self.endpoint {
+            Endpoint::Sqlite(endpoint) => endpoint.is_on_disk(),
             #[cfg(feature = "postgres")]
-            Place::Postgres(_) => true,
+            Endpoint::Postgres(_) => true,
         }
     }
 
     /// Whether the state can be changed.
     #[must_use]
     pub fn is_writable(&self) -> bool {
-        self.engine.is_writable()
+        self.backend.is_writable()
     }
 
     /// Whether the state is still empty, without a cluster.
@@ -155,8 +155,8 @@ impl Store {
     /// [`Error::Deleted`] if its files were deleted.
     pub fn change(&mut self) -> Result<Change<'_>, Error> {
         let watched = self.watch();
-        self.engine.begin()?;
-        let mut change = Change::new(&*self.engine, watched);
+        self.backend.begin()?;
+        let mut change = Change::new(&*self.backend, watched);
         change.is_logged = self.is_logged;
         Ok(change)
     }
@@ -168,15 +168,18 @@ impl Store {
 
     /// Abandons a connection that another process still uses.
     pub(crate) fn abandon(self) {
-        self.engine.abandon();
+        self.backend.abandon();
     }
 
     /// Makes a change, and repeats it if a connection broke and another change came first. This is
     /// for changes that are based on shared values, such as the next handle.
-    pub(crate) fn make<T>(&mut self, mut make: impl FnMut(Change<'_>) -> Outcome<T>) -> Outcome<T> {
+    pub(crate) fn transact<T>(
+        &mut self,
+        mut body: impl FnMut(Change<'_>) -> Outcome<T>,
+    ) -> Outcome<T> {
         loop {
-            let outcome = make(self.change()?);
-            if outcome.is_ok() || !self.engine.was_overtaken() {
+            let outcome = body(self.change()?);
+            if outcome.is_ok() || !self.backend.had_conflict() {
                 return outcome;
             }
         }
@@ -188,7 +191,7 @@ impl Store {
     /// # Errors
     /// If the disk can't be written.
     pub fn sync(&mut self) -> Result<(), Error> {
-        self.engine.sync()
+        self.backend.sync()
     }
 
     /// Reads a state on this machine to its end, to find damage. A server checks its own databases.
@@ -196,46 +199,46 @@ impl Store {
     /// # Errors
     /// [`Error::Database`] if the state is damaged.
     pub fn check(&self) -> Result<(), Error> {
-        self.engine.check()
+        self.backend.check()
     }
 
     /// Sends queries in advance, together with the next query or change, if the database is remote.
     /// The answers are kept until they are needed. The closure itself gets none.
-    pub(crate) fn prefetch(&self, questions: impl Fn(&View<'_>)) {
-        self.engine.prefetch(&|| questions(&self.read()));
+    pub(crate) fn prefetch(&self, queries: impl Fn(&View<'_>)) {
+        self.backend.prefetch(&|| queries(&self.read()));
     }
 
     /// Drops the unused answers to queries made in advance, so that the next queries get new
     /// answers.
     pub(crate) fn forget(&self) {
-        self.engine.forget();
+        self.backend.forget();
     }
 
     /// A number that changes with the state, if the database can tell without a round trip.
     pub(crate) fn version(&self) -> Result<Option<u64>, Error> {
-        self.engine.version()
+        self.backend.version()
     }
 
     /// The time on the clock that all clients of the state share, if it isn't this machine's clock.
     pub(crate) fn time(&self) -> Result<Option<u64>, Error> {
-        self.engine.time()
+        self.backend.time()
     }
 
     /// Gives access for reading.
     #[must_use]
     pub fn read(&self) -> View<'_> {
-        View { engine: &*self.engine }
+        View { backend: &*self.backend }
     }
 }
 
 /// Read access to the state. Each query sees the state at its own time.
 pub struct View<'a> {
-    engine: &'a dyn Engine,
+    backend: &'a dyn Backend,
 }
 
 /// A change to the state, which takes effect when it is committed.
 pub struct Change<'a> {
-    engine: &'a dyn Engine,
+    backend: &'a dyn Backend,
     is_open: bool,
     is_logged: bool,
     /// Whether keys or users were changed, and the log hasn't got the event yet.
@@ -261,15 +264,15 @@ impl Drop for Watched {
 }
 
 impl<'a> Change<'a> {
-    fn new(engine: &'a dyn Engine, watched: Option<Watched>) -> Self {
+    fn new(backend: &'a dyn Backend, watched: Option<Watched>) -> Self {
         let owes_event = Cell::new(false);
-        Self { engine, is_open: true, is_logged: false, owes_event, _watched: watched }
+        Self { backend, is_open: true, is_logged: false, owes_event, _watched: watched }
     }
 
     /// The state as it is within this change.
     #[must_use]
     pub fn read(&self) -> View<'_> {
-        View { engine: self.engine }
+        View { backend: self.backend }
     }
 
     /// Commits the change.
@@ -285,12 +288,12 @@ impl<'a> Change<'a> {
         self.end(false)
     }
 
-    fn end(mut self, lasts: bool) -> Result<(), Error> {
+    fn end(mut self, is_durable: bool) -> Result<(), Error> {
         debug_assert!(
             !(self.is_logged && self.owes_event.get()),
             "an operation announces no event"
         );
-        self.engine.commit(lasts)?;
+        self.backend.commit(is_durable)?;
         self.is_open = false;
         Ok(())
     }
@@ -299,7 +302,7 @@ impl<'a> Change<'a> {
 impl Drop for Change<'_> {
     fn drop(&mut self) {
         if self.is_open {
-            self.engine.roll_back();
+            self.backend.roll_back();
         }
     }
 }

@@ -15,7 +15,7 @@ impl Store {
     /// # Errors
     /// [`Error::Database`] if its keys are still in format 1.
     pub fn check_upgraded(&self) -> Result<(), Error> {
-        if self.engine.is_upgrading()? {
+        if self.backend.is_upgrading()? {
             let reason = "its keys have an older format. Copy it to a directory, log in there once, \
                           and copy that one";
             return Err(Error::Database(String::from(reason)));
@@ -26,8 +26,8 @@ impl Store {
     /// Begins the change that converts keys of format 1. Returns `None` if there are none.
     pub(crate) fn begin_upgrade(&mut self) -> Result<Option<Change<'_>>, Error> {
         let watched = self.watch();
-        let is_needed = self.engine.begin_upgrade()?;
-        Ok(is_needed.then(|| Change::new(&*self.engine, watched)))
+        let is_needed = self.backend.begin_upgrade()?;
+        Ok(is_needed.then(|| Change::new(&*self.backend, watched)))
     }
 }
 
@@ -35,13 +35,13 @@ impl Change<'_> {
     /// Creates the table of keys as in another state, whose keys are still in format 1. Returns its
     /// columns.
     pub(super) fn make_old_keys(&self, source: &View<'_>) -> Result<String, Error> {
-        self.engine.execute("DROP TABLE keys", &[])?;
+        self.backend.execute("DROP TABLE keys", &[])?;
         let sql = "SELECT sql FROM sqlite_schema WHERE tbl_name = 'keys' AND type IN ('table', 'index') AND sql IS NOT NULL
                    ORDER BY rowid";
-        for row in source.engine.query(sql, &[])? {
-            self.engine.execute(&row.only::<String>()?, &[])?;
+        for row in source.backend.query(sql, &[])? {
+            self.backend.execute(&row.only::<String>()?, &[])?;
         }
-        self.engine.execute(&format!("PRAGMA user_version = {UPGRADING}"), &[])?;
+        self.backend.execute(&format!("PRAGMA user_version = {UPGRADING}"), &[])?;
         let sql = "SELECT group_concat(name, ', ') FROM pragma_table_info('keys')";
         source.first(sql, &[])?.ok_or(Error::Record)
     }
@@ -54,11 +54,11 @@ impl Change<'_> {
             return Ok(Vec::new());
         }
         // Don't use an index: a damaged one may lack some keys.
-        let handles = self.engine.query("SELECT handle FROM keys NOT INDEXED", &[])?;
+        let handles = self.backend.query("SELECT handle FROM keys NOT INDEXED", &[])?;
         let make_room = "DROP INDEX IF EXISTS keys_by_serial; DROP INDEX IF EXISTS keys_by_label;
                          DROP INDEX IF EXISTS keys_by_id; ALTER TABLE keys RENAME TO damaged_keys";
         for statement in schema::statements(make_room).chain(schema::statements(KEYS)) {
-            self.engine.execute(statement, &[])?;
+            self.backend.execute(statement, &[])?;
         }
         handles.into_iter().map(Row::only).collect()
     }
@@ -67,7 +67,7 @@ impl Change<'_> {
     pub(crate) fn old_key(&self, handle: i64) -> Result<Option<(Key, Vec<u8>)>, Error> {
         let sql =
             format!("SELECT {}, {OLD_COLUMNS} FROM damaged_keys WHERE handle = ?1", keys::COLUMNS);
-        match self.engine.query(&sql, &[handle.into()]) {
+        match self.backend.query(&sql, &[handle.into()]) {
             Ok(rows) => Ok(rows.into_iter().find_map(|Row(row)| old_key(&mut row.into_iter()))),
             Err(Error::Record) => Ok(None),
             Err(error) => Err(error),
@@ -81,7 +81,7 @@ impl Change<'_> {
             "INSERT INTO keys ({}) SELECT {columns} FROM damaged_keys WHERE handle = ?1",
             keys::COLUMNS
         );
-        self.engine.execute(&sql, &[handle.into()])
+        self.backend.execute(&sql, &[handle.into()])
     }
 
     /// The keys of certificates in format 1, with their names.
@@ -92,23 +92,23 @@ impl Change<'_> {
             let mut columns = columns.into_iter();
             Ok((Row::next(&mut columns)?, Row::next(&mut columns)?))
         };
-        self.engine.query(sql, &[])?.into_iter().map(identity).collect()
+        self.backend.query(sql, &[])?.into_iter().map(identity).collect()
     }
 
     /// Marks the state as converted. Damaged old rows are kept for a possible repair, until their
     /// keys are deleted.
     pub(crate) fn end_upgrade(&self, damaged: &[i64]) -> Result<(), Error> {
         if damaged.is_empty() {
-            self.engine.execute("DROP TABLE IF EXISTS damaged_keys", &[])?;
+            self.backend.execute("DROP TABLE IF EXISTS damaged_keys", &[])?;
         } else {
             let damaged = damaged.iter().map(i64::to_string).collect::<Vec<_>>().join(", ");
             let sql = format!("DELETE FROM damaged_keys WHERE handle NOT IN ({damaged})");
-            self.engine.execute(&sql, &[])?;
+            self.backend.execute(&sql, &[])?;
             let sql = "CREATE TRIGGER delete_damaged_key AFTER DELETE ON keys
                        BEGIN DELETE FROM damaged_keys WHERE handle = old.handle; END";
-            self.engine.execute(sql, &[])?;
+            self.backend.execute(sql, &[])?;
         }
-        self.engine.execute(&format!("PRAGMA user_version = {FORMAT}"), &[])
+        self.backend.execute(&format!("PRAGMA user_version = {FORMAT}"), &[])
     }
 }
 

@@ -21,7 +21,7 @@ impl View<'_> {
         let sql =
             format!("SELECT value, {COLUMNS} FROM keys, blobs WHERE handle = ?1 AND name = ?2");
         let values = [handle.into(), name(handle).as_str().into()];
-        Ok(self.engine.query(&sql, &values)?.into_iter().find_map(row_with_copy))
+        Ok(self.backend.query(&sql, &values)?.into_iter().find_map(row_with_copy))
     }
 
     /// The rows of the matching keys that have a copy, each with its copy.
@@ -34,13 +34,13 @@ impl View<'_> {
             "SELECT value, {COLUMNS} FROM keys JOIN blobs ON name = '{PREFIX}' || handle \
              WHERE {condition}"
         );
-        Ok(self.engine.query(&sql, &values)?.into_iter().filter_map(row_with_copy).collect())
+        Ok(self.backend.query(&sql, &values)?.into_iter().filter_map(row_with_copy).collect())
     }
 
     /// The rows of all keys of a class, except for rows that can't be decoded.
     pub(crate) fn readable_keys(&self, class: u8) -> Result<Vec<KeyRow>, Error> {
         let sql = format!("SELECT {COLUMNS} FROM keys WHERE class = ?1");
-        let rows = self.engine.query(&sql, &[class.into()])?.into_iter();
+        let rows = self.backend.query(&sql, &[class.into()])?.into_iter();
         Ok(rows.filter_map(|Row(columns)| key_of(&mut columns.into_iter()).ok()).collect())
     }
 
@@ -52,7 +52,7 @@ impl View<'_> {
             let name: String = Row::next(&mut columns).ok()?;
             Some((name.strip_prefix(PREFIX)?.parse().ok()?, Row::next(&mut columns).ok()?))
         };
-        Ok(self.engine.query(&sql, &[])?.into_iter().filter_map(copy).collect())
+        Ok(self.backend.query(&sql, &[])?.into_iter().filter_map(copy).collect())
     }
 }
 

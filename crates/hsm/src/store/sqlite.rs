@@ -2,9 +2,9 @@
 
 mod connections;
 mod files;
-mod log;
-mod log_index;
-mod unwritable;
+mod read_only;
+mod wal;
+mod wal_index;
 
 use std::cell::Cell;
 use std::path::{Path, PathBuf};
@@ -15,19 +15,19 @@ use std::time::{Duration, Instant};
 use rusqlite::config::DbConfig;
 use rusqlite::types::{ToSql, ToSqlOutput, ValueRef};
 
-use super::engine::{Engine, PATIENCE};
+use super::backend::{AUTOCOMMIT_TIMEOUT, Backend};
 use super::value::{Row, Value};
-use super::{Error, format, protection, schema};
+use super::{Error, format, permissions, schema};
 use crate::forks;
-use connections::Listed;
+use connections::Registered;
 use files::{copy_to_memory, open};
-use log::Log;
+use wal::Wal;
 
 pub use connections::{close_inherited, has};
-pub use unwritable::connect;
+pub use read_only::connect;
 
 /// The interval between two attempts to get the write lock.
-const TURN: Duration = Duration::from_millis(1);
+const RETRY_INTERVAL: Duration = Duration::from_millis(1);
 
 /// The time that the threads of a process wait for each other if the state is in memory.
 const MEMORY_LOCK_TIMEOUT: Duration = Duration::from_secs(10);
@@ -38,11 +38,11 @@ const STATEMENTS: usize = 64;
 /// The length in bytes from which the log is merged into the database outside of SQLite's own
 /// schedule. SQLite deletes the log when the last connection is closed, but many programs end
 /// without that. The next program then reads the whole log.
-const LONG_LOG: u64 = 2 << 20;
+const LONG_WAL: u64 = 2 << 20;
 
 /// The location of a state, and the time that its connections wait for each other.
 #[derive(Clone)]
-pub struct Place {
+pub struct Endpoint {
     /// The directory, or `None` for a state in memory.
     directory: Option<PathBuf>,
     /// The name of the database for SQLite.
@@ -62,7 +62,7 @@ struct Commits {
     synced: AtomicU64,
 }
 
-impl Place {
+impl Endpoint {
     /// Creates a new location in memory. Its state disappears with its last connection.
     pub fn in_memory() -> Self {
         static NUMBER: AtomicU64 = AtomicU64::new(0);
@@ -89,7 +89,7 @@ impl Place {
         connections::close_inherited()?;
         // SQLite fails without waiting if several processes create the database at the same time,
         // or the last one closes it. So try again.
-        let (connection, is_writable) = wait_for_turn(self.lock_timeout, || {
+        let (connection, is_writable) = retry_while_locked(self.lock_timeout, || {
             let mut connection = open(&self.database, self.is_on_disk(), self.lock_timeout)?;
             let is_writable = !connection.is_readonly("main")?;
             if !is_writable && format::is_old(&connection)? {
@@ -105,40 +105,40 @@ impl Place {
         connection.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true)?;
         // A read-only state has no log to sync.
         let directory = self.directory.as_ref().filter(|_| is_writable);
-        let log = directory.map(|directory| Log::open(directory, &self.database)).transpose()?;
+        let wal = directory.map(|directory| Wal::open(directory, &self.database)).transpose()?;
         let lock_timeout = self.lock_timeout;
         let changes = Arc::clone(&self.changes);
         let commits = Arc::clone(&self.commits);
         let (last_header, others) = Default::default();
-        let file = protection::identity(self.database.metadata()).filter(|_| self.is_on_disk());
+        let file = permissions::identity(self.database.metadata()).filter(|_| self.is_on_disk());
         let opened = Sqlite {
-            connection: Listed::new(connection, file),
+            connection: Registered::new(connection, file),
             lock_timeout,
             is_writable,
-            log,
+            wal,
             commits,
             changes,
             last_header,
             others,
         };
         // A program that was killed may have left it.
-        opened.merge_long_log();
+        opened.checkpoint_long_wal();
         Ok(opened)
     }
 }
 
 /// A connection to an SQLite database.
 pub struct Sqlite {
-    connection: Listed,
+    connection: Registered,
     lock_timeout: Duration,
     is_writable: bool,
     /// `None` if the state is in memory or read-only.
-    log: Option<Log>,
+    wal: Option<Wal>,
     commits: Arc<Commits>,
     /// The number of changes by this process.
     changes: Arc<AtomicU32>,
     /// The header of the log's index when it was last read, and the number of different ones.
-    last_header: Cell<(Option<log_index::Header>, u32)>,
+    last_header: Cell<(Option<wal_index::Header>, u32)>,
     /// This number for the current request, once it was asked for.
     others: Cell<Option<u32>>,
 }
@@ -158,15 +158,15 @@ impl Sqlite {
     /// descriptors, and opened another file with the same number.
     fn check_open(&self) -> Result<(), Error> {
         self.connection.check_process()?;
-        let is_open = self.log.as_ref().is_none_or(Log::is_open);
+        let is_open = self.wal.as_ref().is_none_or(Wal::is_open);
         if is_open { Ok(()) } else { Err(Error::Closed) }
     }
 
     /// Merges a long log into the database, unless other processes are using the log. An error
     /// does no harm, because all changes are still in the log.
-    fn merge_long_log(&self) {
-        let is_long = |log: &Log| log.file.metadata().is_ok_and(|found| found.len() > LONG_LOG);
-        if self.log.as_ref().is_some_and(is_long)
+    fn checkpoint_long_wal(&self) {
+        let is_long = |wal: &Wal| wal.file.metadata().is_ok_and(|found| found.len() > LONG_WAL);
+        if self.wal.as_ref().is_some_and(is_long)
             && self.connection.busy_timeout(Duration::ZERO).is_ok()
         {
             let merge = "PRAGMA wal_checkpoint(TRUNCATE)";
@@ -179,23 +179,23 @@ impl Sqlite {
     /// the short gaps that a busy writer leaves.
     fn lock(&self) -> Result<(), Error> {
         self.check_open()?;
-        self.log.as_ref().map_or(Ok(()), Log::prepare_sync)?;
+        self.wal.as_ref().map_or(Ok(()), Wal::prepare_sync)?;
         self.forget();
         self.connection.busy_timeout(Duration::ZERO)?;
-        let outcome = wait_for_turn(self.lock_timeout, || self.run("BEGIN IMMEDIATE"));
+        let outcome = retry_while_locked(self.lock_timeout, || self.run("BEGIN IMMEDIATE"));
         self.connection.busy_timeout(self.lock_timeout)?;
         outcome?;
         // SQLite would write to deleted files, and the change would be lost at the end of this
         // process.
-        if let Some(log) = self.log.as_ref().filter(|log| protection::is_deleted(&log.file)) {
+        if let Some(wal) = self.wal.as_ref().filter(|wal| permissions::is_deleted(&wal.file)) {
             self.roll_back();
-            return Err(Error::Deleted(log.directory.display().to_string()));
+            return Err(Error::Deleted(wal.directory.display().to_string()));
         }
         Ok(())
     }
 }
 
-impl Engine for Sqlite {
+impl Backend for Sqlite {
     fn query(&self, sql: &str, values: &[Value]) -> Result<Vec<Row>, Error> {
         self.check_open()?;
         let mut statement = self.connection.prepare_cached(sql)?;
@@ -216,10 +216,10 @@ impl Engine for Sqlite {
         Ok(())
     }
 
-    fn execute_alone(&self, sql: &str, values: &[Value]) -> Result<(), Error> {
+    fn execute_autocommit(&self, sql: &str, values: &[Value]) -> Result<(), Error> {
         self.check_open()?;
         self.connection.busy_timeout(Duration::ZERO)?;
-        let outcome = wait_for_turn(self.lock_timeout.min(PATIENCE), || {
+        let outcome = retry_while_locked(self.lock_timeout.min(AUTOCOMMIT_TIMEOUT), || {
             let mut statement = self.connection.prepare_cached(sql)?;
             Ok(statement.execute(rusqlite::params_from_iter(values)).map(drop)?)
         });
@@ -233,12 +233,12 @@ impl Engine for Sqlite {
             return Ok(None);
         }
         // Other processes can't change a state in memory.
-        if let (None, Some(log)) = (self.others.get(), &self.log) {
+        if let (None, Some(wal)) = (self.others.get(), &self.wal) {
             self.connection.check_process()?;
-            if !log.was_open() {
+            if !wal.was_open() {
                 return Err(Error::Closed);
             }
-            let Some(header) = log_index::header(&self.connection) else { return Ok(None) };
+            let Some(header) = wal_index::header(&self.connection) else { return Ok(None) };
             let (last, number) = self.last_header.get();
             let number = if last == Some(header) { number } else { number.wrapping_add(1) };
             self.last_header.set((Some(header), number));
@@ -277,10 +277,10 @@ impl Engine for Sqlite {
         is_first
     }
 
-    fn commit(&self, lasts: bool) -> Result<(), Error> {
+    fn commit(&self, is_durable: bool) -> Result<(), Error> {
         let committed = self.run("COMMIT");
         // Count it only now: a sync that began before the commit doesn't cover it.
-        self.commits.done.fetch_add(lasts.into(), Ordering::AcqRel);
+        self.commits.done.fetch_add(is_durable.into(), Ordering::AcqRel);
         // Count the change only now, because other connections could read the old state until the
         // commit.
         self.count_change();
@@ -305,11 +305,11 @@ impl Engine for Sqlite {
     fn sync(&self) -> Result<(), Error> {
         let done = self.commits.done.load(Ordering::Acquire);
         let is_unsynced = self.commits.synced.load(Ordering::Acquire) < done;
-        if let Some(log) = self.log.as_ref().filter(|_| is_unsynced) {
-            log.prepare_sync()?;
-            log.sync().map_err(Error::Unsynced)?;
+        if let Some(wal) = self.wal.as_ref().filter(|_| is_unsynced) {
+            wal.prepare_sync()?;
+            wal.sync().map_err(Error::Unsynced)?;
             self.commits.synced.fetch_max(done, Ordering::AcqRel);
-            self.merge_long_log();
+            self.checkpoint_long_wal();
         }
         Ok(())
     }
@@ -359,12 +359,15 @@ fn refused() -> Error {
 }
 
 /// Repeats an attempt until the state isn't locked, or the timeout is over.
-fn wait_for_turn<T>(timeout: Duration, attempt: impl Fn() -> Result<T, Error>) -> Result<T, Error> {
+fn retry_while_locked<T>(
+    timeout: Duration,
+    attempt: impl Fn() -> Result<T, Error>,
+) -> Result<T, Error> {
     let begin = Instant::now();
     loop {
         match attempt() {
             Err(Error::Locked) if begin.elapsed() < timeout => {
-                forks::waiting(|| std::thread::sleep(TURN));
+                forks::waiting(|| std::thread::sleep(RETRY_INTERVAL));
             }
             outcome => return outcome,
         }
@@ -375,17 +378,17 @@ fn wait_for_turn<T>(timeout: Duration, attempt: impl Fn() -> Result<T, Error>) -
 mod tests {
     use std::fs::File;
 
-    use super::log::log_name;
+    use super::wal::wal_path;
     use super::*;
 
     /// A connection to the database in this directory, which is created if it is missing.
     fn open_in(directory: &Path) -> Sqlite {
         let file = directory.join("database");
         File::options().create(true).append(true).open(&file).unwrap();
-        Place::on_disk(directory, file, Duration::from_secs(1)).connect().unwrap()
+        Endpoint::on_disk(directory, file, Duration::from_secs(1)).connect().unwrap()
     }
 
-    fn log_length(directory: &Path) -> u64 {
+    fn wal_length(directory: &Path) -> u64 {
         directory.join("database-wal").metadata().unwrap().len()
     }
 
@@ -413,10 +416,10 @@ mod tests {
     fn a_change_that_cannot_be_synced_does_not_begin() {
         let directory = tempfile::tempdir().unwrap();
         let mut state = open_in(directory.path());
-        let log = state.log.as_mut().unwrap();
-        let known = std::mem::replace(&mut log.directory, directory.path().join("missing"));
+        let wal = state.wal.as_mut().unwrap();
+        let known = std::mem::replace(&mut wal.directory, directory.path().join("missing"));
         assert!(matches!(state.begin(), Err(Error::Directory { .. })));
-        state.log.as_mut().unwrap().directory = known;
+        state.wal.as_mut().unwrap().directory = known;
         write(&state, "one", 1);
         state.sync().unwrap();
     }
@@ -426,13 +429,13 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("database");
         File::create(&file).unwrap();
-        let place = Place::on_disk(directory.path(), file, Duration::from_secs(1));
-        let [writer, mut other] = [(); 2].map(|()| place.connect().unwrap());
+        let endpoint = Endpoint::on_disk(directory.path(), file, Duration::from_secs(1));
+        let [writer, mut other] = [(); 2].map(|()| endpoint.connect().unwrap());
         write(&writer, "one", 1);
-        let log = other.log.as_mut().unwrap();
-        let known = std::mem::replace(&mut log.directory, directory.path().join("missing"));
+        let wal = other.wal.as_mut().unwrap();
+        let known = std::mem::replace(&mut wal.directory, directory.path().join("missing"));
         assert!(matches!(other.sync(), Err(Error::Directory { .. })));
-        other.log.as_mut().unwrap().directory = known;
+        other.wal.as_mut().unwrap().directory = known;
         other.sync().unwrap();
         let Commits { done, synced } = &*writer.commits;
         assert_eq!(done.load(Ordering::Relaxed), synced.load(Ordering::Relaxed));
@@ -446,7 +449,7 @@ mod tests {
         for number in 0..40 {
             write(&state, &number.to_string(), 100_000);
             state.sync().unwrap();
-            assert!(log_length(directory.path()) <= LONG_LOG);
+            assert!(wal_length(directory.path()) <= LONG_WAL);
         }
         let count = "SELECT count(*) FROM blobs";
         let counted = open_in(directory.path()).query(count, &[]).unwrap().remove(0);
@@ -458,9 +461,9 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let killed = std::mem::ManuallyDrop::new(open_in(directory.path()));
         write(&killed, "large", 3 << 20);
-        assert!(log_length(directory.path()) > LONG_LOG);
+        assert!(wal_length(directory.path()) > LONG_WAL);
         let next = std::mem::ManuallyDrop::new(open_in(directory.path()));
-        assert_eq!(log_length(directory.path()), 0);
+        assert_eq!(wal_length(directory.path()), 0);
         let length = next.query("SELECT length(value) FROM blobs", &[]).unwrap().remove(0);
         assert_eq!(length.only::<u64>().unwrap(), 3 << 20);
     }
@@ -478,7 +481,7 @@ mod tests {
         // The copy of another process's files: the killed one would notice that its own are gone.
         let restored = tempfile::tempdir().unwrap();
         std::fs::copy(&backup, restored.path().join("database")).unwrap();
-        std::fs::copy(log_name(&file), restored.path().join("database-wal")).unwrap();
+        std::fs::copy(wal_path(&file), restored.path().join("database-wal")).unwrap();
         let reason = open_in(restored.path()).check().unwrap_err().to_string();
         assert!(reason.contains("delete cluster.sqlite-wal"), "{reason}");
     }

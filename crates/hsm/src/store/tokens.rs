@@ -21,7 +21,7 @@ impl View<'_> {
     /// When the state cannot be read.
     pub fn tokens(&self) -> Result<Vec<TokenRow>, Error> {
         let rows =
-            self.engine.query("SELECT id, record, approvals FROM tokens ORDER BY id", &[])?;
+            self.backend.query("SELECT id, record, approvals FROM tokens ORDER BY id", &[])?;
         let token = |Row(columns)| {
             let mut columns = columns.into_iter();
             Ok(TokenRow {
@@ -42,7 +42,7 @@ impl Change<'_> {
     pub fn insert_token(&self, record: &[u8], approvals: &[u8]) -> Result<(), Error> {
         let sql = "INSERT INTO tokens (id, record, approvals)
                    SELECT coalesce(max(id), 0) + 1, ?1, ?2 FROM tokens";
-        self.engine.execute(sql, &[record.into(), approvals.into()])
+        self.backend.execute(sql, &[record.into(), approvals.into()])
     }
 
     /// Sets the sealed list of users who have approved a token.
@@ -51,7 +51,7 @@ impl Change<'_> {
     /// When the state cannot be written.
     pub fn set_approvals(&self, id: i64, approvals: &[u8]) -> Result<(), Error> {
         let sql = "UPDATE tokens SET approvals = ?2 WHERE id = ?1";
-        self.engine.execute(sql, &[id.into(), approvals.into()])
+        self.backend.execute(sql, &[id.into(), approvals.into()])
     }
 
     /// Deletes a token.
@@ -59,6 +59,6 @@ impl Change<'_> {
     /// # Errors
     /// When the state cannot be written.
     pub fn delete_token(&self, id: i64) -> Result<(), Error> {
-        self.engine.execute("DELETE FROM tokens WHERE id = ?1", &[id.into()])
+        self.backend.execute("DELETE FROM tokens WHERE id = ?1", &[id.into()])
     }
 }

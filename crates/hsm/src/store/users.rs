@@ -113,7 +113,7 @@ impl View<'_> {
     /// When the state cannot be read.
     pub fn user_rows(&self) -> Result<Vec<UserRow>, Error> {
         let sql = format!("SELECT {COLUMNS} FROM users ORDER BY id, node");
-        let rows = self.engine.query(&sql, &[])?.into_iter();
+        let rows = self.backend.query(&sql, &[])?.into_iter();
         rows.map(|Row(columns)| user_of(&mut columns.into_iter())).collect()
     }
 
@@ -126,7 +126,7 @@ impl View<'_> {
         let sql =
             format!("SELECT {}, {}, {COLUMNS} FROM users ORDER BY id, node", record(1), record(2));
         let mut list = UserList::default();
-        for Row(columns) in self.engine.query(&sql, &records.map(Value::from))? {
+        for Row(columns) in self.backend.query(&sql, &records.map(Value::from))? {
             let columns = &mut columns.into_iter();
             list.records = [Row::next(columns)?, Row::next(columns)?];
             list.rows.push(user_of(columns)?);
@@ -178,7 +178,7 @@ impl View<'_> {
 
     /// The only column of the first row, if there is one.
     pub(super) fn first<T: Column>(&self, sql: &str, values: &[Value]) -> Result<Option<T>, Error> {
-        self.engine.query(sql, values)?.into_iter().next().map(Row::only).transpose()
+        self.backend.query(sql, values)?.into_iter().next().map(Row::only).transpose()
     }
 }
 
@@ -206,7 +206,7 @@ impl Change<'_> {
             user.quorum_key.as_deref().map_or(Value::Null, Value::from),
             user.second_factor.into(),
         ];
-        self.engine.execute(&sql, &values)
+        self.backend.execute(&sql, &values)
     }
 
     /// Deletes a user's row for one node, or the one for all nodes.
@@ -216,7 +216,7 @@ impl Change<'_> {
     pub fn delete_user_row(&self, user: u16, node: Option<u8>) -> Result<(), Error> {
         let node = node.map_or(ALL_NODES, i64::from);
         let sql = "DELETE FROM users WHERE id = ?1 AND node = ?2";
-        self.engine.execute(sql, &[user.into(), node.into()])
+        self.backend.execute(sql, &[user.into(), node.into()])
     }
 
     /// Writes a sealed record of the cluster, replacing an earlier one with the same name.
@@ -226,12 +226,12 @@ impl Change<'_> {
     pub fn set_blob(&self, name: &str, value: &[u8]) -> Result<(), Error> {
         let sql = "INSERT INTO blobs (name, value) VALUES (?1, ?2)
                    ON CONFLICT (name) DO UPDATE SET value = excluded.value";
-        self.engine.execute(sql, &[name.into(), value.into()])
+        self.backend.execute(sql, &[name.into(), value.into()])
     }
 
     /// Deletes a sealed record of the cluster.
     pub(crate) fn delete_blob(&self, name: &str) -> Result<(), Error> {
-        self.engine.execute("DELETE FROM blobs WHERE name = ?1", &[name.into()])
+        self.backend.execute("DELETE FROM blobs WHERE name = ?1", &[name.into()])
     }
 
     /// Sets the number of wrong passwords that a user has entered.
@@ -240,7 +240,7 @@ impl Change<'_> {
     /// When the state cannot be written.
     pub fn set_login_failures(&self, user: u16, failures: u32) -> Result<(), Error> {
         let sql = "UPDATE users SET login_failures = ?2 WHERE id = ?1";
-        self.engine.execute(sql, &[user.into(), failures.into()])
+        self.backend.execute(sql, &[user.into(), failures.into()])
     }
 
     /// Sets a user's sealed public key for approvals.
@@ -249,7 +249,7 @@ impl Change<'_> {
     /// When the state cannot be written.
     pub fn set_quorum_key(&self, user: u16, sealed: &[u8]) -> Result<(), Error> {
         let sql = "UPDATE users SET quorum_key = ?2 WHERE id = ?1";
-        self.engine.execute(sql, &[user.into(), sealed.into()])
+        self.backend.execute(sql, &[user.into(), sealed.into()])
     }
 
     /// Sets the value of a setting.
@@ -259,6 +259,6 @@ impl Change<'_> {
     pub fn set_setting(&self, name: &str, value: &str) -> Result<(), Error> {
         let sql = "INSERT INTO settings (name, value) VALUES (?1, ?2)
                    ON CONFLICT (name) DO UPDATE SET value = excluded.value";
-        self.engine.execute(sql, &[name.into(), value.into()])
+        self.backend.execute(sql, &[name.into(), value.into()])
     }
 }

@@ -327,7 +327,7 @@ impl Admitted<'_> {
         let key = owner.map(|login| &*login.cluster_key);
         let check = |view: &View<'_>| owner.map_or(Ok(()), |login| login.check(view, node));
         state.prefetch(|view| drop(check(view)));
-        state.make(|change| {
+        state.transact(|change| {
             // An officer may have deleted the user, and with them their objects.
             check(&change.read())?;
             let mut certificates = place.load(&change.read(), key)?;

@@ -86,7 +86,7 @@ mod tests {
 
     use super::*;
     use crate::cluster::fault::Operation;
-    use crate::store::races::{self, Moment};
+    use crate::store::races::{self, Hook};
     use crate::test_support::{logged_in, on_disk};
     use crate::types::{Class, KeyTemplate, KeyType};
 
@@ -97,7 +97,7 @@ mod tests {
         let mut request = session.begin(Operation::Delete);
         let template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
         let key = request.generate_key(KeyType::Aes, 32, &template).into_result().unwrap();
-        races::interrupt(Moment::Begin, move || {
+        races::interrupt(Hook::Begin, move || {
             let mut request = other.begin(Operation::Set);
             let number = Attribute::Destroyable.number();
             request.change_attribute(key, number, "0").into_result().unwrap();

@@ -2,7 +2,7 @@
 
 use zeroize::Zeroizing;
 
-use crate::operations::keys::store_key::check_room;
+use crate::operations::keys::store_key::check_capacity;
 use crate::session::{Admitted, Session, keys, public_keys, tokens};
 use crate::store::{Change, KeyRow, View};
 use crate::types::event::Action;
@@ -96,7 +96,7 @@ impl Admitted<'_> {
                 let state = change.read();
                 login.check(&state, node)?;
                 if !before.token {
-                    check_room(
+                    check_capacity(
                         &state,
                         &state,
                         std::iter::once(key),
@@ -133,6 +133,6 @@ impl Admitted<'_> {
             return write(None);
         }
         state.prefetch(|view| drop((login.check(view, node), view.key(handle.0))));
-        state.make(|change| write(Some(change)))
+        state.transact(|change| write(Some(change)))
     }
 }

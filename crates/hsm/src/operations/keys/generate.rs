@@ -112,7 +112,7 @@ impl Admitted<'_> {
     ) -> Answer<Handle> {
         self.creating(request.options.minimum_servers, |hsm| {
             hsm.announce_new(Action::Generate, !request.options.session);
-            hsm.check_maker()?;
+            hsm.check_crypto_user()?;
             if hsm.fips_mode() {
                 return Err(Reason::fips_mode("keys from passwords").into());
             }
@@ -133,7 +133,7 @@ impl Admitted<'_> {
         private: &KeyTemplate,
     ) -> Outcome<(KeyPair, Vec<NodeStatus>)> {
         self.announce_new(Action::GeneratePair, public.token || private.token);
-        self.check_maker()?;
+        self.check_crypto_user()?;
         let fips_mode = self.fips_mode();
         let check = |is_allowed: fn(bool, u32) -> bool, bits| match is_allowed(fips_mode, bits) {
             true => Ok(()),
@@ -196,7 +196,7 @@ impl Admitted<'_> {
         template: &KeyTemplate,
     ) -> Outcome<(Handle, Vec<NodeStatus>)> {
         self.announce_new(Action::Generate, template.token);
-        self.check_maker()?;
+        self.check_crypto_user()?;
         let kind = self.symmetric_kind(key_type)?;
         let owner = self.check_template(template)?;
         let length = usize::try_from(length).unwrap_or(usize::MAX);

@@ -133,7 +133,7 @@ mod tests {
     use crate::cluster::fault::Operation;
     use crate::operations::search::find_key::FindKey;
     use crate::store::Store;
-    use crate::store::races::{self, Moment};
+    use crate::store::races::{self, Hook};
     use crate::test_support::{cluster, copy_of, logged_in};
     use crate::types::{Class, KeyTemplate, KeyType};
 
@@ -148,7 +148,7 @@ mod tests {
         let template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
         let mut source = here.begin(Operation::Create);
         let key = source.generate_key(KeyType::Aes, 32, &template).into_result().unwrap();
-        races::interrupt(Moment::Begin, move || {
+        races::interrupt(Hook::Begin, move || {
             let mut destination = other_there.begin(Operation::Create);
             let mut source = other_here.begin(Operation::Create);
             source.replicate_key(key, &mut destination).into_result().unwrap();

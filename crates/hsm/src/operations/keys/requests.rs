@@ -65,7 +65,7 @@ impl Admitted<'_> {
         // On AWS, Ed25519 is available only to clients that choose individual attributes.
         if options.chosen.is_none() && !curves.any(|known| known == *curve) {
             let unknown = Err(crypto::Error::UnknownAlgorithm.into());
-            return self.answer(self.check_maker().and(unknown));
+            return self.answer(self.check_crypto_user().and(unknown));
         }
         self.generate_pair_with(PairKind::Ec(curve), options)
     }
@@ -90,7 +90,7 @@ impl Admitted<'_> {
                 let template = self.template(options, Class::Secret, key_type);
                 self.make_secret(key_type, length, &template)
             }
-            Err(refusal) => self.check_maker().and(Err(refusal)),
+            Err(refusal) => self.check_crypto_user().and(Err(refusal)),
         };
         self.answer_created(outcome, options.minimum_servers)
     }

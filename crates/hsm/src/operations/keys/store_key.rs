@@ -15,7 +15,7 @@ use crate::types::{
 
 /// Checks that more keys fit into a store. If the settings have no limit, the type of the HSMs
 /// decides, which is in the cluster's `state`.
-pub(crate) fn check_room<'a>(
+pub(crate) fn check_capacity<'a>(
     stored: &View<'_>,
     state: &View<'_>,
     new: impl Iterator<Item = &'a Key>,
@@ -41,7 +41,7 @@ pub(crate) fn check_room<'a>(
         let classes = stored.keys_by_class()?.into_iter();
         Ok(classes.filter(|(class, _)| is_asymmetric(*class)).map(|(_, count)| count).sum())
     };
-    let has_room = if max_keys != MAX_KEYS_OF_TYPE {
+    let has_capacity = if max_keys != MAX_KEYS_OF_TYPE {
         fits(more, max_keys, &count)?
     } else if highest.saturating_add(more) <= MAX_KEYS {
         // HSMs of every type have this room.
@@ -51,11 +51,11 @@ pub(crate) fn check_room<'a>(
         fits(more, all, &count)?
             && (more_asymmetric == 0 || fits(more_asymmetric, asymmetric, &count_asymmetric)?)
     };
-    if has_room { Ok(()) } else { Err(ReturnCode::KEY_STORE_FULL.into()) }
+    if has_capacity { Ok(()) } else { Err(ReturnCode::KEY_STORE_FULL.into()) }
 }
 
 /// Whether only HSMs of the type hsm2m.medium can have such a key.
-fn needs_second_type(key: &Key) -> bool {
+fn needs_hsm2m(key: &Key) -> bool {
     key.is_edwards() || key.parameter_set().is_some()
 }
 
@@ -93,13 +93,18 @@ impl NewKeys {
         let has_id = keys.iter().any(|new| new.key.id != KeyId::default());
         let needs_unique_ids = !session.allows_same_ids || has_id && is_first_type()?;
         session.login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
-        if keys.iter().any(|new| needs_second_type(&new.key)) && is_first_type()? {
+        if keys.iter().any(|new| needs_hsm2m(&new.key)) && is_first_type()? {
             return Err(Reason::FirstType.into());
         }
         let (node, now, max_keys) = (nodes.session_node(), nodes.now(), nodes.settings().max_keys);
         let separates_management = session.client == ClientSdk::Five;
         let new = Self { keys, node, now, max_keys, needs_unique_ids, separates_management };
-        check_room(&session.session_keys.read(), &session.state.read(), new.of(false), max_keys)?;
+        check_capacity(
+            &session.session_keys.read(),
+            &session.state.read(),
+            new.of(false),
+            max_keys,
+        )?;
         Ok(new)
     }
 
@@ -134,7 +139,7 @@ impl NewKeys {
         login: &Login,
         check: StateCheck<'_>,
     ) -> Outcome<HandlePlan> {
-        check_room(state, state, self.of(true), self.max_keys)?;
+        check_capacity(state, state, self.of(true), self.max_keys)?;
         self.check_ids(state)?;
         self.check_ids(session_keys)?;
         let plan = HandlePlan::load(state, &login.cluster_key);
@@ -169,7 +174,7 @@ impl NewKeys {
 }
 
 /// Adds the handles of the new keys to an error that leaves open whether they were stored.
-fn name_handles(error: store::Error, keys: &[Key]) -> Refusal {
+fn mention_handles(error: store::Error, keys: &[Key]) -> Refusal {
     let tokens = keys.iter().filter(|key| key.token);
     let handles: Vec<_> = tokens.map(|key| key.handle.to_string()).collect();
     let is_uncertain = matches!(error, store::Error::Uncertain(_)) && !handles.is_empty();
@@ -182,7 +187,7 @@ fn name_handles(error: store::Error, keys: &[Key]) -> Refusal {
 
 impl Admitted<'_> {
     /// Checks that a user is logged in who can create keys.
-    pub(crate) fn check_maker(&self) -> Outcome<()> {
+    pub(crate) fn check_crypto_user(&self) -> Outcome<()> {
         // A template can name users, so read them in advance.
         self.session.state.prefetch(|view| drop(view.users()));
         self.user().map(|_| ())
@@ -278,7 +283,7 @@ impl Admitted<'_> {
         new.check_ids(&change.read())?;
         // A thread that has locked the state may be waiting for this one, so don't read the HSM type.
         if new.max_keys != MAX_KEYS_OF_TYPE {
-            check_room(&change.read(), &change.read(), new.of(false), new.max_keys)?;
+            check_capacity(&change.read(), &change.read(), new.of(false), new.max_keys)?;
         }
         sealed.session_rows.iter().try_for_each(|row| change.insert_key(row))?;
         change.commit()?;
@@ -291,7 +296,7 @@ impl Admitted<'_> {
         let Session { login, state, session_keys, random, reserve, .. } = &mut *self.session;
         let login = login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
         state.prefetch(|view| drop(new.plan(view, &session_keys.read(), login, check)));
-        let (keys, reserved) = state.make(|change| {
+        let (keys, reserved) = state.transact(|change| {
             let mut plan = new.plan(&change.read(), &session_keys.read(), login, check)?;
             let handles = new.keys.iter().map(|_| plan.take(new.node)).collect();
             let Sealed { keys, token_rows, session_rows, copies } =
@@ -309,14 +314,14 @@ impl Admitted<'_> {
             let in_session =
                 (!session_rows.is_empty()).then(|| session_keys.change()).transpose()?;
             if let Some(in_session) = &in_session {
-                check_room(&in_session.read(), &change.read(), new.of(false), new.max_keys)?;
+                check_capacity(&in_session.read(), &change.read(), new.of(false), new.max_keys)?;
                 new.check_ids(&in_session.read())?;
                 session_rows.iter().try_for_each(|row| in_session.insert_key(row))?;
             }
 
             let committed =
                 if token_rows.is_empty() { change.commit_for_session() } else { change.commit() };
-            committed.map_err(|error| name_handles(error, &keys))?;
+            committed.map_err(|error| mention_handles(error, &keys))?;
             in_session.map_or(Ok(()), Change::commit)?;
             Ok((keys, reserved))
         })?;
@@ -410,7 +415,7 @@ mod tests {
         };
         let fits = |state: &Store, class, limit| {
             let stored = state.read();
-            check_room(&stored, &stored, [key(class)].iter(), limit).is_ok()
+            check_capacity(&stored, &stored, [key(class)].iter(), limit).is_ok()
         };
         let (secret, public) = (Class::Secret, Class::Public);
         let first = state(HsmType::Hsm1, 3_299, 0);

@@ -10,7 +10,7 @@ use crate::operations::keys::import::ImportStep;
 use crate::operations::keys::new_key::secret_type;
 use crate::operations::keys::unwrap_with_size::cut;
 use crate::operations::keys::wrap_header::WrapHeader;
-use crate::operations::keys::wrap_key::{Unlocked, WrapMechanism};
+use crate::operations::keys::wrap_key::{WrapMechanism, WrappingSecret};
 use crate::session::Admitted;
 use crate::types::attribute::USES;
 use crate::types::event::Action;
@@ -164,7 +164,7 @@ impl Admitted<'_> {
     }
 
     /// Opens a key for unwrapping, and uses up the approvals that it needs.
-    pub(crate) fn unwrapping_key(&mut self, handle: Handle) -> Outcome<Unlocked> {
+    pub(crate) fn unwrapping_key(&mut self, handle: Handle) -> Outcome<WrappingSecret> {
         let mut permit = self.permit();
         let key = self.wrapping_key(handle, Attribute::Unwrap, &mut permit)?;
         self.redeem(&mut permit)?;
@@ -174,7 +174,7 @@ impl Admitted<'_> {
     fn unwrap(
         &mut self,
         how: &WrapMechanism,
-        key: &Unlocked,
+        key: &WrappingSecret,
         wrapped: &[u8],
     ) -> Outcome<Zeroizing<Vec<u8>>> {
         self.check_mechanism(how.mechanism)?;
@@ -185,7 +185,7 @@ impl Admitted<'_> {
     fn unwrap_with_header(
         &mut self,
         request: &UnwrapKey,
-        unwrapping: &Unlocked,
+        unwrapping: &WrappingSecret,
         owner: UserId,
     ) -> Outcome<OpenKey> {
         let (header, length) =

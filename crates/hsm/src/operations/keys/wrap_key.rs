@@ -161,7 +161,11 @@ impl Admitted<'_> {
     }
 
     /// Opens a key and the one that wraps it, and uses up the approvals that they need.
-    fn keys_to_wrap(&mut self, key: Handle, wrapping_key: Handle) -> Outcome<(OpenKey, Unlocked)> {
+    fn keys_to_wrap(
+        &mut self,
+        key: Handle,
+        wrapping_key: Handle,
+    ) -> Outcome<(OpenKey, WrappingSecret)> {
         let mut permit = self.permit();
         let open = self.key_to_export(key, wrapping_key, &mut permit)?;
         if open.key.class == Class::Public {
@@ -179,9 +183,9 @@ impl Admitted<'_> {
         handle: Handle,
         attribute: Attribute,
         permit: &mut Permit,
-    ) -> Outcome<Unlocked> {
+    ) -> Outcome<WrappingSecret> {
         if handle == KEY_ENCRYPTION_KEY {
-            return Ok(Unlocked::Aes(self.transport_key(handle, attribute, permit)?));
+            return Ok(WrappingSecret::Aes(self.transport_key(handle, attribute, permit)?));
         }
         let found = self.open_key(handle)?.key;
         let attribute = match (found.class, found.key_type, attribute) {
@@ -198,24 +202,24 @@ impl Admitted<'_> {
         };
         let OpenKey { key, material } = self.key_for(handle, attribute, permit)?;
         match (key.class, key.key_type) {
-            (Class::Secret, KeyType::Aes) => Ok(Unlocked::Aes(material)),
-            (Class::Secret, KeyType::Des3) => Ok(Unlocked::Des3(material)),
-            (Class::Public, KeyType::Rsa) => Ok(Unlocked::RsaPublic(material)),
-            (Class::Private, KeyType::Rsa) => Ok(Unlocked::RsaPrivate(material)),
+            (Class::Secret, KeyType::Aes) => Ok(WrappingSecret::Aes(material)),
+            (Class::Secret, KeyType::Des3) => Ok(WrappingSecret::Des3(material)),
+            (Class::Public, KeyType::Rsa) => Ok(WrappingSecret::RsaPublic(material)),
+            (Class::Private, KeyType::Rsa) => Ok(WrappingSecret::RsaPrivate(material)),
             _ => Err(Reason::NoWrappingKey(handle).into()),
         }
     }
 }
 
 /// The material of a wrapping key, which is wiped when dropped.
-pub(crate) enum Unlocked {
+pub(crate) enum WrappingSecret {
     Aes(Zeroizing<Vec<u8>>),
     Des3(Zeroizing<Vec<u8>>),
     RsaPublic(Zeroizing<Vec<u8>>),
     RsaPrivate(Zeroizing<Vec<u8>>),
 }
 
-impl Unlocked {
+impl WrappingSecret {
     pub(crate) fn as_key(&self) -> WrappingKey<'_> {
         match self {
             Self::Aes(key) => WrappingKey::Aes(key),

@@ -1,6 +1,6 @@
 //! The tables of a cluster in its schema: creating, checking and dropping them.
 
-use super::link::{Failure, Link, Statement};
+use super::connection::{Connection, Failure, Statement};
 use super::url::Url;
 use crate::store::value::Row;
 use crate::store::{Error, schema};
@@ -39,12 +39,12 @@ fn tables() -> impl Iterator<Item = String> {
 }
 
 /// The identity of the cluster, if there is one.
-pub fn identity(link: &mut Link, url: &Url) -> Result<Option<String>, Failure> {
+pub fn identity(connection: &mut Connection, url: &Url) -> Result<Option<String>, Failure> {
     // Use the schema's name, so that a missing permission isn't mistaken for a missing cluster.
     let sql = IDENTIFY.replace("cluster", &format!("\"{}\".cluster", url.schema()));
-    match link.transact(&[Statement::new(&sql, &[])]) {
-        Ok(answers) => read_identity(answers.into_iter().flatten().next()).map(Some),
-        Err(Failure::Refused(Error::Deleted(_))) => Ok(None),
+    match connection.transact(&[Statement::new(&sql, &[])]) {
+        Ok(results) => read_identity(results.into_iter().flatten().next()).map(Some),
+        Err(Failure::Fatal(Error::Deleted(_))) => Ok(None),
         Err(failure) => Err(failure),
     }
 }
@@ -55,38 +55,38 @@ pub fn read_identity(row: Option<Row>) -> Result<String, Failure> {
         let columns = &mut columns.into_iter();
         Ok((Row::next(columns)?, Row::next(columns)?))
     };
-    match row.ok_or(Error::Record).and_then(read).map_err(Failure::Refused)? {
+    match row.ok_or(Error::Record).and_then(read).map_err(Failure::Fatal)? {
         (identity, schema::FORMAT) => Ok(identity),
-        (_, other) => Err(Failure::Refused(Error::UnknownFormat(other))),
+        (_, other) => Err(Failure::Fatal(Error::UnknownFormat(other))),
     }
 }
 
 /// Creates the tables if they don't exist, and stores the cluster's identity.
-pub fn prepare(link: &mut Link, url: &Url, new: &str) -> Result<String, Failure> {
+pub fn prepare(connection: &mut Connection, url: &Url, new: &str) -> Result<String, Failure> {
     let mut failure = None;
     for _ in 0..ATTEMPTS {
-        if let Some(identity) = identity(link, url)? {
+        if let Some(identity) = identity(connection, url)? {
             return Ok(identity);
         }
         // This fails if another machine does the same at once. Then its tables exist.
-        match create(link, &url.schema(), new) {
+        match create(connection, &url.schema(), new) {
             Ok(()) => return Ok(new.to_owned()),
             Err(Failure::Lost(reason)) => return Err(Failure::Lost(reason)),
             Err(other) => failure = Some(other),
         }
     }
-    Err(failure.unwrap_or(Failure::Undone))
+    Err(failure.unwrap_or(Failure::RolledBack))
 }
 
-fn create(link: &mut Link, schema: &str, identity: &str) -> Result<(), Failure> {
+fn create(connection: &mut Connection, schema: &str, identity: &str) -> Result<(), Failure> {
     let there = "SELECT 1 FROM information_schema.schemata WHERE schema_name = ?1";
     let encoding = "SELECT current_setting('server_encoding')";
-    let questions = [Statement::new(there, &[schema.into()]), Statement::new(encoding, &[])];
-    let there = link.transact(&questions)?;
+    let queries = [Statement::new(there, &[schema.into()]), Statement::new(encoding, &[])];
+    let there = connection.transact(&queries)?;
     let encoding = there.get(1).and_then(|rows| rows.first()?.clone().only::<String>().ok());
     // Names of users and keys may have any characters.
     if let Some(other) = encoding.filter(|name| !["UTF8", "SQL_ASCII"].contains(&name.as_str())) {
-        return Err(Failure::Refused(Error::Database(format!(
+        return Err(Failure::Fatal(Error::Database(format!(
             "the database's encoding is {other}, and kmu needs UTF-8 (createdb --encoding UTF8 \
              --template template0)"
         ))));
@@ -99,12 +99,12 @@ fn create(link: &mut Link, schema: &str, identity: &str) -> Result<(), Failure> 
     statements.extend(tables());
     let format = schema::FORMAT;
     statements.push(format!("INSERT INTO cluster VALUES (1, {format}, '{identity}')"));
-    link.transact(&[Statement::new(&statements.join(";"), &[])]).map(drop)
+    connection.transact(&[Statement::new(&statements.join(";"), &[])]).map(drop)
 }
 
 /// Drops the tables, but waits for a running change. The schema stays, because it may belong to
 /// another user.
-pub fn drop_all(link: &mut Link) -> Result<(), Failure> {
+pub fn drop_all(connection: &mut Connection) -> Result<(), Failure> {
     let names = tables().filter_map(|sql| {
         let words = sql.strip_prefix("CREATE TABLE ")?;
         words.split_whitespace().next().map(str::to_owned)
@@ -112,5 +112,7 @@ pub fn drop_all(link: &mut Link) -> Result<(), Failure> {
     let drop_tables = format!("DROP TABLE {}", names.collect::<Vec<_>>().join(", "));
     // Only some clusters have it.
     let drop_log = "DROP TABLE IF EXISTS audit_log";
-    link.transact(&[LOCK, &drop_tables, drop_log].map(|sql| Statement::new(sql, &[]))).map(drop)
+    connection
+        .transact(&[LOCK, &drop_tables, drop_log].map(|sql| Statement::new(sql, &[])))
+        .map(drop)
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 /// The values of options, by their names.
-pub type Options = BTreeMap<String, String>;
+pub type ConnectionOptions = BTreeMap<String, String>;
 
 /// The environment variables, and the options that they set.
 const VARIABLES: [(&str, &str); 29] = [
@@ -89,7 +89,7 @@ pub fn resolve<'a>(name: &'a str, value: &'a str) -> Option<(&'a str, &'a str)> 
 /// # Errors
 /// If an option asks for something that kmu doesn't implement.
 pub fn complete(
-    options: &mut Options,
+    options: &mut ConnectionOptions,
     variable: impl Fn(&str) -> Option<String>,
 ) -> Result<(), String> {
     let fallback_name = options.remove("fallback_application_name");

@@ -18,13 +18,13 @@ use tokio_postgres_rustls::MakeRustlsConnect;
 use zeroize::Zeroizing;
 
 use super::options::name_of;
-use super::tls_options::{Mode, Roots, TlsOptions};
+use super::tls_options::{Roots, TlsMode, TlsOptions};
 use super::verifier::AnyName;
 
 /// The TLS side of the connections to a database.
 pub struct Tls {
     pub connector: MakeRustlsConnect,
-    mode: Mode,
+    mode: TlsMode,
     /// The file with the trusted certificates, if one is used.
     root_file: Option<PathBuf>,
 }
@@ -32,7 +32,7 @@ pub struct Tls {
 impl Tls {
     /// Reads the files that the options name, and the default ones in `~/.postgresql`.
     pub fn new(options: &TlsOptions) -> Result<Self, String> {
-        let is_encrypted = options.mode != Mode::Disable;
+        let is_encrypted = options.mode != TlsMode::Disable;
         let root_file = if is_encrypted { root_file(options)? } else { None };
         let roots = root_file.as_deref().map(read_certificates).transpose()?;
         let provider = Arc::new(aws_lc_rs::default_provider());
@@ -41,7 +41,7 @@ impl Tls {
         let builder = ClientConfig::builder_with_provider(Arc::clone(&provider))
             .with_protocol_versions(&options.versions)
             .map_err(|error| error.to_string())?;
-        let builder = if options.mode == Mode::VerifyFull {
+        let builder = if options.mode == TlsMode::VerifyFull {
             let mut store = RootCertStore::empty();
             let of_system = || rustls_native_certs::load_native_certs().certs;
             store.add_parsable_certificates(roots.unwrap_or_else(of_system));
@@ -67,7 +67,7 @@ impl Tls {
                 let checked = self.root_file.as_ref().map_or_else(String::new, |file| {
                     format!(". The certificate was checked against {}", file.display())
                 });
-                if self.mode != Mode::VerifyFull {
+                if self.mode != TlsMode::VerifyFull {
                     return checked;
                 }
                 checked
@@ -110,11 +110,11 @@ fn root_file(options: &TlsOptions) -> Result<Option<PathBuf>, String> {
         Roots::System => None,
         Roots::File(file) => Some(file.clone()),
     };
-    if file.is_none() && options.mode == Mode::VerifyCa {
+    if file.is_none() && options.mode == TlsMode::VerifyCa {
         return Err(String::from("sslmode=verify-ca needs sslrootcert, or ~/.postgresql/root.crt"));
     }
     match default_file("root.crl") {
-        Some(list) if file.is_some() || options.mode == Mode::VerifyFull => Err(format!(
+        Some(list) if file.is_some() || options.mode == TlsMode::VerifyFull => Err(format!(
             "kmu doesn't support certificate revocation lists: remove {}",
             list.display()
         )),

@@ -5,11 +5,11 @@ use std::path::PathBuf;
 use rustls::SupportedProtocolVersion;
 use rustls::version::{TLS12, TLS13};
 
-use super::options::{Options, name_of};
+use super::options::{ConnectionOptions, name_of};
 
 /// The values of `sslmode`, from the weakest to the strongest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Mode {
+pub enum TlsMode {
     Disable,
     /// Also `allow`, which only tries the two kinds of connection in the other order.
     Prefer,
@@ -35,7 +35,7 @@ pub enum Roots {
 /// How connections are encrypted and authenticated.
 #[derive(Clone)]
 pub struct TlsOptions {
-    pub mode: Mode,
+    pub mode: TlsMode,
     pub roots: Roots,
     pub versions: Vec<&'static SupportedProtocolVersion>,
     /// Whether the server's name is sent unencrypted (SNI).
@@ -50,31 +50,31 @@ pub struct TlsOptions {
 
 impl TlsOptions {
     /// Removes the TLS options from `options`. Without a TCP host, nothing is encrypted.
-    pub fn take(options: &mut Options, has_tcp_host: bool) -> Result<Self, String> {
+    pub fn take(options: &mut ConnectionOptions, has_tcp_host: bool) -> Result<Self, String> {
         let roots = match options.remove("sslrootcert").as_deref() {
             None | Some("") => Roots::Default,
             Some("system") => Roots::System,
             Some(file) => Roots::File(file.into()),
         };
         let mode = match options.remove("sslmode").as_deref() {
-            None if roots == Roots::System => Mode::VerifyFull,
-            Some("disable") => Mode::Disable,
-            None | Some("allow" | "prefer") => Mode::Prefer,
-            Some("require") => Mode::Require,
-            Some("verify-ca") => Mode::VerifyCa,
-            Some("verify-full") => Mode::VerifyFull,
+            None if roots == Roots::System => TlsMode::VerifyFull,
+            Some("disable") => TlsMode::Disable,
+            None | Some("allow" | "prefer") => TlsMode::Prefer,
+            Some("require") => TlsMode::Require,
+            Some("verify-ca") => TlsMode::VerifyCa,
+            Some("verify-full") => TlsMode::VerifyFull,
             Some(_) => {
                 let modes = "disable, allow, prefer, require, verify-ca or verify-full";
                 return Err(format!("{} must be {modes}", name_of("sslmode")));
             }
         };
-        let mode = if has_tcp_host { mode } else { Mode::Disable };
+        let mode = if has_tcp_host { mode } else { TlsMode::Disable };
         // Anybody can get a certificate from a public authority, so the name must be checked, too.
-        if roots == Roots::System && !matches!(mode, Mode::Disable | Mode::VerifyFull) {
+        if roots == Roots::System && !matches!(mode, TlsMode::Disable | TlsMode::VerifyFull) {
             return Err(String::from("sslrootcert=system needs sslmode=verify-full"));
         }
         // `prefer` would fall back to an unencrypted connection, and ignore the file.
-        if roots != Roots::Default && mode == Mode::Prefer {
+        if roots != Roots::Default && mode == TlsMode::Prefer {
             return Err(format!(
                 "{} needs sslmode=verify-full, verify-ca or require",
                 name_of("sslrootcert")
@@ -93,7 +93,11 @@ impl TlsOptions {
 }
 
 /// Removes an option that is on by default.
-fn take_switch(options: &mut Options, option: &str, [off, on]: [&str; 2]) -> Result<bool, String> {
+fn take_switch(
+    options: &mut ConnectionOptions,
+    option: &str,
+    [off, on]: [&str; 2],
+) -> Result<bool, String> {
     match options.remove(option) {
         Some(value) if value == off => Ok(false),
         Some(value) if value != on => {
@@ -104,7 +108,9 @@ fn take_switch(options: &mut Options, option: &str, [off, on]: [&str; 2]) -> Res
 }
 
 /// Removes the limits of the protocol version, and returns the versions between them.
-fn take_versions(options: &mut Options) -> Result<Vec<&'static SupportedProtocolVersion>, String> {
+fn take_versions(
+    options: &mut ConnectionOptions,
+) -> Result<Vec<&'static SupportedProtocolVersion>, String> {
     let [min, max] = ["ssl_min_protocol_version", "ssl_max_protocol_version"];
     let mut position = |option, default: &str| {
         let value = options.remove(option).unwrap_or_else(|| default.to_owned());

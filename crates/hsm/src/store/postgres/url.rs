@@ -10,8 +10,8 @@ use tokio_postgres::Config;
 use tokio_postgres::config::{Host, SslMode};
 use zeroize::Zeroizing;
 
-use super::options::{self, Options};
-use super::tls_options::{Mode, TlsOptions};
+use super::options::{self, ConnectionOptions};
+use super::tls_options::{TlsMode, TlsOptions};
 use crate::store::cluster_name::check_name;
 
 const SCHEMES: [&str; 2] = ["postgresql://", "postgres://"];
@@ -48,7 +48,7 @@ impl Url {
     }
 
     fn complete(
-        mut options: Options,
+        mut options: ConnectionOptions,
         variable: impl Fn(&str) -> Option<String>,
     ) -> Result<Self, String> {
         options::complete(&mut options, variable)?;
@@ -84,7 +84,11 @@ impl Url {
 }
 
 /// The configuration for each host in a list of names.
-fn hosts(names: &str, mut options: Options, mode: Mode) -> Result<Vec<Config>, String> {
+fn hosts(
+    names: &str,
+    mut options: ConnectionOptions,
+    mode: TlsMode,
+) -> Result<Vec<Config>, String> {
     let password = options.remove("password").map(Zeroizing::new);
     let addresses = options.remove("hostaddr");
     let ports = options.remove("port").unwrap_or_default();
@@ -101,10 +105,10 @@ fn hosts(names: &str, mut options: Options, mode: Mode) -> Result<Vec<Config>, S
         if let Some(password) = &password {
             config.password(password.as_bytes());
         }
-        config.ssl_mode(match if is_socket(name) { Mode::Disable } else { mode } {
-            Mode::Disable => SslMode::Disable,
-            Mode::Prefer => SslMode::Prefer,
-            Mode::Require | Mode::VerifyCa | Mode::VerifyFull => SslMode::Require,
+        config.ssl_mode(match if is_socket(name) { TlsMode::Disable } else { mode } {
+            TlsMode::Disable => SslMode::Disable,
+            TlsMode::Prefer => SslMode::Prefer,
+            TlsMode::Require | TlsMode::VerifyCa | TlsMode::VerifyFull => SslMode::Require,
         });
         Ok(config)
     };
@@ -118,7 +122,7 @@ fn is_socket(host: &str) -> bool {
 
 /// The options of a URL, including those in its first half. If an option is given twice, the last
 /// value is used.
-fn options_of(text: &str) -> Result<Options, String> {
+fn options_of(text: &str) -> Result<ConnectionOptions, String> {
     let rest = SCHEMES.iter().find_map(|scheme| text.strip_prefix(scheme));
     let rest = rest.ok_or(FORM)?;
     // A password may contain a question mark.
@@ -129,30 +133,30 @@ fn options_of(text: &str) -> Result<Options, String> {
         return Err(String::from("write an @ in the user name or the password as %40"));
     }
     let (user, password) = user.split_once(':').unwrap_or((user, ""));
-    let (place, options) = rest.split_once('?').unwrap_or((rest, ""));
-    let (hosts, database) = place.split_once('/').unwrap_or((place, ""));
+    let (endpoint, options) = rest.split_once('?').unwrap_or((rest, ""));
+    let (hosts, database) = endpoint.split_once('/').unwrap_or((endpoint, ""));
     if database.contains('@') {
         return Err(String::from("write a / in the user name or the password as %2F"));
     }
     let (hosts, ports): (Vec<_>, Vec<_>) = hosts.split(',').map(host_and_port).unzip();
     let (hosts, ports) = (hosts.join(","), ports.join(","));
-    let place = [
+    let endpoint = [
         ("user", user),
         ("password", password),
         ("host", &hosts),
         ("port", &ports),
         ("dbname", database),
     ];
-    let place = place.into_iter().filter(|(_, value)| !value.is_empty());
+    let endpoint = endpoint.into_iter().filter(|(_, value)| !value.is_empty());
     let options = options.split('&').filter(|option| !option.is_empty());
     let options = options.map(|option| option.split_once('=').unwrap_or((option, "")));
     let decoded = |text| {
         let decoded = percent_decode_str(text).decode_utf8();
         decoded.map(String::from).map_err(|_| String::from("the URL is not UTF-8"))
     };
-    let own = place.clone().count();
-    let mut all = Options::new();
-    for (at, (name, value)) in place.chain(options).enumerate() {
+    let own = endpoint.clone().count();
+    let mut all = ConnectionOptions::new();
+    for (at, (name, value)) in endpoint.chain(options).enumerate() {
         let (name, text) = (decoded(name)?, decoded(value)?);
         let Some((option, text)) = options::resolve(&name, &text) else {
             return Err(format!(
@@ -264,7 +268,7 @@ mod tests {
         let url = read(text, &[]).unwrap();
         assert_eq!(url.hosts[1].get_password(), Some(&b"s@cret"[..]));
         assert!(!format!("{url:?}").contains("cret"));
-        assert!(url.tls.mode == Mode::VerifyFull && url.hosts.len() == 2);
+        assert!(url.tls.mode == TlsMode::VerifyFull && url.hosts.len() == 2);
     }
 
     #[test]
@@ -382,15 +386,17 @@ mod tests {
     fn certificates_are_checked_as_variables_demand_and_never_for_a_socket() {
         let full = [("PGSSLMODE", "verify-full"), ("PGSSLROOTCERT", "ca.crt")];
         let url = read("postgresql://h", &full).unwrap();
-        assert!(url.tls.mode == Mode::VerifyFull && url.tls.roots == Roots::File("ca.crt".into()));
+        assert!(
+            url.tls.mode == TlsMode::VerifyFull && url.tls.roots == Roots::File("ca.crt".into())
+        );
         assert!(shown("postgresql://h", &full[1..]).contains("needs sslmode=verify-full"));
         for (options, variables, mode) in [
-            ("sslmode=disable", &full[..], Mode::Disable),
-            ("sslrootcert=system", &[], Mode::VerifyFull),
-            ("ssl=true", &[], Mode::Require),
-            ("sslmode=verify-ca&ssl=true", &[], Mode::VerifyCa),
-            ("requiressl=1", &[], Mode::Require),
-            ("", &[("PGREQUIRESSL", "1")], Mode::Require),
+            ("sslmode=disable", &full[..], TlsMode::Disable),
+            ("sslrootcert=system", &[], TlsMode::VerifyFull),
+            ("ssl=true", &[], TlsMode::Require),
+            ("sslmode=verify-ca&ssl=true", &[], TlsMode::VerifyCa),
+            ("requiressl=1", &[], TlsMode::Require),
+            ("", &[("PGREQUIRESSL", "1")], TlsMode::Require),
         ] {
             let url = read(&format!("postgresql://h?{options}"), variables).unwrap();
             assert_eq!(url.tls.mode, mode, "{options}");
@@ -399,7 +405,7 @@ mod tests {
             let url = read("postgresql://%2Frun", variables).unwrap();
             assert_eq!(
                 (url.tls.mode, url.hosts[0].get_ssl_mode()),
-                (Mode::Disable, SslMode::Disable)
+                (TlsMode::Disable, SslMode::Disable)
             );
         }
     }

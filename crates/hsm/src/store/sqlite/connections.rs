@@ -30,12 +30,12 @@ struct Handle(*mut ffi::sqlite3);
 unsafe impl Send for Handle {}
 
 /// A connection in the list.
-pub struct Listed {
+pub struct Registered {
     connection: ManuallyDrop<Connection>,
     process: u32,
 }
 
-impl Listed {
+impl Registered {
     /// Puts a connection to this file on the list.
     pub fn new(connection: Connection, file: Option<(u64, u64)>) -> Self {
         let mut open = open();
@@ -56,7 +56,7 @@ impl Listed {
     }
 }
 
-impl Deref for Listed {
+impl Deref for Registered {
     type Target = Connection;
 
     fn deref(&self) -> &Connection {
@@ -64,7 +64,7 @@ impl Deref for Listed {
     }
 }
 
-impl Drop for Listed {
+impl Drop for Registered {
     fn drop(&mut self) {
         // A child closes what it has inherited with `close_inherited`.
         if !self.is_own() {
@@ -116,7 +116,7 @@ pub fn close_inherited() -> Result<(), Error> {
     for (Handle(connection), _) in open.connections.drain(..) {
         // SAFETY: the process has forked while no thread was inside SQLite (`forks`), so the child's
         // copy of the connection is whole. The child has none of the threads that used it, and never
-        // drops the `Connection` (`Listed::drop`).
+        // drops the `Connection` (`Registered::drop`).
         unsafe {
             // The last connection would merge the log and delete it, but the parent still uses it.
             let keep = ffi::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE;

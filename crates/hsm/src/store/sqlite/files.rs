@@ -6,8 +6,8 @@ use std::time::Duration;
 use rusqlite::backup::Backup;
 use rusqlite::{Connection, OpenFlags};
 
-use super::log::log_name;
-use crate::store::{Error, protection};
+use super::wal::wal_path;
+use crate::store::{Error, permissions};
 
 /// Opens a database that other connections use at the same time.
 pub fn open(database: &Path, on_disk: bool, lock_timeout: Duration) -> Result<Connection, Error> {
@@ -18,8 +18,8 @@ pub fn open(database: &Path, on_disk: bool, lock_timeout: Duration) -> Result<Co
         connection.busy_timeout(lock_timeout)?;
         return Ok(connection);
     }
-    if !protection::is_writable(database) && !has_log(database) {
-        return open_unwritable(database);
+    if !permissions::is_writable(database) && !has_wal(database) {
+        return open_read_only(database);
     }
     // The file was already created with the right permissions, so SQLite must not create it.
     let connection = Connection::open_with_flags(database, flags)?;
@@ -40,13 +40,13 @@ pub fn open(database: &Path, on_disk: bool, lock_timeout: Duration) -> Result<Co
 }
 
 /// Whether the write-ahead log has changes that aren't merged yet.
-fn has_log(database: &Path) -> bool {
-    log_name(database).metadata().is_ok_and(|log| log.len() > 0)
+fn has_wal(database: &Path) -> bool {
+    wal_path(database).metadata().is_ok_and(|wal| wal.len() > 0)
 }
 
 /// Opens a database in a read-only directory, where SQLite can't create the files that connections
-/// share. SQLite assumes that the file never changes, so [`super::unwritable`] checks that.
-fn open_unwritable(database: &Path) -> Result<Connection, Error> {
+/// share. SQLite assumes that the file never changes, so [`super::read_only`] checks that.
+fn open_read_only(database: &Path) -> Result<Connection, Error> {
     let mut uri = String::from("file:");
     for byte in database.as_os_str().as_encoded_bytes() {
         match byte {

@@ -7,7 +7,7 @@ use crate::cluster::settings::{Settings, Vendor};
 use crate::crypto::asymmetric::PublicKey;
 use crate::crypto::{random, rsa};
 use crate::store::Store;
-use crate::store::races::{self, Moment};
+use crate::store::races::{self, Hook};
 use crate::test_support::{cluster_with, on_disk};
 use crate::types::{Class, Clock, KeyTemplate, KeyType, Service};
 use std::sync::Arc;
@@ -194,7 +194,7 @@ fn session(cluster: &Arc<Cluster>, login_type: LoginType, name: &str) -> Session
 /// Deletes a user when the next change begins.
 fn delete_meanwhile(cluster: &Arc<Cluster>, login_type: LoginType, name: &'static str) {
     let mut admin = session(cluster, LoginType::CryptoOfficer, "admin");
-    races::interrupt(Moment::Begin, move || {
+    races::interrupt(Hook::Begin, move || {
         let mut request = admin.begin(Operation::Delete);
         request.delete_user(login_type, name).into_result().unwrap();
     });

@@ -5,76 +5,78 @@ use std::cell::RefCell;
 use std::path::Path;
 use std::time::SystemTime;
 
-use super::log::log_name;
-use super::{Place, Sqlite, refused};
+use super::wal::wal_path;
+use super::{Endpoint, Sqlite, refused};
 use crate::store::Error;
-use crate::store::engine::Engine;
+use crate::store::backend::Backend;
 use crate::store::value::{Row, Value};
 
 /// Detects writes: the length and the modification time of the database and of its log, if that
 /// isn't empty.
 #[derive(PartialEq)]
-struct Stamp([Option<(u64, SystemTime)>; 2]);
+struct FileStamp([Option<(u64, SystemTime)>; 2]);
 
-impl Stamp {
+impl FileStamp {
     fn of(database: &Path) -> Self {
         let stamp = |file: &Path| {
             let found = file.metadata().ok().filter(|found| found.len() > 0)?;
             Some((found.len(), found.modified().ok()?))
         };
-        Self([stamp(database), stamp(&log_name(database))])
+        Self([stamp(database), stamp(&wal_path(database))])
     }
 
-    fn has_log(&self) -> bool {
+    fn has_wal(&self) -> bool {
         self.0[1].is_some()
     }
 }
 
 /// Connects to a state.
-pub fn connect(place: &Place) -> Result<Box<dyn Engine>, Error> {
-    let (engine, stamp) = open(place)?;
+pub fn connect(endpoint: &Endpoint) -> Result<Box<dyn Backend>, Error> {
+    let (backend, stamp) = open(endpoint)?;
     Ok(match stamp {
-        None => Box::new(engine),
-        Some(_) => Box::new(Unwritable { place: place.clone(), opened: (engine, stamp).into() }),
+        None => Box::new(backend),
+        Some(_) => {
+            Box::new(ReadOnly { endpoint: endpoint.clone(), opened: (backend, stamp).into() })
+        }
     })
 }
 
 /// Opens a connection. Also returns a stamp of the state if the connection doesn't notice changes
 /// by itself.
-fn open(place: &Place) -> Result<(Sqlite, Option<Stamp>), Error> {
+fn open(endpoint: &Endpoint) -> Result<(Sqlite, Option<FileStamp>), Error> {
     loop {
-        let before = Stamp::of(&place.database);
-        let engine = place.connect()?;
-        let is_in_memory = engine.connection.path().is_none_or(str::is_empty);
-        if engine.is_writable || is_in_memory {
-            return Ok((engine, None));
+        let before = FileStamp::of(&endpoint.database);
+        let backend = endpoint.connect()?;
+        let is_in_memory = backend.connection.path().is_none_or(str::is_empty);
+        if backend.is_writable || is_in_memory {
+            return Ok((backend, None));
         }
-        let after = Stamp::of(&place.database);
-        if before.has_log() && after.has_log() {
-            return Ok((engine, None));
+        let after = FileStamp::of(&endpoint.database);
+        if before.has_wal() && after.has_wal() {
+            return Ok((backend, None));
         }
         if before == after {
-            return Ok((engine, Some(after)));
+            return Ok((backend, Some(after)));
         }
     }
 }
 
-struct Unwritable {
-    place: Place,
-    opened: RefCell<(Sqlite, Option<Stamp>)>,
+struct ReadOnly {
+    endpoint: Endpoint,
+    opened: RefCell<(Sqlite, Option<FileStamp>)>,
 }
 
-impl Engine for Unwritable {
+impl Backend for ReadOnly {
     fn query(&self, sql: &str, values: &[Value]) -> Result<Vec<Row>, Error> {
         loop {
             let opened = self.opened.borrow();
-            let (engine, stamp) = &*opened;
-            let found = engine.query(sql, values);
-            if stamp.as_ref().is_none_or(|stamp| *stamp == Stamp::of(&self.place.database)) {
+            let (backend, stamp) = &*opened;
+            let found = backend.query(sql, values);
+            if stamp.as_ref().is_none_or(|stamp| *stamp == FileStamp::of(&self.endpoint.database)) {
                 return found;
             }
             drop(opened);
-            self.opened.replace(open(&self.place)?);
+            self.opened.replace(open(&self.endpoint)?);
         }
     }
 

@@ -6,7 +6,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use crate::store::{Error, protection};
+use crate::store::{Error, permissions};
 
 /// For this time after a check, remembered data are used without another check of the log. Asking the
 /// system each time would take as long as encrypting a block.
@@ -14,11 +14,11 @@ const CHECKED: Duration = Duration::from_millis(1);
 
 /// SQLite's write-ahead log. SQLite creates the file when it first reads the database, and keeps it
 /// while any process has the database open.
-pub struct Log {
+pub struct Wal {
     pub file: File,
     /// The file's identity when it was opened.
     identity: Option<(u64, u64)>,
-    /// The time of the last check by [`Log::was_open`].
+    /// The time of the last check by [`Wal::was_open`].
     checked: Cell<Option<Instant>>,
     pub directory: PathBuf,
     name: Cell<Name>,
@@ -36,19 +36,19 @@ enum Name {
     Synced,
 }
 
-impl Log {
+impl Wal {
     /// Opens the log of a database in a directory.
     pub fn open(directory: &Path, database: &Path) -> Result<Self, Error> {
         let directory = directory.to_owned();
-        let file = File::open(log_name(database))
+        let file = File::open(wal_path(database))
             .map_err(|cause| Error::Directory { path: directory.clone(), cause })?;
-        let identity = protection::identity(file.metadata());
+        let identity = permissions::identity(file.metadata());
         Ok(Self { file, identity, checked: Cell::default(), directory, name: Cell::new(Name::New) })
     }
 
     /// Whether the file is still open.
     pub fn is_open(&self) -> bool {
-        protection::identity(self.file.metadata()) == self.identity
+        permissions::identity(self.file.metadata()) == self.identity
     }
 
     /// Whether the file was still open a moment ago.
@@ -60,7 +60,7 @@ impl Log {
         self.checked.get().is_some()
     }
 
-    /// Opens all that [`Log::sync`] needs.
+    /// Opens all that [`Wal::sync`] needs.
     pub fn prepare_sync(&self) -> Result<(), Error> {
         self.name.set(match self.name.take() {
             Name::New => match File::open(&self.directory) {
@@ -78,14 +78,14 @@ impl Log {
     pub fn sync(&self) -> io::Result<()> {
         self.file.sync_data()?;
         if let Name::Opened(directory) = self.name.take() {
-            protection::sync_directory(&directory).inspect_err(|_| self.name.set(Name::New))?;
+            permissions::sync_directory(&directory).inspect_err(|_| self.name.set(Name::New))?;
         }
         Ok(())
     }
 }
 
 /// The name of a database's log.
-pub fn log_name(database: &Path) -> PathBuf {
+pub fn wal_path(database: &Path) -> PathBuf {
     let mut name = database.as_os_str().to_owned();
     name.push("-wal");
     name.into()

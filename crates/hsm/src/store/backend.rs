@@ -6,11 +6,11 @@ use super::value::{Row, Value};
 use std::time::Duration;
 
 /// The time that a statement outside of a change waits for other processes.
-pub const PATIENCE: Duration = Duration::from_secs(1);
+pub const AUTOCOMMIT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A connection to a database. Statements are SQL that all engines understand; `?1` stands for the
 /// first value.
-pub trait Engine: Send {
+pub trait Backend: Send {
     /// Runs a query and returns its rows.
     fn query(&self, sql: &str, values: &[Value]) -> Result<Vec<Row>, Error>;
 
@@ -20,7 +20,7 @@ pub trait Engine: Send {
 
     /// Runs a writing statement by itself. It doesn't wait for the disk, and waits for other
     /// processes a second at most.
-    fn execute_alone(&self, _sql: &str, _values: &[Value]) -> Result<(), Error> {
+    fn execute_autocommit(&self, _sql: &str, _values: &[Value]) -> Result<(), Error> {
         Err(Error::Locked)
     }
 
@@ -38,16 +38,16 @@ pub trait Engine: Send {
     /// error is [`Error::Locked`] if others lock the state for longer than the lock timeout.
     fn begin(&self) -> Result<(), Error>;
 
-    /// Ends a change and keeps it. [`Engine::sync`] needn't write it to disk unless it `lasts`. If
+    /// Ends a change and keeps it. [`Backend::sync`] needn't write it to disk unless it `is_durable`. If
     /// it can't be written, it is undone.
-    fn commit(&self, lasts: bool) -> Result<(), Error>;
+    fn commit(&self, is_durable: bool) -> Result<(), Error>;
 
     /// Ends a change and undoes it.
     fn roll_back(&self);
 
     /// Whether the last change failed only because the connection broke and another change came
     /// first. Then it may succeed when it is made again, based on the new state.
-    fn was_overtaken(&self) -> bool {
+    fn had_conflict(&self) -> bool {
         false
     }
 
@@ -76,7 +76,7 @@ pub trait Engine: Send {
     }
 
     /// A number that changes with the state, if the database can tell without a round trip. The
-    /// answer is kept until [`Engine::forget`] or the next change.
+    /// answer is kept until [`Backend::forget`] or the next change.
     fn version(&self) -> Result<Option<u64>, Error> {
         Ok(None)
     }

@@ -1,15 +1,15 @@
 //! A change that survives its connection: its steps are kept until the commit, and repeated if the
 //! server loses them.
 
-use super::link::{Failure, Statement};
+use super::connection::{Failure, Statement};
 use super::{Postgres, layout};
 use crate::store::Error;
 use crate::store::value::Row;
 
 /// An uncommitted change, with everything that is needed to repeat it.
 #[derive(Default)]
-pub(super) struct Draft {
-    pub steps: Vec<Step>,
+pub(super) struct Transaction {
+    pub steps: Vec<Queued>,
     /// The number of steps that the server has done.
     pub done: usize,
     /// Whether the change is open on the server.
@@ -20,76 +20,82 @@ pub(super) struct Draft {
     pub is_committed: bool,
 }
 
-pub(super) struct Step {
+pub(super) struct Queued {
     pub statement: Statement,
     /// The answer to a query, once it has arrived. Writing statements have none.
-    pub answer: Option<Vec<Row>>,
-    pub is_question: bool,
+    pub result: Option<Vec<Row>>,
+    pub is_query: bool,
 }
 
 impl Postgres {
     /// Sends the missing steps to the server, or all of them if the change isn't open there, and
     /// then the statements that `end` the change.
-    pub(super) fn catch_up(&self, draft: &mut Draft, end: &[Statement]) -> Result<(), Failure> {
-        let was_open = std::mem::take(&mut draft.is_open);
+    pub(super) fn flush(
+        &self,
+        transaction: &mut Transaction,
+        end: &[Statement],
+    ) -> Result<(), Failure> {
+        let was_open = std::mem::take(&mut transaction.is_open);
         // A new connection doesn't have the change.
-        if was_open && !self.link.borrow().is_open() {
+        if was_open && !self.connection.borrow().is_open() {
             return Err(Failure::Lost(String::from("the server has closed the connection")));
         }
-        self.try_to_catch_up(draft, end, was_open).inspect_err(|_| self.undo())
+        self.try_flush(transaction, end, was_open).inspect_err(|_| self.send_rollback())
     }
 
-    fn try_to_catch_up(
+    fn try_flush(
         &self,
-        draft: &mut Draft,
+        transaction: &mut Transaction,
         end: &[Statement],
         was_open: bool,
     ) -> Result<(), Failure> {
         let mut statements = Vec::new();
         if !was_open {
-            draft.done = 0;
+            transaction.done = 0;
             // A statement sees only data that were committed before it began, so get the lock
             // before any query.
             let last = "SELECT changes FROM writers WHERE id = ?1";
-            statements.push(self.link.borrow().begin());
+            statements.push(self.connection.borrow().begin());
             statements.push(Statement::new(layout::LOCK, &[]));
             statements.push(Statement::new(last, &[self.name.as_str().into()]));
         }
         // Don't write a change again that may already be committed.
-        let is_in_doubt = !was_open && draft.is_in_doubt;
+        let is_in_doubt = !was_open && transaction.is_in_doubt;
         if !is_in_doubt {
-            statements.extend(draft.steps[draft.done..].iter().map(|step| step.statement.clone()));
+            statements.extend(
+                transaction.steps[transaction.done..].iter().map(|step| step.statement.clone()),
+            );
             statements.extend_from_slice(end);
         }
-        let mut answers = self.link.borrow_mut().send(&statements).into_iter();
-        let mut next = || answers.next().unwrap_or(Err(Failure::Undone));
+        let mut results = self.connection.borrow_mut().send(&statements).into_iter();
+        let mut next = || results.next().unwrap_or(Err(Failure::RolledBack));
         if !was_open {
             next()?;
             self.check_identity(next()?.pop())?;
             let last = next()?.pop().map(Row::only::<u64>);
-            draft.is_committed = matches!(last, Some(Ok(last)) if last == self.changes.get());
+            transaction.is_committed = matches!(last, Some(Ok(last)) if last == self.changes.get());
         }
         if is_in_doubt {
-            draft.is_in_doubt = false;
-            draft.is_open = !draft.is_committed;
-            if !draft.is_committed {
-                return self.catch_up(draft, end);
+            transaction.is_in_doubt = false;
+            transaction.is_open = !transaction.is_committed;
+            if !transaction.is_committed {
+                return self.flush(transaction, end);
             }
-            self.undo();
+            self.send_rollback();
             return Ok(());
         }
-        for step in &mut draft.steps[draft.done..] {
-            let answer = next()?;
+        for step in &mut transaction.steps[transaction.done..] {
+            let result = next()?;
             // Another change has altered the data that this one is based on. Check this before a
             // write fails for the same reason.
-            if step.answer.as_ref().is_some_and(|before| *before != answer) {
-                return Err(Failure::Overtaken);
+            if step.result.as_ref().is_some_and(|before| *before != result) {
+                return Err(Failure::Conflict);
             }
-            step.answer = step.is_question.then_some(answer);
+            step.result = step.is_query.then_some(result);
         }
         end.iter().try_for_each(|_| next().map(drop))?;
-        draft.done = draft.steps.len();
-        draft.is_open = end.is_empty();
+        transaction.done = transaction.steps.len();
+        transaction.is_open = end.is_empty();
         Ok(())
     }
 
@@ -98,14 +104,14 @@ impl Postgres {
         if layout::read_identity(row)? == self.identity {
             return Ok(());
         }
-        Err(Failure::Refused(Error::Deleted(self.place.url.to_string())))
+        Err(Failure::Fatal(Error::Deleted(self.endpoint.url.to_string())))
     }
 
-    pub(super) fn undo(&self) {
+    pub(super) fn send_rollback(&self) {
         // Without a connection, the server has already undone the change.
-        let mut link = self.link.borrow_mut();
-        if link.is_open() {
-            drop(link.send(&[Statement::new("ROLLBACK", &[])]));
+        let mut connection = self.connection.borrow_mut();
+        if connection.is_open() {
+            drop(connection.send(&[Statement::new("ROLLBACK", &[])]));
         }
     }
 

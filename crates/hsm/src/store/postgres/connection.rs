@@ -24,13 +24,13 @@ use crate::store::value::{Row, Value};
 
 /// The time limit for the server to log the user in after accepting the connection, and to answer
 /// in addition to the lock timeout.
-const ANSWERING: Duration = Duration::from_secs(5);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The time that a machine may pause in the middle of a change before the server cancels it.
-const STANDSTILL: Duration = Duration::from_secs(5);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The time limit for closing a connection.
-const CLOSING: Duration = Duration::from_secs(2);
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The characters that stand for NUL, which PostgreSQL's texts can't have. Earlier versions of kmu
 /// accepted it in labels, and a copy of a cluster must keep them. Unicode uses neither character.
@@ -60,25 +60,25 @@ pub enum Failure {
     /// The connection is lost, and it is unknown what the server has done.
     Lost(String),
     /// The server has undone the change because of a conflict with another one.
-    Undone,
+    RolledBack,
     /// The connection broke, and another change has altered the data that this one is based on.
-    Overtaken,
+    Conflict,
     /// Repeating the request wouldn't help.
-    Refused(Error),
+    Fatal(Error),
 }
 
 /// A connection to a cluster in a database.
-pub struct Link {
+pub struct Connection {
     hosts: Vec<Config>,
     tls: Tls,
     begin: Statement,
-    patience: Duration,
-    open: Option<Open>,
+    response_timeout: Duration,
+    open: Option<Socket>,
     shown: String,
 }
 
 /// An open connection.
-struct Open {
+struct Socket {
     client: Client,
     running: JoinHandle<()>,
     runtime: Runtime,
@@ -86,7 +86,7 @@ struct Open {
     process: u32,
 }
 
-impl Link {
+impl Connection {
     /// Prepares connections to a URL.
     pub fn new(url: &Url, lock_timeout: Duration) -> Result<Self, Error> {
         let failed = |reason| Error::Unreachable(format!("{url}: {reason}"));
@@ -108,13 +108,13 @@ impl Link {
              SET LOCAL idle_in_transaction_session_timeout = {}",
             url.schema(),
             lock_timeout.as_millis().max(1),
-            STANDSTILL.as_millis(),
+            IDLE_TIMEOUT.as_millis(),
         );
         Ok(Self {
             hosts,
             tls: Tls::new(&url.tls).map_err(failed)?,
             begin: Statement::new(&begin, &[]),
-            patience: lock_timeout + ANSWERING,
+            response_timeout: lock_timeout + RESPONSE_TIMEOUT,
             open: None,
             shown: url.to_string(),
         })
@@ -136,8 +136,8 @@ impl Link {
         // If a statement fails, this commit undoes everything.
         let commit = Statement::new("COMMIT", &[]);
         let all = [&[self.begin()], statements, &[commit]].concat();
-        let answers: Result<Vec<_>, _> = self.send(&all).into_iter().collect();
-        Ok(answers?.into_iter().skip(1).collect())
+        let results: Result<Vec<_>, _> = self.send(&all).into_iter().collect();
+        Ok(results?.into_iter().skip(1).collect())
     }
 
     /// Sends statements together, and waits for all answers. They are executed in this order. If
@@ -148,24 +148,24 @@ impl Link {
         {
             return vec![Err(failure)];
         }
-        let Some(Open { client, runtime, process, .. }) = &self.open else { return Vec::new() };
+        let Some(Socket { client, runtime, process, .. }) = &self.open else { return Vec::new() };
         if *process != forks::process() {
             let reason = String::from("this process has inherited the connection");
-            return vec![Err(Failure::Refused(Error::Unreachable(reason)))];
+            return vec![Err(Failure::Fatal(Error::Unreachable(reason)))];
         }
-        let answers = together(client, statements);
+        let results = pipeline(client, statements);
         // A timeout can be created only inside the runtime.
-        let answers = async { timeout(self.patience, answers).await };
-        let answers = forks::waiting(|| runtime.block_on(answers));
+        let results = async { timeout(self.response_timeout, results).await };
+        let results = forks::waiting(|| runtime.block_on(results));
         let silent = || vec![Err(Failure::Lost(String::from("the database doesn't answer")))];
-        let explained = |answers: Vec<Answer>| {
-            answers.into_iter().map(|answer| answer.map_err(|error| self.failure(&error))).collect()
+        let explained = |results: Vec<QueryResult>| {
+            results.into_iter().map(|result| result.map_err(|error| self.failure(&error))).collect()
         };
-        let answers: Vec<_> = answers.map_or_else(|_| silent(), explained);
-        if answers.iter().any(|answer| matches!(answer, Err(Failure::Lost(_)))) {
+        let results: Vec<_> = results.map_or_else(|_| silent(), explained);
+        if results.iter().any(|result| matches!(result, Err(Failure::Lost(_)))) {
             self.open = None;
         }
-        answers
+        results
     }
 
     /// Connects to the first host that accepts the user.
@@ -174,12 +174,13 @@ impl Link {
         let runtime = Builder::new_current_thread().enable_all().build();
         let runtime = runtime.map_err(|error| Failure::Lost(error.to_string()))?;
         let mut reasons = Vec::new();
-        let mut attempts: VecDeque<_> = in_turn(&self.hosts).into_iter().cloned().collect();
+        let mut attempts: VecDeque<_> =
+            in_connection_order(&self.hosts).into_iter().cloned().collect();
         while let Some(config) = attempts.pop_front() {
             let connecting = config.connect(self.tls.connector.clone());
             let connecting = async {
                 match config.get_connect_timeout() {
-                    Some(accepting) => timeout(*accepting + ANSWERING, connecting).await,
+                    Some(accepting) => timeout(*accepting + RESPONSE_TIMEOUT, connecting).await,
                     // The user has set it to 0.
                     None => Ok(connecting.await),
                 }
@@ -189,7 +190,7 @@ impl Link {
                     // Ignore how the connection ends. The next request will notice it.
                     let running = runtime.spawn(async { drop(connection.await) });
                     let process = forks::process();
-                    self.open = Some(Open { client, running, runtime, process });
+                    self.open = Some(Socket { client, running, runtime, process });
                     return Ok(());
                 }
                 Ok(Err(error)) => {
@@ -212,16 +213,16 @@ impl Link {
             None => Failure::Lost(describe(error)),
             Some(code) if is_end(code) => Failure::Lost(describe(error)),
             // Two changes were in conflict, or an administrator has cancelled this one.
-            Some("40001" | "40P01" | "57014") => Failure::Undone,
-            Some("55P03") => Failure::Refused(Error::Locked),
-            Some("42P01" | "3F000") => Failure::Refused(Error::Deleted(self.shown.clone())),
-            Some(_) => Failure::Refused(Error::Database(describe(error))),
+            Some("40001" | "40P01" | "57014") => Failure::RolledBack,
+            Some("55P03") => Failure::Fatal(Error::Locked),
+            Some("42P01" | "3F000") => Failure::Fatal(Error::Deleted(self.shown.clone())),
+            Some(_) => Failure::Fatal(Error::Database(describe(error))),
         }
     }
 }
 
 /// The hosts in the order in which they are tried: another one each time if the load is balanced.
-fn in_turn(hosts: &[Config]) -> Vec<&Config> {
+fn in_connection_order(hosts: &[Config]) -> Vec<&Config> {
     let mut hosts: Vec<_> = hosts.iter().collect();
     if hosts.iter().any(|config| config.get_load_balance_hosts() == LoadBalanceHosts::Random) {
         let chance = RandomState::new();
@@ -238,7 +239,7 @@ fn is_end(code: &str) -> bool {
         || ["25006", "25P03", "25P04", "40003"].contains(&code)
 }
 
-impl Drop for Link {
+impl Drop for Connection {
     /// Closes the connection properly, so that the server doesn't log an error.
     fn drop(&mut self) {
         let Some(open) = self.open.take() else { return };
@@ -246,35 +247,36 @@ impl Drop for Link {
             // The parent still uses it.
             return std::mem::forget(open);
         }
-        let Open { client, running, runtime, .. } = open;
+        let Socket { client, running, runtime, .. } = open;
         drop(client);
-        let closed = async { timeout(CLOSING, running).await };
+        let closed = async { timeout(CLOSE_TIMEOUT, running).await };
         let _ = forks::waiting(|| runtime.block_on(closed));
     }
 }
 
-type Answer = Result<Vec<Row>, tokio_postgres::Error>;
+type QueryResult = Result<Vec<Row>, tokio_postgres::Error>;
 
 /// Sends statements without waiting for each answer, and collects the answers.
-async fn together(client: &Client, statements: &[Statement]) -> Vec<Answer> {
-    let ask = |statement| Box::pin(ask(client, statement)) as Pin<Box<dyn Future<Output = _>>>;
-    let mut asked: Vec<_> = statements.iter().map(ask).collect();
+async fn pipeline(client: &Client, statements: &[Statement]) -> Vec<QueryResult> {
+    let run_queries =
+        |statement| Box::pin(run_queries(client, statement)) as Pin<Box<dyn Future<Output = _>>>;
+    let mut sent: Vec<_> = statements.iter().map(run_queries).collect();
     // A statement is sent when its future is first polled, so poll them in order.
     let first = |context: &mut Context<'_>| {
-        Poll::Ready(asked.iter_mut().map(|future| future.as_mut().poll(context)).collect())
+        Poll::Ready(sent.iter_mut().map(|future| future.as_mut().poll(context)).collect())
     };
-    let first: Vec<Poll<Answer>> = poll_fn(first).await;
-    let mut answers = Vec::new();
-    for (future, answer) in asked.into_iter().zip(first) {
-        answers.push(match answer {
-            Poll::Ready(answer) => answer,
+    let first: Vec<Poll<QueryResult>> = poll_fn(first).await;
+    let mut results = Vec::new();
+    for (future, result) in sent.into_iter().zip(first) {
+        results.push(match result {
+            Poll::Ready(result) => result,
             Poll::Pending => future.await,
         });
     }
-    answers
+    results
 }
 
-async fn ask(client: &Client, statement: &Statement) -> Answer {
+async fn run_queries(client: &Client, statement: &Statement) -> QueryResult {
     if statement.sql.contains(';') {
         return client.batch_execute(&statement.sql).await.map(|()| Vec::new());
     }
@@ -318,7 +320,7 @@ mod tests {
     fn balanced_hosts_are_tried_in_any_order() {
         let first = |options: &str| -> BTreeSet<_> {
             let url = Url::parse(&format!("postgresql://kmu@one,two,three/kmu?{options}")).unwrap();
-            let first = || url::host_name(in_turn(&url.hosts)[0]);
+            let first = || url::host_name(in_connection_order(&url.hosts)[0]);
             std::iter::repeat_with(first).take(200).collect()
         };
         assert_eq!(first("load_balance_hosts=random").len(), 3);
