@@ -2,7 +2,7 @@
 
 use zeroize::Zeroizing;
 
-use crate::operations::keys::store_key::check_capacity;
+use crate::operations::keys::capacity::check_capacity;
 use crate::session::{Admitted, Session, keys, public_keys, tokens};
 use crate::store::{Change, KeyRow, View};
 use crate::types::event::Action;

@@ -1,5 +1,6 @@
 //! Making, moving, changing and deleting keys.
 
+mod capacity;
 pub mod change_key;
 pub mod delete_key;
 mod edit;

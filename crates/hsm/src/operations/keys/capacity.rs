@@ -1,0 +1,112 @@
+//! The limit on the number of keys in a store.
+
+use crate::cluster::hsm_type;
+use crate::store::View;
+use crate::types::{Class, Key, MAX_KEYS, MAX_KEYS_OF_TYPE, Outcome, ReturnCode};
+
+/// Checks that more keys fit into a store. If the settings have no limit, the type of the HSMs
+/// decides, which is in the cluster's `state`.
+pub(crate) fn check_capacity<'a>(
+    stored: &View<'_>,
+    state: &View<'_>,
+    new: impl Iterator<Item = &'a Key>,
+    max_keys: u64,
+) -> Outcome<()> {
+    let is_asymmetric = |class| class != Class::Secret.number();
+    let (mut more, mut more_asymmetric) = (0, 0);
+    for key in new {
+        more += 1;
+        more_asymmetric += u64::from(is_asymmetric(key.class.number()));
+    }
+    if more == 0 {
+        return Ok(());
+    }
+    // Serial numbers are unique, so there can't be more keys than the highest one, and reading it
+    // is faster than counting.
+    let highest = stored.highest_serial()?;
+    let fits = |more: u64, most: u64, count: &dyn Fn() -> Outcome<u64>| -> Outcome<bool> {
+        Ok(highest.saturating_add(more) <= most || count()?.saturating_add(more) <= most)
+    };
+    let count = || Ok(stored.count_keys()?);
+    let count_asymmetric = || {
+        let classes = stored.keys_by_class()?.into_iter();
+        Ok(classes.filter(|(class, _)| is_asymmetric(*class)).map(|(_, count)| count).sum())
+    };
+    let has_capacity = if max_keys != MAX_KEYS_OF_TYPE {
+        fits(more, max_keys, &count)?
+    } else if highest.saturating_add(more) <= MAX_KEYS {
+        // HSMs of every type have this room.
+        true
+    } else {
+        let (all, asymmetric) = hsm_type::read(state)?.room_for_keys();
+        fits(more, all, &count)?
+            && (more_asymmetric == 0 || fits(more_asymmetric, asymmetric, &count_asymmetric)?)
+    };
+    if has_capacity { Ok(()) } else { Err(ReturnCode::KEY_STORE_FULL.into()) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::operations::keys::new_key::{self, Origin};
+    use crate::store::{KeyIndex, KeyRow, Store};
+    use crate::types::{HsmType, KeyTemplate, KeyType};
+
+    /// A state with this number of keys of each kind. They can't be opened.
+    fn state(hsm_type: HsmType, secret: u64, public: u64) -> Store {
+        let mut state = Store::in_memory().unwrap();
+        let change = state.change().unwrap();
+        hsm_type::write(&change, hsm_type).unwrap();
+        for serial in 1..=secret + public {
+            let class = if serial <= secret { Class::Secret } else { Class::Public };
+            let index = KeyIndex {
+                handle: serial,
+                serial,
+                class: class.number(),
+                key_type: 31,
+                label: String::new(),
+                id: Vec::new(),
+                owner: 3,
+                shared_with: Vec::new(),
+                check_value: Vec::new(),
+                modulus: Vec::new(),
+                created: 0,
+            };
+            change.insert_key(&KeyRow { index, sealed: Vec::new() }).unwrap();
+        }
+        change.commit().unwrap();
+        state
+    }
+
+    #[test]
+    fn the_type_of_hsm_decides_how_many_keys_fit() {
+        let key = |class| {
+            let template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
+            let secret = new_key::secret(
+                &template,
+                3,
+                Origin::Generated,
+                KeyType::Aes,
+                [0; 3],
+                Vec::new().into(),
+            );
+            Key { class, ..secret.key }
+        };
+        let fits = |state: &Store, class, limit| {
+            let stored = state.read();
+            check_capacity(&stored, &stored, [key(class)].iter(), limit).is_ok()
+        };
+        let (secret, public) = (Class::Secret, Class::Public);
+        let first = state(HsmType::Hsm1, 3_299, 0);
+        assert!(fits(&first, secret, MAX_KEYS_OF_TYPE) && fits(&first, public, MAX_KEYS_OF_TYPE));
+        let first = state(HsmType::Hsm1, 3_300, 0);
+        assert!(!fits(&first, secret, MAX_KEYS_OF_TYPE) && fits(&first, secret, 3_301));
+        let second = state(HsmType::Hsm2m, 1, 3_333);
+        assert!(
+            fits(&second, secret, MAX_KEYS_OF_TYPE) && !fits(&second, public, MAX_KEYS_OF_TYPE)
+        );
+        assert!(fits(&second, public, 3_335) && !fits(&second, secret, 3_334));
+        let second = state(HsmType::Hsm2m, 16_666, 0);
+        assert!(!fits(&second, secret, MAX_KEYS_OF_TYPE));
+    }
+}
