@@ -1,5 +1,5 @@
-//! The operations that a database needs to store a cluster. All other code is shared by the
-//! databases.
+//! The interface that a database backend implements. The rest of the store, including its SQL, is
+//! shared by all backends.
 
 use super::Error;
 use super::value::{Row, Value};

@@ -1,4 +1,4 @@
-//! The names of clusters, which are names of directories and of schemas in databases.
+//! Validates cluster names, which become directory names and database schema names.
 
 /// The maximum length of a cluster's name. PostgreSQL cuts off longer names of schemas.
 const MAX_NAME_LENGTH: usize = 50;

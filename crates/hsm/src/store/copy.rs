@@ -1,4 +1,4 @@
-//! Copying a whole state to another place, with any combination of database engines.
+//! Copies a cluster's state to another location, between any two backends.
 
 use super::value::Row;
 use super::{Endpoint, Error, Store, keys, users};

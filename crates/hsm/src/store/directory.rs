@@ -1,4 +1,4 @@
-//! A state in a directory: its files, their protection, and their deletion.
+//! Opens, checks and deletes a state directory.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! The errors of a state, and the return codes that they lead to.
+//! Storage errors, and the return codes that they map to.
 
 use std::path::PathBuf;
 

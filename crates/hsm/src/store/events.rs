@@ -1,6 +1,6 @@
-//! The rows of the audit log. Its table exists only in clusters that have kept a log. Earlier
-//! versions of kmu ignore the table, and also leave it behind when they delete a cluster from a
-//! database. So each row names its cluster.
+//! The audit log's table, which is created when the log is first enabled. Earlier versions of kmu
+//! ignore the table and leave it behind when they delete a cluster from a database, so each row
+//! records which cluster it belongs to.
 
 use super::value::{Row, Value};
 use super::{Change, Error, Store, View};

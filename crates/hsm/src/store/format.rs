@@ -1,7 +1,7 @@
-//! The format of an SQLite database: creates the tables in an empty one, and converts format 1.
+//! Creates the SQLite schema in an empty database, and migrates format 1.
 //!
-//! The conversion has two steps, because keys can be opened only with a password. Opening the state
-//! converts its users. The first login converts the keys, in one change (`old_keys.rs`).
+//! The migration has two steps, because decrypting keys takes a password. Opening the state migrates
+//! the users, and the first login migrates the keys in one transaction (`old_keys.rs`).
 
 use rusqlite::{Connection, TransactionBehavior};
 

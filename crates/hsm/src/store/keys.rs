@@ -1,4 +1,4 @@
-//! The rows of keys, and the search in them.
+//! The `keys` table and its queries.
 
 use super::value::{Row, Value};
 use super::{Change, Error, View};

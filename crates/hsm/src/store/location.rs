@@ -1,4 +1,4 @@
-//! The location of a cluster's state, as users write it.
+//! Parses the location of a cluster's state: a directory or a PostgreSQL URL.
 
 use std::ffi::OsStr;
 use std::fmt;

@@ -1,5 +1,5 @@
-//! Storage for a cluster's state: a database in a directory of its own, in memory, or on a server
-//! that several machines share. The store only keeps rows, and doesn't know their meaning.
+//! Storage for a cluster's state: SQLite in a directory or in memory, or PostgreSQL for a cluster that
+//! several machines share. The store reads and writes rows without interpreting them.
 
 mod backend;
 mod cluster_name;

@@ -1,4 +1,4 @@
-//! The keys of format 1. They keep their old columns until they are converted at the first login.
+//! Keys in format 1, which keep their old columns until the first login migrates them.
 
 use super::format::HAS_OLD_KEYS;
 use super::schema::{self, FORMAT, KEYS, UPGRADING};

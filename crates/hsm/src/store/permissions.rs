@@ -1,6 +1,6 @@
-//! The permissions of the state directory. Only its owner may write to it, because anyone else who
-//! could would be able to restore an old state. Root may use every state, and its files stay the
-//! owner's: web servers start as root, and go on as another user.
+//! Checks the permissions of the state directory. Only its owner may have write access, because anyone
+//! who can write to it could roll the state back. Root may use any state, and leaves its files owned
+//! by the same user, because web servers start as root and then drop their privileges.
 
 use std::fs::Metadata;
 use std::io;

@@ -1,4 +1,4 @@
-//! The unencrypted copies of public keys. Each is a blob that is named after its key's handle.
+//! Unencrypted copies of public keys, stored as blobs that are named after the key's handle.
 
 use super::keys::{COLUMNS, condition, key_of};
 use super::value::Row;

@@ -1,4 +1,4 @@
-//! Lets another session come first in a test, at the moment when a race would do harm.
+//! Test hooks that let another session interfere at the point where a race would cause harm.
 
 use std::cell::Cell;
 

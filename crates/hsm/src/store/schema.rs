@@ -1,4 +1,4 @@
-//! The tables, and the number of their format.
+//! The table definitions and the format version.
 
 /// The format that this version of kmu writes. Later versions must still be able to open it.
 pub const FORMAT: i64 = 2;

@@ -1,4 +1,4 @@
-//! The engine for a state on this machine: an SQLite database, in a file or in memory.
+//! The SQLite backend, for a local state in a file or in memory.
 
 mod connections;
 mod files;

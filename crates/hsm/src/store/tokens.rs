@@ -1,4 +1,4 @@
-//! The rows of quorum tokens.
+//! The `tokens` table, which holds quorum tokens.
 
 use super::value::Row;
 use super::{Change, Error, View};

@@ -1,6 +1,6 @@
-//! The rows of users, and the cluster's few settings.
+//! The `users`, `settings` and `blobs` tables.
 //!
-//! A user has one row, and another one for each node that missed a change.
+//! Each user has one row, plus one for each node that missed an update.
 
 use super::value::{Column, Row, Value};
 use super::{Change, Error, View};

@@ -1,4 +1,4 @@
-//! Values and rows, in a form for all engines.
+//! SQL values and rows, independent of the backend.
 
 use super::Error;
 
@@ -102,7 +102,6 @@ impl<T: Column> Column for Option<T> {
 pub struct Row(pub Vec<Value>);
 
 impl Row {
-    /// Takes the next column.
     /// Converts the next column.
     pub fn next<T: Column>(columns: &mut impl Iterator<Item = Value>) -> Result<T, Error> {
         columns.next().and_then(T::of).ok_or(Error::Record)

@@ -1,4 +1,4 @@
-//! Changing token keys: their users and their attributes.
+//! Sharing token keys and changing their attributes.
 
 use crate::cluster::hsm_type;
 use crate::session::Admitted;

@@ -1,4 +1,5 @@
-//! The one way to change a stored key: read it, edit it, and write it if it is still the same.
+//! The read-modify-write cycle behind every key update: the key is written back only if nobody else has
+//! changed it in the meantime.
 
 use zeroize::Zeroizing;
 

@@ -1,5 +1,5 @@
-//! Editing keys and their copies for PKCS#11 clients, because PKCS#11 allows more changes than
-//! CloudHSM.
+//! Modifying and copying keys for PKCS#11 clients, which may change more attributes than CloudHSM's
+//! tools can.
 
 use std::cell::Cell;
 

@@ -1,4 +1,4 @@
-//! Importing and exporting keys. Public keys are sent in the clear, all others wrapped.
+//! Importing and exporting keys. Public keys are transferred in the clear, and all others are wrapped.
 
 use zeroize::Zeroizing;
 

@@ -1,5 +1,5 @@
-//! Masked objects: copies of keys with all attributes, encrypted with a key of the cluster. Only
-//! the same cluster can read them, so that even non-extractable keys can be copied.
+//! Masked objects: backups of keys with all their attributes, encrypted under the cluster's masking
+//! key. Only the same cluster can read them, so even non-extractable keys can be backed up.
 
 use crate::crypto::seal::{self, SealingKey};
 use crate::session::Admitted;

@@ -1,4 +1,4 @@
-//! Making, moving, changing and deleting keys.
+//! Operations that create, import, export, modify and delete keys.
 
 mod capacity;
 pub mod change_key;

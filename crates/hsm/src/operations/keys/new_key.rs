@@ -1,4 +1,4 @@
-//! New keys, made from a template and the properties of the key material.
+//! Builds a new key from a template and the properties of its key material.
 
 use zeroize::Zeroizing;
 

@@ -1,4 +1,4 @@
-//! Copying keys to a cluster that was made from a copy of this one.
+//! Replicating keys to a clone of this cluster.
 
 use std::cell::Cell;
 

@@ -1,5 +1,5 @@
-//! Storing new keys and key pairs: checks them, gives them handles, seals them, stores all or none
-//! of them, and distributes them to the nodes.
+//! Stores new keys and key pairs atomically: checks them, assigns their handles, seals them, and
+//! reports which nodes hold them.
 
 use crate::cluster::handle_plan::HandlePlan;
 use crate::cluster::{hsm_type, users};

@@ -1,4 +1,4 @@
-//! A connection to the server, which is replaced when it breaks, and the meaning of its errors.
+//! A server connection that reconnects when it breaks, and classifies the server's errors.
 
 use std::collections::VecDeque;
 use std::future::{Future, poll_fn};

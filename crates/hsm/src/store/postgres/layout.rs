@@ -1,4 +1,4 @@
-//! The tables of a cluster in its schema: creating, checking and dropping them.
+//! Creates, checks and drops the tables in a cluster's schema.
 
 use super::connection::{Connection, Failure, Statement};
 use super::url::Url;

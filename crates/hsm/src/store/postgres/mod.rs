@@ -1,8 +1,7 @@
-//! The engine for a cluster that several machines share: a schema in a PostgreSQL database.
+//! The PostgreSQL backend, for a cluster that several machines share. Each cluster is a schema.
 //!
-//! Round trips to the server may be slow, so there are few: writes are sent with the commit, and
-//! queries made in advance are sent with the next request. A connection may break at any time, so a
-//! change remembers its queries and writes, and can be repeated.
+//! Round trips can be slow, so writes are sent with the commit, and prefetched queries with the next
+//! request. The connection can break at any time, so a transaction records its statements for replay.
 
 mod connection;
 mod layout;
@@ -125,7 +124,7 @@ pub struct Postgres {
     prefetched: RefCell<Prefetch>,
 }
 
-/// Queries that are sent before their answers are needed.
+/// Queries that are sent before their results are needed.
 #[derive(Default)]
 struct Prefetch {
     /// Whether queries are only collected.

@@ -1,4 +1,4 @@
-//! The connection options of `psql`, and the environment variables that set missing ones.
+//! The connection options that `psql` accepts, and the environment variables that provide defaults.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,4 @@
-//! The password of a database user, if neither the URL nor a variable has one. It is read from
-//! `~/.pgpass`, the file of PostgreSQL's own programs.
+//! Looks up the database password in `~/.pgpass` when neither the URL nor the environment has one.
 
 use std::path::{Path, PathBuf};
 

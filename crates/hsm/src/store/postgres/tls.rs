@@ -1,4 +1,4 @@
-//! Encrypted connections, with the certificate files that `psql` uses.
+//! Sets up TLS, with the same certificate files as `psql`.
 
 use std::error::Error as _;
 use std::io;

@@ -1,4 +1,4 @@
-//! The TLS options of a URL, with the meanings that they have in `psql`.
+//! The TLS options of a connection URL, which mean the same as in `psql`.
 
 use std::path::PathBuf;
 

@@ -1,5 +1,5 @@
-//! A change that survives its connection: its steps are kept until the commit, and repeated if the
-//! server loses them.
+//! A transaction that survives a lost connection: its statements are kept until the commit, and are
+//! replayed on a new connection if necessary.
 
 use super::connection::{Failure, Statement};
 use super::{Postgres, layout};

@@ -1,6 +1,5 @@
-//! The URL of a cluster in PostgreSQL: `postgresql://user@host/database?cluster=NAME`. It has the
-//! same options as in PostgreSQL's own programs, and the same environment variables set missing
-//! options.
+//! Parses the URL of a cluster in PostgreSQL: `postgresql://user@host/database?cluster=NAME`. It
+//! accepts the same options and environment variables as `psql`.
 
 use std::fmt;
 use std::path::PathBuf;

@@ -1,6 +1,6 @@
-//! The connections of this process. A child made by `fork` inherits copies of them. SQLite then
-//! believes that the child holds the locks of its parent, until all of these connections are closed,
-//! also those that threads of the parent were using.
+//! A registry of this process's connections, so that a forked child can close the ones it inherits.
+//! Until all of them are closed, including those that the parent's other threads were using, SQLite
+//! assumes that the child holds the parent's locks.
 #![allow(unsafe_code)]
 
 use std::mem::ManuallyDrop;

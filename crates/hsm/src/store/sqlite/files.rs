@@ -1,4 +1,4 @@
-//! Opening the file of a database.
+//! Opens and configures an SQLite database file.
 
 use std::path::Path;
 use std::time::Duration;

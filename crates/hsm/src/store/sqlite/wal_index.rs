@@ -1,5 +1,5 @@
-//! The header of the index to SQLite's write-ahead log. All connections share it in memory, and every
-//! commit changes it, so it shows without a lock whether the state has changed.
+//! Reads the header of SQLite's WAL index. The header is in shared memory and changes with every
+//! commit, so it shows whether the state has changed without taking a lock.
 #![allow(unsafe_code)]
 
 use std::ffi::{c_int, c_void};
