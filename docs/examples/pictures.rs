@@ -1,32 +1,28 @@
-//! Draws the README's picture from kmu's real output:
+//! Draws the manual's pictures from kmu's real output. It needs `expect`:
 //!
 //! ```sh
 //! cargo build && cargo run --example pictures
 //! ```
-//!
-//! A test draws it again and compares it with the file in docs/images. This needs expect.
 
 use std::fmt::Write as _;
 use std::io;
 use std::num::NonZeroU16;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// The picture.
-pub const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/images/completion.svg");
-
-/// Its title.
-const TITLE: &str = "TAB lists the curves that genECCKeyPair takes, and completes the name of one";
+/// Each picture's file in docs/images, its title, and the `expect` script that produces it.
+const PICTURES: [(&str, &str, &str); 2] = [
+    ("completion.svg", "Tab lists the curves for genECCKeyPair and completes a name", COMPLETION),
+    ("replay.svg", "kmu replay shows a diff for a golden test that fails", REPLAY),
+];
 
 /// The size of the terminal. The picture is as high as its text.
 const ROWS: NonZeroU16 = NonZeroU16::new(60).unwrap();
-const COLUMNS: NonZeroU16 = NonZeroU16::new(84).unwrap();
+const COLUMNS: NonZeroU16 = NonZeroU16::new(112).unwrap();
 
-/// What is typed: TAB lists the curves, then turns a curve's name into its number.
-/// Escape and `8` end every hint: they put the cursor back.
+/// Tab lists the curves, then replaces a curve's name with its number. Every hint ends with
+/// `ESC 8`, which restores the cursor.
 const COMPLETION: &str = r#"
-set timeout 20
-set stty_init "rows 60 cols 84"
 set drawn "\0338"
 spawn -noecho sh -c {exec "$KMU" --ephemeral 2>/dev/null}
 expect "Command:  "
@@ -40,25 +36,43 @@ send -- "p256\t"
 expect -re "label>.*$drawn"
 "#;
 
-/// Draws the picture with this kmu, as an SVG.
+/// Records a session, then replays it with one HSM down.
+const REPLAY: &str = r#"
+exec sh -c {echo genECCKeyPair -i 2 -l my-key | "$KMU" --ephemeral --login record golden.txt}
+spawn -noecho sh -c {
+    echo "\$ kmu replay --fault 'node 1 down' golden.txt"
+    exec "$KMU" replay --fault 'node 1 down' golden.txt
+}
+expect eof
+"#;
+
+/// Draws all pictures with this kmu, and returns their paths and contents.
 ///
 /// # Errors
-/// If expect doesn't run.
-pub fn draw(kmu: &Path) -> io::Result<String> {
+/// If `expect` doesn't run.
+pub fn draw(kmu: &Path) -> io::Result<Vec<(PathBuf, String)>> {
+    let images = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/images");
+    let draw = |(file, title, script)| Ok((images.join(file), svg(title, &run(kmu, script)?)));
+    PICTURES.into_iter().map(draw).collect()
+}
+
+/// What a script prints to its terminal.
+fn run(kmu: &Path, script: &str) -> io::Result<Vec<u8>> {
+    let setup = format!("set timeout 20; set stty_init {{rows {ROWS} cols {COLUMNS}}}");
     let directory = tempfile::tempdir()?;
     let output = Command::new("expect")
-        .args(["-c", COMPLETION])
+        .args(["-c", setup.as_str(), "-c", script])
         .current_dir(directory.path())
         .env_clear()
         .envs([("PATH", "/usr/bin:/bin"), ("TERM", "xterm")])
         .env("HOME", directory.path())
         .env("KMU", kmu)
         .output()?;
-    Ok(svg(&output.stdout))
+    Ok(output.stdout)
 }
 
 /// Draws a terminal after these bytes, as an SVG for light and dark pages.
-fn svg(printed: &[u8]) -> String {
+fn svg(title: &str, printed: &[u8]) -> String {
     let mut terminal = vt100::Parser::new(ROWS, COLUMNS, 0);
     terminal.process(printed);
     let screen = terminal.screen();
@@ -67,26 +81,31 @@ fn svg(printed: &[u8]) -> String {
     let first = rows.iter().position(|row| !is_empty(row)).unwrap_or_default();
     let end = rows.iter().rposition(|row| !is_empty(row)).map_or(first, |last| last + 1);
 
-    let (width, height) = (u32::from(COLUMNS.get()) * 8 + 32, (end - first) * 18 + 28);
+    let longest = rows.iter().map(|row| row.trim_end().chars().count()).max().unwrap_or_default();
+    let (width, height) = (longest * 8 + 32, (end - first) * 18 + 28);
     let mut text = String::new();
     for (line, row) in rows[first..end].iter().enumerate().filter(|(_, row)| !is_empty(row)) {
         let y = line * 18 + 28;
-        let spans = spans(row, hint_start(screen, first + line));
+        let spans = spans(row, color(screen, first + line));
         let _ = writeln!(text, "<text x=\"16\" y=\"{y}\">{spans}</text>");
     }
     format!(
         r#"<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {width} {height}" width="{width}" height="{height}" role="img">
-<title>{TITLE}</title>
+<title>{title}</title>
 <style>
 rect {{ fill: #f6f8fa; stroke: #d1d9e0 }}
 text {{ fill: #59636e; font: 13px ui-monospace, SFMono-Regular, Menlo, Consolas, "DejaVu Sans Mono", monospace; white-space: pre }}
 .typed {{ fill: #0550ae; font-weight: bold }}
 .hint {{ fill: #717a84 }}
+.red {{ fill: #cf222e }}
+.green {{ fill: #1a7f37 }}
 @media (prefers-color-scheme: dark) {{
 rect {{ fill: #151b23; stroke: #3d444d }}
 text {{ fill: #b7bdc8 }}
 .typed {{ fill: #79c0ff }}
 .hint {{ fill: #7d8590 }}
+.red {{ fill: #ff7b72 }}
+.green {{ fill: #3fb950 }}
 }}
 </style>
 <rect x="0.5" y="0.5" width="{}" height="{}" rx="8"/>
@@ -97,23 +116,27 @@ text {{ fill: #b7bdc8 }}
     )
 }
 
-/// The column at which a row turns grey: there kmu's hint begins.
-fn hint_start(screen: &vt100::Screen, row: usize) -> usize {
-    let is_grey = |column: &u16| {
-        let cell = u16::try_from(row).ok().and_then(|row| screen.cell(row, *column));
-        cell.is_some_and(|cell| cell.fgcolor() != vt100::Color::Default)
-    };
-    (0..COLUMNS.get()).find(is_grey).unwrap_or(COLUMNS.get()).into()
+/// The column from which a row is colored, and the class of that color.
+fn color(screen: &vt100::Screen, row: usize) -> Option<(usize, &'static str)> {
+    (0..COLUMNS.get()).find_map(|column| {
+        let class = match screen.cell(row.try_into().ok()?, column)?.fgcolor() {
+            vt100::Color::Default => return None,
+            vt100::Color::Idx(1) => "red",
+            vt100::Color::Idx(2) => "green",
+            _ => "hint",
+        };
+        Some((column.into(), class))
+    })
 }
 
-/// A row with its typed part and its hint marked.
-fn spans(row: &str, hint: usize) -> String {
-    let (row, hint) = row.split_at(hint.min(row.len()));
-    let prompt = "Command:  ";
-    let (prompt, typed) =
-        row.split_at(if row.starts_with(prompt) { prompt.len() } else { row.len() });
+/// A row with its typed part and its colored part marked up.
+fn spans(row: &str, color: Option<(usize, &str)>) -> String {
+    let (start, class) = color.unwrap_or((row.len(), ""));
+    let (row, colored) = row.split_at(start.min(row.len()));
+    let prompt = ["Command:  ", "$ "].into_iter().find(|prompt| row.starts_with(prompt));
+    let (prompt, typed) = row.split_at(prompt.map_or(row.len(), str::len));
     let mut spans = escape(prompt);
-    for (class, part) in [("typed", typed), ("hint", hint)] {
+    for (class, part) in [("typed", typed), (class, colored)] {
         if !part.is_empty() {
             let _ = write!(spans, "<tspan class=\"{class}\">{}</tspan>", escape(part));
         }
@@ -121,16 +144,14 @@ fn spans(row: &str, hint: usize) -> String {
     spans
 }
 
-/// Escapes text for XML. Blanks become no-break spaces, because some viewers drop others.
+/// Escapes text for XML. Spaces become no-break spaces, because some viewers collapse them.
 fn escape(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace(' ', "\u{a0}")
 }
 
-/// Writes the picture, drawn with the kmu that was built last.
+/// Redraws the pictures with the kmu that was built last.
 #[allow(dead_code, reason = "the test uses the rest of this file")]
 fn main() -> io::Result<()> {
-    let target = std::env::current_exe()?;
-    std::fs::write(FILE, draw(&target.with_file_name("../kmu"))?)?;
-    println!("{FILE}");
-    Ok(())
+    let kmu = std::env::current_exe()?.with_file_name("../kmu");
+    draw(&kmu)?.into_iter().try_for_each(|(path, picture)| std::fs::write(path, picture))
 }

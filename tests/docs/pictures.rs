@@ -7,9 +7,10 @@ mod program;
 
 #[test]
 #[ignore = "needs expect"]
-fn the_picture_shows_what_kmu_prints() {
-    let kept = std::fs::read_to_string(program::FILE).unwrap();
-    let advice = "`cargo build && cargo run --example pictures` draws it again";
-    let drawn = program::draw(Path::new(env!("CARGO_BIN_EXE_kmu"))).unwrap();
-    assert!(drawn == kept, "{} is out of date: {advice}", program::FILE);
+fn the_pictures_show_what_kmu_prints() {
+    let advice = "run `cargo build && cargo run --example pictures`";
+    for (path, drawn) in program::draw(Path::new(env!("CARGO_BIN_EXE_kmu"))).unwrap() {
+        let committed = std::fs::read_to_string(&path).unwrap();
+        assert!(drawn == committed, "{} is out of date: {advice}", path.display());
+    }
 }
