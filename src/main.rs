@@ -32,6 +32,8 @@ fn main() -> ExitCode {
     // Exceeding the file size limit is an error to report, and should not end the process.
     let _ = signal_hook::flag::register(signal_hook::consts::SIGXFSZ, Arc::default());
     let _ = suspension::defer_during_transactions();
+    // This program never forks without exec, so its process ID can be cached.
+    kmu_hsm::forks::watch();
     let arguments: Vec<_> = std::env::args_os().collect();
     if let Some(done) = installation::run_as_named(&arguments) {
         return done;
