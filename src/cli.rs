@@ -26,14 +26,14 @@ const HELP_TEMPLATE: &str =
 /// The end of the help of `record`: those of kmu's own options that matter there.
 const RECORD_OPTIONS: &str = "\
 Session options:
-      --ephemeral      Record on a new cluster in memory, as a replay uses (recommended)
+      --ephemeral      Record on a new in-memory cluster, like the one a replay uses (recommended)
       --login          Log in first, as KMU_USER or example_user
-      --seed <N>       Generate the same keys every time, so that a replay compares them
-      --fault <FAULT>  Inject a fault, such as 'node 1 down'; repeatable
-      --faults <FILE>  Inject the faults in a file
+      --seed <N>       Generate the same keys every time, so that a replay can compare them
+      --fault <FAULT>  Inject a fault, such as 'node 1 down' (repeatable)
+      --faults <FILE>  Inject the faults listed in FILE
       --strict         Stop at the first command that fails
 
-The recording embeds --cluster FILE, --profile NAME, the seed and the faults.
+The cluster file, profile, seed and faults are saved in the recording.
 
 Example:
   kmu record --ephemeral session.txt < script.txt";
@@ -41,11 +41,11 @@ Example:
 /// The same for `replay`.
 const REPLAY_OPTIONS: &str = "\
 Session options:
-      --allow-shell    Run the `$ openssl` lines of recordings
-      --fault <FAULT>  Inject a fault into every recording; repeatable
+      --allow-shell    Run `$ openssl` lines in recordings
+      --fault <FAULT>  Inject a fault into every recording (repeatable)
       --output json    Print a JSON object for each recording
 
---cluster FILE and --profile NAME apply to recordings that don't set their own.
+--cluster and --profile apply only to recordings that don't specify their own.
 
 Examples:
   kmu replay tests/golden
@@ -65,34 +65,34 @@ pub struct Cli {
     #[command(flatten)]
     pub session: SessionOptions,
 
-    /// Directory or URL of the cluster
+    /// Directory or database URL where the cluster is stored
     ///
-    /// The default is kmu in your data directory, such as ~/.local/share/kmu. Several machines can
-    /// share a cluster in a database: postgresql://USER@HOST/DATABASE?cluster=NAME
+    /// Defaults to the kmu folder in your data directory, such as ~/.local/share/kmu. To share a
+    /// cluster between machines, use a URL: postgresql://USER@HOST/DATABASE?cluster=NAME
     #[arg(long, value_name = "DIR", env = environment::STATE, hide_env = true, global = true)]
     pub state: Option<OsString>,
 
-    /// Log in KMU_USER, or example_user, before the first command
+    /// Log in as KMU_USER (default: example_user) before the first command
     ///
-    /// The password is KMU_PASSWORD, the first line of KMU_PASSWORD_FILE, or the documented one of a
-    /// default user. Otherwise kmu asks for it at the terminal.
+    /// The password comes from KMU_PASSWORD or the first line of KMU_PASSWORD_FILE. If neither is set,
+    /// kmu uses the documented password for a default user, and prompts for any other user's.
     #[arg(long, hide_short_help = true)]
     pub login: bool,
 
-    /// Keep the cluster in memory until kmu exits
+    /// Use a temporary in-memory cluster that is discarded on exit
     #[arg(long, hide_short_help = true)]
     pub ephemeral: bool,
 
-    /// Maximum time to wait for other processes that use the same cluster, in milliseconds
+    /// How long to wait when another process has locked the cluster
     #[arg(long, hide_short_help = true, value_name = "MILLISECONDS", default_value_t = 10_000, env = environment::LOCK_TIMEOUT,
         value_parser = clap::value_parser!(u32).range(..=i64::from(i32::MAX)))]
     pub lock_timeout: u32,
 
-    /// Print each command that comes from a pipe after its prompt
+    /// Echo each piped command after its prompt
     #[arg(long, hide_short_help = true)]
     pub echo: bool,
 
-    /// Print text or json: an object for each command
+    /// Output format: text, or json for one object per command
     #[arg(
         long,
         hide_short_help = true,
@@ -105,19 +105,19 @@ pub struct Cli {
     )]
     pub output: Format,
 
-    /// Keys of the line editor [default: what ~/.inputrc says]
+    /// Key bindings for the line editor [default: from ~/.inputrc]
     #[arg(long, hide_short_help = true, value_name = "KEYS")]
     pub editing: Option<Editing>,
 
-    /// Exit with 1 if a command fails, and stop a script there; lines that begin with # are comments
+    /// Exit with 1 if a command fails. Scripts stop at the first failure and can contain # comments
     #[arg(long, hide_short_help = true)]
     pub strict: bool,
 
-    /// Run lines of script files that begin with "shell" in the system's shell
+    /// Let "shell" lines in script files run system commands
     #[arg(long, hide_short_help = true)]
     pub allow_shell: bool,
 
-    /// Print versions as key_mgmt_util does, and exit
+    /// Print version information in key_mgmt_util's format and exit
     #[arg(short = 'v', hide_short_help = true)]
     pub versions: bool,
 
@@ -138,79 +138,80 @@ pub struct Cli {
 /// The format of standard output.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Format {
-    /// The output of the reference client.
+    /// The same output as the real tool.
     #[default]
     Text,
-    /// One JSON object a command, each on a line of its own, and nothing else.
+    /// One line of JSON per command, and nothing else.
     Json,
 }
 
 /// The commands of kmu itself.
 #[derive(Clone, Debug, PartialEq, Eq, Subcommand)]
 pub enum TopCommand {
-    /// Shows, creates, unlocks or deletes the cluster
+    /// Create, inspect, copy or delete a cluster
     Cluster {
         #[command(subcommand)]
         action: ClusterAction,
     },
-    /// Runs recordings as tests and shows what differs
+    /// Run recordings as tests and show any differences
     ///
-    /// Each recording runs on a new cluster in memory, in a temporary directory. The exit status is
-    /// 1 if a recording differs, and 2 if one can't be replayed.
+    /// Each recording runs on a new in-memory cluster, in a temporary directory. The exit status is
+    /// 1 if any output differs, and 2 if a recording can't be replayed.
     #[command(after_help = REPLAY_OPTIONS)]
     Replay {
-        /// Recordings, or directories to search for *.txt
+        /// Recordings, or directories to search for *.txt files
         #[arg(required = true, value_name = "PATH")]
         recordings: Vec<PathBuf>,
         /// The options of the replay.
         #[command(flatten)]
         options: replay::ReplayOptions,
     },
-    /// Runs a session and records it for replay
+    /// Run a session and record it for replay
     ///
     /// Type the commands at the prompt, or pipe them in. Passwords and key material are never
-    /// recorded. Keep the files that the session reads next to the recording.
+    /// recorded. If the session reads any files, keep them next to the recording.
     #[command(after_help = RECORD_OPTIONS)]
     Record {
         /// The recording to write
         file: PathBuf,
-        /// Overwrite the file if it exists
+        /// Replace FILE if it exists, once the session has finished
         #[arg(long)]
         force: bool,
-        /// `cloudhsm_mgmt_util CONFIG` to record that tool instead of key_mgmt_util
+        /// Pass `cloudhsm_mgmt_util [CONFIG]` to record that tool instead of key_mgmt_util
         #[arg(value_name = "TOOL")]
         tool: Vec<OsString>,
     },
-    /// Translates a Client SDK 3 script into one for cloudhsm-cli
+    /// Translate a Client SDK 3 script to cloudhsm-cli
     ///
-    /// It prints a shell script. Exit status 1: comments with TODO say what needs attention.
+    /// Prints a shell script. If parts of it need manual changes, they are marked with TODO comments
+    /// and the exit status is 1.
     Translate {
-        /// Commands of key_mgmt_util or cloudhsm_mgmt_util, a shell script that calls them, or a recording
+        /// A key_mgmt_util or cloudhsm_mgmt_util script, a shell script that calls them, or a recording
         file: PathBuf,
     },
-    /// Installs kmu in place of the vendor's client package
+    /// Install kmu in place of the vendor's client package
     Install {
-        /// The package
+        /// The vendor whose package to imitate
         #[arg(long, value_enum, default_value_t)]
         vendor: Package,
-        /// Install only the files of this version of AWS's Client SDK, and remove those of SDK 3
+        /// Install only this version of AWS's Client SDK, and remove any SDK 3 files
         #[arg(long, value_enum, value_name = "VERSION")]
         client: Option<Sdk>,
-        /// Install below this directory: DIR/opt/cloudhsm or DIR/opt/azurecloudhsm
+        /// Install into DIR/opt/cloudhsm or DIR/opt/azurecloudhsm
         #[arg(long, value_name = "DIR", default_value = "/")]
         root: PathBuf,
-        /// Remove what was installed
+        /// Remove the installed files
         #[arg(long)]
         remove: bool,
     },
-    /// Prints the path of the PKCS#11 library, for programs that load it
+    /// Print the path of the PKCS#11 library
     Library,
-    /// Prints the manual page
+    /// Print the manual page
     Man,
-    /// Prints completions for your shell
+    /// Print a completion script for your shell
     #[command(override_usage = "kmu completions <SHELL>")]
     Completions {
-        /// The shell
+        /// The shell to generate completions for
         shell: clap_complete::Shell,
     },
 }
@@ -218,54 +219,54 @@ pub enum TopCommand {
 /// The actions of `kmu cluster`.
 #[derive(Clone, Debug, PartialEq, Eq, Subcommand)]
 pub enum ClusterAction {
-    /// Creates the state of a new cluster, with the users of the cluster file
+    /// Create a cluster with the users from the cluster file
     Init {
-        /// As the vendor delivers it: changePswd PRECO admin activates it (cloudhsm_mgmt_util)
+        /// Create it in factory state; activate it with changePswd PRECO admin in cloudhsm_mgmt_util
         #[arg(long)]
         factory: bool,
     },
-    /// Describes the cluster: users, keys, nodes; needs no password
+    /// Show the cluster's users, key counts and nodes (no password needed)
     Show,
-    /// Lists the keys; needs no password
+    /// List the keys (no password needed)
     ///
-    /// Only the sizes of secret keys need one: they are shown if KMU_USER and KMU_PASSWORD
-    /// log in a user who may see the keys.
+    /// The size of a secret key is shown only if KMU_USER and KMU_PASSWORD identify a user who can
+    /// access that key.
     Keys,
-    /// Prints the audit log: who logged in, and who changed users and keys; needs no password
+    /// Print the audit log of logins and changes to users and keys (no password needed)
     ///
-    /// The cluster keeps one if its cluster file has `audit_log = true`. With `--output json`, the
-    /// events have the form of CloudWatch's `filter-log-events`.
+    /// To enable the log, set `audit_log = true` in the cluster file. With `--output json`, events
+    /// use the format of CloudWatch's `filter-log-events`.
     Log {
-        /// Only the events of this HSM
+        /// Show only events from this HSM
         #[arg(long, value_name = "ID")]
         hsm: Option<u8>,
-        /// Go on with new events until the output is closed
+        /// Keep printing new events until the output is closed
         #[arg(long)]
         follow: bool,
     },
-    /// Unlocks the account of a user who gave five wrong passwords
+    /// Unlock an account that was locked after five failed logins
     Unlock {
         /// The user's name
         name: String,
     },
-    /// Deletes the state of the cluster, its users and its keys
+    /// Delete the cluster, including its users and keys
     Reset {
-        /// Delete without asking
+        /// Don't ask for confirmation
         #[arg(long)]
         yes: bool,
     },
-    /// Copies a whole cluster to a new directory or database
+    /// Copy a cluster to a new directory or database
     Copy {
-        /// Directory or URL of the cluster
+        /// Directory or URL of the cluster to copy
         from: OsString,
-        /// Directory or URL of the copy, where no cluster is yet
+        /// Destination directory or URL, which must not contain a cluster
         to: OsString,
     },
-    /// Registers the public key with which a user approves quorum tokens; asks for the user's password
+    /// Register a user's public key for quorum approvals (prompts for the password)
     RegisterKey {
         /// The user's name
         name: String,
-        /// PEM file of an RSA public key of 2048 bits
+        /// PEM file with a 2048-bit RSA public key
         file: PathBuf,
     },
 }

@@ -12,32 +12,38 @@ pub const EXAMPLES: [HelpRow; 7] = [
     ("kmu --ephemeral --strict < script.txt", "Run a script on a temporary cluster"),
     ("kmu --ephemeral record golden.txt", "Record a session as a golden test"),
     ("kmu replay golden.txt", "Run that test"),
-    ("kmu help genECCKeyPair", "Explain a command"),
+    ("kmu help genECCKeyPair", "Show help for a command"),
     ("kmu cloudhsm-cli user list", "Use another CloudHSM tool"),
 ];
 
 pub const SHORT_EXAMPLES: usize = 4;
 
 pub const MODES: [HelpRow; 6] = [
-    ("(none)", "Run key_mgmt_util at a prompt, or on standard input"),
+    ("(none)", "Run key_mgmt_util interactively, or read commands from standard input"),
     ("COMMAND...", "Run one key_mgmt_util command; `kmu singlecmd help` lists them"),
-    ("singlecmd COMMAND...", "The same in the real tool's syntax; loginHSM may come first"),
+    (
+        "singlecmd COMMAND...",
+        "Run one command in the real tool's syntax, optionally after loginHSM",
+    ),
     ("scriptfile FILE", "Run the key_mgmt_util commands in a file"),
     ("cloudhsm_mgmt_util", "Manage users with the Client SDK 3 tool"),
     ("cloudhsm-cli COMMAND...", "Manage users and keys with the Client SDK 5 tool"),
 ];
 
 pub const VARIABLES: [HelpRow; 10] = [
-    (environment::USER, "The crypto user for --login; singlecmd also logs this user in"),
+    (environment::USER, "The crypto user that --login and singlecmd log in as"),
     (environment::PASSWORD, "That user's password"),
-    (environment::PASSWORD_FILE, "A file, readable only by its owner, that holds the password"),
+    (
+        environment::PASSWORD_FILE,
+        "A file that contains the password; only its owner may have read access",
+    ),
     (environment::STATE, "The default for --state"),
     (environment::CLUSTER, "The default for --cluster"),
     (environment::FAULTS, "The default for --faults"),
     (environment::PROFILE, "The default for --profile"),
     (environment::DIALECT, "The default for --dialect"),
     (environment::LOCK_TIMEOUT, "The default for --lock-timeout"),
-    ("NO_COLOR", "Turns off colors and hints at the prompt"),
+    ("NO_COLOR", "Disables colors and inline hints"),
 ];
 
 /// A section of `--help`, without a final line end.

@@ -35,11 +35,11 @@ impl Cli {
         let name = file.display().to_string();
         if name.contains(": ") || is_fault(&name) {
             return Some(format!(
-                "--faults and KMU_FAULTS take a file; write --fault {}",
+                "--faults and KMU_FAULTS take a file name; for a single fault, use --fault {}",
                 words::quoted(&name)
             ));
         }
-        self.strict.then(|| format!("the faults file {name} is missing"))
+        self.strict.then(|| format!("the faults file {name} does not exist"))
     }
 
     /// The error for `--login` where it would have no effect.

@@ -105,7 +105,10 @@ fn run_tool(cli: &Cli) -> io::Result<Exit> {
         messages::imitate_client();
     }
     if let Some(file) = cli.configuration().filter(|file| !file.is_file()) {
-        warn(&format_args!("there is no file {}, and kmu needs none", file.display()));
+        warn(&format_args!(
+            "{} does not exist; kmu doesn't need a configuration file",
+            file.display()
+        ));
     }
     let (mut start, indent) = (cli.start(), cli.session.indent);
     if let Some(TopCommand::Record { file, force, .. }) = &cli.command {
@@ -122,7 +125,7 @@ fn run_tool(cli: &Cli) -> io::Result<Exit> {
         // Without a client to imitate, the error takes one line.
         RunMode::Unknown(reason) if !start.shell.as_client => {
             let meant = cli.suggestion().map_or_else(
-                || String::from("kmu --help lists what there is"),
+                || String::from("see kmu --help"),
                 |meant| format!("did you mean {meant}?"),
             );
             fail(cli, &format_args!("{reason}; {meant}"));
@@ -162,7 +165,7 @@ fn translate(cli: &Cli, file: &Path) -> io::Result<Exit> {
                 warn(&format_args!("{}: {cause}", file.display()));
             }
             if needs_attention {
-                warn(&"comments with TODO say what needs your attention");
+                warn(&"the translation needs manual changes; see its TODO comments");
             }
             Ok(Exit::Translated { needs_attention })
         }
@@ -180,7 +183,10 @@ fn print_manual(write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Res
 
 fn administer(cli: &Cli, action: &ClusterAction) -> io::Result<Exit> {
     if cli.ephemeral {
-        return report(cli, Err("--ephemeral keeps nothing: there is no state to work on"));
+        return report(
+            cli,
+            Err("--ephemeral can't be used with kmu cluster, which needs a stored cluster"),
+        );
     }
     let text = |done: administration::ActionOutput| match cli.output {
         Format::Json => json::administered(action.name(), &done.text, done.result),

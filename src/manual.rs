@@ -67,8 +67,8 @@ fn subcommands(command: &clap::Command) -> Roff {
 
 fn commands() -> Roff {
     let mut roff = Roff::new();
-    roff.control("SH", ["COMMANDS OF THE SHELL"]);
-    roff.text([roman("The shell explains them with "), bold("help COMMAND"), roman(".")]);
+    roff.control("SH", ["KEY_MGMT_UTIL COMMANDS"]);
+    roff.text([roman("For details on a command, run "), bold("kmu help COMMAND"), roman(".")]);
     for command in COMMANDS {
         roff.control("TP", []);
         roff.text([bold(command.names.join(", "))]);
@@ -78,18 +78,18 @@ fn commands() -> Roff {
 }
 
 const STATUSES: [HelpRow; 4] = [
-    ("0", "kmu ran, even if commands failed, as in the real program."),
+    ("0", "Success. As with the real tool, this includes runs in which commands failed."),
     (
         "1",
-        "With --strict, a command failed; input or output broke; kmu cluster did not do what it \
-         was asked; a replay differs.",
+        "A command failed under --strict, an I/O error occurred, a kmu subcommand failed, a \
+         replay differed, or a translation needs manual changes.",
     ),
     (
         "2",
-        "The command line is wrong: an unknown mode, command, option or value, or a missing \
-         file. Or a recording cannot be replayed.",
+        "The command line is invalid (an unknown mode, command, option or value, or a missing \
+         file), or a file can't be replayed or translated.",
     ),
-    ("255", "The start, --login, or the login of singlecmd failed."),
+    ("255", "The tool couldn't start, or the login for --login or singlecmd failed."),
 ];
 
 fn table(heading: &str, rows: &[HelpRow]) -> Roff {
@@ -125,15 +125,15 @@ fn with_modes(kmu: clap::Command) -> clap::Command {
     command
         .subcommand(
             clap::Command::new("singlecmd")
-                .about("Runs one command")
+                .about("Run one command")
                 .disable_help_subcommand(true)
                 .subcommands(commands),
         )
         .subcommand(
-            clap::Command::new("scriptfile").about("Runs the commands of a file").arg(file.clone()),
+            clap::Command::new("scriptfile").about("Run the commands in a file").arg(file.clone()),
         )
         .subcommand(
-            clap::Command::new("cloudhsm_mgmt_util").about("Manages users at a prompt").arg(file),
+            clap::Command::new("cloudhsm_mgmt_util").about("Manage users at a prompt").arg(file),
         )
-        .subcommand(CommandLine::command().about("Runs a command of client 5, or its prompt"))
+        .subcommand(CommandLine::command().about("Run the Client SDK 5 tool"))
 }

@@ -54,7 +54,7 @@ impl RunMode {
             }
             [first, rest @ ..] if first == "scriptfile" => {
                 let files = rest.len();
-                Self::Unknown(format!("scriptfile takes one file, and there are {files} words"))
+                Self::Unknown(format!("scriptfile takes one file, but got {files} arguments"))
             }
             [first, rest @ ..] => match (mgmt_util_wording(first), rest) {
                 (Some(wording), []) => Self::CloudhsmMgmtUtil(wording, None),
@@ -62,7 +62,7 @@ impl RunMode {
                 (Some(_), _) => {
                     let name = first.display();
                     Self::Unknown(format!(
-                        "{name} takes one file, and there are {} words",
+                        "{name} takes one file, but got {} arguments",
                         rest.len()
                     ))
                 }
@@ -79,7 +79,7 @@ pub fn mgmt_util_wording(name: &OsStr) -> Option<Wording> {
 
 fn unknown_mode(word: &str) -> String {
     if commands::find(word).is_some() {
-        return format!("to run one command, write {SINGLE_COMMAND} {word} ...");
+        return format!("to run a single command, use {SINGLE_COMMAND} {word} ...");
     }
     format!("unknown mode {word:?}")
 }

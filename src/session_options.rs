@@ -14,27 +14,27 @@ use kmu_hsm::settings::Firmware;
 /// The options of a session, which recordings have, too.
 #[derive(Clone, Debug, Default, clap::Args)]
 pub struct SessionOptions {
-    /// Read the nodes, users and policy of the cluster from a file
+    /// Read the cluster's nodes, users and policy from a file
     #[arg(long, hide_short_help = true, value_name = "FILE", env = environment::CLUSTER, global = true)]
     pub cluster: Option<PathBuf>,
 
-    /// Make the same keys every time; they are not secret
+    /// Generate the same keys on every run; such keys are not secret
     #[arg(long, hide_short_help = true, value_name = "N")]
     pub seed: Option<u64>,
 
-    /// With virtual, waiting takes no time [default: virtual with --seed, system otherwise]
+    /// The clock to use [default: virtual with --seed, system otherwise]
     #[arg(long, hide_short_help = true, value_name = "CLOCK")]
     pub clock: Option<ClockChoice>,
 
-    /// Break something, such as 'node 1 down'; repeatable
+    /// Inject a fault, such as 'node 1 down' (repeatable)
     #[arg(long, hide_short_help = true, value_name = "FAULT")]
     pub fault: Vec<String>,
 
-    /// Read faults from a file, again before every command
+    /// Inject the faults listed in a file, which is reread before every command
     #[arg(long, hide_short_help = true, value_name = "FILE", env = environment::FAULTS)]
     pub faults: Option<PathBuf>,
 
-    /// Imitate another vendor's or version's tool [default: by the program's name, or aws-classic]
+    /// The vendor and version to emulate [default: from the program name, or aws-classic]
     #[arg(
         long,
         hide_short_help = true,
@@ -45,7 +45,7 @@ pub struct SessionOptions {
     )]
     pub profile: Option<Profile>,
 
-    /// Print the output of the older or the newer tool [default: the profile's]
+    /// Which tool version's output to print [default: from the profile]
     #[arg(
         long,
         hide_short_help = true,
@@ -56,7 +56,7 @@ pub struct SessionOptions {
     )]
     pub dialect: Option<Firmware>,
 
-    /// Indentation of output [default: blanks in classic, tab in v3]
+    /// How to indent output [default: blanks for classic, tab for v3]
     #[arg(long, hide_short_help = true, value_name = "INDENT")]
     pub indent: Option<Indent>,
 
@@ -70,13 +70,13 @@ fn one_of<T: Copy + Send + Sync>(words: &'static [Word<T>]) -> impl TypedValuePa
     let possible = |word: &Word<T>| PossibleValue::new(word.name).help(word.description);
     PossibleValuesParser::new(words.iter().map(possible)).try_map(|name| {
         let known = words.iter().find(|word| word.name == name);
-        known.map(|word| word.value).ok_or("it is unknown")
+        known.map(|word| word.value).ok_or("unknown value")
     })
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum ClockChoice {
-    /// The system's clock
+    /// The system clock
     System,
     /// Simulated time: waits return immediately
     Virtual,

@@ -32,9 +32,9 @@ use kmu_hsm::{Cluster, HsmType, StartError};
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The place for a new cluster holds one already.
-    #[error("there is a cluster in {0} already: kmu cluster reset deletes it")]
+    #[error("a cluster already exists in {0}; to delete it, run kmu cluster reset")]
     Exists(String),
-    #[error("there is no cluster in {0} (kmu cluster init makes one)")]
+    #[error("there is no cluster in {0}; to create one, run kmu cluster init")]
     Missing(String),
     #[error(transparent)]
     Store(#[from] store::Error),
@@ -43,18 +43,21 @@ pub enum Error {
     #[error(transparent)]
     Start(#[from] StartError),
     /// A file holds no public key that can approve tokens.
-    #[error("the public key {}: {reason}", file.display())]
+    #[error("public key {}: {reason}", file.display())]
     PublicKey { file: PathBuf, reason: String },
-    #[error("there is no user {0:?} (kmu cluster show lists them)")]
+    #[error("there is no user {0:?}; to list the users, run kmu cluster show")]
     UnknownUser(String),
-    #[error("the cluster has no audit log: `audit_log = true` in its file (--cluster) turns it on")]
+    #[error(
+        "the cluster has no audit log; to enable it, set `audit_log = true` in the cluster file \
+         (--cluster)"
+    )]
     NoLog,
-    #[error("there is no HSM {0} (kmu cluster show lists them)")]
+    #[error("there is no HSM {0}; to list the HSMs, run kmu cluster show")]
     UnknownHsm(u8),
     #[error("{0}")]
     Refused(String),
     /// Deleting needs a confirmation, but there is neither a terminal nor `--yes`.
-    #[error("deleting needs a terminal to ask on, or --yes")]
+    #[error("can't ask for confirmation without a terminal; pass --yes to delete the cluster")]
     NoTerminal,
     #[error("nothing was deleted")]
     NotConfirmed,
@@ -150,12 +153,12 @@ pub fn warn_if_used(options: &Options) -> bool {
     });
     let found = match (has_keys, has_other_users) {
         (true, _) => "keys",
-        (false, true) => "users, passwords or failed logins",
+        (false, true) => "modified users or failed logins",
         (false, false) => return true,
     };
     warn(&format_args!(
-        "this cluster has {found} that a replay begins without, so its output may differ: to record on \
-         a new cluster, use kmu --ephemeral record"
+        "this cluster has {found}, but a replay starts from a new cluster, so its output \
+             may differ; to record on a new cluster, use kmu --ephemeral record"
     ));
     true
 }
@@ -253,11 +256,11 @@ fn register_key(options: Options, name: &str, file: &Path) -> Result<String, Err
 /// Asks for a password: hidden at a terminal, otherwise one line of standard input.
 fn ask_password(name: &str) -> io::Result<Word> {
     if io::stdin().is_terminal() {
-        return ask_hidden(&format!("Password of {name}: "));
+        return ask_hidden(&format!("Password for {name}: "));
     }
     let mut line = String::new();
     if BufReader::new(Utf8::new(io::stdin())).read_line(&mut line)? == 0 {
-        return Err(io::Error::other("there is no password on standard input"));
+        return Err(io::Error::other("expected a password on standard input"));
     }
     let password = line.trim_end_matches(['\r', '\n']);
     if password.is_empty() {
@@ -274,7 +277,7 @@ fn confirm(question: &str) -> Result<(), Error> {
         return Err(Error::NoTerminal);
     }
     let mut output = io::stdout();
-    write!(output, "{question} Type yes to go on: ")?;
+    write!(output, "{question} Type yes to continue: ")?;
     output.flush()?;
     let mut answer = String::new();
     io::stdin().lock().read_line(&mut answer)?;

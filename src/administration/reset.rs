@@ -13,7 +13,8 @@ pub fn reset(location: &Location, lock_timeout: Duration, yes: bool) -> Result<S
     let contents = location.examine(lock_timeout)?;
     if !yes {
         confirm(&format!(
-            "This deletes the cluster in {location}: {} users and {} keys, for good.",
+            "This permanently deletes the cluster in {location}, including {} users and {} \
+                 keys.",
             contents.users, contents.keys
         ))?;
     }

@@ -47,9 +47,10 @@ pub fn change(content: &mut Value, arguments: &ArgMatches) -> Result<(), String>
     }
     let cluster = match clusters(content)?.as_mut_slice() {
         [cluster] => cluster,
-        [] => return Err(String::from("there is no cluster: add-cluster adds one")),
+        [] => return Err(String::from("no cluster is configured; add one with add-cluster")),
         _ => {
-            let reason = "there are several clusters: remove-cluster and add-cluster change them";
+            let reason = "several clusters are configured; to change one, use remove-cluster and then \
+                 add-cluster";
             return Err(String::from(reason));
         }
     };
@@ -77,7 +78,7 @@ pub fn fill_address(content: &mut Value, address: &str) {
 pub fn add(content: &mut Value, arguments: &ArgMatches) -> Result<(), String> {
     let clusters = clusters(content)?;
     if clusters.iter().any(|cluster| has_id(cluster, arguments)) {
-        return Err(String::from("this cluster is there already"));
+        return Err(String::from("this cluster is already configured"));
     }
     let unused = clusters.iter().position(|cluster| cluster.to_string().contains(NO_ADDRESS));
     let mut cluster = unused.map_or_else(new_cluster, |at| clusters.remove(at));
@@ -91,7 +92,11 @@ pub fn remove(content: &mut Value, arguments: &ArgMatches) -> Result<(), String>
     let clusters = clusters(content)?;
     let count = clusters.len();
     clusters.retain(|cluster| !has_id(cluster, arguments));
-    if clusters.len() < count { Ok(()) } else { Err(String::from("there is no such cluster")) }
+    if clusters.len() < count {
+        Ok(())
+    } else {
+        Err(String::from("no cluster with this ID is configured"))
+    }
 }
 
 fn has_id(cluster: &Value, arguments: &ArgMatches) -> bool {
@@ -122,7 +127,7 @@ fn set(parent: &mut Value, path: &[&str], arguments: &ArgMatches) -> Result<(), 
 
 fn clusters(content: &mut Value) -> Result<&mut Vec<Value>, String> {
     let clusters = content.get_mut("clusters").and_then(Value::as_array_mut);
-    clusters.ok_or_else(|| String::from("there is no list of clusters"))
+    clusters.ok_or_else(|| String::from("the \"clusters\" array is missing"))
 }
 
 /// The object at a path, which is created if the file lacks it.

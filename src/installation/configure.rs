@@ -18,7 +18,7 @@ use kmu_hsm::ClientCertificate;
 use kmu_hsm::crypto::pem;
 
 const USAGE: &str =
-    "configure takes -a IP, -m, --cmu IP, or --ssl --pkey FILE --cert FILE, and -i 1 before them";
+    "usage: configure [-i 1] (-a IP | -m | --cmu IP | --ssl --pkey FILE --cert FILE)";
 
 /// What `configure` is to write.
 #[derive(Default)]
@@ -57,7 +57,11 @@ impl ConfigureArgs {
                 Some("--pkey") => arguments.private_key = Some(value()?.into()),
                 Some("--cert") => arguments.certificate = Some(value()?.into()),
                 Some("-i") if value()? == "1" => {}
-                Some("-i") => return Err(String::from("there is only the client daemon 1")),
+                Some("-i") => {
+                    return Err(String::from(
+                        "-i must be 1, because there is only one client daemon",
+                    ));
+                }
                 _ => return Err(USAGE.to_owned()),
             }
         }
@@ -80,7 +84,7 @@ pub fn run(words: &[OsString]) -> Result<(), String> {
         return print(&format!("{USAGE}\n")).map_err(|error| error.to_string());
     }
     let arguments = ConfigureArgs::parse(words)?;
-    let directory = configuration_directory().ok_or("there is no directory etc")?;
+    let directory = configuration_directory().ok_or("can't locate the etc directory")?;
     let _lock = manifest::lock(&directory)?;
     let client = directory.join("cloudhsm_client.cfg");
     let management = directory.join(config_file::NAME);
@@ -179,7 +183,8 @@ fn read(file: &Path) -> Result<Value, String> {
 fn change(file: &Path, pointer: &str, name: &str, value: Value) -> Result<(), String> {
     let mut content = read(file)?;
     let object = content.pointer_mut(pointer).and_then(Value::as_object_mut);
-    let missing = || format!("{}: there is no object for {name:?}", file.display());
+    let missing =
+        || format!("{}: the object that should contain {name:?} is missing", file.display());
     object.ok_or_else(missing)?.insert(name.to_owned(), value);
     manifest::configure(file, pretty(&content).as_bytes())
         .map_err(|error| format!("{}: {error}", file.display()))

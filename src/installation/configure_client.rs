@@ -33,7 +33,7 @@ pub struct ConfigureTool {
 const CLI: ConfigureTool = ConfigureTool {
     name: "configure-cli",
     client: "cloudhsm-cli",
-    about: "Configures cloudhsm-cli",
+    about: "Configure cloudhsm-cli",
     is_for_libraries: false,
     own_values: &[],
 };
@@ -42,7 +42,7 @@ const CLI: ConfigureTool = ConfigureTool {
 const PKCS11: ConfigureTool = ConfigureTool {
     name: "configure-pkcs11",
     client: "cloudhsm-pkcs11",
-    about: "Configures the PKCS#11 library",
+    about: "Configure the PKCS#11 library",
     is_for_libraries: true,
     own_values: &[CERTIFICATE_STORAGE],
 };
@@ -51,7 +51,7 @@ const PKCS11: ConfigureTool = ConfigureTool {
 const DYN: ConfigureTool = ConfigureTool {
     name: "configure-dyn",
     client: "cloudhsm-dyn",
-    about: "Configures the OpenSSL engine",
+    about: "Configure the OpenSSL engine",
     is_for_libraries: true,
     own_values: &[],
 };
@@ -60,7 +60,7 @@ const DYN: ConfigureTool = ConfigureTool {
 const OPENSSL_PROVIDER: ConfigureTool = ConfigureTool {
     name: "configure-openssl-provider",
     client: "cloudhsm-openssl-provider",
-    about: "Configures the OpenSSL provider",
+    about: "Configure the OpenSSL provider",
     is_for_libraries: true,
     own_values: &[],
 };
@@ -69,7 +69,7 @@ const OPENSSL_PROVIDER: ConfigureTool = ConfigureTool {
 const JCE: ConfigureTool = ConfigureTool {
     name: "configure-jce",
     client: "cloudhsm-jce",
-    about: "Configures the Java provider",
+    about: "Configure the Java provider",
     // It has no mechanisms to choose.
     is_for_libraries: false,
     own_values: &[CLEAR_EXTRACTION, RAW_ECDH],
@@ -109,12 +109,14 @@ impl ConfigureTool {
         let add = Command::new("add-cluster")
             .about("Add a cluster")
             .args(of_clusters.clone().map(ClientOption::argument));
-        let remove = Command::new("remove-cluster").about("Remove a cluster; its keys stay").args(
-            of_clusters.filter(|option| option.name == CLUSTER_ID).map(ClientOption::argument),
-        );
+        let remove = Command::new("remove-cluster")
+            .about("Remove a cluster from the configuration; its keys are kept")
+            .args(
+                of_clusters.filter(|option| option.name == CLUSTER_ID).map(ClientOption::argument),
+            );
         let tool = Command::new(self.name)
             .about(self.about)
-            .after_help("kmu connects to nothing, so any address will do.")
+            .after_help("kmu never connects to these addresses, so any value works.")
             .max_term_width(100)
             .arg_required_else_help(true)
             .args_conflicts_with_subcommands(true)
@@ -134,7 +136,7 @@ impl ConfigureTool {
     /// Runs the tool with the arguments of the process.
     pub fn run(&self, arguments: &[OsString]) -> Result<(), String> {
         let arguments = self.command().get_matches_from(arguments);
-        let directory = configuration_directory().ok_or("there is no directory etc")?;
+        let directory = configuration_directory().ok_or("can't locate the etc directory")?;
         let _lock = manifest::lock(&directory)?;
         self.change(&directory, |content| match arguments.subcommand() {
             Some(("add-cluster", arguments)) => client_config::add(content, arguments),

@@ -9,7 +9,7 @@ use std::thread;
 /// Runs the daemon with the name of its configuration file.
 pub fn run(words: &[OsString]) -> Result<(), String> {
     let [file] = words else {
-        return Err(String::from("the client takes one configuration file"));
+        return Err(String::from("expected one argument: the client's configuration file"));
     };
     let file = Path::new(file);
     file.metadata().map_err(|error| format!("{}: {error}", file.display()))?;

@@ -30,8 +30,8 @@ pub fn find(program: &Path) -> Result<PathBuf, String> {
         .min_by_key(|file| Reverse(file.metadata().and_then(|it| it.modified()).ok()));
     newest.and_then(|library| library.canonicalize().ok()).ok_or_else(|| {
         format!(
-            "there is no {NAME} beside kmu, so programs can't use the cluster. `cargo install` \
-             doesn't install the library; to get it, run `packaging/install` in a checkout of kmu"
+            "can't find {NAME}, the library that applications load. `cargo install` doesn't \
+                 install it; run `packaging/install` in a checkout of kmu"
         )
     })
 }

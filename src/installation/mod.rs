@@ -48,16 +48,18 @@ pub enum Sdk {
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// There is a file that kmu did not create.
-    #[error("{} is there already, and kmu didn't create it: nothing was installed", .0.display())]
+    #[error("{} already exists and wasn't created by kmu; nothing was installed", .0.display())]
     Exists(PathBuf),
     /// A directory is a link, which could lead out of the root directory.
-    #[error("{} is a symbolic link: kmu doesn't install or remove anything behind it", .0.display())]
+    #[error("{} is a symbolic link, and kmu doesn't install or remove files through links", .0.display())]
     Link(PathBuf),
     /// A version of AWS's SDK was chosen for another vendor.
-    #[error("--client chooses a version of AWS's Client SDK: leave it out for other vendors")]
+    #[error(
+        "--client selects a version of AWS's Client SDK, so it can't be used with another vendor"
+    )]
     OtherVendor,
     /// kmu has installed nothing there.
-    #[error("kmu has installed nothing in {}; use the same --vendor and --root as for installing", .0.display())]
+    #[error("kmu is not installed in {}; use the same --vendor and --root that you installed it with", .0.display())]
     NotInstalled(PathBuf),
     /// A file can't be written or deleted.
     #[error("{}: {cause}{}", path.display(), advice(cause))]
@@ -72,7 +74,7 @@ pub enum Error {
 fn advice(cause: &io::Error) -> &'static str {
     match cause.kind() {
         io::ErrorKind::PermissionDenied => {
-            "; run it with sudo, or choose a directory of your own with --root DIR"
+            "; use sudo, or choose a writable directory with --root DIR"
         }
         _ => "",
     }
@@ -154,7 +156,7 @@ pub fn install(package: Package, only: Option<Sdk>, root: &Path) -> Result<Strin
     remove_files(&prefix, &manifest, unwanted.iter().copied(), &mut report)?;
     match library {
         Ok(_) => link_for_openssl(root, &layout, &mut report),
-        Err(reason) => warn(&format_args!("{reason}\nThen install again.")),
+        Err(reason) => warn(&format_args!("{reason}\nThen run kmu install again.")),
     }
     Ok(report)
 }
@@ -167,7 +169,7 @@ fn link_for_openssl(root: &Path, layout: &Layout, report: &mut String) {
             _ if link.exists() => {
                 let _ = writeln!(report, "created {path}");
             }
-            Err(error) => warn(&format_args!("{path}: {error}: OpenSSL doesn't find kmu there")),
+            Err(error) => warn(&format_args!("{path}: {error}; OpenSSL won't find kmu there")),
             Ok(()) => {}
         }
     }

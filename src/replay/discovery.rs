@@ -24,7 +24,7 @@ pub fn recordings(path: &Path, options: &ReplayOptions) -> Vec<Found> {
         found.retain(|(file, _)| !file.canonicalize().is_ok_and(|file| inputs.contains(&file)));
     }
     if found.is_empty() {
-        let diagnostic = Diagnostic::whole("the directory has no recordings (*.txt)");
+        let diagnostic = Diagnostic::whole("no recordings (*.txt) in this directory");
         found.push((path.to_owned(), Some(diagnostic)));
     }
     found
@@ -36,7 +36,7 @@ fn search(directory: &Path, visited: &mut HashSet<PathBuf>, found: &mut Vec<Foun
         return;
     }
     let paths = sorted_entries(directory).unwrap_or_else(|error| {
-        let diagnostic = Diagnostic::whole(format!("it cannot be searched: {error}"));
+        let diagnostic = Diagnostic::whole(format!("can't read the directory: {error}"));
         found.push((directory.to_owned(), Some(diagnostic)));
         Vec::new()
     });

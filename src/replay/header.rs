@@ -25,7 +25,7 @@ pub fn header(session: &SessionOptions, cluster: &mut Options, is_new: bool) -> 
         if cluster.ephemeral && session.clock.is_none() {
             (session.clock, cluster.virtual_clock) = (Some(ClockChoice::Virtual), Some(true));
         } else {
-            warn_of_replay(&"the nodes change with time; record with --clock virtual");
+            warn_of_replay(&"the nodes change with time, so record with --clock virtual");
         }
     }
     let cluster_file = session.cluster.clone();

@@ -123,7 +123,7 @@ fn failed_login((step, result): Failure<'_>, plan: &Plan, users: &[InitialUser])
     let is_rejected = [ReturnCode::LOGIN_FAILURE, ReturnCode::INVALID_PASSWORD].contains(&code);
     if is_known || !is_unknown {
         return (is_rejected && password != MASK).then(|| {
-            format!("the password on line {} is rejected; replace it with {MASK}", step.line)
+            format!("the password on line {} was rejected; replace it with {MASK}", step.line)
         });
     }
     let officer = users.iter().find(|it| is_officer(it) && it.published_password().is_some());
@@ -167,7 +167,7 @@ fn other_servers((step, result): Failure<'_>) -> Option<String> {
     let nodes: Vec<_> = (0..expected.len()).map(|id| format!("{{ id = {id} }}")).collect();
     let mut lines = vec![format!("cluster: node = [{}]", nodes.join(", "))];
     lines.extend(expected.iter().map(|name| format!("server: {}", quoted(name))));
-    Some(add("the recording has other servers", &lines))
+    Some(add("the recording was made with different servers", &lines))
 }
 
 /// The names in `on server N(NAME)`, each once.
@@ -197,5 +197,5 @@ fn foreign_items((step, result): Failure<'_>) -> Option<String> {
 /// A hint to add settings.
 fn add(reason: &str, settings: &[String]) -> String {
     let lines: String = settings.iter().map(|setting| format!("\n# {setting}")).collect();
-    format!("{reason}. Add at the top of the recording:{lines}")
+    format!("{reason}. Add this at the top of the recording:{lines}")
 }

@@ -65,7 +65,7 @@ impl CommandInput {
         // The shell must split the line into the words that were checked.
         if words::split(&line).as_ref() != Ok(&words) {
             return Err(String::from(
-                "one of its words has both kinds of quotes and cannot be typed",
+                "can't replay an argument that contains both kinds of quotes",
             ));
         }
         Ok(Self { line, shown, passwords })
@@ -239,7 +239,8 @@ pub fn check_path(name: &str) -> Result<(), String> {
         return Ok(());
     }
     Err(format!(
-        "{name:?} is outside of the replay's own directory, where no recording reads or writes"
+        "{name:?} is outside the replay's directory; a recording can't read or write files \
+             elsewhere"
     ))
 }
 

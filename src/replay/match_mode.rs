@@ -83,14 +83,14 @@ impl MatchModes {
                 let structure = matches!(item, Item::NodeOrder | Item::NodeCount | Item::Layout);
                 if name == *known || name == "all" && mode == Exact {
                     if structure && mode == ByRole {
-                        return Err(format!("{name} can be exact or free only"));
+                        return Err(format!("{name} must be either exact or free"));
                     }
                     (*entry, found) = (mode, true);
                 }
             }
             if !found {
                 let names = ITEMS.map(|(_, name, _)| name).join(", ");
-                return Err(format!("{name:?} can't be compared; expected one of {names}"));
+                return Err(format!("unknown item {name:?}; expected one of {names}"));
             }
         }
         Ok(())

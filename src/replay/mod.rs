@@ -39,7 +39,7 @@ use report::{ReplayReport, ReplayStatus, Reporter};
 /// The options of a replay.
 #[derive(Clone, Debug, Default, PartialEq, Eq, clap::Args)]
 pub struct ReplayOptions {
-    /// Accept the new output: rewrite the recordings that differ
+    /// Update the recordings that differ with the new output
     #[arg(long)]
     pub bless: bool,
 
@@ -47,7 +47,7 @@ pub struct ReplayOptions {
     #[arg(short, long, conflicts_with = "verbose")]
     pub quiet: bool,
 
-    /// Also print each session as it ran
+    /// Also print the transcript of each session
     #[arg(long)]
     pub verbose: bool,
 
@@ -55,7 +55,7 @@ pub struct ReplayOptions {
     #[arg(long, value_name = "FILE")]
     pub junit: Option<PathBuf>,
 
-    /// Directory of the files in `# copy:` lines [default: that of the recording]
+    /// Where to find the files in `# copy:` lines [default: the recording's directory]
     #[arg(long, value_name = "DIR")]
     pub files: Option<PathBuf>,
 
@@ -155,7 +155,9 @@ fn replay_one(
     let is_command =
         |step: &ReplayStep| matches!(&step.action, StepAction::Command(it) if !it.is_empty());
     if !plan.steps.iter().any(is_command) {
-        report.warnings.push(Diagnostic::whole("it has no commands, so it tests nothing"));
+        report
+            .warnings
+            .push(Diagnostic::whole("the recording has no commands, so it tests nothing"));
     }
     // Paths on the command line are relative to the directory where kmu was started.
     let mut session = session.clone();
@@ -170,7 +172,7 @@ fn replay_one(
     if let Some(file) = context.session.faults.as_ref().filter(|file| !file.exists()) {
         report
             .warnings
-            .push(Diagnostic::whole(format!("the faults file {} is missing", file.display())));
+            .push(Diagnostic::whole(format!("the faults file {} does not exist", file.display())));
     }
     if options.verbose {
         report.session = ran.transcript(&plan);
@@ -182,7 +184,7 @@ fn replay_one(
     if options.bless {
         let text = diff::blessed(&recording, &plan, &ran.steps);
         write_file(&report.file, text.as_bytes(), Readers::Anybody)
-            .map_err(|error| Diagnostic::whole(format!("it cannot be rewritten: {error}")))?;
+            .map_err(|error| Diagnostic::whole(format!("can't rewrite the recording: {error}")))?;
         report.warnings.extend(blessing_warnings(&plan, &ran, &context.session));
         return Ok(ReplayStatus::Rewritten(differences));
     }
@@ -202,13 +204,14 @@ fn blessing_warnings(
     let failures = plan.steps.iter().zip(&ran.steps).filter(|(_, result)| {
         compare::differ(&result.hunks) && result.outcome.is_some_and(|it| !it.is_success())
     });
-    let reason = "this command fails, and the recording now expects that";
+    let reason = "this command fails, and the recording now expects the failure";
     let mut warnings: Vec<_> =
         failures.map(|(step, _)| Diagnostic::at(step.line, reason)).collect();
     if !session.fault.is_empty() || session.faults.is_some() || session.cluster.is_some() {
         warnings.push(Diagnostic::whole(
-            "it was rewritten with faults or a cluster file that it doesn't contain; pass the same \
-             options to every replay, or add them as `# fault:` and `# cluster:` lines",
+            "the recording was rewritten using faults or a cluster file that it doesn't \
+                 include; pass the same options to every replay, or add them as `# fault:` and \
+                 `# cluster:` lines",
         ));
     }
     warnings

@@ -127,7 +127,7 @@ impl Plan {
         }
         if settings::SETUP.contains(&name.as_str()) {
             if step.line > 0 && name != "copy" {
-                return Err(format!("{name} stands before the first prompt only"));
+                return Err(format!("the {name} setting must come before the first prompt"));
             }
             self.settings.push((line, name, value));
             return Ok(());
@@ -183,7 +183,7 @@ fn check_commands(plan: &Plan, recording: &Recording) -> Result<(), Diagnostic> 
     });
     let Some((first, _)) = commands.clone().next() else {
         let line = recording.lines().iter().position(|line| !line.trim().is_empty());
-        let reason = "this isn't a recording: no line has the prompt \"Command:\" of a session";
+        let reason = "this isn't a recording: no line starts with a prompt such as \"Command:\"";
         return Err(Diagnostic::at(line.unwrap_or(0) + 1, format!("{reason}. {ADVICE}")));
     };
     let has_output = commands.clone().any(|(step, typed)| {
@@ -198,7 +198,7 @@ fn check_commands(plan: &Plan, recording: &Recording) -> Result<(), Diagnostic> 
 
 /// The ways to make a recording.
 const ADVICE: &str =
-    "To make a recording, run the session with kmu record FILE, or with kmu --echo > FILE";
+    "To create a recording, run the session with kmu record FILE or kmu --echo > FILE";
 
 /// Whether a text behind a prompt was printed and not typed. `cloudhsm_mgmt_util` ends no line
 /// between its prompt and its output if commands come from a pipe.
@@ -231,8 +231,11 @@ mod tests {
             ("\n$ ls\nfile\n", "line 2: this isn't a recording"),
             ("", "line 1: this isn't a recording"),
             ("# cluter: x\nCommand: a\n", "line 1: unknown setting \"cluter\""),
-            ("Command: a\n# fault: x\n", "line 2: fault stands before the first prompt only"),
-            ("# free: sun\nCommand: a\n", "line 1: \"sun\" can't be compared"),
+            (
+                "Command: a\n# fault: x\n",
+                "line 2: the fault setting must come before the first prompt",
+            ),
+            ("# free: sun\nCommand: a\n", "line 1: unknown item \"sun\""),
         ] {
             assert!(reason(text).starts_with(expected), "{}", reason(text));
         }

@@ -32,10 +32,10 @@ pub struct Recording {
 impl Recording {
     pub fn read(path: &Path) -> Result<Self, Diagnostic> {
         let unreadable =
-            |error: std::io::Error| Diagnostic::whole(format!("it cannot be read: {error}"));
+            |error: std::io::Error| Diagnostic::whole(format!("can't read the file: {error}"));
         // Opening a named pipe would wait for a writer.
         if !path.metadata().map_err(unreadable)?.is_file() {
-            return Err(Diagnostic::whole("it is not a file"));
+            return Err(Diagnostic::whole("not a regular file"));
         }
         let file = std::fs::File::open(path).map_err(unreadable)?;
         Self::parse(&read_whole(file, MAX_LENGTH).map_err(unreadable)?)
@@ -74,10 +74,12 @@ impl Recording {
 /// A line without its carriage return.
 fn text_of(line: &[u8]) -> Result<String, String> {
     let line = line.strip_suffix(b"\r").unwrap_or(line);
-    let text = std::str::from_utf8(line).map_err(|_| String::from("the line is not UTF-8 text"))?;
+    let text =
+        std::str::from_utf8(line).map_err(|_| String::from("the line is not valid UTF-8"))?;
     match text.chars().find(|character| character.is_control() && *character != '\t') {
         Some(control) => Err(format!(
-            "the line holds the control character 0x{:02x}: a recording is plain text, as kmu record writes it",
+            "the line contains the control character 0x{:02x}, but a recording must be \
+                 plain text",
             u32::from(control)
         )),
         None => Ok(text.to_owned()),
@@ -145,8 +147,8 @@ mod tests {
     #[test]
     fn what_is_no_text_is_told_with_its_line() {
         let reason = |bytes: &[u8]| Recording::parse(bytes).unwrap_err().to_string();
-        assert_eq!(reason(b"a\n\xff\n"), "line 2: the line is not UTF-8 text");
-        assert!(reason(b"a\nb\n\x1b[0m\n").starts_with("line 3: the line holds the control"));
+        assert_eq!(reason(b"a\n\xff\n"), "line 2: the line is not valid UTF-8");
+        assert!(reason(b"a\nb\n\x1b[0m\n").starts_with("line 3: the line contains the control"));
     }
 
     proptest! {

@@ -85,7 +85,7 @@ fn run_once(
     guesses: Guesses,
 ) -> Result<RunResult, Diagnostic> {
     let directory = ScratchDir::enter(context.start_dir).map_err(|error| {
-        Diagnostic::whole(format!("no temporary directory can be created (set TMPDIR): {error}"))
+        Diagnostic::whole(format!("can't create a temporary directory (set TMPDIR): {error}"))
     })?;
     let setup = setup::start(plan, context.session.clone(), &directory, context.files)?;
     let cluster = setup.opened.cluster.clone();
@@ -246,7 +246,7 @@ impl Run {
         };
         if !outcome.is_success() {
             let printed = without_key_material(&printed);
-            let reason = format!("the command before the session failed:\n{printed}");
+            let reason = format!("this `# before:` command failed:\n{printed}");
             return Err(Diagnostic::at(line, reason));
         }
         Ok(printed)
@@ -281,7 +281,7 @@ impl Run {
     /// Runs a command of the session.
     fn command(&mut self, line: &str, step: &ReplayStep) -> Result<StepResult, Diagnostic> {
         if self.ended {
-            return Err(Diagnostic::at(step.line, "the session has ended before this line"));
+            return Err(Diagnostic::at(step.line, "the session has already ended at this line"));
         }
         if !self.prepared.is_empty() {
             for handle in self.handles_used_by(line) {

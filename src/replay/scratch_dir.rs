@@ -47,10 +47,12 @@ impl ScratchDir {
                 let found = |path: &Path| path.canonicalize().map_err(|error| named(name, &error));
                 let file = found(&beside.join(name))?;
                 if !file.starts_with(found(beside)?) {
-                    return Err(format!("{name}: it is a link to a file elsewhere"));
+                    return Err(format!(
+                        "{name}: links to a file outside the recording's directory"
+                    ));
                 }
                 if !file.is_file() {
-                    return Err(format!("{name}: it isn't a regular file"));
+                    return Err(format!("{name}: not a regular file"));
                 }
                 let content = std::fs::read(file).map_err(|error| named(name, &error))?;
                 self.write(name, &content)
@@ -61,7 +63,7 @@ impl ScratchDir {
             "hex" => {
                 let bytes = hexadecimal::decode(text);
                 let bytes = bytes.or_else(|| text.is_empty().then(Vec::new));
-                self.write(name, &bytes.ok_or("these are not hexadecimal digits of bytes")?)
+                self.write(name, &bytes.ok_or("expected pairs of hexadecimal digits")?)
             }
             _ => self.write(name, text.as_bytes()),
         }
@@ -100,9 +102,10 @@ impl ScratchDir {
             },
             ["ls"] => self.names().map_err(|error| error.to_string()),
             ["openssl", words @ ..] if allow_programs => self.openssl(words),
-            ["openssl", ..] => Err(String::from("programs are run with --allow-shell only")),
+            ["openssl", ..] => Err(String::from("running programs requires --allow-shell")),
             _ => Err(format!(
-                "{inspect:?} cannot be replayed: after $ stands cat FILE, hex FILE, cmp FILE FILE or ls"
+                "can't replay {inspect:?}: a $ line must be cat FILE, hex FILE, cmp FILE \
+                     FILE or ls"
             )),
         }
     }

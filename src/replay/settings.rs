@@ -22,7 +22,9 @@ pub fn unknown(name: &str) -> Option<String> {
         return Some(format!("unknown setting {name:?}; write \"# kmu: --{name} …\""));
     }
     let meant = names().find(|known| is_typo(name, known))?;
-    Some(format!("unknown setting {name:?}; did you mean {meant}? Begin a comment with ##"))
+    Some(format!(
+        "unknown setting {name:?}; did you mean {meant}? If this is a comment, start it with ##"
+    ))
 }
 
 /// The warning for the text after a `#` that is almost a setting.
@@ -37,8 +39,8 @@ pub fn near_miss(comment: &str) -> Option<String> {
         names().find(|name| word == *name && is_value(name, rest.trim_start_matches(['=', ' '])))
     }?;
     Some(format!(
-        "this line is a comment and has no effect; write \"# {meant}: …\" for the setting, or begin \
-         the comment with ##"
+        "this line is a comment and has no effect; write \"# {meant}: …\" to make it a \
+             setting, or start it with ## to keep it as a comment"
     ))
 }
 

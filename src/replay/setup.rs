@@ -81,7 +81,7 @@ pub fn start(
 }
 
 pub fn not_started(error: &dyn std::error::Error) -> Diagnostic {
-    Diagnostic::whole(format!("its cluster does not start: {error}"))
+    Diagnostic::whole(format!("can't start the recording's cluster: {error}"))
 }
 
 fn cluster_options(session: &SessionOptions) -> Options {
@@ -141,7 +141,8 @@ impl RecordedOptions {
             .map_err(|error| error.to_string().lines().next().unwrap_or_default().to_owned())?;
         if added.cluster.is_some() || added.faults.is_some() {
             return Err(String::from(
-                "a recording names no files of this machine; use # cluster: and # fault: lines",
+                "a recording can't refer to local files with --cluster or --faults; use # \
+                     cluster: and # fault: lines",
             ));
         }
         self.brief_help |= brief_help;

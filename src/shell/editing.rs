@@ -7,9 +7,9 @@ use rustyline::EditMode;
 /// Which keys edit a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Editing {
-    /// Those of Emacs
+    /// Emacs key bindings
     Emacs,
-    /// Those of vi
+    /// vi key bindings
     Vi,
 }
 

@@ -267,7 +267,9 @@ impl Shell {
                 Outcome::Refused if self.options.strict => return Ok(Ended::CommandFailed),
                 Outcome::Refused => {
                     // As in the client, the command still runs.
-                    warn(&"loginHSM has a mistake, so the command runs without a login");
+                    warn(
+                        &"the loginHSM arguments are invalid, so the command runs without a login",
+                    );
                     is_login_refused = true;
                 }
                 _ => {}
@@ -415,5 +417,5 @@ impl Shell {
 }
 
 fn warn_of_stop(line: usize) {
-    warn(&format_args!("line {line} failed, and --strict ends the run there"));
+    warn(&format_args!("stopping because line {line} failed (--strict)"));
 }

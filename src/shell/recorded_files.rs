@@ -127,8 +127,8 @@ impl RecordedFiles {
         self.used.insert(canonical, (if is_own { Access::Written } else { access }, after));
         match (last, access) {
             (Some((Access::Read, _)), Access::Written) => warn(&format_args!(
-                "the session overwrites {}, which it has read before: a replay needs the old \
-                 content beside the recording",
+                "the session overwrites {} after reading it; to replay, put the original \
+                     file next to the recording",
                 path.display()
             )),
             (Some((_, last)), Access::Read) if before != Some(last) && !has_changed => {
@@ -146,8 +146,8 @@ impl RecordedFiles {
         let found = directory.join(path).canonicalize().ok().filter(|it| it.starts_with(directory));
         if !path.is_dir() && (found.is_none() || found != path.canonicalize().ok()) {
             warn(&format_args!(
-                "a replay looks for {} beside the recording, and follows no links: copy the file \
-                 itself to {}, or replay with --files DIR",
+                "a replay looks for {} next to the recording and doesn't follow links; copy \
+                     the file to {}, or replay with --files DIR",
                 path.display(),
                 directory.join(path).display()
             ));
@@ -165,9 +165,9 @@ fn why_unusable(path: &Path, is_output: bool) -> Option<&'static str> {
     if path.exists() && !path.is_file() && !path.is_dir() {
         Some("it isn't a regular file")
     } else if !is_plain(path) {
-        Some("it has only files below its own directory, so use a name without a directory")
+        Some("it is outside the replay's directory, so use a relative path without \"..\"")
     } else if is_output && own::check(path).is_err() {
-        Some("it belongs to kmu")
+        Some("kmu itself is using it")
     } else {
         None
     }

@@ -81,10 +81,12 @@ impl Recorder {
         if file.metadata()?.is_file()
             && own::identity(path) == own::identity(Path::new("/dev/fd/0"))
         {
-            return Err(io::Error::other("it is also standard input; record to another file"));
+            return Err(io::Error::other(
+                "this file is also standard input; record to a different file",
+            ));
         }
         if length > 0 && !force {
-            let reason = "it is there already and not empty (--force replaces it)";
+            let reason = "the file already exists; use --force to replace it";
             return Err(io::Error::new(io::ErrorKind::AlreadyExists, reason));
         }
         if file.metadata()?.is_file() {
@@ -146,7 +148,7 @@ impl Recorder {
     /// Notes that the current command reads these files, with signatures of quorum tokens.
     pub fn note_approvals(&mut self, files: Vec<PathBuf>) {
         if !self.is_seeded && !files.is_empty() {
-            warn_of_replay(&"approvals sign a random token; record with --seed");
+            warn_of_replay(&"quorum approvals sign a random token, so record with --seed");
         }
         self.files.add_inputs(files);
     }
@@ -161,7 +163,10 @@ impl Recorder {
     ) -> io::Result<()> {
         if line.starts_with("$ ") {
             let reason = "lines that begin with $ are added to a recording by hand";
-            warn(&format_args!("{reason}; kmu replay --bless adds their output"));
+            warn(&format_args!(
+                "`$` lines aren't recorded; add them to the recording by hand, and run kmu \
+                 replay --bless to fill in their output"
+            ));
             return self.leave_out(reason);
         }
         if line.contains(|character: char| character.is_control() && character != '\t') {
@@ -211,7 +216,10 @@ impl Recorder {
         let (files, text_file) = (self.files.end(), self.text_file.take());
         if matches!(self.line_state, Some(LineState::LeftOut)) {
             if matches!(outcome, Outcome::Ran(_)) {
-                warn_of_replay(&"this command ran, but is left out; a comment there says why");
+                warn_of_replay(
+                    &"this command ran but wasn't recorded; a comment in the recording explains \
+                     why",
+                );
             }
             return Ok(());
         }

@@ -19,8 +19,8 @@ pub fn asks_for_help(word: &str) -> bool {
 }
 
 /// The hint for a comment that the tool took for an unknown command.
-pub const COMMENT_HINT: &str =
-    "the real tool has no comments here; with --strict, kmu skips lines that begin with #";
+pub const COMMENT_HINT: &str = "the real tool doesn't accept comments here; with --strict, kmu skips lines that start \
+         with #";
 
 /// A client tool: it runs lines and knows their texts. The shell reads the lines, prints,
 /// and keeps the history and the recording.

@@ -25,21 +25,21 @@ pub fn remark(words: &[Word], secrecy: impl Fn() -> Option<Vec<Secrecy>>) -> Opt
 fn describe(word: &str) -> Option<String> {
     let first = word.chars().next()?;
     if is_quote(first) {
-        return Some(format!("begins with the typographic quote {first}, not with \""));
+        return Some(format!("starts with a curly quote ({first}) instead of \""));
     }
     if first != '-' && is_dash(first) {
-        return Some(format!("begins with the typographic dash {first}, not with -"));
+        return Some(format!("starts with a typographic dash ({first}) instead of -"));
     }
     match word.chars().find(|character| is_invisible(*character)) {
-        Some(it) => Some(format!("has an invisible blank in it (U+{:04X})", u32::from(it))),
+        Some(it) => Some(format!("contains an invisible character (U+{:04X})", u32::from(it))),
         None => trailing_space(word).map(str::to_owned),
     }
 }
 
 fn trailing_space(value: &str) -> Option<&'static str> {
     match value.chars().next_back()? {
-        '\t' => Some("ends with a TAB, which is part of it"),
-        ' ' => Some("ends with a space, which is part of it"),
+        '\t' => Some("has a trailing tab, which is taken literally"),
+        ' ' => Some("has a trailing space, which is taken literally"),
         _ => None,
     }
 }
@@ -63,18 +63,18 @@ mod tests {
         for (line, expected) in [
             (
                 "findKey -l “my key”",
-                Some("the value of -l begins with the typographic quote “, not with \""),
+                Some("the value of -l starts with a curly quote (“) instead of \""),
             ),
-            ("loginHSM –u CU –s x", Some("word 2 begins with the typographic dash –, not with -")),
+            ("loginHSM –u CU –s x", Some("word 2 starts with a typographic dash (–) instead of -")),
             (
                 "genSymKey \u{2212}t 31",
-                Some("word 2 begins with the typographic dash \u{2212}, not with -"),
+                Some("word 2 starts with a typographic dash (\u{2212}) instead of -"),
             ),
             (
                 "createUser CU carol carol_pwd\u{a0}",
-                Some("word 4 has an invisible blank in it (U+00A0)"),
+                Some("word 4 contains an invisible character (U+00A0)"),
             ),
-            ("findKey\u{200b}", Some("word 1 has an invisible blank in it (U+200B)")),
+            ("findKey\u{200b}", Some("word 1 contains an invisible character (U+200B)")),
             ("findKey -l it’s -id 1–2", None),
             ("findKey -l 'my key' -id \"x\ty\"", None),
             ("", None),
@@ -87,7 +87,7 @@ mod tests {
     #[test]
     fn what_may_be_a_password_is_not_quoted() {
         let words = split("loginHSM -p -secret “x”").unwrap();
-        let expected = "word 4 begins with the typographic quote “, not with \"";
+        let expected = "word 4 starts with a curly quote (“) instead of \"";
         for secrecy in [None, Some(vec![Secrecy::Plain, Secrecy::Plain, Secrecy::Secret])] {
             assert_eq!(remark(&words, || secrecy.clone()).as_deref(), Some(expected));
         }

@@ -15,7 +15,8 @@ impl Flags {
             let flag = word.value.as_deref().and_then(|name| command.flag(name));
             let Some(declaration) = flag.map(|flag| flag.declaration()) else {
                 return Err(String::from(
-                    "The old tool refuses one of its words. Correct the line, and translate it again.",
+                    "The old tool rejects one of its arguments. Correct the line and \
+                         translate it again.",
                 ));
             };
             let value = match declaration.placeholder {
@@ -66,14 +67,18 @@ impl Flags {
         let chosen = choices.iter().find(|(old, _)| *old == number);
         chosen
             .map(|(_, new)| *new)
-            .ok_or_else(|| format!("cloudhsm-cli has nothing like {name} {number}. {advice}"))
+            .ok_or_else(|| format!("cloudhsm-cli has no equivalent of {name} {number}. {advice}"))
     }
 
     /// The value of a flag that determines the new command; empty if the flag is missing.
     pub fn known(&self, name: &str) -> Result<&str, String> {
         let Some(word) = self.get(name) else { return Ok("") };
         word.value.as_deref().ok_or_else(|| {
-            format!("The new command depends on {name}, which is {} here. Replace it by its value, and translate the line again.", word.written)
+            format!(
+                "The translation depends on {name}, which is {} here. Replace it with a literal \
+                 value and translate the line again.",
+                word.written
+            )
         })
     }
 }

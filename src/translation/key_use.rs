@@ -37,7 +37,7 @@ pub fn find(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
     let mut filter = String::new();
     for (flag, attribute, names) in [("-c", "class", &CLASSES[..]), ("-t", "key-type", &TYPES)] {
         if flags.has(flag) {
-            let name = flags.choice(flag, "", names, "It has no such keys.")?;
+            let name = flags.choice(flag, "", names, "It doesn't support such keys.")?;
             filter += &format!(" attr.{attribute}={name}");
         }
     }
@@ -65,7 +65,7 @@ pub fn find(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
     }
     if flags.has("-u") {
         script.add_todo(
-            "key list can't filter by user. Use --verbose, and look at shared-users with jq.",
+            "key list can't filter by user. Use --verbose and filter on shared-users with jq.",
         );
     }
     let filter = if filter.is_empty() { filter } else { format!(" --filter{filter}") };
@@ -81,7 +81,8 @@ pub fn describe(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, 
 pub fn get_attribute(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let query = attribute_query(flags.known("-a")?)?;
     script.warn_of_file(
-        "The file has only the value, without a title. Values are words such as true.",
+        "The file now contains only the value, without a heading, and values are words such \
+             as true.",
     );
     Ok(format!(
         "cloudhsm-cli key list --verbose {} | jq -r '{query}' > {}",
@@ -104,14 +105,14 @@ pub fn attribute_name(number: &str) -> Result<&'static str, String> {
     let boolean = BOOLEANS.iter().find(|(_, known)| known.is_some() && *known == attribute);
     let other = OTHER_ATTRIBUTES.iter().find(|(known, _)| Some(*known) == attribute);
     let name = boolean.map(|(name, _)| *name).or_else(|| other.map(|(_, name)| *name));
-    name.ok_or_else(|| format!("cloudhsm-cli doesn't show the attribute {number}."))
+    name.ok_or_else(|| format!("cloudhsm-cli doesn't show attribute {number}."))
 }
 
 /// `setAttribute`, which makes a session key permanent.
 pub fn set_attribute(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let name = attribute_name(flags.known("-a")?)?;
     if name == "token" {
-        script.note("setAttribute: Keys of this script are permanent from the beginning.");
+        script.note("setAttribute: Not needed, because this script creates only persistent keys.");
         return Ok(String::new());
     }
     let filter = filter(script, flags, "-o");
@@ -150,6 +151,6 @@ pub fn boolean(word: &ShellWord) -> Result<bool, String> {
     match word.value.as_deref() {
         Some("0") => Ok(false),
         Some("1") => Ok(true),
-        _ => Err(format!("The new command depends on {}, which must be 0 or 1.", word.written)),
+        _ => Err(format!("The translation depends on {}, which must be 0 or 1.", word.written)),
     }
 }

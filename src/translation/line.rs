@@ -24,7 +24,7 @@ pub fn split(line: &str, in_shell: bool) -> Result<Vec<ShellWord>, String> {
             return Ok(ShellWord::literal(&unescaped(word, |it| "$`\\".contains(it))));
         }
         if !word.chars().all(is_plain) {
-            return Err(String::from("the shell puts one of its words together."));
+            return Err(String::from("one of its arguments uses an unsupported shell expansion."));
         }
         let written = inner
             .iter()

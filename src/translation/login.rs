@@ -27,19 +27,20 @@ pub fn before_command(
     }
     let end = end.min(words.len());
     if let Some(variable) = words.get(1).filter(|_| end == 1).and_then(ShellWord::variable) {
-        let reason = format!("Put loginHSM into ${variable}, too, and translate the script again.");
+        let reason = format!("Move loginHSM into ${variable} and translate the script again.");
         return Err(reason);
     }
     Ok((of_flags(script, &Flags::read(login, &words[1..end])?)? + " ", end))
 }
 
 fn of_flags(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
-    let missing = || String::from("The user is missing.");
+    let missing = || String::from("The user name is missing.");
     let name = flags.get("-s").ok_or_else(missing)?;
     let user_type = flags.get("-u");
     if let Some(unknown) = user_type.filter(|word| word.value.is_none()) {
         script.add_todo(&format!(
-            "Is {} always CU? This logs in a crypto user, and the old tool refused others.",
+            "Check that {} is always CU. This logs in as a crypto user, and the old tool \
+                 rejected other types.",
             unknown.written
         ));
     }
@@ -55,7 +56,9 @@ pub fn variables(
     password: Option<&ShellWord>,
 ) -> Result<String, String> {
     if password.and_then(|it| it.value.as_ref()).is_some_and(|password| password.contains(':')) {
-        script.add_todo("CLOUDHSM_PIN can't hold a password with a colon. Change the password.");
+        script.add_todo(
+            "CLOUDHSM_PIN doesn't support passwords that contain a colon. Change the password.",
+        );
     }
     let password = self::password(script, name, password, "PASSWORD");
     Ok(format!("CLOUDHSM_ROLE={role} CLOUDHSM_PIN={}:{password}", name.written))
@@ -65,7 +68,7 @@ pub fn role(user_type: &str) -> Result<&'static str, String> {
     match user_type {
         "CU" => Ok("crypto-user"),
         "CO" | "PCO" => Ok("admin"),
-        _ => Err(format!("cloudhsm-cli logs in no user of the type {user_type}.")),
+        _ => Err(format!("cloudhsm-cli can't log in as a user of type {user_type}.")),
     }
 }
 
@@ -104,7 +107,7 @@ pub fn password(
     let others = (2..).map(|number| format!("{first}_{number}"));
     let new = || std::iter::once(first.clone()).chain(others).find(is_free);
     let variable = known.map(|(variable, _)| variable.clone()).or_else(new).unwrap_or_default();
-    script.note(&format!("Set {variable} before you run this. Passwords are not copied."));
+    script.note(&format!("Set {variable} before running this script. Passwords are not copied."));
     let password = format!("\"${{{variable}:?}}\"");
     script.passwords.insert(variable, owner);
     password

@@ -36,7 +36,7 @@ fn equivalent(
     };
     if let Some(word) = words.get(decisive).filter(|word| word.value.is_none()) {
         let word = &word.written;
-        return Err(format!("The new command depends on {word}. Replace it by its value."));
+        return Err(format!("The translation depends on {word}. Replace it with a literal value."));
     }
     let to_file = |at: usize| match written(at) {
         "" => String::new(),
@@ -62,18 +62,19 @@ fn equivalent(
         "changePswd" => change_password(script, value(0), &words[1], typed_password(words))?,
         "deleteUser" => format!("cloudhsm-cli user delete {}", user(value(0), written(1))?),
         "unlockUser" => {
-            return Err(String::from("An admin unlocks a user with user change-password."));
+            return Err(String::from("To unlock a user, run user change-password as an admin."));
         }
         "getUserInfo" => {
             if value(0).contains(['"', '\\']) {
-                return Err(String::from("No user has such a name."));
+                return Err(String::from("This is not a valid user name."));
             }
             let user = quoted(&format!(".data.users[] | select(.username == \"{}\")", value(0)));
             format!("cloudhsm-cli user list | jq {user}{}", to_file(1))
         }
         "findAllKeys" => {
             script.add_todo(
-                "key list shows the keys that the user may see, and doesn't filter by owner.",
+                "key list shows every key that the user can access, and can't filter by \
+                     owner.",
             );
             format!("cloudhsm-cli key list {EVERY_KEY}{}", to_file(2))
         }
@@ -109,14 +110,16 @@ fn equivalent(
         "getMValue" => String::from("cloudhsm-cli quorum token-sign list-quorum-values"),
         "registerQuorumPubKey" => {
             return Err(String::from(
-                "Users register their own keys. Make a token with quorum token-sign generate --service \
-                 registration, sign it with openssl, and use user change-quorum token-sign register.",
+                "Users must register their own keys. Generate a token with quorum \
+                     token-sign generate --service registration, sign it with openssl, and run \
+                     user change-quorum token-sign register.",
             ));
         }
         "syncKey" | "syncUser" => {
             return Err(format!(
-                "{name} copies what an HSM lacks. cloudhsm-cli has no such command: see with key list \
-                 and user list whether an HSM still lacks it, and make it again if so."
+                "cloudhsm-cli has no equivalent of {name}. Use key list and user list to \
+                     check whether the key or user is missing from an HSM, and recreate it if \
+                     so."
             ));
         }
         "enable_e2e" | "server" | "info" | "getClusterInfo" => {
@@ -128,7 +131,8 @@ fn equivalent(
     };
     if script.login_state.is_too_early(&command) {
         return Err(String::from(
-            "cloudhsm-cli can do this only after cluster activate. Put changePswd PRECO before it.",
+            "cloudhsm-cli can't do this until the cluster is activated. Run changePswd \
+                 PRECO first.",
         ));
     }
     Ok(Some(command))

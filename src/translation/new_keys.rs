@@ -76,11 +76,14 @@ pub fn public_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String
     let key_type = match pem::read_public_key(&content) {
         Ok(key) if key.curve().is_some() => KeyType::Ec,
         Ok(key) if key.public_exponent.is_empty() => {
-            return Err(String::from("cloudhsm-cli has no DSA keys. Use an RSA or EC key."));
+            return Err(String::from(
+                "cloudhsm-cli doesn't support DSA keys. Use an RSA or EC key.",
+            ));
         }
         Ok(_) => KeyType::Rsa,
         Err(_) => {
-            script.add_todo("The file can't be read now. If the key isn't RSA, write ec-public.");
+            script
+                .add_todo("kmu couldn't read the key file. If it isn't an RSA key, use ec-public.");
             KeyType::Rsa
         }
     };
@@ -128,13 +131,13 @@ pub fn options(script: &mut ScriptWriter<'_>, flags: &Flags, half: &str) -> Resu
     let mut options = String::new();
     if flags.has("-sess") {
         script.add_todo(
-            "Delete this key when you no longer need it. Session keys end with each command of \
-             cloudhsm-cli, so this one is permanent.",
+            "Delete this key when you no longer need it. It is now persistent, because a \
+                 session key would last for only one cloudhsm-cli command.",
         );
     }
     if flags.has("-id") {
-        let note = "The old tool refused a second key with this id. cloudhsm-cli makes one: check first \
-                      that there is none.";
+        let note = "The old tool rejected a duplicate ID, but cloudhsm-cli allows it. Check first that \
+             no key has this ID.";
         // Shell scripts often run several times.
         if script.is_for_shell { script.add_todo(note) } else { script.note(note) }
     }
@@ -151,7 +154,8 @@ pub fn options(script: &mut ScriptWriter<'_>, flags: &Flags, half: &str) -> Resu
     }
     if ["-min_srv", "-timeout", "-attest"].iter().any(|flag| flags.has(flag)) {
         script.note(
-            "-min_srv, -timeout and -attest are gone: cloudhsm-cli itself checks that 2 HSMs have a key.",
+            "-min_srv, -timeout and -attest were dropped: cloudhsm-cli itself checks that a \
+                 key is on two HSMs.",
         );
     }
     Ok(options)

@@ -125,8 +125,9 @@ impl<'a> ScriptWriter<'a> {
         }
         let filter = format!("key-reference={}", quoted(value));
         let question = format!(
-            "Is key {value} still the one that you mean, also below? cloudhsm-cli key list --verbose \
-             --filter key-reference={value} shows it. attr.label=LABEL attr.class=CLASS selects a key, too."
+            "Check that key {value} is the right key, here and below: cloudhsm-cli key list \
+                 --verbose --filter key-reference={value} shows it. You can also select a key \
+                 with attr.label=LABEL attr.class=CLASS."
         );
         if self.emitted.insert(question.clone()) {
             self.add_todo(&question);
@@ -138,16 +139,17 @@ impl<'a> ScriptWriter<'a> {
     pub fn user(&mut self, id: &str) -> Result<String, String> {
         let index = id.parse::<usize>().ok().and_then(|id| id.checked_sub(1));
         let user = index.and_then(|index| self.users.get(index));
-        let advice = "Describe your users in a cluster file, and run kmu --cluster FILE translate \
-            again.";
+        let advice = "List your users in a cluster file and run kmu --cluster FILE translate.";
         let Some(InitialUser { name, .. }) = user else {
             return Err(format!(
-                "cloudhsm-cli names users instead of ids, and no user with the id {id} is known. {advice}"
+                "cloudhsm-cli identifies users by name, and kmu doesn't know the name of \
+                     user {id}. {advice}"
             ));
         };
         if !self.are_users_described {
             self.add_todo(&format!(
-                "In kmu's default cluster, user {id} is {name}. Who is it in yours? {advice}"
+                "In kmu's default cluster, user {id} is {name}, but yours may differ. \
+                     {advice}"
             ));
         }
         Ok(quoted(name))

@@ -11,8 +11,9 @@ pub fn sign(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
     let command = with_key(script, flags, "sign")?;
     if command.contains(" ecdsa ") {
         script.add_todo(
-            "Check who reads this signature. It is no longer DER, but the numbers r and s, one after \
-             the other. For openssl, convert it as docs/guides/cloudhsm-cli.md shows.",
+            "Check what reads this signature: it is now r and s concatenated, instead of \
+                 DER. To use it with openssl, convert it as described in \
+                 docs/guides/cloudhsm-cli.md.",
         );
     }
     let file = flags.written("-out")?;
@@ -25,7 +26,7 @@ pub fn sign(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
 pub fn verify(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let command = with_key(script, flags, "verify")?;
     if command.contains(" ecdsa ") {
-        script.note("This verifies signatures of cloudhsm-cli, but none in DER.");
+        script.note("This verifies signatures from cloudhsm-cli, but not DER-encoded ones.");
     }
     Ok(format!("{command} --signature-path {}", flags.written("-s")?))
 }

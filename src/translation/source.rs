@@ -28,7 +28,7 @@ impl SourceFile {
         let file = File::open(path)?;
         let metadata = file.metadata()?;
         if !metadata.is_file() {
-            return Err(io::Error::other("it is not a file"));
+            return Err(io::Error::other("not a regular file"));
         }
         let mut script = Vec::new();
         (&file).take(MAX_LENGTH).read_to_end(&mut script)?;

@@ -22,16 +22,16 @@ pub enum Rule {
 
 use Rule::{Always, ByFlags, Missing, Unnecessary};
 
-const KEY_IN: &str = "cloudhsm-cli takes no private or secret key in plain text. Wrap it outside \
-    with a public key of the HSM, and use key unwrap: docs/guides/migrating.md shows how.";
-const KEY_OUT: &str = "cloudhsm-cli hands out no private or secret key in plain text. Import a \
-    public key of your own, and use key wrap: docs/guides/migrating.md shows how.";
-const DATA: &str = "cloudhsm-cli encrypts no data. Use the PKCS #11 library or the JCE provider.";
-const APPROVAL: &str = "Approvals work differently. Make a token with quorum token-sign generate, \
-    let others sign it with openssl, and add --approval FILE to the command that needs it.";
-const CLONE: &str =
-    "cloudhsm-cli has no masked objects. Copy keys between clusters with key replicate.";
-const INFORMATION: &str = "This only shows information, and has no equivalent.";
+const KEY_IN: &str = "cloudhsm-cli can't import a private or secret key in plaintext. Wrap the key locally with \
+     a public key from the HSM, then use key unwrap. See docs/guides/migrating.md.";
+const KEY_OUT: &str = "cloudhsm-cli can't export a private or secret key in plaintext. Import your own public \
+     key, then use key wrap. See docs/guides/migrating.md.";
+const DATA: &str = "cloudhsm-cli can't encrypt data. Use the PKCS #11 library or the JCE provider.";
+const APPROVAL: &str = "Approvals work differently. Generate a token with quorum token-sign generate, have the \
+     approvers sign it with openssl, and add --approval FILE to the command that needs it.";
+const CLONE: &str = "cloudhsm-cli doesn't support masked objects. Use key replicate to copy keys between \
+         clusters.";
+const INFORMATION: &str = "This command is informational and has no equivalent.";
 
 /// The commands by their first names.
 const COMMANDS: [(&[&str], Rule); 33] = [
@@ -43,9 +43,12 @@ const COMMANDS: [(&[&str], Rule); 33] = [
     (&["delToken"], Always("cloudhsm-cli quorum token-sign delete --scope user")),
     (&["listTokens"], Always("cloudhsm-cli quorum token-sign list")),
     (&["genRSAKeyPair"], ByFlags(new_keys::rsa_pair)),
-    (&["genDSAKeyPair"], Missing("cloudhsm-cli has no DSA keys. Use an RSA or EC key pair.")),
+    (
+        &["genDSAKeyPair"],
+        Missing("cloudhsm-cli doesn't support DSA keys. Use an RSA or EC key pair."),
+    ),
     (&["genECCKeyPair"], ByFlags(new_keys::ec_pair)),
-    (&["genPBEKey"], Missing("cloudhsm-cli makes no keys from passwords. Make an AES key.")),
+    (&["genPBEKey"], Missing("cloudhsm-cli can't derive keys from passwords. Use an AES key.")),
     (&["genSymKey"], ByFlags(new_keys::symmetric_key)),
     (&["createPublicKey"], Missing("Write the key to a PEM file, and use key import pem.")),
     (&["importPubKey"], ByFlags(new_keys::public_key)),
@@ -54,7 +57,7 @@ const COMMANDS: [(&[&str], Rule); 33] = [
     (&["exportPrivateKey", "exSymKey"], Missing(KEY_OUT)),
     (&["wrapKey"], ByFlags(wrapped_keys::wrap)),
     (&["unWrapKey"], ByFlags(wrapped_keys::unwrap)),
-    (&["unWrapKeyWithSize"], Missing("Use key unwrap, which finds the size of the key itself.")),
+    (&["unWrapKeyWithSize"], Missing("Use key unwrap, which detects the key size.")),
     (&["deleteKey"], ByFlags(key_use::delete)),
     (&["setAttribute"], ByFlags(key_use::set_attribute)),
     (&["getKeyInfo", "findSingleKey"], ByFlags(key_use::describe)),
@@ -126,9 +129,9 @@ pub fn new_command(script: &mut ScriptWriter<'_>, line: &str) -> String {
 /// The error says what is the matter with the line, without naming it.
 pub fn read_line(line: &str, in_shell: bool) -> Result<Vec<ShellWord>, String> {
     if line.starts_with("shell ") {
-        return Err(String::from("starts another program. Write it down by hand."));
+        return Err(String::from("runs another program. Translate it by hand."));
     }
-    line::split(line, in_shell).map_err(|reason| format!("can't be read: {reason}"))
+    line::split(line, in_shell).map_err(|reason| format!("can't be parsed: {reason}"))
 }
 
 /// Like [`translate`], but errors begin with the name of the command.
@@ -186,11 +189,12 @@ fn translate(
     }
     if name.is_empty() {
         return Err(String::from(
-            "The shell puts this command together. Write it out, and translate it again.",
+            "The command name comes from a shell expansion. Spell it out and translate it \
+                 again.",
         ));
     }
     let Some(command) = commands::find(name) else {
-        return Err(script.about_line("begins with no known command. Check it."));
+        return Err(script.about_line("doesn't start with a known command. Check it."));
     };
     let row = COMMANDS.iter().find(|(names, _)| names.contains(&command.name()));
     match row.map(|(_, rule)| rule) {

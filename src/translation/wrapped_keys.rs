@@ -35,7 +35,8 @@ pub fn wrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
     let file = flags.written("-out")?;
     if !flags.has("-noheader") {
         script.warn_of_file(
-            "The file has no header now. key unwrap gets type and label of the key from its options.",
+            "The file no longer has a header, so pass the key's type and label to key \
+                 unwrap as options.",
         );
     }
     if let (Some(iv_file), "aes-gcm") = (flags.get("-iv_file"), mechanism) {
@@ -58,8 +59,9 @@ pub fn unwrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, St
     let wrapping = flags.get("-w").map(|key| script.key(key)).unwrap_or_default();
     if !flags.has("-noheader") {
         script.add_todo(
-            "Check type and label, which the header of the file said. cloudhsm-cli reads only files \
-             without a header: wrap the key again with it, or with wrapKey -noheader.",
+            "Check the key type and label, which used to come from the file's header. \
+                 cloudhsm-cli can't read files with a header, so wrap the key again with \
+                 cloudhsm-cli or with wrapKey -noheader.",
         );
     }
     let (name, class, key_type) = flags.choice("-kt", "31", &KEY_TYPES, "Unwrap an AES key.")?;
@@ -76,10 +78,12 @@ pub fn unwrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, St
 fn mechanism(flags: &Flags) -> Result<(&'static str, String), String> {
     let name = flags.choice("-m", "4", &MECHANISMS, "Use aes-zero-pad.")?;
     if flags.has("-i") {
-        return Err(String::from("cloudhsm-cli takes no vector of your own. Leave out -i."));
+        return Err(String::from("cloudhsm-cli doesn't accept a custom IV. Remove -i."));
     }
     if ["-k", "-w"].iter().any(|flag| flags.get(flag).is_some_and(|key| key.is("4"))) {
-        return Err(String::from("Key 4 belongs to the HSM. Wrap with an AES key of your own."));
+        return Err(String::from(
+            "Key 4 is the HSM's built-in wrapping key. Use your own AES key instead.",
+        ));
     }
     let mut options = String::new();
     if matches!(name, "rsa-aes" | "rsa-oaep") {

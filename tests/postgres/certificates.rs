@@ -82,7 +82,7 @@ fn any_certificate_will_do_if_nobody_checks_it() {
         let errors = create(&server, "localhost", "sslmode=require");
         assert!(errors.contains("are published"), "{errors}");
         let errors = create(&server, "localhost", "sslmode=require");
-        assert!(errors.contains("there is a cluster"), "{errors}");
+        assert!(errors.contains("a cluster already exists"), "{errors}");
         let known = format!("sslmode=verify-full&sslrootcert={}", root.display());
         let errors = create(&server, "localhost", &known);
         assert!(errors.contains("needs a certificate with the server's name"), "{errors}");

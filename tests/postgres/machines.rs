@@ -116,7 +116,7 @@ fn a_cluster_is_copied_between_a_directory_and_a_database() {
     assert!(back.contains("was copied"), "{back}");
     // Nothing is copied over a cluster.
     let again = run(&["cluster", "copy", &copy, "back"], "");
-    assert!(again.contains("there is a cluster in back already"), "{again}");
+    assert!(again.contains("a cluster already exists in back"), "{again}");
     std::fs::remove_dir_all(&home).unwrap();
     std::fs::rename(scratch.path("back"), &home).unwrap();
     assert_eq!(found(&run(&[], &format!("{login}findKey -l mine\n"))), [6]);

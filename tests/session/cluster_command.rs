@@ -46,7 +46,7 @@ fn init_makes_a_cluster_once() {
     let finished = cluster(&scratch, &["init"], "");
     assert_eq!(
         refused(&finished),
-        "kmu: there is a cluster in s already: kmu cluster reset deletes it\n"
+        "kmu: a cluster already exists in s; to delete it, run kmu cluster reset\n"
     );
     assert_eq!(std::fs::read(scratch.path("s/cluster.sqlite")).unwrap(), before);
     with_keys(&scratch);
@@ -240,13 +240,13 @@ fn nothing_is_made_where_there_is_no_cluster() {
         let finished = cluster(&scratch, arguments, "example_pwd\n");
         assert_eq!(
             refused(&finished),
-            "kmu: there is no cluster in s (kmu cluster init makes one)\n",
+            "kmu: there is no cluster in s; to create one, run kmu cluster init\n",
             "{arguments:?}"
         );
         assert!(!scratch.path("s").exists(), "{arguments:?}");
     }
     let finished = scratch.run(&["--ephemeral", "cluster", "init"], "");
-    assert!(refused(&finished).starts_with("kmu: --ephemeral keeps nothing"));
+    assert!(refused(&finished).starts_with("kmu: --ephemeral can't be used with kmu cluster"));
 }
 
 #[test]
@@ -257,7 +257,10 @@ fn reset_deletes_exactly_what_kmu_made() {
     scratch.write("s/mine", "mine");
     std::fs::create_dir(scratch.path("s/history.d")).unwrap();
     let finished = cluster(&scratch, &["reset"], "yes\n");
-    assert_eq!(refused(&finished), "kmu: deleting needs a terminal to ask on, or --yes\n");
+    assert_eq!(
+        refused(&finished),
+        "kmu: can't ask for confirmation without a terminal; pass --yes to delete the cluster\n"
+    );
     assert!(files(&scratch).contains("cluster.sqlite"));
     let finished = cluster(&scratch, &["reset", "--yes"], "");
     assert_eq!(
@@ -349,15 +352,15 @@ fn only_rsa_public_keys_of_2048_bits_are_registered() {
     let scratch = Scratch::new();
     with_keys(&scratch);
     let register = |file| refused(&cluster(&scratch, &["register-key", "alice", file], "x\n"));
-    assert!(register("none.pem").starts_with("kmu: the public key none.pem: No such file"));
+    assert!(register("none.pem").starts_with("kmu: public key none.pem: No such file"));
     public_key(&scratch, "rsa1024.pub");
-    let unsuitable = "kmu: the public key key.pem: it is not an RSA public key of 2048 bits\n";
+    let unsuitable = "kmu: public key key.pem: it is not an RSA public key of 2048 bits\n";
     assert_eq!(register("key.pem"), unsuitable);
     public_key(&scratch, "ec.pub");
     assert_eq!(register("key.pem"), unsuitable);
     scratch.write("private.pem", keys::file("rsa.pem"));
     let refusal = register("private.pem");
-    assert!(refusal.starts_with("kmu: the public key private.pem: "), "{refusal}");
+    assert!(refusal.starts_with("kmu: public key private.pem: "), "{refusal}");
 }
 
 #[test]
@@ -433,7 +436,7 @@ fn no_password_is_no_wrong_password() {
     scratch.run(&["cluster", "init"], "");
     scratch.write("alice.pub", keys::file("alice.pub"));
     let register = scratch.run(&["cluster", "register-key", "alice", "alice.pub"], "");
-    assert!(register.stderr().contains("there is no password on standard input"));
+    assert!(register.stderr().contains("expected a password on standard input"));
     let shown = scratch.run(&["cluster", "show"], "").stdout();
     let alice = shown.lines().find(|line| line.contains("alice")).unwrap();
     assert!(alice.ends_with(" 0"), "{alice}");

@@ -151,7 +151,7 @@ fn what_the_real_tools_refuse_changes_nothing() {
         ("--log-level loud", 2, "invalid value"),
         ("add-cluster --region eu-west-1", 2, "--cluster-id"),
         ("add-cluster --cluster-id ../x", 2, "can't be the name of a cluster"),
-        ("remove-cluster --cluster-id cluster-1", 1, "there is no such cluster"),
+        ("remove-cluster --cluster-id cluster-1", 1, "no cluster with this ID"),
     ] {
         let (found, told) = machine.refuse(&format!("configure-cli {line}"));
         assert!(found == Some(status) && told.contains(reason), "{line}: {told}");
@@ -185,8 +185,8 @@ fn clusters_that_are_added_have_keys_of_their_own() {
     for (line, reason) in [
         ("cloudhsm-cli key list", "Please specify `cluster-id`"),
         ("cloudhsm-cli key list --cluster-id cluster-4", "there is no cluster cluster-4"),
-        ("configure-cli -a 10.0.0.7", "there are several clusters"),
-        ("configure-cli add-cluster --cluster-id cluster-2", "there already"),
+        ("configure-cli -a 10.0.0.7", "several clusters are configured"),
+        ("configure-cli add-cluster --cluster-id cluster-2", "already configured"),
     ] {
         let (status, told) = machine.refuse(line);
         assert!(status == Some(1) && told.contains(reason), "{line}: {told}");

@@ -85,12 +85,12 @@ fn reset_asks_and_register_key_hides_the_password() {
     scratch.run(&["cluster", "init"], "");
     let mut pty =
         scratch.on_plain_terminal("dumb", &["cluster", "register-key", "alice", "key.pem"]);
-    pty.expect("Password of alice: ").send("example_pwd\r");
+    pty.expect("Password for alice: ").send("example_pwd\r");
     pty.expect("The public key of alice was registered").wait();
     assert!(!pty.output().contains("example_pwd"), "{}", pty.screen());
     let answer = |answer: &str, expected: &str| {
         let mut pty = scratch.on_plain_terminal("dumb", &["cluster", "reset"]);
-        pty.expect("6 users and 0 keys, for good. Type yes to go on: ");
+        pty.expect("6 users and 0 keys. Type yes to continue: ");
         pty.send(answer).expect(expected).wait();
         scratch.path(".local/share/kmu").exists()
     };

@@ -268,13 +268,13 @@ fn what_is_no_fault_ends_the_start() {
         (&["--fault", "nonsense: down"], "kmu: --fault: unknown command \"nonsense\"; groups"),
         (
             &["--faults", "node 3 down"],
-            "kmu: --faults and KMU_FAULTS take a file; write --fault 'node 3 down'\n",
+            "kmu: --faults and KMU_FAULTS take a file name; for a single fault, use --fault 'node 3 down'\n",
         ),
         (
             &["--faults", "sing: down"],
-            "kmu: --faults and KMU_FAULTS take a file; write --fault 'sing: down'\n",
+            "kmu: --faults and KMU_FAULTS take a file name; for a single fault, use --fault 'sing: down'\n",
         ),
-        (&["--strict", "--faults", "none"], "kmu: the faults file none is missing\n"),
+        (&["--strict", "--faults", "none"], "kmu: the faults file none does not exist\n"),
     ] {
         let finished = scratch.run(&[&["--ephemeral"], options].concat(), "");
         assert_eq!((finished.status(), finished.stdout().as_str()), (255, ""));

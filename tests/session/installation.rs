@@ -218,7 +218,7 @@ fn nothing_is_overwritten_that_was_there_before() {
     std::fs::create_dir_all(scratch.path("root/opt/cloudhsm/etc")).unwrap();
     scratch.write("root/opt/cloudhsm/etc/customerCA.crt", "mine");
     let refused = install(&scratch, &[]);
-    assert!(refused.stderr().contains("customerCA.crt is there already"), "{}", refused.stderr());
+    assert!(refused.stderr().contains("customerCA.crt already exists"), "{}", refused.stderr());
     assert_eq!(scratch.read("root/opt/cloudhsm/etc/customerCA.crt"), "mine");
     assert!(!scratch.path("root/opt/cloudhsm/bin").exists());
 }
@@ -363,8 +363,8 @@ fn configure_refuses_files_that_it_cannot_change() {
     let home = "root/opt/cloudhsm";
     for (content, expected) in [
         ("[".repeat(200_000), "opening brackets"),
-        (String::from("[]"), "no object"),
-        (String::from("7"), "no object"),
+        (String::from("[]"), "the object that should contain"),
+        (String::from("7"), "the object that should contain"),
     ] {
         for name in ["cloudhsm_client", "cloudhsm_mgmt_util"] {
             let file = format!("{home}/etc/{name}.cfg");

@@ -39,7 +39,7 @@ fn a_strict_run_says_which_line_stopped_it() {
     // The answer to setAttribute's question is a line, too.
     let lines = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x -sess\nsetAttribute -o 7 -a 1\n1\n\n");
     let advice = "kmu: there is no such key; findKey lists the handles\n";
-    let message = "kmu: line 6 failed, and --strict ends the run there\n";
+    let message = "kmu: stopping because line 6 failed (--strict)\n";
     let finished =
         Scratch::new().run(&["--ephemeral", "--strict"], lines + "deleteKey -k 99\nloginStatus\n");
     assert_eq!((finished.status(), finished.stderr()), (1, advice.to_owned() + message));

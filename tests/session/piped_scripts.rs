@@ -101,8 +101,11 @@ fn probable_slips_get_a_warning_and_run_all_the_same() {
             "genSymKey -t 31 -s 32 -l x -id -h",
             "-h is taken as the value of -id; is a value missing?",
         ),
-        ("genECCKeyPair -i 2 -l x\t", "the value of -l ends with a TAB, which is part of it"),
-        ("findKey -l 'x '", "the value of -l ends with a space, which is part of it"),
+        (
+            "genECCKeyPair -i 2 -l x\t",
+            "the value of -l has a trailing tab, which is taken literally",
+        ),
+        ("findKey -l 'x '", "the value of -l has a trailing space, which is taken literally"),
         ("genECCKeyPair -i 2 -l x -min_srv 4", "-min_srv 4 can't be met: the cluster has 3 HSM(s)"),
     ] {
         let finished = scratch.run(&["--ephemeral", "--login", "--strict"], line);
@@ -132,7 +135,7 @@ fn white_space_after_a_password_gets_a_warning_in_every_tool() {
         let output = command.stdin(File::open(scratch.write("input", input)).unwrap()).output();
         let warnings = String::from_utf8(output.unwrap().stderr).unwrap();
         assert!(
-            warnings.contains("ends with a") && !warnings.contains("_pwd"),
+            warnings.contains("has a trailing") && !warnings.contains("_pwd"),
             "{mode}: {warnings}"
         );
     }

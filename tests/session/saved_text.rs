@@ -112,31 +112,31 @@ fn what_nobody_typed_is_taken_as_the_real_tools_do_and_named() {
             None,
             format!("{LOGIN}\ngenSymKey -t 31 -s 32 -l “backup”\nfindKey -l “backup”"),
             "Total number of keys present 1",
-            "the value of -l begins with the typographic quote “, not with \"",
+            "the value of -l starts with a curly quote (“) instead of \"",
         ),
         (
             None,
             String::from("loginHSM –u CU –s example_user –p example_pwd"),
             "loginHSM",
-            "word 2 begins with the typographic dash –, not with -",
+            "word 2 starts with a typographic dash (–) instead of -",
         ),
         (
             None,
             String::from("genECCKeyPair \u{2212}i 2 \u{2212}l x"),
             "genECCKeyPair",
-            "word 2 begins with the typographic dash \u{2212}, not with -",
+            "word 2 starts with a typographic dash (\u{2212}) instead of -",
         ),
         (
             Some("cloudhsm_mgmt_util"),
             String::from("loginHSM CO admin admin_pwd\ncreateUser CU carol carol_pwd\u{a0}\ny"),
             "createUser success",
-            "word 4 has an invisible blank in it (U+00A0)",
+            "word 4 contains an invisible character (U+00A0)",
         ),
         (
             Some("cloudhsm-cli"),
             format!("{cli} “example_pwd”"),
             "error_code\": 1",
-            "the value of --password begins with the typographic quote “, not with \"",
+            "the value of --password starts with a curly quote (“) instead of \"",
         ),
     ] {
         let arguments: Vec<_> = ["--ephemeral"].into_iter().chain(tool).collect();
@@ -149,7 +149,7 @@ fn what_nobody_typed_is_taken_as_the_real_tools_do_and_named() {
         assert!(!finished.stdout().contains(remark), "{}", finished.stdout());
     }
     let finished = scratch.run(&["--ephemeral", "cloudhsm-cli", "key", "list", "––verbose"], "");
-    assert!(finished.stderr().contains("word 3 begins with the typographic dash –"));
+    assert!(finished.stderr().contains("word 3 starts with a typographic dash (–)"));
 }
 
 #[test]

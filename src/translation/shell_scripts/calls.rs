@@ -18,7 +18,7 @@ use crate::translation::syntax::{BLOCKS, Tree};
 use crate::translation::table;
 use crate::translation::word::ShellWord;
 
-const JSON: &str = "The output is JSON now. Change the commands that read it.";
+const JSON: &str = "The output is now JSON. Update the commands that parse it.";
 
 /// The places of handles in the new answers.
 const HANDLES: [(&str, &str); 6] = [
@@ -29,14 +29,16 @@ const HANDLES: [(&str, &str); 6] = [
     ("importPubKey", ".data.key[\"key-reference\"]"),
     ("unWrapKey", ".data.key[\"key-reference\"]"),
 ];
-const STATUS: &str = "If this command fails, its exit status is 1 now. The old tool returned 0. Check \
-    what depends on it.";
-const ENDS: &str = "If this or a later command fails, set -e ends the script now. The old tool \
-    returned 0. Write || true after a command that may fail.";
-const LAST: &str = "If this command fails, the exit status is 1 now. The old tool returned 0.";
-const VALUE: &str = "The commands below expect the beginning of a call for cloudhsm-cli here.";
-const WINDOWS: &str = "The line ends as on Windows, and the shell takes that for a part of the last word. \
-    Remove the carriage returns with sed -i 's/\\r$//', and translate the script again.";
+const STATUS: &str = "This command now exits with 1 on failure, whereas the old tool returned 0. Check the code \
+     that depends on its exit status.";
+const ENDS: &str = "If this or a later command fails, set -e now stops the script, whereas the old tool \
+     returned 0. Add || true to commands that are allowed to fail.";
+const LAST: &str =
+    "The script now exits with 1 if this command fails, whereas the old tool returned 0.";
+const VALUE: &str =
+    "The commands below expect this variable to hold the start of a cloudhsm-cli command.";
+const WINDOWS: &str = "This line has a Windows line ending, which the shell treats as part of the last argument. \
+     Remove the carriage returns with sed -i 's/\\r$//' and translate the script again.";
 
 /// Translates the calls, and the commands that read their answers.
 pub fn translate<'a>(
@@ -359,10 +361,11 @@ impl CallTranslator<'_, '_, '_> {
         let more = match handle {
             Some((_, position)) => {
                 format!(
-                    " This prints handles as before: jq -r '{position}' | xargs -r printf '%d\\n'"
+                    " To print handles as before, use: jq -r '{position}' | xargs -r printf \
+                         '%d\\n'"
                 )
             }
-            None => String::from(" After a success, .error_code is 0."),
+            None => String::from(" On success, .error_code is 0."),
         };
         self.edits.add_todo(self.tree.start(at), &format!("{JSON}{more}"));
     }

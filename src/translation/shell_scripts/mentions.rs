@@ -13,7 +13,7 @@ const MENTIONS: [(&str, &str); 6] = [
     (r"(?-u)\b(key_mgmt_util|cloudhsm_mgmt_util|Cfm3Util|singlecmd|loginHSM)\b", OLD_TOOL),
     (
         r"(?-u)\bcloudhsm_mgmt_util\.cfg\b",
-        "cloudhsm-cli has its own settings. configure-cli -a ADDRESS writes them.",
+        "cloudhsm-cli has its own configuration file. Write it with configure-cli -a ADDRESS.",
     ),
     (
         r"(?-u)\bcloudhsm-client-(pkcs11|dyn|jce)\b",
@@ -21,21 +21,21 @@ const MENTIONS: [(&str, &str); 6] = [
     ),
     (
         r"(?-u)\bcloudhsm[-_]client\b",
-        "cloudhsm-cli needs its own package, and no client that runs beside it.",
+        "cloudhsm-cli comes in its own package and doesn't need a client daemon.",
     ),
     (
         r"(?-u)\bcloudhsm/bin/configure(\s|$)",
-        "Use configure-cli for the same settings, and configure-pkcs11, configure-dyn or \
-         configure-jce for programs that use a library.",
+        "Use configure-cli instead, plus configure-pkcs11, configure-dyn or configure-jce \
+             for applications that use a library.",
     ),
     (r"(?-u)Cfm3\w+ returned|HSM Return:|HSM Error|Key Handle|(public|private) key handle", OUTPUT),
 ];
 
-pub const OLD_TOOL: &str = "This still uses an old tool. Do the same with cloudhsm-cli: put the tool's commands into a file \
-     of their own, translate that file, and run the result here. If the tool runs on another machine \
-     or in a container, run the result there.";
+pub const OLD_TOOL: &str = "This still uses an old tool. Put the tool's commands in a separate file, translate that \
+     file, and run the result here. If the tool runs on another machine or in a container, run \
+     the result there.";
 
-const OUTPUT: &str = "This reads the output of an old tool, which is JSON now.";
+const OUTPUT: &str = "This parses an old tool's output, but the output is now JSON.";
 
 /// Commands that only show a text.
 const PRINTERS: [&str; 4] = ["cat", "echo", "logger", "printf"];
@@ -49,7 +49,7 @@ const FILE_TESTS: [&str; 3] = ["-e ", "-f ", "-x "];
 /// The nodes that a text can belong to.
 const AROUND: [&str; 3] = ["command", "test_command", "redirected_statement"];
 
-const SECRET: &str = "This comment may hold a password. Take it out.";
+const SECRET: &str = "This comment may contain a password. Remove it.";
 
 /// Marks the remaining mentions of the old tools. A script that checks whether an old tool exists
 /// checks for the new one instead.

@@ -29,14 +29,13 @@ pub use invocations::session_tool;
 
 /// The first command of a script that needs attention.
 pub const STOP: &str =
-    "echo 'Not finished: do what the comments with TODO say, and delete this line.' >&2; exit 1\n";
+    "echo 'Not finished: resolve the TODO comments, then delete this line.' >&2; exit 1\n";
 
-const UNREADABLE: &str =
-    "kmu doesn't understand the script from here on. Translate the rest by hand.";
+const UNREADABLE: &str = "kmu can't parse the script from here on. Translate the rest by hand.";
 
-const WRONG: &str = "kmu has written something here that it can't read itself. Check it.";
+const WRONG: &str = "kmu can't parse its own translation here. Check it.";
 
-const REMAINS: &str = "This still calls an old tool. Write it for cloudhsm-cli by hand.";
+const REMAINS: &str = "This still calls an old tool. Translate it by hand.";
 
 /// Whether a file is a shell script, and not a list of commands or a recorded session.
 pub fn is_shell_script(file: &[u8]) -> bool {

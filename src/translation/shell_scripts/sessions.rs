@@ -38,7 +38,8 @@ pub fn translate(
             continue;
         }
         if line.contains('\t') {
-            reasons.push(script.about_line("has tabs, which the old tool refused. Write blanks."));
+            reasons
+                .push(script.about_line("contains tabs, which the old tool rejected. Use spaces."));
             continue;
         }
         let words = match table::read_line(line, in_shell) {
@@ -53,13 +54,16 @@ pub fn translate(
             break;
         }
         if name == "loginHSM" && is_logged_in {
-            reasons.push("loginHSM: The old tool refused a second login without logoutHSM.".into());
+            reasons
+                .push("loginHSM: The old tool rejected a second login without logoutHSM.".into());
         }
         is_logged_in = name == "loginHSM" || is_logged_in && name != "logoutHSM";
         let command = answer(tool, &words, &mut lines).and_then(|is_wanted| match is_wanted {
             true => translate_command(script, tool, line, words),
             false => {
-                script.note(&format!("{name}: The answer was n, so nothing was done."));
+                script.note(&format!(
+                    "{name}: Skipped, because the confirmation was answered with n."
+                ));
                 Ok(String::new())
             }
         });
@@ -106,7 +110,7 @@ fn answer<'a>(
     if tool == LegacyTool::Keys {
         return match name {
             "setAttribute" if lines.next() != Some("1") => {
-                Err("setAttribute: The old tool asked for the value. Only 1 can be set.".into())
+                Err("setAttribute: The old tool prompted for the value, which must be 1.".into())
             }
             _ => Ok(true),
         };
@@ -115,17 +119,17 @@ fn answer<'a>(
     let is_refused = password.is_some_and(|it| it != "-hpswd" && !(7..=32).contains(&it.len()));
     match name {
         "server" => {
-            Err("server: cloudhsm-cli changes all HSMs at once. If that is right here, delete \
-            the lines with server and exit, and translate the script again."
+            Err("server: cloudhsm-cli always changes all HSMs. If that is acceptable, delete \
+                 the server and exit lines and translate the script again."
                 .into())
         }
         "createUser" | "changePswd" if is_refused => {
-            Err(format!("{name}: The old tool refused a password of this length."))
+            Err(format!("{name}: The old tool rejected a password of this length."))
         }
         _ if table::CONFIRMING.contains(&name) => {
             let answer = lines.find(|answer| ["y", "n"].contains(answer));
             answer.map(|answer| answer == "y").ok_or_else(|| {
-                format!("{name}: The old tool asked whether to go on, and did nothing without a y.")
+                format!("{name}: The old tool asked for confirmation, and did nothing without a y.")
             })
         }
         _ => Ok(true),
@@ -149,7 +153,7 @@ fn translate_command(
     }
     let command = table::translate_words(script, &words)?;
     if tool == LegacyTool::Users && command.contains(" > ") {
-        script.add_todo("The file holds JSON now. Change the commands that read it.");
+        script.add_todo("The file now contains JSON. Update the commands that parse it.");
         return Ok(command);
     }
     // cloudhsm_mgmt_util fails if there is nothing to list; cloudhsm-cli succeeds.

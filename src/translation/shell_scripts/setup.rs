@@ -19,8 +19,8 @@ const LIBRARIES: [(&str, &str); 3] = [
     ("configure-jce", r"(^|[\s;&|(/])(java|jarsigner|keytool)\s|cloudhsm/java|[-_]jce\b"),
 ];
 
-const OTHERS: &str = "configure-cli serves cloudhsm-cli alone. Programs that use a library of CloudHSM need \
-    configure-pkcs11, configure-dyn or configure-jce with the same address.";
+const OTHERS: &str = "configure-cli configures only cloudhsm-cli. For applications that use a CloudHSM library, \
+     also run configure-pkcs11, configure-dyn or configure-jce with the same address.";
 
 /// The new commands for a part of the set-up.
 #[derive(Debug, PartialEq, Eq)]
@@ -54,10 +54,10 @@ pub fn translate(words: &[ShellWord], libraries: &[&str]) -> Option<ClientSetup>
     let values: Vec<_> =
         arguments.iter().map(|word| word.value.as_deref().unwrap_or_default()).collect();
     let is_client = |name: &str| name.trim_end_matches(".service") == CLIENT;
-    let service = ClientSetup::unnecessary("cloudhsm-cli needs no client that runs beside it.");
+    let service = ClientSetup::unnecessary("cloudhsm-cli doesn't need a client daemon.");
     match (path.rsplit('/').next()?, values.as_slice()) {
         ("configure", ["-m"]) => {
-            Some(ClientSetup::unnecessary("cloudhsm-cli finds the other HSMs itself."))
+            Some(ClientSetup::unnecessary("cloudhsm-cli discovers the other HSMs automatically."))
         }
         ("configure", [option, ..]) if path != "./configure" => {
             let options = new_options(option, &values, arguments)?;

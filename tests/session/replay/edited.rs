@@ -180,9 +180,9 @@ fn hints_name_the_lines_that_a_transcript_lacks() {
         (transcript(&[], keys, 1), ["no user is logged in", "only nodes"]),
         (
             transcript(&mgmt_util, "loginHSM CU billing billing_pwd\nquit\n", 0),
-            ["no user billing", "other servers"],
+            ["no user billing", "different servers"],
         ),
-        (transcript(&mgmt_util, officer, 1), ["no user is logged in", "other servers"]),
+        (transcript(&mgmt_util, officer, 1), ["no user is logged in", "different servers"]),
     ] {
         let hints = follow_hints(&scratch, &transcript);
         assert!(expected.iter().all(|hint| hints.contains(hint)), "{hints}");
@@ -190,7 +190,7 @@ fn hints_name_the_lines_that_a_transcript_lacks() {
     let (_, printed, _) =
         replayed(&scratch, transcript(&mgmt_util, officer, 0).replace("admin_pwd", "production"));
     assert!(
-        printed.contains("the password on line 1 is rejected; replace it with ********"),
+        printed.contains("the password on line 1 was rejected; replace it with ********"),
         "{printed}"
     );
 }

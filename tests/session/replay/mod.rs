@@ -90,17 +90,20 @@ fn what_cannot_be_replayed_is_told_with_its_line() {
         ("", "s.txt, line 1: this isn't a recording"),
         (cut, "s.txt, line 3: the recording is cut off here"),
         ("Command:  listECCCur", "s.txt, line 1: the recording is cut off here"),
-        ("Command: findKey\n\x1b[0m\n", "s.txt, line 2: the line holds the control character"),
-        ("Command: exit\n$ rm -rf x\n", "s.txt, line 2: \"rm -rf x\" cannot be replayed"),
+        ("Command: findKey\n\x1b[0m\n", "s.txt, line 2: the line contains the control character"),
+        ("Command: exit\n$ rm -rf x\n", "s.txt, line 2: can't replay \"rm -rf x\""),
         (
             "Command: exit\n$ openssl version\n",
-            "s.txt, line 2: programs are run with --allow-shell only",
+            "s.txt, line 2: running programs requires --allow-shell",
         ),
         ("Command: exit\n$ cat ../kept\n", "s.txt, line 2: \"../kept\" is outside"),
-        ("Command: exit\nCommand: findKey\n", "s.txt, line 2: the session has ended"),
+        ("Command: exit\nCommand: findKey\n", "s.txt, line 2: the session has already ended"),
         ("# file: ../kept x\nCommand: exit\n", "s.txt, line 1: \"../kept\" is outside"),
         ("# copy: /etc/passwd\nCommand: exit\n", "s.txt, line 1: \"/etc/passwd\" is outside"),
-        ("# kmu: --faults /tmp\nCommand: exit\n", "s.txt, line 1: a recording names no files"),
+        (
+            "# kmu: --faults /tmp\nCommand: exit\n",
+            "s.txt, line 1: a recording can't refer to local files",
+        ),
         (
             "# cluster: [[user]]\n# cluster: quorum_public_key = \"/etc/passwd\"\nCommand: exit\n",
             "s.txt, line 1: \"/etc/passwd\" is outside",
@@ -112,10 +115,7 @@ fn what_cannot_be_replayed_is_told_with_its_line() {
         ("# kmu: --bogus\nCommand: exit\n", "s.txt, line 1: error: unexpected argument"),
         ("# kmu: --strict\nCommand: exit\n", "s.txt, line 1: error: unexpected argument"),
         ("# kmu: --output=json\nCommand: exit\n", "s.txt, line 1: error: unexpected argument"),
-        (
-            "# before: findKey\nCommand: exit\n",
-            "s.txt, line 1: the command before the session failed",
-        ),
+        ("# before: findKey\nCommand: exit\n", "s.txt, line 1: this `# before:` command failed"),
         ("\nCommand: getCert -s 4 -f ../kept\n", "s.txt, line 2: \"../kept\" is outside"),
         (
             "Command: getAttribute -o 6 -a 512 -out /tmp/kmu-x\n",
@@ -268,7 +268,7 @@ fn nothing_is_read_elsewhere() {
     scratch.write("inside/plain", "plain\n");
     let (status, printed) = inside(format!("# copy: link\n\n{SESSION}$ cat link\n"));
     assert_eq!(status, 2);
-    assert!(printed.contains("line 1: link: it is a link to a file elsewhere"), "{printed}");
+    assert!(printed.contains("line 1: link: links to a file outside"), "{printed}");
     let (status, printed) = inside(format!("# copy: good\n\n$ cat good\nplain\n{SESSION}"));
     assert_eq!(status, 0, "{printed}");
     // The command reads no template that is longer than 1 MiB.
@@ -282,7 +282,7 @@ fn nothing_is_read_elsewhere() {
         let (status, printed) = inside(session);
         assert_eq!(status, expected, "{printed}");
         let reason = match expected {
-            2 => "outside of the replay's own directory",
+            2 => "outside the replay's directory",
             _ => "Failed to open file: template",
         };
         assert!(printed.contains(reason), "{printed}");
@@ -347,7 +347,7 @@ fn recording_warns_of_what_a_replay_lacks() {
     let pair = "genECCKeyPair -i 2 -l x";
     let sign = |file: &str| format!("{pair}\nsign -f {file} -k 7 -m 17 -out s");
     let told = record(&["--ephemeral"], &sign("message"));
-    assert!(told.contains("copy the file itself to ") && told.contains("golden/message"), "{told}");
+    assert!(told.contains("copy the file to ") && told.contains("golden/message"), "{told}");
     assert_eq!(scratch.run(&["replay", "golden/s.txt"], "").status(), 2);
     assert_eq!(scratch.run(&["replay", "--files", ".", "golden/s.txt"], "").status(), 0);
     let told = record(&["--ephemeral"], &sign(&path));
@@ -404,7 +404,7 @@ fn lines_for_files_are_added_to_a_recording_by_hand() {
     let scratch = Scratch::new();
     let lines = format!("{LOGIN}\n$ ls\nfindKey\nexit\n");
     let told = scratch.run(&["--ephemeral", "record", "s.txt"], lines).stderr();
-    assert!(told.contains("added to a recording by hand"), "{told}");
+    assert!(told.contains("add them to the recording by hand"), "{told}");
     let recording = scratch.read("s.txt") + "$ ls\n";
     assert!(recording.contains("# A line is left out here: lines that begin with $"));
     scratch.write("s.txt", format!("# file: f x\n{recording}"));
@@ -451,7 +451,7 @@ fn a_recording_has_no_password_and_replays() {
     assert!(!recording.contains("example_pwd") && !recording.contains("wrong_pwd"), "{recording}");
     scratch.run(&["replay", "s.txt"], "").succeeded();
     let again = scratch.run(&["--ephemeral", "record", "s.txt"], "exit\n");
-    assert!(again.stderr().contains("--force replaces it"), "{}", again.stderr());
+    assert!(again.stderr().contains("use --force to replace it"), "{}", again.stderr());
     assert_eq!(scratch.read("s.txt"), recording);
 }
 

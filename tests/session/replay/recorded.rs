@@ -135,7 +135,7 @@ fn record_says_why_a_session_may_not_replay() {
     scratch.write("template", "Token File Path = token;\n");
     let record = ["--ephemeral", "record", "--force", "s.txt"];
     for (options, line, reason) in [
-        (&[][..], "genSymKey -t 31 -s 32 -l a\u{7}b", "this command ran, but is left out"),
+        (&[][..], "genSymKey -t 31 -s 32 -l a\u{7}b", "this command ran but wasn't recorded"),
         (&[], "sign -f /missing -k 6 -m 17 -out s", "a replay can't use /missing"),
         (&[], "approveToken -af template", "record with --seed"),
         (&["--clock", "system", "--fault", "node 1 down_after 9000"], "", "change with time"),

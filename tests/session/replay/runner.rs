@@ -50,7 +50,7 @@ fn a_stray_file_and_an_empty_directory_are_errors() {
     scratch.write("golden/notes.txt", "# copy: notes.txt\nnotes");
     for (path, reason) in [
         ("golden", "golden/notes.txt, line 1: this isn't a recording"),
-        ("empty", "empty: the directory has no recordings"),
+        ("empty", "empty: no recordings"),
     ] {
         let run = scratch.run(&["replay", path], "");
         assert_eq!(run.status(), 2);
@@ -223,7 +223,7 @@ fn a_recording_that_may_test_nothing_gets_a_warning() {
         finished.stderr()
     };
     warnings("--ephemeral,record,empty.txt");
-    assert!(warnings("replay,empty.txt").contains("it has no commands"));
+    assert!(warnings("replay,empty.txt").contains("has no commands"));
 
     let record = ["--ephemeral", "--login", "record", "good.txt"];
     scratch.run(&record, "genECCKeyPair -i 2 -l x\n").succeeded();
@@ -231,6 +231,6 @@ fn a_recording_that_may_test_nothing_gets_a_warning() {
     assert!(warnings("replay,--bless,typo.txt").contains("this command fails"));
     assert_eq!(warnings("replay,--bless,good.txt"), "");
     assert!(warnings("replay,--fault,sign: down,good.txt").contains("--fault \"sign: down\""));
-    assert!(warnings("replay,--faults,none,good.txt").contains("none is missing"));
+    assert!(warnings("replay,--faults,none,good.txt").contains("none does not exist"));
     assert!(warnings("replay,--bless,--fault,node 1 down,good.txt").contains("`# fault:`"));
 }
