@@ -116,10 +116,6 @@ fn scan(source: &str, whole: ScanContext) -> (Vec<Heredoc>, Vec<usize>) {
     let bytes = source.as_bytes();
     let (mut stack, mut heredocs, mut quotes) = (vec![whole], Vec::new(), Vec::new());
     let (mut at, mut complete) = (0, 0);
-    let until = |from: usize, character: u8| {
-        let length = bytes.get(from..).unwrap_or_default().iter().position(|it| *it == character);
-        length.map_or(bytes.len(), |length| from + length)
-    };
     while let Some(rest) = bytes.get(at..).filter(|rest| !rest.is_empty()) {
         let around = stack.last().copied().unwrap_or(whole);
         let is_quoted = matches!(around, Quoted | Text | Braces { in_string: true });
@@ -148,26 +144,18 @@ fn scan(source: &str, whole: ScanContext) -> (Vec<Heredoc>, Vec<usize>) {
             }
             (Quoted | Text, _) => (1, None),
             (_, [b'"', ..]) => (1, Some(Quoted)),
-            (_, [b'$', b'\'', ..]) if !is_quoted => {
-                let mut end = at + 2;
-                while bytes.get(end).is_some_and(|it| *it != b'\'') {
-                    end += if bytes[end] == b'\\' { 2 } else { 1 };
-                }
-                (end + 1 - at, None)
-            }
-            (_, [b'\'', ..]) if !is_quoted => (until(at + 1, b'\'') + 1 - at, None),
+            (_, [b'$', b'\'', ..]) if !is_quoted => (ansi_c_string_length(rest), None),
+            (_, [b'\'', ..]) if !is_quoted => (length_until(&rest[1..], b'\'') + 2, None),
             (Arithmetic | Group, [b'(', ..]) => (1, Some(Group)),
             (Commands { .. }, [b'(', b'(', ..]) => (2, Some(Arithmetic)),
             (Commands { .. }, [b'(', ..]) => (1, commands(b')')),
             (Commands { .. }, [b'#', ..]) if at == 0 || b" \t\n;&|()".contains(&bytes[at - 1]) => {
-                (until(at, b'\n') - at, None)
+                (length_until(rest, b'\n'), None)
             }
             (Commands { .. }, [b'<', b'<', b'<', ..]) => (3, None),
             (Commands { .. }, [b'<', b'<', ..]) => {
-                let heredoc = start(source, at);
-                let length = heredoc.start.len();
-                heredocs.push(heredoc);
-                (length, None)
+                heredocs.push(start(source, at));
+                (heredocs[heredocs.len() - 1].start.len(), None)
             }
             (Commands { .. }, [b'\n', ..]) => {
                 at += 1;
@@ -180,15 +168,7 @@ fn scan(source: &str, whole: ScanContext) -> (Vec<Heredoc>, Vec<usize>) {
             }
             (Commands { cases, end }, [b'c' | b'e', ..]) => {
                 let word = rest.split(|it| !it.is_ascii_alphanumeric()).next().unwrap_or_default();
-                let before = source.get(..at).unwrap_or_default().trim_end_matches([' ', '\t']);
-                let begins = before.is_empty()
-                    || before.ends_with(['\n', ';', '&', '|', '(', '{', '`'])
-                    || ["do", "then", "else"].iter().any(|it| before.ends_with(it));
-                let cases = match word {
-                    b"case" if begins => cases + 1,
-                    b"esac" if begins => cases.saturating_sub(1),
-                    _ => cases,
-                };
+                let cases = open_cases(cases, source.get(..at).unwrap_or_default(), word);
                 stack.pop();
                 (word.len(), Some(Commands { cases, end }))
             }
@@ -200,6 +180,33 @@ fn scan(source: &str, whole: ScanContext) -> (Vec<Heredoc>, Vec<usize>) {
     // No line follows the last one.
     heredocs[complete..].iter_mut().for_each(|heredoc| heredoc.finish(source, source.len()));
     (heredocs, quotes)
+}
+
+/// The number of bytes before the first `end`, or all of them.
+fn length_until(bytes: &[u8], end: u8) -> usize {
+    bytes.iter().take_while(|byte| **byte != end).count()
+}
+
+/// The length of the `$'…'` string at the start of `bytes`.
+fn ansi_c_string_length(bytes: &[u8]) -> usize {
+    let mut end = 2;
+    while bytes.get(end).is_some_and(|it| *it != b'\'') {
+        end += if bytes[end] == b'\\' { 2 } else { 1 };
+    }
+    end + 1
+}
+
+/// Updates the number of open `case` statements for a `word` that follows the text `before`.
+fn open_cases(cases: usize, before: &str, word: &[u8]) -> usize {
+    let before = before.trim_end_matches([' ', '\t']);
+    let is_keyword = before.is_empty()
+        || before.ends_with(['\n', ';', '&', '|', '(', '{', '`'])
+        || ["do", "then", "else"].iter().any(|it| before.ends_with(it));
+    match word {
+        b"case" if is_keyword => cases + 1,
+        b"esac" if is_keyword => cases.saturating_sub(1),
+        _ => cases,
+    }
 }
 
 /// Reads the operator of a document, and the word that ends it.

@@ -22,14 +22,10 @@ pub fn translate(
     equivalent(script, command.name, words).transpose()
 }
 
-fn equivalent(
-    script: &mut ScriptWriter<'_>,
-    name: &str,
-    words: &[ShellWord],
-) -> Result<Option<String>, String> {
-    let value =
-        |at: usize| words.get(at).and_then(|word| word.value.as_deref()).unwrap_or_default();
-    let written = |at: usize| words.get(at).map_or("", |word| word.written.as_str());
+/// The new command; `None` if `key_mgmt_util` has a command with the same name and translation.
+type Equivalent = Result<Option<String>, String>;
+
+fn equivalent(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -> Equivalent {
     let decisive = match name {
         "getUserInfo" | "loginHSM" | "createUser" | "changePswd" | "deleteUser" | "setMValue" => 0,
         _ => 1,
@@ -38,71 +34,98 @@ fn equivalent(
         let word = &word.written;
         return Err(format!("The translation depends on {word}. Replace it with a literal value."));
     }
-    let to_file = |at: usize| match written(at) {
-        "" => String::new(),
-        file => format!(" > {file}"),
-    };
-    let command = match name {
+    let mut translations = [user_command, key_command, cluster_command].into_iter();
+    let found = translations.find_map(|translate| translate(script, name, words).transpose());
+    let Some(command) = found.transpose()? else { return Ok(None) };
+    if script.login_state.is_too_early(&command) {
+        return Err(String::from(
+            "cloudhsm-cli can't do this until the cluster is activated. Run changePswd \
+                 PRECO first.",
+        ));
+    }
+    Ok(Some(command))
+}
+
+/// Translates the commands that log in and manage users.
+fn user_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -> Equivalent {
+    Ok(Some(match name {
         // cluster activate needs no login.
-        "loginHSM" if value(0) == "PRECO" => {
+        "loginHSM" if value(words, 0) == "PRECO" => {
             script.login_state.begin_factory(&words[1]);
             String::new()
         }
         "loginHSM" => {
-            let role = role(value(0))?;
+            let role = role(value(words, 0))?;
             let login = variables(script, role, &words[1], typed_password(words))?;
             script.login_state.begin(role, &words[1]);
             format!("export {login}")
         }
         "createUser" => {
             let password = password(script, &words[1], typed_password(words), "PASSWORD");
-            let user = user(value(0), written(1))?;
+            let user = user(value(words, 0), written(words, 1))?;
             format!("cloudhsm-cli user create {user} --password {password}")
         }
-        "changePswd" => change_password(script, value(0), &words[1], typed_password(words))?,
-        "deleteUser" => format!("cloudhsm-cli user delete {}", user(value(0), written(1))?),
+        "changePswd" => change_password(script, value(words, 0), &words[1], typed_password(words))?,
+        "deleteUser" => {
+            format!("cloudhsm-cli user delete {}", user(value(words, 0), written(words, 1))?)
+        }
         "unlockUser" => {
             return Err(String::from("To unlock a user, run user change-password as an admin."));
         }
         "getUserInfo" => {
-            if value(0).contains(['"', '\\']) {
+            if value(words, 0).contains(['"', '\\']) {
                 return Err(String::from("This is not a valid user name."));
             }
-            let user = quoted(&format!(".data.users[] | select(.username == \"{}\")", value(0)));
-            format!("cloudhsm-cli user list | jq {user}{}", to_file(1))
+            let user =
+                quoted(&format!(".data.users[] | select(.username == \"{}\")", value(words, 0)));
+            format!("cloudhsm-cli user list | jq {user}{}", to_file(words, 1))
         }
+        _ => return Ok(None),
+    }))
+}
+
+/// Translates the commands for keys.
+fn key_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -> Equivalent {
+    Ok(Some(match name {
         "findAllKeys" => {
             script.add_todo(
                 "key list shows every key that the user can access, and can't filter by \
                      owner.",
             );
-            format!("cloudhsm-cli key list {EVERY_KEY}{}", to_file(2))
+            format!("cloudhsm-cli key list {EVERY_KEY}{}", to_file(words, 2))
         }
         "getKeyInfo" => {
             let key = script.key(&words[0]);
-            format!("cloudhsm-cli key list --verbose --filter {key}{}", to_file(1))
+            format!("cloudhsm-cli key list --verbose --filter {key}{}", to_file(words, 1))
         }
         "getAttribute" => {
             let key = script.key(&words[0]);
-            let query = attribute_query(value(1))?;
+            let query = attribute_query(value(words, 1))?;
             format!(
                 "cloudhsm-cli key list --verbose --filter {key} | jq -r '{query}'{}",
-                to_file(2)
+                to_file(words, 2)
             )
         }
         "setAttribute" => {
-            let (key, name) = (script.key(&words[0]), attribute_name(value(1))?);
+            let (key, name) = (script.key(&words[0]), attribute_name(value(words, 1))?);
             let value = boolean(&words[2])?;
             format!("cloudhsm-cli key set-attribute --filter {key} --name {name} --value {value}")
         }
         "shareKey" => {
             let verb = if boolean(&words[2])? { "share" } else { "unshare" };
-            let (key, user) = (script.key(&words[0]), script.user(value(1))?);
+            let (key, user) = (script.key(&words[0]), script.user(value(words, 1))?);
             format!("cloudhsm-cli key {verb} --filter {key} --username {user} --role crypto-user")
         }
+        _ => return Ok(None),
+    }))
+}
+
+/// Translates the commands for quorums and servers.
+fn cluster_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -> Equivalent {
+    Ok(Some(match name {
         "setMValue" => {
             let service = if words[0].is("3") { "user" } else { "quorum" };
-            let number = written(1);
+            let number = written(words, 1);
             format!(
                 "cloudhsm-cli quorum token-sign set-quorum-value --service {service} --value {number}"
             )
@@ -126,16 +149,22 @@ fn equivalent(
             script.note(&format!("{name} isn't needed: cloudhsm-cli always talks to all HSMs."));
             String::new()
         }
-        // The other tool has the same command.
         _ => return Ok(None),
-    };
-    if script.login_state.is_too_early(&command) {
-        return Err(String::from(
-            "cloudhsm-cli can't do this until the cluster is activated. Run changePswd \
-                 PRECO first.",
-        ));
-    }
-    Ok(Some(command))
+    }))
+}
+
+/// The value of an argument; empty if it is missing or unknown.
+fn value(words: &[ShellWord], at: usize) -> &str {
+    words.get(at).and_then(|word| word.value.as_deref()).unwrap_or_default()
+}
+
+fn written(words: &[ShellWord], at: usize) -> &str {
+    words.get(at).map_or("", |word| &word.written)
+}
+
+/// The redirection for an optional output file.
+fn to_file(words: &[ShellWord], at: usize) -> String {
+    words.get(at).map(|file| format!(" > {}", file.written)).unwrap_or_default()
 }
 
 fn change_password(

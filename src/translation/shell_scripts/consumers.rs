@@ -125,89 +125,95 @@ impl<'a> DataFlow<'a> {
         !commands.is_empty() && commands.iter().all(shows)
     }
 
-    /// The readers of a command, found by going up from its node.
     pub fn consumers(&self, command: usize) -> Consumers {
+        Consumers { output: self.output_consumer(command), status: self.status_consumer(command) }
+    }
+
+    /// A node and its ancestors below the root, each with its parent.
+    fn ancestry(&self, node: usize) -> impl Iterator<Item = (usize, usize)> {
+        let nodes = std::iter::successors(Some(node), |at| Some(self.tree.parent(*at)));
+        nodes.take_while(|at| *at != 0).map(|at| (at, self.tree.parent(at)))
+    }
+
+    /// Follows a command's output up the tree to the first node that captures it.
+    fn output_consumer(&self, command: usize) -> Consumer {
         let tree = self.tree;
-        // The last redirection counts, and those after the words come last.
-        let parent = Some(tree.parent(command));
-        let parent = parent.filter(|parent| tree.kind(*parent) == "redirected_statement");
-        let output = parent.and_then(|parent| self.redirected(parent));
-        let mut output = output.or_else(|| self.redirected(command));
-        let mut status = StatusConsumer::Nothing;
-        let depends = |counts, dependent| if counts { dependent } else { StatusConsumer::Nothing };
-        // Whether the status of the command is still that of the node.
-        let mut counts = true;
-        // A redirection belongs to the last command before it.
+        // The last redirection wins, and those after the arguments come last.
+        let statement = Some(tree.parent(command));
+        let statement = statement.filter(|it| tree.kind(*it) == "redirected_statement");
+        if let Some(found) =
+            statement.into_iter().chain([command]).find_map(|it| self.redirected(it))
+        {
+            return found;
+        }
+        // A redirection applies only to the last command before it.
         let mut is_last = true;
-        // Whether the output has one answer, and nothing else.
+        // Whether nothing else is mixed into the output.
         let mut is_alone = true;
-        let unless_mixed = |consumer, is_alone| if is_alone { consumer } else { Consumer::Other };
-        let mut at = command;
-        while at != 0 {
-            let (node, parent) = (&tree.nodes[at], tree.parent(at));
-            let kind = tree.kind(parent);
-            let next = tree.after(at).next();
+        for (at, parent) in self.ancestry(command) {
+            let has_next = tree.after(at).next().is_some();
             is_alone &= self.leaves_alone(parent, at);
-            match kind {
-                "redirected_statement" => {
-                    if is_last && output.is_none() {
-                        output = self.redirected(parent);
-                    }
-                    is_last = true;
+            match tree.kind(parent) {
+                "redirected_statement" => match self.redirected(parent).filter(|_| is_last) {
+                    Some(found) => return found,
+                    None => is_last = true,
+                },
+                "pipeline" if has_next && is_alone => {
+                    return Consumer::Filters(tree.after(at).collect());
                 }
-                "pipeline" if next.is_some() => {
-                    let filters = || Consumer::Filters(tree.after(at).collect());
-                    output.get_or_insert_with(|| unless_mixed(filters(), is_alone));
-                    counts &= self.pipelines_fail;
-                    is_last = false;
-                }
-                "list" if next.is_some() => {
-                    let is_ignored = next.is_some_and(|it| ["true", ":"].contains(&tree.text(it)));
-                    status = status.max(depends(counts && !is_ignored, StatusConsumer::Command));
-                    (counts, is_last) = (false, false);
-                }
-                "negated_command" => status = status.max(depends(counts, StatusConsumer::Command)),
+                "pipeline" if has_next => return Consumer::Other,
+                "list" if has_next => is_last = false,
                 "command_substitution" | "process_substitution" => {
-                    let assignment = self.assignment(parent);
-                    let variable = assignment.map_or(Consumer::Other, Consumer::Variable);
-                    output.get_or_insert(unless_mixed(variable, is_alone));
+                    let assignment = self.assignment(parent).filter(|_| is_alone);
+                    return assignment.map_or(Consumer::Other, Consumer::Variable);
+                }
+                "function_definition" => return self.function(tree.name(parent)).output,
+                _ => {}
+            }
+        }
+        self.of_script.clone()
+    }
+
+    /// Follows a command's exit status up the tree until another command's status replaces it.
+    fn status_consumer(&self, command: usize) -> StatusConsumer {
+        use StatusConsumer::{Command, Nothing, Shell};
+        let tree = self.tree;
+        let mut found = Nothing;
+        for (at, parent) in self.ancestry(command) {
+            let (node, kind, next) = (&tree.nodes[at], tree.kind(parent), tree.after(at).next());
+            let is_next = |texts: [&str; 2]| next.is_some_and(|it| texts.contains(&tree.text(it)));
+            let (consumer, propagates) = match kind {
+                "redirected_statement" => (Nothing, true),
+                "pipeline" if next.is_some() => (Nothing, self.pipelines_fail),
+                "list" if is_next(["true", ":"]) => (Nothing, false),
+                "list" if next.is_some() => (Command, false),
+                "negated_command" => (Command, true),
+                "command_substitution" | "process_substitution" => {
                     // `local x=$(false)` succeeds.
-                    counts &= assignment.is_some_and(|assignment| {
-                        tree.kind(tree.parent(assignment)) != "declaration_command"
-                    });
+                    let is_bare = |it| tree.kind(tree.parent(it)) != "declaration_command";
+                    (Nothing, self.assignment(parent).is_some_and(is_bare))
                 }
-                "function_definition" => {
-                    let consumers = self.function(tree.name(parent));
-                    return Consumers {
-                        output: output.unwrap_or(consumers.output),
-                        status: status.max(depends(counts, consumers.status)),
-                    };
-                }
-                _ if node.role == "condition"
-                    || kind == "elif_clause" && tree.parts(parent).next() == Some(at) =>
-                {
-                    status = status.max(depends(counts, StatusConsumer::Command));
-                    counts = false;
-                }
+                "function_definition" => (self.function(tree.name(parent)).status, false),
+                "elif_clause" if tree.parts(parent).next() == Some(at) => (Command, false),
+                _ if node.role == "condition" => (Command, false),
                 _ => {
                     let end = next.map_or(node.range.end, |next| tree.nodes[next].range.end);
                     let after = tree.source.get(node.range.end..end).unwrap_or_default();
-                    let is_asked = ["$?", "PIPESTATUS"].iter().any(|it| after.contains(it))
+                    let is_read = ["$?", "PIPESTATUS"].iter().any(|it| after.contains(it))
                         || self.waits && after.trim_start().starts_with('&');
-                    status = status.max(depends(counts && is_asked, StatusConsumer::Command));
-                    status = status.max(depends(counts && self.stops, StatusConsumer::Shell));
+                    let unread = if self.stops { Shell } else { Nothing };
                     let branches = ["elif_clause", "else_clause", "case_item"];
-                    counts &= next.is_none_or(|next| {
-                        // These return the status of the command before them.
-                        branches.contains(&tree.kind(next))
-                            || ["exit", "return"].contains(&tree.text(next))
-                    });
+                    let is_last = next.is_none_or(|next| branches.contains(&tree.kind(next)));
+                    // Without an argument, these return the previous command's status.
+                    (if is_read { Command } else { unread }, is_last || is_next(["exit", "return"]))
                 }
+            };
+            found = found.max(consumer);
+            if !propagates {
+                return found;
             }
-            at = parent;
         }
-        let output = output.unwrap_or_else(|| self.of_script.clone());
-        Consumers { output, status: status.max(depends(counts, self.caller)) }
+        found.max(self.caller)
     }
 
     /// Whether a statement runs its part once, and prints nothing else.

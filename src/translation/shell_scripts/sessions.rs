@@ -37,13 +37,8 @@ pub fn translate(
         {
             continue;
         }
-        if line.contains('\t') {
-            reasons
-                .push(script.about_line("contains tabs, which the old tool rejected. Use spaces."));
-            continue;
-        }
-        let words = match table::read_line(line, in_shell) {
-            Ok(words) => with_whole_name(tool, words),
+        let words = match parse_line(tool, line, in_shell) {
+            Ok(words) => words,
             Err(reason) => {
                 reasons.push(script.about_line(&reason));
                 continue;
@@ -81,23 +76,23 @@ pub fn translate(
     if !reasons.is_empty() {
         return Err(reasons);
     }
-    let mut last_comments = script.take_comments();
-    // The end of a subshell needs no logout.
-    if let Some((comments, _)) = commands.pop_if(|(_, command)| command.starts_with("unset ")) {
-        last_comments.splice(0..0, comments);
-    }
-    Ok(subshell(tool, &commands, &last_comments, program, variables))
+    Ok(subshell(tool, commands, script.take_comments(), program, variables))
 }
 
-/// The words of a command with its whole name, which `cloudhsm_mgmt_util` lets users abbreviate.
-fn with_whole_name(tool: LegacyTool, mut words: Vec<ShellWord>) -> Vec<ShellWord> {
+/// Splits a line into words, and expands a command name that `cloudhsm_mgmt_util` lets users
+/// abbreviate.
+fn parse_line(tool: LegacyTool, line: &str, in_shell: bool) -> Result<Vec<ShellWord>, String> {
+    if line.contains('\t') {
+        return Err(String::from("contains tabs, which the old tool rejected. Use spaces."));
+    }
+    let mut words = table::read_line(line, in_shell)?;
     if tool == LegacyTool::Users
         && let Some(typed) = &words[0].value
         && let Lookup::Command(command) = find(typed)
     {
         words[0] = ShellWord::literal(command.name);
     }
-    words
+    Ok(words)
 }
 
 /// Whether a command is carried out. If it asks a question, the next lines answer it.
@@ -166,11 +161,15 @@ fn translate_command(
 
 fn subshell(
     tool: LegacyTool,
-    commands: &[(Vec<String>, String)],
-    last_comments: &[String],
+    mut commands: Vec<(Vec<String>, String)>,
+    mut last_comments: Vec<String>,
     program: &str,
     variables: &[String],
 ) -> String {
+    // The end of a subshell needs no logout.
+    if let Some((comments, _)) = commands.pop_if(|(_, command)| command.starts_with("unset ")) {
+        last_comments.splice(0..0, comments);
+    }
     let explain = |comments: &[String]| -> String {
         comments.iter().map(|comment| comment_lines(comment, "  ")).collect()
     };
@@ -200,7 +199,7 @@ fn subshell(
             text += &format!("  {program} key list --max-items 1 > /dev/null || exit\n");
         }
     }
-    text += &explain(last_comments);
+    text += &explain(&last_comments);
     if commands.is_empty() {
         text += "  true\n";
     }
