@@ -6,8 +6,8 @@ use similar::{Algorithm, DiffTag, capture_diff_slices_deadline};
 
 use super::corrections;
 use super::match_mode::{MatchMode, MatchModes};
-use super::plan::ReplayStep;
 use super::roles::Roles;
+use super::step::ReplayStep;
 use super::tokenize::{Segment, tokenize};
 use crate::tools::key_mgmt_util::output::Item;
 

@@ -7,7 +7,8 @@ use toml::{Table, Value};
 use zeroize::Zeroizing;
 
 use crate::session_options::{ClockChoice, SessionOptions};
-use crate::shell::recorder::{Header, warn_of_replay};
+use crate::shell::messages::warn_of_replay;
+use crate::shell::recorder::Header;
 use crate::shell::secrets::MASK;
 use crate::tools::hexadecimal;
 use kmu_cluster_setup::key_file::read_public_key;

@@ -3,8 +3,8 @@
 
 use std::path::Path;
 
-use super::plan::ReplayStep;
 use super::roles::Roles;
+use super::step::ReplayStep;
 use crate::shell::recorded_files::is_plain;
 use crate::shell::secrets::{MASK, SHORT_MASK};
 use crate::shell::words::{self, Word};
@@ -248,7 +248,7 @@ pub fn check_path(name: &str) -> Result<(), String> {
 mod tests {
     use super::*;
     use crate::replay::match_mode::MatchModes;
-    use crate::replay::plan::StepAction;
+    use crate::replay::step::StepAction;
     use kmu_hsm::settings::Settings;
 
     fn line(line: &str, expected: &str, roles: &mut Roles) -> Result<String, String> {

@@ -2,8 +2,8 @@
 //! restores masked passwords, and extracts the answers to its prompts.
 
 use super::input::{CommandInput, RecordedLogin, WRONG_PASSWORD, check_path, handle, word};
-use super::plan::ReplayStep;
 use super::roles::Roles;
+use super::step::ReplayStep;
 use crate::shell::secrets::{MASK, SHORT_MASK};
 use crate::shell::words::{self, Word};
 use crate::tools::cloudhsm_mgmt_util::commands::{Lookup, find};

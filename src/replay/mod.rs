@@ -21,6 +21,7 @@ mod run;
 mod scratch_dir;
 mod settings;
 mod setup;
+mod step;
 mod tokenize;
 
 use std::fmt;
@@ -31,10 +32,11 @@ use std::time::Instant;
 use crate::files::write_file::{Readers, write_file};
 use crate::session_options::SessionOptions;
 pub use header::header;
-use plan::{Plan, ReplayStep, StepAction};
+use plan::Plan;
 pub use recording::{LineKind, Recording};
 pub use report::ReportStyle;
 use report::{ReplayReport, ReplayStatus, Reporter};
+use step::{ReplayStep, StepAction};
 
 /// The options of a replay.
 #[derive(Clone, Debug, Default, PartialEq, Eq, clap::Args)]

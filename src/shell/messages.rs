@@ -91,6 +91,11 @@ pub fn warn(text: &dyn Display) {
     }
 }
 
+/// Warns that a replay can't repeat what the session does.
+pub fn warn_of_replay(reason: &dyn Display) {
+    warn(&format_args!("the recording may not replay: {reason}"));
+}
+
 #[cfg(test)]
 mod tests {
     use super::wrapped;

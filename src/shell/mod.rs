@@ -12,6 +12,7 @@ mod interrupt;
 pub mod line;
 pub mod memory_io;
 pub mod messages;
+mod outcome;
 mod password;
 mod pasted;
 mod plain;

@@ -6,8 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
 use std::time::SystemTime;
 
-use super::messages::warn;
-use super::recorder::warn_of_replay;
+use super::messages::{warn, warn_of_replay};
 use super::words::{self, Word};
 use kmu_cluster_setup::own;
 

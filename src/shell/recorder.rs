@@ -1,6 +1,5 @@
 //! Records a session's input and output in the format that `kmu replay` reads.
 
-use std::fmt::Display;
 use std::fs::{File, Permissions};
 use std::io::{self, Write};
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
@@ -8,10 +7,10 @@ use std::path::{Path, PathBuf};
 
 use zeroize::Zeroizing;
 
-use super::messages::warn;
+use super::messages::{warn, warn_of_replay};
+use super::outcome::Outcome;
 use super::recorded_files::RecordedFiles;
 use super::secrets::{self, MASK, Secrecy};
-use super::tool::{AfterPrompt, Outcome};
 use super::words::{self, Word};
 use kmu_cluster_setup::own;
 
@@ -20,6 +19,9 @@ pub const MAX_LENGTH: u64 = 16 * 1024 * 1024;
 
 /// The reason for leaving out a line that can't be masked.
 const MAY_BE_SECRET: &str = "it isn't a known command, or may contain a password";
+
+/// Returns the input on a line that begins with a prompt; `None` for other lines.
+pub type AfterPrompt = fn(&str) -> Option<&str>;
 
 /// How a recorded session was set up.
 #[derive(Clone, Debug, Default)]
@@ -276,11 +278,6 @@ impl Recorder {
         }
         self.file.write_all(text.as_bytes())
     }
-}
-
-/// Warns that a replay can't repeat what the session does.
-pub fn warn_of_replay(reason: &dyn Display) {
-    warn(&format_args!("the recording may not replay: {reason}"));
 }
 
 /// Whether a line of output would be read as something else without a `\` before it.

@@ -4,14 +4,12 @@ use std::io;
 use std::path::Path;
 
 use super::completion::Completer;
+pub use super::outcome::Outcome;
 use super::progress::ProgressHook;
+pub use super::recorder::AfterPrompt;
 use super::recorder::Recorder;
 use super::secrets::Secrecy;
 use super::words::Word;
-use kmu_hsm::return_code::ReturnCode;
-
-/// Returns the input on a line that begins with a prompt; `None` for other lines.
-pub type AfterPrompt = fn(&str) -> Option<&str>;
 
 /// Whether a word asks for help, in place of a command or after one.
 pub fn asks_for_help(word: &str) -> bool {
@@ -94,30 +92,6 @@ pub enum Notice<'a> {
     ScriptMissing(&'a Path),
     /// A script's `shell` line is not run, because `--allow-shell` was not given.
     ShellRefused,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Outcome {
-    /// The command ran and ended with this code.
-    Ran(ReturnCode),
-    /// Help was shown because it was asked for.
-    Helped,
-    /// Nothing reached the HSM, and nothing failed: an empty line, a comment, a declined question.
-    Nothing,
-    /// There is no such command, or its words are wrong.
-    Refused,
-    Exit,
-}
-
-impl Outcome {
-    /// Whether a strict run goes on after it.
-    pub fn is_success(self) -> bool {
-        match self {
-            Self::Ran(code) => code.is_success(),
-            Self::Helped | Self::Nothing | Self::Exit => true,
-            Self::Refused => false,
-        }
-    }
 }
 
 /// The console as commands see it: it prints text and asks questions.

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::context::Context;
 use super::read_file::read_file;
 use crate::files::write_file::{Readers, write_file};
-use crate::shell::recorder::warn_of_replay;
+use crate::shell::messages::warn_of_replay;
 use crate::shell::words::Word;
 use crate::tools::base64;
 use kmu_cluster_setup::text::utf8;
