@@ -6,6 +6,7 @@ use std::path::Path;
 
 use clap::builder::Resettable;
 use clap::{CommandFactory, FromArgMatches, Parser};
+use tempfile::NamedTempFile;
 
 use super::Diagnostic;
 use super::header::faults_in;
@@ -16,7 +17,7 @@ use crate::session_options::{ClockChoice, SessionOptions};
 use crate::shell::words;
 use crate::tools::cloudhsm_mgmt_util::config_file::{PORT, ServerEntry};
 use crate::tools::key_mgmt_util::output::OutputFormat;
-use kmu_cluster_setup::{Error, Opened, Options, open};
+use kmu_cluster_setup::{Error, Opened, Options, cluster_file, open};
 
 /// A new cluster, and the settings of its tools.
 pub struct Setup {
@@ -66,13 +67,16 @@ pub fn start(
     // If the recording embeds the faults file, its faults must not be injected twice.
     session.faults.take_if(|file| faults_in(file).is_some_and(|it| session.fault.ends_with(&it)));
     session.clock.get_or_insert(ClockChoice::Virtual);
-    let opened = match plan.values_of("cluster").next() {
-        Some((line, _)) => open_described(&session, &cluster, line)?,
-        None => open(cluster_options(&session)).map_err(|error| match error {
-            Error::Invalid(reason) => Diagnostic::whole(reason),
-            error => not_started(&error),
-        })?,
-    };
+    let mut options = Options { ephemeral: true, warn: |_| {}, ..session.cluster() };
+    let first_line = plan.values_of("cluster").next();
+    let file = first_line.map(|(line, _)| embedded_file(&cluster, line, &options)).transpose()?;
+    if let Some(file) = &file {
+        options.cluster_file = Some(file.path().to_owned());
+    }
+    let opened = open(options).map_err(|error| match error {
+        Error::Invalid(reason) => Diagnostic::whole(reason),
+        error => not_started(&error),
+    })?;
     let output =
         OutputFormat::new(opened.settings.firmware, opened.settings.vendor, session.indent)
             .with_brief_help(brief_help)
@@ -84,28 +88,15 @@ pub fn not_started(error: &dyn std::error::Error) -> Diagnostic {
     Diagnostic::whole(format!("can't start the recording's cluster: {error}"))
 }
 
-fn cluster_options(session: &SessionOptions) -> Options {
-    Options { ephemeral: true, warn: |_| {}, ..session.cluster() }
-}
-
-/// Opens the cluster of the `# cluster:` lines, the first of which is `line`.
-fn open_described(session: &SessionOptions, text: &str, line: usize) -> Result<Opened, Diagnostic> {
+/// Writes the `# cluster:` lines, which start at `line`, to a temporary file and validates it.
+fn embedded_file(text: &str, line: usize, options: &Options) -> Result<NamedTempFile, Diagnostic> {
     check_files(text).map_err(|reason| Diagnostic::at(line, reason))?;
-    // The cluster file can name files of the session, so it lies beside them. It is deleted before
-    // the session begins.
-    let mut file = tempfile::NamedTempFile::new_in(".").map_err(Diagnostic::system)?;
+    // Paths in a cluster file are relative to it, so it must be next to the session's files.
+    let mut file = NamedTempFile::new_in(".").map_err(Diagnostic::system)?;
     file.write_all(text.as_bytes()).map_err(Diagnostic::system)?;
-    let options =
-        Options { cluster_file: Some(file.path().to_owned()), ..cluster_options(session) };
-    open(options).map_err(|error| match error {
-        Error::Invalid(reason) => {
-            match reason.strip_prefix(&format!("cluster file {}: ", file.path().display())) {
-                Some(rest) => Diagnostic::at(line, format!("the cluster that begins here: {rest}")),
-                None => Diagnostic::whole(reason),
-            }
-        }
-        error => not_started(&error),
-    })
+    cluster_file::read(file.path(), options)
+        .map_err(|error| Diagnostic::at(line, format!("the cluster that begins here: {error}")))?;
+    Ok(file)
 }
 
 /// Checks that `# cluster:` lines name only files of the session.
