@@ -139,9 +139,9 @@ impl ShellConsole {
         recorder.end_command(outcome)
     }
 
-    /// Completes the recording after the last line.
-    pub fn finish_recording(&mut self, tool: &dyn Tool) -> io::Result<()> {
-        self.recorder.take().map_or(Ok(()), |mut recorder| recorder.finish(&tool.prompt()))
+    /// Ends the recording. It replaces an existing file only if the session `is_complete`.
+    pub fn finish_recording(&mut self, tool: &dyn Tool, is_complete: bool) -> io::Result<()> {
+        self.recorder.take().map_or(Ok(()), |recorder| recorder.finish(&tool.prompt(), is_complete))
     }
 
     pub fn interrupts(&self) -> &Interrupts {

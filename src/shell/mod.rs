@@ -20,6 +20,7 @@ pub mod progress;
 mod raw_mode;
 pub mod recorded_files;
 pub mod recorder;
+mod recording_file;
 mod screen;
 pub mod secrets;
 pub mod signals;
@@ -239,20 +240,21 @@ impl Shell {
                 self.tool.sync()?;
             }
             let Some(outcome) = self.run_next()? else {
-                self.console.finish_recording(&*self.tool)?;
+                self.console.finish_recording(&*self.tool, true)?;
                 self.print_farewell();
                 break;
             };
             failed |= !outcome.is_success();
             if self.options.strict && failed && !self.console.is_terminal() {
                 warn_of_stop(self.console.line_number());
+                self.console.finish_recording(&*self.tool, false)?;
                 break;
             }
             if outcome == Outcome::Exit {
                 break;
             }
         }
-        self.console.finish_recording(&*self.tool)?;
+        self.console.finish_recording(&*self.tool, true)?;
         self.ended(failed)
     }
 

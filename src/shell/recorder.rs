@@ -1,8 +1,6 @@
 //! Records a session's input and output in the format that `kmu replay` reads.
 
-use std::fs::{File, Permissions};
-use std::io::{self, Write};
-use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
+use std::io;
 use std::path::{Path, PathBuf};
 
 use zeroize::Zeroizing;
@@ -10,6 +8,7 @@ use zeroize::Zeroizing;
 use super::messages::{warn, warn_of_replay};
 use super::outcome::Outcome;
 use super::recorded_files::RecordedFiles;
+use super::recording_file::RecordingFile;
 use super::secrets::{self, MASK, Secrecy};
 use super::words::{self, Word};
 use kmu_cluster_setup::own;
@@ -36,7 +35,7 @@ pub struct Header {
 
 /// A recording that grows with its session.
 pub struct Recorder {
-    file: File,
+    file: RecordingFile,
     /// The number of bytes written.
     length: u64,
     after_prompt: AfterPrompt,
@@ -67,36 +66,14 @@ enum LineState {
 }
 
 impl Recorder {
-    /// Begins a recording for a tool with these prompts. Only its owner can read the file. Only
-    /// `force` replaces a file that has content.
+    /// Begins a recording for a tool with these prompts.
     pub fn create(
         path: &Path,
         force: bool,
         header: &Header,
         after_prompt: AfterPrompt,
     ) -> io::Result<Self> {
-        own::check(path)?;
-        let mut options = File::options();
-        options.write(true).create(true).truncate(false).mode(0o600);
-        let file = options.open(path)?;
-        let length = file.metadata()?.len();
-        if file.metadata()?.is_file()
-            && own::identity(path) == own::identity(Path::new("/dev/fd/0"))
-        {
-            return Err(io::Error::other(
-                "this file is also standard input; record to a different file",
-            ));
-        }
-        if length > 0 && !force {
-            let reason = "the file already exists; use --force to replace it";
-            return Err(io::Error::new(io::ErrorKind::AlreadyExists, reason));
-        }
-        if file.metadata()?.is_file() {
-            file.set_permissions(Permissions::from_mode(0o600))?;
-        }
-        if length > 0 {
-            file.set_len(0)?;
-        }
+        let file = RecordingFile::open(path, force)?;
         // The session must not write to it by itself.
         own::keep(vec![path.to_owned()]);
         let mut recorder = Self {
@@ -235,14 +212,15 @@ impl Recorder {
         self.flush_output()
     }
 
-    /// Ends the recording at the end of the input. A recording needs at least one prompt.
-    pub fn finish(&mut self, prompt: &str) -> io::Result<()> {
+    /// Ends the recording, which needs at least one prompt.
+    pub fn finish(mut self, prompt: &str, is_complete: bool) -> io::Result<()> {
         if !self.has_commands {
             self.flush_output()?;
-            return self.write_command(prompt, "");
+            self.write_command(prompt, "")?;
         }
         let comments = std::mem::take(&mut self.comments);
-        self.write(&comments)
+        self.write(&comments)?;
+        self.file.close(is_complete)
     }
 
     /// Writes a prompt with its input, below the pending comments.
@@ -276,7 +254,7 @@ impl Recorder {
         if was_short && self.length > MAX_LENGTH {
             warn_of_replay(&format_args!("it is larger than {} MiB", MAX_LENGTH >> 20));
         }
-        self.file.write_all(text.as_bytes())
+        self.file.write(text)
     }
 }
 
@@ -313,7 +291,7 @@ mod tests {
         recorder.print("# no comment\nplain\n");
         recorder.leave_out("why").unwrap();
         recorder.print("not kept\n");
-        recorder.finish("\n> ").unwrap();
+        recorder.finish("\n> ", true).unwrap();
         let expected = "\n> loginHSM -p ********\n\\# no comment\nplain\n\
                         # A line is left out here: why\n";
         assert_eq!(std::fs::read_to_string(&path).unwrap(), expected);

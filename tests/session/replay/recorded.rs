@@ -144,6 +144,8 @@ fn record_says_why_a_session_may_not_replay() {
         let told = scratch.run(&[options, &record].concat(), format!("{LOGIN}\n{line}\n")).stderr();
         assert!(told.contains(reason), "{line}: {told}");
     }
+    // Only a new recording is written while the session runs.
+    scratch.write("s.txt", "");
     let mut child = scratch
         .spawn(&[&["--faults", "faults"][..], &record].concat(), std::process::Stdio::piped());
     while !std::fs::read_to_string(scratch.path("s.txt")).unwrap().ends_with("sessions\n") {
@@ -175,4 +177,26 @@ fn a_script_is_not_replaced_by_its_own_recording() {
     let mut command = scratch.command(&["--ephemeral", "record", "--force", "script"]);
     assert_eq!(command.stdin(script).output().unwrap().status.code(), Some(255));
     assert_eq!(scratch.read("script"), "listUsers\n");
+}
+
+#[test]
+fn an_existing_recording_survives_until_the_new_one_is_complete() {
+    let scratch = Scratch::new();
+    let good = record(&scratch, &[], "genECCKeyPair -i 2 -l x");
+    let arguments = ["--ephemeral", "--strict", "record", "--force", "s.txt"];
+    let mut session = Live::start(&scratch, &arguments);
+    session.say(LOGIN);
+    session.kill();
+    assert_eq!(scratch.read("s.txt"), good);
+    for file in std::fs::read_dir(scratch.path("")).unwrap().map(Result::unwrap) {
+        assert!(file.file_name() == "s.txt" || file.metadata().unwrap().len() == 0, "{file:?}");
+    }
+
+    let stopped = scratch.run(&arguments, "findKey\nlistUsers\n");
+    assert!(stopped.stderr().contains("was not replaced"), "{}", stopped.stderr());
+    assert_eq!((stopped.status(), scratch.read("s.txt")), (1, good));
+
+    scratch.run(&arguments, "listUsers\nexit\n").succeeded();
+    let new = scratch.read("s.txt");
+    assert!(new.contains("listUsers") && !new.contains("genECCKeyPair"), "{new}");
 }

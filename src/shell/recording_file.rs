@@ -1,0 +1,61 @@
+//! The file that a recording is written to.
+
+use std::fs::{File, Permissions};
+use std::io::{self, Write};
+use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
+use std::path::Path;
+
+use super::messages::warn;
+use crate::files::write_file::{NewFile, Readers};
+use kmu_cluster_setup::own;
+
+pub enum RecordingFile {
+    /// A new or empty file, which grows as the session runs.
+    New(File),
+    /// The replacement for an existing file. Its text stays in memory until the session is complete,
+    /// because a partial recording would still pass as a test.
+    Replacement(NewFile, String),
+}
+
+impl RecordingFile {
+    /// Opens a file that only its owner can read. Replacing a file with content requires `force`.
+    pub fn open(path: &Path, force: bool) -> io::Result<Self> {
+        own::check(path)?;
+        if path.is_file() && own::identity(path) == own::identity(Path::new("/dev/fd/0")) {
+            let reason = "this file is also standard input; record to a different file";
+            return Err(io::Error::other(reason));
+        }
+        if path.metadata().is_ok_and(|found| found.is_file() && found.len() > 0) {
+            if !force {
+                let reason = "the file already exists; use --force to replace it";
+                return Err(io::Error::new(io::ErrorKind::AlreadyExists, reason));
+            }
+            return Ok(Self::Replacement(NewFile::open(path, Readers::Owner)?, String::new()));
+        }
+        let file =
+            File::options().write(true).create(true).truncate(false).mode(0o600).open(path)?;
+        if file.metadata()?.is_file() {
+            file.set_permissions(Permissions::from_mode(0o600))?;
+        }
+        Ok(Self::New(file))
+    }
+
+    pub fn write(&mut self, text: &str) -> io::Result<()> {
+        match self {
+            Self::New(file) => file.write_all(text.as_bytes())?,
+            Self::Replacement(_, buffer) => buffer.push_str(text),
+        }
+        Ok(())
+    }
+
+    /// Replaces the existing file, if there is one and the session `is_complete`.
+    pub fn close(self, is_complete: bool) -> io::Result<()> {
+        let Self::Replacement(mut file, text) = self else { return Ok(()) };
+        if !is_complete {
+            warn(&"the session stopped early, so the existing recording was not replaced");
+            return Ok(());
+        }
+        file.write(text.as_bytes())?;
+        file.commit()
+    }
+}
