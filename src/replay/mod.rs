@@ -170,7 +170,7 @@ fn replay_one(
     let context =
         run::RunContext { start_dir, files: &files, session, allow_shell: options.allow_shell };
     let ran = run::run(&plan, &context).map_err(explained)?;
-    report.warnings.extend(ran.unused_faults.iter().map(Diagnostic::whole));
+    report.warnings.extend(ran.warnings.iter().map(Diagnostic::whole));
     if let Some(file) = context.session.faults.as_ref().filter(|file| !file.exists()) {
         report
             .warnings

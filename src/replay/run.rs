@@ -48,8 +48,8 @@ pub struct RunResult {
     pub steps: Vec<StepResult>,
     /// The users that the cluster began with.
     pub users: Vec<InitialUser>,
-    /// Warnings about the `--fault` options that had no effect.
-    pub unused_faults: Vec<String>,
+    /// Warnings about the command-line options that had no effect.
+    pub warnings: Vec<String>,
     guesses: Guesses,
 }
 
@@ -89,7 +89,7 @@ fn run_once(
         Diagnostic::whole(format!("can't create a temporary directory (set TMPDIR): {error}"))
     })?;
     let setup = setup::start(plan, context.session.clone(), &directory, context.files)?;
-    let cluster = setup.opened.cluster.clone();
+    let (cluster, mut warnings) = (setup.opened.cluster.clone(), setup.warnings.clone());
     let mut run = Run::new(plan, setup)?;
     run.prepared.guesses = guesses;
     run.prepare(plan)?;
@@ -110,8 +110,8 @@ fn run_once(
         }
         steps.push(result);
     }
-    let unused_faults = unused_faults(&context.session.fault, &cluster);
-    Ok(RunResult { steps, users: run.users, unused_faults, guesses: run.prepared.guesses })
+    warnings.extend(unused_faults(&context.session.fault, &cluster));
+    Ok(RunResult { steps, users: run.users, warnings, guesses: run.prepared.guesses })
 }
 
 impl RunResult {
@@ -162,7 +162,7 @@ struct Run {
 }
 
 impl Run {
-    fn new(plan: &Plan, Setup { opened, output, servers }: Setup) -> Result<Self, Diagnostic> {
+    fn new(plan: &Plan, Setup { opened, output, servers, .. }: Setup) -> Result<Self, Diagnostic> {
         let (cluster, settings) = (opened.cluster, opened.settings);
         let session = cluster.session().map_err(|error| not_started(&error))?;
         let memory = MemoryIo::default();

@@ -9,7 +9,7 @@ use clap::{CommandFactory, FromArgMatches, Parser};
 use tempfile::NamedTempFile;
 
 use super::Diagnostic;
-use super::header::faults_in;
+use super::header::{faults_in, option_words};
 use super::input::check_path;
 use super::plan::Plan;
 use super::scratch_dir::ScratchDir;
@@ -23,6 +23,8 @@ use kmu_cluster_setup::{Error, Opened, Options, cluster_file, open};
 pub struct Setup {
     pub opened: Opened,
     pub output: OutputFormat,
+    /// Warnings about the command-line options that the recording overrides.
+    pub warnings: Vec<String>,
     /// The servers of `cloudhsm_mgmt_util`.
     pub servers: Vec<ServerEntry>,
 }
@@ -50,6 +52,7 @@ pub fn start(
     directory: &ScratchDir,
     files: &Path,
 ) -> Result<Setup, Diagnostic> {
+    let requested = option_words(&session);
     let mut options = RecordedOptions { session, ..RecordedOptions::default() };
     let (mut cluster, mut servers) = (String::new(), Vec::new());
     for (line, name, value) in &plan.settings {
@@ -64,6 +67,11 @@ pub fn start(
         }
     }
     let RecordedOptions { mut session, brief_help, program } = options;
+    let effective = option_words(&session);
+    let overridden =
+        requested.chunks(2).filter(|option| !effective.chunks(2).any(|it| it == *option));
+    let reason = "is ignored, because the recording's `# kmu:` line overrides it";
+    let warnings = overridden.map(|option| format!("{} {reason}", option.join(" "))).collect();
     // If the recording embeds the faults file, its faults must not be injected twice.
     session.faults.take_if(|file| faults_in(file).is_some_and(|it| session.fault.ends_with(&it)));
     session.clock.get_or_insert(ClockChoice::Virtual);
@@ -81,7 +89,7 @@ pub fn start(
         OutputFormat::new(opened.settings.firmware, opened.settings.vendor, session.indent)
             .with_brief_help(brief_help)
             .with_program(program.as_deref());
-    Ok(Setup { opened, output, servers })
+    Ok(Setup { opened, output, warnings, servers })
 }
 
 pub fn not_started(error: &dyn std::error::Error) -> Diagnostic {

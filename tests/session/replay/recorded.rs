@@ -200,3 +200,22 @@ fn an_existing_recording_survives_until_the_new_one_is_complete() {
     let new = scratch.read("s.txt");
     assert!(new.contains("listUsers") && !new.contains("genECCKeyPair"), "{new}");
 }
+
+#[test]
+fn replay_warns_of_options_that_the_recording_overrides() {
+    let scratch = Scratch::new();
+    record(&scratch, &["--seed", "1"], "findKey");
+    for (option, value, is_ignored) in [
+        ("--profile", "azure", true),
+        ("--dialect", "v3", true),
+        ("--seed", "2", true),
+        ("--profile", "aws-classic", false),
+        ("--seed", "1", false),
+        ("--clock", "virtual", false),
+    ] {
+        let finished = scratch.run(&[option, value, "replay", "s.txt"], "");
+        finished.succeeded();
+        let warning = format!("s.txt: {option} {value} is ignored");
+        assert_eq!(finished.stderr().contains(&warning), is_ignored, "{}", finished.stderr());
+    }
+}
