@@ -74,8 +74,7 @@ impl Recorder {
         after_prompt: AfterPrompt,
     ) -> io::Result<Self> {
         let file = RecordingFile::open(path, force)?;
-        // The session must not write to it by itself.
-        own::keep(vec![path.to_owned()]);
+        own::keep_recording(path);
         let mut recorder = Self {
             file,
             length: 0,

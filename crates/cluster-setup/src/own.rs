@@ -5,9 +5,11 @@
 use std::fs::File;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
 static OWN: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
+
+static RECORDING: OnceLock<PathBuf> = OnceLock::new();
 
 fn kept() -> MutexGuard<'static, Vec<PathBuf>> {
     OWN.lock().unwrap_or_else(PoisonError::into_inner)
@@ -18,6 +20,11 @@ pub fn keep(mut files: Vec<PathBuf>) {
     let mut own = kept();
     files.retain(|file| !own.contains(file));
     own.append(&mut files);
+}
+
+/// Protects the recording that this process is writing. Only the first call has an effect.
+pub fn keep_recording(file: &Path) {
+    RECORDING.get_or_init(|| file.to_owned());
 }
 
 /// Creates a directory that only its owner can use, if it is missing.
@@ -44,6 +51,9 @@ pub fn open(path: &Path) -> io::Result<File> {
 /// # Errors
 /// If it does.
 pub fn check(path: &Path) -> io::Result<()> {
+    if RECORDING.get().is_some_and(|recording| is_same(recording, path)) {
+        return Err(io::Error::other("this session is being recorded to it"));
+    }
     if kept().iter().any(|own| is_same(own, path)) {
         return Err(io::Error::other("it belongs to the cluster's state"));
     }

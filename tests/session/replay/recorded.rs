@@ -219,3 +219,12 @@ fn replay_warns_of_options_that_the_recording_overrides() {
         assert_eq!(finished.stderr().contains(&warning), is_ignored, "{}", finished.stderr());
     }
 }
+
+#[test]
+fn a_command_that_uses_the_recording_gets_the_right_reason() {
+    for line in ["exportPubKey -k 6 -out s.txt", "sign -f ./s.txt -k 7 -m 17 -out s"] {
+        let script = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x\n{line}\n");
+        let errors = Scratch::new().run(&["--ephemeral", "record", "s.txt"], script).stderr();
+        assert!(errors.contains("s.txt: this session is being recorded to it"), "{errors}");
+    }
+}
