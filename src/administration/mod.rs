@@ -157,8 +157,8 @@ pub fn warn_if_used(options: &Options) -> bool {
         (false, false) => return true,
     };
     warn(&format_args!(
-        "this cluster has {found}, but a replay starts from a new cluster, so its output \
-             may differ; to record on a new cluster, use kmu --ephemeral record"
+        "this cluster has {found}, but a replay starts from a new cluster, so its output may \
+         differ; to record on a new cluster, use kmu --ephemeral record"
     ));
     true
 }

@@ -13,8 +13,7 @@ pub fn reset(location: &Location, lock_timeout: Duration, yes: bool) -> Result<S
     let contents = location.examine(lock_timeout)?;
     if !yes {
         confirm(&format!(
-            "This permanently deletes the cluster in {location}, including {} users and {} \
-                 keys.",
+            "This permanently deletes the cluster in {location}, including {} users and {} keys.",
             contents.users, contents.keys
         ))?;
     }

@@ -49,8 +49,8 @@ pub fn change(content: &mut Value, arguments: &ArgMatches) -> Result<(), String>
         [cluster] => cluster,
         [] => return Err(String::from("no cluster is configured; add one with add-cluster")),
         _ => {
-            let reason = "several clusters are configured; to change one, use remove-cluster and then \
-                 add-cluster";
+            let reason = "several clusters are configured; to change one, use remove-cluster and \
+                then add-cluster";
             return Err(String::from(reason));
         }
     };

@@ -31,7 +31,7 @@ pub fn find(program: &Path) -> Result<PathBuf, String> {
     newest.and_then(|library| library.canonicalize().ok()).ok_or_else(|| {
         format!(
             "can't find {NAME}, the library that applications load. `cargo install` doesn't \
-                 install it; run `packaging/install` in a checkout of kmu"
+             install it; run `packaging/install` in a checkout of kmu"
         )
     })
 }

@@ -59,7 +59,8 @@ pub enum Error {
     )]
     OtherVendor,
     /// kmu has installed nothing there.
-    #[error("kmu is not installed in {}; use the same --vendor and --root that you installed it with", .0.display())]
+    #[error("kmu is not installed in {}; use the same --vendor and --root that you installed it \
+        with", .0.display())]
     NotInstalled(PathBuf),
     /// A file can't be written or deleted.
     #[error("{}: {cause}{}", path.display(), advice(cause))]

@@ -240,7 +240,7 @@ pub fn check_path(name: &str) -> Result<(), String> {
     }
     Err(format!(
         "{name:?} is outside the replay's directory; a recording can't read or write files \
-             elsewhere"
+         elsewhere"
     ))
 }
 

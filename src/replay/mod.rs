@@ -211,9 +211,9 @@ fn blessing_warnings(
         failures.map(|(step, _)| Diagnostic::at(step.line, reason)).collect();
     if !session.fault.is_empty() || session.faults.is_some() || session.cluster.is_some() {
         warnings.push(Diagnostic::whole(
-            "the recording was rewritten using faults or a cluster file that it doesn't \
-                 include; pass the same options to every replay, or add them as `# fault:` and \
-                 `# cluster:` lines",
+            "the recording was rewritten using faults or a cluster file that it doesn't include; \
+             pass the same options to every replay, or add them as `# fault:` and `# cluster:` \
+             lines",
         ));
     }
     warnings

@@ -78,8 +78,7 @@ fn text_of(line: &[u8]) -> Result<String, String> {
         std::str::from_utf8(line).map_err(|_| String::from("the line is not valid UTF-8"))?;
     match text.chars().find(|character| character.is_control() && *character != '\t') {
         Some(control) => Err(format!(
-            "the line contains the control character 0x{:02x}, but a recording must be \
-                 plain text",
+            "the line contains the control character 0x{:02x}, but a recording must be plain text",
             u32::from(control)
         )),
         None => Ok(text.to_owned()),

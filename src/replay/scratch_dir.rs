@@ -104,8 +104,8 @@ impl ScratchDir {
             ["openssl", words @ ..] if allow_programs => self.openssl(words),
             ["openssl", ..] => Err(String::from("running programs requires --allow-shell")),
             _ => Err(format!(
-                "can't replay {inspect:?}: a $ line must be cat FILE, hex FILE, cmp FILE \
-                     FILE or ls"
+                "can't replay {inspect:?}: a $ line must be cat FILE, hex FILE, cmp FILE FILE or \
+                 ls"
             )),
         }
     }

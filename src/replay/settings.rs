@@ -39,8 +39,8 @@ pub fn near_miss(comment: &str) -> Option<String> {
         names().find(|name| word == *name && is_value(name, rest.trim_start_matches(['=', ' '])))
     }?;
     Some(format!(
-        "this line is a comment and has no effect; write \"# {meant}: …\" to make it a \
-             setting, or start it with ## to keep it as a comment"
+        "this line is a comment and has no effect; write \"# {meant}: …\" to make it a setting, \
+         or start it with ## to keep it as a comment"
     ))
 }
 

@@ -140,8 +140,8 @@ impl RecordedOptions {
             .map_err(|error| error.to_string().lines().next().unwrap_or_default().to_owned())?;
         if added.cluster.is_some() || added.faults.is_some() {
             return Err(String::from(
-                "a recording can't refer to local files with --cluster or --faults; use # \
-                     cluster: and # fault: lines",
+                "a recording can't refer to local files with --cluster or --faults; use \
+                 # cluster: and # fault: lines",
             ));
         }
         self.brief_help |= brief_help;

@@ -126,8 +126,8 @@ impl RecordedFiles {
         self.used.insert(canonical, (if is_own { Access::Written } else { access }, after));
         match (last, access) {
             (Some((Access::Read, _)), Access::Written) => warn(&format_args!(
-                "the session overwrites {} after reading it; to replay, put the original \
-                     file next to the recording",
+                "the session overwrites {} after reading it; to replay, put the original file \
+                 next to the recording",
                 path.display()
             )),
             (Some((_, last)), Access::Read) if before != Some(last) && !has_changed => {
@@ -145,8 +145,8 @@ impl RecordedFiles {
         let found = directory.join(path).canonicalize().ok().filter(|it| it.starts_with(directory));
         if !path.is_dir() && (found.is_none() || found != path.canonicalize().ok()) {
             warn(&format_args!(
-                "a replay looks for {} next to the recording and doesn't follow links; copy \
-                     the file to {}, or replay with --files DIR",
+                "a replay looks for {} next to the recording and doesn't follow links; copy the \
+                 file to {}, or replay with --files DIR",
                 path.display(),
                 directory.join(path).display()
             ));

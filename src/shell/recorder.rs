@@ -142,8 +142,8 @@ impl Recorder {
         if line.starts_with("$ ") {
             let reason = "lines that begin with $ are added to a recording by hand";
             warn(&format_args!(
-                "`$` lines aren't recorded; add them to the recording by hand, and run kmu \
-                 replay --bless to fill in their output"
+                "`$` lines aren't recorded; add them to the recording by hand, and run kmu replay \
+                 --bless to fill in their output"
             ));
             return self.leave_out(reason);
         }
@@ -196,7 +196,7 @@ impl Recorder {
             if matches!(outcome, Outcome::Ran(_)) {
                 warn_of_replay(
                     &"this command ran but wasn't recorded; a comment in the recording explains \
-                     why",
+                        why",
                 );
             }
             return Ok(());

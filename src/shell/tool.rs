@@ -17,8 +17,8 @@ pub fn asks_for_help(word: &str) -> bool {
 }
 
 /// The hint for a comment that the tool took for an unknown command.
-pub const COMMENT_HINT: &str = "the real tool doesn't accept comments here; with --strict, kmu skips lines that start \
-         with #";
+pub const COMMENT_HINT: &str = "the real tool doesn't accept comments here; with --strict, kmu \
+    skips lines that start with #";
 
 /// A client tool: it runs lines and knows their texts. The shell reads the lines, prints,
 /// and keeps the history and the recording.

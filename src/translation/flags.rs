@@ -15,8 +15,8 @@ impl Flags {
             let flag = word.value.as_deref().and_then(|name| command.flag(name));
             let Some(declaration) = flag.map(|flag| flag.declaration()) else {
                 return Err(String::from(
-                    "The old tool rejects one of its arguments. Correct the line and \
-                         translate it again.",
+                    "The old tool rejects one of its arguments. Correct the line and translate it \
+                     again.",
                 ));
             };
             let value = match declaration.placeholder {

@@ -81,8 +81,8 @@ pub fn describe(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, 
 pub fn get_attribute(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let query = attribute_query(flags.known("-a")?)?;
     script.warn_of_file(
-        "The file now contains only the value, without a heading, and values are words such \
-             as true.",
+        "The file now contains only the value, without a heading, and values are words such as \
+         true.",
     );
     Ok(format!(
         "cloudhsm-cli key list --verbose {} | jq -r '{query}' > {}",

@@ -39,8 +39,8 @@ fn of_flags(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
     let user_type = flags.get("-u");
     if let Some(unknown) = user_type.filter(|word| word.value.is_none()) {
         script.add_todo(&format!(
-            "Check that {} is always CU. This logs in as a crypto user, and the old tool \
-                 rejected other types.",
+            "Check that {} is always CU. This logs in as a crypto user, and the old tool rejected \
+             other types.",
             unknown.written
         ));
     }

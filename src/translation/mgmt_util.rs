@@ -39,8 +39,8 @@ fn equivalent(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) ->
     let Some(command) = found.transpose()? else { return Ok(None) };
     if script.login_state.is_too_early(&command) {
         return Err(String::from(
-            "cloudhsm-cli can't do this until the cluster is activated. Run changePswd \
-                 PRECO first.",
+            "cloudhsm-cli can't do this until the cluster is activated. Run changePswd PRECO \
+             first.",
         ));
     }
     Ok(Some(command))
@@ -89,8 +89,7 @@ fn key_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -
     Ok(Some(match name {
         "findAllKeys" => {
             script.add_todo(
-                "key list shows every key that the user can access, and can't filter by \
-                     owner.",
+                "key list shows every key that the user can access, and can't filter by owner.",
             );
             format!("cloudhsm-cli key list {EVERY_KEY}{}", to_file(words, 2))
         }
@@ -133,16 +132,15 @@ fn cluster_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord
         "getMValue" => String::from("cloudhsm-cli quorum token-sign list-quorum-values"),
         "registerQuorumPubKey" => {
             return Err(String::from(
-                "Users must register their own keys. Generate a token with quorum \
-                     token-sign generate --service registration, sign it with openssl, and run \
-                     user change-quorum token-sign register.",
+                "Users must register their own keys. Generate a token with quorum token-sign \
+                 generate --service registration, sign it with openssl, and run user \
+                 change-quorum token-sign register.",
             ));
         }
         "syncKey" | "syncUser" => {
             return Err(format!(
-                "cloudhsm-cli has no equivalent of {name}. Use key list and user list to \
-                     check whether the key or user is missing from an HSM, and recreate it if \
-                     so."
+                "cloudhsm-cli has no equivalent of {name}. Use key list and user list to check \
+                 whether the key or user is missing from an HSM, and recreate it if so."
             ));
         }
         "enable_e2e" | "server" | "info" | "getClusterInfo" => {

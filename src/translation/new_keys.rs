@@ -131,13 +131,13 @@ pub fn options(script: &mut ScriptWriter<'_>, flags: &Flags, half: &str) -> Resu
     let mut options = String::new();
     if flags.has("-sess") {
         script.add_todo(
-            "Delete this key when you no longer need it. It is now persistent, because a \
-                 session key would last for only one cloudhsm-cli command.",
+            "Delete this key when you no longer need it. It is now persistent, because a session \
+             key would last for only one cloudhsm-cli command.",
         );
     }
     if flags.has("-id") {
-        let note = "The old tool rejected a duplicate ID, but cloudhsm-cli allows it. Check first that \
-             no key has this ID.";
+        let note = "The old tool rejected a duplicate ID, but cloudhsm-cli allows it. Check first \
+            that no key has this ID.";
         // Shell scripts often run several times.
         if script.is_for_shell { script.add_todo(note) } else { script.note(note) }
     }
@@ -154,8 +154,8 @@ pub fn options(script: &mut ScriptWriter<'_>, flags: &Flags, half: &str) -> Resu
     }
     if ["-min_srv", "-timeout", "-attest"].iter().any(|flag| flags.has(flag)) {
         script.note(
-            "-min_srv, -timeout and -attest were dropped: cloudhsm-cli itself checks that a \
-                 key is on two HSMs.",
+            "-min_srv, -timeout and -attest were dropped: cloudhsm-cli itself checks that a key \
+             is on two HSMs.",
         );
     }
     Ok(options)

@@ -126,8 +126,8 @@ impl<'a> ScriptWriter<'a> {
         let filter = format!("key-reference={}", quoted(value));
         let question = format!(
             "Check that key {value} is the right key, here and below: cloudhsm-cli key list \
-                 --verbose --filter key-reference={value} shows it. You can also select a key \
-                 with attr.label=LABEL attr.class=CLASS."
+             --verbose --filter key-reference={value} shows it. You can also select a key with \
+             attr.label=LABEL attr.class=CLASS."
         );
         if self.emitted.insert(question.clone()) {
             self.add_todo(&question);
@@ -142,14 +142,13 @@ impl<'a> ScriptWriter<'a> {
         let advice = "List your users in a cluster file and run kmu --cluster FILE translate.";
         let Some(InitialUser { name, .. }) = user else {
             return Err(format!(
-                "cloudhsm-cli identifies users by name, and kmu doesn't know the name of \
-                     user {id}. {advice}"
+                "cloudhsm-cli identifies users by name, and kmu doesn't know the name of user \
+                 {id}. {advice}"
             ));
         };
         if !self.are_users_described {
             self.add_todo(&format!(
-                "In kmu's default cluster, user {id} is {name}, but yours may differ. \
-                     {advice}"
+                "In kmu's default cluster, user {id} is {name}, but yours may differ. {advice}"
             ));
         }
         Ok(quoted(name))

@@ -11,9 +11,8 @@ pub fn sign(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
     let command = with_key(script, flags, "sign")?;
     if command.contains(" ecdsa ") {
         script.add_todo(
-            "Check what reads this signature: it is now r and s concatenated, instead of \
-                 DER. To use it with openssl, convert it as described in \
-                 docs/guides/cloudhsm-cli.md.",
+            "Check what reads this signature: it is now r and s concatenated, instead of DER. To \
+             use it with openssl, convert it as described in docs/guides/cloudhsm-cli.md.",
         );
     }
     let file = flags.written("-out")?;

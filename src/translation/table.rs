@@ -22,15 +22,18 @@ pub enum Rule {
 
 use Rule::{Always, ByFlags, Missing, Unnecessary};
 
-const KEY_IN: &str = "cloudhsm-cli can't import a private or secret key in plaintext. Wrap the key locally with \
-     a public key from the HSM, then use key unwrap. See docs/guides/migrating.md.";
-const KEY_OUT: &str = "cloudhsm-cli can't export a private or secret key in plaintext. Import your own public \
-     key, then use key wrap. See docs/guides/migrating.md.";
-const DATA: &str = "cloudhsm-cli can't encrypt data. Use the PKCS #11 library or the JCE provider.";
-const APPROVAL: &str = "Approvals work differently. Generate a token with quorum token-sign generate, have the \
-     approvers sign it with openssl, and add --approval FILE to the command that needs it.";
-const CLONE: &str = "cloudhsm-cli doesn't support masked objects. Use key replicate to copy keys between \
-         clusters.";
+const KEY_IN: &str = "cloudhsm-cli can't import a private or secret key in plaintext. Wrap the \
+    key locally with a public key from the HSM, then use key unwrap. See \
+    docs/guides/migrating.md.";
+const KEY_OUT: &str = "cloudhsm-cli can't export a private or secret key in plaintext. Import \
+    your own public key, then use key wrap. See docs/guides/migrating.md.";
+const DATA: &str = "cloudhsm-cli can't encrypt data. Use the PKCS #11 library or the JCE \
+    provider.";
+const APPROVAL: &str = "Approvals work differently. Generate a token with quorum token-sign \
+    generate, have the approvers sign it with openssl, and add --approval FILE to the command \
+    that needs it.";
+const CLONE: &str = "cloudhsm-cli doesn't support masked objects. Use key replicate to copy keys \
+    between clusters.";
 const INFORMATION: &str = "This command is informational and has no equivalent.";
 
 /// The commands by their first names.
@@ -189,8 +192,7 @@ fn translate(
     }
     if name.is_empty() {
         return Err(String::from(
-            "The command name comes from a shell expansion. Spell it out and translate it \
-                 again.",
+            "The command name comes from a shell expansion. Spell it out and translate it again.",
         ));
     }
     let Some(command) = commands::find(name) else {

@@ -35,8 +35,8 @@ pub fn wrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
     let file = flags.written("-out")?;
     if !flags.has("-noheader") {
         script.warn_of_file(
-            "The file no longer has a header, so pass the key's type and label to key \
-                 unwrap as options.",
+            "The file no longer has a header, so pass the key's type and label to key unwrap as \
+             options.",
         );
     }
     if let (Some(iv_file), "aes-gcm") = (flags.get("-iv_file"), mechanism) {
@@ -60,8 +60,8 @@ pub fn unwrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, St
     if !flags.has("-noheader") {
         script.add_todo(
             "Check the key type and label, which used to come from the file's header. \
-                 cloudhsm-cli can't read files with a header, so wrap the key again with \
-                 cloudhsm-cli or with wrapKey -noheader.",
+             cloudhsm-cli can't read files with a header, so wrap the key again with cloudhsm-cli \
+             or with wrapKey -noheader.",
         );
     }
     let (name, class, key_type) = flags.choice("-kt", "31", &KEY_TYPES, "Unwrap an AES key.")?;

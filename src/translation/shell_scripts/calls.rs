@@ -29,16 +29,17 @@ const HANDLES: [(&str, &str); 6] = [
     ("importPubKey", ".data.key[\"key-reference\"]"),
     ("unWrapKey", ".data.key[\"key-reference\"]"),
 ];
-const STATUS: &str = "This command now exits with 1 on failure, whereas the old tool returned 0. Check the code \
-     that depends on its exit status.";
-const ENDS: &str = "If this or a later command fails, set -e now stops the script, whereas the old tool \
-     returned 0. Add || true to commands that are allowed to fail.";
+const STATUS: &str = "This command now exits with 1 on failure, whereas the old tool returned 0. \
+    Check the code that depends on its exit status.";
+const ENDS: &str = "If this or a later command fails, set -e now stops the script, whereas the \
+    old tool returned 0. Add || true to commands that are allowed to fail.";
 const LAST: &str =
     "The script now exits with 1 if this command fails, whereas the old tool returned 0.";
 const VALUE: &str =
     "The commands below expect this variable to hold the start of a cloudhsm-cli command.";
-const WINDOWS: &str = "This line has a Windows line ending, which the shell treats as part of the last argument. \
-     Remove the carriage returns with sed -i 's/\\r$//' and translate the script again.";
+const WINDOWS: &str = "This line has a Windows line ending, which the shell treats as part of the \
+    last argument. Remove the carriage returns with sed -i 's/\\r$//' and translate the script \
+    again.";
 
 /// Translates the calls, and the commands that read their answers.
 pub fn translate<'a>(
@@ -362,7 +363,7 @@ impl CallTranslator<'_, '_, '_> {
             Some((_, position)) => {
                 format!(
                     " To print handles as before, use: jq -r '{position}' | xargs -r printf \
-                         '%d\\n'"
+                     '%d\\n'"
                 )
             }
             None => String::from(" On success, .error_code is 0."),

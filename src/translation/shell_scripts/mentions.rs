@@ -25,15 +25,15 @@ const MENTIONS: [(&str, &str); 6] = [
     ),
     (
         r"(?-u)\bcloudhsm/bin/configure(\s|$)",
-        "Use configure-cli instead, plus configure-pkcs11, configure-dyn or configure-jce \
-             for applications that use a library.",
+        "Use configure-cli instead, plus configure-pkcs11, configure-dyn or configure-jce for \
+         applications that use a library.",
     ),
     (r"(?-u)Cfm3\w+ returned|HSM Return:|HSM Error|Key Handle|(public|private) key handle", OUTPUT),
 ];
 
-pub const OLD_TOOL: &str = "This still uses an old tool. Put the tool's commands in a separate file, translate that \
-     file, and run the result here. If the tool runs on another machine or in a container, run \
-     the result there.";
+pub const OLD_TOOL: &str = "This still uses an old tool. Put the tool's commands in a separate \
+    file, translate that file, and run the result here. If the tool runs on another machine or in \
+    a container, run the result there.";
 
 const OUTPUT: &str = "This parses an old tool's output, but the output is now JSON.";
 

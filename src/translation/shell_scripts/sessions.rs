@@ -114,8 +114,8 @@ fn answer<'a>(
     let is_refused = password.is_some_and(|it| it != "-hpswd" && !(7..=32).contains(&it.len()));
     match name {
         "server" => {
-            Err("server: cloudhsm-cli always changes all HSMs. If that is acceptable, delete \
-                 the server and exit lines and translate the script again."
+            Err("server: cloudhsm-cli always changes all HSMs. If that is acceptable, delete the \
+                server and exit lines and translate the script again."
                 .into())
         }
         "createUser" | "changePswd" if is_refused => {
@@ -124,7 +124,10 @@ fn answer<'a>(
         _ if table::CONFIRMING.contains(&name) => {
             let answer = lines.find(|answer| ["y", "n"].contains(answer));
             answer.map(|answer| answer == "y").ok_or_else(|| {
-                format!("{name}: The old tool asked for confirmation, and did nothing without a y.")
+                format!(
+                    "{name}: The old tool asked for confirmation, and did nothing without a \
+                    y."
+                )
             })
         }
         _ => Ok(true),

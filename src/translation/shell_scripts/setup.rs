@@ -19,8 +19,9 @@ const LIBRARIES: [(&str, &str); 3] = [
     ("configure-jce", r"(^|[\s;&|(/])(java|jarsigner|keytool)\s|cloudhsm/java|[-_]jce\b"),
 ];
 
-const OTHERS: &str = "configure-cli configures only cloudhsm-cli. For applications that use a CloudHSM library, \
-     also run configure-pkcs11, configure-dyn or configure-jce with the same address.";
+const OTHERS: &str = "configure-cli configures only cloudhsm-cli. For applications that use a \
+    CloudHSM library, also run configure-pkcs11, configure-dyn or configure-jce with the same \
+    address.";
 
 /// The new commands for a part of the set-up.
 #[derive(Debug, PartialEq, Eq)]
