@@ -107,7 +107,7 @@ fn a_program_without_its_library_installs_the_rest_and_says_so() {
     scratch.copy_program();
     let output = scratch.shell("./kmu install --root root");
     let told = String::from_utf8(output.stderr).unwrap();
-    assert!(output.status.success() && told.contains("no libkmu_pkcs11.so"), "{told}");
+    assert!(output.status.success() && told.contains("find libkmu_pkcs11.so"), "{told}");
     let installed = |name| scratch.path("root/opt/cloudhsm").join(name).exists();
     assert_eq!(
         [installed("bin/key_mgmt_util"), installed("lib/libcloudhsm_pkcs11.so")],
