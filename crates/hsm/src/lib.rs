@@ -13,8 +13,7 @@ mod test_support;
 mod types;
 
 pub use cluster::handle_plan::contradicts_first_handles;
-pub use cluster::{Cluster, StartError, Watch, fault, set_up, settings};
-pub use operations::audit_log;
+pub use cluster::{Cluster, StartError, Watch, audit_log, fault, set_up, settings};
 pub use operations::certificates::attestation;
 pub use operations::certificates::mutual_tls::{ClientCertificate, TrustAnchor};
 pub use operations::certificates::stored::{MAX_CERTIFICATES, StoredCertificate};

@@ -1,6 +1,7 @@
 //! The parts that all sessions share: nodes and their history, settings, faults, users, the cluster
 //! key and handles. Nothing here knows who is logged in.
 
+pub mod audit_log;
 pub mod fault;
 pub(crate) mod handle_plan;
 pub(crate) mod hsm_type;

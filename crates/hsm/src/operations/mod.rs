@@ -1,7 +1,6 @@
 //! The requests to a cluster, in a room for each subject. An operation knows users and keys, but
 //! neither command-line options nor messages.
 
-pub mod audit_log;
 pub mod certificates;
 mod guest;
 pub mod information;

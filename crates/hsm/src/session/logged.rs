@@ -14,7 +14,7 @@
 
 use std::sync::atomic::Ordering;
 
-use crate::audit_log::Reader;
+use crate::cluster::audit_log::Reader;
 use crate::cluster::{Cluster, locked};
 use crate::session::{Admitted, Session};
 use crate::store::{self, Store};
@@ -219,7 +219,7 @@ impl Session {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::audit_log::LogEvent;
+    use crate::cluster::audit_log::LogEvent;
 
     fn read(state: &Store) -> Vec<LogEvent> {
         let mut reader = Reader::default();

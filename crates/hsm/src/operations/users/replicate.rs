@@ -159,8 +159,8 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
-    use crate::audit_log::Reader;
     use crate::cluster::Cluster;
+    use crate::cluster::audit_log::Reader;
     use crate::cluster::fault::Operation;
     use crate::session::Session;
     use crate::store::Store;
