@@ -7,6 +7,7 @@ mod aws_lc_ec;
 #[allow(unsafe_code)]
 mod aws_lc_rsa;
 pub mod bare_rsa;
+pub(crate) mod block_stream;
 pub mod certificate;
 pub mod check_value;
 pub mod cipher;

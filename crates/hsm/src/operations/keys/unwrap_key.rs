@@ -4,7 +4,8 @@ use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
 
 use crate::crypto::asymmetric::{self, PrivateKey};
-use crate::crypto::cipher::{self, CipherScheme, Direction};
+use crate::crypto::block_stream;
+use crate::crypto::cipher::{CipherScheme, Direction};
 use crate::crypto::wrap::{self, Mechanism};
 use crate::operations::keys::import::ImportStep;
 use crate::operations::keys::new_key::secret_type;
@@ -135,7 +136,13 @@ impl Admitted<'_> {
         let mut bytes = match scheme {
             Some(scheme) => {
                 let (key, random) = (unwrapping.as_key(), &mut self.session.random);
-                cipher::convert_all(scheme, key, Direction::Decrypt, &request.wrapped, random)?
+                block_stream::convert_all(
+                    scheme,
+                    key,
+                    Direction::Decrypt,
+                    &request.wrapped,
+                    random,
+                )?
             }
             None => self.unwrap(&request.how, &unwrapping, &request.wrapped)?,
         };

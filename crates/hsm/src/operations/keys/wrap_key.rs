@@ -4,6 +4,7 @@ use rand_core::Rng;
 use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
 
+use crate::crypto::block_stream;
 use crate::crypto::cipher::{self, CipherScheme, Direction};
 use crate::crypto::wrap::{self, Hash, Mechanism, Parameters, WrappingKey};
 use crate::operations::keys::wrap_header::WrapHeader;
@@ -150,7 +151,8 @@ impl Admitted<'_> {
             let mut padded = Zeroizing::new(vec![0; open.material.len().next_multiple_of(block)]);
             padded[..open.material.len()].copy_from_slice(&open.material);
             let (key, random) = (wrapping.as_key(), &mut self.session.random);
-            Ok(cipher::convert_all(scheme, key, Direction::Encrypt, &padded, random)?.to_vec())
+            Ok(block_stream::convert_all(scheme, key, Direction::Encrypt, &padded, random)?
+                .to_vec())
         });
         self.answer_alone(wrapped)
     }

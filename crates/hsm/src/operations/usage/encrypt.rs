@@ -2,7 +2,8 @@
 
 use zeroize::Zeroizing;
 
-use crate::crypto::cipher::{self, BlockStream, CipherScheme, Direction};
+use crate::crypto::block_stream::BlockStream;
+use crate::crypto::cipher::{self, CipherScheme, Direction};
 use crate::crypto::gcm_stream::GcmStream;
 use crate::crypto::wrap::{DRAWN_VECTOR_LENGTH, Mechanism, WrappingKey};
 use crate::operations::usage::strength::PKCS1;

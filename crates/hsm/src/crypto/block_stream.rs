@@ -1,0 +1,280 @@
+//! Multi-part AES and Triple DES encryption in ECB, CBC and CTR mode (SP 800-38A).
+
+use cbc::{Decryptor, Encryptor};
+use cipher::array::Array;
+use cipher::block_padding::{Padding, Pkcs7};
+use cipher::{
+    Block, BlockCipherDecrypt, BlockCipherEncrypt, BlockModeDecrypt, BlockModeEncrypt, InnerIvInit,
+    KeyInit, StreamCipher, StreamCipherCoreWrapper,
+};
+use ctr::CtrCore;
+use ctr::flavors::Ctr128BE;
+use des::TdesEde3;
+use rand_core::CryptoRng;
+use zeroize::Zeroizing;
+
+use super::Error;
+use super::cipher::{CipherScheme, Direction, convert};
+use super::wrap::WrappingKey;
+use super::wrap::aes_key_wrap::with_aes;
+
+/// A function that processes whole blocks in place.
+type Blocks = Box<dyn FnMut(&mut [u8]) + Send>;
+
+/// Encrypts or decrypts data in parts with a secret key.
+pub(crate) struct BlockStream {
+    run: Blocks,
+    direction: Direction,
+    is_padded: bool,
+    /// The length of a block in bytes; 1 if data may have any length.
+    block: usize,
+    /// Data that don't fill a block yet. When padded data are decrypted, the last block waits here,
+    /// too.
+    rest: Zeroizing<Vec<u8>>,
+    /// The number of bytes that can follow before the counter repeats.
+    left: u128,
+}
+
+impl BlockStream {
+    /// Starts with a key.
+    pub fn new(
+        scheme: &CipherScheme,
+        key: WrappingKey<'_>,
+        direction: Direction,
+    ) -> Result<Self, Error> {
+        let run = match key {
+            WrappingKey::Aes(key) if matches!(scheme, CipherScheme::Counter { .. }) => {
+                counter(scheme, key)
+            }
+            WrappingKey::Aes(key) => match key.len() {
+                16 => blocks::<aes::Aes128>(scheme, key, direction),
+                24 => blocks::<aes::Aes192>(scheme, key, direction),
+                _ => blocks::<aes::Aes256>(scheme, key, direction),
+            },
+            WrappingKey::Des3(key) => blocks::<TdesEde3>(scheme, key, direction),
+            _ => Err(Error::WrappingKey),
+        }?;
+        let (block, left) = match (scheme, key) {
+            (CipherScheme::Counter { block, bits }, _) => (1, room(block, *bits)?),
+            (_, WrappingKey::Des3(_)) => (8, u128::MAX),
+            _ => (16, u128::MAX),
+        };
+        let is_padded = matches!(scheme, CipherScheme::CbcPadded(_));
+        Ok(Self { run, direction, is_padded, block, rest: Zeroizing::default(), left })
+    }
+
+    /// The length of the output for `more` bytes of data. Only at the end of padded data that are
+    /// decrypted, it is an upper limit.
+    pub fn most(&self, more: usize, is_last: bool) -> usize {
+        let all = self.rest.len() + more;
+        let whole = all - all % self.block;
+        match (self.is_padded, self.direction, is_last) {
+            (true, Direction::Encrypt, true) => whole + self.block,
+            // Only the end of the data shows whether the last block has the padding, so it waits.
+            (true, Direction::Decrypt, false) if whole == all => whole.saturating_sub(self.block),
+            _ => whole,
+        }
+    }
+
+    /// Processes the next part of the data, and returns the finished blocks.
+    pub fn update(&mut self, part: &[u8]) -> Result<Zeroizing<Vec<u8>>, Error> {
+        self.left = self.left.checked_sub(part.len() as u128).ok_or(Error::PlaintextLength)?;
+        let whole = self.most(part.len(), false);
+        self.rest.extend_from_slice(part);
+        let rest = Zeroizing::new(self.rest[whole..].to_vec());
+        let mut ready = std::mem::replace(&mut self.rest, rest);
+        ready.truncate(whole);
+        (self.run)(&mut ready);
+        Ok(ready)
+    }
+
+    /// Ends the data, and returns the remaining output.
+    pub fn finish(mut self) -> Result<Zeroizing<Vec<u8>>, Error> {
+        let mut last = std::mem::take(&mut self.rest);
+        if self.is_padded && self.direction == Direction::Encrypt {
+            let length = last.len();
+            last.resize(self.block, 0);
+            Pkcs7::raw_pad(&mut last, length);
+        }
+        if !last.len().is_multiple_of(self.block) || self.is_padded && last.is_empty() {
+            return Err(Error::PlaintextLength);
+        }
+        (self.run)(&mut last);
+        if self.is_padded && self.direction == Direction::Decrypt {
+            let length = Pkcs7::raw_unpad(&last).map_err(|_| Error::Unwrap)?.len();
+            last.truncate(length);
+        }
+        Ok(last)
+    }
+}
+
+/// The number of bytes until a counter with this many bits repeats.
+fn room(block: &[u8], bits: u32) -> Result<u128, Error> {
+    let block = block.try_into().map_err(|_| Error::WrapParameters)?;
+    match bits {
+        1..128 => {
+            let counters = 1_u128 << bits;
+            let left = counters - u128::from_be_bytes(block) % counters;
+            Ok(left.saturating_mul(16))
+        }
+        128 => Ok(u128::MAX),
+        _ => Err(Error::WrapParameters),
+    }
+}
+
+fn blocks<C>(scheme: &CipherScheme, key: &[u8], direction: Direction) -> Result<Blocks, Error>
+where
+    C: BlockCipherEncrypt + BlockCipherDecrypt + KeyInit + Send + 'static,
+{
+    use CipherScheme::{Cbc, CbcPadded, Ecb};
+    use Direction::{Decrypt, Encrypt};
+    let cipher = C::new_from_slice(key).map_err(|_| Error::WrappingKey)?;
+    let wrong = |_| Error::WrapParameters;
+    Ok(match (scheme, direction) {
+        (Ecb, Encrypt) => Box::new(move |data| cipher.encrypt_blocks(whole::<C>(data))),
+        (Ecb, Decrypt) => Box::new(move |data| cipher.decrypt_blocks(whole::<C>(data))),
+        (Cbc(vector) | CbcPadded(vector), Encrypt) => {
+            let mut mode = Encryptor::inner_iv_slice_init(cipher, vector).map_err(wrong)?;
+            Box::new(move |data| mode.encrypt_blocks(whole::<C>(data)))
+        }
+        (Cbc(vector) | CbcPadded(vector), Decrypt) => {
+            let mut mode = Decryptor::inner_iv_slice_init(cipher, vector).map_err(wrong)?;
+            Box::new(move |data| mode.decrypt_blocks(whole::<C>(data)))
+        }
+        _ => return Err(Error::WrappingKey),
+    })
+}
+
+/// AES in counter mode.
+fn counter(scheme: &CipherScheme, key: &[u8]) -> Result<Blocks, Error> {
+    let CipherScheme::Counter { block, .. } = scheme else { return Err(Error::WrappingKey) };
+    with_aes!(key, cipher => {
+        let core = CtrCore::<_, Ctr128BE>::inner_iv_slice_init(cipher, block);
+        let mut mode = StreamCipherCoreWrapper::from_core(core.map_err(|_| Error::WrapParameters)?);
+        Ok(Box::new(move |data: &mut [u8]| mode.apply_keystream(data)) as Blocks)
+    })
+}
+
+/// The data as a slice of blocks.
+fn whole<C: BlockCipherEncrypt>(data: &mut [u8]) -> &mut [Block<C>] {
+    Array::slice_as_chunks_mut(data).0
+}
+
+/// Like [`convert`], but also for schemes that take their data in parts.
+pub(crate) fn convert_all(
+    scheme: &CipherScheme,
+    key: WrappingKey<'_>,
+    direction: Direction,
+    data: &[u8],
+    random: &mut dyn CryptoRng,
+) -> Result<Zeroizing<Vec<u8>>, Error> {
+    if !scheme.takes_parts() {
+        return convert(scheme, key, direction, data, random);
+    }
+    let mut stream = BlockStream::new(scheme, key, direction)?;
+    let mut bytes = stream.update(data)?;
+    bytes.extend_from_slice(&stream.finish()?);
+    Ok(bytes)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::crypto::openssl_oracle::{digits, openssl};
+
+    const BLOCK: [u8; 16] = [0xfe; 16];
+
+    /// Encrypts data in parts of this length, and decrypts them again.
+    fn there_and_back(
+        scheme: &CipherScheme,
+        key: WrappingKey<'_>,
+        data: &[u8],
+        part: usize,
+    ) -> Vec<u8> {
+        let run = |direction, data: &[u8]| {
+            let mut stream = BlockStream::new(scheme, key, direction).unwrap();
+            let mut result = Vec::new();
+            for part in data.chunks(part) {
+                let most = stream.most(part.len(), false);
+                let ready = stream.update(part).unwrap();
+                assert!(ready.len() <= most);
+                result.extend_from_slice(&ready);
+            }
+            result.extend_from_slice(&stream.finish().unwrap());
+            result
+        };
+        let encrypted = run(Direction::Encrypt, data);
+        assert_eq!(run(Direction::Decrypt, &encrypted), data);
+        encrypted
+    }
+
+    #[test]
+    #[ignore = "needs openssl"]
+    fn openssl_encrypts_the_same() {
+        let data: Vec<u8> = (0..=255).cycle().take(480).collect();
+        let (aes, des) = ([7; 32], *b"0123456789abcdefghijklmn");
+        for (scheme, key, name, vector) in [
+            (CipherScheme::Ecb, WrappingKey::Aes(&aes[..16]), "aes-128-ecb", &[][..]),
+            (CipherScheme::Cbc(BLOCK.into()), WrappingKey::Aes(&aes[..24]), "aes-192-cbc", &BLOCK),
+            (CipherScheme::Cbc(BLOCK.into()), WrappingKey::Aes(&aes), "aes-256-cbc", &BLOCK),
+            (
+                CipherScheme::Counter { block: BLOCK.into(), bits: 128 },
+                WrappingKey::Aes(&aes),
+                "aes-256-ctr",
+                &BLOCK,
+            ),
+            (CipherScheme::Ecb, WrappingKey::Des3(&des), "des-ede3", &[]),
+            (CipherScheme::Cbc(vec![9; 8]), WrappingKey::Des3(&des), "des-ede3-cbc", &[9; 8]),
+        ] {
+            let (WrappingKey::Aes(bytes) | WrappingKey::Des3(bytes)) = key else { unreachable!() };
+            let (name, bytes, vector) = (format!("-{name}"), digits(bytes), digits(vector));
+            let mut arguments = vec!["enc", &name, "-nopad", "-K", &bytes];
+            if !vector.is_empty() {
+                arguments.extend(["-iv", &vector]);
+            }
+            let expected = openssl(&arguments, &data).unwrap();
+            for part in [1, 7, 16, 100, 480] {
+                assert_eq!(there_and_back(&scheme, key, &data, part), expected, "{name} {part}");
+            }
+        }
+        let key = digits(&aes);
+        for length in [0, 1, 15, 16, 17, 32] {
+            let (scheme, data) = (CipherScheme::CbcPadded(BLOCK.into()), &data[..length]);
+            let vector = digits(&BLOCK);
+            let expected = openssl(&["enc", "-aes-256-cbc", "-K", &key, "-iv", &vector], data);
+            for part in [1, 16, 17] {
+                let encrypted = there_and_back(&scheme, WrappingKey::Aes(&aes), data, part);
+                assert_eq!(encrypted, expected.clone().unwrap(), "{length} {part}");
+            }
+        }
+    }
+
+    #[test]
+    fn data_that_dont_fit_are_refused() {
+        let key = WrappingKey::Aes(&[7; 16]);
+        let stream = |scheme: &CipherScheme, direction| BlockStream::new(scheme, key, direction);
+        for scheme in [CipherScheme::Ecb, CipherScheme::Cbc(BLOCK.into())] {
+            for direction in [Direction::Encrypt, Direction::Decrypt] {
+                let mut stream = stream(&scheme, direction).unwrap();
+                assert_eq!(stream.update(&[1; 17]).unwrap().len(), 16);
+                assert_eq!(stream.finish().unwrap_err(), Error::PlaintextLength);
+            }
+        }
+        let padded = CipherScheme::CbcPadded(BLOCK.into());
+        let mut changed = stream(&padded, Direction::Decrypt).unwrap();
+        assert_eq!(changed.update(&[1; 32]).unwrap().len(), 16);
+        assert_eq!(changed.finish().unwrap_err(), Error::Unwrap);
+        let nothing = stream(&padded, Direction::Decrypt).unwrap();
+        assert_eq!(nothing.finish().unwrap_err(), Error::PlaintextLength);
+        assert!(stream(&CipherScheme::Cbc(vec![1; 12]), Direction::Encrypt).is_err());
+        assert!(stream(&CipherScheme::RsaPkcs1, Direction::Encrypt).is_err());
+
+        // Only the last byte of the block is counted, so there is room for one more block.
+        let mut end = BLOCK;
+        end[15] = 0xff;
+        let counter = CipherScheme::Counter { block: end.into(), bits: 8 };
+        let mut stream = stream(&counter, Direction::Encrypt).unwrap();
+        assert_eq!(stream.update(&[1; 16]).unwrap().len(), 16);
+        assert_eq!(stream.update(&[1]).unwrap_err(), Error::PlaintextLength);
+    }
+}
