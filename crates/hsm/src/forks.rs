@@ -31,20 +31,20 @@ static IS_TORN: AtomicBool = AtomicBool::new(false);
 const PAUSE: Duration = Duration::from_micros(100);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum State {
+enum ThreadState {
     Idle,
     Working,
     Waiting,
 }
 
 thread_local! {
-    static THREAD: Cell<State> = const { Cell::new(State::Idle) };
+    static THREAD: Cell<ThreadState> = const { Cell::new(ThreadState::Idle) };
 }
 
 /// Work with a cluster, until it is dropped.
 pub struct Work {
     /// The thread's state before. Work within work counts once.
-    before: State,
+    before: ThreadState,
 }
 
 impl Work {
@@ -52,7 +52,7 @@ impl Work {
     #[must_use]
     pub fn begin() -> Self {
         let before = THREAD.get();
-        if before != State::Working {
+        if before != ThreadState::Working {
             enter();
         }
         Self { before }
@@ -61,7 +61,7 @@ impl Work {
 
 impl Drop for Work {
     fn drop(&mut self) {
-        if self.before != State::Working {
+        if self.before != ThreadState::Working {
             leave(self.before);
         }
     }
@@ -70,7 +70,7 @@ impl Drop for Work {
 /// Counts this thread, once no fork is under way. A signal handler may fork at any moment, so the
 /// thread is marked first, and [`leave`] unmarks it last.
 fn enter() {
-    THREAD.set(State::Working);
+    THREAD.set(ThreadState::Working);
     loop {
         WORKING.fetch_add(1, Ordering::SeqCst);
         if FORKING.load(Ordering::SeqCst) == 0 {
@@ -81,7 +81,7 @@ fn enter() {
     }
 }
 
-fn leave(state: State) {
+fn leave(state: ThreadState) {
     WORKING.fetch_sub(1, Ordering::SeqCst);
     THREAD.set(state);
 }
@@ -90,17 +90,17 @@ fn leave(state: State) {
 /// hold a lock that a child needs.
 pub fn waiting<T>(wait: impl FnOnce() -> T) -> T {
     /// Goes back to work, also after a panic.
-    struct Back;
-    impl Drop for Back {
+    struct Resume;
+    impl Drop for Resume {
         fn drop(&mut self) {
             enter();
         }
     }
-    if THREAD.get() != State::Working {
+    if THREAD.get() != ThreadState::Working {
         return wait();
     }
-    leave(State::Waiting);
-    let _back = Back;
+    leave(ThreadState::Waiting);
+    let _resume = Resume;
     wait()
 }
 
@@ -122,7 +122,7 @@ pub fn guard<G>(attempt: TryLockResult<G>, wait: impl FnOnce() -> LockResult<G>)
 /// Before a fork: waits until no other thread works. A signal handler that forks during the work of
 /// its own thread can't wait for it, and [`is_torn`] is true in its child.
 pub fn prepare() {
-    if THREAD.get() != State::Working {
+    if THREAD.get() != ThreadState::Working {
         FORKING.fetch_add(1, Ordering::SeqCst);
         while WORKING.load(Ordering::SeqCst) > 0 {
             thread::sleep(PAUSE);
@@ -132,14 +132,14 @@ pub fn prepare() {
 
 /// After a fork, in the parent.
 pub fn in_parent() {
-    if THREAD.get() != State::Working {
+    if THREAD.get() != ThreadState::Working {
         FORKING.fetch_sub(1, Ordering::SeqCst);
     }
 }
 
 /// After a fork, in the child, which has only this thread.
 pub fn in_child() {
-    let is_torn = THREAD.get() == State::Working;
+    let is_torn = THREAD.get() == ThreadState::Working;
     FORKING.store(0, Ordering::SeqCst);
     WORKING.store(usize::from(is_torn), Ordering::SeqCst);
     PROCESS.store(0, Ordering::SeqCst);

@@ -143,11 +143,11 @@ impl Reader {
     }
 
     /// Makes the events of a row.
-    fn take(&mut self, at: u64, event: &Event, mut give: impl FnMut(LogEvent)) {
+    fn take(&mut self, at: u64, event: &Event, mut emit: impl FnMut(LogEvent)) {
         if event.action == Action::Removed {
             let counts = event.name.split(' ').map(|count| count.parse().unwrap_or(0));
             self.times = [at, event.numbers[0]];
-            self.counts.iter_mut().zip(counts).for_each(|(own, count)| *own = count);
+            self.counts.iter_mut().zip(counts).for_each(|(current, count)| *current = count);
             return;
         }
         let [last, previous] = self.times;
@@ -167,7 +167,7 @@ impl Reader {
             let sequence = *count;
             *count += 1;
             self.times = [at, time];
-            give(LogEvent { stream, sequence, time, message });
+            emit(LogEvent { stream, sequence, time, message });
         }
     }
 }

@@ -45,7 +45,7 @@ pub const OPERATIONS: [(&str, Operation); 9] = [
 
 impl Operation {
     /// Whether every node is asked. Otherwise, only the session's node answers.
-    fn asks_every_node(self) -> bool {
+    fn reaches_every_node(self) -> bool {
         !matches!(self, Self::Use | Self::Read)
     }
 
@@ -117,13 +117,13 @@ impl Fault {
     /// # Errors
     /// A message for the user that says what is wrong.
     pub fn check(&self) -> Result<(), &'static str> {
-        let answers = !self.loses_session() && (self.code.is_some() || self.stop.is_some());
+        let responds = !self.loses_session() && (self.code.is_some() || self.stop.is_some());
         match self {
             Self { times: Some(0), .. } => Err("times begins at 1"),
             Self { code: Some(ReturnCode::SUCCESS), .. } => {
                 Err("code 0 means success: choose another code")
             }
-            Self { down: true, .. } if answers => Err("what is down neither answers nor stops"),
+            Self { down: true, .. } if responds => Err("what is down neither answers nor stops"),
             Self { node: Some(_), stop: Some(_), .. } => Err("a node does not stop: leave it out"),
             Self { node: Some(_), code: None, down: false, .. } => Err("a node needs code or down"),
             _ => Ok(()),
@@ -138,12 +138,12 @@ impl Fault {
             None => self.code.is_some() || self.down || self.stop.is_some(),
             Some(node) => self.code.is_some() && node == session_node,
         };
-        let usual = if self.loses_session() {
+        let default = if self.loses_session() {
             ReturnCode::INVALID_SESSION
         } else {
             ReturnCode::DAEMON_UNREACHABLE
         };
-        refuses.then_some((self.code.unwrap_or(usual), self.stop.unwrap_or(Stop::Before)))
+        refuses.then_some((self.code.unwrap_or(default), self.stop.unwrap_or(Stop::Before)))
     }
 }
 
@@ -165,16 +165,18 @@ impl From<Operation> for RequestInfo<'_> {
 }
 
 impl Fault {
-    fn matches(&self, request: RequestInfo<'_>, asked: Asked) -> bool {
+    fn matches(&self, request: RequestInfo<'_>, recipients: Recipients) -> bool {
         let target = match self.target {
-            Target::Any | Target::Operation(_) if matches!(asked, Asked::ByName(_)) => false,
+            Target::Any | Target::Operation(_) if matches!(recipients, Recipients::ByName(_)) => {
+                false
+            }
             Target::Any => true,
             Target::Operation(operation) => operation == request.operation,
             Target::Command(command) => command == request.command,
         };
-        let node = self.node.is_none_or(|node| match asked {
-            Asked::Only(asked) | Asked::ByName(asked) => node == asked,
-            Asked::First(asked) => request.operation.asks_every_node() || node == asked,
+        let node = self.node.is_none_or(|node| match recipients {
+            Recipients::Only(id) | Recipients::ByName(id) => node == id,
+            Recipients::First(id) => request.operation.reaches_every_node() || node == id,
         });
         let is_user = |name: &str| request.user.is_some_and(|user| user.eq_ignore_ascii_case(name));
         let user = self.user.as_deref().is_none_or(is_user);
@@ -184,7 +186,7 @@ impl Fault {
 
 /// The nodes that a session talks to.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Asked {
+pub(crate) enum Recipients {
     /// This node, which forwards requests that concern all nodes.
     First(NodeId),
     /// Only this node.
@@ -198,7 +200,7 @@ type Counted = (Fault, Arc<AtomicU32>);
 
 /// The faults in order.
 #[derive(Debug, Default)]
-pub(crate) struct Queue {
+pub(crate) struct FaultQueue {
     entries: Vec<Counted>,
     shared: LostSessions,
 }
@@ -208,7 +210,7 @@ pub(crate) struct Queue {
 #[derive(Clone, Debug, Default)]
 pub struct LostSessions(Arc<Mutex<Vec<Counted>>>);
 
-impl Queue {
+impl FaultQueue {
     /// Replaces the list. Faults that were in the old list keep their counts, so that adding a
     /// fault doesn't restart the others.
     pub fn replace(&mut self, faults: Vec<Fault>) {
@@ -235,12 +237,12 @@ impl Queue {
     }
 
     /// Returns the first matching fault that isn't used up, and counts this request.
-    pub fn take(&self, request: RequestInfo<'_>, asked: Asked) -> Option<Fault> {
+    pub fn take(&self, request: RequestInfo<'_>, recipients: Recipients) -> Option<Fault> {
         let triggers = |(fault, count): &&Counted| {
             let next = |count: u32| {
                 fault.times.is_none_or(|times| count < times).then(|| count.saturating_add(1))
             };
-            fault.matches(request, asked)
+            fault.matches(request, recipients)
                 && count.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next).is_ok()
         };
         self.entries.iter().find(triggers).map(|(fault, _)| fault.clone())
@@ -268,14 +270,14 @@ mod tests {
         RequestInfo { command, operation, user }
     }
 
-    fn codes(queue: &Queue, seen: RequestInfo<'_>, count: usize) -> Vec<u32> {
+    fn codes(queue: &FaultQueue, seen: RequestInfo<'_>, count: usize) -> Vec<u32> {
         let code =
             |fault: Option<Fault>| fault.and_then(|fault| fault.code).map_or(0, |code| code.0);
-        (0..count).map(|_| code(queue.take(seen, Asked::First(0)))).collect()
+        (0..count).map(|_| code(queue.take(seen, Recipients::First(0)))).collect()
     }
 
-    fn queue(faults: Vec<Fault>) -> Queue {
-        let mut queue = Queue::default();
+    fn queue(faults: Vec<Fault>) -> FaultQueue {
+        let mut queue = FaultQueue::default();
         queue.replace(faults);
         queue
     }

@@ -1,7 +1,7 @@
 //! The next key handles. The plan is part of the cluster's state and advances with every key, so
 //! that no handle is ever used twice.
 
-use crate::cluster::proof;
+use crate::cluster::record_mac;
 use crate::crypto::mac::MAC_LENGTH;
 use crate::crypto::seal::SealingKey;
 use crate::store::{self, Change, KeyFilter, View};
@@ -33,8 +33,8 @@ impl HandlePlan {
     /// older than any key.
     pub fn load(view: &View<'_>, cluster_key: &SealingKey) -> Outcome<Self> {
         let blob = view.blob(NAME)?.unwrap_or_default();
-        let (proof, text) = blob.split_at_checked(MAC_LENGTH).ok_or(ReturnCode::RECORD_DAMAGED)?;
-        proof::check(&context(text), Some(proof), cluster_key)?;
+        let (tag, text) = blob.split_at_checked(MAC_LENGTH).ok_or(ReturnCode::RECORD_DAMAGED)?;
+        record_mac::verify(&context(text), Some(tag), cluster_key)?;
         let plan = std::str::from_utf8(text).ok().and_then(Self::parse);
         let plan = plan.ok_or(ReturnCode::RECORD_DAMAGED)?;
         if view.highest_serial()? >= plan.next_serial {
@@ -43,11 +43,11 @@ impl HandlePlan {
         Ok(plan)
     }
 
-    /// Writes the plan with its proof, as part of a change.
+    /// Writes the plan with its MAC, as part of a change.
     pub fn save(&self, change: &Change<'_>, cluster_key: &SealingKey) -> Result<(), store::Error> {
         let text = self.to_text();
-        let proof = proof::of(&context(text.as_bytes()), cluster_key);
-        change.set_blob(NAME, &[&proof, text.as_bytes()].concat())
+        let tag = record_mac::compute(&context(text.as_bytes()), cluster_key);
+        change.set_blob(NAME, &[&tag, text.as_bytes()].concat())
     }
 
     /// Takes the next handle for a key that this node creates.
@@ -107,19 +107,19 @@ pub fn contradicts_first_handles(state: &View<'_>, first: &[Handle]) -> bool {
     text.and_then(HandlePlan::parse).is_some_and(|plan| !plan.can_follow(first, &keys))
 }
 
-/// Moves the plan of format 1, which was a setting and had only its proof among the records.
+/// Moves the plan of format 1, which was a setting and had only its MAC among the records.
 pub fn upgrade(change: &Change<'_>) -> Result<(), store::Error> {
     let view = change.read();
     // Without a complete plan, existing keys can be used, but none can be created.
     match (view.blob(NAME), view.setting(NAME)) {
-        (Ok(Some(proof)), Ok(Some(text))) if proof.len() == MAC_LENGTH => {
-            change.set_blob(NAME, &[&proof, text.as_bytes()].concat())
+        (Ok(Some(tag)), Ok(Some(text))) if tag.len() == MAC_LENGTH => {
+            change.set_blob(NAME, &[&tag, text.as_bytes()].concat())
         }
         _ => Ok(()),
     }
 }
 
-/// The text that the proof covers.
+/// The text that the MAC covers.
 fn context(text: &[u8]) -> Vec<u8> {
     [b"kmu handles 1 ", text].concat()
 }

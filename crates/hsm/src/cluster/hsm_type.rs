@@ -9,19 +9,19 @@ const SETTING: &str = "hsm_type";
 
 /// Reads the HSM type of a state. States of earlier versions have hsm1.medium.
 pub fn read(state: &View<'_>) -> Result<HsmType, store::Error> {
-    Ok(written(state)?.unwrap_or(HsmType::Hsm1))
+    Ok(stored(state)?.unwrap_or(HsmType::Hsm1))
 }
 
 /// The HSM type that somebody has chosen for a state.
-fn written(state: &View<'_>) -> Result<Option<HsmType>, store::Error> {
+fn stored(state: &View<'_>) -> Result<Option<HsmType>, store::Error> {
     let name = state.setting(SETTING)?;
     let types = [HsmType::Hsm1, HsmType::Hsm2m];
     Ok(types.into_iter().find(|hsm_type| name.as_deref() == Some(hsm_type.name())))
 }
 
 /// Whether somebody has chosen hsm1.medium. States of earlier versions keep what they could do.
-pub fn is_first(state: &View<'_>) -> Result<bool, store::Error> {
-    Ok(written(state)? == Some(HsmType::Hsm1))
+pub fn is_hsm1(state: &View<'_>) -> Result<bool, store::Error> {
+    Ok(stored(state)? == Some(HsmType::Hsm1))
 }
 
 /// Writes the HSM type of a state.
@@ -36,9 +36,9 @@ impl Cluster {
     /// # Errors
     /// When the state cannot be read or written.
     pub fn set_hsm_type(&self, hsm_type: HsmType) -> Result<(), store::Error> {
-        let mut first = locked(&self.first);
+        let mut first = locked(&self.initial_store);
         let Some(state) = first.as_mut().filter(|state| state.is_writable()) else { return Ok(()) };
-        if written(&state.read())? == Some(hsm_type) {
+        if stored(&state.read())? == Some(hsm_type) {
             return Ok(());
         }
         let change = state.change()?;

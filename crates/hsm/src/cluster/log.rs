@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicBool, AtomicU32};
 
 #[derive(Default)]
-pub struct Log {
+pub struct AuditStatus {
     pub is_kept: AtomicBool,
     /// The number of events since the limit was last checked.
     pub written: AtomicU32,

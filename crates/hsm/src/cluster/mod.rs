@@ -7,7 +7,7 @@ pub(crate) mod handle_plan;
 pub(crate) mod hsm_type;
 mod log;
 pub(crate) mod nodes;
-mod proof;
+mod record_mac;
 pub(crate) mod set_up;
 pub mod settings;
 pub(crate) mod timeline;
@@ -20,8 +20,8 @@ use crate::crypto::random::{self, Random};
 use crate::store::{self, Endpoint, Store};
 use crate::types::clock::instant;
 use crate::types::{Clock, FipsState, Handle, NodeId};
-use fault::{Asked, Fault, LostSessions, Queue, RequestInfo};
-use log::Log;
+use fault::{Fault, FaultQueue, LostSessions, Recipients, RequestInfo};
+use log::AuditStatus;
 use settings::Settings;
 use timeline::Timeline;
 
@@ -69,23 +69,23 @@ pub struct Cluster {
     endpoint: Endpoint,
     /// The connection that opened the state. The first session takes it, unless the state is in
     /// memory: then it must stay open, because the state disappears with the last connection.
-    pub(crate) first: Mutex<Option<Store>>,
-    changing: Mutex<Changing>,
-    pub(crate) log: Log,
+    pub(crate) initial_store: Mutex<Option<Store>>,
+    live: Mutex<LiveState>,
+    pub(crate) log: AuditStatus,
     /// The number of handles that were given without the plan.
     unplanned: AtomicU64,
 }
 
 /// The parts that can change while the cluster is open.
-struct Changing {
-    condition: Arc<Condition>,
-    faults: Queue,
+struct LiveState {
+    snapshot: Arc<Snapshot>,
+    faults: FaultQueue,
     watch: Option<Watch>,
 }
 
 /// The current settings, and the history of each node in the same order.
 #[derive(Clone)]
-pub(crate) struct Condition {
+pub(crate) struct Snapshot {
     pub settings: Settings,
     pub timelines: Vec<Timeline>,
 }
@@ -133,24 +133,24 @@ impl Cluster {
         }
         // The state has the users now, and their passwords are not needed again.
         settings.users.clear();
-        let mut faults = Queue::default();
+        let mut faults = FaultQueue::default();
         faults.replace(std::mem::take(&mut settings.faults));
-        let condition = Arc::new(Condition { settings, timelines });
+        let snapshot = Arc::new(Snapshot { settings, timelines });
         Ok(Arc::new(Self {
             clock,
             seeded: seed.is_some(),
             random: Mutex::new(random),
             endpoint: state.endpoint(),
-            first: Mutex::new(Some(state)),
-            changing: Mutex::new(Changing { condition, faults, watch: None }),
-            log: Log::default(),
+            initial_store: Mutex::new(Some(state)),
+            live: Mutex::new(LiveState { snapshot, faults, watch: None }),
+            log: AuditStatus::default(),
             unplanned: AtomicU64::new(0),
         }))
     }
 
     /// Sets a function that every request calls to find out whether the cluster has changed.
     pub fn watch(&self, watch: Watch) {
-        locked(&self.changing).watch = Some(watch);
+        locked(&self.live).watch = Some(watch);
     }
 
     /// The cluster's clock.
@@ -167,49 +167,53 @@ impl Cluster {
     /// The numbers of the nodes, ascending.
     #[must_use]
     pub fn nodes(&self) -> Vec<NodeId> {
-        self.condition().settings.nodes.iter().map(|node| node.id).collect()
+        self.snapshot().settings.nodes.iter().map(|node| node.id).collect()
     }
 
     /// The FIPS mode of the partition.
     #[must_use]
     pub fn fips_state(&self) -> FipsState {
-        self.condition().settings.fips_state()
+        self.snapshot().settings.fips_state()
     }
 
     /// The cluster as last read, without looking for changes.
-    pub(crate) fn condition(&self) -> Arc<Condition> {
-        Arc::clone(&locked(&self.changing).condition)
+    pub(crate) fn snapshot(&self) -> Arc<Snapshot> {
+        Arc::clone(&locked(&self.live).snapshot)
     }
 
     /// The cluster as it is now, after looking for changes.
-    pub(crate) fn current_condition(&self) -> Arc<Condition> {
-        let mut changing = locked(&self.changing);
-        if let Some(settings) = changing.watch.as_mut().and_then(|watch| watch()) {
-            changing.follow(settings, &self.clock);
+    pub(crate) fn current_snapshot(&self) -> Arc<Snapshot> {
+        let mut live = locked(&self.live);
+        if let Some(settings) = live.watch.as_mut().and_then(|watch| watch()) {
+            live.apply(settings, &self.clock);
         }
-        Arc::clone(&changing.condition)
+        Arc::clone(&live.snapshot)
     }
 
     /// Takes the first fault that matches a request.
-    pub(crate) fn take_fault(&self, request: RequestInfo<'_>, asked: Asked) -> Option<Fault> {
-        locked(&self.changing).faults.take(request, asked)
+    pub(crate) fn take_fault(
+        &self,
+        request: RequestInfo<'_>,
+        recipients: Recipients,
+    ) -> Option<Fault> {
+        locked(&self.live).faults.take(request, recipients)
     }
 
     /// Counts triggered faults in `counts`, so that one that is used up stays so when the program
     /// opens the cluster again. Call this before the first request.
     pub fn remember(&self, counts: &LostSessions) {
-        locked(&self.changing).faults.share_counts(counts.clone());
+        locked(&self.live).faults.share_counts(counts.clone());
     }
 
     /// The faults that haven't met any request.
     #[must_use]
     pub fn unused_faults(&self) -> Vec<Fault> {
-        locked(&self.changing).faults.unused()
+        locked(&self.live).faults.unused()
     }
 
     /// Opens a connection to the state for one session.
     pub(crate) fn connect(&self) -> Result<Store, store::Error> {
-        let first = locked(&self.first).take_if(|first| first.is_on_disk());
+        let first = locked(&self.initial_store).take_if(|first| first.is_on_disk());
         first.map_or_else(|| Store::connect(self.endpoint.clone()), Ok)
     }
 
@@ -227,22 +231,22 @@ impl Cluster {
     }
 }
 
-impl Changing {
+impl LiveState {
     /// Applies the changes that open sessions can notice: the conditions of the nodes, the key
     /// limit and the faults. New nodes join only when the cluster is opened again.
-    fn follow(&mut self, described: Settings, clock: &Clock) {
+    fn apply(&mut self, new: Settings, clock: &Clock) {
         clock.tick();
         let now = clock.now();
-        let Condition { settings, timelines } = Arc::make_mut(&mut self.condition);
+        let Snapshot { settings, timelines } = Arc::make_mut(&mut self.snapshot);
         for (node, timeline) in settings.nodes.iter_mut().zip(timelines) {
-            let described = described.nodes.iter().find(|described| described.id == node.id);
-            if let Some(described) = described.filter(|described| **described != *node) {
-                timeline.follow(described, now);
-                *node = described.clone();
+            let new = new.nodes.iter().find(|new| new.id == node.id);
+            if let Some(new) = new.filter(|new| **new != *node) {
+                timeline.apply(new, now);
+                *node = new.clone();
             }
         }
-        settings.max_keys = described.max_keys;
-        settings.unreachable = described.unreachable;
-        self.faults.replace(described.faults);
+        settings.max_keys = new.max_keys;
+        settings.unreachable = new.unreachable;
+        self.faults.replace(new.faults);
     }
 }

@@ -5,18 +5,18 @@ use std::sync::Arc;
 use crate::cluster::fault::{Fault, Operation, Stop};
 use crate::cluster::settings::{Node, Settings};
 use crate::cluster::timeline::Timeline;
-use crate::cluster::{Cluster, Condition};
+use crate::cluster::{Cluster, Snapshot};
 use crate::types::{Handle, Key, Milliseconds, NodeId, NodeStatus, Outcome, ReturnCode};
 
 /// The properties of a key that decide which nodes hold it.
 #[derive(Clone, Copy)]
-pub(crate) struct Whereabouts {
+pub(crate) struct KeyPlacement {
     pub handle: Handle,
     pub token: bool,
     pub created: Milliseconds,
 }
 
-impl From<&Key> for Whereabouts {
+impl From<&Key> for KeyPlacement {
     fn from(key: &Key) -> Self {
         Self { handle: key.handle, token: key.token, created: key.created }
     }
@@ -26,7 +26,7 @@ impl From<&Key> for Whereabouts {
 #[derive(Clone)]
 pub(crate) struct Nodes {
     cluster: Arc<Cluster>,
-    condition: Arc<Condition>,
+    snapshot: Arc<Snapshot>,
     /// The node that the session used last.
     last: NodeId,
     /// Whether the session can't switch to another node.
@@ -37,8 +37,8 @@ pub(crate) struct Nodes {
 impl Nodes {
     /// The current nodes, for a session that used `last`.
     pub fn new(cluster: &Arc<Cluster>, last: NodeId, is_pinned: bool) -> Self {
-        let condition = cluster.current_condition();
-        Self { cluster: Arc::clone(cluster), condition, last, is_pinned, fault: None }
+        let snapshot = cluster.current_snapshot();
+        Self { cluster: Arc::clone(cluster), snapshot, last, is_pinned, fault: None }
     }
 
     /// The same nodes, during a request with this fault.
@@ -48,7 +48,7 @@ impl Nodes {
 
     /// The current settings.
     pub fn settings(&self) -> &Settings {
-        &self.condition.settings
+        &self.snapshot.settings
     }
 
     /// The time on the cluster's clock.
@@ -61,14 +61,14 @@ impl Nodes {
         let nodes = &self.settings().nodes;
         let from = nodes.iter().position(|node| node.id == self.last).unwrap_or(0);
         let (before, after) = nodes.split_at(from);
-        let next = after.iter().chain(before).find(|node| self.answers(node));
+        let next = after.iter().chain(before).find(|node| self.responds(node));
         next.map_or(self.last, |node| node.id)
     }
 
     /// Whether any node answers.
-    pub fn any_answers(&self) -> bool {
+    pub fn any_responds(&self) -> bool {
         let settings = self.settings();
-        !settings.unreachable && settings.nodes.iter().any(|node| self.answers(node))
+        !settings.unreachable && settings.nodes.iter().any(|node| self.responds(node))
     }
 
     /// The code that the fault ends the request with, and the moment. An operation that changes
@@ -105,12 +105,12 @@ impl Nodes {
     /// Success on the nodes that hold the key, and `absent` on the others that are up. For a
     /// session key, only its own node is listed.
     pub fn held_on(&self, key: &Key, absent: ReturnCode) -> Vec<NodeStatus> {
-        self.asked_for(key, |_| absent)
+        self.key_statuses(key, |_| absent)
     }
 
     /// The status of each node after a key was stored.
     pub fn stored_on(&self, key: &Key) -> Vec<NodeStatus> {
-        self.asked_for(key, |node| match self.is_read_only(node) {
+        self.key_statuses(key, |node| match self.is_read_only(node) {
             true => ReturnCode::WRITE_REFUSED,
             false => ReturnCode::NOT_SYNCHRONIZED,
         })
@@ -138,23 +138,23 @@ impl Nodes {
     }
 
     /// Whether any node that answers holds the key.
-    pub fn hold(&self, key: Whereabouts) -> bool {
+    pub fn hold(&self, key: KeyPlacement) -> bool {
         self.settings().nodes.iter().any(|node| self.holds(node, key))
     }
 
     /// Whether every node certainly holds every key, so that single keys needn't be checked.
     pub fn hold_everything(&self) -> bool {
-        let everywhere = |node: &Node| self.answers(node) && node.synchronization_delay == 0;
-        self.nothing_happened() && self.settings().nodes.iter().all(everywhere)
+        let everywhere = |node: &Node| self.responds(node) && node.synchronization_delay == 0;
+        self.has_no_outages() && self.settings().nodes.iter().all(everywhere)
     }
 
     /// Whether no node has a period of being down or read-only, past or future.
-    pub fn nothing_happened(&self) -> bool {
-        self.condition.timelines.iter().all(Timeline::is_blank)
+    pub fn has_no_outages(&self) -> bool {
+        self.snapshot.timelines.iter().all(Timeline::is_empty)
     }
 
     /// Whether a session key is lost because its node has gone down since it was made.
-    pub fn have_lost(&self, key: Whereabouts) -> bool {
+    pub fn have_lost(&self, key: KeyPlacement) -> bool {
         let home = self.home(key.handle);
         let node = self.settings().nodes.iter().find(|node| node.id == home);
         let timeline = node.and_then(|node| self.timeline(node));
@@ -164,7 +164,7 @@ impl Nodes {
     /// The time until all nodes are synchronized, if the cluster isn't changed meanwhile.
     pub fn time_to_settle(&self) -> Milliseconds {
         let now = self.now();
-        let timelines = &self.condition.timelines;
+        let timelines = &self.snapshot.timelines;
         let changes = timelines.iter().filter_map(|timeline| timeline.last_change(now));
         let delays = self.settings().nodes.iter().map(|node| node.synchronization_delay);
         (changes.max().unwrap_or(now) - now).saturating_add(delays.max().unwrap_or(0))
@@ -177,12 +177,13 @@ impl Nodes {
         if known { handle.node() } else { self.session_node() }
     }
 
-    fn answers(&self, node: &Node) -> bool {
-        let silent = self.fault.as_ref().filter(|fault| fault.down).and_then(|fault| fault.node);
+    fn responds(&self, node: &Node) -> bool {
+        let unresponsive =
+            self.fault.as_ref().filter(|fault| fault.down).and_then(|fault| fault.node);
         // Reading the clock takes longer than the other checks.
-        let is_up = |timeline: &Timeline| timeline.is_blank() || timeline.is_up(self.now());
+        let is_up = |timeline: &Timeline| timeline.is_empty() || timeline.is_up(self.now());
         self.timeline(node).is_none_or(is_up)
-            && silent != Some(node.id)
+            && unresponsive != Some(node.id)
             && (!self.is_pinned || node.id == self.last)
     }
 
@@ -194,14 +195,14 @@ impl Nodes {
 
     /// Whether a node answers and holds the key. The node that made it has it at once, the others
     /// have it later. A session key is lost when its node goes down.
-    fn holds(&self, node: &Node, key: Whereabouts) -> bool {
-        let Some(timeline) = self.timeline(node).filter(|_| self.answers(node)) else {
+    fn holds(&self, node: &Node, key: KeyPlacement) -> bool {
+        let Some(timeline) = self.timeline(node).filter(|_| self.responds(node)) else {
             return false;
         };
         match (node.id == self.home(key.handle), key.token) {
             (true, true) => true,
             (true, false) => {
-                timeline.is_blank() || !timeline.went_down_since(key.created, self.now())
+                timeline.is_empty() || !timeline.went_down_since(key.created, self.now())
             }
             (false, token) => {
                 token && timeline.has_received(key.created, node.synchronization_delay, self.now())
@@ -215,12 +216,12 @@ impl Nodes {
 
     fn timeline(&self, node: &Node) -> Option<&Timeline> {
         let at = self.settings().nodes.iter().position(|known| known.id == node.id)?;
-        self.condition.timelines.get(at)
+        self.snapshot.timelines.get(at)
     }
 
     /// Success on the nodes that hold the key, and the code from `absent` on the others. For a
     /// session key, only its own node is listed.
-    fn asked_for(&self, key: &Key, absent: impl Fn(&Node) -> ReturnCode) -> Vec<NodeStatus> {
+    fn key_statuses(&self, key: &Key, absent: impl Fn(&Node) -> ReturnCode) -> Vec<NodeStatus> {
         let mut statuses = self.statuses(|node| {
             if self.holds(node, key.into()) { ReturnCode::SUCCESS } else { absent(node) }
         });
@@ -233,7 +234,7 @@ impl Nodes {
     fn statuses(&self, code: impl Fn(&Node) -> ReturnCode) -> Vec<NodeStatus> {
         let fault = self.faulty_node();
         let code = |node: &Node| match fault {
-            _ if !self.answers(node) => ReturnCode::SERVER_UNAVAILABLE,
+            _ if !self.responds(node) => ReturnCode::SERVER_UNAVAILABLE,
             Some((faulty, code)) if faulty == node.id => code,
             _ => code(node),
         };

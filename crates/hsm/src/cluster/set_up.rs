@@ -95,7 +95,7 @@ fn write(
         for row in &rows {
             change.put_user(row)?;
         }
-        users::vouch_for(&change, &cluster_key)?;
+        users::update_mac(&change, &cluster_key)?;
         HandlePlan::new(&settings.first_handles).save(&change, &cluster_key)?;
         change.commit()?;
     } else {

@@ -27,10 +27,10 @@ impl Periods {
     }
 
     /// Applies a new description: extends or ends the current period, and drops future ones.
-    fn follow(&mut self, wanted: Option<Period>, now: Milliseconds) {
+    fn apply(&mut self, wanted: Option<Period>, now: Milliseconds) {
         self.0.retain(|period| period.from <= now);
-        let going_on = self.0.last_mut().filter(|period| period.covers(now));
-        match (going_on, wanted) {
+        let current = self.0.last_mut().filter(|period| period.covers(now));
+        match (current, wanted) {
             (Some(period), Some(wanted)) if wanted.covers(now) => period.until = wanted.until,
             (period, wanted) => {
                 if let Some(period) = period {
@@ -53,12 +53,12 @@ impl Timeline {
     /// The history of a node that begins with this description.
     pub fn new(node: &Node, now: Milliseconds) -> Self {
         let mut timeline = Self::default();
-        timeline.follow(node, now);
+        timeline.apply(node, now);
         timeline
     }
 
     /// Applies a new description of the node from now on.
-    pub fn follow(&mut self, node: &Node, now: Milliseconds) {
+    pub fn apply(&mut self, node: &Node, now: Milliseconds) {
         let later = |wait: Milliseconds| now.saturating_add(wait);
         let from = match (node.up, node.down_after, node.up_after) {
             (true, None, None) => None,
@@ -66,9 +66,9 @@ impl Timeline {
             _ => Some(now),
         };
         let down = from.map(|from| Period { from, until: node.up_after.map(later) });
-        self.down.follow(down, now);
+        self.down.apply(down, now);
         let read_only = node.read_only.then_some(Period { from: now, until: None });
-        self.read_only.follow(read_only, now);
+        self.read_only.apply(read_only, now);
     }
 
     /// Whether the node is up.
@@ -82,7 +82,7 @@ impl Timeline {
     }
 
     /// Whether there is no period of being down or read-only, past or future.
-    pub fn is_blank(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.down.0.is_empty() && self.read_only.0.is_empty()
     }
 
@@ -140,7 +140,7 @@ mod tests {
     fn timeline(steps: &[(Milliseconds, Node)]) -> Timeline {
         let mut timeline = Timeline::default();
         for (now, node) in steps {
-            timeline.follow(node, *now);
+            timeline.apply(node, *now);
         }
         timeline
     }
@@ -165,7 +165,7 @@ mod tests {
         let mut history = timeline(&[(100, node(|node| node.read_only = true))]);
         assert!(history.is_up(150) && history.is_read_only(150));
         assert!(history.has_received(99, 0, 150) && !history.has_received(100, 0, 150));
-        history.follow(&Node::new(1), 200);
+        history.apply(&Node::new(1), 200);
         assert!(!history.is_read_only(200) && history.has_received(100, 0, 200));
         assert!(!history.went_down_since(0, 300));
     }
@@ -176,7 +176,7 @@ mod tests {
         let refusing = node(|node| node.read_only = true);
         let mut history = timeline(&[(100, both), (200, refusing)]);
         assert_eq!(history.arrival(150, 0), None);
-        history.follow(&Node::new(1), 300);
+        history.apply(&Node::new(1), 300);
         assert_eq!(history.arrival(150, 0), Some(300));
     }
 
@@ -198,7 +198,7 @@ mod tests {
     fn a_new_description_replaces_what_was_still_to_come() {
         let later = node(|node| node.down_after = Some(50));
         let history = timeline(&[(100, later), (120, Node::new(1))]);
-        assert!(history.is_up(150) && history.is_blank());
+        assert!(history.is_up(150) && history.is_empty());
         let early_return = node(|node| (node.up, node.up_after) = (false, Some(5)));
         let history = timeline(&[(100, down()), (120, early_return)]);
         assert!(!history.is_up(124) && history.is_up(125));

@@ -7,7 +7,7 @@
 use rand_core::Rng;
 use sha2::{Digest, Sha256};
 
-use crate::cluster::proof;
+use crate::cluster::record_mac;
 use crate::crypto::password::{self, Cost, SALT_LENGTH};
 use crate::crypto::random::Random;
 use crate::crypto::seal::{self, KEY_LENGTH, SealingKey, Unsealable};
@@ -159,7 +159,7 @@ pub fn quorum_key(user: &UserRow, cluster_key: &SealingKey) -> Outcome<QuorumKey
 }
 
 /// Checks that no other user has this public key. Otherwise, one person could approve as two users.
-pub fn check_own_key(
+pub fn check_key_is_unique(
     view: &View<'_>,
     key: &QuorumKey,
     user: UserId,
@@ -176,7 +176,7 @@ pub fn check_own_key(
 }
 
 /// Registers a user's public key for approvals, replacing an earlier one, and renews the users'
-/// proof.
+/// MAC.
 pub fn register_key(
     change: &Change<'_>,
     key: &QuorumKey,
@@ -185,9 +185,9 @@ pub fn register_key(
     cluster_key: &SealingKey,
     random: &mut Random,
 ) -> Outcome<()> {
-    check_own_key(&change.read(), key, user, cluster_key)?;
+    check_key_is_unique(&change.read(), key, user, cluster_key)?;
     change.set_quorum_key(user, &seal_quorum_key(key, user, name, cluster_key, random)?)?;
-    Ok(vouch_for(change, cluster_key)?)
+    Ok(update_mac(change, cluster_key)?)
 }
 
 /// Binds a quorum key to its user, so that a swapped or edited key is noticed.
@@ -195,33 +195,33 @@ fn quorum_key_context(user: UserId, name: &str) -> Vec<u8> {
     [&b"kmu quorum key 1"[..], &user.to_be_bytes(), name.as_bytes()].concat()
 }
 
-/// The name of the users' proof among the records.
-const USERS_PROOF: &str = "users";
+/// The name of the users' MAC among the records.
+const USERS_MAC: &str = "users";
 
 /// The name of the users' digest among the records.
 const USERS_DIGEST: &str = "users digest";
 
-/// The users with their digest and proof.
+/// The users with their digest and MAC.
 pub fn list(view: &View<'_>) -> Result<UserList, store::Error> {
-    view.users_with([USERS_DIGEST, USERS_PROOF])
+    view.users_with([USERS_DIGEST, USERS_MAC])
 }
 
-/// Renews the digest and the proof of the users after a change.
-pub fn vouch_for(change: &Change<'_>, cluster_key: &SealingKey) -> Result<(), store::Error> {
+/// Renews the digest and the MAC of the users after a change.
+pub fn update_mac(change: &Change<'_>, cluster_key: &SealingKey) -> Result<(), store::Error> {
     let content = users_content(&change.read().user_rows()?);
     change.set_blob(USERS_DIGEST, &Sha256::digest(&content))?;
-    change.set_blob(USERS_PROOF, &proof::of(&content, cluster_key))
+    change.set_blob(USERS_MAC, &record_mac::compute(&content, cluster_key))
 }
 
 /// The users that a node knows, checked before a login, when the cluster key isn't known yet. The
 /// digest reveals accidental damage, which would otherwise look like a wrong password. An attacker
 /// could rewrite the digest; [`check`] protects against that.
-pub fn undamaged(list: &UserList, node: NodeId) -> Outcome<Vec<UserRow>> {
+pub fn intact_rows(list: &UserList, node: NodeId) -> Outcome<Vec<UserRow>> {
     let [digest, _] = &list.records;
     // A missing digest is accepted: accidental damage doesn't remove it.
-    let is_whole =
+    let is_intact =
         digest.as_ref().is_none_or(|digest| **digest == *Sha256::digest(users_content(&list.rows)));
-    if list.rows.is_empty() || !is_whole {
+    if list.rows.is_empty() || !is_intact {
         return Err(ReturnCode::RECORD_DAMAGED.into());
     }
     Ok(store::known_to(&list.rows, Some(node)))
@@ -230,11 +230,11 @@ pub fn undamaged(list: &UserList, node: NodeId) -> Outcome<Vec<UserRow>> {
 /// Checks that only kmu has changed the users: nobody was added, removed, renamed or given another
 /// type, slot or public key.
 pub fn check(list: &UserList, cluster_key: &SealingKey) -> Outcome<()> {
-    let [_, proof] = &list.records;
-    proof::check(&users_content(&list.rows), proof.as_deref(), cluster_key)
+    let [_, tag] = &list.records;
+    record_mac::verify(&users_content(&list.rows), tag.as_deref(), cluster_key)
 }
 
-/// The data of the users that the proof covers. Failed logins are left out: they are counted while
+/// The data of the users that the MAC covers. Failed logins are left out: they are counted while
 /// the cluster key isn't known.
 fn users_content(users: &[UserRow]) -> Vec<u8> {
     let mut content = b"kmu users 1".to_vec();

@@ -144,8 +144,8 @@ impl PublicKey {
         if let Some(curve) = self.curve() {
             return Ok(curve.uncompressed(given)? == self.modulus);
         }
-        let own = SubjectPublicKeyInfoRef::from_der(&self.der).map_err(|_| Error::Encoding)?;
-        Ok(own.subject_public_key.as_bytes() == Some(given))
+        let info = SubjectPublicKeyInfoRef::from_der(&self.der).map_err(|_| Error::Encoding)?;
+        Ok(info.subject_public_key.as_bytes() == Some(given))
     }
 }
 

@@ -98,14 +98,14 @@ impl Curve {
         let mut secret = Zeroizing::new(vec![0; self.length]);
         let mut point = vec![0; 1 + 2 * self.length];
         let form = point_conversion_form_t::POINT_CONVERSION_UNCOMPRESSED;
-        let (place, length) = (point.as_mut_ptr(), point.len());
+        let (output, length) = (point.as_mut_ptr(), point.len());
         // SAFETY: both halves are parts of the key. AWS-LC writes no more than the lengths.
         let written = unsafe {
             succeeded(EC_KEY_generate_key(key.get()))?;
             let number = EC_KEY_get0_private_key(key.get());
             succeeded(BN_bn2bin_padded(secret.as_mut_ptr(), secret.len(), number))?;
             let public = EC_KEY_get0_public_key(key.get());
-            EC_POINT_point2oct(self.group(), public, form, place, length, ptr::null_mut())
+            EC_POINT_point2oct(self.group(), public, form, output, length, ptr::null_mut())
         };
         (written == length).then_some((secret, point))
     }
@@ -182,9 +182,10 @@ impl EcKey {
     pub fn shared_secret(&self, point: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
         let point = self.curve.point(point)?;
         let mut shared = Zeroizing::new(vec![0; self.curve.length]);
-        let (place, length) = (shared.as_mut_ptr().cast(), shared.len());
+        let (output, length) = (shared.as_mut_ptr().cast(), shared.len());
         // SAFETY: both values are whole. AWS-LC writes no more than the length of the buffer.
-        let written = unsafe { ECDH_compute_key(place, length, point.get(), self.key.get(), None) };
+        let written =
+            unsafe { ECDH_compute_key(output, length, point.get(), self.key.get(), None) };
         usize::try_from(written).is_ok_and(|written| written == length).then_some(shared)
     }
 }

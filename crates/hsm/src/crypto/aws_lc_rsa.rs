@@ -43,9 +43,9 @@ impl RsaKey {
             let mut whole = vec![0; length.checked_sub(block.len())?];
             whole.extend_from_slice(block);
             let (mut signature, mut written) = (vec![0; length], 0);
-            let (place, data) = (signature.as_mut_ptr(), whole.as_ptr());
+            let (output, data) = (signature.as_mut_ptr(), whole.as_ptr());
             let signed =
-                RSA_sign_raw(key, &mut written, place, length, data, length, RSA_NO_PADDING);
+                RSA_sign_raw(key, &mut written, output, length, data, length, RSA_NO_PADDING);
             ERR_clear_error();
             (signed == 1 && written == length).then_some(signature)
         }

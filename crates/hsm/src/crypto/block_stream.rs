@@ -55,7 +55,7 @@ impl BlockStream {
             _ => Err(Error::WrappingKey),
         }?;
         let (block, left) = match (scheme, key) {
-            (CipherScheme::Counter { block, bits }, _) => (1, room(block, *bits)?),
+            (CipherScheme::Counter { block, bits }, _) => (1, counter_capacity(block, *bits)?),
             (_, WrappingKey::Des3(_)) => (8, u128::MAX),
             _ => (16, u128::MAX),
         };
@@ -65,7 +65,7 @@ impl BlockStream {
 
     /// The length of the output for `more` bytes of data. Only at the end of padded data that are
     /// decrypted, it is an upper limit.
-    pub fn most(&self, more: usize, is_last: bool) -> usize {
+    pub fn max_output(&self, more: usize, is_last: bool) -> usize {
         let all = self.rest.len() + more;
         let whole = all - all % self.block;
         match (self.is_padded, self.direction, is_last) {
@@ -79,7 +79,7 @@ impl BlockStream {
     /// Processes the next part of the data, and returns the finished blocks.
     pub fn update(&mut self, part: &[u8]) -> Result<Zeroizing<Vec<u8>>, Error> {
         self.left = self.left.checked_sub(part.len() as u128).ok_or(Error::PlaintextLength)?;
-        let whole = self.most(part.len(), false);
+        let whole = self.max_output(part.len(), false);
         self.rest.extend_from_slice(part);
         let rest = Zeroizing::new(self.rest[whole..].to_vec());
         let mut ready = std::mem::replace(&mut self.rest, rest);
@@ -109,7 +109,7 @@ impl BlockStream {
 }
 
 /// The number of bytes until a counter with this many bits repeats.
-fn room(block: &[u8], bits: u32) -> Result<u128, Error> {
+fn counter_capacity(block: &[u8], bits: u32) -> Result<u128, Error> {
     let block = block.try_into().map_err(|_| Error::WrapParameters)?;
     match bits {
         1..128 => {
@@ -129,16 +129,16 @@ where
     use CipherScheme::{Cbc, CbcPadded, Ecb};
     use Direction::{Decrypt, Encrypt};
     let cipher = C::new_from_slice(key).map_err(|_| Error::WrappingKey)?;
-    let wrong = |_| Error::WrapParameters;
+    let invalid = |_| Error::WrapParameters;
     Ok(match (scheme, direction) {
         (Ecb, Encrypt) => Box::new(move |data| cipher.encrypt_blocks(whole::<C>(data))),
         (Ecb, Decrypt) => Box::new(move |data| cipher.decrypt_blocks(whole::<C>(data))),
-        (Cbc(vector) | CbcPadded(vector), Encrypt) => {
-            let mut mode = Encryptor::inner_iv_slice_init(cipher, vector).map_err(wrong)?;
+        (Cbc(iv) | CbcPadded(iv), Encrypt) => {
+            let mut mode = Encryptor::inner_iv_slice_init(cipher, iv).map_err(invalid)?;
             Box::new(move |data| mode.encrypt_blocks(whole::<C>(data)))
         }
-        (Cbc(vector) | CbcPadded(vector), Decrypt) => {
-            let mut mode = Decryptor::inner_iv_slice_init(cipher, vector).map_err(wrong)?;
+        (Cbc(iv) | CbcPadded(iv), Decrypt) => {
+            let mut mode = Decryptor::inner_iv_slice_init(cipher, iv).map_err(invalid)?;
             Box::new(move |data| mode.decrypt_blocks(whole::<C>(data)))
         }
         _ => return Err(Error::WrappingKey),
@@ -185,7 +185,7 @@ mod tests {
     const BLOCK: [u8; 16] = [0xfe; 16];
 
     /// Encrypts data in parts of this length, and decrypts them again.
-    fn there_and_back(
+    fn round_trip(
         scheme: &CipherScheme,
         key: WrappingKey<'_>,
         data: &[u8],
@@ -195,9 +195,9 @@ mod tests {
             let mut stream = BlockStream::new(scheme, key, direction).unwrap();
             let mut result = Vec::new();
             for part in data.chunks(part) {
-                let most = stream.most(part.len(), false);
+                let max_output = stream.max_output(part.len(), false);
                 let ready = stream.update(part).unwrap();
-                assert!(ready.len() <= most);
+                assert!(ready.len() <= max_output);
                 result.extend_from_slice(&ready);
             }
             result.extend_from_slice(&stream.finish().unwrap());
@@ -213,7 +213,7 @@ mod tests {
     fn openssl_encrypts_the_same() {
         let data: Vec<u8> = (0..=255).cycle().take(480).collect();
         let (aes, des) = ([7; 32], *b"0123456789abcdefghijklmn");
-        for (scheme, key, name, vector) in [
+        for (scheme, key, name, iv) in [
             (CipherScheme::Ecb, WrappingKey::Aes(&aes[..16]), "aes-128-ecb", &[][..]),
             (CipherScheme::Cbc(BLOCK.into()), WrappingKey::Aes(&aes[..24]), "aes-192-cbc", &BLOCK),
             (CipherScheme::Cbc(BLOCK.into()), WrappingKey::Aes(&aes), "aes-256-cbc", &BLOCK),
@@ -227,23 +227,23 @@ mod tests {
             (CipherScheme::Cbc(vec![9; 8]), WrappingKey::Des3(&des), "des-ede3-cbc", &[9; 8]),
         ] {
             let (WrappingKey::Aes(bytes) | WrappingKey::Des3(bytes)) = key else { unreachable!() };
-            let (name, bytes, vector) = (format!("-{name}"), digits(bytes), digits(vector));
+            let (name, bytes, iv) = (format!("-{name}"), digits(bytes), digits(iv));
             let mut arguments = vec!["enc", &name, "-nopad", "-K", &bytes];
-            if !vector.is_empty() {
-                arguments.extend(["-iv", &vector]);
+            if !iv.is_empty() {
+                arguments.extend(["-iv", &iv]);
             }
             let expected = openssl(&arguments, &data).unwrap();
             for part in [1, 7, 16, 100, 480] {
-                assert_eq!(there_and_back(&scheme, key, &data, part), expected, "{name} {part}");
+                assert_eq!(round_trip(&scheme, key, &data, part), expected, "{name} {part}");
             }
         }
         let key = digits(&aes);
         for length in [0, 1, 15, 16, 17, 32] {
             let (scheme, data) = (CipherScheme::CbcPadded(BLOCK.into()), &data[..length]);
-            let vector = digits(&BLOCK);
-            let expected = openssl(&["enc", "-aes-256-cbc", "-K", &key, "-iv", &vector], data);
+            let iv = digits(&BLOCK);
+            let expected = openssl(&["enc", "-aes-256-cbc", "-K", &key, "-iv", &iv], data);
             for part in [1, 16, 17] {
-                let encrypted = there_and_back(&scheme, WrappingKey::Aes(&aes), data, part);
+                let encrypted = round_trip(&scheme, WrappingKey::Aes(&aes), data, part);
                 assert_eq!(encrypted, expected.clone().unwrap(), "{length} {part}");
             }
         }

@@ -67,7 +67,7 @@ pub struct Issuer<'a> {
 /// # Errors
 /// [`Error::InvalidKey`] for keys that are not RSA, [`Error::Encoding`] for invalid names.
 pub fn issue(statement: &Statement<'_>, issuer: &Issuer<'_>) -> Result<Vec<u8>, Error> {
-    let profile = Profile {
+    let profile = CertificateProfile {
         subject: Name::from_str(statement.subject).map_err(|_| Error::Encoding)?,
         issuer: Name::from_str(issuer.name).map_err(|_| Error::Encoding)?,
         authority: statement.authority,
@@ -166,13 +166,13 @@ fn private_key(der: &[u8]) -> Result<PrivateKey, Error> {
 }
 
 /// The names and extensions of a certificate.
-struct Profile {
+struct CertificateProfile {
     subject: Name,
     issuer: Name,
     authority: Option<u8>,
 }
 
-impl BuilderProfile for Profile {
+impl BuilderProfile for CertificateProfile {
     fn get_issuer(&self, _subject: &Name) -> Name {
         self.issuer.clone()
     }
@@ -197,10 +197,10 @@ impl BuilderProfile for Profile {
         let mut extensions: Vec<Extension> = Vec::new();
         extensions.push(constraints.to_extension(subject, &extensions)?);
         extensions.push(KeyUsage(usage).to_extension(subject, &extensions)?);
-        let own = SubjectKeyIdentifier::try_from(holder)?;
-        extensions.push(own.to_extension(subject, &extensions)?);
-        let above = AuthorityKeyIdentifier::try_from(issuer)?;
-        extensions.push(above.to_extension(subject, &extensions)?);
+        let subject_id = SubjectKeyIdentifier::try_from(holder)?;
+        extensions.push(subject_id.to_extension(subject, &extensions)?);
+        let authority_id = AuthorityKeyIdentifier::try_from(issuer)?;
+        extensions.push(authority_id.to_extension(subject, &extensions)?);
         Ok(extensions)
     }
 }
@@ -210,19 +210,19 @@ mod tests {
     use super::*;
     use crate::crypto::{random, rsa as rsa_key};
 
-    struct Holder {
+    struct TestSubject {
         name: &'static str,
         private: zeroize::Zeroizing<Vec<u8>>,
         public: Vec<u8>,
     }
 
-    fn holder(name: &'static str, seed: u64) -> Holder {
+    fn holder(name: &'static str, seed: u64) -> TestSubject {
         let private = rsa_key::generate(2048, 65_537, &mut random::from_seed(seed, 0)).unwrap();
         let public = rsa_key::public_key_of(&private).unwrap();
-        Holder { name, private, public }
+        TestSubject { name, private, public }
     }
 
-    fn certificate(holder: &Holder, issuer: &Holder, authority: Option<u8>) -> Vec<u8> {
+    fn certificate(holder: &TestSubject, issuer: &TestSubject, authority: Option<u8>) -> Vec<u8> {
         let statement = Statement { subject: holder.name, public_key: &holder.public, authority };
         issue(&statement, &Issuer { name: issuer.name, private_key: &issuer.private }).unwrap()
     }
@@ -242,7 +242,8 @@ mod tests {
         assert!(!is_chain(&[]));
         assert!(!is_chain(&[&first, &third]), "a link is missing");
         assert!(!is_chain(&[&third, &second]), "a leaf is no authority");
-        let pretended = certificate(&middle, &Holder { name: root.name, ..holder("", 4) }, Some(0));
+        let pretended =
+            certificate(&middle, &TestSubject { name: root.name, ..holder("", 4) }, Some(0));
         assert!(!is_chain(&[&first, &pretended]), "signed with another key");
         for at in [40, second.len() / 2, second.len() - 1] {
             let mut changed = second.clone();

@@ -4,7 +4,7 @@ use rand_core::CryptoRng;
 use zeroize::Zeroizing;
 
 use super::wrap::rsa_transport::{self, OaepParameters};
-use super::wrap::{self, DRAWN_VECTOR_LENGTH, Hash, Mechanism, Parameters, WrappingKey, gcm};
+use super::wrap::{self, GENERATED_IV_LENGTH, Hash, Mechanism, Parameters, WrappingKey, gcm};
 use super::{Error, bare_rsa};
 
 /// An encryption scheme with its parameters.
@@ -70,7 +70,7 @@ impl CipherScheme {
     pub(crate) fn check(&self) -> Result<(), Error> {
         let (vector, tag_length) = match self {
             Self::Gcm { vector, tag_length, .. } => (vector.len(), *tag_length),
-            Self::GcmWithVector { tag_length, .. } => (DRAWN_VECTOR_LENGTH, *tag_length),
+            Self::GcmWithVector { tag_length, .. } => (GENERATED_IV_LENGTH, *tag_length),
             _ => return Ok(()),
         };
         let fits = matches!(vector, 12 | 16) && matches!(tag_length, 4 | 8 | 12..=16);
@@ -142,9 +142,9 @@ pub(crate) fn convert(
             let parameters =
                 Parameters { additional_data, tag_length: *tag_length, ..Parameters::default() };
             if direction == Direction::Decrypt {
-                return gcm::unwrap_with_drawn_vector(key, &parameters, data);
+                return gcm::unwrap_with_generated_iv(key, &parameters, data);
             }
-            gcm::wrap_with_drawn_vector(key, &parameters, data, random)
+            gcm::wrap_with_generated_iv(key, &parameters, data, random)
         }
         (CipherScheme::KeyWrap(mechanism), WrappingKey::Aes(_), Direction::Encrypt) => {
             wrap::wrap(*mechanism, &Parameters::default(), key, data, random)

@@ -31,7 +31,7 @@ impl GcmStream {
     }
 
     /// The length of the output for `more` bytes of data.
-    pub fn most(&self, more: usize, is_last: bool) -> usize {
+    pub fn max_output(&self, more: usize, is_last: bool) -> usize {
         match (self.direction, is_last) {
             (Direction::Encrypt, false) => more,
             (Direction::Encrypt, true) => more + self.tag_length,

@@ -17,7 +17,7 @@ use super::signature::{Mechanism, Scheme, padded_length, with_hash};
 use super::signed_hash::HashScheme;
 use super::{Error, aws_lc_ec, aws_lc_rsa, bare_rsa, ed25519, fast_rsa, numbers};
 
-/// Upper limit for the signatures that [`EcKey::advance_generator`] discards. At least one in four
+/// Upper limit for the signatures that [`EcSigner::advance_generator`] discards. At least one in four
 /// has the full length.
 const ATTEMPTS: usize = 256;
 
@@ -25,22 +25,22 @@ const ATTEMPTS: usize = 256;
 pub struct SigningKey {
     /// PKCS#8.
     der: Zeroizing<Vec<u8>>,
-    kind: Kind,
+    signer: Signer,
 }
 
-enum Kind {
-    Ec(EcKey),
-    Rsa(Box<RsaKey>),
+enum Signer {
+    Ec(EcSigner),
+    Rsa(Box<RsaSigner>),
 }
 
-struct EcKey {
+struct EcSigner {
     curve: &'static Curve,
     secret: Zeroizing<Vec<u8>>,
     fast: Option<aws_lc_ec::EcKey>,
     engine: Engine,
 }
 
-struct RsaKey {
+struct RsaSigner {
     fast: Option<RsaKeyPair>,
     /// Opened only for schemes that AWS-LC doesn't support.
     portable: OnceCell<rsa::PrivateKey>,
@@ -54,19 +54,22 @@ impl Engine {
     /// # Errors
     /// [`Error::InvalidKey`] if it is neither an RSA nor an EC key.
     pub fn open(self, private_key: &[u8]) -> Result<SigningKey, Error> {
-        let kind = if let Ok((curve, secret)) = PrivateKey::scalar(private_key) {
+        let signer = if let Ok((curve, secret)) = PrivateKey::scalar(private_key) {
             let fast = curve.aws_lc(self).and_then(|curve| curve.open(&secret));
-            Kind::Ec(EcKey { curve, secret, fast, engine: self })
+            Signer::Ec(EcSigner { curve, secret, fast, engine: self })
         } else {
             let fast = (self == Self::AwsLc).then(|| RsaKeyPair::from_pkcs8(private_key).ok());
-            let key =
-                RsaKey { fast: fast.flatten(), portable: OnceCell::new(), bare: OnceCell::new() };
+            let key = RsaSigner {
+                fast: fast.flatten(),
+                portable: OnceCell::new(),
+                bare: OnceCell::new(),
+            };
             if key.fast.is_none() {
                 key.portable(private_key)?;
             }
-            Kind::Rsa(Box::new(key))
+            Signer::Rsa(Box::new(key))
         };
-        Ok(SigningKey { der: Zeroizing::new(private_key.to_vec()), kind })
+        Ok(SigningKey { der: Zeroizing::new(private_key.to_vec()), signer })
     }
 }
 
@@ -94,14 +97,14 @@ impl SigningKey {
     ) -> Result<Vec<u8>, Error> {
         let scheme = HashScheme::of(mechanism);
         let hash = || scheme.hash(mechanism.hash, message);
-        match (&self.kind, mechanism.scheme) {
-            (Kind::Rsa(key), Scheme::Pkcs1 | Scheme::Pss) => {
+        match (&self.signer, mechanism.scheme) {
+            (Signer::Rsa(key), Scheme::Pkcs1 | Scheme::Pss) => {
                 key.sign(&self.der, scheme, &hash(), random)
             }
-            (Kind::Ec(key), Scheme::Ecdsa) if key.curve.is_edwards() => {
+            (Signer::Ec(key), Scheme::Ecdsa) if key.curve.is_edwards() => {
                 ed25519::sign(&key.secret, message)
             }
-            (Kind::Ec(key), Scheme::Ecdsa) => {
+            (Signer::Ec(key), Scheme::Ecdsa) => {
                 let hash = hash();
                 let signature = key.sign_as_der(&hash, random)?;
                 if key.engine == Engine::Portable {
@@ -123,15 +126,15 @@ impl SigningKey {
         hash: &[u8],
         random: &mut dyn CryptoRng,
     ) -> Result<Vec<u8>, Error> {
-        match (&self.kind, scheme) {
-            (Kind::Rsa(key), HashScheme::Pkcs1 | HashScheme::Pss(..)) => {
+        match (&self.signer, scheme) {
+            (Signer::Rsa(key), HashScheme::Pkcs1 | HashScheme::Pss(..)) => {
                 key.sign(&self.der, scheme, hash, random)
             }
-            (Kind::Ec(key), HashScheme::Ecdsa) => {
+            (Signer::Ec(key), HashScheme::Ecdsa) => {
                 let (r, s) = key.sign(hash, random)?;
                 Ok([r, s].concat())
             }
-            (Kind::Ec(key), HashScheme::Ed25519ph) if key.curve.is_edwards() => {
+            (Signer::Ec(key), HashScheme::Ed25519ph) if key.curve.is_edwards() => {
                 ed25519::sign_hash(&key.secret, hash)
             }
             _ => Err(Error::InvalidKey),
@@ -143,17 +146,17 @@ impl SigningKey {
     /// # Errors
     /// [`Error::InvalidKey`] if it isn't an RSA key, or the block isn't below the modulus.
     pub fn sign_block(&self, block: &[u8], random: &mut dyn CryptoRng) -> Result<Vec<u8>, Error> {
-        match &self.kind {
-            Kind::Rsa(key) => match key.bare(&self.der).and_then(|key| key.sign(block)) {
+        match &self.signer {
+            Signer::Rsa(key) => match key.bare(&self.der).and_then(|key| key.sign(block)) {
                 Some(signature) => Ok(signature),
                 None => bare_rsa::sign(key.portable(&self.der)?, block, random),
             },
-            Kind::Ec(_) => Err(Error::InvalidKey),
+            Signer::Ec(_) => Err(Error::InvalidKey),
         }
     }
 }
 
-impl EcKey {
+impl EcSigner {
     /// Signs a hash. Returns r and s, each as long as the order.
     fn sign(&self, hash: &[u8], random: &mut dyn CryptoRng) -> Result<(Vec<u8>, Vec<u8>), Error> {
         match self.fast.as_ref().and_then(|key| key.sign(hash)) {
@@ -186,7 +189,7 @@ impl EcKey {
     }
 }
 
-impl RsaKey {
+impl RsaSigner {
     fn sign(
         &self,
         der: &[u8],

@@ -23,7 +23,7 @@ pub enum Kind {
 }
 
 /// A row of the table of types.
-struct Row {
+struct KindInfo {
     kind: Kind,
     number: u32,
     name: &'static str,
@@ -31,18 +31,23 @@ struct Row {
     lengths: (usize, usize, usize),
 }
 
-const TABLE: [Row; 4] = [
-    Row { kind: Kind::GenericSecret, number: 16, name: "GENERIC_SECRET", lengths: (1, 3584, 1) },
-    Row { kind: Kind::Rc4, number: 18, name: "RC4", lengths: (1, 256, 1) },
-    Row { kind: Kind::Des3, number: 21, name: "DES3", lengths: (24, 24, 1) },
-    Row { kind: Kind::Aes, number: 31, name: "AES", lengths: (16, 32, 8) },
+const TABLE: [KindInfo; 4] = [
+    KindInfo {
+        kind: Kind::GenericSecret,
+        number: 16,
+        name: "GENERIC_SECRET",
+        lengths: (1, 3584, 1),
+    },
+    KindInfo { kind: Kind::Rc4, number: 18, name: "RC4", lengths: (1, 256, 1) },
+    KindInfo { kind: Kind::Des3, number: 21, name: "DES3", lengths: (24, 24, 1) },
+    KindInfo { kind: Kind::Aes, number: 31, name: "AES", lengths: (16, 32, 8) },
 ];
 
 impl Kind {
     /// All types, ascending by number.
     pub const ALL: [Self; 4] = [Self::GenericSecret, Self::Rc4, Self::Des3, Self::Aes];
 
-    fn row(self) -> &'static Row {
+    fn row(self) -> &'static KindInfo {
         match self {
             Self::GenericSecret => &TABLE[0],
             Self::Rc4 => &TABLE[1],
@@ -253,7 +258,7 @@ mod tests {
     impl TryCryptoRng for Stubborn {}
 
     #[test]
-    fn a_weak_triple_des_key_is_drawn_again() {
+    fn a_weak_triple_des_key_is_regenerated() {
         let mut stubborn = Stubborn(0);
         let key = generate(Kind::Des3, 24, &mut stubborn).unwrap();
         assert_eq!(key.as_slice(), [[0x10; 8], [0x20; 8], [0x31; 8]].as_flattened());

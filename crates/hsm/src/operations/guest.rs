@@ -10,7 +10,7 @@ use crate::cluster::handle_plan::HandlePlan;
 use crate::cluster::{Cluster, StartError};
 use crate::crypto::seal::{KEY_LENGTH, SealingKey};
 use crate::operations::search::find_key::FindKey;
-use crate::session::logged::Logged;
+use crate::session::audit::AuditSession;
 use crate::session::login::{GUEST, Login, cluster_key};
 use crate::session::{Session, keys};
 use crate::store::{Store, UserRow};
@@ -32,7 +32,7 @@ impl Cluster {
         let mut key: Box<SealingKey> = Box::new(Zeroizing::new([0; KEY_LENGTH]));
         session.random.fill_bytes(key.as_mut().as_mut());
         session.public_keys = Some(std::mem::replace(&mut session.state, Store::in_memory()?));
-        session.logged = Logged::default();
+        session.audit = AuditSession::default();
         let change = session.state.change()?;
         change.put_user(&UserRow {
             id: GUEST,

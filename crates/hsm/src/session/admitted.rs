@@ -2,12 +2,12 @@
 
 use std::cell::Cell;
 
-use crate::cluster::fault::{Asked, Fault, Operation, RequestInfo, Stop};
+use crate::cluster::fault::{Fault, Operation, Recipients, RequestInfo, Stop};
 use crate::cluster::nodes::Nodes;
 use crate::crypto::seal::SealingKey;
 use crate::session::Session;
-use crate::session::announced::Announced;
 use crate::session::login::{CryptoUser, Login};
+use crate::session::pending_event::PendingEvent;
 use crate::types::{
     Answer, LoginType, NodeId, NodeStatus, Outcome, Reason, Refusal, ReturnCode, Status, UserId,
     UserType,
@@ -26,14 +26,14 @@ pub struct Admitted<'s> {
     lost_answer: Option<ReturnCode>,
     /// Whether the node has already confirmed that it knows the user.
     is_known: Cell<bool>,
-    pub(crate) announced: Announced,
+    pub(crate) announced: PendingEvent,
 }
 
 impl Session {
     /// Begins a request. If there is a fault for it, the fault applies now, and this waits for its
     /// delay. If the request is refused, so are all of its operations.
     pub fn begin<'r>(&mut self, request: impl Into<RequestInfo<'r>>) -> Admitted<'_> {
-        self.begin_with(request.into(), self.asked(), &mut None)
+        self.begin_with(request.into(), self.recipients(), &mut None)
     }
 
     /// Asks the session's node for random bytes, which needs no login. Only the faults for `command`
@@ -41,7 +41,7 @@ impl Session {
     #[must_use]
     pub fn generate_random(&mut self, command: &str, bytes: &mut [u8]) -> Answer<()> {
         let request = RequestInfo { command, operation: Operation::Read, user: None };
-        let admitted = self.begin_with(request, Asked::ByName, &mut None).check();
+        let admitted = self.begin_with(request, Recipients::ByName, &mut None).check();
         Answer::local(admitted.map(|()| self.fill_random(bytes)))
     }
 
@@ -53,13 +53,13 @@ impl Session {
     ) -> Vec<Admitted<'s>> {
         let (request, mut common) = (request.into(), None);
         let begin =
-            |session: &'s mut Self| session.begin_with(request, session.asked(), &mut common);
+            |session: &'s mut Self| session.begin_with(request, session.recipients(), &mut common);
         sessions.iter_mut().map(begin).collect()
     }
 
     /// The nodes that an ordinary request reaches from the session's node.
-    fn asked(&self) -> fn(NodeId) -> Asked {
-        if self.is_pinned { Asked::Only } else { Asked::First }
+    fn recipients(&self) -> fn(NodeId) -> Recipients {
+        if self.is_pinned { Recipients::Only } else { Recipients::First }
     }
 
     /// Begins a request with the `common` fault, or else with the one that is set for it. That one
@@ -67,19 +67,19 @@ impl Session {
     fn begin_with(
         &mut self,
         request: RequestInfo<'_>,
-        asked: fn(NodeId) -> Asked,
+        recipients: fn(NodeId) -> Recipients,
         common: &mut Option<Fault>,
     ) -> Admitted<'_> {
         let nodes = self.find_nodes();
         let user = request.user.or(self.login.as_ref().map(Login::name));
         let node = nodes.session_node();
-        let take = || self.cluster.take_fault(RequestInfo { user, ..request }, asked(node));
+        let take = || self.cluster.take_fault(RequestInfo { user, ..request }, recipients(node));
         let fault = common.take().or_else(take);
         let mut delay = fault.as_ref().map_or(0, |fault| fault.delay);
         let refusal = fault.as_ref().and_then(|fault| fault.refusal(node));
         if refusal == Some((ReturnCode::IN_PROGRESS, Stop::Before)) {
             // The HSM stays busy, however often the client asks.
-            delay = delay.saturating_add(self.patience);
+            delay = delay.saturating_add(self.retry_limit);
         }
         // The nodes answer in parallel, so wait only once.
         let others = fault.clone().filter(|fault| fault.node.is_none());
@@ -104,7 +104,7 @@ impl Session {
         let fault = nodes.fault_refusal(operation);
         let (refusal, lost_answer) = match fault {
             _ if waited.is_err() => (waited.err(), None),
-            _ if !nodes.any_answers() => (Some(ReturnCode::DAEMON_UNREACHABLE.into()), None),
+            _ if !nodes.any_responds() => (Some(ReturnCode::DAEMON_UNREACHABLE.into()), None),
             Some((code, Stop::Before)) => (Some(code.into()), None),
             Some((code, Stop::After)) => (None, Some(code)),
             None => (None, None),
@@ -115,7 +115,7 @@ impl Session {
             refusal,
             lost_answer,
             is_known: Cell::new(false),
-            announced: Announced::default(),
+            announced: PendingEvent::default(),
         }
     }
 
@@ -151,11 +151,11 @@ impl Admitted<'_> {
         let login = self.session.login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
         let node = self.nodes.session_node();
         if !self.is_known.get() {
-            let memory = self.session.memory()?;
-            if !memory.as_ref().is_some_and(|memory| memory.has_node(node)) {
+            let cache = self.session.cache()?;
+            if !cache.as_ref().is_some_and(|cache| cache.has_node(node)) {
                 login.check(&self.session.state.read(), node)?;
-                if let Some(mut memory) = memory {
-                    memory.add_node(node);
+                if let Some(mut cache) = cache {
+                    cache.add_node(node);
                 }
             }
             self.is_known.set(true);

@@ -2,7 +2,7 @@
 
 use crate::cluster::StartError;
 use crate::session::Session;
-use crate::session::logged::Logged;
+use crate::session::audit::AuditSession;
 use crate::session::login::Login;
 use crate::store::Store;
 use crate::types::{Handle, NodeId};
@@ -34,13 +34,13 @@ impl Session {
             let failed = |_| StartError::Damaged("its keys can't be converted");
             session.upgrade(&login.cluster_key).map_err(failed)?;
         }
-        session.login = self.login.as_ref().map(Login::again);
+        session.login = self.login.as_ref().map(Login::duplicate);
         session.losses = self.losses.clone();
         session.client = self.client;
-        session.logged = Logged { is_companion: true, ..self.logged };
+        session.audit = AuditSession { is_companion: true, ..self.audit };
         session.allows_same_ids = self.allows_same_ids;
         session.reserve.size = self.reserve.size;
-        session.patience = self.patience;
+        session.retry_limit = self.retry_limit;
         Ok(session)
     }
 

@@ -32,10 +32,12 @@ impl Session {
     /// the one who is logged in.
     #[must_use]
     pub fn other_crypto_users(&self) -> Vec<(UserId, String)> {
-        let own = self.login.as_ref().map(|login| login.user);
+        let current = self.login.as_ref().map(|login| login.user);
         let users = self.state.read().users().unwrap_or_default().into_iter();
         users
-            .filter(|user| user_type(user) == Some(UserType::CryptoUser) && Some(user.id) != own)
+            .filter(|user| {
+                user_type(user) == Some(UserType::CryptoUser) && Some(user.id) != current
+            })
             .map(|user| (user.id, user.name))
             .collect()
     }

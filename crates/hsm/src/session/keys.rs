@@ -1,7 +1,7 @@
 //! The keys of a session. They are in its own store or in the cluster's, sealed, and available only
 //! if a node holds them.
 
-use crate::cluster::nodes::{Nodes, Whereabouts};
+use crate::cluster::nodes::{KeyPlacement, Nodes};
 use crate::crypto::mac;
 use crate::crypto::random::Random;
 use crate::crypto::seal::{self, SealingKey};
@@ -77,23 +77,23 @@ pub(crate) fn id_is_taken(view: &View<'_>, key: &Key) -> Outcome<bool> {
 impl Session {
     /// The row of a key, and whether it is a token key.
     pub(crate) fn key_row(&self, handle: Handle) -> Result<Option<(KeyRow, bool)>, store::Error> {
-        let own = self.session_keys.read().key(handle.0)?.map(|row| (row, false));
+        let in_session = self.session_keys.read().key(handle.0)?.map(|row| (row, false));
         let stored = || Ok(self.state.read().key(handle.0)?.map(|row| (row, true)));
-        own.map_or_else(stored, |own| Ok(Some(own)))
+        in_session.map_or_else(stored, |in_session| Ok(Some(in_session)))
     }
 
-    fn whereabouts(&self, handle: u64) -> Result<Option<Whereabouts>, store::Error> {
+    fn placement(&self, handle: u64) -> Result<Option<KeyPlacement>, store::Error> {
         let row = self.key_row(Handle(handle))?;
-        Ok(row.map(|(row, token)| whereabouts(&row.index, token)))
+        Ok(row.map(|(row, token)| placement(&row.index, token)))
     }
 
     /// Deletes the session keys of nodes that have gone down since the keys were made.
     pub(super) fn forget_lost_keys(&mut self, nodes: &Nodes) {
-        if nodes.nothing_happened() {
+        if nodes.has_no_outages() {
             return;
         }
         let is_lost = |handle: &u64| {
-            self.whereabouts(*handle).ok().flatten().is_some_and(|key| nodes.have_lost(key))
+            self.placement(*handle).ok().flatten().is_some_and(|key| nodes.have_lost(key))
         };
         let handles = self.session_keys.read().find_keys(&KeyFilter::default());
         let lost: Vec<_> = handles.unwrap_or_default().into_iter().filter(is_lost).collect();
@@ -113,15 +113,15 @@ impl Session {
 /// Opens the row of a key.
 pub(crate) fn open_row(row: &KeyRow, token: bool, cluster_key: &SealingKey) -> Outcome<OpenKey> {
     let opened = record::decode(&seal::unseal(cluster_key, &row.sealed, CONTEXT)?);
-    let is_whole = |OpenKey { key, .. }: &OpenKey| {
+    let is_intact = |OpenKey { key, .. }: &OpenKey| {
         let check_value = hidden_check_value(&key.check_value, cluster_key);
         key.token == token && index(key, check_value) == row.index
     };
-    Ok(opened.filter(is_whole).ok_or(ReturnCode::RECORD_DAMAGED)?)
+    Ok(opened.filter(is_intact).ok_or(ReturnCode::RECORD_DAMAGED)?)
 }
 
-fn whereabouts(index: &KeyIndex, token: bool) -> Whereabouts {
-    Whereabouts { handle: Handle(index.handle), token, created: index.created }
+fn placement(index: &KeyIndex, token: bool) -> KeyPlacement {
+    KeyPlacement { handle: Handle(index.handle), token, created: index.created }
 }
 
 impl Admitted<'_> {
@@ -146,24 +146,24 @@ impl Admitted<'_> {
         is_visible: impl Fn(u8, UserId, &[UserId]) -> bool,
     ) -> Outcome<OpenKey> {
         let check = |class, owner, shared_with: &[UserId], key| {
-            let is_there = is_visible(class, owner, shared_with) && self.nodes.hold(key);
-            if is_there { Ok(()) } else { Err(ReturnCode::INVALID_HANDLE) }
+            let is_available = is_visible(class, owner, shared_with) && self.nodes.hold(key);
+            if is_available { Ok(()) } else { Err(ReturnCode::INVALID_HANDLE) }
         };
-        let memory = self.session.memory()?;
-        if let Some(open) = memory.as_ref().and_then(|memory| memory.key(handle)) {
+        let cache = self.session.cache()?;
+        if let Some(open) = cache.as_ref().and_then(|cache| cache.key(handle)) {
             let Key { class, owner, shared_with, token, created, .. } = &open.key;
-            let key = Whereabouts { handle, token: *token, created: *created };
+            let key = KeyPlacement { handle, token: *token, created: *created };
             check(class.number(), *owner, shared_with, key)?;
-            return Ok(open.again());
+            return Ok(open.duplicate());
         }
         let Some((row, token)) = self.session.key_row(handle)? else {
             return Ok(self.public_key_of_guest(handle)?.ok_or(ReturnCode::INVALID_HANDLE)?);
         };
         let found = &row.index;
-        check(found.class, found.owner, &found.shared_with, whereabouts(found, token))?;
+        check(found.class, found.owner, &found.shared_with, placement(found, token))?;
         let open = open_row(&row, token, cluster_key)?;
-        if let Some(mut memory) = memory {
-            memory.add_key(open.again());
+        if let Some(mut cache) = cache {
+            cache.add_key(open.duplicate());
         }
         Ok(open)
     }
@@ -184,7 +184,7 @@ impl Admitted<'_> {
             return Ok(handles);
         }
         let mut failure = None;
-        handles.retain(|handle| match self.session.whereabouts(*handle) {
+        handles.retain(|handle| match self.session.placement(*handle) {
             Ok(key) => key.is_some_and(|key| self.nodes.hold(key)),
             Err(error) => {
                 failure = Some(error);

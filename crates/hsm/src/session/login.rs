@@ -8,7 +8,7 @@ use crate::cluster::users;
 use crate::crypto::random::Random;
 use crate::crypto::seal::SealingKey;
 use crate::session::Session;
-use crate::session::memory::Memory;
+use crate::session::cache::ReadCache;
 use crate::session::signing_keys::SigningKeys;
 use crate::store::{self, Change, Store, UserRow, View};
 use crate::types::{
@@ -29,7 +29,7 @@ pub(crate) struct Login {
     /// The session's number in its tokens, set when the first one is requested.
     pub session: Option<SessionId>,
     pub signing_keys: SigningKeys,
-    pub memory: RefCell<Memory>,
+    pub cache: RefCell<ReadCache>,
 }
 
 impl Login {
@@ -40,9 +40,9 @@ impl Login {
         cluster_key: Box<SealingKey>,
     ) -> Self {
         let signing_keys = SigningKeys::default();
-        let memory = RefCell::default();
+        let cache = RefCell::default();
         let user_type = Cell::new(user_type);
-        Self { user, user_type, name, cluster_key, session: None, signing_keys, memory }
+        Self { user, user_type, name, cluster_key, session: None, signing_keys, cache }
     }
 
     /// The user's type.
@@ -84,11 +84,11 @@ impl Login {
     /// Forgets the keys that the session has read.
     pub fn forget_keys(&mut self) {
         self.signing_keys = SigningKeys::default();
-        self.memory = RefCell::default();
+        self.cache = RefCell::default();
     }
 
     /// The same login for another session.
-    pub fn again(&self) -> Self {
+    pub fn duplicate(&self) -> Self {
         let (name, cluster_key) = (self.name.clone(), self.cluster_key.clone());
         Self::new(self.user, self.user_type(), name, cluster_key)
     }
@@ -98,7 +98,7 @@ impl Login {
     }
 
     /// The number of this session in its tokens, which is generated when it is first needed.
-    pub fn draw_session(&mut self, node: NodeId, random: &mut Random) -> SessionId {
+    pub fn session_id(&mut self, node: NodeId, random: &mut Random) -> SessionId {
         *self.session.get_or_insert_with(|| {
             let mut session = SessionId::default();
             random.fill_bytes(&mut session);
@@ -155,7 +155,7 @@ impl Session {
         let unknown = self.nodes().settings().firmware.unknown_user();
         let node = self.nodes().session_node();
         let list = users::list(&self.state.read())?;
-        let mut known = users::undamaged(&list, node)?.into_iter();
+        let mut known = users::intact_rows(&list, node)?.into_iter();
         let user = known.find(|row| users::is_named(row, login_type, name)).ok_or(unknown)?;
         let user_type = users::user_type(&user).ok_or(unknown)?;
         if user.login_failures >= MAX_LOGIN_FAILURES {

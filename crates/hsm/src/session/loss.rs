@@ -9,7 +9,7 @@ use crate::session::login::GUEST;
 
 /// The number of times that a client has lost its sessions.
 #[derive(Clone, Default)]
-pub(super) struct Losses {
+pub(super) struct LossCount {
     all: Arc<AtomicU64>,
     /// The value of `all` at this session's last request.
     noticed: u64,
@@ -18,7 +18,7 @@ pub(super) struct Losses {
 impl Session {
     /// Adds this session to the client of `other`: a fault that ends one session ends both.
     pub fn join(&mut self, other: &Self) {
-        self.losses = Losses { all: Arc::clone(&other.losses.all), noticed: other.losses() };
+        self.losses = LossCount { all: Arc::clone(&other.losses.all), noticed: other.losses() };
     }
 
     /// The number of times that a fault has ended the sessions of this client.

@@ -2,14 +2,14 @@
 //! Nothing here knows the content of a request.
 
 mod admitted;
-mod announced;
+pub(crate) mod audit;
+mod cache;
 mod companion;
 mod completion;
 pub(crate) mod keys;
-pub(crate) mod logged;
 pub(crate) mod login;
 mod loss;
-mod memory;
+mod pending_event;
 pub(crate) mod permit;
 mod progress;
 pub(crate) mod public_keys;
@@ -34,10 +34,10 @@ use crate::types::{
     Answer, ClientSdk, Clock, FipsState, Handle, HsmType, Milliseconds, NodeId, Outcome,
     ReturnCode, Status, UserType,
 };
-use logged::Logged;
+use audit::AuditSession;
+use cache::ReadCache;
 use login::Login;
-use loss::Losses;
-use memory::Memory;
+use loss::LossCount;
 
 pub use admitted::Admitted;
 pub use completion::CompletionData;
@@ -65,10 +65,10 @@ pub struct Session {
     pub(crate) allows_same_ids: bool,
     pub(crate) reserve: Reserve,
     /// The time for which the client goes on asking a busy HSM.
-    pub(crate) patience: Milliseconds,
+    pub(crate) retry_limit: Milliseconds,
     progress: Option<ProgressHook>,
-    pub(crate) logged: Logged,
-    losses: Losses,
+    pub(crate) audit: AuditSession,
+    losses: LossCount,
 }
 
 /// Handles for future session keys.
@@ -92,7 +92,7 @@ impl Cluster {
     /// # Errors
     /// If the state can't be opened again, or the system provides no random bytes.
     pub fn session(self: &Arc<Self>) -> Result<Session, StartError> {
-        self.session_with(self.condition().settings.session_node, false)
+        self.session_with(self.snapshot().settings.session_node, false)
     }
 
     /// Begins a session with a single node. Changes to users then affect only this node.
@@ -108,9 +108,9 @@ impl Cluster {
         node: NodeId,
         is_pinned: bool,
     ) -> Result<Session, StartError> {
-        let logged = Logged::new(self);
+        let audit = AuditSession::new(self);
         let mut state = self.connect()?;
-        state.is_logged = logged.number.is_some();
+        state.is_logged = audit.number.is_some();
         Ok(Session {
             cluster: Arc::clone(self),
             state,
@@ -123,10 +123,10 @@ impl Cluster {
             client: ClientSdk::default(),
             allows_same_ids: false,
             reserve: Reserve::default(),
-            patience: 0,
+            retry_limit: 0,
             progress: None,
-            logged,
-            losses: Losses::default(),
+            audit,
+            losses: LossCount::default(),
         })
     }
 }
@@ -161,13 +161,13 @@ impl Session {
     /// The vendor of the cluster.
     #[must_use]
     pub fn vendor(&self) -> Vendor {
-        self.cluster.condition().settings.vendor
+        self.cluster.snapshot().settings.vendor
     }
 
     /// The generation of the cluster's firmware, to which a generation of clients belongs.
     #[must_use]
     pub fn firmware(&self) -> Firmware {
-        self.cluster.condition().settings.firmware
+        self.cluster.snapshot().settings.firmware
     }
 
     /// The user who is logged in.
@@ -203,15 +203,15 @@ impl Session {
 
     /// Sets how long the client goes on asking a busy HSM (0xbb) before it gives up. By default, it
     /// asks once.
-    pub fn set_patience(&mut self, patience: Milliseconds) {
-        self.patience = patience;
+    pub fn set_patience(&mut self, retry_limit: Milliseconds) {
+        self.retry_limit = retry_limit;
     }
 
     /// The status that every request would get now, if no node answers.
     #[must_use]
     pub fn unreachable(&self) -> Option<Status> {
         let lost = || Answer::<()>::local(Err(ReturnCode::DAEMON_UNREACHABLE.into())).status;
-        (!self.nodes().any_answers()).then(lost)
+        (!self.nodes().any_responds()).then(lost)
     }
 
     /// The time until all nodes are synchronized, if the cluster doesn't change meanwhile.
@@ -257,14 +257,14 @@ impl Session {
 
     /// The data that this login has read from the current version of the state. `None` if nobody is
     /// logged in, or the database doesn't show whether it has changed.
-    pub(crate) fn memory(&self) -> Result<Option<RefMut<'_, Memory>>, store::Error> {
+    pub(crate) fn cache(&self) -> Result<Option<RefMut<'_, ReadCache>>, store::Error> {
         let Some(login) = &self.login else { return Ok(None) };
         let Some(versions) = self.state.version()?.zip(self.session_keys.version()?) else {
             return Ok(None);
         };
-        let mut memory = login.memory.borrow_mut();
-        memory.renew(versions);
-        Ok(Some(memory))
+        let mut cache = login.cache.borrow_mut();
+        cache.invalidate_if_changed(versions);
+        Ok(Some(cache))
     }
 
     /// The cryptographic implementation. With a seed, it is the portable one, so that every run
@@ -400,7 +400,7 @@ mod tests {
             down: false,
             stop: None,
         };
-        for (code, patience, expected) in [
+        for (code, retry_limit, expected) in [
             (ReturnCode::IN_PROGRESS, 0, 5),
             (ReturnCode::IN_PROGRESS, 700, 705),
             (ReturnCode::STORAGE_FAILURE, 700, 5),
@@ -408,7 +408,7 @@ mod tests {
             let settings = Settings { faults: vec![busy(code)], ..Settings::default() };
             let cluster = cluster_with(settings);
             let mut session = cluster.session().unwrap();
-            session.set_patience(patience);
+            session.set_patience(retry_limit);
             let mut session = session.another().unwrap();
             let begun = session.clock().now();
             let refused = session.begin(Operation::Find).find_key(&FindKey::default());

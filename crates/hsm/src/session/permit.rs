@@ -2,7 +2,7 @@
 //! either all or none.
 
 use crate::session::login::Login;
-use crate::session::tokens::{self, Kept};
+use crate::session::tokens::{self, StoredToken};
 use crate::session::{Admitted, Session};
 use crate::store::Change;
 use crate::types::{
@@ -17,13 +17,13 @@ pub(crate) struct Permit {
     client: ClientSdk,
     /// The request's node. Officers have separate tokens for each node.
     node: NodeId,
-    needed: Vec<Demand>,
-    given: Vec<(Service, Handle)>,
+    needed: Vec<Requirement>,
+    redeemed: Vec<(Service, Handle)>,
 }
 
 /// The approvals that a service needs, for a key or in general.
 #[derive(Clone)]
-struct Demand {
+struct Requirement {
     service: Service,
     key: Handle,
     m_value: u8,
@@ -32,25 +32,26 @@ struct Demand {
 
 impl Permit {
     /// Adds the approvals that a service needs for a key, if the key has a quorum.
-    pub(crate) fn ask(&mut self, key: &Key, service: Service) {
+    pub(crate) fn require(&mut self, key: &Key, service: Service) {
         let wanted = (service, key.handle);
-        let asked = self.needed.iter().any(|demand| (demand.service, demand.key) == wanted);
+        let is_listed =
+            self.needed.iter().any(|required| (required.service, required.key) == wanted);
         let m_value = self.client.m_value(key, service);
-        if m_value > 1 && !asked && !self.given.contains(&wanted) {
+        if m_value > 1 && !is_listed && !self.redeemed.contains(&wanted) {
             let users = tokens::users_of(key);
-            self.needed.push(Demand { service, key: key.handle, m_value, users });
+            self.needed.push(Requirement { service, key: key.handle, m_value, users });
         }
     }
 
     /// Adds the approvals of `m_value` of these officers.
-    pub(crate) fn ask_officers(
+    pub(crate) fn require_officers(
         &mut self,
         (service, key): (Service, Handle),
         m_value: u8,
         users: Vec<UserId>,
     ) {
         if m_value > 1 {
-            self.needed.push(Demand { service, key, m_value, users });
+            self.needed.push(Requirement { service, key, m_value, users });
         }
     }
 
@@ -62,39 +63,40 @@ impl Permit {
         login: &Login,
         now: Milliseconds,
     ) -> Outcome<()> {
-        for demand in std::mem::take(&mut self.needed) {
+        for required in std::mem::take(&mut self.needed) {
             let tokens = tokens::load(&change.read(), &login.cluster_key)?;
-            let mine = tokens.iter().filter(|kept| {
-                let Token { service, key, requester, .. } = kept.token;
-                (service, key, requester) == (demand.service, demand.key, login.user)
-                    && kept.token.is_valid_on(self.node)
+            let candidates = tokens.iter().filter(|stored| {
+                let Token { service, key, requester, .. } = stored.token;
+                (service, key, requester) == (required.service, required.key, login.user)
+                    && stored.token.is_valid_on(self.node)
             });
             // A user may have several tokens. Use a valid one with the most approvals.
-            let approvals = |kept: &Kept| {
-                let counts = |user: &&UserId| demand.users.contains(user);
-                kept.approvers.iter().filter(counts).count()
+            let approvals = |stored: &StoredToken| {
+                let counts = |user: &&UserId| required.users.contains(user);
+                stored.approvers.iter().filter(counts).count()
             };
-            let best = mine.max_by_key(|kept| (kept.token.time_left(now) > 0, approvals(kept)));
+            let best = candidates
+                .max_by_key(|stored| (stored.token.time_left(now) > 0, approvals(stored)));
             let best = best.ok_or(ReturnCode::QUORUM_NOT_MET)?;
             if best.token.time_left(now) == 0 {
                 return Err(ReturnCode::TOKEN_TIMED_OUT.into());
             }
-            let (given, needed) = (approvals(best), demand.m_value);
+            let (given, needed) = (approvals(best), required.m_value);
             if given < usize::from(needed) {
                 return Err(Reason::TooFewApprovals { given, needed }.into());
             }
             // Officers have one token for each node, which are approved together. They allow only
             // one change, so all of them are used up.
-            let is_used_up = |other: &&Kept| {
+            let is_used_up = |other: &&StoredToken| {
                 other.row == best.row
-                    || demand.service.is_officers()
+                    || required.service.is_officers()
                         && (other.token.service, other.token.key, other.token.requester)
-                            == (demand.service, demand.key, login.user)
+                            == (required.service, required.key, login.user)
             };
             for used in tokens.iter().filter(is_used_up) {
                 change.delete_token(used.row)?;
             }
-            self.given.push((demand.service, demand.key));
+            self.redeemed.push((required.service, required.key));
         }
         Ok(())
     }
@@ -104,7 +106,7 @@ impl Admitted<'_> {
     /// An empty permit for this request.
     pub(crate) fn permit(&self) -> Permit {
         let (client, node) = (self.session.client, self.nodes.session_node());
-        Permit { client, node, needed: Vec::new(), given: Vec::new() }
+        Permit { client, node, needed: Vec::new(), redeemed: Vec::new() }
     }
 
     /// Uses up the tokens for all approvals in a permit. After an error, no token is used up.

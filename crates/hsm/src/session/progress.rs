@@ -28,14 +28,14 @@ impl Session {
             return Ok(());
         };
         let end = clock.now().saturating_add(time);
-        let mut given_up = false;
-        while !given_up && clock.now() < end {
+        let mut is_cancelled = false;
+        while !is_cancelled && clock.now() < end {
             let tick = Milliseconds::try_from(TICK.as_millis()).unwrap_or(Milliseconds::MAX);
             clock.sleep(tick.min(end.saturating_sub(clock.now())));
-            given_up = hook(Some(what));
+            is_cancelled = hook(Some(what));
         }
         hook(None);
-        if given_up { Err(cancelled()) } else { Ok(()) }
+        if is_cancelled { Err(cancelled()) } else { Ok(()) }
     }
 
     /// Runs a computation that may take seconds, in its own thread. If the hook cancels it, the

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 
 use sha2::{Digest, Sha256};
 
-use crate::cluster::nodes::Whereabouts;
+use crate::cluster::nodes::KeyPlacement;
 use crate::crypto::seal::SealingKey;
 use crate::session::login::cluster_key;
 use crate::session::{Admitted, Session, keys};
@@ -70,7 +70,7 @@ impl Admitted<'_> {
         let key = &open.key;
         let is_valid =
             is_public(key) && keys::index(key, row.index.check_value.clone()) == row.index;
-        (is_valid && self.nodes.hold(Whereabouts::from(key))).then_some(open)
+        (is_valid && self.nodes.hold(KeyPlacement::from(key))).then_some(open)
     }
 }
 

@@ -7,7 +7,7 @@ use crate::store::{Change, TokenRow, UserRow, View};
 use crate::types::{ClientSdk, Handle, Key, Outcome, ReturnCode, Token, UserId};
 
 /// A token in the state.
-pub(crate) struct Kept {
+pub(crate) struct StoredToken {
     /// The number of its row.
     pub row: i64,
     pub token: Token,
@@ -35,14 +35,14 @@ pub(crate) fn has_approvers(view: &View<'_>, key: &Key) -> Outcome<bool> {
 }
 
 /// Reads all tokens in the state.
-pub(crate) fn load(view: &View<'_>, cluster_key: &SealingKey) -> Outcome<Vec<Kept>> {
-    let kept = |row: TokenRow| {
+pub(crate) fn load(view: &View<'_>, cluster_key: &SealingKey) -> Outcome<Vec<StoredToken>> {
+    let stored = |row: TokenRow| {
         let token = Token::decode(&row.record, cluster_key).ok_or(ReturnCode::RECORD_DAMAGED)?;
         let approvals = seal::unseal(cluster_key, &row.approvals, &approvals_context(&row.record))?;
         let approvers = approvals.chunks_exact(2).map(|id| UserId::from_be_bytes([id[0], id[1]]));
-        Ok(Kept { row: row.id, token, approvers: approvers.collect(), record: row.record })
+        Ok(StoredToken { row: row.id, token, approvers: approvers.collect(), record: row.record })
     };
-    view.tokens()?.into_iter().map(kept).collect()
+    view.tokens()?.into_iter().map(stored).collect()
 }
 
 /// Whether there is any token for a key.
@@ -97,9 +97,9 @@ impl Session {
         let Some(session) = login.session else { return };
         let mut delete = || -> Outcome<()> {
             let change = state.change()?;
-            for kept in load(&change.read(), &login.cluster_key)? {
-                if kept.token.session == session {
-                    change.delete_token(kept.row)?;
+            for stored in load(&change.read(), &login.cluster_key)? {
+                if stored.token.session == session {
+                    change.delete_token(stored.row)?;
                 }
             }
             Ok(change.commit()?)

@@ -199,8 +199,9 @@ impl Key {
     /// The number of users who must approve a service. With 0 or 1, no other user has to.
     #[must_use]
     pub fn m_value_for(&self, service: Service) -> u8 {
-        let own = if service == Service::ManageKey { self.other(MANAGE_M_VALUE) } else { None };
-        own.unwrap_or(self.m_value)
+        let separate =
+            if service == Service::ManageKey { self.other(MANAGE_M_VALUE) } else { None };
+        separate.unwrap_or(self.m_value)
     }
 
     /// The number of approvals that is enough for every service.
@@ -268,7 +269,7 @@ pub struct OpenKey {
 
 impl OpenKey {
     /// A copy of the key.
-    pub(crate) fn again(&self) -> Self {
+    pub(crate) fn duplicate(&self) -> Self {
         Self { key: self.key.clone(), material: self.material.clone() }
     }
 }

@@ -27,16 +27,16 @@ const PUBLIC_EXPONENT: AttributeNumber = Attribute::PublicExponent as AttributeN
 const VALUE_LENGTH: AttributeNumber = Attribute::ValueLength as AttributeNumber;
 const CHECK_VALUE: AttributeNumber = Attribute::CheckValue as AttributeNumber;
 
-const HANDLE: AttributeNumber = OWN;
-const CREATED: AttributeNumber = OWN + 1;
-const OWNER: AttributeNumber = OWN + 2;
-const SHARED_WITH: AttributeNumber = OWN + 3;
-const M_VALUE: AttributeNumber = OWN + 4;
+const HANDLE: AttributeNumber = KMU_BASE;
+const CREATED: AttributeNumber = KMU_BASE + 1;
+const OWNER: AttributeNumber = KMU_BASE + 2;
+const SHARED_WITH: AttributeNumber = KMU_BASE + 3;
+const M_VALUE: AttributeNumber = KMU_BASE + 4;
 /// All boolean attributes except TOKEN, as a set.
-const BOOLEANS: AttributeNumber = OWN + 5;
+const BOOLEANS: AttributeNumber = KMU_BASE + 5;
 
 /// The first of kmu's own numbers.
-const OWN: AttributeNumber = 1 << 31;
+const KMU_BASE: AttributeNumber = 1 << 31;
 
 /// Encodes a key with its material.
 #[must_use]

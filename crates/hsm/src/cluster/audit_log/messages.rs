@@ -14,7 +14,7 @@ const REBOOTS: u32 = 0x107;
 
 /// One event of a request: an operation and its details.
 #[derive(Clone, Copy)]
-pub struct Step {
+pub struct LoggedOperation {
     pub operation: &'static str,
     details: Details,
 }
@@ -29,7 +29,7 @@ enum Details {
 }
 
 /// The HSMs that log a request.
-enum Where {
+enum LoggedOn {
     /// The session's HSM.
     Here,
     /// All that answered.
@@ -40,30 +40,30 @@ enum Where {
 
 /// The events of a request, each with its node, or without one for the cluster. The operations have
 /// their numbers if these are published.
-pub fn steps(event: &Event) -> Vec<(Option<NodeId>, Step)> {
+pub fn steps(event: &Event) -> Vec<(Option<NodeId>, LoggedOperation)> {
     let [first, second] = event.numbers;
-    let on = |operation, keys| Step { operation, details: Details::Keys(keys) };
-    let by = |operation| Step { operation, details: Details::User };
+    let on = |operation, keys| LoggedOperation { operation, details: Details::Keys(keys) };
+    let by = |operation| LoggedOperation { operation, details: Details::User };
     let wrapping = |key| on("CN_NIST_AES_WRAP (0x1e)", [key, 0]);
     let unwrapping = on("CN_UNWRAP_KEY (0x1b)", [first, 0]);
-    let copied = Where::Copied([first, 0]);
+    let copied = LoggedOn::Copied([first, 0]);
     let is_done = event.code.is_success();
-    let (steps, place) = match event.action {
-        Action::LogIn => (vec![by("CN_LOGIN (0xd)")], Where::Everywhere),
-        Action::LogOut => (vec![by("CN_LOGOUT (0xe)")], Where::Here),
-        Action::End => (vec![by("CN_APP_FINALIZE")], Where::Here),
-        Action::CreateUser => (vec![by("CN_CREATE_USER (0x3)")], Where::Everywhere),
-        Action::CreateOfficer => (vec![by("CN_CREATE_CO (0x4)")], Where::Everywhere),
-        Action::DeleteUser => (vec![by("CN_DELETE_USER (0xa1)")], Where::Everywhere),
-        Action::ChangePassword => (vec![by("CN_CHANGE_PSWD (0x9)")], Where::Everywhere),
-        Action::SetQuorum => (vec![by("CN_SET_M_VALUE")], Where::Everywhere),
-        Action::GetToken => (vec![by("CN_GET_TOKEN")], Where::Everywhere),
-        Action::ApproveToken => (vec![by("CN_APPROVE_TOKEN")], Where::Everywhere),
-        Action::DeleteToken => (vec![by("CN_DELETE_TOKEN")], Where::Everywhere),
+    let (steps, logged_on) = match event.action {
+        Action::LogIn => (vec![by("CN_LOGIN (0xd)")], LoggedOn::Everywhere),
+        Action::LogOut => (vec![by("CN_LOGOUT (0xe)")], LoggedOn::Here),
+        Action::End => (vec![by("CN_APP_FINALIZE")], LoggedOn::Here),
+        Action::CreateUser => (vec![by("CN_CREATE_USER (0x3)")], LoggedOn::Everywhere),
+        Action::CreateOfficer => (vec![by("CN_CREATE_CO (0x4)")], LoggedOn::Everywhere),
+        Action::DeleteUser => (vec![by("CN_DELETE_USER (0xa1)")], LoggedOn::Everywhere),
+        Action::ChangePassword => (vec![by("CN_CHANGE_PSWD (0x9)")], LoggedOn::Everywhere),
+        Action::SetQuorum => (vec![by("CN_SET_M_VALUE")], LoggedOn::Everywhere),
+        Action::GetToken => (vec![by("CN_GET_TOKEN")], LoggedOn::Everywhere),
+        Action::ApproveToken => (vec![by("CN_APPROVE_TOKEN")], LoggedOn::Everywhere),
+        Action::DeleteToken => (vec![by("CN_DELETE_TOKEN")], LoggedOn::Everywhere),
         Action::Generate => (vec![on("CN_GENERATE_KEY (0x17)", [first, 0])], copied),
         Action::GeneratePair => {
             let pair = on("CN_GENERATE_KEY_PAIR (0x19)", [first, second]);
-            (vec![pair], Where::Copied([second, first]))
+            (vec![pair], LoggedOn::Copied([second, first]))
         }
         Action::Create => (vec![on("CN_CREATE_OBJECT", [first, 0])], copied),
         Action::Import if is_done => (vec![wrapping(second), unwrapping], copied),
@@ -71,19 +71,21 @@ pub fn steps(event: &Event) -> Vec<(Option<NodeId>, Step)> {
         Action::Derive => (vec![on("CN_DERIVE_KEY", [first, 0])], copied),
         Action::Insert => (vec![on(INSERT, [first, 0])], copied),
         Action::Export if is_done => {
-            (vec![on("CN_WRAP_KEY (0x1a)", [first, 0]), wrapping(second)], Where::Here)
+            (vec![on("CN_WRAP_KEY (0x1a)", [first, 0]), wrapping(second)], LoggedOn::Here)
         }
-        Action::Export | Action::Wrap => (vec![on("CN_WRAP_KEY (0x1a)", [first, 0])], Where::Here),
-        Action::WrapBytes => (vec![wrapping(first)], Where::Here),
-        Action::Extract => (vec![on(EXTRACT, [first, 0])], Where::Here),
+        Action::Export | Action::Wrap => {
+            (vec![on("CN_WRAP_KEY (0x1a)", [first, 0])], LoggedOn::Here)
+        }
+        Action::WrapBytes => (vec![wrapping(first)], LoggedOn::Here),
+        Action::Extract => (vec![on(EXTRACT, [first, 0])], LoggedOn::Here),
         // The other HSMs don't have a session key yet.
         Action::Modify if first == second => (vec![on("CN_MODIFY_OBJECT", [first, 0])], copied),
-        Action::Modify => (vec![on("CN_MODIFY_OBJECT", [first, 0])], Where::Everywhere),
+        Action::Modify => (vec![on("CN_MODIFY_OBJECT", [first, 0])], LoggedOn::Everywhere),
         Action::Share => {
             let operation = "CN_SHARE_OBJECT (0x12)";
-            (vec![Step { operation, details: Details::Bare }], Where::Everywhere)
+            (vec![LoggedOperation { operation, details: Details::Bare }], LoggedOn::Everywhere)
         }
-        Action::Delete => (vec![on("CN_TOMBSTONE_OBJECT", [first, 0])], Where::Everywhere),
+        Action::Delete => (vec![on("CN_TOMBSTONE_OBJECT", [first, 0])], LoggedOn::Everywhere),
         Action::AddCertificate => return vec![(None, by("CreateObject"))],
         Action::ChangeCertificate => return vec![(None, by("SetAttributeValues"))],
         Action::DeleteCertificate => return vec![(None, by("DestroyObject"))],
@@ -94,19 +96,19 @@ pub fn steps(event: &Event) -> Vec<(Option<NodeId>, Step)> {
     nodes.sort_by_key(|node| *node != event.node);
     let Some((here, others)) = nodes.split_first() else { return Vec::new() };
     let mut all: Vec<_> = steps.iter().map(|step| (Some(*here), *step)).collect();
-    match place {
-        Where::Here => {}
-        Where::Everywhere => {
+    match logged_on {
+        LoggedOn::Here => {}
+        LoggedOn::Everywhere => {
             all.extend(others.iter().flat_map(|node| steps.iter().map(|step| (Some(*node), *step))))
         }
-        Where::Copied(keys) if is_done && !others.is_empty() => {
+        LoggedOn::Copied(keys) if is_done && !others.is_empty() => {
             let keys = keys.into_iter().filter(|key| *key != 0);
             all.extend(keys.clone().map(|key| (Some(*here), on(EXTRACT, [key, 0]))));
             for node in others {
                 all.extend(keys.clone().map(|key| (Some(*node), on(INSERT, [key, 0]))));
             }
         }
-        Where::Copied(_) => {}
+        LoggedOn::Copied(_) => {}
     }
     all
 }
@@ -115,7 +117,7 @@ const EXTRACT: &str = "CN_EXTRACT_MASKED_OBJECT_USER (0xf0)";
 const INSERT: &str = "CN_INSERT_MASKED_OBJECT_USER (0xf1)";
 
 /// An event of an HSM.
-pub fn message(time: u64, sequence: u64, event: &Event, step: &Step) -> String {
+pub fn message(time: u64, sequence: u64, event: &Event, step: &LoggedOperation) -> String {
     let seconds = DateTime::from_unix_duration(Duration::from_secs(time / 1_000_000));
     let date = seconds.map_or_else(
         |_| String::new(),

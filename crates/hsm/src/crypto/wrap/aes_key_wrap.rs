@@ -9,7 +9,7 @@ use cipher::{BlockCipherDecrypt, BlockCipherEncrypt};
 use zeroize::Zeroizing;
 
 /// The default initial value (RFC 3394, section 2.2.3.1).
-const DEFAULT_VECTOR: [u8; 8] = [0xa6; 8];
+const DEFAULT_IV: [u8; 8] = [0xa6; 8];
 
 /// The block size for PKCS#5 padding in bytes: half an AES block.
 const PADDED_BLOCK: usize = 8;
@@ -33,25 +33,25 @@ macro_rules! with_aes {
 pub(in crate::crypto) use with_aes;
 
 /// Mechanism 5: wraps 16, 24, 32, … bytes. The result is 8 bytes longer.
-pub(super) fn wrap(key: &[u8], vector: Option<&[u8]>, plaintext: &[u8]) -> Result<Vec<u8>, Error> {
-    let vector = vector.unwrap_or(&DEFAULT_VECTOR);
-    with_aes!(key, cipher => semiblock::wrap(&cipher, vector, plaintext))
+pub(super) fn wrap(key: &[u8], iv: Option<&[u8]>, plaintext: &[u8]) -> Result<Vec<u8>, Error> {
+    let iv = iv.unwrap_or(&DEFAULT_IV);
+    with_aes!(key, cipher => semiblock::wrap(&cipher, iv, plaintext))
 }
 
 /// Unwraps a blob from [`wrap`].
 pub(super) fn unwrap(
     key: &[u8],
-    vector: Option<&[u8]>,
+    iv: Option<&[u8]>,
     blob: &[u8],
 ) -> Result<Zeroizing<Vec<u8>>, Error> {
-    let vector = vector.unwrap_or(&DEFAULT_VECTOR);
-    with_aes!(key, cipher => semiblock::unwrap(&cipher, vector, blob))
+    let iv = iv.unwrap_or(&DEFAULT_IV);
+    with_aes!(key, cipher => semiblock::unwrap(&cipher, iv, blob))
 }
 
 /// Mechanism 4: pads and wraps. The result is 9 to 16 bytes longer.
 pub(super) fn wrap_pkcs5(
     key: &[u8],
-    vector: Option<&[u8]>,
+    iv: Option<&[u8]>,
     plaintext: &[u8],
 ) -> Result<Vec<u8>, Error> {
     let whole = plaintext.len() - plaintext.len() % PADDED_BLOCK;
@@ -60,24 +60,24 @@ pub(super) fn wrap_pkcs5(
     // The position is always smaller than the block, as the padding function requires.
     Pkcs7::raw_pad(&mut padded[whole..], plaintext.len() - whole);
     if padded.len() > PADDED_BLOCK {
-        return wrap(key, vector, &padded);
+        return wrap(key, iv, &padded);
     }
-    let vector = vector.unwrap_or(&DEFAULT_VECTOR);
-    with_aes!(key, cipher => semiblock::wrap_one(&cipher, vector, &padded))
+    let iv = iv.unwrap_or(&DEFAULT_IV);
+    with_aes!(key, cipher => semiblock::wrap_one(&cipher, iv, &padded))
 }
 
 /// Unwraps a blob from [`wrap_pkcs5`]. Bad padding and a failed integrity check give the same
 /// error.
 pub(super) fn unwrap_pkcs5(
     key: &[u8],
-    vector: Option<&[u8]>,
+    iv: Option<&[u8]>,
     blob: &[u8],
 ) -> Result<Zeroizing<Vec<u8>>, Error> {
     let mut padded = if blob.len() > 2 * PADDED_BLOCK {
-        unwrap(key, vector, blob)
+        unwrap(key, iv, blob)
     } else {
-        let vector = vector.unwrap_or(&DEFAULT_VECTOR);
-        with_aes!(key, cipher => semiblock::unwrap_one(&cipher, vector, blob))
+        let iv = iv.unwrap_or(&DEFAULT_IV);
+        with_aes!(key, cipher => semiblock::unwrap_one(&cipher, iv, blob))
     }?;
     // An unwrapped blob has at least one block.
     let whole = padded.len() - PADDED_BLOCK;

@@ -18,7 +18,7 @@ use zeroize::Zeroizing;
 pub(super) const FULL_TAG_LENGTH: usize = 16;
 
 /// The length of the initialization vector of mechanism 11 in bytes.
-pub(crate) const DRAWN_VECTOR_LENGTH: usize = 12;
+pub(crate) const GENERATED_IV_LENGTH: usize = 12;
 
 /// Mechanism 10: returns the ciphertext and the tag, without the caller's initialization vector.
 pub(in crate::crypto) fn wrap(
@@ -27,16 +27,15 @@ pub(in crate::crypto) fn wrap(
     plaintext: &[u8],
 ) -> Result<Vec<u8>, Error> {
     let tag_length = tag_length(parameters)?;
-    let vector = parameters.initialization_vector.ok_or(Error::WrapParameters)?;
+    let iv = parameters.initialization_vector.ok_or(Error::WrapParameters)?;
     let mut blob = Vec::with_capacity(plaintext.len() + FULL_TAG_LENGTH);
     blob.extend_from_slice(plaintext);
-    if let Some((key, vector)) = fast(key, vector, tag_length) {
+    if let Some((key, iv)) = fast(key, iv, tag_length) {
         let data = Aad::from(parameters.additional_data);
-        key.seal_in_place_append_tag(vector, data, &mut blob)
-            .map_err(|_| Error::PlaintextLength)?;
+        key.seal_in_place_append_tag(iv, data, &mut blob).map_err(|_| Error::PlaintextLength)?;
         return Ok(blob);
     }
-    let tag = encrypt(key, vector, parameters.additional_data, &mut blob)?;
+    let tag = encrypt(key, iv, parameters.additional_data, &mut blob)?;
     blob.extend_from_slice(&tag[..tag_length]);
     Ok(blob)
 }
@@ -48,12 +47,12 @@ pub(in crate::crypto) fn unwrap(
     blob: &[u8],
 ) -> Result<Zeroizing<Vec<u8>>, Error> {
     let tag_length = tag_length(parameters)?;
-    let vector = parameters.initialization_vector.ok_or(Error::WrapParameters)?;
+    let iv = parameters.initialization_vector.ok_or(Error::WrapParameters)?;
     let ciphertext_length = blob.len().checked_sub(tag_length).ok_or(Error::Unwrap)?;
-    if let Some((key, vector)) = fast(key, vector, tag_length) {
+    if let Some((key, iv)) = fast(key, iv, tag_length) {
         let mut plaintext = Zeroizing::new(blob.to_vec());
         let data = Aad::from(parameters.additional_data);
-        key.open_in_place(vector, data, &mut plaintext).map_err(|_| Error::Unwrap)?;
+        key.open_in_place(iv, data, &mut plaintext).map_err(|_| Error::Unwrap)?;
         plaintext.truncate(ciphertext_length);
         return Ok(plaintext);
     }
@@ -61,34 +60,34 @@ pub(in crate::crypto) fn unwrap(
     // Counter mode is its own inverse, so encrypting the ciphertext decrypts it. Encrypting the
     // plaintext again gives the full tag, which begins with the one in the blob.
     let mut plaintext = Zeroizing::new(ciphertext.to_vec());
-    encrypt(key, vector, parameters.additional_data, &mut plaintext)?;
+    encrypt(key, iv, parameters.additional_data, &mut plaintext)?;
     let expected =
-        encrypt(key, vector, parameters.additional_data, &mut Zeroizing::new(plaintext.to_vec()))?;
+        encrypt(key, iv, parameters.additional_data, &mut Zeroizing::new(plaintext.to_vec()))?;
     if expected[..tag_length].ct_eq(tag).into() { Ok(plaintext) } else { Err(Error::Unwrap) }
 }
 
 /// Mechanism 11: returns a random initialization vector, the ciphertext and the tag.
-pub(in crate::crypto) fn wrap_with_drawn_vector(
+pub(in crate::crypto) fn wrap_with_generated_iv(
     key: &[u8],
     parameters: &Parameters<'_>,
     plaintext: &[u8],
     random: &mut dyn CryptoRng,
 ) -> Result<Vec<u8>, Error> {
-    let mut vector = [0u8; DRAWN_VECTOR_LENGTH];
-    random.fill_bytes(&mut vector);
-    let parameters = Parameters { initialization_vector: Some(&vector), ..*parameters };
+    let mut iv = [0u8; GENERATED_IV_LENGTH];
+    random.fill_bytes(&mut iv);
+    let parameters = Parameters { initialization_vector: Some(&iv), ..*parameters };
     let rest = wrap(key, &parameters, plaintext)?;
-    Ok([&vector[..], &rest].concat())
+    Ok([&iv[..], &rest].concat())
 }
 
-/// Decrypts a blob from [`wrap_with_drawn_vector`].
-pub(in crate::crypto) fn unwrap_with_drawn_vector(
+/// Decrypts a blob from [`wrap_with_generated_iv`].
+pub(in crate::crypto) fn unwrap_with_generated_iv(
     key: &[u8],
     parameters: &Parameters<'_>,
     blob: &[u8],
 ) -> Result<Zeroizing<Vec<u8>>, Error> {
-    let (vector, rest) = blob.split_first_chunk::<DRAWN_VECTOR_LENGTH>().ok_or(Error::Unwrap)?;
-    let parameters = Parameters { initialization_vector: Some(vector), ..*parameters };
+    let (iv, rest) = blob.split_first_chunk::<GENERATED_IV_LENGTH>().ok_or(Error::Unwrap)?;
+    let parameters = Parameters { initialization_vector: Some(iv), ..*parameters };
     unwrap(key, &parameters, rest)
 }
 
@@ -101,7 +100,7 @@ fn tag_length(parameters: &Parameters<'_>) -> Result<usize, Error> {
 }
 
 /// The key and vector for AWS-LC, which supports only the usual lengths.
-fn fast(key: &[u8], vector: &[u8], tag_length: usize) -> Option<(LessSafeKey, Nonce12)> {
+fn fast(key: &[u8], iv: &[u8], tag_length: usize) -> Option<(LessSafeKey, Nonce12)> {
     let algorithm = match (key.len(), tag_length) {
         (16, FULL_TAG_LENGTH) => &AES_128_GCM,
         (24, FULL_TAG_LENGTH) => &AES_192_GCM,
@@ -109,26 +108,21 @@ fn fast(key: &[u8], vector: &[u8], tag_length: usize) -> Option<(LessSafeKey, No
         _ => return None,
     };
     let key = LessSafeKey::new(UnboundKey::new(algorithm, key).ok()?);
-    Some((key, Nonce12::try_assume_unique_for_key(vector).ok()?))
+    Some((key, Nonce12::try_assume_unique_for_key(iv).ok()?))
 }
 
 /// Encrypts `buffer` in place and returns the full tag.
-fn encrypt(
-    key: &[u8],
-    vector: &[u8],
-    additional_data: &[u8],
-    buffer: &mut [u8],
-) -> Result<Tag, Error> {
-    with_aes!(key, cipher => match vector.len() {
-        12 => encrypt_with::<_, U12>(cipher, vector, additional_data, buffer),
-        16 => encrypt_with::<_, U16>(cipher, vector, additional_data, buffer),
+fn encrypt(key: &[u8], iv: &[u8], additional_data: &[u8], buffer: &mut [u8]) -> Result<Tag, Error> {
+    with_aes!(key, cipher => match iv.len() {
+        12 => encrypt_with::<_, U12>(cipher, iv, additional_data, buffer),
+        16 => encrypt_with::<_, U16>(cipher, iv, additional_data, buffer),
         _ => Err(Error::WrapParameters),
     })
 }
 
 fn encrypt_with<C, N>(
     cipher: C,
-    vector: &[u8],
+    iv: &[u8],
     additional_data: &[u8],
     buffer: &mut [u8],
 ) -> Result<Tag, Error>
@@ -136,8 +130,8 @@ where
     C: BlockCipherEncrypt<BlockSize = U16>,
     N: ArraySize,
 {
-    let vector = Nonce::<N>::try_from(vector).map_err(|_| Error::WrapParameters)?;
+    let iv = Nonce::<N>::try_from(iv).map_err(|_| Error::WrapParameters)?;
     AesGcm::<C, N>::from(cipher)
-        .encrypt_inout_detached(&vector, additional_data, buffer.into())
+        .encrypt_inout_detached(&iv, additional_data, buffer.into())
         .map_err(|_| Error::PlaintextLength)
 }

@@ -19,7 +19,7 @@ mod tests;
 #[cfg(test)]
 mod vectors;
 
-pub(crate) use gcm::DRAWN_VECTOR_LENGTH;
+pub(crate) use gcm::GENERATED_IV_LENGTH;
 pub use mechanism::{Hash, Mechanism};
 
 use super::Error;
@@ -106,7 +106,7 @@ pub fn wrap(
         (Mechanism::NistTdeaWrap, WrappingKey::Des3(key)) => triple_des::wrap(key, plaintext),
         (Mechanism::AesGcm, WrappingKey::Aes(key)) => gcm::wrap(key, parameters, plaintext),
         (Mechanism::CloudHsmAesGcm, WrappingKey::Aes(key)) => {
-            gcm::wrap_with_drawn_vector(key, parameters, plaintext, random)
+            gcm::wrap_with_generated_iv(key, parameters, plaintext, random)
         }
         (Mechanism::RsaPkcs, WrappingKey::RsaPublic(key)) => {
             rsa_transport::wrap_pkcs1(key, plaintext, random)
@@ -150,7 +150,7 @@ pub fn unwrap(
         (Mechanism::NistTdeaWrap, WrappingKey::Des3(key)) => triple_des::unwrap(key, blob),
         (Mechanism::AesGcm, WrappingKey::Aes(key)) => gcm::unwrap(key, parameters, blob),
         (Mechanism::CloudHsmAesGcm, WrappingKey::Aes(key)) => {
-            gcm::unwrap_with_drawn_vector(key, parameters, blob)
+            gcm::unwrap_with_generated_iv(key, parameters, blob)
         }
         (Mechanism::RsaPkcs, WrappingKey::RsaPrivate(key)) => {
             rsa_transport::unwrap_pkcs1(key, blob, random)

@@ -94,7 +94,7 @@ fn additional_data_is_bound_to_the_blob() {
 }
 
 #[test]
-fn a_drawn_vector_is_never_the_same() {
+fn a_generated_iv_never_repeats() {
     let mut random = random::from_seed(18, 0);
     let mechanism = Mechanism::CloudHsmAesGcm;
     let mut draw = || {

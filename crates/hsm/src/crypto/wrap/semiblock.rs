@@ -16,14 +16,14 @@ const MINIMUM: usize = 2;
 /// Wraps `plaintext`. The blob is one semiblock longer.
 pub(super) fn wrap<C: BlockCipherEncrypt>(
     cipher: &C,
-    vector: &[u8],
+    iv: &[u8],
     plaintext: &[u8],
 ) -> Result<Vec<u8>, Error> {
-    let half = half_block::<C>(vector)?;
+    let half = half_block::<C>(iv)?;
     if !plaintext.len().is_multiple_of(half) || plaintext.len() < MINIMUM * half {
         return Err(Error::PlaintextLength);
     }
-    let mut blob = [vector, plaintext].concat();
+    let mut blob = [iv, plaintext].concat();
     let (check, rest) = blob.split_at_mut(half);
     let mut block = Zeroizing::new(Block::<C>::default());
     let mut step = 0;
@@ -44,10 +44,10 @@ pub(super) fn wrap<C: BlockCipherEncrypt>(
 /// Unwraps a blob from [`wrap`].
 pub(super) fn unwrap<C: BlockCipherDecrypt>(
     cipher: &C,
-    vector: &[u8],
+    iv: &[u8],
     blob: &[u8],
 ) -> Result<Zeroizing<Vec<u8>>, Error> {
-    let half = half_block::<C>(vector)?;
+    let half = half_block::<C>(iv)?;
     if !blob.len().is_multiple_of(half) || blob.len() < (MINIMUM + 1) * half {
         return Err(Error::Unwrap);
     }
@@ -67,18 +67,18 @@ pub(super) fn unwrap<C: BlockCipherDecrypt>(
             semiblock.copy_from_slice(&block[half..]);
         }
     }
-    if check.as_slice().ct_eq(vector).into() { Ok(plaintext) } else { Err(Error::Unwrap) }
+    if check.as_slice().ct_eq(iv).into() { Ok(plaintext) } else { Err(Error::Unwrap) }
 }
 
 /// Wraps a single semiblock: it is encrypted together with the IV as one block (RFC 3394, section
 /// 2).
 pub(super) fn wrap_one<C: BlockCipherEncrypt>(
     cipher: &C,
-    vector: &[u8],
+    iv: &[u8],
     plaintext: &[u8],
 ) -> Result<Vec<u8>, Error> {
-    half_block::<C>(vector)?;
-    let mut blob = [vector, plaintext].concat();
+    half_block::<C>(iv)?;
+    let mut blob = [iv, plaintext].concat();
     cipher.encrypt_block(blob.as_mut_slice().try_into().map_err(|_| Error::PlaintextLength)?);
     Ok(blob)
 }
@@ -86,20 +86,20 @@ pub(super) fn wrap_one<C: BlockCipherEncrypt>(
 /// Unwraps a blob from [`wrap_one`].
 pub(super) fn unwrap_one<C: BlockCipherDecrypt>(
     cipher: &C,
-    vector: &[u8],
+    iv: &[u8],
     blob: &[u8],
 ) -> Result<Zeroizing<Vec<u8>>, Error> {
-    let half = half_block::<C>(vector)?;
+    let half = half_block::<C>(iv)?;
     let mut block = Zeroizing::new(blob.to_vec());
     cipher.decrypt_block(block.as_mut_slice().try_into().map_err(|_| Error::Unwrap)?);
     let (check, plaintext) = block.split_at(half);
-    if check.ct_eq(vector).into() { Ok(plaintext.to_vec().into()) } else { Err(Error::Unwrap) }
+    if check.ct_eq(iv).into() { Ok(plaintext.to_vec().into()) } else { Err(Error::Unwrap) }
 }
 
-/// The length of half a cipher block, which `vector` must have.
-fn half_block<C: BlockSizeUser>(vector: &[u8]) -> Result<usize, Error> {
+/// The length of half a cipher block, which `iv` must have.
+fn half_block<C: BlockSizeUser>(iv: &[u8]) -> Result<usize, Error> {
     let half = C::block_size() / 2;
-    if vector.len() == half { Ok(half) } else { Err(Error::WrapParameters) }
+    if iv.len() == half { Ok(half) } else { Err(Error::WrapParameters) }
 }
 
 /// The exclusive-or of a semiblock and a big-endian number.

@@ -132,8 +132,8 @@ impl Admitted<'_> {
                 4 => certificate::public_key(der).is_ok(),
                 8 => {
                     let root = hsm.certificate((Holder::Customer, Holder::Customer))?;
-                    let own = rsa::public_key_of(&hsm.identity_key(Holder::Cluster)?)?;
-                    certificate::public_key(der).is_ok_and(|key| key == own)
+                    let expected = rsa::public_key_of(&hsm.identity_key(Holder::Cluster)?)?;
+                    certificate::public_key(der).is_ok_and(|key| key == expected)
                         && certificate::is_chain(&[&root, der])
                 }
                 _ => false,
@@ -198,14 +198,14 @@ impl Admitted<'_> {
                 None => Err(ReturnCode::NOT_LOGGED_IN.into()),
             };
         }
-        let made = engine.generate_rsa(KEY_BITS, 65_537, random)?.der;
+        let generated = engine.generate_rsa(KEY_BITS, 65_537, random)?.der;
         let change = state.change()?;
         // Another process may have been faster. Then its key is used.
         if let Some(earlier) = change.read().blob(&record)? {
             return Ok(Zeroizing::new(earlier));
         }
-        change.set_blob(&record, &made)?;
+        change.set_blob(&record, &generated)?;
         change.commit()?;
-        Ok(made)
+        Ok(generated)
     }
 }

@@ -99,7 +99,7 @@ impl Admitted<'_> {
     /// kmu's code if the HSMs are hsm1.medium, as for all requests about mutual TLS.
     #[must_use]
     pub fn trust_anchors(&self) -> Answer<Vec<TrustAnchor>> {
-        let anchors = self.check_second_type().and_then(|()| load(&self.session.state.read()));
+        let anchors = self.check_hsm2m().and_then(|()| load(&self.session.state.read()));
         Answer::local(anchors.map(|mutual| mutual.anchors))
     }
 
@@ -115,8 +115,8 @@ impl Admitted<'_> {
                 let free = (1..=MAX_TRUST_ANCHORS)
                     .find(|reference| anchors.iter().all(|anchor| anchor.reference != *reference));
                 let known = anchors.iter().position(|anchor| anchor.certificate == chain);
-                let (place, is_first) = match known {
-                    Some(place) => (place, !anchors[place].is_wanted),
+                let (index, is_first) = match known {
+                    Some(index) => (index, !anchors[index].is_wanted),
                     None => {
                         let reference = free.ok_or(Reason::TooManyTrustAnchors)?;
                         let (certificate, nodes) = (chain.clone(), Vec::new());
@@ -129,7 +129,7 @@ impl Admitted<'_> {
                         (anchors.len() - 1, true)
                     }
                 };
-                let anchor = &mut anchors[place];
+                let anchor = &mut anchors[index];
                 anchor.is_wanted = true;
                 let is_new = !anchor.nodes.contains(&node);
                 if is_new {
@@ -168,7 +168,7 @@ impl Admitted<'_> {
     /// Whether the HSMs refuse clients without mutual TLS.
     #[must_use]
     pub fn is_mutual_tls_enforced(&self) -> Answer<bool> {
-        let mutual = self.check_second_type().and_then(|()| {
+        let mutual = self.check_hsm2m().and_then(|()| {
             self.login()?;
             load(&self.session.state.read())
         });
@@ -201,7 +201,7 @@ impl Admitted<'_> {
     }
 
     /// Checks that the HSMs are not hsm1.medium.
-    pub(crate) fn check_second_type(&self) -> Outcome<()> {
+    pub(crate) fn check_hsm2m(&self) -> Outcome<()> {
         self.check()?;
         match self.session.hsm_type()? {
             HsmType::Hsm1 => Err(Reason::FirstType.into()),
@@ -215,7 +215,7 @@ impl Admitted<'_> {
         &mut self,
         edit: impl FnOnce(&mut MutualTls) -> Outcome<(T, bool)>,
     ) -> Outcome<T> {
-        self.check_second_type()?;
+        self.check_hsm2m()?;
         self.officer()?;
         self.nodes.check_writable()?;
         let mut permit = self.permit();
@@ -228,7 +228,7 @@ impl Admitted<'_> {
         if is_first {
             let Quorum { m_value, users, .. } =
                 officers_quorum(&change.read(), &login.cluster_key, CLUSTER)?;
-            permit.ask_officers(CLUSTER, m_value, users);
+            permit.require_officers(CLUSTER, m_value, users);
             permit.redeem(&change, login, now)?;
         }
         save(&change, &mutual)?;

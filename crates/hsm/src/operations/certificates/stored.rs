@@ -36,14 +36,14 @@ const LAST: AttributeNumber = AttributeNumber::MAX;
 
 /// A record with objects.
 #[derive(Clone, Copy)]
-enum Place {
+enum Collection {
     /// Certificates, which are readable.
     Public,
     /// The private objects of a user, sealed under the cluster key.
     Private(UserId),
 }
 
-impl Place {
+impl Collection {
     /// The record that has the object with this handle.
     fn of(handle: Handle) -> Self {
         match handle.0 & PRIVATE {
@@ -154,7 +154,7 @@ impl Admitted<'_> {
     #[must_use]
     pub fn certificates(&self) -> Answer<Vec<StoredCertificate>> {
         let certificates =
-            self.check().and_then(|()| Place::Public.load(&self.session.state.read(), None));
+            self.check().and_then(|()| Collection::Public.load(&self.session.state.read(), None));
         Answer::local(certificates.map(|certificates| certificates.all))
     }
 
@@ -163,7 +163,7 @@ impl Admitted<'_> {
     #[must_use]
     pub fn private_objects(&self) -> Answer<Vec<StoredCertificate>> {
         let load = |user: CryptoUser<'_>| {
-            Place::Private(user.id).load(&self.session.state.read(), Some(user.cluster_key))
+            Collection::Private(user.id).load(&self.session.state.read(), Some(user.cluster_key))
         };
         Answer::local(self.user().and_then(load).map(|objects| objects.all))
     }
@@ -175,13 +175,13 @@ impl Admitted<'_> {
     pub fn find_certificate(&self, handle: Handle) -> Answer<StoredCertificate> {
         let find = || {
             self.check()?;
-            let place = Place::of(handle);
-            let key = match place {
-                Place::Public => None,
-                Place::Private(_) if self.session.login.is_none() => {
+            let collection = Collection::of(handle);
+            let key = match collection {
+                Collection::Public => None,
+                Collection::Private(_) if self.session.login.is_none() => {
                     return Err(ReturnCode::INVALID_HANDLE.into());
                 }
-                Place::Private(owner) => match self.user() {
+                Collection::Private(owner) => match self.user() {
                     Ok(user) if user.id == owner => Some(user.cluster_key),
                     Err(refusal) if !refusal.is(ReturnCode::INVALID_USER_TYPE) => {
                         return Err(refusal);
@@ -189,17 +189,17 @@ impl Admitted<'_> {
                     _ => return Err(ReturnCode::INVALID_HANDLE.into()),
                 },
             };
-            let start = Handle(place.start());
+            let start = Handle(collection.start());
             // Programs read each attribute by itself.
-            let memory = self.session.memory()?;
-            let known = memory.as_ref().and_then(|memory| memory.certificates(start));
+            let cache = self.session.cache()?;
+            let known = cache.as_ref().and_then(|cache| cache.certificates(start));
             let record = match known {
                 Some(record) => record,
                 None => {
-                    let record = place.read(&self.session.state.read(), key)?;
+                    let record = collection.read(&self.session.state.read(), key)?;
                     let record = Arc::new(record.ok_or(ReturnCode::INVALID_HANDLE)?);
-                    if let Some(mut memory) = memory {
-                        memory.set_certificates(start, &record);
+                    if let Some(mut cache) = cache {
+                        cache.set_certificates(start, &record);
                     }
                     record
                 }
@@ -218,12 +218,12 @@ impl Admitted<'_> {
     ///
     /// 0xac if there are already [`MAX_CERTIFICATES`].
     pub fn add_certificate(&mut self, attributes: &[(AttributeNumber, &[u8])]) -> Answer<Handle> {
-        let is_first = hsm_type::is_first(&self.session.state.read());
-        let place = match is_first {
+        let is_hsm1 = hsm_type::is_hsm1(&self.session.state.read());
+        let collection = match is_hsm1 {
             Ok(true) => Err(Reason::FirstType.into()),
-            is_first => is_first.map(|_| Place::Public).map_err(Into::into),
+            is_hsm1 => is_hsm1.map(|_| Collection::Public).map_err(Into::into),
         };
-        self.add(place, attributes)
+        self.add(collection, attributes)
     }
 
     /// Stores an object that only the crypto user who is logged in can read, change and delete.
@@ -233,12 +233,12 @@ impl Admitted<'_> {
         &mut self,
         attributes: &[(AttributeNumber, &[u8])],
     ) -> Answer<Handle> {
-        self.add(self.user().map(|user| Place::Private(user.id)), attributes)
+        self.add(self.user().map(|user| Collection::Private(user.id)), attributes)
     }
 
     fn add(
         &mut self,
-        place: Outcome<Place>,
+        collection: Outcome<Collection>,
         attributes: &[(AttributeNumber, &[u8])],
     ) -> Answer<Handle> {
         let add = |certificates: &mut Certificates| {
@@ -252,10 +252,10 @@ impl Admitted<'_> {
             certificates.all.push(certificate);
             Ok(handle)
         };
-        if let Ok(Place::Public) = place {
+        if let Ok(Collection::Public) = collection {
             self.announce_with(Action::AddCertificate, [0; 2], "");
         }
-        let stored = place.and_then(|place| self.change_certificates(place, add));
+        let stored = collection.and_then(|collection| self.change_certificates(collection, add));
         self.answer_everywhere(stored)
     }
 
@@ -268,11 +268,11 @@ impl Admitted<'_> {
         handle: Handle,
         attributes: &[(AttributeNumber, &[u8])],
     ) -> Answer<()> {
-        if let Place::Public = Place::of(handle) {
+        if let Collection::Public = Collection::of(handle) {
             let numbers: Vec<_> = attributes.iter().map(|(number, _)| number.to_string()).collect();
             self.announce_with(Action::ChangeCertificate, [handle.0, 0], &numbers.join(" "));
         }
-        let changed = self.change_certificates(Place::of(handle), |certificates| {
+        let changed = self.change_certificates(Collection::of(handle), |certificates| {
             let found =
                 certificates.all.iter_mut().find(|certificate| certificate.handle == handle);
             let found = found.ok_or(ReturnCode::INVALID_HANDLE)?;
@@ -291,17 +291,17 @@ impl Admitted<'_> {
     /// 0xa8 if there is no such object, or another user owns it; kmu's code if its attribute
     /// DESTROYABLE is 0.
     pub fn delete_certificate(&mut self, handle: Handle) -> Answer<()> {
-        if let Place::Public = Place::of(handle) {
+        if let Collection::Public = Collection::of(handle) {
             self.announce(Action::DeleteCertificate, [handle, Handle(0)]);
         }
-        let deleted = self.change_certificates(Place::of(handle), |certificates| {
-            let is_it = |certificate: &StoredCertificate| certificate.handle == handle;
-            let place = certificates.all.iter().position(is_it);
-            let place = place.ok_or(ReturnCode::INVALID_HANDLE)?;
-            if certificates.all[place].forbids(Attribute::Destroyable.number()) {
+        let deleted = self.change_certificates(Collection::of(handle), |certificates| {
+            let has_handle = |certificate: &StoredCertificate| certificate.handle == handle;
+            let index = certificates.all.iter().position(has_handle);
+            let index = index.ok_or(ReturnCode::INVALID_HANDLE)?;
+            if certificates.all[index].forbids(Attribute::Destroyable.number()) {
                 return Err(Reason::NotDestroyable.into());
             }
-            certificates.all.remove(place);
+            certificates.all.remove(index);
             Ok(handle)
         });
         self.answer_everywhere(deleted.map(drop))
@@ -310,12 +310,12 @@ impl Admitted<'_> {
     /// Changes a record, and returns the handle of the object that `edit` has changed.
     fn change_certificates(
         &mut self,
-        place: Place,
+        collection: Collection,
         edit: impl Fn(&mut Certificates) -> Outcome<Handle>,
     ) -> Outcome<Handle> {
         self.check()?;
         self.nodes.check_writable()?;
-        if let Place::Private(owner) = place
+        if let Collection::Private(owner) = collection
             && self.user()?.id != owner
         {
             return Err(ReturnCode::INVALID_HANDLE.into());
@@ -323,16 +323,16 @@ impl Admitted<'_> {
         let (now, nodes) = (self.nodes.now(), self.nodes.everywhere(ReturnCode::SUCCESS));
         let node = self.nodes.session_node();
         let Session { login, state, random, .. } = &mut *self.session;
-        let owner = login.as_ref().filter(|_| matches!(place, Place::Private(_)));
+        let owner = login.as_ref().filter(|_| matches!(collection, Collection::Private(_)));
         let key = owner.map(|login| &*login.cluster_key);
         let check = |view: &View<'_>| owner.map_or(Ok(()), |login| login.check(view, node));
         state.prefetch(|view| drop(check(view)));
         state.transact(|change| {
             // An officer may have deleted the user, and with them their objects.
             check(&change.read())?;
-            let mut certificates = place.load(&change.read(), key)?;
+            let mut certificates = collection.load(&change.read(), key)?;
             let handle = edit(&mut certificates)?;
-            change.set_blob(&place.name(), &place.encode(&certificates, key, random)?)?;
+            change.set_blob(&collection.name(), &collection.encode(&certificates, key, random)?)?;
             self.announced.name_keys(&[(handle, true)]);
             self.announced.write(&change, now, &nodes)?;
             change.commit()?;
@@ -343,7 +343,7 @@ impl Admitted<'_> {
 
 /// Deletes the private objects of a user.
 pub fn delete_private_objects(change: &Change<'_>, owner: UserId) -> Result<(), store::Error> {
-    change.delete_blob(&Place::Private(owner).name())
+    change.delete_blob(&Collection::Private(owner).name())
 }
 
 /// Encodes the certificates as a list, numbered by position.

@@ -128,7 +128,7 @@ impl Admitted<'_> {
 
     /// Checks that nobody has chosen hsm1.medium for the cluster.
     fn check_chosen_type(&self) -> Outcome<()> {
-        let is_first = hsm_type::is_first(&self.session.state.read())?;
+        let is_first = hsm_type::is_hsm1(&self.session.state.read())?;
         if is_first { Err(Reason::FirstType.into()) } else { Ok(()) }
     }
 

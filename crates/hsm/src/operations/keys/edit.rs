@@ -83,7 +83,7 @@ impl Admitted<'_> {
         let (handle, node, now) = (before.handle, self.nodes.session_node(), self.nodes.now());
         let is_unique = !self.session.allows_same_ids;
         let mut permit = self.permit();
-        permit.ask(before, Service::ManageKey);
+        permit.require(before, Service::ManageKey);
         let Session { login, state, session_keys, random, .. } = &mut *self.session;
         let login = login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
         let row = keys::to_row(key, material, &login.cluster_key, random)?;

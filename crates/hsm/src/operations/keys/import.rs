@@ -120,7 +120,7 @@ impl Admitted<'_> {
         self.announce(Action::Export, [handle, wrapping_key]);
         let mut permit = self.permit();
         let wrapped = self.wrap_outgoing(handle, wrapping_key, &mut permit);
-        let (class, wrapped) = match self.answer_alone(wrapped) {
+        let (class, wrapped) = match self.answer_locally(wrapped) {
             Answer { value: Some(wrapped), .. } => wrapped,
             Answer { status, .. } => return (ExportStep::Wrap, Answer { status, value: None }),
         };

@@ -19,14 +19,14 @@ impl Admitted<'_> {
     /// 0xa8 if the user may not see such a key, 0xc6 if another user owns it.
     pub fn extract_masked_object(&mut self, handle: Handle) -> Answer<Vec<u8>> {
         self.announce(Action::Extract, [handle, Handle(0)]);
-        self.answering_alone(|hsm| {
+        self.answering_locally(|hsm| {
             let open = hsm.open_own_key(handle)?;
             if !open.key.token {
                 hsm.announced.withdraw();
             }
             let masking_key = masking_key(hsm.user()?.cluster_key);
             let mut permit = hsm.permit();
-            permit.ask(&open.key, Service::ManageKey);
+            permit.require(&open.key, Service::ManageKey);
             hsm.redeem(&mut permit)?;
             let record = record::encode(&open.key, &open.material);
             let sealed = seal::seal(&masking_key, &record, FORMAT, &mut hsm.session.random)?;

@@ -24,7 +24,7 @@ impl Admitted<'_> {
         destination.announce_new(Action::Insert, true);
         self.announce(Action::Extract, [key, Handle(0)]);
         let original = self.key_for_copy(key, destination);
-        self.end_event_alone(&original);
+        self.end_event_locally(&original);
         let copied = original.and_then(|key| destination.create_once(&key));
         destination.answer_created(copied, 0)
     }
@@ -89,7 +89,7 @@ impl Admitted<'_> {
                 return Ok((copy.handle, self.nodes.stored_on(&copy)));
             }
             let is_outdated = Cell::new(false);
-            let created = self.create_key_if(original.again(), &|view| {
+            let created = self.create_key_if(original.duplicate(), &|view| {
                 is_outdated.set(view.find_keys(&filter)? != alike);
                 if is_outdated.get() { Err(ReturnCode::IN_PROGRESS.into()) } else { Ok(()) }
             });

@@ -47,7 +47,7 @@ impl NewKeys {
     fn check(request: &Admitted<'_>, keys: Vec<OpenKey>) -> Outcome<Self> {
         let (session, nodes) = (&*request.session, &request.nodes);
         nodes.check_writable()?;
-        let is_first_type = || hsm_type::is_first(&session.state.read());
+        let is_first_type = || hsm_type::is_hsm1(&session.state.read());
         // Only HSMs of the first type deny Client SDK 5 a second key with the same id.
         let has_id = keys.iter().any(|new| new.key.id != KeyId::default());
         let needs_unique_ids = !session.allows_same_ids || has_id && is_first_type()?;

@@ -69,7 +69,7 @@ impl Admitted<'_> {
     /// mechanism and parameters don't suit each other.
     pub fn wrap_key(&mut self, request: &WrapKey) -> Answer<WrappedKey> {
         self.announce(Action::Wrap, [request.key, Handle(0)]);
-        self.answering_alone(|hsm| {
+        self.answering_locally(|hsm| {
             hsm.check_mechanism(request.how.mechanism)?;
             let (open, wrapping) = hsm.keys_to_wrap(request.key, request.wrapping_key)?;
             let mut how = request.how.clone();
@@ -130,7 +130,7 @@ impl Admitted<'_> {
             let key = wrapping.as_key();
             Ok(cipher::convert(scheme, key, Direction::Encrypt, &open.material, random)?.to_vec())
         });
-        self.answer_alone(wrapped)
+        self.answer_locally(wrapped)
     }
 
     /// Like [`Admitted::wrap_key_with_cipher`], but with any scheme. If the scheme needs whole blocks
@@ -154,7 +154,7 @@ impl Admitted<'_> {
             Ok(block_stream::convert_all(scheme, key, Direction::Encrypt, &padded, random)?
                 .to_vec())
         });
-        self.answer_alone(wrapped)
+        self.answer_locally(wrapped)
     }
 
     /// Checks that FIPS mode, if it is on, allows a mechanism.

@@ -15,20 +15,20 @@ use crate::types::{
 
 /// A kind of change that officers approve: the service, and the value that tokens have instead of a
 /// key.
-pub(crate) type Matter = (Service, Handle);
+pub(crate) type QuorumSubject = (Service, Handle);
 
 /// Changes to users and their keys.
-pub(crate) const USERS: Matter = (Service::ManageUsers, Handle(0));
+pub(crate) const USERS: QuorumSubject = (Service::ManageUsers, Handle(0));
 
 /// Changes to the number of officers who must approve.
-const QUORUM: Matter = (Service::ManageQuorum, Handle(0));
+const QUORUM: QuorumSubject = (Service::ManageQuorum, Handle(0));
 
 /// Changes to mutual TLS.
-pub(crate) const CLUSTER: Matter = (Service::ManageQuorum, WHOLE_CLUSTER);
+pub(crate) const CLUSTER: QuorumSubject = (Service::ManageQuorum, WHOLE_CLUSTER);
 
 /// All kinds of changes, in the order of the stored numbers. Earlier versions don't store the last
 /// one.
-const MATTERS: [Matter; 3] = [USERS, QUORUM, CLUSTER];
+const SUBJECTS: [QuorumSubject; 3] = [USERS, QUORUM, CLUSTER];
 
 /// The name of the numbers among the sealed records. It is also the context of the seal.
 const M_VALUES_RECORD: &str = "m values";
@@ -52,7 +52,7 @@ impl Admitted<'_> {
     /// 0x84 for a number outside 2 to 20 (1 to 8 for later clients), and for services other than 3
     /// and 4; 0xbf if fewer officers have a registered key.
     pub fn set_m_value(&mut self, service: Service, m_value: u8) -> Answer<()> {
-        self.announce_own(Action::SetQuorum);
+        self.announce_current_user(Action::SetQuorum);
         let outcome = self.change_m_value((service, Handle(0)), m_value);
         self.answer_everywhere(outcome)
     }
@@ -62,7 +62,7 @@ impl Admitted<'_> {
     ///
     /// Return codes as for [`Admitted::set_m_value`], and kmu's code if the HSMs are hsm1.medium.
     pub fn set_cluster_m_value(&mut self, m_value: u8) -> Answer<()> {
-        let outcome = self.check_second_type();
+        let outcome = self.check_hsm2m();
         let outcome = outcome.and_then(|()| self.change_m_value(CLUSTER, m_value));
         self.answer_everywhere(outcome)
     }
@@ -110,7 +110,7 @@ impl Admitted<'_> {
             let change = login.change(state, node)?;
             let Quorum { m_value, users: officers, .. } =
                 officers_quorum(&change.read(), cluster_key, USERS)?;
-            // The proof is renewed below, so check the old one first.
+            // The MAC is renewed below, so check the old one first.
             users::check(&users::list(&change.read())?, cluster_key)?;
             let mut known = change.read().users_on(node)?.into_iter();
             let user = known.find(|row| users::is_named(row, login_type, name));
@@ -125,17 +125,17 @@ impl Admitted<'_> {
             // An officer who chooses another user's key could approve as that user, so this needs
             // approvals.
             if user.id != officer {
-                permit.ask_officers(USERS, m_value, officers);
+                permit.require_officers(USERS, m_value, officers);
                 permit.redeem(&change, login, now)?;
             }
             Ok(change.commit()?)
         })
     }
 
-    fn change_m_value(&mut self, matter: Matter, m_value: u8) -> Outcome<()> {
+    fn change_m_value(&mut self, subject: QuorumSubject, m_value: u8) -> Outcome<()> {
         self.officer()?;
         let allowed = self.session.client.officers_m_values();
-        if !allowed.contains(&m_value) || !MATTERS.contains(&matter) {
+        if !allowed.contains(&m_value) || !SUBJECTS.contains(&subject) {
             return Err(ReturnCode::INVALID_PARAMETERS.into());
         }
         let mut permit = self.permit();
@@ -145,19 +145,19 @@ impl Admitted<'_> {
         let change = login.change(state, node)?;
         let mut values = m_values(&change.read(), &login.cluster_key)?;
         // The next node gets the same request, and needs no second approval.
-        let Some(value) = values.iter_mut().find(|(it, _)| *it == matter) else {
+        let Some(value) = values.iter_mut().find(|(it, _)| *it == subject) else {
             return Err(ReturnCode::INVALID_PARAMETERS.into());
         };
         if value.1 == m_value {
             return Ok(());
         }
         value.1 = m_value;
-        let quorum_of = |matter| officers_quorum(&change.read(), &login.cluster_key, matter);
-        let (mut guard, mut quorum, old) = (QUORUM, quorum_of(QUORUM)?, quorum_of(matter)?);
+        let quorum_of = |subject| officers_quorum(&change.read(), &login.cluster_key, subject);
+        let (mut guard, mut quorum, old) = (QUORUM, quorum_of(QUORUM)?, quorum_of(subject)?);
         if m_value < old.m_value && quorum.m_value < old.m_value {
-            (guard, quorum) = (matter, old);
+            (guard, quorum) = (subject, old);
         }
-        permit.ask_officers(guard, quorum.m_value, quorum.users);
+        permit.require_officers(guard, quorum.m_value, quorum.users);
         permit.redeem(&change, login, now)?;
         let record = values.map(|(_, value)| value);
         let context = M_VALUES_RECORD.as_bytes();
@@ -173,9 +173,10 @@ impl Admitted<'_> {
     /// users could never be managed again. For all other changes, new officers can be created.
     pub(crate) fn check_quorums(change: &Change<'_>, cluster_key: &SealingKey) -> Outcome<()> {
         let values = m_values(&change.read(), cluster_key)?;
-        let most = values.iter().filter(|(matter, _)| *matter != CLUSTER).map(|(_, value)| *value);
-        let most = most.max().filter(|most| *most > 1).map_or(0, usize::from);
-        if officers_with_keys(&change.read())?.len() < most {
+        let highest =
+            values.iter().filter(|(subject, _)| *subject != CLUSTER).map(|(_, value)| *value);
+        let highest = highest.max().filter(|highest| *highest > 1).map_or(0, usize::from);
+        if officers_with_keys(&change.read())?.len() < highest {
             return Err(ReturnCode::TOO_FEW_OFFICERS.into());
         }
         Ok(())
@@ -187,10 +188,10 @@ impl Admitted<'_> {
 pub(crate) fn officers_quorum(
     view: &View<'_>,
     cluster_key: &SealingKey,
-    matter: Matter,
+    subject: QuorumSubject,
 ) -> Outcome<Quorum> {
     let values = m_values(view, cluster_key)?;
-    let value = values.iter().find(|(it, _)| *it == matter);
+    let value = values.iter().find(|(it, _)| *it == subject);
     let (_, m_value) = value.ok_or(ReturnCode::INVALID_PARAMETERS)?;
     let users = officers_with_keys(view)?.iter().map(|row| row.id).collect();
     Ok(Quorum { m_value: *m_value, users, approver: UserType::CryptoOfficer })
@@ -207,8 +208,8 @@ fn officers_with_keys(view: &View<'_>) -> Outcome<Vec<UserRow>> {
 
 /// The number of officers who must approve each kind of change. By default it is 1: only the
 /// officer who makes the change.
-fn m_values(view: &View<'_>, cluster_key: &SealingKey) -> Outcome<[(Matter, u8); 3]> {
-    let mut values = MATTERS.map(|matter| (matter, 1));
+fn m_values(view: &View<'_>, cluster_key: &SealingKey) -> Outcome<[(QuorumSubject, u8); 3]> {
+    let mut values = SUBJECTS.map(|subject| (subject, 1));
     if let Some(sealed) = view.blob(M_VALUES_RECORD)? {
         let record = seal::unseal(cluster_key, &sealed, M_VALUES_RECORD.as_bytes())?;
         for ((_, value), stored) in values.iter_mut().zip(record.iter()) {

@@ -7,7 +7,7 @@ use crate::cluster::users;
 use crate::crypto::seal::{self, SealingKey};
 use crate::operations::quorum::officers::{Quorum, officers_quorum};
 use crate::session::login::cluster_key;
-use crate::session::tokens::{Kept, approvals_context, load, seal_approvers, users_of};
+use crate::session::tokens::{StoredToken, approvals_context, load, seal_approvers, users_of};
 use crate::session::{Admitted, Session};
 use crate::store::UserRow;
 use crate::types::event::Action;
@@ -89,9 +89,9 @@ impl Admitted<'_> {
     /// 0xbb if there is an earlier token; kmu's codes if that one has timed out, and for a key that
     /// needs no approvals or more than its users can give.
     pub fn get_token(&mut self, request: &GetToken) -> Answer<IssuedToken> {
-        self.announce_own(Action::GetToken);
+        self.announce_current_user(Action::GetToken);
         self.answering_everywhere(|hsm| {
-            let requester = hsm.asker(request.service)?;
+            let requester = hsm.check_requester(request.service)?;
             let rows = hsm.session.state.read().users()?;
             let named = rows.iter().find(|row| row.name.eq_ignore_ascii_case(&request.user_name));
             if named.ok_or(ReturnCode::UNKNOWN_USER_NAME)?.id != requester {
@@ -111,18 +111,18 @@ impl Admitted<'_> {
                 service: request.service,
                 key: request.key,
                 requester,
-                session: login.draw_session(node, random),
+                session: login.session_id(node, random),
                 nonce: [0; 16],
                 created: now,
             };
             random.fill_bytes(&mut token.nonce);
             let record = token.encode(&login.cluster_key);
             let change = login.change(state, node)?;
-            for kept in load(&change.read(), &login.cluster_key)? {
-                let timed_out = kept.token.time_left(now) == 0;
-                let own = kept.token.session == token.session;
-                let same =
-                    own && (kept.token.service, kept.token.key) == (token.service, token.key);
+            for stored in load(&change.read(), &login.cluster_key)? {
+                let timed_out = stored.token.time_left(now) == 0;
+                let same_session = stored.token.session == token.session;
+                let same = same_session
+                    && (stored.token.service, stored.token.key) == (token.service, token.key);
                 if same && !timed_out {
                     return Err(ReturnCode::IN_PROGRESS.into());
                 }
@@ -130,8 +130,8 @@ impl Admitted<'_> {
                     return Err(ReturnCode::TOKEN_TIMED_OUT.into());
                 }
                 // Also delete timed-out tokens of other sessions.
-                if same || timed_out && !own {
-                    change.delete_token(kept.row)?;
+                if same || timed_out && !same_session {
+                    change.delete_token(stored.row)?;
                 }
             }
             let approvals = seal_approvers(&[], &record, &login.cluster_key, random)?;
@@ -156,7 +156,7 @@ impl Admitted<'_> {
     /// use the key, 0xdb if a user has the wrong type; kmu's codes for an invalid token, for a
     /// token that has expired, and for a user who has already approved or has no public key.
     pub fn approve_tokens(&mut self, records: &[u8], approvals: &[Approval]) -> Answer<()> {
-        self.announce_own(Action::ApproveToken);
+        self.announce_current_user(Action::ApproveToken);
         self.answering_everywhere(|hsm| {
             hsm.check_approver()?;
             let cluster_key = cluster_key(&hsm.session.login)?;
@@ -173,7 +173,7 @@ impl Admitted<'_> {
             tokens.retain(|token| token.is_valid_on(hsm.nodes.session_node()));
             let mut quorums = Vec::new();
             for token in &tokens {
-                hsm.asker(token.service)?;
+                hsm.check_requester(token.service)?;
                 quorums.push(hsm.quorum(token.service, token.key)?);
             }
             if quorums.is_empty() {
@@ -198,16 +198,16 @@ impl Admitted<'_> {
             let change = login.change(state, node)?;
             for record in tokens.iter().map(|token| token.encode(cluster_key)) {
                 // Read the state again for each token: a file may contain a token twice.
-                let mut kept = find(load(&change.read(), cluster_key)?, &record)?;
-                if kept.token.time_left(now) == 0 {
+                let mut stored = find(load(&change.read(), cluster_key)?, &record)?;
+                if stored.token.time_left(now) == 0 {
                     return Err(ReturnCode::TOKEN_TIMED_OUT.into());
                 }
-                if approvers.iter().any(|approver| kept.approvers.contains(approver)) {
+                if approvers.iter().any(|approver| stored.approvers.contains(approver)) {
                     return Err(ReturnCode::ALREADY_APPROVED.into());
                 }
-                kept.approvers.extend(&approvers);
-                let sealed = seal_approvers(&kept.approvers, &record, cluster_key, random)?;
-                change.set_approvals(kept.row, &sealed)?;
+                stored.approvers.extend(&approvers);
+                let sealed = seal_approvers(&stored.approvers, &record, cluster_key, random)?;
+                change.set_approvals(stored.row, &sealed)?;
             }
             hsm.announced.write(&change, now, &hsm.nodes.everywhere(ReturnCode::SUCCESS))?;
             Ok(change.commit()?)
@@ -219,7 +219,7 @@ impl Admitted<'_> {
     /// 0xc6 for a token of another user; kmu's codes for an invalid token, and for one that no
     /// longer exists.
     pub fn delete_tokens(&mut self, which: DeleteTokens<'_>) -> Answer<()> {
-        self.announce_own(Action::DeleteToken);
+        self.announce_current_user(Action::DeleteToken);
         self.answering_everywhere(|hsm| {
             hsm.check_approver()?;
             let (node, now) = (hsm.nodes.session_node(), hsm.nodes.now());
@@ -234,8 +234,8 @@ impl Admitted<'_> {
                         return Err(ReturnCode::ACCESS_DENIED.into());
                     }
                     for record in records.chunks(TOKEN_LENGTH) {
-                        let kept = find(load(&change.read(), cluster_key)?, record)?;
-                        change.delete_token(kept.row)?;
+                        let stored = find(load(&change.read(), cluster_key)?, record)?;
+                        change.delete_token(stored.row)?;
                     }
                 }
                 DeleteTokens::AllOfUser => {
@@ -271,7 +271,7 @@ impl Admitted<'_> {
                 user.map_or_else(String::new, |row| row.name.clone())
             };
             let mut infos = Vec::new();
-            for Kept { token, approvers, .. } in load(&view, &login.cluster_key)? {
+            for StoredToken { token, approvers, .. } in load(&view, &login.cluster_key)? {
                 let time_left = token.time_left(now);
                 let is_old = time_left == 0 && Some(token.session) != login.session;
                 let is_own = token.requester == login.user && token.is_valid_on(node);
@@ -305,7 +305,7 @@ impl Admitted<'_> {
     }
 
     /// The user who is logged in, if their type may request tokens for a service.
-    fn asker(&self, service: Service) -> Outcome<UserId> {
+    fn check_requester(&self, service: Service) -> Outcome<UserId> {
         if service.is_officers() { Ok(self.officer()?.id) } else { Ok(self.user()?.id) }
     }
 
@@ -323,8 +323,8 @@ impl Admitted<'_> {
 }
 
 /// Finds the token with this record in the state.
-fn find(tokens: Vec<Kept>, record: &[u8]) -> Outcome<Kept> {
-    let found = tokens.into_iter().find(|kept| kept.record == record);
+fn find(tokens: Vec<StoredToken>, record: &[u8]) -> Outcome<StoredToken> {
+    let found = tokens.into_iter().find(|stored| stored.record == record);
     found.ok_or_else(|| ReturnCode::TOKEN_UNKNOWN.into())
 }
 

@@ -31,7 +31,7 @@ impl Admitted<'_> {
         is_open: impl Fn(&Key) -> bool,
     ) -> Answer<Zeroizing<Vec<u8>>> {
         self.announce(Action::Wrap, [handle, Handle(0)]);
-        self.answering_alone(|hsm| {
+        self.answering_locally(|hsm| {
             let open = hsm.open_own_key(handle)?;
             if !open.key.token {
                 hsm.announced.withdraw();
@@ -40,7 +40,7 @@ impl Admitted<'_> {
                 return Err(ReturnCode::USE_NOT_PERMITTED.into());
             }
             let mut permit = hsm.permit();
-            permit.ask(&open.key, hsm.session.client.wrapping_service(&open.key));
+            permit.require(&open.key, hsm.session.client.wrapping_service(&open.key));
             hsm.redeem(&mut permit)?;
             Ok(open.material)
         })

@@ -42,10 +42,11 @@ impl Admitted<'_> {
             let origin = Origin::Generated;
             let mut new = new_key::secret(template, owner, origin, key_type, check_value, bytes);
             if template.inherits_history {
-                let own = new.key.booleans.with(Attribute::Local, false);
+                let initial = new.key.booleans.with(Attribute::Local, false);
                 let history = [Attribute::AlwaysSensitive, Attribute::NeverExtractable];
-                new.key.booleans = history.into_iter().fold(own, |booleans, attribute| {
-                    booleans.with(attribute, own.has(attribute) && open.key.booleans.has(attribute))
+                new.key.booleans = history.into_iter().fold(initial, |booleans, attribute| {
+                    booleans
+                        .with(attribute, initial.has(attribute) && open.key.booleans.has(attribute))
                 });
             }
             hsm.create_key(new)

@@ -5,7 +5,7 @@ use zeroize::Zeroizing;
 use crate::crypto::block_stream::BlockStream;
 use crate::crypto::cipher::{self, CipherScheme, Direction};
 use crate::crypto::gcm_stream::GcmStream;
-use crate::crypto::wrap::{DRAWN_VECTOR_LENGTH, Mechanism, WrappingKey};
+use crate::crypto::wrap::{GENERATED_IV_LENGTH, Mechanism, WrappingKey};
 use crate::operations::usage::strength::PKCS1;
 use crate::session::Admitted;
 use crate::types::{
@@ -16,10 +16,10 @@ use crate::types::{
 pub struct Encryption {
     key: Handle,
     direction: Direction,
-    work: Work,
+    state: CipherState,
 }
 
-enum Work {
+enum CipherState {
     /// The data come in parts.
     Parts(BlockStream),
     /// The data of AES-GCM may come in parts.
@@ -41,44 +41,46 @@ impl Encryption {
     /// Lets the data of AES-GCM come in parts, which CloudHSM doesn't. Decrypted data come only at
     /// the end.
     pub fn allow_gcm_in_parts(&mut self) {
-        if let Work::Whole(scheme) = &self.work
+        if let CipherState::Whole(scheme) = &self.state
             && let Some(stream) = GcmStream::new(scheme, self.direction)
         {
-            self.work = Work::Gcm(stream);
+            self.state = CipherState::Gcm(stream);
         }
     }
 
     /// Whether the data can come in parts.
     #[must_use]
     pub fn takes_parts(&self) -> bool {
-        !matches!(self.work, Work::Whole(_))
+        !matches!(self.state, CipherState::Whole(_))
     }
 
     /// Upper limit for the length of the output for `more` bytes of data, if it is known.
     #[must_use]
     pub fn most(&self, more: usize, is_last: bool) -> Option<usize> {
-        match &self.work {
-            Work::Parts(stream) => Some(stream.most(more, is_last)),
-            Work::Gcm(stream) => Some(stream.most(more, is_last)),
-            Work::Whole(CipherScheme::Gcm { tag_length, .. }) => Some(match self.direction {
-                Direction::Encrypt => more + tag_length,
-                Direction::Decrypt => more.saturating_sub(*tag_length),
-            }),
-            Work::Whole(CipherScheme::GcmWithVector { tag_length, .. }) => {
-                let others = tag_length + DRAWN_VECTOR_LENGTH;
+        match &self.state {
+            CipherState::Parts(stream) => Some(stream.max_output(more, is_last)),
+            CipherState::Gcm(stream) => Some(stream.max_output(more, is_last)),
+            CipherState::Whole(CipherScheme::Gcm { tag_length, .. }) => {
+                Some(match self.direction {
+                    Direction::Encrypt => more + tag_length,
+                    Direction::Decrypt => more.saturating_sub(*tag_length),
+                })
+            }
+            CipherState::Whole(CipherScheme::GcmWithVector { tag_length, .. }) => {
+                let others = tag_length + GENERATED_IV_LENGTH;
                 Some(match self.direction {
                     Direction::Encrypt => more + others,
                     Direction::Decrypt => more.saturating_sub(others),
                 })
             }
-            Work::Whole(CipherScheme::KeyWrap(mechanism)) => {
+            CipherState::Whole(CipherScheme::KeyWrap(mechanism)) => {
                 Some(match (self.direction, mechanism) {
                     (Direction::Decrypt, _) => more.saturating_sub(8),
                     (_, Mechanism::AesKeyWrapPadPkcs5) => (more + 1).next_multiple_of(8) + 8,
                     _ => more.next_multiple_of(8) + 8,
                 })
             }
-            Work::Whole(_) => None,
+            CipherState::Whole(_) => None,
         }
     }
 }
@@ -103,13 +105,13 @@ impl Admitted<'_> {
             let mut permit = self.permit();
             let open = self.key_for(handle, direction.attribute(), &mut permit)?;
             let key = cipher_key(&open)?;
-            let work = if scheme.takes_parts() {
-                Work::Parts(BlockStream::new(&scheme, key, direction)?)
+            let state = if scheme.takes_parts() {
+                CipherState::Parts(BlockStream::new(&scheme, key, direction)?)
             } else {
-                Work::Whole(scheme)
+                CipherState::Whole(scheme)
             };
             self.redeem(&mut permit)?;
-            Ok(Encryption { key: handle, direction, work })
+            Ok(Encryption { key: handle, direction, state })
         })
     }
 
@@ -121,12 +123,12 @@ impl Admitted<'_> {
         encryption: &mut Encryption,
         part: &[u8],
     ) -> Answer<Zeroizing<Vec<u8>>> {
-        let encrypted = self.key_of(encryption).and_then(|open| match &mut encryption.work {
-            Work::Parts(stream) => Ok(stream.update(part)?),
-            Work::Gcm(stream) => {
+        let encrypted = self.key_of(encryption).and_then(|open| match &mut encryption.state {
+            CipherState::Parts(stream) => Ok(stream.update(part)?),
+            CipherState::Gcm(stream) => {
                 Ok(stream.update(cipher_key(&open)?, part, &mut self.session.random)?)
             }
-            Work::Whole(_) => Err(ReturnCode::ARGUMENTS_BAD.into()),
+            CipherState::Whole(_) => Err(ReturnCode::ARGUMENTS_BAD.into()),
         });
         Answer::local(encrypted)
     }
@@ -141,20 +143,20 @@ impl Admitted<'_> {
     ) -> Answer<Zeroizing<Vec<u8>>> {
         Answer::of(|| {
             let open = self.key_of(&encryption)?;
-            match encryption.work {
-                Work::Parts(mut stream) => {
+            match encryption.state {
+                CipherState::Parts(mut stream) => {
                     let mut all = stream.update(part)?;
                     all.extend_from_slice(&stream.finish()?);
                     Ok(all)
                 }
-                Work::Gcm(stream) => {
+                CipherState::Gcm(stream) => {
                     Ok(stream.finish(cipher_key(&open)?, part, &mut self.session.random)?)
                 }
-                Work::Whole(CipherScheme::RsaPkcs1) if self.refuses_legacy() => {
+                CipherState::Whole(CipherScheme::RsaPkcs1) if self.refuses_legacy() => {
                     let reason = Reason::fips_mode(PKCS1).to_string();
                     Err(Refusal::explained(ReturnCode::UNWRAP_FAILED, reason))
                 }
-                Work::Whole(scheme) => {
+                CipherState::Whole(scheme) => {
                     let (key, random) = (cipher_key(&open)?, &mut self.session.random);
                     Ok(cipher::convert(&scheme, key, encryption.direction, part, random)?)
                 }

@@ -27,7 +27,7 @@ impl Admitted<'_> {
         bytes: &[u8],
     ) -> Answer<Zeroizing<Vec<u8>>> {
         self.announce(Action::WrapBytes, [handle, Handle(0)]);
-        self.answering_alone(|hsm| {
+        self.answering_locally(|hsm| {
             if handle == KEY_ENCRYPTION_KEY {
                 hsm.user()?;
                 return Err(ReturnCode::USE_NOT_PERMITTED.into());

@@ -58,7 +58,7 @@ impl Admitted<'_> {
             Attribute::Wrap | Attribute::Unwrap => self.session.client.wrapping_service(&open.key),
             _ => Service::UseKey,
         };
-        permit.ask(&open.key, service);
+        permit.require(&open.key, service);
         Ok(open)
     }
 
@@ -86,7 +86,7 @@ impl Admitted<'_> {
                 return Err(Reason::OtherAttributes(wrapping_key).into());
             }
         }
-        permit.ask(&open.key, self.session.client.wrapping_service(&open.key));
+        permit.require(&open.key, self.session.client.wrapping_service(&open.key));
         Ok(open)
     }
 
@@ -113,7 +113,7 @@ impl Admitted<'_> {
         }
         // The approvals are those for wrapping, whichever attribute allows it.
         let open = self.key_for(handle, attribute, &mut self.permit())?;
-        permit.ask(&open.key, self.session.client.wrapping_service(&open.key));
+        permit.require(&open.key, self.session.client.wrapping_service(&open.key));
         if open.key.key_type != KeyType::Aes {
             return Err(Refusal::arguments(format!("{handle} is not an AES key")));
         }

@@ -41,7 +41,7 @@ impl Admitted<'_> {
     ///
     /// 0xa0 if nobody is logged in.
     pub fn log_out(&mut self) -> Answer<()> {
-        self.announce_own(Action::LogOut);
+        self.announce_current_user(Action::LogOut);
         self.answering_everywhere(|hsm| {
             hsm.check()?;
             let was_known = hsm.login().map(|_| ());
@@ -181,7 +181,7 @@ impl Admitted<'_> {
         let node = self.nodes.session_node();
         let (cluster_key, random) = (&login.cluster_key, &mut self.session.random);
         let change = self.session.state.change()?;
-        // The proof is renewed below, so check the old one first.
+        // The MAC is renewed below, so check the old one first.
         let now = users::list(&change.read())?;
         users::check(&now, cluster_key)?;
         let version = |rows: &[UserRow]| {

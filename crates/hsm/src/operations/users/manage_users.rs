@@ -16,7 +16,7 @@ use crate::types::{
 
 /// When a change to a user needs approvals, if officers approve each other's changes.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Approval {
+pub(crate) enum ApprovalRule {
     /// Never, because users change their own accounts.
     Never,
     /// Once. Repeating the same change on the next node needs no new approval.
@@ -101,13 +101,13 @@ impl Admitted<'_> {
                 return Err(ReturnCode::INVALID_PARAMETERS.into());
             }
             let node = hsm.nodes.session_node();
-            hsm.change_users(Approval::Once, Some(node), |change, cluster_key, random| {
+            hsm.change_users(ApprovalRule::Once, Some(node), |change, cluster_key, random| {
                 let known = change.read().users_on(node)?;
                 if known.iter().any(|user| user.name.eq_ignore_ascii_case(name)) {
                     return Err(ReturnCode::USER_EXISTS.into());
                 }
-                let is_first = hsm_type::is_first(&change.read())?;
-                let hsm_type = if is_first { HsmType::Hsm1 } else { HsmType::Hsm2m };
+                let is_hsm1 = hsm_type::is_hsm1(&change.read())?;
+                let hsm_type = if is_hsm1 { HsmType::Hsm1 } else { HsmType::Hsm2m };
                 if known.len() >= hsm_type.room_for_users() {
                     return Err(ReturnCode::TOO_MANY_USERS.into());
                 }
@@ -142,7 +142,7 @@ impl Admitted<'_> {
             let node = hsm.nodes.session_node();
             let login = hsm.login()?;
             let activates = login.user_type() == UserType::PrecryptoOfficer;
-            let own = login.user;
+            let current = login.user;
             let rows = hsm.session.state.read().users_on(node)?;
             // The first officer's change applies to all nodes at once, so the other nodes already have
             // it.
@@ -153,7 +153,7 @@ impl Admitted<'_> {
                 return Ok(());
             }
             let UserRow { id, user_type, .. } = named(&rows, login_type, name)?;
-            let is_own = id == own;
+            let is_own = id == current;
             if !is_own {
                 hsm.officer()?;
             }
@@ -162,9 +162,9 @@ impl Admitted<'_> {
                 UserType::PrecryptoOfficer => UserType::CryptoOfficer,
                 user_type => user_type,
             };
-            let approval = if is_own { Approval::Never } else { Approval::Once };
-            let where_to = Some(node).filter(|_| !activates);
-            hsm.change_users(approval, where_to, |change, cluster_key, random| {
+            let approval = if is_own { ApprovalRule::Never } else { ApprovalRule::Once };
+            let target = Some(node).filter(|_| !activates);
+            hsm.change_users(approval, target, |change, cluster_key, random| {
                 let user = user_on(change, node, id)?;
                 let mut row = credentials
                     .password
@@ -204,7 +204,7 @@ impl Admitted<'_> {
             }
             let nodes = hsm.nodes.settings().nodes.iter().map(|node| node.id);
             let others: Vec<_> = nodes.filter(|other| *other != node).collect();
-            hsm.change_users(Approval::Once, Some(node), |change, cluster_key, _| {
+            hsm.change_users(ApprovalRule::Once, Some(node), |change, cluster_key, _| {
                 let user = user_on(change, node, id)?;
                 check_keys(&change.read(), id, cluster_key)?;
                 let rows = change.read().user_rows()?;
@@ -249,7 +249,7 @@ impl Admitted<'_> {
             {
                 hsm.announce_new_user(LoginType::of(user_type), &row.name);
             }
-            hsm.change_users(Approval::Always, Some(target), |change, _, _| {
+            hsm.change_users(ApprovalRule::Always, Some(target), |change, _, _| {
                 let known = change.read().users_on(source)?.into_iter().find(|row| row.id == user);
                 let known = known.ok_or(ReturnCode::UNKNOWN_USER)?;
                 let there = change.read().users_on(target)?;
@@ -277,7 +277,7 @@ impl Admitted<'_> {
     /// approvals are missing.
     pub(crate) fn change_users(
         &mut self,
-        approval: Approval,
+        approval: ApprovalRule,
         node: Option<NodeId>,
         new: impl FnOnce(
             &Change<'_>,
@@ -287,7 +287,7 @@ impl Admitted<'_> {
     ) -> Outcome<()> {
         self.nodes.check_writable()?;
         let mut permit = self.permit();
-        let (own_node, now) = (self.nodes.session_node(), self.nodes.now());
+        let (session_node, now) = (self.nodes.session_node(), self.nodes.now());
         let done = ReturnCode::SUCCESS;
         let everywhere = || self.nodes.everywhere(done);
         let statuses = node.map_or_else(everywhere, |node| vec![NodeStatus { node, code: done }]);
@@ -295,16 +295,16 @@ impl Admitted<'_> {
         let Session { login, state, random, .. } = &mut *self.session;
         let login = login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
         let cluster_key = &login.cluster_key;
-        let change = login.change(state, own_node)?;
-        if approval != Approval::Never {
+        let change = login.change(state, session_node)?;
+        if approval != ApprovalRule::Never {
             let Quorum { m_value, users, .. } =
                 officers_quorum(&change.read(), cluster_key, USERS)?;
-            permit.ask_officers(USERS, m_value, users);
+            permit.require_officers(USERS, m_value, users);
         }
-        // The proof is renewed below, so check the old one first.
+        // The MAC is renewed below, so check the old one first.
         users::check(&users::list(&change.read())?, cluster_key)?;
         let row = new(&change, cluster_key, random)?;
-        if approval == Approval::Always || !users::is_latest(&change.read(), &row)? {
+        if approval == ApprovalRule::Always || !users::is_latest(&change.read(), &row)? {
             permit.redeem(&change, login, now)?;
         }
         if let Some(node) = node {
@@ -316,7 +316,7 @@ impl Admitted<'_> {
             change.put_user(&row)?;
         }
         Self::check_quorums(&change, cluster_key)?;
-        users::vouch_for(&change, cluster_key)?;
+        users::update_mac(&change, cluster_key)?;
         self.announced.write(&change, now, &statuses)?;
         Ok(change.commit()?)
     }
@@ -332,7 +332,7 @@ impl Credentials {
         random: &mut crate::crypto::random::Random,
     ) -> Outcome<UserRow> {
         let Some(key) = &self.second_factor else { return Ok(row) };
-        users::check_own_key(&change.read(), key, row.id, cluster_key)?;
+        users::check_key_is_unique(&change.read(), key, row.id, cluster_key)?;
         let sealed = users::seal_quorum_key(key, row.id, &row.name, cluster_key, random)?;
         Ok(UserRow { quorum_key: Some(sealed), second_factor: true, ..row })
     }

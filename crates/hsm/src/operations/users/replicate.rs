@@ -5,7 +5,7 @@ use std::cell::Cell;
 
 use crate::cluster::{hsm_type, users};
 use crate::crypto::seal::SealingKey;
-use crate::operations::users::manage_users::Approval;
+use crate::operations::users::manage_users::ApprovalRule;
 use crate::session::Admitted;
 use crate::store::{UserRow, known_to};
 use crate::types::event::Action;
@@ -48,7 +48,7 @@ impl Admitted<'_> {
                 self.announce_user(Action::ChangePassword, login_type, &copy.name);
             }
             let is_outdated = Cell::new(false);
-            let copied = self.change_users(Approval::Once, None, |change, cluster_key, _| {
+            let copied = self.change_users(ApprovalRule::Once, None, |change, cluster_key, _| {
                 // Another process may have copied the user meanwhile.
                 is_outdated.set(change.read().user_rows()? != rows);
                 if is_outdated.get() {
@@ -56,7 +56,7 @@ impl Admitted<'_> {
                 }
                 if copy.quorum_key.is_some() {
                     let key = users::quorum_key(&copy, cluster_key)?;
-                    users::check_own_key(&change.read(), &key, copy.id, cluster_key)?;
+                    users::check_key_is_unique(&change.read(), &key, copy.id, cluster_key)?;
                 }
                 Ok(copy.clone())
             });
@@ -110,7 +110,7 @@ impl Admitted<'_> {
         self.officer()?;
         destination.officer()?;
         self.check_relation(destination)?;
-        if hsm_type::is_first(&destination.session.state.read())?
+        if hsm_type::is_hsm1(&destination.session.state.read())?
             && self.session.hsm_type()? == HsmType::Hsm2m
         {
             return Err(Reason::FirstType.into());

@@ -16,21 +16,21 @@ pub(crate) type Versions = (u64, u64);
 
 /// Data that were read from one version of the state.
 #[derive(Default)]
-pub(crate) struct Memory {
+pub(crate) struct ReadCache {
     versions: Versions,
     /// The nodes that know the user.
     nodes: Vec<NodeId>,
     keys: HashMap<Handle, OpenKey>,
     /// The record with certificates that was read last. It may have many megabytes.
-    certificates: Option<(Handle, Record)>,
+    certificates: Option<(Handle, CertificateRecord)>,
 }
 
 /// A record in the clear.
-pub(crate) type Record = Arc<Zeroizing<Vec<u8>>>;
+pub(crate) type CertificateRecord = Arc<Zeroizing<Vec<u8>>>;
 
-impl Memory {
+impl ReadCache {
     /// Forgets everything if the state has changed.
-    pub fn renew(&mut self, versions: Versions) {
+    pub fn invalidate_if_changed(&mut self, versions: Versions) {
         if self.versions != versions {
             *self = Self { versions, ..Self::default() };
         }
@@ -60,13 +60,13 @@ impl Memory {
     }
 
     /// The remembered record with certificates. `start` is the handle before its first one.
-    pub fn certificates(&self, start: Handle) -> Option<Record> {
+    pub fn certificates(&self, start: Handle) -> Option<CertificateRecord> {
         let (known, record) = self.certificates.as_ref()?;
         (*known == start).then(|| Arc::clone(record))
     }
 
     /// Remembers a record with certificates.
-    pub fn set_certificates(&mut self, start: Handle, record: &Record) {
+    pub fn set_certificates(&mut self, start: Handle, record: &CertificateRecord) {
         self.certificates = Some((start, Arc::clone(record)));
     }
 }

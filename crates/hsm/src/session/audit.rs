@@ -35,7 +35,7 @@ impl Cluster {
     /// # Errors
     /// When the state cannot be read or written.
     pub fn keep_audit_log(&self) -> Result<(), store::Error> {
-        let mut first = locked(&self.first);
+        let mut first = locked(&self.initial_store);
         let Some(state) = first.as_mut().filter(|state| state.is_writable()) else { return Ok(()) };
         if !state.read().has_log()? {
             let change = match state.change() {
@@ -76,14 +76,14 @@ fn shorten(state: &mut Store, limit: u32) -> Result<(), store::Error> {
 
 /// A session's part in the log.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Logged {
+pub(crate) struct AuditSession {
     /// The number of the session in the log. `None` without a log.
     pub number: Option<u32>,
     /// Whether another session has logged the user in, and also logs the end.
     pub is_companion: bool,
 }
 
-impl Logged {
+impl AuditSession {
     /// Begins a session in the log, if the cluster has one.
     pub fn new(cluster: &Cluster) -> Self {
         let mut bytes = [0; 4];
@@ -114,14 +114,14 @@ impl Admitted<'_> {
     }
 
     /// Announces the event of a request that only the user who is logged in is responsible for.
-    pub(crate) fn announce_own(&self, action: Action) {
+    pub(crate) fn announce_current_user(&self, action: Action) {
         if let Some(login) = &self.session.login {
             self.announce_user(action, LoginType::of(login.user_type()), login.name());
         }
     }
 
     pub(crate) fn announce_with(&self, action: Action, numbers: [u64; 2], name: &str) {
-        let Some(session) = self.session.logged.number else { return };
+        let Some(session) = self.session.audit.number else { return };
         self.announced.is_written.set(false);
         self.announced.event.replace(Some(Event {
             action,
@@ -135,22 +135,22 @@ impl Admitted<'_> {
     }
 
     /// Ends a request that only the session's node answers.
-    pub(crate) fn answer_alone<T>(&self, outcome: Outcome<T>) -> Answer<T> {
-        self.end_event_alone(&outcome);
+    pub(crate) fn answer_locally<T>(&self, outcome: Outcome<T>) -> Answer<T> {
+        self.end_event_locally(&outcome);
         Answer::local(outcome)
     }
 
-    /// Runs an operation, and answers as [`Admitted::answer_alone`].
-    pub(crate) fn answering_alone<T>(
+    /// Runs an operation, and answers as [`Admitted::answer_locally`].
+    pub(crate) fn answering_locally<T>(
         &mut self,
         operation: impl FnOnce(&mut Self) -> Outcome<T>,
     ) -> Answer<T> {
         let outcome = operation(self);
-        self.answer_alone(outcome)
+        self.answer_locally(outcome)
     }
 
     /// Writes the event of a request that only the session's node has answered.
-    pub(crate) fn end_event_alone<T>(&self, outcome: &Outcome<T>) {
+    pub(crate) fn end_event_locally<T>(&self, outcome: &Outcome<T>) {
         let code = outcome.as_ref().map_or_else(|refusal| refusal.code, |_| ReturnCode::SUCCESS);
         self.end_event(|| vec![NodeStatus { node: self.nodes.session_node(), code }]);
     }
@@ -192,7 +192,7 @@ impl Session {
     /// Removes old events now and then.
     pub(super) fn shorten_log(&mut self) {
         let log = &self.cluster.log;
-        if self.logged.number.is_some() && log.written.load(Ordering::Relaxed) >= BLOCK {
+        if self.audit.number.is_some() && log.written.load(Ordering::Relaxed) >= BLOCK {
             log.written.store(0, Ordering::Relaxed);
             // An error does no harm: the log is only longer.
             let _ = shorten(&mut self.state, LIMIT);
@@ -201,7 +201,9 @@ impl Session {
 
     /// Logs the end of a session whose user is still logged in.
     pub(super) fn log_end(&self) {
-        let Logged { number: Some(session), is_companion: false } = self.logged else { return };
+        let AuditSession { number: Some(session), is_companion: false } = self.audit else {
+            return;
+        };
         let Some(login) = &self.login else { return };
         let event = Event {
             action: Action::End,

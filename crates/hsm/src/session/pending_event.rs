@@ -8,13 +8,13 @@ use crate::types::{Handle, Milliseconds, NodeStatus, Outcome, ReturnCode};
 
 /// The event of a request.
 #[derive(Default)]
-pub(crate) struct Announced {
+pub(crate) struct PendingEvent {
     pub(super) event: RefCell<Option<Event>>,
     /// Whether a change has taken it along.
     pub(super) is_written: Cell<bool>,
 }
 
-impl Announced {
+impl PendingEvent {
     /// Writes the event together with the request's change. Call this right before the commit.
     pub fn write(
         &self,
