@@ -1,4 +1,4 @@
-//! A curve with its base point. The trait [`Group`] takes and returns bytes, so that its users
+//! A curve with its base point. The trait [`CurveGroup`] takes and returns bytes, so that its users
 //! don't depend on the size of the field.
 
 use std::sync::OnceLock;
@@ -19,7 +19,7 @@ const UNCOMPRESSED: u8 = 4;
 const MULTIPLES_WITHOUT_TABLE: u32 = 4;
 
 /// A curve over any field. Points are uncompressed, scalars and coordinates are big endian.
-pub(super) trait Group: Sync {
+pub(super) trait CurveGroup: Sync {
     /// The bytes of a coordinate.
     fn field_length(&self) -> usize;
 
@@ -153,7 +153,7 @@ pub(super) fn encode<const WORDS: usize>(point: Point<WORDS>) -> Vec<u8> {
     [vec![UNCOMPRESSED], point.x.to_bytes(), point.y.to_bytes()].concat()
 }
 
-impl<const WORDS: usize> Group for Curve<WORDS> {
+impl<const WORDS: usize> CurveGroup for Curve<WORDS> {
     fn field_length(&self) -> usize {
         Element::<WORDS>::LENGTH
     }

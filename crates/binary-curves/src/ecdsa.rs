@@ -2,7 +2,7 @@
 
 use rand_core::CryptoRng;
 
-use crate::curve::Group;
+use crate::curve::CurveGroup;
 use crate::error::Error;
 
 /// An ECDSA signature: two numbers from 1 to n − 1, big endian, each as long as a private key.
@@ -16,7 +16,7 @@ pub struct Signature {
 
 /// Signs a hash (SEC 1 section 4.1.3) with a nonce from `rng`.
 pub(super) fn sign(
-    group: &dyn Group,
+    group: &dyn CurveGroup,
     secret: &[u8],
     hash: &[u8],
     rng: &mut dyn CryptoRng,
@@ -49,7 +49,7 @@ pub(super) fn sign(
 
 /// Verifies a signature (SEC 1 section 4.1.4), in variable time.
 pub(super) fn verify(
-    group: &dyn Group,
+    group: &dyn CurveGroup,
     point: &[u8],
     hash: &[u8],
     signature: &Signature,

@@ -23,7 +23,7 @@ mod tests;
 use rand_core::CryptoRng;
 use zeroize::Zeroizing;
 
-use curve::Group;
+use curve::CurveGroup;
 
 pub use ecdsa::Signature;
 pub use error::Error;
@@ -163,7 +163,7 @@ impl BinaryCurve {
         ecdsa::verify(self.group(), point, hash, signature)
     }
 
-    fn group(self) -> &'static dyn Group {
+    fn group(self) -> &'static dyn CurveGroup {
         match self {
             Self::Sect163k1 => &constants::SECT163K1,
             Self::Sect163r2 => &constants::SECT163R2,

@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use crate::client_certificate::CertificateFiles;
 use crate::clients::Clients;
-use crate::ineffective::lookalike;
+use crate::ineffective::closest_match;
 use crate::options::Options;
 use crate::read_whole::read_text;
 use crate::text::without_string;
@@ -51,11 +51,11 @@ pub struct Server {
     #[serde(default)]
     hostname: String,
     /// Whatever the file has, because only the real client uses it.
-    #[serde(default = "usual_port")]
+    #[serde(default = "default_port")]
     port: Value,
 }
 
-fn usual_port() -> Value {
+fn default_port() -> Value {
     2223.into()
 }
 
@@ -112,9 +112,9 @@ impl Switches {
     /// Warns about options that are probably misspelled.
     fn check(&self, warn: fn(&dyn Display)) {
         for name in self.others.keys() {
-            if let Some(meant) = lookalike(&name.replace('-', "_"), Self::NAMES) {
+            if let Some(suggestion) = closest_match(&name.replace('-', "_"), Self::NAMES) {
                 warn(&format_args!(
-                    "the client option {name} has no effect; did you mean {meant}?"
+                    "the client option {name} has no effect; did you mean {suggestion}?"
                 ));
             }
         }
@@ -242,7 +242,7 @@ impl ClientFile {
         if self.clusters.is_empty() {
             return Err(String::from("the configuration names no cluster"));
         }
-        let mut own_is_taken = false;
+        let mut default_is_taken = false;
         let mut clusters = Vec::new();
         for Entry { cluster } in &self.clusters {
             let Cluster { cluster_id, options: switches, certificate, .. } = cluster;
@@ -267,8 +267,8 @@ impl ClientFile {
                 _ => Ok(false),
             };
             let is_kept = is_kept.map_err(|error| error.to_string())?;
-            let is_further = is_kept || own_is_taken;
-            own_is_taken |= !is_further;
+            let is_further = is_kept || default_is_taken;
+            default_is_taken |= !is_further;
             clusters.push(Options { is_further, ..further });
         }
         Ok(clusters)

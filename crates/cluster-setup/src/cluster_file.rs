@@ -153,7 +153,7 @@ pub(crate) struct Extras {
     /// Whether the cluster keeps an audit log.
     pub keeps_log: bool,
     /// Whether the users come from the file, and not from the profile.
-    pub names_users: bool,
+    pub has_users: bool,
 }
 
 /// Reads a cluster file.
@@ -201,7 +201,7 @@ fn parse_all(
         let source = text.lines().nth(line - 1).unwrap_or_default();
         Error::Syntax { line, message: typography::explain_line(&message, source) }
     })?;
-    let extras = Extras { keeps_log: file.audit_log, names_users: file.user.is_some() };
+    let extras = Extras { keeps_log: file.audit_log, has_users: file.user.is_some() };
     let mut settings =
         options.resolve(ProfileChoice { profile: file.profile, firmware: file.dialect });
     if let Some(nodes) = file.node {
@@ -210,7 +210,7 @@ fn parse_all(
     }
     if let Some(node) = file.session_node {
         if settings.nodes.iter().all(|known| known.id != node) {
-            return refuse(format!("session_node {node} is not a node of the cluster"));
+            return invalid(format!("session_node {node} is not a node of the cluster"));
         }
         settings.session_node = node;
     }
@@ -224,13 +224,13 @@ fn parse_all(
     settings.unreachable = file.unreachable;
     for (number, line) in (1..).zip(&file.faults) {
         if let Err(reason) = fault_words::apply(line, &mut settings, options.find_command) {
-            return refuse(format!("fault {number}: {reason}"));
+            return invalid(format!("fault {number}: {reason}"));
         }
     }
     for (number, table) in (1..).zip(&fault_tables) {
         match fault_table::read(table, options.find_command) {
             Ok(fault) => settings.faults.push(fault),
-            Err(reason) => return refuse(format!("[[fault]] {number}: {reason}")),
+            Err(reason) => return invalid(format!("[[fault]] {number}: {reason}")),
         }
     }
     settings.fips_mode = file.fips_mode.unwrap_or(settings.fips_mode);
@@ -259,20 +259,20 @@ fn nodes_of(entries: Vec<NodeEntry>) -> Result<Vec<Node>, Error> {
         let NodeEntry { id, up, down_after, up_after, read_only, .. } = entry;
         let NodeEntry { synchronization_delay, tampered, .. } = entry;
         if id >= MAX_CLUSTER_SIZE {
-            return refuse(format!("node id {id} is not below {MAX_CLUSTER_SIZE}"));
+            return invalid(format!("node id {id} is not below {MAX_CLUSTER_SIZE}"));
         }
         if nodes.iter().any(|node| node.id == id) {
-            return refuse(format!("there are two nodes {id}"));
+            return invalid(format!("there are two nodes {id}"));
         }
         let node =
             Node { id, up, down_after, up_after, read_only, synchronization_delay, tampered };
         if let Err(reason) = node.check() {
-            return refuse(format!("node {id}: {reason}"));
+            return invalid(format!("node {id}: {reason}"));
         }
         nodes.push(node);
     }
     if nodes.is_empty() {
-        return refuse("a cluster needs a node");
+        return invalid("a cluster needs a node");
     }
     nodes.sort_by_key(|node| node.id);
     Ok(nodes)
@@ -282,21 +282,21 @@ fn users_of(entries: Vec<UserEntry>, directory: &Path) -> Result<Vec<InitialUser
     let mut users: Vec<InitialUser> = Vec::new();
     for UserEntry { name, user_type, password, quorum_public_key } in entries {
         if name.is_empty() || name.len() > MAX_NAME_LENGTH || name.contains(char::is_control) {
-            return refuse(format!(
+            return invalid(format!(
                 "user name {name:?} does not have 1 to {MAX_NAME_LENGTH} printable bytes"
             ));
         }
         // The HSM doesn't tell capitals in names from small letters.
         if users.iter().any(|user| user.name.eq_ignore_ascii_case(&name)) {
-            return refuse(format!("there are two users {name}"));
+            return invalid(format!("there are two users {name}"));
         }
         let Some(user_type) = UserType::from_word(&user_type) else {
-            return refuse(format!(
+            return invalid(format!(
                 "user {name} has an unknown type: CU, CO, PCO, PRECO and AU exist"
             ));
         };
         if !PASSWORD_LENGTH.contains(&password.len()) {
-            return refuse(format!(
+            return invalid(format!(
                 "the password of user {name} does not have {} to {} bytes",
                 PASSWORD_LENGTH.start(),
                 PASSWORD_LENGTH.end()
@@ -316,7 +316,7 @@ fn users_of(entries: Vec<UserEntry>, directory: &Path) -> Result<Vec<InitialUser
         users.push(InitialUser { name, user_type, password, quorum_key });
     }
     if users.is_empty() {
-        return refuse("a cluster needs a user");
+        return invalid("a cluster needs a user");
     }
     Ok(users)
 }
@@ -324,15 +324,15 @@ fn users_of(entries: Vec<UserEntry>, directory: &Path) -> Result<Vec<InitialUser
 fn handles_of(numbers: &[u64]) -> Result<Vec<Handle>, Error> {
     for (index, number) in numbers.iter().enumerate() {
         if Handle(*number).serial() < FIRST_SERIAL || *number > u64::from(u32::MAX) {
-            return refuse(format!("first_handles: no key can have the handle {number}"));
+            return invalid(format!("first_handles: no key can have the handle {number}"));
         }
         if numbers[..index].contains(number) {
-            return refuse(format!("first_handles: {number} is there twice"));
+            return invalid(format!("first_handles: {number} is there twice"));
         }
         // So that there are never more keys than the highest serial number.
         let serial = Handle(*number).serial();
         if let Some(other) = numbers[..index].iter().find(|it| Handle(**it).serial() == serial) {
-            return refuse(format!(
+            return invalid(format!(
                 "first_handles: {other} and {number} are the same but for their nodes"
             ));
         }
@@ -340,7 +340,7 @@ fn handles_of(numbers: &[u64]) -> Result<Vec<Handle>, Error> {
     Ok(numbers.iter().copied().map(Handle).collect())
 }
 
-fn refuse<T>(reason: impl Into<String>) -> Result<T, Error> {
+fn invalid<T>(reason: impl Into<String>) -> Result<T, Error> {
     Err(Error::Content(reason.into()))
 }
 

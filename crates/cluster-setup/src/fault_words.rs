@@ -70,7 +70,7 @@ fn apply_trimmed(
 pub fn misspelled_target(word: &str) -> Option<&'static str> {
     let groups = OPERATIONS.map(|(name, _)| name).into_iter().chain(["any"]);
     let known = groups.chain(cryptoki::FUNCTIONS).chain(JAVA_CLASSES).chain([SECURE_RANDOM]);
-    ineffective::lookalike(word, known)
+    ineffective::closest_match(word, known)
 }
 
 fn end<'a>(mut words: impl Iterator<Item = &'a str>) -> Result<(), String> {

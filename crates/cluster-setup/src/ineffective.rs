@@ -75,15 +75,15 @@ pub fn variables() -> impl Iterator<Item = String> {
     std::env::vars_os().filter(|(_, value)| !value.is_empty()).filter_map(|(name, _)| {
         let name = name.into_string().ok().filter(|name| !environment::NAMES.contains(&&**name))?;
         let stem = name.strip_suffix("_FILE").or_else(|| name.strip_suffix("_DIR"));
-        let similar = |word| lookalike(word, environment::NAMES);
-        let meant = similar(&name).or_else(|| similar(stem?))?;
-        let is_unset = std::env::var_os(meant).is_none();
-        is_unset.then(|| format!("the variable {name} has no effect; did you mean {meant}?"))
+        let similar = |word| closest_match(word, environment::NAMES);
+        let suggestion = similar(&name).or_else(|| similar(stem?))?;
+        let is_unset = std::env::var_os(suggestion).is_none();
+        is_unset.then(|| format!("the variable {name} has no effect; did you mean {suggestion}?"))
     })
 }
 
 /// The known name that differs from a word by at most one typo, in any case.
-pub fn lookalike<'k>(word: &str, known: impl IntoIterator<Item = &'k str>) -> Option<&'k str> {
+pub fn closest_match<'k>(word: &str, known: impl IntoIterator<Item = &'k str>) -> Option<&'k str> {
     let word = word.to_ascii_lowercase();
     let distance = |name: &&str| strsim::osa_distance(&word, &name.to_ascii_lowercase());
     let has_length = |name: &&str| name.len().abs_diff(word.len()) <= 1;

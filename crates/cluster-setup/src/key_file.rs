@@ -42,7 +42,7 @@ pub fn read_private_key(file: &Path, content: &[u8]) -> Result<PrivateKey, Unusa
 
 /// A format that users mistake for a PEM key, and the commands that convert it. `FILE` stands for
 /// the name of the file, and `INPUT` for the options that name it and its encoding.
-struct Form {
+struct KeyFormat {
     /// The description for the message.
     description: &'static str,
     /// A text that has one of these is in this form.
@@ -56,64 +56,64 @@ struct Form {
 }
 
 /// The first form that fits counts.
-static FORMS: [Form; 9] = [
-    Form {
+static FORMATS: [KeyFormat; 9] = [
+    KeyFormat {
         description: "its lines are indented",
         texts: &[" -----BEGIN ", "\t-----BEGIN "],
         der: None,
         to_public: "sed 's/^[[:blank:]]*//' FILE > key.pem",
         to_private: "sed 's/^[[:blank:]]*//' FILE > key.pem",
     },
-    Form {
+    KeyFormat {
         description: r"it has \n in the place of line ends",
         texts: &[r"-----\n"],
         der: None,
         to_public: r#"printf '%b' "$(tr -d '"' < FILE)" > key.pem"#,
         to_private: r#"printf '%b' "$(tr -d '"' < FILE)" > key.pem"#,
     },
-    Form {
+    KeyFormat {
         description: "it is an SSH key",
         texts: &["-----BEGIN OPENSSH PRIVATE KEY-----", "ssh-rsa ", "ecdsa-sha2-"],
         der: None,
         to_public: "ssh-keygen -e -m PKCS8 -f FILE > public.pem",
         to_private: "cp FILE private.pem && ssh-keygen -p -N '' -m PKCS8 -f private.pem",
     },
-    Form {
+    KeyFormat {
         description: "it is a PKCS#12 file",
         texts: &[],
         der: Some((1, &[2, 1, 3])),
         to_public: "openssl pkcs12 -in FILE -clcerts -nokeys | openssl x509 -pubkey -noout > public.pem",
         to_private: "openssl pkcs12 -in FILE -nocerts -nodes -out private.pem",
     },
-    Form {
+    KeyFormat {
         description: "the key is encrypted with a password",
         texts: &["ENCRYPTED"],
         der: None,
         to_public: "openssl pkey INPUT -pubout -out public.pem",
         to_private: "openssl pkey INPUT -out private.pem",
     },
-    Form {
+    KeyFormat {
         description: "it is a private key",
         texts: &[" PRIVATE KEY-----"],
         der: Some((1, &[2, 1])),
         to_public: "openssl pkey INPUT -pubout -out public.pem",
         to_private: "openssl pkey INPUT -out private.pem",
     },
-    Form {
+    KeyFormat {
         description: "it is a certificate request",
         texts: &["CERTIFICATE REQUEST-----"],
         der: Some((2, &[2, 1, 0])),
         to_public: "openssl req INPUT -pubkey -noout > public.pem",
         to_private: "",
     },
-    Form {
+    KeyFormat {
         description: "it is a certificate",
         texts: &["CERTIFICATE-----"],
         der: Some((2, &[0xa0])),
         to_public: "openssl x509 INPUT -pubkey -noout > public.pem",
         to_private: "",
     },
-    Form {
+    KeyFormat {
         description: "it is a public key",
         texts: &["PUBLIC KEY-----"],
         der: Some((2, &[6])),
@@ -147,12 +147,12 @@ fn describe(file: &Path, content: &[u8], is_private: bool) -> String {
     };
     let bytes = utf8(content);
     let text = String::from_utf8_lossy(&bytes);
-    let is_text = |form: &&Form| form.texts.iter().any(|part| text.contains(part));
+    let is_text = |form: &&KeyFormat| form.texts.iter().any(|part| text.contains(part));
     let is_der =
-        |form: &&Form| form.der.is_some_and(|(depth, start)| begins(content, depth, start));
-    let (form, option) = match FORMS.iter().find(is_text) {
+        |form: &&KeyFormat| form.der.is_some_and(|(depth, start)| begins(content, depth, start));
+    let (form, option) = match FORMATS.iter().find(is_text) {
         Some(form) => (Some(form), "-in"),
-        None => (FORMS.iter().find(is_der), "-inform DER -in"),
+        None => (FORMATS.iter().find(is_der), "-inform DER -in"),
     };
     match form {
         None => format!("it has no {wanted} key in PEM form (-----BEGIN {})", label.trim()),

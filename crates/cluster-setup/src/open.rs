@@ -100,7 +100,7 @@ pub fn open(options: Options) -> Result<Opened, Error> {
     let mut current = settings.clone();
     if !store.is_new() {
         if let Some(file) = &options.cluster_file {
-            let users = if source.extras.names_users { &settings.users[..] } else { &[] };
+            let users = if source.extras.has_users { &settings.users[..] } else { &[] };
             let ignored = ineffective::in_stored_cluster(&store, users, &settings.first_handles);
             for setting in ignored.map_err(|error| failed(error.into()))? {
                 warn(&setting.warning(file));

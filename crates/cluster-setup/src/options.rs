@@ -122,9 +122,9 @@ impl Options {
         let program = ProfileChoice { profile: self.program, firmware: None };
         let chosen = [options, file, program];
         let profile = chosen.iter().find_map(|choice| choice.profile).unwrap_or_default();
-        let said = chosen.iter().find(|choice| **choice != ProfileChoice::default());
+        let explicit = chosen.iter().find(|choice| **choice != ProfileChoice::default());
         let settings = profile.settings();
-        let firmware = said.and_then(|choice| choice.firmware).unwrap_or(settings.firmware);
+        let firmware = explicit.and_then(|choice| choice.firmware).unwrap_or(settings.firmware);
         Settings { firmware, ..settings }
     }
 
@@ -134,16 +134,17 @@ impl Options {
     /// # Errors
     /// If the URL or the ID is invalid, or the user has no home directory.
     pub fn location(&self) -> Result<Location, String> {
-        let own = self.own_location()?;
+        let default = self.default_location()?;
         if !self.is_further {
-            return Ok(own);
+            return Ok(default);
         }
         let id = self.cluster_id.as_deref();
-        own.further(id.ok_or("only the first cluster of the configuration can lack a cluster_id")?)
+        default
+            .further(id.ok_or("only the first cluster of the configuration can lack a cluster_id")?)
     }
 
     /// The place of the user's own cluster.
-    fn own_location(&self) -> Result<Location, String> {
+    fn default_location(&self) -> Result<Location, String> {
         match &self.state {
             Some(place) => Location::parse(place).map_err(|reason| format!("--state: {reason}")),
             None => sudo::state_directory()
@@ -160,7 +161,7 @@ impl Options {
         let absolute = |path: PathBuf| {
             std::path::absolute(&path).map_err(|error| format!("{}: {error}", path.display()))
         };
-        let location = self.own_location()?;
+        let location = self.default_location()?;
         let state = match location.directory() {
             Some(directory) => Some(absolute(directory.to_owned())?.into_os_string()),
             None => self.state,

@@ -7,19 +7,19 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
-static OWN: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
+static PROTECTED: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
 
 static RECORDING: OnceLock<PathBuf> = OnceLock::new();
 
-fn kept() -> MutexGuard<'static, Vec<PathBuf>> {
-    OWN.lock().unwrap_or_else(PoisonError::into_inner)
+fn protected_files() -> MutexGuard<'static, Vec<PathBuf>> {
+    PROTECTED.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Protects these files from commands from now on. They need not exist yet.
 pub fn keep(mut files: Vec<PathBuf>) {
-    let mut own = kept();
-    files.retain(|file| !own.contains(file));
-    own.append(&mut files);
+    let mut protected = protected_files();
+    files.retain(|file| !protected.contains(file));
+    protected.append(&mut files);
 }
 
 /// Protects the recording that this process is writing. Only the first call has an effect.
@@ -54,7 +54,7 @@ pub fn check(path: &Path) -> io::Result<()> {
     if RECORDING.get().is_some_and(|recording| is_same(recording, path)) {
         return Err(io::Error::other("this session is being recorded to it"));
     }
-    if kept().iter().any(|own| is_same(own, path)) {
+    if protected_files().iter().any(|protected| is_same(protected, path)) {
         return Err(io::Error::other("it belongs to the cluster's state"));
     }
     Ok(())

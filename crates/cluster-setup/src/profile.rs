@@ -144,9 +144,9 @@ impl Profile {
             Self::Aws3 => (Firmware::Later, Vendor::Aws, 0, true),
             Self::Azure => (Firmware::Later, Vendor::Azure, 1, false),
         };
-        let usual = Settings::default();
-        let nodes = (first_node..).take(usual.nodes.len()).map(Node::new).collect();
-        Settings { nodes, session_node: first_node, fips_mode, firmware, vendor, ..usual }
+        let defaults = Settings::default();
+        let nodes = (first_node..).take(defaults.nodes.len()).map(Node::new).collect();
+        Settings { nodes, session_node: first_node, fips_mode, firmware, vendor, ..defaults }
     }
 }
 

@@ -48,9 +48,9 @@ pub struct SettingsSource {
     /// The fingerprints of the cluster file and of the file of faults.
     fingerprints: [Fingerprints; 2],
     /// The content of a cluster file that can be read only once.
-    kept_cluster: Option<Description>,
+    cached_cluster: Option<Description>,
     /// The content of a file of faults that can be read only once.
-    kept_faults: Option<Zeroizing<String>>,
+    cached_faults: Option<Zeroizing<String>>,
     /// The extras of the cluster file, when it was last read.
     pub(crate) extras: Extras,
 }
@@ -62,8 +62,8 @@ impl SettingsSource {
             options,
             last: None,
             fingerprints,
-            kept_cluster: None,
-            kept_faults: None,
+            cached_cluster: None,
+            cached_faults: None,
             extras: Extras::default(),
         }
     }
@@ -74,13 +74,13 @@ impl SettingsSource {
 
     pub fn describe(&mut self) -> Result<Description, String> {
         self.last = Some(self.fingerprints());
-        let mut description = match (&self.options.cluster_file, &self.kept_cluster) {
+        let mut description = match (&self.options.cluster_file, &self.cached_cluster) {
             (None, _) => Description {
                 settings: self.options.resolve(ProfileChoice::default()),
                 hsm_type: None,
                 clients: Clients::default(),
             },
-            (Some(_), Some(kept)) => kept.clone(),
+            (Some(_), Some(cached)) => cached.clone(),
             (Some(file), None) => {
                 let once = !is_readable_again(file);
                 self.announce_wait(file);
@@ -89,9 +89,9 @@ impl SettingsSource {
                 self.extras = extras;
                 // Only the first reader needs the users, whose passwords are not kept.
                 if once {
-                    let mut kept = read.clone();
-                    kept.settings.users.clear();
-                    self.kept_cluster = Some(kept);
+                    let mut cached = read.clone();
+                    cached.settings.users.clear();
+                    self.cached_cluster = Some(cached);
                 }
                 read
             }
@@ -102,20 +102,20 @@ impl SettingsSource {
                 .map_err(|reason| format!("--fault: {reason}"))?;
         }
         if let Some(file) = &self.options.faults_file {
-            let wrong = |reason: String| format!("faults file {}: {reason}", file.display());
-            let text = match &self.kept_faults {
-                Some(kept) => kept.clone(),
+            let in_file = |reason: String| format!("faults file {}: {reason}", file.display());
+            let text = match &self.cached_faults {
+                Some(cached) => cached.clone(),
                 None => {
                     let once = !is_readable_again(file);
                     self.announce_wait(file);
-                    let text = lines(file).map_err(wrong)?;
-                    self.kept_faults = once.then(|| text.clone());
+                    let text = lines(file).map_err(in_file)?;
+                    self.cached_faults = once.then(|| text.clone());
                     text
                 }
             };
             for (number, line) in (1..).zip(text.lines()) {
                 fault_words::apply(line, settings, self.options.find_command)
-                    .map_err(|reason| wrong(format!("line {number}: {reason}")))?;
+                    .map_err(|reason| in_file(format!("line {number}: {reason}")))?;
             }
         }
         Ok(description)

@@ -6,7 +6,7 @@ use proptest::prelude::*;
 use zeroize::Zeroize;
 
 use crate::constants::*;
-use crate::curve::{Curve, Group, encode};
+use crate::curve::{Curve, CurveGroup, encode};
 use crate::field::Element;
 use crate::point::Point;
 use crate::projective::Projective;

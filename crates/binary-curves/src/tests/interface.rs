@@ -78,9 +78,9 @@ fn system() -> UnwrapErr<getrandom::SysRng> {
 }
 
 /// A generator that gives prepared bytes.
-struct Script(Vec<u8>);
+struct ScriptedRng(Vec<u8>);
 
-impl TryRng for Script {
+impl TryRng for ScriptedRng {
     type Error = Infallible;
 
     fn try_next_u32(&mut self) -> Result<u32, Infallible> {
@@ -99,7 +99,7 @@ impl TryRng for Script {
     }
 }
 
-impl TryCryptoRng for Script {}
+impl TryCryptoRng for ScriptedRng {}
 
 #[test]
 fn known_points_are_computed() {
@@ -165,7 +165,7 @@ fn a_known_signature_is_made() {
     };
 
     let blind = vec![2; curve.scalar_length()];
-    let mut script = Script([nonce, blind].concat());
+    let mut script = ScriptedRng([nonce, blind].concat());
     assert_eq!(curve.sign_prehash(&secret, &hash, &mut script), Ok(signature.clone()));
 
     let point = curve.public_point(&secret).unwrap();
@@ -209,7 +209,7 @@ fn secrets_range_from_one_to_below_the_order() {
             assert_eq!(signature, Err(Error::Secret));
         }
 
-        let mut script = Script([&zero[..], &order, &highest].concat());
+        let mut script = ScriptedRng([&zero[..], &order, &highest].concat());
         assert_eq!(*curve.generate_secret(&mut script), highest);
         assert!(script.0.is_empty());
     }
@@ -225,7 +225,7 @@ fn draws_take_the_bits_of_the_order() {
         let mut second = vec![0; length];
         second[0] = !(0xff >> top);
         second[length - 1] = 5;
-        let mut script = Script([vec![0xff; length], second].concat());
+        let mut script = ScriptedRng([vec![0xff; length], second].concat());
         let mut expected = vec![0; length];
         expected[length - 1] = 5;
         assert_eq!(*curve.generate_secret(&mut script), expected);
