@@ -234,6 +234,11 @@ pub fn check(list: &UserList, cluster_key: &SealingKey) -> Outcome<()> {
     record_mac::verify(&users_content(&list.rows), tag.as_deref(), cluster_key)
 }
 
+/// Verifies the users' MAC before a transaction replaces it, which would otherwise hide tampering.
+pub fn check_before_update(change: &Change<'_>, cluster_key: &SealingKey) -> Outcome<()> {
+    check(&list(&change.read())?, cluster_key)
+}
+
 /// The data of the users that the MAC covers. Failed logins are left out: they are counted while
 /// the cluster key isn't known.
 fn users_content(users: &[UserRow]) -> Vec<u8> {

@@ -97,7 +97,8 @@ impl PublicKey {
     /// [`Error::InvalidKey`] if the result isn't an RSA key of 1024 to 4096 bits.
     pub fn from_rsa(modulus: &[u8], exponent: &[u8]) -> Result<Self, Error> {
         let der = rsa::public_key_from(modulus, exponent)?;
-        let (modulus, public_exponent) = (without_zeros(modulus), without_zeros(exponent));
+        let (modulus, public_exponent) =
+            (rsa::without_zeros(modulus).to_vec(), rsa::without_zeros(exponent).to_vec());
         let modulus_bits = numbers::bits(&modulus);
         Ok(Self { algorithm: Algorithm::Rsa, modulus, modulus_bits, public_exponent, der })
     }
@@ -284,12 +285,13 @@ impl PrivateKey {
     ) -> Result<Self, Error> {
         let der = rsa::generate_weak(bits, exponent, random)?;
         let public_der = rsa::public_key_of(&der)?;
-        let modulus = without_zeros(&rsa::verifying_key(&public_der)?.n().to_be_bytes());
+        let modulus =
+            rsa::without_zeros(&rsa::verifying_key(&public_der)?.n().to_be_bytes()).to_vec();
         let public = PublicKey {
             algorithm: Algorithm::Rsa,
             modulus_bits: numbers::bits(&modulus),
             modulus,
-            public_exponent: without_zeros(&exponent.to_be_bytes()),
+            public_exponent: rsa::without_zeros(&exponent.to_be_bytes()).to_vec(),
             der: public_der,
         };
         Ok(Self { public, der })
@@ -380,8 +382,4 @@ fn check_no_parameters(algorithm: &AlgorithmIdentifierRef<'_>) -> Result<(), Err
 fn check_rsa_parameters(algorithm: &AlgorithmIdentifierRef<'_>) -> Result<(), Error> {
     let fits = algorithm.parameters.is_none_or(|parameters| parameters == AnyRef::NULL);
     if fits { Ok(()) } else { Err(Error::InvalidKey) }
-}
-
-fn without_zeros(number: &[u8]) -> Vec<u8> {
-    number.iter().copied().skip_while(|byte| *byte == 0).collect()
 }

@@ -4,7 +4,6 @@
 use std::str::FromStr;
 
 use der::{Decode, Encode};
-use rsa::PrivateKey;
 use rsa::pkcs1v15::{Signature, SigningKey};
 use sha2::{Digest, Sha256};
 use spki::SubjectPublicKeyInfoRef;
@@ -74,7 +73,7 @@ pub fn issue(statement: &Statement<'_>, issuer: &Issuer<'_>) -> Result<Vec<u8>, 
     };
     let public_key =
         SubjectPublicKeyInfoOwned::from_der(statement.public_key).map_err(|_| Error::InvalidKey)?;
-    let signer = SigningKey::<Sha256>::from(private_key(issuer.private_key)?);
+    let signer = SigningKey::<Sha256>::from(super::rsa::private(issuer.private_key)?);
     let serial = serial(statement, issuer)?;
     CertificateBuilder::new(profile, serial, validity()?, public_key)
         .and_then(|builder| builder.build::<_, Signature>(&signer))
@@ -89,7 +88,7 @@ pub fn issue(statement: &Statement<'_>, issuer: &Issuer<'_>) -> Result<Vec<u8>, 
 /// As [`issue`].
 pub fn request(subject: &str, key: &[u8]) -> Result<Vec<u8>, Error> {
     let subject = Name::from_str(subject).map_err(|_| Error::Encoding)?;
-    let signer = SigningKey::<Sha256>::from(private_key(key)?);
+    let signer = SigningKey::<Sha256>::from(super::rsa::private(key)?);
     RequestBuilder::new(subject)
         .and_then(|builder| builder.build::<_, Signature>(&signer))
         .map_err(|_| Error::Encoding)?
@@ -158,11 +157,6 @@ fn validity() -> Result<Validity, Error> {
         time.map(|time| Time::GeneralTime(time.into())).map_err(|_| Error::Encoding)
     };
     Ok(Validity::new(time(VALIDITY[0])?, time(VALIDITY[1])?))
-}
-
-fn private_key(der: &[u8]) -> Result<PrivateKey, Error> {
-    use pkcs8::DecodePrivateKey;
-    PrivateKey::from_pkcs8_der(der).map_err(|_| Error::InvalidKey)
 }
 
 /// The names and extensions of a certificate.

@@ -150,7 +150,7 @@ fn version(private_key: &[u8]) -> der::Result<u8> {
 }
 
 /// A number without leading zeros.
-fn without_zeros(number: &[u8]) -> &[u8] {
+pub(super) fn without_zeros(number: &[u8]) -> &[u8] {
     let zeros = number.iter().take_while(|byte| **byte == 0).count();
     &number[zeros..]
 }
@@ -215,7 +215,7 @@ pub fn verify_sha256(public_key: &[u8], message: &[u8], signature: &[u8]) -> boo
         .is_ok_and(|key| key.pkcs1v15_verify::<Sha256>(message, signature).is_ok())
 }
 
-fn private(private_key: &[u8]) -> Result<PrivateKey, Error> {
+pub(super) fn private(private_key: &[u8]) -> Result<PrivateKey, Error> {
     PrivateKey::from_pkcs8_der(private_key).map_err(|_| Error::InvalidKey)
 }
 

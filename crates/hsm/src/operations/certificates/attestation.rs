@@ -7,8 +7,9 @@ use crate::crypto::rsa;
 use crate::crypto::signature::Hash;
 use crate::crypto::signed_hash::HashScheme;
 use crate::operations::certificates::identity::Holder;
+use crate::operations::search::get_attribute::AttributeDump;
 use crate::session::Admitted;
-use crate::types::{Outcome, ReturnCode};
+use crate::types::{Answer, Handle, KeyPair, Outcome, ReturnCode};
 
 /// The measurement of genuine firmware.
 const MEASUREMENT: &[u8] = b"kmu firmware 1";
@@ -17,6 +18,34 @@ const MEASUREMENT: &[u8] = b"kmu firmware 1";
 const TAMPERED: &[u8] = b"kmu firmware 1, changed";
 
 impl Admitted<'_> {
+    /// Checks the attestation of a new key pair. Returns `None` if the answer has no pair.
+    pub fn attest_key_pair(&mut self, answer: &Answer<KeyPair>) -> Option<bool> {
+        answer.value.as_ref()?;
+        // An attestation that can't be made counts as failed.
+        Some(self.attest(&answer.attested_bytes()).unwrap_or(false))
+    }
+
+    /// Checks the attestation of a new key. Returns `None` if the answer has no key.
+    pub fn attest_key(&mut self, answer: &Answer<Handle>) -> Option<bool> {
+        let handle = answer.value?;
+        Some(self.attest(&handle.0.to_be_bytes()).unwrap_or(false))
+    }
+
+    /// Checks the attestations of an attribute's size and then of its value. Stops at the first
+    /// failure.
+    pub fn attest_attributes(&mut self, dump: &AttributeDump) -> Vec<bool> {
+        let value = dump.attested_bytes();
+        let mut verdicts = Vec::new();
+        for answer in [&value.len().to_be_bytes()[..], &value] {
+            let passed = self.attest(answer).unwrap_or(false);
+            verdicts.push(passed);
+            if !passed {
+                break;
+            }
+        }
+        verdicts
+    }
+
     /// Makes the attestation of an answer, and returns whether the check passes.
     pub(crate) fn attest(&mut self, answer: &[u8]) -> Outcome<bool> {
         let signature = self.attested_by_node(answer)?;
@@ -47,44 +76,11 @@ fn passes(chain: &[Vec<u8>], answer: &[u8], signature: &[u8]) -> bool {
             .is_some_and(|key| rsa::verify_sha256(&key, &[MEASUREMENT, answer].concat(), signature))
 }
 
-impl crate::Answer<crate::KeyPair> {
+impl Answer<KeyPair> {
     /// The bytes of the answer that the node signs.
     pub(crate) fn attested_bytes(&self) -> Vec<u8> {
         let handles = self.value.map(|pair| [pair.public, pair.private]);
         handles.iter().flatten().flat_map(|handle| handle.0.to_be_bytes()).collect()
-    }
-}
-
-impl Admitted<'_> {
-    /// Checks the attestation of a new key pair. Returns `None` if the answer has no pair.
-    pub fn attest_key_pair(&mut self, answer: &crate::Answer<crate::KeyPair>) -> Option<bool> {
-        answer.value.as_ref()?;
-        // An attestation that can't be made counts as failed.
-        Some(self.attest(&answer.attested_bytes()).unwrap_or(false))
-    }
-
-    /// Checks the attestation of a new key. Returns `None` if the answer has no key.
-    pub fn attest_key(
-        &mut self,
-        answer: &crate::Answer<crate::types::names::Handle>,
-    ) -> Option<bool> {
-        let handle = answer.value?;
-        Some(self.attest(&handle.0.to_be_bytes()).unwrap_or(false))
-    }
-
-    /// Checks the attestations of an attribute's size and then of its value. Stops at the first
-    /// failure.
-    pub fn attest_attributes(&mut self, dump: &crate::AttributeDump) -> Vec<bool> {
-        let value = dump.attested_bytes();
-        let mut verdicts = Vec::new();
-        for answer in [&value.len().to_be_bytes()[..], &value] {
-            let passed = self.attest(answer).unwrap_or(false);
-            verdicts.push(passed);
-            if !passed {
-                break;
-            }
-        }
-        verdicts
     }
 }
 

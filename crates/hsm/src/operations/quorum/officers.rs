@@ -110,8 +110,7 @@ impl Admitted<'_> {
             let change = login.change(state, node)?;
             let Quorum { m_value, users: officers, .. } =
                 officers_quorum(&change.read(), cluster_key, USERS)?;
-            // The MAC is renewed below, so check the old one first.
-            users::check(&users::list(&change.read())?, cluster_key)?;
+            users::check_before_update(&change, cluster_key)?;
             let mut known = change.read().users_on(node)?.into_iter();
             let user = known.find(|row| users::is_named(row, login_type, name));
             let user = user.ok_or(ReturnCode::UNKNOWN_USER)?;

@@ -301,8 +301,7 @@ impl Admitted<'_> {
                 officers_quorum(&change.read(), cluster_key, USERS)?;
             permit.require_officers(USERS, m_value, users);
         }
-        // The MAC is renewed below, so check the old one first.
-        users::check(&users::list(&change.read())?, cluster_key)?;
+        users::check_before_update(&change, cluster_key)?;
         let row = new(&change, cluster_key, random)?;
         if approval == ApprovalRule::Always || !users::is_latest(&change.read(), &row)? {
             permit.redeem(&change, login, now)?;

@@ -16,8 +16,7 @@ impl Admitted<'_> {
             let login = login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
             let cluster_key = &login.cluster_key;
             let change = login.change(state, node)?;
-            // The MAC is renewed below, so check the old one first.
-            users::check(&users::list(&change.read())?, cluster_key)?;
+            users::check_before_update(&change, cluster_key)?;
             users::register_key(&change, key, login.user, login.name(), cluster_key, random)?;
             Ok(change.commit()?)
         })
