@@ -7,6 +7,7 @@
 mod messages;
 
 use std::fmt;
+use std::sync::atomic::{AtomicBool, AtomicU32};
 
 use crate::store::{self, Store, View};
 use crate::types::event::{Action, Event};
@@ -54,6 +55,14 @@ pub struct LogEvent {
     pub time: u64,
     /// The text. An HSM writes one field on each line, the cluster writes a JSON object.
     pub message: String,
+}
+
+/// The logging state that all sessions of this process share.
+#[derive(Default)]
+pub(crate) struct AuditStatus {
+    pub is_kept: AtomicBool,
+    /// The number of events since the limit was last checked.
+    pub written: AtomicU32,
 }
 
 /// Whether a cluster keeps an audit log, or has kept one.

@@ -5,7 +5,6 @@ pub mod audit_log;
 pub mod fault;
 pub(crate) mod handle_plan;
 pub(crate) mod hsm_type;
-mod log;
 pub(crate) mod nodes;
 mod record_mac;
 pub(crate) mod set_up;
@@ -20,8 +19,8 @@ use crate::crypto::random::{self, Random};
 use crate::store::{self, Endpoint, Store};
 use crate::types::clock::instant;
 use crate::types::{Clock, FipsState, Handle, NodeId};
+use audit_log::AuditStatus;
 use fault::{Fault, FaultQueue, LostSessions, Recipients, RequestInfo};
-use log::AuditStatus;
 use settings::Settings;
 use timeline::Timeline;
 

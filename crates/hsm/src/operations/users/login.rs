@@ -1,8 +1,8 @@
 //! Logging in and out, listing users, and registering public keys for token approvals.
 
 use crate::cluster::users;
-use crate::session::Admitted;
 use crate::session::login::Attempt;
+use crate::session::{Admitted, Session};
 use crate::store::{UserRow, known_to};
 use crate::types::event::Action;
 use crate::types::{
@@ -90,6 +90,23 @@ impl Admitted<'_> {
         key: &QuorumKey,
     ) -> Answer<()> {
         Answer::local(self.register_with_password(name, password, key))
+    }
+
+    /// Registers a public key of the user who is logged in, replacing an earlier one.
+    ///
+    /// 0xa0 if nobody is logged in, 0x84 if another user has the key.
+    pub fn register_own_key(&mut self, key: &QuorumKey) -> Answer<()> {
+        self.answering_everywhere(|hsm| {
+            hsm.login()?;
+            let node = hsm.nodes.session_node();
+            let Session { login, state, random, .. } = &mut *hsm.session;
+            let login = login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
+            let cluster_key = &login.cluster_key;
+            let change = login.change(state, node)?;
+            users::check_before_update(&change, cluster_key)?;
+            users::register_key(&change, key, login.user, login.name(), cluster_key, random)?;
+            Ok(change.commit()?)
+        })
     }
 
     /// Logs a user in. Returns all rows of all users at that time.

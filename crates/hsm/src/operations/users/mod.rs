@@ -2,5 +2,4 @@
 
 pub mod login;
 pub mod manage_users;
-pub mod register_own_key;
 pub mod replicate;
