@@ -5,7 +5,7 @@ use zeroize::Zeroizing;
 
 use crate::cluster::handle_plan::HandlePlan;
 use crate::cluster::settings::{InitialUser, Settings, is_published};
-use crate::cluster::users::{self, NewPassword};
+use crate::cluster::users::{self, HashedPassword};
 use crate::cluster::{StartError, hsm_type};
 use crate::crypto::password::Cost;
 use crate::crypto::random::{self, Random};
@@ -113,7 +113,7 @@ fn new_row(
     random: &mut Random,
 ) -> Result<UserRow, StartError> {
     let unsealed = |_| StartError::Damaged("a user cannot be sealed");
-    let password = NewPassword::hash(&user.password, cost(&user.password, on_disk), random)
+    let password = HashedPassword::hash(&user.password, cost(&user.password, on_disk), random)
         .map_err(|error| StartError::Hashing(error.to_string()))?;
     let name = user.name.to_ascii_lowercase();
     let mut row = password.row(id, &name, user.user_type, cluster_key, random).map_err(unsealed)?;

@@ -21,14 +21,14 @@ const MAXIMUM_COST: Cost = Cost { memory: 1 << 20, passes: 64 };
 
 /// A hashed new password. Hashing is slow on purpose, so it is done once for all nodes, and before
 /// the state is locked.
-pub struct NewPassword {
+pub struct HashedPassword {
     cost: Cost,
     /// Unique for each password, so it shows whether a node has this one already.
     salt: [u8; SALT_LENGTH],
     key: Box<Zeroizing<[u8; 32]>>,
 }
 
-impl NewPassword {
+impl HashedPassword {
     /// Hashes a password.
     pub fn hash(password: &str, cost: Cost, random: &mut Random) -> Result<Self, argon2::Error> {
         let mut salt = [0; SALT_LENGTH];

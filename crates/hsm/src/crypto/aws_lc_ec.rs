@@ -30,9 +30,9 @@ pub(super) const P384: Curve = Curve { group: EC_group_p384, length: 48 };
 pub(super) const P521: Curve = Curve { group: EC_group_p521, length: 66 };
 
 /// A value of AWS-LC, and the function that frees it.
-struct Owned<T>(NonNull<T>, unsafe extern "C" fn(*mut T));
+struct OwnedPtr<T>(NonNull<T>, unsafe extern "C" fn(*mut T));
 
-impl<T> Owned<T> {
+impl<T> OwnedPtr<T> {
     fn new(value: *mut T, free: unsafe extern "C" fn(*mut T)) -> Option<Self> {
         NonNull::new(value).map(|value| Self(value, free))
     }
@@ -42,7 +42,7 @@ impl<T> Owned<T> {
     }
 }
 
-impl<T> Drop for Owned<T> {
+impl<T> Drop for OwnedPtr<T> {
     fn drop(&mut self) {
         // SAFETY: nothing else frees the value.
         unsafe { (self.1)(self.get()) };
@@ -58,9 +58,9 @@ fn succeeded(returned: c_int) -> Option<()> {
     (returned == 1).then_some(())
 }
 
-fn number(bytes: &[u8]) -> Option<Owned<BIGNUM>> {
+fn number(bytes: &[u8]) -> Option<OwnedPtr<BIGNUM>> {
     // SAFETY: AWS-LC reads the bytes up to their length, and makes a new number.
-    Owned::new(unsafe { BN_bin2bn(bytes.as_ptr(), bytes.len(), ptr::null_mut()) }, BN_free)
+    OwnedPtr::new(unsafe { BN_bin2bn(bytes.as_ptr(), bytes.len(), ptr::null_mut()) }, BN_free)
 }
 
 impl Curve {
@@ -70,21 +70,21 @@ impl Curve {
     }
 
     /// A key without its halves.
-    fn key(self) -> Option<Owned<EC_KEY>> {
+    fn key(self) -> Option<OwnedPtr<EC_KEY>> {
         // SAFETY: the key is new, and a group is a constant.
         unsafe {
-            let key = Owned::new(EC_KEY_new(), EC_KEY_free)?;
+            let key = OwnedPtr::new(EC_KEY_new(), EC_KEY_free)?;
             succeeded(EC_KEY_set_group(key.get(), self.group()))?;
             Some(key)
         }
     }
 
     /// Reads an uncompressed point, and checks that it is on the curve.
-    fn point(self, bytes: &[u8]) -> Option<Owned<EC_POINT>> {
+    fn point(self, bytes: &[u8]) -> Option<OwnedPtr<EC_POINT>> {
         let (start, length) = (bytes.as_ptr(), bytes.len());
         // SAFETY: the point is new. AWS-LC reads the bytes up to their length.
         unsafe {
-            let point = Owned::new(EC_POINT_new(self.group()), EC_POINT_free)?;
+            let point = OwnedPtr::new(EC_POINT_new(self.group()), EC_POINT_free)?;
             let read =
                 EC_POINT_oct2point(self.group(), point.get(), start, length, ptr::null_mut());
             succeeded(read)?;
@@ -126,7 +126,7 @@ impl Curve {
         let form = point_conversion_form_t::POINT_CONVERSION_UNCOMPRESSED;
         // SAFETY: all values are whole. AWS-LC writes no more than the length of the buffer.
         let written = unsafe {
-            let point = Owned::new(EC_POINT_new(group), EC_POINT_free)?;
+            let point = OwnedPtr::new(EC_POINT_new(group), EC_POINT_free)?;
             let (whole, none) = (point.get(), ptr::null());
             succeeded(EC_POINT_mul(group, whole, secret.get(), none, ptr::null(), no_context))?;
             EC_POINT_point2oct(group, whole, form, bytes.as_mut_ptr(), bytes.len(), no_context)
@@ -142,7 +142,7 @@ impl Curve {
         // numbers over. AWS-LC reads the hash up to its length.
         unsafe {
             succeeded(EC_KEY_set_public_key(key.get(), point.get()))?;
-            let signature = Owned::new(ECDSA_SIG_new(), ECDSA_SIG_free)?;
+            let signature = OwnedPtr::new(ECDSA_SIG_new(), ECDSA_SIG_free)?;
             succeeded(ECDSA_SIG_set0(signature.get(), r.get(), s.get()))?;
             std::mem::forget((r, s));
             succeeded(ECDSA_do_verify(hash.as_ptr(), hash.len(), signature.get(), key.get()))
@@ -153,7 +153,7 @@ impl Curve {
 /// An open private key.
 pub(super) struct EcKey {
     curve: Curve,
-    key: Owned<EC_KEY>,
+    key: OwnedPtr<EC_KEY>,
 }
 
 // SAFETY: nothing else has a pointer to the key, and AWS-LC doesn't bind keys to threads.
@@ -172,7 +172,7 @@ impl EcKey {
         // SAFETY: the key is whole. AWS-LC reads the hash up to its length.
         unsafe {
             let signature = ECDSA_do_sign(hash.as_ptr(), hash.len(), self.key.get());
-            let signature = Owned::new(signature, ECDSA_SIG_free)?;
+            let signature = OwnedPtr::new(signature, ECDSA_SIG_free)?;
             ECDSA_SIG_get0(signature.get(), &mut r, &mut s);
             Some((number(r)?, number(s)?))
         }

@@ -13,7 +13,7 @@ use crate::types::{
 /// The approvals that one request needs. A request counts as one use of a key, even if it has
 /// several steps, so it needs one token per key and service.
 #[derive(Clone)]
-pub(crate) struct Permit {
+pub(crate) struct QuorumPermit {
     client: ClientSdk,
     /// The request's node. Officers have separate tokens for each node.
     node: NodeId,
@@ -30,7 +30,7 @@ struct Requirement {
     users: Vec<UserId>,
 }
 
-impl Permit {
+impl QuorumPermit {
     /// Adds the approvals that a service needs for a key, if the key has a quorum.
     pub(crate) fn require(&mut self, key: &Key, service: Service) {
         let wanted = (service, key.handle);
@@ -104,13 +104,13 @@ impl Permit {
 
 impl Admitted<'_> {
     /// An empty permit for this request.
-    pub(crate) fn permit(&self) -> Permit {
+    pub(crate) fn permit(&self) -> QuorumPermit {
         let (client, node) = (self.session.client, self.nodes.session_node());
-        Permit { client, node, needed: Vec::new(), redeemed: Vec::new() }
+        QuorumPermit { client, node, needed: Vec::new(), redeemed: Vec::new() }
     }
 
     /// Uses up the tokens for all approvals in a permit. After an error, no token is used up.
-    pub(crate) fn redeem(&mut self, permit: &mut Permit) -> Outcome<()> {
+    pub(crate) fn redeem(&mut self, permit: &mut QuorumPermit) -> Outcome<()> {
         if permit.needed.is_empty() {
             return Ok(());
         }

@@ -43,7 +43,7 @@ macro_rules! reasons {
             fn parse(text: &str) -> Option<Self> {
                 None$(.or_else(|| {
                     let [$($value)? $($($field),*)?] = fields($text, text)?;
-                    Some(Self::$variant $((Field::parse($value)?))? $({ $($field: $field.parse().ok()?),* })?)
+                    Some(Self::$variant $((ReasonField::parse($value)?))? $({ $($field: $field.parse().ok()?),* })?)
                 }))*
             }
         }
@@ -142,17 +142,17 @@ fn fields<'a, const COUNT: usize>(template: &str, text: &'a str) -> Option<[&'a 
 }
 
 /// The only field of a [`Reason`].
-trait Field: Sized {
+trait ReasonField: Sized {
     fn parse(text: &str) -> Option<Self>;
 }
 
-impl Field for String {
+impl ReasonField for String {
     fn parse(text: &str) -> Option<Self> {
         Some(text.to_owned())
     }
 }
 
-impl Field for Handle {
+impl ReasonField for Handle {
     fn parse(text: &str) -> Option<Self> {
         text.parse().ok().map(Self)
     }

@@ -8,7 +8,7 @@ use crate::crypto::symmetric;
 use crate::crypto::wrap::{self, Mechanism, Parameters, WrappingKey};
 use crate::operations::keys::new_key::{self, Origin, secret_type};
 use crate::session::Admitted;
-use crate::session::permit::Permit;
+use crate::session::permit::QuorumPermit;
 use crate::types::event::Action;
 use crate::types::{
     Answer, Attribute, Class, ClientSdk, Handle, KeyOptions, KeyTemplate, KeyType, NodeStatus,
@@ -189,7 +189,11 @@ impl Admitted<'_> {
         Ok(())
     }
 
-    fn wrap_for_transport(&mut self, request: &ImportKey, permit: &mut Permit) -> Outcome<Vec<u8>> {
+    fn wrap_for_transport(
+        &mut self,
+        request: &ImportKey,
+        permit: &mut QuorumPermit,
+    ) -> Outcome<Vec<u8>> {
         let (plaintext, attribute) = match &request.incoming {
             Incoming::Symmetric(_, plaintext) => (plaintext, Attribute::Wrap),
             Incoming::Private(plaintext) => (plaintext, Attribute::Encrypt),
@@ -207,7 +211,7 @@ impl Admitted<'_> {
         request: &ImportKey,
         owner: UserId,
         wrapped: &[u8],
-        permit: &mut Permit,
+        permit: &mut QuorumPermit,
     ) -> Outcome<(Handle, Vec<NodeStatus>)> {
         let key = self.transport_key(request.wrapping_key, Attribute::Unwrap, permit)?;
         self.redeem(permit)?;
@@ -260,7 +264,7 @@ impl Admitted<'_> {
         &mut self,
         handle: Handle,
         wrapping_key: Handle,
-        permit: &mut Permit,
+        permit: &mut QuorumPermit,
     ) -> Outcome<(Class, Vec<u8>)> {
         let open = self.key_to_export(handle, wrapping_key, permit)?;
         let key = self.transport_key(wrapping_key, Attribute::Wrap, permit)?;

@@ -10,7 +10,7 @@ use crate::crypto::wrap::{self, Hash, Mechanism, Parameters, WrappingKey};
 use crate::operations::keys::wrap_header::WrapHeader;
 use crate::operations::usage::strength::PKCS1;
 use crate::session::Admitted;
-use crate::session::permit::Permit;
+use crate::session::permit::QuorumPermit;
 use crate::types::event::Action;
 use crate::types::{
     Answer, Attribute, Class, ClientSdk, Handle, KEY_ENCRYPTION_KEY, Key, KeyType, OpenKey,
@@ -184,7 +184,7 @@ impl Admitted<'_> {
         &self,
         handle: Handle,
         attribute: Attribute,
-        permit: &mut Permit,
+        permit: &mut QuorumPermit,
     ) -> Outcome<WrappingSecret> {
         if handle == KEY_ENCRYPTION_KEY {
             return Ok(WrappingSecret::Aes(self.transport_key(handle, attribute, permit)?));

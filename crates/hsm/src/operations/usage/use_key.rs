@@ -4,7 +4,7 @@ use crate::cluster::settings::Firmware;
 use crate::crypto::seal;
 use crate::operations::usage::strength;
 use crate::session::Admitted;
-use crate::session::permit::Permit;
+use crate::session::permit::QuorumPermit;
 use crate::types::{
     Attribute, ClientSdk, Handle, KEY_ENCRYPTION_KEY, Key, KeyType, OpenKey, Outcome, Reason,
     Refusal, ReturnCode, Service,
@@ -45,7 +45,7 @@ impl Admitted<'_> {
         &self,
         handle: Handle,
         attribute: Attribute,
-        permit: &mut Permit,
+        permit: &mut QuorumPermit,
     ) -> Outcome<OpenKey> {
         let open = self.open_key(handle)?;
         if !open.key.booleans.has(attribute) {
@@ -68,7 +68,7 @@ impl Admitted<'_> {
         &self,
         handle: Handle,
         wrapping_key: Handle,
-        permit: &mut Permit,
+        permit: &mut QuorumPermit,
     ) -> Outcome<OpenKey> {
         let open = self.open_own_key(handle)?;
         if !open.key.token {
@@ -102,7 +102,7 @@ impl Admitted<'_> {
         &self,
         handle: Handle,
         attribute: Attribute,
-        permit: &mut Permit,
+        permit: &mut QuorumPermit,
     ) -> Outcome<zeroize::Zeroizing<Vec<u8>>> {
         if handle == KEY_ENCRYPTION_KEY {
             let user = self.user()?;

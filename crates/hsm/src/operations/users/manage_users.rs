@@ -1,6 +1,6 @@
 //! Managing the users of a node, which only officers may do.
 
-use crate::cluster::users::{self, NewPassword};
+use crate::cluster::users::{self, HashedPassword};
 use crate::cluster::{hsm_type, set_up};
 use crate::crypto::seal::SealingKey;
 use crate::operations::certificates::stored as certificates;
@@ -27,7 +27,7 @@ pub(crate) enum ApprovalRule {
 
 /// A new password for a user, and optionally a second factor.
 pub struct Credentials {
-    password: NewPassword,
+    password: HashedPassword,
     /// The key of the second factor: each login also needs a signature.
     second_factor: Option<QuorumKey>,
     /// Whether users with a second factor keep it if there is no new one.
@@ -65,7 +65,7 @@ impl Session {
                 return Err(ReturnCode::INVALID_PASSWORD.into());
             }
             let cost = set_up::cost(password, session.state.is_on_disk());
-            let password = NewPassword::hash(password, cost, &mut session.random)
+            let password = HashedPassword::hash(password, cost, &mut session.random)
                 .map_err(users::unhashable)?;
             Ok(Credentials {
                 password,
