@@ -1,7 +1,7 @@
-//! The ten curves: SEC 2 v2.0 section 3, FIPS 186-4 appendix D.1.3.
+//! Domain parameters of the ten curves (SEC 2 v2.0 section 3, FIPS 186-4 appendix D.1.3).
 //!
-//! Numbers are hexadecimal, as `openssl ecparam -name NAME -text -noout -param_enc explicit`
-//! prints them.
+//! Values are in hexadecimal, as printed by `openssl ecparam -name NAME -text -noout -param_enc
+//! explicit`.
 
 use crate::curve::{Constants, Curve};
 

@@ -1,5 +1,5 @@
-//! A curve with its base point. The trait [`CurveGroup`] takes and returns bytes, so that its users
-//! don't depend on the size of the field.
+//! A curve and its base point. The [`CurveGroup`] trait works on byte strings, so callers don't
+//! depend on the field size.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU32, Ordering};

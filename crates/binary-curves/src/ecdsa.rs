@@ -1,4 +1,4 @@
-//! ECDSA over any of the curves: FIPS 186-4 section 6, SEC 1 section 4.1.
+//! ECDSA, generic over the curve (FIPS 186-4 section 6, SEC 1 section 4.1).
 
 use rand_core::CryptoRng;
 

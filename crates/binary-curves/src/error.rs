@@ -1,4 +1,4 @@
-//! The errors of keys and signatures.
+//! The crate's error type.
 
 /// The reason why a key or a signature was refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]

@@ -1,8 +1,8 @@
-//! Arithmetic in the five binary fields GF(2^m) of SEC 2, m = 163, 233, 283,
-//! 409 and 571, in polynomial basis. One implementation serves all five.
+//! Polynomial-basis arithmetic in the five SEC 2 binary fields GF(2^m), for m = 163, 233, 283, 409
+//! and 571.
 //!
-//! Every operation runs in constant time: the sequence of instructions depends
-//! on the field only, never on the elements.
+//! Every operation runs in constant time: the instruction sequence depends only on the field, never
+//! on the operands.
 
 use std::ops::{Add, Mul};
 

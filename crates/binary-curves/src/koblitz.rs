@@ -1,10 +1,9 @@
-//! Multiples of public points of the Koblitz curves by τ-adic digits. Variable time.
+//! Variable-time scalar multiplication of public points on Koblitz curves, using τ-adic expansions.
 //!
-//! On a curve whose coefficients are 0 and 1, squaring both coordinates takes a point to
-//! another one. This Frobenius map τ satisfies τ² + 2 = μτ with μ = ±1, so that a scalar
-//! can be written with powers of τ in place of powers of two, and every doubling becomes
-//! three squarings (Solinas, "Efficient arithmetic on Koblitz curves", Designs, Codes and
-//! Cryptography 19, 2000).
+//! On a curve whose coefficients are 0 or 1, squaring both coordinates of a point yields another
+//! point. This Frobenius map τ satisfies τ² + 2 = μτ with μ = ±1, so a scalar can be expanded in
+//! powers of τ instead of powers of two, and each doubling becomes three squarings (Solinas,
+//! "Efficient arithmetic on Koblitz curves", Designs, Codes and Cryptography 19, 2000).
 
 use crypto_bigint::{Choice, NonZero, U320, U896};
 

@@ -1,6 +1,5 @@
-//! Multiples of points by secret scalars, in constant time: the x-only ladder of
-//! López and Dahab, "Fast multiplication on elliptic curves over GF(2^m) without
-//! precomputation" (CHES 1999).
+//! Constant-time scalar multiplication with the x-only Montgomery ladder of López and Dahab, "Fast
+//! multiplication on elliptic curves over GF(2^m) without precomputation" (CHES 1999).
 
 use crypto_bigint::ctutils::{Choice, CtOption, CtSelect};
 use zeroize::{Zeroize, Zeroizing};

@@ -1,4 +1,4 @@
-//! The reduction polynomials of the five fields, and remainders modulo them.
+//! The reduction polynomials of the five fields, and modular reduction.
 
 /// A reduction polynomial: x^degree, plus x^t for each of the `terms`.
 pub(super) struct Modulus {

@@ -1,5 +1,5 @@
-//! Affine points and their group, in variable time: for public points only.
-//! Secret scalars need [`crate::ladder`].
+//! Variable-time group operations on affine points, for public values only. Use [`crate::ladder`]
+//! for secret scalars.
 
 use crypto_bigint::ctutils::{Choice, CtSelect};
 use zeroize::Zeroize;

@@ -1,9 +1,9 @@
-//! Points in the coordinates of López and Dahab (x = X/Z, y = Y/Z²), in which
-//! adding and doubling need no inversion. Constant time.
+//! Constant-time point addition and doubling in López-Dahab coordinates (x = X/Z, y = Y/Z²), which
+//! need no inversion.
 //!
-//! "Improved algorithms for elliptic curve arithmetic in GF(2^n)" (SAC 1998),
-//! with the addition of Al-Daoud, Mahmod, Rushdan and Kilicman, "A new addition
-//! formula for elliptic curves over GF(2^n)" (2002).
+//! See "Improved algorithms for elliptic curve arithmetic in GF(2^n)" (SAC 1998). The addition
+//! formula is from Al-Daoud, Mahmod, Rushdan and Kilicman, "A new addition formula for elliptic
+//! curves over GF(2^n)" (2002).
 
 use crypto_bigint::ctutils::{Choice, CtOption, CtSelect};
 use zeroize::Zeroize;

@@ -1,5 +1,5 @@
-//! Integers modulo the order n of a base point, on crypto-bigint, whose
-//! arithmetic is constant time where its names do not say otherwise.
+//! Integers modulo the group order n, built on `crypto-bigint`, whose operations run in constant
+//! time unless their names say otherwise.
 
 use crypto_bigint::ctutils::CtLt;
 use crypto_bigint::modular::{BoxedMontyForm, BoxedMontyParams};

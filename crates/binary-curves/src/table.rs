@@ -1,11 +1,10 @@
-//! Multiples of the base point by secret scalars, in constant time, from a table
-//! of its multiples: the scalar is written with signed digits to the base 2^5, and
-//! the table holds every digit's multiple at every place, so that a multiple
-//! is one addition per digit and no doubling (Brickell, Gordon, McCurley and
-//! Wilson, "Fast exponentiation with precomputation", EUROCRYPT 1992; signed digits
-//! halve the table).
+//! Constant-time fixed-base scalar multiplication. The scalar is recoded into signed base-2^5
+//! digits, and a precomputed table holds the multiple of the base point for every digit at every
+//! position. A multiplication then takes one addition per digit and no doublings (Brickell, Gordon,
+//! McCurley and Wilson, "Fast exponentiation with precomputation", EUROCRYPT 1992). Signed digits
+//! halve the table.
 //!
-//! An entry is found by looking at all entries of its place.
+//! Each lookup scans every entry for its position.
 
 use crypto_bigint::ctutils::{Choice, CtEq, CtSelect};
 use zeroize::Zeroizing;

@@ -1,4 +1,4 @@
-//! The certificate with which AWS's client 5 authenticates itself to the HSMs.
+//! The TLS client certificate that Client SDK 5 presents to the HSMs.
 
 use std::path::{Path, PathBuf};
 

@@ -1,5 +1,5 @@
-//! The configuration file of AWS's client 5, which `configure-cli` and `configure-pkcs11` edit. It
-//! names the clusters of a tool or a program, and says how the client behaves.
+//! The Client SDK 5 configuration file, which `configure-cli` and `configure-pkcs11` edit. It lists
+//! the clusters to connect to and sets the client's options.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;

@@ -1,4 +1,4 @@
-//! The behaviour of AWS's client 5, which is the same for `cloudhsm-cli` and for programs.
+//! Client SDK 5 options that apply to both `cloudhsm-cli` and the libraries.
 
 use crate::profile::Library;
 

@@ -1,4 +1,4 @@
-//! The cluster file: TOML that describes nodes, policy and users.
+//! Parses and validates the cluster file, a TOML description of nodes, policy and users.
 
 use std::path::{Path, PathBuf};
 

@@ -1,5 +1,4 @@
-//! PKCS#11 in fault lines: the library's functions, and the return codes that programs get from
-//! them.
+//! The PKCS#11 function names and return codes that fault lines can use.
 
 use kmu_hsm::return_code::ReturnCode;
 

@@ -1,4 +1,4 @@
-//! kmu's environment variables. Tools and programs read them alike.
+//! The environment variables that kmu's tools and libraries read.
 
 use std::env;
 use std::ffi::{OsStr, OsString};

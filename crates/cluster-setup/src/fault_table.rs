@@ -1,5 +1,5 @@
-//! `[[fault]]` tables, the form that faults had in older cluster files. `on` is the part before the
-//! colon of a fault line. The other keys are its words.
+//! Parses the legacy `[[fault]]` tables of a cluster file. `on` corresponds to the part of a fault
+//! line before the colon, and the other keys to the keywords after it.
 
 use toml::{Table, Value};
 

@@ -1,5 +1,5 @@
-//! The lines of `--fault`, of the file of `--faults` and of `faults` in the cluster file: each
-//! changes the state of the cluster, or describes a fault of requests.
+//! Parses fault lines, which come from `--fault`, the `--faults` file and the cluster file. A line
+//! either changes the cluster's condition or injects a fault into matching requests.
 
 use kmu_hsm::fault::{Fault, OPERATIONS, Stop, Target};
 use kmu_hsm::return_code::ReturnCode;

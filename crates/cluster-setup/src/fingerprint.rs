@@ -1,5 +1,5 @@
-//! Detects changes of a file. It is checked before each command, so it is read only if it may have
-//! been written since the last time.
+//! Detects changes to a file. The check runs before every command, so it reads the file only if the
+//! metadata suggests that it may have changed.
 
 use std::fs::Metadata;
 use std::hash::{DefaultHasher, Hasher};

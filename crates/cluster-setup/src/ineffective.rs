@@ -1,5 +1,5 @@
-//! Settings that are valid, but have no effect. They get warnings, because a test that relies on
-//! one would pass without having tested anything.
+//! Warns about settings that are valid but have no effect, because a test that relies on one would
+//! pass without testing anything.
 
 use std::path::Path;
 

@@ -1,5 +1,5 @@
-//! Keys in PEM files. If a file holds something else, the message says what it is, and which
-//! command makes a key file of it.
+//! Reads keys from PEM files. If a file is in another format, the error identifies the format and
+//! suggests a command to convert it.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! Warnings for the owner of a new cluster: published passwords, and directories on network disks.
+//! Warnings shown when a cluster is created: default passwords and network file systems.
 
 use std::fmt::Display;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! Opening a cluster.
+//! Opens the cluster that a set of [`Options`] describes, creating it if necessary.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! The options that a cluster is opened with, and their environment variables.
+//! The options for opening a cluster, and the environment variables that set them.
 
 use std::ffi::OsString;
 use std::fmt::Display;

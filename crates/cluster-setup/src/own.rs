@@ -1,6 +1,5 @@
-//! The files that kmu itself works with, such as the cluster's state. No command reads or
-//! writes them, whatever name leads there. They are not even opened: closing a database
-//! takes SQLite's locks away.
+//! Protects kmu's own files, such as the cluster's database, from being read or written by commands
+//! under any path. Even opening one is unsafe, because closing it would release SQLite's locks.
 
 use std::fs::File;
 use std::io;

@@ -1,4 +1,4 @@
-//! The clients and the vendors' clusters that kmu imitates.
+//! The vendor profiles, output dialects, HSM types and PKCS#11 libraries that kmu can emulate.
 
 use std::ffi::OsStr;
 use std::path::Path;

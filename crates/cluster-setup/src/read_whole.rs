@@ -1,4 +1,4 @@
-//! Reads whole files up to a maximum length, with no more memory than that.
+//! Reads a whole file into memory, up to a size limit.
 
 use std::fs::File;
 use std::io::{self, Read};

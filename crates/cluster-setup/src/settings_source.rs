@@ -1,5 +1,5 @@
-//! Reads the settings of a cluster from the cluster file, from `--fault`, and from the file of
-//! `--faults`, in this order. Both files are checked for changes while the session runs.
+//! Builds a cluster's settings from the cluster file, the `--fault` options and the `--faults`
+//! file, in that order. Both files are reloaded when they change.
 
 use std::os::unix::fs::FileTypeExt;
 use std::path::Path;

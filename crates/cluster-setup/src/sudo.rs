@@ -1,5 +1,5 @@
-//! With `sudo`, kmu stays root: commands read and write files as root. But the cluster is the one
-//! of the user who called `sudo`, and its files belong to that user.
+//! Support for `sudo`. Commands read and write files as root, but kmu uses the invoking user's
+//! cluster and keeps that user as the owner of its files.
 
 use std::path::{Path, PathBuf};
 

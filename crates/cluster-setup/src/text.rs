@@ -1,10 +1,10 @@
-//! Text from users: scripts, cluster files, faults, passwords, templates, keys and tokens in text
-//! form. Editors and shells save it in several ways, so these rules apply to all of it:
+//! Decodes text input: scripts, cluster files, fault lines, passwords, templates, keys and tokens.
+//! Editors and shells save text in different ways, so the same rules apply to all of it:
 //!
 //! - A byte-order mark is skipped.
-//! - UTF-16 with a mark is read. PowerShell's `>` writes it.
-//! - Everything else must be UTF-8. If it isn't, the message names the line.
-//! - Lines end with LF or CRLF. If the first one ends with CR alone, all do.
+//! - UTF-16 is accepted if it has a byte-order mark, as in files written by PowerShell's `>`.
+//! - Anything else must be UTF-8. Otherwise, the error reports the first invalid line.
+//! - Lines end with LF or CRLF. If the first line ends with a bare CR, every CR ends a line.
 
 use std::io::{self, Read};
 

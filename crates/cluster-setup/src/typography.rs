@@ -1,5 +1,5 @@
-//! Characters that word processors, web pages and PDFs substitute for typed ones. They are hard to
-//! see, so an error that they may have caused names them.
+//! Detects the curly quotes, dashes and special spaces that come with text pasted from documents.
+//! They are hard to spot, so error messages point them out.
 
 use std::fmt::Display;
 

@@ -1,4 +1,4 @@
-//! Two users of one cluster on two threads: one makes a key and shares it, the other signs.
+//! Two users on two threads: one generates and shares a key, and the other signs with it.
 
 use std::error::Error;
 use std::thread;

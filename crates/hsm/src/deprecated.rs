@@ -1,5 +1,5 @@
-//! Deprecated methods, which programs may still call. The deprecated types keep their public module,
-//! `chosen`.
+//! Deprecated methods, kept for compatibility. The deprecated types are in `chosen`, because that
+//! module path is public.
 #![allow(deprecated)]
 
 use crate::crypto::mac::MacScheme;

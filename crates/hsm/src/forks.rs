@@ -1,10 +1,10 @@
-//! Forks of a process whose threads use clusters. A fork waits until no thread works, so that the
-//! child inherits no lock that a thread of the parent holds. Threads that sleep, or wait for others,
-//! hold it up for no moment.
+//! Fork safety for multithreaded programs. A fork waits until no other thread is using a cluster,
+//! so that the child doesn't inherit a held lock. Threads that are sleeping or blocked don't delay
+//! it.
 //!
-//! A library that is loaded into other people's programs registers [`prepare`], [`in_parent`] and
-//! [`in_child`] with `pthread_atfork`, and holds a [`Work`] during each call. Programs that don't
-//! fork need none of this.
+//! A library that is loaded into other programs registers [`prepare`], [`in_parent`] and
+//! [`in_child`] with `pthread_atfork`, and holds a [`Work`] guard during each call. Programs that
+//! never fork can ignore this module.
 
 use std::cell::Cell;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicUsize, Ordering};

@@ -1,4 +1,4 @@
-//! Clusters and sessions for the tests of this crate.
+//! Cluster and session fixtures for this crate's tests.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,8 +1,7 @@
-//! Multiplication in the binary fields, with the processor's carry-less multiplication if it has
-//! one. An element is a polynomial over GF(2) with 64 coefficients in each word, the least
-//! significant word first.
+//! Binary field multiplication, using the CPU's carry-less multiply instruction where available. An
+//! element is a polynomial over GF(2) with 64 coefficients per word, least significant word first.
 //!
-//! No branch and no memory access depends on the values of the operands.
+//! No branch or memory access depends on the operands' values.
 
 #[cfg(all(target_arch = "x86_64", not(binary_curves_portable)))]
 mod pclmulqdq;

@@ -1,9 +1,8 @@
-//! Products in a field by PCLMULQDQ, which multiplies two words in constant
-//! time (Intel, "Intel Carry-Less Multiplication Instruction and its Usage for
-//! Computing the GCM Mode", 2010).
+//! Constant-time field multiplication with PCLMULQDQ (Intel, "Intel Carry-Less Multiplication
+//! Instruction and its Usage for Computing the GCM Mode", 2010).
 //!
-//! The only module with unsafe code. Every block calls a function for which the processor must
-//! have these instructions, and a [`Processor`] proves that it has.
+//! This is the crate's only unsafe code. Each unsafe block calls a function that requires CPU
+//! support for these instructions, which a [`Processor`] value guarantees.
 #![allow(unsafe_code)]
 
 use std::arch::x86_64::{

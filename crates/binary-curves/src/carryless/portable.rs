@@ -1,4 +1,4 @@
-//! Products of polynomials on any processor, by integer multiplication.
+//! Portable polynomial multiplication, built on integer multiplication.
 
 /// The product of two polynomials, as its low and its high half.
 ///

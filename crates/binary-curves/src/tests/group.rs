@@ -1,4 +1,5 @@
-//! Tests of every curve's group: multiples against their definition, and points of every order.
+//! Tests each curve's group law: scalar multiplication against its definition, and points of every
+//! order.
 
 use crypto_bigint::BoxedUint;
 use crypto_primes::{Flavor, is_prime};

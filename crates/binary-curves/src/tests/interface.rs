@@ -1,4 +1,4 @@
-//! Tests of the public interface: known answers, ranges of keys, altered signatures.
+//! Tests of the public API: known answers, key ranges and modified signatures.
 
 use std::convert::Infallible;
 

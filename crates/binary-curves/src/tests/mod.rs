@@ -1,4 +1,4 @@
-//! Tests of several modules together.
+//! Tests that span several modules.
 
 mod group;
 mod interface;

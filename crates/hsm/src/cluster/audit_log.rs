@@ -1,8 +1,8 @@
-//! The audit log as CloudHSM delivers it: one stream of events for each HSM, and one for the
-//! cluster's certificates.
+//! Presents the audit log as CloudHSM does: one event stream per HSM, plus one for the cluster's
+//! certificates.
 //!
-//! The state has one row for each request. A [`Reader`] makes all streams from it. A new key, for
-//! example, is generated on one HSM, extracted there, and inserted in the others.
+//! The store has one row per request, which a [`Reader`] expands into events. For example, a new
+//! key is logged as generated and extracted on one HSM, and as inserted on the others.
 
 mod messages;
 

@@ -1,4 +1,4 @@
-//! Injected faults: an ordered list. A request uses up the first fault that matches it.
+//! Fault injection. Faults form an ordered list, and a request triggers the first one that matches.
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU32, Ordering};

@@ -1,5 +1,5 @@
-//! The next key handles. The plan is part of the cluster's state and advances with every key, so
-//! that no handle is ever used twice.
+//! Allocates key handles. The allocator is stored with the cluster and advances with every key, so
+//! a handle is never reused.
 
 use crate::cluster::record_mac;
 use crate::crypto::mac::MAC_LENGTH;

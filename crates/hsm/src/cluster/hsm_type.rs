@@ -1,4 +1,4 @@
-//! The HSM type of a cluster, which is kept in its state.
+//! Reads and writes the cluster's HSM type in the store.
 
 use crate::cluster::{Cluster, locked};
 use crate::store::{self, Change, View};

@@ -1,5 +1,5 @@
-//! The parts that all sessions share: nodes and their history, settings, faults, users, the cluster
-//! key and handles. Nothing here knows who is logged in.
+//! The state that all sessions share: nodes and their history, settings, faults, users, the cluster
+//! key, handles and the audit log. This module doesn't know who is logged in.
 
 pub mod audit_log;
 pub mod fault;

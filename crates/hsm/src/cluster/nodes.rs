@@ -1,4 +1,4 @@
-//! The nodes during one request: which of them answer, and which hold a key.
+//! The nodes as one request sees them: which ones respond, and which ones hold a given key.
 
 use std::sync::Arc;
 

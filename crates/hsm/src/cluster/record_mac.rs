@@ -1,19 +1,19 @@
-//! Proofs for data that anyone may read but only kmu may change: HMAC-SHA-256 under a key derived
-//! from the cluster key.
+//! Authenticates records that anyone may read but only kmu may change, using HMAC-SHA-256 with a
+//! key derived from the cluster key.
 
 use crate::crypto::mac::{self, MAC_LENGTH};
 use crate::crypto::seal::{self, SealingKey};
 use crate::types::{Outcome, ReturnCode};
 
-/// Separates the MACs' key from others that are derived from the cluster key.
+/// Separates the MAC key from other keys derived from the cluster key.
 const KEY_CONTEXT: &[u8] = b"kmu proof key 1";
 
-/// The MAC that content was written by a holder of the cluster key.
+/// Computes the MAC of a record.
 pub fn compute(content: &[u8], cluster_key: &SealingKey) -> [u8; MAC_LENGTH] {
     mac::authenticate(&seal::derived_key(KEY_CONTEXT, cluster_key), content)
 }
 
-/// Checks a MAC.
+/// Verifies the MAC of a record. A missing one is invalid.
 pub fn verify(content: &[u8], tag: Option<&[u8]>, cluster_key: &SealingKey) -> Outcome<()> {
     let key = seal::derived_key(KEY_CONTEXT, cluster_key);
     let valid = tag.is_some_and(|tag| mac::is_authentic(&key, content, tag));

@@ -1,4 +1,4 @@
-//! Setting up a new cluster: its users, its key and its first handles.
+//! Initializes a new cluster with its users, cluster key and first handles.
 
 use rand_core::Rng;
 use zeroize::Zeroizing;

@@ -1,4 +1,4 @@
-//! The settings of a cluster: nodes, policy, users and first handles.
+//! Cluster settings: nodes, policy, initial users, first handles and faults.
 
 use zeroize::Zeroizing;
 

@@ -1,4 +1,4 @@
-//! The history of a node: when it was down or read-only, and so which keys it missed.
+//! Tracks when a node was down or read-only, which determines the keys that it missed.
 
 use crate::cluster::settings::Node;
 use crate::types::Milliseconds;

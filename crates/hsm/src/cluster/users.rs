@@ -1,8 +1,8 @@
-//! Users in the state, and the cluster key that their passwords unlock.
+//! Stored users, and the cluster key that their passwords unlock.
 //!
-//! The cluster key seals every key's record. It is generated once, when the cluster is set up, and
-//! kept in one slot per user, sealed under a key that Argon2id derives from the user's password. A
-//! password is right if it opens the slot.
+//! The cluster key is generated when the cluster is created, and it encrypts every key record. Each
+//! user has a key slot: a copy of the cluster key, encrypted under a key that Argon2id derives from
+//! the user's password. A password is correct if it decrypts the slot.
 
 use rand_core::Rng;
 use sha2::{Digest, Sha256};

@@ -1,5 +1,5 @@
-//! Key pairs of every algorithm in their canonical forms: SubjectPublicKeyInfo
-//! DER (RFC 5280) for a public key, PKCS#8 DER (RFC 5208) for a private one.
+//! Public and private keys in canonical form: SubjectPublicKeyInfo (RFC 5280) and PKCS#8 (RFC
+//! 5208), both DER-encoded.
 
 use ::rsa::traits::PublicKeyParts;
 use der::asn1::OctetStringRef;

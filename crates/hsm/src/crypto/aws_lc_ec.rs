@@ -1,6 +1,6 @@
-//! Elliptic curves by AWS-LC. `aws-lc-rs` lacks P-224, and signs only hashes as long as the order, so
-//! this calls the functions of C. Functions return `None` if a key or a point is invalid. AWS-LC
-//! wipes what it frees.
+//! Elliptic-curve operations through AWS-LC's C API, because `aws-lc-rs` lacks P-224 and only signs
+//! hashes that are as long as the group order. Functions return `None` for an invalid key or point.
+//! AWS-LC zeroizes memory when it frees it.
 
 use std::ffi::c_int;
 use std::ptr::{self, NonNull};

@@ -1,5 +1,5 @@
-//! RSA without padding by AWS-LC. `aws-lc-rs` doesn't offer it, so this calls the functions of C. AWS-LC
-//! blinds the number before it uses the private key, and wipes what it frees.
+//! Raw RSA through AWS-LC's C API, because `aws-lc-rs` doesn't expose it. AWS-LC blinds private-key
+//! operations and zeroizes memory when it frees it.
 
 use std::ptr::NonNull;
 

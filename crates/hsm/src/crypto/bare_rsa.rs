@@ -1,4 +1,4 @@
-//! RSA without padding, for clients that pad by themselves. A block is as long as the modulus.
+//! Raw RSA, for clients that apply their own padding. A block is as long as the modulus.
 
 use pkcs8::DecodePrivateKey;
 use rand_core::CryptoRng;

@@ -1,5 +1,5 @@
-//! X.509 certificates (RFC 5280). The cluster's own certificates have RSA-2048 keys and are signed
-//! with RSA PKCS#1 v1.5 and SHA-256. Clients may use other kinds, too.
+//! X.509 certificates (RFC 5280). The cluster's certificates use RSA-2048 with PKCS#1 v1.5 and
+//! SHA-256. Client certificates may also use ECDSA, SHA-384 and SHA-512.
 
 use std::str::FromStr;
 

@@ -1,4 +1,4 @@
-//! Encryption of data: AES and Triple DES in the modes of SP 800-38A, AES-GCM, and RSA.
+//! Encryption schemes, and single-part encryption with AES-GCM, AES key wrap and RSA.
 
 use rand_core::CryptoRng;
 use zeroize::Zeroizing;

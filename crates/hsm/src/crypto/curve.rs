@@ -1,7 +1,7 @@
-//! The table of curves, which declares all properties of a curve in one place.
+//! The table of supported elliptic curves.
 //!
-//! Identifiers and names are the client's (`genECCKeyPair -i`). The parameters are those of SEC 2
-//! and FIPS 186-4 appendix D; they are in the modules that do the arithmetic.
+//! IDs and names match `genECCKeyPair -i`. The domain parameters (SEC 2 and FIPS 186-4 appendix D)
+//! are defined by the crates that implement the arithmetic.
 
 use rand_core::CryptoRng;
 use spki::ObjectIdentifier;

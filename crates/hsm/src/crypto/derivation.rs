@@ -1,4 +1,4 @@
-//! Key derivation: ECDH (SP 800-56A) with the function of ANSI X9.63, and the counter mode of SP
+//! Key derivation: ECDH (SP 800-56A) with the ANSI X9.63 KDF, and the counter-mode KDF of SP
 //! 800-108.
 
 use zeroize::Zeroizing;

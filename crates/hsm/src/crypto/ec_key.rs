@@ -1,5 +1,5 @@
-//! EC keys as DER: PKCS#8 (RFC 5208) around SEC 1's ECPrivateKey (RFC 5915),
-//! and SubjectPublicKeyInfo (RFC 5480). Ed25519 has simpler forms (RFC 8410).
+//! DER encoding of EC keys: SEC 1's ECPrivateKey (RFC 5915) inside PKCS#8 (RFC 5208), and
+//! SubjectPublicKeyInfo (RFC 5480). Ed25519 keys use the simpler encodings of RFC 8410.
 
 use der::asn1::{BitStringRef, ContextSpecific, OctetStringRef};
 use der::{Any, AnyRef, Decode, Encode, Tag, TagNumber, Tagged};

@@ -1,5 +1,5 @@
-//! Ed25519 (RFC 8032): a private key has 32 bytes, a public key 32, and a signature 64. AWS-LC
-//! signs messages. ed25519-dalek signs hashes and detects weak keys, which AWS-LC can't.
+//! Ed25519 (RFC 8032), with 32-byte keys and 64-byte signatures. AWS-LC signs messages, and
+//! ed25519-dalek provides what AWS-LC lacks: prehashed signing and weak-key detection.
 
 use aws_lc_rs::signature::{ED25519, Ed25519KeyPair, KeyPair, UnparsedPublicKey};
 use ed25519_dalek::{Signature, SigningKey, VerifyingKey};

@@ -1,4 +1,4 @@
-//! The implementation of the algorithms: AWS-LC, or the portable crates.
+//! Selects the cryptographic back end: AWS-LC or the portable Rust crates.
 
 /// Two implementations of the same algorithms. The portable crates are always used for algorithms
 /// that AWS-LC lacks.

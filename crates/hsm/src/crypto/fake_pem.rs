@@ -1,5 +1,5 @@
-//! Fake PEM files: private keys whose secret number holds only the handle of a key in the HSM, for
-//! programs that expect a key file.
+//! Fake PEM files, for programs that require a key file. They look like private keys, but contain
+//! the handle of an HSM key in place of the secret.
 
 use der::{Decode, Encode};
 use pkcs8::PrivateKeyInfoRef;

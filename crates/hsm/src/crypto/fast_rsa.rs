@@ -1,4 +1,4 @@
-//! RSA signatures by AWS-LC. It supports neither SHA-1 nor keys shorter than 2048 bits.
+//! RSA signatures with AWS-LC, which doesn't support SHA-1 or keys shorter than 2048 bits.
 
 use aws_lc_rs::digest::Digest;
 use aws_lc_rs::rsa::KeySize;

@@ -1,4 +1,4 @@
-//! AES-GCM in parts, on top of functions that take all data at once.
+//! Multi-part AES-GCM, built on the single-part functions.
 
 use rand_core::CryptoRng;
 use zeroize::Zeroizing;

@@ -1,5 +1,5 @@
-//! ML-DSA (FIPS 204), with an empty context. A key is stored as a DSA key. Its "modulus" is the
-//! public key, and its length in bits is the number in the parameter set's name.
+//! ML-DSA (FIPS 204) with an empty context string. Keys are stored as DSA keys: the modulus field
+//! holds the public key, and the modulus size holds the parameter set (44, 65 or 87).
 
 use ::ml_dsa::{MlDsa44, MlDsa65, MlDsa87, MlDsaParams, Signature, SigningKey, VerifyingKey};
 use der::AnyRef;

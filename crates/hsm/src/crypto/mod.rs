@@ -1,5 +1,5 @@
-//! Key material and algorithms. This module knows nothing of handles, users or sessions: its
-//! functions turn bytes into bytes.
+//! Cryptographic algorithms and key encodings. This module works on bytes and knows nothing about
+//! handles, users or sessions.
 
 pub mod asymmetric;
 #[allow(unsafe_code)]

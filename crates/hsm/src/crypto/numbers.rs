@@ -1,5 +1,5 @@
-//! DER SEQUENCEs of INTEGERs, which the traditional forms of keys, parameters and signatures
-//! consist of. All numbers are positive, big endian and without leading zero bytes.
+//! Reads and writes DER SEQUENCEs of INTEGERs, as used in traditional key formats, parameters and
+//! signatures. Integers are unsigned and big-endian, without leading zeros.
 
 use der::asn1::UintRef;
 use der::{Any, Decode, Encode, Reader, SliceReader};

@@ -1,4 +1,4 @@
-//! Runs the `openssl` command, whose results the tests compare with ours.
+//! Runs the `openssl` command as a reference implementation for tests.
 
 use std::io::Write;
 use std::process::{Command, Stdio};

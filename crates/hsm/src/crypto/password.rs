@@ -1,4 +1,4 @@
-//! Passwords: Argon2id (RFC 9106) derives the key that seals a user's slot.
+//! Derives the key that encrypts a user's key slot from the password, using Argon2id (RFC 9106).
 
 use argon2::{Algorithm, Argon2, Params, Version};
 use zeroize::Zeroizing;

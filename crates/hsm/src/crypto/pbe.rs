@@ -1,4 +1,4 @@
-//! Keys derived from passwords: PBKDF2 (RFC 8018, section 5.2) with HMAC-SHA1.
+//! Password-based key derivation: PBKDF2 (RFC 8018, section 5.2) with HMAC-SHA1.
 
 use super::{Error, symmetric};
 use hmac::Hmac;

@@ -1,5 +1,5 @@
-//! Keys as PEM (RFC 7468). Reads every form that OpenSSL writes without a password. Writes PKCS#8
-//! and SubjectPublicKeyInfo.
+//! PEM encoding (RFC 7468). Reads every unencrypted key format that OpenSSL writes, and writes
+//! PKCS#8 and SubjectPublicKeyInfo.
 
 use base64ct::{Base64, Encoding};
 use der::asn1::OctetStringRef;

@@ -1,5 +1,5 @@
-//! Curves over prime fields. Each operation has one generic implementation, which uses the traits
-//! of elliptic-curve and is dispatched over the RustCrypto curves.
+//! Elliptic curves over prime fields. Each operation is written once against the `elliptic-curve`
+//! traits and dispatched to the RustCrypto crate for the curve.
 
 use ecdsa::{EcdsaCurve, hazmat};
 use elliptic_curve::ff::{Field, PrimeField};

@@ -1,5 +1,5 @@
-//! The random generator: ChaCha20, seeded at the start from the operating system or, for golden
-//! files, from a number.
+//! The random number generator: ChaCha20, seeded by the operating system or, for reproducible runs,
+//! from a fixed seed.
 
 use chacha20::ChaCha20Rng;
 use rand_core::{Rng, SeedableRng, TryRng};

@@ -1,5 +1,5 @@
-//! RSA keys (RFC 8017): generation, DER, components, and the plain PKCS#1 v1.5 signature of
-//! attestations.
+//! RSA keys (RFC 8017): generation, DER encoding and components, plus PKCS#1 v1.5 signatures with
+//! SHA-256.
 
 use aws_lc_rs::encoding::{AsDer, Pkcs8V1Der};
 use aws_lc_rs::rsa::KeySize;

@@ -1,5 +1,5 @@
-//! Authenticated encryption of stored records: XChaCha20-Poly1305 (draft-irtf-cfrg-xchacha), whose
-//! 192-bit nonces are long enough to be random.
+//! Authenticated encryption of stored records with XChaCha20-Poly1305 (draft-irtf-cfrg-xchacha),
+//! whose 192-bit nonces are safe to generate at random.
 
 use chacha20poly1305::aead::{Aead, KeyInit, Payload};
 use chacha20poly1305::{XChaCha20Poly1305, XNonce};

@@ -1,4 +1,4 @@
-//! Signatures: the mechanisms of the sign and verify commands.
+//! Hash functions and the signature mechanisms of the `sign` and `verify` commands.
 
 use aws_lc_rs::digest;
 use rand_core::CryptoRng;

@@ -1,5 +1,5 @@
-//! Signatures of a message that is already hashed, in the forms of PKCS#11: the mechanism doesn't
-//! fix the hash function, and an ECDSA signature is r and s side by side.
+//! Signatures over a precomputed hash, as PKCS#11 defines them: the mechanism doesn't determine the
+//! hash function, and an ECDSA signature is the concatenation of r and s.
 
 use rand_core::CryptoRng;
 use rsa::Pkcs1v15Sign;

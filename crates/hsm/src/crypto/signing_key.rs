@@ -1,5 +1,5 @@
-//! Private keys that are opened for signing. Opening an RSA key takes half as long as a signature,
-//! so callers that sign more than once keep it open.
+//! Private keys parsed for signing. Parsing an RSA key takes half as long as signing with it, so
+//! callers that sign repeatedly should reuse the parsed key.
 
 use std::cell::OnceCell;
 

@@ -1,4 +1,4 @@
-//! Secret keys: their types, lengths, generation and check values.
+//! Symmetric keys: types, valid lengths, generation and check values.
 
 use super::Error;
 use super::check_value::CheckValue;

@@ -1,5 +1,5 @@
-//! Verification of signatures. A signature that AWS-LC accepts is valid. For all others, the
-//! portable crates find out what is wrong.
+//! Signature verification. AWS-LC runs first, and if it rejects an RSA signature, the portable
+//! implementation decides whether the signature is invalid and why.
 
 use rsa::traits::PublicKeyParts;
 use rsa::{BoxedUint, Pkcs1v15Sign, Pss};

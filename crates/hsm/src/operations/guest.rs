@@ -1,5 +1,5 @@
-//! Session keys without a login. Plain PKCS#11 tokens let everybody make and use keys that aren't
-//! private.
+//! Guest sessions. A standard PKCS#11 token lets a program create and use session keys without
+//! logging in, as long as they aren't marked private.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Information about the session's node and the partition.
+//! Reports information about the session's node and the partition.
 
 use crate::cluster::hsm_type;
 use crate::session::Admitted;

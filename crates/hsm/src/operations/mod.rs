@@ -1,5 +1,5 @@
-//! The requests to a cluster, in a room for each subject. An operation knows users and keys, but
-//! neither command-line options nor messages.
+//! The requests that a cluster handles, grouped by topic. Operations deal with users and keys, and
+//! know nothing about command-line options or output formats.
 
 pub mod certificates;
 mod guest;

@@ -1,4 +1,5 @@
-//! The start of a request: applies its fault, and looks for a node that answers.
+//! The start and end of a request: applies any injected fault, selects a node, and builds the
+//! response.
 
 use std::cell::Cell;
 

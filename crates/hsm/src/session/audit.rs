@@ -1,16 +1,14 @@
-//! Writes the audit log: who did what, as the HSMs of a real cluster record it.
+//! Writes the audit log.
 //!
-//! - An operation *announces* its event when it begins ([`Admitted::announce`]), without knowing
-//!   whether there is a log.
-//! - The commit of its change takes the event along, so that the log has what happened and nothing
-//!   else. No operation can forget this: a change of keys or users without an event ends with a
-//!   panic in tests.
-//! - The end of the request ([`Admitted::answer`]) writes an event that is still waiting, because
-//!   the HSMs refused it or had nothing to change. Such events don't wait for the disk, and never
-//!   make a request fail.
+//! - An operation announces its event when it starts ([`Admitted::announce`]), whether or not
+//!   logging is enabled.
+//! - The event is committed in the same transaction as the change, so the log matches what
+//!   happened. In tests, changing a key or user without an event panics.
+//! - If the request was rejected or changed nothing, [`Admitted::answer`] writes the event instead.
+//!   That write isn't synced to disk and never fails the request.
 //!
-//! Each request has one row, for all nodes. `crate::audit_log` makes the nodes' streams from the
-//! rows when somebody reads them. Old rows are removed in blocks, beyond [`LIMIT`].
+//! Each request is one row, which [`Reader`] expands into a stream per node. Once the log exceeds
+//! [`LIMIT`], the oldest rows are deleted in batches.
 
 use std::sync::atomic::Ordering;
 

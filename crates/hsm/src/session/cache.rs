@@ -1,5 +1,5 @@
-//! The data that a session has read from the state. They stay valid until the state changes.
-//! Programs that sign often needn't read and open the same key each time.
+//! Caches what a session has read until the store changes, so that a program that signs repeatedly
+//! doesn't have to read and decrypt the same key each time.
 
 use std::collections::HashMap;
 use std::sync::Arc;

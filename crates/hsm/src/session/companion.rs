@@ -1,4 +1,4 @@
-//! Additional sessions for a user who is logged in.
+//! Opens additional sessions that share an existing login.
 
 use crate::cluster::StartError;
 use crate::session::Session;

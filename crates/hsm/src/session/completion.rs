@@ -1,5 +1,5 @@
-//! Names and numbers for completion while a user types. Reading them isn't a request, so faults
-//! don't apply.
+//! Key handles and user names for tab completion. Reading them isn't a request, so it triggers no
+//! faults.
 
 use crate::cluster::users::user_type;
 use crate::session::Session;

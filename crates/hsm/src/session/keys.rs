@@ -1,5 +1,5 @@
-//! The keys of a session. They are in its own store or in the cluster's, sealed, and available only
-//! if a node holds them.
+//! Encrypts and looks up key records. Session keys are in the session's own store and token keys
+//! are in the cluster's. A key is available only while a responding node holds it.
 
 use crate::cluster::nodes::{KeyPlacement, Nodes};
 use crate::crypto::mac;

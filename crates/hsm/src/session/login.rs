@@ -1,4 +1,4 @@
-//! The user who is logged in, and the check of passwords.
+//! The logged-in user, and password and second-factor checks.
 
 use std::cell::{Cell, RefCell};
 

@@ -1,5 +1,5 @@
-//! Sessions that a fault ends. A client has many sessions, for its threads or for the nodes, and all
-//! of them lose their login together.
+//! Session loss caused by a fault. A client may have one session per thread or per node, and all of
+//! them are logged out together.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -1,5 +1,5 @@
-//! The session of a user: the login, the session keys, the approvals, and the start of requests.
-//! Nothing here knows the content of a request.
+//! A user's session: the login, session keys, quorum approvals and request admission. This module
+//! doesn't know what individual requests do.
 
 mod admitted;
 pub(crate) mod audit;

@@ -1,4 +1,4 @@
-//! The event of a request, from its announcement to the log.
+//! The audit event of the current request, held until it is written to the log.
 
 use std::cell::{Cell, RefCell};
 

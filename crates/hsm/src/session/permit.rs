@@ -1,5 +1,5 @@
-//! The approvals that a request needs. Their tokens are used up in a single change to the state,
-//! either all or none.
+//! Collects the quorum approvals that a request needs, and consumes their tokens in one
+//! transaction.
 
 use crate::session::login::Login;
 use crate::session::tokens::{self, StoredToken};

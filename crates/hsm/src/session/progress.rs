@@ -1,4 +1,4 @@
-//! Showing the progress of long waits and computations, and cancelling them.
+//! Progress reporting and cancellation for long waits and computations.
 
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread;

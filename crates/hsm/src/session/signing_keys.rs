@@ -1,5 +1,5 @@
-//! The private keys that a user has signed with. They stay open until the logout, because opening
-//! an RSA key takes half as long as a signature.
+//! Caches parsed private keys until logout, because parsing an RSA key takes half as long as
+//! signing with it.
 
 use std::collections::HashMap;
 

@@ -1,4 +1,4 @@
-//! The quorum tokens in the state, and those of a session.
+//! Loads, updates and deletes the quorum tokens in the store.
 
 use crate::crypto::random::Random;
 use crate::crypto::seal::{self, SealingKey};

@@ -1,5 +1,5 @@
-//! Converting a state of format 1 at the first login, because its keys can be opened only with a
-//! password.
+//! Migrates a cluster from storage format 1. This happens at the first login, because the keys
+//! can't be decrypted without a password.
 
 use crate::cluster::handle_plan;
 use crate::crypto::random::{self, Random};

@@ -1,4 +1,4 @@
-//! Answers: a return code, the code of each node, and a value.
+//! The response to a request: a return code, a status per node, and a value.
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! The attributes of keys: their names, numbers and values.
+//! Key attributes: names, numbers and values.
 
 /// An attribute's number: PKCS#11's, or the vendor's own.
 pub type AttributeNumber = u32;

@@ -1,5 +1,5 @@
-//! The templates of wrapping keys: the attributes that a key needs to be wrapped, and those that a
-//! key gets when it is unwrapped.
+//! Wrap and unwrap templates: the attributes that a key must have to be wrapped, and those that it
+//! receives when it is unwrapped.
 
 use crate::types::attribute::{Attribute, BOOLEANS, Booleans};
 

@@ -1,6 +1,5 @@
-//! The attributes of new keys in the form of earlier versions. [`KeyTemplate`] has replaced it.
-//!
-//! [`KeyTemplate`]: crate::KeyTemplate
+//! Deprecated types for the attributes of new keys. Use [`KeyTemplate`](crate::KeyTemplate)
+//! instead.
 #![allow(deprecated)]
 
 use crate::types::attribute::Booleans;

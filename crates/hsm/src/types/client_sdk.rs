@@ -1,4 +1,4 @@
-//! The generations of client software. The cluster has different rules for each.
+//! The Client SDK versions, and the rules that differ between them.
 
 use std::ops::RangeInclusive;
 

@@ -1,4 +1,4 @@
-//! The cluster's time: the system's clock, or a virtual one that only sleeping advances.
+//! The cluster's clock: real time, or simulated time in which waits return immediately.
 
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU64, Ordering};

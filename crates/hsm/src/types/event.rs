@@ -1,5 +1,4 @@
-//! The events of the audit log, as they are stored: one for each request, whatever the number of
-//! nodes.
+//! Audit events as they are stored: one per request, regardless of the number of nodes.
 
 use crate::types::{LoginType, NodeId, NodeStatus, ReturnCode, UserType};
 

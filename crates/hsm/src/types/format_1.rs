@@ -1,5 +1,5 @@
-//! Keys in format 1 of the state: as masked objects, and as rows whose sealed bytes were bound to
-//! the other columns.
+//! Decodes keys from storage format 1: masked objects, and rows whose ciphertext is bound to the
+//! other columns.
 
 use zeroize::Zeroizing;
 

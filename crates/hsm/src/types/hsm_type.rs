@@ -1,4 +1,4 @@
-//! The types of HSMs.
+//! HSM types and their quotas.
 
 use crate::types::information::{MAX_KEYS, MAX_USERS};
 

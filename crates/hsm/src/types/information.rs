@@ -1,4 +1,4 @@
-//! Information about a node and about the partition.
+//! Node and partition information, and the limits that it reports.
 
 use crate::types::names::NodeId;
 

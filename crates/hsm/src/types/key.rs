@@ -1,4 +1,4 @@
-//! Keys: their classes, types and attributes, and the options of new ones.
+//! Keys with their classes, types and attributes, and the options for creating them.
 
 use std::fmt;
 

@@ -1,4 +1,5 @@
-//! Ids, users, keys, attributes, return codes and answers. These types have no state.
+//! The value types that the other modules share: IDs, users, keys, attributes, return codes and
+//! responses.
 
 pub mod answer;
 pub mod attribute;

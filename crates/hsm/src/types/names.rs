@@ -1,4 +1,4 @@
-//! Small types that check their own rules: nodes, users, handles, labels and ids.
+//! Identifiers and their limits: node IDs, user IDs, key handles, labels and key IDs.
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! The users' public keys for token approvals.
+//! The public key that verifies a user's quorum approvals.
 
 use crate::crypto::asymmetric::{Algorithm, PublicKey};
 use crate::crypto::rsa;

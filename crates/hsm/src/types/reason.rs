@@ -1,4 +1,4 @@
-//! Reasons for refusals that share a return code with others, or that name a user or key.
+//! Typed reasons for failures that the return code alone doesn't identify.
 
 use std::fmt;
 

@@ -1,9 +1,9 @@
-//! The encoding of a key for the sealed records of the state, and for masked objects.
+//! The binary encoding of a key, used for stored records and masked objects.
 //!
-//! A record is a list of attributes. Each consists of its number, the length of its value (4 bytes
-//! each, big endian) and its value. Every number is unique, and the order doesn't matter. The
-//! numbers are PKCS#11's, and those from 2^31 on are kmu's own. Unknown attributes stay in the
-//! record, so that later versions can add some, or store other objects, such as certificates.
+//! A record is a list of attributes in any order. Each attribute consists of a unique number, a
+//! length (both 4 bytes, big-endian) and a value. Numbers below 2^31 come from PKCS#11, and the
+//! rest are specific to kmu. Unknown attributes are preserved, so that later versions can add
+//! attributes or store other objects, such as certificates.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Return codes: their numbers and texts in one table.
+//! The table of return codes and their messages.
 
 /// The 32-bit code with which an HSM, the cluster or the client itself answers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

@@ -1,4 +1,4 @@
-//! Templates of new keys.
+//! Attribute templates for new keys.
 
 use crate::crypto::curve::Curve;
 use crate::types::attribute::{Attribute, AttributeNumber, Booleans};

@@ -1,21 +1,21 @@
-//! The file format of quorum tokens. Users sign the files without changes.
+//! The file format of quorum tokens. Approvers sign the file exactly as it is.
 //!
-//! A token is a record of [`TOKEN_LENGTH`] bytes. Numbers are big endian:
+//! A token is a record of [`TOKEN_LENGTH`] bytes. Integers are big-endian:
 //!
-//! | offset | bytes | content |
+//! | Offset | Bytes | Content |
 //! |---|---|---|
 //! | 0 | 8 | `KMUTOKEN` |
 //! | 8 | 1 | version: 1 |
 //! | 9 | 1 | service: 3 USER_MGMT, 4 MISC_CO, 5 USE_KEY, 6 MANAGE_KEY |
-//! | 10 | 2 | id of the user who requested it |
+//! | 10 | 2 | ID of the requesting user |
 //! | 12 | 4 | zero |
 //! | 16 | 8 | handle of the key; zero, or [`WHOLE_CLUSTER`] |
-//! | 24 | 8 | time of creation, in milliseconds since the beginning of 1970 |
+//! | 24 | 8 | creation time, in milliseconds since the Unix epoch |
 //! | 32 | 16 | session that requested it |
-//! | 48 | 16 | unique random bytes |
+//! | 48 | 16 | random nonce |
 //! | 64 | 32 | HMAC-SHA-256 of all previous bytes, under a key derived from the cluster key |
 //!
-//! A file may have several tokens in a row.
+//! A file may contain several concatenated tokens.
 
 use crate::crypto::mac;
 use crate::crypto::seal::{self, SealingKey};

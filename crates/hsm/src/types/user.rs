@@ -1,4 +1,4 @@
-//! Users and their types.
+//! Users and user types.
 
 use std::ops::RangeInclusive;
 

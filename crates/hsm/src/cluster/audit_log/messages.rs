@@ -1,4 +1,4 @@
-//! The events that CloudHSM logs for a request, and their texts.
+//! Maps each request to the events that CloudHSM logs for it, and formats them.
 
 use std::fmt::Write as _;
 use std::time::Duration;

@@ -1,9 +1,9 @@
-//! The domain parameters of the key pairs that the HSM generates, one set for each size.
+//! Fixed DSA domain parameters, one set per key size.
 //!
-//! Anyone may share them (FIPS 186-4 section 4.3), and anyone can check that they hide nothing: all
-//! numbers are derived from a seed, which is the first in its numbered series that leads to primes.
-//! The order and the prime are derived by appendix A.1.1.2 with SHA-256, the generator by appendix
-//! A.2.3 with index 1. The test below recomputes them.
+//! Domain parameters may be shared between keys (FIPS 186-4 section 4.3). These are verifiably
+//! generated: each set comes from the first seed in a numbered series that yields primes. The
+//! primes follow appendix A.1.1.2 with SHA-256, and the generator follows appendix A.2.3 with index
+//! 1. A test recomputes them.
 
 use crypto_bigint::BoxedUint;
 use dsa::Components;

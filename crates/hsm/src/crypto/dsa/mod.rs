@@ -1,7 +1,7 @@
-//! DSA (FIPS 186-4): domain parameters, key pairs, DER.
+//! DSA (FIPS 186-4): domain parameters, key generation and DER encoding.
 //!
-//! All input is checked completely here, because the dsa crate doesn't check it, and panics on
-//! numbers of different precision.
+//! This module validates all input, because the `dsa` crate doesn't, and panics if operands differ
+//! in precision.
 
 use crypto_bigint::modular::{BoxedMontyForm, BoxedMontyParams};
 use crypto_bigint::{BoxedUint, NonZero, Odd, Resize};

@@ -1,4 +1,5 @@
-//! Mechanisms 4 to 6: AES key wrap by RFC 3394, without and with PKCS#5 padding, and by RFC 5649.
+//! Mechanisms 4 to 6: AES key wrap (RFC 3394) with and without PKCS#5 padding, and AES key wrap
+//! with padding (RFC 5649).
 
 use super::semiblock;
 use crate::crypto::Error;

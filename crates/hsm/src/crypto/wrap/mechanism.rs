@@ -1,4 +1,4 @@
-//! The wrapping mechanisms and their hash functions, with numbers and names.
+//! The numbers and names of the wrapping mechanisms and their hash functions.
 
 use crate::crypto::signature;
 

@@ -1,5 +1,5 @@
-//! Key wrapping: encrypts a key with another key, in formats that other implementations can read.
-//! Each family of mechanisms has its own file. This file dispatches to them.
+//! Key wrapping in standard, interoperable formats. This module dispatches to one submodule per
+//! family of mechanisms.
 
 pub(super) mod aes_key_wrap;
 pub(super) mod gcm;

@@ -1,5 +1,5 @@
-//! Exchanges blobs with the `openssl` command. Its `enc` doesn't support GCM, and no part of it
-//! supports the whole TKW.
+//! Interoperability tests against the `openssl` command. It doesn't support GCM in `enc`, and has
+//! no complete TKW.
 
 use super::test_support::{large_pair, parameters};
 use super::*;

@@ -1,4 +1,4 @@
-//! The allowed parameters of the mechanisms. A blob opens only with the same ones.
+//! Tests the parameters that each mechanism accepts, and that unwrapping requires the same ones.
 
 use super::test_support::{
     SECRET, large_pair, parameters, simple_unwrap, simple_wrap, unwrapping_key, wrapping_key,

@@ -1,5 +1,5 @@
-//! Mechanisms 7, 8 and 12: keys wrapped with an RSA key (RFC 8017, section 7), directly or through
-//! an AES key.
+//! Mechanisms 7, 8 and 12: RSA key transport (RFC 8017, section 7), either directly or through a
+//! temporary AES key.
 
 use super::{Hash, aes_key_wrap};
 use crate::crypto::Error;

@@ -1,7 +1,6 @@
-//! The wrapping function of SP 800-38F (W and its inverse, section 6.1; TW and its inverse, section
-//! 7) for any block cipher. It works on semiblocks, which are half blocks: 8 bytes with AES, which
-//! gives RFC 3394, and 4 with triple DES. The aes-kw crate can't be used, because it supports
-//! neither a caller's initialization vector nor triple DES.
+//! The SP 800-38F wrapping functions W (section 6.1) and TW (section 7) and their inverses, generic
+//! over the block cipher. A semiblock is half a block: 8 bytes for AES (RFC 3394) and 4 for Triple
+//! DES. The `aes-kw` crate supports neither custom IVs nor Triple DES.
 
 use crate::crypto::Error;
 use cipher::{Block, BlockCipherDecrypt, BlockCipherEncrypt, BlockSizeUser};

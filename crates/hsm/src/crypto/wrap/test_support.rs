@@ -1,4 +1,4 @@
-//! RSA keys and shortcuts for wrapping, for the tests in this folder.
+//! RSA keys and helpers for the key wrapping tests.
 
 use super::{Mechanism, Parameters, WrappingKey, unwrap, wrap};
 use crate::crypto::{Error, random};

@@ -1,4 +1,4 @@
-//! The common rules of all mechanisms: round trips and, above all, refusals.
+//! Tests that apply to every mechanism: round trips and rejection of invalid input.
 
 use super::test_support::{
     SECRET, other_pair, parameters, simple_unwrap, simple_wrap, small_pair, unwrapping_key,

@@ -1,4 +1,4 @@
-//! Mechanism 9: TKW, the key wrap of SP 800-38F (section 7) for triple DES.
+//! Mechanism 9: TKW, the Triple DES key wrap of SP 800-38F (section 7).
 
 use super::semiblock;
 use crate::crypto::Error;

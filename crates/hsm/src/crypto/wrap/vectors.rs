@@ -1,4 +1,4 @@
-//! Published test vectors of all formats that have some.
+//! Known-answer tests from published test vectors.
 
 use super::test_support::hex;
 use super::*;

@@ -1,6 +1,6 @@
-//! Attestation: a node signs its answer together with the measurement of its firmware. The client
-//! checks the signature with a chain of certificates that starts at the manufacturer. If the
-//! firmware was tampered with, its measurement differs, and the check fails.
+//! Attestation. A node signs its response together with a measurement of its firmware, and the
+//! client verifies the signature against the manufacturer's certificate chain. Tampered firmware
+//! has a different measurement, so verification fails.
 
 use crate::crypto::certificate;
 use crate::crypto::rsa;

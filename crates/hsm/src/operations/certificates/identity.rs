@@ -1,8 +1,7 @@
-//! The identity of the cluster: its own keys, which are generated when they are first needed, and
-//! their certificates.
+//! The cluster's identity keys, which are generated on first use, and their certificates.
 //!
-//! The manufacturer certifies each node. The cluster's own key is certified by a node and by the
-//! customer. Attestations are signed with that key.
+//! The manufacturer certifies each node. A node and the customer each certify the cluster's
+//! identity key, which signs attestations.
 
 use zeroize::Zeroizing;
 

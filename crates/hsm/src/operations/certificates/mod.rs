@@ -1,4 +1,5 @@
-//! Certificates: stored ones, and those by which the cluster and its clients prove who they are.
+//! Certificates: those that programs store, and those that authenticate the cluster and its
+//! clients.
 
 pub mod attestation;
 pub mod identity;

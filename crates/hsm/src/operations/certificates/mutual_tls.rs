@@ -1,5 +1,5 @@
-//! Mutual TLS: clients show a certificate that was signed by an authority. The HSMs know the
-//! authorities from trust anchors, which they don't copy from each other.
+//! Mutual TLS. A client presents a certificate that must chain to a registered trust anchor. Trust
+//! anchors are registered on each HSM separately and aren't synchronized.
 
 use crate::crypto::asymmetric::{Algorithm, PublicKey};
 use crate::crypto::{Error, certificate, pem};

@@ -1,5 +1,5 @@
-//! Certificates stored by programs, which can be read without a login, and the private objects of
-//! crypto users, which only their owner can read.
+//! Storage for certificates, which can be read without logging in, and for private objects, which
+//! only the crypto user who owns them can read.
 
 use std::borrow::Cow;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Approvals: for the use of keys, and of officers for each other's changes.
+//! Quorum (M of N) authentication for key operations and for changes made by officers.
 
 pub mod officers;
 pub mod tokens;

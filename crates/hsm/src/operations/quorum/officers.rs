@@ -1,4 +1,4 @@
-//! The quorum of officers: how many of them must approve a change, and their registered keys.
+//! The officers' quorum: how many officers must approve a change, and their registered public keys.
 
 use base64ct::{Base64, Encoding};
 use sha2::{Digest, Sha256};

@@ -1,5 +1,5 @@
-//! Quorum tokens: m of the n users of a key approve its use with them, and officers approve each
-//! other's changes.
+//! Creates, approves, lists and deletes quorum tokens. A token collects approvals, either from the
+//! users of a key or from officers.
 
 use rand_core::Rng;
 

@@ -1,4 +1,4 @@
-//! Describes a key with everything but its secret, for clients that show whole keys.
+//! Returns a key's metadata without its key material.
 
 use crate::session::Admitted;
 use crate::types::{Answer, Handle, Key, ReturnCode};

@@ -1,4 +1,4 @@
-//! Searching for keys.
+//! Searches for keys by attribute, handle or user.
 
 use crate::cluster::users;
 use crate::session::Admitted;

@@ -1,4 +1,4 @@
-//! Reading one attribute of a key, or all of them.
+//! Reads one or all attributes of a key.
 
 use crate::session::Admitted;
 use crate::types::{

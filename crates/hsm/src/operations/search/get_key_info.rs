@@ -1,4 +1,4 @@
-//! The users of a key, and the number of approvals for its use.
+//! Reports a key's owner, the users it is shared with, and its quorum size.
 
 use crate::session::Admitted;
 use crate::types::{Answer, Handle, UserId};

@@ -1,4 +1,4 @@
-//! Finding keys, and reading what is known about them.
+//! Key searches and attribute reads.
 
 pub mod describe_key;
 pub mod find_key;

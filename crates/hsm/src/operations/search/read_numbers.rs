@@ -1,4 +1,4 @@
-//! Reading the secret numbers of private keys, by PKCS#11's attributes.
+//! Reads the secret components of a private key as PKCS#11 attributes.
 
 use crate::crypto::asymmetric::PrivateKey;
 use crate::crypto::numbers::Number;

@@ -1,4 +1,4 @@
-//! Reading keys in the clear.
+//! Exports key material in plaintext.
 
 use zeroize::Zeroizing;
 

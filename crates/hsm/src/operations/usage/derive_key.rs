@@ -1,4 +1,4 @@
-//! Deriving keys from other keys.
+//! Derives a secret key from another key.
 
 use crate::crypto::derivation::Derivation;
 use crate::crypto::symmetric;

@@ -1,4 +1,4 @@
-//! Encrypting and decrypting data, in one or more parts.
+//! Single-part and multi-part encryption and decryption.
 
 use zeroize::Zeroizing;
 

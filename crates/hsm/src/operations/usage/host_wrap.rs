@@ -1,4 +1,4 @@
-//! Wrapping and unwrapping bytes for the client. The result isn't stored in the HSM.
+//! Wraps and unwraps data that the client supplies. The result isn't stored on the HSM.
 
 use zeroize::Zeroizing;
 

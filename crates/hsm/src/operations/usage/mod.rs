@@ -1,4 +1,4 @@
-//! What keys do: sign, authenticate, encrypt and derive.
+//! Cryptographic operations with stored keys: signatures, MACs, encryption and key derivation.
 
 mod derive_key;
 pub mod encrypt;

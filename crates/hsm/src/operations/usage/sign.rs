@@ -1,4 +1,4 @@
-//! Signing and verifying signatures.
+//! Creates and verifies signatures and MACs.
 
 use crate::crypto::asymmetric::Algorithm;
 use crate::crypto::signature::{self, Mechanism, Verdict};

@@ -1,4 +1,4 @@
-//! The schemes of signatures and authentication codes.
+//! Signature and MAC schemes, and the keys that each one accepts.
 
 use ctutils::CtEq;
 

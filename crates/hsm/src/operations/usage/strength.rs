@@ -1,5 +1,5 @@
-//! The rules of FIPS mode: SP 800-131A requires a security strength of 112 bits to protect new
-//! data. Weaker keys can still verify, and can be read, exported and deleted.
+//! Key strength rules for FIPS mode. SP 800-131A requires 112 bits of security to protect new data.
+//! Weaker keys can verify signatures, and can be read, exported and deleted.
 
 use zeroize::Zeroizing;
 

@@ -1,4 +1,4 @@
-//! Using a key: checks that its attributes allow the use, and that it has the required approvals.
+//! The checks that precede the use of a key: its attributes, its strength and its quorum.
 
 use crate::cluster::settings::Firmware;
 use crate::crypto::seal;

@@ -1,4 +1,4 @@
-//! Logging in and out, listing users, and registering public keys for token approvals.
+//! Logs users in and out, lists them, and registers their quorum public keys.
 
 use crate::cluster::users;
 use crate::session::login::Attempt;

@@ -1,4 +1,4 @@
-//! Managing the users of a node, which only officers may do.
+//! User management: creates, deletes, unlocks and copies users, and changes passwords.
 
 use crate::cluster::users::{self, HashedPassword};
 use crate::cluster::{hsm_type, set_up};

@@ -1,4 +1,4 @@
-//! Users and their logins.
+//! Login and user management.
 
 pub mod login;
 pub mod manage_users;

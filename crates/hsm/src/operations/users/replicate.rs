@@ -1,5 +1,4 @@
-//! Copying users to a cluster that was made from a copy of this one. Only such clusters have the same
-//! cluster key.
+//! Replicates users to a cloned cluster. Only clones share the cluster key, which this requires.
 
 use std::cell::Cell;
 

@@ -1,4 +1,4 @@
-//! Changes of users, also by several officers at the same time.
+//! Tests of user management, including concurrent changes by several officers.
 
 use super::*;
 use crate::cluster::Cluster;
