@@ -97,7 +97,6 @@ pub fn steps(event: &Event) -> Vec<(Option<NodeId>, LoggedOperation)> {
     let Some((here, others)) = nodes.split_first() else { return Vec::new() };
     let mut all: Vec<_> = steps.iter().map(|step| (Some(*here), *step)).collect();
     match logged_on {
-        LoggedOn::Here => {}
         LoggedOn::Everywhere => {
             all.extend(others.iter().flat_map(|node| steps.iter().map(|step| (Some(*node), *step))))
         }
@@ -108,7 +107,7 @@ pub fn steps(event: &Event) -> Vec<(Option<NodeId>, LoggedOperation)> {
                 all.extend(keys.clone().map(|key| (Some(*node), on(INSERT, [key, 0]))));
             }
         }
-        LoggedOn::Copied(_) => {}
+        LoggedOn::Here | LoggedOn::Copied(_) => {}
     }
     all
 }

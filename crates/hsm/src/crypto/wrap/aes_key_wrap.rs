@@ -5,8 +5,6 @@ use super::semiblock;
 use crate::crypto::Error;
 use aes_kw::{AesKwp, InnerInit};
 use cipher::block_padding::{Padding, Pkcs7};
-use cipher::consts::U16;
-use cipher::{BlockCipherDecrypt, BlockCipherEncrypt};
 use zeroize::Zeroizing;
 
 /// The default initial value (RFC 3394, section 2.2.3.1).
@@ -89,34 +87,21 @@ pub(super) fn unwrap_pkcs5(
 
 /// Mechanism 6: RFC 5649.
 pub(super) fn wrap_with_length(key: &[u8], plaintext: &[u8]) -> Result<Vec<u8>, Error> {
-    with_aes!(key, cipher => wrap_5649(cipher, plaintext))
+    let mut blob = vec![0u8; (plaintext.len().div_ceil(8) + 1) * 8];
+    with_aes!(key, cipher => {
+        let wrapped = AesKwp::inner_init(cipher).wrap_key(plaintext, &mut blob);
+        wrapped.map(drop).map_err(|_| Error::PlaintextLength)
+    })?;
+    Ok(blob)
 }
 
 /// Unwraps a blob from [`wrap_with_length`].
 pub(super) fn unwrap_with_length(key: &[u8], blob: &[u8]) -> Result<Zeroizing<Vec<u8>>, Error> {
-    with_aes!(key, cipher => unwrap_5649(cipher, blob))
-}
-
-fn wrap_5649<C>(cipher: C, plaintext: &[u8]) -> Result<Vec<u8>, Error>
-where
-    C: BlockCipherEncrypt<BlockSize = U16>,
-{
-    let mut blob = vec![0u8; (plaintext.len().div_ceil(8) + 1) * 8];
-    AesKwp::inner_init(cipher)
-        .wrap_key(plaintext, &mut blob)
-        .map_err(|_| Error::PlaintextLength)?;
-    Ok(blob)
-}
-
-fn unwrap_5649<C>(cipher: C, blob: &[u8]) -> Result<Zeroizing<Vec<u8>>, Error>
-where
-    C: BlockCipherDecrypt<BlockSize = U16>,
-{
     let mut plaintext = Zeroizing::new(vec![0u8; blob.len()]);
-    let length = AesKwp::inner_init(cipher)
-        .unwrap_key(blob, &mut plaintext)
-        .map_err(|_| Error::Unwrap)?
-        .len();
+    let length = with_aes!(key, cipher => {
+        let unwrapped = AesKwp::inner_init(cipher).unwrap_key(blob, &mut plaintext);
+        unwrapped.map(<[u8]>::len).map_err(|_| Error::Unwrap)
+    })?;
     plaintext.truncate(length);
     Ok(plaintext)
 }

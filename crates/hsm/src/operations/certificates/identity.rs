@@ -11,6 +11,7 @@ use crate::crypto::rsa;
 use crate::session::upgrade::open_identity;
 use crate::session::{Admitted, Session};
 use crate::store::UserRow;
+use crate::types::information::serial_number;
 use crate::types::{Answer, NodeId, Outcome, Refusal, ReturnCode, UserType};
 
 /// The length of every key here in bits, as in the real HSM.
@@ -46,10 +47,7 @@ impl Holder {
             Self::Manufacturer => String::from("CN=kmu manufacturer root,OU=emulated HSMs,O=kmu"),
             Self::Customer => String::from("CN=kmu customer root,O=customer"),
             Self::Node(node) => {
-                format!(
-                    "CN=HSM {},OU=emulated HSMs,O=kmu",
-                    crate::types::information::serial_number(node)
-                )
+                format!("CN=HSM {},OU=emulated HSMs,O=kmu", serial_number(node))
             }
             Self::Cluster => String::from("CN=PARTITION_1,OU=emulated HSMs,O=kmu"),
         }

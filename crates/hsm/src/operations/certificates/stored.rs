@@ -218,10 +218,10 @@ impl Admitted<'_> {
     ///
     /// 0xac if there are already [`MAX_CERTIFICATES`].
     pub fn add_certificate(&mut self, attributes: &[(AttributeNumber, &[u8])]) -> Answer<Handle> {
-        let is_hsm1 = hsm_type::is_hsm1(&self.session.state.read());
-        let collection = match is_hsm1 {
+        let collection = match hsm_type::is_hsm1(&self.session.state.read()) {
             Ok(true) => Err(Reason::FirstType.into()),
-            is_hsm1 => is_hsm1.map(|_| Collection::Public).map_err(Into::into),
+            Ok(false) => Ok(Collection::Public),
+            Err(error) => Err(error.into()),
         };
         self.add(collection, attributes)
     }

@@ -2,6 +2,7 @@
 
 use crate::cluster::users::{self, HashedPassword};
 use crate::cluster::{hsm_type, set_up};
+use crate::crypto::random::Random;
 use crate::crypto::seal::SealingKey;
 use crate::operations::certificates::stored as certificates;
 use crate::operations::quorum::officers::{Quorum, USERS, officers_quorum};
@@ -279,11 +280,7 @@ impl Admitted<'_> {
         &mut self,
         approval: ApprovalRule,
         node: Option<NodeId>,
-        new: impl FnOnce(
-            &Change<'_>,
-            &SealingKey,
-            &mut crate::crypto::random::Random,
-        ) -> Outcome<UserRow>,
+        new: impl FnOnce(&Change<'_>, &SealingKey, &mut Random) -> Outcome<UserRow>,
     ) -> Outcome<()> {
         self.nodes.check_writable()?;
         let mut permit = self.permit();
@@ -328,7 +325,7 @@ impl Credentials {
         row: UserRow,
         change: &Change<'_>,
         cluster_key: &SealingKey,
-        random: &mut crate::crypto::random::Random,
+        random: &mut Random,
     ) -> Outcome<UserRow> {
         let Some(key) = &self.second_factor else { return Ok(row) };
         users::check_key_is_unique(&change.read(), key, row.id, cluster_key)?;
