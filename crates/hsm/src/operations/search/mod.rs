@@ -1,6 +1,5 @@
 //! Key searches and attribute reads.
 
-pub mod describe_key;
 pub mod find_key;
 pub mod get_attribute;
 pub mod get_key_info;
