@@ -64,7 +64,7 @@ fn the_documented_certificate_proves_who_the_server_is() {
         let errors = create(&server, host, options);
         assert!(errors.contains("needs a certificate with the server's name"), "{errors}");
     }
-    assert!(create(&server, "localhost", &known).contains("are published"));
+    assert!(create(&server, "localhost", &known).contains("are public"));
     let url = format!("postgresql://kmu@localhost:{}/postgres?cluster=tls&{known}", server.port);
     let _live = Live::start(&Scratch::on_cluster(&url), &[]);
     let encrypted = "SELECT bool_and(ssl) FROM pg_stat_ssl JOIN pg_stat_activity USING (pid)
@@ -80,7 +80,7 @@ fn any_certificate_will_do_if_nobody_checks_it() {
         server.sql(&format!("ALTER SYSTEM SET ssl_max_protocol_version = '{version}'"));
         let root = server.encrypt(script).join("root.crt");
         let errors = create(&server, "localhost", "sslmode=require");
-        assert!(errors.contains("are published"), "{errors}");
+        assert!(errors.contains("are public"), "{errors}");
         let errors = create(&server, "localhost", "sslmode=require");
         assert!(errors.contains("a cluster already exists"), "{errors}");
         let known = format!("sslmode=verify-full&sslrootcert={}", root.display());
@@ -105,7 +105,7 @@ fn an_encryption_without_a_question_names_the_protocol() {
     let errors = Scratch::on_cluster(&url).run(&["cluster", "init"], "").stderr();
     python.kill().unwrap();
     python.wait().unwrap();
-    assert!(errors.contains("are published"), "{errors}");
+    assert!(errors.contains("are public"), "{errors}");
 }
 
 /// Checks that psql and kmu agree on a connection. `refusal` is a part of kmu's error message, or

@@ -111,7 +111,7 @@ fn a_cluster_is_copied_between_a_directory_and_a_database() {
     run(&[], &format!("{login}genSymKey -t 31 -s 16 -l mine\n"));
     let home = scratch.path(".local/share/kmu");
     let copied = run(&["cluster", "copy", home.to_str().unwrap(), &copy], "");
-    assert!(copied.contains("was copied") && copied.contains("are published"), "{copied}");
+    assert!(copied.contains("was copied") && copied.contains("are public"), "{copied}");
     let back = run(&["cluster", "copy", &copy, "back"], "");
     assert!(back.contains("was copied"), "{back}");
     // Nothing is copied over a cluster.

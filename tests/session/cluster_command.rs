@@ -453,8 +453,8 @@ fn a_new_cluster_on_a_network_disk_points_to_databases() {
         let mut command = scratch.traced(&strace, &[&["--state", "s"], arguments].concat());
         Finished(command.output().unwrap()).stderr()
     };
-    let warning = "kmu: s is on a network disk (NFS): use the cluster on one machine only, or keep \
-                   it in PostgreSQL (docs/guides/shared-cluster.md)\n";
+    let warning = "kmu: s is on a network file system (NFS): use this cluster from only one \
+                   machine, or store it in PostgreSQL (docs/guides/shared-cluster.md)\n";
     assert_eq!(run(&["cluster", "init"]), warning);
     assert_eq!(run(&["singlecmd", "listUsers"]), "");
 }

@@ -44,7 +44,7 @@ fn a_node_goes_and_comes_back_while_two_sessions_run() {
         assert_eq!(node(&session.say("findSingleKey -k 6"), 1), 0);
     }
     let errors = one.finish();
-    assert_eq!(errors, "kmu: the faults file faults is not there yet\n");
+    assert_eq!(errors, "kmu: the faults file faults doesn't exist yet\n");
 }
 
 #[test]
@@ -78,7 +78,7 @@ fn a_damaged_file_is_reported_once_and_the_last_good_one_holds() {
         session.finish(),
         "kmu: faults file faults: line 4: unknown word \"sideways\"; expected up, \
          down, read_only, writable, down_after, up_after or synchronization_delay; \
-         what was said before still holds\n"
+         keeping the previous settings\n"
     );
 }
 
@@ -402,7 +402,7 @@ fn a_pipe_without_a_writer_is_waited_for_with_a_word() {
     let mut kmu = scratch.spawn(&arguments, std::process::Stdio::piped());
     let mut said = String::new();
     BufReader::new(kmu.stderr.take().unwrap()).read_line(&mut said).unwrap();
-    assert_eq!(said, "kmu: waiting for a program that writes to faults\n");
+    assert_eq!(said, "kmu: waiting for another program to write to faults\n");
     std::fs::write(scratch.path("faults"), "find: code 0xbc\n").unwrap();
     let printed = String::from_utf8(kmu.wait_with_output().unwrap().stdout).unwrap();
     assert!(printed.contains("Cfm3FindKey returned: 0xbc"), "{printed}");

@@ -57,9 +57,9 @@ fn only_a_missing_user_whom_the_file_names_gets_a_warning() {
 #[test]
 fn a_fault_for_a_missing_user_or_node_gets_a_warning() {
     for (cluster_file, expected) in [
-        ("faults = ['sign: down user alcie']", "the user \"alcie\", who doesn't exist yet"),
+        ("faults = ['sign: down user alcie']", "user \"alcie\", who doesn't exist"),
         ("faults = ['sign: down user “alice”']", "has a curly quote"),
-        ("[[fault]]\non = 'sign'\nnode = 9\ndown = true", "node 9, which the cluster doesn't have"),
+        ("[[fault]]\non = 'sign'\nnode = 9\ndown = true", "node 9, which isn't in the cluster"),
     ] {
         let scratch = Scratch::new();
         for _new_or_stored in 0..2 {

@@ -161,7 +161,7 @@ fn long_work_shows_that_it_lives_where_that_can_be_seen() {
         pty
     });
     let texts = ptys.map(|mut pty| pty.expect("Firmware ID").exit());
-    let is_shown = texts.map(|text| text.contains("the answer of the cluster, 1s"));
+    let is_shown = texts.map(|text| text.contains("the cluster's response, 1s"));
     assert_eq!(is_shown, [true, true, false, false]);
 }
 

@@ -257,7 +257,7 @@ fn the_same_seed_gives_the_same_output_and_says_that_nothing_is_secret() {
         let input =
             format!("{LOGIN}\ngenECCKeyPair -i 12 -l x\ngetAttribute -o 7 -a 512 -out file\n");
         let finished = scratch.run(&["--ephemeral", "--seed", seed], input);
-        assert!(finished.stderr().contains("nothing here is secret"));
+        assert!(finished.stderr().contains("nothing in this cluster is secret"));
         (finished.stdout(), scratch.read("file"))
     };
     assert_eq!(run("1"), run("1"));

@@ -119,7 +119,7 @@ impl Switches {
             }
         }
         if self.default_retry_mode == Some(RetryMode::Unknown) {
-            warn(&"default_retry_mode is neither off nor standard, so the client uses standard");
+            warn(&"default_retry_mode must be off or standard; using standard");
         }
     }
 }

@@ -21,7 +21,7 @@ impl Ignored<'_> {
         let file = file.display();
         match self {
             Self::User(name) => format!(
-                "the cluster has no user {name}: {file} describes the users of a new cluster only"
+                "the cluster has no user {name}: users in {file} are only added when a cluster is created"
             ),
             Self::FirstHandles => format!(
                 "first_handles in {file} has no effect, because the cluster was created without \
@@ -51,7 +51,7 @@ pub fn faults(store: &Store, settings: &Settings) -> Result<Vec<String>, store::
     let mut warnings = Vec::new();
     for fault in &settings.faults {
         if let Some(id) = fault.node.filter(|id| settings.nodes.iter().all(|node| node.id != *id)) {
-            warnings.push(format!("a fault is for node {id}, which the cluster doesn't have"));
+            warnings.push(format!("a fault refers to node {id}, which isn't in the cluster"));
         }
     }
     let mut names: Vec<_> = settings.faults.iter().filter_map(|it| it.user.as_deref()).collect();
@@ -64,7 +64,7 @@ pub fn faults(store: &Store, settings: &Settings) -> Result<Vec<String>, store::
     names.sort_unstable();
     names.dedup();
     warnings.extend(names.into_iter().map(|name| {
-        let warning = format!("a fault is for the user {name:?}, who doesn't exist yet");
+        let warning = format!("a fault refers to user {name:?}, who doesn't exist");
         typography::explain_line(&warning, name)
     }));
     Ok(warnings)

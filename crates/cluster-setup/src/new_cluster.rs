@@ -13,15 +13,15 @@ pub fn warn_of_risks(location: &Location, published: &[&str], warn: fn(&dyn Disp
         if !published.is_empty() {
             let users = published.join(", ");
             warn(&format_args!(
-                "the passwords of {users} are published: change them with cloudhsm_mgmt_util"
+                "the default passwords of {users} are public: change them with cloudhsm_mgmt_util"
             ));
         }
         return;
     };
     if let Some(name) = network_file_system(directory) {
         warn(&format_args!(
-            "{} is on a network disk ({name}): use the cluster on one machine only, or keep it in \
-             PostgreSQL (docs/guides/shared-cluster.md)",
+            "{} is on a network file system ({name}): use this cluster from only one machine, or \
+             store it in PostgreSQL (docs/guides/shared-cluster.md)",
             directory.display()
         ));
     }

@@ -48,7 +48,7 @@ pub enum Error {
 
 /// The warning to users of a seed.
 pub const SEED_WARNING: &str =
-    "with --seed, every key follows from the seed: nothing here is secret";
+    "--seed makes every key predictable: nothing in this cluster is secret";
 
 /// Opens the cluster that these options describe, and creates it if it is new. It follows changes
 /// of its files. [`own::open`] refuses the files of its state from now on.
@@ -64,7 +64,7 @@ pub fn open(options: Options) -> Result<Opened, Error> {
     let Description { settings, hsm_type, clients } = source.describe().map_err(Error::Invalid)?;
     let Options { warn, seed, .. } = options;
     if let Some(file) = options.faults_file.as_ref().filter(|file| !file.exists()) {
-        warn(&format_args!("the faults file {} is not there yet", file.display()));
+        warn(&format_args!("the faults file {} doesn't exist yet", file.display()));
     }
     let (firmware, vendor) = (settings.firmware, settings.vendor);
     let failed = |error| match error {

@@ -47,17 +47,17 @@ pub const PROFILES: [Word<Profile>; 3] = [
     Word {
         name: "aws-classic",
         value: Profile::AwsClassic,
-        description: "AWS CloudHSM with the client of 2018: nodes from 0, FIPS mode, classic dialect",
+        description: "AWS CloudHSM with the 2018 client: node IDs start at 0, FIPS mode, classic dialect",
     },
     Word {
         name: "aws-3",
         value: Profile::Aws3,
-        description: "AWS CloudHSM with client 3: nodes from 0, FIPS mode, v3 dialect",
+        description: "AWS CloudHSM with Client SDK 3: node IDs start at 0, FIPS mode, v3 dialect",
     },
     Word {
         name: "azure",
         value: Profile::Azure,
-        description: "Azure Cloud HSM: nodes from 1, no FIPS mode, v3 dialect",
+        description: "Azure Cloud HSM: node IDs start at 1, non-FIPS mode, v3 dialect",
     },
 ];
 
@@ -66,9 +66,9 @@ pub const DIALECTS: [Word<Firmware>; 2] = [
     Word {
         name: "classic",
         value: Firmware::First,
-        description: "The output of AWS's guide and of clients of 2018",
+        description: "Output as in the AWS user guide and the 2018 client",
     },
-    Word { name: "v3", value: Firmware::Later, description: "The output of later clients" },
+    Word { name: "v3", value: Firmware::Later, description: "Output as in later clients" },
 ];
 
 /// The names of the types of HSMs.
@@ -76,12 +76,12 @@ pub const HSM_TYPES: [Word<HsmType>; 2] = [
     Word {
         name: "hsm1.medium",
         value: HsmType::Hsm1,
-        description: "The first type, without mutual TLS",
+        description: "The original type, which doesn't support mutual TLS",
     },
     Word {
         name: "hsm2m.medium",
         value: HsmType::Hsm2m,
-        description: "The only type that can still be created",
+        description: "The only type that AWS offers for new clusters",
     },
 ];
 
@@ -104,14 +104,14 @@ pub const LIBRARIES: [Word<Library>; 4] = [
     Word {
         name: "aws-5",
         value: Library::Aws5,
-        description: "The library of AWS's client 5, with what it refuses",
+        description: "The AWS Client SDK 5 library, including its restrictions",
     },
-    Word { name: "aws-3", value: Library::Aws3, description: "The library of AWS's client 3" },
-    Word { name: "azure", value: Library::Azure, description: "The library of Azure Cloud HSM" },
+    Word { name: "aws-3", value: Library::Aws3, description: "The AWS Client SDK 3 library" },
+    Word { name: "azure", value: Library::Azure, description: "The Azure Cloud HSM library" },
     Word {
         name: "standard",
         value: Library::Standard,
-        description: "A plain token, for test suites and for programs that were not written for CloudHSM",
+        description: "A generic PKCS#11 token, for test suites and programs not written for CloudHSM",
     },
 ];
 

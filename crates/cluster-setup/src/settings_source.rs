@@ -131,7 +131,7 @@ impl SettingsSource {
         match self.read() {
             Ok(settings) => Some(settings),
             Err(reason) => {
-                (self.options.warn)(&format_args!("{reason}; what was said before still holds"));
+                (self.options.warn)(&format_args!("{reason}; keeping the previous settings"));
                 None
             }
         }
@@ -143,7 +143,7 @@ impl SettingsSource {
         let named = file.canonicalize().and_then(|named| named.metadata());
         if named.is_ok_and(|found| found.file_type().is_fifo()) {
             let file = file.display();
-            (self.options.warn)(&format_args!("waiting for a program that writes to {file}"));
+            (self.options.warn)(&format_args!("waiting for another program to write to {file}"));
         }
     }
 

@@ -85,7 +85,7 @@ impl Session {
         // The nodes answer in parallel, so wait only once.
         let others = fault.clone().filter(|fault| fault.node.is_none());
         *common = others.map(|fault| Fault { delay: 0, ..fault });
-        let mut waited = self.wait("the answer of the cluster", delay);
+        let mut waited = self.wait("the cluster's response", delay);
         if let Some((code, _)) = refusal
             && fault.as_ref().is_some_and(Fault::loses_session)
         {

@@ -30,7 +30,7 @@ fn what_has_no_effect_is_named_on_standard_error() {
     let options = |text| format!(r#"{{"clusters": [{{"cluster": {{"options": {{{text}}}}}}}]}}"#);
     let (config, faults) = ("CLOUDHSM_CONFIG_FILENAME", "KMU_FAULTS");
     for (variable, file, content, expected) in [
-        (faults, "missing", "", "is not there yet"),
+        (faults, "missing", "", "doesn't exist yet"),
         ("KMU_FAULT", "file", "", "did you mean KMU_FAULTS?"),
         (faults, "file", "c_sign: down", "did you mean C_Sign?"),
         (faults, "file", "Signatur: down", "did you mean Signature?"),
