@@ -302,17 +302,14 @@ fn users_of(entries: Vec<UserEntry>, directory: &Path) -> Result<Vec<InitialUser
                 PASSWORD_LENGTH.end()
             ));
         }
-        let quorum_key = match quorum_public_key {
-            None => None,
-            Some(file) => {
-                let file = directory.join(file);
-                let key = read_quorum_key(&file).map_err(|reason| {
-                    let file = file.display();
-                    Error::Content(format!("the public key {file} of user {name}: {reason}"))
-                })?;
-                Some(key)
-            }
+        let read_key = |file: PathBuf| {
+            read_quorum_key(&file).map_err(|reason| {
+                let file = file.display();
+                Error::Content(format!("the public key {file} of user {name}: {reason}"))
+            })
         };
+        let quorum_key =
+            quorum_public_key.map(|file| read_key(directory.join(file))).transpose()?;
         users.push(InitialUser { name, user_type, password, quorum_key });
     }
     if users.is_empty() {

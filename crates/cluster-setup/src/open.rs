@@ -75,10 +75,8 @@ pub fn open(options: Options) -> Result<Opened, Error> {
         )),
         error => Error::Start(error),
     };
-    let location = match options.ephemeral {
-        true => None,
-        false => Some(options.location().map_err(Error::Invalid)?),
-    };
+    let location = (!options.ephemeral).then(|| options.location());
+    let location = location.transpose().map_err(Error::Invalid)?;
     let store = match &location {
         None => Store::in_memory(),
         Some(location) => {
