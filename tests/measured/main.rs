@@ -1,14 +1,13 @@
 //! kmu answers as real clusters did when people measured them. `answers.toml` has the answers.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
-#[allow(dead_code, reason = "the tests of the library use the rest")]
 mod names;
 mod steps;
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use kmu_test_support::{self as support, library};
+use kmu_test_support::{self as support, child, library};
 use serde::Deserialize;
 use support::Scratch;
 
@@ -79,7 +78,7 @@ impl Group {
                 "questions",
                 questions.map(|it| format!("{before}{it}\n")).collect::<String>(),
             );
-            let given = library::run("ask", &home.path(""), &self.profile);
+            let given = child::run(ask_kmu, &home.path(""), &self.profile);
             given.lines().map(str::to_owned).collect()
         } else {
             let functions = format!("{}{}", answers.functions, self.before);
@@ -154,14 +153,16 @@ fn check(asked: &str) {
 }
 
 #[test]
-fn host() {
-    library::host(&[("ask", || {
-        let questions = std::fs::read_to_string(std::env::var("HOME").unwrap() + "/questions");
-        let library = std::env::current_exe().unwrap().with_file_name("libkmu_pkcs11.so");
-        for answer in steps::ask(&library, PIN, &questions.unwrap()) {
-            println!("host: {answer}");
-        }
-    })]);
+fn child_processes_report_output_and_failures() {
+    child::self_test();
+}
+
+fn ask_kmu() {
+    let questions = std::fs::read_to_string(std::env::var("HOME").unwrap() + "/questions");
+    let library = std::env::current_exe().unwrap().with_file_name("libkmu_pkcs11.so");
+    for answer in steps::ask(&library, PIN, &questions.unwrap()) {
+        println!("host: {answer}");
+    }
 }
 
 /// `MEASURE=FILE` asks another library, as `answers.toml` explains.
@@ -175,7 +176,7 @@ fn open_questions_can_be_asked() {
     let home = Scratch::new();
     home.write("questions", &questions);
     let given = std::env::var_os("MEASURE").map(|library| ask(&library));
-    let given = given.unwrap_or_else(|| library::run("ask", &home.path(""), ""));
+    let given = given.unwrap_or_else(|| child::run(ask_kmu, &home.path(""), ""));
     assert_eq!(given.lines().count(), questions.lines().count(), "{given}");
     for (question, answer) in questions.lines().zip(given.lines()) {
         println!("{question} => {answer}");

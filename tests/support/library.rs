@@ -1,48 +1,10 @@
-//! The library as programs load it, each in a process of its own.
+//! Loads the PKCS#11 library, and wraps the calls that many tests make.
+
 use std::ffi::c_void;
-use std::panic::Location;
-use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::path::Path;
 use std::ptr::null_mut;
 
 use cryptoki_sys::*;
-
-/// Runs a program of the calling file as a user with this home directory, and returns what it prints.
-#[track_caller]
-pub fn run(program: &str, home: &Path, behaviour: &str) -> String {
-    // The test `host` of that file runs it.
-    let host = match Path::new(Location::caller().file()).file_stem().unwrap().to_str().unwrap() {
-        "main" => String::from("host"),
-        module => format!("{module}::host"),
-    };
-    let mut command = Command::new(std::env::current_exe().unwrap());
-    command.args(["--exact", &host, "--nocapture"]);
-    command.env_remove("KMU_STATE").env_remove("XDG_DATA_HOME");
-    command.env("HOME", home).env("HOST_PROGRAM", program).env("KMU_PKCS11", behaviour);
-    // A test that needs these files writes them there.
-    for (variable, name) in [
-        ("CLOUDHSM_CONFIG_FILENAME", "cloudhsm-pkcs11.cfg"),
-        ("KMU_CLUSTER", "cluster.toml"),
-        ("KMU_FAULTS", "faults"),
-    ] {
-        let file = home.join(name);
-        command.env(variable, if file.exists() { file } else { PathBuf::new() });
-    }
-    command.env_remove("KMU_PKCS11_LOG");
-    let output = command.output().unwrap();
-    let text = String::from_utf8_lossy(&output.stdout).into_owned();
-    let errors = String::from_utf8_lossy(&output.stderr);
-    // The program that crashes has printed everything before.
-    assert!(output.status.success() || program == "crash", "{program}: {text}{errors}");
-    text.lines().filter_map(|line| line.strip_prefix("host: ")).collect::<Vec<_>>().join("\n")
-}
-
-/// Runs a program in this process, if the other tests have started it for that.
-pub fn host(programs: &[(&str, fn())]) {
-    let name = std::env::var("HOST_PROGRAM");
-    let program = name.ok().map(|name| programs.iter().find(|row| row.0 == name).unwrap().1);
-    program.into_iter().for_each(|program| program());
-}
 
 /// The library, loaded as programs do.
 #[derive(Clone, Copy)]

@@ -2,13 +2,9 @@
 
 use cryptoki_sys::*;
 
-use crate::library::{self, CURVE, call, run};
+use crate::child::run;
+use crate::library::{CURVE, call};
 use crate::plain_attributes::{CERTIFICATE, Token, YES, bare};
-
-#[test]
-fn host() {
-    library::host(&[("fail", make_mistakes)]);
-}
 
 #[test]
 fn only_the_libraries_of_aws_recommend_its_tools_and_mechanisms() {
@@ -16,7 +12,7 @@ fn only_the_libraries_of_aws_recommend_its_tools_and_mechanisms() {
         let home = tempfile::tempdir().unwrap();
         let one_node = "key_availability_check = true\n[[node]]\nid = 0\n";
         std::fs::write(home.path().join("cluster.toml"), one_node).unwrap();
-        assert_eq!(run("fail", home.path(), behavior), "done");
+        assert_eq!(run(make_mistakes, home.path(), behavior), "done");
         let log = std::fs::read_to_string(home.path().join("log")).unwrap();
         for advice in ["HSMs;", "strong as the ECDSA key", "C_WrapKey: CKR_MECH", "is locked"] {
             assert!(log.contains(advice), "{behavior}: {advice}: {log}");

@@ -4,10 +4,9 @@
 use std::path::{Path, PathBuf};
 use std::process;
 
-use crate::library::{self, Library, attributes, call, mechanism, run};
+use crate::child::run;
+use crate::library::{self, Library, attributes, call, mechanism};
 use cryptoki_sys::*;
-
-const PROGRAMS: [(&str, fn()); 3] = [("prepare", prepare), ("seal", seal), ("open", open)];
 
 /// Bytes of a chunk. CloudHSM takes up to 16,224 at once.
 const CHUNK: usize = 16_000;
@@ -15,39 +14,34 @@ const CHUNK: usize = 16_000;
 /// Bytes that AES-GCM adds: a vector in front, and a tag.
 const OVERHEAD: usize = 12 + 16;
 
-#[test]
-fn host() {
-    library::host(&PROGRAMS);
-}
-
 /// Runs `count` processes that seal a file each, and one that opens all files.
 fn keep_files(home: &Path, count: usize) {
     let sealed = std::thread::scope(|scope| {
         let processes: Vec<_> =
-            (0..count).map(|_| scope.spawn(|| run("seal", home, "aws-5"))).collect();
+            (0..count).map(|_| scope.spawn(|| run(seal, home, "aws-5"))).collect();
         processes.into_iter().map(|process| process.join().unwrap()).collect::<Vec<_>>()
     });
     assert!(sealed.iter().all(|text| text.ends_with("sealed")), "{sealed:?}");
-    assert_eq!(run("open", home, "aws-5"), format!("{count} files"));
+    assert_eq!(run(open, home, "aws-5"), format!("{count} files"));
 }
 
 #[test]
 fn eight_applications_seal_files_at_once() {
     let home = tempfile::tempdir().unwrap();
-    run("prepare", home.path(), "aws-5");
+    run(prepare, home.path(), "aws-5");
     keep_files(home.path(), 8);
 }
 
 #[test]
 fn an_application_goes_on_without_an_hsm_and_after_a_failed_call() {
     let home = tempfile::tempdir().unwrap();
-    run("prepare", home.path(), "aws-5");
+    run(prepare, home.path(), "aws-5");
     let faults = "node 1 down\nC_Encrypt: pass\nC_Encrypt: code CKR_DEVICE_ERROR\n";
     std::fs::write(home.path().join("faults"), faults).unwrap();
-    let text = run("seal", home.path(), "aws-5");
+    let text = run(seal, home.path(), "aws-5");
     assert_eq!(text, format!("chunk 1 again after {CKR_DEVICE_ERROR:#x}\nsealed"));
     std::fs::remove_file(home.path().join("faults")).unwrap();
-    assert_eq!(run("open", home.path(), "aws-5"), "1 files");
+    assert_eq!(run(open, home.path(), "aws-5"), "1 files");
 }
 
 const YES: &[u8] = &[CK_TRUE];

@@ -4,21 +4,9 @@ use std::path::PathBuf;
 
 use cryptoki_sys::*;
 
-use crate::library::{self, CURVE, Library, Template, call, mechanism, run};
+use crate::child::run;
+use crate::library::{CURVE, Library, Template, call, mechanism};
 use crate::plain_attributes::{AES, CERTIFICATE, NO, Token, YES, bare, home};
-
-const PROGRAMS: [(&str, fn()); 5] = [
-    ("wrap", wrap_with_cbc),
-    ("encrypt", encrypt_with_key_wrap),
-    ("keys", use_curves_and_sizes),
-    ("fips", use_fips_mode),
-    ("certificates", manage_certificates),
-];
-
-#[test]
-fn host() {
-    library::host(&PROGRAMS);
-}
 
 const USES: Template<'_> =
     &[(CKA_ENCRYPT, YES), (CKA_DECRYPT, YES), (CKA_WRAP, YES), (CKA_UNWRAP, YES)];
@@ -63,7 +51,7 @@ fn ecdh(token: &Token, curve: &[u8]) -> Result<(), CK_RV> {
 
 #[test]
 fn aes_cbc_wraps_secret_and_private_keys() {
-    assert_eq!(run("wrap", home().path(), "azure"), "done");
+    assert_eq!(run(wrap_with_cbc, home().path(), "azure"), "done");
 }
 
 fn wrap_with_cbc() {
@@ -95,7 +83,7 @@ fn wrap_with_cbc() {
 
 #[test]
 fn aes_key_wrap_encrypts_data() {
-    assert_eq!(run("encrypt", home().path(), "azure"), "done");
+    assert_eq!(run(encrypt_with_key_wrap, home().path(), "azure"), "done");
 }
 
 fn encrypt_with_key_wrap() {
@@ -121,7 +109,7 @@ fn encrypt_with_key_wrap() {
 
 #[test]
 fn curves_and_key_sizes_are_those_of_the_guide() {
-    assert_eq!(run("keys", home().path(), "azure"), "done");
+    assert_eq!(run(use_curves_and_sizes, home().path(), "azure"), "done");
 }
 
 fn use_curves_and_sizes() {
@@ -147,7 +135,7 @@ fn use_curves_and_sizes() {
 
 #[test]
 fn fips_mode_forbids_what_the_guide_says() {
-    assert_eq!(run("fips", tempfile::tempdir().unwrap().path(), "azure"), "done");
+    assert_eq!(run(use_fips_mode, tempfile::tempdir().unwrap().path(), "azure"), "done");
 }
 
 fn use_fips_mode() {
@@ -169,7 +157,7 @@ fn certificates_are_stored_changed_and_copied_once_the_program_has_a_url() {
     let home = home();
     let content = "CERTSTORAGE_URL=https://example.invalid/certificates\n";
     std::fs::write(home.path().join("azcloudhsm_application.cfg"), content).unwrap();
-    assert_eq!(run("certificates", home.path(), "azure"), "done");
+    assert_eq!(run(manage_certificates, home.path(), "azure"), "done");
 }
 
 fn manage_certificates() {

@@ -2,7 +2,8 @@
 
 use std::ptr::null_mut;
 
-use crate::library::{self, CURVE, Library, Template, attributes, call, run};
+use crate::child::run;
+use crate::library::{self, CURVE, Library, Template, attributes, call};
 use cryptoki_sys::*;
 use kmu_cluster_setup::Options;
 use kmu_hsm::crypto::curve;
@@ -13,20 +14,6 @@ use kmu_hsm::key::{Class, KeyType};
 use kmu_hsm::names::Label;
 use kmu_hsm::user::LoginType;
 use kmu_hsm::{KeyTemplate, PairKind};
-
-/// The programs, by name.
-const PROGRAMS: [(&str, fn()); 5] = [
-    ("ask", ask),
-    ("officer", let_an_officer_in),
-    ("list", list_mechanisms),
-    ("older tool", make_older_keys),
-    ("find", find_older_keys),
-];
-
-#[test]
-fn host() {
-    library::host(&PROGRAMS);
-}
 
 const YES: &[u8] = &[CK_TRUE];
 const NO: &[u8] = &[CK_FALSE];
@@ -103,7 +90,7 @@ const CASES: [Case; 35] = [
 fn requests_are_refused_as_the_tables_say() {
     for (at, behaviour) in BEHAVIOURS.into_iter().enumerate() {
         let home = tempfile::tempdir().unwrap();
-        let answers = run("ask", home.path(), behaviour);
+        let answers = run(ask, home.path(), behaviour);
         let expected: Vec<_> =
             CASES.iter().map(|case| format!("{}: {:#x}", case.0, case.2[at])).collect();
         assert_eq!(answers.lines().collect::<Vec<_>>(), expected, "{behaviour}");
@@ -470,7 +457,7 @@ fn log_in(library: Library, session: CK_SESSION_HANDLE, user: CK_USER_TYPE, pin:
 #[test]
 fn an_officer_of_a_plain_token_makes_users() {
     let home = tempfile::tempdir().unwrap();
-    assert_eq!(run("officer", home.path(), "standard"), "done");
+    assert_eq!(run(let_an_officer_in, home.path(), "standard"), "done");
 }
 
 fn let_an_officer_in() {
@@ -581,7 +568,7 @@ fn each_library_lists_its_own_mechanisms() {
         let home = tempfile::tempdir().unwrap();
         // In FIPS mode, client 5 lists fewer.
         std::fs::write(home.path().join("cluster.toml"), "fips_mode = false").unwrap();
-        let listed = run("list", home.path(), behaviour);
+        let listed = run(list_mechanisms, home.path(), behaviour);
         let expected = mechanisms_and_words().filter(|[_, libraries, _]| libraries.contains(sign));
         let expected: Vec<_> = expected.map(|[mechanism, ..]| mechanism).collect();
         assert_eq!(listed.lines().collect::<Vec<_>>(), expected, "{behaviour}");
@@ -605,8 +592,8 @@ fn keys_that_pkcs11_cannot_describe_are_not_found() {
         let home = tempfile::tempdir().unwrap();
         // RC4 works outside FIPS mode.
         std::fs::write(home.path().join("cluster.toml"), "fips_mode = false\n").unwrap();
-        assert_eq!(run("older tool", home.path(), behaviour), "done");
-        assert_eq!(run("find", home.path(), behaviour), "done", "{behaviour}");
+        assert_eq!(run(make_older_keys, home.path(), behaviour), "done");
+        assert_eq!(run(find_older_keys, home.path(), behaviour), "done", "{behaviour}");
     }
 }
 
@@ -615,7 +602,7 @@ fn keys_that_pkcs11_cannot_describe_are_not_found() {
 fn java_opens_a_key_store_with_keys_of_all_types() {
     let home = tempfile::tempdir().unwrap();
     std::fs::write(home.path().join("cluster.toml"), "fips_mode = false\n").unwrap();
-    assert_eq!(run("older tool", home.path(), ""), "done");
+    assert_eq!(run(make_older_keys, home.path(), ""), "done");
     let library = std::env::current_exe().unwrap().with_file_name("libkmu_pkcs11.so");
     let configuration = format!("name = kmu\nlibrary = {}\n", library.display());
     std::fs::write(home.path().join("java.cfg"), configuration).unwrap();

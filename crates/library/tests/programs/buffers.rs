@@ -2,19 +2,11 @@
 
 use std::ptr::null_mut;
 
-use crate::library::{self, Library, attributes, call, mechanism, run};
+use crate::child::run;
+use crate::library::{self, Library, attributes, call, mechanism};
 use cryptoki_sys::*;
 
 const YES: &[u8] = &[CK_TRUE];
-
-#[test]
-fn host() {
-    library::host(&[
-        ("small", use_small_buffers),
-        ("endless", pass_an_endless_attribute),
-        ("unset", pass_unset_lengths),
-    ]);
-}
 
 /// Calls a function with a buffer that is too small, and again with one that fits.
 fn written(mut call: impl FnMut(*mut u8, &mut CK_ULONG) -> CK_RV) -> Vec<u8> {
@@ -42,7 +34,7 @@ fn a_buffer_that_is_too_small_costs_nothing() {
     // A second request to wrap would fail.
     let faults = "C_WrapKey: pass\nC_WrapKey: code CKR_DEVICE_ERROR\n";
     std::fs::write(home.path().join("faults"), faults).unwrap();
-    assert_eq!(run("small", home.path(), ""), "done");
+    assert_eq!(run(use_small_buffers, home.path(), ""), "done");
 }
 
 fn use_small_buffers() {
@@ -85,7 +77,7 @@ fn use_small_buffers() {
 #[test]
 fn endless_templates_and_attributes_are_refused() {
     let home = tempfile::tempdir().unwrap();
-    assert_eq!(run("endless", home.path(), ""), "done");
+    assert_eq!(run(pass_an_endless_attribute, home.path(), ""), "done");
 }
 
 fn pass_an_endless_attribute() {
@@ -104,7 +96,7 @@ fn pass_an_endless_attribute() {
 fn a_length_that_was_never_set_is_refused_wherever_it_stands() {
     for behaviour in ["aws-5", "standard"] {
         let home = tempfile::tempdir().unwrap();
-        assert_eq!(run("unset", home.path(), behaviour), "done", "{behaviour}");
+        assert_eq!(run(pass_unset_lengths, home.path(), behaviour), "done", "{behaviour}");
     }
 }
 

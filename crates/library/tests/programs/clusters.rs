@@ -3,26 +3,9 @@
 use std::path::Path;
 use std::ptr::null_mut;
 
-use crate::library::{self, Library, call, run};
+use crate::child::run;
+use crate::library::{self, Library, call};
 use cryptoki_sys::*;
-
-/// The programs, by name.
-const PROGRAMS: [(&str, fn()); 9] = [
-    ("begin_to_sign", begin_to_sign),
-    ("installed", || initialize_file("lib/libcloudhsm_pkcs11.so")),
-    ("linked", || initialize_file("link.so")),
-    ("initialize", initialize),
-    ("two_clusters", use_two_clusters),
-    ("two_copies", load_two_copies),
-    ("count", count_keys),
-    ("wrap", wrap_as_the_standard_says),
-    ("weak_hashes", sign_with_weak_hashes),
-];
-
-#[test]
-fn host() {
-    library::host(&PROGRAMS);
-}
 
 /// Writes a configuration file with these clusters.
 fn configure(home: &Path, clusters: &str) {
@@ -44,15 +27,15 @@ fn each_cluster_is_a_slot_with_keys_and_users_of_its_own() {
     let home = tempfile::tempdir().unwrap();
     let (one, two) = (cluster("cluster-1"), cluster("cluster-2"));
     configure(home.path(), &format!("{one}, {two}"));
-    assert_eq!(run("two_clusters", home.path(), ""), "done");
+    assert_eq!(run(use_two_clusters, home.path(), ""), "done");
     assert!(home.path().join(".local/share/kmu/clusters/cluster-2/cluster.sqlite").exists());
     // The first cluster is the user's own. The second one keeps its keys without the first.
     for (clusters, keys) in [(&one, "2"), (&two, "4")] {
         configure(home.path(), clusters);
-        assert_eq!(run("count", home.path(), ""), keys, "{clusters}");
+        assert_eq!(run(count_keys, home.path(), ""), keys, "{clusters}");
     }
     std::fs::remove_file(home.path().join("cloudhsm-pkcs11.cfg")).unwrap();
-    assert_eq!(run("count", home.path(), ""), "2");
+    assert_eq!(run(count_keys, home.path(), ""), "2");
 }
 
 fn use_two_clusters() {
@@ -108,7 +91,7 @@ fn the_file_says_whether_one_hsm_is_enough() {
     for (is_disabled, code) in [(false, CKR_FUNCTION_FAILED), (true, CKR_OK)] {
         let options = format!(r#"{{ "disable_key_availability_check": {is_disabled} }}"#);
         configure(home.path(), &format!(r#"{{ "cluster": {{ "options": {options} }} }}"#));
-        assert_eq!(run("begin_to_sign", home.path(), ""), format!("{code:#x}"));
+        assert_eq!(run(begin_to_sign, home.path(), ""), format!("{code:#x}"));
     }
 }
 
@@ -124,7 +107,7 @@ fn the_file_brings_back_the_key_wrapping_of_client_3() {
     let home = tempfile::tempdir().unwrap();
     for (options, length) in [("", "0x70"), (r#""aes_key_wrap_mapping": "PKCS5""#, "48")] {
         configure(home.path(), &format!(r#"{{ "cluster": {{ "options": {{ {options} }} }} }}"#));
-        assert_eq!(run("wrap", home.path(), ""), length);
+        assert_eq!(run(wrap_as_the_standard_says, home.path(), ""), length);
     }
 }
 
@@ -159,7 +142,11 @@ fn fips_mode_refuses_ecdsa_with_a_hash_weaker_than_the_key_unless_the_file_allow
         (r#""enable_ecdsa_with_weak_hash": true"#, "aws-5", ""),
     ] {
         configure(home.path(), &format!(r#"{{ "cluster": {{ "options": {{ {options} }} }} }}"#));
-        assert_eq!(run("weak_hashes", home.path(), behaviour), refused, "{options} {behaviour}");
+        assert_eq!(
+            run(sign_with_weak_hashes, home.path(), behaviour),
+            refused,
+            "{options} {behaviour}"
+        );
     }
 }
 
@@ -202,7 +189,7 @@ fn a_file_without_an_address_or_with_a_mistake_is_refused_and_the_log_says_why()
     ] {
         let home = tempfile::tempdir().unwrap();
         configure(home.path(), &clusters);
-        assert_eq!(run("initialize", home.path(), ""), code, "{clusters}");
+        assert_eq!(run(initialize, home.path(), ""), code, "{clusters}");
         let log = std::fs::read_to_string(home.path().join("log")).unwrap_or_default();
         assert!(log.contains(reason), "{log}");
         let failure = "[cloudhsm_pkcs11] C_Initialize failed, returning 0x00000005: ";
@@ -210,7 +197,7 @@ fn a_file_without_an_address_or_with_a_mistake_is_refused_and_the_log_says_why()
     }
     let home = tempfile::tempdir().unwrap();
     std::fs::write(home.path().join("cloudhsm-pkcs11.cfg"), "{").unwrap();
-    assert_eq!(run("initialize", home.path(), ""), "0x5");
+    assert_eq!(run(initialize, home.path(), ""), "0x5");
 }
 
 #[test]
@@ -223,7 +210,8 @@ fn an_installed_library_reads_the_file_of_its_installation() {
     std::fs::copy(original, home.path().join("lib/libcloudhsm_pkcs11.so")).unwrap();
     // Programs may look for it elsewhere.
     std::os::unix::fs::symlink("lib/libcloudhsm_pkcs11.so", home.path().join("link.so")).unwrap();
-    let codes = || ["installed", "linked"].map(|program| run(program, home.path(), ""));
+    let programs = [|| initialize_file("lib/libcloudhsm_pkcs11.so"), || initialize_file("link.so")];
+    let codes = || programs.map(|program| run(program, home.path(), ""));
     assert_eq!(codes(), ["0x0", "0x0"]);
     configure(home.path(), "");
     std::fs::rename(
@@ -242,7 +230,7 @@ fn initialize_file(name: &str) {
 #[test]
 fn only_one_of_two_copies_opens_the_cluster() {
     let home = tempfile::tempdir().unwrap();
-    assert_eq!(run("two_copies", home.path(), ""), "done");
+    assert_eq!(run(load_two_copies, home.path(), ""), "done");
 }
 
 fn load_two_copies() {

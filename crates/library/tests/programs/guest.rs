@@ -1,85 +1,58 @@
 //! The library as a guest in a foreign process, which forks, closes files and unloads libraries.
-//! Each test runs its program in a process of its own: `host`, with the name of a function here.
 
 use std::fs::File;
 use std::os::fd::{AsRawFd, FromRawFd};
+use std::os::unix::process::ExitStatusExt;
 use std::path::Path;
 use std::ptr::{null, null_mut};
 use std::thread;
 use std::time::Duration;
 
-use crate::library::{self, CURVE, Library, call, mechanism, run};
+use crate::child::{command_in, run};
+use crate::library::{self, CURVE, Library, call, mechanism};
 use cryptoki_sys::*;
 use kmu_cluster_setup::Options;
 use kmu_hsm::user::LoginType;
 
-/// The programs, by name.
-const PROGRAMS: [(&str, fn()); 19] = [
-    ("fork", fork_and_go_on),
-    ("fork_beside_threads", fork_beside_threads),
-    ("empty_environment", fork_with_an_empty_environment),
-    ("close_files", close_all_files),
-    ("threads", sign_in_threads),
-    ("unload", unload_while_a_thread_lives),
-    ("initialize_twice", initialize_in_two_threads),
-    ("crash", make_a_key_and_crash),
-    ("lose_user", lose_the_user),
-    ("delete_user", delete_the_user),
-    ("count", count_keys),
-    ("leave_results", leave_results_to_the_next_user),
-    ("change_key", change_a_key_before_its_result_is_fetched),
-    ("other_before", || load_beside_another(true)),
-    ("other_after", || load_beside_another(false)),
-    ("log_pipe", write_to_a_pipe_that_nobody_reads),
-    ("closed_error", lose_the_reader_of_standard_error),
-    ("small_stack", make_a_key_on_a_small_stack),
-    ("too_early", call_before_initialize),
-];
-
 /// Runs a program on a new cluster, and returns the number of keys afterwards.
-fn keys_after(program: &str) -> String {
+fn keys_after(program: fn()) -> String {
     let directory = tempfile::tempdir().unwrap();
     run(program, directory.path(), "");
-    run("count", directory.path(), "")
-}
-
-#[test]
-fn host() {
-    library::host(&PROGRAMS);
+    run(count_keys, directory.path(), "")
 }
 
 #[test]
 fn parent_and_child_both_go_on_after_a_fork() {
     // A pair of the parent before the fork, one of the child, one after the parent has ended, and
     // one of the parent.
-    assert_eq!(keys_after("fork"), "8");
+    assert_eq!(keys_after(fork_and_go_on), "8");
 }
 
 #[test]
 fn no_child_hangs_because_a_thread_was_busy() {
-    assert_eq!(keys_after("fork_beside_threads"), "2");
+    assert_eq!(keys_after(fork_beside_threads), "2");
 }
 
 #[test]
 fn a_child_whose_environment_is_empty_uses_the_same_cluster() {
-    assert_eq!(keys_after("empty_environment"), "4");
+    assert_eq!(keys_after(fork_with_an_empty_environment), "4");
 }
 
 #[test]
 fn a_program_that_closes_all_files_loses_no_key_and_no_file() {
-    assert_eq!(keys_after("close_files"), "2");
+    assert_eq!(keys_after(close_all_files), "2");
 }
 
 #[test]
 fn threads_share_the_keys_of_a_session() {
     // Each of four threads has made ten pairs that stay.
-    assert_eq!(keys_after("threads"), "80");
+    assert_eq!(keys_after(sign_in_threads), "80");
 }
 
 #[test]
 fn a_program_whose_user_was_deleted_logs_another_one_in() {
     let directory = tempfile::tempdir().unwrap();
-    assert_eq!(run("lose_user", directory.path(), ""), "done");
+    assert_eq!(run(lose_the_user, directory.path(), ""), "done");
 }
 
 fn lose_the_user() {
@@ -95,7 +68,7 @@ fn lose_the_user() {
         assert_eq!(log_in(pin), CKR_OK);
         let (name, _) = pin.split_once(':').unwrap();
         std::fs::write(Path::new(&home).join("deleted"), name).unwrap();
-        run("delete_user", Path::new(&home), "");
+        run(delete_the_user, Path::new(&home), "");
     };
     for (pin, notices) in [("alice:example_pwd", true), ("bob:example_pwd", false)] {
         log_in_and_delete(pin);
@@ -115,7 +88,7 @@ fn lose_the_user() {
 #[test]
 fn nothing_of_a_user_reaches_the_next_one() {
     let directory = tempfile::tempdir().unwrap();
-    assert_eq!(run("leave_results", directory.path(), ""), "done");
+    assert_eq!(run(leave_results_to_the_next_user, directory.path(), ""), "done");
 }
 
 const YES: &[u8] = &[CK_TRUE];
@@ -179,7 +152,7 @@ fn leave_results_to_the_next_user() {
         let waiting = Waiting::begin(library, session);
         if is_deleted {
             std::fs::write(Path::new(&home).join("deleted"), "alice").unwrap();
-            run("delete_user", Path::new(&home), "");
+            run(delete_the_user, Path::new(&home), "");
             assert_eq!(waiting.decrypt(64), CKR_USER_NOT_LOGGED_IN);
         } else {
             assert_eq!(call!(library, C_Logout(session)), CKR_OK);
@@ -197,7 +170,10 @@ fn leave_results_to_the_next_user() {
 #[test]
 fn a_result_that_waits_is_refused_if_its_key_was_changed_or_deleted() {
     let directory = tempfile::tempdir().unwrap();
-    assert_eq!(run("change_key", directory.path(), "standard"), "done");
+    assert_eq!(
+        run(change_a_key_before_its_result_is_fetched, directory.path(), "standard"),
+        "done"
+    );
 }
 
 fn change_a_key_before_its_result_is_fetched() {
@@ -232,7 +208,7 @@ fn delete_the_user() {
 
 #[test]
 fn a_thread_may_outlive_the_library() {
-    assert_eq!(keys_after("unload"), "2");
+    assert_eq!(keys_after(unload_while_a_thread_lives), "2");
 }
 
 /// The functions of PKCS #11 2.40, in the order of their list.
@@ -259,10 +235,10 @@ fn every_function_leads_to_this_library_beside_softhsm2() {
 }
 
 fn check_beside(other: &Path) {
-    for program in ["other_before", "other_after"] {
+    for program in [|| load_beside_another(true), || load_beside_another(false)] {
         let directory = tempfile::tempdir().unwrap();
         std::fs::copy(other, directory.path().join("other.so")).unwrap();
-        assert_eq!(run(program, directory.path(), ""), "68 functions", "{program}");
+        assert_eq!(run(program, directory.path(), ""), "68 functions");
     }
 }
 
@@ -301,10 +277,10 @@ fn load_beside_another(is_first: bool) {
 #[test]
 fn a_log_that_nobody_reads_stops_no_program() {
     let directory = tempfile::tempdir().unwrap();
-    assert_eq!(run("log_pipe", directory.path(), ""), "done");
+    assert_eq!(run(write_to_a_pipe_that_nobody_reads, directory.path(), ""), "done");
     let file = r#"{ "clusters": [{}], "logging": { "log_type": "term", "log_level": "debug" } }"#;
     std::fs::write(directory.path().join("cloudhsm-pkcs11.cfg"), file).unwrap();
-    assert_eq!(run("closed_error", directory.path(), ""), "done");
+    assert_eq!(run(lose_the_reader_of_standard_error, directory.path(), ""), "done");
 }
 
 fn write_to_a_pipe_that_nobody_reads() {
@@ -340,7 +316,7 @@ fn lose_the_reader_of_standard_error() {
 
 #[test]
 fn ml_dsa_keys_are_made_by_threads_with_a_small_stack() {
-    assert_eq!(keys_after("small_stack"), "2");
+    assert_eq!(keys_after(make_a_key_on_a_small_stack), "2");
 }
 
 fn make_a_key_on_a_small_stack() {
@@ -359,8 +335,8 @@ fn make_a_key_on_a_small_stack() {
 #[test]
 fn functions_that_cloudhsm_lacks_ask_for_c_initialize_as_well() {
     let directory = tempfile::tempdir().unwrap();
-    assert_eq!(run("too_early", directory.path(), ""), "0x120");
-    assert_eq!(run("too_early", directory.path(), "standard"), "0x7");
+    assert_eq!(run(call_before_initialize, directory.path(), ""), "0x120");
+    assert_eq!(run(call_before_initialize, directory.path(), "standard"), "0x7");
 }
 
 fn call_before_initialize() {
@@ -384,12 +360,15 @@ fn call_before_initialize() {
 
 #[test]
 fn one_of_two_threads_initializes_the_library() {
-    assert_eq!(keys_after("initialize_twice"), "0");
+    assert_eq!(keys_after(initialize_in_two_threads), "0");
 }
 
 #[test]
 fn a_key_that_was_reported_survives_a_crash() {
-    assert_eq!(keys_after("crash"), "2");
+    let home = tempfile::tempdir().unwrap();
+    let crashed = command_in(make_a_key_and_crash, home.path(), "").output().unwrap();
+    assert_eq!(crashed.status.signal(), Some(libc::SIGKILL), "{crashed:?}");
+    assert_eq!(run(count_keys, home.path(), ""), "2");
 }
 
 /// A pair that ends with its session.

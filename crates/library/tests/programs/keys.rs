@@ -3,24 +3,13 @@
 use std::ffi::c_void;
 use std::ptr::null_mut;
 
-use crate::library::{self, CURVE, Library, attributes, call, mechanism, run};
+use crate::child::run;
+use crate::library::{self, CURVE, Library, attributes, call, mechanism};
 use cryptoki_sys::*;
 use kmu_hsm::crypto::asymmetric::PrivateKey;
 use kmu_hsm::crypto::{curve, random};
 
-const PROGRAMS: [(&str, fn()); 4] = [
-    ("agree", agree_on_keys),
-    ("count", derive_in_counter_mode),
-    ("wrap", wrap_with_an_own_vector),
-    ("default IV", wrap_with_the_default_iv),
-];
-
 const YES: &[u8] = &[CK_TRUE];
-
-#[test]
-fn host() {
-    library::host(&PROGRAMS);
-}
 
 /// The template of an AES key that encrypts.
 fn aes() -> [(CK_ATTRIBUTE_TYPE, Vec<u8>); 4] {
@@ -49,7 +38,7 @@ fn derive<T>(
 #[test]
 fn a_raw_point_that_begins_like_der_is_a_point() {
     let home = tempfile::tempdir().unwrap();
-    assert_eq!(run("agree", home.path(), ""), "done");
+    assert_eq!(run(agree_on_keys, home.path(), ""), "done");
 }
 
 /// Agrees on keys with others whose points have the length of their rest in the second byte.
@@ -100,7 +89,11 @@ struct Counter {
 fn a_counter_function_takes_every_input_that_aws_documents() {
     for (behaviour, cmac) in [("aws-5", CKR_OK), ("azure", CKR_MECHANISM_INVALID)] {
         let home = tempfile::tempdir().unwrap();
-        assert_eq!(run("count", home.path(), behaviour), format!("{cmac:#x}"), "{behaviour}");
+        assert_eq!(
+            run(derive_in_counter_mode, home.path(), behaviour),
+            format!("{cmac:#x}"),
+            "{behaviour}"
+        );
     }
 }
 
@@ -152,7 +145,7 @@ fn derive_in_counter_mode() {
 #[test]
 fn a_plain_token_wraps_with_the_vector_of_the_program() {
     let home = tempfile::tempdir().unwrap();
-    assert_eq!(run("wrap", home.path(), "standard"), "done");
+    assert_eq!(run(wrap_with_an_own_vector, home.path(), "standard"), "done");
 }
 
 /// In memory that nobody can write to.
@@ -194,7 +187,7 @@ fn wrap_with_an_own_vector() {
 fn aes_key_wrap_accepts_its_default_iv_and_no_other() {
     for behaviour in ["aws-5", "aws-3"] {
         let home = tempfile::tempdir().unwrap();
-        assert_eq!(run("default IV", home.path(), behaviour), "done", "{behaviour}");
+        assert_eq!(run(wrap_with_the_default_iv, home.path(), behaviour), "done", "{behaviour}");
     }
 }
 

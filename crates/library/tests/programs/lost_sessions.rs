@@ -4,25 +4,11 @@ use std::io::Write;
 use std::ptr::null_mut;
 use std::thread;
 
-use crate::library::{self, Library, attributes, call, mechanism, run};
+use crate::child::run;
+use crate::library::{self, Library, attributes, call, mechanism};
 use cryptoki_sys::*;
 
-const PROGRAMS: [(&str, fn()); 7] = [
-    ("everything", everything_is_gone),
-    ("initialize", repair_by_initializing),
-    ("used up", faults_stay_used_up),
-    ("functions", lose_in_each_function),
-    ("threads", threads_repair_together),
-    ("create", create_during_a_loss),
-    ("random", random_numbers_under_faults),
-];
-
-#[test]
-fn host() {
-    library::host(&PROGRAMS);
-}
-
-fn run_with_each_library(program: &str) {
+fn run_with_each_library(program: fn()) {
     for behaviour in ["aws-5", "aws-3", "azure", "standard"] {
         let home = tempfile::tempdir().unwrap();
         std::fs::write(home.path().join("faults"), "").unwrap();
@@ -71,7 +57,7 @@ fn find_and_sign(library: Library, session: CK_SESSION_HANDLE) -> Result<(), CK_
 
 #[test]
 fn sessions_handles_session_keys_and_the_login_are_gone_and_a_new_login_works() {
-    run_with_each_library("everything");
+    run_with_each_library(everything_is_gone);
 }
 
 fn everything_is_gone() {
@@ -115,7 +101,7 @@ fn everything_is_gone() {
 
 #[test]
 fn a_program_that_initializes_the_library_again_does_not_meet_the_fault_again() {
-    run_with_each_library("initialize");
+    run_with_each_library(repair_by_initializing);
 }
 
 fn repair_by_initializing() {
@@ -138,7 +124,7 @@ fn repair_by_initializing() {
 
 #[test]
 fn a_fault_stays_used_up_until_another_cluster_takes_the_place() {
-    run_with_each_library("used up");
+    run_with_each_library(faults_stay_used_up);
 }
 
 fn faults_stay_used_up() {
@@ -158,7 +144,7 @@ fn faults_stay_used_up() {
 
 #[test]
 fn each_kind_of_function_can_lose_the_session() {
-    run_with_each_library("functions");
+    run_with_each_library(lose_in_each_function);
 }
 
 fn lose_in_each_function() {
@@ -189,7 +175,7 @@ fn lose_in_each_function() {
 
 #[test]
 fn threads_that_repair_at_the_same_time_all_go_on() {
-    run_with_each_library("threads");
+    run_with_each_library(threads_repair_together);
 }
 
 fn threads_repair_together() {
@@ -222,7 +208,7 @@ fn threads_repair_together() {
 
 #[test]
 fn random_numbers_need_the_cluster_and_trigger_only_their_own_faults() {
-    run_with_each_library("random");
+    run_with_each_library(random_numbers_under_faults);
 }
 
 fn random_numbers_under_faults() {
@@ -240,7 +226,7 @@ fn random_numbers_under_faults() {
 
 #[test]
 fn a_call_that_fails_with_a_lost_session_has_created_nothing() {
-    run_with_each_library("create");
+    run_with_each_library(create_during_a_loss);
 }
 
 fn create_during_a_loss() {

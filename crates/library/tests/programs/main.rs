@@ -24,4 +24,9 @@ mod suites;
 mod threads;
 mod warnings;
 
-use kmu_test_support::library;
+use kmu_test_support::{child, library};
+
+#[test]
+fn child_processes_report_output_and_failures() {
+    child::self_test();
+}

@@ -5,25 +5,14 @@ use std::io::Write;
 use std::process::{Command, Stdio};
 use std::ptr::null_mut;
 
-use crate::library::{self, Library, Template, mechanism, run};
+use crate::child::run;
+use crate::library::{self, Library, Template, mechanism};
 use cryptoki_sys::*;
 use kmu_hsm::crypto::{asymmetric::PublicKey, numbers};
 use kmu_test_support::ghash;
 
-const PROGRAMS: [(&str, fn()); 4] = [
-    ("encrypt", encrypt_data),
-    ("wrap", wrap_keys),
-    ("derive", derive_keys),
-    ("sign", sign_messages),
-];
-
-#[test]
-fn host() {
-    library::host(&PROGRAMS);
-}
-
 /// Runs a program outside FIPS mode, where all mechanisms work.
-fn run_unlimited(program: &str) {
+fn run_unlimited(program: fn()) {
     let home = tempfile::tempdir().unwrap();
     std::fs::write(home.path().join("cluster.toml"), "fips_mode = false\n").unwrap();
     assert_eq!(run(program, home.path(), "aws-5"), "done");
@@ -32,25 +21,25 @@ fn run_unlimited(program: &str) {
 #[test]
 #[ignore = "needs openssl"]
 fn openssl_decrypts_what_programs_encrypt() {
-    run_unlimited("encrypt");
+    run_unlimited(encrypt_data);
 }
 
 #[test]
 #[ignore = "needs openssl"]
 fn openssl_unwraps_what_programs_wrap() {
-    run_unlimited("wrap");
+    run_unlimited(wrap_keys);
 }
 
 #[test]
 #[ignore = "needs openssl"]
 fn openssl_derives_the_same_keys() {
-    run_unlimited("derive");
+    run_unlimited(derive_keys);
 }
 
 #[test]
 #[ignore = "needs openssl"]
 fn openssl_verifies_ed25519() {
-    run_unlimited("sign");
+    run_unlimited(sign_messages);
 }
 
 /// Runs `openssl` on data, and returns its output.

@@ -2,25 +2,11 @@
 
 use std::thread;
 
-use crate::library::{self, CURVE, Library, Template, attributes, call, run};
+use crate::child::run;
+use crate::library::{self, CURVE, Library, Template, attributes, call};
 use cryptoki_sys::*;
 use kmu_cluster_setup::Options;
 use kmu_hsm::fault::Operation;
-
-const PROGRAMS: [(&str, fn()); 7] = [
-    ("close", close_the_last_session),
-    ("lose answer", lose_the_answer_to_a_login),
-    ("edit", edit_in_two_threads),
-    ("guest", use_keys_without_login),
-    ("notes", keep_notes),
-    ("store", store_as_before),
-    ("read", read_as_another_user),
-];
-
-#[test]
-fn host() {
-    library::host(&PROGRAMS);
-}
 
 const YES: &[u8] = &[CK_TRUE];
 const NO: &[u8] = &[CK_FALSE];
@@ -39,7 +25,7 @@ fn read(library: Library, session: CK_SESSION_HANDLE, object: CK_OBJECT_HANDLE) 
 #[test]
 fn public_keys_need_no_login_and_outlive_it() {
     let home = tempfile::tempdir().unwrap();
-    assert_eq!(run("guest", home.path(), "standard"), "done");
+    assert_eq!(run(use_keys_without_login, home.path(), "standard"), "done");
 }
 
 fn make_key(
@@ -106,7 +92,7 @@ fn a_login_whose_answer_is_lost_is_complete() {
     for behaviour in ["standard", "aws-5"] {
         let home = tempfile::tempdir().unwrap();
         std::fs::write(home.path().join("faults"), "C_Login: stop after\n").unwrap();
-        assert_eq!(run("lose answer", home.path(), behaviour), "done", "{behaviour}");
+        assert_eq!(run(lose_the_answer_to_a_login, home.path(), behaviour), "done", "{behaviour}");
     }
 }
 
@@ -138,7 +124,11 @@ fn a_login_ends_with_the_last_session_even_if_no_hsm_answers() {
             std::fs::write(home.path().join("cluster.toml"), "[[node]]\nid = 0\n").unwrap();
             std::fs::write(home.path().join("faults"), "").unwrap();
             std::fs::write(home.path().join("next faults"), fault).unwrap();
-            assert_eq!(run("close", home.path(), behaviour), "done", "{behaviour}: {fault}");
+            assert_eq!(
+                run(close_the_last_session, home.path(), behaviour),
+                "done",
+                "{behaviour}: {fault}"
+            );
         }
     }
 }
@@ -159,7 +149,7 @@ fn close_the_last_session() {
 #[test]
 fn threads_that_edit_a_key_keep_each_others_changes() {
     let home = tempfile::tempdir().unwrap();
-    assert_eq!(run("edit", home.path(), "standard"), "done");
+    assert_eq!(run(edit_in_two_threads, home.path(), "standard"), "done");
 }
 
 fn edit_in_two_threads() {
@@ -192,7 +182,7 @@ fn edit_in_two_threads() {
 #[test]
 fn private_objects_are_only_for_their_owner() {
     let home = tempfile::tempdir().unwrap();
-    assert_eq!(run("notes", home.path(), "standard"), "done");
+    assert_eq!(run(keep_notes, home.path(), "standard"), "done");
 }
 
 fn keep_notes() {
@@ -225,8 +215,8 @@ fn keep_notes() {
 #[test]
 fn private_objects_that_were_stored_openly_stay_readable() {
     let home = tempfile::tempdir().unwrap();
-    assert_eq!(run("store", home.path(), "standard"), "done");
-    assert_eq!(run("read", home.path(), "standard"), "done");
+    assert_eq!(run(store_as_before, home.path(), "standard"), "done");
+    assert_eq!(run(read_as_another_user, home.path(), "standard"), "done");
 }
 
 /// Stores a private object beside the certificates, where earlier versions had all of them.

@@ -4,24 +4,9 @@ use std::path::{Path, PathBuf};
 
 use cryptoki_sys::*;
 
-use crate::library::{self, Template, call, run};
+use crate::child::run;
+use crate::library::{Template, call};
 use crate::plain_attributes::{CERTIFICATE, NO, P_256, Token, YES, bare, home};
-
-const PROGRAMS: [(&str, fn()); 8] = [
-    ("fill", store_objects_of_every_kind),
-    ("list", list_labels),
-    ("guess", guess_handles),
-    ("use", use_public_keys),
-    ("change", change_public_keys),
-    ("log in", log_in),
-    ("store pair", store_a_pair),
-    ("rename", rename_the_public_key),
-];
-
-#[test]
-fn host() {
-    library::host(&PROGRAMS);
-}
 
 const PIN: &str = "example_user:example_pwd";
 const PUBLIC_KEY: Template<'_> = &[(CKA_CLASS, &CKO_PUBLIC_KEY.to_ne_bytes())];
@@ -60,17 +45,17 @@ fn list_labels() {
 
 /// The labels that a program finds without a login.
 fn listed(home: &Path) -> String {
-    run("list", home, "standard").strip_suffix("\ndone").unwrap().to_owned()
+    run(list_labels, home, "standard").strip_suffix("\ndone").unwrap().to_owned()
 }
 
 #[test]
 fn only_public_objects_are_visible_without_a_login() {
     let home = home();
-    assert_eq!(run("fill", home.path(), "standard"), "done");
+    assert_eq!(run(store_objects_of_every_kind, home.path(), "standard"), "done");
     assert_eq!(listed(home.path()), "[open certificate, open data, open public key]");
-    assert_eq!(run("guess", home.path(), "standard"), "done");
+    assert_eq!(run(guess_handles, home.path(), "standard"), "done");
     for vendor in ["aws-5", "aws-3", "azure"] {
-        assert_eq!(run("list", home.path(), vendor), "[]\ndone", "{vendor}");
+        assert_eq!(run(list_labels, home.path(), vendor), "[]\ndone", "{vendor}");
     }
 }
 
@@ -108,7 +93,7 @@ fn guess_handles() {
 
 #[test]
 fn public_keys_verify_encrypt_and_wrap_without_a_login() {
-    assert_eq!(run("use", home().path(), "standard"), "done");
+    assert_eq!(run(use_public_keys, home().path(), "standard"), "done");
 }
 
 fn use_public_keys() {
@@ -141,7 +126,7 @@ fn use_public_keys() {
 
 #[test]
 fn only_the_owner_changes_a_public_key_and_everybody_sees_it() {
-    assert_eq!(run("change", home().path(), "standard"), "done");
+    assert_eq!(run(change_public_keys, home().path(), "standard"), "done");
 }
 
 fn stored_pair(token: &Token) -> CK_OBJECT_HANDLE {
@@ -188,7 +173,7 @@ fn rename_the_public_key() {
 /// A cluster with one key pair, and a connection to its database.
 fn cluster_with_a_pair() -> (tempfile::TempDir, rusqlite::Connection) {
     let home = home();
-    assert_eq!(run("store pair", home.path(), "standard"), "done");
+    assert_eq!(run(store_a_pair, home.path(), "standard"), "done");
     let database: PathBuf = home.path().join(".local/share/kmu/cluster.sqlite");
     (home, rusqlite::Connection::open(database).unwrap())
 }
@@ -203,16 +188,16 @@ fn count_copies(database: &rusqlite::Connection) -> i64 {
 fn a_copy_is_never_shown_after_an_older_version_has_changed_or_deleted_its_key() {
     let (home, database) = cluster_with_a_pair();
     database.execute_batch("CREATE TEMP TABLE before AS SELECT * FROM blobs").unwrap();
-    assert_eq!(run("rename", home.path(), "standard"), "done");
+    assert_eq!(run(rename_the_public_key, home.path(), "standard"), "done");
     let restore = "REPLACE INTO blobs SELECT * FROM before WHERE name LIKE 'public key %'";
     assert_eq!(database.execute(restore, []), Ok(1));
     assert_eq!(listed(home.path()), "[]");
-    assert_eq!(run("log in", home.path(), "standard"), "done");
+    assert_eq!(run(log_in, home.path(), "standard"), "done");
     assert_eq!(listed(home.path()), "[second]");
 
     assert_eq!(database.execute("DELETE FROM keys WHERE class = 2", []), Ok(1));
     assert_eq!((listed(home.path()).as_str(), count_copies(&database)), ("[]", 1));
-    assert_eq!(run("log in", home.path(), "standard"), "done");
+    assert_eq!(run(log_in, home.path(), "standard"), "done");
     assert_eq!(count_copies(&database), 0);
 }
 
@@ -224,7 +209,7 @@ fn a_damaged_copy_is_hidden_until_a_login_repairs_it() {
         let damage = format!("UPDATE blobs SET value = {value} WHERE name LIKE 'public key %'");
         assert_eq!(database.execute(&damage, []), Ok(1));
         assert_eq!(listed(home.path()), "[]", "{value}");
-        assert_eq!(run("log in", home.path(), "standard"), "done");
+        assert_eq!(run(log_in, home.path(), "standard"), "done");
         assert_eq!(listed(home.path()), "[first]", "{value}");
     }
 }
@@ -232,6 +217,6 @@ fn a_damaged_copy_is_hidden_until_a_login_repairs_it() {
 #[test]
 fn only_public_keys_that_are_not_private_are_stored_unencrypted() {
     let (home, database) = cluster_with_a_pair();
-    assert_eq!(run("fill", home.path(), "standard"), "done");
+    assert_eq!(run(store_objects_of_every_kind, home.path(), "standard"), "done");
     assert_eq!(count_copies(&database), 2);
 }

@@ -8,24 +8,8 @@ use kmu_cluster_setup::Options;
 use kmu_hsm::crypto::asymmetric::PrivateKey;
 use kmu_hsm::crypto::curve;
 
-use crate::library::{self, CURVE, Library, Template, attributes, call, run};
-
-const PROGRAMS: [(&str, fn()); 9] = [
-    ("defaults", leave_attributes_out),
-    ("twice", give_attributes_twice),
-    ("keep", keep_attributes),
-    ("kept", read_kept_attributes),
-    ("change", change_attributes),
-    ("certificates", copy_certificates),
-    ("numbers", read_numbers),
-    ("hidden", read_hidden_numbers),
-    ("audit", read_with_an_audit_log),
-];
-
-#[test]
-fn host() {
-    library::host(&PROGRAMS);
-}
+use crate::child::run;
+use crate::library::{self, CURVE, Library, Template, attributes, call};
 
 pub const YES: &[u8] = &[CK_TRUE];
 pub const NO: &[u8] = &[CK_FALSE];
@@ -178,7 +162,7 @@ pub fn bare(mechanism: CK_MECHANISM_TYPE) -> CK_MECHANISM {
 
 #[test]
 fn defaults_are_those_of_the_standard() {
-    assert_eq!(run("defaults", home().path(), "standard"), "done");
+    assert_eq!(run(leave_attributes_out, home().path(), "standard"), "done");
 }
 
 fn leave_attributes_out() {
@@ -222,7 +206,7 @@ fn leave_attributes_out() {
 
 #[test]
 fn an_attribute_can_come_twice_with_one_value() {
-    assert_eq!(run("twice", home().path(), "standard"), "done");
+    assert_eq!(run(give_attributes_twice, home().path(), "standard"), "done");
 }
 
 fn give_attributes_twice() {
@@ -249,7 +233,7 @@ const KEPT: Template<'_> = &[
 #[test]
 fn subjects_dates_and_flags_outlive_the_program() {
     let home = home();
-    for program in ["keep", "kept"] {
+    for program in [keep_attributes, read_kept_attributes] {
         assert_eq!(run(program, home.path(), "standard"), "done");
     }
 }
@@ -279,7 +263,7 @@ fn read_kept_attributes() {
 
 #[test]
 fn a_change_takes_effect_or_is_refused() {
-    assert_eq!(run("change", home().path(), "standard"), "done");
+    assert_eq!(run(change_attributes, home().path(), "standard"), "done");
 }
 
 fn change_attributes() {
@@ -316,7 +300,7 @@ fn change_attributes() {
 
 #[test]
 fn a_certificate_is_stored_by_copying_it() {
-    assert_eq!(run("certificates", home().path(), "standard"), "done");
+    assert_eq!(run(copy_certificates, home().path(), "standard"), "done");
 }
 
 fn copy_certificates() {
@@ -334,7 +318,7 @@ fn copy_certificates() {
 
 #[test]
 fn private_keys_that_are_not_sensitive_show_their_numbers() {
-    assert_eq!(run("numbers", home().path(), "standard"), "done");
+    assert_eq!(run(read_numbers, home().path(), "standard"), "done");
 }
 
 fn read_numbers() {
@@ -362,8 +346,8 @@ fn read_numbers() {
 
 #[test]
 fn other_private_keys_show_no_number() {
-    assert_eq!(run("hidden", home().path(), "standard"), "done");
-    assert_eq!(run("hidden", home().path(), "aws-5"), "done");
+    assert_eq!(run(read_hidden_numbers, home().path(), "standard"), "done");
+    assert_eq!(run(read_hidden_numbers, home().path(), "aws-5"), "done");
 }
 
 fn read_hidden_numbers() {
@@ -388,7 +372,7 @@ fn read_hidden_numbers() {
 
 #[test]
 fn the_audit_log_has_one_event_for_each_call_that_reads_numbers() {
-    assert_eq!(run("audit", home().path(), "standard"), "done");
+    assert_eq!(run(read_with_an_audit_log, home().path(), "standard"), "done");
 }
 
 fn read_with_an_audit_log() {

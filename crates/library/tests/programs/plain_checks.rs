@@ -4,16 +4,9 @@ use cryptoki_sys::*;
 use kmu_hsm::crypto::asymmetric::PublicKey;
 use kmu_hsm::crypto::curve;
 
-use crate::library::{self, Template, mechanism, run};
+use crate::child::run;
+use crate::library::{self, Template, mechanism};
 use crate::plain_attributes::{AES, CERTIFICATE, NO, P_256, READABLE, Token, YES, bare, home};
-
-const PROGRAMS: [(&str, fn()); 3] =
-    [("length", specify_lengths), ("info", specify_public_keys), ("trust", set_trust)];
-
-#[test]
-fn host() {
-    library::host(&PROGRAMS);
-}
 
 const SECRET: (CK_ATTRIBUTE_TYPE, &[u8]) = (CKA_CLASS, &CKO_SECRET_KEY.to_ne_bytes());
 const GENERIC: Template<'_> = &[SECRET, (CKA_KEY_TYPE, &CKK_GENERIC_SECRET.to_ne_bytes())];
@@ -21,7 +14,7 @@ const INCONSISTENT: CK_RV = CKR_TEMPLATE_INCONSISTENT;
 
 #[test]
 fn the_length_of_a_value_is_honored_or_rejected() {
-    assert_eq!(run("length", home().path(), "standard"), "done");
+    assert_eq!(run(specify_lengths, home().path(), "standard"), "done");
 }
 
 fn specify_lengths() {
@@ -81,7 +74,7 @@ fn specify_lengths() {
 
 #[test]
 fn public_key_info_must_match_the_key() {
-    assert_eq!(run("info", home().path(), "standard"), "done");
+    assert_eq!(run(specify_public_keys, home().path(), "standard"), "done");
 }
 
 fn specify_public_keys() {
@@ -119,7 +112,7 @@ fn specify_public_keys() {
 
 #[test]
 fn only_an_officer_sets_trust() {
-    assert_eq!(run("trust", home().path(), "standard"), "done");
+    assert_eq!(run(set_trust, home().path(), "standard"), "done");
 }
 
 fn set_trust() {

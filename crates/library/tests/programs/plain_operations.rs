@@ -4,24 +4,9 @@ use std::ptr::null_mut;
 
 use cryptoki_sys::*;
 
-use crate::library::{self, CURVE, Template, call, run};
+use crate::child::run;
+use crate::library::{self, CURVE, Template, call};
 use crate::plain_attributes::{NO, READABLE, Token, YES, bare, home};
-
-const PROGRAMS: [(&str, fn()); 8] = [
-    ("edwards", use_edwards_keys),
-    ("both forms", make_both_forms),
-    ("one form", read_as_cloudhsm),
-    ("fips", ask_for_edwards_keys_in_fips_mode),
-    ("weak", use_weak_rsa_keys),
-    ("parts", encrypt_in_parts),
-    ("again", log_in_for_each_use),
-    ("officer", change_an_officers_pin),
-];
-
-#[test]
-fn host() {
-    library::host(&PROGRAMS);
-}
 
 const IDENTIFIER: Template<'_> = &[(CKA_EC_PARAMS, b"\x06\x03\x2b\x65\x70")];
 const NAME: Template<'_> = &[(CKA_EC_PARAMS, b"\x13\x0cedwards25519")];
@@ -45,7 +30,7 @@ fn bytes(digits: &str) -> Vec<u8> {
 
 #[test]
 fn ed25519_has_the_names_of_the_standard() {
-    assert_eq!(run("edwards", home().path(), "standard"), "done");
+    assert_eq!(run(use_edwards_keys, home().path(), "standard"), "done");
 }
 
 fn use_edwards_keys() {
@@ -95,8 +80,8 @@ fn use_edwards_keys() {
 #[test]
 fn an_ed25519_key_keeps_its_form_and_cloudhsm_has_only_its_own() {
     let home = home();
-    assert_eq!(run("both forms", home.path(), "standard"), "done");
-    assert_eq!(run("one form", home.path(), "aws-5"), "done");
+    assert_eq!(run(make_both_forms, home.path(), "standard"), "done");
+    assert_eq!(run(read_as_cloudhsm, home.path(), "aws-5"), "done");
 }
 
 fn make_both_forms() {
@@ -125,7 +110,10 @@ fn read_as_cloudhsm() {
 
 #[test]
 fn fips_mode_lists_no_mechanism_for_ed25519() {
-    assert_eq!(run("fips", tempfile::tempdir().unwrap().path(), "standard"), "done");
+    assert_eq!(
+        run(ask_for_edwards_keys_in_fips_mode, tempfile::tempdir().unwrap().path(), "standard"),
+        "done"
+    );
 }
 
 fn ask_for_edwards_keys_in_fips_mode() {
@@ -143,7 +131,7 @@ fn ask_for_edwards_keys_in_fips_mode() {
 
 #[test]
 fn weak_rsa_keys_sign_outside_fips_mode() {
-    assert_eq!(run("weak", home().path(), "standard"), "done");
+    assert_eq!(run(use_weak_rsa_keys, home().path(), "standard"), "done");
 }
 
 fn use_weak_rsa_keys() {
@@ -174,7 +162,7 @@ fn use_weak_rsa_keys() {
 
 #[test]
 fn aes_gcm_takes_parts_and_decrypts_only_after_the_tag() {
-    assert_eq!(run("parts", home().path(), "standard"), "done");
+    assert_eq!(run(encrypt_in_parts, home().path(), "standard"), "done");
 }
 
 fn encrypt_in_parts() {
@@ -237,7 +225,7 @@ fn log_in(token: &Token, user: CK_USER_TYPE, pin: &[u8]) -> CK_RV {
 
 #[test]
 fn a_key_that_always_authenticates_needs_the_pin_for_each_use() {
-    assert_eq!(run("again", home().path(), "standard"), "done");
+    assert_eq!(run(log_in_for_each_use, home().path(), "standard"), "done");
 }
 
 fn log_in_for_each_use() {
@@ -272,7 +260,7 @@ fn log_in_for_each_use() {
 
 #[test]
 fn officers_change_their_own_pin() {
-    assert_eq!(run("officer", home().path(), "standard"), "done");
+    assert_eq!(run(change_an_officers_pin, home().path(), "standard"), "done");
 }
 
 fn change_an_officers_pin() {

@@ -7,20 +7,12 @@ use std::path::Path;
 
 use cryptoki_sys::*;
 
-use crate::library::{self, Library, Template, attributes, call, run};
+use crate::child::run;
+use crate::library::{Library, Template, attributes, call};
 use crate::plain_attributes::{NO, Token};
 
 /// What all signatures and encrypted data are made of.
 const MESSAGE: &[u8] = b"signed by 1cda412, at least 32 b";
-
-#[test]
-fn host() {
-    library::host(&[
-        ("everything", check_everything),
-        ("mechanisms", list_mechanisms),
-        ("migrate", migrate_public_keys),
-    ]);
-}
 
 /// The frozen clusters that have objects of programs.
 const CLUSTERS: [&str; 3] = ["by-1cda412", "by-7c10a27", "by-a7d4a53"];
@@ -46,14 +38,14 @@ fn a_program_finds_and_uses_everything_that_was_stored() {
         let home = restore(name);
         let text = std::fs::read_to_string(home.path().join("library")).unwrap();
         let checked = format!("{} lines", text.lines().count());
-        assert_eq!(run("everything", home.path(), "standard"), checked, "{name}");
+        assert_eq!(run(check_everything, home.path(), "standard"), checked, "{name}");
     }
 }
 
 #[test]
 fn the_first_login_of_any_client_makes_stored_public_keys_visible() {
     for name in CLUSTERS {
-        assert_eq!(run("migrate", restore(name).path(), "standard"), "done", "{name}");
+        assert_eq!(run(migrate_public_keys, restore(name).path(), "standard"), "done", "{name}");
     }
 }
 
@@ -64,7 +56,7 @@ fn migrate_public_keys() {
     let others = token.find(&[]).len();
     // Another program, which isn't a plain token.
     assert_eq!(
-        run("mechanisms", Path::new(&std::env::var_os("HOME").unwrap()), "aws-5").get(..2),
+        run(list_mechanisms, Path::new(&std::env::var_os("HOME").unwrap()), "aws-5").get(..2),
         Some("0x")
     );
     let visible = token.find(&[public_key]);
@@ -104,7 +96,7 @@ fn every_promised_mechanism_is_still_there() {
     for behaviour in ["aws-3", "aws-5", "azure", "standard"] {
         let home = tempfile::tempdir().unwrap();
         std::fs::write(home.path().join("cluster.toml"), "fips_mode = false").unwrap();
-        let mechanisms = run("mechanisms", home.path(), behaviour);
+        let mechanisms = run(list_mechanisms, home.path(), behaviour);
         found.extend(mechanisms.lines().map(|line| format!("{behaviour} {line}")));
     }
     let missing: Vec<_> = promised.difference(&found).collect();

@@ -4,19 +4,9 @@ use std::ptr::null_mut;
 use std::thread;
 use std::time::Duration;
 
-use crate::library::{self, Library, attributes, call, mechanism, run};
+use crate::child::run;
+use crate::library::{self, Library, attributes, call, mechanism};
 use cryptoki_sys::*;
-
-const PROGRAMS: [(&str, fn()); 3] = [
-    ("close", close_beside_a_new_session),
-    ("log out", log_out_beside_a_new_key),
-    ("finalize", finalize_beside_a_call),
-];
-
-#[test]
-fn host() {
-    library::host(&PROGRAMS);
-}
 
 const YES: &[u8] = &[CK_TRUE];
 const NO: &[u8] = &[CK_FALSE];
@@ -52,7 +42,7 @@ fn is_there(library: Library, session: CK_SESSION_HANDLE, key: CK_OBJECT_HANDLE)
 fn a_session_that_closes_leaves_the_login_to_a_new_one() {
     for behaviour in ["standard", "aws-5"] {
         let home = tempfile::tempdir().unwrap();
-        assert_eq!(run("close", home.path(), behaviour), "done", "{behaviour}");
+        assert_eq!(run(close_beside_a_new_session, home.path(), behaviour), "done", "{behaviour}");
     }
 }
 
@@ -80,7 +70,7 @@ fn close_beside_a_new_session() {
 #[test]
 fn a_key_that_is_made_during_a_logout_stays_or_is_refused() {
     let home = tempfile::tempdir().unwrap();
-    assert_eq!(run("log out", home.path(), "standard"), "done");
+    assert_eq!(run(log_out_beside_a_new_key, home.path(), "standard"), "done");
 }
 
 fn log_out_beside_a_new_key() {
@@ -123,7 +113,7 @@ fn log_out_beside_a_new_key() {
 fn the_end_of_a_program_waits_for_no_call() {
     let home = tempfile::tempdir().unwrap();
     std::fs::write(home.path().join("faults"), "C_GenerateKey: delay 3600000\n").unwrap();
-    assert_eq!(run("finalize", home.path(), ""), "done");
+    assert_eq!(run(finalize_beside_a_call, home.path(), ""), "done");
 }
 
 fn finalize_beside_a_call() {

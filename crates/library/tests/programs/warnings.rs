@@ -1,25 +1,15 @@
 //! A setting that the library ignores gets a warning, even if the program has no log.
 
-use std::process::Command;
-
-use crate::library::{self, Library};
+use crate::child;
+use crate::library::Library;
 use cryptoki_sys::*;
-
-const PROGRAMS: [(&str, fn()); 1] =
-    [("initialize", || assert_eq!(Library::load().initialize(), CKR_OK))];
-
-#[test]
-fn host() {
-    library::host(&PROGRAMS);
-}
 
 /// Initializes the library with a variable that names a file, and returns its standard error.
 fn errors(variable: &str, file: &str, content: &str) -> String {
     let home = tempfile::tempdir().unwrap();
     std::fs::write(home.path().join("file"), content).unwrap();
-    let mut command = Command::new(std::env::current_exe().unwrap());
-    command.args(["--exact", "warnings::host", "--nocapture"]).env_clear();
-    command.env("HOME", home.path()).env("HOST_PROGRAM", "initialize");
+    let mut command = child::command(|| assert_eq!(Library::load().initialize(), CKR_OK));
+    command.env_clear().env("HOME", home.path());
     let output = command.env(variable, home.path().join(file)).output().unwrap();
     assert!(output.status.success(), "{output:?}");
     String::from_utf8(output.stderr).unwrap()
