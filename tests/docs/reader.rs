@@ -46,7 +46,7 @@ impl Reader {
         }
         scratch.write("home/variables", "");
         let program = std::path::Path::new(env!("CARGO_BIN_EXE_kmu"));
-        let library = program.with_file_name("deps").join("libkmu_pkcs11.so");
+        let library = kmu_test_support::library_path();
         for file in [program, &library] {
             let link = scratch.path("home/programs").join(file.file_name().unwrap());
             std::os::unix::fs::symlink(file, link).unwrap();

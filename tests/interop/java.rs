@@ -25,7 +25,7 @@ fn files_that_a_java_program_encrypted_survive_faults_and_other_tools() {
         let mut java = Command::new("java");
         java.arg("-cp").arg(package.join("src/installation/cloudhsm-jce.jar"));
         java.arg(package.join("crates/library/tests/java/Application.java")).arg(step);
-        java.env("KMU_LIBRARY", program.with_file_name("deps").join("libkmu_pkcs11.so"));
+        java.env("KMU_LIBRARY", kmu_test_support::library_path());
         java.env("HSM_USER", "example_user").env("HSM_PASSWORD", "example_pwd");
         run(&scratch, java.env("KMU_FAULTS", scratch.path("faults")))
     };
@@ -78,7 +78,7 @@ fn a_running_program_gets_in_again_after_its_user_or_its_cluster_was_made_anew()
         run(&scratch, &mut javac);
         let mut java = Command::new("java");
         java.args(["-cp", &format!("{}:.", jar.display()), "Anew", client, make]);
-        java.env("KMU_LIBRARY", program.with_file_name("deps").join("libkmu_pkcs11.so"));
+        java.env("KMU_LIBRARY", kmu_test_support::library_path());
         java.env("HSM_USER", "carol").env("HSM_PASSWORD", "carols_pwd");
         java.env("HSM_PARTITION", "PARTITION_1").env("KMU", program);
         assert_eq!(run(&scratch, &mut java), "done\n");

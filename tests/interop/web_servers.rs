@@ -13,7 +13,7 @@ impl Machine {
     pub fn new() -> Self {
         let scratch = Scratch::new();
         let program = Path::new(env!("CARGO_BIN_EXE_kmu"));
-        let library = program.with_file_name("deps").join("libkmu_pkcs11.so");
+        let library = kmu_test_support::library_path();
         symlink(program, scratch.path("kmu")).unwrap();
         // Other users can't read the build directory of everybody.
         std::fs::copy(library, scratch.path("cloudhsm.so")).unwrap();

@@ -159,7 +159,7 @@ fn child_processes_report_output_and_failures() {
 
 fn ask_kmu() {
     let questions = std::fs::read_to_string(std::env::var("HOME").unwrap() + "/questions");
-    let library = std::env::current_exe().unwrap().with_file_name("libkmu_pkcs11.so");
+    let library = kmu_test_support::library_path();
     for answer in steps::ask(&library, PIN, &questions.unwrap()) {
         println!("host: {answer}");
     }

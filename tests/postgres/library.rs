@@ -1,15 +1,9 @@
 //! Programs that load the PKCS#11 library.
 
-use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::support::postgres::{Server, fresh_cluster};
 use crate::support::{LOGIN, Scratch};
-
-fn library() -> PathBuf {
-    let program = Path::new(env!("CARGO_BIN_EXE_kmu"));
-    program.with_file_name("deps").join("libkmu_pkcs11.so")
-}
 
 /// The child's connection to the database is its parent's, which needs it.
 #[test]
@@ -17,7 +11,9 @@ fn library() -> PathBuf {
 fn a_program_goes_on_when_its_child_has_opened_the_cluster() {
     let url = fresh_cluster();
     let mut tool = Command::new("timeout");
-    tool.args(["60", "pkcs11-tool", "--module"]).arg(library()).env("KMU_STATE", url);
+    tool.args(["60", "pkcs11-tool", "--module"])
+        .arg(kmu_test_support::library_path())
+        .env("KMU_STATE", url);
     tool.args(["--login", "--pin", "example_user:example_pwd", "--test-fork"]);
     tool.args(["--keypairgen", "--key-type", "EC:secp256r1", "--private", "--label", "forked"]);
     let output = tool.output().unwrap();
@@ -37,7 +33,8 @@ fn a_further_cluster_of_the_configuration_is_in_the_same_database() {
     let clusters = format!("{}, {}", cluster("a"), cluster(&further));
     let file = scratch.write("file", format!(r#"{{ "clusters": [{clusters}] }}"#));
     let mut tool = Command::new("timeout");
-    tool.args(["60", "pkcs11-tool", "--list-slots", "--module"]).arg(library());
+    tool.args(["60", "pkcs11-tool", "--list-slots", "--module"])
+        .arg(kmu_test_support::library_path());
     tool.env("KMU_STATE", &url).env("CLOUDHSM_CONFIG_FILENAME", file);
     let output = String::from_utf8(tool.output().unwrap().stdout).unwrap();
     assert_eq!(output.matches("token label").count(), 2, "{output}");
@@ -57,7 +54,8 @@ fn a_plain_token_shows_public_keys_without_a_login_once_they_are_migrated() {
     };
     let count_objects = || {
         let mut tool = Command::new("timeout");
-        tool.args(["60", "pkcs11-tool", "--list-objects", "--module"]).arg(library());
+        tool.args(["60", "pkcs11-tool", "--list-objects", "--module"])
+            .arg(kmu_test_support::library_path());
         let output = tool.env("KMU_STATE", &url).env("KMU_PKCS11", "standard").output().unwrap();
         assert!(output.status.success(), "{output:?}");
         let listed = String::from_utf8(output.stdout).unwrap();

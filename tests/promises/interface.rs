@@ -33,6 +33,7 @@ const LISTS: [(&str, Find); 12] = [
 ];
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn every_promised_name_is_still_there() {
     let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/promises/interface");
     let read = |list: &str| -> Names {

@@ -151,8 +151,8 @@ fn under_a_clients_name_a_terminal_gets_only_what_the_client_prints() {
         .wait();
 }
 
-#[cfg(target_os = "linux")]
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_window_can_change_its_size_before_the_first_key() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_terminal(&["--ephemeral"]);

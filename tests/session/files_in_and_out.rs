@@ -151,6 +151,7 @@ fn a_file_written_to_standard_output_stands_among_what_is_printed() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn files_without_an_end_are_not_read_to_it() {
     let scratch = Scratch::new();
     for option in ["--faults", "--cluster"] {

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use crate::support::{Finished, Scratch};
+use crate::support::{Finished, Scratch, library_name};
 
 fn install(scratch: &Scratch, words: &[&str]) -> Finished {
     scratch.run(&[&["install", "--root", "root"][..], words].concat(), "")
@@ -31,6 +31,7 @@ fn what_is_installed_is_removed_and_nothing_else() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn client_5_has_no_file_of_sdk_3_even_after_a_full_installation() {
     let scratch = Scratch::new();
     let expected = "bin/cli_info bin/cloudhsm-cli bin/configure-cli bin/configure-dyn bin/configure-jce \
@@ -73,6 +74,7 @@ fn everybody_can_use_what_root_installs_whatever_the_umask() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn openssl_finds_the_library_under_the_names_of_the_packages() {
     let scratch = Scratch::new();
     std::fs::create_dir_all(scratch.path("root/usr/lib64/engines-3")).unwrap();
@@ -107,14 +109,14 @@ fn a_program_without_its_library_installs_the_rest_and_says_so() {
     scratch.copy_program();
     let output = scratch.shell("./kmu install --root root");
     let told = String::from_utf8(output.stderr).unwrap();
-    assert!(output.status.success() && told.contains("find libkmu_pkcs11.so"), "{told}");
+    assert!(output.status.success() && told.contains(&library_name()), "{told}");
     let installed = |name| scratch.path("root/opt/cloudhsm").join(name).exists();
     assert_eq!(
         [installed("bin/key_mgmt_util"), installed("lib/libcloudhsm_pkcs11.so")],
         [true, false]
     );
     // With the library beside the program, the next installation has it.
-    scratch.write("libkmu_pkcs11.so", "library");
+    scratch.write(&library_name(), "library");
     assert!(scratch.shell("./kmu install --root root").status.success());
     assert_eq!(scratch.read("root/opt/cloudhsm/lib/libcloudhsm_pkcs11.so"), "library");
 }
@@ -129,16 +131,17 @@ fn the_library_is_found_wherever_kmu_was_installed() {
     assert_eq!((missing.status.code(), missing.stdout.len()), (Some(1), 0));
     let told = String::from_utf8(missing.stderr).unwrap();
     assert!(told.contains("run `packaging/install`"), "{told}");
+    let name = library_name();
     for place in [
-        "bin/libkmu_pkcs11.so",
-        "lib/kmu/libkmu_pkcs11.so",
-        "lib/python3.11/site-packages/kmu/libkmu_pkcs11.so",
-        "lib/python3.13/dist-packages/kmu/libkmu_pkcs11.so",
-        "lib/libcloudhsm_pkcs11.so",
+        format!("bin/{name}"),
+        format!("lib/kmu/{name}"),
+        format!("lib/python3.11/site-packages/kmu/{name}"),
+        format!("lib/python3.13/dist-packages/kmu/{name}"),
+        String::from("lib/libcloudhsm_pkcs11.so"),
     ] {
-        let library = scratch.path(place);
+        let library = scratch.path(&place);
         std::fs::create_dir_all(library.parent().unwrap()).unwrap();
-        scratch.write(place, "library");
+        scratch.write(&place, "library");
         let found = String::from_utf8(scratch.shell("bin/kmu library").stdout).unwrap();
         assert_eq!(Path::new(found.trim_end()), library.canonicalize().unwrap());
         std::fs::remove_file(library).unwrap();

@@ -21,6 +21,7 @@ fn limited(scratch: &Scratch, memory: u32) -> String {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn short_memory_is_no_wrong_password() {
     let scratch = Scratch::new();
     assert_eq!(scratch.run(&["--state", "state"], LOGIN).status(), 0);

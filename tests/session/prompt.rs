@@ -112,8 +112,8 @@ fn a_pipe_gets_no_escape_bytes_whatever_the_terminal() {
     assert!(!output.stdout.contains(&0x1b) && !output.stderr.contains(&0x1b));
 }
 
-#[cfg(target_os = "linux")]
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn control_c_gives_long_work_up_and_nothing_has_happened() {
     for terminal in ["xterm", "dumb"] {
         let scratch = Scratch::new();
@@ -134,8 +134,8 @@ fn control_c_gives_long_work_up_and_nothing_has_happened() {
     }
 }
 
-#[cfg(target_os = "linux")]
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_second_control_c_ends_what_does_not_hear_the_first() {
     use std::os::unix::process::ExitStatusExt;
     for terminal in ["xterm", "dumb"] {

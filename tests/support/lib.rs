@@ -14,6 +14,7 @@ pub mod pty;
 mod scratch;
 pub mod terminal;
 
+use std::env::consts::{DLL_PREFIX, DLL_SUFFIX};
 use std::ffi::OsStr;
 use std::io::Write;
 use std::os::unix::process::CommandExt;
@@ -27,6 +28,16 @@ pub fn kmu() -> PathBuf {
     // Cargo sets the variable, but a runner such as sudo drops it.
     let built = || std::env::current_exe().unwrap().parent().unwrap().with_file_name("kmu");
     std::env::var_os("CARGO_BIN_EXE_kmu").map_or_else(built, PathBuf::from)
+}
+
+/// The file name of the PKCS#11 library on this platform.
+pub fn library_name() -> String {
+    format!("{DLL_PREFIX}kmu_pkcs11{DLL_SUFFIX}")
+}
+
+/// The path of the library under test, which Cargo builds next to the test programs.
+pub fn library_path() -> PathBuf {
+    std::env::current_exe().unwrap().with_file_name(library_name())
 }
 
 /// Lets Ctrl-C reach a command even if the tests run as a background job, which ignores SIGINT.

@@ -71,7 +71,7 @@ pub const CURVE: [u8; 10] = [0x06, 0x08, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x03, 0x0
 
 impl Library {
     pub fn load() -> Self {
-        Self::load_from(&std::env::current_exe().unwrap().with_file_name("libkmu_pkcs11.so"))
+        Self::load_from(&crate::library_path())
     }
 
     pub fn load_from(file: &Path) -> Self {

@@ -1,7 +1,5 @@
 //! Trust anchors, and connections with and without a client's certificate.
 
-use std::path::Path;
-
 use super::{ADMIN, Answer, Cluster, OWNER};
 use crate::support::{Finished, keys};
 use kmu_hsm::crypto::certificate::{Issuer, Statement, issue};
@@ -157,7 +155,7 @@ fn programs_need_a_certificate_too() {
     cluster.succeed(ADMIN, &format!("{REGISTER} ca.crt"));
     cluster.succeed(ADMIN, &format!("{ENFORCE} cluster"));
 
-    let library = Path::new(env!("CARGO_BIN_EXE_kmu")).with_file_name("deps/libkmu_pkcs11.so");
+    let library = kmu_test_support::library_path();
     for (options, is_admitted) in [("-a 10.0.0.1", false), (files, true)] {
         let configured = cluster.program("configure-pkcs11").args(options.split(' ')).output();
         assert!(configured.unwrap().status.success());

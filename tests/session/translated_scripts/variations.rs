@@ -95,6 +95,7 @@ fn scripts() -> Vec<String> {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn nothing_around_a_call_is_lost() {
     check_all(scripts(), |script| {
         let translation = translate_text(script.as_bytes());

@@ -603,7 +603,7 @@ fn java_opens_a_key_store_with_keys_of_all_types() {
     let home = tempfile::tempdir().unwrap();
     std::fs::write(home.path().join("cluster.toml"), "fips_mode = false\n").unwrap();
     assert_eq!(run(make_older_keys, home.path(), ""), "done");
-    let library = std::env::current_exe().unwrap().with_file_name("libkmu_pkcs11.so");
+    let library = kmu_test_support::library_path();
     let configuration = format!("name = kmu\nlibrary = {}\n", library.display());
     std::fs::write(home.path().join("java.cfg"), configuration).unwrap();
     let program = r#"

@@ -206,7 +206,7 @@ fn an_installed_library_reads_the_file_of_its_installation() {
     for directory in ["lib", "etc"] {
         std::fs::create_dir(home.path().join(directory)).unwrap();
     }
-    let original = std::env::current_exe().unwrap().with_file_name("libkmu_pkcs11.so");
+    let original = kmu_test_support::library_path();
     std::fs::copy(original, home.path().join("lib/libcloudhsm_pkcs11.so")).unwrap();
     // Programs may look for it elsewhere.
     std::os::unix::fs::symlink("lib/libcloudhsm_pkcs11.so", home.path().join("link.so")).unwrap();
@@ -234,7 +234,7 @@ fn only_one_of_two_copies_opens_the_cluster() {
 }
 
 fn load_two_copies() {
-    let original = std::env::current_exe().unwrap().with_file_name("libkmu_pkcs11.so");
+    let original = kmu_test_support::library_path();
     let copy = Path::new(&std::env::var_os("HOME").unwrap()).join("copy.so");
     std::fs::copy(original, &copy).unwrap();
     let (first, second) = (Library::load(), Library::load_from(&copy));

@@ -225,7 +225,7 @@ const FUNCTIONS: &str = "Initialize Finalize GetInfo GetFunctionList GetSlotList
 
 #[test]
 fn every_function_has_a_name_and_leads_to_this_library_beside_another_one() {
-    check_beside(&std::env::current_exe().unwrap().with_file_name("libkmu_pkcs11.so"));
+    check_beside(&kmu_test_support::library_path());
 }
 
 #[test]

@@ -31,7 +31,7 @@ impl Home {
             std::fs::copy(jar(name), home.path("java").join(name)).unwrap();
         }
         std::fs::create_dir(home.path("lib")).unwrap();
-        symlink(library(), home.path("lib/libcloudhsm_pkcs11.so")).unwrap();
+        symlink(kmu_test_support::library_path(), home.path("lib/libcloudhsm_pkcs11.so")).unwrap();
         // So that Triple DES and weak hashes work.
         std::fs::write(home.path("cluster.toml"), "fips_mode = false").unwrap();
         home
@@ -133,10 +133,6 @@ fn machines() -> BTreeSet<PathBuf> {
     // Java 8 has no modules.
     let found = folders.filter(|folder| folder.join("lib/modules").exists());
     found.map(|folder| folder.join("bin/java")).chain(["java".into()]).collect()
-}
-
-fn library() -> PathBuf {
-    std::env::current_exe().unwrap().with_file_name("libkmu_pkcs11.so")
 }
 
 /// The output of a program that succeeds, and prints no trace of an exception.

@@ -7,7 +7,7 @@ use std::process::Command;
 #[test]
 #[ignore = "needs a C compiler"]
 fn programs_written_for_cloudhsm_run() {
-    let library = std::env::current_exe().unwrap().with_file_name("libkmu_pkcs11.so");
+    let library = kmu_test_support::library_path();
     let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/samples");
     let mut count = 0;
     for name in ["sessions", "objects", "data", "wrapping", "derivation"] {

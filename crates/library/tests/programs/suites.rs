@@ -13,7 +13,7 @@ fn pkcs11_tool(home: &Path, words: &str) -> String {
 
 /// Runs a tool with the library and these words, and returns its output.
 fn run(home: &Path, before: &[&str], words: &str) -> String {
-    let library = std::env::current_exe().unwrap().with_file_name("libkmu_pkcs11.so");
+    let library = kmu_test_support::library_path();
     let mut tool = Command::new("timeout");
     tool.arg("120").args(before).arg(library).args(words.split(' '));
     let output = tool.env_remove("KMU_STATE").env("HOME", home).output().unwrap();
