@@ -272,17 +272,19 @@ fn streams_that_were_opened_for_kmu_are_written_to() {
 fn a_stream_goes_on_after_what_kmu_has_written() {
     use rustix::process::{PidfdFlags, PidfdGetfdFlags, getpid, pidfd_getfd, pidfd_open};
     let own = pidfd_open(getpid(), PidfdFlags::empty());
-    if own.and_then(|own| pidfd_getfd(own, 0, PidfdGetfdFlags::empty())).is_err() {
-        // Some containers forbid what kmu needs for this.
-        return;
-    }
+    let can_duplicate = own.and_then(|own| pidfd_getfd(own, 0, PidfdGetfdFlags::empty())).is_ok();
     let scratch = Scratch::new();
     let lines = export_a_known_key(&scratch, "/dev/fd/3");
     let kmu = env!("CARGO_BIN_EXE_kmu");
     let run = format!("printf '{lines}' | {kmu} --ephemeral");
     scratch.shell(&format!("{{ printf before >&3; {run}; printf after >&3; }} 3> log"));
     let log = std::fs::read(scratch.path("log")).unwrap();
-    assert_eq!(log, [b"before", &KNOWN_KEY[..], b"after"].concat());
+    // Some containers forbid pidfd_getfd. kmu then reopens the file, and the shell keeps its offset.
+    let expected: [&[u8]; 3] = match can_duplicate {
+        true => [b"before", KNOWN_KEY, b"after"],
+        false => [b"before", b"after", &KNOWN_KEY[5..]],
+    };
+    assert_eq!(log, expected.concat());
 }
 
 #[test]
@@ -326,12 +328,12 @@ fn the_stream_of_another_process_is_not_kmus_own() {
 /// system's shell. Root can write to every directory, so another user runs it.
 fn run_as_nobody(scratch: &Scratch, limit: &str, line: &str) -> String {
     // Other users may have no access to the original program, so they run a copy.
-    std::fs::copy(env!("CARGO_BIN_EXE_kmu"), scratch.path("kmu")).unwrap();
+    scratch.copy_program();
     let lines =
         format!("{LOGIN}\\ngenECCKeyPair -i 2 -l x\\ngenSymKey -t 31 -s 16 -l x\\n{line}\\n");
     let script = format!("{limit} printf '{lines}' | ./kmu --ephemeral 2>&1");
     let nobody = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"];
-    let command = [if is_root(scratch) { &nobody[..] } else { &[] }, &["sh", "-c", &script]];
+    let command = [if is_root() { &nobody[..] } else { &[] }, &["sh", "-c", &script]];
     let command = command.concat();
     let output = std::process::Command::new(command[0])
         .args(&command[1..])
@@ -341,8 +343,8 @@ fn run_as_nobody(scratch: &Scratch, limit: &str, line: &str) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
-fn is_root(scratch: &Scratch) -> bool {
-    scratch.shell("id -u").stdout == b"0\n"
+fn is_root() -> bool {
+    rustix::process::geteuid().is_root()
 }
 
 /// Makes a directory with these permissions, and a file in it that all users can write.
@@ -396,26 +398,34 @@ fn a_file_that_is_written_in_place_may_be_incomplete_if_that_fails() {
     remove(&scratch, "closed");
 }
 
-#[test]
-fn a_secret_is_written_in_place_only_into_ones_own_file() {
+/// Exports a secret to a file that can't be replaced. Only the file's owner may do that.
+fn export_secret_in_place(is_own: bool, mode: u32) {
     use std::os::unix::fs::{MetadataExt, chown};
     let scratch = Scratch::new();
-    for (is_own, mode) in [(true, 0o555), (false, 0o555), (false, 0o1777)] {
-        if !is_own && !is_root(&scratch) {
-            continue;
-        }
-        put(&scratch, "closed", mode);
-        if is_own && is_root(&scratch) {
-            chown(scratch.path("closed/out"), Some(65534), None).unwrap();
-        }
-        let printed = run_as_nobody(&scratch, "", "exSymKey -k 8 -w 4 -out closed/out");
-        assert_eq!(printed.contains("written to file"), is_own, "{printed}");
-        assert_eq!(printed.contains("it belongs to another user"), !is_own, "{printed}");
-        let found = scratch.path("closed/out").metadata().unwrap();
-        let expected = if is_own { (16, 0o600) } else { (3, 0o666) };
-        assert_eq!((found.len(), found.mode() & 0o777), expected);
-        remove(&scratch, "closed");
+    put(&scratch, "closed", mode);
+    if is_own && is_root() {
+        chown(scratch.path("closed/out"), Some(65534), None).unwrap();
     }
+    let printed = run_as_nobody(&scratch, "", "exSymKey -k 8 -w 4 -out closed/out");
+    assert_eq!(printed.contains("written to file"), is_own, "{printed}");
+    assert_eq!(printed.contains("it belongs to another user"), !is_own, "{printed}");
+    let found = scratch.path("closed/out").metadata().unwrap();
+    let expected = if is_own { (16, 0o600) } else { (3, 0o666) };
+    assert_eq!((found.len(), found.mode() & 0o777), expected);
+    remove(&scratch, "closed");
+}
+
+#[test]
+fn a_secret_is_written_in_place_into_ones_own_file() {
+    export_secret_in_place(true, 0o555);
+}
+
+#[test]
+#[ignore = "needs root"]
+fn a_secret_is_not_written_into_a_file_created_as_root() {
+    assert!(is_root(), "this test needs root");
+    export_secret_in_place(false, 0o555);
+    export_secret_in_place(false, 0o1777);
 }
 
 #[test]

@@ -1,10 +1,11 @@
 //! The ways to run the program: piped, singlecmd, scriptfile, -v; exit status.
 
 use std::os::unix::process::CommandExt;
+use std::process::Stdio;
 
 use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 
-use crate::support::{LOGIN, Scratch, handle};
+use crate::support::{LOGIN, Scratch, handle, with_default_sigint};
 
 const FAILURE: &str = "deleteKey -k 99";
 
@@ -450,7 +451,8 @@ fn waiting_run(scratch: &Scratch) -> std::process::Child {
     let words =
         format!("--cluster cluster.toml singlecmd {LOGIN} genECCKeyPair -i 2 -l x -min_srv 2");
     let words: Vec<_> = words.split(' ').collect();
-    let mut child = scratch.command(&words).stdout(std::process::Stdio::piped()).spawn().unwrap();
+    let mut command = scratch.command(&words);
+    let mut child = with_default_sigint(&mut command).stdout(Stdio::piped()).spawn().unwrap();
     let mut output = BufReader::new(child.stdout.take().unwrap());
     let mut line = String::new();
     while !line.contains("Checking") {
@@ -465,12 +467,6 @@ fn waiting_run(scratch: &Scratch) -> std::process::Child {
 #[test]
 fn control_c_during_a_wait_takes_the_keys_back_before_it_ends_the_run() {
     use std::os::unix::process::ExitStatusExt;
-    // Tests that run in the background may have been started with Ctrl-C ignored.
-    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let ignored = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
-    if ignored.is_some_and(|mask| u64::from_str_radix(mask.trim(), 16).unwrap() & 2 != 0) {
-        return eprintln!("skipped: Ctrl-C is ignored here");
-    }
     let scratch = Scratch::new();
     let mut child = waiting_run(&scratch);
     kill_process(Pid::from_child(&child), Signal::INT).unwrap();
@@ -491,8 +487,8 @@ fn a_run_in_the_background_goes_on_ignoring_control_c() {
         .program("sh")
         .process_group(0)
         .args(["-c", &script])
-        .stdin(std::process::Stdio::piped())
-        .stdout(std::process::Stdio::piped())
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
         .spawn()
         .unwrap();
     use std::io::{BufRead, BufReader, Read, Write};
