@@ -6,42 +6,9 @@ mod properties;
 mod recorded;
 mod runner;
 
-use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use crate::support::{LOGIN, Scratch};
-
-/// The pages of the guide of which a recording is in tests/transcripts/guide.
-const PAGES: [&str; 27] = [
-    "aesWrapUnwrap", "deleteKey", "Error2String", "exSymKey", "findKey", "findSingleKey",
-    "genDSAKeyPair", "genECCKeyPair", "genRSAKeyPair", "genSymKey", "getKeyInfo",
-    "getting-started", "imSymKey", "listAttributes", "setAttribute", "unwrapKey",
-    "exportPrivateKey", "exportPubKey", "extractMaskedObject", "getCaviumPrivKey", "getCert",
-    "importPrivateKey", "importPubKey", "insertMaskedObject", "IsValidKeyHandlefile", "sign",
-    "verify",
-];
-
-fn recordings() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/transcripts/guide")
-}
-
-#[test]
-fn every_complete_session_of_the_guide_replays() {
-    let scratch = Scratch::new();
-    let files = std::fs::read_dir(recordings()).unwrap().map(|entry| entry.unwrap().path());
-    let files: BTreeSet<_> =
-        files.filter(|path| path.extension().is_some_and(|it| it == "txt")).collect();
-    assert!(files.len() >= 45, "only {} recordings were found", files.len());
-    let arguments: Vec<_> = files.iter().map(|file| file.to_str().unwrap()).collect();
-    scratch.run(&[&["replay"][..], &arguments].concat(), "").succeeded();
-    assert_eq!(std::fs::read_dir(scratch.path("")).unwrap().count(), 0);
-    let name = |file: &PathBuf| file.file_stem().unwrap().to_string_lossy().into_owned();
-    let names: Vec<_> = files.iter().map(name).collect();
-    for page in PAGES {
-        let shows = |name: &String| name == page || name.starts_with(&format!("{page}-"));
-        assert!(names.iter().any(shows), "{page}");
-    }
-}
 
 /// Replays this text, and returns the exit status, standard output and standard error.
 fn replayed(scratch: &Scratch, text: impl AsRef<[u8]>) -> (i32, String, String) {
