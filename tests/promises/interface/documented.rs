@@ -1,48 +1,28 @@
 //! Names that no table of the program has. Those that are promised or documented are tried.
 
-use std::path::Path;
+use std::process::Command;
 
 use kmu::tools::find_command;
 use kmu_cluster_setup::{Profile, fault_words};
 use kmu_hsm::settings::Settings;
 
 use super::Names;
+use crate::support::{Finished, kmu, library_path};
 
-/// Variables that the code reads by itself; those of options stand in their lists. A promised one
-/// counts as long as the code has its name, wherever that is.
+/// The promised and documented variables whose names occur in the program or the library.
 pub fn environment(promised: &Names) -> Names {
-    let mut names = Names::new();
-    let program = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let crates = program.join("crates").read_dir().unwrap().map(|entry| entry.unwrap().path());
-    // The benchmarks have variables of their own.
-    let crates = crates.filter(|path| !path.ends_with("benches"));
-    for package in crates.chain([program.to_owned()]) {
-        for text in sources(&package.join("src")) {
-            let is_name = |word: &&str| {
-                // No other name has digits.
-                let word = word.replace("PKCS11", "PKCS");
-                word.len() > 2 && word.bytes().all(|byte| byte.is_ascii_uppercase() || byte == b'_')
-            };
-            let found = text.split('"').filter(is_name).map(|name| format!("environment {name}"));
-            let is_ours = |name: &String| {
-                let begins = ["KMU_", "CLOUDHSM_", "PG"].map(|it| format!("environment {it}"));
-                begins.iter().any(|begin| name.starts_with(begin)) && text.contains("env::var")
-            };
-            names.extend(found.filter(|name| promised.contains(name) || is_ours(name)));
-        }
+    let page = include_str!("../../../docs/reference/command-line.md");
+    let mut names = working("environment", page, promised, |name| {
+        name.starts_with("KMU_") || promised.contains(&format!("environment {name}"))
+    });
+    names.extend(include_str!("new.txt").lines().map(str::to_owned));
+    let mut grep = Command::new("grep");
+    grep.arg("-ahoF").env("LC_ALL", "C");
+    for name in names.iter().filter_map(|name| name.strip_prefix("environment ")) {
+        grep.args(["-e", name]);
     }
-    names
-}
-
-/// The text of each source file below a directory.
-fn sources(directory: &Path) -> Vec<String> {
-    let entries = std::fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path());
-    let read = |path: std::path::PathBuf| match path.extension() {
-        _ if path.is_dir() => sources(&path),
-        Some(end) if end == "rs" => vec![std::fs::read_to_string(path).unwrap()],
-        _ => Vec::new(),
-    };
-    entries.flat_map(read).collect()
+    let found = Finished(grep.arg(kmu()).arg(library_path()).output().unwrap()).succeeded();
+    found.lines().map(|name| format!("environment {name}")).collect()
 }
 
 /// Fault lines, and the words of which they consist.

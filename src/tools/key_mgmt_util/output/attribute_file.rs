@@ -6,6 +6,7 @@ use kmu_hsm::AttributeDump;
 use kmu_hsm::attribute::{Attribute, AttributeValue};
 
 /// The form of the attribute files in a dialect.
+#[derive(Debug)]
 pub struct AttributeFormat {
     /// The text before a dump of all attributes (512).
     pub dump_begins: &'static str,

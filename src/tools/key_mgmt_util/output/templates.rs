@@ -13,6 +13,7 @@ use kmu_hsm::user::User;
 use kmu_hsm::{Answer, NodeStatus, Status};
 
 /// The texts of a dialect. `{i}` is the indent of a line; each `{}` is a value.
+#[derive(Debug)]
 pub struct Templates {
     /// The text at the start of the program.
     pub start: &'static str,
@@ -68,6 +69,7 @@ pub struct Templates {
 
 /// The names that a dialect's result lines have for the steps of a command, with the word that
 /// follows the name.
+#[derive(Debug)]
 pub struct Calls {
     /// imSymKey: wrapping, template, unwrapping.
     pub import_secret: [&'static str; 3],
@@ -161,5 +163,29 @@ impl Style {
             KeyOrigin::ImportPrivate => self.templates.private_imported,
         };
         self.fill(template, &[&handle])
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::{classic, v3};
+
+    #[test]
+    fn every_template_appears_in_a_transcript() {
+        let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/transcripts");
+        let dialects = [(classic::TEMPLATES, &[""][..]), (v3::TEMPLATES, &["v3", "profiles"])];
+        for (templates, directories) in dialects {
+            let files = directories.iter().flat_map(|name| root.join(name).read_dir().unwrap());
+            let files = files.map(|entry| entry.unwrap().path());
+            let files = files.filter(|file| file.extension().is_some_and(|it| it == "txt"));
+            let recorded: String = files.map(|it| std::fs::read_to_string(it).unwrap()).collect();
+            // Debug output has one string per line, and escapes both sides in the same way.
+            let (recorded, fields) = (format!("{recorded:?}"), format!("{templates:#?}"));
+            let texts = fields.lines().filter_map(|it| it.split_once('"')?.1.strip_suffix("\","));
+            let lines = texts.flat_map(|text| text.split("\\n"));
+            let parts: Vec<_> = lines.flat_map(|line| line.split(['{', '}']).step_by(2)).collect();
+            let missing: Vec<_> = parts.iter().filter(|part| !recorded.contains(*part)).collect();
+            assert!(missing.is_empty() && parts.len() > 40, "{missing:#?}");
+        }
     }
 }
