@@ -1,6 +1,6 @@
 //! The examples of `help COMMAND`, typed without changes, and the ranges that it states.
 
-use crate::support::live::Live;
+use crate::support::repl::Repl;
 use crate::support::{LOGIN, Scratch, openssl};
 use kmu::tools::key_mgmt_util::commands::COMMANDS;
 use kmu::tools::key_mgmt_util::language::Command;
@@ -54,9 +54,9 @@ fn the_example_of_approve_token_works_with_the_files_of_its_documentation() {
     }
     let command = kmu::tools::key_mgmt_util::commands::find("approveToken").unwrap();
     let (last, before) = command.example.lines.split_last().unwrap();
-    let mut session = Live::start(&scratch, &[]);
+    let mut session = Repl::start(&scratch, &[]);
     for line in before {
-        let shown = session.say(line);
+        let shown = session.send(line);
         assert!(shown.contains("returned: 0x00"), "{line}: {shown}");
     }
     for user in ["alice", "bob"] {
@@ -68,7 +68,7 @@ fn the_example_of_approve_token_works_with_the_files_of_its_documentation() {
     let start = page.find("Token File Path").unwrap();
     let template = &page[start..start + page[start..].find("```").unwrap()];
     scratch.write("template", template);
-    let shown = session.say(last);
+    let shown = session.send(last);
     assert!(shown.contains("Cfm3ApproveToken returned: 0x00"), "{shown}");
 }
 
@@ -87,13 +87,13 @@ const RANGES: [(&str, &[&str], &[&str]); 6] = [
 fn the_ranges_that_the_hsm_looks_at_hold() {
     let scratch = Scratch::new();
     scratch.write("message", "to be signed");
-    let mut session = Live::start(&scratch, &["--ephemeral"]);
+    let mut session = Repl::start(&scratch, &["--ephemeral"]);
     for line in [LOGIN, "genECCKeyPair -i 2 -l x", "genRSAKeyPair -m 2048 -e 65537 -l x"] {
-        session.say(line);
+        session.send(line);
     }
     for (line, inside, outside) in RANGES {
         for value in inside.iter().chain(outside) {
-            let shown = session.say(&line.replace("{}", value));
+            let shown = session.send(&line.replace("{}", value));
             let done = shown.contains("returned: 0x00");
             assert_eq!(done, inside.contains(value), "{line} with {value}: {shown}");
         }
@@ -104,10 +104,10 @@ fn the_ranges_that_the_hsm_looks_at_hold() {
 fn the_iterations_of_a_password_based_key_are_1_to_10000() {
     let scratch = Scratch::new();
     scratch.write("cluster.toml", "fips_mode = false");
-    let mut session = Live::start(&scratch, &["--ephemeral", "--cluster", "cluster.toml"]);
-    session.say(LOGIN);
+    let mut session = Repl::start(&scratch, &["--ephemeral", "--cluster", "cluster.toml"]);
+    session.send(LOGIN);
     for (iterations, allowed) in [("0", false), ("1", true), ("10000", true), ("10001", false)] {
-        let shown = session.say(&format!("genPBEKey -l x -p x -s x -c {iterations}"));
+        let shown = session.send(&format!("genPBEKey -l x -p x -s x -c {iterations}"));
         assert_eq!(shown.contains("returned: 0x00"), allowed, "{iterations}: {shown}");
     }
 }

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 
 use crate::support::Scratch;
-use crate::support::terminal::run_expect;
+use crate::support::expect::run_expect;
 use clap::CommandFactory;
 use kmu::cli::Cli;
 use kmu::tools::key_mgmt_util::commands::COMMANDS;

@@ -15,7 +15,7 @@ const HASHES: [(&str, u32); 5] =
 
 /// One way to wrap: the mechanism's number, the handles that wrap and unwrap,
 /// and further options.
-struct Way {
+struct Method {
     tool: Tool,
     mechanism: u32,
     wrapping: usize,
@@ -31,41 +31,41 @@ struct Subject {
     handle: usize,
 }
 
-fn ways() -> Vec<Way> {
-    let mut ways = Vec::new();
-    let mut way = |tool, mechanism, wrapping, unwrapping, options: String| {
-        ways.push(Way { tool, mechanism, wrapping, unwrapping, options });
+fn methods() -> Vec<Method> {
+    let mut methods = Vec::new();
+    let mut method = |tool, mechanism, wrapping, unwrapping, options: String| {
+        methods.push(Method { tool, mechanism, wrapping, unwrapping, options });
     };
     for (index, key) in AES_LENGTHS.into_iter().enumerate() {
         let handle = 6 + index;
-        way(Tool::Rfc3394 { key, padded: true }, 4, handle, handle, String::new());
-        way(Tool::Rfc3394 { key, padded: false }, 5, handle, handle, String::new());
-        way(Tool::Rfc5649 { key }, 6, handle, handle, String::new());
+        method(Tool::Rfc3394 { key, padded: true }, 4, handle, handle, String::new());
+        method(Tool::Rfc3394 { key, padded: false }, 5, handle, handle, String::new());
+        method(Tool::Rfc5649 { key }, 6, handle, handle, String::new());
         // Tags of every length with one length of key.
         let tags: &[usize] = if key == 32 { &[4, 8, 12, 13, 14, 15, 16] } else { &[16] };
         for &tag in tags {
             let options = format!("-aad aad -tag_size {tag}");
-            way(Tool::LeadingGcm { key, tag }, 11, handle, handle, options.clone());
+            method(Tool::LeadingGcm { key, tag }, 11, handle, handle, options.clone());
             for vector in [12, 16] {
                 let options = format!("{options} -iv_file VECTOR");
-                way(Tool::Gcm { key, tag, vector }, 10, handle, handle, options);
+                method(Tool::Gcm { key, tag, vector }, 10, handle, handle, options);
             }
         }
     }
-    way(Tool::Tkw, 9, DES3, DES3, String::new());
+    method(Tool::Tkw, 9, DES3, DES3, String::new());
     for (index, bits) in RSA_BITS.into_iter().enumerate() {
         let (public, private) = (10 + 2 * index, 11 + 2 * index);
         for (hash, number) in HASHES {
             let options = format!("-t {number}");
-            way(Tool::Oaep { bits, hash }, 8, public, private, options.clone());
+            method(Tool::Oaep { bits, hash }, 8, public, private, options.clone());
             for fresh in AES_LENGTHS {
                 let tool = Tool::RsaAes { bits, hash, fresh };
-                way(tool, 7, public, private, options.clone());
+                method(tool, 7, public, private, options.clone());
             }
         }
-        way(Tool::Pkcs1 { bits }, 12, public, private, String::new());
+        method(Tool::Pkcs1 { bits }, 12, public, private, String::new());
     }
-    ways
+    methods
 }
 
 /// Whether the mechanism has blobs for this many bytes; the RSA ones must hold
@@ -150,15 +150,15 @@ fn plaintext(scratch: &Scratch, subject: &Subject) -> Vec<u8> {
 pub fn both_ways() -> usize {
     let scratch = Scratch::new();
     let (mut lines, subjects) = prepare(&scratch);
-    let ways = ways();
+    let methods = methods();
     let mut done = Vec::new();
     let mut handle = 14 + subjects.len();
     for subject in &subjects {
         let plaintext = plaintext(&scratch, subject);
-        for way in ways.iter().filter(|way| holds(way.tool, plaintext.len())) {
+        for method in methods.iter().filter(|method| holds(method.tool, plaintext.len())) {
             let at = done.len();
-            let Way { mechanism, wrapping, unwrapping, options, .. } = way;
-            let (blob, vector) = way.tool.seal(&scratch, &plaintext);
+            let Method { mechanism, wrapping, unwrapping, options, .. } = method;
+            let (blob, vector) = method.tool.seal(&scratch, &plaintext);
             scratch.write(&format!("{at}.theirs"), &blob);
             scratch.write(&format!("{at}.vector"), &vector);
             let (class, key_type) = (subject.class, subject.key_type);
@@ -172,16 +172,16 @@ pub fn both_ways() -> usize {
                 subject.handle
             );
             handle += 1;
-            done.push((way, subject, plaintext.clone()));
+            done.push((method, subject, plaintext.clone()));
         }
     }
     let output = session(&scratch, &lines);
-    for (at, (way, subject, plaintext)) in done.iter().enumerate() {
-        let what = format!("{:?} {}", way.tool, subject.file);
+    for (at, (method, subject, plaintext)) in done.iter().enumerate() {
+        let what = format!("{:?} {}", method.tool, subject.file);
         let opened = format!("{at}.opened");
         assert!(scratch.path(&opened).exists(), "{what}: {output}");
         assert_eq!(bytes(&scratch, &opened), bytes(&scratch, subject.file), "{what}");
-        if matches!(way.tool, Tool::Gcm { tag: 4, .. } | Tool::LeadingGcm { tag: 4, .. }) {
+        if matches!(method.tool, Tool::Gcm { tag: 4, .. } | Tool::LeadingGcm { tag: 4, .. }) {
             // Such a short tag can be read, but not written.
             assert!(!scratch.path(&format!("{at}.ours")).exists(), "{what}");
             continue;
@@ -189,9 +189,9 @@ pub fn both_ways() -> usize {
         let blob = bytes(&scratch, &format!("{at}.ours"));
         let drawn = format!("{at}.drawn");
         let vector =
-            if way.options.contains("VECTOR") { bytes(&scratch, &drawn) } else { Vec::new() };
+            if method.options.contains("VECTOR") { bytes(&scratch, &drawn) } else { Vec::new() };
         scratch.write("tool.expected", plaintext);
-        assert_eq!(way.tool.open(&scratch, &(blob, vector)), *plaintext, "{what}");
+        assert_eq!(method.tool.open(&scratch, &(blob, vector)), *plaintext, "{what}");
     }
     2 * done.len()
 }

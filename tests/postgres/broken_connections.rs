@@ -6,9 +6,9 @@ use std::thread;
 use std::time::Duration;
 
 use crate::proxy::{Commit, Proxy};
-use crate::support::dice::number_from_environment;
-use crate::support::live::{Live, code, found, wait_until};
 use crate::support::postgres::Server;
+use crate::support::repl::{Repl, code, found, wait_until};
+use crate::support::rng::env_or;
 use crate::support::{Scratch, handle};
 use kmu_hsm::settings::Settings;
 use kmu_hsm::store::Location;
@@ -20,29 +20,29 @@ const CLIENTS: usize = 4;
 /// with those on the last server.
 pub fn check(url: &str, schema: &str, last: &Server, happens: impl FnOnce()) {
     let is_over = AtomicBool::new(false);
-    let work = |client: usize, mut live: Live| {
+    let work = |client: usize, mut repl: Repl| {
         let mut reported = Vec::new();
         for number in 0.. {
             if is_over.load(Ordering::Relaxed) {
                 break;
             }
             let label = format!("c{client}-{number}");
-            let reply = live.say(&format!("genECCKeyPair -i 2 -l {label}"));
+            let reply = repl.send(&format!("genECCKeyPair -i 2 -l {label}"));
             if code(&reply) == 0 {
                 let half = |name| handle(&reply, name);
                 reported.push((label, [half("public key handle"), half("private key handle")]));
             }
         }
         // No client has to log in again.
-        assert_eq!(code(&live.say("findKey -l nothing")), 0);
-        (reported, live.longest)
+        assert_eq!(code(&repl.send("findKey -l nothing")), 0);
+        (reported, repl.longest)
     };
     let (mut reported, mut longest) = (Vec::new(), Duration::ZERO);
     thread::scope(|scope| {
         let clients: Vec<_> = (0..CLIENTS)
             .map(|client| {
-                let live = Live::logged_in(&Scratch::on_cluster(url), &[], "example_user");
-                scope.spawn(move || work(client, live))
+                let repl = Repl::logged_in(&Scratch::on_cluster(url), &[], "example_user");
+                scope.spawn(move || work(client, repl))
             })
             .collect();
         happens();
@@ -73,7 +73,7 @@ pub fn check(url: &str, schema: &str, last: &Server, happens: impl FnOnce()) {
 fn a_server_that_crashes_loses_nothing() {
     let server = Server::start("fsync = off\n");
     check(&server.url("a", ""), "kmu_a", &server, || {
-        for _ in 0..number_from_environment("KMU_RESTARTS", 3) {
+        for _ in 0..env_or("KMU_RESTARTS", 3) {
             thread::sleep(Duration::from_millis(300));
             server.control("stop");
             server.control("start");
@@ -87,7 +87,7 @@ fn connections_that_are_cut_lose_nothing() {
     let proxy = Proxy::start(server.port, Duration::ZERO);
     let url = format!("postgresql://kmu@127.0.0.1:{}/postgres?cluster=cut", proxy.port);
     check(&url, "kmu_cut", server, || {
-        for number in 0..number_from_environment("KMU_CUTS", 20) {
+        for number in 0..env_or("KMU_CUTS", 20) {
             thread::sleep(Duration::from_millis(50 + number * 7 % 50));
             proxy.cut();
         }
@@ -99,13 +99,13 @@ fn a_change_whose_end_nobody_has_seen_is_made_once() {
     let server = Server::common();
     let proxy = Proxy::start(server.port, Duration::ZERO);
     let url = format!("postgresql://kmu@127.0.0.1:{}/postgres?cluster=doubt", proxy.port);
-    let mut live = Live::logged_in(&Scratch::on_cluster(&url), &[], "example_user");
+    let mut repl = Repl::logged_in(&Scratch::on_cluster(&url), &[], "example_user");
     for commit in [Commit::NeverArrives, Commit::IsNotAnswered, Commit::NeverArrives] {
         proxy.lose(commit);
-        let reply = live.say("genSymKey -t 31 -s 16 -l one");
+        let reply = repl.send("genSymKey -t 31 -s 16 -l one");
         assert_eq!(code(&reply), 0, "{reply}");
     }
-    assert_eq!(found(&live.say("findKey -l one")), [6, 7, 8]);
+    assert_eq!(found(&repl.send("findKey -l one")), [6, 7, 8]);
 }
 
 #[test]
@@ -113,38 +113,38 @@ fn a_key_whose_handle_is_taken_while_the_connection_breaks_gets_another() {
     let server = Server::common();
     let proxy = Proxy::start(server.port, Duration::ZERO);
     let url = format!("postgresql://kmu@127.0.0.1:{}/postgres?cluster=overtaken", proxy.port);
-    let mut slow = Live::logged_in(&Scratch::on_cluster(&url), &[], "example_user");
+    let mut slow = Repl::logged_in(&Scratch::on_cluster(&url), &[], "example_user");
     let url = server.url("overtaken", "");
-    let mut fast = Live::logged_in(&Scratch::on_cluster(&url), &[], "example_user");
-    assert_eq!(handle(&slow.say("genSymKey -t 31 -s 16 -l session -sess"), "Key Handle"), 6);
+    let mut fast = Repl::logged_in(&Scratch::on_cluster(&url), &[], "example_user");
+    assert_eq!(handle(&slow.send("genSymKey -t 31 -s 16 -l session -sess"), "Key Handle"), 6);
     for line in ["genECCKeyPair -i 2 -l slow", "setAttribute -o 6 -a 1\n1"] {
         thread::scope(|scope| {
             let gate = proxy.close();
             proxy.lose(Commit::NeverArrives);
-            let slow = scope.spawn(|| slow.say(line));
+            let slow = scope.spawn(|| slow.send(line));
             wait_until(|| proxy.has_lost());
-            assert_eq!(code(&fast.say("genECCKeyPair -i 2 -l fast")), 0);
+            assert_eq!(code(&fast.send("genECCKeyPair -i 2 -l fast")), 0);
             drop(gate);
             let reply = slow.join().unwrap();
             assert_eq!(code(&reply), 0, "{reply}");
         });
     }
-    assert_eq!(found(&fast.say("findKey")), [6, 7, 8, 9, 10, 11, 12]);
+    assert_eq!(found(&fast.send("findKey")), [6, 7, 8, 9, 10, 11, 12]);
 }
 
 #[test]
 fn a_session_does_not_go_on_in_a_new_cluster() {
     let server = Server::common();
     let scratch = Scratch::on_cluster(&server.url("replaced", ""));
-    let mut old = Live::logged_in(&scratch, &[], "example_user");
+    let mut old = Repl::logged_in(&scratch, &[], "example_user");
     assert_eq!(scratch.run(&["cluster", "reset", "--yes"], "").status(), 0);
-    assert_ne!(code(&old.say("findKey")), 0);
-    let mut new = Live::logged_in(&scratch, &[], "example_user");
-    assert_eq!(handle(&new.say("genSymKey -t 31 -s 16 -l new"), "Key Handle"), 6);
+    assert_ne!(code(&old.send("findKey")), 0);
+    let mut new = Repl::logged_in(&scratch, &[], "example_user");
+    assert_eq!(handle(&new.send("genSymKey -t 31 -s 16 -l new"), "Key Handle"), 6);
     for line in ["findKey", "deleteKey -k 6", "genSymKey -t 31 -s 16 -l old"] {
-        assert_ne!(code(&old.say(line)), 0, "{line}");
+        assert_ne!(code(&old.send(line)), 0, "{line}");
     }
-    assert_eq!(found(&new.say("findKey")), [6]);
+    assert_eq!(found(&new.send("findKey")), [6]);
     assert!(old.finish().contains("was deleted: start kmu again"));
 }
 
@@ -154,15 +154,15 @@ fn a_further_connection_does_not_lead_to_a_new_cluster() {
     let url = server.url("renewed", "");
     let scratch = Scratch::on_cluster(&url);
     let location = Location::parse(url.as_ref()).unwrap();
-    let patience = Duration::from_secs(10);
-    let store = location.open(patience).unwrap();
+    let timeout = Duration::from_secs(10);
+    let store = location.open(timeout).unwrap();
     let cluster = Cluster::open(Settings::default(), store, Clock::System, None).unwrap();
     let _first = cluster.session().unwrap();
     assert_eq!(scratch.run(&["cluster", "reset", "--yes"], "").status(), 0);
     let is_refused =
         || matches!(cluster.session(), Err(StartError::Store(kmu_hsm::store::Error::Deleted(_))));
     assert!(is_refused());
-    assert!(!location.exists(patience).unwrap());
+    assert!(!location.exists(timeout).unwrap());
     assert_eq!(scratch.run(&["cluster", "init"], "").status(), 0);
     assert!(is_refused());
 }

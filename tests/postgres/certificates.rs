@@ -5,8 +5,8 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use crate::support::Scratch;
-use crate::support::live::Live;
 use crate::support::postgres::{Server, free_port};
+use crate::support::repl::Repl;
 
 /// Certificates as in PostgreSQL's manual: a self-signed one, and one with its own authority.
 const MANUAL: [&str; 2] = [
@@ -66,7 +66,7 @@ fn the_documented_certificate_proves_who_the_server_is() {
     }
     assert!(create(&server, "localhost", &known).contains("are public"));
     let url = format!("postgresql://kmu@localhost:{}/postgres?cluster=tls&{known}", server.port);
-    let _live = Live::start(&Scratch::on_cluster(&url), &[]);
+    let _live = Repl::start(&Scratch::on_cluster(&url), &[]);
     let encrypted = "SELECT bool_and(ssl) FROM pg_stat_ssl JOIN pg_stat_activity USING (pid)
                      WHERE application_name = 'kmu'";
     assert_eq!(server.sql(encrypted).trim(), "t");

@@ -6,9 +6,9 @@ use std::time::{Duration, Instant};
 use kmu_hsm::store::{KeyFilter, KeyIndex, KeyRow, Location};
 
 use crate::concurrency::mix;
-use crate::support::dice::number_from_environment;
-use crate::support::live::{Live, code, found};
 use crate::support::postgres::Server;
+use crate::support::repl::{Repl, code, found};
+use crate::support::rng::env_or;
 use crate::support::{Scratch, handle};
 
 #[test]
@@ -16,36 +16,36 @@ fn users_and_keys_of_one_machine_are_there_on_the_other() {
     let here = Scratch::on_postgres();
     let url = here.cluster().unwrap();
     let there = Scratch::on_cluster(url);
-    let mut officer = Live::officer(&here, &[]);
+    let mut officer = Repl::officer(&here, &[]);
     let question = "Do you want to continue(y/n)?";
-    assert!(officer.say_until("createUser CU carol carol_pwd", question).contains("CAUTION"));
-    let reply = officer.say("y");
+    assert!(officer.send_until("createUser CU carol carol_pwd", question).contains("CAUTION"));
+    let reply = officer.send("y");
     assert!(reply.contains("createUser success on server 2"), "{reply}");
 
-    let mut carol = Live::start(&there, &[]);
-    assert_eq!(code(&carol.say("loginHSM -u CU -s carol -p carol_pwd")), 0);
-    let key = handle(&carol.say("genECCKeyPair -i 2 -l hers"), "private key handle");
-    let mut again = Live::start(&here, &[]);
-    assert_eq!(code(&again.say("loginHSM -u CU -s carol -p carol_pwd")), 0);
+    let mut carol = Repl::start(&there, &[]);
+    assert_eq!(code(&carol.send("loginHSM -u CU -s carol -p carol_pwd")), 0);
+    let key = handle(&carol.send("genECCKeyPair -i 2 -l hers"), "private key handle");
+    let mut again = Repl::start(&here, &[]);
+    assert_eq!(code(&again.send("loginHSM -u CU -s carol -p carol_pwd")), 0);
     here.write("message", "message");
     let sign = format!("sign -f message -k {key} -m 17 -out signature");
-    assert_eq!(code(&again.say(&sign)), 0);
+    assert_eq!(code(&again.send(&sign)), 0);
     there.write("message", "message");
     std::fs::copy(here.path("signature"), there.path("signature")).unwrap();
     let verify = format!("verify -f message -s signature -k {} -m 17", key - 1);
-    assert_eq!(code(&carol.say(&verify)), 0);
+    assert_eq!(code(&carol.send(&verify)), 0);
 
-    assert_eq!(code(&carol.say(&format!("deleteKey -k {key}"))), 0);
-    assert_eq!(code(&carol.say(&format!("deleteKey -k {}", key - 1))), 0);
+    assert_eq!(code(&carol.send(&format!("deleteKey -k {key}"))), 0);
+    assert_eq!(code(&carol.send(&format!("deleteKey -k {}", key - 1))), 0);
     // A user who is deleted on one machine is unknown on the other at once.
-    let reply = officer.say("deleteUser CU carol");
+    let reply = officer.send("deleteUser CU carol");
     assert!(reply.contains("deleteUser success on server 2"), "{reply}");
-    assert_eq!(code(&carol.say("findKey")), 0xa0);
+    assert_eq!(code(&carol.send("findKey")), 0xa0);
 }
 
 #[test]
 fn sixteen_machines_lose_nothing_and_make_nothing_twice() {
-    let time = Duration::from_secs(number_from_environment("KMU_SECONDS", 5));
+    let time = Duration::from_secs(env_or("KMU_SECONDS", 5));
     let begin = Instant::now();
     let commands = mix(&Scratch::on_postgres(), 16, |_| begin.elapsed() > time);
     assert!(commands > 16);

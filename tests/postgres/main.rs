@@ -19,8 +19,8 @@ mod library;
 mod machines;
 mod round_trips;
 mod server_settings;
-#[path = "../session/set_up_guides.rs"]
-mod set_up_guides;
+#[path = "../session/setup_guides.rs"]
+mod setup_guides;
 #[path = "../trust/state.rs"]
 mod state;
 mod tampering;

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use crate::proxy::Proxy;
-use crate::support::live::{Live, code};
 use crate::support::postgres::Server;
+use crate::support::repl::{Repl, code};
 use crate::support::{LOGIN, Scratch};
 
 #[test]
@@ -13,7 +13,7 @@ fn the_commonest_commands_take_few_trips() {
     let proxy = Proxy::start(server.port, Duration::ZERO);
     let url = format!("postgresql://kmu@127.0.0.1:{}/postgres?cluster=trips", proxy.port);
     let scratch = Scratch::on_cluster(&url);
-    let mut live = Live::start(&scratch, &[]);
+    let mut repl = Repl::start(&scratch, &[]);
     proxy.trips();
     for (line, expected) in [
         (LOGIN, 2),
@@ -22,7 +22,7 @@ fn the_commonest_commands_take_few_trips() {
         ("findKey -l two", 1),
         ("findSingleKey -k 6", 1),
     ] {
-        let reply = live.say(line);
+        let reply = repl.send(line);
         assert_eq!(code(&reply), 0, "{reply}");
         assert_eq!(proxy.trips(), expected, "{line}");
     }

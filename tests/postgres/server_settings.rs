@@ -4,14 +4,14 @@ use std::thread;
 
 use crate::broken_connections::check;
 use crate::support::Scratch;
-use crate::support::live::{Live, code, wait_until};
 use crate::support::postgres::Server;
+use crate::support::repl::{Repl, code, wait_until};
 
 #[test]
 fn a_change_waits_for_others_longer_than_a_statement_may_take() {
     let server = Server::common();
     let url = server.url("patient", "&options=-c%20statement_timeout%3D100");
-    let mut live = Live::logged_in(&Scratch::on_cluster(&url), &[], "example_user");
+    let mut repl = Repl::logged_in(&Scratch::on_cluster(&url), &[], "example_user");
     thread::scope(|scope| {
         scope.spawn(|| {
             server.sql(
@@ -20,7 +20,7 @@ fn a_change_waits_for_others_longer_than_a_statement_may_take() {
         });
         let asleep = "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'";
         wait_until(|| !server.sql(asleep).is_empty());
-        let reply = live.say("genSymKey -t 31 -s 16 -l one");
+        let reply = repl.send("genSymKey -t 31 -s 16 -l one");
         assert_eq!(code(&reply), 0, "{reply}");
     });
 }
@@ -29,13 +29,13 @@ fn a_change_waits_for_others_longer_than_a_statement_may_take() {
 fn a_session_that_the_server_ended_goes_on() {
     let server = Server::common();
     let url = server.url("idle", "&application_name=idle&options=-c%20idle_session_timeout%3D50");
-    for patience in ["10000", "0"] {
-        let options = ["--lock-timeout", patience];
-        let mut live = Live::logged_in(&Scratch::on_cluster(&url), &options, "example_user");
+    for timeout in ["10000", "0"] {
+        let options = ["--lock-timeout", timeout];
+        let mut repl = Repl::logged_in(&Scratch::on_cluster(&url), &options, "example_user");
         for line in ["findKey", "genSymKey -t 31 -s 16 -l one", "findKey"] {
             let open = "SELECT 1 FROM pg_stat_activity WHERE application_name = 'idle'";
             wait_until(|| server.sql(open).is_empty());
-            let reply = live.say(line);
+            let reply = repl.send(line);
             assert_eq!(code(&reply), 0, "{line}: {reply}");
         }
     }

@@ -1,7 +1,7 @@
 //! Changes by others who can write to the database, and kmu's reactions.
 
-use crate::support::live::code;
 use crate::support::postgres::Server;
+use crate::support::repl::code;
 use crate::support::{LOGIN, Scratch};
 
 /// The code for a stored record that differs from the one that kmu wrote.
@@ -58,7 +58,7 @@ fn changed_rows_are_noticed() {
 fn a_later_format_is_refused_and_left_alone() {
     let server = Server::common();
     let scratch = Scratch::on_cluster(&server.url("later", ""));
-    let mut live = crate::support::live::Live::logged_in(&scratch, &[], "example_user");
+    let mut repl = crate::support::repl::Repl::logged_in(&scratch, &[], "example_user");
     let rows =
         || server.sql("SET search_path = kmu_later; SELECT * FROM users; SELECT * FROM blobs");
     let before = rows();
@@ -67,6 +67,6 @@ fn a_later_format_is_refused_and_left_alone() {
     assert_eq!(finished.status(), 255);
     assert!(finished.stderr().contains("format 99"), "{}", finished.stderr());
     // A session that began before the change writes nothing either.
-    assert_ne!(code(&live.say("genSymKey -t 31 -s 16 -l a")), 0);
+    assert_ne!(code(&repl.send("genSymKey -t 31 -s 16 -l a")), 0);
     assert_eq!(rows(), before);
 }

@@ -14,8 +14,8 @@ use std::path::{Path, PathBuf};
 
 use serde_json::{Deserializer, Value};
 
-use crate::support::live::Live;
 use crate::support::postgres::Server;
+use crate::support::repl::Repl;
 use crate::support::{LOGIN, Scratch, keys};
 
 /// A cluster: its folder, and the file of the state.
@@ -175,9 +175,9 @@ fn certificates_of_format_1_stay_the_same() {
 #[test]
 fn registered_keys_still_approve() {
     let scratch = restore(FORMAT_2);
-    let mut session = Live::start(&scratch, &OPTIONS);
-    session.say(LOGIN);
-    session.say("getToken -n 5 -k 20 -u example_user -f token");
+    let mut session = Repl::start(&scratch, &OPTIONS);
+    session.send(LOGIN);
+    session.send("getToken -n 5 -k 20 -u example_user -f token");
     let token = std::fs::read(scratch.path("token")).unwrap();
     let mut template = String::from(
         "Token File Path = ;\nMulti Token File Path = token;\nNumber of Approvals = 2;\n",
@@ -188,9 +188,9 @@ fn registered_keys_still_approve() {
             &format!("Approver Type = 1;\nApprover Name = {user};\nApproval File = {user};\n");
     }
     scratch.write("template", template);
-    let approved = session.say("approveToken -af template");
+    let approved = session.send("approveToken -af template");
     assert!(approved.contains("returned: 0x00"), "{approved}");
-    let signed = session.say("sign -f message -k 20 -m 18 -out signature");
+    let signed = session.send("sign -f message -k 20 -m 18 -out signature");
     assert!(signed.contains("Cfm3Sign returned: 0x00"), "{signed}");
 }
 

@@ -1,16 +1,16 @@
 //! Accounts that change while somebody uses them, and passwords that can't be any. The tests of
 //! databases run these, too.
 
-use crate::support::live::{Live, code};
+use crate::support::repl::{Repl, code};
 use crate::support::{Finished, LOGIN, Scratch};
 
 /// A cluster as delivered, and its first officer in two prompts.
-fn new_cluster() -> (Scratch, [Live; 2]) {
+fn new_cluster() -> (Scratch, [Repl; 2]) {
     let scratch = crate::new_scratch();
     scratch.run(&["cluster", "init", "--factory"], "").succeeded();
     let officers = [(); 2].map(|()| {
-        let mut officer = Live::at_officers_prompt(&scratch, &[]);
-        let reply = officer.say("loginHSM PRECO admin password");
+        let mut officer = Repl::mgmt_util(&scratch, &[]);
+        let reply = officer.send("loginHSM PRECO admin password");
         assert!(reply.contains("loginHSM success on server 2"), "{reply}");
         officer
     });
@@ -20,9 +20,9 @@ fn new_cluster() -> (Scratch, [Live; 2]) {
 #[test]
 fn the_first_officer_manages_the_cluster_from_the_new_password_on() {
     let (scratch, [mut first, mut second]) = new_cluster();
-    let refused = first.say("createUser CU carol carol_pwd\ny\nA");
+    let refused = first.send("createUser CU carol carol_pwd\ny\nA");
     assert!(refused.contains("createUser failed"), "{refused}");
-    let changed = first.say("changePswd PRECO admin officer_pwd\ny");
+    let changed = first.send("changePswd PRECO admin officer_pwd\ny");
     assert!(changed.contains("changePswd success on server 2"), "{changed}");
     // The other prompt has the same user.
     for (officer, user) in [(&mut first, "carol"), (&mut second, "dave")] {
@@ -30,19 +30,19 @@ fn the_first_officer_manages_the_cluster_from_the_new_password_on() {
             &format!("createUser CU {user} {user}_pwd\ny"),
             &format!("changePswd CU {user} {user}_password\ny"),
         ] {
-            let reply = officer.say(line);
+            let reply = officer.send(line);
             assert!(reply.contains("success on server 2"), "{line}: {reply}");
         }
-        assert!(officer.say("getMValue 3").contains("on server 2 : [1]"));
-        let mut live = Live::start(&scratch, &[]);
+        assert!(officer.send("getMValue 3").contains("on server 2 : [1]"));
+        let mut repl = Repl::start(&scratch, &[]);
         let login = format!("loginHSM -u CU -s {user} -p {user}_password");
-        assert_eq!(code(&live.say(&login)), 0);
+        assert_eq!(code(&repl.send(&login)), 0);
     }
     // The officer's own password can change again, in each prompt.
     for (officer, user) in [(&mut second, "carol"), (&mut first, "dave")] {
-        let reply = officer.say(&format!("changePswd CO admin after_{user}\ny"));
+        let reply = officer.send(&format!("changePswd CO admin after_{user}\ny"));
         assert!(reply.contains("changePswd success on server 2"), "{reply}");
-        let reply = officer.say(&format!("deleteUser CU {user}"));
+        let reply = officer.send(&format!("deleteUser CU {user}"));
         assert!(reply.contains("deleteUser success on server 2"), "{reply}");
     }
 }

@@ -6,7 +6,7 @@ use std::process::Stdio;
 
 use serde_json::Value;
 
-use crate::support::live::Live;
+use crate::support::repl::Repl;
 use crate::support::{Finished, Scratch};
 
 const ALICE: &str = "loginHSM -u CU -s alice -p example_pwd";
@@ -212,9 +212,9 @@ fn a_reader_follows_the_log_until_nobody_reads_its_output() {
 #[test]
 fn a_killed_program_leaves_the_events_of_what_it_did() {
     let scratch = machine();
-    let mut session = Live::start(&scratch, &["--cluster", "cluster.toml"]);
-    session.say(ALICE);
-    session.say("genSymKey -t 31 -s 32 -l a");
+    let mut session = Repl::start(&scratch, &["--cluster", "cluster.toml"]);
+    session.send(ALICE);
+    session.send("genSymKey -t 31 -s 32 -l a");
     session.kill();
     let expected = ["CN_LOGIN (0xd) alice", "CN_INSERT_MASKED_OBJECT_USER (0xf1) 6"];
     assert_eq!(events(&scratch, 1, &mut 0), expected);

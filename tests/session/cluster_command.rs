@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use crate::support::live::Live;
+use crate::support::repl::Repl;
 use crate::support::{Finished, LOGIN, Scratch, keys};
 
 fn cluster(scratch: &Scratch, arguments: &[&str], input: &str) -> Finished {
@@ -302,11 +302,11 @@ fn reset_refuses_what_is_no_state() {
 #[test]
 fn reset_refuses_a_cluster_that_is_in_use() {
     let scratch = Scratch::new();
-    let mut session = Live::start(&scratch, &["--state", "s"]);
-    session.say(LOGIN);
+    let mut session = Repl::start(&scratch, &["--state", "s"]);
+    session.send(LOGIN);
     let finished = cluster(&scratch, &["reset", "--yes"], "");
     assert_eq!(refused(&finished), "kmu: another process is using the cluster\n");
-    assert!(session.say("genECCKeyPair -i 2 -l x").contains("private key handle: 7"));
+    assert!(session.send("genECCKeyPair -i 2 -l x").contains("private key handle: 7"));
     session.finish();
     cluster(&scratch, &["reset", "--yes"], "").succeeded();
 }

@@ -5,7 +5,7 @@ use std::fs::OpenOptions;
 use std::io::Write;
 use std::path::Path;
 
-use crate::support::live::{Live, code, found};
+use crate::support::repl::{Repl, code, found};
 use crate::support::{LOGIN, Scratch};
 use kmu::tools::find_command;
 use kmu_cluster_setup::fault_words;
@@ -31,17 +31,17 @@ fn a_node_goes_and_comes_back_while_two_sessions_run() {
     let scratch = Scratch::new();
     let faults = scratch.path("faults");
     let options = ["--state", "state", "--faults", "faults"];
-    let mut one = Live::logged_in(&scratch, &options, "example_user");
-    let mut other = Live::logged_in(&scratch, &options, "alice");
+    let mut one = Repl::logged_in(&scratch, &options, "example_user");
+    let mut other = Repl::logged_in(&scratch, &options, "alice");
     append(&faults, "node 1 down");
-    let made = one.say("genECCKeyPair -i 2 -l x");
+    let made = one.send("genECCKeyPair -i 2 -l x");
     assert_eq!((code(&made), node(&made, 1), node(&made, 2)), (0, 0x3000_0085, 0));
     for session in [&mut one, &mut other] {
-        assert_eq!(node(&session.say("findSingleKey -k 6"), 1), 0x3000_0085);
+        assert_eq!(node(&session.send("findSingleKey -k 6"), 1), 0x3000_0085);
     }
     append(&faults, "node 1 up");
     for session in [&mut one, &mut other] {
-        assert_eq!(node(&session.say("findSingleKey -k 6"), 1), 0);
+        assert_eq!(node(&session.send("findSingleKey -k 6"), 1), 0);
     }
     let errors = one.finish();
     assert_eq!(errors, "kmu: the faults file faults doesn't exist yet\n");
@@ -52,14 +52,14 @@ fn each_session_uses_up_its_own_faults_and_a_new_line_is_a_new_fault() {
     let scratch = Scratch::new();
     let faults = scratch.write("faults", "genSymKey: code 0xbc\n");
     let options = ["--state", "state", "--faults", "faults"];
-    let mut one = Live::logged_in(&scratch, &options, "example_user");
-    let mut other = Live::logged_in(&scratch, &options, "alice");
-    assert_eq!((code(&one.say(MADE)), code(&one.say(MADE))), (0xbc, 0));
+    let mut one = Repl::logged_in(&scratch, &options, "example_user");
+    let mut other = Repl::logged_in(&scratch, &options, "alice");
+    assert_eq!((code(&one.send(MADE)), code(&one.send(MADE))), (0xbc, 0));
     append(&faults, "genSymKey: code 0xbc");
-    assert_eq!((code(&one.say(MADE)), code(&one.say(MADE))), (0xbc, 0));
-    let codes: Vec<_> = (0..3).map(|_| code(&other.say(MADE))).collect();
+    assert_eq!((code(&one.send(MADE)), code(&one.send(MADE))), (0xbc, 0));
+    let codes: Vec<_> = (0..3).map(|_| code(&other.send(MADE))).collect();
     assert_eq!(codes, [0xbc, 0xbc, 0]);
-    assert_eq!(found(&one.say("findKey")).len(), 2);
+    assert_eq!(found(&one.send("findKey")).len(), 2);
 }
 
 #[test]
@@ -67,13 +67,13 @@ fn a_damaged_file_is_reported_once_and_the_last_good_one_holds() {
     let scratch = Scratch::new();
     let faults = scratch.write("faults", "# one node is down\n\nnode 1 down\n");
     let mut session =
-        Live::logged_in(&scratch, &["--ephemeral", "--faults", "faults"], "example_user");
+        Repl::logged_in(&scratch, &["--ephemeral", "--faults", "faults"], "example_user");
     append(&faults, "node 1 sideways");
     for _ in 0..3 {
-        assert_eq!(node(&session.say(MADE), 1), 0x3000_0085);
+        assert_eq!(node(&session.send(MADE), 1), 0x3000_0085);
     }
     std::fs::remove_file(&faults).unwrap();
-    assert_eq!(node(&session.say(MADE), 1), 0);
+    assert_eq!(node(&session.send(MADE), 1), 0);
     assert_eq!(
         session.finish(),
         "kmu: faults file faults: line 4: unknown word \"sideways\"; expected up, \
@@ -91,19 +91,19 @@ fn the_cluster_file_is_followed_too() {
     };
     cluster("");
     let mut session =
-        Live::logged_in(&scratch, &["--ephemeral", "--cluster", "cluster.toml"], "example_user");
-    assert_eq!(node(&session.say(MADE), 1), 0);
+        Repl::logged_in(&scratch, &["--ephemeral", "--cluster", "cluster.toml"], "example_user");
+    assert_eq!(node(&session.send(MADE), 1), 0);
     cluster("read_only = true\n");
-    assert_eq!(node(&session.say(MADE), 1), 0xad);
+    assert_eq!(node(&session.send(MADE), 1), 0xad);
     // The earlier key is still there; the refused one is not.
-    assert_eq!(node(&session.say("findSingleKey -k 6"), 1), 0);
-    assert_eq!(node(&session.say("findSingleKey -k 7"), 1), 0xa8);
+    assert_eq!(node(&session.send("findSingleKey -k 6"), 1), 0);
+    assert_eq!(node(&session.send("findSingleKey -k 7"), 1), 0xa8);
     cluster("");
-    assert_eq!(node(&session.say("findSingleKey -k 7"), 1), 0);
+    assert_eq!(node(&session.send("findSingleKey -k 7"), 1), 0);
     let text = scratch.read("cluster.toml").replace("[]", "['findSingleKey: node 1 down']");
     scratch.write("cluster.toml", text);
-    assert_eq!(node(&session.say("findSingleKey -k 7"), 1), 0x3000_0085);
-    assert_eq!(node(&session.say("findSingleKey -k 7"), 1), 0);
+    assert_eq!(node(&session.send("findSingleKey -k 7"), 1), 0x3000_0085);
+    assert_eq!(node(&session.send("findSingleKey -k 7"), 1), 0);
     assert_eq!(session.finish(), "");
 }
 
@@ -113,14 +113,14 @@ fn older_tables_of_faults_are_followed_while_a_session_runs() {
     let table = "[[fault]]\non = \"genSymKey\"\ncode = 0xbc\ntimes = 2\n";
     scratch.write("cluster.toml", table);
     let mut session =
-        Live::logged_in(&scratch, &["--ephemeral", "--cluster", "cluster.toml"], "example_user");
-    assert_eq!(code(&session.say(MADE)), 0xbc);
+        Repl::logged_in(&scratch, &["--ephemeral", "--cluster", "cluster.toml"], "example_user");
+    assert_eq!(code(&session.send(MADE)), 0xbc);
     // The same fault in its new form is the same fault: one of two is left.
     scratch.write("cluster.toml", "faults = ['genSymKey: code 0xbc times 2']\n");
-    assert_eq!((code(&session.say(MADE)), code(&session.say(MADE))), (0xbc, 0));
+    assert_eq!((code(&session.send(MADE)), code(&session.send(MADE))), (0xbc, 0));
     let table = table.replace("0xbc", "0xbd");
     scratch.write("cluster.toml", format!("faults = ['genSymKey: code 0xbe']\n{table}"));
-    let codes: Vec<_> = (0..4).map(|_| code(&session.say(MADE))).collect();
+    let codes: Vec<_> = (0..4).map(|_| code(&session.send(MADE))).collect();
     assert_eq!(codes, [0xbe, 0xbd, 0xbd, 0]);
     assert_eq!(session.finish(), "");
 }
@@ -161,13 +161,13 @@ fn two_generators_ask_the_partition_before_they_show_their_help() {
                  loginStatus\n";
     let arguments = ["--ephemeral", "--faults", "faults"];
     scratch.write("faults", "");
-    let mut live = Live::start(&scratch, &arguments);
+    let mut repl = Repl::start(&scratch, &arguments);
     scratch.write("faults", "unreachable\n");
     let lost = "\n        Cfm3GetPartitionInfo returned: 0x40000040 : \
                 LIQUIDSECURITY: Daemon socket connection error\n";
     let missing =
         format!("\n        Error: Public exponant (-e) is missing or invalid input passed\n{lost}");
-    let replies: Vec<_> = lines.lines().map(|line| live.say(line)).collect();
+    let replies: Vec<_> = lines.lines().map(|line| repl.send(line)).collect();
     assert_eq!(replies[..3], [lost, &missing, lost]);
     assert!(replies[3].contains("Syntax: genECCKeyPair"));
     // The modulus is checked after that, and by genDSAKeyPair the other flags, too.
@@ -178,64 +178,64 @@ fn two_generators_ask_the_partition_before_they_show_their_help() {
         ("genDSAKeyPair -m 1 -l x -timeout 1 -sess -u 4", ""),
         ("genDSAKeyPair -m 1 -timeout 1", "\n        Error: Key label (-l) is missing.\n"),
     ] {
-        assert_eq!(live.say(line), format!("{said}{lost}"), "{line}");
+        assert_eq!(repl.send(line), format!("{said}{lost}"), "{line}");
     }
     let status = "\n        Cfm3GetLoginStatus Failure: 0x40000040 : \
                   LIQUIDSECURITY: Daemon socket connection error\n";
     assert_eq!(replies[4], status);
     // A fault of signatures doesn't affect the request for the key's type before it.
     scratch.write("faults", "sign: code 0xbc\nsign: down\n");
-    live.say(LOGIN);
-    live.say("genECCKeyPair -i 2 -l x");
+    repl.send(LOGIN);
+    repl.send("genECCKeyPair -i 2 -l x");
     scratch.write("message", "x");
     let sign = "sign -f message -k 7 -m 17 -out signature";
-    let reply = live.say(sign);
+    let reply = repl.send(sign);
     assert!(reply.starts_with("\n        Cfm3Sign returned: 0xbc : "), "{reply}");
-    let reply = live.say(sign);
+    let reply = repl.send(sign);
     assert!(reply.starts_with("Cfm3GetAttribute to get key type failed 1073741888 : "), "{reply}");
-    assert!(live.say(sign).contains("Cfm3Sign returned: 0x00 : "));
-    live.say("logoutHSM");
+    assert!(repl.send(sign).contains("Cfm3Sign returned: 0x00 : "));
+    repl.send("logoutHSM");
     // Faults affect these, too.
     scratch.write("faults", "loginStatus: code 0x82\n");
     let faulty = "\n        Cfm3GetLoginStatus Failure: 0x82 : \
                   HSM Error: Invalid command in the current state/configuration\n";
-    assert_eq!(live.say("loginStatus"), faulty);
-    assert_eq!(live.say("loginStatus"), "\n        No user has logged-in\n");
+    assert_eq!(repl.send("loginStatus"), faulty);
+    assert_eq!(repl.send("loginStatus"), "\n        No user has logged-in\n");
 }
 
 #[test]
 fn with_a_virtual_clock_what_was_made_before_a_change_is_told_from_what_was_made_after() {
     let scratch = Scratch::new();
     let options = ["--ephemeral", "--faults", "faults", "--clock", "virtual"];
-    let mut session = Live::logged_in(&scratch, &options, "example_user");
-    assert_eq!(code(&session.say(&format!("{MADE} -sess"))), 0);
-    assert_eq!(code(&session.say(MADE)), 0);
+    let mut session = Repl::logged_in(&scratch, &options, "example_user");
+    assert_eq!(code(&session.send(&format!("{MADE} -sess"))), 0);
+    assert_eq!(code(&session.send(MADE)), 0);
     scratch.write("faults", "node 1 read_only");
-    assert_eq!(code(&session.say(MADE)), 0);
-    assert_eq!(node(&session.say("findSingleKey -k 7"), 1), 0);
-    assert_eq!(node(&session.say("findSingleKey -k 8"), 1), 0xa8);
+    assert_eq!(code(&session.send(MADE)), 0);
+    assert_eq!(node(&session.send("findSingleKey -k 7"), 1), 0);
+    assert_eq!(node(&session.send("findSingleKey -k 8"), 1), 0xa8);
     scratch.write("faults", "node 0 down");
-    assert_eq!(code(&session.say("findSingleKey -k 6")), 0xa8, "its node is down");
+    assert_eq!(code(&session.send("findSingleKey -k 6")), 0xa8, "its node is down");
     scratch.write("faults", "");
-    assert_eq!(code(&session.say("findSingleKey -k 6")), 0xa8, "and has forgotten it");
-    assert_eq!(found(&session.say("findKey")), [7, 8]);
+    assert_eq!(code(&session.send("findSingleKey -k 6")), 0xa8, "and has forgotten it");
+    assert_eq!(found(&session.send("findKey")), [7, 8]);
 }
 
 #[test]
 fn the_daemon_is_lost_and_back_while_a_session_runs() {
     let scratch = Scratch::new();
     let mut session =
-        Live::logged_in(&scratch, &["--ephemeral", "--faults", "faults"], "example_user");
-    assert_eq!(code(&session.say(MADE)), 0);
+        Repl::logged_in(&scratch, &["--ephemeral", "--faults", "faults"], "example_user");
+    assert_eq!(code(&session.send(MADE)), 0);
     scratch.write("faults", "unreachable");
     for command in [MADE, "findKey", "getKeyInfo -k 6", "deleteKey -k 6", "listUsers", "logoutHSM"]
     {
-        let reply = session.say(command);
+        let reply = session.send(command);
         assert_eq!(code(&reply), DAEMON_LOST, "{reply}");
         assert!(!reply.contains("Cluster Error Status"), "{reply}");
     }
     scratch.write("faults", "unreachable\nreachable");
-    assert_eq!(found(&session.say("findKey")), [6]);
+    assert_eq!(found(&session.send("findKey")), [6]);
 }
 
 #[test]
@@ -314,11 +314,11 @@ fn tools_ignore_the_lines_for_programs() {
 fn a_lost_session_takes_the_login_and_the_session_keys_along() {
     let scratch = Scratch::new();
     let options = ["--ephemeral", "--fault", "findKey: session lost"];
-    let mut live = Live::logged_in(&scratch, &options, "example_user");
-    assert_eq!((code(&live.say(MADE)), code(&live.say(&format!("{MADE} -sess")))), (0, 0));
-    assert_eq!(["findKey", "findKey", LOGIN].map(|line| code(&live.say(line))), [0x90, 0xa0, 0]);
-    assert_eq!(found(&live.say("findKey")), [6]);
-    assert!(live.finish().starts_with("kmu: a fault line has ended the session: log in again\n"));
+    let mut repl = Repl::logged_in(&scratch, &options, "example_user");
+    assert_eq!((code(&repl.send(MADE)), code(&repl.send(&format!("{MADE} -sess")))), (0, 0));
+    assert_eq!(["findKey", "findKey", LOGIN].map(|line| code(&repl.send(line))), [0x90, 0xa0, 0]);
+    assert_eq!(found(&repl.send("findKey")), [6]);
+    assert!(repl.finish().starts_with("kmu: a fault line has ended the session: log in again\n"));
 }
 
 #[test]

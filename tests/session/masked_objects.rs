@@ -1,7 +1,7 @@
 //! Masked objects: a key with everything that belongs to it goes out and comes
 //! back on its own cluster, and nowhere else.
 
-use crate::support::live::Live;
+use crate::support::repl::Repl;
 use crate::support::{LOGIN, Scratch};
 
 fn run(scratch: &Scratch, state: &str, lines: &str) -> String {
@@ -68,8 +68,8 @@ fn only_the_owner_masks_and_inserts() {
 fn a_trust_that_an_officer_withdrew_does_not_come_back() {
     let scratch = Scratch::new();
     run(&scratch, "one", "genSymKey -t 31 -s 32 -l x");
-    let mut officer = Live::officer(&scratch, &["--state", "one"]);
-    let mut trust = |value| officer.say(&format!("setAttribute 6 134 {value}\ny"));
+    let mut officer = Repl::officer(&scratch, &["--state", "one"]);
+    let mut trust = |value| officer.send(&format!("setAttribute 6 134 {value}\ny"));
     assert!(trust(1).contains("setAttribute success on server 2"));
     let look = "getAttribute -o 6 -a 134 -out trusted\nextractMaskedObject -o 6 -out object";
     run(&scratch, "one", look);

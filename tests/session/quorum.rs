@@ -1,6 +1,6 @@
 //! Quorum tokens: approvals that permit the use of a guarded key, and invalid ones.
 
-use crate::support::live::Live;
+use crate::support::repl::Repl;
 use crate::support::{LOGIN, Scratch, keys, user_entry};
 
 /// Users 1 to 7. The keys of the tests are not shared with trent and dave, and carol has no public
@@ -37,16 +37,16 @@ impl Quorum {
     }
 
     /// A session of a user in a process of its own.
-    fn session(&self, user: &str) -> Live {
+    fn session(&self, user: &str) -> Repl {
         let arguments = ["--cluster", "cluster.toml", "--clock", "virtual"];
-        Live::logged_in(&self.scratch, &arguments, user)
+        Repl::logged_in(&self.scratch, &arguments, user)
     }
 
     /// A session of example_user with a key that several users share: handles 6 and 7.
-    fn with_key(&self, m_value: u8) -> Live {
+    fn with_key(&self, m_value: u8) -> Repl {
         let mut session = self.session("example_user");
         let output =
-            session.say(&format!("genECCKeyPair -i 2 -l guarded -u 2,3,4 -m_value {m_value}"));
+            session.send(&format!("genECCKeyPair -i 2 -l guarded -u 2,3,4 -m_value {m_value}"));
         assert!(output.contains("private key handle: 7"), "{output}");
         session
     }
@@ -95,30 +95,30 @@ fn succeeded(output: &str) -> bool {
 fn two_of_four_users_approve_one_signature_and_no_second_one() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
-    assert!(session.say(SIGN).contains(QUORUM_NOT_MET));
-    let output = session.say(&get(7, 5, "token"));
+    assert!(session.send(SIGN).contains(QUORUM_NOT_MET));
+    let output = session.send(&get(7, 5, "token"));
     assert!(output.contains("Cfm3GetToken returned: 0x00 : HSM Return: SUCCESS\n\n        Token "));
     assert!(output.contains("        Service         : 5 - USE_KEY\n"), "{output}");
     assert!(output.contains("        Approvals       : 0 of 2\n"), "{output}");
     assert_eq!(std::fs::read(quorum.scratch.path("token")).unwrap().len(), 96);
-    assert!(session.say(SIGN).contains(QUORUM_NOT_MET));
+    assert!(session.send(SIGN).contains(QUORUM_NOT_MET));
 
     // The requester's own approval counts as one.
-    let output = session.say(&quorum.approval("token", &["example_user"]));
+    let output = session.send(&quorum.approval("token", &["example_user"]));
     assert!(output.contains("Cfm3ApproveToken returned: 0x00"), "{output}");
-    assert!(session.say(SIGN).contains(QUORUM_NOT_MET));
-    assert!(session.say("listTokens").contains("Approvals       : 1 of 2\n"));
+    assert!(session.send(SIGN).contains(QUORUM_NOT_MET));
+    assert!(session.send("listTokens").contains("Approvals       : 1 of 2\n"));
 
-    assert!(succeeded(&session.say(&quorum.approval("token", &["alice"]))));
-    assert!(session.say("listTokens").contains("Approvals       : 2 of 2\n"));
-    let output = session.say(SIGN);
+    assert!(succeeded(&session.send(&quorum.approval("token", &["alice"]))));
+    assert!(session.send("listTokens").contains("Approvals       : 2 of 2\n"));
+    let output = session.send(SIGN);
     assert!(output.contains("Cfm3Sign returned: 0x00"), "{output}");
-    let check = session.say("verify -f message -s signature -k 6 -m 17");
+    let check = session.send("verify -f message -s signature -k 6 -m 17");
     assert!(check.contains("Cfm3Verify returned: 0x00"), "{check}");
 
-    assert!(session.say(SIGN).contains(QUORUM_NOT_MET), "the token is used up");
-    assert!(session.say("listTokens").contains("no tokens found\n"));
-    let output = session.say(&quorum.approval("token", &["bob"]));
+    assert!(session.send(SIGN).contains(QUORUM_NOT_MET), "the token is used up");
+    assert!(session.send("listTokens").contains("no tokens found\n"));
+    let output = session.send(&quorum.approval("token", &["bob"]));
     assert!(output.contains("Cfm3ApproveToken returned: 0xc2"), "{output}");
 }
 
@@ -126,17 +126,17 @@ fn two_of_four_users_approve_one_signature_and_no_second_one() {
 fn three_approvals_gather_over_several_processes() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(3);
-    assert!(succeeded(&session.say(&get(7, 5, "token"))));
-    assert!(succeeded(&session.say(&quorum.approval("token", &["alice"]))));
+    assert!(succeeded(&session.send(&get(7, 5, "token"))));
+    assert!(succeeded(&session.send(&quorum.approval("token", &["alice"]))));
     let mut bob = quorum.session("bob");
-    let listed = bob.say("listTokens");
+    let listed = bob.send("listTokens");
     assert!(listed.contains("Requested by    : 1 example_user\n"), "{listed}");
     assert!(listed.contains("Approvals       : 1 of 3\n"), "{listed}");
-    assert!(succeeded(&bob.say(&quorum.approval("token", &["bob"]))));
-    assert!(session.say(SIGN).contains(QUORUM_NOT_MET), "two are not three");
-    assert!(succeeded(&bob.say(&quorum.approval("token", &["example_user"]))));
-    assert!(bob.say(SIGN).contains(QUORUM_NOT_MET), "the token is another user's");
-    assert!(succeeded(&session.say(SIGN)));
+    assert!(succeeded(&bob.send(&quorum.approval("token", &["bob"]))));
+    assert!(session.send(SIGN).contains(QUORUM_NOT_MET), "two are not three");
+    assert!(succeeded(&bob.send(&quorum.approval("token", &["example_user"]))));
+    assert!(bob.send(SIGN).contains(QUORUM_NOT_MET), "the token is another user's");
+    assert!(succeeded(&session.send(SIGN)));
 }
 
 #[test]
@@ -144,16 +144,16 @@ fn a_sharer_gets_his_own_token() {
     let quorum = Quorum::new();
     quorum.with_key(2).finish();
     let mut alice = quorum.session("alice");
-    assert!(succeeded(&alice.say("getToken -n 5 -k 7 -u alice -f token")));
-    assert!(succeeded(&alice.say(&quorum.approval("token", &["bob", "example_user"]))));
-    assert!(succeeded(&alice.say(SIGN)));
+    assert!(succeeded(&alice.send("getToken -n 5 -k 7 -u alice -f token")));
+    assert!(succeeded(&alice.send(&quorum.approval("token", &["bob", "example_user"]))));
+    assert!(succeeded(&alice.send(SIGN)));
 }
 
 #[test]
 fn approvals_that_do_not_count_change_nothing() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
-    assert!(succeeded(&session.say(&get(7, 5, "token"))));
+    assert!(succeeded(&session.send(&get(7, 5, "token"))));
     let cases: [(&[(&str, &str)], &str); 8] = [
         // A user without access to the key, whose signature is valid; and the same beside a valid
         // approval.
@@ -171,13 +171,13 @@ fn approvals_that_do_not_count_change_nothing() {
     for (approvals, code) in cases {
         let approvals: Vec<_> =
             approvals.iter().map(|(name, signer)| (*name, quorum.sign(signer, "token"))).collect();
-        let output = session.say(&quorum.template("token", &approvals));
+        let output = session.send(&quorum.template("token", &approvals));
         assert!(output.contains(&format!("Cfm3ApproveToken returned: {code}")), "{output}");
-        assert!(session.say("listTokens").contains("Approvals       : 0 of 2\n"), "{code}");
+        assert!(session.send("listTokens").contains("Approvals       : 0 of 2\n"), "{code}");
     }
     // A signature of something else.
     let wrong = quorum.sign("alice", "message");
-    let output = session.say(&quorum.template("token", &[("alice", wrong)]));
+    let output = session.send(&quorum.template("token", &[("alice", wrong)]));
     assert!(output.contains("Cfm3ApproveToken returned: 0x1b"), "{output}");
     // An officer, whose type the template can name.
     let signature = quorum.sign("alice", "token");
@@ -188,35 +188,35 @@ fn approvals_that_do_not_count_change_nothing() {
              Approver Type: 2\nApprover Name: officer\nApproval File: {signature}\n"
         ),
     );
-    let output = session.say("approveToken -af template");
+    let output = session.send("approveToken -af template");
     assert!(output.contains("Cfm3ApproveToken returned: 0xdb"), "{output}");
     // The same user in a later call.
-    assert!(succeeded(&session.say(&quorum.approval("token", &["alice"]))));
-    let output = session.say(&quorum.approval("token", &["alice"]));
+    assert!(succeeded(&session.send(&quorum.approval("token", &["alice"]))));
+    let output = session.send(&quorum.approval("token", &["alice"]));
     assert!(output.contains("Cfm3ApproveToken returned: 0xc4"), "{output}");
-    assert!(session.say(SIGN).contains(QUORUM_NOT_MET));
+    assert!(session.send(SIGN).contains(QUORUM_NOT_MET));
     // A user who can't see the key can't submit approvals for it.
-    let output = quorum.session("trent").say(&quorum.approval("token", &["bob"]));
+    let output = quorum.session("trent").send(&quorum.approval("token", &["bob"]));
     assert!(output.contains("Cfm3ApproveToken returned: 0xa8"), "{output}");
-    assert!(quorum.session("trent").say("listTokens").contains("no tokens found\n"));
+    assert!(quorum.session("trent").send("listTokens").contains("no tokens found\n"));
 }
 
 #[test]
 fn a_changed_token_is_refused() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
-    assert!(succeeded(&session.say(&get(7, 5, "token"))));
+    assert!(succeeded(&session.send(&get(7, 5, "token"))));
     let token = std::fs::read(quorum.scratch.path("token")).unwrap();
     for at in [0, 9, 20, 40, 95] {
         let mut changed = token.clone();
         changed[at] ^= 1;
         quorum.scratch.write("changed", changed);
-        let output = session.say(&quorum.approval("changed", &["alice"]));
+        let output = session.send(&quorum.approval("changed", &["alice"]));
         assert!(output.contains("Cfm3ApproveToken returned: 0xc1"), "{output}");
     }
     for length in [0, 95] {
         quorum.scratch.write("changed", &token[..length]);
-        let output = session.say(&quorum.approval("changed", &["alice"]));
+        let output = session.send(&quorum.approval("changed", &["alice"]));
         assert_eq!(output, format!("approveToken(): Invalid Token Size: {length}\n"));
     }
 }
@@ -225,53 +225,53 @@ fn a_changed_token_is_refused() {
 fn a_token_ends_after_ten_minutes_and_can_be_replaced() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
-    assert!(succeeded(&session.say(&get(7, 5, "token"))));
-    assert!(succeeded(&session.say(&quorum.approval("token", &["alice", "bob"]))));
-    let output = session.say(&format!("{} -F 4", get(7, 5, "again")));
+    assert!(succeeded(&session.send(&get(7, 5, "token"))));
+    assert!(succeeded(&session.send(&quorum.approval("token", &["alice", "bob"]))));
+    let output = session.send(&format!("{} -F 4", get(7, 5, "again")));
     assert!(output.contains("Cfm3GetToken returned: 0xbb"), "there is one in use: {output}");
     // Waiting for the slow node takes ten minutes and a second of the virtual clock.
-    let waited = session.say("genECCKeyPair -i 2 -l slow -min_srv 2");
+    let waited = session.send("genECCKeyPair -i 2 -l slow -min_srv 2");
     assert!(waited.contains("Checking private key status (600 seconds)"), "{waited}");
 
-    assert!(session.say(SIGN).contains("Cfm3Sign returned: 0xc3"), "it has timed out");
-    assert!(session.say("listTokens").contains("Time left       : timed out\n"));
-    let output = session.say(&quorum.approval("token", &["example_user"]));
+    assert!(session.send(SIGN).contains("Cfm3Sign returned: 0xc3"), "it has timed out");
+    assert!(session.send("listTokens").contains("Time left       : timed out\n"));
+    let output = session.send(&quorum.approval("token", &["example_user"]));
     assert!(output.contains("Cfm3ApproveToken returned: 0xc3"), "{output}");
-    let output = session.say(&get(7, 5, "again"));
+    let output = session.send(&get(7, 5, "again"));
     assert!(output.contains("Cfm3GetToken returned: 0xc3"), "{output}");
     assert!(!quorum.scratch.path("again").exists());
-    assert!(succeeded(&session.say(&format!("{} -F 4", get(7, 5, "again")))));
-    assert!(session.say(SIGN).contains(QUORUM_NOT_MET), "its approvals went with it");
-    assert!(succeeded(&session.say(&quorum.approval("again", &["alice", "bob"]))));
-    assert!(succeeded(&session.say(SIGN)));
+    assert!(succeeded(&session.send(&format!("{} -F 4", get(7, 5, "again")))));
+    assert!(session.send(SIGN).contains(QUORUM_NOT_MET), "its approvals went with it");
+    assert!(succeeded(&session.send(&quorum.approval("again", &["alice", "bob"]))));
+    assert!(succeeded(&session.send(SIGN)));
 }
 
 #[test]
 fn a_token_belongs_to_its_user_and_outlives_the_session() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
-    let approved = |session: &mut Live| {
-        assert!(succeeded(&session.say(&get(7, 5, "token"))));
-        assert!(succeeded(&session.say(&quorum.approval("token", &["alice", "bob"]))));
+    let approved = |session: &mut Repl| {
+        assert!(succeeded(&session.send(&get(7, 5, "token"))));
+        assert!(succeeded(&session.send(&quorum.approval("token", &["alice", "bob"]))));
     };
     approved(&mut session);
-    session.say("logoutHSM");
-    assert!(succeeded(&session.say(LOGIN)));
-    assert!(succeeded(&session.say(SIGN)));
-    assert!(session.say(SIGN).contains(QUORUM_NOT_MET));
+    session.send("logoutHSM");
+    assert!(succeeded(&session.send(LOGIN)));
+    assert!(succeeded(&session.send(SIGN)));
+    assert!(session.send(SIGN).contains(QUORUM_NOT_MET));
 
     approved(&mut session);
     session.finish();
     // Another user of the key needs a token of their own.
-    assert!(quorum.session("alice").say(SIGN).contains(QUORUM_NOT_MET));
+    assert!(quorum.session("alice").send(SIGN).contains(QUORUM_NOT_MET));
     let mut session = quorum.session("example_user");
-    assert!(succeeded(&session.say(SIGN)));
+    assert!(succeeded(&session.send(SIGN)));
 
     approved(&mut session);
     session.kill();
     let mut session = quorum.session("example_user");
-    assert!(succeeded(&session.say(SIGN)));
-    assert!(session.say("listTokens").contains("no tokens found\n"));
+    assert!(succeeded(&session.send(SIGN)));
+    assert!(session.send("listTokens").contains("no tokens found\n"));
 }
 
 #[test]
@@ -280,12 +280,12 @@ fn a_token_ends_with_its_session_key() {
     let mut session = quorum.session("example_user");
     quorum.scratch.write("secret", [7; 16]);
     // The only command that makes a session key that others share.
-    let made = session.say("imSymKey -f secret -l x -t 31 -w 4 -sess -u 2,3 -m_value 2");
+    let made = session.send("imSymKey -f secret -l x -t 31 -w 4 -sess -u 2,3 -m_value 2");
     assert!(made.contains("Key Handle: 6"), "{made}");
-    assert!(succeeded(&session.say(&get(6, 5, "token"))));
-    assert!(!session.say("listTokens").contains("no tokens found\n"));
-    assert!(session.say("deleteKey -k 6").contains("Cfm3DeleteKey returned: 0x00"));
-    assert!(session.say("listTokens").contains("no tokens found\n"));
+    assert!(succeeded(&session.send(&get(6, 5, "token"))));
+    assert!(!session.send("listTokens").contains("no tokens found\n"));
+    assert!(session.send("deleteKey -k 6").contains("Cfm3DeleteKey returned: 0x00"));
+    assert!(session.send("listTokens").contains("no tokens found\n"));
     let database = quorum.scratch.path(".local/share/kmu/cluster.sqlite");
     let left: u32 = rusqlite::Connection::open(database)
         .unwrap()
@@ -299,26 +299,26 @@ fn a_service_approves_itself_only() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
     let masked = "extractMaskedObject -o 7 -out masked";
-    assert!(session.say(masked).contains(QUORUM_NOT_MET));
-    assert!(succeeded(&session.say(&get(7, 6, "manage"))));
-    assert!(succeeded(&session.say(&quorum.approval("manage", &["alice", "bob"]))));
-    assert!(session.say(SIGN).contains(QUORUM_NOT_MET));
-    assert!(succeeded(&session.say(masked)));
-    assert!(session.say(masked).contains(QUORUM_NOT_MET));
+    assert!(session.send(masked).contains(QUORUM_NOT_MET));
+    assert!(succeeded(&session.send(&get(7, 6, "manage"))));
+    assert!(succeeded(&session.send(&quorum.approval("manage", &["alice", "bob"]))));
+    assert!(session.send(SIGN).contains(QUORUM_NOT_MET));
+    assert!(succeeded(&session.send(masked)));
+    assert!(session.send(masked).contains(QUORUM_NOT_MET));
     // The copy is guarded as the original is.
-    let output = session.say("insertMaskedObject -f masked");
+    let output = session.send("insertMaskedObject -f masked");
     assert!(output.contains("New Key Handle: 8"), "{output}");
-    assert!(session.say("getKeyInfo -k 8").contains("2 Users need to approve"));
-    assert!(session.say("sign -f message -k 8 -m 17 -out s").contains(QUORUM_NOT_MET));
+    assert!(session.send("getKeyInfo -k 8").contains("2 Users need to approve"));
+    assert!(session.send("sign -f message -k 8 -m 17 -out s").contains(QUORUM_NOT_MET));
 }
 
 #[test]
 fn every_use_of_a_guarded_key_needs_a_token_and_takes_one() {
     let quorum = Quorum::new();
     let mut session = quorum.session("example_user");
-    let output = session.say("genSymKey -t 31 -s 32 -l guarded -u 2 -m_value 2");
+    let output = session.send("genSymKey -t 31 -s 32 -l guarded -u 2 -m_value 2");
     assert!(output.contains("Key Handle: 6"), "{output}");
-    assert!(session.say("genSymKey -t 31 -s 32 -l free").contains("Key Handle: 7"));
+    assert!(session.send("genSymKey -t 31 -s 32 -l free").contains("Key Handle: 7"));
     quorum.scratch.write("plain", [7; 16]);
     for command in [
         "wrapKey -k 7 -w 6 -m 4 -out wrapped",
@@ -332,81 +332,81 @@ fn every_use_of_a_guarded_key_needs_a_token_and_takes_one() {
         "imSymKey -f plain -w 6 -t 31 -l in",
         "aesWrapUnwrap -f plain -w 6 -m 1 -i 0102030405060708 -out out",
     ] {
-        let output = session.say(command);
+        let output = session.send(command);
         assert!(output.contains(QUORUM_NOT_MET), "{command}: {output}");
         assert!(!output.contains("Key Handle:"), "{command}: {output}");
-        assert!(succeeded(&session.say(&get(6, 5, "token"))), "{command}");
-        assert!(succeeded(&session.say(&quorum.approval("token", &["example_user", "alice"]))));
-        let output = session.say(command);
+        assert!(succeeded(&session.send(&get(6, 5, "token"))), "{command}");
+        assert!(succeeded(&session.send(&quorum.approval("token", &["example_user", "alice"]))));
+        let output = session.send(command);
         assert!(succeeded(&output) && !output.contains("0xb9"), "{command}: {output}");
-        assert!(session.say("listTokens").contains("no tokens found\n"), "{command}");
+        assert!(session.send("listTokens").contains("no tokens found\n"), "{command}");
     }
-    assert!(succeeded(&session.say("deleteKey -k 6")), "its owner deletes it without approvals");
+    assert!(succeeded(&session.send("deleteKey -k 6")), "its owner deletes it without approvals");
 }
 
 #[test]
 fn two_guarded_keys_need_a_token_each_and_none_is_taken_alone() {
     let quorum = Quorum::new();
     let mut session = quorum.session("example_user");
-    session.say("genSymKey -t 31 -s 32 -l one -u 2 -m_value 2");
-    session.say("genSymKey -t 31 -s 32 -l two -u 2 -m_value 2");
+    session.send("genSymKey -t 31 -s 32 -l one -u 2 -m_value 2");
+    session.send("genSymKey -t 31 -s 32 -l two -u 2 -m_value 2");
     let wrap = "wrapKey -k 6 -w 7 -m 4 -out wrapped";
-    assert!(succeeded(&session.say(&get(6, 5, "one"))));
-    assert!(succeeded(&session.say(&quorum.approval("one", &["example_user", "alice"]))));
-    assert!(session.say(wrap).contains(QUORUM_NOT_MET));
-    assert!(session.say("listTokens").contains("Approvals       : 2 of 2\n"), "it is still there");
-    assert!(succeeded(&session.say(&get(7, 5, "two"))));
-    assert!(succeeded(&session.say(&quorum.approval("two", &["example_user", "alice"]))));
-    assert!(succeeded(&session.say(wrap)));
-    assert!(session.say("listTokens").contains("no tokens found\n"));
+    assert!(succeeded(&session.send(&get(6, 5, "one"))));
+    assert!(succeeded(&session.send(&quorum.approval("one", &["example_user", "alice"]))));
+    assert!(session.send(wrap).contains(QUORUM_NOT_MET));
+    assert!(session.send("listTokens").contains("Approvals       : 2 of 2\n"), "it is still there");
+    assert!(succeeded(&session.send(&get(7, 5, "two"))));
+    assert!(succeeded(&session.send(&quorum.approval("two", &["example_user", "alice"]))));
+    assert!(succeeded(&session.send(wrap)));
+    assert!(session.send("listTokens").contains("no tokens found\n"));
 }
 
 #[test]
 fn several_tokens_are_approved_with_one_signature() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
-    assert!(succeeded(&session.say(&get(7, 5, "use"))));
-    assert!(succeeded(&session.say(&get(7, 6, "manage"))));
+    assert!(succeeded(&session.send(&get(7, 5, "use"))));
+    assert!(succeeded(&session.send(&get(7, 6, "manage"))));
     let read = |name| std::fs::read(quorum.scratch.path(name)).unwrap();
     quorum.scratch.write("both", [read("use"), read("manage")].concat());
-    assert!(succeeded(&session.say(&quorum.approval("both", &["alice", "bob"]))));
-    assert_eq!(session.say("listTokens").matches("Approvals       : 2 of 2\n").count(), 2);
-    assert!(succeeded(&session.say(SIGN)));
-    let output = session.say(&quorum.approval("both", &["example_user"]));
+    assert!(succeeded(&session.send(&quorum.approval("both", &["alice", "bob"]))));
+    assert_eq!(session.send("listTokens").matches("Approvals       : 2 of 2\n").count(), 2);
+    assert!(succeeded(&session.send(SIGN)));
+    let output = session.send(&quorum.approval("both", &["example_user"]));
     assert!(output.contains("Cfm3ApproveToken returned: 0xc2"), "one is used up: {output}");
-    assert!(session.say("listTokens").contains("Approvals       : 2 of 2\n"), "all or nothing");
+    assert!(session.send("listTokens").contains("Approvals       : 2 of 2\n"), "all or nothing");
     // The same token twice in one file is one user's second approval of it.
     quorum.scratch.write("twice", [read("manage"), read("manage")].concat());
-    let output = session.say(&quorum.approval("twice", &["example_user"]));
+    let output = session.send(&quorum.approval("twice", &["example_user"]));
     assert!(output.contains("Cfm3ApproveToken returned: 0xc4"), "{output}");
-    assert!(session.say("listTokens").contains("Approvals       : 2 of 2\n"), "all or nothing");
+    assert!(session.send("listTokens").contains("Approvals       : 2 of 2\n"), "all or nothing");
 }
 
 #[test]
 fn tokens_are_deleted_by_the_one_who_asked_for_them() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
-    assert!(succeeded(&session.say(&get(7, 5, "use"))));
-    assert!(succeeded(&session.say(&get(7, 6, "manage"))));
+    assert!(succeeded(&session.send(&get(7, 5, "use"))));
+    assert!(succeeded(&session.send(&get(7, 6, "manage"))));
     let mut alice = quorum.session("alice");
-    assert!(alice.say("delToken -tf use").contains("Cfm3DeleteToken returned: 0xc6"));
-    assert!(succeeded(&alice.say("delToken -f 4")), "she has none");
-    assert_eq!(session.say("listTokens").matches("Service").count(), 2);
-    assert!(succeeded(&session.say("delToken -tf use")));
-    assert!(session.say("delToken -tf use").contains("Cfm3DeleteToken returned: 0xc2"));
-    assert_eq!(session.say("listTokens").matches("Service").count(), 1);
-    assert!(succeeded(&session.say(&get(7, 5, "use"))));
-    assert!(succeeded(&session.say("delToken -f 4")));
-    assert!(session.say("listTokens").contains("no tokens found\n"));
+    assert!(alice.send("delToken -tf use").contains("Cfm3DeleteToken returned: 0xc6"));
+    assert!(succeeded(&alice.send("delToken -f 4")), "she has none");
+    assert_eq!(session.send("listTokens").matches("Service").count(), 2);
+    assert!(succeeded(&session.send("delToken -tf use")));
+    assert!(session.send("delToken -tf use").contains("Cfm3DeleteToken returned: 0xc2"));
+    assert_eq!(session.send("listTokens").matches("Service").count(), 1);
+    assert!(succeeded(&session.send(&get(7, 5, "use"))));
+    assert!(succeeded(&session.send("delToken -f 4")));
+    assert!(session.send("listTokens").contains("no tokens found\n"));
 }
 
 #[test]
 fn changed_rows_are_noticed_and_give_nothing() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
-    assert!(succeeded(&session.say(&get(7, 5, "one"))));
-    assert!(succeeded(&session.say(&quorum.approval("one", &["alice", "bob"]))));
-    assert!(succeeded(&session.say(&get(7, 6, "two"))));
+    assert!(succeeded(&session.send(&get(7, 5, "one"))));
+    assert!(succeeded(&session.send(&quorum.approval("one", &["alice", "bob"]))));
+    assert!(succeeded(&session.send(&get(7, 6, "two"))));
     let database = quorum.scratch.path(".local/share/kmu/cluster.sqlite");
     let database = rusqlite::Connection::open(database).unwrap();
     database.execute_batch("CREATE TABLE saved AS SELECT * FROM tokens").unwrap();
@@ -418,9 +418,9 @@ fn changed_rows_are_noticed_and_give_nothing() {
         "UPDATE tokens SET approvals = x'00020003' WHERE id = 2",
     ] {
         database.execute_batch(change).unwrap();
-        let output = session.say("extractMaskedObject -o 7 -out masked");
+        let output = session.send("extractMaskedObject -o 7 -out masked");
         assert!(output.contains("returned: 0xbd"), "{change}: {output}");
-        assert!(session.say("listTokens").contains("returned: 0xbd"), "{change}");
+        assert!(session.send("listTokens").contains("returned: 0xbd"), "{change}");
         let restore = "DELETE FROM tokens; INSERT INTO tokens SELECT * FROM saved";
         database.execute_batch(restore).unwrap();
     }
@@ -430,19 +430,19 @@ fn changed_rows_are_noticed_and_give_nothing() {
         "UPDATE users SET quorum_key = x'00' WHERE id = 1",
     ] {
         database.execute_batch(change).unwrap();
-        let output = session.say(&quorum.approval("two", &["example_user"]));
+        let output = session.send(&quorum.approval("two", &["example_user"]));
         assert!(output.contains("returned: 0xbd"), "{change}: {output}");
     }
     database.execute_batch("UPDATE tokens SET record = zeroblob(96) WHERE id = 2").unwrap();
-    assert!(succeeded(&session.say("delToken -f 4")), "what is damaged can be deleted");
-    assert!(session.say("listTokens").contains("no tokens found\n"));
+    assert!(succeeded(&session.send("delToken -f 4")), "what is damaged can be deleted");
+    assert!(session.send("listTokens").contains("no tokens found\n"));
 }
 
 #[test]
 fn what_cannot_be_asked_for_is_refused() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
-    session.say("genECCKeyPair -i 2 -l free");
+    session.send("genECCKeyPair -i 2 -l free");
     for (command, code) in [
         ("getToken -n 5 -k 7 -u alice -f token", "0xc6"),
         ("getToken -n 5 -k 7 -u nobody -f token", "0x9d"),
@@ -450,20 +450,20 @@ fn what_cannot_be_asked_for_is_refused() {
         ("getToken -n 5 -k 6 -u example_user -f token", "0xc0"),
         ("getToken -n 5 -k 9 -u example_user -f token", "0xc0"),
     ] {
-        let output = session.say(command);
+        let output = session.send(command);
         assert!(output.contains(&format!("Cfm3GetToken returned: {code}")), "{command}: {output}");
         assert!(!quorum.scratch.path("token").exists());
     }
-    let output = session.say("getToken -n 5 -k 7 -u example_user -f no/such/directory");
+    let output = session.send("getToken -n 5 -k 7 -u example_user -f no/such/directory");
     assert_eq!(output, "failed to open the file no/such/directory\n");
-    assert!(session.say("listTokens").contains("no tokens found\n"));
-    session.say("logoutHSM");
+    assert!(session.send("listTokens").contains("no tokens found\n"));
+    session.send("logoutHSM");
     for command in ["listTokens", "getToken -n 5 -k 7 -u example_user -f t", "delToken -f 4"] {
-        assert!(session.say(command).contains("returned: 0xa0"), "{command}");
+        assert!(session.send(command).contains("returned: 0xa0"), "{command}");
     }
-    session.say("loginHSM -u CO -s officer -p example_pwd");
+    session.send("loginHSM -u CO -s officer -p example_pwd");
     for command in ["listTokens", "getToken -n 5 -k 7 -u officer -f t", "delToken -f 4"] {
-        assert!(session.say(command).contains("returned: 0xdb"), "{command}");
+        assert!(session.send(command).contains("returned: 0xdb"), "{command}");
     }
 }
 
@@ -471,9 +471,9 @@ fn what_cannot_be_asked_for_is_refused() {
 fn a_template_may_be_indented() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
-    session.say(&get(7, 5, "token"));
+    session.send(&get(7, 5, "token"));
     let approve = quorum.approval("token", &["alice", "bob"]);
     let template = quorum.scratch.read("template");
     quorum.scratch.write("template", format!("  {}", template.replace('\n', "\n\t ")));
-    assert!(succeeded(&session.say(&approve)) && succeeded(&session.say(SIGN)));
+    assert!(succeeded(&session.send(&approve)) && succeeded(&session.send(SIGN)));
 }

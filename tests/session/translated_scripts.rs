@@ -33,7 +33,7 @@ const PROGRAMS: [(&str, &str); 4] = [
 
 /// The effects of a script.
 #[derive(Debug, PartialEq, Eq)]
-struct Deeds {
+struct Effects {
     shown: String,
     files: Vec<(PathBuf, String)>,
     /// The clusters by their directories, with their keys and users.
@@ -85,7 +85,7 @@ fn translate_text(script: &[u8]) -> Finished {
 }
 
 /// Runs a script on a new cluster.
-fn run(script: &[u8]) -> Deeds {
+fn run(script: &[u8]) -> Effects {
     let scratch = Scratch::new();
     let home = scratch.path("").canonicalize().unwrap();
     let path = |name: &str| home.join(name);
@@ -154,7 +154,7 @@ fn run(script: &[u8]) -> Deeds {
         let keys = owners.clone().flat_map(|owner| keys_in(&scratch, state, owner)).collect();
         (state, keys, scratch.run(&["--state", state, "cloudhsm-cli", "user", "list"], "").stdout())
     };
-    Deeds {
+    Effects {
         shown: format!("{}{status}", text(&shown)).replace(home.to_str().unwrap(), ""),
         files,
         clusters: clusters.map(describe).collect(),

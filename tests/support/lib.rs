@@ -2,17 +2,17 @@
 #![allow(clippy::macro_metavars_in_unsafe, reason = "the arguments of `call!` are raw pointers")]
 
 pub mod child;
-pub mod dice;
+pub mod expect;
 pub mod ghash;
 pub mod keys;
 pub mod library;
-pub mod live;
-pub mod opened;
 pub mod postgres;
 pub mod proxy;
 pub mod pty;
+pub mod repl;
+pub mod rng;
 mod scratch;
-pub mod terminal;
+pub mod unseal;
 
 use std::env::consts::{DLL_PREFIX, DLL_SUFFIX};
 use std::ffi::OsStr;

@@ -180,8 +180,8 @@ impl Library {
         let mut mechanism = CK_MECHANISM { mechanism: CKM_ECDSA, ..CK_MECHANISM::default() };
         assert_eq!(call!(self, C_SignInit(session, &mut mechanism, key)), CKR_OK);
         let (mut hash, mut signature, mut length) = ([7; 32], [0; 64], 64);
-        let (hash, place) = (hash.as_mut_ptr(), signature.as_mut_ptr());
-        assert_eq!(call!(self, C_Sign(session, hash, 32, place, &mut length)), CKR_OK);
+        let (hash, out) = (hash.as_mut_ptr(), signature.as_mut_ptr());
+        assert_eq!(call!(self, C_Sign(session, hash, 32, out, &mut length)), CKR_OK);
         signature
     }
 
@@ -224,7 +224,7 @@ impl Library {
     ) -> Result<Vec<u8>, CK_RV> {
         checked(call!(self, C_EncryptInit(session, &mut mechanism, key)))?;
         let (data, length) = (data.as_ptr().cast_mut(), data.len().try_into().unwrap());
-        written(|place, room| call!(self, C_Encrypt(session, data, length, place, room)))
+        written(|out, size| call!(self, C_Encrypt(session, data, length, out, size)))
     }
 
     /// Decrypts data at once.
@@ -237,7 +237,7 @@ impl Library {
     ) -> Result<Vec<u8>, CK_RV> {
         checked(call!(self, C_DecryptInit(session, &mut mechanism, key)))?;
         let (data, length) = (data.as_ptr().cast_mut(), data.len().try_into().unwrap());
-        written(|place, room| call!(self, C_Decrypt(session, data, length, place, room)))
+        written(|out, size| call!(self, C_Decrypt(session, data, length, out, size)))
     }
 
     /// Signs data at once.
@@ -250,7 +250,7 @@ impl Library {
     ) -> Result<Vec<u8>, CK_RV> {
         checked(call!(self, C_SignInit(session, &mut mechanism, key)))?;
         let (data, length) = (data.as_ptr().cast_mut(), data.len().try_into().unwrap());
-        written(|place, room| call!(self, C_Sign(session, data, length, place, room)))
+        written(|out, size| call!(self, C_Sign(session, data, length, out, size)))
     }
 
     /// Verifies a signature of data.
@@ -264,8 +264,8 @@ impl Library {
     ) -> CK_RV {
         assert_eq!(call!(self, C_VerifyInit(session, &mut mechanism, key)), CKR_OK);
         let (data, length) = (data.as_ptr().cast_mut(), data.len().try_into().unwrap());
-        let (place, room) = (signature.as_ptr().cast_mut(), signature.len().try_into().unwrap());
-        call!(self, C_Verify(session, data, length, place, room))
+        let (out, size) = (signature.as_ptr().cast_mut(), signature.len().try_into().unwrap());
+        call!(self, C_Verify(session, data, length, out, size))
     }
 
     /// Wraps a key.
@@ -276,8 +276,8 @@ impl Library {
         wrapping_key: CK_OBJECT_HANDLE,
         key: CK_OBJECT_HANDLE,
     ) -> Result<Vec<u8>, CK_RV> {
-        written(|place, room| {
-            call!(self, C_WrapKey(session, &mut mechanism, wrapping_key, key, place, room))
+        written(|out, size| {
+            call!(self, C_WrapKey(session, &mut mechanism, wrapping_key, key, out, size))
         })
     }
 
@@ -322,8 +322,8 @@ impl Library {
     pub fn count(self, session: CK_SESSION_HANDLE) -> CK_ULONG {
         assert_eq!(call!(self, C_FindObjectsInit(session, null_mut(), 0)), CKR_OK);
         let (mut found, mut count) = ([0; 100], 0);
-        let place = found.as_mut_ptr();
-        assert_eq!(call!(self, C_FindObjects(session, place, 100, &mut count)), CKR_OK);
+        let out = found.as_mut_ptr();
+        assert_eq!(call!(self, C_FindObjects(session, out, 100, &mut count)), CKR_OK);
         assert_eq!(call!(self, C_FindObjectsFinal(session)), CKR_OK);
         count
     }

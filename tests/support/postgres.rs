@@ -10,21 +10,21 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 /// Makes a directory, and ends the servers in it when the input ends.
-const KEEPER: &str = "umask 022; d=$(mktemp -d) && echo $d && read line
+const WATCHDOG: &str = "umask 022; d=$(mktemp -d) && echo $d && read line
 for file in $d/*/postmaster.pid; do [ -e $file ] && kill -QUIT $(head -1 $file); done
 rm -rf $d";
 
 /// A directory for servers.
-struct Home {
+struct ServerDir {
     programs: PathBuf,
     directory: PathBuf,
     /// The servers run as long as this is open.
-    _keeper: ChildStdin,
+    _watchdog: ChildStdin,
 }
 
 /// A server.
 pub struct Server {
-    home: &'static Home,
+    server_dir: &'static ServerDir,
     data: PathBuf,
     /// Its port.
     pub port: u16,
@@ -34,7 +34,7 @@ pub struct Server {
 pub struct Pooler {
     /// Its port.
     pub port: u16,
-    _keeper: ChildStdin,
+    _watchdog: ChildStdin,
 }
 
 /// A free port.
@@ -52,27 +52,28 @@ fn as_user(program: &Path) -> Command {
     command
 }
 
-fn home() -> &'static Home {
-    static HOME: OnceLock<Home> = OnceLock::new();
+fn server_dir() -> &'static ServerDir {
+    static HOME: OnceLock<ServerDir> = OnceLock::new();
     let find = || {
         let debian = std::fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten();
         let path = std::env::var_os("PATH").unwrap_or_default();
-        let places = debian.map(|version| version.path().join("bin"));
-        let programs =
-            places.chain(std::env::split_paths(&path)).find(|place| place.join("initdb").exists());
+        let directories = debian.map(|version| version.path().join("bin"));
+        let programs = directories
+            .chain(std::env::split_paths(&path))
+            .find(|place| place.join("initdb").exists());
         let programs = programs.expect("this test needs a PostgreSQL server (initdb)");
         #[allow(clippy::zombie_processes, reason = "it ends with this process")]
-        let mut keeper = as_user(Path::new("sh"))
-            .args(["-c", KEEPER])
+        let mut watchdog = as_user(Path::new("sh"))
+            .args(["-c", WATCHDOG])
             .current_dir("/")
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()
             .unwrap();
         let mut directory = String::new();
-        BufReader::new(keeper.stdout.take().unwrap()).read_line(&mut directory).unwrap();
+        BufReader::new(watchdog.stdout.take().unwrap()).read_line(&mut directory).unwrap();
         let directory = PathBuf::from(directory.trim());
-        Home { programs, directory, _keeper: keeper.stdin.take().unwrap() }
+        ServerDir { programs, directory, _watchdog: watchdog.stdin.take().unwrap() }
     };
     HOME.get_or_init(find)
 }
@@ -108,9 +109,9 @@ impl Server {
 
     fn new() -> Self {
         static NUMBER: AtomicU32 = AtomicU32::new(0);
-        let home = home();
+        let server_dir = server_dir();
         let number = NUMBER.fetch_add(1, Ordering::Relaxed);
-        Self { home, data: home.directory.join(number.to_string()), port: free_port() }
+        Self { server_dir, data: server_dir.directory.join(number.to_string()), port: free_port() }
     }
 
     fn data(&self) -> &str {
@@ -131,7 +132,7 @@ impl Server {
     }
 
     fn run(&self, program: &str, arguments: &[&str]) -> String {
-        let mut command = as_user(&self.home.programs.join(program));
+        let mut command = as_user(&self.server_dir.programs.join(program));
         let output = command.args(arguments).current_dir("/").output().unwrap();
         let errors = String::from_utf8_lossy(&output.stderr);
         assert!(output.status.success(), "{program} {arguments:?}: {errors}");
@@ -188,7 +189,7 @@ PATH=$PATH:/usr/sbin pgbouncer -q pooler.ini & read line; kill $!",
         let shell = shell.args(["-c", &script]).current_dir(&self.data);
         #[allow(clippy::zombie_processes, reason = "it ends with this process")]
         let mut shell = shell.stdin(Stdio::piped()).spawn().unwrap();
-        let pooler = Pooler { port, _keeper: shell.stdin.take().unwrap() };
+        let pooler = Pooler { port, _watchdog: shell.stdin.take().unwrap() };
         while TcpStream::connect(("127.0.0.1", port)).is_err() {
             assert!(shell.try_wait().unwrap().is_none(), "pgbouncer doesn't start");
             std::thread::sleep(Duration::from_millis(10));
@@ -198,7 +199,7 @@ PATH=$PATH:/usr/sbin pgbouncer -q pooler.ini & read line; kill $!",
 
     /// A program of PostgreSQL's.
     pub fn program(&self, name: &str) -> Command {
-        Command::new(self.home.programs.join(name))
+        Command::new(self.server_dir.programs.join(name))
     }
 
     /// The URL of a cluster; `more` is a list of other options, each with an & before it.

@@ -2,7 +2,7 @@
 //! described in docs/guides/golden-tests.md; `# copy:` reads files from tests/support/keys.
 //!
 //! The top-level files use the classic dialect, and v3/ repeats enough of them to cover the v3
-//! dialect. profiles/ covers other vendors, officers/ covers `cloudhsm_mgmt_util`, and guide/ holds
+//! dialect. profiles/ covers other vendors, mgmt_util/ covers `cloudhsm_mgmt_util`, and guide/ holds
 //! the sessions from AWS's user guide.
 //!
 //! `UPDATE_TRANSCRIPTS=1` rewrites the transcripts that differ, except for those in guide/.
@@ -25,7 +25,7 @@ const GUIDE_PAGES: &str = "aesWrapUnwrap deleteKey Error2String exSymKey findKey
 
 fn main() -> std::process::ExitCode {
     let mut tests = vec![Trial::test("guide::every_page_has_a_transcript", check_guide_pages)];
-    for directory in ["", "guide", "officers", "profiles", "v3"] {
+    for directory in ["", "guide", "mgmt_util", "profiles", "v3"] {
         for file in transcripts(directory) {
             let name = format!("{directory}::{}", file.file_stem().unwrap().display());
             let needs_openssl = read(&file).contains("\n$ openssl ");

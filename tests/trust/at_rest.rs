@@ -5,9 +5,9 @@ use std::collections::{HashMap, HashSet};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
-use crate::support::dice::Dice;
-use crate::support::live::{Live, code};
-use crate::support::opened::{self, Opened};
+use crate::support::repl::{Repl, code};
+use crate::support::rng::Rng;
+use crate::support::unseal::{self, Unsealed};
 use crate::support::{LOGIN, Scratch, keys};
 use kmu_hsm::key::Class;
 use sha2::{Digest, Sha256};
@@ -129,9 +129,8 @@ fn make_files(scratch: &Scratch) -> Vec<(Vec<u8>, Vec<u8>)> {
         scratch.write(&format!("{name}.pem"), keys::file(&format!("{name}.pem")));
         keys::der(name)
     });
-    let mut dice = Dice::new(4);
-    let mut random =
-        |length: usize| -> Vec<u8> { (0..length).map(|_| dice.next() as u8).collect() };
+    let mut rng = Rng::new(4);
+    let mut random = |length: usize| -> Vec<u8> { (0..length).map(|_| rng.next() as u8).collect() };
     let (aes, generic, host) = (random(32), random(64), random(32));
     scratch.write("aes.key", &aes);
     scratch.write("generic.key", &generic);
@@ -172,7 +171,7 @@ const COMMANDS: &[&str] = &[
     "loginHSM -u CO -s admin -p admin_pwd",
 ];
 
-fn secrets_of(opened: &Opened, files: &[(Vec<u8>, Vec<u8>)]) -> Secrets {
+fn secrets_of(opened: &Unsealed, files: &[(Vec<u8>, Vec<u8>)]) -> Secrets {
     let mut secrets = Secrets::default();
     let publics: Vec<&[u8]> = opened
         .keys
@@ -211,11 +210,11 @@ fn no_secret_is_found_in_the_state_during_or_after_a_session() {
     scratch.write("cluster.toml", "fips_mode = false\n");
     let state = scratch.path("s");
     let arguments = ["--state", "s", "--cluster", "cluster.toml"];
-    let mut live = Live::start(&scratch, &arguments);
-    assert_eq!(code(&live.say(LOGIN)), 0);
+    let mut repl = Repl::start(&scratch, &arguments);
+    assert_eq!(code(&repl.send(LOGIN)), 0);
     let mut seen = Vec::new();
     for line in COMMANDS {
-        let reply = live.say(line);
+        let reply = repl.send(line);
         let expected = if line.contains("wrong") { 0xa3 } else { 0 };
         assert_eq!(code(&reply), expected, "{line}: {reply}");
         seen.push((*line, content(&state)));
@@ -224,10 +223,10 @@ fn no_secret_is_found_in_the_state_during_or_after_a_session() {
     assert!(seen.iter().any(|(_, files)| {
         files.iter().any(|(name, content)| name.ends_with("-wal") && !content.is_empty())
     }));
-    live.finish();
+    repl.finish();
     seen.push(("the end of the process", content(&state)));
 
-    let opened = opened::open(&state, "example_user", "example_pwd");
+    let opened = unseal::open(&state, "example_user", "example_pwd");
     files.push((std::fs::read(scratch.path("out.key")).unwrap(), Vec::new()));
     let secrets = secrets_of(&opened, &files);
     let mut searched = 0;
@@ -275,7 +274,7 @@ fn no_secret_is_found_in_the_state_after_a_session_at_a_terminal() {
     pty.enter("loginHSM -u CU -s example_user -pw typo-secret-1");
     pty.enter(LOGIN).enter("genPBEKey -l pbe2 -p pbe-secret-1 -s salt -c 1000");
     pty.enter("findKey -l pbe2").expect("Cfm3FindKey returned").exit();
-    let opened = opened::open(&scratch.path("s"), "example_user", "example_pwd");
+    let opened = unseal::open(&scratch.path("s"), "example_user", "example_pwd");
     let secrets = secrets_of(&opened, &[]);
     let after = content(&scratch.path("s"));
     assert!(!after.is_empty() && opened.keys.len() == 1);

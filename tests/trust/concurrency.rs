@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
-use crate::support::dice::{Dice, number_from_environment};
-use crate::support::live::{Live, code, found};
+use crate::support::repl::{Repl, code, found};
+use crate::support::rng::{Rng, env_or};
 use crate::support::{LOGIN, Scratch, handle};
 
 const PROCESSES: usize = 8;
@@ -85,10 +85,10 @@ impl Shared {
 }
 
 struct Worker<'a> {
-    live: Live,
+    repl: Repl,
     number: usize,
     user: u16,
-    dice: Dice,
+    rng: Rng,
     shared: &'a Mutex<Shared>,
     session_keys: Vec<Key>,
     commands: usize,
@@ -101,7 +101,7 @@ impl Worker<'_> {
 
     /// Runs a command and counts it. A documented busy has no code.
     fn run(&mut self, kind: &'static str, line: &str) -> (Option<u32>, String) {
-        let reply = self.live.say(line);
+        let reply = self.repl.send(line);
         self.commands += 1;
         let mut shared = self.shared();
         *shared.commands.entry(kind).or_default() += 1;
@@ -119,7 +119,7 @@ impl Worker<'_> {
     }
 
     fn step(&mut self) {
-        match self.dice.below(10) {
+        match self.rng.below(10) {
             0..4 => self.create(),
             4..6 => self.find(),
             6 => self.delete(),
@@ -131,12 +131,12 @@ impl Worker<'_> {
 
     fn create(&mut self) {
         let label = format!("w{}-{}", self.number, self.commands);
-        let session = self.dice.one_in(4);
+        let session = self.rng.one_in(4);
         let others: Vec<u16> = [3, 4, 5, 6].into_iter().filter(|user| *user != self.user).collect();
-        let shared_with = (!session && self.dice.one_in(3)).then(|| *self.dice.pick(&others));
+        let shared_with = (!session && self.rng.one_in(3)).then(|| *self.rng.pick(&others));
         // Few ids for many processes, so that they want the same ones.
-        let id = self.dice.one_in(3).then(|| format!("id{}", self.dice.below(60)));
-        let pair = self.dice.one_in(2);
+        let id = self.rng.one_in(3).then(|| format!("id{}", self.rng.below(60)));
+        let pair = self.rng.one_in(2);
         let mut line = if pair { "genECCKeyPair -i 2" } else { "genSymKey -t 31 -s 16" }.to_owned();
         line += &format!(" -l {label}");
         if session {
@@ -202,7 +202,7 @@ impl Worker<'_> {
         if candidates.is_empty() {
             return;
         }
-        let handle = *self.dice.pick(&candidates);
+        let handle = *self.rng.pick(&candidates);
         let Some(key) = self.shared().keys.remove(&handle) else { return };
         let line = format!("deleteKey -k {handle}");
         let (code, reply) = self.run("delete", &line);
@@ -219,7 +219,7 @@ impl Worker<'_> {
         if keys.is_empty() {
             return;
         }
-        let key = self.dice.pick(&keys).clone();
+        let key = self.rng.pick(&keys).clone();
         let line = format!("getKeyInfo -k {}", key.handle);
         let (code, reply) = self.run("share", &line);
         let may_see = key.visible_to(self.user);
@@ -241,7 +241,7 @@ impl Worker<'_> {
         if deleted.is_empty() {
             return;
         }
-        let line = format!("findSingleKey -k {}", self.dice.pick(&deleted));
+        let line = format!("findSingleKey -k {}", self.rng.pick(&deleted));
         let (code, reply) = self.run("find", &line);
         if !matches!(code, None | Some(INVALID_HANDLE)) {
             self.error(&line, &reply);
@@ -285,22 +285,22 @@ pub fn mix(scratch: &Scratch, processes: usize, is_enough: impl Fn(usize) -> boo
     let options = ["--cluster", "cluster.toml"];
     // The process that sets the cluster up may have to warn of something.
     scratch.run(&options, "");
-    let seed = number_from_environment("KMU_CONCURRENCY_SEED", 1);
+    let seed = env_or("KMU_CONCURRENCY_SEED", 1);
     let shared = Mutex::new(Shared::default());
     std::thread::scope(|scope| {
         for (number, (name, user)) in USERS.into_iter().cycle().take(processes).enumerate() {
-            let live = Live::logged_in(scratch, &options, name);
+            let repl = Repl::logged_in(scratch, &options, name);
             let (shared, is_enough) = (&shared, &is_enough);
             scope.spawn(move || {
-                let dice = Dice::new(seed * processes as u64 + number as u64);
+                let rng = Rng::new(seed * processes as u64 + number as u64);
                 let session_keys = Vec::new();
                 let mut worker =
-                    Worker { live, number, user, dice, shared, session_keys, commands: 0 };
+                    Worker { repl, number, user, rng, shared, session_keys, commands: 0 };
                 while !is_enough(worker.commands) {
                     worker.step();
                 }
-                let longest = worker.live.longest;
-                let errors = worker.live.finish();
+                let longest = worker.repl.longest;
+                let errors = worker.repl.finish();
                 let mut shared = shared.lock().unwrap();
                 shared.longest = shared.longest.max(longest);
                 // Another process may have deleted the key meanwhile.
@@ -312,14 +312,14 @@ pub fn mix(scratch: &Scratch, processes: usize, is_enough: impl Fn(usize) -> boo
     let mut shared = shared.into_inner().unwrap();
     // New sessions check the final state, and open every record.
     for (name, user) in &USERS[..3] {
-        let mut live = Live::logged_in(scratch, &[], name);
-        let there: BTreeSet<u64> = found(&live.say("findKey")).into_iter().collect();
+        let mut repl = Repl::logged_in(scratch, &[], name);
+        let there: BTreeSet<u64> = found(&repl.send("findKey")).into_iter().collect();
         let expected = shared.visible_to(*user);
         shared.lost += expected.difference(&there).count() as u64;
         let unknown = there.difference(&expected).map(|handle| format!("{name} sees {handle}"));
         shared.errors.extend(unknown);
         for handle in &there {
-            let reply = live.say(&format!("getAttribute -o {handle} -a 3 -out label"));
+            let reply = repl.send(&format!("getAttribute -o {handle} -a 3 -out label"));
             shared.lost += u64::from(code(&reply) != 0);
         }
     }
@@ -360,11 +360,11 @@ fn eight_processes_that_start_at_once_set_up_one_cluster() {
 #[test]
 fn an_id_that_eight_processes_want_is_given_once() {
     let scratch = crate::new_scratch();
-    drop(Live::start(&scratch, &[]));
-    let live = all_at_once(|number| Mutex::new(Live::logged_in(&scratch, &[], USERS[number].0)));
+    drop(Repl::start(&scratch, &[]));
+    let repl = all_at_once(|number| Mutex::new(Repl::logged_in(&scratch, &[], USERS[number].0)));
     for round in 0..25 {
         let line = format!("genSymKey -t 31 -s 16 -l x -id wanted{round}");
-        let codes = all_at_once(|number| code(&live[number].lock().unwrap().say(&line)));
+        let codes = all_at_once(|number| code(&repl[number].lock().unwrap().send(&line)));
         let count = |code: u32| codes.iter().filter(|other| **other == code).count();
         assert_eq!((count(0), count(DUPLICATE_KEY_ID)), (1, PROCESSES - 1), "{codes:x?}");
     }
@@ -373,9 +373,9 @@ fn an_id_that_eight_processes_want_is_given_once() {
 #[test]
 fn sessions_are_separate_and_what_one_deletes_is_gone_in_the_other() {
     let scratch = crate::new_scratch();
-    let mut one = Live::logged_in(&scratch, &[], "example_user");
-    let mut other = Live::logged_in(&scratch, &[], "example_user");
-    let reply = one.say("genSymKey -t 31 -s 16 -l mine -sess");
+    let mut one = Repl::logged_in(&scratch, &[], "example_user");
+    let mut other = Repl::logged_in(&scratch, &[], "example_user");
+    let reply = one.send("genSymKey -t 31 -s 16 -l mine -sess");
     let session = handle(&reply, "Key Handle");
     for line in [
         format!("findSingleKey -k {session}"),
@@ -385,33 +385,33 @@ fn sessions_are_separate_and_what_one_deletes_is_gone_in_the_other() {
         format!("getAttribute -o {session} -a 512 -out never"),
         format!("exSymKey -k {session} -out never -w 4"),
     ] {
-        assert_eq!(code(&other.say(&line)), INVALID_HANDLE, "{line}");
+        assert_eq!(code(&other.send(&line)), INVALID_HANDLE, "{line}");
     }
-    assert_eq!(found(&other.say("findKey")), [0; 0]);
-    assert_eq!(found(&one.say("findKey")), [session]);
+    assert_eq!(found(&other.send("findKey")), [0; 0]);
+    assert_eq!(found(&one.send("findKey")), [session]);
 
-    let token = handle(&other.say("genSymKey -t 31 -s 16 -l both"), "Key Handle");
+    let token = handle(&other.send("genSymKey -t 31 -s 16 -l both"), "Key Handle");
     let look = format!("findSingleKey -k {token}");
-    assert_eq!(code(&one.say(&look)), 0);
-    assert_eq!(code(&one.say(&format!("deleteKey -k {token}"))), 0);
-    assert_eq!(code(&other.say(&look)), INVALID_HANDLE);
-    assert_eq!(code(&other.say(&format!("deleteKey -k {token}"))), INVALID_HANDLE);
+    assert_eq!(code(&one.send(&look)), 0);
+    assert_eq!(code(&one.send(&format!("deleteKey -k {token}"))), 0);
+    assert_eq!(code(&other.send(&look)), INVALID_HANDLE);
+    assert_eq!(code(&other.send(&format!("deleteKey -k {token}"))), INVALID_HANDLE);
 
     // A login counts for its own session only.
-    let mut third = Live::start(&scratch, &[]);
-    assert_eq!(code(&third.say("findKey")), 0xa0);
-    assert_eq!(code(&one.say("logoutHSM")), 0);
-    assert_eq!(code(&one.say("findKey")), 0xa0);
-    assert_eq!(code(&other.say("findKey")), 0);
+    let mut third = Repl::start(&scratch, &[]);
+    assert_eq!(code(&third.send("findKey")), 0xa0);
+    assert_eq!(code(&one.send("logoutHSM")), 0);
+    assert_eq!(code(&one.send("findKey")), 0xa0);
+    assert_eq!(code(&other.send("findKey")), 0);
 }
 
 #[test]
 fn wrong_passwords_in_several_processes_share_one_count() {
     let scratch = crate::new_scratch();
-    drop(Live::start(&scratch, &[]));
+    drop(Repl::start(&scratch, &[]));
     let codes = all_at_once(|_| {
-        let mut live = Live::start(&scratch, &[]);
-        code(&live.say("loginHSM -u CU -s bob -p wrong_pwd"))
+        let mut repl = Repl::start(&scratch, &[]);
+        code(&repl.send("loginHSM -u CU -s bob -p wrong_pwd"))
     });
     let count = |code: u32| codes.iter().filter(|other| **other == code).count();
     assert_eq!((count(0xa3), count(0xa5)), (5, 3), "{codes:x?}");

@@ -9,8 +9,8 @@ use std::process::Stdio;
 use std::sync::mpsc;
 use std::time::Duration;
 
-use crate::support::dice::{Dice, number_from_environment, repetitions};
-use crate::support::live::{code, found};
+use crate::support::repl::{code, found};
+use crate::support::rng::{Rng, env_or, repetitions};
 use crate::support::{LOGIN, Scratch, handle};
 
 /// The number of states that are used at the same time.
@@ -29,12 +29,12 @@ struct Ledger {
     kept: BTreeMap<u64, String>,
     /// Every handle that any process ever gave.
     given: BTreeSet<u64>,
-    figures: Figures,
+    stats: Stats,
 }
 
 /// The figures that are printed at the end.
 #[derive(Default, Debug)]
-struct Figures {
+struct Stats {
     kills: u64,
     /// Kills before the login was answered.
     early: u64,
@@ -90,15 +90,15 @@ impl Heard {
 }
 
 /// The commands that a child gets: pairs, secret keys, and deletions of keys that it finds.
-fn commands(round: u64, ledger: &Ledger, dice: &mut Dice) -> String {
+fn commands(round: u64, ledger: &Ledger, rng: &mut Rng) -> String {
     let mut old: Vec<u64> = ledger.kept.keys().copied().collect();
     let mut lines = format!("{LOGIN}\n");
     for number in 0..COMMANDS {
-        let line = match dice.below(8) {
+        let line = match rng.below(8) {
             0..3 => format!("genECCKeyPair -i 2 -l pair-{round}-{number}"),
             3..5 => format!("genSymKey -t 31 -s 32 -l secret-{round}-{number}"),
             _ if old.is_empty() => continue,
-            _ => format!("deleteKey -k {}", old.swap_remove(dice.below(old.len() as u64) as usize)),
+            _ => format!("deleteKey -k {}", old.swap_remove(rng.below(old.len() as u64) as usize)),
         };
         lines += &line;
         lines.push('\n');
@@ -107,7 +107,7 @@ fn commands(round: u64, ledger: &Ledger, dice: &mut Dice) -> String {
 }
 
 /// Runs a child, kills it, and returns the replies that were received.
-fn run_and_kill(scratch: &Scratch, lines: String, dice: &mut Dice) -> Vec<Heard> {
+fn run_and_kill(scratch: &Scratch, lines: String, rng: &mut Rng) -> Vec<Heard> {
     let mut child = scratch.spawn(&[&OPTIONS[..], &["--echo"]].concat(), Stdio::null());
     let mut input = child.stdin.take().unwrap();
     // The writer fails when the child is killed, as it should.
@@ -127,13 +127,13 @@ fn run_and_kill(scratch: &Scratch, lines: String, dice: &mut Dice) -> Vec<Heard>
         text
     });
     // A quarter is killed at any time after the start, the others after some reports.
-    if dice.one_in(4) {
-        std::thread::sleep(Duration::from_micros(dice.below(80_000)));
+    if rng.one_in(4) {
+        std::thread::sleep(Duration::from_micros(rng.below(80_000)));
     } else {
-        for _ in 0..dice.below(60) {
+        for _ in 0..rng.below(60) {
             reports.recv().unwrap();
         }
-        std::thread::sleep(Duration::from_micros(dice.below(2_000)));
+        std::thread::sleep(Duration::from_micros(rng.below(2_000)));
     }
     child.kill().unwrap();
     child.wait().unwrap();
@@ -173,7 +173,7 @@ impl Ledger {
     fn take_down(&mut self, heard: &[Heard]) -> Vec<u64> {
         let mut new = Vec::new();
         if heard.get(1).is_none() {
-            self.figures.early += 1;
+            self.stats.early += 1;
         }
         for (index, command) in heard.iter().enumerate().skip(1) {
             if !command.is_acknowledged() {
@@ -183,11 +183,11 @@ impl Ledger {
             assert_eq!(code(&command.reply), 0, "{}: {}", command.line, command.reply);
             if let Some(deleted) = command.deletes() {
                 self.kept.remove(&deleted).unwrap();
-                self.figures.acknowledged_deletions += 1;
+                self.stats.acknowledged_deletions += 1;
                 continue;
             }
             for handle in command.handles() {
-                self.figures.acknowledged_keys += 1;
+                self.stats.acknowledged_keys += 1;
                 new.push(handle);
                 self.give(handle, command.label());
             }
@@ -196,7 +196,7 @@ impl Ledger {
     }
 
     fn give(&mut self, handle: u64, label: &str) {
-        self.figures.reused_handles += u64::from(!self.given.insert(handle));
+        self.stats.reused_handles += u64::from(!self.given.insert(handle));
         self.kept.insert(handle, label.to_owned());
     }
 
@@ -213,7 +213,7 @@ impl Ledger {
         let output = finished.stdout();
         if finished.status() != 0 || !output.contains("LoginHSM returned: 0x00") {
             eprintln!("{output}{}", finished.stderr());
-            self.figures.not_opened += 1;
+            self.stats.not_opened += 1;
             return;
         }
         let mut replies = output.split("\nCommand:  ").skip(2);
@@ -223,16 +223,15 @@ impl Ledger {
             let labelled = found(replies.next().unwrap());
             let done = self.resolve(command, &there, &labelled);
             // A group that was not stored whole would have holes.
-            self.figures.lost += u64::from(done && !all_done);
+            self.stats.lost += u64::from(done && !all_done);
             all_done &= done;
         }
-        self.figures.lost +=
-            self.kept.keys().filter(|handle| !there.contains(handle)).count() as u64;
+        self.stats.lost += self.kept.keys().filter(|handle| !there.contains(handle)).count() as u64;
         let known = |handle: &&u64| self.kept.contains_key(handle);
-        self.figures.resurrected += there.iter().filter(|handle| !known(handle)).count() as u64;
+        self.stats.resurrected += there.iter().filter(|handle| !known(handle)).count() as u64;
         for (handle, reply) in new.iter().zip(replies) {
             let opened = code(reply) == 0 && reply.contains("Owned by user 3");
-            self.figures.lost += u64::from(!opened && there.contains(handle));
+            self.stats.lost += u64::from(!opened && there.contains(handle));
         }
     }
 
@@ -242,14 +241,14 @@ impl Ledger {
             let done = !there.contains(&deleted);
             if done {
                 self.kept.remove(&deleted);
-                self.figures.done_unheard += 1;
+                self.stats.done_unheard += 1;
             }
             return done;
         }
         if !labelled.is_empty() {
             let whole = if last.is_pair() { 2 } else { 1 };
-            self.figures.half_pairs += u64::from(labelled.len() != whole);
-            self.figures.done_unheard += 1;
+            self.stats.half_pairs += u64::from(labelled.len() != whole);
+            self.stats.done_unheard += 1;
             for handle in labelled {
                 self.give(*handle, last.label());
             }
@@ -269,50 +268,49 @@ impl Ledger {
     }
 }
 
-fn kill_often(seed: u64, kills: u64) -> Figures {
+fn kill_often(seed: u64, kills: u64) -> Stats {
     let scratch = crate::new_scratch();
     scratch.write("cluster.toml", "max_keys = 1000000\n");
-    let mut dice = Dice::new(seed);
+    let mut rng = Rng::new(seed);
     let mut ledger = Ledger::default();
     for round in 0..kills {
-        let lines = commands(round, &ledger, &mut dice);
-        let heard = run_and_kill(&scratch, lines.clone(), &mut dice);
-        ledger.figures.kills += 1;
+        let lines = commands(round, &ledger, &mut rng);
+        let heard = run_and_kill(&scratch, lines.clone(), &mut rng);
+        ledger.stats.kills += 1;
         let new = ledger.take_down(&heard);
         ledger.check(&scratch, &unheard(&lines, &heard), &new);
     }
     ledger.open_all(&scratch);
-    ledger.figures
+    ledger.stats
 }
 
 #[test]
 fn killed_processes_lose_nothing_and_leave_nothing_halfway() {
-    let kills = number_from_environment("KMU_CRASH_KILLS", repetitions(40)).div_ceil(STATES);
-    let seed = number_from_environment("KMU_CRASH_SEED", 20_261_125);
+    let kills = env_or("KMU_CRASH_KILLS", repetitions(40)).div_ceil(STATES);
+    let seed = env_or("KMU_CRASH_SEED", 20_261_125);
     let workers: Vec<_> = (0..STATES)
         .map(|state| std::thread::spawn(move || kill_often(seed.wrapping_add(state), kills)))
         .collect();
     for worker in workers {
-        let figures = worker.join().unwrap();
-        println!("crash test, seed {seed}: {figures:?}");
-        assert_eq!(figures.kills, kills);
+        let stats = worker.join().unwrap();
+        println!("crash test, seed {seed}: {stats:?}");
+        assert_eq!(stats.kills, kills);
         let faults = [
-            figures.lost, figures.resurrected, figures.half_pairs, figures.reused_handles,
-            figures.not_opened,
+            stats.lost, stats.resurrected, stats.half_pairs, stats.reused_handles, stats.not_opened,
         ];
-        assert_eq!(faults, [0; 5], "{figures:?}");
+        assert_eq!(faults, [0; 5], "{stats:?}");
         // Otherwise nothing was put to the test.
-        assert!(figures.acknowledged_keys > 10 * kills, "{figures:?}");
-        assert!(figures.acknowledged_deletions > kills, "{figures:?}");
+        assert!(stats.acknowledged_keys > 10 * kills, "{stats:?}");
+        assert!(stats.acknowledged_deletions > kills, "{stats:?}");
         // Few kills land between a commit and its output, so a short run may have none.
-        assert!(figures.done_unheard > 0 || kills < 100, "{figures:?}");
+        assert!(stats.done_unheard > 0 || kills < 100, "{stats:?}");
     }
 }
 
 #[test]
 fn a_cluster_whose_set_up_is_killed_is_set_up_by_the_next_process() {
-    let kills = number_from_environment("KMU_CRASH_KILLS", 200).div_ceil(5);
-    let mut dice = Dice::from_environment("KMU_CRASH_SEED", 20_261_125);
+    let kills = env_or("KMU_CRASH_KILLS", 200).div_ceil(5);
+    let mut rng = Rng::from_environment("KMU_CRASH_SEED", 20_261_125);
     let mut half_made = 0;
     for _ in 0..kills {
         let scratch = crate::new_scratch();
@@ -323,7 +321,7 @@ fn a_cluster_whose_set_up_is_killed_is_set_up_by_the_next_process() {
             .stderr(Stdio::null())
             .spawn()
             .unwrap();
-        std::thread::sleep(Duration::from_micros(dice.below(150_000)));
+        std::thread::sleep(Duration::from_micros(rng.below(150_000)));
         // The child may have ended already.
         let _ = child.kill();
         half_made += u64::from(!child.wait().unwrap().success());

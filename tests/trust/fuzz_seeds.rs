@@ -6,7 +6,7 @@
 mod entry_points;
 use std::path::Path;
 
-use crate::support::dice::{Dice, number_from_environment, repetitions};
+use crate::support::rng::{Rng, env_or, repetitions};
 
 /// A target: its name, its entry point, its seeds, and the number of its inputs.
 type Target = (&'static str, fn(&[u8]), fn() -> Vec<Vec<u8>>, u64);
@@ -52,27 +52,27 @@ const TOKENS: [&[u8]; 16] = [
 ];
 
 /// The seed with a few places changed, or parts of two seeds.
-fn mutate(seeds: &[Vec<u8>], dice: &mut Dice) -> Vec<u8> {
-    let mut input = dice.pick(seeds).clone();
-    for _ in 0..=dice.below(4) {
-        let at = dice.below(input.len() as u64 + 1) as usize;
-        let length = (dice.below(32) as usize).min(input.len() - at);
-        match dice.below(8) {
-            0..3 if at < input.len() => input[at] ^= 1 << dice.below(8),
-            3 if at < input.len() => input[at] = dice.next() as u8,
+fn mutate(seeds: &[Vec<u8>], rng: &mut Rng) -> Vec<u8> {
+    let mut input = rng.pick(seeds).clone();
+    for _ in 0..=rng.below(4) {
+        let at = rng.below(input.len() as u64 + 1) as usize;
+        let length = (rng.below(32) as usize).min(input.len() - at);
+        match rng.below(8) {
+            0..3 if at < input.len() => input[at] ^= 1 << rng.below(8),
+            3 if at < input.len() => input[at] = rng.next() as u8,
             4 => drop(input.drain(at..at + length)),
             5 => {
                 let part = input[at..at + length].to_vec();
-                let to = dice.below(input.len() as u64 + 1) as usize;
+                let to = rng.below(input.len() as u64 + 1) as usize;
                 input.splice(to..to, part);
             }
-            6 if dice.one_in(2) => input.truncate(at),
+            6 if rng.one_in(2) => input.truncate(at),
             6 => {
-                let other = dice.pick(seeds);
-                let from = dice.below(other.len() as u64 + 1) as usize;
+                let other = rng.pick(seeds);
+                let from = rng.below(other.len() as u64 + 1) as usize;
                 input.splice(at.., other[from..].iter().copied());
             }
-            _ => drop(input.splice(at..at, dice.pick(&TOKENS).iter().copied())),
+            _ => drop(input.splice(at..at, rng.pick(&TOKENS).iter().copied())),
         }
     }
     input
@@ -96,7 +96,7 @@ fn run(target: &Target, seed: u64, factor: u64) -> u64 {
     let (name, entry_point, seeds, count) = target;
     let seeds = seeds();
     assert!(!seeds.is_empty(), "{name}");
-    let mut dice = Dice::new(seed);
+    let mut rng = Rng::new(seed);
     let check = |input: &[u8]| {
         let _reporter = Reporter { target: name, input };
         entry_point(input);
@@ -104,7 +104,7 @@ fn run(target: &Target, seed: u64, factor: u64) -> u64 {
     check(&[]);
     seeds.iter().for_each(|seed| check(seed));
     for _ in 0..count * factor {
-        check(&mutate(&seeds, &mut dice));
+        check(&mutate(&seeds, &mut rng));
     }
     1 + seeds.len() as u64 + count * factor
 }
@@ -124,8 +124,8 @@ fn no_input_makes_an_entry_point_panic() {
     if std::env::var_os("KMU_WRITE_CORPUS").is_some() {
         write_corpus();
     }
-    let seed = number_from_environment("KMU_FUZZ_SEED", 1);
-    let factor = number_from_environment("KMU_FUZZ_FACTOR", repetitions(1));
+    let seed = env_or("KMU_FUZZ_SEED", 1);
+    let factor = env_or("KMU_FUZZ_FACTOR", repetitions(1));
     let counts: Vec<u64> = std::thread::scope(|scope| {
         let threads: Vec<_> = TARGETS
             .iter()

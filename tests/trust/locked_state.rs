@@ -6,15 +6,15 @@ use std::time::{Duration, Instant};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::concurrency::STORAGE_FAILURE;
-use crate::support::live::{Live, code, found};
+use crate::support::repl::{Repl, code, found};
 use crate::support::{LOGIN, Scratch, handle};
 
 #[test]
 fn a_state_that_is_locked_for_long_is_named_and_the_session_goes_on() {
     let scratch = Scratch::new();
-    let mut live = Live::logged_in(&scratch, &["--lock-timeout", "50"], "example_user");
-    let first = handle(&live.say("genSymKey -t 31 -s 16 -l first"), "Key Handle");
-    let session = handle(&live.say("genSymKey -t 31 -s 16 -l session -sess"), "Key Handle");
+    let mut repl = Repl::logged_in(&scratch, &["--lock-timeout", "50"], "example_user");
+    let first = handle(&repl.send("genSymKey -t 31 -s 16 -l first"), "Key Handle");
+    let session = handle(&repl.send("genSymKey -t 31 -s 16 -l session -sess"), "Key Handle");
 
     let file = scratch.path(".local/share/kmu/cluster.sqlite");
     let connection = rusqlite::Connection::open(file).unwrap();
@@ -25,26 +25,26 @@ fn a_state_that_is_locked_for_long_is_named_and_the_session_goes_on() {
         format!("deleteKey -k {first}"),
         format!("setAttribute -o {session} -a 1\n1"),
     ] {
-        let reply = live.say(&line);
+        let reply = repl.send(&line);
         assert_eq!(code(&reply), STORAGE_FAILURE, "{line}: {reply}");
         assert!(reply.contains("Key storage is not available, nothing was changed"), "{reply}");
     }
     // Reading needs no lock, nor does logging in; a wrong password that cannot be counted is
     // refused.
-    assert_eq!(found(&live.say("findKey")), [first, session]);
-    assert_eq!(code(&live.say(&format!("getKeyInfo -k {first}"))), 0);
-    let mut late = Live::start(&scratch, &["--lock-timeout", "50"]);
-    assert_eq!(code(&late.say("loginHSM -u CU -s bob -p wrong_pwd")), STORAGE_FAILURE);
-    assert_eq!(code(&late.say("loginHSM -u CU -s bob -p example_pwd")), 0);
+    assert_eq!(found(&repl.send("findKey")), [first, session]);
+    assert_eq!(code(&repl.send(&format!("getKeyInfo -k {first}"))), 0);
+    let mut late = Repl::start(&scratch, &["--lock-timeout", "50"]);
+    assert_eq!(code(&late.send("loginHSM -u CU -s bob -p wrong_pwd")), STORAGE_FAILURE);
+    assert_eq!(code(&late.send("loginHSM -u CU -s bob -p example_pwd")), 0);
     connection.execute_batch("COMMIT").unwrap();
 
     // A failed attempt took no handle.
-    let second = handle(&live.say("genSymKey -t 31 -s 16 -l second"), "Key Handle");
+    let second = handle(&repl.send("genSymKey -t 31 -s 16 -l second"), "Key Handle");
     assert_eq!(second, session + 1);
-    assert_eq!(code(&live.say(&format!("setAttribute -o {session} -a 1\n1"))), 0);
-    assert_eq!(code(&live.say(&format!("deleteKey -k {first}"))), 0);
-    assert_eq!(found(&live.say("findKey -sess 0")), [session, second]);
-    let errors = live.finish();
+    assert_eq!(code(&repl.send(&format!("setAttribute -o {session} -a 1\n1"))), 0);
+    assert_eq!(code(&repl.send(&format!("deleteKey -k {first}"))), 0);
+    assert_eq!(found(&repl.send("findKey -sess 0")), [session, second]);
+    let errors = repl.finish();
     let line =
         "kmu: the cluster state is locked by another process: nothing was changed, try again";
     assert_eq!(errors.lines().filter(|other| *other == line).count(), 4, "{errors}");
@@ -77,7 +77,7 @@ fn a_process_that_is_stopped_locks_nobody_out() {
         let status = std::fs::read_to_string(format!("/proc/{}/stat", busy.id())).unwrap();
         status.rsplit(')').next().unwrap().trim_start().starts_with('T')
     };
-    let mut other = Live::logged_in(&scratch, &["--lock-timeout", "1000"], "alice");
+    let mut other = Repl::logged_in(&scratch, &["--lock-timeout", "1000"], "alice");
     for round in 0..20 {
         // At another moment of a change each time.
         std::thread::sleep(Duration::from_micros(20_000 + 137 * round));
@@ -87,7 +87,7 @@ fn a_process_that_is_stopped_locks_nobody_out() {
             assert!(begin.elapsed() < Duration::from_secs(60), "it doesn't stop");
             std::thread::sleep(Duration::from_millis(1));
         }
-        let reply = other.say("genSymKey -t 31 -s 16 -l y");
+        let reply = other.send("genSymKey -t 31 -s 16 -l y");
         assert_eq!(code(&reply), 0, "{reply}");
         kill_process(pid, Signal::CONT).unwrap();
     }

@@ -3,18 +3,18 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
 mod access_matrix;
-mod access_of_officers;
 mod at_rest;
 mod concurrency;
 mod crash;
+mod fsync;
 mod fuzz_seeds;
 mod locked_state;
 mod memory;
-mod own_files;
-mod shown_secrets;
+mod mgmt_util_access;
+mod protected_files;
+mod secrets_in_output;
 mod state;
 mod state_files;
-mod synced;
 mod tampering;
 
 use kmu_test_support as support;

@@ -9,9 +9,9 @@ use kmu_hsm::crypto::asymmetric::PrivateKey;
 use kmu_hsm::crypto::numbers;
 use kmu_hsm::key::{Class, Key, KeyType};
 
-use crate::support::dice::Dice;
-use crate::support::live::{Live, code};
-use crate::support::{Scratch, keys, opened};
+use crate::support::repl::{Repl, code};
+use crate::support::rng::Rng;
+use crate::support::{Scratch, keys, unseal};
 
 const PASSWORD: &str = "Quiet-Harbour-7";
 const WRONG_PASSWORD: &str = "Loud-Harbour-7";
@@ -49,9 +49,8 @@ fn after_logout_no_secret_is_left_in_memory() {
     scratch.write("ec.pem", keys::file("ec.pem"));
     let (der, _) = keys::der("ec");
     let scalar = &der[36..68];
-    let mut dice = Dice::new(8);
-    let mut random =
-        |length: usize| -> Vec<u8> { (0..length).map(|_| dice.next() as u8).collect() };
+    let mut rng = Rng::new(8);
+    let mut random = |length: usize| -> Vec<u8> { (0..length).map(|_| rng.next() as u8).collect() };
     let (aes, generic, session) = (random(32), random(64), random(32));
     for (name, key) in [("aes", &aes), ("generic", &generic), ("session", &session)] {
         scratch.write(name, key);
@@ -65,9 +64,9 @@ fn after_logout_no_secret_is_left_in_memory() {
     let arguments = ["--state", "s", "--cluster", "cluster.toml"];
     scratch.run(&arguments, "");
     let login = format!("loginHSM -u CU -s user -p {PASSWORD}");
-    let mut live = Live::start(&scratch, &arguments);
+    let mut repl = Repl::start(&scratch, &arguments);
     let wrong = format!("loginHSM -u CU -s user -p {WRONG_PASSWORD}");
-    assert_eq!(code(&live.say(&wrong)), 0xa3);
+    assert_eq!(code(&repl.send(&wrong)), 0xa3);
     // Only shorter lines follow the login, so that none takes its place in memory.
     for line in [
         login.as_str(),
@@ -88,16 +87,16 @@ fn after_logout_no_secret_is_left_in_memory() {
         login.as_str(),
         "findKey -c 3",
     ] {
-        let reply = live.say(line);
+        let reply = repl.send(line);
         assert_eq!(code(&reply), 0, "{line}: {reply}");
     }
     // During a login the cluster key must be in memory, which proves that the search works.
-    let opened = opened::open(&scratch.path("s"), "user", PASSWORD);
+    let opened = unseal::open(&scratch.path("s"), "user", PASSWORD);
     let cluster_key = &opened.cluster_key;
-    assert_ne!(count(&memory(live.id()), &cluster_key[..]), 0);
-    assert_eq!(code(&live.say("logoutHSM")), 0);
-    assert_eq!(code(&live.say("findKey")), 0xa0);
-    let content = memory(live.id());
+    assert_ne!(count(&memory(repl.id()), &cluster_key[..]), 0);
+    assert_eq!(code(&repl.send("logoutHSM")), 0);
+    assert_eq!(code(&repl.send("findKey")), 0xa0);
+    let content = memory(repl.id());
     let found: Vec<(&str, usize)> = [
         ("password", PASSWORD.as_bytes()),
         ("wrong password", WRONG_PASSWORD.as_bytes()),
@@ -125,11 +124,11 @@ fn after_logout_no_secret_is_left_in_memory() {
 #[test]
 fn between_two_commands_no_key_is_in_memory() {
     let scratch = Scratch::new();
-    let mut dice = Dice::new(9);
-    let key: Vec<u8> = (0..32).map(|_| dice.next() as u8).collect();
+    let mut rng = Rng::new(9);
+    let key: Vec<u8> = (0..32).map(|_| rng.next() as u8).collect();
     scratch.write("aes", &key);
     let arguments = ["--state", "s"];
-    let mut live = Live::logged_in(&scratch, &arguments, "alice");
+    let mut repl = Repl::logged_in(&scratch, &arguments, "alice");
     for line in [
         "imSymKey -f aes -t 31 -l x -w 4",
         "getAttribute -o 6 -a 512 -out out",
@@ -137,8 +136,8 @@ fn between_two_commands_no_key_is_in_memory() {
         "wrapKey -k 6 -w 4 -out out -m 5",
         "getAttribute -o 6 -a 3 -out out",
     ] {
-        assert_eq!(code(&live.say(line)), 0, "{line}");
-        assert_eq!(count(&memory(live.id()), &key[..16]), 0, "{line}");
+        assert_eq!(code(&repl.send(line)), 0, "{line}");
+        assert_eq!(count(&memory(repl.id()), &key[..16]), 0, "{line}");
     }
     let arguments = [&arguments[..], &["cloudhsm-cli", "interactive"]].concat();
     let mut prompt = scratch.spawn(&arguments, Stdio::inherit());
@@ -182,7 +181,7 @@ fn secrets(key: &Key, material: &[u8]) -> Vec<Vec<u8>> {
 fn after_logout_no_key_is_left_that_the_process_has_made() {
     let scratch = Scratch::new();
     let arguments = ["--state", "s"];
-    let mut live = Live::start(&scratch, &arguments);
+    let mut repl = Repl::start(&scratch, &arguments);
     let mut lines = vec![crate::support::LOGIN];
     lines.extend(["genSymKey -t 31 -s 32 -l x"; 20]);
     lines.extend([
@@ -195,11 +194,11 @@ fn after_logout_no_key_is_left_that_the_process_has_made() {
     lines.extend(["sign -f out -k 33 -m 1 -out signature", "wrapKey -k 33 -w 6 -out out"]);
     lines.push("logoutHSM");
     for line in lines {
-        let reply = live.say(line);
+        let reply = repl.send(line);
         assert_eq!(code(&reply), 0, "{line}: {reply}");
     }
-    let content = memory(live.id());
-    let keys = opened::open(&scratch.path("s"), "example_user", "example_pwd").keys;
+    let content = memory(repl.id());
+    let keys = unseal::open(&scratch.path("s"), "example_user", "example_pwd").keys;
     let mut searched = 0;
     for (key, material) in &keys {
         for secret in secrets(key, material) {

@@ -1,6 +1,6 @@
 //! Changes of a state file by others, and kmu's reactions.
 
-use crate::support::live::code;
+use crate::support::repl::code;
 use crate::support::{LOGIN, Scratch};
 use rusqlite::Connection;
 

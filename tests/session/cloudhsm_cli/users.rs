@@ -60,7 +60,7 @@ fn an_admin_who_is_being_deleted_changes_no_node() {
     let mut second = cluster.scratch.spawn(&["cloudhsm-cli", "interactive"], Stdio::piped());
     let (mut input, output) = (second.stdin.take().unwrap(), second.stdout.take().unwrap());
     let mut output = BufReader::new(output);
-    let mut say = |line: &str| {
+    let mut send = |line: &str| {
         writeln!(input, "{line}").unwrap();
         let mut answer = String::new();
         while !answer.ends_with("\n}\n") {
@@ -68,11 +68,11 @@ fn an_admin_who_is_being_deleted_changes_no_node() {
         }
         answer
     };
-    say("login --username second --role admin --password example_pwd");
-    say("user list");
+    send("login --username second --role admin --password example_pwd");
+    send("user list");
     let lines = "loginHSM CO admin admin_pwd\nserver 0\ndeleteUser CO second\ny\nexit\nquit\n";
     cluster.scratch.run(&["cloudhsm_mgmt_util"], lines);
-    let refused = say("user delete --username admin --role admin");
+    let refused = send("user delete --username admin --role admin");
     assert!(refused.contains("Login is required"), "{refused}");
     drop(input);
     second.wait().unwrap();

@@ -6,7 +6,7 @@ use std::collections::HashSet;
 
 use serde_json::Value;
 
-use crate::support::dice::{Dice, number_from_environment};
+use crate::support::rng::{Rng, env_or};
 use crate::support::{LOGIN, Scratch};
 
 const CLUSTER: &str = "# hunter2_pwd is the password\nfips_mode = false\nsession_node = 1\n\
@@ -110,21 +110,21 @@ struct Session {
 }
 
 impl Session {
-    fn new(dice: &mut Dice, number: u64) -> Self {
+    fn new(rng: &mut Rng, number: u64) -> Self {
         let mut options = vec!["--profile", ["aws-classic", "aws-3", "azure"][number as usize % 3]];
-        options.extend(if dice.one_in(5) { &["--state", "state"][..] } else { &["--ephemeral"] });
-        let (has_cluster, is_for_users) = (dice.one_in(2), number % 4 == 3);
-        let uses_login = !is_for_users && dice.one_in(2);
+        options.extend(if rng.one_in(5) { &["--state", "state"][..] } else { &["--ephemeral"] });
+        let (has_cluster, is_for_users) = (rng.one_in(2), number % 4 == 3);
+        let uses_login = !is_for_users && rng.one_in(2);
         for (is_chosen, more) in [
             (has_cluster, &["--cluster", "cluster.toml"][..]),
             (has_cluster && options.contains(&"--state"), &["--clock", "virtual"]),
-            (dice.one_in(2), &["--seed", "7"]),
-            (dice.one_in(2), &["--faults", "faults"]),
-            (dice.one_in(4), &["--fault", "delete: code 0xbc"]),
+            (rng.one_in(2), &["--seed", "7"]),
+            (rng.one_in(2), &["--faults", "faults"]),
+            (rng.one_in(4), &["--fault", "delete: code 0xbc"]),
             (uses_login, &["--login"]),
             (true, &["record", "session.txt"]),
             (is_for_users, &["cloudhsm_mgmt_util"]),
-            (is_for_users && dice.one_in(2), &["servers.cfg"]),
+            (is_for_users && rng.one_in(2), &["servers.cfg"]),
         ] {
             options.extend(more.iter().filter(|_| is_chosen));
         }
@@ -138,14 +138,14 @@ impl Session {
             lines += "genSymKey -t 31 -s 32 -l aes\ngenECCKeyPair -i 2 -l pair -u 4 -m_value 2\n";
         }
         for _ in 0..10 {
-            let line = dice.pick(if is_for_users { &USER_LINES[..] } else { &KEY_LINES });
-            lines += &(line.replace("KEY", &(6 + dice.below(5)).to_string()) + "\n");
+            let line = rng.pick(if is_for_users { &USER_LINES[..] } else { &KEY_LINES });
+            lines += &(line.replace("KEY", &(6 + rng.below(5)).to_string()) + "\n");
         }
         // The input may end at a question.
-        lines += *dice.pick(&["", "exit\n", "setAttribute -o 6 -a 1\n", "deleteUser CU nobody\n"]);
+        lines += *rng.pick(&["", "exit\n", "setAttribute -o 6 -a 1\n", "deleteUser CU nobody\n"]);
         let lines =
             lines.replace("PASSWORD", if has_cluster { "hunter2_pwd" } else { "example_pwd" });
-        let faults = format!("{}\n{}\n", dice.pick(&FAULTS), dice.pick(&FAULTS));
+        let faults = format!("{}\n{}\n", rng.pick(&FAULTS), rng.pick(&FAULTS));
         Self { options, faults, lines }
     }
 
@@ -194,9 +194,9 @@ fn with_inputs() -> Scratch {
 }
 
 fn sessions(seed: u64, count: u64) -> impl Iterator<Item = (u64, Session)> {
-    let mut dice = Dice::from_environment("REPLAY_SEED", seed);
-    let numbers = 0..number_from_environment("REPLAY_SESSIONS", count);
-    numbers.map(move |number| (number, Session::new(&mut dice, number)))
+    let mut rng = Rng::from_environment("REPLAY_SEED", seed);
+    let numbers = 0..env_or("REPLAY_SESSIONS", count);
+    numbers.map(move |number| (number, Session::new(&mut rng, number)))
 }
 
 #[test]
@@ -217,7 +217,7 @@ fn every_recording_passes_its_own_replay() {
 
 #[test]
 fn every_change_to_a_new_recording_fails_its_replay() {
-    let (scratch, mut dice) = (with_inputs(), Dice::new(2));
+    let (scratch, mut rng) = (with_inputs(), Rng::new(2));
     let (mut changes, mut seen) = (Vec::new(), HashSet::new());
     for (number, session) in sessions(2, 4) {
         let recording = session.record(false);
@@ -228,8 +228,8 @@ fn every_change_to_a_new_recording_fails_its_replay() {
         assert!(all.len() > 10, "{recording}");
         // Each change takes a replay, so this tries a sample of the distinct ones.
         all.retain(|(at, new)| seen.insert((lines[*at].to_owned(), new.clone())));
-        for _ in 0..number_from_environment("REPLAY_CHANGES", 35).min(all.len() as u64) {
-            let (at, new) = all.swap_remove(dice.below(all.len() as u64) as usize);
+        for _ in 0..env_or("REPLAY_CHANGES", 35).min(all.len() as u64) {
+            let (at, new) = all.swap_remove(rng.below(all.len() as u64) as usize);
             let changed = lines[..at]
                 .iter()
                 .copied()

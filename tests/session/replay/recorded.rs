@@ -1,7 +1,7 @@
 //! What `kmu record` writes, and its warnings.
 
 use super::{record, replayed};
-use crate::support::live::Live;
+use crate::support::repl::Repl;
 use crate::support::{Finished, LOGIN, Scratch};
 
 #[test]
@@ -48,12 +48,12 @@ fn key_material_is_neither_recorded_nor_blessed() {
 #[test]
 fn random_values_of_attribute_files_are_matched_by_role() {
     let scratch = Scratch::new();
-    let mut session = Live::start(&scratch, &["--ephemeral", "record", "s.txt"]);
+    let mut session = Repl::start(&scratch, &["--ephemeral", "record", "s.txt"]);
     for line in [LOGIN, "genSymKey -t 31 -s 32 -l x", "getAttribute -o 6 -a 371 -out kcv"] {
-        session.say(line);
+        session.send(line);
     }
     let file = scratch.read("kcv");
-    let found = session.say(&format!("findKey -kcv {}", &file.lines().nth(1).unwrap()[2..]));
+    let found = session.send(&format!("findKey -kcv {}", &file.lines().nth(1).unwrap()[2..]));
     assert!(found.contains("keys present 1"), "{found}");
     let recording = scratch.read("s.txt");
     assert!(recording.contains(&format!("$ cat kcv\n{file}")), "{recording}");

@@ -9,7 +9,6 @@ mod rules;
 
 use std::time::Duration;
 
-use dice::{Dice, number_from_environment};
 use kmu_hsm::attribute::{Attribute, AttributeValue};
 use kmu_hsm::clock::Clock;
 use kmu_hsm::crypto::curve;
@@ -22,8 +21,9 @@ use kmu_hsm::{
     Answer, AttributeDump, Cluster, FindKey, GenerateEccKeyPair, GenerateSymmetricKey, KeyOptions,
     Session,
 };
-use kmu_test_support::{dice, postgres};
+use kmu_test_support::{postgres, rng};
 use operation::{Filter, Operation, Options};
+use rng::{Rng, env_or};
 use rules::{Class, Expected, Model};
 
 const SESSIONS: usize = 4;
@@ -32,7 +32,7 @@ const SEQUENCES: u64 = 100;
 
 /// The kind of cluster: whether FIPS mode is on, and whether it is in a database.
 #[derive(Clone, Copy)]
-struct Kind {
+struct ClusterConfig {
     fips_mode: bool,
     is_shared: bool,
 }
@@ -41,14 +41,14 @@ struct Kind {
 type Step = (usize, Operation);
 
 /// Sessions on one state, with the masked objects that they have made.
-struct Real {
+struct RealCluster {
     sessions: Vec<Session>,
     masked: Vec<Vec<u8>>,
     _directory: tempfile::TempDir,
 }
 
-impl Real {
-    fn new(kind: Kind, seed: u64) -> Self {
+impl RealCluster {
+    fn new(kind: ClusterConfig, seed: u64) -> Self {
         let directory = tempfile::tempdir().unwrap();
         let url = kind.is_shared.then(postgres::fresh_cluster);
         let place = url.map_or_else(|| directory.path().join("s").into_os_string(), Into::into);
@@ -200,9 +200,9 @@ fn find_key(filter: &Filter) -> FindKey {
 }
 
 /// Runs the steps, and reports the first difference between the model and the cluster.
-fn run(kind: Kind, seed: u64, steps: &[Step], codes: &mut Codes) -> Result<(), String> {
+fn run(kind: ClusterConfig, seed: u64, steps: &[Step], codes: &mut Codes) -> Result<(), String> {
     let mut model = Model::new(kind.fips_mode, SESSIONS);
-    let mut real = Real::new(kind, seed);
+    let mut real = RealCluster::new(kind, seed);
     for (index, (session, operation)) in steps.iter().enumerate() {
         if matches!(operation, Operation::InsertMasked(_)) && model.masked() == 0 {
             continue;
@@ -222,7 +222,7 @@ fn run(kind: Kind, seed: u64, steps: &[Step], codes: &mut Codes) -> Result<(), S
 type Codes = std::collections::BTreeMap<u32, usize>;
 
 /// Removes steps as long as the rest still fails.
-fn shrink(kind: Kind, seed: u64, mut steps: Vec<Step>) -> Vec<Step> {
+fn shrink(kind: ClusterConfig, seed: u64, mut steps: Vec<Step>) -> Vec<Step> {
     let mut length = steps.len() / 2;
     while length > 0 {
         let mut start = 0;
@@ -242,29 +242,29 @@ fn shrink(kind: Kind, seed: u64, mut steps: Vec<Step>) -> Vec<Step> {
 
 #[test]
 fn the_cluster_does_what_the_model_says() {
-    compare(number_from_environment("KMU_MODEL_SEQUENCES", SEQUENCES), false);
+    compare(env_or("KMU_MODEL_SEQUENCES", SEQUENCES), false);
 }
 
 /// Without a database server, this uses a directory again.
 #[test]
 #[ignore = "needs postgresql"]
 fn a_cluster_in_a_database_does_the_same() {
-    compare(number_from_environment("KMU_MODEL_SEQUENCES", SEQUENCES) / 5, true);
+    compare(env_or("KMU_MODEL_SEQUENCES", SEQUENCES) / 5, true);
 }
 
 fn compare(sequences: u64, is_shared: bool) {
-    let first = number_from_environment("KMU_MODEL_SEED", 0);
+    let first = env_or("KMU_MODEL_SEED", 0);
     let mut codes = Codes::new();
     for seed in first..first + sequences {
-        let mut dice = Dice::new(seed);
-        let kind = Kind { fips_mode: dice.one_in(2), is_shared };
-        let guesses = dice.one_in(5);
+        let mut rng = Rng::new(seed);
+        let kind = ClusterConfig { fips_mode: rng.one_in(2), is_shared };
+        let guesses = rng.one_in(5);
         let logins = (0..SESSIONS - if guesses { 2 } else { 0 })
-            .map(|session| (session, operation::draw_login(&mut dice)));
+            .map(|session| (session, operation::draw_login(&mut rng)));
         let mut steps: Vec<Step> = logins.collect();
         steps.extend((0..STEPS).map(|_| {
-            let session = dice.below(SESSIONS as u64) as usize;
-            (session, operation::draw(&mut dice, guesses))
+            let session = rng.below(SESSIONS as u64) as usize;
+            (session, operation::draw(&mut rng, guesses))
         }));
         if let Err(difference) = run(kind, seed, &steps, &mut codes) {
             let steps = shrink(kind, seed, steps);

@@ -1,7 +1,7 @@
 //! The operations of users, as data that can be generated randomly, printed and repeated.
 
 use super::rules::{Class, USERS};
-use crate::dice::Dice;
+use crate::rng::Rng;
 
 /// An operation. The model maps its numbers to existing handles.
 #[derive(Clone, Debug)]
@@ -70,40 +70,39 @@ pub struct Filter {
 }
 
 /// A login of a crypto user with the right password.
-pub fn draw_login(dice: &mut Dice) -> Operation {
-    let (name, user_type, password) = *dice.pick(&USERS[2..]);
+pub fn draw_login(rng: &mut Rng) -> Operation {
+    let (name, user_type, password) = *rng.pick(&USERS[2..]);
     Operation::LogIn { user_type, name, password }
 }
 
 /// Any operation. With `guesses`, one user's password is often guessed.
-pub fn draw(dice: &mut Dice, guesses: bool) -> Operation {
-    let handle = dice.next() >> 16;
-    if guesses && dice.one_in(4) {
+pub fn draw(rng: &mut Rng, guesses: bool) -> Operation {
+    let handle = rng.next() >> 16;
+    if guesses && rng.one_in(4) {
         let (name, user_type, password) = USERS[4];
-        let password = if dice.one_in(4) { password } else { "wrong_pwd" };
+        let password = if rng.one_in(4) { password } else { "wrong_pwd" };
         return Operation::LogIn { user_type, name, password };
     }
-    match dice.below(40) {
+    match rng.below(40) {
         0..4 => {
-            let (name, user_type, password) = *dice.pick(&USERS);
+            let (name, user_type, password) = *rng.pick(&USERS);
             // Mostly crypto users, with the right type and password.
             let (name, user_type, password) =
-                if dice.one_in(3) { (name, user_type, password) } else { *dice.pick(&USERS[2..]) };
-            let user_type =
-                if dice.one_in(12) { *dice.pick(&["CU", "CO", "AU"]) } else { user_type };
-            let password = if dice.one_in(12) { "wrong_pwd" } else { password };
+                if rng.one_in(3) { (name, user_type, password) } else { *rng.pick(&USERS[2..]) };
+            let user_type = if rng.one_in(12) { *rng.pick(&["CU", "CO", "AU"]) } else { user_type };
+            let password = if rng.one_in(12) { "wrong_pwd" } else { password };
             Operation::LogIn { user_type, name, password }
         }
         4 => Operation::LogOut,
         5 => Operation::ListUsers,
-        6..13 => Operation::GeneratePair { weak: dice.one_in(8), options: options(dice) },
-        13..19 => Operation::GenerateSecret { rc4: dice.one_in(8), options: options(dice) },
-        19..22 => Operation::Find(filter(dice)),
+        6..13 => Operation::GeneratePair { weak: rng.one_in(8), options: options(rng) },
+        13..19 => Operation::GenerateSecret { rc4: rng.one_in(8), options: options(rng) },
+        19..22 => Operation::Find(filter(rng)),
         22 => Operation::FindSingle(handle),
         23..25 => Operation::KeyInfo(handle),
         25 => Operation::Token(handle),
         26..28 => Operation::Delete(handle),
-        28..30 => Operation::SetToken(handle, !dice.one_in(4)),
+        28..30 => Operation::SetToken(handle, !rng.one_in(4)),
         30..33 => Operation::Sign(handle),
         33 => Operation::ExportPublic(handle),
         34..36 => Operation::Export(handle),
@@ -112,39 +111,39 @@ pub fn draw(dice: &mut Dice, guesses: bool) -> Operation {
     }
 }
 
-fn options(dice: &mut Dice) -> Options {
-    let session = dice.one_in(4);
+fn options(rng: &mut Rng) -> Options {
+    let session = rng.one_in(4);
     let mut shared_with = Vec::new();
     // The command line refuses to share session keys. User 7 doesn't exist, and 1 and 2 aren't
     // crypto users.
-    if !session && dice.one_in(2) {
-        let most = if dice.one_in(6) { 1..8 } else { 3..7 };
-        shared_with = most.filter(|_| dice.one_in(2)).collect();
+    if !session && rng.one_in(2) {
+        let most = if rng.one_in(6) { 1..8 } else { 3..7 };
+        shared_with = most.filter(|_| rng.one_in(2)).collect();
     }
-    let m_value = if !shared_with.is_empty() && dice.one_in(2) {
-        2 + dice.below(shared_with.len() as u64) as u8
-    } else if dice.one_in(6) {
-        dice.below(5) as u8
+    let m_value = if !shared_with.is_empty() && rng.one_in(2) {
+        2 + rng.below(shared_with.len() as u64) as u8
+    } else if rng.one_in(6) {
+        rng.below(5) as u8
     } else {
         0
     };
     Options {
-        label: dice.below(4) as u8,
-        id: if dice.one_in(3) { dice.below(12) as u8 } else { 0 },
+        label: rng.below(4) as u8,
+        id: if rng.one_in(3) { rng.below(12) as u8 } else { 0 },
         session,
-        extractable: !dice.one_in(4),
+        extractable: !rng.one_in(4),
         shared_with,
         m_value,
     }
 }
 
-fn filter(dice: &mut Dice) -> Filter {
+fn filter(rng: &mut Rng) -> Filter {
     let classes = [Class::Public, Class::Private, Class::Secret];
     Filter {
-        class: dice.one_in(4).then(|| *dice.pick(&classes)),
-        session: dice.one_in(4).then(|| dice.one_in(2)),
-        label: dice.one_in(4).then(|| dice.below(4) as u8),
-        id: dice.one_in(6).then(|| dice.below(12) as u8),
-        shared_with: dice.one_in(6).then(|| 3 + dice.below(4) as u16),
+        class: rng.one_in(4).then(|| *rng.pick(&classes)),
+        session: rng.one_in(4).then(|| rng.one_in(2)),
+        label: rng.one_in(4).then(|| rng.below(4) as u8),
+        id: rng.one_in(6).then(|| rng.below(12) as u8),
+        shared_with: rng.one_in(6).then(|| 3 + rng.below(4) as u16),
     }
 }

@@ -94,9 +94,9 @@ fn pass_an_endless_attribute() {
 
 #[test]
 fn a_length_that_was_never_set_is_refused_wherever_it_stands() {
-    for behaviour in ["aws-5", "standard"] {
+    for behavior in ["aws-5", "standard"] {
         let home = tempfile::tempdir().unwrap();
-        assert_eq!(run(pass_unset_lengths, home.path(), behaviour), "done", "{behaviour}");
+        assert_eq!(run(pass_unset_lengths, home.path(), behavior), "done", "{behavior}");
     }
 }
 

@@ -136,16 +136,16 @@ fn wrap_as_the_standard_says() {
 #[test]
 fn fips_mode_refuses_ecdsa_with_a_hash_weaker_than_the_key_unless_the_file_allows_it() {
     let home = tempfile::tempdir().unwrap();
-    for (options, behaviour, refused) in [
+    for (options, behavior, refused) in [
         ("", "aws-5", "P-256 with SHA-1\nP-384 with SHA-1\nP-384 with SHA-256"),
         ("", "aws-3", "P-256 with SHA-1\nP-384 with SHA-1"),
         (r#""enable_ecdsa_with_weak_hash": true"#, "aws-5", ""),
     ] {
         configure(home.path(), &format!(r#"{{ "cluster": {{ "options": {{ {options} }} }} }}"#));
         assert_eq!(
-            run(sign_with_weak_hashes, home.path(), behaviour),
+            run(sign_with_weak_hashes, home.path(), behavior),
             refused,
-            "{options} {behaviour}"
+            "{options} {behavior}"
         );
     }
 }

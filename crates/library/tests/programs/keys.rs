@@ -87,12 +87,12 @@ struct Counter {
 
 #[test]
 fn a_counter_function_takes_every_input_that_aws_documents() {
-    for (behaviour, cmac) in [("aws-5", CKR_OK), ("azure", CKR_MECHANISM_INVALID)] {
+    for (behavior, cmac) in [("aws-5", CKR_OK), ("azure", CKR_MECHANISM_INVALID)] {
         let home = tempfile::tempdir().unwrap();
         assert_eq!(
-            run(derive_in_counter_mode, home.path(), behaviour),
+            run(derive_in_counter_mode, home.path(), behavior),
             format!("{cmac:#x}"),
-            "{behaviour}"
+            "{behavior}"
         );
     }
 }
@@ -185,9 +185,9 @@ fn wrap_with_an_own_vector() {
 
 #[test]
 fn aes_key_wrap_accepts_its_default_iv_and_no_other() {
-    for behaviour in ["aws-5", "aws-3"] {
+    for behavior in ["aws-5", "aws-3"] {
         let home = tempfile::tempdir().unwrap();
-        assert_eq!(run(wrap_with_the_default_iv, home.path(), behaviour), "done", "{behaviour}");
+        assert_eq!(run(wrap_with_the_default_iv, home.path(), behavior), "done", "{behavior}");
     }
 }
 

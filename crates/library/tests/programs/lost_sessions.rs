@@ -9,10 +9,10 @@ use crate::library::{self, Library, attributes, call, mechanism};
 use cryptoki_sys::*;
 
 fn run_with_each_library(program: fn()) {
-    for behaviour in ["aws-5", "aws-3", "azure", "standard"] {
+    for behavior in ["aws-5", "aws-3", "azure", "standard"] {
         let home = tempfile::tempdir().unwrap();
         std::fs::write(home.path().join("faults"), "").unwrap();
-        assert_eq!(run(program, home.path(), behaviour), "done", "{behaviour}");
+        assert_eq!(run(program, home.path(), behavior), "done", "{behavior}");
     }
 }
 
@@ -62,7 +62,7 @@ fn sessions_handles_session_keys_and_the_login_are_gone_and_a_new_login_works() 
 
 fn everything_is_gone() {
     let (library, session) = Library::begin();
-    let behaviour = std::env::var("KMU_PKCS11").unwrap();
+    let behavior = std::env::var("KMU_PKCS11").unwrap();
     let (other, key) = (library.open_session(), library.make_pair(session).unwrap());
     assert_eq!((make_session_key(library, other, CK_TRUE), library.count(other)), (CKR_OK, 3));
     add_fault("C_Sign: session lost");
@@ -75,7 +75,7 @@ fn everything_is_gone() {
     let new = library.open_session();
     assert_eq!((state(library, new), log_in(library, new)), (Ok(CKS_RW_PUBLIC_SESSION), CKR_OK));
     // Client 3 gives programs the handles of the HSM, which last.
-    let lasts = behaviour == "aws-3" || behaviour == "azure";
+    let lasts = behavior == "aws-3" || behavior == "azure";
     assert_eq!(sign(library, new, key), if lasts { Ok(()) } else { Err(CKR_KEY_HANDLE_INVALID) });
     assert_eq!((find_and_sign(library, new), library.count(new)), (Ok(()), 2));
 
@@ -84,7 +84,7 @@ fn everything_is_gone() {
     assert_eq!(find_and_sign(library, new), Err(CKR_USER_NOT_LOGGED_IN));
     assert_eq!(state(library, new), Err(CKR_SESSION_HANDLE_INVALID));
 
-    if behaviour == "standard" {
+    if behavior == "standard" {
         add_fault("C_CreateObject: session lost code CKR_DEVICE_REMOVED");
         let data = [(CKA_CLASS, &CKO_DATA.to_ne_bytes()[..]), (CKA_TOKEN, &[CK_TRUE])];
         assert_eq!(library.create(library.log_in(), &data), Err(CKR_DEVICE_REMOVED));

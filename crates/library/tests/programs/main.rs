@@ -1,16 +1,16 @@
 //! Programs that use the library as those of users do.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
-mod advice;
 mod application;
 mod azure;
-mod behaviour;
+mod behavior;
 mod buffers;
 mod clusters;
-mod guest;
+mod host_process;
 #[cfg(feature = "java")]
 mod java;
 mod keys;
+mod log_hints;
 mod lost_sessions;
 mod openssl;
 mod plain;

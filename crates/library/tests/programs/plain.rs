@@ -89,10 +89,10 @@ fn use_keys_without_login() {
 
 #[test]
 fn a_login_whose_answer_is_lost_is_complete() {
-    for behaviour in ["standard", "aws-5"] {
+    for behavior in ["standard", "aws-5"] {
         let home = tempfile::tempdir().unwrap();
         std::fs::write(home.path().join("faults"), "C_Login: stop after\n").unwrap();
-        assert_eq!(run(lose_the_answer_to_a_login, home.path(), behaviour), "done", "{behaviour}");
+        assert_eq!(run(lose_the_answer_to_a_login, home.path(), behavior), "done", "{behavior}");
     }
 }
 
@@ -120,14 +120,14 @@ fn lose_the_answer_to_a_login() {
 fn a_login_ends_with_the_last_session_even_if_no_hsm_answers() {
     let home = tempfile::tempdir().unwrap();
     for fault in ["C_CloseSession: down", "C_CloseSession: stop after", "node 0 down"] {
-        for behaviour in ["standard", "aws-5"] {
+        for behavior in ["standard", "aws-5"] {
             std::fs::write(home.path().join("cluster.toml"), "[[node]]\nid = 0\n").unwrap();
             std::fs::write(home.path().join("faults"), "").unwrap();
             std::fs::write(home.path().join("next faults"), fault).unwrap();
             assert_eq!(
-                run(close_the_last_session, home.path(), behaviour),
+                run(close_the_last_session, home.path(), behavior),
                 "done",
-                "{behaviour}: {fault}"
+                "{behavior}: {fault}"
             );
         }
     }

@@ -93,11 +93,11 @@ fn every_promised_mechanism_is_still_there() {
     let text = std::fs::read_to_string(&list).unwrap();
     let mut promised: BTreeSet<_> = text.lines().map(str::to_owned).collect();
     let mut found = BTreeSet::new();
-    for behaviour in ["aws-3", "aws-5", "azure", "standard"] {
+    for behavior in ["aws-3", "aws-5", "azure", "standard"] {
         let home = tempfile::tempdir().unwrap();
         std::fs::write(home.path().join("cluster.toml"), "fips_mode = false").unwrap();
-        let mechanisms = run(list_mechanisms, home.path(), behaviour);
-        found.extend(mechanisms.lines().map(|line| format!("{behaviour} {line}")));
+        let mechanisms = run(list_mechanisms, home.path(), behavior);
+        found.extend(mechanisms.lines().map(|line| format!("{behavior} {line}")));
     }
     let missing: Vec<_> = promised.difference(&found).collect();
     assert!(missing.is_empty() && !promised.is_empty(), "programs may use these: {missing:#?}");

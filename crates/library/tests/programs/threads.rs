@@ -40,9 +40,9 @@ fn is_there(library: Library, session: CK_SESSION_HANDLE, key: CK_OBJECT_HANDLE)
 
 #[test]
 fn a_session_that_closes_leaves_the_login_to_a_new_one() {
-    for behaviour in ["standard", "aws-5"] {
+    for behavior in ["standard", "aws-5"] {
         let home = tempfile::tempdir().unwrap();
-        assert_eq!(run(close_beside_a_new_session, home.path(), behaviour), "done", "{behaviour}");
+        assert_eq!(run(close_beside_a_new_session, home.path(), behavior), "done", "{behavior}");
     }
 }
 

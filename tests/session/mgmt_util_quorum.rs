@@ -1,6 +1,6 @@
 //! Officers approve each other's work, and none of them gets around it alone.
 
-use crate::support::live::{Live, code};
+use crate::support::repl::{Repl, code};
 use crate::support::{Scratch, keys};
 
 const STATE: [&str; 2] = ["--state", "s"];
@@ -14,17 +14,17 @@ const NOT_APPROVED: &str = "failed: RET_MXN_AUTH_FAILED\n";
 /// Three officers with registered keys. The first one is logged in.
 struct Quorum {
     scratch: Scratch,
-    admin: Live,
+    admin: Repl,
 }
 
 impl Quorum {
     fn new() -> Self {
         let scratch = Scratch::new();
-        let mut admin = Live::officer(&scratch, &STATE);
+        let mut admin = Repl::officer(&scratch, &STATE);
         for (name, _) in &OFFICERS[1..] {
             // Crypto users have these names already.
-            admin.say(&format!("deleteUser CU {name}"));
-            admin.say(&format!("createUser CO {name} officer_pwd\ny"));
+            admin.send(&format!("deleteUser CU {name}"));
+            admin.send(&format!("createUser CO {name} officer_pwd\ny"));
         }
         let mut quorum = Self { scratch, admin };
         for (name, key) in OFFICERS {
@@ -44,27 +44,27 @@ impl Quorum {
 
     /// Makes a change that succeeds on all servers.
     fn change(&mut self, line: &str) {
-        let reply = self.admin.say(&format!("{line}\ny"));
+        let reply = self.admin.send(&format!("{line}\ny"));
         assert!(reply.contains("success on server 2"), "{line}: {reply}");
     }
 
     /// Tries a change that fails on the first server.
     fn fail(&mut self, line: &str) -> String {
-        let reply = self.admin.say(&format!("{line}\ny\nA"));
+        let reply = self.admin.send(&format!("{line}\ny\nA"));
         assert!(reply.contains("failed on server 0"), "{line}: {reply}");
         reply
     }
 
     /// Runs lines on one server.
     fn on_server(&mut self, number: u8, lines: &str) -> String {
-        self.admin.say(&format!("server {number}\n{lines}\nexit"))
+        self.admin.send(&format!("server {number}\n{lines}\nexit"))
     }
 
     /// Gets a token that these officers approve.
     fn approve(&mut self, service: u8, officers: &[(&str, &str)]) {
-        self.admin.say(&format!("getToken {service} admin admin.token"));
+        self.admin.send(&format!("getToken {service} admin admin.token"));
         self.sign("admin.token", officers);
-        let reply = self.admin.say("approveToken approval.txt");
+        let reply = self.admin.send("approveToken approval.txt");
         assert!(reply.contains("approveToken success on server 2"), "{reply}");
     }
 
@@ -90,10 +90,10 @@ fn a_number_that_the_officers_cannot_reach_is_refused() {
     let mut quorum = Quorum::new();
     assert!(quorum.fail("setMValue 3 4").contains("M value is more than the number of officers"));
     quorum.change("setMValue 3 3");
-    assert!(quorum.admin.say("getMValue 3").contains("service 3[USER_MGMT] on server 0 : [3]\n"));
+    assert!(quorum.admin.send("getMValue 3").contains("service 3[USER_MGMT] on server 0 : [3]\n"));
     quorum.approve(3, &OFFICERS);
     // Too few officers could no longer manage users.
-    assert!(quorum.admin.say("deleteUser CO bob\nA").contains("number of officers"));
+    assert!(quorum.admin.send("deleteUser CO bob\nA").contains("number of officers"));
 }
 
 #[test]
@@ -119,9 +119,9 @@ fn an_approved_token_serves_one_change() {
     quorum.change("setMValue 3 2");
     assert!(quorum.fail("createUser CU carol carol_pwd").contains(NOT_APPROVED));
     quorum.approve(3, &OFFICERS[..2]);
-    assert!(quorum.admin.say("listTokens").contains("approvals : 2\nApprover-0: admin\n"));
+    assert!(quorum.admin.send("listTokens").contains("approvals : 2\nApprover-0: admin\n"));
     quorum.change("createUser CU carol carol_pwd");
-    assert!(quorum.admin.say("listTokens").contains("Num of tokens = 0\n"));
+    assert!(quorum.admin.send("listTokens").contains("Num of tokens = 0\n"));
 
     quorum.approve(3, &OFFICERS[..2]);
     let created = quorum.on_server(0, "createUser CU dave dave_pwd1\ny");
@@ -142,14 +142,14 @@ fn a_signature_is_for_one_change() {
     let mut quorum = Quorum::new();
     quorum.change("setMValue 3 2");
     quorum.change("setMValue 4 2");
-    quorum.admin.say("getToken 3 admin users.token");
-    quorum.admin.say("getToken 4 admin quorum.token");
+    quorum.admin.send("getToken 3 admin users.token");
+    quorum.admin.send("getToken 4 admin quorum.token");
     let tokens = ["users.token", "quorum.token"]
         .map(|file| std::fs::read(quorum.scratch.path(file)).unwrap())
         .concat();
     quorum.scratch.write("both.token", tokens);
     quorum.sign("both.token", &OFFICERS[..2]);
-    let refused = quorum.admin.say("approveToken approval.txt\nA");
+    let refused = quorum.admin.send("approveToken approval.txt\nA");
     assert!(refused.contains("This is not a token"), "{refused}");
 }
 
@@ -161,7 +161,7 @@ fn a_lower_number_needs_as_many_approvals_as_the_old_one() {
     quorum.approve(3, &OFFICERS[..2]);
     assert!(quorum.fail("setMValue 3 2").contains(NOT_APPROVED));
     quorum.sign("admin.token", &OFFICERS[2..]);
-    quorum.admin.say("approveToken approval.txt");
+    quorum.admin.send("approveToken approval.txt");
     quorum.change("setMValue 3 2");
 }
 
@@ -171,25 +171,25 @@ fn a_token_without_a_file_is_not_made() {
     let mut quorum = Quorum::new();
     quorum.change("setMValue 3 2");
     for file in ["no/such/directory", "/dev/full"] {
-        let refused = quorum.admin.say(&format!("getToken 3 admin {file}"));
+        let refused = quorum.admin.send(&format!("getToken 3 admin {file}"));
         assert!(refused.contains("can't be written"), "{refused}");
-        assert!(quorum.admin.say("listTokens").contains("Num of tokens = 0\n"));
+        assert!(quorum.admin.send("listTokens").contains("Num of tokens = 0\n"));
     }
 }
 
 #[test]
 fn a_user_whom_a_key_needs_stays() {
     let scratch = Scratch::new();
-    let mut owner = Live::logged_in(&scratch, &STATE, "example_user");
-    assert_eq!(code(&owner.say("genSymKey -t 31 -s 32 -l guarded -u 4,5 -m_value 2")), 0);
-    let mut officer = Live::officer(&scratch, &STATE);
-    assert!(officer.say("deleteUser CU alice").contains("success on server 2"));
-    let refused = officer.say("deleteUser CU bob\nA");
+    let mut owner = Repl::logged_in(&scratch, &STATE, "example_user");
+    assert_eq!(code(&owner.send("genSymKey -t 31 -s 32 -l guarded -u 4,5 -m_value 2")), 0);
+    let mut officer = Repl::officer(&scratch, &STATE);
+    assert!(officer.send("deleteUser CU alice").contains("success on server 2"));
+    let refused = officer.send("deleteUser CU bob\nA");
     assert!(refused.contains("M value is more than the number of users"), "{refused}");
     // Deleted users don't count.
-    officer.say("logoutHSM");
-    officer.say("loginHSM CU example_user example_pwd");
-    let refused = officer.say("shareKey 6 5 0\ny\nA");
+    officer.send("logoutHSM");
+    officer.send("loginHSM CU example_user example_pwd");
+    let refused = officer.send("shareKey 6 5 0\ny\nA");
     assert!(refused.contains("shareKey failed"), "{refused}");
     assert!(officer.finish().contains("key 6 needs 2 approvals"));
 }

@@ -4,8 +4,8 @@ use std::path::Path;
 use std::process::Stdio;
 
 use crate::support::Scratch;
+use crate::support::expect::{run_expect, run_expect_with};
 use crate::support::pty::Pty;
-use crate::support::terminal::{run_expect, run_expect_with};
 
 /// The names of terminals; the last one has none.
 const TERMINALS: [Option<&str>; 4] = [Some("xterm"), Some("xterm-256color"), Some("dumb"), None];

@@ -88,12 +88,12 @@ const CASES: [Case; 35] = [
 
 #[test]
 fn requests_are_refused_as_the_tables_say() {
-    for (at, behaviour) in BEHAVIOURS.into_iter().enumerate() {
+    for (at, behavior) in BEHAVIOURS.into_iter().enumerate() {
         let home = tempfile::tempdir().unwrap();
-        let answers = run(ask, home.path(), behaviour);
+        let answers = run(ask, home.path(), behavior);
         let expected: Vec<_> =
             CASES.iter().map(|case| format!("{}: {:#x}", case.0, case.2[at])).collect();
-        assert_eq!(answers.lines().collect::<Vec<_>>(), expected, "{behaviour}");
+        assert_eq!(answers.lines().collect::<Vec<_>>(), expected, "{behavior}");
     }
 }
 
@@ -564,14 +564,14 @@ fn the_docs_have_a_word_for_each_mechanism() {
 
 #[test]
 fn each_library_lists_its_own_mechanisms() {
-    for (behaviour, sign) in BEHAVIOURS.into_iter().zip(['5', '3', 'a', 'p']) {
+    for (behavior, sign) in BEHAVIOURS.into_iter().zip(['5', '3', 'a', 'p']) {
         let home = tempfile::tempdir().unwrap();
         // In FIPS mode, client 5 lists fewer.
         std::fs::write(home.path().join("cluster.toml"), "fips_mode = false").unwrap();
-        let listed = run(list_mechanisms, home.path(), behaviour);
+        let listed = run(list_mechanisms, home.path(), behavior);
         let expected = mechanisms_and_words().filter(|[_, libraries, _]| libraries.contains(sign));
         let expected: Vec<_> = expected.map(|[mechanism, ..]| mechanism).collect();
-        assert_eq!(listed.lines().collect::<Vec<_>>(), expected, "{behaviour}");
+        assert_eq!(listed.lines().collect::<Vec<_>>(), expected, "{behavior}");
     }
 }
 
@@ -588,12 +588,12 @@ fn list_mechanisms() {
 
 #[test]
 fn keys_that_pkcs11_cannot_describe_are_not_found() {
-    for behaviour in BEHAVIOURS {
+    for behavior in BEHAVIOURS {
         let home = tempfile::tempdir().unwrap();
         // RC4 works outside FIPS mode.
         std::fs::write(home.path().join("cluster.toml"), "fips_mode = false\n").unwrap();
-        assert_eq!(run(make_older_keys, home.path(), behaviour), "done");
-        assert_eq!(run(find_older_keys, home.path(), behaviour), "done", "{behaviour}");
+        assert_eq!(run(make_older_keys, home.path(), behavior), "done");
+        assert_eq!(run(find_older_keys, home.path(), behavior), "done", "{behavior}");
     }
 }
 

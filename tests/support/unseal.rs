@@ -12,7 +12,7 @@ use kmu_hsm::store::{KeyFilter, Store, UserRow};
 use zeroize::Zeroizing;
 
 /// The keys that a password opens.
-pub struct Opened {
+pub struct Unsealed {
     pub cluster_key: SealingKey,
     /// The key that the password's own slot is sealed under.
     pub slot_key: SealingKey,
@@ -21,7 +21,7 @@ pub struct Opened {
 }
 
 /// Opens the state with the password of this user.
-pub fn open(directory: &Path, name: &str, password: &str) -> Opened {
+pub fn open(directory: &Path, name: &str, password: &str) -> Unsealed {
     let store = Store::open(directory, Duration::from_secs(10)).unwrap();
     let users = store.read().users().unwrap();
     let user = users.iter().find(|user| user.name == name).unwrap();
@@ -34,7 +34,7 @@ pub fn open(directory: &Path, name: &str, password: &str) -> Opened {
         (open.key, open.material)
     });
     let keys = keys.collect();
-    Opened { cluster_key, slot_key, keys }
+    Unsealed { cluster_key, slot_key, keys }
 }
 
 fn open_slot(user: &UserRow, password: &str) -> (SealingKey, SealingKey) {

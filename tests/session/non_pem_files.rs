@@ -1,8 +1,8 @@
 //! Files that users mistake for PEM keys. The message says what they are, and its command converts
 //! them.
 
-use crate::saved_text::saved;
 use crate::support::{LOGIN, Scratch, keys};
+use crate::text_encodings::saved;
 
 const PUBLIC: &str = "importPubKey";
 const PRIVATE: &str = "importPrivateKey -w 4";

@@ -1,12 +1,12 @@
 //! Random choices that follow from a number, so that a run can be repeated.
 
 /// SplitMix64 (Steele, Lea, Flood 2014).
-pub struct Dice(u64);
+pub struct Rng(u64);
 
-impl Dice {
-    /// Dice seeded with the number in this environment variable, or with another one.
+impl Rng {
+    /// A generator seeded from an environment variable, or with a default.
     pub fn from_environment(variable: &str, otherwise: u64) -> Self {
-        Self::new(number_from_environment(variable, otherwise))
+        Self::new(env_or(variable, otherwise))
     }
 
     pub fn new(seed: u64) -> Self {
@@ -38,8 +38,8 @@ impl Dice {
     }
 }
 
-/// The number in an environment variable, or another one.
-pub fn number_from_environment(variable: &str, otherwise: u64) -> u64 {
+/// The number in an environment variable, or a default.
+pub fn env_or(variable: &str, otherwise: u64) -> u64 {
     match std::env::var(variable) {
         Ok(text) => text.parse().unwrap_or_else(|_| panic!("{variable} is no number: {text}")),
         Err(_) => otherwise,
@@ -48,5 +48,5 @@ pub fn number_from_environment(variable: &str, otherwise: u64) -> u64 {
 
 /// How often a slow test repeats: `usual` times, multiplied by `KMU_TEST_EFFORT`, which CI raises.
 pub fn repetitions(usual: u64) -> u64 {
-    usual * number_from_environment("KMU_TEST_EFFORT", 1)
+    usual * env_or("KMU_TEST_EFFORT", 1)
 }

@@ -1,14 +1,14 @@
 //! `cloudhsm_mgmt_util` and `key_mgmt_util` on one cluster.
 
-use crate::support::live::{Live, code, found};
-use crate::support::terminal::run_expect;
+use crate::support::expect::run_expect;
+use crate::support::repl::{Repl, code, found};
 use crate::support::{Scratch, keys};
 
 const STATE: [&str; 2] = ["--state", "s"];
 
 /// Types a line that asks for a confirmation, and confirms it.
-fn change(officer: &mut Live, line: &str) -> String {
-    let reply = officer.say(&format!("{line}\ny"));
+fn change(officer: &mut Repl, line: &str) -> String {
+    let reply = officer.send(&format!("{line}\ny"));
     assert!(reply.contains("success on server 2"), "{line}: {reply}");
     reply
 }
@@ -16,32 +16,32 @@ fn change(officer: &mut Live, line: &str) -> String {
 #[test]
 fn each_tool_sees_at_once_what_the_other_does() {
     let scratch = Scratch::new();
-    let mut officer = Live::officer(&scratch, &STATE);
+    let mut officer = Repl::officer(&scratch, &STATE);
     change(&mut officer, "createUser CU carol carol_pwd");
-    let mut carol = Live::start(&scratch, &STATE);
-    assert_eq!(code(&carol.say("loginHSM -u CU -s Carol -p carol_pwd")), 0);
-    let mut owner = Live::logged_in(&scratch, &STATE, "example_user");
-    assert_eq!(code(&owner.say("genECCKeyPair -i 2 -l shared")), 0);
+    let mut carol = Repl::start(&scratch, &STATE);
+    assert_eq!(code(&carol.send("loginHSM -u CU -s Carol -p carol_pwd")), 0);
+    let mut owner = Repl::logged_in(&scratch, &STATE, "example_user");
+    assert_eq!(code(&owner.send("genECCKeyPair -i 2 -l shared")), 0);
     scratch.write("message", "text");
     let sign = "sign -f message -k 7 -m 17 -out signature";
-    assert!(carol.say(sign).contains("Invalid object handle"));
+    assert!(carol.send(sign).contains("Invalid object handle"));
 
-    officer.say("logoutHSM");
-    assert!(officer.say("loginHSM CU example_user example_pwd").contains("success"));
+    officer.send("logoutHSM");
+    assert!(officer.send("loginHSM CU example_user example_pwd").contains("success"));
     change(&mut officer, "shareKey 7 7 1");
-    assert_eq!(code(&carol.say(sign)), 0);
-    assert_eq!(found(&carol.say("findKey -l shared")), [6, 7]);
+    assert_eq!(code(&carol.send(sign)), 0);
+    assert_eq!(found(&carol.send("findKey -l shared")), [6, 7]);
     change(&mut officer, "shareKey 7 7 0");
-    assert!(carol.say(sign).contains("Invalid object handle"));
+    assert!(carol.send(sign).contains("Invalid object handle"));
 
-    officer.say("logoutHSM");
-    officer.say("loginHSM CO admin admin_pwd");
-    assert!(officer.say("findAllKeys 3 0").contains("\n6(o),7(o)\n"));
-    let refused = officer.say("deleteUser CU example_user\nA");
+    officer.send("logoutHSM");
+    officer.send("loginHSM CO admin admin_pwd");
+    assert!(officer.send("findAllKeys 3 0").contains("\n6(o),7(o)\n"));
+    let refused = officer.send("deleteUser CU example_user\nA");
     assert!(refused.contains("This user owns keys"), "{refused}");
-    officer.say("deleteUser CU carol");
+    officer.send("deleteUser CU carol");
     // The session of a deleted user ends with its next command.
-    assert_eq!(code(&carol.say("findKey")), 0xa0);
+    assert_eq!(code(&carol.send("findKey")), 0xa0);
 }
 
 #[test]
@@ -49,9 +49,9 @@ fn a_user_made_while_a_node_is_down_is_missing_there_until_somebody_copies_it() 
     let scratch = Scratch::new();
     scratch.write("faults", "");
     let options = ["--state", "s", "--faults", "faults"];
-    let mut officer = Live::officer(&scratch, &options);
+    let mut officer = Repl::officer(&scratch, &options);
     scratch.write("faults", "node 1 down\n");
-    let reply = officer.say("createUser CU carol carol_pwd\ny\nI");
+    let reply = officer.send("createUser CU carol carol_pwd\ny\nI");
     assert!(reply.contains("createUser failed on server 1(10.0.0.2)"), "{reply}");
     assert!(reply.contains("createUser success on server 2(10.0.0.3)"), "{reply}");
     scratch.write("faults", "node 0 down\n");
@@ -63,12 +63,12 @@ fn a_user_made_while_a_node_is_down_is_missing_there_until_somebody_copies_it() 
     };
     assert_eq!((log_in("node 0 down"), log_in("node 2 down")), (0x9d, 0));
     scratch.write("faults", "");
-    let users = officer.say("listUsers");
+    let users = officer.send("listUsers");
     let counts: Vec<_> = users.lines().filter(|line| line.starts_with("Number")).collect();
     let count = |users| format!("Number of users found:{users}");
     assert_eq!(counts, [count(7), count(6), count(7)]);
-    officer.say("logoutHSM");
-    officer.say("loginHSM CO admin admin_pwd");
+    officer.send("logoutHSM");
+    officer.send("loginHSM CO admin admin_pwd");
     let scripted = "server 0\nloginHSM CO admin admin_pwd\nsyncUser 7 1\nexit\nquit\n";
     let finished = scratch.run(&["--state", "s", "cloudhsm_mgmt_util"], scripted);
     assert!(finished.stdout().contains("syncUser success"), "{}", finished.stdout());
@@ -79,13 +79,13 @@ fn a_user_made_while_a_node_is_down_is_missing_there_until_somebody_copies_it() 
 fn eight_processes_of_both_kinds_lose_nothing() {
     const EACH: usize = 12;
     let scratch = Scratch::new();
-    drop(Live::officer(&scratch, &STATE));
+    drop(Repl::officer(&scratch, &STATE));
     std::thread::scope(|scope| {
         for process in 0..8 {
             let scratch = &scratch;
             scope.spawn(move || {
                 if process % 2 == 0 {
-                    let mut officer = Live::officer(scratch, &STATE);
+                    let mut officer = Repl::officer(scratch, &STATE);
                     for number in 0..EACH {
                         change(
                             &mut officer,
@@ -93,20 +93,20 @@ fn eight_processes_of_both_kinds_lose_nothing() {
                         );
                     }
                 } else {
-                    let mut user = Live::logged_in(scratch, &STATE, "example_user");
+                    let mut user = Repl::logged_in(scratch, &STATE, "example_user");
                     for number in 0..EACH {
                         let line = format!("genSymKey -t 31 -s 16 -l k{process}_{number}");
-                        assert_eq!(code(&user.say(&line)), 0);
+                        assert_eq!(code(&user.send(&line)), 0);
                     }
                 }
             });
         }
     });
-    let mut officer = Live::officer(&scratch, &STATE);
-    let users = officer.say("listUsers");
+    let mut officer = Repl::officer(&scratch, &STATE);
+    let users = officer.send("listUsers");
     let count = format!("Number of users found:{}\n", 6 + 4 * EACH);
     assert_eq!(users.matches(&count).count(), 3, "{users}");
-    let keys = officer.say("findAllKeys 3 0");
+    let keys = officer.send("findAllKeys 3 0");
     assert!(keys.contains(&format!("Number of keys found {}\n", 4 * EACH)), "{keys}");
 }
 
@@ -116,17 +116,17 @@ fn a_wrapping_key_wraps_once_an_officer_trusts_it() {
     let scratch = Scratch::new();
     scratch.write("rsa.pem", keys::file("rsa.pem"));
     let azure = ["--state", "s", "--profile", "azure"];
-    let mut user = Live::logged_in(&scratch, &azure, "example_user");
-    user.say("genSymKey -l userkek -t 31 -s 32 -wrap_with_trusted 1");
-    user.say("importPrivateKey -l imported -f rsa.pem -w 262150");
+    let mut user = Repl::logged_in(&scratch, &azure, "example_user");
+    user.send("genSymKey -l userkek -t 31 -s 32 -wrap_with_trusted 1");
+    user.send("importPrivateKey -l imported -f rsa.pem -w 262150");
     let export = "exportPrivateKey -k 262151 -w 262150 -out exported.pem";
-    assert!(user.say(export).contains("0xb8"));
+    assert!(user.send(export).contains("0xb8"));
     let officer = "loginHSM CO admin admin_pwd\nsetAttribute 262150 134 1\ny\nquit\n";
     let marked = scratch.run(&[&azure[..], &["azcloudhsm_mgmt_util"]].concat(), officer).stdout();
     assert!(marked.contains("setAttribute success on server 2(10.0.0.3)\n"), "{marked}");
-    assert!(user.say(export).contains("returned: 0x00"));
+    assert!(user.send(export).contains("returned: 0x00"));
     assert_eq!(scratch.read("exported.pem").as_bytes(), keys::file("rsa.pem"));
-    assert!(user.say("wrapKey -k 262151 -w 262150 -out wrapped").contains("Key Wrapped"));
+    assert!(user.send("wrapKey -k 262151 -w 262150 -out wrapped").contains("Key Wrapped"));
     assert!(user.finish().contains("an officer must set its attribute 134"));
 }
 
@@ -148,23 +148,23 @@ fn sign_digests(scratch: &Scratch, file: &str, name: &str) {
 #[ignore = "needs openssl"]
 fn a_second_factor_is_a_signature_of_the_digest_in_a_file() {
     let scratch = Scratch::new();
-    let mut officer = Live::officer(&scratch, &STATE);
+    let mut officer = Repl::officer(&scratch, &STATE);
     let create = "createUser CO carol carol_pwd -2fa authdata\ny";
-    let asked = officer.say_until(create, "Enter filename:");
+    let asked = officer.send_until(create, "Enter filename:");
     assert!(asked.contains("Authentication data written to: \"authdata\""), "{asked}");
-    let refused = officer.say("");
+    let refused = officer.send("");
     assert!(refused.contains("\"Signature\" isn't valid Base64"), "{refused}");
-    officer.say_until(create, "Enter filename:");
+    officer.send_until(create, "Enter filename:");
     sign_digests(&scratch, "authdata", "alice");
-    assert!(officer.say("").contains("createUser success on server 2"));
+    assert!(officer.send("").contains("createUser success on server 2"));
 
-    officer.say("logoutHSM");
-    let refused = officer.say("loginHSM CO carol carol_pwd\nA");
+    officer.send("logoutHSM");
+    let refused = officer.send("loginHSM CO carol carol_pwd\nA");
     assert!(refused.contains("RET_USER_LOGIN_FAILURE"), "{refused}");
     for (signer, expected) in [("bob", "RET_USER_LOGIN_FAILURE"), ("alice", "success")] {
-        officer.say_until("loginHSM CO carol carol_pwd -2fa authdata", "Enter filename:");
+        officer.send_until("loginHSM CO carol carol_pwd -2fa authdata", "Enter filename:");
         sign_digests(&scratch, "authdata", signer);
-        let reply = officer.say("\nA");
+        let reply = officer.send("\nA");
         assert!(reply.contains(expected), "{signer}: {reply}");
     }
 }

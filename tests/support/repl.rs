@@ -12,13 +12,13 @@ use super::Scratch;
 const PROMPT: &str = "\nCommand:  ";
 
 /// The prompt of `cloudhsm_mgmt_util`.
-const OFFICERS_PROMPT: &str = "aws-cloudhsm>";
+const MGMT_UTIL_PROMPT: &str = "aws-cloudhsm>";
 
 /// The longest that a test waits for a reply: many times what any command takes.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// A running process.
-pub struct Live {
+pub struct Repl {
     child: Child,
     input: Option<ChildStdin>,
     output: ChildStdout,
@@ -27,7 +27,7 @@ pub struct Live {
     pub longest: Duration,
 }
 
-impl Live {
+impl Repl {
     /// Starts the program; it waits for its first line. Its standard error is kept to the end.
     pub fn start(scratch: &Scratch, arguments: &[&str]) -> Self {
         Self::with_prompt(scratch, arguments, PROMPT)
@@ -35,33 +35,33 @@ impl Live {
 
     /// Starts `cloudhsm_mgmt_util`, and logs the officer of the default cluster in.
     pub fn officer(scratch: &Scratch, arguments: &[&str]) -> Self {
-        let mut live = Self::at_officers_prompt(scratch, arguments);
-        let reply = live.say("loginHSM CO admin admin_pwd");
+        let mut repl = Self::mgmt_util(scratch, arguments);
+        let reply = repl.send("loginHSM CO admin admin_pwd");
         assert!(reply.contains("loginHSM success on server 2"), "{reply}");
-        live
+        repl
     }
 
     /// Starts `cloudhsm_mgmt_util` without a login.
-    pub fn at_officers_prompt(scratch: &Scratch, arguments: &[&str]) -> Self {
+    pub fn mgmt_util(scratch: &Scratch, arguments: &[&str]) -> Self {
         let arguments = [arguments, &["cloudhsm_mgmt_util"]].concat();
-        Self::with_prompt(scratch, &arguments, OFFICERS_PROMPT)
+        Self::with_prompt(scratch, &arguments, MGMT_UTIL_PROMPT)
     }
 
     fn with_prompt(scratch: &Scratch, arguments: &[&str], prompt: &'static str) -> Self {
         let mut child = scratch.spawn(arguments, Stdio::piped());
         let input = child.stdin.take();
         let output = child.stdout.take().unwrap();
-        let mut live = Self { child, input, output, prompt, longest: Duration::ZERO };
-        live.reply();
-        live
+        let mut repl = Self { child, input, output, prompt, longest: Duration::ZERO };
+        repl.reply();
+        repl
     }
 
     /// Starts the program and logs a crypto user of the default cluster in.
     pub fn logged_in(scratch: &Scratch, arguments: &[&str], user: &str) -> Self {
-        let mut live = Self::start(scratch, arguments);
-        let reply = live.say(&format!("loginHSM -u CU -s {user} -p example_pwd"));
+        let mut repl = Self::start(scratch, arguments);
+        let reply = repl.send(&format!("loginHSM -u CU -s {user} -p example_pwd"));
         assert_eq!(code(&reply), 0, "{reply}");
-        live
+        repl
     }
 
     /// The number of the process.
@@ -70,7 +70,7 @@ impl Live {
     }
 
     /// Sends a line, or several that are one command, and returns the output up to the next prompt.
-    pub fn say(&mut self, line: &str) -> String {
+    pub fn send(&mut self, line: &str) -> String {
         let input = self.input.as_mut().unwrap();
         input.write_all(format!("{line}\n").as_bytes()).unwrap();
         input.flush().unwrap();
@@ -80,10 +80,10 @@ impl Live {
         reply
     }
 
-    /// As [`Live::say`], up to a question of the program.
-    pub fn say_until(&mut self, line: &str, question: &'static str) -> String {
+    /// As [`Repl::send`], up to a question of the program.
+    pub fn send_until(&mut self, line: &str, question: &'static str) -> String {
         let prompt = std::mem::replace(&mut self.prompt, question);
-        let reply = self.say(line);
+        let reply = self.send(line);
         self.prompt = prompt;
         reply
     }
@@ -121,13 +121,13 @@ impl Live {
     }
 
     fn wait_for_output(&self, text: &[u8]) {
-        let patience = Timespec::try_from(PATIENCE).unwrap();
-        let ready = poll(&mut [PollFd::new(&self.output, PollFlags::IN)], Some(&patience)).unwrap();
+        let timeout = Timespec::try_from(TIMEOUT).unwrap();
+        let ready = poll(&mut [PollFd::new(&self.output, PollFlags::IN)], Some(&timeout)).unwrap();
         assert_ne!(ready, 0, "no reply after {:?}", String::from_utf8_lossy(text));
     }
 }
 
-impl Drop for Live {
+impl Drop for Repl {
     /// A test that fails leaves no process behind.
     fn drop(&mut self) {
         let _ = self.child.kill();
@@ -139,7 +139,7 @@ impl Drop for Live {
 pub fn wait_until(has_happened: impl Fn() -> bool) {
     let begin = Instant::now();
     while !has_happened() {
-        assert!(begin.elapsed() < PATIENCE, "it doesn't happen");
+        assert!(begin.elapsed() < TIMEOUT, "it doesn't happen");
         std::thread::sleep(Duration::from_millis(5));
     }
 }
