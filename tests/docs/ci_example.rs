@@ -1,4 +1,4 @@
-//! The example of docs/examples/ci, as its README says.
+//! Runs the example in docs/examples/ci.
 
 use std::path::Path;
 use std::process::Command;

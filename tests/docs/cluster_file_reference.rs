@@ -1,5 +1,5 @@
-//! docs/reference/cluster-file.md against the reader of cluster files: no key without a
-//! row, no row without a key, and defaults, bounds and blocks that hold.
+//! Checks the keys, defaults, limits and examples in docs/reference/cluster-file.md against the
+//! parser.
 
 use std::path::Path;
 

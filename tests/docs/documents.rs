@@ -1,4 +1,4 @@
-//! Links and quotations in documents are valid.
+//! Checks the links and paths in the documentation.
 
 use std::path::Path;
 

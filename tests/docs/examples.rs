@@ -1,4 +1,4 @@
-//! The examples of `help COMMAND`, typed without changes, and the ranges that it states.
+//! Runs the examples in `help COMMAND`, and checks the ranges that it lists.
 
 use crate::support::repl::Repl;
 use crate::support::{LOGIN, Scratch, openssl};

@@ -1,4 +1,4 @@
-//! The documentation is true and complete.
+//! Checks that the documentation is accurate and complete.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
 mod ci_example;

@@ -1,5 +1,4 @@
-//! `kmu --help`, `kmu --version`, `kmu man` and `kmu completions`: they have one source, and the
-//! programs that read them accept them.
+//! Checks `kmu --help`, `kmu --version`, the man page and the shell completions.
 
 use std::path::Path;
 use std::process::Command;

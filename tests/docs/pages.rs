@@ -1,4 +1,4 @@
-//! The commands on every page run, and print what the page shows.
+//! Runs the examples on each page of the documentation, one test per page.
 
 use crate::documents::{documents, read};
 use crate::reader::Reader;

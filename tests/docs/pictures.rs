@@ -1,4 +1,4 @@
-//! The picture of the README and the docs matches kmu's current output.
+//! Checks that the screenshot in the README matches kmu's output.
 
 use std::path::Path;
 

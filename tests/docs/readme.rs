@@ -1,4 +1,4 @@
-//! The README is short and true.
+//! Checks the length and the claims of the README.
 
 use crate::documents::read;
 use crate::reader::Reader;

@@ -1,4 +1,4 @@
-//! The tables of the reference pages are complete.
+//! Checks that the tables in the reference pages are complete.
 
 use kmu::tools::key_mgmt_util::commands::COMMANDS;
 use kmu_hsm::return_code::{Origin, RETURN_CODES};

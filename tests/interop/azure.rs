@@ -1,4 +1,4 @@
-//! After `kmu install --vendor azure`, programs and OpenSSL use the package as Microsoft's guides do.
+//! Follows Microsoft's guides for PKCS#11 and OpenSSL after `kmu install --vendor azure`.
 
 use super::web_servers::Machine;
 

@@ -1,4 +1,4 @@
-//! getCert: real X.509 certificates, which the openssl command verifies.
+//! Has OpenSSL verify the X.509 certificates from `getCert`.
 
 use std::process::Command;
 

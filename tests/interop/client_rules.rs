@@ -1,5 +1,4 @@
-//! The rules of client 5, tried through every face: `cloudhsm-cli`, PKCS#11, OpenSSL's engine and
-//! provider, and Java.
+//! Checks the rules of Client SDK 5 in `cloudhsm-cli`, PKCS#11, OpenSSL and Java.
 
 use std::path::Path;
 

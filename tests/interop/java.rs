@@ -1,4 +1,4 @@
-//! Java programs that run beside the tools.
+//! Java programs that share a cluster with the command-line tools.
 
 use std::path::Path;
 use std::process::Command;

@@ -1,9 +1,5 @@
-//! Every key, wrapped key and signature that kmu's commands write, read by the
-//! openssl command, and every one that the openssl command makes, read by kmu's
-//! commands: all formats, curves, mechanisms, hashes and sizes.
-//!
-//! Where openssl has no command for a format, `tools.rs` combines the commands that it has, and
-//! says which parts are our own.
+//! Exchanges keys, wrapped keys and signatures with OpenSSL, in both directions and for every
+//! format, curve, mechanism, hash and size.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
 mod azure;

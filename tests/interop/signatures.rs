@@ -1,5 +1,4 @@
-//! Signatures of every mechanism, made here and verified there, and the other
-//! way round.
+//! Cross-checks every signature mechanism with OpenSSL, in both directions.
 
 use kmu_hsm::crypto::curve::CURVES;
 use kmu_hsm::crypto::numbers;

@@ -1,10 +1,8 @@
-//! Wrapped keys that openssl makes and opens.
+//! Wraps and unwraps keys with the `openssl` command.
 //!
-//! RFC 3394, RFC 5649, OAEP and PKCS#1 v1.5 are commands of openssl; PKCS#11's
-//! RSA_AES is two of them. PKCS#5 padding is put on here. TKW is put together
-//! from openssl's triple DES, block by block (SP 800-38F section 7). AES-GCM is
-//! openssl's counter mode with the tag computed here, and that computation is
-//! held against openssl's GMAC, which is GCM without plaintext.
+//! OpenSSL implements RFC 3394, RFC 5649, OAEP and PKCS#1 v1.5, and RSA_AES combines two of them.
+//! This module adds PKCS#5 padding, builds TKW (SP 800-38F section 7) from Triple DES, and builds
+//! AES-GCM from counter mode and its own GHASH, which is checked against OpenSSL's GMAC.
 
 use crate::bytes;
 use crate::ghash::ghash;

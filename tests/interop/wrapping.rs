@@ -1,5 +1,5 @@
-//! Wrapped keys without kmu's header: every mechanism, with every length of its
-//! key, hash, tag and vector, for keys of several kinds, in both directions.
+//! Cross-checks raw wrapped keys with OpenSSL for every mechanism, key size, hash, tag length and
+//! IV.
 
 use crate::support::{Scratch, openssl};
 use crate::tools::{ADDITIONAL_DATA, DES3_KEY, Tool, aes_key};

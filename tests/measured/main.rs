@@ -1,4 +1,4 @@
-//! kmu answers as real clusters did when people measured them. `answers.toml` has the answers.
+//! Compares kmu with the published responses of real clusters, which are listed in `answers.toml`.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
 mod names;

@@ -1,4 +1,4 @@
-//! The names that questions can use, without their prefixes.
+//! The PKCS#11 constants that `answers.toml` can use, without their prefixes.
 
 use cryptoki_sys::*;
 

@@ -1,4 +1,4 @@
-//! Asks a PKCS#11 library questions that are steps, as `answers.toml` explains.
+//! Interprets the steps in `answers.toml` as calls to a PKCS#11 library.
 
 use std::path::Path;
 use std::ptr::null_mut;

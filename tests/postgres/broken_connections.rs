@@ -1,4 +1,4 @@
-//! Servers that crash, are replaced or can't be reached for a moment, while clients make keys.
+//! Server crashes, failovers and network outages while clients generate keys.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};

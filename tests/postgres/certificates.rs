@@ -1,4 +1,4 @@
-//! Valid and invalid certificates of a server.
+//! Validation of the server's TLS certificate.
 
 use std::io::{BufRead, BufReader};
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! Programs that load the PKCS#11 library.
+//! The PKCS#11 library with a cluster in PostgreSQL.
 
 use std::process::Command;
 

@@ -1,4 +1,4 @@
-//! Machines that share a cluster: each has its own home, and nothing in common but the URL.
+//! Machines that share a cluster, with separate home directories and the same URL.
 
 use std::process::Command;
 use std::time::{Duration, Instant};

@@ -1,8 +1,7 @@
-//! Clusters in PostgreSQL, which several machines share: the tests of directories that apply here,
-//! and tests for databases only. Each test uses a server of this program.
+//! Tests clusters in PostgreSQL on a temporary server, and reruns the tests from `session` and
+//! `trust` that depend on the store. Plain `cargo test` skips this program.
 //!
-//! `cargo test` leaves this program out, because it needs PostgreSQL. Long runs by hand: `KMU_SECONDS`,
-//! `KMU_RESTARTS`, `KMU_CUTS`.
+//! `KMU_SECONDS`, `KMU_RESTARTS` and `KMU_CUTS` lengthen the stress tests.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
 #[path = "../session/accounts.rs"]

@@ -1,4 +1,4 @@
-//! The number of times that a command waits for the database.
+//! Counts the database round trips of each command.
 
 use std::time::Duration;
 

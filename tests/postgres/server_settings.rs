@@ -1,4 +1,4 @@
-//! Limits that an administrator has set, and poolers: kmu works as without them.
+//! kmu must work with server-side limits and through a connection pooler.
 
 use std::thread;
 

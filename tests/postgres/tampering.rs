@@ -1,4 +1,4 @@
-//! Changes by others who can write to the database, and kmu's reactions.
+//! How kmu reacts when someone else modifies the database.
 
 use crate::support::postgres::Server;
 use crate::support::repl::code;

@@ -1,4 +1,4 @@
-//! The URLs of databases, and the messages if they can't be used.
+//! Database URLs, and the errors for invalid ones.
 
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt;

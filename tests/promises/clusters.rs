@@ -1,13 +1,9 @@
-//! Clusters of every format, frozen by the program that wrote it. Every later kmu opens them and
-//! finds everything that was there.
+//! Clusters written by earlier versions must open without losing anything.
 //!
-//! A folder below `clusters` has the state, the files that belong to it, the input for each tool
-//! (`.in`), its output (`.out`), and the files that it writes (`written`). For a new format, make a
-//! new folder with the program that first writes it; `KMU_FREEZE=1` adds missing answers.
-//!
-//! `by-1cda412` has everything that the tools and programs of that commit could store, and
-//! `by-7c10a27` and `by-a7d4a53` have the objects of their plain tokens. What programs find in them is in
-//! `library`, which `crates/library/tests/programs/promises.rs` reads.
+//! Each directory in `clusters` holds a state, each tool's input (`.in`) and output (`.out`), and
+//! the files that the tools write (`written`). For a new format, create a directory with the first
+//! version that writes it; `KMU_FREEZE=1` records missing output. The `library` files list what the
+//! PKCS#11 library must find, and are checked by the library's own tests.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};

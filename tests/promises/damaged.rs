@@ -1,4 +1,4 @@
-//! Clusters of format 1 that are damaged. One key may be lost, but never the others.
+//! A damaged format 1 cluster may lose the affected key, but no others.
 
 use std::os::unix::fs::FileExt;
 

@@ -1,7 +1,8 @@
-//! Every name that scripts and programs use is still there. `interface/*.txt` lists the names of
-//! 1cda412, one a line, and nothing removes them. `new.txt` has those that came later:
-//! `UPDATE_PROMISES=1` writes it, and `UPDATE_PROMISES=baseline` adds them to the other lists.
-//! Exit statuses are added by hand.
+//! Every name that scripts and programs rely on must still exist.
+//!
+//! `interface/*.txt` lists the baseline, one name per line, and `new.txt` lists later additions.
+//! `UPDATE_PROMISES=1` rewrites `new.txt`, and `UPDATE_PROMISES=baseline` merges it into the
+//! baseline. Add exit statuses and undocumented environment variables by hand.
 
 mod declared;
 mod documented;

@@ -1,5 +1,4 @@
-//! The first login to a cluster of format 1 converts its keys. Killing kmu
-//! meanwhile loses nothing.
+//! Killing kmu while the first login migrates a format 1 cluster must not lose keys.
 
 use crate::clusters::{FORMAT_1, OPTIONS, restore};
 use crate::support::{LOGIN, Scratch};

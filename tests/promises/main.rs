@@ -1,5 +1,4 @@
-//! Stored clusters, recordings, and every name that scripts and programs use: all of them keep
-//! working.
+//! Backward compatibility of stored clusters, recordings and public names.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
 mod clusters;

@@ -1,5 +1,5 @@
-//! Recordings that an earlier kmu made still replay. They cover all profiles, and nearly every
-//! command of `key_mgmt_util` and `cloudhsm_mgmt_util`. Never bless them: add new ones.
+//! Recordings from earlier versions must still replay. They cover every profile and nearly every
+//! command of `key_mgmt_util` and `cloudhsm_mgmt_util`. Never bless them; add new ones instead.
 
 use std::path::Path;
 

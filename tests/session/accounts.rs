@@ -1,5 +1,4 @@
-//! Accounts that change while somebody uses them, and passwords that can't be any. The tests of
-//! databases run these, too.
+//! Accounts that change while in use, and invalid passwords. Also runs on PostgreSQL.
 
 use crate::support::repl::{Repl, code};
 use crate::support::{Finished, LOGIN, Scratch};

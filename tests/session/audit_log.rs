@@ -1,5 +1,4 @@
-//! The audit log: the events of CloudHSM's guide, filters and readers of the log, and states that
-//! can't take an event. The tests of databases run these, too.
+//! The audit log's events, filters and permissions, and write failures. Also runs on PostgreSQL.
 
 use std::io::{BufRead, BufReader};
 use std::process::Stdio;

@@ -1,4 +1,4 @@
-//! Invalid input: each line gets a message and changes nothing, and the shell goes on.
+//! An invalid line prints an error, changes nothing, and doesn't end the session.
 
 use crate::support::{LOGIN, Scratch};
 

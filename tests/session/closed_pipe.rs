@@ -1,4 +1,4 @@
-//! Runs whose reader has gone away, as with `kmu | head`.
+//! Output to a closed pipe, as in `kmu | head`.
 
 use std::fs::File;
 

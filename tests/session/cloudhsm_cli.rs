@@ -1,5 +1,4 @@
-//! `cloudhsm-cli`: single commands with a login from the environment, and the prompt. Its answers
-//! look like the published ones in cloudhsm_cli/answers.
+//! Tests of `cloudhsm-cli`. Its JSON is compared with the published samples in cloudhsm_cli/answers.
 
 mod access;
 mod availability;

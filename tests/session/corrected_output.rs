@@ -1,4 +1,4 @@
-//! Output that earlier versions got wrong is right now, and their recordings still pass.
+//! Output that earlier versions got wrong is correct, and their recordings still replay.
 
 use crate::support::Scratch;
 

@@ -1,5 +1,4 @@
-//! The texts of the second dialect and of the profiles outside of commands. tests/transcripts/v3
-//! has the output of the commands.
+//! Dialect and profile output outside of commands. tests/transcripts/v3 covers the commands.
 
 use crate::support::{LOGIN, Scratch};
 

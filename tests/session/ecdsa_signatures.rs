@@ -1,4 +1,4 @@
-//! The ECDSA signatures of `sign`: plain DER, without a bias, and stable randomness with a seed.
+//! ECDSA signatures from `sign` are plain DER, unbiased, and reproducible with a seed.
 
 use crate::support::Scratch;
 

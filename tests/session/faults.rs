@@ -1,5 +1,4 @@
-//! Faults that come and go while sessions run, faults at the start, and the
-//! examples of the documentation.
+//! Faults that are injected at startup or during a session, and the documented examples.
 
 use std::fs::OpenOptions;
 use std::io::Write;

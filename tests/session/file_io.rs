@@ -1,4 +1,4 @@
-//! Files that commands read and write: nothing is dropped, lost or opened to others on the way.
+//! Reading and writing files must not lose data or expose it to other users.
 
 use crate::support::{LOGIN, Scratch};
 

@@ -1,4 +1,4 @@
-//! FIPS mode turned on over keys that were made without it.
+//! Enabling FIPS mode on a cluster that already has non-FIPS keys.
 
 use crate::support::{LOGIN, Scratch};
 

@@ -1,5 +1,4 @@
-//! The help table against the commands that the shell runs: no command without
-//! a page, no page without a command.
+//! Every command has a help page, and every help page has a command.
 
 use crate::support::Scratch;
 use kmu::tools::key_mgmt_util::commands::COMMANDS;

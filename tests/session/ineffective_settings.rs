@@ -1,4 +1,4 @@
-//! A setting that is valid but has no effect gets a warning, and no other one does.
+//! kmu warns about a valid setting only if it has no effect.
 
 use crate::support::{Finished, LOGIN, Scratch, user_entry};
 

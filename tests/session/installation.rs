@@ -1,4 +1,4 @@
-//! `kmu install`, and a container's start script on what it creates.
+//! `kmu install`, and a container start script that uses the installed files.
 
 use std::path::Path;
 use std::process::Command;

@@ -1,4 +1,4 @@
-//! Sessions at a terminal: questions, passwords, typing ahead and Ctrl-C.
+//! Terminal sessions: confirmations, password prompts, type-ahead and Ctrl-C.
 
 use std::process::Command;
 

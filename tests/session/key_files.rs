@@ -1,5 +1,4 @@
-//! Import and export of keys through files, and signatures, by the shell's own commands. `interop`
-//! checks the bytes.
+//! Importing, exporting and signing with files. `interop` checks the bytes against OpenSSL.
 
 use crate::support::{Scratch, keys, openssl};
 

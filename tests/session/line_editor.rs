@@ -1,4 +1,4 @@
-//! The line editor on a pseudo-terminal. These tests need no other program.
+//! The line editor on a pseudo-terminal.
 
 use std::os::unix::process::ExitStatusExt;
 

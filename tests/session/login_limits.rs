@@ -1,4 +1,4 @@
-//! Failed logins that count as wrong passwords, and the limit of five.
+//! Which failed logins count toward the lockout after five attempts.
 
 use std::process::{Command, Stdio};
 

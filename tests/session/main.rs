@@ -1,4 +1,4 @@
-//! Sessions of users: their commands, files and environment variables, and the output.
+//! End-to-end tests that run kmu and check its output, exit status and files.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
 mod accounts;

@@ -1,5 +1,4 @@
-//! Masked objects: a key with everything that belongs to it goes out and comes
-//! back on its own cluster, and nowhere else.
+//! A masked object restores a key with all its attributes, and only on the original cluster.
 
 use crate::support::repl::Repl;
 use crate::support::{LOGIN, Scratch};

@@ -1,4 +1,4 @@
-//! kmu's own messages on standard error: their order, and those about a run that stopped.
+//! kmu's own messages on standard error: their order, and why a run stopped.
 
 use std::fs::File;
 

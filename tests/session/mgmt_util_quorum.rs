@@ -1,4 +1,4 @@
-//! Officers approve each other's work, and none of them gets around it alone.
+//! Quorum authentication for crypto officers, which no single officer can bypass.
 
 use crate::support::repl::{Repl, code};
 use crate::support::{Scratch, keys};

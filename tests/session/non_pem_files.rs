@@ -1,5 +1,5 @@
-//! Files that users mistake for PEM keys. The message says what they are, and its command converts
-//! them.
+//! Files that are often mistaken for PEM keys. The error identifies the format, and suggests a
+//! conversion command that works.
 
 use crate::support::{LOGIN, Scratch, keys};
 use crate::text_encodings::saved;

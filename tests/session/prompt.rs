@@ -1,4 +1,4 @@
-//! The prompt on a real terminal: completion, hints, history, editing, colours.
+//! The prompt on a terminal: completion, hints, history, editing and colors.
 
 use crate::support::pty::Pty;
 use crate::support::{LOGIN, Scratch};

@@ -1,4 +1,4 @@
-//! Programs drive the prompt on terminals of every kind, with pexpect and with expect.
+//! Driving the prompt from pexpect, expect and other programs, on each type of terminal.
 
 use std::path::Path;
 use std::process::Stdio;

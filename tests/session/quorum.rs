@@ -1,4 +1,4 @@
-//! Quorum tokens: approvals that permit the use of a guarded key, and invalid ones.
+//! Quorum tokens for key use, with valid and invalid approvals.
 
 use crate::support::repl::Repl;
 use crate::support::{LOGIN, Scratch, keys, user_entry};

@@ -1,4 +1,4 @@
-//! A state that can't be written can be read.
+//! A read-only state directory can still be read.
 
 use std::os::unix::fs::{PermissionsExt, chown};
 use std::os::unix::process::CommandExt;

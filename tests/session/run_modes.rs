@@ -1,4 +1,4 @@
-//! The ways to run the program: piped, singlecmd, scriptfile, -v; exit status.
+//! Piped input, `singlecmd`, `scriptfile` and `-v`, and their exit statuses.
 
 use std::os::unix::process::CommandExt;
 use std::process::Stdio;

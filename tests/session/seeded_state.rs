@@ -1,5 +1,4 @@
-//! --seed on a state that is kept: random bytes never repeat, and a seed never endangers keys that
-//! did not come from it.
+//! With `--seed` on a persistent cluster, random bytes never repeat and unseeded keys stay safe.
 
 use crate::support::{LOGIN, Scratch};
 

@@ -1,5 +1,4 @@
-//! Guides for a new cluster, from their first line to a signature by a program. The scripts in
-//! tests/session/scripts/guides have their commands.
+//! Follows cluster setup guides to the first signature, using the scripts in scripts/guides.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;

@@ -1,5 +1,5 @@
-//! What a command writes, its counterpart reads, at both limits. A file above a limit is rejected
-//! with that limit.
+//! File size limits: whatever one command writes, its counterpart reads, and larger files are
+//! rejected with an error that states the limit.
 
 use crate::support::{LOGIN, Scratch, keys};
 

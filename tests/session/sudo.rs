@@ -1,4 +1,4 @@
-//! kmu under `sudo`. Only root can try this.
+//! kmu under `sudo`. These tests must run as root.
 
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::os::unix::process::CommandExt;

@@ -1,5 +1,4 @@
-//! Text from users, as editors and shells save it: with a byte-order mark, in UTF-16, with other ends
-//! of lines, or with typographic characters.
+//! Input with byte order marks, UTF-16, other line endings or typographic characters.
 
 use std::os::unix::fs::PermissionsExt;
 

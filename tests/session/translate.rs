@@ -1,5 +1,4 @@
-//! `kmu translate`. Old scripts run on one cluster, and their translations on another. Then both
-//! must have the same keys.
+//! `kmu translate`: a script and its translation must leave the same keys on separate clusters.
 
 use serde_json::Value;
 

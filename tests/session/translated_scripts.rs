@@ -1,6 +1,5 @@
-//! Shell scripts of users, in tests/session/translated. Those in `same` have the same effects after
-//! `kmu translate`. Those in `todo` need attention, and do nothing before they get it. The files
-//! are named after their subjects.
+//! Translates the shell scripts in tests/session/translated. Those in `same` must have the same
+//! effects afterward. Those in `todo` need manual edits, and must do nothing until they get them.
 
 mod variations;
 

@@ -1,4 +1,4 @@
-//! unWrapKeyWithSize: keys that the openssl command has wrapped are unwrapped with the given size.
+//! `unWrapKeyWithSize` on keys that OpenSSL wrapped.
 
 use crate::support::{Scratch, keys};
 

@@ -1,4 +1,4 @@
-//! The rights of users: only crypto users can use keys, with any command.
+//! Only crypto users can use keys, regardless of the command.
 
 use crate::support::{LOGIN, Scratch, keys, user_entry};
 

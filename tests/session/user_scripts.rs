@@ -1,6 +1,4 @@
-//! Scripts as users of the real clients have them, run unchanged: shell loops
-//! around singlecmd, expect, pexpect, a driver of pseudo-terminals. They find
-//! kmu in their PATH under the clients' names.
+//! Runs typical scripts for the real clients unchanged, with kmu in `PATH` under the clients' names.
 
 use std::path::Path;
 

@@ -1,5 +1,5 @@
-//! wrapKey and unWrapKey: what they refuse, and what the recordings of each mechanism don't show. The
-//! bare blobs are held against the openssl command in `interop`.
+//! Errors and edge cases of `wrapKey` and `unWrapKey` that the transcripts don't cover. `interop`
+//! checks the raw blobs against OpenSSL.
 
 use crate::support::{LOGIN, Scratch};
 

@@ -1,4 +1,4 @@
-//! The program on a real terminal, driven by the expect command, as users do.
+//! Drives a program with the real `expect` command.
 
 use super::Scratch;
 

@@ -1,4 +1,4 @@
-//! The keys of tests/support/keys, so that a test needs no OpenSSL to have one.
+//! The fixture keys in tests/support/keys, which let tests run without OpenSSL.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! Code that the test programs share. Most tests start with a [`Scratch`] directory, and run kmu in it.
+//! Shared test code. Most tests create a [`Scratch`] directory and run kmu in it.
 #![allow(clippy::macro_metavars_in_unsafe, reason = "the arguments of `call!` are raw pointers")]
 
 pub mod child;

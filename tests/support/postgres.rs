@@ -1,5 +1,4 @@
-//! PostgreSQL servers of the tests' own, in a temporary directory. They end with the test program,
-//! however that ends.
+//! Temporary PostgreSQL servers, which stop with the test program even if it is killed.
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::{TcpListener, TcpStream};

@@ -1,4 +1,4 @@
-//! A proxy between kmu and a database: it counts the trips, delays them, or cuts the connections.
+//! A TCP proxy between kmu and PostgreSQL that counts round trips, adds latency or cuts connections.
 
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};

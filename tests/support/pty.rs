@@ -1,4 +1,4 @@
-//! Runs the program on a pseudo-terminal, types at it, and reads its screen.
+//! Runs a program on a pseudo-terminal, sends it keystrokes, and reads its screen.
 
 use std::fs::File;
 use std::io::{Read, Write};

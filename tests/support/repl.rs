@@ -1,4 +1,4 @@
-//! A process that runs while the test talks to it, line by line.
+//! Drives a running kmu process through pipes, one command at a time.
 
 use std::io::{Read, Write};
 use std::process::{Child, ChildStdin, ChildStdout, Stdio};

@@ -1,4 +1,4 @@
-//! Random choices that follow from a number, so that a run can be repeated.
+//! A seeded random number generator for reproducible tests.
 
 /// SplitMix64 (Steele, Lea, Flood 2014).
 pub struct Rng(u64);

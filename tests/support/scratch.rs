@@ -1,4 +1,4 @@
-//! A directory of a test's own, and the openssl command, run there.
+//! A temporary directory for one test, and a helper that runs `openssl`.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

@@ -1,5 +1,4 @@
-//! Opens a state directory with nothing but a password, step by step as the format demands it,
-//! without the cluster's own code.
+//! Decrypts a state directory from a password alone, independently of the cluster's login code.
 
 use std::path::Path;
 use std::time::Duration;

@@ -1,5 +1,4 @@
-//! Every command by every kind of user, as the table of tests/trust/access.md says.
-//! The table is the test's data: its lines are run and its cells are compared.
+//! Checks the first table in access.md by running each command as each user type.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

@@ -1,5 +1,4 @@
-//! No secret touches the disk: every byte of the state directory is searched,
-//! during sessions and after them, for every secret that the sessions knew.
+//! Searches the state directory for plaintext secrets, both during and after sessions.
 
 use std::collections::{HashMap, HashSet};
 use std::os::unix::fs::PermissionsExt;

@@ -1,5 +1,5 @@
-//! Any number of processes on one state: nothing is lost, nothing comes twice,
-//! and each sees at once what the others did.
+//! Concurrent processes on one cluster lose nothing, duplicate nothing, and see each other's changes
+//! immediately.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard};

@@ -1,7 +1,7 @@
-//! Processes that are killed at any moment lose nothing that they reported, leave nothing
-//! unfinished, and never give a handle twice.
+//! A process that is killed at a random moment loses nothing that it acknowledged, leaves no partial
+//! change, and never causes a handle to be reused.
 //!
-//! `KMU_CRASH_KILLS` kills more often than 200 times, `KMU_CRASH_SEED` at other moments.
+//! `KMU_CRASH_KILLS` sets the number of kills, and `KMU_CRASH_SEED` sets their timing.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead, BufReader, Write};

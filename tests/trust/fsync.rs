@@ -1,5 +1,4 @@
-//! Changes that kmu has reported are on the disk when it waits for input, and when it has exited.
-//! strace shows every write to SQLite's log, and every sync.
+//! Uses strace to check that acknowledged changes are synced before kmu waits for input or exits.
 
 use std::io::{Read, Write};
 use std::process::Stdio;

@@ -1,5 +1,6 @@
-//! The entry points of the fuzz targets with mutated seeds: the same inputs on
-//! every run. `KMU_FUZZ_SEED` and `KMU_FUZZ_FACTOR` run others and more;
+//! Runs the fuzz targets on deterministic mutations of their seeds.
+//!
+//! `KMU_FUZZ_SEED` sets the random seed, and `KMU_FUZZ_FACTOR` multiplies the number of inputs.
 //! `KMU_WRITE_CORPUS` writes the seeds to .fuzz/corpus for cargo-fuzz.
 
 #[path = "../../.fuzz/src/lib.rs"]

@@ -1,4 +1,4 @@
-//! Commands while another process keeps the state locked.
+//! Commands that run while another process holds the lock on the state.
 
 use std::process::Stdio;
 use std::time::{Duration, Instant};

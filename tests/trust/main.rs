@@ -1,5 +1,4 @@
-//! Promises to users: access rules, stored data, secrets, and all of them under crashes, tampering
-//! and parallel use.
+//! Security and durability: access rules, secrets, crashes, tampering and concurrency.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
 mod access_matrix;

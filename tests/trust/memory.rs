@@ -1,4 +1,4 @@
-//! Secrets that a process no longer needs are gone from its memory.
+//! Secrets are wiped from a process's memory when it no longer needs them.
 #![cfg(target_os = "linux")]
 
 use std::io::{Read, Write};

@@ -1,5 +1,5 @@
-//! Every command of `cloudhsm_mgmt_util` by every kind of user, as the second table of
-//! tests/trust/access.md says.
+//! Checks the second table in access.md by running each `cloudhsm_mgmt_util` command as each user
+//! type.
 
 use std::collections::BTreeSet;
 use std::path::Path;

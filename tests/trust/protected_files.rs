@@ -1,4 +1,4 @@
-//! No command reads or writes the cluster's own files.
+//! No command may read or write the cluster's own files.
 
 use crate::support::{LOGIN, Scratch};
 

@@ -1,4 +1,4 @@
-//! Output has no secrets: error messages, standard error, Debug texts.
+//! Secrets never appear in error messages, on standard error or in `Debug` output.
 
 use crate::support::Scratch;
 use kmu::mode::RunMode;

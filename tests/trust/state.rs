@@ -1,4 +1,4 @@
-//! Data that outlives the process.
+//! Data that persists between processes.
 
 use crate::support::{LOGIN, Scratch, handle};
 

@@ -1,4 +1,4 @@
-//! The files of a state, also damaged and foreign ones.
+//! The files in a state directory, including damaged and unrelated ones.
 
 use std::os::unix::fs::PermissionsExt;
 

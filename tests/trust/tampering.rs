@@ -1,4 +1,4 @@
-//! Changes of a state file by others, and kmu's reactions.
+//! How kmu reacts when someone else modifies the state file.
 
 use crate::support::repl::code;
 use crate::support::{LOGIN, Scratch};

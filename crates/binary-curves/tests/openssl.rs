@@ -1,6 +1,4 @@
-//! OpenSSL accepts our keys and signatures on every curve, and we accept those of OpenSSL.
-//!
-//! These tests need the `openssl` command: `cargo test -- --ignored`.
+//! Checks on every curve that OpenSSL accepts this crate's keys and signatures, and vice versa.
 
 // Helpers of tests are not recognised as tests.
 #![allow(clippy::unwrap_used)]

@@ -1,4 +1,4 @@
-//! A program makes keys, signs and verifies on every curve.
+//! Generates keys, signs and verifies on every curve through the public API.
 
 use binary_curves::{BinaryCurve, Error, Signature};
 use rand_core::UnwrapErr;

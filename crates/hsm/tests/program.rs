@@ -1,4 +1,4 @@
-//! A program uses the library: from a new cluster to a signature, and back to its stored keys.
+//! Uses the public API to create a cluster, sign, and reopen the stored keys.
 #![allow(clippy::unwrap_used)]
 
 use std::time::Duration;

@@ -1,5 +1,4 @@
-//! Names that the program declares: options, commands, flags, their values, and the keys of the
-//! cluster file.
+//! Names from declarations: options, commands, flags, their values, and cluster file keys.
 
 use std::path::Path;
 

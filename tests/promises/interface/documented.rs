@@ -1,4 +1,4 @@
-//! Names that no table of the program has. Those that are promised or documented are tried.
+//! Names that can't be enumerated, so the promised and documented ones are tried one by one.
 
 use std::process::Command;
 

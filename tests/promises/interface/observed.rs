@@ -1,5 +1,4 @@
-//! Names that only show when the program runs: exit statuses, installed files, and the fields of
-//! its JSON.
+//! Names that appear only at run time: exit statuses, installed files and JSON fields.
 
 use std::process::{Command, Stdio};
 

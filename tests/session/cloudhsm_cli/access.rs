@@ -1,5 +1,4 @@
-//! Every kind of user runs the commands of the last table in tests/trust/access.md. The table is the
-//! test's data.
+//! Checks the last table in tests/trust/access.md by running each command as each user type.
 
 use super::mutual_tls::certificate;
 use super::{ADMIN, ALICE, Cluster, OWNER, User};

@@ -1,4 +1,4 @@
-//! The check that a key is on two HSMs, and `configure-cli`, which turns it off.
+//! The key availability check, and disabling it with `configure-cli`.
 
 use super::Cluster;
 

@@ -1,4 +1,4 @@
-//! Failures: JSON on standard output, and a sentence that helps.
+//! A failed command prints JSON on standard output, along with a hint.
 
 use super::{ADMIN, ALICE, Cluster, OWNER};
 

@@ -1,4 +1,4 @@
-//! Faults break the requests of commands, under the names of all tools.
+//! Fault injection, by the command names of any tool.
 
 use super::{ADMIN, Answer, Cluster, OWNER, User};
 use crate::support::{Finished, LOGIN};

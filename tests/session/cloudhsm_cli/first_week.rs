@@ -1,4 +1,4 @@
-//! The first week of a cluster. Each step is a process of its own, as in the scripts of a company.
+//! A typical first week with a cluster, with a separate process for each step.
 
 use super::mutual_tls::certificate;
 use super::quorum::{approve, register};

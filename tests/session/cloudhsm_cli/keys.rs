@@ -1,4 +1,4 @@
-//! Making, listing, changing and deleting keys.
+//! Generating, listing, modifying and deleting keys.
 
 use super::{ADMIN, ALICE, Cluster, OWNER};
 use crate::support::keys;

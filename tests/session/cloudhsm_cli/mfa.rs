@@ -1,4 +1,4 @@
-//! Second factors: users sign each login with a key of their own.
+//! Multi-factor authentication with signed login tokens.
 
 use std::io::Write;
 use std::process::Stdio;

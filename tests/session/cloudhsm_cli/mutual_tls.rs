@@ -1,4 +1,4 @@
-//! Trust anchors, and connections with and without a client's certificate.
+//! Trust anchors, and connections with and without a client certificate.
 
 use super::{ADMIN, Answer, Cluster, OWNER};
 use crate::support::{Finished, keys};

@@ -1,4 +1,4 @@
-//! The tools work on the same keys and users.
+//! All tools share the same keys and users.
 
 use std::thread;
 

@@ -1,4 +1,4 @@
-//! Commands one after the other: from a pipe, and at a terminal.
+//! Interactive mode, through a pipe and on a terminal.
 
 use super::{Answer, Cluster};
 

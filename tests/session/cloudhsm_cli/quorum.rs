@@ -1,4 +1,4 @@
-//! Quorum tokens: registered keys, and operations that others approve.
+//! Quorum authentication: registering keys and approving operations.
 
 use base64ct::{Base64, Encoding};
 use serde_json::{Value, json};

@@ -1,4 +1,4 @@
-//! Quotes and backslashes in values: the user's shell passes them on, so they belong to the value.
+//! Quotes and backslashes in arguments are part of the value.
 
 use super::{ADMIN, Answer, Cluster, OWNER};
 

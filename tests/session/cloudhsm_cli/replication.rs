@@ -1,4 +1,4 @@
-//! Keys and users that go to a copy of their cluster.
+//! Replicating keys and users to a cloned cluster.
 
 use std::fs::DirBuilder;
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt};

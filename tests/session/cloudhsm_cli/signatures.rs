@@ -1,4 +1,4 @@
-//! `crypto sign` and `crypto verify`, between themselves and with OpenSSL.
+//! `crypto sign` and `crypto verify`, checked against each other and against OpenSSL.
 
 use super::{Cluster, OWNER};
 use crate::support::openssl;

@@ -1,4 +1,4 @@
-//! Ed25519 and ML-DSA, which sign messages without a hash.
+//! Ed25519 and ML-DSA, which sign the message instead of its hash.
 
 use super::{Cluster, OWNER};
 use base64ct::{Base64, Encoding};

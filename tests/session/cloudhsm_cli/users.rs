@@ -1,4 +1,4 @@
-//! Users, and the activation of a new cluster.
+//! User management and cluster activation.
 
 use std::io::{BufRead, BufReader, Write};
 use std::process::Stdio;

@@ -1,5 +1,5 @@
-//! `--output json`: every command of the dispatch table against the schema, no
-//! secret in any object, and the same handles as in text.
+//! `--output json`: every command matches the schema, omits secrets, and reports the same handles as
+//! the text output.
 
 mod schema;
 

@@ -1,5 +1,4 @@
-//! Checks values against docs/json.schema.json: the keywords of JSON Schema that it uses, no
-//! others.
+//! A validator for the subset of JSON Schema that docs/json.schema.json uses.
 
 use serde_json::Value;
 

@@ -1,4 +1,4 @@
-//! Recordings that people have edited, or pasted from another cluster.
+//! Recordings that were edited by hand or pasted from another cluster.
 
 use super::{SESSION, record, replayed};
 use crate::support::{LOGIN, Scratch};

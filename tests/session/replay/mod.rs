@@ -1,5 +1,4 @@
-//! `kmu replay` and `kmu record`: the sessions that the guide documents, the files of a session, and
-//! invalid recordings.
+//! `kmu replay` and `kmu record`: diffs, session files and invalid recordings.
 
 mod edited;
 mod properties;

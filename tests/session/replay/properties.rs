@@ -1,6 +1,5 @@
-//! Two properties of random sessions: every recording passes its own replay, and every change to a
-//! new recording fails it. `REPLAY_SEED`, `REPLAY_SESSIONS` and `REPLAY_CHANGES` choose other and
-//! more cases.
+//! Property tests on random sessions: every recording passes its own replay, and any edit makes it
+//! fail. `REPLAY_SEED`, `REPLAY_SESSIONS` and `REPLAY_CHANGES` set the seed and the case counts.
 
 use std::collections::HashSet;
 

@@ -1,5 +1,4 @@
-//! Calls of the old tools, with each thing that can stand around them: variables, redirections,
-//! other programs, conditions, and all ways to give commands to a tool.
+//! Translates tool calls in every shell context: variables, redirections, wrappers and conditions.
 
 use super::{check_all, run, translate_text};
 use crate::support::Scratch;

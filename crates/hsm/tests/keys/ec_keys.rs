@@ -1,5 +1,4 @@
-//! EC keys of all sixteen curves, checked by the openssl command, which reads
-//! them as PKCS#8 and SubjectPublicKeyInfo.
+//! Has OpenSSL check PKCS#8 and SubjectPublicKeyInfo keys on all sixteen curves.
 
 use kmu_hsm::crypto::curve::CURVES;
 use kmu_hsm::crypto::{ec_key, random};

@@ -1,4 +1,4 @@
-//! Forged keys, built from their numbers, that no honest program would create.
+//! Builds arbitrary keys from their components, including invalid ones.
 
 use kmu_hsm::crypto::numbers;
 use pkcs8::PrivateKeyInfoRef;

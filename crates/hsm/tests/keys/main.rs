@@ -1,5 +1,4 @@
-//! Keys and signatures, through the functions that the cluster's operations use: published
-//! vectors, files that OpenSSL writes and reads, and keys that must be refused.
+//! Tests the cryptography against published vectors, OpenSSL and invalid keys.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
 mod ec_keys;

@@ -1,5 +1,5 @@
-//! Valid key files, truncated at every length and changed at every byte, through every reader. None
-//! may panic, and whatever is still accepted must be a complete key.
+//! Truncates key files at every length and mutates every byte. No parser may panic, and any input
+//! that a parser accepts must be a complete key.
 
 use crate::forged::{EC, inner, inner_public, parameters, sequence, spki};
 use kmu_hsm::crypto::asymmetric::{Algorithm, PrivateKey, PublicKey};

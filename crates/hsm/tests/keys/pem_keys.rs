@@ -1,5 +1,4 @@
-//! Reads keys that the openssl command writes, in all of its forms, and has it read ours. Anything
-//! but a single key must be refused.
+//! Exchanges PEM keys with OpenSSL in every format, and rejects files without exactly one key.
 
 use kmu_hsm::crypto::Error;
 use kmu_hsm::crypto::asymmetric::Algorithm;

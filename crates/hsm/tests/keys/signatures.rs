@@ -1,5 +1,4 @@
-//! Compares every signature mechanism, with every type of key, with the openssl command in both
-//! directions.
+//! Cross-checks every signature mechanism and key type with OpenSSL, in both directions.
 
 use kmu_hsm::crypto::asymmetric::{Algorithm, PrivateKey, PublicKey};
 use kmu_hsm::crypto::curve::CURVES;

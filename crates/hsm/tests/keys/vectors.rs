@@ -1,5 +1,5 @@
-//! Runs published vectors (tests/vectors/README.md) through the functions that the commands use.
-//! Each test counts its cases, so that none gets lost.
+//! Runs the published test vectors listed in tests/vectors/README.md. Each test asserts its number
+//! of cases, so that none is skipped.
 
 use crate::forged::{DSA, EC, NULL, RSA, integer, pkcs8, sequence, spki};
 use kmu_hsm::crypto::asymmetric::{PrivateKey, PublicKey};

@@ -1,7 +1,7 @@
-//! Random operations by several users in several sessions on one state. Each result is compared
-//! with a simple model of the rules.
+//! Model-based test: runs random operations as several users in several sessions, and compares each
+//! result with a simple model.
 //!
-//! `KMU_MODEL_SEQUENCES` sets the number of sequences, `KMU_MODEL_SEED` selects others.
+//! `KMU_MODEL_SEQUENCES` sets the number of sequences, and `KMU_MODEL_SEED` sets the seed.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
 mod operation;

@@ -1,4 +1,4 @@
-//! The operations of users, as data that can be generated randomly, printed and repeated.
+//! User operations as values that can be generated, printed and replayed.
 
 use super::rules::{Class, USERS};
 use crate::rng::Rng;

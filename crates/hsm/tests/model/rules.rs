@@ -1,5 +1,4 @@
-//! The rules of the cluster from the documentation, on plain data without cryptography, nodes or
-//! storage.
+//! The reference model: the documented rules, without cryptography, nodes or storage.
 
 use std::collections::BTreeMap;
 

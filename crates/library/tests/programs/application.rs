@@ -1,5 +1,5 @@
-//! An application that keeps encrypted files: each with a data key of its own, which a key of the
-//! cluster wraps. It goes on when an HSM is down or a call fails, and several run at once.
+//! A sample application that uses envelope encryption for files. It must survive an HSM outage,
+//! failed calls and concurrent instances.
 
 use std::path::{Path, PathBuf};
 use std::process;

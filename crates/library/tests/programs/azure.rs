@@ -1,4 +1,4 @@
-//! Azure's library, where Microsoft's guides differ from AWS's.
+//! Where Azure's library behaves differently from AWS's.
 
 use std::path::PathBuf;
 

@@ -1,4 +1,4 @@
-//! Refused requests and their codes, as AWS's client 5 has them and as a plain token has them.
+//! Return codes for invalid requests, in Client SDK 5 and in standard PKCS#11 mode.
 
 use std::ptr::null_mut;
 

@@ -1,4 +1,4 @@
-//! Buffers that are too small, and lengths that no memory has.
+//! Undersized buffers and impossibly large lengths.
 
 use std::ptr::null_mut;
 

@@ -1,4 +1,4 @@
-//! The configuration file of the real library, and several clusters.
+//! The library's configuration file, and access to multiple clusters.
 
 use std::path::Path;
 use std::ptr::null_mut;

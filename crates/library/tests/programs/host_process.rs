@@ -1,4 +1,4 @@
-//! The library as a guest in a foreign process, which forks, closes files and unloads libraries.
+//! The library must cope with a host process that forks, closes descriptors or unloads it.
 
 use std::fs::File;
 use std::os::fd::{AsRawFd, FromRawFd};

@@ -1,4 +1,4 @@
-//! CloudHSM's Java provider, as Java programs use it. The programs are in the folder beside this file.
+//! Runs the programs in tests/java against the Java providers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;

@@ -1,4 +1,4 @@
-//! Keys that follow from others: derived, or wrapped and unwrapped.
+//! Key derivation, wrapping and unwrapping.
 
 use std::ffi::c_void;
 use std::ptr::null_mut;

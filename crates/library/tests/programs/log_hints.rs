@@ -1,4 +1,4 @@
-//! The log's advice fits the library that the program uses.
+//! Hints in the log must match the vendor's library that is being emulated.
 
 use cryptoki_sys::*;
 

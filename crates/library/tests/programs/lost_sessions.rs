@@ -1,4 +1,4 @@
-//! A fault ends the sessions of a program, which then repairs itself.
+//! Recovery after an injected fault drops a program's sessions.
 
 use std::io::Write;
 use std::ptr::null_mut;

@@ -1,4 +1,4 @@
-//! Programs that use the library as those of users do.
+//! Tests the PKCS#11 library and the Java providers by loading them as applications do.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
 mod application;

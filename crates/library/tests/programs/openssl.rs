@@ -1,5 +1,4 @@
-//! Encryption, wrapping and derivation, each mechanism against the `openssl` command in both
-//! directions.
+//! Cross-checks encryption, wrapping and derivation with OpenSSL, in both directions.
 
 use std::io::Write;
 use std::process::{Command, Stdio};

@@ -1,4 +1,4 @@
-//! What only a plain token has: public keys without a login, and private objects of their owner.
+//! Standard PKCS#11 mode: public keys without a login, and per-user private objects.
 
 use std::thread;
 

@@ -1,4 +1,4 @@
-//! What a plain token shows without a login: everything that is public, and nothing else.
+//! Standard PKCS#11 mode: only public objects are visible without a login.
 
 use std::path::{Path, PathBuf};
 

@@ -1,4 +1,4 @@
-//! The attributes of a plain token: its defaults, what it keeps, and what programs can read.
+//! Standard PKCS#11 mode: attribute defaults, persistence and readability.
 
 use std::ptr::null_mut;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Attributes that a plain token checks against the key or the login, instead of just storing them.
+//! Standard PKCS#11 mode: attributes that are validated against the key or the login.
 
 use cryptoki_sys::*;
 use kmu_hsm::crypto::asymmetric::PublicKey;

@@ -1,4 +1,4 @@
-//! The keys and operations that a plain token has, and CloudHSM hasn't.
+//! Standard PKCS#11 mode: key types and operations that CloudHSM lacks.
 
 use std::ptr::null_mut;
 

@@ -1,5 +1,5 @@
-//! Programs find everything that earlier versions stored, and every key works as it did. The frozen
-//! cluster and what was made with its keys are in `tests/promises/clusters`.
+//! Objects stored by earlier versions must remain readable and usable. The fixtures are in
+//! `tests/promises/clusters`.
 
 use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt;

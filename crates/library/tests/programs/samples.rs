@@ -1,5 +1,4 @@
-//! Programs in C with the same demands as AWS's own samples. They are compiled against a header
-//! with CloudHSM's constants.
+//! Compiles and runs C programs that use the same features as AWS's samples.
 
 use std::path::Path;
 use std::process::Command;

@@ -1,4 +1,4 @@
-//! Test suites that others have written for PKCS#11 libraries.
+//! Runs third-party PKCS#11 test suites.
 
 use std::path::Path;
 use std::process::Command;

@@ -1,4 +1,4 @@
-//! Threads that begin and end sessions and logins while others work.
+//! Sessions and logins that start and end while other threads use the library.
 
 use std::ptr::null_mut;
 use std::thread;

@@ -1,4 +1,4 @@
-//! A setting that the library ignores gets a warning, even if the program has no log.
+//! The library warns about settings that it ignores, even if logging is off.
 
 use crate::child;
 use crate::library::Library;

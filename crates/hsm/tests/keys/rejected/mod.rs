@@ -1,5 +1,4 @@
-//! Well-formed DER that isn't a valid key: its numbers contradict each other, are out of range, or
-//! make an insecure key. Each must be refused without a panic.
+//! Well-formed DER with inconsistent, out-of-range or insecure key components must be rejected.
 
 mod dsa;
 mod ec;
