@@ -184,8 +184,8 @@ fn an_existing_recording_survives_until_the_new_one_is_complete() {
     let scratch = Scratch::new();
     let good = record(&scratch, &[], "genECCKeyPair -i 2 -l x");
     let arguments = ["--ephemeral", "--strict", "record", "--force", "s.txt"];
-    let mut session = Live::start(&scratch, &arguments);
-    session.say(LOGIN);
+    let mut session = Repl::start(&scratch, &arguments);
+    session.send(LOGIN);
     session.kill();
     assert_eq!(scratch.read("s.txt"), good);
     for file in std::fs::read_dir(scratch.path("")).unwrap().map(Result::unwrap) {
