@@ -238,7 +238,7 @@ impl Client {
 
     /// Takes a permit, and an idle connection if there is one. If all are taken, waits for
     /// another call.
-    fn acquire(&self) -> Result<(Permit<'_>, Option<Box<Session>>), Error> {
+    fn acquire(&self) -> Result<(ConnectionPermit<'_>, Option<Box<Session>>), Error> {
         let mut connections = lock(&self.connections);
         if connections.busy + connections.waiting >= self.max_calls {
             return Err(Error::Refused(Status {
@@ -254,18 +254,21 @@ impl Client {
             connections.waiting -= 1;
         }
         connections.busy += 1;
-        Ok((Permit { client: self, generation: connections.generation }, connections.idle.pop()))
+        Ok((
+            ConnectionPermit { client: self, generation: connections.generation },
+            connections.idle.pop(),
+        ))
     }
 }
 
 /// The right to use one connection.
-struct Permit<'a> {
+struct ConnectionPermit<'a> {
     client: &'a Client,
     /// The login that the connection has.
     generation: u64,
 }
 
-impl Permit<'_> {
+impl ConnectionPermit<'_> {
     /// Keeps the connection for the next call, unless there are enough, or its login has ended.
     fn release(self, session: Box<Session>) {
         let mut connections = lock(&self.client.connections);
@@ -279,7 +282,7 @@ impl Permit<'_> {
     }
 }
 
-impl Drop for Permit<'_> {
+impl Drop for ConnectionPermit<'_> {
     fn drop(&mut self) {
         let mut connections = lock(&self.client.connections);
         connections.busy -= 1;

@@ -9,14 +9,14 @@ use kmu_cluster_setup::fault_words::misspelled_target;
 use kmu_cluster_setup::{Library, Options, Profile};
 use kmu_hsm::{Milliseconds, forks};
 
-use crate::log::Log;
+use crate::log::Logger;
 
 /// A library that programs load, as the user knows it.
 pub struct Frontend {
     /// Its part of the names `cloudhsm-pkcs11.cfg` and `configure-pkcs11`.
     name: &'static str,
     /// Its log.
-    pub log: Log,
+    pub log: Logger,
     /// The clusters that a process has found last.
     last: Mutex<Option<(u32, Vec<ClusterConfig>)>>,
 }
@@ -24,7 +24,7 @@ pub struct Frontend {
 impl Frontend {
     /// Describes a library.
     #[must_use]
-    pub const fn new(name: &'static str, log: Log) -> Self {
+    pub const fn new(name: &'static str, log: Logger) -> Self {
         Self { name, log, last: Mutex::new(None) }
     }
 

@@ -24,7 +24,7 @@ pub use config::{ClusterConfig, ConfigurationError, Frontend, clusters_in, is_az
 pub use error::{Error, explain, fips_mode_hint};
 pub use escape::{escape_controls, needs_escaping};
 pub use keys::{curve_of, curve_oid, raw_point, strip_leading_zeros};
-pub use log::Log;
+pub use log::Logger;
 pub use open_clusters::reset_faults;
 pub use process::{PerProcess, call, lock, read_lock, write_lock};
 pub use rules::MIN_HSMS;

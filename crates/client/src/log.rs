@@ -20,13 +20,13 @@ use kmu_cluster_setup::client_file::{Level, LogType, Logging};
 use crate::escape::escape_controls;
 
 /// A log.
-pub struct Log {
+pub struct Logger {
     /// The name in its lines.
     name: &'static str,
     /// The variable that names its file.
     variable: &'static str,
     initial: Destination,
-    /// The destination since the last [`Log::reset`]. It is leaked, so that no lock is held while a
+    /// The destination since the last [`Logger::reset`]. It is leaked, so that no lock is held while a
     /// line is written: the process may fork meanwhile.
     current: RwLock<Option<&'static Destination>>,
 }
@@ -51,7 +51,7 @@ impl Destination {
     }
 }
 
-impl Log {
+impl Logger {
     /// A log whose lines have this name, and whose file the variable can name.
     #[must_use]
     pub const fn new(name: &'static str, variable: &'static str) -> Self {
@@ -209,7 +209,7 @@ mod tests {
     fn a_text_stays_on_its_line() {
         let directory = tempfile::tempdir().unwrap();
         let name = directory.path().join("log");
-        let log = Log::new("name", "VARIABLE");
+        let log = Logger::new("name", "VARIABLE");
         log.initial.file.set(Some(name.clone())).unwrap();
         log.write(Level::Error, &"x\n[1] login: done\x1b[2J");
         let expected = format!("[{}] x\\n[1] login: done\\u{{1b}}[2J\n", std::process::id());

@@ -10,7 +10,7 @@ use kmu_hsm::forks::{self, Work};
 use crate::error::Error;
 
 /// Runs a call of the program. The process forks only while no call works. A panic ends only the call;
-/// [`Log::capture_panics`](crate::Log::take_panics) writes where it was.
+/// [`Logger::capture_panics`](crate::Logger::capture_panics) writes where it was.
 pub fn call<T, E: From<Error>>(run: impl FnOnce() -> Result<T, E>) -> Result<T, E> {
     static WATCHED: Once = Once::new();
     WATCHED.call_once(|| {
@@ -59,10 +59,10 @@ pub fn write_lock<T>(lock: &RwLock<T>) -> RwLockWriteGuard<'_, T> {
 /// A value that each process has for itself. A child made by `fork` gets a new one, because threads
 /// of its parent may have locked the old one for ever.
 pub struct PerProcess<T> {
-    value: AtomicPtr<Owned<T>>,
+    value: AtomicPtr<ProcessValue<T>>,
 }
 
-struct Owned<T> {
+struct ProcessValue<T> {
     process: u32,
     value: T,
 }
@@ -84,7 +84,7 @@ impl<T: Default + Sync> PerProcess<T> {
             Some(owned) if owned.process == process => return &owned.value,
             _ => {}
         }
-        let new = Box::into_raw(Box::new(Owned { process, value: T::default() }));
+        let new = Box::into_raw(Box::new(ProcessValue { process, value: T::default() }));
         match self.value.compare_exchange(found, new, Ordering::AcqRel, Ordering::Acquire) {
             // SAFETY: the value was just leaked.
             Ok(_) => unsafe { &(*new).value },

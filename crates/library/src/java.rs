@@ -3,10 +3,10 @@
 
 mod ciphers;
 mod clusters;
+mod error;
 #[allow(unsafe_code)]
 mod ffi;
 mod keys;
-mod refusal;
 mod signatures;
 mod template;
 mod wire;
@@ -16,14 +16,14 @@ use kmu_hsm::return_code::ReturnCode;
 
 use clusters::FRONTEND;
 pub use clusters::reset;
-use refusal::{Outcome, Refusal};
-use wire::{Input, Output};
+use error::{Error, Result};
+use wire::{RequestReader, ResponseWriter};
 
 /// An operation: reads the rest of its request, and writes its answer.
-type Operation = fn(&mut Input<'_>, &mut Output) -> Outcome<()>;
+type Handler = fn(&mut RequestReader<'_>, &mut ResponseWriter) -> Result<()>;
 
 /// The operations in the order of the Java class `Operation`, with their names in the log.
-const OPERATIONS: [(&str, Operation); 27] = [
+const OPERATIONS: [(&str, Handler); 27] = [
     ("open", clusters::open),
     ("login", clusters::log_in),
     ("logout", clusters::log_out),
@@ -54,14 +54,14 @@ const OPERATIONS: [(&str, Operation); 27] = [
 ];
 
 /// Answers a request: 0 and the result, or the kind of the refusal and its reason.
-fn answer(request: &[u8]) -> Vec<u8> {
-    let mut input = Input::new(request);
+fn handle(request: &[u8]) -> Vec<u8> {
+    let mut input = RequestReader::new(request);
     let mut name = "a request";
     let result = kmu_client::call(|| {
         let operation = OPERATIONS.get(usize::from(input.byte()?));
         let (operation_name, run) = operation.ok_or_else(wire::malformed)?;
         name = operation_name;
-        let mut output = Output::default();
+        let mut output = ResponseWriter::default();
         output.byte(0);
         clusters::reporting_loss(&mut input, |input| run(input, &mut output))?;
         Ok(output)
@@ -71,9 +71,9 @@ fn answer(request: &[u8]) -> Vec<u8> {
             FRONTEND.log.write(Level::Debug, &format_args!("{name}: done"));
             output.into_bytes()
         }
-        Err(Refusal { kind, reason, code, is_reworded, .. }) => {
+        Err(Error { kind, reason, code, is_reworded, .. }) => {
             FRONTEND.log.write(Level::Error, &format_args!("{name}: {reason}"));
-            let mut output = Output::default();
+            let mut output = ResponseWriter::default();
             output.byte(kind as u8);
             output.bytes(reason.as_bytes());
             // Client 3 has the HSM's own code and text.
@@ -104,7 +104,7 @@ mod tests {
         assert_eq!(operations, ours);
 
         let kinds = constants(include_str!("../java/com/amazonaws/cloudhsm/jce/jni/Refusal.java"));
-        let variants = include_str!("java/refusal.rs").lines().filter_map(|line| {
+        let variants = include_str!("java/error.rs").lines().filter_map(|line| {
             let (name, number) = line.trim().strip_suffix(',')?.split_once(" = ")?;
             Some((number.parse::<usize>().ok()?, name.to_lowercase()))
         });

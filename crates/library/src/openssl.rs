@@ -18,7 +18,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use cryptoki_sys::*;
 use kmu_client::{
-    Client, ClusterConfig, Frontend, Log, PerProcess, lock, name_and_password, request,
+    Client, ClusterConfig, Frontend, Logger, PerProcess, lock, name_and_password, request,
 };
 use kmu_cluster_setup::client_file::Level;
 use kmu_cluster_setup::cryptoki;
@@ -35,8 +35,8 @@ use kmu_hsm::user::LoginType;
 use kmu_hsm::{Admitted, KeyTemplate, SignatureScheme};
 use zeroize::Zeroizing;
 
+use crate::pkcs11::error::{Error, Result};
 use crate::pkcs11::ffi::library_path;
-use crate::pkcs11::refusal::{Outcome, Refusal};
 
 /// A library of CloudHSM for OpenSSL.
 struct Product {
@@ -54,21 +54,24 @@ const P384: (u32, &str) = (715, "secp384r1");
 const SECP256K1: (u32, &str) = (714, "secp256k1");
 
 static ENGINE: Product = Product {
-    frontend: Frontend::new("dyn", Log::new("cloudhsm_dyn", OPENSSL_LOG)),
+    frontend: Frontend::new("dyn", Logger::new("cloudhsm_dyn", OPENSSL_LOG)),
     curves: [P256, P384, SECP256K1],
     library: Library::Aws5,
     pin: PINS[0],
 };
 
 static AZURE_ENGINE: Product = Product {
-    frontend: Frontend::new("dyn", Log::new("azcloudhsm_openssl", OPENSSL_LOG)),
+    frontend: Frontend::new("dyn", Logger::new("azcloudhsm_openssl", OPENSSL_LOG)),
     curves: [P256, P384, SECP256K1],
     library: Library::Azure,
     pin: PINS[2],
 };
 
 static PROVIDER: Product = Product {
-    frontend: Frontend::new("openssl-provider", Log::new("cloudhsm_openssl_provider", OPENSSL_LOG)),
+    frontend: Frontend::new(
+        "openssl-provider",
+        Logger::new("cloudhsm_openssl_provider", OPENSSL_LOG),
+    ),
     curves: [P256, P384, (716, "secp521r1")],
     library: Library::Aws5,
     pin: PINS[0],
@@ -88,13 +91,13 @@ static CLUSTER: Mutex<Option<ClusterConfig>> = Mutex::new(None);
 /// The login of a process. Web servers start their workers with other users and no environment, and
 /// only workers sign, so each process opens the cluster when it needs a key.
 #[derive(Default)]
-struct Login {
+struct ProcessLogin {
     client: Option<Arc<Client>>,
     /// Why the user was refused. Another attempt with the same password would only lock the user.
-    refused: Option<Refusal>,
+    rejected: Option<Error>,
 }
 
-static LOGIN: PerProcess<Mutex<Login>> = PerProcess::new();
+static LOGIN: PerProcess<Mutex<ProcessLogin>> = PerProcess::new();
 
 fn loaded() -> &'static Product {
     LOADED.get().copied().unwrap_or(&ENGINE)
@@ -111,17 +114,17 @@ fn load(product: &'static Product) {
         });
         cluster()
     });
-    if let Err(refusal) = read {
+    if let Err(error) = read {
         // The program gets the reason when it needs a key. If loading failed, some would go on
         // without the library, and sign with the reference.
-        loaded().frontend.log.write(Level::Error, &refusal.reason);
+        loaded().frontend.log.write(Level::Error, &error.reason);
     }
 }
 
 /// The cluster of the program.
-fn cluster() -> Outcome<ClusterConfig> {
-    if let Some(configured) = configured().clone() {
-        return Ok(configured);
+fn cluster() -> Result<ClusterConfig> {
+    if let Some(config) = lock_cluster().clone() {
+        return Ok(config);
     }
     let clusters = loaded().frontend.clusters(library_path().as_deref(), |options| Options {
         warn: |text| loaded().frontend.log.warn(text),
@@ -131,32 +134,32 @@ fn cluster() -> Outcome<ClusterConfig> {
         ..options
     });
     let first = clusters.map(|clusters| clusters.into_iter().next());
-    let failed = |reason| Refusal::new(CKR_GENERAL_ERROR, reason);
+    let failed = |reason| Error::new(CKR_GENERAL_ERROR, reason);
     let first = first.map_err(|error| failed(error.to_string()))?;
     let first = first.ok_or_else(|| failed("the configuration names no cluster".to_owned()))?;
-    Ok(configured().get_or_insert(first).clone())
+    Ok(lock_cluster().get_or_insert(first).clone())
 }
 
 /// Locks [`CLUSTER`]. A child made by `fork` needs this lock, too, so no fork may come between waiting
 /// for it and having it, as `lock` would allow.
-fn configured() -> MutexGuard<'static, Option<ClusterConfig>> {
+fn lock_cluster() -> MutexGuard<'static, Option<ClusterConfig>> {
     CLUSTER.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Ends the login, and forgets the configuration.
 pub fn reset() {
     let mut login = lock(LOGIN.get());
-    *login = Login::default();
-    *configured() = None;
+    *login = ProcessLogin::default();
+    *lock_cluster() = None;
     loaded().frontend.reset();
 }
 
 /// Runs a function of OpenSSL. If it fails, the text is for OpenSSL's errors, which web servers log.
-fn run<T>(name: &'static str, run: impl FnOnce(&Client) -> Outcome<T>) -> Result<T, String> {
+fn run<T>(name: &'static str, run: impl FnOnce(&Client) -> Result<T>) -> Result<T, String> {
     let result = kmu_client::call(|| {
         let client = log_in()?;
-        run(&client).inspect_err(|refusal: &Refusal| {
-            if refusal.code == CKR_USER_NOT_LOGGED_IN || client.role().is_none() {
+        run(&client).inspect_err(|error: &Error| {
+            if error.code == CKR_USER_NOT_LOGGED_IN || client.role().is_none() {
                 // The user was deleted, or the session was lost. The next call logs in again.
                 lock(LOGIN.get()).client = None;
             }
@@ -168,9 +171,9 @@ fn run<T>(name: &'static str, run: impl FnOnce(&Client) -> Outcome<T>) -> Result
             log.write(Level::Debug, &format_args!("{name}: CKR_OK"));
             Ok(result)
         }
-        Err(refusal) => {
-            let code = u32::try_from(refusal.code).ok().and_then(cryptoki::code_name);
-            let text = format!("{name}: {}: {}", code.unwrap_or_default(), refusal.reason);
+        Err(error) => {
+            let code = u32::try_from(error.code).ok().and_then(cryptoki::code_name);
+            let text = format!("{name}: {}: {}", code.unwrap_or_default(), error.reason);
             log.write(Level::Error, &text);
             Err(text)
         }
@@ -178,13 +181,13 @@ fn run<T>(name: &'static str, run: impl FnOnce(&Client) -> Outcome<T>) -> Result
 }
 
 /// The cluster with the login of this process.
-fn log_in() -> Outcome<Arc<Client>> {
+fn log_in() -> Result<Arc<Client>> {
     let mut login = lock(LOGIN.get());
     if let Some(client) = &login.client {
         return Ok(Arc::clone(client));
     }
-    if let Some(refusal) = &login.refused {
-        return Err(refusal.clone());
+    if let Some(error) = &login.rejected {
+        return Err(error.clone());
     }
     let variable = |name: &&'static str| {
         let pin = env::var(name).ok().filter(|pin| !pin.is_empty())?;
@@ -196,10 +199,10 @@ fn log_in() -> Outcome<Arc<Client>> {
             "{pin} is not set: it must be user:password, also for the workers of a web server. nginx \
              passes it on with the line env {pin};"
         );
-        Refusal::new(CKR_USER_NOT_LOGGED_IN, reason)
+        Error::new(CKR_USER_NOT_LOGGED_IN, reason)
     })?;
     let (name, password) = name_and_password(&pin).ok_or_else(|| {
-        Refusal::new(CKR_PIN_INCORRECT, format!("{variable} must be user:password"))
+        Error::new(CKR_PIN_INCORRECT, format!("{variable} must be user:password"))
     })?;
     let mut client = Client::open(&cluster()?, &loaded().frontend.configure())?;
     client.emulate(loaded().library);
@@ -219,38 +222,38 @@ fn log_in() -> Outcome<Arc<Client>> {
             _ => String::new(),
         };
         let is_wrong = status.code == ReturnCode::LOGIN_FAILURE;
-        let mut refusal = Refusal::from(status);
-        refusal.reason += &advice;
+        let mut error = Error::from(status);
+        error.reason += &advice;
         if is_wrong {
-            login.refused = Some(refusal.clone());
+            login.rejected = Some(error.clone());
         }
-        return Err(refusal);
+        return Err(error);
     }
     Ok(Arc::clone(login.client.insert(Arc::new(client))))
 }
 
 /// A private key in the cluster.
-struct Reference {
+struct KeyReference {
     handle: Handle,
     /// The modulus, or the uncompressed point, in the file.
     public: Vec<u8>,
 }
 
-impl Reference {
+impl KeyReference {
     /// Checks that the key can be used, and belongs to the file.
-    fn check(&self, client: &Client, admitted: &Admitted<'_>) -> Outcome<Key> {
+    fn check(&self, client: &Client, admitted: &Admitted<'_>) -> Result<Key> {
         let answer = admitted.describe_key(self.handle);
         let status = answer.status.clone();
         let key = answer.into_result().map_err(|status| {
-            let mut refusal = Refusal::from(status);
-            if refusal.code == CKR_KEY_HANDLE_INVALID {
-                refusal.reason = format!(
+            let mut error = Error::from(status);
+            if error.code == CKR_KEY_HANDLE_INVALID {
+                error.reason = format!(
                     "the user of {} has no such key in this cluster: it was deleted or belongs to \
                      another user, or KMU_STATE is missing or names another cluster",
                     loaded().pin
                 );
             }
-            refusal
+            error
         })?;
         if key.class != Class::Private || key.modulus != self.public {
             let command = match loaded().library {
@@ -261,7 +264,7 @@ impl Reference {
                 "the reference PEM belongs to another key, perhaps of another cluster: write it again \
                  with {command}"
             );
-            return Err(Refusal::new(CKR_KEY_HANDLE_INVALID, reason));
+            return Err(Error::new(CKR_KEY_HANDLE_INVALID, reason));
         }
         client.check_availability(key.token, &status)?;
         Ok(key)
@@ -276,16 +279,16 @@ enum Padding {
     /// The padding of OAEP with SHA-1.
     Oaep,
     /// Nothing: OpenSSL has padded the block by itself.
-    Nothing,
+    Raw,
 }
 
 /// Signs with an RSA key.
-fn sign_rsa(key: &Reference, padding: Padding, data: &[u8]) -> Result<Vec<u8>, String> {
+fn sign_rsa(key: &KeyReference, padding: Padding, data: &[u8]) -> Result<Vec<u8>, String> {
     run("C_Sign", |client| {
         client.send(request("C_Sign", Operation::Use), |admitted| {
             key.check(client, admitted)?;
             let scheme = match padding {
-                Padding::Nothing => SignatureScheme::Block,
+                Padding::Raw => SignatureScheme::Block,
                 _ => SignatureScheme::Hash(HashScheme::Pkcs1),
             };
             Ok(admitted.sign_with(key.handle, scheme, data).into_result()?)
@@ -295,7 +298,7 @@ fn sign_rsa(key: &Reference, padding: Padding, data: &[u8]) -> Result<Vec<u8>, S
 
 /// Decrypts with an RSA key.
 fn decrypt_rsa(
-    key: &Reference,
+    key: &KeyReference,
     padding: Padding,
     data: &[u8],
 ) -> Result<Zeroizing<Vec<u8>>, String> {
@@ -305,7 +308,7 @@ fn decrypt_rsa(
             let scheme = match padding {
                 Padding::Pkcs1 => CipherScheme::RsaPkcs1,
                 Padding::Oaep => CipherScheme::RsaOaep { hash: Hash::Sha1, label: Vec::new() },
-                Padding::Nothing => CipherScheme::RsaBlock,
+                Padding::Raw => CipherScheme::RsaBlock,
             };
             let begun = admitted.begin_encryption(key.handle, scheme, Direction::Decrypt);
             Ok(admitted.end_encryption(begun.into_result()?, data).into_result()?)
@@ -314,7 +317,7 @@ fn decrypt_rsa(
 }
 
 /// Signs a hash with an EC key. The result is r and s side by side.
-fn sign_ec(key: &Reference, hash: &[u8]) -> Result<Vec<u8>, String> {
+fn sign_ec(key: &KeyReference, hash: &[u8]) -> Result<Vec<u8>, String> {
     run("C_Sign", |client| {
         client.send(request("C_Sign", Operation::Use), |admitted| {
             let found = key.check(client, admitted)?;
@@ -322,7 +325,7 @@ fn sign_ec(key: &Reference, hash: &[u8]) -> Result<Vec<u8>, String> {
             if curves.iter().all(|(number, _)| *number != found.modulus_bits) {
                 let names = curves.map(|(_, name)| name).join(", ");
                 let reason = format!("CloudHSM signs for OpenSSL only on the curves {names}");
-                return Err(Refusal::new(CKR_KEY_TYPE_INCONSISTENT, reason));
+                return Err(Error::new(CKR_KEY_TYPE_INCONSISTENT, reason));
             }
             client.check_hash(&found, hash.len())?;
             let signed =
@@ -333,7 +336,7 @@ fn sign_ec(key: &Reference, hash: &[u8]) -> Result<Vec<u8>, String> {
 }
 
 /// Makes an RSA key pair that stays in the cluster.
-fn generate_rsa(modulus_bits: u32, exponent: &[u8]) -> Result<Reference, String> {
+fn generate_rsa(modulus_bits: u32, exponent: &[u8]) -> Result<KeyReference, String> {
     run("C_GenerateKeyPair", |client| {
         let kind = client.rsa_pair(modulus_bits, exponent)?;
         client.update(request("C_GenerateKeyPair", Operation::Create), |admitted| {
@@ -341,7 +344,7 @@ fn generate_rsa(modulus_bits: u32, exponent: &[u8]) -> Result<Reference, String>
                 .map(|class| KeyTemplate::initial(class, KeyType::Rsa));
             let pair = admitted.generate_key_pair(kind, &public, &private).into_result()?;
             let key = admitted.describe_key(pair.private).into_result()?;
-            Ok::<_, Refusal>(Reference { handle: pair.private, public: key.modulus })
+            Ok::<_, Error>(KeyReference { handle: pair.private, public: key.modulus })
         })
     })
 }

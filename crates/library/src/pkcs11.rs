@@ -7,7 +7,7 @@
 //!   `stored_objects` are the functions.
 //! - `mechanisms` has a row for each mechanism; `rules` says how the real libraries differ, and
 //!   `attribute_tables` which attributes they accept and show. `defaults` has what a template leaves out.
-//! - `edwards`, `extra_attributes`, `implied_attributes` and `second_login` are only for a plain token,
+//! - `edwards`, `extra_attributes`, `implied_attributes` and `context_login` are only for a plain token,
 //!   and `azure` is only for Azure's library.
 
 mod attribute_tables;
@@ -15,28 +15,28 @@ mod attributes;
 mod azure;
 mod call;
 mod certificates;
+mod context_login;
 mod defaults;
 mod deriving;
 mod digest;
 mod edwards;
 mod encryption;
+pub mod error;
 mod extra_attributes;
 #[allow(unsafe_code)]
 pub mod ffi;
 mod implied_attributes;
 mod key_check;
-mod kinds;
+mod key_kind;
 mod log;
 pub mod mechanisms;
 mod new_keys;
 pub mod objects;
 mod parameter;
-pub mod refusal;
 mod rules;
 mod search;
-mod second_login;
 mod secret_values;
-mod sessions;
+mod session;
 mod signing;
 mod slot;
 mod slots;

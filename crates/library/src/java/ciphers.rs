@@ -1,6 +1,6 @@
 //! Encryption, wrapped keys and derived keys.
 
-use kmu_client::{Error, MAX_SINGLE_PART, fips_mode_hint};
+use kmu_client::{MAX_SINGLE_PART, fips_mode_hint};
 use kmu_hsm::attribute::{Attribute, Booleans};
 use kmu_hsm::crypto::cipher::{CipherScheme, Direction};
 use kmu_hsm::crypto::derivation::{CounterInput, Derivation};
@@ -13,36 +13,36 @@ use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{BareKey, HsmType, KeyTemplate, WrapKey, WrapMechanism};
 
 use super::clusters::{client, request};
+use super::error::{Error, ErrorKind, Result};
 use super::keys::{secret_length, write_new};
-use super::refusal::{Kind, Outcome, Refusal};
 use super::signatures::hash;
-use super::template::Template;
-use super::wire::{Input, Output, malformed};
+use super::template::AttributeList;
+use super::wire::{RequestReader, ResponseWriter, malformed};
 
 /// The length of the vector that the HSM draws for AES-GCM, in bytes.
-const DRAWN_VECTOR: usize = 12;
+const GCM_IV_LENGTH: usize = 12;
 
 /// Reads the hash functions of OAEP and of its mask.
-fn functions(input: &mut Input<'_>) -> Outcome<[Option<Hash>; 2]> {
+fn functions(input: &mut RequestReader<'_>) -> Result<[Option<Hash>; 2]> {
     Ok([hash(input)?, hash(input)?])
 }
 
-fn oaep([hash, mask]: [Option<Hash>; 2], label: Vec<u8>) -> Outcome<CipherScheme> {
+fn oaep([hash, mask]: [Option<Hash>; 2], label: Vec<u8>) -> Result<CipherScheme> {
     let (hash, mask) = hash.zip(mask).ok_or_else(malformed)?;
     Ok(CipherScheme::RsaOaepWithMask { hash: hash.into(), mask: mask.into(), label })
 }
 
 /// Reads a scheme, in the order of the Java class `Mode`. With OAEP, the additional data are the label.
-fn scheme(input: &mut Input<'_>, direction: Direction) -> Outcome<CipherScheme> {
+fn scheme(input: &mut RequestReader<'_>, direction: Direction) -> Result<CipherScheme> {
     let (mode, functions, tag_length) = (input.byte()?, functions(input)?, input.length()?);
-    let (vector, additional_data) = (input.bytes()?.to_vec(), input.bytes()?.to_vec());
+    let (iv, additional_data) = (input.bytes()?.to_vec(), input.bytes()?.to_vec());
     Ok(match (mode, direction) {
         (0, _) => CipherScheme::Ecb,
-        (1, _) => CipherScheme::Cbc(vector),
-        (2, _) => CipherScheme::Counter { block: vector, bits: 128 },
+        (1, _) => CipherScheme::Cbc(iv),
+        (2, _) => CipherScheme::Counter { block: iv, bits: 128 },
         // The program's own vector is ignored.
         (3, Direction::Encrypt) => CipherScheme::GcmWithVector { additional_data, tag_length },
-        (3, Direction::Decrypt) => CipherScheme::Gcm { vector, additional_data, tag_length },
+        (3, Direction::Decrypt) => CipherScheme::Gcm { vector: iv, additional_data, tag_length },
         (4, _) => CipherScheme::RsaPkcs1,
         (5, _) => oaep(functions, additional_data)?,
         (6, _) => CipherScheme::RsaBlock,
@@ -51,16 +51,20 @@ fn scheme(input: &mut Input<'_>, direction: Direction) -> Outcome<CipherScheme> 
 }
 
 /// Encrypts whole blocks, or all data.
-pub fn encrypt(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
+pub fn encrypt(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
     cipher(input, output, Direction::Encrypt)
 }
 
 /// Decrypts whole blocks, or all data.
-pub fn decrypt(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
+pub fn decrypt(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
     cipher(input, output, Direction::Decrypt)
 }
 
-fn cipher(input: &mut Input<'_>, output: &mut Output, direction: Direction) -> Outcome<()> {
+fn cipher(
+    input: &mut RequestReader<'_>,
+    output: &mut ResponseWriter,
+    direction: Direction,
+) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
     let scheme = scheme(input, direction)?;
@@ -71,8 +75,8 @@ fn cipher(input: &mut Input<'_>, output: &mut Output, direction: Direction) -> O
     if is_limited
         && data.len() > MAX_SINGLE_PART + if direction == Direction::Decrypt { 16 } else { 0 }
     {
-        return Err(Refusal::new(
-            Kind::Data,
+        return Err(Error::new(
+            ErrorKind::Data,
             format!("AES-GCM takes {MAX_SINGLE_PART} bytes at most"),
         ));
     }
@@ -94,7 +98,7 @@ fn cipher(input: &mut Input<'_>, output: &mut Output, direction: Direction) -> O
         ended.map_err(|status| match status.code {
             ReturnCode::UNWRAP_FAILED => {
                 let forbidden = fips_mode_hint(&status);
-                Refusal::new(Kind::Data, forbidden.unwrap_or_else(|| reason.to_owned()))
+                Error::new(ErrorKind::Data, forbidden.unwrap_or_else(|| reason.to_owned()))
             }
             _ => status.into(),
         })
@@ -105,31 +109,31 @@ fn cipher(input: &mut Input<'_>, output: &mut Output, direction: Direction) -> O
 
 /// Reads a wrapping mechanism, in the order of the Java class `Wrapping`, or the cipher that takes its
 /// place.
-fn wrapping(input: &mut Input<'_>) -> Outcome<(WrapMechanism, Option<CipherScheme>)> {
+fn wrapping(input: &mut RequestReader<'_>) -> Result<(WrapMechanism, Option<CipherScheme>)> {
     use wrap::Mechanism::{
         AesGcm, AesKeyWrapPadPkcs5, CloudHsmAesGcm, NistAesWrapNoPad, NistAesWrapPad, RsaAes,
         RsaOaep, RsaPkcs,
     };
     let (number, functions) = (input.byte()?, functions(input)?);
-    let (tag_length, vector) = (input.byte()?, input.bytes()?.to_vec());
+    let (tag_length, iv) = (input.byte()?, input.bytes()?.to_vec());
     let additional_data = input.bytes()?.to_vec();
     let (mechanism, cipher) = match number {
         0 => (NistAesWrapNoPad, None),
         1 => (AesKeyWrapPadPkcs5, None),
         2 => (NistAesWrapPad, None),
-        3 if vector.is_empty() => (CloudHsmAesGcm, None),
+        3 if iv.is_empty() => (CloudHsmAesGcm, None),
         3 => (AesGcm, None),
         4 => (RsaPkcs, None),
         5 => (RsaOaep, Some(oaep(functions, additional_data.clone())?)),
         6 => (RsaAes, None),
         // It only unwraps.
-        7 => (NistAesWrapNoPad, Some(CipherScheme::Cbc(vector.clone()))),
+        7 => (NistAesWrapNoPad, Some(CipherScheme::Cbc(iv.clone()))),
         _ => return Err(malformed()),
     };
     let how = WrapMechanism {
         mechanism,
         hash: functions[0].map_or(wrap::Hash::Sha1, wrap::Hash::from),
-        initialization_vector: (cipher.is_none() && !vector.is_empty()).then_some(vector),
+        initialization_vector: (cipher.is_none() && !iv.is_empty()).then_some(iv),
         additional_data,
         tag_length,
     };
@@ -137,44 +141,45 @@ fn wrapping(input: &mut Input<'_>) -> Outcome<(WrapMechanism, Option<CipherSchem
 }
 
 /// Wraps a key. The answer also has the vector that the HSM has drawn, or nothing.
-pub fn wrap(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
+pub fn wrap(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
     let client = client(input)?;
     let wrapping_key = input.handle()?;
     let (how, cipher) = wrapping(input)?;
-    let is_drawn = how.mechanism == wrap::Mechanism::CloudHsmAesGcm;
+    let is_generated = how.mechanism == wrap::Mechanism::CloudHsmAesGcm;
     let wrap = WrapKey { key: input.handle()?, wrapping_key, how, header: false };
     let wrapped = client.send(request("Cipher", Operation::Use), |admitted| {
-        Ok::<_, Refusal>(match &cipher {
+        Ok::<_, Error>(match &cipher {
             Some(cipher) => {
                 admitted.wrap_key_with_cipher(wrap.key, wrapping_key, cipher).into_result()?
             }
             None => admitted.wrap_key(&wrap).into_result()?.file,
         })
     })?;
-    let (vector, key) = match wrapped.split_at_checked(DRAWN_VECTOR) {
-        Some(parts) if is_drawn => parts,
+    let (iv, key) = match wrapped.split_at_checked(GCM_IV_LENGTH) {
+        Some(parts) if is_generated => parts,
         _ => (&[][..], &wrapped[..]),
     };
-    output.bytes(vector);
+    output.bytes(iv);
     output.bytes(key);
     Ok(())
 }
 
 /// Unwraps a key.
-pub fn unwrap(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
+pub fn unwrap(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
     let client = client(input)?;
     let unwrapping_key = input.handle()?;
     let (how, cipher) = wrapping(input)?;
     let class = Class::from_number(input.byte()?).ok_or_else(malformed)?;
     let key_type = KeyType::from_number(input.byte()?).ok_or_else(malformed)?;
     let wrapped = input.bytes()?.to_vec();
-    let template = Template::read(input)?.template(&client, class, key_type)?;
-    if let Some(CipherScheme::Cbc(vector)) = &cipher
-        && vector.iter().all(|byte| *byte == 0)
-        && client.with(|session| session.hsm_type().map_err(Error::from))? == HsmType::Hsm2m
+    let template = AttributeList::read(input)?.template(&client, class, key_type)?;
+    if let Some(CipherScheme::Cbc(iv)) = &cipher
+        && iv.iter().all(|byte| *byte == 0)
+        && client.with(|session| session.hsm_type().map_err(kmu_client::Error::from))?
+            == HsmType::Hsm2m
     {
         let reason = "an hsm2m.medium doesn't unwrap with AES-CBC and a vector of zeros";
-        return Err(Refusal::other(reason));
+        return Err(Error::other(reason));
     }
     let key = BareKey { wrapped, unwrapping_key, how, class, key_type };
     client.update(request("Cipher", Operation::Create), |admitted| {
@@ -188,7 +193,7 @@ pub fn unwrap(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
 }
 
 /// Derives a secret key: with ECDH if there is a hash function, else with AES-CMAC in counter mode.
-pub fn derive(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
+pub fn derive(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
     let client = client(input)?;
     let base = input.handle()?;
     let hash = hash(input)?;
@@ -208,9 +213,9 @@ pub fn derive(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
         },
     };
     let key_type = KeyType::from_number(input.byte()?).ok_or_else(malformed)?;
-    let given = Template::read(input)?;
-    let length = secret_length(&client, &given, key_type)? as usize;
-    let template = given.template(&client, Class::Secret, key_type)?;
+    let attributes = AttributeList::read(input)?;
+    let length = secret_length(&client, &attributes, key_type)? as usize;
+    let template = attributes.template(&client, Class::Secret, key_type)?;
     let service = if hash.is_some() { "KeyAgreement" } else { "KeyGenerator" };
     client.update(request(service, Operation::Create), |admitted| {
         let derived = admitted.derive_key(base, &derivation, key_type, length, &template);
@@ -220,13 +225,13 @@ pub fn derive(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
 }
 
 /// Computes the shared secret of ECDH, and gives it to the program.
-pub fn agree(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
+pub fn agree(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
     let client = client(input)?;
     let (base, point) = (input.handle()?, input.bytes()?.to_vec());
     if client.rules.ecdh_without_kdf != Some(true) {
         let reason = "the shared secret stays in the HSM: configure-jce --enable-ecdh-without-kdf \
                       changes this";
-        return Err(Refusal::other(reason));
+        return Err(Error::other(reason));
     }
     let derivation = Derivation::Ecdh { point, hash: None, shared_info: Vec::new() };
     let uses = [Attribute::Private, Attribute::Extractable, Attribute::Destroyable];

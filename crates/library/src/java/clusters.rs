@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 
 pub use kmu_client::request;
 use kmu_client::{
-    Client, ClusterConfig, ConfigurationError, Frontend, Log, PerProcess, clusters_in, lock,
+    Client, ClusterConfig, ConfigurationError, Frontend, Logger, PerProcess, clusters_in, lock,
 };
 use kmu_cluster_setup::client_file::{ClientFile, Level};
 use kmu_cluster_setup::environment::JAVA_LOG;
@@ -19,29 +19,29 @@ use kmu_hsm::user::LoginType;
 use kmu_hsm::{ClientSdk, StartError};
 use zeroize::Zeroizing;
 
-use super::refusal::{Kind, Outcome, Refusal};
-use super::wire::{Input, Output};
+use super::error::{Error, ErrorKind, Result};
+use super::wire::{RequestReader, ResponseWriter};
 use crate::pkcs11::ffi::library_path;
 
 /// What the provider is called.
-pub static FRONTEND: Frontend = Frontend::new("jce", Log::new("cloudhsm_jce", JAVA_LOG));
+pub static FRONTEND: Frontend = Frontend::new("jce", Logger::new("cloudhsm_jce", JAVA_LOG));
 
 /// An open cluster.
-pub struct Open {
+pub struct OpenCluster {
     client: Client,
-    configured: ClusterConfig,
+    config: ClusterConfig,
     /// Whether it is that of the configuration file.
     is_default: bool,
     /// The identity of its database, if that is a file.
     file: Option<(u64, u64)>,
     /// The number of this opening. Keys remember it, because a cluster that is made anew gives
     /// their handles to other keys.
-    pub age: u32,
-    implicit: Mutex<Option<Implicit>>,
+    pub generation: u32,
+    implicit: Mutex<Option<ImplicitLogin>>,
 }
 
 /// The user of `HSM_USER`, whom client 5 logs in again after a lost session.
-struct Implicit {
+struct ImplicitLogin {
     name: String,
     password: Zeroizing<String>,
     /// The number of lost sessions before the last login.
@@ -50,13 +50,13 @@ struct Implicit {
 
 /// The open clusters, by the numbers that requests have.
 #[derive(Default)]
-struct Clusters {
-    open: BTreeMap<u32, Arc<Open>>,
+struct OpenClusters {
+    open: BTreeMap<u32, Arc<OpenCluster>>,
     /// The number of openings so far.
     count: u32,
 }
 
-static CLUSTERS: PerProcess<Mutex<Clusters>> = PerProcess::new();
+static CLUSTERS: PerProcess<Mutex<OpenClusters>> = PerProcess::new();
 
 /// The sessions of the provider. Each operation needs one.
 const SESSIONS: usize = 1000;
@@ -68,12 +68,12 @@ const LOGIN: &str = "AuthProvider";
 const MAX_RANDOM: usize = 1 << 20;
 
 /// The cluster of a request.
-pub fn client(input: &mut Input<'_>) -> Outcome<Arc<Open>> {
-    let (number, age) = (input.number()?, input.number()?);
+pub fn client(input: &mut RequestReader<'_>) -> Result<Arc<OpenCluster>> {
+    let (number, generation) = (input.number()?, input.number()?);
     let open = lock(CLUSTERS.get()).get(number)?;
     // Requests without a key have no age.
-    if age != 0 && age != open.age {
-        return Err(Refusal::other("the key is in a cluster that was deleted"));
+    if generation != 0 && generation != open.generation {
+        return Err(Error::other("the key is in a cluster that was deleted"));
     }
     open.restore_login()?;
     Ok(open)
@@ -82,26 +82,28 @@ pub fn client(input: &mut Input<'_>) -> Outcome<Arc<Open>> {
 /// Runs a request. If it fails while another thread loses the session, it reports the lost
 /// connection, too, rather than a consequence such as the missing login.
 pub fn reporting_loss(
-    input: &mut Input<'_>,
-    run: impl FnOnce(&mut Input<'_>) -> Outcome<()>,
-) -> Outcome<()> {
+    input: &mut RequestReader<'_>,
+    run: impl FnOnce(&mut RequestReader<'_>) -> Result<()>,
+) -> Result<()> {
     let number = input.clone().number()?;
     let open = lock(CLUSTERS.get()).open.get(&number).cloned();
     let losses = || open.as_ref().map(|open| open.login().losses());
     let before = losses();
-    run(input).map_err(|refusal| {
-        if refusal.ends_session || losses() == before { refusal } else { Refusal::lost() }
-    })
+    run(input).map_err(
+        |error| {
+            if error.ends_session || losses() == before { error } else { Error::lost() }
+        },
+    )
 }
 
 /// Opens the cluster that a configuration describes, or that of the configuration file. Each provider with
 /// a configuration has its own login. All others of a client share one.
-pub fn open(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
-    let (sdk, _age, text) = (input.number()?, input.number()?, input.text()?);
+pub fn open(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
+    let (sdk, _generation, text) = (input.number()?, input.number()?, input.text()?);
     let sdk = if sdk == 3 { ClientSdk::Three } else { ClientSdk::Five };
     let mut clusters = lock(CLUSTERS.get());
     let is_default = text.is_empty();
-    let is_same = |open: &Open| is_default && open.is_default && open.sdk() == sdk;
+    let is_same = |open: &OpenCluster| is_default && open.is_default && open.sdk() == sdk;
     let number = match clusters.open.iter().find(|(_, open)| is_same(open)) {
         Some((&number, open)) => {
             if open.is_deleted() {
@@ -110,9 +112,10 @@ pub fn open(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
             number
         }
         None => {
-            let configured = if sdk == ClientSdk::Three { own() } else { configured(text) };
-            let open = clusters.next(configured?, sdk, is_default)?;
-            let number = open.age;
+            let config =
+                if sdk == ClientSdk::Three { default_config() } else { resolve_config(text) };
+            let open = clusters.next(config?, sdk, is_default)?;
+            let number = open.generation;
             clusters.open.insert(number, open);
             number
         }
@@ -123,7 +126,7 @@ pub fn open(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
 }
 
 /// Closes the cluster of a provider that the program has dropped.
-pub fn close(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
+pub fn close(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Result<()> {
     let number = input.number()?;
     let closed = lock(CLUSTERS.get()).open.remove(&number);
     // Closing takes time, in which other requests need the lock.
@@ -137,15 +140,15 @@ pub fn reset() {
     FRONTEND.reset();
 }
 
-impl Clusters {
-    fn get(&self, number: u32) -> Outcome<Arc<Open>> {
-        self.open.get(&number).cloned().ok_or_else(|| Refusal::other("the provider is closed"))
+impl OpenClusters {
+    fn get(&self, number: u32) -> Result<Arc<OpenCluster>> {
+        self.open.get(&number).cloned().ok_or_else(|| Error::other("the provider is closed"))
     }
 
     /// Opens the cluster that has taken the place of a deleted one. Its providers keep their number.
-    fn reopen(&mut self, number: u32) -> Outcome<()> {
+    fn reopen(&mut self, number: u32) -> Result<()> {
         let old = self.get(number)?;
-        let new = self.next(old.configured.clone(), old.sdk(), old.is_default)?;
+        let new = self.next(old.config.clone(), old.sdk(), old.is_default)?;
         self.open.insert(number, new);
         Ok(())
     }
@@ -153,17 +156,17 @@ impl Clusters {
     /// Opens a cluster, with the next age.
     fn next(
         &mut self,
-        configured: ClusterConfig,
+        config: ClusterConfig,
         sdk: ClientSdk,
         is_default: bool,
-    ) -> Outcome<Arc<Open>> {
-        if let Ok(location) = configured.options.location() {
+    ) -> Result<Arc<OpenCluster>> {
+        if let Ok(location) = config.options.location() {
             FRONTEND
                 .log
                 .write(Level::Info, &format!("the provider uses the cluster in {location}"));
         }
-        let mut client = Client::open(&configured, &FRONTEND.configure())
-            .map_err(|error| Refusal::other(error.to_string()))?;
+        let mut client = Client::open(&config, &FRONTEND.configure())
+            .map_err(|error| Error::other(error.to_string()))?;
         if sdk == ClientSdk::Three {
             client.emulate(Library::Aws3);
             // It has no settings for this.
@@ -175,23 +178,23 @@ impl Clusters {
         }
         client.max_calls = SESSIONS;
         self.count += 1;
-        let file = database(&configured);
-        let (age, implicit) = (self.count, Mutex::default());
-        Ok(Arc::new(Open { client, configured, is_default, file, age, implicit }))
+        let file = database(&config);
+        let (generation, implicit) = (self.count, Mutex::default());
+        Ok(Arc::new(OpenCluster { client, config, is_default, file, generation, implicit }))
     }
 }
 
-impl Open {
+impl OpenCluster {
     /// Repeats an implicit login that a fault has ended.
-    fn restore_login(&self) -> Outcome<()> {
+    fn restore_login(&self) -> Result<()> {
         let mut implicit = lock(&self.implicit);
         let Some(user) = implicit.as_mut() else { return Ok(()) };
         let mut login = self.login();
         let losses = login.losses();
         if losses != user.losses && login.user().is_none() {
             if self.is_deleted() {
-                return Err(Refusal::new(
-                    Kind::Internal,
+                return Err(Error::new(
+                    ErrorKind::Internal,
                     "the cluster was deleted: make a new provider",
                 ));
             }
@@ -210,7 +213,7 @@ impl Open {
     /// Whether the cluster was deleted, and perhaps made anew. An open file doesn't show that.
     fn is_deleted(&self) -> bool {
         match self.file {
-            Some(_) => database(&self.configured) != self.file,
+            Some(_) => database(&self.config) != self.file,
             None => {
                 matches!(self.cluster.session(), Err(StartError::Store(store::Error::Deleted(_))))
             }
@@ -218,7 +221,7 @@ impl Open {
     }
 }
 
-impl Deref for Open {
+impl Deref for OpenCluster {
     type Target = Client;
 
     fn deref(&self) -> &Client {
@@ -227,24 +230,24 @@ impl Deref for Open {
 }
 
 /// The identity of the file that has a cluster now.
-fn database(configured: &ClusterConfig) -> Option<(u64, u64)> {
-    let location = configured.options.location().ok()?;
+fn database(config: &ClusterConfig) -> Option<(u64, u64)> {
+    let location = config.options.location().ok()?;
     kmu_cluster_setup::own::identity(Store::files(location.directory()?).first()?)
 }
 
 /// How Java programs open a cluster.
 fn for_java(options: Options) -> Options {
-    Options { warn: |text| FRONTEND.log.warn(text), find_command: leave_to_tools, ..options }
+    Options { warn: |text| FRONTEND.log.warn(text), find_command: ignore_command, ..options }
 }
 
 /// The user's own cluster, which client 3 uses. It has no file of its own that names others.
-fn own() -> Result<ClusterConfig, ConfigurationError> {
+fn default_config() -> Result<ClusterConfig, ConfigurationError> {
     Ok(for_java(kmu_client::options_of(library_path().as_deref())?).into())
 }
 
 /// The cluster that a configuration describes: one of the file, or else a further one with this ID. So it
 /// doesn't depend on what else the program uses.
-fn configured(text: &str) -> Result<ClusterConfig, ConfigurationError> {
+fn resolve_config(text: &str) -> Result<ClusterConfig, ConfigurationError> {
     let installed = FRONTEND.clusters(library_path().as_deref(), for_java);
     if text.is_empty() {
         return Ok(first(installed?)?);
@@ -294,28 +297,28 @@ fn first(clusters: Vec<ClusterConfig>) -> Result<ClusterConfig, String> {
 }
 
 /// Notes a fault line that names a command of the tools.
-fn leave_to_tools(name: &str) -> Option<&'static str> {
+fn ignore_command(name: &str) -> Option<&'static str> {
     FRONTEND.ignore_command(name, &format!("Java programs obey {}", JAVA_CLASSES.join(", ")))
 }
 
 /// Logs a user in. A provider that does it by itself accepts that another one has done it.
-pub fn log_in(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
-    let (number, _age) = (input.number()?, input.number()?);
-    let (by_itself, name, password) = (input.flag()?, input.text()?, input.text()?);
+pub fn log_in(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Result<()> {
+    let (number, _generation) = (input.number()?, input.number()?);
+    let (is_implicit, name, password) = (input.flag()?, input.text()?, input.text()?);
     let client = current(number)?;
     let mut implicit = lock(&client.implicit);
     let mut login = client.login();
     // The user may have been deleted, and another one may have the name now.
     let is_valid = matches!(login.begin_without_fault().login_status().value, Some(Some(_)));
     let is_same = login.user().is_some_and(|(_, user)| user.eq_ignore_ascii_case(name));
-    if by_itself && is_valid && is_same {
+    if is_implicit && is_valid && is_same {
         drop((implicit, login));
         // The password must be right all the same. The other providers keep their session keys.
         return Ok(client.check_password(LOGIN, name, password).map(drop)?);
     }
     let answer = login.log_in(LOGIN, LoginType::CryptoUser, name, password);
     if answer.is_ok() {
-        *implicit = (by_itself && client.sdk() == ClientSdk::Five).then(|| Implicit {
+        *implicit = (is_implicit && client.sdk() == ClientSdk::Five).then(|| ImplicitLogin {
             name: name.to_owned(),
             password: Zeroizing::new(password.to_owned()),
             losses: login.losses(),
@@ -326,59 +329,59 @@ pub fn log_in(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
             let reason =
                 "a user is logged in already: by an earlier login, or because HSM_USER and HSM_PASSWORD \
                  are set";
-            Refusal::new(Kind::LoggedIn, reason).with_code(status.code)
+            Error::new(ErrorKind::LoggedIn, reason).with_code(status.code)
         }
         _ => status.into(),
     })
 }
 
 /// The cluster with this number, opened again if it was made anew.
-fn current(number: u32) -> Outcome<Arc<Open>> {
+fn current(number: u32) -> Result<Arc<OpenCluster>> {
     let open = lock(CLUSTERS.get()).get(number)?;
     if !open.is_deleted() {
         return Ok(open);
     }
     let mut clusters = lock(CLUSTERS.get());
     // Another thread may have been faster.
-    if clusters.get(number)?.age == open.age {
+    if clusters.get(number)?.generation == open.generation {
         clusters.reopen(number)?;
     }
     clusters.get(number)
 }
 
 /// Logs the user out.
-pub fn log_out(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
+pub fn log_out(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Result<()> {
     let client = client(input)?;
     *lock(&client.implicit) = None;
     let mut login = client.login();
     let answer = login.begin(request(LOGIN, Operation::Logout)).log_out();
     login.invalidate_connections();
     answer.into_result().map_err(|status| match status.code {
-        ReturnCode::NOT_LOGGED_IN => Refusal::other("no user is logged in").with_code(status.code),
+        ReturnCode::NOT_LOGGED_IN => Error::other("no user is logged in").with_code(status.code),
         _ => status.into(),
     })
 }
 
 /// Generates random bytes, for `SecureRandom` or for the IV of a cipher.
-pub fn random(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
+pub fn random(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
     let client = client(input)?;
     let length = input.length()?;
     // The jars of earlier versions don't send this flag.
     let command = if input.flag().unwrap_or(true) { SECURE_RANDOM } else { "" };
     if length > MAX_RANDOM {
-        return Err(Refusal::other(format!("the HSM gives {MAX_RANDOM} random bytes at most")));
+        return Err(Error::other(format!("the HSM gives {MAX_RANDOM} random bytes at most")));
     }
     let mut bytes = vec![0; length];
     client.with(|session| {
-        session.generate_random(command, &mut bytes).into_result().map_err(Refusal::from)
+        session.generate_random(command, &mut bytes).into_result().map_err(Error::from)
     })?;
     output.bytes(&bytes);
     Ok(())
 }
 
 /// Writes a refusal of the classes themselves to the log.
-pub fn log(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
-    let (_cluster, _age) = (input.number()?, input.number()?);
+pub fn log(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Result<()> {
+    let (_cluster, _generation) = (input.number()?, input.number()?);
     FRONTEND.log.write(Level::Error, &input.text()?);
     Ok(())
 }

@@ -22,11 +22,11 @@ unsafe extern "system" fn Java_com_amazonaws_cloudhsm_jce_jni_Core_call(
         let length = (functions.GetArrayLength)(java, request);
         let mut bytes = vec![0_u8; usize::try_from(length).unwrap_or(0)];
         (functions.GetByteArrayRegion)(java, request, 0, length, bytes.as_mut_ptr().cast());
-        let answer = super::answer(&bytes);
-        let Ok(length) = i32::try_from(answer.len()) else { return null_mut() };
+        let response = super::handle(&bytes);
+        let Ok(length) = i32::try_from(response.len()) else { return null_mut() };
         let array = (functions.NewByteArray)(java, length);
         if !array.is_null() {
-            (functions.SetByteArrayRegion)(java, array, 0, length, answer.as_ptr().cast());
+            (functions.SetByteArrayRegion)(java, array, 0, length, response.as_ptr().cast());
         }
         array
     }

@@ -9,22 +9,27 @@ use kmu_hsm::key::{Class, Key, KeyType, ML_DSA};
 use kmu_hsm::names::{Handle, Label};
 use kmu_hsm::{Admitted, FindKey, KeyMaterial, KeyTemplate, PairKind};
 
-use super::clusters::{Open, client, request};
-use super::refusal::{Kind, Outcome, Refusal};
-use super::template::{EC_PARAMS, PARAMETER_SET, Template, VALUE, size};
-use super::wire::{Input, Output, malformed};
+use super::clusters::{OpenCluster, client, request};
+use super::error::{Error, ErrorKind, Result};
+use super::template::{AttributeList, EC_PARAMS, PARAMETER_SET, VALUE, size};
+use super::wire::{RequestReader, ResponseWriter, malformed};
 
 /// The public exponent of a new RSA key, unless the program chooses one.
 const DEFAULT_EXPONENT: &[u8] = &[1, 0, 1];
 
 /// The type of a key by the number that requests have.
-fn key_type(number: u8) -> Outcome<KeyType> {
+fn key_type(number: u8) -> Result<KeyType> {
     let number = if number == ML_DSA { KeyType::Dsa.number() } else { number };
     KeyType::from_number(number).ok_or_else(malformed)
 }
 
 /// Writes the properties of a key.
-fn write(client: &Open, admitted: &Admitted<'_>, key: &Key, output: &mut Output) -> Outcome<()> {
+fn write(
+    client: &OpenCluster,
+    admitted: &Admitted<'_>,
+    key: &Key,
+    output: &mut ResponseWriter,
+) -> Result<()> {
     let encoded = match key.class {
         Class::Public => admitted.export_public_key(key.handle).into_result()?,
         _ => Vec::new(),
@@ -41,32 +46,32 @@ fn write(client: &Open, admitted: &Admitted<'_>, key: &Key, output: &mut Output)
     output.bytes(&encoded);
     output.byte((client.behaviour.extracts_keys && key.can_leave_in_clear()).into());
     output.number(key.booleans.to_bits());
-    output.number(client.age);
+    output.number(client.generation);
     Ok(())
 }
 
 /// Writes the properties of the key with this handle.
 pub fn write_new(
-    client: &Open,
+    client: &OpenCluster,
     admitted: &Admitted<'_>,
     handle: Handle,
-    output: &mut Output,
-) -> Outcome<()> {
+    output: &mut ResponseWriter,
+) -> Result<()> {
     let key = admitted.describe_key(handle).into_result()?;
     write(client, admitted, &key, output)
 }
 
 /// Makes a request of a key store that only reads.
-fn search<T>(client: &Client, ask: impl FnOnce(&mut Admitted<'_>) -> Outcome<T>) -> Outcome<T> {
-    let found = client.send(request("KeyStore", Operation::Find), ask);
-    found.map_err(|refusal| refusal.of_search(client.sdk()))
+fn search<T>(client: &Client, run: impl FnOnce(&mut Admitted<'_>) -> Result<T>) -> Result<T> {
+    let found = client.send(request("KeyStore", Operation::Find), run);
+    found.map_err(|error| error.for_search(client.sdk()))
 }
 
 /// Finds keys by their attributes.
-pub fn find(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
+pub fn find(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
     let client = client(input)?;
-    let given = Template::read(input)?;
-    let byte = |attribute: Attribute| match given.get(attribute.number()) {
+    let attributes = AttributeList::read(input)?;
+    let byte = |attribute: Attribute| match attributes.get(attribute.number()) {
         Some([byte]) => Some(*byte),
         _ => None,
     };
@@ -75,15 +80,15 @@ pub fn find(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
         class: byte(Attribute::Class).map(u32::from),
         key_type: byte(Attribute::KeyType).map(u32::from),
         session: byte(Attribute::Token).map(|token| token == 0),
-        label: given.get(Attribute::Label.number()).map(text),
-        id: given.get(Attribute::Id.number()).map(<[u8]>::to_vec),
+        label: attributes.get(Attribute::Label.number()).map(text),
+        id: attributes.get(Attribute::Id.number()).map(<[u8]>::to_vec),
         ..FindKey::default()
     };
-    let mut found = Output::default();
+    let mut found = ResponseWriter::default();
     let mut count = 0;
     search(&client, |admitted| {
         for key in admitted.describe_keys(&wanted).into_result()? {
-            if given.suits(&key)? {
+            if attributes.matches(&key)? {
                 write(&client, admitted, &key, &mut found)?;
                 count += 1;
             }
@@ -96,7 +101,7 @@ pub fn find(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
 }
 
 /// Lists the labels of all keys.
-pub fn list_labels(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
+pub fn list_labels(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
     let client = client(input)?;
     let labels = search(&client, |admitted| Ok(admitted.find_labels().into_result()?))?;
     output.length(labels.len());
@@ -107,14 +112,14 @@ pub fn list_labels(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
 }
 
 /// Describes a key.
-pub fn describe(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
+pub fn describe(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
     search(&client, |admitted| write_new(&client, admitted, handle, output))
 }
 
 /// Checks that a key may be used, and is on enough HSMs.
-pub fn check(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
+pub fn check(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
     let ability = Attribute::from_number(input.number()?).ok_or_else(malformed)?;
@@ -125,18 +130,18 @@ pub fn check(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
         client.check_availability(key.token, &status)?;
         if !key.booleans.has(ability) {
             let name = ability.name().trim_start_matches("OBJ_ATTR_");
-            return Err(Refusal::new(Kind::Usage, format!("{name} of the key is false")));
+            return Err(Error::new(ErrorKind::Usage, format!("{name} of the key is false")));
         }
         Ok(())
     })
 }
 
 /// Makes a key pair.
-pub fn generate_pair(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
+pub fn generate_pair(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
     let client = client(input)?;
     let number = input.byte()?;
     let key_type = key_type(number)?;
-    let (public, private) = (Template::read(input)?, Template::read(input)?);
+    let (public, private) = (AttributeList::read(input)?, AttributeList::read(input)?);
     public.check_new()?;
     private.check_new()?;
     let kind = match key_type {
@@ -144,15 +149,15 @@ pub fn generate_pair(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> 
             let bits = public.number(Attribute::ModulusBits);
             let exponent = public.get(Attribute::PublicExponent.number());
             client.rsa_pair(
-                bits.ok_or_else(|| Refusal::incomplete("MODULUS_BITS"))?,
+                bits.ok_or_else(|| Error::incomplete("MODULUS_BITS"))?,
                 exponent.unwrap_or(DEFAULT_EXPONENT),
             )?
         }
         KeyType::Ec => PairKind::Ec(client.curve(public.required(EC_PARAMS, "EC_PARAMS")?)?),
         _ => {
             let set = public.required(PARAMETER_SET, "MLDSA_ALGORITHM")?;
-            let place = set.first().copied().map(usize::from);
-            let set = place.and_then(|place| PARAMETER_SETS.get(place)).ok_or_else(malformed)?;
+            let index = set.first().copied().map(usize::from);
+            let set = index.and_then(|index| PARAMETER_SETS.get(index)).ok_or_else(malformed)?;
             PairKind::MlDsa(*set)
         }
     };
@@ -166,13 +171,14 @@ pub fn generate_pair(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> 
 }
 
 /// Makes a secret key.
-pub fn generate(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
+pub fn generate(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
     let client = client(input)?;
     let key_type = key_type(input.byte()?)?;
-    let given = Template::read(input)?;
-    given.check_new()?;
-    let length = client.generated_length(key_type, secret_length(&client, &given, key_type)?)?;
-    let template = given.template(&client, Class::Secret, key_type)?;
+    let attributes = AttributeList::read(input)?;
+    attributes.check_new()?;
+    let length =
+        client.generated_length(key_type, secret_length(&client, &attributes, key_type)?)?;
+    let template = attributes.template(&client, Class::Secret, key_type)?;
     client.update(request("KeyGenerator", Operation::Create), |admitted| {
         let handle = admitted.generate_key(key_type, length, &template).into_result()?;
         write_new(&client, admitted, handle, output)
@@ -180,39 +186,43 @@ pub fn generate(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
 }
 
 /// Checks that the client generates keys of a type and a size in bits. The HSMs aren't asked.
-pub fn check_size(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
+pub fn check_size(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Result<()> {
     let client = client(input)?;
     match (key_type(input.byte()?)?, input.number()?) {
         (KeyType::Rsa, bits) => Ok(client.rsa_pair(bits, DEFAULT_EXPONENT).map(drop)?),
         (KeyType::Des3, 168 | 192) => Ok(()),
-        (KeyType::Des3, _) => Err(Refusal::other("a Triple DES key has 168 or 192 bits")),
+        (KeyType::Des3, _) => Err(Error::other("a Triple DES key has 168 or 192 bits")),
         (key_type, bits) if bits.is_multiple_of(8) => {
             Ok(client.generated_length(key_type, bits / 8).map(drop)?)
         }
-        _ => Err(Refusal::other("the size must be a multiple of 8")),
+        _ => Err(Error::other("the size must be a multiple of 8")),
     }
 }
 
 /// The length of a new secret key in bytes. Java has it in bits.
-pub fn secret_length(client: &Client, given: &Template<'_>, key_type: KeyType) -> Outcome<u32> {
-    let bits = given.number(Attribute::ValueLength);
+pub fn secret_length(
+    client: &Client,
+    attributes: &AttributeList<'_>,
+    key_type: KeyType,
+) -> Result<u32> {
+    let bits = attributes.number(Attribute::ValueLength);
     if bits.is_none() && key_type != KeyType::Des3 {
-        return Err(Refusal::incomplete("SIZE"));
+        return Err(Error::incomplete("SIZE"));
     }
     let bits = bits.filter(|bits| bits.is_multiple_of(8));
     Ok(client.secret_length(key_type, bits.unwrap_or(0) / 8)?)
 }
 
 /// Imports a key: its encoding, or the numbers among its attributes.
-pub fn import(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
+pub fn import(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
     let client = client(input)?;
     let class = Class::from_number(input.byte()?).ok_or_else(malformed)?;
     let key_type = key_type(input.byte()?)?;
-    let (encoded, given) = (input.bytes()?, Template::read(input)?);
-    let length = encoded.len().max(given.get(VALUE).map_or(0, <[u8]>::len));
-    let size = given.number(Attribute::ValueLength).filter(|_| class == Class::Secret);
+    let (encoded, attributes) = (input.bytes()?, AttributeList::read(input)?);
+    let length = encoded.len().max(attributes.get(VALUE).map_or(0, <[u8]>::len));
+    let size = attributes.number(Attribute::ValueLength).filter(|_| class == Class::Secret);
     if size.is_some_and(|size| size as usize != 8 * length) {
-        return Err(Refusal::other("SIZE isn't the length of the key"));
+        return Err(Error::other("SIZE isn't the length of the key"));
     }
     let material = match (class, encoded.is_empty()) {
         (Class::Public, false) => {
@@ -227,9 +237,9 @@ pub fn import(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
             KeyMaterial::Private(key.der)
         }
         (Class::Secret, false) => KeyMaterial::Secret(key_type, encoded.to_vec().into()),
-        (_, true) => client.key_from((class, key_type), |number| given.get(number))?,
+        (_, true) => client.key_from((class, key_type), |number| attributes.get(number))?,
     };
-    let template = given.template(&client, class, key_type)?;
+    let template = attributes.template(&client, class, key_type)?;
     let service = if class == Class::Secret { "SecretKeyFactory" } else { "KeyFactory" };
     client.update(request(service, Operation::Create), |admitted| {
         let handle = admitted.create_object(material, &template).into_result()?;
@@ -238,7 +248,7 @@ pub fn import(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
 }
 
 /// Checks that an encoded key has the type that the program wants.
-fn check_algorithm(client: &Client, key: &PublicKey, key_type: KeyType) -> Outcome<()> {
+fn check_algorithm(client: &Client, key: &PublicKey, key_type: KeyType) -> Result<()> {
     if let Some(curve) = key.curve() {
         client.check_curve(curve)?;
     }
@@ -247,7 +257,7 @@ fn check_algorithm(client: &Client, key: &PublicKey, key_type: KeyType) -> Outco
         Algorithm::Ec => key_type == KeyType::Ec,
         _ => false,
     };
-    if is_same { Ok(()) } else { Err(Refusal::other("the key is for another algorithm")) }
+    if is_same { Ok(()) } else { Err(Error::other("the key is for another algorithm")) }
 }
 
 /// The template that leaves a key as it is.
@@ -261,37 +271,40 @@ fn unchanged(key: &Key) -> KeyTemplate {
 }
 
 /// Gives a key a label.
-pub fn label(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
+pub fn label(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
-    let label = Label::new(input.text()?).map_err(|_| Refusal::other("the label is too long"))?;
+    let label = Label::new(input.text()?).map_err(|_| Error::other("the label is too long"))?;
     client.update(request("KeyStore", Operation::Set), |admitted| {
         admitted.edit_key_with(handle, |key| {
             let mut template = unchanged(key);
             template.label = label.clone();
-            Ok::<_, Refusal>(template)
+            Ok::<_, Error>(template)
         })
     })
 }
 
 /// Makes a session key permanent. With client 5, no other one may have its label.
-pub fn keep(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
+pub fn keep(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Result<()> {
     let client = client(input)?;
-    let (handle, is_only) = (input.handle()?, input.flag()?);
+    let (handle, is_unique) = (input.handle()?, input.flag()?);
     client.update(request("KeyStore", Operation::Create), |admitted| {
-        let kept =
-            if is_only { admitted.keep_as_only(handle) } else { admitted.set_token(handle, true) };
+        let kept = if is_unique {
+            admitted.keep_as_only(handle)
+        } else {
+            admitted.set_token(handle, true)
+        };
         Ok(kept.into_result()?)
     })
 }
 
 /// Gives out a secret or private key in the clear, if the configuration allows it, and the secret number
 /// of an EC key.
-pub fn extract(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
+pub fn extract(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
     if !client.behaviour.extracts_keys {
-        return Err(Refusal::other(
+        return Err(Error::other(
             "keys stay in the HSM; configure-jce --enable-clear-key-extraction-in-software changes \
              this",
         ));
@@ -305,7 +318,7 @@ pub fn extract(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
 }
 
 /// Deletes a key.
-pub fn delete(input: &mut Input<'_>, _: &mut Output) -> Outcome<()> {
+pub fn delete(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
     client.update(request("KeyStore", Operation::Delete), |admitted| {

@@ -10,21 +10,21 @@ use kmu_hsm::names::Handle;
 use kmu_hsm::{MessageScheme, SignatureScheme};
 
 use super::clusters::{client, request};
-use super::refusal::{Outcome, Refusal};
-use super::wire::{Input, Output, malformed};
+use super::error::{Error, Result};
+use super::wire::{RequestReader, ResponseWriter, malformed};
 use crate::pkcs11::mechanisms::{MECHANISMS, Mechanism, Signs};
 
 /// The hash functions in the order of the Java class `Hash`.
 const HASHES: [Hash; 5] = [Hash::Sha1, Hash::Sha224, Hash::Sha256, Hash::Sha384, Hash::Sha512];
 
 /// The function with this number. 0 stands for none.
-pub fn hash(input: &mut Input<'_>) -> Outcome<Option<Hash>> {
-    let Some(place) = input.byte()?.checked_sub(1) else { return Ok(None) };
-    HASHES.get(usize::from(place)).copied().map(Some).ok_or_else(malformed)
+pub fn hash(input: &mut RequestReader<'_>) -> Result<Option<Hash>> {
+    let Some(index) = input.byte()?.checked_sub(1) else { return Ok(None) };
+    HASHES.get(usize::from(index)).copied().map(Some).ok_or_else(malformed)
 }
 
 /// A signature that is asked for.
-struct Asked {
+struct SignatureRequest {
     key: Handle,
     scheme: SignatureScheme,
     /// The function that has hashed the data.
@@ -35,7 +35,7 @@ struct Asked {
 const ECDSA: SignatureScheme = SignatureScheme::Hash(HashScheme::Ecdsa);
 
 /// Reads a key, and what it signs. The schemes have the order of the Java class `Scheme`.
-fn read(input: &mut Input<'_>) -> Outcome<Asked> {
+fn read(input: &mut RequestReader<'_>) -> Result<SignatureRequest> {
     let key = input.handle()?;
     let (scheme, hash, salt) = (input.byte()?, hash(input)?, input.length()?);
     let mut data = input.bytes()?.to_vec();
@@ -57,20 +57,20 @@ fn read(input: &mut Input<'_>) -> Outcome<Asked> {
     };
     if matches!(scheme, SignatureScheme::Message(_)) && data.len() > MAX_SINGLE_PART {
         let reason = format!("this signature takes {MAX_SINGLE_PART} bytes at most");
-        return Err(Refusal::other(reason));
+        return Err(Error::other(reason));
     }
-    Ok(Asked { key, scheme, hash, data })
+    Ok(SignatureRequest { key, scheme, hash, data })
 }
 
 /// Signs.
-pub fn sign(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
+pub fn sign(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
     let client = client(input)?;
-    let Asked { key, scheme, hash, data } = read(input)?;
+    let SignatureRequest { key, scheme, hash, data } = read(input)?;
     let signature = client.send(request("Signature", Operation::Use), |admitted| {
         if let (ECDSA, Some(hash)) = (scheme, hash) {
             client.check_hash(&admitted.describe_key(key).into_result()?, hash.length())?;
         }
-        Ok::<_, Refusal>(admitted.sign_with(key, scheme, &data).into_result()?)
+        Ok::<_, Error>(admitted.sign_with(key, scheme, &data).into_result()?)
     })?;
     if scheme == ECDSA {
         // Java has r and s in DER.
@@ -83,38 +83,38 @@ pub fn sign(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
 }
 
 /// Verifies a signature.
-pub fn verify(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
+pub fn verify(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
     let client = client(input)?;
-    let Asked { key, scheme, data, .. } = read(input)?;
+    let SignatureRequest { key, scheme, data, .. } = read(input)?;
     let mut signature = input.bytes()?.to_vec();
     let is_valid = client.send(request("Signature", Operation::Use), |admitted| {
         if scheme == ECDSA {
             let key = admitted.describe_key(key).into_result()?;
             let bits = curve_of(&key).map_or(0, |curve| curve.key_bits);
-            match side_by_side(&signature, usize::from(bits).div_ceil(8)) {
-                Some(bare) => signature = bare,
+            match raw_signature(&signature, usize::from(bits).div_ceil(8)) {
+                Some(raw) => signature = raw,
                 None => return Ok(false),
             }
         }
         let verified = admitted.verify_with(key, scheme, &data, &signature);
-        Ok::<_, Refusal>(verified.into_result()?)
+        Ok::<_, Error>(verified.into_result()?)
     })?;
     output.byte(is_valid.into());
     Ok(())
 }
 
 /// The numbers r and s of an ECDSA signature in DER, each with this length in bytes.
-fn side_by_side(signature: &[u8], length: usize) -> Option<Vec<u8>> {
-    let mut bare = Vec::with_capacity(2 * length);
+fn raw_signature(signature: &[u8], length: usize) -> Option<Vec<u8>> {
+    let mut raw = Vec::with_capacity(2 * length);
     for number in numbers::read::<2>(signature).ok()? {
-        bare.resize(bare.len() + length.checked_sub(number.len())?, 0);
-        bare.extend_from_slice(&number);
+        raw.resize(raw.len() + length.checked_sub(number.len())?, 0);
+        raw.extend_from_slice(&number);
     }
-    Some(bare)
+    Some(raw)
 }
 
 /// Authenticates a message, with CMAC if there is no hash function.
-pub fn authenticate(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
+pub fn authenticate(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
     let scheme = SignatureScheme::Mac(hash(input)?.map_or(MacScheme::Cmac, MacScheme::Hmac));
@@ -123,10 +123,10 @@ pub fn authenticate(input: &mut Input<'_>, output: &mut Output) -> Outcome<()> {
         |row: &&Mechanism| matches!(row.signs, Some(Signs::Data(known)) if known == scheme);
     let limit = MECHANISMS.iter().find(is_same).map_or(0, |row| row.limit);
     if message.len() > limit {
-        return Err(Refusal::other(format!("this Mac takes {limit} bytes at most")));
+        return Err(Error::other(format!("this Mac takes {limit} bytes at most")));
     }
     let code = client.send(request("Mac", Operation::Use), |admitted| {
-        Ok::<_, Refusal>(admitted.sign_with(handle, scheme, message).into_result()?)
+        Ok::<_, Error>(admitted.sign_with(handle, scheme, message).into_result()?)
     })?;
     output.bytes(&code);
     Ok(())

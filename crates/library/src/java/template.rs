@@ -7,8 +7,8 @@ use kmu_hsm::key::{Class, Key, KeyType, ML_DSA};
 use kmu_hsm::names::{KeyId, Label};
 use kmu_hsm::{ClientSdk, KeyTemplate};
 
-use super::refusal::{Outcome, Refusal};
-use super::wire::Input;
+use super::error::{Error, Result};
+use super::wire::RequestReader;
 
 /// PKCS#11's numbers of attributes that the cluster doesn't have under them.
 pub const VALUE: AttributeNumber = 17;
@@ -21,13 +21,13 @@ const EC_POINT: AttributeNumber = 385;
 pub const PARAMETER_SET: AttributeNumber = 1 << 30;
 
 /// The attributes of a request.
-pub struct Template<'a>(Vec<(AttributeNumber, &'a [u8])>);
+pub struct AttributeList<'a>(Vec<(AttributeNumber, &'a [u8])>);
 
-impl<'a> Template<'a> {
-    pub fn read(input: &mut Input<'a>) -> Outcome<Self> {
+impl<'a> AttributeList<'a> {
+    pub fn read(input: &mut RequestReader<'a>) -> Result<Self> {
         let count = input.length()?;
         let attribute = |_| Ok((input.number()?, input.bytes()?));
-        (0..count).map(attribute).collect::<Outcome<_>>().map(Self)
+        (0..count).map(attribute).collect::<Result<_>>().map(Self)
     }
 
     /// The value of an attribute.
@@ -42,18 +42,18 @@ impl<'a> Template<'a> {
     }
 
     /// The value of an attribute that a new key needs.
-    pub fn required(&self, number: AttributeNumber, name: &str) -> Outcome<&'a [u8]> {
-        self.get(number).ok_or_else(|| Refusal::incomplete(name))
+    pub fn required(&self, number: AttributeNumber, name: &str) -> Result<&'a [u8]> {
+        self.get(number).ok_or_else(|| Error::incomplete(name))
     }
 
     /// Checks that a key to generate has no value.
     ///
     /// # Errors
     /// If the program gives one.
-    pub fn check_new(&self) -> Outcome<()> {
+    pub fn check_new(&self) -> Result<()> {
         let secrets = [VALUE, PRIVATE_EXPONENT].into_iter().chain(PRIMES);
         if secrets.chain([EC_POINT]).any(|number| self.get(number).is_some()) {
-            return Err(Refusal::other(
+            return Err(Error::other(
                 "the HSM draws the value of a new key: a factory imports one",
             ));
         }
@@ -61,7 +61,7 @@ impl<'a> Template<'a> {
     }
 
     /// Checks that the program doesn't want another class or type.
-    fn check_kind(&self, class: Class, key_type: KeyType) -> Outcome<()> {
+    fn check_kind(&self, class: Class, key_type: KeyType) -> Result<()> {
         let is = |attribute: Attribute, numbers: &[u8]| {
             self.get(attribute.number())
                 .is_none_or(|value| numbers.iter().any(|it| *value == [*it]))
@@ -71,7 +71,7 @@ impl<'a> Template<'a> {
         if is(Attribute::Class, &[class.number()]) && is(Attribute::KeyType, types) {
             return Ok(());
         }
-        Err(Refusal::other("OBJECT_CLASS or KEY_TYPE is that of another kind of key"))
+        Err(Error::other("OBJECT_CLASS or KEY_TYPE is that of another kind of key"))
     }
 
     /// The template of a new key of this class and type.
@@ -80,15 +80,15 @@ impl<'a> Template<'a> {
         client: &Client,
         class: Class,
         key_type: KeyType,
-    ) -> Outcome<KeyTemplate> {
+    ) -> Result<KeyTemplate> {
         self.check_kind(class, key_type)?;
-        let is_hidden = class != Class::Public;
+        let is_sensitive = class != Class::Public;
         let mut template = KeyTemplate::new(
             Booleans::of(uses(class))
                 .with(Attribute::Private, true)
                 .with(Attribute::Extractable, true)
                 .with(Attribute::Destroyable, true)
-                .with(Attribute::Sensitive, is_hidden),
+                .with(Attribute::Sensitive, is_sensitive),
         );
         template.token = false;
         if client.sdk() == ClientSdk::Three {
@@ -98,7 +98,7 @@ impl<'a> Template<'a> {
                 template.label = random_label(client)?;
             }
         }
-        let too_long = |name| move |_| Refusal::other(format!("{name} is too long"));
+        let too_long = |name| move |_| Error::other(format!("{name} is too long"));
         for (number, value) in &self.0 {
             let Some(attribute) = Attribute::from_number(*number) else { continue };
             match attribute {
@@ -119,7 +119,7 @@ impl<'a> Template<'a> {
     ///
     /// # Errors
     /// If keys can't be found by one of them.
-    pub fn suits(&self, key: &Key) -> Outcome<bool> {
+    pub fn matches(&self, key: &Key) -> Result<bool> {
         for (number, value) in &self.0 {
             let has = match (Attribute::from_number(*number), *number) {
                 (Some(Attribute::Class), _) => *value == [key.class.number()],
@@ -143,10 +143,10 @@ impl<'a> Template<'a> {
                 (_, EC_PARAMS) => curve_of(key).is_some_and(|it| curve_oid(it) == *value),
                 (_, EC_POINT) => key.key_type == KeyType::Ec && *value == key.modulus,
                 (_, PARAMETER_SET) => {
-                    let set = key.parameter_set().and_then(place_of_set);
-                    set.is_some_and(|place| *value == [place])
+                    let set = key.parameter_set().and_then(parameter_set_index);
+                    set.is_some_and(|index| *value == [index])
                 }
-                _ => return Err(Refusal::other("keys can't be found by secret numbers")),
+                _ => return Err(Error::other("keys can't be found by secret numbers")),
             };
             if !has {
                 return Ok(false);
@@ -157,14 +157,14 @@ impl<'a> Template<'a> {
 }
 
 /// The label that client 3 gives a key without one.
-fn random_label(client: &Client) -> Outcome<Label> {
+fn random_label(client: &Client) -> Result<Label> {
     let mut number = [0; 8];
     client.with(|session| {
         session.fill_random(&mut number);
-        Ok::<_, Refusal>(())
+        Ok::<_, Error>(())
     })?;
     let label = format!("{:016x}", u64::from_be_bytes(number));
-    Label::new(&label).map_err(|_| Refusal::other("LABEL is too long"))
+    Label::new(&label).map_err(|_| Error::other("LABEL is too long"))
 }
 
 /// The uses that a new key permits, unless the program says something else. They don't depend on its
@@ -179,8 +179,8 @@ fn uses(class: Class) -> &'static [Attribute] {
 }
 
 /// The number of a parameter set, as the Java class `MldsaAlgorithm` has it.
-fn place_of_set(set: ParameterSet) -> Option<u8> {
-    PARAMETER_SETS.iter().position(|known| *known == set).and_then(|place| place.try_into().ok())
+fn parameter_set_index(set: ParameterSet) -> Option<u8> {
+    PARAMETER_SETS.iter().position(|known| *known == set).and_then(|index| index.try_into().ok())
 }
 
 /// The length of a key in bits.

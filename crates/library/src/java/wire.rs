@@ -2,66 +2,66 @@
 
 use kmu_hsm::names::Handle;
 
-use super::refusal::{Kind, Outcome, Refusal};
+use super::error::{Error, ErrorKind, Result};
 
 /// The rest of a request.
 #[derive(Clone)]
-pub struct Input<'a>(&'a [u8]);
+pub struct RequestReader<'a>(&'a [u8]);
 
 /// The refusal of a request that the Java classes of this version don't make.
-pub fn malformed() -> Refusal {
+pub fn malformed() -> Error {
     let reason = "the classes of the provider are of another version than kmu's library";
-    Refusal::new(Kind::Internal, reason)
+    Error::new(ErrorKind::Internal, reason)
 }
 
-impl<'a> Input<'a> {
+impl<'a> RequestReader<'a> {
     pub fn new(request: &'a [u8]) -> Self {
         Self(request)
     }
 
-    fn array<const N: usize>(&mut self) -> Outcome<[u8; N]> {
+    fn array<const N: usize>(&mut self) -> Result<[u8; N]> {
         let (array, rest) = self.0.split_first_chunk().ok_or_else(malformed)?;
         self.0 = rest;
         Ok(*array)
     }
 
-    pub fn byte(&mut self) -> Outcome<u8> {
+    pub fn byte(&mut self) -> Result<u8> {
         self.array::<1>().map(|[byte]| byte)
     }
 
-    pub fn flag(&mut self) -> Outcome<bool> {
+    pub fn flag(&mut self) -> Result<bool> {
         Ok(self.byte()? != 0)
     }
 
-    pub fn number(&mut self) -> Outcome<u32> {
+    pub fn number(&mut self) -> Result<u32> {
         self.array().map(u32::from_be_bytes)
     }
 
-    pub fn length(&mut self) -> Outcome<usize> {
+    pub fn length(&mut self) -> Result<usize> {
         usize::try_from(self.number()?).map_err(|_| malformed())
     }
 
-    pub fn handle(&mut self) -> Outcome<Handle> {
+    pub fn handle(&mut self) -> Result<Handle> {
         self.array().map(|bytes| Handle(u64::from_be_bytes(bytes)))
     }
 
-    pub fn bytes(&mut self) -> Outcome<&'a [u8]> {
+    pub fn bytes(&mut self) -> Result<&'a [u8]> {
         let length = self.length()?;
         let (bytes, rest) = self.0.split_at_checked(length).ok_or_else(malformed)?;
         self.0 = rest;
         Ok(bytes)
     }
 
-    pub fn text(&mut self) -> Outcome<&'a str> {
+    pub fn text(&mut self) -> Result<&'a str> {
         std::str::from_utf8(self.bytes()?).map_err(|_| malformed())
     }
 }
 
 /// An answer.
 #[derive(Default)]
-pub struct Output(Vec<u8>);
+pub struct ResponseWriter(Vec<u8>);
 
-impl Output {
+impl ResponseWriter {
     pub fn byte(&mut self, byte: u8) {
         self.0.push(byte);
     }

@@ -1,12 +1,12 @@
 //! Digests and key operations for programs that request them from the engine, as `openssl dgst
-//! -engine_impl` does. The engine returns OpenSSL's own, which call `methods` for private keys. It
+//! -engine_impl` does. The engine returns OpenSSL's builtin, which call `methods` for private keys. It
 //! lists none of them, so they never become OpenSSL's defaults.
 
 use std::ffi::{CStr, c_int, c_void};
 use std::ptr::null;
 use std::sync::OnceLock;
 
-use super::libcrypto::{BuiltinFunctions, Engine, Library};
+use super::libcrypto::{BuiltinFunctions, Engine, SharedObject};
 
 /// The digests, with OpenSSL's numbers.
 const DIGESTS: [(c_int, &CStr); 5] =
@@ -31,7 +31,7 @@ static BUILTIN: OnceLock<Option<Builtin>> = OnceLock::new();
 ///
 /// # Safety
 /// The library must be libcrypto, and the engine must be one of its own.
-pub unsafe fn offer(library: &Library, engine: *mut Engine) -> bool {
+pub unsafe fn offer(library: &SharedObject, engine: *mut Engine) -> bool {
     // SAFETY: the caller gives libcrypto and its engine.
     unsafe {
         let Some(Builtin { functions, .. }) = BUILTIN.get_or_init(|| load(library)) else {
@@ -44,14 +44,14 @@ pub unsafe fn offer(library: &Library, engine: *mut Engine) -> bool {
 
 /// # Safety
 /// The library must be libcrypto.
-unsafe fn load(library: &Library) -> Option<Builtin> {
+unsafe fn load(library: &SharedObject) -> Option<Builtin> {
     // SAFETY: the caller gives libcrypto, and each pointer is checked before it is used.
     unsafe {
         let functions = BuiltinFunctions::find(library).ok()?;
         // OpenSSL 3 allocates no state for its own digests if an engine returns them, so use copies.
         let copy = |(number, name): (c_int, &CStr)| {
-            let own = (functions.EVP_get_digestbyname)(name.as_ptr());
-            let copy = (!own.is_null()).then(|| (functions.EVP_MD_meth_dup)(own))?;
+            let builtin = (functions.EVP_get_digestbyname)(name.as_ptr());
+            let copy = (!builtin.is_null()).then(|| (functions.EVP_MD_meth_dup)(builtin))?;
             let is_ready =
                 !copy.is_null() && (functions.EVP_MD_meth_set_app_datasize)(copy, STATE_SIZE) == 1;
             is_ready.then_some((number, copy.cast_const()))
@@ -65,7 +65,7 @@ unsafe fn load(library: &Library) -> Option<Builtin> {
 /// Only OpenSSL calls it.
 unsafe extern "C" fn digest(
     _: *mut Engine,
-    place: *mut *const c_void,
+    out: *mut *const c_void,
     list: *mut *const c_int,
     number: c_int,
 ) -> c_int {
@@ -74,37 +74,37 @@ unsafe extern "C" fn digest(
         found.map_or(null(), |(_, digest)| *digest)
     };
     // SAFETY: the arguments are OpenSSL's.
-    unsafe { look_up(place, list, find) }
+    unsafe { look_up(out, list, find) }
 }
 
 /// # Safety
 /// Only OpenSSL calls it.
 unsafe extern "C" fn key_method(
     _: *mut Engine,
-    place: *mut *const c_void,
+    out: *mut *const c_void,
     list: *mut *const c_int,
     number: c_int,
 ) -> c_int {
     // SAFETY: the arguments are OpenSSL's.
-    unsafe { look_up(place, list, |builtin| (builtin.functions.EVP_PKEY_meth_find)(number)) }
+    unsafe { look_up(out, list, |builtin| (builtin.functions.EVP_PKEY_meth_find)(number)) }
 }
 
 /// Writes the algorithm that `find` returns, or an empty list if OpenSSL asks for the list.
 ///
 /// # Safety
-/// `place` must be writable, or else be NULL while `list` is writable.
+/// `out` must be writable, or else be NULL while `list` is writable.
 unsafe fn look_up(
-    place: *mut *const c_void,
+    out: *mut *const c_void,
     list: *mut *const c_int,
     find: impl FnOnce(&Builtin) -> *const c_void,
 ) -> c_int {
-    if place.is_null() {
+    if out.is_null() {
         // SAFETY: guaranteed by the caller.
         unsafe { list.write(null()) };
         return 0;
     }
     let found = BUILTIN.get().and_then(Option::as_ref).map_or(null(), find);
     // SAFETY: guaranteed by the caller.
-    unsafe { place.write(found) };
+    unsafe { out.write(found) };
     c_int::from(!found.is_null())
 }

@@ -2,7 +2,7 @@
 
 use std::ffi::{CStr, c_char, c_int, c_ulong, c_void};
 
-use super::libcrypto::{Engine, EngineFunctions, Library};
+use super::libcrypto::{Engine, EngineFunctions, SharedObject};
 use super::{builtin, methods};
 use crate::pkcs11::ffi::library_path;
 
@@ -15,7 +15,7 @@ const AZURE: (&CStr, &CStr) = (c"azcloudhsm_openssl", c"CloudHSM hardware engine
 
 /// What OpenSSL gives an engine.
 #[repr(C)]
-struct Host {
+struct LoaderInfo {
     /// An address inside of libcrypto.
     state: *const c_void,
     _memory: [*const c_void; 3],
@@ -35,7 +35,7 @@ extern "C" fn v_check(version: c_ulong) -> c_ulong {
 unsafe extern "C" fn bind_engine(
     engine: *mut Engine,
     id: *const c_char,
-    host: *const Host,
+    host: *const LoaderInfo,
 ) -> c_int {
     // SAFETY: OpenSSL's arguments. The address leads to libcrypto, which stays open as long as the
     // program uses engines. The ID and the name live for ever.
@@ -44,7 +44,7 @@ unsafe extern "C" fn bind_engine(
             true => Some(if kmu_client::is_azure(library_path().as_deref()) { AZURE } else { AWS }),
             false => [AWS, AZURE].into_iter().find(|(known, _)| *known == CStr::from_ptr(id)),
         };
-        let library = Library::of((*host).state);
+        let library = SharedObject::of((*host).state);
         let functions = EngineFunctions::find(&library);
         let (Some((id, name)), Ok(functions)) = (known, functions) else { return 0 };
         let is_azure = id == AZURE.0;

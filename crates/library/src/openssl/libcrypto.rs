@@ -10,21 +10,21 @@ macro_rules! opaque {
     ($($name:ident)*) => { $(pub enum $name {})* };
 }
 
-opaque! { Number Rsa RsaMethod EcKey EcMethod Group Point Signature Engine Callback Parameter }
+opaque! { BigNum Rsa RsaMethod EcKey EcMethod EcGroup EcPoint EcdsaSig Engine Callback OsslParam }
 
 /// Signs or decrypts: the length of the data, the data, the place for the result, the key and the
 /// padding. Returns the length of the result, or -1.
 pub type Transform = unsafe extern "C" fn(c_int, *const u8, *mut u8, *mut Rsa, c_int) -> c_int;
 /// Makes a key of this size in bits, with this exponent.
-pub type Generate = unsafe extern "C" fn(*mut Rsa, c_int, *mut Number, *mut Callback) -> c_int;
+pub type Generate = unsafe extern "C" fn(*mut Rsa, c_int, *mut BigNum, *mut Callback) -> c_int;
 /// Signs a hash. The numbers can come from an earlier call of another function.
 pub type SignHash = unsafe extern "C" fn(
     *const u8,
     c_int,
-    *const Number,
-    *const Number,
+    *const BigNum,
+    *const BigNum,
     *mut EcKey,
-) -> *mut Signature;
+) -> *mut EcdsaSig;
 
 /// Declares functions, and how to find them. Those with `; ...` take further arguments.
 macro_rules! functions {
@@ -44,7 +44,7 @@ macro_rules! functions {
             ///
             /// # Safety
             /// The library must be libcrypto.
-            pub unsafe fn find(library: &Library) -> Result<Self, &'static str> {
+            pub unsafe fn find(library: &SharedObject) -> Result<Self, &'static str> {
                 Ok(Self {
                     // SAFETY: libcrypto has functions of these types under these names since
                     // version 1.1.1, and doesn't change them.
@@ -65,9 +65,9 @@ macro_rules! functions {
 functions! {
     /// What the methods of keys need.
     Functions
-    BN_num_bits(*const Number) -> c_int;
-    BN_bn2bin(*const Number, *mut u8) -> c_int;
-    BN_bin2bn(*const u8, c_int, *mut Number) -> *mut Number;
+    BN_num_bits(*const BigNum) -> c_int;
+    BN_bn2bin(*const BigNum, *mut u8) -> c_int;
+    BN_bin2bn(*const u8, c_int, *mut BigNum) -> *mut BigNum;
     RSA_PKCS1_OpenSSL() -> *const RsaMethod;
     RSA_meth_dup(*const RsaMethod) -> *mut RsaMethod;
     RSA_meth_get_priv_enc(*const RsaMethod) -> Option<Transform>;
@@ -76,10 +76,10 @@ functions! {
     RSA_meth_set_priv_dec(*mut RsaMethod, Transform) -> c_int;
     RSA_meth_set_keygen(*mut RsaMethod, Generate) -> c_int;
     RSA_set_default_method(*const RsaMethod);
-    RSA_get0_key(*const Rsa, *mut *const Number, *mut *const Number, *mut *const Number);
-    RSA_set0_key(*mut Rsa, *mut Number, *mut Number, *mut Number) -> c_int;
-    RSA_set0_factors(*mut Rsa, *mut Number, *mut Number) -> c_int;
-    RSA_set0_crt_params(*mut Rsa, *mut Number, *mut Number, *mut Number) -> c_int;
+    RSA_get0_key(*const Rsa, *mut *const BigNum, *mut *const BigNum, *mut *const BigNum);
+    RSA_set0_key(*mut Rsa, *mut BigNum, *mut BigNum, *mut BigNum) -> c_int;
+    RSA_set0_factors(*mut Rsa, *mut BigNum, *mut BigNum) -> c_int;
+    RSA_set0_crt_params(*mut Rsa, *mut BigNum, *mut BigNum, *mut BigNum) -> c_int;
     EC_KEY_OpenSSL() -> *const EcMethod;
     EC_KEY_METHOD_new(*const EcMethod) -> *mut EcMethod;
     EC_KEY_METHOD_get_sign(
@@ -87,12 +87,12 @@ functions! {
     );
     EC_KEY_METHOD_set_sign(*mut EcMethod, *mut c_void, *mut c_void, SignHash);
     EC_KEY_set_default_method(*const EcMethod);
-    EC_KEY_get0_private_key(*const EcKey) -> *const Number;
-    EC_KEY_get0_public_key(*const EcKey) -> *const Point;
-    EC_KEY_get0_group(*const EcKey) -> *const Group;
-    EC_POINT_point2oct(*const Group, *const Point, c_int, *mut u8, usize, *mut c_void) -> usize;
-    ECDSA_SIG_new() -> *mut Signature;
-    ECDSA_SIG_set0(*mut Signature, *mut Number, *mut Number) -> c_int;
+    EC_KEY_get0_private_key(*const EcKey) -> *const BigNum;
+    EC_KEY_get0_public_key(*const EcKey) -> *const EcPoint;
+    EC_KEY_get0_group(*const EcKey) -> *const EcGroup;
+    EC_POINT_point2oct(*const EcGroup, *const EcPoint, c_int, *mut u8, usize, *mut c_void) -> usize;
+    ECDSA_SIG_new() -> *mut EcdsaSig;
+    ECDSA_SIG_set0(*mut EcdsaSig, *mut BigNum, *mut BigNum) -> c_int;
     ERR_get_next_error_library() -> c_int;
     ERR_load_strings(c_int, *mut ErrorText) -> c_int;
     ERR_add_error_data(c_int; ...);
@@ -126,9 +126,9 @@ functions! {
 functions! {
     /// What only providers need, which version 3 has introduced.
     ProviderFunctions
-    OSSL_PARAM_locate(*mut Parameter, *const c_char) -> *mut Parameter;
-    OSSL_PARAM_set_utf8_ptr(*mut Parameter, *const c_char) -> c_int;
-    OSSL_PARAM_set_int(*mut Parameter, c_int) -> c_int;
+    OSSL_PARAM_locate(*mut OsslParam, *const c_char) -> *mut OsslParam;
+    OSSL_PARAM_set_utf8_ptr(*mut OsslParam, *const c_char) -> c_int;
+    OSSL_PARAM_set_int(*mut OsslParam, c_int) -> c_int;
 }
 
 functions! {
@@ -153,9 +153,9 @@ pub struct ErrorText {
 }
 
 /// An open library.
-pub struct Library(*mut c_void);
+pub struct SharedObject(*mut c_void);
 
-impl Library {
+impl SharedObject {
     /// The library that an address belongs to.
     ///
     /// # Safety
@@ -186,7 +186,7 @@ impl Library {
 }
 
 /// How errors come into the queue that the program reads.
-enum Errors {
+enum ErrorQueue {
     New(NewErrors),
     Old(OldErrors),
 }
@@ -194,7 +194,7 @@ enum Errors {
 /// libcrypto, as the methods use it.
 pub struct Libcrypto {
     pub functions: Functions,
-    errors: Errors,
+    errors: ErrorQueue,
     /// The number of this library among those that report errors.
     number: c_int,
 }
@@ -207,19 +207,19 @@ impl Libcrypto {
     ///
     /// # Safety
     /// The library must be libcrypto.
-    pub unsafe fn load(library: &Library) -> Result<&'static Self, &'static str> {
+    pub unsafe fn load(library: &SharedObject) -> Result<&'static Self, &'static str> {
         let find = || {
             // SAFETY: the caller gives libcrypto. It writes to the texts of errors, and keeps them,
             // so they are never freed.
             unsafe {
                 let functions = Functions::find(library)?;
                 // The place of the library's number in that of an error depends on the version.
-                let (errors, place) = match NewErrors::find(library) {
-                    Ok(errors) => (Errors::New(errors), 23),
-                    Err(_) => (Errors::Old(OldErrors::find(library)?), 24),
+                let (errors, shift) = match NewErrors::find(library) {
+                    Ok(errors) => (ErrorQueue::New(errors), 23),
+                    Err(_) => (ErrorQueue::Old(OldErrors::find(library)?), 24),
                 };
                 let number = (functions.ERR_get_next_error_library)();
-                let name = c_ulong::try_from(number).unwrap_or(0) << place;
+                let name = c_ulong::try_from(number).unwrap_or(0) << shift;
                 for (number, text) in [(name, c"CloudHSM"), (name | 1, c"the cluster refuses it")] {
                     let texts = [(number, text.as_ptr()), (0, null())];
                     let texts = texts.map(|(number, text)| ErrorText { number, text });
@@ -244,12 +244,12 @@ impl Libcrypto {
         // one further argument.
         unsafe {
             match &self.errors {
-                Errors::New(errors) => {
+                ErrorQueue::New(errors) => {
                     (errors.ERR_new)();
                     (errors.ERR_set_debug)(name, 0, null());
                     (errors.ERR_set_error)(self.number, 1, null());
                 }
-                Errors::Old(errors) => (errors.ERR_put_error)(self.number, 0, 1, name, 0),
+                ErrorQueue::Old(errors) => (errors.ERR_put_error)(self.number, 0, 1, name, 0),
             }
             (self.functions.ERR_add_error_data)(1, text.as_ptr());
         }

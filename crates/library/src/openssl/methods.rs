@@ -9,10 +9,10 @@ use kmu_hsm::names::Handle;
 use zeroize::Zeroizing;
 
 use super::libcrypto::{
-    Callback, EcKey, EcMethod, Functions, Generate, Libcrypto, Library, Number, Rsa, RsaMethod,
-    SignHash, Signature, Transform,
+    BigNum, Callback, EcKey, EcMethod, EcdsaSig, Functions, Generate, Libcrypto, Rsa, RsaMethod,
+    SharedObject, SignHash, Transform,
 };
-use super::{Padding, Reference};
+use super::{KeyReference, Padding};
 
 /// Functions for RSA and EC keys.
 pub struct Methods {
@@ -35,30 +35,30 @@ static METHODS: OnceLock<Option<Methods>> = OnceLock::new();
 ///
 /// # Safety
 /// The library must be libcrypto.
-pub unsafe fn load(library: &Library, makes_keys: bool) -> Option<&'static Methods> {
+pub unsafe fn load(library: &SharedObject, generates_keys: bool) -> Option<&'static Methods> {
     // SAFETY: the caller gives libcrypto. The types of the functions are in `libcrypto`.
     let make = || unsafe {
         let functions = &Libcrypto::load(library).ok()?.functions;
-        let own = (functions.RSA_PKCS1_OpenSSL)();
-        let rsa = (functions.RSA_meth_dup)(own);
-        let own_ec = (functions.EC_KEY_OpenSSL)();
-        let ec = (functions.EC_KEY_METHOD_new)(own_ec);
+        let builtin = (functions.RSA_PKCS1_OpenSSL)();
+        let rsa = (functions.RSA_meth_dup)(builtin);
+        let builtin_ec = (functions.EC_KEY_OpenSSL)();
+        let ec = (functions.EC_KEY_METHOD_new)(builtin_ec);
         if rsa.is_null() || ec.is_null() {
             return None;
         }
         (functions.RSA_meth_set_priv_enc)(rsa, sign_rsa);
         (functions.RSA_meth_set_priv_dec)(rsa, decrypt_rsa);
-        if makes_keys {
+        if generates_keys {
             (functions.RSA_meth_set_keygen)(rsa, generate_rsa as Generate);
         }
         let (mut sign, mut prepare, mut sign_hash) = (null_mut(), null_mut(), None);
-        (functions.EC_KEY_METHOD_get_sign)(own_ec, &mut sign, &mut prepare, &mut sign_hash);
+        (functions.EC_KEY_METHOD_get_sign)(builtin_ec, &mut sign, &mut prepare, &mut sign_hash);
         (functions.EC_KEY_METHOD_set_sign)(ec, sign, prepare, sign_ec);
         Some(Methods {
             rsa,
             ec,
-            sign_rsa: (functions.RSA_meth_get_priv_enc)(own)?,
-            decrypt_rsa: (functions.RSA_meth_get_priv_dec)(own)?,
+            sign_rsa: (functions.RSA_meth_get_priv_enc)(builtin)?,
+            decrypt_rsa: (functions.RSA_meth_get_priv_dec)(builtin)?,
             sign_ec: sign_hash?,
         })
     };
@@ -74,7 +74,7 @@ fn loaded() -> Option<(&'static Libcrypto, &'static Methods)> {
 ///
 /// # Safety
 /// The pointer must lead to `length` bytes, which nobody changes meanwhile.
-unsafe fn given<'a>(data: *const u8, length: c_int) -> &'a [u8] {
+unsafe fn input<'a>(data: *const u8, length: c_int) -> &'a [u8] {
     match usize::try_from(length) {
         // SAFETY: the caller gives `length` bytes.
         Ok(length) if !data.is_null() => unsafe { std::slice::from_raw_parts(data, length) },
@@ -86,7 +86,7 @@ unsafe fn given<'a>(data: *const u8, length: c_int) -> &'a [u8] {
 ///
 /// # Safety
 /// The number must be OpenSSL's, or NULL, and nobody may change it meanwhile.
-unsafe fn bytes(functions: &Functions, number: *const Number) -> Zeroizing<Vec<u8>> {
+unsafe fn bytes(functions: &Functions, number: *const BigNum) -> Zeroizing<Vec<u8>> {
     if number.is_null() {
         return Zeroizing::default();
     }
@@ -100,7 +100,7 @@ unsafe fn bytes(functions: &Functions, number: *const Number) -> Zeroizing<Vec<u
 }
 
 /// A new number of OpenSSL. NULL if there is no memory.
-fn number(functions: &Functions, bytes: &[u8]) -> *mut Number {
+fn number(functions: &Functions, bytes: &[u8]) -> *mut BigNum {
     let length = c_int::try_from(bytes.len()).unwrap_or(0);
     // SAFETY: the pointer leads to `length` bytes, and OpenSSL allocates the number.
     unsafe { (functions.BN_bin2bn)(bytes.as_ptr(), length, null_mut()) }
@@ -110,13 +110,13 @@ fn number(functions: &Functions, bytes: &[u8]) -> *mut Number {
 ///
 /// # Safety
 /// The key must be OpenSSL's.
-unsafe fn rsa_reference(functions: &Functions, key: *const Rsa) -> Option<Reference> {
+unsafe fn rsa_reference(functions: &Functions, key: *const Rsa) -> Option<KeyReference> {
     let (mut modulus, mut exponent, mut secret) = (null(), null(), null());
     // SAFETY: OpenSSL writes three pointers to numbers that the key keeps.
     unsafe {
         (functions.RSA_get0_key)(key, &mut modulus, &mut exponent, &mut secret);
         let handle = fake_pem::rsa_handle(&bytes(functions, secret))?;
-        Some(Reference { handle: Handle(handle), public: bytes(functions, modulus).to_vec() })
+        Some(KeyReference { handle: Handle(handle), public: bytes(functions, modulus).to_vec() })
     }
 }
 
@@ -124,7 +124,7 @@ unsafe fn rsa_reference(functions: &Functions, key: *const Rsa) -> Option<Refere
 ///
 /// # Safety
 /// The key must be OpenSSL's.
-unsafe fn ec_reference(functions: &Functions, key: *const EcKey) -> Option<Reference> {
+unsafe fn ec_reference(functions: &Functions, key: *const EcKey) -> Option<KeyReference> {
     /// The number of OpenSSL for points with both coordinates.
     const UNCOMPRESSED: c_int = 4;
     // SAFETY: the key keeps its numbers, and OpenSSL writes no more than the length of the buffer.
@@ -134,11 +134,17 @@ unsafe fn ec_reference(functions: &Functions, key: *const EcKey) -> Option<Refer
         let group = (functions.EC_KEY_get0_group)(key);
         let point = (functions.EC_KEY_get0_public_key)(key);
         let mut public = vec![0; 256];
-        let (place, room) = (public.as_mut_ptr(), public.len());
-        let length =
-            (functions.EC_POINT_point2oct)(group, point, UNCOMPRESSED, place, room, null_mut());
+        let (buffer, capacity) = (public.as_mut_ptr(), public.len());
+        let length = (functions.EC_POINT_point2oct)(
+            group,
+            point,
+            UNCOMPRESSED,
+            buffer,
+            capacity,
+            null_mut(),
+        );
         public.truncate(length);
-        Some(Reference { handle: Handle(handle), public })
+        Some(KeyReference { handle: Handle(handle), public })
     }
 }
 
@@ -149,7 +155,7 @@ unsafe fn ec_reference(functions: &Functions, key: *const EcKey) -> Option<Refer
 unsafe fn transform<T: AsRef<[u8]>>(
     (length, from, to): (c_int, *const u8, *mut u8),
     (key, padding): (*mut Rsa, c_int),
-    run: fn(&Reference, Padding, &[u8]) -> Result<T, String>,
+    run: fn(&KeyReference, Padding, &[u8]) -> Result<T, String>,
     original: fn(&Methods) -> Transform,
 ) -> c_int {
     let Some((libcrypto, methods)) = loaded() else { return -1 };
@@ -158,11 +164,11 @@ unsafe fn transform<T: AsRef<[u8]>>(
         let Some(reference) = rsa_reference(&libcrypto.functions, key) else {
             return original(methods)(length, from, to, key, padding);
         };
-        let data = given(from, length);
+        let data = input(from, length);
         let result = match padding {
             // With 8, OpenSSL checks the padding as older versions did.
             1 | 8 => run(&reference, Padding::Pkcs1, data),
-            3 => run(&reference, Padding::Nothing, data),
+            3 => run(&reference, Padding::Raw, data),
             4 => run(&reference, Padding::Oaep, data),
             _ => Err(format!("the HSM doesn't have OpenSSL's padding {padding}")),
         };
@@ -207,8 +213,8 @@ unsafe extern "C" fn decrypt_rsa(
 ) -> c_int {
     // SAFETY: the arguments are OpenSSL's.
     unsafe {
-        let own = |methods: &Methods| methods.decrypt_rsa;
-        transform((length, from, to), (key, padding), super::decrypt_rsa, own)
+        let builtin = |methods: &Methods| methods.decrypt_rsa;
+        transform((length, from, to), (key, padding), super::decrypt_rsa, builtin)
     }
 }
 
@@ -219,7 +225,7 @@ unsafe extern "C" fn decrypt_rsa(
 unsafe extern "C" fn generate_rsa(
     key: *mut Rsa,
     bits: c_int,
-    exponent: *mut Number,
+    exponent: *mut BigNum,
     _: *mut Callback,
 ) -> c_int {
     let Some((libcrypto, _)) = loaded() else { return 0 };
@@ -228,7 +234,7 @@ unsafe extern "C" fn generate_rsa(
     unsafe {
         let exponent = bytes(functions, exponent);
         match super::generate_rsa(u32::try_from(bits).unwrap_or(0), &exponent) {
-            Ok(Reference { handle, public }) => {
+            Ok(KeyReference { handle, public }) => {
                 let secret = fake_pem::rsa_number(public.len(), handle.0).unwrap_or_default();
                 let new = |bytes| number(functions, bytes);
                 // Files need the other numbers, too.
@@ -252,10 +258,10 @@ unsafe extern "C" fn generate_rsa(
 unsafe extern "C" fn sign_ec(
     hash: *const u8,
     length: c_int,
-    inverse: *const Number,
-    r: *const Number,
+    inverse: *const BigNum,
+    r: *const BigNum,
     key: *mut EcKey,
-) -> *mut Signature {
+) -> *mut EcdsaSig {
     let Some((libcrypto, methods)) = loaded() else { return null_mut() };
     let functions = &libcrypto.functions;
     // SAFETY: OpenSSL gives a key, and a hash of this length. The signature takes its numbers.
@@ -263,7 +269,7 @@ unsafe extern "C" fn sign_ec(
         let Some(reference) = ec_reference(functions, key) else {
             return (methods.sign_ec)(hash, length, inverse, r, key);
         };
-        let hash = given(hash, length);
+        let hash = input(hash, length);
         match super::sign_ec(&reference, hash) {
             Ok(signed) => {
                 let (r, s) = signed.split_at(signed.len() / 2);

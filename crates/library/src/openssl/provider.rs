@@ -6,27 +6,27 @@ use std::ffi::{CStr, c_int, c_void};
 use std::ptr::null;
 use std::sync::OnceLock;
 
-use super::libcrypto::{Libcrypto, Library, Parameter, ProviderFunctions};
+use super::libcrypto::{Libcrypto, OsslParam, ProviderFunctions, SharedObject};
 use super::methods;
 
 /// A function with the number that says what it does. 0 ends a list.
 #[repr(C)]
-struct Entry {
+struct Dispatch {
     number: c_int,
     function: *const c_void,
 }
 
-struct Entries([Entry; 2]);
+struct DispatchTable([Dispatch; 2]);
 
 // SAFETY: nobody writes to the list.
-unsafe impl Sync for Entries {}
+unsafe impl Sync for DispatchTable {}
 
 /// The number of the function that describes a provider.
 const GET_PARAMETERS: c_int = 1026;
 
-static ENTRIES: Entries = Entries([
-    Entry { number: GET_PARAMETERS, function: describe as *const c_void },
-    Entry { number: 0, function: null() },
+static DISPATCH_TABLE: DispatchTable = DispatchTable([
+    Dispatch { number: GET_PARAMETERS, function: describe as *const c_void },
+    Dispatch { number: 0, function: null() },
 ]);
 
 /// What `openssl list -providers` shows.
@@ -45,14 +45,14 @@ static FUNCTIONS: OnceLock<Option<ProviderFunctions>> = OnceLock::new();
 #[unsafe(no_mangle)]
 unsafe extern "C" fn OSSL_provider_init(
     core: *mut c_void,
-    given: *const Entry,
-    own: *mut *const Entry,
+    core_table: *const Dispatch,
+    provider_table: *mut *const Dispatch,
     state: *mut *mut c_void,
 ) -> c_int {
     // SAFETY: OpenSSL's arguments. Its functions are in libcrypto, which has loaded this library. The
     // methods live for ever.
     unsafe {
-        let library = Library::of((*given).function);
+        let library = SharedObject::of((*core_table).function);
         let functions = FUNCTIONS.get_or_init(|| ProviderFunctions::find(&library).ok());
         super::load(&super::PROVIDER);
         let methods = methods::load(&library, false);
@@ -62,7 +62,7 @@ unsafe extern "C" fn OSSL_provider_init(
         };
         (libcrypto.functions.RSA_set_default_method)(methods.rsa);
         (libcrypto.functions.EC_KEY_set_default_method)(methods.ec);
-        own.write(ENTRIES.0.as_ptr());
+        provider_table.write(DISPATCH_TABLE.0.as_ptr());
         state.write(core);
         1
     }
@@ -72,17 +72,19 @@ unsafe extern "C" fn OSSL_provider_init(
 ///
 /// # Safety
 /// Only OpenSSL calls it, with a list of parameters.
-unsafe extern "C" fn describe(_: *mut c_void, wanted: *mut Parameter) -> c_int {
+unsafe extern "C" fn describe(_: *mut c_void, wanted: *mut OsslParam) -> c_int {
     let Some(Some(functions)) = FUNCTIONS.get() else { return 0 };
     // SAFETY: the list is OpenSSL's, and so are the functions that read it and write to it.
     unsafe {
         for (name, text) in TEXTS {
-            let place = (functions.OSSL_PARAM_locate)(wanted, name.as_ptr());
-            if !place.is_null() && (functions.OSSL_PARAM_set_utf8_ptr)(place, text.as_ptr()) != 1 {
+            let parameter = (functions.OSSL_PARAM_locate)(wanted, name.as_ptr());
+            if !parameter.is_null()
+                && (functions.OSSL_PARAM_set_utf8_ptr)(parameter, text.as_ptr()) != 1
+            {
                 return 0;
             }
         }
-        let place = (functions.OSSL_PARAM_locate)(wanted, c"status".as_ptr());
-        if place.is_null() { 1 } else { (functions.OSSL_PARAM_set_int)(place, 1) }
+        let parameter = (functions.OSSL_PARAM_locate)(wanted, c"status".as_ptr());
+        if parameter.is_null() { 1 } else { (functions.OSSL_PARAM_set_int)(parameter, 1) }
     }
 }

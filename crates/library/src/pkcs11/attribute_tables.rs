@@ -12,7 +12,7 @@ use super::vendor::PARAMETER_SET;
 
 /// The use of an attribute.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Use {
+pub enum Access {
     /// It is in the template of `C_GenerateKey` or `C_GenerateKeyPair`.
     Generate,
     /// It is in the template of `C_CreateObject`.
@@ -26,10 +26,10 @@ pub enum Use {
 }
 
 /// An attribute with its signs.
-pub struct Row {
+pub struct KeyAttributeRow {
     pub attribute: CK_ATTRIBUTE_TYPE,
     name: &'static str,
-    pub signs: [&'static [u8; 9]; 5],
+    pub symbols: [&'static [u8; 9]; 5],
 }
 
 /// The name of an attribute, or its number if no library knows it.
@@ -40,10 +40,10 @@ pub fn name(attribute: CK_ATTRIBUTE_TYPE) -> String {
 
 macro_rules! rows {
     ($($name:ident $generate:literal $create:literal $unwrap:literal $derive:literal $read:literal)*) => {
-        &[$(Row {
+        &[$(KeyAttributeRow {
             attribute: $name,
             name: stringify!($name),
-            signs: [$generate, $create, $unwrap, $derive, $read],
+            symbols: [$generate, $create, $unwrap, $derive, $read],
         }),*]
     };
 }
@@ -51,7 +51,7 @@ macro_rules! rows {
 /// The attributes that all libraries treat alike. The kinds are: EC private and public, RSA private
 /// and public, AES, Triple DES, generic secret, ML-DSA private and public.
 #[rustfmt::skip]
-pub const COMMON: &[Row] = rows! {
+pub const COMMON: &[KeyAttributeRow] = rows! {
     //                    generate     create       unwrap       derive       read
     CKA_CLASS             b"+++++++++" b"!!!!!!!--" b"!-!-!!!--" b"----!!!--" b"vvvvvvvvv"
     CKA_KEY_TYPE          b"+++++++++" b"!!!!!!!--" b"!-!-!!!--" b"----!!!--" b"vvvvvvvvv"
@@ -80,7 +80,7 @@ pub const COMMON: &[Row] = rows! {
 
 /// The other attributes of AWS's clients, for the same kinds.
 #[rustfmt::skip]
-pub const AWS: &[Row] = rows! {
+pub const AWS: &[KeyAttributeRow] = rows! {
     //                    generate     create       unwrap       derive       read
     CKA_PRIVATE           b"111111111" b"1111111--" b"1-1-111--" b"----111--" b"vvvvvvvvv"
     CKA_ENCRYPT           b"-+-+++---" b"---+++---" b"----++---" b"----++---" b"---vvv---"
@@ -104,7 +104,7 @@ pub const AWS: &[Row] = rows! {
 
 /// The attributes that AWS's client 3 and Azure treat in another way.
 #[rustfmt::skip]
-pub const OLDER: &[Row] = rows! {
+pub const SDK_3_AND_AZURE: &[KeyAttributeRow] = rows! {
     //                 generate     create       unwrap       derive       read
     CKA_MODIFIABLE     b"1111111++" b"1111111--" b"1-1-111--" b"----111--" b"vvvvvvvvv"
     CKA_SENSITIVE      b"1-1-111+-" b"1-1-111--" b"1-1-111--" b"----111--" b"v-v-vvvv-"
@@ -114,7 +114,7 @@ pub const OLDER: &[Row] = rows! {
 
 /// The attributes that only AWS's client 3 treats so.
 #[rustfmt::skip]
-pub const OF_CLIENT_3: &[Row] = rows! {
+pub const SDK_3: &[KeyAttributeRow] = rows! {
     //                 generate     create       unwrap       derive       read
     CKA_ENCRYPT        b"-+-+++a--" b"---+++a--" b"----++a--" b"----++a--" b"---vvv---"
     CKA_DECRYPT        b"+-+-++a--" b"--+-++a--" b"--+-++a--" b"----++a--" b"--v-vv---"
@@ -122,14 +122,14 @@ pub const OF_CLIENT_3: &[Row] = rows! {
 
 /// `CKA_MODIFIABLE` if any value is accepted. Keys stay modifiable.
 #[rustfmt::skip]
-pub const ANY_MODIFIABLE: &[Row] = rows! {
+pub const ANY_MODIFIABLE: &[KeyAttributeRow] = rows! {
     //                 generate     create       unwrap       derive       read
     CKA_MODIFIABLE     b"iiiiiii++" b"iiiiiii--" b"i-i-iii--" b"----iii--" b"vvvvvvvvv"
 };
 
 /// The attributes that only Azure treats so. It doesn't keep all of them.
 #[rustfmt::skip]
-pub const OF_AZURE: &[Row] = rows! {
+pub const AZURE_ONLY: &[KeyAttributeRow] = rows! {
     //                 generate     create       unwrap       derive       read
     CKA_DERIVE         b"+0+0+++--" b"+0+0+++--" b"+-+-+++--" b"----+++--" b"vvvvvvv--"
     CKA_MODIFIABLE     b"1111111++" b"1111111--" b"1-1-111--" b"----111--" b"-------vv"
@@ -142,7 +142,7 @@ pub const OF_AZURE: &[Row] = rows! {
 
 /// The attributes that a plain token treats as the standard does, for the same kinds.
 #[rustfmt::skip]
-pub const PLAIN: &[Row] = rows! {
+pub const PLAIN: &[KeyAttributeRow] = rows! {
     //                      generate     create       unwrap       derive       read
     CKA_PRIVATE             b"+++++++11" b"+++++++--" b"+-+-+++--" b"----+++--" b"vvvvvvvvv"
     CKA_ENCRYPT             b"0+0++++--" b"0+0++++--" b"0-0-+++--" b"----+++--" b"-v-vvvv--"

@@ -8,9 +8,9 @@ use kmu_hsm::fault::Operation;
 use kmu_hsm::names::Handle;
 
 use super::call::Call;
-use super::kinds::Kind;
-use super::objects::{self, Value};
-use super::refusal::Outcome;
+use super::error::Result;
+use super::key_kind::KeyKind;
+use super::objects::{self, AttributeData};
 use super::secret_values::SecretValues;
 use super::template::{self, TemplateAttribute};
 use super::{certificates, new_keys, stored_objects};
@@ -21,7 +21,7 @@ pub fn read(
     call: Call<'_>,
     object: CK_OBJECT_HANDLE,
     attributes: &[(CK_ATTRIBUTE_TYPE, CK_ULONG)],
-) -> Outcome<Vec<Result<Value, CK_RV>>> {
+) -> Result<Vec<Result<AttributeData, CK_RV>>> {
     let handle = call.object(object)?;
     if StoredCertificate::has(handle) {
         let certificate = stored_objects::read(call, handle)?;
@@ -30,15 +30,15 @@ pub fn read(
     }
     call.send(Operation::Read, |request| {
         let key = request.describe_key(handle).into_result()?;
-        if Kind::of_key(&key).is_none() {
+        if KeyKind::of_key(&key).is_none() {
             return Err(CKR_KEY_HANDLE_INVALID.into());
         }
         let mut secrets = SecretValues::of(&key);
         let mut read =
-            |(attribute, room): &_| match objects::read(call.token.rules, &key, *attribute)? {
-                Value::Secret => {
-                    let value = secrets.read(request, *attribute, *room);
-                    value.map(Value::Known).ok_or(CKR_ATTRIBUTE_SENSITIVE)
+            |(attribute, capacity): &_| match objects::read(call.token.rules, &key, *attribute)? {
+                AttributeData::Secret => {
+                    let value = secrets.read(request, *attribute, *capacity);
+                    value.map(AttributeData::Known).ok_or(CKR_ATTRIBUTE_SENSITIVE)
                 }
                 known => Ok(known),
             };
@@ -50,15 +50,15 @@ pub fn read(
 pub fn set(
     call: Call<'_>,
     object: CK_OBJECT_HANDLE,
-    given: &[TemplateAttribute<'_>],
-) -> Outcome<()> {
+    template: &[TemplateAttribute<'_>],
+) -> Result<()> {
     let certificate = lock(&call.token.objects).find(object);
     if let Some(handle) = certificate.filter(|handle| StoredCertificate::has(*handle)) {
-        return stored_objects::change(call, handle, given);
+        return stored_objects::change(call, handle, template);
     }
     new_keys::check_edits(call)?;
     let handle = call.object(object)?;
-    if let [trusted @ TemplateAttribute { attribute: CKA_TRUSTED, .. }] = given
+    if let [trusted @ TemplateAttribute { attribute: CKA_TRUSTED, .. }] = template
         && call.token.is_officer()
     {
         return set_trust(call, handle, trusted.boolean()?);
@@ -66,13 +66,13 @@ pub fn set(
     call.update(Operation::Set, |request| {
         request.edit_key_with(handle, |key| {
             call.check_writable(key.token)?;
-            template::change(call.token.rules, key, given, false)
+            template::change(call.token.rules, key, template, false)
         })
     })
 }
 
 /// Sets `CKA_TRUSTED` of a token key, as the officer who is logged in.
-fn set_trust(call: Call<'_>, key: Handle, is_trusted: bool) -> Outcome<()> {
+fn set_trust(call: Call<'_>, key: Handle, is_trusted: bool) -> Result<()> {
     let value = if is_trusted { "1" } else { "0" };
     call.on_cluster(Operation::Set, |request| {
         Ok(request.change_attribute(key, Attribute::Trusted.number(), value).into_result()?)

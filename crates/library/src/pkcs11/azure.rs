@@ -6,7 +6,7 @@ use cryptoki_sys::*;
 use kmu_client::curve_of;
 use kmu_hsm::key::Key;
 
-use super::refusal::{Outcome, Refusal};
+use super::error::{Error, Result};
 use super::token::Token;
 
 /// The configuration file that each program needs its own copy of.
@@ -31,21 +31,21 @@ fn has_storage_url(content: &str) -> bool {
 }
 
 /// Checks that the library signs and verifies on the curve of a key.
-pub fn check_signing_curve(token: &Token, key: &Key) -> Outcome<()> {
+pub fn check_signing_curve(token: &Token, key: &Key) -> Result<()> {
     let is_other = curve_of(key).is_some_and(|curve| !SIGNING_CURVES.contains(&curve.nid));
     if token.rules.is_azure && is_other {
         let reason = "Azure's library signs and verifies only with P-256 and P-384";
-        return Err(Refusal::new(CKR_KEY_SIZE_RANGE, reason));
+        return Err(Error::new(CKR_KEY_SIZE_RANGE, reason));
     }
     Ok(())
 }
 
 /// Checks that the library allows ECDH on the curve of a key.
-pub fn check_ecdh_curve(token: &Token, key: &Key) -> Outcome<()> {
+pub fn check_ecdh_curve(token: &Token, key: &Key) -> Result<()> {
     let is_restricted = curve_of(key).is_some_and(|curve| matches!(curve.key_bits, 192 | 521));
     if token.rules.is_azure && token.client.fips_mode && is_restricted {
         let reason = "in FIPS mode, Azure's library has no ECDH with P-192 or P-521";
-        return Err(Refusal::new(CKR_KEY_SIZE_RANGE, reason));
+        return Err(Error::new(CKR_KEY_SIZE_RANGE, reason));
     }
     Ok(())
 }

@@ -8,9 +8,9 @@ use kmu_hsm::fault::Operation;
 use kmu_hsm::names::Handle;
 use kmu_hsm::{Admitted, FindKey, KeyTemplate};
 
+use super::error::{Error, Result};
 use super::key_check;
 use super::log::FRONTEND;
-use super::refusal::{Outcome, Refusal};
 use super::token::Token;
 
 /// A call of a function in a session.
@@ -31,8 +31,8 @@ impl Call<'_> {
     pub fn send<T>(
         self,
         operation: Operation,
-        run: impl FnOnce(&mut Admitted<'_>) -> Outcome<T>,
-    ) -> Outcome<T> {
+        run: impl FnOnce(&mut Admitted<'_>) -> Result<T>,
+    ) -> Result<T> {
         self.token.with(|session| run(&mut session.begin(request(self.function, operation))))
     }
 
@@ -41,8 +41,8 @@ impl Call<'_> {
     pub fn update<T>(
         self,
         operation: Operation,
-        run: impl FnOnce(&mut Admitted<'_>) -> Outcome<T>,
-    ) -> Outcome<T> {
+        run: impl FnOnce(&mut Admitted<'_>) -> Result<T>,
+    ) -> Result<T> {
         self.token.with(|session| update(session, request(self.function, operation), run))
     }
 
@@ -51,13 +51,13 @@ impl Call<'_> {
     pub fn on_cluster<T>(
         self,
         operation: Operation,
-        run: impl FnOnce(&mut Admitted<'_>) -> Outcome<T>,
-    ) -> Outcome<T> {
+        run: impl FnOnce(&mut Admitted<'_>) -> Result<T>,
+    ) -> Result<T> {
         self.token.with_user(|session| update(session, request(self.function, operation), run))
     }
 
     /// The key with this number.
-    pub fn object(self, number: CK_OBJECT_HANDLE) -> Outcome<Handle> {
+    pub fn object(self, number: CK_OBJECT_HANDLE) -> Result<Handle> {
         let found = lock(&self.token.objects).find(number);
         found.ok_or_else(|| CKR_KEY_HANDLE_INVALID.into())
     }
@@ -92,20 +92,20 @@ impl Call<'_> {
     }
 
     /// Checks that the session can make, change and delete such keys.
-    pub fn check_writable(self, token: bool) -> Outcome<()> {
-        if self.is_writable || !token && self.token.rules.makes_session_keys_anywhere {
+    pub fn check_writable(self, token: bool) -> Result<()> {
+        if self.is_writable || !token && self.token.rules.allows_read_only_session_keys {
             return Ok(());
         }
-        if self.token.rules.makes_session_keys_anywhere {
+        if self.token.rules.allows_read_only_session_keys {
             return Err(CKR_SESSION_READ_ONLY.into());
         }
         let reason = "open the session with CKF_RW_SESSION: CloudHSM makes no keys in others, not \
                       even session keys";
-        Err(Refusal::new(CKR_SESSION_READ_ONLY, reason))
+        Err(Error::new(CKR_SESSION_READ_ONLY, reason))
     }
 
     /// Checks that the session can make such a key.
-    pub fn check_new(self, key: &KeyTemplate) -> Outcome<()> {
+    pub fn check_new(self, key: &KeyTemplate) -> Result<()> {
         self.check_writable(key.token)?;
         let needs_login = key.token || key.booleans.has(Attribute::Private);
         if needs_login { key_check::check_user(self.token) } else { Ok(()) }
@@ -113,28 +113,28 @@ impl Call<'_> {
 }
 
 /// Begins an operation, unless one of its kind is running.
-pub fn begin<T>(place: &mut Option<T>, new: impl FnOnce() -> Outcome<T>) -> Outcome<()> {
-    if place.is_some() {
+pub fn begin<T>(operation: &mut Option<T>, new: impl FnOnce() -> Result<T>) -> Result<()> {
+    if operation.is_some() {
         return Err(CKR_OPERATION_ACTIVE.into());
     }
-    *place = Some(new()?);
+    *operation = Some(new()?);
     Ok(())
 }
 
 /// The running operation.
-pub fn running<T>(place: &mut Option<T>) -> Outcome<&mut T> {
-    place.as_mut().ok_or_else(|| CKR_OPERATION_NOT_INITIALIZED.into())
+pub fn running<T>(operation: &mut Option<T>) -> Result<&mut T> {
+    operation.as_mut().ok_or_else(|| CKR_OPERATION_NOT_INITIALIZED.into())
 }
 
 /// Ends the running operation.
-pub fn end<T>(place: &mut Option<T>) -> Outcome<T> {
-    place.take().ok_or_else(|| CKR_OPERATION_NOT_INITIALIZED.into())
+pub fn end<T>(operation: &mut Option<T>) -> Result<T> {
+    operation.take().ok_or_else(|| CKR_OPERATION_NOT_INITIALIZED.into())
 }
 
 /// Refuses a function for all data at once after a first part. The real library gives a wrong
 /// result here.
-pub fn check_order(is_wrong: bool) -> Outcome<()> {
+pub fn check_order(is_wrong: bool) -> Result<()> {
     let reason =
         "some data came in parts already: end with the function whose name ends with Final";
-    if is_wrong { Err(Refusal::new(CKR_OPERATION_ACTIVE, reason)) } else { Ok(()) }
+    if is_wrong { Err(Error::new(CKR_OPERATION_ACTIVE, reason)) } else { Ok(()) }
 }

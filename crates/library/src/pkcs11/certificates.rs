@@ -6,18 +6,18 @@ use kmu_hsm::crypto::signature::Hash;
 use kmu_hsm::names::Handle;
 
 use super::attribute_tables;
-use super::objects::Value;
-use super::refusal::{Outcome, Refusal};
+use super::error::{Error, Result};
+use super::objects::AttributeData;
 use super::rules::Rules;
 use super::template::{self, TemplateAttribute};
 
 /// An attribute with its sign as in `attribute_tables`, and the maximum length of its value.
-pub type Row = (CK_ATTRIBUTE_TYPE, u8, usize);
+pub type ObjectAttributeRow = (CK_ATTRIBUTE_TYPE, u8, usize);
 
 /// The attributes of a certificate. On a plain token, booleans and the category can have any value;
 /// in Azure's library, all of them except `CKA_PRIVATE` can.
 /// An object that hasn't stored one of them has CloudHSM's.
-const CERTIFICATE: [Row; 19] = [
+const CERTIFICATE: [ObjectAttributeRow; 19] = [
     (CKA_CLASS, b'!', 8),
     (CKA_CERTIFICATE_TYPE, b'!', 8),
     (CKA_VALUE, b'!', 32 << 10),
@@ -40,7 +40,7 @@ const CERTIFICATE: [Row; 19] = [
 ];
 
 /// The attributes of a data object.
-const DATA: [Row; 10] = [
+const DATA: [ObjectAttributeRow; 10] = [
     (CKA_CLASS, b'!', 8),
     (CKA_TOKEN, b'0', 1),
     (CKA_PRIVATE, b'0', 1),
@@ -54,7 +54,7 @@ const DATA: [Row; 10] = [
 ];
 
 /// Marks the handles of objects that end with their session.
-const OF_SESSION: u64 = 0b11 << 48;
+const SESSION_FLAG: u64 = 0b11 << 48;
 
 /// Certificates and data objects that end with their session.
 #[derive(Default)]
@@ -82,7 +82,7 @@ impl SessionObjects {
     /// Adds one to a session.
     pub fn add(&mut self, session: CK_SESSION_HANDLE, attributes: &[(u32, &[u8])]) -> Handle {
         self.last += 1;
-        let handle = Handle(OF_SESSION | self.last);
+        let handle = Handle(SESSION_FLAG | self.last);
         let mut object = StoredCertificate { handle, attributes: Vec::new() };
         object.edit(attributes);
         self.all.push((session, object));
@@ -90,33 +90,33 @@ impl SessionObjects {
     }
 
     /// The one with a handle.
-    pub fn find(&self, handle: Handle) -> Outcome<&StoredCertificate> {
-        Ok(&self.all[self.place(handle)?].1)
+    pub fn find(&self, handle: Handle) -> Result<&StoredCertificate> {
+        Ok(&self.all[self.index(handle)?].1)
     }
 
     /// Changes the attributes of one.
-    pub fn edit(&mut self, handle: Handle, attributes: &[(u32, &[u8])]) -> Outcome<()> {
-        let place = self.place(handle)?;
-        self.all[place].1.edit(attributes);
+    pub fn edit(&mut self, handle: Handle, attributes: &[(u32, &[u8])]) -> Result<()> {
+        let index = self.index(handle)?;
+        self.all[index].1.edit(attributes);
         Ok(())
     }
 
     /// Deletes one.
-    pub fn delete(&mut self, handle: Handle) -> Outcome<()> {
-        self.all.remove(self.place(handle)?);
+    pub fn delete(&mut self, handle: Handle) -> Result<()> {
+        self.all.remove(self.index(handle)?);
         Ok(())
     }
 
     /// The place of a handle. They ascend.
-    fn place(&self, handle: Handle) -> Outcome<usize> {
-        let place = self.all.binary_search_by_key(&handle.0, |(_, object)| object.handle.0);
-        place.map_err(|_| CKR_KEY_HANDLE_INVALID.into())
+    fn index(&self, handle: Handle) -> Result<usize> {
+        let index = self.all.binary_search_by_key(&handle.0, |(_, object)| object.handle.0);
+        index.map_err(|_| CKR_KEY_HANDLE_INVALID.into())
     }
 }
 
 /// Whether an object ends with its session.
-pub fn is_of_session(handle: Handle) -> bool {
-    handle.0 & OF_SESSION == OF_SESSION
+pub fn is_session_object(handle: Handle) -> bool {
+    handle.0 & SESSION_FLAG == SESSION_FLAG
 }
 
 /// Whether a class is that of certificates or, on a plain token, of data objects.
@@ -127,14 +127,14 @@ pub fn is_class(rules: &Rules, class: &TemplateAttribute<'_>) -> bool {
     }
 }
 
-pub fn rows(class: CK_OBJECT_CLASS) -> &'static [Row] {
+pub fn rows(class: CK_OBJECT_CLASS) -> &'static [ObjectAttributeRow] {
     if class == CKO_DATA { &DATA } else { &CERTIFICATE }
 }
 
 /// The value that an object has stored for an attribute.
 pub fn stored(certificate: &StoredCertificate, attribute: CK_ATTRIBUTE_TYPE) -> Option<&[u8]> {
-    let is_it = |(number, _): &&(u32, _)| CK_ATTRIBUTE_TYPE::from(*number) == attribute;
-    certificate.attributes.iter().find(is_it).map(|(_, value)| value.as_slice())
+    let is_match = |(number, _): &&(u32, _)| CK_ATTRIBUTE_TYPE::from(*number) == attribute;
+    certificate.attributes.iter().find(is_match).map(|(_, value)| value.as_slice())
 }
 
 /// Data objects have stored their class, certificates haven't.
@@ -144,73 +144,77 @@ pub fn class(certificate: &StoredCertificate) -> CK_OBJECT_CLASS {
 
 /// Whether a boolean attribute is `CK_TRUE`.
 pub fn is_set(certificate: &StoredCertificate, attribute: CK_ATTRIBUTE_TYPE) -> bool {
-    matches!(read(certificate, attribute), Ok(Value::Known(value)) if value == [CK_TRUE])
+    matches!(read(certificate, attribute), Ok(AttributeData::Known(value)) if value == [CK_TRUE])
 }
 
 /// The value of an attribute.
-pub fn read(certificate: &StoredCertificate, attribute: CK_ATTRIBUTE_TYPE) -> Result<Value, CK_RV> {
+pub fn read(
+    certificate: &StoredCertificate,
+    attribute: CK_ATTRIBUTE_TYPE,
+) -> Result<AttributeData, CK_RV> {
     let number = |number: CK_ULONG| number.to_ne_bytes().to_vec();
     let class = class(certificate);
     let row = rows(class).iter().find(|(known, ..)| *known == attribute);
-    let (_, sign, length) = row.ok_or(CKR_ATTRIBUTE_TYPE_INVALID)?;
+    let (_, symbol, length) = row.ok_or(CKR_ATTRIBUTE_TYPE_INVALID)?;
     let value = stored(certificate, attribute);
-    Ok(match (attribute, sign, value) {
-        (CKA_CLASS, ..) => Value::Known(number(class)),
-        (CKA_CERTIFICATE_TYPE, ..) => Value::Known(number(CKC_X_509)),
+    Ok(match (attribute, symbol, value) {
+        (CKA_CLASS, ..) => AttributeData::Known(number(class)),
+        (CKA_CERTIFICATE_TYPE, ..) => AttributeData::Known(number(CKC_X_509)),
         (CKA_CHECK_VALUE, ..) => {
             let value = stored(certificate, CKA_VALUE).unwrap_or_default();
-            Value::Known(Hash::Sha1.of(value)[..3].to_vec())
+            AttributeData::Known(Hash::Sha1.of(value)[..3].to_vec())
         }
-        (.., Some(value)) => Value::Known(value.to_vec()),
-        (_, b'1', _) => Value::of(true),
-        (_, b'0', _) => Value::Known(vec![0; *length]),
-        _ => Value::Known(Vec::new()),
+        (.., Some(value)) => AttributeData::Known(value.to_vec()),
+        (_, b'1', _) => AttributeData::of(true),
+        (_, b'0', _) => AttributeData::Known(vec![0; *length]),
+        _ => AttributeData::Known(Vec::new()),
     })
 }
 
 /// The attributes of a template that an object stores.
-pub fn kept<'a>(
+pub fn attributes_to_store<'a>(
     class: CK_OBJECT_CLASS,
     template: &[TemplateAttribute<'a>],
     rules: &Rules,
-) -> Outcome<Vec<(u32, &'a [u8])>> {
-    let mut kept = Vec::new();
-    for (at, given) in template.iter().enumerate() {
+) -> Result<Vec<(u32, &'a [u8])>> {
+    let mut attributes = Vec::new();
+    for (at, entry) in template.iter().enumerate() {
         if rules.is_standard {
-            template::check_repetition(rules, &template[..at], given)?;
-            if template::find(&template[..at], given.attribute).is_some() {
+            template::check_repetition(rules, &template[..at], entry)?;
+            if template::find(&template[..at], entry.attribute).is_some() {
                 continue;
             }
         }
         let refused = |code, reason: &str| {
-            Refusal::new(code, format!("{} {reason}", attribute_tables::name(given.attribute)))
+            Error::new(code, format!("{} {reason}", attribute_tables::name(entry.attribute)))
         };
-        let row = rows(class).iter().find(|(known, ..)| *known == given.attribute);
-        let Some((attribute, sign, most)) = row else {
+        let row = rows(class).iter().find(|(known, ..)| *known == entry.attribute);
+        let Some((attribute, symbol, max_length)) = row else {
             let reason = "doesn't belong to such an object";
             return Err(refused(CKR_ATTRIBUTE_TYPE_INVALID, reason));
         };
         let takes_any = rules.is_standard || rules.is_azure && *attribute != CKA_PRIVATE;
-        let is_free = takes_any && matches!(sign, b'0' | b'1') && given.value.len() == *most;
+        let is_free =
+            takes_any && matches!(symbol, b'0' | b'1') && entry.value.len() == *max_length;
         // Azure stores certificates outside the HSM, and its sample has an ID of 256 bytes.
         let is_long = rules.is_azure && matches!(*attribute, CKA_ID | CKA_LABEL);
-        let most = if is_long { &(32 << 10) } else { most };
-        let is_boolean = *most == 1;
-        let fits = match sign {
-            b'0' if is_free && !is_boolean => given.number()? <= 3,
-            b'1' | b'0' if takes_any && is_boolean => given.boolean().is_ok(),
-            b'1' => given.boolean()?,
-            b'0' => given.value.iter().all(|byte| *byte == 0),
+        let max_length = if is_long { &(32 << 10) } else { max_length };
+        let is_boolean = *max_length == 1;
+        let fits = match symbol {
+            b'0' if is_free && !is_boolean => entry.number()? <= 3,
+            b'1' | b'0' if takes_any && is_boolean => entry.boolean().is_ok(),
+            b'1' => entry.boolean()?,
+            b'0' => entry.value.iter().all(|byte| *byte == 0),
             b'r' => {
                 return Err(refused(CKR_ATTRIBUTE_READ_ONLY, "is computed: leave it out"));
             }
             _ => true,
         };
         let fits = fits
-            && given.value.len() <= *most
+            && entry.value.len() <= *max_length
             && match *attribute {
-                CKA_CLASS => given.number()? == class,
-                CKA_CERTIFICATE_TYPE => given.number()? == CKC_X_509,
+                CKA_CLASS => entry.number()? == class,
+                CKA_CERTIFICATE_TYPE => entry.number()? == CKC_X_509,
                 _ => true,
             };
         if !fits {
@@ -221,12 +225,12 @@ pub fn kept<'a>(
             CKA_CLASS => class == CKO_CERTIFICATE,
             attribute => attribute == CKA_CERTIFICATE_TYPE,
         };
-        if (is_free || matches!(sign, b'+' | b'!')) && !is_implied {
-            let value = if is_boolean { template::boolean(given.boolean()?) } else { given.value };
-            kept.push((u32::try_from(*attribute).unwrap_or(u32::MAX), value));
+        if (is_free || matches!(symbol, b'+' | b'!')) && !is_implied {
+            let value = if is_boolean { template::boolean(entry.boolean()?) } else { entry.value };
+            attributes.push((u32::try_from(*attribute).unwrap_or(u32::MAX), value));
         }
     }
-    Ok(kept)
+    Ok(attributes)
 }
 
 #[cfg(test)]

@@ -6,12 +6,12 @@
 
 use cryptoki_sys::*;
 
-use super::attribute_tables::Use;
+use super::attribute_tables::Access;
 
 /// The defaults of a library.
-pub struct Defaults(&'static [&'static [Row]]);
+pub struct Defaults(&'static [&'static [DefaultsRow]]);
 
-type Row = (CK_ATTRIBUTE_TYPE, &'static [u8; 5]);
+type DefaultsRow = (CK_ATTRIBUTE_TYPE, &'static [u8; 5]);
 
 /// The classes, in the order of the signs.
 const CLASSES: [CK_OBJECT_CLASS; 5] =
@@ -19,7 +19,7 @@ const CLASSES: [CK_OBJECT_CLASS; 5] =
 
 /// The defaults of PKCS#11 2.40, for public, private and secret keys, certificates and data objects.
 #[rustfmt::skip]
-pub const OF_STANDARD: Defaults = Defaults(&[&[
+pub const STANDARD: Defaults = Defaults(&[&[
     (CKA_TOKEN,       b"00000"),
     (CKA_MODIFIABLE,  b"11111"),
     (CKA_COPYABLE,    b"11111"),
@@ -39,13 +39,13 @@ pub const OF_STANDARD: Defaults = Defaults(&[&[
 ]]);
 
 /// The defaults of AWS's libraries. Their certificates have only one value for each attribute.
-pub const OF_CLOUDHSM: Defaults = Defaults(&[CLOUDHSM_KEYS]);
+pub const CLOUDHSM: Defaults = Defaults(&[CLOUDHSM_KEYS]);
 
 /// The defaults of Azure's library.
-pub const OF_AZURE: Defaults = Defaults(&[CLOUDHSM_KEYS, &[(CKA_COPYABLE, b"---1-")]]);
+pub const AZURE: Defaults = Defaults(&[CLOUDHSM_KEYS, &[(CKA_COPYABLE, b"---1-")]]);
 
 #[rustfmt::skip]
-const CLOUDHSM_KEYS: &[Row] = &[
+const CLOUDHSM_KEYS: &[DefaultsRow] = &[
     (CKA_TOKEN,       b"000--"),
     (CKA_MODIFIABLE,  b"111--"),
     (CKA_DESTROYABLE, b"111--"),
@@ -61,17 +61,17 @@ impl Defaults {
     pub fn of(
         &self,
         class: CK_OBJECT_CLASS,
-        what: Use,
+        access: Access,
         can_have: impl Fn(CK_ATTRIBUTE_TYPE) -> bool,
     ) -> impl Iterator<Item = (CK_ATTRIBUTE_TYPE, bool)> {
         let column = CLASSES.iter().position(|known| *known == class);
-        self.0.iter().copied().flatten().filter_map(move |(attribute, signs)| {
-            let value = match signs[column?] {
+        self.0.iter().copied().flatten().filter_map(move |(attribute, symbols)| {
+            let value = match symbols[column?] {
                 b'-' => return None,
                 b'+' => can_have(*attribute),
-                b'g' => what == Use::Generate,
-                b'u' => what == Use::Unwrap,
-                sign => sign == b'1',
+                b'g' => access == Access::Generate,
+                b'u' => access == Access::Unwrap,
+                symbol => symbol == b'1',
             };
             Some((*attribute, value))
         })

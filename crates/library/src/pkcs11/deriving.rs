@@ -12,13 +12,13 @@ use kmu_hsm::key::{Class, Key, KeyType};
 use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;
 
-use super::attribute_tables::Use;
+use super::attribute_tables::Access;
 use super::call::Call;
-use super::kinds::Kind;
+use super::error::{Error, Result};
+use super::key_kind::KeyKind;
 use super::mechanisms::{self, Signs};
 use super::new_keys::{self, kind_of};
 use super::parameter::{self, Parameter, RequestedMechanism, invalid};
-use super::refusal::{Outcome, Refusal};
 use super::template::{self, TemplateAttribute};
 use super::token::Token;
 use super::vendor;
@@ -30,25 +30,28 @@ pub fn derive_key(
     keys: &mut Vec<Handle>,
     mechanism: &RequestedMechanism<'_>,
     base: CK_OBJECT_HANDLE,
-    given: &[TemplateAttribute<'_>],
-) -> Outcome<CK_OBJECT_HANDLE> {
+    template: &[TemplateAttribute<'_>],
+) -> Result<CK_OBJECT_HANDLE> {
     key_check::check_login(call.token)?;
     let row = call.token.rules.mechanism(mechanism, Attribute::Derive)?;
     let base = call.object(base)?;
-    let kind = kind_of(call.token.rules, given)?;
+    let kind = kind_of(call.token.rules, template)?;
     let (class, key_type) = kind.class_and_type();
     if class != Class::Secret {
         let reason = "only secret keys can be derived";
-        return Err(Refusal::new(CKR_ATTRIBUTE_VALUE_INVALID, reason));
+        return Err(Error::new(CKR_ATTRIBUTE_VALUE_INVALID, reason));
     }
-    let key = template::read(call.token.rules, Use::Derive, kind, given)?;
+    let key = template::read(call.token.rules, Access::Derive, kind, template)?;
     call.check_new(&key)?;
-    let is_whole = template::find(given, CKA_VALUE_LEN).is_none() && kind != Kind::Des3;
-    let length =
-        if is_whole { None } else { Some(new_keys::length(call.token, given, key_type)? as usize) };
+    let is_whole = template::find(template, CKA_VALUE_LEN).is_none() && kind != KeyKind::Des3;
+    let length = if is_whole {
+        None
+    } else {
+        Some(new_keys::length(call.token, template, key_type)? as usize)
+    };
     let mut derivation = derivation(call.token, mechanism)?;
-    if is_whole && kind == Kind::Aes && !matches!(derivation, Derivation::Ecdh { .. }) {
-        return Err(Refusal::new(CKR_TEMPLATE_INCOMPLETE, "CKA_VALUE_LEN is missing"));
+    if is_whole && kind == KeyKind::Aes && !matches!(derivation, Derivation::Ecdh { .. }) {
+        return Err(Error::new(CKR_TEMPLATE_INCOMPLETE, "CKA_VALUE_LEN is missing"));
     }
     let handle = call.update(Operation::Create, |request| {
         let fits = |key: &Key| match (&derivation, key.key_type) {
@@ -60,33 +63,33 @@ pub fn derive_key(
             _ => false,
         };
         let ability = (row, Attribute::Derive);
-        let own = key_check::check_key_with(call.token, request, base, ability, fits)?;
-        azure::check_ecdh_curve(call.token, &own)?;
+        let base_key = key_check::check_key_with(call.token, request, base, ability, fits)?;
+        azure::check_ecdh_curve(call.token, &base_key)?;
         if let Derivation::Ecdh { point, .. } = &mut derivation
-            && let Some(curve) = curve_of(&own)
+            && let Some(curve) = curve_of(&base_key)
         {
             *point = raw_point(curve, point).to_vec();
         }
         // Without a length, ECDH gives the whole secret, which is half a point, or the longest AES key
         // in it.
-        let whole = own.modulus.len() / 2;
+        let whole = base_key.modulus.len() / 2;
         let length =
-            length.unwrap_or(if kind == Kind::Aes { whole.min(32) / 8 * 8 } else { whole });
+            length.unwrap_or(if kind == KeyKind::Aes { whole.min(32) / 8 * 8 } else { whole });
         let derived = request.derive_key(base, &derivation, key_type, length, &key);
         derived.into_result().map_err(|status| match status.code {
             ReturnCode::DUPLICATE_KEY_ID => status.into(),
-            _ => Refusal::from(status).for_invalid_value(CKR_MECHANISM_PARAM_INVALID),
+            _ => Error::from(status).for_invalid_value(CKR_MECHANISM_PARAM_INVALID),
         })
     })?;
     Ok(call.created(keys, handle, key.token))
 }
 
-fn derivation(token: &Token, mechanism: &RequestedMechanism<'_>) -> Outcome<Derivation> {
+fn derivation(token: &Token, mechanism: &RequestedMechanism<'_>) -> Result<Derivation> {
     match &mechanism.parameter {
         Parameter::Ecdh { function, shared_info, point } => {
             // The standard's numbers of X9.63 are 2 for SHA-1, and from 5 on for the others.
             let hash = match function & !vendor::KDF {
-                CKD_NULL if token.gives_shared_secrets => None,
+                CKD_NULL if token.reveals_shared_secrets => None,
                 CKD_NULL => {
                     return Err(invalid(
                         "CKD_NULL must be allowed: run configure-pkcs11 \
@@ -117,26 +120,26 @@ fn derivation(token: &Token, mechanism: &RequestedMechanism<'_>) -> Outcome<Deri
 
 /// The input of a counter function. In older headers, the parts have other numbers and a fixed
 /// order.
-fn counter_input(given: &[(CK_ULONG, &[u8])]) -> Outcome<Vec<CounterInput>> {
-    let counter = |value: &[u8]| Ok::<_, Refusal>(CounterInput::Counter(width(value)?));
+fn counter_input(parts: &[(CK_ULONG, &[u8])]) -> Result<Vec<CounterInput>> {
+    let counter = |value: &[u8]| Ok::<_, Error>(CounterInput::Counter(width(value)?));
     let length = |value: &[u8]| match parameter::split_number(value) {
         Some((CK_SP800_108_DKM_LENGTH_SUM_OF_KEYS, format)) => {
             Ok(CounterInput::Length(width(format)?))
         }
         _ => Err(invalid("dkmLengthMethod must be 1, the sum of the keys")),
     };
-    if given.iter().any(|(number, _)| *number == CK_SP800_108_ITERATION_VARIABLE) {
+    if parts.iter().any(|(number, _)| *number == CK_SP800_108_ITERATION_VARIABLE) {
         let part = |(number, value): &(CK_ULONG, &[u8])| match *number {
             CK_SP800_108_ITERATION_VARIABLE => counter(value),
             CK_SP800_108_DKM_LENGTH => length(value),
             CK_SP800_108_BYTE_ARRAY => Ok(CounterInput::Bytes(value.to_vec())),
             _ => Err(invalid("a part of pDataParams has an unknown type")),
         };
-        return given.iter().map(part).collect();
+        return parts.iter().map(part).collect();
     }
-    let find = |wanted| given.iter().find(|(number, _)| *number == wanted).map(|(_, value)| *value);
+    let find = |wanted| parts.iter().find(|(number, _)| *number == wanted).map(|(_, value)| *value);
     let known = vendor::COUNTER_FORMAT..=vendor::BYTE_ARRAY;
-    if given.iter().any(|(number, _)| !known.contains(number)) {
+    if parts.iter().any(|(number, _)| !known.contains(number)) {
         return Err(invalid("a part of pDataParams has an unknown type"));
     }
     let missing = || invalid("pDataParams must have a counter");
@@ -156,7 +159,7 @@ fn counter_input(given: &[(CK_ULONG, &[u8])]) -> Outcome<Vec<CounterInput>> {
 
 /// The width of a number, in bytes. The standard's format has `bLittleEndian` in front of it, which
 /// is one byte in the place of a number.
-fn width(format: &[u8]) -> Outcome<usize> {
+fn width(format: &[u8]) -> Result<usize> {
     let bits = match (parameter::numbers(format), parameter::numbers(format)) {
         (Some([bits]), _) => bits,
         (_, Some([flag, bits])) if flag.to_ne_bytes()[0] == CK_FALSE => bits,

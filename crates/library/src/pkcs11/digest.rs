@@ -6,34 +6,34 @@ use kmu_hsm::fault::Operation;
 use kmu_hsm::key::Class;
 
 use super::call::{Call, check_order};
+use super::error::Result;
 use super::parameter::RequestedMechanism;
-use super::refusal::Outcome;
 
 /// A digest that is being made.
-pub struct Digest {
+pub struct DigestOperation {
     /// The data so far.
     hasher: Hasher,
     /// The length of the digest, in bytes.
     length: usize,
     /// Whether a part of the data was given.
-    is_begun: bool,
+    has_parts: bool,
 }
 
-impl Digest {
-    pub fn begin(call: Call<'_>, mechanism: &RequestedMechanism<'_>) -> Outcome<Self> {
-        mechanism.check_nothing()?;
+impl DigestOperation {
+    pub fn begin(call: Call<'_>, mechanism: &RequestedMechanism<'_>) -> Result<Self> {
+        mechanism.check_no_parameter()?;
         let row = mechanism.row.filter(|row| call.token.rules.has(row));
         let hash = row.and_then(|row| row.digests).ok_or(CKR_MECHANISM_INVALID)?;
-        Ok(Self { hasher: hash.begin(), length: hash.length(), is_begun: false })
+        Ok(Self { hasher: hash.begin(), length: hash.length(), has_parts: false })
     }
 
     pub fn update(&mut self, part: &[u8]) {
-        self.is_begun = true;
+        self.has_parts = true;
         self.hasher.update(part);
     }
 
     /// Adds the value of a key. Only a plain token does that.
-    pub fn add_key(&mut self, call: Call<'_>, key: CK_OBJECT_HANDLE) -> Outcome<()> {
+    pub fn add_key(&mut self, call: Call<'_>, key: CK_OBJECT_HANDLE) -> Result<()> {
         let handle = call.object(key)?;
         let value = call.send(Operation::Use, |request| {
             let key = request.describe_key(handle).into_result()?;
@@ -47,8 +47,8 @@ impl Digest {
     }
 
     /// The length of the digest, in bytes. With `is_all`, all data come at once.
-    pub fn length(&self, is_all: bool) -> Outcome<usize> {
-        check_order(is_all && self.is_begun)?;
+    pub fn length(&self, is_all: bool) -> Result<usize> {
+        check_order(is_all && self.has_parts)?;
         Ok(self.length)
     }
 

@@ -10,9 +10,9 @@ use kmu_hsm::crypto::curve::ED25519;
 use kmu_hsm::key::Key;
 use kmu_hsm::{KeyMaterial, KeyTemplate};
 
+use super::error::Result;
 use super::extra_attributes;
-use super::kinds::Kind;
-use super::refusal::Outcome;
+use super::key_kind::KeyKind;
 use super::template_attribute::{TemplateAttribute, find};
 
 /// The curve's name as a DER PrintableString, which programs may give for its object identifier.
@@ -27,9 +27,9 @@ pub fn has_standard_form(key: &Key) -> bool {
 }
 
 /// Gives a new key the standard's form, with the curve's name as the template has it.
-pub fn give_standard_form(key: &mut KeyTemplate, given: &[TemplateAttribute<'_>]) -> Outcome<()> {
+pub fn set_standard_form(key: &mut KeyTemplate, template: &[TemplateAttribute<'_>]) -> Result<()> {
     let identifier = curve_oid(&ED25519);
-    let name = match find(given, CKA_EC_PARAMS) {
+    let name = match find(template, CKA_EC_PARAMS) {
         Some(name) if name.value == NAME || name.value == identifier => name.value,
         Some(name) => return Err(name.invalid("Ed25519: there is no other Edwards curve")),
         None => &identifier,
@@ -42,15 +42,15 @@ pub fn give_standard_form(key: &mut KeyTemplate, given: &[TemplateAttribute<'_>]
 /// The key in the template of `C_CreateObject`. A point is bare, or in a DER OCTET STRING.
 pub fn key_from(
     client: &Client,
-    kind: Kind,
-    given: &[TemplateAttribute<'_>],
-) -> Outcome<KeyMaterial> {
-    let attribute = if kind == Kind::EdPublic { CKA_EC_POINT } else { CKA_VALUE };
-    let given = find(given, attribute).ok_or(CKR_TEMPLATE_INCOMPLETE)?;
-    let value = match given.value {
+    kind: KeyKind,
+    template: &[TemplateAttribute<'_>],
+) -> Result<KeyMaterial> {
+    let attribute = if kind == KeyKind::EdPublic { CKA_EC_POINT } else { CKA_VALUE };
+    let entry = find(template, attribute).ok_or(CKR_TEMPLATE_INCOMPLETE)?;
+    let value = match entry.value {
         value if value.len() == LENGTH => value,
-        [0x04, 0x20, point @ ..] if point.len() == LENGTH && kind == Kind::EdPublic => point,
-        _ => return Err(given.invalid("32 bytes long")),
+        [0x04, 0x20, point @ ..] if point.len() == LENGTH && kind == KeyKind::EdPublic => point,
+        _ => return Err(entry.invalid("32 bytes long")),
     };
     let name = curve_oid(&ED25519);
     let get = |number: u32| Some(if number == CKA_EC_PARAMS as u32 { &name[..] } else { value });

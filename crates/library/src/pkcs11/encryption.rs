@@ -10,21 +10,21 @@ use kmu_hsm::return_code::ReturnCode;
 use zeroize::Zeroizing;
 
 use super::call::{Call, check_order, running};
+use super::context_login::ContextLogin;
+use super::error::{Error, Result};
 use super::key_check;
 use super::mechanisms::{Encrypts, MAX_DATA, Mechanism};
-use super::parameter::{self, Oaep, Parameter, RequestedMechanism, invalid};
-use super::refusal::{Outcome, Refusal};
+use super::parameter::{self, OaepParameters, Parameter, RequestedMechanism, invalid};
 use super::rules::Rules;
-use super::second_login::SecondLogin;
 use super::token::Token;
 use super::wrapping::wrap_mechanism;
 
 /// The length of an initialization vector of AES-GCM, in bytes.
-pub const GCM_VECTOR_LENGTH: usize = 12;
+pub const GCM_IV_LENGTH: usize = 12;
 
 /// The data of a call.
 #[derive(Clone, Copy)]
-pub enum Data<'a> {
+pub enum Chunk<'a> {
     /// All data at once.
     All(&'a [u8]),
     /// A part of them.
@@ -33,7 +33,7 @@ pub enum Data<'a> {
     End,
 }
 
-impl<'a> Data<'a> {
+impl<'a> Chunk<'a> {
     fn bytes(self) -> &'a [u8] {
         match self {
             Self::All(bytes) | Self::Part(bytes) => bytes,
@@ -43,42 +43,42 @@ impl<'a> Data<'a> {
 }
 
 /// The result for a program's buffer.
-pub enum Output {
+pub enum BufferOutput {
     /// The data, which fit.
     Data(Vec<u8>),
     /// The same for decrypted data, which are wiped afterwards.
     Secret(Zeroizing<Vec<u8>>),
     /// The number of bytes that the buffer must have.
-    Room(usize),
+    RequiredLength(usize),
 }
 
 /// Data that are being encrypted or decrypted.
-pub struct Encryption {
+pub struct CipherOperation {
     direction: Direction,
     /// `None` after the end of the data.
-    work: Option<kmu_hsm::Encryption>,
+    cipher: Option<kmu_hsm::Encryption>,
     key: Handle,
     /// The mechanism, and the attribute of the key that allows the operation.
-    use_: (&'static Mechanism, Attribute),
+    usage: (&'static Mechanism, Attribute),
     /// A result that was too long for the program's buffer, and the digest of its data.
-    ready: Option<(Zeroizing<Vec<u8>>, Vec<u8>)>,
+    pending: Option<(Zeroizing<Vec<u8>>, Vec<u8>)>,
     /// Whether a part of the data was given.
-    is_begun: bool,
+    has_parts: bool,
     /// The limit for the data of a call, in bytes.
     limit: usize,
     /// The length of an RSA key's modulus, in bytes.
     modulus: usize,
-    pub second_login: SecondLogin,
+    pub context_login: ContextLogin,
 }
 
-impl Encryption {
+impl CipherOperation {
     /// Begins to encrypt or decrypt. Also returns the initialization vector, if the HSM has drawn it.
     pub fn begin(
         call: Call<'_>,
         mechanism: &RequestedMechanism<'_>,
         key: CK_OBJECT_HANDLE,
         direction: Direction,
-    ) -> Outcome<(Self, Option<Vec<u8>>)> {
+    ) -> Result<(Self, Option<Vec<u8>>)> {
         let ability = match direction {
             Direction::Encrypt => Attribute::Encrypt,
             Direction::Decrypt => Attribute::Decrypt,
@@ -87,96 +87,99 @@ impl Encryption {
         let handle = call.object(key)?;
         let row = call.token.rules.mechanism(mechanism, ability)?;
         let scheme = cipher_scheme(call.token, mechanism, row, direction)?;
-        let drawn = match (&scheme, direction) {
-            (CipherScheme::Gcm { vector, .. }, Direction::Encrypt) => {
-                (!call.token.rules.takes_vectors).then(|| vector.clone())
+        let generated_iv = match (&scheme, direction) {
+            (CipherScheme::Gcm { vector: iv, .. }, Direction::Encrypt) => {
+                (!call.token.rules.accepts_ivs).then(|| iv.clone())
             }
             _ => None,
         };
         let begun = call.send(Operation::Read, |request| {
-            let use_ = (row, ability);
-            let key = key_check::check_key(call.token, request, handle, use_)?;
+            let usage = (row, ability);
+            let key = key_check::check_key(call.token, request, handle, usage)?;
             let begun = request.begin_encryption(handle, scheme.clone(), direction);
             let invalid =
-                |status| Refusal::from(status).for_invalid_value(CKR_MECHANISM_PARAM_INVALID);
-            let mut work = begun.into_result().map_err(invalid)?;
+                |status| Error::from(status).for_invalid_value(CKR_MECHANISM_PARAM_INVALID);
+            let mut cipher = begun.into_result().map_err(invalid)?;
             if call.token.rules.is_standard {
-                work.allow_gcm_in_parts();
+                cipher.allow_gcm_in_parts();
             }
             Ok(Self {
                 direction,
-                work: Some(work),
+                cipher: Some(cipher),
                 key: handle,
-                use_,
-                ready: None,
-                is_begun: false,
+                usage,
+                pending: None,
+                has_parts: false,
                 limit: if call.token.rules.limits_data { row.limit } else { MAX_DATA },
                 modulus: key.modulus.len(),
-                second_login: SecondLogin::new(call.token.rules, &key, ability),
+                context_login: ContextLogin::new(call.token.rules, &key, ability),
             })
         })?;
-        Ok((begun, drawn))
+        Ok((begun, generated_iv))
     }
 
     /// The number of bytes that the buffer for the result must have.
-    fn most(&self, data: Data<'_>) -> usize {
-        let is_last = !matches!(data, Data::Part(_));
-        let most = self.work.as_ref().and_then(|work| work.most(data.bytes().len(), is_last));
-        self.ready.as_ref().map_or(most.unwrap_or(self.modulus), |(ready, _)| ready.len())
+    fn max_output(&self, data: Chunk<'_>) -> usize {
+        let is_last = !matches!(data, Chunk::Part(_));
+        let max_output =
+            self.cipher.as_ref().and_then(|cipher| cipher.most(data.bytes().len(), is_last));
+        self.pending
+            .as_ref()
+            .map_or(max_output.unwrap_or(self.modulus), |(pending, _)| pending.len())
     }
 }
 
-/// Encrypts or decrypts data. Without `room`, only returns the size that the buffer must have.
+/// Encrypts or decrypts data. Without `capacity`, only returns the size that the buffer must have.
 pub fn run(
     call: Call<'_>,
-    place: &mut Option<Encryption>,
-    data: Data<'_>,
-    room: Option<usize>,
-) -> Outcome<Output> {
-    let running = running(place)?;
+    operation: &mut Option<CipherOperation>,
+    data: Chunk<'_>,
+    capacity: Option<usize>,
+) -> Result<BufferOutput> {
+    let running = running(operation)?;
     let direction = running.direction;
-    check_order(running.is_begun && matches!(data, Data::All(_)))?;
-    let most = running.most(data);
-    let Some(room) = room else {
+    check_order(running.has_parts && matches!(data, Chunk::All(_)))?;
+    let max_output = running.max_output(data);
+    let Some(capacity) = capacity else {
         // Some programs allocate no buffer for 0 bytes. Their next call would be another question,
         // and they would lose the part.
-        let needs_buffer = call.token.rules.is_standard && matches!(data, Data::Part([_, ..]));
-        return Ok(Output::Room(most.max(needs_buffer.into())));
+        let needs_buffer = call.token.rules.is_standard && matches!(data, Chunk::Part([_, ..]));
+        return Ok(BufferOutput::RequiredLength(max_output.max(needs_buffer.into())));
     };
-    let is_known = direction == Direction::Encrypt || matches!(data, Data::Part(_));
-    if running.ready.is_none() && is_known && room < most {
-        return Ok(Output::Room(most));
+    let is_known = direction == Direction::Encrypt || matches!(data, Chunk::Part(_));
+    if running.pending.is_none() && is_known && capacity < max_output {
+        return Ok(BufferOutput::RequiredLength(max_output));
     }
     // Other results have a length that is known only after decryption. They wait for a larger
     // buffer.
     let digest = || signature::Hash::Sha256.of(data.bytes());
-    let mut ready = match running.ready.take() {
-        Some((ready, of)) if !matches!(data, Data::Part(_)) && of == digest() => {
+    let mut pending = match running.pending.take() {
+        Some((pending, of)) if !matches!(data, Chunk::Part(_)) && of == digest() => {
             // The user may have lost the key since the result was made.
             call.token.with(|session| {
                 let request = session.begin_without_fault();
-                key_check::check_key(call.token, &request, running.key, running.use_)
+                key_check::check_key(call.token, &request, running.key, running.usage)
             })?;
-            ready
+            pending
         }
         Some(_) => {
             let reason = "repeat the call whose buffer was too small";
-            return Err(Refusal::new(CKR_OPERATION_ACTIVE, reason));
+            return Err(Error::new(CKR_OPERATION_ACTIVE, reason));
         }
         None => convert(call, running, data)?,
     };
-    if ready.len() > room {
-        let needed = ready.len();
-        running.ready = Some((ready, digest()));
-        return Ok(Output::Room(needed));
+    if pending.len() > capacity {
+        let needed = pending.len();
+        running.pending = Some((pending, digest()));
+        return Ok(BufferOutput::RequiredLength(needed));
     }
     match data {
-        Data::Part(_) => running.is_begun = true,
-        Data::All(_) | Data::End => *place = None,
+        Chunk::Part(_) => running.has_parts = true,
+        Chunk::All(_) | Chunk::End => *operation = None,
     }
     Ok(match direction {
-        Direction::Encrypt => Output::Data(std::mem::take(&mut ready)),
-        Direction::Decrypt => Output::Secret(ready),
+        Direction::Encrypt => BufferOutput::Data(std::mem::take(&mut pending)),
+        Direction::Decrypt => BufferOutput::Secret(pending),
     })
 }
 
@@ -186,8 +189,8 @@ pub fn cipher_scheme(
     mechanism: &RequestedMechanism<'_>,
     row: &Mechanism,
     direction: Direction,
-) -> Outcome<CipherScheme> {
-    let nothing = |scheme| mechanism.check_nothing().map(|()| scheme);
+) -> Result<CipherScheme> {
+    let nothing = |scheme| mechanism.check_no_parameter().map(|()| scheme);
     Ok(match row.encrypts.ok_or(CKR_MECHANISM_INVALID)? {
         Encrypts::Ecb => nothing(CipherScheme::Ecb)?,
         Encrypts::Cbc => CipherScheme::Cbc(mechanism.bytes()?.to_vec()),
@@ -198,11 +201,11 @@ pub fn cipher_scheme(
             CipherScheme::Counter { block: block.to_vec(), bits: u32::try_from(bits).unwrap_or(0) }
         }
         Encrypts::Gcm => {
-            let (vector, additional_data, tag_length) = gcm_vector(token, mechanism, direction)?;
-            CipherScheme::Gcm { vector, additional_data, tag_length }
+            let (iv, additional_data, tag_length) = gcm_with_iv(token, mechanism, direction)?;
+            CipherScheme::Gcm { vector: iv, additional_data, tag_length }
         }
         Encrypts::GcmWithVector => {
-            let (additional_data, tag_length) = drawn_gcm(mechanism)?;
+            let (additional_data, tag_length) = cloudhsm_gcm(mechanism)?;
             CipherScheme::GcmWithVector { additional_data, tag_length }
         }
         Encrypts::RsaOaep => {
@@ -222,48 +225,48 @@ pub fn cipher_scheme(
 
 /// The vector, the additional data and the length of the tag for AES-GCM. For encryption, the
 /// HSM draws the vector, unless the library lets programs choose it.
-pub fn gcm_vector(
+pub fn gcm_with_iv(
     token: &Token,
     mechanism: &RequestedMechanism<'_>,
     direction: Direction,
-) -> Outcome<(Vec<u8>, Vec<u8>, usize)> {
-    let Parameter::Gcm { vector, additional_data, tag_bits } = &mechanism.parameter else {
+) -> Result<(Vec<u8>, Vec<u8>, usize)> {
+    let Parameter::Gcm { iv, additional_data, tag_bits } = &mechanism.parameter else {
         return Err(invalid("the parameter must be a CK_GCM_PARAMS"));
     };
-    let mut vector = vector.unwrap_or_default().to_vec();
-    if direction == Direction::Encrypt && !token.rules.takes_vectors {
-        if vector != [0; GCM_VECTOR_LENGTH] {
+    let mut iv = iv.unwrap_or_default().to_vec();
+    if direction == Direction::Encrypt && !token.rules.accepts_ivs {
+        if iv != [0; GCM_IV_LENGTH] {
             return Err(invalid(
                 "pIv must be 12 zero bytes: CloudHSM draws the initialization vector and \
                  writes it there",
             ));
         }
         token.with(|session| {
-            session.fill_random(&mut vector);
+            session.fill_random(&mut iv);
             Ok(())
         })?;
     }
-    Ok((vector, additional_data.to_vec(), tag_length(*tag_bits)?))
+    Ok((iv, additional_data.to_vec(), tag_length(*tag_bits)?))
 }
 
 /// The additional data and the length of the tag for CloudHSM's own AES-GCM.
-pub fn drawn_gcm(mechanism: &RequestedMechanism<'_>) -> Outcome<(Vec<u8>, usize)> {
-    let Parameter::Gcm { vector, additional_data, tag_bits } = &mechanism.parameter else {
+pub fn cloudhsm_gcm(mechanism: &RequestedMechanism<'_>) -> Result<(Vec<u8>, usize)> {
+    let Parameter::Gcm { iv, additional_data, tag_bits } = &mechanism.parameter else {
         return Err(invalid("the parameter must be a CK_GCM_PARAMS"));
     };
-    if vector.is_some() {
+    if iv.is_some() {
         return Err(invalid("pIv must be NULL: the vector stands in front of the encrypted data"));
     }
     Ok((additional_data.to_vec(), tag_length(*tag_bits)?))
 }
 
-fn tag_length(bits: CK_ULONG) -> Outcome<usize> {
+fn tag_length(bits: CK_ULONG) -> Result<usize> {
     let length = usize::try_from(bits).ok().filter(|bits| bits.is_multiple_of(8));
     length.map(|bits| bits / 8).ok_or_else(|| invalid("ulTagBits must be a multiple of 8"))
 }
 
 /// The hash function of OAEP. CloudHSM takes no label.
-pub fn oaep_hash(rules: &Rules, oaep: &Oaep<'_>) -> Outcome<wrap::Hash> {
+pub fn oaep_hash(rules: &Rules, oaep: &OaepParameters<'_>) -> Result<wrap::Hash> {
     if oaep.label.is_some() && !rules.is_standard {
         let reason =
             "pSourceData must be NULL, and ulSourceDataLen 0: CloudHSM has no labels for OAEP";
@@ -275,55 +278,55 @@ pub fn oaep_hash(rules: &Rules, oaep: &Oaep<'_>) -> Outcome<wrap::Hash> {
 /// Encrypts or decrypts the data of a call.
 fn convert(
     call: Call<'_>,
-    running: &mut Encryption,
-    data: Data<'_>,
-) -> Outcome<Zeroizing<Vec<u8>>> {
-    running.second_login.check()?;
+    running: &mut CipherOperation,
+    data: Chunk<'_>,
+) -> Result<Zeroizing<Vec<u8>>> {
+    running.context_login.check()?;
     let is_encrypting = running.direction == Direction::Encrypt;
     let (invalid, too_long) = match is_encrypting {
         true => (CKR_DATA_INVALID, CKR_DATA_LEN_RANGE),
         false => (CKR_ENCRYPTED_DATA_INVALID, CKR_ENCRYPTED_DATA_LEN_RANGE),
     };
     if data.bytes().len() > running.limit {
-        let pieces = match running.work.as_ref().is_none_or(kmu_hsm::Encryption::takes_parts) {
+        let pieces = match running.cipher.as_ref().is_none_or(kmu_hsm::Encryption::takes_parts) {
             true => "use C_EncryptUpdate or C_DecryptUpdate for more",
             false => "encrypt longer data in pieces, each with its own vector",
         };
         let reason = format!("this mechanism takes up to {} bytes a call: {pieces}", running.limit);
-        return Err(Refusal::new(too_long, reason));
+        return Err(Error::new(too_long, reason));
     }
-    let mut work = running.work.take().ok_or(CKR_OPERATION_NOT_INITIALIZED)?;
-    if matches!(data, Data::Part(_)) && !work.takes_parts() {
+    let mut cipher = running.cipher.take().ok_or(CKR_OPERATION_NOT_INITIALIZED)?;
+    if matches!(data, Chunk::Part(_)) && !cipher.takes_parts() {
         let reason = format!(
             "this mechanism takes all data at once: use {} for each piece of the data",
             call.function.trim_end_matches("Update")
         );
-        return Err(Refusal::new(CKR_MECHANISM_INVALID, reason));
+        return Err(Error::new(CKR_MECHANISM_INVALID, reason));
     }
     call.send(Operation::Use, |request| {
         let converted = match data {
-            Data::Part(part) => {
-                let converted = request.encrypt_part(&mut work, part);
-                running.work = Some(work);
+            Chunk::Part(part) => {
+                let converted = request.encrypt_part(&mut cipher, part);
+                running.cipher = Some(cipher);
                 converted
             }
-            Data::All(_) | Data::End => request.end_encryption(work, data.bytes()),
+            Chunk::All(_) | Chunk::End => request.end_encryption(cipher, data.bytes()),
         };
         converted.into_result().map_err(|status| {
             let is_damaged = status.code == ReturnCode::UNWRAP_FAILED;
             let forbidden = kmu_client::fips_mode_hint(&status);
-            let refusal = Refusal::from(status).for_invalid_value(too_long);
+            let error = Error::from(status).for_invalid_value(too_long);
             match forbidden {
-                _ if !is_damaged => refusal,
-                Some(reason) => Refusal::new(invalid, reason),
-                None => Refusal::new(invalid, reason_against(running.use_.0)),
+                _ if !is_damaged => error,
+                Some(reason) => Error::new(invalid, reason),
+                None => Error::new(invalid, decryption_hint(running.usage.0)),
             }
         })
     })
 }
 
 /// Why data can't be decrypted with a mechanism.
-fn reason_against(mechanism: &Mechanism) -> &'static str {
+fn decryption_hint(mechanism: &Mechanism) -> &'static str {
     match mechanism.encrypts {
         Some(Encrypts::Gcm) => {
             "the key, the tag or the additional data is wrong, or the IV: AES-GCM needs the one that was in \

@@ -6,7 +6,7 @@ use kmu_hsm::KeyTemplate;
 use kmu_hsm::key::Key;
 
 use super::attribute_tables;
-use super::refusal::{Outcome, Refusal};
+use super::error::{Error, Result};
 use super::template_attribute::TemplateAttribute;
 
 /// The attributes that a template can have.
@@ -20,8 +20,8 @@ const MAX_LENGTH: usize = 32 << 10;
 
 /// The value that a key has stored.
 pub fn get(key: &Key, attribute: CK_ATTRIBUTE_TYPE) -> Option<&[u8]> {
-    let is_it = |(number, _): &&(u32, _)| CK_ATTRIBUTE_TYPE::from(*number) == attribute;
-    key.others.iter().find(is_it).map(|(_, value)| value.as_slice())
+    let is_match = |(number, _): &&(u32, _)| CK_ATTRIBUTE_TYPE::from(*number) == attribute;
+    key.others.iter().find(is_match).map(|(_, value)| value.as_slice())
 }
 
 /// Gives a key a value to store.
@@ -32,38 +32,38 @@ pub fn set(key: &mut KeyTemplate, attribute: CK_ATTRIBUTE_TYPE, value: &[u8]) {
 }
 
 /// Checks an attribute of a template, and gives it to a key.
-pub fn apply(key: &mut KeyTemplate, given: &TemplateAttribute<'_>) -> Outcome<()> {
-    let TemplateAttribute { attribute, value, .. } = *given;
+pub fn apply(key: &mut KeyTemplate, entry: &TemplateAttribute<'_>) -> Result<()> {
+    let TemplateAttribute { attribute, value, .. } = *entry;
     match attribute {
         // A key without these attributes has these values, and no change leads back to them.
-        CKA_COPYABLE if given.boolean()? => {}
-        CKA_ALWAYS_AUTHENTICATE if !given.boolean()? => {}
+        CKA_COPYABLE if entry.boolean()? => {}
+        CKA_ALWAYS_AUTHENTICATE if !entry.boolean()? => {}
         CKA_ALWAYS_AUTHENTICATE | CKA_COPYABLE | CKA_SIGN_RECOVER | CKA_VERIFY_RECOVER => {
-            set(key, attribute, &[given.boolean()?.into()]);
+            set(key, attribute, &[entry.boolean()?.into()]);
         }
         CKA_START_DATE | CKA_END_DATE if !is_date(value) => {
-            return Err(given.invalid("empty, or a CK_DATE such as 20301231"));
+            return Err(entry.invalid("empty, or a CK_DATE such as 20301231"));
         }
         // An empty list is no limit.
         CKA_ALLOWED_MECHANISMS if value.is_empty() => {}
-        _ if value.len() > MAX_LENGTH => return Err(given.invalid("no longer than 32 KiB")),
+        _ if value.len() > MAX_LENGTH => return Err(entry.invalid("no longer than 32 KiB")),
         _ => set(key, attribute, value),
     }
     Ok(())
 }
 
 /// Checks that a key, or its copy, keeps its protection with a new value.
-pub fn check_change(key: &Key, given: &TemplateAttribute<'_>) -> Outcome<()> {
-    let loses = match given.attribute {
-        CKA_COPYABLE => !is_copyable(key) && given.boolean()?,
-        CKA_ALWAYS_AUTHENTICATE => needs_pin(key) && !given.boolean()?,
-        CKA_ALLOWED_MECHANISMS if given.value.is_empty() => get(key, given.attribute).is_some(),
-        CKA_ALLOWED_MECHANISMS => !mechanisms(given.value).all(|number| allows(key, number)),
+pub fn check_change(key: &Key, entry: &TemplateAttribute<'_>) -> Result<()> {
+    let loses = match entry.attribute {
+        CKA_COPYABLE => !is_copyable(key) && entry.boolean()?,
+        CKA_ALWAYS_AUTHENTICATE => needs_pin(key) && !entry.boolean()?,
+        CKA_ALLOWED_MECHANISMS if entry.value.is_empty() => get(key, entry.attribute).is_some(),
+        CKA_ALLOWED_MECHANISMS => !mechanisms(entry.value).all(|number| allows(key, number)),
         _ => false,
     };
-    let name = || attribute_tables::name(given.attribute);
-    let refusal = || Refusal::new(CKR_ATTRIBUTE_READ_ONLY, name() + " can only become stricter");
-    if loses { Err(refusal()) } else { Ok(()) }
+    let name = || attribute_tables::name(entry.attribute);
+    let error = || Error::new(CKR_ATTRIBUTE_READ_ONLY, name() + " can only become stricter");
+    if loses { Err(error()) } else { Ok(()) }
 }
 
 /// Whether `CKA_COPYABLE` is true.

@@ -7,66 +7,66 @@ use kmu_hsm::crypto::asymmetric::{PrivateKey, PublicKey};
 use kmu_hsm::key::Key;
 
 use super::attribute_tables;
-use super::refusal::{Outcome, Refusal};
+use super::error::{Error, Result};
 use super::template_attribute::{TemplateAttribute, find};
 
 /// The `CKA_VALUE_LEN` of a template.
-pub fn value_length(template: &[TemplateAttribute<'_>]) -> Outcome<Option<u32>> {
+pub fn value_length(template: &[TemplateAttribute<'_>]) -> Result<Option<u32>> {
     let length = find(template, CKA_VALUE_LEN).map(TemplateAttribute::number).transpose()?;
     Ok(length.map(|length| u32::try_from(length).unwrap_or(u32::MAX)))
 }
 
 /// The key in the `CKA_PUBLIC_KEY_INFO` of a template, unless that is empty.
-pub fn public_key(template: &[TemplateAttribute<'_>]) -> Outcome<Option<PublicKey>> {
-    let given = find(template, CKA_PUBLIC_KEY_INFO).filter(|given| !given.value.is_empty());
-    let decode = |given: &TemplateAttribute<'_>| {
-        PublicKey::from_der(given.value)
-            .map_err(|_| given.invalid("empty, or the SubjectPublicKeyInfo of an RSA or EC key"))
+pub fn public_key(template: &[TemplateAttribute<'_>]) -> Result<Option<PublicKey>> {
+    let entry = find(template, CKA_PUBLIC_KEY_INFO).filter(|entry| !entry.value.is_empty());
+    let decode = |entry: &TemplateAttribute<'_>| {
+        PublicKey::from_der(entry.value)
+            .map_err(|_| entry.invalid("empty, or the SubjectPublicKeyInfo of an RSA or EC key"))
     };
-    given.map(decode).transpose()
+    entry.map(decode).transpose()
 }
 
 /// Checks the template of a key that is imported with this value.
-pub fn check_import(template: &[TemplateAttribute<'_>], material: &KeyMaterial) -> Outcome<()> {
+pub fn check_import(template: &[TemplateAttribute<'_>], material: &KeyMaterial) -> Result<()> {
     if let (Some(length), KeyMaterial::Secret(_, value)) = (value_length(template)?, material) {
         check(CKA_VALUE_LEN, value.len() == length as usize)?;
     }
-    check_public_key(template, |given| match material {
-        KeyMaterial::Public(key) => key.der == given.der,
+    check_public_key(template, |public| match material {
+        KeyMaterial::Public(key) => key.der == public.der,
         KeyMaterial::Private(der) => {
-            PrivateKey::from_der(der).is_ok_and(|key| key.public.der == given.der)
+            PrivateKey::from_der(der).is_ok_and(|key| key.public.der == public.der)
         }
         _ => false,
     })
 }
 
 /// Checks the template of a key that doesn't exist yet, so that no public key can match it.
-pub fn check_generation(template: &[TemplateAttribute<'_>]) -> Outcome<()> {
+pub fn check_generation(template: &[TemplateAttribute<'_>]) -> Result<()> {
     check_public_key(template, |_| false)
 }
 
 /// Checks a template that changes or copies a key.
-pub fn check_change(template: &[TemplateAttribute<'_>], key: &Key) -> Outcome<()> {
+pub fn check_change(template: &[TemplateAttribute<'_>], key: &Key) -> Result<()> {
     // For an EC key, `modulus` is the point, and `modulus_bits` identifies the curve.
-    check_public_key(template, |given| {
-        (&given.modulus, given.modulus_bits, &given.public_exponent)
+    check_public_key(template, |public| {
+        (&public.modulus, public.modulus_bits, &public.public_exponent)
             == (&key.modulus, key.modulus_bits, &key.public_exponent)
     })
 }
 
 /// Rejects an attribute unless it matches the key.
-pub fn check(attribute: CK_ATTRIBUTE_TYPE, matches: bool) -> Outcome<()> {
+pub fn check(attribute: CK_ATTRIBUTE_TYPE, matches: bool) -> Result<()> {
     if matches {
         return Ok(());
     }
     let name = attribute_tables::name(attribute);
     let reason = format!("{name} doesn't match the key: correct it, or leave it out");
-    Err(Refusal::new(CKR_TEMPLATE_INCONSISTENT, reason))
+    Err(Error::new(CKR_TEMPLATE_INCONSISTENT, reason))
 }
 
 fn check_public_key(
     template: &[TemplateAttribute<'_>],
     matches: impl FnOnce(&PublicKey) -> bool,
-) -> Outcome<()> {
+) -> Result<()> {
     check(CKA_PUBLIC_KEY_INFO, public_key(template)?.as_ref().is_none_or(matches))
 }

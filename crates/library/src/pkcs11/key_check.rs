@@ -7,19 +7,19 @@ use kmu_hsm::key::Key;
 use kmu_hsm::names::Handle;
 use kmu_hsm::user::LoginType;
 
+use super::error::{Error, Result};
 use super::mechanisms::Mechanism;
-use super::refusal::{Outcome, Refusal};
 use super::template::BOOLEANS;
 use super::token::Token;
 use super::{attribute_tables, extra_attributes};
 
 /// Checks that a program can use keys. A plain token has some for everybody.
-pub fn check_login(token: &Token) -> Outcome<()> {
+pub fn check_login(token: &Token) -> Result<()> {
     if token.has_guests() { Ok(()) } else { check_user(token) }
 }
 
 /// Checks that a crypto user is logged in.
-pub fn check_user(token: &Token) -> Outcome<()> {
+pub fn check_user(token: &Token) -> Result<()> {
     match token.role() {
         Some(LoginType::CryptoUser) => Ok(()),
         _ => Err(CKR_USER_NOT_LOGGED_IN.into()),
@@ -32,8 +32,8 @@ pub fn check_key(
     request: &Admitted<'_>,
     handle: Handle,
     (row, ability): (&Mechanism, Attribute),
-) -> Outcome<Key> {
-    check_key_with(token, request, handle, (row, ability), |key| row.suits(key, ability))
+) -> Result<Key> {
+    check_key_with(token, request, handle, (row, ability), |key| row.accepts(key, ability))
 }
 
 /// Like [`check_key`], for mechanisms whose parameter determines which keys suit them.
@@ -42,25 +42,25 @@ pub fn check_key_with(
     request: &Admitted<'_>,
     handle: Handle,
     (row, ability): (&Mechanism, Attribute),
-    suits: impl FnOnce(&Key) -> bool,
-) -> Outcome<Key> {
+    accepts: impl FnOnce(&Key) -> bool,
+) -> Result<Key> {
     let answer = request.describe_key(handle);
     let status = answer.status.clone();
     let key = answer.into_result()?;
     token.client.check_availability(key.token, &status)?;
-    if !suits(&key) {
+    if !accepts(&key) {
         return Err(CKR_KEY_TYPE_INCONSISTENT.into());
     }
     if !extra_attributes::allows(&key, row.number) {
         let reason = "CKA_ALLOWED_MECHANISMS of the key doesn't have this mechanism";
-        return Err(Refusal::new(CKR_MECHANISM_INVALID, reason));
+        return Err(Error::new(CKR_MECHANISM_INVALID, reason));
     }
     if !key.booleans.has(ability) {
         let row = BOOLEANS.iter().find(|(_, known)| *known == ability);
         let name =
             row.map_or_else(String::new, |(attribute, _)| attribute_tables::name(*attribute));
         let reason = format!("{name} of the key is CK_FALSE: new keys need it in the template");
-        return Err(Refusal::new(CKR_KEY_FUNCTION_NOT_PERMITTED, reason));
+        return Err(Error::new(CKR_KEY_FUNCTION_NOT_PERMITTED, reason));
     }
     Ok(key)
 }

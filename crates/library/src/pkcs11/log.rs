@@ -1,13 +1,13 @@
 //! Lines of this library in its log.
 
 use cryptoki_sys::*;
-use kmu_client::{Frontend, Log};
+use kmu_client::{Frontend, Logger};
 use kmu_cluster_setup::client_file::Level;
 use kmu_cluster_setup::{cryptoki, environment};
 
 /// What this library is called.
 pub static FRONTEND: Frontend =
-    Frontend::new("pkcs11", Log::new("cloudhsm_pkcs11", environment::PKCS11_LOG));
+    Frontend::new("pkcs11", Logger::new("cloudhsm_pkcs11", environment::PKCS11_LOG));
 
 /// Writes the result of a call.
 pub fn write_result(function: &str, code: CK_RV, reason: &str) {

@@ -11,7 +11,7 @@ use kmu_hsm::crypto::wrap::Mechanism as Wrapping;
 use kmu_hsm::key::Key;
 use kmu_hsm::{MessageScheme, SignatureScheme};
 
-use super::kinds::Kind;
+use super::key_kind::KeyKind;
 use super::vendor;
 
 /// The limit for the data of a call, in bytes. No real program needs more.
@@ -19,32 +19,37 @@ pub const MAX_DATA: usize = 1 << 30;
 
 /// The keys of a mechanism.
 #[derive(Clone, Copy)]
-pub struct Keys {
+pub struct MechanismKeys {
     /// The kind of the private or secret key.
-    pub own: Kind,
+    pub private: KeyKind,
     /// The kind of the public key, or again of the secret key.
-    pub public: Kind,
+    pub public: KeyKind,
     /// The smallest and the largest size, in bits for RSA and EC and in bytes otherwise.
     pub sizes: (CK_ULONG, CK_ULONG),
 }
 
-const fn pair(own: Kind, public: Kind, smallest: CK_ULONG, largest: CK_ULONG) -> Keys {
-    Keys { own, public, sizes: (smallest, largest) }
+const fn pair(
+    private: KeyKind,
+    public: KeyKind,
+    smallest: CK_ULONG,
+    largest: CK_ULONG,
+) -> MechanismKeys {
+    MechanismKeys { private, public, sizes: (smallest, largest) }
 }
 
-const fn secret(kind: Kind, smallest: CK_ULONG, largest: CK_ULONG) -> Keys {
+const fn secret(kind: KeyKind, smallest: CK_ULONG, largest: CK_ULONG) -> MechanismKeys {
     pair(kind, kind, smallest, largest)
 }
 
-const RSA: Keys = pair(Kind::RsaPrivate, Kind::RsaPublic, 2048, 4096);
-const EC: Keys = pair(Kind::EcPrivate, Kind::EcPublic, 224, 521);
-const ED25519: Keys = pair(Kind::EcPrivate, Kind::EcPublic, 255, 255);
-const EDWARDS: Keys = pair(Kind::EdPrivate, Kind::EdPublic, 255, 255);
-const ML_DSA: Keys = pair(Kind::MlPrivate, Kind::MlPublic, 1312, 2592);
-pub const AES: Keys = secret(Kind::Aes, 16, 32);
-const DES3: Keys = secret(Kind::Des3, 24, 24);
-pub const GENERIC: Keys = secret(Kind::Generic, 1, 800);
-const NONE: Keys = secret(Kind::Generic, 0, 0);
+const RSA: MechanismKeys = pair(KeyKind::RsaPrivate, KeyKind::RsaPublic, 2048, 4096);
+const EC: MechanismKeys = pair(KeyKind::EcPrivate, KeyKind::EcPublic, 224, 521);
+const ED25519: MechanismKeys = pair(KeyKind::EcPrivate, KeyKind::EcPublic, 255, 255);
+const EDWARDS: MechanismKeys = pair(KeyKind::EdPrivate, KeyKind::EdPublic, 255, 255);
+const ML_DSA: MechanismKeys = pair(KeyKind::MlPrivate, KeyKind::MlPublic, 1312, 2592);
+pub const AES: MechanismKeys = secret(KeyKind::Aes, 16, 32);
+const DES3: MechanismKeys = secret(KeyKind::Des3, 24, 24);
+pub const GENERIC: MechanismKeys = secret(KeyKind::Generic, 1, 800);
+const NONE: MechanismKeys = secret(KeyKind::Generic, 0, 0);
 
 /// How a mechanism signs, or authenticates.
 #[derive(Clone, Copy)]
@@ -89,7 +94,7 @@ pub enum Wraps {
 
 /// The parameter of a mechanism.
 #[derive(Clone, Copy)]
-pub enum Shape {
+pub enum ParameterType {
     /// Nothing, or a structure without pointers.
     Bytes,
     /// `CK_GCM_PARAMS`.
@@ -111,8 +116,8 @@ pub struct Mechanism {
     /// Its sizes and uses, as `C_GetMechanismInfo` reports them.
     pub info: CK_MECHANISM_INFO,
     /// The keys that it makes or needs.
-    pub keys: Keys,
-    pub parameter: Shape,
+    pub keys: MechanismKeys,
+    pub parameter: ParameterType,
     pub digests: Option<Hash>,
     pub signs: Option<Signs>,
     pub encrypts: Option<Encrypts>,
@@ -123,13 +128,13 @@ pub struct Mechanism {
     pub is_only_standard: bool,
 }
 
-const fn row(number: CK_MECHANISM_TYPE, keys: Keys) -> Mechanism {
+const fn row(number: CK_MECHANISM_TYPE, keys: MechanismKeys) -> Mechanism {
     let (smallest, largest) = keys.sizes;
     Mechanism {
         number,
         info: CK_MECHANISM_INFO { ulMinKeySize: smallest, ulMaxKeySize: largest, flags: 0 },
         keys,
-        parameter: Shape::Bytes,
+        parameter: ParameterType::Bytes,
         digests: None,
         signs: None,
         encrypts: None,
@@ -146,8 +151,8 @@ impl Mechanism {
     }
 
     /// Makes keys or pairs.
-    const fn makes(self) -> Self {
-        let is_secret = self.keys.own as u8 == self.keys.public as u8;
+    const fn generates(self) -> Self {
+        let is_secret = self.keys.private as u8 == self.keys.public as u8;
         self.with(CKF_HW | if is_secret { CKF_GENERATE } else { CKF_GENERATE_KEY_PAIR })
     }
 
@@ -161,23 +166,23 @@ impl Mechanism {
 
     const fn encrypts(self, how: Encrypts) -> Self {
         let parameter = match how {
-            Gcm | GcmWithVector => Shape::Gcm,
-            RsaOaep => Shape::Oaep,
-            Ecb | Cbc | CbcPadded | Counter | RsaPkcs1 | RsaBlock | KeyWrap => Shape::Bytes,
+            Gcm | GcmWithVector => ParameterType::Gcm,
+            RsaOaep => ParameterType::Oaep,
+            Ecb | Cbc | CbcPadded | Counter | RsaPkcs1 | RsaBlock | KeyWrap => ParameterType::Bytes,
         };
         Self { encrypts: Some(how), parameter, ..self }.with(CKF_HW | CKF_ENCRYPT | CKF_DECRYPT)
     }
 
     const fn wraps(self, how: Wraps) -> Self {
         let parameter = match how {
-            Wraps::With(Wrapping::RsaAes) => Shape::RsaAes,
+            Wraps::With(Wrapping::RsaAes) => ParameterType::RsaAes,
             _ => self.parameter,
         };
         Self { wraps: Some(how), parameter, ..self }.with(CKF_HW | CKF_WRAP | CKF_UNWRAP)
     }
 
     /// Derives keys, as its parameter says.
-    const fn derives(self, parameter: Shape) -> Self {
+    const fn derives(self, parameter: ParameterType) -> Self {
         Self { parameter, ..self }.with(CKF_HW | CKF_DERIVE)
     }
 
@@ -205,10 +210,10 @@ impl Mechanism {
     }
 
     /// Whether the mechanism can use a key in this way.
-    pub fn suits(&self, key: &Key, ability: Attribute) -> bool {
+    pub fn accepts(&self, key: &Key, ability: Attribute) -> bool {
         let is_public = matches!(ability, Attribute::Encrypt | Attribute::Verify | Attribute::Wrap);
-        let kind = if is_public { self.keys.public } else { self.keys.own };
-        Kind::of_key(key) == Some(kind)
+        let kind = if is_public { self.keys.public } else { self.keys.private };
+        KeyKind::of_key(key) == Some(kind)
             && key.is_edwards() == matches!(self.signs, Some(Signs::Edwards))
     }
 }
@@ -219,12 +224,12 @@ pub fn find(number: CK_MECHANISM_TYPE) -> Option<&'static Mechanism> {
 }
 
 /// The mechanism that makes keys of a kind.
-pub fn maker(kind: Kind) -> Option<CK_MECHANISM_TYPE> {
-    let makes = |row: &&Mechanism| {
+pub fn generator(kind: KeyKind) -> Option<CK_MECHANISM_TYPE> {
+    let generates = |row: &&Mechanism| {
         row.info.flags & (CKF_GENERATE | CKF_GENERATE_KEY_PAIR) != 0
-            && [row.keys.own, row.keys.public].contains(&kind)
+            && [row.keys.private, row.keys.public].contains(&kind)
     };
-    MECHANISMS.iter().find(makes).map(|row| row.number)
+    MECHANISMS.iter().find(generates).map(|row| row.number)
 }
 
 use Encrypts::{
@@ -237,8 +242,8 @@ use Wraps::{Cipher, Mapped, With};
 /// Every mechanism.
 #[rustfmt::skip]
 pub static MECHANISMS: &[Mechanism] = &[
-    row(CKM_RSA_PKCS_KEY_PAIR_GEN, RSA).makes(),
-    row(CKM_RSA_X9_31_KEY_PAIR_GEN, RSA).makes(),
+    row(CKM_RSA_PKCS_KEY_PAIR_GEN, RSA).generates(),
+    row(CKM_RSA_X9_31_KEY_PAIR_GEN, RSA).generates(),
     row(CKM_RSA_PKCS, RSA).signs(Data(Finished(Pkcs1))).encrypts(RsaPkcs1).wraps(With(Wrapping::RsaPkcs)),
     row(CKM_RSA_X_509, RSA).signs(Data(Block)).encrypts(RsaBlock),
     row(CKM_RSA_PKCS_OAEP, RSA).encrypts(RsaOaep).wraps(With(Wrapping::RsaOaep)),
@@ -254,22 +259,22 @@ pub static MECHANISMS: &[Mechanism] = &[
     row(CKM_SHA384_RSA_PKCS_PSS, RSA).signs(Pss(Some(Sha384))),
     row(CKM_SHA512_RSA_PKCS_PSS, RSA).signs(Pss(Some(Sha512))),
     row(CKM_RSA_AES_KEY_WRAP, RSA).wraps(With(Wrapping::RsaAes)),
-    row(CKM_EC_KEY_PAIR_GEN, EC).makes(),
+    row(CKM_EC_KEY_PAIR_GEN, EC).generates(),
     row(CKM_ECDSA, EC).signs(Data(Finished(Ecdsa))),
     row(CKM_ECDSA_SHA1, EC).signs(Message(Ecdsa, Sha1)),
     row(CKM_ECDSA_SHA224, EC).signs(Message(Ecdsa, Sha224)),
     row(CKM_ECDSA_SHA256, EC).signs(Message(Ecdsa, Sha256)),
     row(CKM_ECDSA_SHA384, EC).signs(Message(Ecdsa, Sha384)),
     row(CKM_ECDSA_SHA512, EC).signs(Message(Ecdsa, Sha512)),
-    row(CKM_ECDH1_DERIVE, EC).derives(Shape::Ecdh),
+    row(CKM_ECDH1_DERIVE, EC).derives(ParameterType::Ecdh),
     row(vendor::EDDSA, ED25519).signs(Edwards).up_to(MAX_SINGLE_PART),
-    row(CKM_EC_EDWARDS_KEY_PAIR_GEN, EDWARDS).makes().only_standard(),
+    row(CKM_EC_EDWARDS_KEY_PAIR_GEN, EDWARDS).generates().only_standard(),
     row(CKM_EDDSA, ED25519).signs(Edwards).only_standard(),
-    row(vendor::ML_DSA_KEY_PAIR_GEN, ML_DSA).makes(),
+    row(vendor::ML_DSA_KEY_PAIR_GEN, ML_DSA).generates(),
     row(vendor::ML_DSA, ML_DSA).signs(Data(Plain(MessageScheme::MlDsa))),
     row(vendor::EXT_MU_ML_DSA, ML_DSA).signs(Data(Plain(MessageScheme::MlDsaMu))),
-    row(CKM_GENERIC_SECRET_KEY_GEN, GENERIC).makes(),
-    row(CKM_AES_KEY_GEN, AES).makes(),
+    row(CKM_GENERIC_SECRET_KEY_GEN, GENERIC).generates(),
+    row(CKM_AES_KEY_GEN, AES).generates(),
     row(CKM_AES_ECB, AES).encrypts(Ecb),
     row(CKM_AES_CBC, AES).encrypts(Cbc).up_to(16_272),
     row(CKM_AES_CBC_PAD, AES).encrypts(CbcPadded).up_to(16_272),
@@ -277,24 +282,24 @@ pub static MECHANISMS: &[Mechanism] = &[
     row(CKM_AES_GCM, AES).encrypts(Gcm).wraps(With(Wrapping::AesGcm)).up_to(16_224),
     row(vendor::AES_GCM, AES).encrypts(GcmWithVector).wraps(With(Wrapping::CloudHsmAesGcm)).up_to(16_224),
     // It derives keys only as the function of SP800_108_COUNTER_KDF.
-    row(CKM_AES_CMAC, AES).signs(Data(Mac(Cmac))).derives(Shape::Bytes),
+    row(CKM_AES_CMAC, AES).signs(Data(Mac(Cmac))).derives(ParameterType::Bytes),
     row(CKM_AES_KEY_WRAP, AES).wraps(Mapped(0)),
     row(CKM_AES_KEY_WRAP_PAD, AES).wraps(Mapped(1)),
     row(vendor::AES_KEY_WRAP_NO_PAD, AES).wraps(With(Wrapping::NistAesWrapNoPad)),
     row(vendor::AES_KEY_WRAP_PKCS5_PAD, AES).wraps(With(Wrapping::AesKeyWrapPadPkcs5)),
     row(vendor::AES_KEY_WRAP_ZERO_PAD, AES).wraps(With(Wrapping::NistAesWrapPad)),
-    row(CKM_DES3_KEY_GEN, DES3).makes(),
+    row(CKM_DES3_KEY_GEN, DES3).generates(),
     row(CKM_DES3_ECB, DES3).encrypts(Ecb),
     row(CKM_DES3_CBC, DES3).encrypts(Cbc).up_to(16_280),
     row(CKM_DES3_CBC_PAD, DES3).encrypts(CbcPadded).up_to(16_280),
     row(vendor::DES3_NIST_WRAP, DES3).wraps(With(Wrapping::NistTdeaWrap)),
-    row(vendor::SP800_108_COUNTER_KDF, GENERIC).derives(Shape::Counter),
+    row(vendor::SP800_108_COUNTER_KDF, GENERIC).derives(ParameterType::Counter),
     row(CKM_SHA_1, NONE).digests(Sha1),
     row(CKM_SHA224, NONE).digests(Sha224),
     row(CKM_SHA256, NONE).digests(Sha256),
     row(CKM_SHA384, NONE).digests(Sha384),
     row(CKM_SHA512, NONE).digests(Sha512),
-    row(CKM_SHA_1_HMAC, secret(Kind::Generic, 1, 64)).signs(Data(Mac(Hmac(Sha1)))).up_to(16_288),
+    row(CKM_SHA_1_HMAC, secret(KeyKind::Generic, 1, 64)).signs(Data(Mac(Hmac(Sha1)))).up_to(16_288),
     row(CKM_SHA224_HMAC, GENERIC).signs(Data(Mac(Hmac(Sha224)))).up_to(16_256),
     row(CKM_SHA256_HMAC, GENERIC).signs(Data(Mac(Hmac(Sha256)))).up_to(16_288),
     row(CKM_SHA384_HMAC, GENERIC).signs(Data(Mac(Hmac(Sha384)))).up_to(16_224),
@@ -303,7 +308,7 @@ pub static MECHANISMS: &[Mechanism] = &[
 
 /// The mechanisms that have more uses in Azure's library.
 #[rustfmt::skip]
-pub const OF_AZURE: &[Mechanism] = &[
+pub const AZURE_ONLY: &[Mechanism] = &[
     row(CKM_AES_CBC, AES).encrypts(Cbc).wraps(Cipher).up_to(16_272),
     row(CKM_AES_CBC_PAD, AES).encrypts(CbcPadded).wraps(Cipher).up_to(16_272),
     row(CKM_AES_KEY_WRAP, AES).encrypts(KeyWrap).wraps(Mapped(0)),

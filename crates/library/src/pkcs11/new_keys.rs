@@ -9,11 +9,11 @@ use kmu_hsm::key::{Class, KeyType};
 use kmu_hsm::names::Handle;
 use kmu_hsm::{PairKind, StoredCertificate};
 
-use super::attribute_tables::{self, Use};
+use super::attribute_tables::{self, Access};
 use super::call::Call;
-use super::kinds::Kind;
+use super::error::{Error, Result};
+use super::key_kind::KeyKind;
 use super::parameter::RequestedMechanism;
-use super::refusal::{Outcome, Refusal};
 use super::rules::Rules;
 use super::template::{self, TemplateAttribute};
 use super::token::Token;
@@ -22,19 +22,19 @@ use super::{certificates, edwards, implied_attributes, stored_objects};
 
 /// Checks the type of new keys, and the mechanism. CloudHSM looks at the type first, and some
 /// programs try another one only after its code.
-fn check_maker(
+fn check_generator(
     rules: &Rules,
     mechanism: &RequestedMechanism<'_>,
-    given: &[TemplateAttribute<'_>],
-) -> Outcome<()> {
-    let key_type = template::find(given, CKA_KEY_TYPE).filter(|_| !rules.is_standard);
+    template: &[TemplateAttribute<'_>],
+) -> Result<()> {
+    let key_type = template::find(template, CKA_KEY_TYPE).filter(|_| !rules.is_standard);
     if let Some(key_type) = key_type.map(TemplateAttribute::number).transpose()?
-        && !Kind::has_type(key_type)
+        && !KeyKind::has_type(key_type)
     {
-        return Err(Refusal::new(CKR_ATTRIBUTE_VALUE_INVALID, KINDS));
+        return Err(Error::new(CKR_ATTRIBUTE_VALUE_INVALID, UNSUPPORTED_KEY));
     }
     if mechanism.row.is_none_or(|row| !rules.has(row)) {
-        return Err(makes_none("keys"));
+        return Err(cannot_generate("keys"));
     }
     Ok(())
 }
@@ -44,16 +44,16 @@ pub fn generate(
     call: Call<'_>,
     keys: &mut Vec<Handle>,
     mechanism: &RequestedMechanism<'_>,
-    given: &[TemplateAttribute<'_>],
-) -> Outcome<CK_OBJECT_HANDLE> {
-    check_maker(call.token.rules, mechanism, given)?;
-    let maker = mechanism.row.filter(|row| row.info.flags & CKF_GENERATE != 0);
-    let kind = maker.ok_or_else(|| makes_none("secret keys"))?.keys.own;
+    template: &[TemplateAttribute<'_>],
+) -> Result<CK_OBJECT_HANDLE> {
+    check_generator(call.token.rules, mechanism, template)?;
+    let generator = mechanism.row.filter(|row| row.info.flags & CKF_GENERATE != 0);
+    let kind = generator.ok_or_else(|| cannot_generate("secret keys"))?.keys.private;
     let (_, key_type) = kind.class_and_type();
-    let key = template::read(call.token.rules, Use::Generate, kind, given)?;
+    let key = template::read(call.token.rules, Access::Generate, kind, template)?;
     call.check_new(&key)?;
     let length =
-        call.token.client.generated_length(key_type, length(call.token, given, key_type)?)?;
+        call.token.client.generated_length(key_type, length(call.token, template, key_type)?)?;
     let handle = call.update(Operation::Create, |request| {
         Ok(request.generate_key(key_type, length, &key).into_result()?)
     })?;
@@ -67,20 +67,21 @@ pub fn generate_pair(
     mechanism: &RequestedMechanism<'_>,
     public: &[TemplateAttribute<'_>],
     private: &[TemplateAttribute<'_>],
-) -> Outcome<(CK_OBJECT_HANDLE, CK_OBJECT_HANDLE)> {
-    check_maker(call.token.rules, mechanism, public)?;
-    check_maker(call.token.rules, mechanism, private)?;
-    let maker = mechanism.row.filter(|row| row.info.flags & CKF_GENERATE_KEY_PAIR != 0);
-    let kinds = maker.ok_or_else(|| makes_none("key pairs"))?.keys;
-    let public_key = template::read(call.token.rules, Use::Generate, kinds.public, public)?;
-    let mut private_key = template::read(call.token.rules, Use::Generate, kinds.own, private)?;
+) -> Result<(CK_OBJECT_HANDLE, CK_OBJECT_HANDLE)> {
+    check_generator(call.token.rules, mechanism, public)?;
+    check_generator(call.token.rules, mechanism, private)?;
+    let generator = mechanism.row.filter(|row| row.info.flags & CKF_GENERATE_KEY_PAIR != 0);
+    let kinds = generator.ok_or_else(|| cannot_generate("key pairs"))?.keys;
+    let public_key = template::read(call.token.rules, Access::Generate, kinds.public, public)?;
+    let mut private_key =
+        template::read(call.token.rules, Access::Generate, kinds.private, private)?;
     implied_attributes::check_generation(public)?;
     implied_attributes::check_generation(private)?;
     call.check_new(&public_key)?;
     call.check_new(&private_key)?;
-    let kind = if kinds.own.is_edwards() {
+    let kind = if kinds.private.is_edwards() {
         call.token.client.check_curve(&ED25519)?;
-        edwards::give_standard_form(&mut private_key, public)?;
+        edwards::set_standard_form(&mut private_key, public)?;
         PairKind::Ec(&ED25519)
     } else {
         pair_kind(call.token, public)?
@@ -96,26 +97,27 @@ pub fn generate_pair(
 pub fn create(
     call: Call<'_>,
     keys: &mut Vec<Handle>,
-    given: &[TemplateAttribute<'_>],
-) -> Outcome<CK_OBJECT_HANDLE> {
+    template: &[TemplateAttribute<'_>],
+) -> Result<CK_OBJECT_HANDLE> {
     let is_class = |class| certificates::is_class(call.token.rules, class);
-    if template::find(given, CKA_CLASS).is_some_and(is_class) {
-        return stored_objects::create(call, given);
+    if template::find(template, CKA_CLASS).is_some_and(is_class) {
+        return stored_objects::create(call, template);
     }
-    let kind = kind_of(call.token.rules, given)?;
-    let key = template::read(call.token.rules, Use::Create, kind, given)?;
+    let kind = kind_of(call.token.rules, template)?;
+    let key = template::read(call.token.rules, Access::Create, kind, template)?;
     call.check_new(&key)?;
-    let value = |attribute: u32| template::find(given, attribute.into()).map(|given| given.value);
+    let value =
+        |attribute: u32| template::find(template, attribute.into()).map(|entry| entry.value);
     let is_ed25519 = |name: &[u8]| name == curve_oid(&ED25519);
     if !call.token.rules.is_standard && value(CKA_EC_PARAMS as u32).is_some_and(is_ed25519) {
         let reason = "CloudHSM imports no Ed25519 keys";
-        return Err(Refusal::new(CKR_ATTRIBUTE_VALUE_INVALID, reason));
+        return Err(Error::new(CKR_ATTRIBUTE_VALUE_INVALID, reason));
     }
     let material = match kind.is_edwards() {
-        true => edwards::key_from(&call.token.client, kind, given)?,
+        true => edwards::key_from(&call.token.client, kind, template)?,
         false => call.token.client.key_from(kind.class_and_type(), value)?,
     };
-    implied_attributes::check_import(given, &material)?;
+    implied_attributes::check_import(template, &material)?;
     let handle = call.update(Operation::Create, |request| {
         Ok(request.create_object(material, &key).into_result()?)
     })?;
@@ -123,7 +125,7 @@ pub fn create(
 }
 
 /// Deletes a key or a certificate.
-pub fn destroy(call: Call<'_>, keys: &mut Vec<Handle>, object: CK_OBJECT_HANDLE) -> Outcome<()> {
+pub fn destroy(call: Call<'_>, keys: &mut Vec<Handle>, object: CK_OBJECT_HANDLE) -> Result<()> {
     let handle = call.object(object)?;
     if StoredCertificate::has(handle) {
         return stored_objects::destroy(call, handle);
@@ -144,16 +146,16 @@ pub fn copy(
     call: Call<'_>,
     keys: &mut Vec<Handle>,
     object: CK_OBJECT_HANDLE,
-    given: &[TemplateAttribute<'_>],
-) -> Outcome<CK_OBJECT_HANDLE> {
+    template: &[TemplateAttribute<'_>],
+) -> Result<CK_OBJECT_HANDLE> {
     if let Some(handle) = call.object(object).ok().filter(|it| StoredCertificate::has(*it)) {
-        return stored_objects::copy(call, handle, given);
+        return stored_objects::copy(call, handle, template);
     }
     check_edits(call)?;
     let handle = call.object(object)?;
     let copied = call.update(Operation::Create, |request| {
         let key = request.describe_key(handle).into_result()?;
-        let copy = template::change(call.token.rules, &key, given, true)?;
+        let copy = template::change(call.token.rules, &key, template, true)?;
         call.check_new(&copy)?;
         Ok((request.copy_key(handle, &copy).into_result()?, copy.token))
     });
@@ -162,12 +164,12 @@ pub fn copy(
 }
 
 /// The pair that a public template describes.
-fn pair_kind(token: &Token, public: &[TemplateAttribute<'_>]) -> Outcome<PairKind> {
+fn pair_kind(token: &Token, public: &[TemplateAttribute<'_>]) -> Result<PairKind> {
     if let Some(set) = template::find(public, vendor::PARAMETER_SET) {
-        let place = usize::try_from(set.number()?).ok().and_then(|number| number.checked_sub(1));
-        let set = place.and_then(|place| PARAMETER_SETS.get(place));
+        let index = usize::try_from(set.number()?).ok().and_then(|number| number.checked_sub(1));
+        let set = index.and_then(|index| PARAMETER_SETS.get(index));
         let wrong = "CKA_CLOUDHSM_PARAMETER_SET must be 1, 2 or 3";
-        let set = set.ok_or_else(|| Refusal::new(CKR_ATTRIBUTE_VALUE_INVALID, wrong))?;
+        let set = set.ok_or_else(|| Error::new(CKR_ATTRIBUTE_VALUE_INVALID, wrong))?;
         return Ok(PairKind::MlDsa(*set));
     }
     if let Some(curve) = template::find(public, CKA_EC_PARAMS) {
@@ -176,12 +178,12 @@ fn pair_kind(token: &Token, public: &[TemplateAttribute<'_>]) -> Outcome<PairKin
     let bits = template::find(public, CKA_MODULUS_BITS).ok_or(CKR_TEMPLATE_INCOMPLETE)?;
     let modulus_bits = u32::try_from(bits.number()?).unwrap_or(u32::MAX);
     let exponent = template::find(public, CKA_PUBLIC_EXPONENT);
-    let exponent = exponent.map_or(&[1, 0, 1][..], |given| given.value);
+    let exponent = exponent.map_or(&[1, 0, 1][..], |entry| entry.value);
     Ok(token.client.rsa_pair(modulus_bits, exponent)?)
 }
 
 /// Checks that the library copies or changes keys.
-pub fn check_edits(call: Call<'_>) -> Outcome<()> {
+pub fn check_edits(call: Call<'_>) -> Result<()> {
     let function = call.function;
     let how = match call.token.rules.is_azure {
         true => "C_SetAttributeValue",
@@ -195,47 +197,47 @@ pub fn check_edits(call: Call<'_>) -> Outcome<()> {
     };
     let is_copy = function == "C_CopyObject";
     // If certificates can be stored, C_SetAttributeValue exists, but refuses keys.
-    let code = match call.token.keeps_certificates && !is_copy {
+    let code = match call.token.stores_certificates && !is_copy {
         true => CKR_ATTRIBUTE_READ_ONLY,
         false => CKR_FUNCTION_NOT_SUPPORTED,
     };
-    let refusal = || Refusal::new(code, reason());
+    let error = || Error::new(code, reason());
     let rules = call.token.rules;
-    let is_there = if is_copy { rules.copies_keys } else { !rules.lasting.is_empty() };
-    if is_there { Ok(()) } else { Err(refusal()) }
+    let is_available = if is_copy { rules.copies_keys } else { !rules.immutable.is_empty() };
+    if is_available { Ok(()) } else { Err(error()) }
 }
 
-const KINDS: &str = "this library has no keys of this class and type: use RSA, EC, AES, Triple DES or a generic secret";
+const UNSUPPORTED_KEY: &str = "this library has no keys of this class and type: use RSA, EC, AES, Triple DES or a generic secret";
 
-fn makes_none(what: &str) -> Refusal {
-    let reason = format!("this mechanism makes no {what}: use one of C_GetMechanismList");
-    Refusal::new(CKR_MECHANISM_INVALID, reason)
+fn cannot_generate(access: &str) -> Error {
+    let reason = format!("this mechanism makes no {access}: use one of C_GetMechanismList");
+    Error::new(CKR_MECHANISM_INVALID, reason)
 }
 
 /// The kind of the key that a template describes.
-pub fn kind_of(rules: &Rules, given: &[TemplateAttribute<'_>]) -> Outcome<Kind> {
+pub fn kind_of(rules: &Rules, template: &[TemplateAttribute<'_>]) -> Result<KeyKind> {
     let code = |attribute| {
         let hint = if rules.is_standard { "" } else { ": CloudHSM has only keys" };
         let reason = format!("{} is missing{hint}", attribute_tables::name(attribute));
-        let given = template::find(given, attribute);
-        let given = given.ok_or_else(|| Refusal::new(CKR_TEMPLATE_INCOMPLETE, reason))?;
-        let number = given.number()?;
+        let entry = template::find(template, attribute);
+        let entry = entry.ok_or_else(|| Error::new(CKR_TEMPLATE_INCOMPLETE, reason))?;
+        let number = entry.number()?;
         let number = if attribute == CKA_KEY_TYPE { rules.key_type(number) } else { number };
-        Ok::<_, Refusal>(u8::try_from(number).ok())
+        Ok::<_, Error>(u8::try_from(number).ok())
     };
     let number = code(CKA_KEY_TYPE)?;
     let is_edwards = rules.is_standard && number.map(CK_KEY_TYPE::from) == Some(CKK_EC_EDWARDS);
     let key_type =
         if is_edwards { Some(KeyType::Ec) } else { number.and_then(KeyType::from_number) };
     let class = code(CKA_CLASS)?.and_then(Class::from_number);
-    let kind = class.zip(key_type).and_then(|(class, key_type)| Kind::of(class, key_type));
+    let kind = class.zip(key_type).and_then(|(class, key_type)| KeyKind::of(class, key_type));
     let kind = kind.map(|kind| if is_edwards { kind.edwards() } else { kind });
-    kind.ok_or_else(|| Refusal::new(CKR_ATTRIBUTE_VALUE_INVALID, KINDS))
+    kind.ok_or_else(|| Error::new(CKR_ATTRIBUTE_VALUE_INVALID, UNSUPPORTED_KEY))
 }
 
 /// The length of a new secret key, in bytes.
-pub fn length(token: &Token, given: &[TemplateAttribute<'_>], key_type: KeyType) -> Outcome<u32> {
-    let requested = implied_attributes::value_length(given)?;
+pub fn length(token: &Token, template: &[TemplateAttribute<'_>], key_type: KeyType) -> Result<u32> {
+    let requested = implied_attributes::value_length(template)?;
     let length = token.client.secret_length(key_type, requested.unwrap_or(0))?;
     // Triple DES keys have a fixed length.
     implied_attributes::check(CKA_VALUE_LEN, requested.is_none_or(|it| it == length))?;

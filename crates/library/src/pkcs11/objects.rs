@@ -11,31 +11,31 @@ use kmu_hsm::crypto::curve::ED25519;
 use kmu_hsm::key::Key;
 use kmu_hsm::names::Handle;
 
-use super::attribute_tables::Use;
+use super::attribute_tables::Access;
 use super::extra_attributes;
-use super::kinds::Kind;
+use super::key_kind::KeyKind;
 use super::mechanisms;
 use super::rules::Rules;
 use super::template::BOOLEANS;
 
 /// The numbers that a program has for certificates and, until the logout, for keys.
-pub struct Objects {
+pub struct ObjectHandles {
     handles: HashMap<CK_OBJECT_HANDLE, Handle>,
     numbers: HashMap<Handle, CK_OBJECT_HANDLE>,
     last: CK_OBJECT_HANDLE,
     /// Whether the handles of the HSM are the numbers.
-    keeps_handles: bool,
+    uses_hsm_handles: bool,
 }
 
-impl Objects {
+impl ObjectHandles {
     /// Begins without keys. Their numbers will be above `last`, unless the HSM's handles are kept.
-    pub fn new(last: CK_OBJECT_HANDLE, keeps_handles: bool) -> Self {
-        Self { handles: HashMap::new(), numbers: HashMap::new(), last, keeps_handles }
+    pub fn new(last: CK_OBJECT_HANDLE, uses_hsm_handles: bool) -> Self {
+        Self { handles: HashMap::new(), numbers: HashMap::new(), last, uses_hsm_handles }
     }
 
     /// The number of a key.
     pub fn number(&mut self, handle: Handle) -> CK_OBJECT_HANDLE {
-        if self.keeps_handles {
+        if self.uses_hsm_handles {
             return handle.0 as CK_OBJECT_HANDLE;
         }
         *self.numbers.entry(handle).or_insert_with(|| {
@@ -48,7 +48,7 @@ impl Objects {
     /// The key with a number.
     pub fn find(&self, number: CK_OBJECT_HANDLE) -> Option<Handle> {
         // The HSM knows whether there is such a key.
-        let kept = self.keeps_handles.then_some(Handle(number));
+        let kept = self.uses_hsm_handles.then_some(Handle(number));
         kept.or_else(|| self.handles.get(&number).copied())
     }
 
@@ -79,7 +79,7 @@ impl Objects {
 }
 
 /// The value of an attribute.
-pub enum Value {
+pub enum AttributeData {
     /// Its bytes.
     Known(Vec<u8>),
     /// Boolean attributes of other keys, with their values.
@@ -88,7 +88,7 @@ pub enum Value {
     Secret,
 }
 
-impl Value {
+impl AttributeData {
     /// The value of a boolean attribute.
     pub fn of(value: bool) -> Self {
         Self::Known(vec![CK_BBOOL::from(value)])
@@ -96,36 +96,42 @@ impl Value {
 }
 
 /// The value of a key's attribute, as the program reads it.
-pub fn read(rules: &Rules, key: &Key, attribute: CK_ATTRIBUTE_TYPE) -> Result<Value, CK_RV> {
+pub fn read(
+    rules: &Rules,
+    key: &Key,
+    attribute: CK_ATTRIBUTE_TYPE,
+) -> Result<AttributeData, CK_RV> {
     let kind = rules.kind_of(key).ok_or(CKR_ATTRIBUTE_TYPE_INVALID)?;
     let stored = || extra_attributes::get(key, attribute).filter(|_| rules.is_standard);
-    match rules.sign(Use::Read, kind, attribute) {
+    match rules.symbol(Access::Read, kind, attribute) {
         // Tools that know no such attribute keep other values for public keys.
-        b'v' if attribute == CKA_PRIVATE && rules.keeps_all_private => {
-            Ok(Value::Known(vec![CK_TRUE]))
+        b'v' if attribute == CKA_PRIVATE && rules.forces_private => {
+            Ok(AttributeData::Known(vec![CK_TRUE]))
         }
         b'v' if attribute == CKA_WRAP_TEMPLATE => Ok(template(key, Attribute::WrapTemplate)),
         b'v' if attribute == CKA_UNWRAP_TEMPLATE => Ok(template(key, Attribute::UnwrapTemplate)),
-        b'v' => Ok(Value::Known(stored().map_or_else(|| bytes(key, kind, attribute), Vec::from))),
-        b'x' if !key.booleans.has(Attribute::Sensitive) => Ok(Value::Secret),
+        b'v' => Ok(AttributeData::Known(
+            stored().map_or_else(|| bytes(key, kind, attribute), Vec::from),
+        )),
+        b'x' if !key.booleans.has(Attribute::Sensitive) => Ok(AttributeData::Secret),
         b's' | b'x' => Err(CKR_ATTRIBUTE_SENSITIVE),
         _ => Err(CKR_ATTRIBUTE_TYPE_INVALID),
     }
 }
 
-fn template(key: &Key, which: Attribute) -> Value {
+fn template(key: &Key, which: Attribute) -> AttributeData {
     let number = |(attribute, value)| {
         let row = BOOLEANS.iter().find(|(_, known)| *known == attribute);
         row.map(|(number, _)| (*number, value))
     };
-    Value::Template(key.template(which).attributes().filter_map(number).collect())
+    AttributeData::Template(key.template(which).attributes().filter_map(number).collect())
 }
 
 /// The value of an attribute that the cluster knows, or that the key hasn't stored.
-fn bytes(key: &Key, kind: Kind, attribute: CK_ATTRIBUTE_TYPE) -> Vec<u8> {
+fn bytes(key: &Key, kind: KeyKind, attribute: CK_ATTRIBUTE_TYPE) -> Vec<u8> {
     let number = |number: u32| CK_ULONG::from(number).to_ne_bytes().to_vec();
     let boolean = |value: bool| vec![CK_BBOOL::from(value)];
-    let own = |attribute| boolean(key.booleans.has(attribute));
+    let flag = |attribute| boolean(key.booleans.has(attribute));
     match attribute {
         CKA_CLASS => number(key.class.number().into()),
         CKA_KEY_TYPE => kind.type_number().to_ne_bytes().to_vec(),
@@ -135,9 +141,9 @@ fn bytes(key: &Key, kind: Kind, attribute: CK_ATTRIBUTE_TYPE) -> Vec<u8> {
         CKA_MODIFIABLE => boolean(key.is_modifiable()),
         CKA_COPYABLE => boolean(true),
         CKA_ALWAYS_AUTHENTICATE => boolean(false),
-        CKA_KEY_GEN_MECHANISM => maker(key, kind).to_ne_bytes().to_vec(),
-        CKA_SIGN_RECOVER => own(Attribute::Sign),
-        CKA_VERIFY_RECOVER => own(Attribute::Verify),
+        CKA_KEY_GEN_MECHANISM => generator(key, kind).to_ne_bytes().to_vec(),
+        CKA_SIGN_RECOVER => flag(Attribute::Sign),
+        CKA_VERIFY_RECOVER => flag(Attribute::Verify),
         // The value of a public ML-DSA key is in the place of a modulus.
         CKA_MODULUS | CKA_VALUE => key.modulus.clone(),
         CKA_MODULUS_BITS => number(key.modulus_bits),
@@ -152,15 +158,15 @@ fn bytes(key: &Key, kind: Kind, attribute: CK_ATTRIBUTE_TYPE) -> Vec<u8> {
         CKA_CHECK_VALUE => key.check_value.to_vec(),
         _ => {
             let row = BOOLEANS.iter().find(|(known, _)| *known == attribute);
-            row.map_or_else(Vec::new, |(_, attribute)| own(*attribute))
+            row.map_or_else(Vec::new, |(_, attribute)| flag(*attribute))
         }
     }
 }
 
 /// The mechanism that has made a key, if it was made in the HSM.
-fn maker(key: &Key, kind: Kind) -> CK_MECHANISM_TYPE {
+fn generator(key: &Key, kind: KeyKind) -> CK_MECHANISM_TYPE {
     let kind = key.booleans.has(Attribute::Local).then_some(kind);
-    kind.and_then(mechanisms::maker).unwrap_or(CK_UNAVAILABLE_INFORMATION)
+    kind.and_then(mechanisms::generator).unwrap_or(CK_UNAVAILABLE_INFORMATION)
 }
 
 /// A point as a DER OCTET STRING. No point is longer than 255 bytes.

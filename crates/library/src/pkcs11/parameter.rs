@@ -3,8 +3,8 @@
 use cryptoki_sys::*;
 use kmu_hsm::crypto::signature::Hash;
 
+use super::error::{Error, Result};
 use super::mechanisms::Mechanism;
-use super::refusal::{Outcome, Refusal};
 
 /// A mechanism that the program asks for.
 pub struct RequestedMechanism<'a> {
@@ -23,16 +23,16 @@ pub enum Parameter<'a> {
     /// `CK_GCM_PARAMS`.
     Gcm {
         /// The initialization vector; `None` for a NULL pointer.
-        vector: Option<&'a [u8]>,
+        iv: Option<&'a [u8]>,
         /// Data that are authenticated and not encrypted.
         additional_data: &'a [u8],
         /// Bits of the tag.
         tag_bits: CK_ULONG,
     },
     /// `CK_RSA_PKCS_OAEP_PARAMS`.
-    Oaep(Oaep<'a>),
+    Oaep(OaepParameters<'a>),
     /// `CK_RSA_AES_KEY_WRAP_PARAMS`: the bits of the AES key, and the parameters of RSA-OAEP.
-    RsaAes(CK_ULONG, Oaep<'a>),
+    RsaAes(CK_ULONG, OaepParameters<'a>),
     /// `CK_ECDH1_DERIVE_PARAMS`.
     Ecdh {
         /// The key derivation function.
@@ -48,7 +48,7 @@ pub enum Parameter<'a> {
 
 /// The parameters of RSA-OAEP.
 #[derive(Clone, Copy, Debug, Hash)]
-pub struct Oaep<'a> {
+pub struct OaepParameters<'a> {
     /// The hash function, and that of the mask.
     pub functions: (CK_MECHANISM_TYPE, CK_RSA_PKCS_MGF_TYPE),
     /// The label; `None` for a NULL pointer.
@@ -65,12 +65,12 @@ const HASHES: [(CK_MECHANISM_TYPE, CK_RSA_PKCS_MGF_TYPE, Hash); 5] = [
 ];
 
 /// A refusal of a parameter.
-pub fn invalid(reason: impl Into<String>) -> Refusal {
-    Refusal::new(CKR_MECHANISM_PARAM_INVALID, reason)
+pub fn invalid(reason: impl Into<String>) -> Error {
+    Error::new(CKR_MECHANISM_PARAM_INVALID, reason)
 }
 
 /// The function of a hash and its mask, which must be the same.
-pub fn common_hash(functions: (CK_MECHANISM_TYPE, CK_RSA_PKCS_MGF_TYPE)) -> Outcome<Hash> {
+pub fn common_hash(functions: (CK_MECHANISM_TYPE, CK_RSA_PKCS_MGF_TYPE)) -> Result<Hash> {
     let row = HASHES.iter().find(|(number, mask, _)| (*number, *mask) == functions);
     let (.., hash) = row.ok_or_else(|| invalid("hashAlg and mgf must have the same function"))?;
     Ok(*hash)
@@ -78,7 +78,7 @@ pub fn common_hash(functions: (CK_MECHANISM_TYPE, CK_RSA_PKCS_MGF_TYPE)) -> Outc
 
 impl<'a> RequestedMechanism<'a> {
     /// The parameter of a mechanism that takes bytes.
-    pub fn bytes(&self) -> Outcome<&'a [u8]> {
+    pub fn bytes(&self) -> Result<&'a [u8]> {
         match self.parameter {
             Parameter::Bytes(bytes) => Ok(bytes),
             _ => Err(invalid("the parameter belongs to another mechanism")),
@@ -86,7 +86,7 @@ impl<'a> RequestedMechanism<'a> {
     }
 
     /// Checks that there is no parameter.
-    pub fn check_nothing(&self) -> Outcome<()> {
+    pub fn check_no_parameter(&self) -> Result<()> {
         match self.bytes()? {
             [] => Ok(()),
             _ => Err(invalid("this mechanism takes no parameter")),
@@ -94,7 +94,7 @@ impl<'a> RequestedMechanism<'a> {
     }
 
     /// The numbers of a structure that has nothing else.
-    pub fn numbers<const COUNT: usize>(&self) -> Outcome<[CK_ULONG; COUNT]> {
+    pub fn numbers<const COUNT: usize>(&self) -> Result<[CK_ULONG; COUNT]> {
         numbers(self.bytes()?).ok_or_else(|| invalid("the parameter has the wrong length"))
     }
 }

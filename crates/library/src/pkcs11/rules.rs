@@ -11,16 +11,16 @@ use kmu_hsm::key::Key;
 use super::attribute_tables::*;
 use super::defaults::{self, Defaults};
 use super::edwards;
-use super::kinds::Kind;
+use super::error::Result;
+use super::key_kind::KeyKind;
 use super::mechanisms::{self, MECHANISMS, Mechanism, Signs};
 use super::parameter::RequestedMechanism;
-use super::refusal::Outcome;
 use super::vendor;
 
 /// The behaviour of a library.
 pub struct Rules {
     /// Tables of attributes. Where two have the same one, the first table counts.
-    tables: &'static [&'static [Row]],
+    tables: &'static [&'static [KeyAttributeRow]],
     /// The mechanisms that it lacks.
     without: &'static [CK_MECHANISM_TYPE],
     /// The mechanisms that have more uses than in other libraries.
@@ -40,29 +40,29 @@ pub struct Rules {
     /// The label of the token.
     pub label: &'static str,
     /// Whether a key has the same handle in every program.
-    pub keeps_handles: bool,
+    pub uses_hsm_handles: bool,
     /// The code for a wrong password.
     pub wrong_pin: CK_RV,
     /// The code for a PIN without the name of a user.
-    pub nameless_pin: CK_RV,
+    pub pin_without_name: CK_RV,
     /// The code for an attribute that keys of the template's kind don't have.
     pub unknown_attribute: CK_RV,
     /// Whether read-only sessions make session keys.
-    pub makes_session_keys_anywhere: bool,
+    pub allows_read_only_session_keys: bool,
     /// The attributes that a key keeps for its life. Without any, keys can't be changed.
-    pub lasting: &'static [CK_ATTRIBUTE_TYPE],
+    pub immutable: &'static [CK_ATTRIBUTE_TYPE],
     /// Whether keys can be copied.
     pub copies_keys: bool,
     /// Whether officers log in, and users change their passwords.
     pub has_officers: bool,
     /// Whether every key is private, also a public one.
-    pub keeps_all_private: bool,
+    pub forces_private: bool,
     /// The attributes of new objects whose templates leave them out.
     pub defaults: Defaults,
     /// Whether the HSM limits the data of a call.
     pub limits_data: bool,
     /// Whether programs choose the initialization vectors of AES-GCM.
-    pub takes_vectors: bool,
+    pub accepts_ivs: bool,
     /// The mechanisms behind `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`, if they work.
     pub key_wraps: Option<[Wrapping; 2]>,
     /// Whether the token follows the standard where CloudHSM refuses.
@@ -72,11 +72,10 @@ pub struct Rules {
 }
 
 /// CloudHSM's mechanisms that client 3 uses for `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`.
-pub const KEY_WRAPS_OF_CLIENT_3: [Wrapping; 2] =
-    [Wrapping::AesKeyWrapPadPkcs5, Wrapping::NistAesWrapPad];
+pub const SDK_3_KEY_WRAPS: [Wrapping; 2] = [Wrapping::AesKeyWrapPadPkcs5, Wrapping::NistAesWrapPad];
 
 /// The mechanisms that came with client 5.
-const NEWER: [CK_MECHANISM_TYPE; 4] =
+const SDK_5_ONLY: [CK_MECHANISM_TYPE; 4] =
     [vendor::ML_DSA_KEY_PAIR_GEN, vendor::ML_DSA, vendor::EXT_MU_ML_DSA, vendor::EDDSA];
 
 const AWS_5: Rules = Rules {
@@ -98,26 +97,26 @@ const AWS_5: Rules = Rules {
     finds_empty_labels: true,
     first_slot: 0x2000_0000_0000_0001,
     label: "hsm1",
-    keeps_handles: false,
+    uses_hsm_handles: false,
     wrong_pin: CKR_PIN_INCORRECT,
-    nameless_pin: CKR_PIN_INCORRECT,
+    pin_without_name: CKR_PIN_INCORRECT,
     unknown_attribute: CKR_ATTRIBUTE_TYPE_INVALID,
-    makes_session_keys_anywhere: false,
-    lasting: &[],
+    allows_read_only_session_keys: false,
+    immutable: &[],
     copies_keys: false,
     has_officers: false,
-    keeps_all_private: true,
-    defaults: defaults::OF_CLOUDHSM,
+    forces_private: true,
+    defaults: defaults::CLOUDHSM,
     limits_data: true,
-    takes_vectors: false,
+    accepts_ivs: false,
     key_wraps: None,
     is_standard: false,
     is_azure: false,
 };
 
 const AWS_3: Rules = Rules {
-    tables: &[OF_CLIENT_3, OLDER, AWS, COMMON],
-    without: &NEWER,
+    tables: &[SDK_3, SDK_3_AND_AZURE, AWS, COMMON],
+    without: &SDK_5_ONLY,
     unlisted: &[],
     is_measured: false,
     version: CK_VERSION { major: 2, minor: 3 },
@@ -125,39 +124,39 @@ const AWS_3: Rules = Rules {
     finds_empty_labels: false,
     first_slot: 1,
     label: "cavium",
-    keeps_handles: true,
-    nameless_pin: CKR_ARGUMENTS_BAD,
+    uses_hsm_handles: true,
+    pin_without_name: CKR_ARGUMENTS_BAD,
     unknown_attribute: CKR_ATTRIBUTE_VALUE_INVALID,
-    makes_session_keys_anywhere: true,
-    key_wraps: Some(KEY_WRAPS_OF_CLIENT_3),
+    allows_read_only_session_keys: true,
+    key_wraps: Some(SDK_3_KEY_WRAPS),
     ..AWS_5
 };
 
 /// Client 3 with the variable that Oracle's databases need: their master keys are not modifiable.
 const AWS_3_FOR_ORACLE: Rules =
-    Rules { tables: &[ANY_MODIFIABLE, OF_CLIENT_3, OLDER, AWS, COMMON], ..AWS_3 };
+    Rules { tables: &[ANY_MODIFIABLE, SDK_3, SDK_3_AND_AZURE, AWS, COMMON], ..AWS_3 };
 
 const AZURE: Rules = Rules {
-    tables: &[OF_AZURE, OLDER, AWS, COMMON],
+    tables: &[AZURE_ONLY, SDK_3_AND_AZURE, AWS, COMMON],
     without: &[
         CKM_AES_CMAC,
         CKM_RSA_X_509,
         vendor::AES_KEY_WRAP_ZERO_PAD,
-        NEWER[0],
-        NEWER[1],
-        NEWER[2],
-        NEWER[3],
+        SDK_5_ONLY[0],
+        SDK_5_ONLY[1],
+        SDK_5_ONLY[2],
+        SDK_5_ONLY[3],
     ],
-    extended: mechanisms::OF_AZURE,
+    extended: mechanisms::AZURE_ONLY,
     version: CK_VERSION { major: 2, minor: 9 },
     flags: AWS_5.flags,
     finds_empty_labels: true,
     label: "cloudhsm",
     wrong_pin: CKR_PIN_EXPIRED,
-    nameless_pin: CKR_PIN_EXPIRED,
+    pin_without_name: CKR_PIN_EXPIRED,
     unknown_attribute: CKR_ATTRIBUTE_TYPE_INVALID,
-    lasting: &[CKA_CLASS, CKA_KEY_TYPE, CKA_TOKEN, CKA_PRIVATE, CKA_ID, CKA_EXTRACTABLE],
-    defaults: defaults::OF_AZURE,
+    immutable: &[CKA_CLASS, CKA_KEY_TYPE, CKA_TOKEN, CKA_PRIVATE, CKA_ID, CKA_EXTRACTABLE],
+    defaults: defaults::AZURE,
     is_azure: true,
     ..AWS_3
 };
@@ -168,14 +167,14 @@ const STANDARD: Rules = Rules {
     is_measured: false,
     // NSS logs in only if the token says that users have PINs. CloudHSM's library doesn't say it.
     flags: AWS_5.flags | CKF_USER_PIN_INITIALIZED,
-    makes_session_keys_anywhere: true,
-    lasting: &[CKA_CLASS, CKA_KEY_TYPE, CKA_TOKEN, CKA_PRIVATE],
+    allows_read_only_session_keys: true,
+    immutable: &[CKA_CLASS, CKA_KEY_TYPE, CKA_TOKEN, CKA_PRIVATE],
     copies_keys: true,
     has_officers: true,
-    keeps_all_private: false,
-    defaults: defaults::OF_STANDARD,
+    forces_private: false,
+    defaults: defaults::STANDARD,
     limits_data: false,
-    takes_vectors: true,
+    accepts_ivs: true,
     key_wraps: Some([Wrapping::NistAesWrapNoPad, Wrapping::NistAesWrapPad]),
     is_standard: true,
     ..AWS_5
@@ -215,9 +214,9 @@ impl Rules {
     }
 
     /// The kind of a key, as the library shows it.
-    pub fn kind_of(&self, key: &Key) -> Option<Kind> {
+    pub fn kind_of(&self, key: &Key) -> Option<KeyKind> {
         let is_edwards = self.is_standard && edwards::has_standard_form(key);
-        Kind::of_key(key).map(|kind| if is_edwards { kind.edwards() } else { kind })
+        KeyKind::of_key(key).map(|kind| if is_edwards { kind.edwards() } else { kind })
     }
 
     /// Whether the library offers a mechanism.
@@ -256,24 +255,28 @@ impl Rules {
         &self,
         requested: &RequestedMechanism<'_>,
         ability: Attribute,
-    ) -> Outcome<&'static Mechanism> {
+    ) -> Result<&'static Mechanism> {
         let row = self.row(requested.row).filter(|row| row.is_for(ability));
         Ok(row.ok_or(CKR_MECHANISM_INVALID)?)
     }
 
-    fn rows(&self) -> impl Iterator<Item = &'static Row> + use<> {
+    fn rows(&self) -> impl Iterator<Item = &'static KeyAttributeRow> + use<> {
         self.tables.iter().copied().flatten()
     }
 
     /// The sign of an attribute.
-    pub fn sign(&self, what: Use, kind: Kind, attribute: CK_ATTRIBUTE_TYPE) -> u8 {
+    pub fn symbol(&self, access: Access, kind: KeyKind, attribute: CK_ATTRIBUTE_TYPE) -> u8 {
         let row = self.rows().find(|row| row.attribute == attribute);
-        row.map_or(b'-', |row| row.signs[what as usize][kind.column()])
+        row.map_or(b'-', |row| row.symbols[access as usize][kind.column()])
     }
 
     /// The attributes that must be in a template.
-    pub fn required(&self, what: Use, kind: Kind) -> impl Iterator<Item = CK_ATTRIBUTE_TYPE> {
+    pub fn required(
+        &self,
+        access: Access,
+        kind: KeyKind,
+    ) -> impl Iterator<Item = CK_ATTRIBUTE_TYPE> {
         let attributes = self.rows().map(|row| row.attribute);
-        attributes.filter(move |attribute| self.sign(what, kind, *attribute) == b'!')
+        attributes.filter(move |attribute| self.symbol(access, kind, *attribute) == b'!')
     }
 }

@@ -9,9 +9,9 @@ use kmu_hsm::names::Handle;
 use kmu_hsm::{Admitted, FindKey};
 
 use super::call::Call;
-use super::kinds::Kind;
-use super::objects::{self, Value};
-use super::refusal::{Outcome, Refusal};
+use super::error::{Error, Result};
+use super::key_kind::KeyKind;
+use super::objects::{self, AttributeData};
 use super::rules::Rules;
 use super::template::{self, TemplateAttribute};
 use super::{certificates, key_check, stored_objects, vendor};
@@ -20,31 +20,29 @@ use super::{certificates, key_check, stored_objects, vendor};
 const UNKNOWN: [KeyType; 2] = [KeyType::Dsa, KeyType::Rc4];
 
 /// Finds keys and certificates. The first one comes last.
-pub fn find(call: Call<'_>, given: &[TemplateAttribute<'_>]) -> Outcome<Vec<CK_OBJECT_HANDLE>> {
+pub fn find(call: Call<'_>, template: &[TemplateAttribute<'_>]) -> Result<Vec<CK_OBJECT_HANDLE>> {
     let token = call.token;
     // Keys need a login, except for the public ones of a plain token. Certificates never do.
     let sees_keys = key_check::check_login(token).is_ok();
     let is_class = |class| certificates::is_class(token.rules, class);
     let wants_certificates =
-        token.keeps_certificates && template::find(given, CKA_CLASS).is_none_or(is_class);
+        token.stores_certificates && template::find(template, CKA_CLASS).is_none_or(is_class);
     let mut found = Vec::new();
     if sees_keys {
-        found = call.send(Operation::Find, |request| find_keys(token.rules, request, given))?;
+        found = call.send(Operation::Find, |request| find_keys(token.rules, request, template))?;
     }
     if wants_certificates {
-        found.extend(
-            call.on_cluster(Operation::Find, |request| {
-                stored_objects::find(token, request, given)
-            })?,
-        );
+        found.extend(call.on_cluster(Operation::Find, |request| {
+            stored_objects::find(token, request, template)
+        })?);
     }
     let mut objects = lock(&token.objects);
     Ok(found.into_iter().rev().map(|handle| objects.number(handle)).collect())
 }
 
 /// The next objects of a search, up to a number.
-pub fn next(found: &mut Vec<CK_OBJECT_HANDLE>, most: usize) -> Vec<CK_OBJECT_HANDLE> {
-    let rest = found.len().saturating_sub(most);
+pub fn next(found: &mut Vec<CK_OBJECT_HANDLE>, max_count: usize) -> Vec<CK_OBJECT_HANDLE> {
+    let rest = found.len().saturating_sub(max_count);
     found.split_off(rest).into_iter().rev().collect()
 }
 
@@ -53,46 +51,46 @@ fn find_keys(
     rules: &Rules,
     request: &mut Admitted<'_>,
     template: &[TemplateAttribute<'_>],
-) -> Outcome<Vec<Handle>> {
+) -> Result<Vec<Handle>> {
     let mut filter = FindKey::default();
     let mut others = Vec::new();
-    for (at, given) in template.iter().enumerate() {
+    for (at, entry) in template.iter().enumerate() {
         // No key has two values for one attribute.
         let other = |before: &TemplateAttribute<'_>| {
-            before.attribute == given.attribute && before.value != given.value
+            before.attribute == entry.attribute && before.value != entry.value
         };
         if template[..at].iter().any(other) {
             return Ok(Vec::new());
         }
-        let number = || given.number().ok().and_then(|number| u32::try_from(number).ok());
-        match given.attribute {
+        let number = || entry.number().ok().and_then(|number| u32::try_from(number).ok());
+        match entry.attribute {
             CKA_CLASS => filter.class = Some(number().unwrap_or(u32::MAX)),
             CKA_KEY_TYPE if number() == Some(vendor::ML_DSA_KEY as u32) => {
                 filter.key_type = Some(kmu_hsm::key::ML_DSA.into());
             }
             // The cluster keeps both as EC keys.
             CKA_KEY_TYPE
-                if rules.is_standard && matches!(given.number(), Ok(CKK_EC | CKK_EC_EDWARDS)) =>
+                if rules.is_standard && matches!(entry.number(), Ok(CKK_EC | CKK_EC_EDWARDS)) =>
             {
                 filter.key_type = Some(KeyType::Ec.number().into());
-                others.push(given);
+                others.push(entry);
             }
             CKA_KEY_TYPE => {
-                let is_known = given.number().is_ok_and(Kind::has_type);
+                let is_known = entry.number().is_ok_and(KeyKind::has_type);
                 filter.key_type = Some(number().filter(|_| is_known).unwrap_or(u32::MAX));
             }
-            CKA_TOKEN => filter.session = Some(!given.boolean().unwrap_or(true)),
-            CKA_ID => filter.id = Some(given.value.to_vec()),
-            CKA_LABEL if given.value.is_empty() && !rules.finds_empty_labels => {
+            CKA_TOKEN => filter.session = Some(!entry.boolean().unwrap_or(true)),
+            CKA_ID => filter.id = Some(entry.value.to_vec()),
+            CKA_LABEL if entry.value.is_empty() && !rules.finds_empty_labels => {
                 let reason = "client 3 finds no empty CKA_LABEL: leave it out";
-                return Err(Refusal::new(CKR_TEMPLATE_INCONSISTENT, reason));
+                return Err(Error::new(CKR_TEMPLATE_INCONSISTENT, reason));
             }
-            CKA_LABEL => match std::str::from_utf8(given.value) {
+            CKA_LABEL => match std::str::from_utf8(entry.value) {
                 Ok(label) => filter.label = Some(label.to_owned()),
                 // No key has such a label.
                 Err(_) => return Ok(Vec::new()),
             },
-            _ => others.push(given),
+            _ => others.push(entry),
         }
     }
     // Programs stop at objects that have no attributes.
@@ -101,8 +99,8 @@ fn find_keys(
         found.retain(|handle| {
             let key = request.describe_key(*handle).value;
             key.is_some_and(|key| {
-                others.iter().all(|given| match objects::read(rules, &key, given.attribute) {
-                    Ok(Value::Known(value)) => value == given.value,
+                others.iter().all(|entry| match objects::read(rules, &key, entry.attribute) {
+                    Ok(AttributeData::Known(value)) => value == entry.value,
                     _ => false,
                 })
             })

@@ -22,15 +22,15 @@ impl<'k> SecretValues<'k> {
         &mut self,
         request: &mut Admitted<'_>,
         attribute: CK_ATTRIBUTE_TYPE,
-        room: CK_ULONG,
+        capacity: CK_ULONG,
     ) -> Option<Vec<u8>> {
-        let is_it = |number: u32| CK_ATTRIBUTE_TYPE::from(number) == attribute;
+        let is_match = |number: u32| CK_ATTRIBUTE_TYPE::from(number) == attribute;
         let Key { handle, class, value_length, .. } = *self.key;
         let length = match class {
             Class::Secret => value_length as usize,
-            _ => request.number_lengths(handle).value?.into_iter().find(|it| is_it(it.0))?.1,
+            _ => request.number_lengths(handle).value?.into_iter().find(|it| is_match(it.0))?.1,
         };
-        if self.key.can_leave_in_clear() && room < length as CK_ULONG {
+        if self.key.can_leave_in_clear() && capacity < length as CK_ULONG {
             return Some(vec![0; length]);
         }
         if self.values.is_none() {
@@ -42,6 +42,6 @@ impl<'k> SecretValues<'k> {
                 _ => request.read_numbers(handle).into_result().ok(),
             };
         }
-        self.values.as_ref()?.iter().find(|it| is_it(it.0)).map(|(_, value)| value.to_vec())
+        self.values.as_ref()?.iter().find(|it| is_match(it.0)).map(|(_, value)| value.to_vec())
     }
 }

@@ -13,15 +13,15 @@ use kmu_hsm::names::Handle;
 use kmu_hsm::{Admitted, MessageScheme, SignatureScheme};
 
 use super::call::{Call, check_order};
+use super::context_login::ContextLogin;
+use super::error::{Error, Result};
 use super::mechanisms::{MAX_DATA, Signs};
 use super::parameter::{self, RequestedMechanism, invalid};
-use super::refusal::{Outcome, Refusal};
-use super::second_login::SecondLogin;
 use super::token::Token;
 use super::{azure, key_check};
 
 /// A signature that is being made or verified.
-pub struct Signing {
+pub struct SignOperation {
     key: Handle,
     scheme: SignatureScheme,
     /// The hash function and the message so far, if the mechanism hashes.
@@ -31,32 +31,32 @@ pub struct Signing {
     /// The lengths that the data can have, in bytes.
     lengths: RangeInclusive<usize>,
     /// Whether a part of the data was given.
-    is_begun: bool,
+    has_parts: bool,
     /// The length of the signature, in bytes.
     length: usize,
-    pub second_login: SecondLogin,
+    pub context_login: ContextLogin,
 }
 
 /// What a mechanism signs, and the function with which it hashes a message before.
 fn scheme(
     mechanism: &RequestedMechanism<'_>,
     how: Signs,
-) -> Outcome<(SignatureScheme, Option<Hash>)> {
+) -> Result<(SignatureScheme, Option<Hash>)> {
     let scheme = match how {
-        Signs::Pss(own) => return Ok((probabilistic(mechanism, own)?, own)),
+        Signs::Pss(fixed_hash) => return Ok((probabilistic(mechanism, fixed_hash)?, fixed_hash)),
         Signs::Edwards => return edwards(mechanism),
         Signs::Message(scheme, hash) => (SignatureScheme::Hash(scheme), Some(hash)),
         Signs::Data(scheme) => (scheme, None),
     };
-    mechanism.check_nothing()?;
+    mechanism.check_no_parameter()?;
     Ok(scheme)
 }
 
 /// Ed25519, or Ed25519ph if `phFlag` of `CK_EDDSA_PARAMS` says so. There is no context.
-fn edwards(mechanism: &RequestedMechanism<'_>) -> Outcome<(SignatureScheme, Option<Hash>)> {
+fn edwards(mechanism: &RequestedMechanism<'_>) -> Result<(SignatureScheme, Option<Hash>)> {
     let whole = (SignatureScheme::Message(MessageScheme::Ed25519), None);
     let Some([flag, context, _]) = parameter::numbers(mechanism.bytes()?) else {
-        mechanism.check_nothing()?;
+        mechanism.check_no_parameter()?;
         return Ok(whole);
     };
     // The flag is one byte. The other bytes of its number have no meaning.
@@ -70,25 +70,25 @@ fn edwards(mechanism: &RequestedMechanism<'_>) -> Outcome<(SignatureScheme, Opti
 /// The scheme that `CK_RSA_PKCS_PSS_PARAMS` describe. A mechanism that hashes has its own function.
 fn probabilistic(
     mechanism: &RequestedMechanism<'_>,
-    own: Option<Hash>,
-) -> Outcome<SignatureScheme> {
+    fixed_hash: Option<Hash>,
+) -> Result<SignatureScheme> {
     let [function, mask, salt] = mechanism.numbers()?;
     let hash = parameter::common_hash((function, mask))?;
-    if own.is_some_and(|own| own != hash) {
+    if fixed_hash.is_some_and(|fixed_hash| fixed_hash != hash) {
         return Err(invalid("hashAlg must be the function of the mechanism"));
     }
     let salt = usize::try_from(salt).map_err(|_| invalid("sLen is too large"))?;
     Ok(SignatureScheme::Hash(HashScheme::Pss(hash, salt)))
 }
 
-impl Signing {
+impl SignOperation {
     /// Begins to make or to verify a signature.
     pub fn begin(
         call: Call<'_>,
         mechanism: &RequestedMechanism<'_>,
         key: CK_OBJECT_HANDLE,
         ability: Attribute,
-    ) -> Outcome<Self> {
+    ) -> Result<Self> {
         key_check::check_login(call.token)?;
         let handle = call.object(key)?;
         call.send(Operation::Read, |request| {
@@ -102,7 +102,7 @@ impl Signing {
         mechanism: &RequestedMechanism<'_>,
         handle: Handle,
         ability: Attribute,
-    ) -> Outcome<Self> {
+    ) -> Result<Self> {
         let row = token.rules.mechanism(mechanism, ability)?;
         let (scheme, hash) = scheme(mechanism, row.signs.ok_or(CKR_MECHANISM_INVALID)?)?;
         let key = key_check::check_key(token, request, handle, (row, ability))?;
@@ -116,7 +116,7 @@ impl Signing {
             && salt > hash.longest_salt(&key.modulus)
         {
             let reason = "sLen is longer than this key's signatures have room for";
-            return Err(Refusal::new(CKR_MECHANISM_PARAM_INVALID, reason));
+            return Err(Error::new(CKR_MECHANISM_PARAM_INVALID, reason));
         }
         let length = length(scheme, &key);
         let limit = if token.rules.limits_data { row.limit } else { MAX_DATA };
@@ -126,34 +126,34 @@ impl Signing {
             hasher: hash.map(|hash| (hash, hash.begin())),
             data: Vec::new(),
             lengths: lengths(scheme, length, limit),
-            is_begun: false,
+            has_parts: false,
             length,
-            second_login: SecondLogin::new(token.rules, &key, ability),
+            context_login: ContextLogin::new(token.rules, &key, ability),
         })
     }
 
     /// The length of the signature, in bytes. With `is_all`, all data come at once.
-    pub fn length(&self, is_all: bool) -> Outcome<usize> {
-        check_order(is_all && self.is_begun)?;
+    pub fn length(&self, is_all: bool) -> Result<usize> {
+        check_order(is_all && self.has_parts)?;
         Ok(self.length)
     }
 
     /// Adds data.
-    pub fn update(&mut self, part: &[u8], is_all: bool) -> Outcome<()> {
+    pub fn update(&mut self, part: &[u8], is_all: bool) -> Result<()> {
         let takes_parts = self.hasher.is_some() || matches!(self.scheme, SignatureScheme::Mac(_));
         if !is_all && !takes_parts {
             let reason = "this mechanism takes no parts: give all data to C_Sign or C_Verify";
-            return Err(Refusal::new(CKR_FUNCTION_NOT_SUPPORTED, reason));
+            return Err(Error::new(CKR_FUNCTION_NOT_SUPPORTED, reason));
         }
-        self.is_begun = true;
+        self.has_parts = true;
         if let Some((_, hasher)) = &mut self.hasher {
             hasher.update(part);
         } else if self.lengths.contains(&self.data.len().saturating_add(part.len())) {
             self.data.extend_from_slice(part);
         } else {
-            let (least, most) = (self.lengths.start(), self.lengths.end());
-            let reason = format!("this mechanism signs {least} to {most} bytes");
-            return Err(Refusal::new(CKR_DATA_LEN_RANGE, reason));
+            let (min, max) = (self.lengths.start(), self.lengths.end());
+            let reason = format!("this mechanism signs {min} to {max} bytes");
+            return Err(Error::new(CKR_DATA_LEN_RANGE, reason));
         }
         Ok(())
     }
@@ -169,22 +169,22 @@ impl Signing {
     }
 
     /// The signature of all data, or of the parts that were given before.
-    pub fn sign(mut self, call: Call<'_>, all: Option<&[u8]>) -> Outcome<Vec<u8>> {
-        self.second_login.check()?;
+    pub fn sign(mut self, call: Call<'_>, all: Option<&[u8]>) -> Result<Vec<u8>> {
+        self.context_login.check()?;
         if let Some(data) = all {
             self.update(data, true)?;
         }
         let data = self.finish();
         call.send(Operation::Use, |request| {
-            let invalid = |status| Refusal::from(status).for_invalid_value(CKR_DATA_INVALID);
+            let invalid = |status| Error::from(status).for_invalid_value(CKR_DATA_INVALID);
             request.sign_with(self.key, self.scheme, &data).into_result().map_err(invalid)
         })
     }
 
     /// Checks a signature of all data, or of the parts that were given before.
-    pub fn verify(mut self, call: Call<'_>, all: Option<&[u8]>, signature: &[u8]) -> Outcome<()> {
+    pub fn verify(mut self, call: Call<'_>, all: Option<&[u8]>, signature: &[u8]) -> Result<()> {
         if let Some(data) = all {
-            check_order(self.is_begun)?;
+            check_order(self.has_parts)?;
             self.update(data, true)?;
         }
         let data = self.finish();
@@ -196,7 +196,7 @@ impl Signing {
             match answer.into_result() {
                 Ok(true) => Ok(()),
                 Ok(false) => Err(CKR_SIGNATURE_INVALID.into()),
-                Err(status) => Err(Refusal::from(status).for_invalid_value(CKR_SIGNATURE_INVALID)),
+                Err(status) => Err(Error::from(status).for_invalid_value(CKR_SIGNATURE_INVALID)),
             }
         })
     }

@@ -11,19 +11,19 @@ use kmu_hsm::names::Handle;
 use kmu_hsm::user::LoginType;
 
 use super::call::Call;
-use super::refusal::{Outcome, Refusal};
-use super::second_login;
-use super::sessions::{self, Session};
+use super::context_login;
+use super::error::{Error, Result};
+use super::session::{self, SessionState};
 use super::token::Token;
 
 /// A session, until it is closed.
-pub type OpenSession = Mutex<Option<Session>>;
+pub type OpenSession = Mutex<Option<SessionState>>;
 
 /// Each session by its number, and whether it can make and delete keys.
 type Sessions = HashMap<CK_SESSION_HANDLE, (bool, Arc<OpenSession>)>;
 
 /// The functions that change objects or users.
-const CHANGES: [&str; 10] = [
+const MUTATING_FUNCTIONS: [&str; 10] = [
     "C_CopyObject", "C_CreateObject", "C_DeriveKey", "C_DestroyObject", "C_GenerateKey",
     "C_GenerateKeyPair", "C_InitPIN", "C_SetAttributeValue", "C_SetPIN", "C_UnwrapKey",
 ];
@@ -46,10 +46,10 @@ pub struct Slot {
 impl Slot {
     /// Opens the cluster of the slot with this place. The numbers of its sessions and objects are
     /// above `last`.
-    pub fn new(place: CK_SLOT_ID, last: CK_ULONG, configured: ClusterConfig) -> Outcome<Self> {
-        let token = Token::open(configured, last)?;
+    pub fn new(index: CK_SLOT_ID, last: CK_ULONG, config: ClusterConfig) -> Result<Self> {
+        let token = Token::open(config, last)?;
         Ok(Self {
-            id: token.rules.first_slot + place,
+            id: token.rules.first_slot + index,
             sessions: Mutex::default(),
             last_session: AtomicU64::new(last),
             losses: AtomicU64::new(0),
@@ -79,7 +79,7 @@ impl Slot {
         &self,
         function: &'static str,
         session: CK_SESSION_HANDLE,
-    ) -> Outcome<(Call<'_>, Arc<OpenSession>)> {
+    ) -> Result<(Call<'_>, Arc<OpenSession>)> {
         let sessions = lock(&self.sessions);
         let (is_writable, found) = sessions.get(&session).ok_or(CKR_SESSION_HANDLE_INVALID)?;
         let call = Call { function, token: &self.token, session, is_writable: *is_writable };
@@ -87,7 +87,7 @@ impl Slot {
     }
 
     /// Keeps the login as it is, until the guard is dropped.
-    pub fn keep_login(&self) -> RwLockReadGuard<'_, ()> {
+    pub fn hold_login(&self) -> RwLockReadGuard<'_, ()> {
         read_lock(&self.login)
     }
 
@@ -96,26 +96,26 @@ impl Slot {
         self.login.try_write().is_ok()
     }
 
-    pub fn open_session(&self, flags: CK_FLAGS) -> Outcome<CK_SESSION_HANDLE> {
+    pub fn open_session(&self, flags: CK_FLAGS) -> Result<CK_SESSION_HANDLE> {
         if flags & CKF_SERIAL_SESSION == 0 {
             return Err(CKR_SESSION_PARALLEL_NOT_SUPPORTED.into());
         }
         let is_writable = flags & CKF_RW_SESSION != 0;
-        let _login = self.keep_login();
+        let _login = self.hold_login();
         if !is_writable && self.token.role() == Some(LoginType::CryptoOfficer) {
             return Err(CKR_SESSION_READ_WRITE_SO_EXISTS.into());
         }
         let mut sessions = lock(&self.sessions);
-        if sessions.len() >= sessions::LIMIT {
+        if sessions.len() >= session::MAX_SESSIONS {
             return Err(CKR_SESSION_COUNT.into());
         }
         let number = self.last_session.fetch_add(1, Ordering::Relaxed) + 1;
-        let session = Mutex::new(Some(Session::default()));
+        let session = Mutex::new(Some(SessionState::default()));
         sessions.insert(number, (is_writable, Arc::new(session)));
         Ok(number)
     }
 
-    pub fn close_session(&self, call: Call<'_>) -> Outcome<()> {
+    pub fn close_session(&self, call: Call<'_>) -> Result<()> {
         let (_, closed) =
             lock(&self.sessions).remove(&call.session).ok_or(CKR_SESSION_HANDLE_INVALID)?;
         let ended = self.end_session(call.session, &closed);
@@ -123,7 +123,7 @@ impl Slot {
         ended
     }
 
-    pub fn close_all_sessions(&self) -> Outcome<()> {
+    pub fn close_all_sessions(&self) -> Result<()> {
         let closed = std::mem::take(&mut *lock(&self.sessions));
         let mut ended = Ok(());
         for (number, (_, session)) in closed {
@@ -135,15 +135,15 @@ impl Slot {
     }
 
     /// Ends a closed session with its objects, after the call that is working in it.
-    fn end_session(&self, number: CK_SESSION_HANDLE, session: &OpenSession) -> Outcome<()> {
-        let _login = self.keep_login();
+    fn end_session(&self, number: CK_SESSION_HANDLE, session: &OpenSession) -> Result<()> {
+        let _login = self.hold_login();
         let ended = lock(session).take();
         lock(&self.token.certificates).end(number);
         ended.map_or(Ok(()), |session| self.end_keys(&session.keys))
     }
 
     /// Ends the login if no session is left.
-    fn end_unused_login(&self, function: &'static str) -> Outcome<()> {
+    fn end_unused_login(&self, function: &'static str) -> Result<()> {
         if !lock(&self.sessions).is_empty() {
             return Ok(());
         }
@@ -162,12 +162,12 @@ impl Slot {
         }
         match ended {
             // The user was deleted.
-            Err(refusal) if refusal.code == CKR_USER_NOT_LOGGED_IN => Ok(()),
+            Err(error) if error.code == CKR_USER_NOT_LOGGED_IN => Ok(()),
             ended => ended,
         }
     }
 
-    pub fn log_out(&self, call: Call<'_>) -> Outcome<()> {
+    pub fn log_out(&self, call: Call<'_>) -> Result<()> {
         let _login = write_lock(&self.login);
         self.end_login(Some(call.function))
     }
@@ -179,28 +179,28 @@ impl Slot {
         &self,
         function: &'static str,
         session: CK_SESSION_HANDLE,
-        run: impl FnOnce(Call<'_>, &OpenSession) -> Outcome<()>,
-    ) -> Outcome<()> {
+        run: impl FnOnce(Call<'_>, &OpenSession) -> Result<()>,
+    ) -> Result<()> {
         let losses = self.losses.load(Ordering::Relaxed);
         let (call, session) = self.call(function, session)?;
         let result = run(call, &session);
         if self.token.client.login().losses() > losses {
             // An error of the clean-up must not hide why the call has failed.
             let _ = self.close_lost_sessions();
-            if result.is_ok() && CHANGES.contains(&function) {
+            if result.is_ok() && MUTATING_FUNCTIONS.contains(&function) {
                 return result;
             }
-            let of_fault = result.err().filter(|refusal| refusal.is_of_fault);
-            return Err(of_fault.unwrap_or_else(|| CKR_SESSION_HANDLE_INVALID.into()));
+            let injected = result.err().filter(|error| error.is_injected);
+            return Err(injected.unwrap_or_else(|| CKR_SESSION_HANDLE_INVALID.into()));
         }
-        if result.as_ref().is_err_and(|refusal| refusal.code == CKR_USER_NOT_LOGGED_IN) {
+        if result.as_ref().is_err_and(|error| error.code == CKR_USER_NOT_LOGGED_IN) {
             let _ = self.end_login_of_deleted_user();
         }
         result
     }
 
     /// Closes all sessions with their objects if a fault has ended them. The HSMs aren't asked.
-    fn close_lost_sessions(&self) -> Outcome<()> {
+    fn close_lost_sessions(&self) -> Result<()> {
         let losses = self.token.client.login().losses();
         if self.losses.load(Ordering::Relaxed) >= losses {
             return Ok(());
@@ -220,7 +220,7 @@ impl Slot {
     }
 
     /// Ends the login of a user who was deleted.
-    fn end_login_of_deleted_user(&self) -> Outcome<()> {
+    fn end_login_of_deleted_user(&self) -> Result<()> {
         if !self.token.has_deleted_user() {
             return Ok(());
         }
@@ -231,7 +231,7 @@ impl Slot {
     /// Ends the login, whatever the reason. Nothing that the user has left reaches the next one: no
     /// operation, no result that waits for a larger buffer, no number of a key. Without a function,
     /// this ends only the login of a user who was deleted.
-    fn end_login(&self, function: Option<&'static str>) -> Outcome<()> {
+    fn end_login(&self, function: Option<&'static str>) -> Result<()> {
         let public = if function.is_some() { self.public_keys() } else { Vec::new() };
         self.token.log_out(function, || {
             lock(&self.token.objects).keep(&public);
@@ -240,7 +240,7 @@ impl Slot {
                 if let Some(session) = &mut *lock(session) {
                     // Public keys still end with their session.
                     let keys = std::mem::take(&mut session.keys);
-                    *session = Session { keys, ..Session::default() };
+                    *session = SessionState { keys, ..SessionState::default() };
                 }
             }
         })
@@ -261,7 +261,7 @@ impl Slot {
         public.unwrap_or_default()
     }
 
-    fn end_keys(&self, keys: &[Handle]) -> Outcome<()> {
+    fn end_keys(&self, keys: &[Handle]) -> Result<()> {
         if keys.is_empty() {
             return Ok(());
         }
@@ -285,47 +285,45 @@ impl Slot {
         (state, CKF_SERIAL_SESSION | flags)
     }
 
-    pub fn log_in(&self, call: Call<'_>, user_type: CK_USER_TYPE, pin: &[u8]) -> Outcome<()> {
+    pub fn log_in(&self, call: Call<'_>, user_type: CK_USER_TYPE, pin: &[u8]) -> Result<()> {
         let login = match user_type {
             CKU_USER => LoginType::CryptoUser,
             CKU_SO if self.token.rules.has_officers => LoginType::CryptoOfficer,
             CKU_CONTEXT_SPECIFIC if self.token.rules.is_standard => {
-                return self.log_in_again(call, pin);
+                return self.log_in_for_operation(call, pin);
             }
             CKU_CONTEXT_SPECIFIC => return Err(CKR_OPERATION_NOT_INITIALIZED.into()),
             _ => {
                 let reason = "only crypto users use this library: log in as CKU_USER";
-                return Err(Refusal::new(CKR_USER_TYPE_INVALID, reason));
+                return Err(Error::new(CKR_USER_TYPE_INVALID, reason));
             }
         };
         self.end_login_of_deleted_user()?;
         // Each thread of a program may log in. Only the first one stops the calls of the others.
         self.check_login(login)?;
-        let code = self.token.rules.nameless_pin;
-        let parts = name_and_password(pin).map_err(|refusal| Refusal { code, ..refusal });
+        let code = self.token.rules.pin_without_name;
+        let parts = name_and_password(pin).map_err(|error| Error { code, ..error });
         let (name, password) = parts?;
         let _login = write_lock(&self.login);
         // Another thread may have lost the session while this one waited.
         self.call(call.function, call.session)?;
         self.check_login(login)?;
-        self.token
-            .log_in(call.function, login, name, password)
-            .map_err(|refusal| self.for_pin(refusal))
+        self.token.log_in(call.function, login, name, password).map_err(|error| self.for_pin(error))
     }
 
     /// Takes the PIN for the operations of a session that wait for it.
-    fn log_in_again(&self, call: Call<'_>, pin: &[u8]) -> Outcome<()> {
+    fn log_in_for_operation(&self, call: Call<'_>, pin: &[u8]) -> Result<()> {
         let (_, session) = self.call(call.function, call.session)?;
-        let _login = self.keep_login();
+        let _login = self.hold_login();
         let mut session = lock(&session);
         let session = session.as_mut().ok_or(CKR_SESSION_HANDLE_INVALID)?;
-        let signing = session.signing.as_mut().map(|it| &mut it.second_login);
-        let decrypting = session.decrypting.as_mut().map(|it| &mut it.second_login);
-        second_login::log_in(call, signing.into_iter().chain(decrypting), pin)
+        let signing = session.signing.as_mut().map(|it| &mut it.context_login);
+        let decrypting = session.decrypting.as_mut().map(|it| &mut it.context_login);
+        context_login::log_in(call, signing.into_iter().chain(decrypting), pin)
     }
 
     /// Checks that such a user can log in now.
-    fn check_login(&self, login: LoginType) -> Outcome<()> {
+    fn check_login(&self, login: LoginType) -> Result<()> {
         let (sessions, writable) = self.count_sessions();
         Err(match self.token.role() {
             None if login == LoginType::CryptoOfficer && writable < sessions => {
@@ -338,28 +336,25 @@ impl Slot {
     }
 
     /// The refusal of a PIN with this library's code.
-    fn for_pin(&self, refusal: Refusal) -> Refusal {
-        let is_wrong = refusal.code == CKR_PIN_INCORRECT;
-        Refusal {
-            code: if is_wrong { self.token.rules.wrong_pin } else { refusal.code },
-            ..refusal
-        }
+    fn for_pin(&self, error: Error) -> Error {
+        let is_wrong = error.code == CKR_PIN_INCORRECT;
+        Error { code: if is_wrong { self.token.rules.wrong_pin } else { error.code }, ..error }
     }
 
     /// Gives a crypto user a password, as an officer.
-    pub fn set_user_pin(&self, call: Call<'_>, pin: &[u8]) -> Outcome<()> {
+    pub fn set_user_pin(&self, call: Call<'_>, pin: &[u8]) -> Result<()> {
         self.check_officers()?;
-        let _login = self.keep_login();
+        let _login = self.hold_login();
         if self.token.role() != Some(LoginType::CryptoOfficer) {
             return Err(CKR_USER_NOT_LOGGED_IN.into());
         }
         let (name, password) = new_pin(pin)?;
         let set = self.token.set_password(call.function, name, password);
-        set.map_err(|refusal| refusal.for_invalid_value(CKR_PIN_INVALID))
+        set.map_err(|error| error.for_invalid_value(CKR_PIN_INVALID))
     }
 
     /// Changes the password of a crypto user, who must give the old one.
-    pub fn change_pin(&self, call: Call<'_>, old: &[u8], new: &[u8]) -> Outcome<()> {
+    pub fn change_pin(&self, call: Call<'_>, old: &[u8], new: &[u8]) -> Result<()> {
         self.check_officers()?;
         if !call.is_writable {
             return Err(CKR_SESSION_READ_ONLY.into());
@@ -367,30 +362,30 @@ impl Slot {
         let ((name, old), (new_name, new)) = (name_and_password(old)?, new_pin(new)?);
         if name != new_name {
             let reason = "both PINs must name the same user";
-            return Err(Refusal::new(CKR_PIN_INVALID, reason));
+            return Err(Error::new(CKR_PIN_INVALID, reason));
         }
         self.token.change_password(call.function, name, old, new)
     }
 
-    fn check_officers(&self) -> Outcome<()> {
+    fn check_officers(&self) -> Result<()> {
         let reason = match self.token.rules.is_azure {
             true => "change passwords with changePswd in azcloudhsm_mgmt_util",
             false => "CloudHSM changes passwords with cloudhsm-cli user change-password",
         };
-        let refusal = || Refusal::new(CKR_FUNCTION_NOT_SUPPORTED, reason);
-        if self.token.rules.has_officers { Ok(()) } else { Err(refusal()) }
+        let error = || Error::new(CKR_FUNCTION_NOT_SUPPORTED, reason);
+        if self.token.rules.has_officers { Ok(()) } else { Err(error()) }
     }
 }
 
 /// The name and the password in a user's new PIN.
-fn new_pin(pin: &[u8]) -> Outcome<(&str, &str)> {
-    name_and_password(pin).map_err(|refusal| Refusal { code: CKR_PIN_INVALID, ..refusal })
+fn new_pin(pin: &[u8]) -> Result<(&str, &str)> {
+    name_and_password(pin).map_err(|error| Error { code: CKR_PIN_INVALID, ..error })
 }
 
 /// The name and the password in a PIN.
-fn name_and_password(pin: &[u8]) -> Outcome<(&str, &str)> {
+fn name_and_password(pin: &[u8]) -> Result<(&str, &str)> {
     let parts = std::str::from_utf8(pin).ok().and_then(kmu_client::name_and_password);
-    parts.ok_or_else(|| Refusal::new(CKR_PIN_INCORRECT, "the PIN must be user:password"))
+    parts.ok_or_else(|| Error::new(CKR_PIN_INCORRECT, "the PIN must be user:password"))
 }
 
 #[cfg(test)]

@@ -3,11 +3,11 @@
 use cryptoki_sys::*;
 use kmu_client::ClusterConfig;
 
-use super::refusal::Outcome;
+use super::error::Result;
 use super::slot::Slot;
 
 /// The numbers of a slot's sessions and objects begin above those of the slot before it.
-const NUMBERS: CK_ULONG = 1 << 32;
+const HANDLES_PER_SLOT: CK_ULONG = 1 << 32;
 
 /// The slots of the configured clusters.
 pub struct Slots {
@@ -16,10 +16,10 @@ pub struct Slots {
 
 impl Slots {
     /// Opens the clusters.
-    pub fn open(clusters: Vec<ClusterConfig>) -> Outcome<Self> {
+    pub fn open(clusters: Vec<ClusterConfig>) -> Result<Self> {
         let mut slots = Vec::new();
-        for (place, configured) in (0..).zip(clusters) {
-            slots.push(Slot::new(place, place * NUMBERS, configured)?);
+        for (index, config) in (0..).zip(clusters) {
+            slots.push(Slot::new(index, index * HANDLES_PER_SLOT, config)?);
         }
         Ok(Self { slots })
     }
@@ -31,19 +31,19 @@ impl Slots {
 
     /// The most sessions that one of the slots has opened or skipped.
     pub fn opened_sessions(&self) -> CK_ULONG {
-        self.slots.iter().map(|slot| slot.last_session() % NUMBERS).max().unwrap_or(0)
+        self.slots.iter().map(|slot| slot.last_session() % HANDLES_PER_SLOT).max().unwrap_or(0)
     }
 
     /// The slot with this number.
-    pub fn of_slot(&self, id: CK_SLOT_ID) -> Outcome<&Slot> {
+    pub fn of_slot(&self, id: CK_SLOT_ID) -> Result<&Slot> {
         let found = self.slots.iter().find(|slot| slot.id == id);
         found.ok_or_else(|| CKR_SLOT_ID_INVALID.into())
     }
 
     /// The slot that a session belongs to.
-    pub fn of_session(&self, session: CK_SESSION_HANDLE) -> Outcome<&Slot> {
-        let place = usize::try_from(session / NUMBERS).ok();
-        let found = place.and_then(|place| self.slots.get(place));
+    pub fn of_session(&self, session: CK_SESSION_HANDLE) -> Result<&Slot> {
+        let index = usize::try_from(session / HANDLES_PER_SLOT).ok();
+        let found = index.and_then(|index| self.slots.get(index));
         found.ok_or_else(|| CKR_SESSION_HANDLE_INVALID.into())
     }
 }

@@ -8,25 +8,27 @@ use kmu_hsm::names::Handle;
 use kmu_hsm::user::LoginType;
 use kmu_hsm::{Admitted, StoredCertificate};
 
-use super::attribute_tables::{self, Use};
+use super::attribute_tables::{self, Access};
 use super::call::Call;
-use super::certificates::{self, Row, class, is_of_session, is_set, kept, rows, stored};
+use super::certificates::{
+    self, ObjectAttributeRow, attributes_to_store, class, is_session_object, is_set, rows, stored,
+};
+use super::error::{Error, Result};
 use super::key_check;
 use super::log::FRONTEND;
-use super::objects::Value;
-use super::refusal::{Outcome, Refusal};
+use super::objects::AttributeData;
 use super::template::{self, TemplateAttribute};
 use super::token::Token;
 
 /// The certificates and data objects that the program can see.
-fn all(token: &Token, request: &Admitted<'_>) -> Outcome<Vec<StoredCertificate>> {
+fn all(token: &Token, request: &Admitted<'_>) -> Result<Vec<StoredCertificate>> {
     let mut all = request.certificates().into_result()?;
     all.extend(lock(&token.certificates).all().cloned());
     let is_logged_in = is_logged_in(token);
     if is_logged_in && token.rules.is_standard {
         all.extend(request.private_objects().into_result()?);
     }
-    all.retain(|one| is_visible(token, one, is_logged_in));
+    all.retain(|object| is_visible(token, object, is_logged_in));
     Ok(all)
 }
 
@@ -44,31 +46,31 @@ pub fn find(
     token: &Token,
     request: &Admitted<'_>,
     template: &[TemplateAttribute<'_>],
-) -> Outcome<Vec<Handle>> {
-    let has = |certificate: &StoredCertificate, given: &TemplateAttribute<'_>| {
-        let value = certificates::read(certificate, given.attribute);
-        matches!(value, Ok(Value::Known(value)) if value == given.value)
+) -> Result<Vec<Handle>> {
+    let has = |certificate: &StoredCertificate, entry: &TemplateAttribute<'_>| {
+        let value = certificates::read(certificate, entry.attribute);
+        matches!(value, Ok(AttributeData::Known(value)) if value == entry.value)
     };
     let mut found = all(token, request)?;
-    found.retain(|certificate| template.iter().all(|given| has(certificate, given)));
+    found.retain(|certificate| template.iter().all(|entry| has(certificate, entry)));
     Ok(found.into_iter().map(|certificate| certificate.handle).collect())
 }
 
 /// The certificate or data object with a handle.
-fn one(token: &Token, request: &Admitted<'_>, handle: Handle) -> Outcome<StoredCertificate> {
-    let found = match is_of_session(handle) {
+fn find_object(token: &Token, request: &Admitted<'_>, handle: Handle) -> Result<StoredCertificate> {
+    let found = match is_session_object(handle) {
         true => lock(&token.certificates).find(handle)?.clone(),
         false => request.find_certificate(handle).into_result()?,
     };
     // Private objects of the cluster belong to plain tokens.
-    let is_there = is_visible(token, &found, is_logged_in(token))
+    let is_available = is_visible(token, &found, is_logged_in(token))
         && (found.is_shared() || token.rules.is_standard);
-    if is_there { Ok(found) } else { Err(CKR_KEY_HANDLE_INVALID.into()) }
+    if is_available { Ok(found) } else { Err(CKR_KEY_HANDLE_INVALID.into()) }
 }
 
 /// Reads the certificate or data object with a handle.
-pub fn read(call: Call<'_>, handle: Handle) -> Outcome<StoredCertificate> {
-    let read = |request: &mut Admitted<'_>| one(call.token, request, handle);
+pub fn read(call: Call<'_>, handle: Handle) -> Result<StoredCertificate> {
+    let read = |request: &mut Admitted<'_>| find_object(call.token, request, handle);
     let certificate = call.on_cluster(Operation::Read, read)?;
     if certificate.is_shared() && is_set(&certificate, CKA_PRIVATE) {
         FRONTEND.log.warn(
@@ -80,16 +82,16 @@ pub fn read(call: Call<'_>, handle: Handle) -> Outcome<StoredCertificate> {
 }
 
 /// Makes a certificate or a data object.
-pub fn create(call: Call<'_>, given: &[TemplateAttribute<'_>]) -> Outcome<CK_OBJECT_HANDLE> {
+pub fn create(call: Call<'_>, template: &[TemplateAttribute<'_>]) -> Result<CK_OBJECT_HANDLE> {
     let rules = call.token.rules;
-    let class =
-        template::find(given, CKA_CLASS).map_or(Ok(CKO_CERTIFICATE), TemplateAttribute::number)?;
-    let defaults = rules.defaults.of(class, Use::Create, |_| false);
-    let defaults = defaults.filter(|(attribute, _)| template::find(given, *attribute).is_none());
-    let given: &Vec<_> = &defaults.map(TemplateAttribute::of).chain(given.to_vec()).collect();
-    let token = template::find(given, CKA_TOKEN).map_or(Ok(true), TemplateAttribute::boolean)?;
+    let class = template::find(template, CKA_CLASS)
+        .map_or(Ok(CKO_CERTIFICATE), TemplateAttribute::number)?;
+    let defaults = rules.defaults.of(class, Access::Create, |_| false);
+    let defaults = defaults.filter(|(attribute, _)| template::find(template, *attribute).is_none());
+    let template: &Vec<_> = &defaults.map(TemplateAttribute::of).chain(template.to_vec()).collect();
+    let token = template::find(template, CKA_TOKEN).map_or(Ok(true), TemplateAttribute::boolean)?;
     call.check_writable(token)?;
-    if !call.token.keeps_certificates {
+    if !call.token.stores_certificates {
         let reason = match rules.is_azure {
             true => {
                 "set CERTSTORAGE_URL in the program's azcloudhsm_application.cfg to store \
@@ -99,18 +101,19 @@ pub fn create(call: Call<'_>, given: &[TemplateAttribute<'_>]) -> Outcome<CK_OBJ
                 "CloudHSM stores certificates only after configure-pkcs11 --enable-certificate-storage"
             }
         };
-        return Err(Refusal::new(CKR_FUNCTION_FAILED, reason));
+        return Err(Error::new(CKR_FUNCTION_FAILED, reason));
     }
-    let is_missing =
-        |(attribute, sign, _): &&Row| *sign == b'!' && template::find(given, *attribute).is_none();
+    let is_missing = |(attribute, symbol, _): &&ObjectAttributeRow| {
+        *symbol == b'!' && template::find(template, *attribute).is_none()
+    };
     if let Some((attribute, ..)) = rows(class).iter().find(is_missing) {
         let reason = format!("{} is missing", attribute_tables::name(*attribute));
-        return Err(Refusal::new(CKR_TEMPLATE_INCOMPLETE, reason));
+        return Err(Error::new(CKR_TEMPLATE_INCOMPLETE, reason));
     }
-    store(call, token, &kept(class, given, rules)?)
+    store(call, token, &attributes_to_store(class, template, rules)?)
 }
 
-fn store(call: Call<'_>, token: bool, attributes: &[(u32, &[u8])]) -> Outcome<CK_OBJECT_HANDLE> {
+fn store(call: Call<'_>, token: bool, attributes: &[(u32, &[u8])]) -> Result<CK_OBJECT_HANDLE> {
     check_trust(call.token, is_true(attributes, CKA_TRUSTED))?;
     let is_private = is_true(attributes, CKA_PRIVATE);
     if is_private {
@@ -122,10 +125,10 @@ fn store(call: Call<'_>, token: bool, attributes: &[(u32, &[u8])]) -> Outcome<CK
                 true => request.add_private_object(attributes),
                 false => request.add_certificate(attributes),
             };
-            added.into_result().map_err(|status| match Refusal::from(status) {
-                refusal if refusal.is_of_fault => refusal,
+            added.into_result().map_err(|status| match Error::from(status) {
+                error if error.is_injected => error,
                 // The real library returns this code if there is no room.
-                refusal => Refusal { code: CKR_FUNCTION_FAILED, ..refusal },
+                error => Error { code: CKR_FUNCTION_FAILED, ..error },
             })
         })?
     } else {
@@ -139,10 +142,10 @@ fn is_true(attributes: &[(u32, &[u8])], attribute: CK_ATTRIBUTE_TYPE) -> bool {
 }
 
 /// Checks that only an officer creates or changes a trusted certificate.
-fn check_trust(token: &Token, is_trusted: bool) -> Outcome<()> {
+fn check_trust(token: &Token, is_trusted: bool) -> Result<()> {
     if is_trusted && !token.is_officer() {
         let reason = "only CKU_SO creates, copies or changes a certificate with CKA_TRUSTED";
-        return Err(Refusal::new(CKR_ATTRIBUTE_READ_ONLY, reason));
+        return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
     }
     Ok(())
 }
@@ -151,23 +154,23 @@ fn check_trust(token: &Token, is_trusted: bool) -> Outcome<()> {
 pub fn copy(
     call: Call<'_>,
     handle: Handle,
-    given: &[TemplateAttribute<'_>],
-) -> Outcome<CK_OBJECT_HANDLE> {
+    template: &[TemplateAttribute<'_>],
+) -> Result<CK_OBJECT_HANDLE> {
     let rules = call.token.rules;
     if rules.is_aws() {
         let reason = "CloudHSM has no C_CopyObject: read the certificate, and create another one";
-        return Err(Refusal::new(CKR_FUNCTION_NOT_SUPPORTED, reason));
+        return Err(Error::new(CKR_FUNCTION_NOT_SUPPORTED, reason));
     }
     let mut copy = read(call, handle)?;
-    if rules.is_azure && !given.is_empty() {
+    if rules.is_azure && !template.is_empty() {
         let reason = "Azure's library copies certificates unchanged: pass an empty template";
-        return Err(Refusal::new(CKR_ATTRIBUTE_READ_ONLY, reason));
+        return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
     }
     let is_default = rules.is_azure && stored(&copy, CKA_COPYABLE).is_none();
     if !is_default && !is_set(&copy, CKA_COPYABLE) {
-        return Err(Refusal::new(CKR_ACTION_PROHIBITED, "CKA_COPYABLE is FALSE"));
+        return Err(Error::new(CKR_ACTION_PROHIBITED, "CKA_COPYABLE is FALSE"));
     }
-    copy.edit(&kept(class(&copy), given, rules)?);
+    copy.edit(&attributes_to_store(class(&copy), template, rules)?);
     let token = is_set(&copy, CKA_TOKEN);
     call.check_writable(token)?;
     let attributes: Vec<_> =
@@ -176,38 +179,38 @@ pub fn copy(
 }
 
 /// Changes attributes of a certificate or a data object.
-pub fn change(call: Call<'_>, handle: Handle, given: &[TemplateAttribute<'_>]) -> Outcome<()> {
-    let of_session = is_of_session(handle);
-    call.check_writable(!of_session)?;
+pub fn change(call: Call<'_>, handle: Handle, template: &[TemplateAttribute<'_>]) -> Result<()> {
+    let is_temporary = is_session_object(handle);
+    call.check_writable(!is_temporary)?;
     call.on_cluster(Operation::Set, |request| {
         let object = changeable(call.token, request, handle, CKA_MODIFIABLE)?;
         let class = class(&object);
-        let lasting: &[_] = match class {
+        let immutable: &[_] = match class {
             CKO_DATA => &[CKA_CLASS, CKA_TOKEN, CKA_PRIVATE],
             _ if call.token.rules.is_azure => &[CKA_CLASS, CKA_CERTIFICATE_TYPE],
             _ => &[CKA_CLASS, CKA_CERTIFICATE_TYPE, CKA_VALUE, CKA_SUBJECT],
         };
-        if let Some(given) = given.iter().find(|given| lasting.contains(&given.attribute)) {
-            let reason = format!("{} never changes", attribute_tables::name(given.attribute));
-            return Err(Refusal::new(CKR_ATTRIBUTE_READ_ONLY, reason));
+        if let Some(entry) = template.iter().find(|entry| immutable.contains(&entry.attribute)) {
+            let reason = format!("{} never changes", attribute_tables::name(entry.attribute));
+            return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
         }
-        let kept = kept(class, given, call.token.rules)?;
-        check_trust(call.token, is_set(&object, CKA_TRUSTED) || is_true(&kept, CKA_TRUSTED))?;
-        check_change(call.token, &object, &kept)?;
-        if of_session {
-            return lock(&call.token.certificates).edit(handle, &kept);
+        let attributes = attributes_to_store(class, template, call.token.rules)?;
+        check_trust(call.token, is_set(&object, CKA_TRUSTED) || is_true(&attributes, CKA_TRUSTED))?;
+        check_change(call.token, &object, &attributes)?;
+        if is_temporary {
+            return lock(&call.token.certificates).edit(handle, &attributes);
         }
-        Ok(request.change_certificate(handle, &kept).into_result()?)
+        Ok(request.change_certificate(handle, &attributes).into_result()?)
     })
 }
 
 /// Checks that an object stays where it is kept, and that nobody lifts its ban on copies.
-fn check_change(token: &Token, object: &StoredCertificate, new: &[(u32, &[u8])]) -> Outcome<()> {
+fn check_change(token: &Token, object: &StoredCertificate, new: &[(u32, &[u8])]) -> Result<()> {
     for (attribute, value) in new {
         let (attribute, is_true) = (CK_ATTRIBUTE_TYPE::from(*attribute), *value == [CK_TRUE]);
         let reason = match attribute {
             // Microsoft's sample clears it on a stored certificate, which stays stored.
-            CKA_TOKEN if token.rules.is_azure && !is_of_session(object.handle) => continue,
+            CKA_TOKEN if token.rules.is_azure && !is_session_object(object.handle) => continue,
             CKA_TOKEN | CKA_PRIVATE if is_true != is_set(object, attribute) => {
                 "is fixed when an object is created or copied"
             }
@@ -217,18 +220,18 @@ fn check_change(token: &Token, object: &StoredCertificate, new: &[(u32, &[u8])])
             _ => continue,
         };
         let reason = format!("{} {reason}", attribute_tables::name(attribute));
-        return Err(Refusal::new(CKR_ATTRIBUTE_READ_ONLY, reason));
+        return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
     }
     Ok(())
 }
 
 /// Deletes a certificate or a data object.
-pub fn destroy(call: Call<'_>, handle: Handle) -> Outcome<()> {
-    let of_session = is_of_session(handle);
-    call.check_writable(!of_session)?;
+pub fn destroy(call: Call<'_>, handle: Handle) -> Result<()> {
+    let is_temporary = is_session_object(handle);
+    call.check_writable(!is_temporary)?;
     call.on_cluster(Operation::Delete, |request| {
         changeable(call.token, request, handle, CKA_DESTROYABLE)?;
-        if of_session {
+        if is_temporary {
             return lock(&call.token.certificates).delete(handle);
         }
         Ok(request.delete_certificate(handle).into_result()?)
@@ -243,9 +246,9 @@ fn changeable(
     request: &Admitted<'_>,
     handle: Handle,
     attribute: CK_ATTRIBUTE_TYPE,
-) -> Outcome<StoredCertificate> {
-    let found = one(token, request, handle)?;
+) -> Result<StoredCertificate> {
+    let found = find_object(token, request, handle)?;
     let reason = || format!("{} is FALSE", attribute_tables::name(attribute));
     let allowed = is_set(&found, attribute);
-    if allowed { Ok(found) } else { Err(Refusal::new(CKR_ACTION_PROHIBITED, reason())) }
+    if allowed { Ok(found) } else { Err(Error::new(CKR_ACTION_PROHIBITED, reason())) }
 }

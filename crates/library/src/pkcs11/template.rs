@@ -7,10 +7,10 @@ use kmu_hsm::key::Key;
 use kmu_hsm::names::{KeyId, Label};
 use kmu_hsm::{AttributeTemplate, KeyTemplate};
 
-use super::attribute_tables::{self, Use};
-use super::kinds::Kind;
+use super::attribute_tables::{self, Access};
+use super::error::{Error, Result};
+use super::key_kind::KeyKind;
 use super::log::FRONTEND;
-use super::refusal::{Outcome, Refusal};
 use super::rules::Rules;
 pub use super::template_attribute::{TemplateAttribute, boolean, find};
 use super::{edwards, extra_attributes, implied_attributes};
@@ -36,13 +36,13 @@ pub const BOOLEANS: [(CK_ATTRIBUTE_TYPE, Attribute); 16] = [
 ];
 
 /// The position of the first attribute in [`BOOLEANS`] that only the HSM sets.
-const HISTORY: usize = 13;
+const FIRST_READ_ONLY: usize = 13;
 
 impl TemplateAttribute<'_> {
     /// Whether a key has this value anyhow if its kind lacks the attribute: it can't be used in that
     /// way, and a public key can always leave the HSM.
     fn is_implied(&self) -> bool {
-        let is_use = BOOLEANS[..HISTORY].iter().any(|(known, _)| *known == self.attribute)
+        let is_use = BOOLEANS[..FIRST_READ_ONLY].iter().any(|(known, _)| *known == self.attribute)
             || matches!(self.attribute, CKA_SIGN_RECOVER | CKA_VERIFY_RECOVER);
         is_use && self.boolean().ok() == Some(self.attribute == CKA_EXTRACTABLE)
     }
@@ -51,29 +51,30 @@ impl TemplateAttribute<'_> {
 /// The template of a new key of this kind.
 pub fn read(
     rules: &Rules,
-    what: Use,
-    kind: Kind,
+    access: Access,
+    kind: KeyKind,
     template: &[TemplateAttribute<'_>],
-) -> Outcome<KeyTemplate> {
-    check(rules, what, kind, template)?;
+) -> Result<KeyTemplate> {
+    check(rules, access, kind, template)?;
     let missing = |required: &CK_ATTRIBUTE_TYPE| find(template, *required).is_none();
-    if let Some(attribute) = rules.required(what, kind).find(missing) {
+    if let Some(attribute) = rules.required(access, kind).find(missing) {
         let reason = format!("{} is missing", attribute_tables::name(attribute));
-        return Err(Refusal::new(CKR_TEMPLATE_INCOMPLETE, reason));
+        return Err(Error::new(CKR_TEMPLATE_INCOMPLETE, reason));
     }
     let (class, _) = kind.class_and_type();
     let mut key = KeyTemplate::new(Booleans::of(&[]));
     key.inherits_history = rules.is_standard;
-    let can_have = |attribute| rules.sign(what, kind, attribute) == b'+';
-    for default in rules.defaults.of(class.number().into(), what, can_have) {
+    let can_have = |attribute| rules.symbol(access, kind, attribute) == b'+';
+    for default in rules.defaults.of(class.number().into(), access, can_have) {
         apply(rules, &mut key, &TemplateAttribute::of(default))?;
     }
-    let counts = |given: &&TemplateAttribute<'_>| rules.sign(what, kind, given.attribute) != b'i';
-    template.iter().filter(counts).try_for_each(|given| apply(rules, &mut key, given))?;
+    let counts =
+        |entry: &&TemplateAttribute<'_>| rules.symbol(access, kind, entry.attribute) != b'i';
+    template.iter().filter(counts).try_for_each(|entry| apply(rules, &mut key, entry))?;
     if kind.is_edwards() {
-        edwards::give_standard_form(&mut key, template)?;
+        edwards::set_standard_form(&mut key, template)?;
     }
-    check_second_login(&key, false, template)?;
+    check_context_login(&key, false, template)?;
     Ok(key)
 }
 
@@ -83,88 +84,85 @@ pub fn change(
     key: &Key,
     template: &[TemplateAttribute<'_>],
     is_copy: bool,
-) -> Outcome<KeyTemplate> {
+) -> Result<KeyTemplate> {
     // A copy can have another `CKA_TOKEN` and `CKA_PRIVATE`.
-    let lasting = if is_copy { &[CKA_CLASS, CKA_KEY_TYPE] } else { rules.lasting };
+    let immutable = if is_copy { &[CKA_CLASS, CKA_KEY_TYPE] } else { rules.immutable };
     let kind = rules.kind_of(key).ok_or(CKR_ATTRIBUTE_READ_ONLY)?;
-    let is_lasting = |attribute| {
-        let has_it = rules.sign(Use::Read, kind, attribute) != b'-';
-        lasting.contains(&attribute) || rules.is_standard && has_it && !can_change(attribute)
+    let is_immutable = |attribute| {
+        let has_it = rules.symbol(Access::Read, kind, attribute) != b'-';
+        immutable.contains(&attribute) || rules.is_standard && has_it && !can_change(attribute)
     };
-    if let Some(given) = template.iter().find(|given| is_lasting(given.attribute)) {
-        let reason = format!("{} of a key never changes", attribute_tables::name(given.attribute));
-        return Err(Refusal::new(CKR_ATTRIBUTE_READ_ONLY, reason));
+    if let Some(entry) = template.iter().find(|entry| is_immutable(entry.attribute)) {
+        let reason = format!("{} of a key never changes", attribute_tables::name(entry.attribute));
+        return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
     }
-    check(rules, Use::Generate, kind, template)?;
+    check(rules, Access::Generate, kind, template)?;
     let (permission, is_permitted) = match is_copy {
         true => ("CKA_COPYABLE", extra_attributes::is_copyable(key)),
         false => ("CKA_MODIFIABLE", key.is_modifiable() || !rules.is_standard),
     };
     if !is_permitted {
-        return Err(Refusal::new(CKR_ACTION_PROHIBITED, format!("{permission} is FALSE")));
+        return Err(Error::new(CKR_ACTION_PROHIBITED, format!("{permission} is FALSE")));
     }
     implied_attributes::check_change(template, key)?;
     if !is_copy && key.booleans.has(Attribute::Trusted) && find(template, CKA_TRUSTED).is_some() {
-        return Err(Refusal::new(CKR_ATTRIBUTE_READ_ONLY, "only an officer changes CKA_TRUSTED"));
+        return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, "only an officer changes CKA_TRUSTED"));
     }
     let mut changed = KeyTemplate::new(key.booleans);
     (changed.token, changed.modifiable) = (key.token, key.is_modifiable());
     (changed.label, changed.id) = (key.label.clone(), key.id.clone());
-    for given in template {
-        extra_attributes::check_change(key, given)?;
-        apply(rules, &mut changed, given)?;
+    for entry in template {
+        extra_attributes::check_change(key, entry)?;
+        apply(rules, &mut changed, entry)?;
     }
     if rules.is_standard && changed.modifiable && !key.is_modifiable() {
-        return Err(Refusal::new(
-            CKR_ATTRIBUTE_READ_ONLY,
-            "CKA_MODIFIABLE can only become stricter",
-        ));
+        return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, "CKA_MODIFIABLE can only become stricter"));
     }
-    check_second_login(&changed, extra_attributes::needs_pin(key), template)?;
+    check_context_login(&changed, extra_attributes::needs_pin(key), template)?;
     Ok(changed)
 }
 
 /// Whether a change can set an attribute. The others describe the key's value or its history.
 fn can_change(attribute: CK_ATTRIBUTE_TYPE) -> bool {
-    BOOLEANS[..HISTORY].iter().any(|(known, _)| *known == attribute)
+    BOOLEANS[..FIRST_READ_ONLY].iter().any(|(known, _)| *known == attribute)
         || extra_attributes::ALL.contains(&attribute)
         || matches!(attribute, CKA_TOKEN | CKA_MODIFIABLE | CKA_LABEL | CKA_ID)
 }
 
 /// Checks that only a key that needs a login asks for a second one.
-fn check_second_login(
+fn check_context_login(
     key: &KeyTemplate,
-    has_asked: bool,
+    was_required: bool,
     template: &[TemplateAttribute<'_>],
-) -> Outcome<()> {
-    let asks =
+) -> Result<()> {
+    let is_required =
         find(template, CKA_ALWAYS_AUTHENTICATE).map(TemplateAttribute::boolean).transpose()?;
-    if asks.unwrap_or(has_asked) && !key.booleans.has(Attribute::Private) {
+    if is_required.unwrap_or(was_required) && !key.booleans.has(Attribute::Private) {
         let reason = "CKA_ALWAYS_AUTHENTICATE needs CKA_PRIVATE = CK_TRUE";
-        return Err(Refusal::new(CKR_TEMPLATE_INCONSISTENT, reason));
+        return Err(Error::new(CKR_TEMPLATE_INCONSISTENT, reason));
     }
     Ok(())
 }
 
 /// Sets an attribute.
-fn apply(rules: &Rules, key: &mut KeyTemplate, given: &TemplateAttribute<'_>) -> Outcome<()> {
-    let too_long = |_| given.invalid("no longer than 127 bytes");
-    let boolean = BOOLEANS.iter().find(|(attribute, _)| *attribute == given.attribute);
-    match (given.attribute, boolean) {
-        (CKA_TRUSTED, _) if given.boolean()? => {
-            return Err(given.invalid("CK_FALSE: only an officer can mark a token key as trusted"));
+fn apply(rules: &Rules, key: &mut KeyTemplate, entry: &TemplateAttribute<'_>) -> Result<()> {
+    let too_long = |_| entry.invalid("no longer than 127 bytes");
+    let boolean = BOOLEANS.iter().find(|(attribute, _)| *attribute == entry.attribute);
+    match (entry.attribute, boolean) {
+        (CKA_TRUSTED, _) if entry.boolean()? => {
+            return Err(entry.invalid("CK_FALSE: only an officer can mark a token key as trusted"));
         }
         (_, Some((_, attribute))) => {
-            key.booleans = key.booleans.with(*attribute, given.boolean()?);
+            key.booleans = key.booleans.with(*attribute, entry.boolean()?);
         }
-        (CKA_TOKEN, _) => key.token = given.boolean()?,
-        (CKA_MODIFIABLE, _) => key.modifiable = given.boolean()?,
-        (CKA_LABEL, _) => key.label = Label::new(given.text()?).map_err(too_long)?,
-        (CKA_WRAP_TEMPLATE, _) => key.wrap_template = inner(given)?,
-        (CKA_UNWRAP_TEMPLATE, _) => key.unwrap_template = inner(given)?,
-        (CKA_ID, _) => key.id = KeyId::new(given.value).map_err(too_long)?,
+        (CKA_TOKEN, _) => key.token = entry.boolean()?,
+        (CKA_MODIFIABLE, _) => key.modifiable = entry.boolean()?,
+        (CKA_LABEL, _) => key.label = Label::new(entry.text()?).map_err(too_long)?,
+        (CKA_WRAP_TEMPLATE, _) => key.wrap_template = inner(entry)?,
+        (CKA_UNWRAP_TEMPLATE, _) => key.unwrap_template = inner(entry)?,
+        (CKA_ID, _) => key.id = KeyId::new(entry.value).map_err(too_long)?,
         (attribute, _) if rules.is_standard && extra_attributes::ALL.contains(&attribute) => {
-            extra_attributes::apply(key, given)?;
+            extra_attributes::apply(key, entry)?;
         }
         _ => {}
     }
@@ -172,11 +170,11 @@ fn apply(rules: &Rules, key: &mut KeyTemplate, given: &TemplateAttribute<'_>) ->
 }
 
 /// The template in an attribute. Only boolean attributes can be in it.
-fn inner(given: &TemplateAttribute<'_>) -> Outcome<AttributeTemplate> {
-    given.inner.iter().try_fold(AttributeTemplate::default(), |template, inner| {
+fn inner(entry: &TemplateAttribute<'_>) -> Result<AttributeTemplate> {
+    entry.inner.iter().try_fold(AttributeTemplate::default(), |template, inner| {
         let row = BOOLEANS.iter().find(|(attribute, _)| *attribute == inner.attribute);
         let (_, attribute) =
-            row.ok_or_else(|| given.invalid("a template of CK_BBOOL attributes"))?;
+            row.ok_or_else(|| entry.invalid("a template of CK_BBOOL attributes"))?;
         Ok(template.with(*attribute, inner.boolean()?))
     })
 }
@@ -184,27 +182,27 @@ fn inner(given: &TemplateAttribute<'_>) -> Outcome<AttributeTemplate> {
 /// Checks that a template doesn't contradict that of the unwrapping key, which must suit such a key, too.
 pub fn check_against(
     rules: &Rules,
-    kind: Kind,
+    kind: KeyKind,
     template: &[TemplateAttribute<'_>],
-    own: AttributeTemplate,
-) -> Outcome<()> {
-    for (attribute, value) in own.attributes() {
+    unwrap_template: AttributeTemplate,
+) -> Result<()> {
+    for (attribute, value) in unwrap_template.attributes() {
         let row = BOOLEANS.iter().find(|(_, known)| *known == attribute);
-        let must_be_true = |number| rules.sign(Use::Unwrap, kind, number) == b'1';
+        let must_be_true = |number| rules.symbol(Access::Unwrap, kind, number) == b'1';
         if !value && let Some((number, _)) = row.filter(|row| must_be_true(row.0)) {
             let reason = format!(
                 "CKA_UNWRAP_TEMPLATE of the unwrapping key has {} = CK_FALSE, which no such key can have",
                 attribute_tables::name(*number)
             );
-            return Err(Refusal::new(CKR_ATTRIBUTE_VALUE_INVALID, reason));
+            return Err(Error::new(CKR_ATTRIBUTE_VALUE_INVALID, reason));
         }
-        let given = row.and_then(|(number, _)| find(template, *number));
-        if let Some(given) = given.filter(|given| given.boolean().ok() != Some(value)) {
+        let entry = row.and_then(|(number, _)| find(template, *number));
+        if let Some(entry) = entry.filter(|entry| entry.boolean().ok() != Some(value)) {
             let reason = format!(
                 "CKA_UNWRAP_TEMPLATE of the unwrapping key has another {}",
-                attribute_tables::name(given.attribute)
+                attribute_tables::name(entry.attribute)
             );
-            return Err(Refusal::new(CKR_TEMPLATE_INCONSISTENT, reason));
+            return Err(Error::new(CKR_TEMPLATE_INCONSISTENT, reason));
         }
     }
     Ok(())
@@ -214,42 +212,47 @@ pub fn check_against(
 pub fn check_repetition(
     rules: &Rules,
     before: &[TemplateAttribute<'_>],
-    given: &TemplateAttribute<'_>,
-) -> Outcome<()> {
-    let is_fine = |first: &TemplateAttribute<'_>| rules.is_standard && first.agrees_with(given);
-    if find(before, given.attribute).is_none_or(is_fine) {
+    entry: &TemplateAttribute<'_>,
+) -> Result<()> {
+    let is_allowed = |first: &TemplateAttribute<'_>| rules.is_standard && first.agrees_with(entry);
+    if find(before, entry.attribute).is_none_or(is_allowed) {
         return Ok(());
     }
-    let reason = format!("{} is given twice", attribute_tables::name(given.attribute));
-    Err(Refusal::new(CKR_TEMPLATE_INCONSISTENT, reason))
+    let reason = format!("{} is given twice", attribute_tables::name(entry.attribute));
+    Err(Error::new(CKR_TEMPLATE_INCONSISTENT, reason))
 }
 
 /// Checks a template against the rules.
-fn check(rules: &Rules, what: Use, kind: Kind, template: &[TemplateAttribute<'_>]) -> Outcome<()> {
+fn check(
+    rules: &Rules,
+    access: Access,
+    kind: KeyKind,
+    template: &[TemplateAttribute<'_>],
+) -> Result<()> {
     let (class, _) = kind.class_and_type();
-    for (at, given) in template.iter().enumerate() {
-        let name = || attribute_tables::name(given.attribute);
-        check_repetition(rules, &template[..at], given)?;
-        match rules.sign(what, kind, given.attribute) {
-            b'-' if given.is_implied() => FRONTEND.log.write(
+    for (at, entry) in template.iter().enumerate() {
+        let name = || attribute_tables::name(entry.attribute);
+        check_repetition(rules, &template[..at], entry)?;
+        match rules.symbol(access, kind, entry.attribute) {
+            b'-' if entry.is_implied() => FRONTEND.log.write(
                 Level::Info,
                 &format_args!("{} is accepted, though AWS's table has none for such a key", name()),
             ),
             b'a' => {
                 let reason = format!("client 3 takes no {} for generic secrets", name());
-                return Err(Refusal::new(CKR_ARGUMENTS_BAD, reason));
+                return Err(Error::new(CKR_ARGUMENTS_BAD, reason));
             }
             b'-' => {
                 let who = if rules.is_standard { "the token" } else { "CloudHSM" };
                 let reason = format!("{who} takes no {} for such a key: leave it out", name());
-                return Err(Refusal::new(rules.unknown_attribute, reason));
+                return Err(Error::new(rules.unknown_attribute, reason));
             }
             b'r' => {
                 let reason = format!("the HSM itself sets {}: leave it out", name());
-                return Err(Refusal::new(CKR_ATTRIBUTE_READ_ONLY, reason));
+                return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
             }
-            b'1' if !given.boolean()? => {
-                let expected = match given.attribute {
+            b'1' if !entry.boolean()? => {
+                let expected = match entry.attribute {
                     CKA_PRIVATE => "CK_TRUE: all keys of CloudHSM are private, also public ones",
                     CKA_SENSITIVE => {
                         "CK_TRUE, since CloudHSM's keys can't be read, only wrapped: add --sensitive to \
@@ -257,21 +260,21 @@ fn check(rules: &Rules, what: Use, kind: Kind, template: &[TemplateAttribute<'_>
                     }
                     _ => "CK_TRUE",
                 };
-                return Err(given.invalid(expected));
+                return Err(entry.invalid(expected));
             }
-            b'0' if given.value.iter().any(|byte| *byte != 0) => {
-                return Err(given.invalid("CK_FALSE or empty for such a key"));
+            b'0' if entry.value.iter().any(|byte| *byte != 0) => {
+                return Err(entry.invalid("CK_FALSE or empty for such a key"));
             }
             _ => {}
         }
-        let fits = match given.attribute {
-            CKA_CLASS => given.number()? == CK_ULONG::from(class.number()),
-            CKA_KEY_TYPE => rules.key_type(given.number()?) == kind.type_number(),
-            CKA_VALUE_LEN | CKA_MODULUS_BITS => given.number().is_ok(),
+        let fits = match entry.attribute {
+            CKA_CLASS => entry.number()? == CK_ULONG::from(class.number()),
+            CKA_KEY_TYPE => rules.key_type(entry.number()?) == kind.type_number(),
+            CKA_VALUE_LEN | CKA_MODULUS_BITS => entry.number().is_ok(),
             _ => true,
         };
         if !fits {
-            return Err(given.invalid("what the mechanism makes"));
+            return Err(entry.invalid("what the mechanism makes"));
         }
     }
     Ok(())

@@ -3,7 +3,7 @@
 use cryptoki_sys::*;
 
 use super::attribute_tables;
-use super::refusal::{Outcome, Refusal};
+use super::error::{Error, Result};
 
 /// An attribute as the program gives it.
 #[derive(Clone)]
@@ -23,13 +23,13 @@ impl TemplateAttribute<'_> {
     }
 
     /// The refusal of this value.
-    pub fn invalid(&self, expected: &str) -> Refusal {
+    pub fn invalid(&self, expected: &str) -> Error {
         let name = attribute_tables::name(self.attribute);
-        Refusal::new(CKR_ATTRIBUTE_VALUE_INVALID, format!("{name} must be {expected}"))
+        Error::new(CKR_ATTRIBUTE_VALUE_INVALID, format!("{name} must be {expected}"))
     }
 
     /// The value as a boolean.
-    pub fn boolean(&self) -> Outcome<bool> {
+    pub fn boolean(&self) -> Result<bool> {
         match self.value {
             [value] => Ok(*value != CK_FALSE),
             _ => Err(self.invalid("a CK_BBOOL")),
@@ -37,7 +37,7 @@ impl TemplateAttribute<'_> {
     }
 
     /// The value as a text. PostgreSQL can't store a NUL.
-    pub fn text(&self) -> Outcome<&str> {
+    pub fn text(&self) -> Result<&str> {
         let text = std::str::from_utf8(self.value).ok().filter(|text| !text.contains('\0'));
         text.ok_or_else(|| self.invalid("UTF-8 without NUL: in C, use strlen instead of sizeof"))
     }
@@ -51,7 +51,7 @@ impl TemplateAttribute<'_> {
     }
 
     /// The value as a number.
-    pub fn number(&self) -> Outcome<CK_ULONG> {
+    pub fn number(&self) -> Result<CK_ULONG> {
         let bytes = self.value.try_into().map_err(|_| self.invalid("a CK_ULONG"))?;
         Ok(CK_ULONG::from_ne_bytes(bytes))
     }
@@ -62,7 +62,7 @@ pub fn find<'g, 'a>(
     template: &'g [TemplateAttribute<'a>],
     attribute: CK_ATTRIBUTE_TYPE,
 ) -> Option<&'g TemplateAttribute<'a>> {
-    template.iter().find(|given| given.attribute == attribute)
+    template.iter().find(|entry| entry.attribute == attribute)
 }
 
 /// A boolean as the value of an attribute.

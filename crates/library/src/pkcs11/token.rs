@@ -13,11 +13,11 @@ use kmu_hsm::{FindKey, Session};
 
 use super::azure;
 use super::certificates::SessionObjects;
+use super::error::{Error, Result};
 use super::log::FRONTEND;
 use super::mechanisms::{self, Wraps};
-use super::objects::Objects;
-use super::refusal::{Outcome, Refusal};
-use super::rules::{KEY_WRAPS_OF_CLIENT_3, Rules};
+use super::objects::ObjectHandles;
+use super::rules::{Rules, SDK_3_KEY_WRAPS};
 
 /// The cluster that programs use.
 pub struct Token {
@@ -26,13 +26,13 @@ pub struct Token {
     /// The rules of the library that kmu's imitates.
     pub rules: &'static Rules,
     /// Whether ECDH gives out the shared secret itself.
-    pub gives_shared_secrets: bool,
+    pub reveals_shared_secrets: bool,
     /// Whether programs can store certificates.
-    pub keeps_certificates: bool,
+    pub stores_certificates: bool,
     /// The mechanisms behind `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`, if they work.
     pub key_wraps: Option<[Mechanism; 2]>,
     /// The numbers of the keys.
-    pub objects: Mutex<Objects>,
+    pub objects: Mutex<ObjectHandles>,
     /// The certificates and data objects of sessions.
     pub certificates: Mutex<SessionObjects>,
     /// The login and its connections.
@@ -44,10 +44,10 @@ pub struct Token {
 
 impl Token {
     /// Opens a cluster of the configuration. The numbers of its objects are above `last`.
-    pub fn open(configured: ClusterConfig, last: CK_ULONG) -> Outcome<Self> {
-        let failed = |reason: String| Refusal::new(CKR_GENERAL_ERROR, reason);
-        let Options { library, .. } = configured.options;
-        let client = Client::open(&configured, &FRONTEND.configure());
+    pub fn open(config: ClusterConfig, last: CK_ULONG) -> Result<Self> {
+        let failed = |reason: String| Error::new(CKR_GENERAL_ERROR, reason);
+        let Options { library, .. } = config.options;
+        let client = Client::open(&config, &FRONTEND.configure());
         let mut client = client.map_err(|error| failed(error.to_string()))?;
         let settings = client.rules;
         let Clients { library: of_cluster, .. } = settings;
@@ -61,17 +61,17 @@ impl Token {
             guests.set_client(client.sdk());
             guests.join(&client.login());
         }
-        let mapped = (settings.key_wrap_mapping == Some(true)).then_some(KEY_WRAPS_OF_CLIENT_3);
+        let mapped = (settings.key_wrap_mapping == Some(true)).then_some(SDK_3_KEY_WRAPS);
         let has_azure_storage = || rules.is_azure && azure::has_certificate_storage();
         Ok(Self {
             serial: id.strip_prefix("cluster-").unwrap_or(id).to_owned(),
             rules,
-            keeps_certificates: rules.is_standard
+            stores_certificates: rules.is_standard
                 || settings.certificate_storage.unwrap_or_else(has_azure_storage),
             // Only AWS has a switch for it.
-            gives_shared_secrets: !rules.is_aws() || settings.ecdh_without_kdf == Some(true),
+            reveals_shared_secrets: !rules.is_aws() || settings.ecdh_without_kdf == Some(true),
             key_wraps: rules.key_wraps.or(mapped),
-            objects: Mutex::new(Objects::new(last, rules.keeps_handles)),
+            objects: Mutex::new(ObjectHandles::new(last, rules.uses_hsm_handles)),
             certificates: Mutex::default(),
             client,
             guests: guests.map(Mutex::new),
@@ -79,7 +79,7 @@ impl Token {
     }
 
     /// The sizes and uses of a mechanism.
-    pub fn mechanism_info(&self, number: CK_MECHANISM_TYPE) -> Outcome<CK_MECHANISM_INFO> {
+    pub fn mechanism_info(&self, number: CK_MECHANISM_TYPE) -> Result<CK_MECHANISM_INFO> {
         let row = self.rules.row(mechanisms::find(number)).ok_or(CKR_MECHANISM_INVALID)?;
         let mut info = self.rules.info(row);
         if matches!(row.wraps, Some(Wraps::Cipher)) && self.client.fips_mode {
@@ -133,7 +133,7 @@ impl Token {
         role: LoginType,
         name: &str,
         password: &str,
-    ) -> Outcome<()> {
+    ) -> Result<()> {
         let mut guests = self.guests();
         let mut login = self.client.login();
         let answer = login.log_in(function, role, name, password);
@@ -150,7 +150,7 @@ impl Token {
         answer.map_err(|status| match status.code {
             ReturnCode::USER_LOCKED if !self.rules.is_aws() => {
                 let reason = format!("{status}; run kmu cluster unlock {name}");
-                Refusal::new(CKR_PIN_LOCKED, reason)
+                Error::new(CKR_PIN_LOCKED, reason)
             }
             _ => status.into(),
         })
@@ -158,7 +158,7 @@ impl Token {
 
     /// Logs the user out. This ends session keys. Without a function, only a user who was deleted
     /// is logged out. `forget` runs before anybody else can log in.
-    pub fn log_out(&self, function: Option<&'static str>, forget: impl FnOnce()) -> Outcome<()> {
+    pub fn log_out(&self, function: Option<&'static str>, forget: impl FnOnce()) -> Result<()> {
         let mut guests = self.guests();
         let mut login = self.client.login();
         let was_logged_in = login.user().is_some();
@@ -187,27 +187,27 @@ impl Token {
     }
 
     /// Works with a connection that no other thread uses.
-    pub fn with<T>(&self, work: impl FnOnce(&mut Session) -> Outcome<T>) -> Outcome<T> {
+    pub fn with<T>(&self, work: impl FnOnce(&mut Session) -> Result<T>) -> Result<T> {
         match &self.guests {
             Some(guests) if self.role() != Some(LoginType::CryptoUser) => work(&mut lock(guests))
-                .map_err(|refusal| match refusal.code {
+                .map_err(|error| match error.code {
                     CKR_KEY_HANDLE_INVALID => {
                         let reason = "only public keys with CKA_PRIVATE = CK_FALSE are on the token without a login";
-                        Refusal::new(CKR_USER_NOT_LOGGED_IN, reason)
+                        Error::new(CKR_USER_NOT_LOGGED_IN, reason)
                     }
-                    _ => refusal,
+                    _ => error,
                 }),
             _ => self.with_user(work),
         }
     }
 
     /// Works with a connection that has the login, if there is one.
-    pub fn with_user<T>(&self, work: impl FnOnce(&mut Session) -> Outcome<T>) -> Outcome<T> {
+    pub fn with_user<T>(&self, work: impl FnOnce(&mut Session) -> Result<T>) -> Result<T> {
         self.client.with(work)
     }
 
     /// Gives a crypto user a password, as the officer who is logged in. A new user is created.
-    pub fn set_password(&self, function: &'static str, name: &str, password: &str) -> Outcome<()> {
+    pub fn set_password(&self, function: &'static str, name: &str, password: &str) -> Result<()> {
         let user = (LoginType::CryptoUser, name);
         self.with_user(|session| self.set_password_with(session, function, user, password))
     }
@@ -220,7 +220,7 @@ impl Token {
         name: &str,
         old: &str,
         new: &str,
-    ) -> Outcome<()> {
+    ) -> Result<()> {
         let mut session = self.client.new_session()?;
         let is_own =
             self.client.login().user().is_some_and(|(_, it)| it.eq_ignore_ascii_case(name));
@@ -235,7 +235,7 @@ impl Token {
         function: &'static str,
         (role, name): (LoginType, &str),
         password: &str,
-    ) -> Outcome<()> {
+    ) -> Result<()> {
         let credentials = session.new_credentials(password, None).into_result()?;
         let nodes = self.client.cluster.nodes().into_iter().map(|node| session.companion(node));
         let mut nodes = nodes.collect::<Result<Vec<_>, _>>().map_err(kmu_client::Error::from)?;
@@ -257,7 +257,7 @@ fn is_deleted(session: &mut Session) -> bool {
 }
 
 /// Moves the public session keys of a plain token to a session, if that is a crypto user's.
-fn take_public_keys(to: &mut Session, from: &mut Session) -> Outcome<()> {
+fn take_public_keys(to: &mut Session, from: &mut Session) -> Result<()> {
     match to.user() {
         Some((UserType::CryptoUser, _)) => Ok(to.take_public_keys(from).into_result()?),
         _ => Ok(()),

@@ -12,13 +12,13 @@ use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{BareKey, Reason, WrapKey, WrapMechanism};
 
-use super::attribute_tables::Use;
+use super::attribute_tables::Access;
 use super::call::Call;
-use super::encryption::{Output, cipher_scheme, drawn_gcm, gcm_vector, oaep_hash};
+use super::encryption::{BufferOutput, cipher_scheme, cloudhsm_gcm, gcm_with_iv, oaep_hash};
+use super::error::{Error, Result};
 use super::mechanisms::{Mechanism, Wraps};
 use super::new_keys::kind_of;
 use super::parameter::{Parameter, RequestedMechanism, invalid};
-use super::refusal::{Outcome, Refusal};
 use super::template::{self, TemplateAttribute};
 use super::token::Token;
 use super::{implied_attributes, key_check};
@@ -30,44 +30,44 @@ const DEFAULT_IV: [u8; 8] = [0xa6; 8];
 const CBC_IV_LENGTH: usize = 16;
 
 /// A wrapped key that waits for a buffer.
-pub struct Wrapped {
+pub struct PendingWrap {
     /// What the program has asked for.
-    asked: u64,
+    request_hash: u64,
     key: Vec<u8>,
     /// The initialization vector, if the HSM has drawn it.
-    vector: Option<Vec<u8>>,
+    iv: Option<Vec<u8>>,
     /// The wrapping key and the other one, as they were.
     keys: [Key; 2],
 }
 
-/// The wrapped key, and the initialization vector if the HSM has drawn it. Without `room`, only
+/// The wrapped key, and the initialization vector if the HSM has drawn it. Without `capacity`, only
 /// returns the size that the buffer must have. The next call gets the same key, because each
 /// wrapping takes approvals of its own.
 pub fn wrap_key(
     call: Call<'_>,
-    place: &mut Option<Wrapped>,
+    pending: &mut Option<PendingWrap>,
     mechanism: &RequestedMechanism<'_>,
     keys: (CK_OBJECT_HANDLE, CK_OBJECT_HANDLE),
-    room: Option<usize>,
-) -> Outcome<(Output, Option<Vec<u8>>)> {
+    capacity: Option<usize>,
+) -> Result<(BufferOutput, Option<Vec<u8>>)> {
     let mut hasher = DefaultHasher::new();
     (mechanism.number, &mechanism.parameter, keys).hash(&mut hasher);
-    let asked = hasher.finish();
-    let waiting = place.take().filter(|wrapped| wrapped.asked == asked);
-    let wrapped = match waiting.filter(|wrapped| has_still(call.token, &wrapped.keys)) {
+    let request_hash = hasher.finish();
+    let waiting = pending.take().filter(|wrapped| wrapped.request_hash == request_hash);
+    let wrapped = match waiting.filter(|wrapped| are_unchanged(call.token, &wrapped.keys)) {
         Some(wrapped) => wrapped,
-        None => wrap_in_cluster(call, asked, mechanism, keys)?,
+        None => wrap_in_cluster(call, request_hash, mechanism, keys)?,
     };
     let needed = wrapped.key.len();
-    if room.is_none_or(|room| room < needed) {
-        *place = Some(wrapped);
-        return Ok((Output::Room(needed), None));
+    if capacity.is_none_or(|capacity| capacity < needed) {
+        *pending = Some(wrapped);
+        return Ok((BufferOutput::RequiredLength(needed), None));
     }
-    Ok((Output::Data(wrapped.key), wrapped.vector))
+    Ok((BufferOutput::Data(wrapped.key), wrapped.iv))
 }
 
 /// Whether the user can still use these keys, and nobody has changed them.
-fn has_still(token: &Token, keys: &[Key]) -> bool {
+fn are_unchanged(token: &Token, keys: &[Key]) -> bool {
     let is_same = |session: &mut kmu_hsm::Session, key: &Key| {
         session.begin_without_fault().describe_key(key.handle).value.as_ref() == Some(key)
     };
@@ -77,10 +77,10 @@ fn has_still(token: &Token, keys: &[Key]) -> bool {
 
 fn wrap_in_cluster(
     call: Call<'_>,
-    asked: u64,
+    request_hash: u64,
     mechanism: &RequestedMechanism<'_>,
     (wrapping_key, key): (CK_OBJECT_HANDLE, CK_OBJECT_HANDLE),
-) -> Outcome<Wrapped> {
+) -> Result<PendingWrap> {
     key_check::check_login(call.token)?;
     let (row, how, cipher) = method(call.token, mechanism, Direction::Encrypt)?;
     let wrapping_key = call.object(wrapping_key).map_err(for_wrapping_key)?;
@@ -90,7 +90,7 @@ fn wrap_in_cluster(
         let ability = (row, Attribute::Wrap);
         let wrapping = key_check::check_key(call.token, admitted, wrapping_key, ability)
             .map_err(for_wrapping_key)?;
-        let own = admitted.describe_key(key).into_result()?;
+        let target = admitted.describe_key(key).into_result()?;
         let wrapped = match &cipher {
             Some(cipher) => {
                 let wrapped = admitted.wrap_padded_key(key, wrapping_key, cipher).into_result();
@@ -98,7 +98,7 @@ fn wrap_in_cluster(
             }
             None => admitted.wrap_key(&request).into_result().map(|it| (it.file, it.drawn_vector)),
         };
-        let (key, vector) = wrapped.map_err(|status| {
+        let (key, iv) = wrapped.map_err(|status| {
             let code = match (status.reason(), status.code) {
                 (Some(Reason::NotTrusted(_)), _) => Some(CKR_KEY_NOT_WRAPPABLE),
                 (Some(Reason::OtherAttributes(_)), _) => Some(CKR_KEY_HANDLE_INVALID),
@@ -106,14 +106,14 @@ fn wrap_in_cluster(
                 (Some(Reason::PublicKey(_)), _) => Some(CKR_KEY_NOT_WRAPPABLE),
                 _ => None,
             };
-            let refusal = Refusal::from(status).for_invalid_value(match request.how.mechanism {
+            let error = Error::from(status).for_invalid_value(match request.how.mechanism {
                 // It wraps keys of any size, so its vector or its tag is wrong.
                 Wrapping::AesGcm | Wrapping::CloudHsmAesGcm => CKR_MECHANISM_PARAM_INVALID,
                 _ => CKR_KEY_SIZE_RANGE,
             });
-            Refusal { code: code.unwrap_or(refusal.code), ..refusal }
+            Error { code: code.unwrap_or(error.code), ..error }
         })?;
-        Ok(Wrapped { asked, key, vector, keys: [wrapping, own] })
+        Ok(PendingWrap { request_hash, key, iv, keys: [wrapping, target] })
     })
 }
 
@@ -124,15 +124,15 @@ pub fn unwrap_key(
     mechanism: &RequestedMechanism<'_>,
     unwrapping_key: CK_OBJECT_HANDLE,
     wrapped: &[u8],
-    given: &[TemplateAttribute<'_>],
-) -> Outcome<CK_OBJECT_HANDLE> {
+    template: &[TemplateAttribute<'_>],
+) -> Result<CK_OBJECT_HANDLE> {
     key_check::check_login(call.token)?;
     let (row, how, cipher) = method(call.token, mechanism, Direction::Decrypt)?;
     let unwrapping_key = call.object(unwrapping_key).map_err(for_unwrapping_key)?;
-    let kind = kind_of(call.token.rules, given)?;
-    let mut key = template::read(call.token.rules, Use::Unwrap, kind, given)?;
-    key.value_length = implied_attributes::value_length(given)?;
-    key.public_key_info = implied_attributes::public_key(given)?.map(|public| public.der);
+    let kind = kind_of(call.token.rules, template)?;
+    let mut key = template::read(call.token.rules, Access::Unwrap, kind, template)?;
+    key.value_length = implied_attributes::value_length(template)?;
+    key.public_key_info = implied_attributes::public_key(template)?.map(|public| public.der);
     call.check_new(&key)?;
     if let Some(curve) = key.curve {
         call.token.client.check_curve(curve)?;
@@ -141,21 +141,21 @@ pub fn unwrap_key(
     let request = BareKey { wrapped: wrapped.to_vec(), unwrapping_key, how, class, key_type };
     let handle = call.update(Operation::Create, |admitted| {
         let ability = (row, Attribute::Unwrap);
-        let own = key_check::check_key(call.token, admitted, unwrapping_key, ability)
+        let unwrapper = key_check::check_key(call.token, admitted, unwrapping_key, ability)
             .map_err(for_unwrapping_key)?;
-        let own = own.template(Attribute::UnwrapTemplate);
-        template::check_against(call.token.rules, kind, given, own)?;
+        let required = unwrapper.template(Attribute::UnwrapTemplate);
+        template::check_against(call.token.rules, kind, template, required)?;
         let unwrapped = match &cipher {
             Some(cipher) => admitted.unwrap_key_with_cipher(&request, cipher, &key),
             None => admitted.unwrap_bare_key(&request, &key),
         };
         unwrapped.into_result().map_err(|status| {
             let code = status.code;
-            let refusal = Refusal::from(status);
+            let error = Error::from(status);
             match code {
-                ReturnCode::DUPLICATE_KEY_ID => refusal,
-                ReturnCode::UNWRAP_FAILED => Refusal { code: CKR_WRAPPED_KEY_INVALID, ..refusal },
-                _ => refusal.for_invalid_value(CKR_WRAPPED_KEY_INVALID),
+                ReturnCode::DUPLICATE_KEY_ID => error,
+                ReturnCode::UNWRAP_FAILED => Error { code: CKR_WRAPPED_KEY_INVALID, ..error },
+                _ => error.for_invalid_value(CKR_WRAPPED_KEY_INVALID),
             }
         })
     })?;
@@ -167,7 +167,7 @@ fn method(
     token: &Token,
     mechanism: &RequestedMechanism<'_>,
     direction: Direction,
-) -> Outcome<(&'static Mechanism, WrapMechanism, Option<CipherScheme>)> {
+) -> Result<(&'static Mechanism, WrapMechanism, Option<CipherScheme>)> {
     let row = token.rules.mechanism(mechanism, Attribute::Wrap).map_err(|_| unknown(token))?;
     if !matches!(row.wraps, Some(Wraps::Cipher)) {
         let how = wrap_mechanism(token, mechanism, row, direction)?;
@@ -178,7 +178,7 @@ fn method(
     }
     if direction == Direction::Encrypt && token.client.fips_mode {
         let reason = "in FIPS mode, AES-CBC only unwraps keys: wrap with CKM_AES_KEY_WRAP_PAD";
-        return Err(Refusal::new(CKR_MECHANISM_INVALID, reason));
+        return Err(Error::new(CKR_MECHANISM_INVALID, reason));
     }
     if mechanism.bytes()?.len() != CBC_IV_LENGTH {
         return Err(invalid("the parameter must be an IV of 16 bytes"));
@@ -189,7 +189,7 @@ fn method(
 }
 
 /// The refusal of a mechanism that doesn't wrap keys in this library.
-fn unknown(token: &Token) -> Refusal {
+fn unknown(token: &Token) -> Error {
     let reason = match token.key_wraps {
         Some(_) => {
             "this mechanism doesn't wrap keys: use CKM_AES_KEY_WRAP_PAD, or another one with CKF_WRAP"
@@ -199,7 +199,7 @@ fn unknown(token: &Token) -> Refusal {
              configure-pkcs11 --aes-key-wrap-mapping for CKM_AES_KEY_WRAP"
         }
     };
-    Refusal::new(CKR_MECHANISM_INVALID, reason)
+    Error::new(CKR_MECHANISM_INVALID, reason)
 }
 
 fn without_parameters(mechanism: Wrapping) -> WrapMechanism {
@@ -218,21 +218,21 @@ pub fn wrap_mechanism(
     mechanism: &RequestedMechanism<'_>,
     row: &Mechanism,
     direction: Direction,
-) -> Outcome<WrapMechanism> {
+) -> Result<WrapMechanism> {
     let mut how = without_parameters(match row.wraps {
         Some(Wraps::With(wrapping)) => wrapping,
-        Some(Wraps::Mapped(place)) => token.key_wraps.ok_or_else(|| unknown(token))?[place],
+        Some(Wraps::Mapped(index)) => token.key_wraps.ok_or_else(|| unknown(token))?[index],
         Some(Wraps::Cipher) | None => return Err(unknown(token)),
     });
     match (how.mechanism, &mechanism.parameter) {
         (Wrapping::AesGcm, _) => {
-            let (vector, additional_data, tag) = gcm_vector(token, mechanism, direction)?;
-            let is_drawn = direction == Direction::Encrypt && !token.rules.takes_vectors;
-            how.initialization_vector = (!is_drawn).then_some(vector);
+            let (iv, additional_data, tag) = gcm_with_iv(token, mechanism, direction)?;
+            let is_generated = direction == Direction::Encrypt && !token.rules.accepts_ivs;
+            how.initialization_vector = (!is_generated).then_some(iv);
             (how.additional_data, how.tag_length) = (additional_data, short(tag)?);
         }
         (Wrapping::CloudHsmAesGcm, _) => {
-            let (additional_data, tag) = drawn_gcm(mechanism)?;
+            let (additional_data, tag) = cloudhsm_gcm(mechanism)?;
             (how.additional_data, how.tag_length) = (additional_data, short(tag)?);
         }
         (Wrapping::RsaOaep, Parameter::Oaep(oaep))
@@ -249,29 +249,29 @@ pub fn wrap_mechanism(
                 return Err(invalid("the IV must be NULL, or the default: eight bytes 0xA6"));
             }
         }
-        _ => mechanism.check_nothing()?,
+        _ => mechanism.check_no_parameter()?,
     }
     Ok(how)
 }
 
-fn short(tag_length: usize) -> Outcome<u8> {
+fn short(tag_length: usize) -> Result<u8> {
     u8::try_from(tag_length).map_err(|_| invalid("ulTagBits must be 128"))
 }
 
-fn for_wrapping_key(refusal: Refusal) -> Refusal {
-    let code = match refusal.code {
+fn for_wrapping_key(error: Error) -> Error {
+    let code = match error.code {
         CKR_KEY_HANDLE_INVALID => CKR_WRAPPING_KEY_HANDLE_INVALID,
         CKR_KEY_TYPE_INCONSISTENT => CKR_WRAPPING_KEY_TYPE_INCONSISTENT,
         code => code,
     };
-    Refusal { code, ..refusal }
+    Error { code, ..error }
 }
 
-fn for_unwrapping_key(refusal: Refusal) -> Refusal {
-    let code = match refusal.code {
+fn for_unwrapping_key(error: Error) -> Error {
+    let code = match error.code {
         CKR_KEY_HANDLE_INVALID => CKR_UNWRAPPING_KEY_HANDLE_INVALID,
         CKR_KEY_TYPE_INCONSISTENT => CKR_UNWRAPPING_KEY_TYPE_INCONSISTENT,
         code => code,
     };
-    Refusal { code, ..refusal }
+    Error { code, ..error }
 }

@@ -6,14 +6,14 @@ use std::marker::PhantomData;
 
 use cryptoki_sys::*;
 
-use crate::pkcs11::encryption::Output;
-use crate::pkcs11::refusal::{Outcome, Refusal};
+use crate::pkcs11::encryption::BufferOutput;
+use crate::pkcs11::error::{Error, Result};
 use crate::pkcs11::template::TemplateAttribute;
 
 /// An argument of a function.
 pub trait Argument {
     /// What C gives.
-    type Given;
+    type Raw;
     /// What C gives beside it, or `()`.
     type Length;
     /// What the function gets.
@@ -23,7 +23,7 @@ pub trait Argument {
     ///
     /// # Safety
     /// The caller must meet the standard's demands.
-    unsafe fn read<'a>(given: Self::Given, length: Self::Length) -> Outcome<Self::Value<'a>>;
+    unsafe fn read<'a>(raw: Self::Raw, length: Self::Length) -> Result<Self::Value<'a>>;
 }
 
 /// The number of elements that a pointer can lead to, and the code for more. Lengths that a program
@@ -39,13 +39,13 @@ impl Limit {
         Self { max, code }
     }
 
-    fn check(self, length: CK_ULONG) -> Outcome<usize> {
+    fn check(self, length: CK_ULONG) -> Result<usize> {
         // A refused C_GetAttributeValue leaves this length, and some programs pass it on.
         let code = if length == CK_UNAVAILABLE_INFORMATION { CKR_ARGUMENTS_BAD } else { self.code };
         let known = usize::try_from(length).ok().filter(|length| *length <= self.max);
         known.ok_or_else(|| {
             let reason = format!("a length is {length}, the maximum {}: was it set?", self.max);
-            Refusal::new(code, reason)
+            Error::new(code, reason)
         })
     }
 }
@@ -58,34 +58,34 @@ const VALUE: Limit = Limit::new(1 << 20, CKR_ATTRIBUTE_VALUE_INVALID);
 /// A maximum number of bytes, and the code for more.
 pub struct Bytes<const MAX: usize, const CODE: CK_RV>;
 
-pub type Data = Bytes<{ u32::MAX as usize }, CKR_ARGUMENTS_BAD>;
+pub type InputData = Bytes<{ u32::MAX as usize }, CKR_ARGUMENTS_BAD>;
 pub type Pin = Bytes<1024, CKR_ARGUMENTS_BAD>;
 pub type NewPin = Bytes<1024, CKR_PIN_LEN_RANGE>;
 pub type WrappedKey = Bytes<{ 1 << 20 }, CKR_WRAPPED_KEY_LEN_RANGE>;
-pub type Signature = Bytes<{ 1 << 20 }, CKR_SIGNATURE_LEN_RANGE>;
+pub type InputSignature = Bytes<{ 1 << 20 }, CKR_SIGNATURE_LEN_RANGE>;
 
 impl<const MAX: usize, const CODE: CK_RV> Argument for Bytes<MAX, CODE> {
-    type Given = *mut u8;
+    type Raw = *mut u8;
     type Length = CK_ULONG;
     type Value<'a> = &'a [u8];
 
-    unsafe fn read<'a>(given: *mut u8, length: CK_ULONG) -> Outcome<&'a [u8]> {
+    unsafe fn read<'a>(raw: *mut u8, length: CK_ULONG) -> Result<&'a [u8]> {
         // SAFETY: the caller's bytes.
-        unsafe { slice(given, length, Limit::new(MAX, CODE)) }
+        unsafe { slice(raw, length, Limit::new(MAX, CODE)) }
     }
 }
 
 /// A maximum number of elements that the function changes.
-pub struct Changed<T, const MAX: usize>(PhantomData<T>);
+pub struct InOut<T, const MAX: usize>(PhantomData<T>);
 
-impl<T: 'static, const MAX: usize> Argument for Changed<T, MAX> {
-    type Given = *mut T;
+impl<T: 'static, const MAX: usize> Argument for InOut<T, MAX> {
+    type Raw = *mut T;
     type Length = CK_ULONG;
     type Value<'a> = &'a mut [T];
 
-    unsafe fn read<'a>(given: *mut T, length: CK_ULONG) -> Outcome<&'a mut [T]> {
+    unsafe fn read<'a>(raw: *mut T, length: CK_ULONG) -> Result<&'a mut [T]> {
         // SAFETY: the caller's elements, which nobody else uses.
-        unsafe { slice_mut(given, length, Limit::new(MAX, CKR_ARGUMENTS_BAD)) }
+        unsafe { slice_mut(raw, length, Limit::new(MAX, CKR_ARGUMENTS_BAD)) }
     }
 }
 
@@ -93,17 +93,17 @@ impl<T: 'static, const MAX: usize> Argument for Changed<T, MAX> {
 pub const MAX_ATTRIBUTES: usize = 4096;
 
 /// A template.
-pub struct Template;
+pub struct TemplateArgument;
 
-impl Argument for Template {
-    type Given = *mut CK_ATTRIBUTE;
+impl Argument for TemplateArgument {
+    type Raw = *mut CK_ATTRIBUTE;
     type Length = CK_ULONG;
     type Value<'a> = Vec<TemplateAttribute<'a>>;
 
     unsafe fn read<'a>(
-        given: *mut CK_ATTRIBUTE,
+        raw: *mut CK_ATTRIBUTE,
         length: CK_ULONG,
-    ) -> Outcome<Vec<TemplateAttribute<'a>>> {
+    ) -> Result<Vec<TemplateAttribute<'a>>> {
         let flat = |it: &CK_ATTRIBUTE| {
             // SAFETY: the caller's value.
             let value = unsafe { slice(it.pValue.cast::<u8>(), it.ulValueLen, VALUE) }?;
@@ -117,33 +117,33 @@ impl Argument for Template {
             let count = it.ulValueLen / size_of::<CK_ATTRIBUTE>() as CK_ULONG;
             // SAFETY: the caller's template in this one.
             let inner = unsafe { slice(it.pValue.cast::<CK_ATTRIBUTE>(), count, INNER_TEMPLATE) }?;
-            let inner = inner.iter().map(flat).collect::<Outcome<_>>()?;
+            let inner = inner.iter().map(flat).collect::<Result<_>>()?;
             Ok(TemplateAttribute { attribute: it.type_, value: &[], inner })
         };
         let limit = Limit::new(MAX_ATTRIBUTES, CKR_ARGUMENTS_BAD);
         // SAFETY: the caller's template.
-        unsafe { slice(given, length, limit) }?.iter().map(attribute).collect()
+        unsafe { slice(raw, length, limit) }?.iter().map(attribute).collect()
     }
 }
 
 /// The place for a result.
-pub struct Place<T>(*mut T);
+pub struct OutPointer<T>(*mut T);
 
-impl<T> Place<T> {
-    pub fn put(self, value: T) -> Outcome<()> {
+impl<T> OutPointer<T> {
+    pub fn put(self, value: T) -> Result<()> {
         // SAFETY: the caller gives a pointer to a value of this type, which isn't NULL.
         unsafe { self.0.write(value) };
         Ok(())
     }
 }
 
-impl<T: 'static> Argument for Place<T> {
-    type Given = *mut T;
+impl<T: 'static> Argument for OutPointer<T> {
+    type Raw = *mut T;
     type Length = ();
     type Value<'a> = Self;
 
-    unsafe fn read<'a>(given: *mut T, (): ()) -> Outcome<Self::Value<'a>> {
-        required(given).map(|()| Self(given))
+    unsafe fn read<'a>(raw: *mut T, (): ()) -> Result<Self::Value<'a>> {
+        required(raw).map(|()| Self(raw))
     }
 }
 
@@ -155,73 +155,76 @@ pub struct Buffer<T> {
 }
 
 impl<T: 'static> Argument for Buffer<T> {
-    type Given = *mut T;
+    type Raw = *mut T;
     type Length = *mut CK_ULONG;
     type Value<'a> = Self;
 
-    unsafe fn read<'a>(buffer: *mut T, length: *mut CK_ULONG) -> Outcome<Self::Value<'a>> {
+    unsafe fn read<'a>(buffer: *mut T, length: *mut CK_ULONG) -> Result<Self::Value<'a>> {
         required(length).map(|()| Self { buffer, length })
     }
 }
 
 impl<T: Copy> Buffer<T> {
     /// Gives the program the elements, or their number if its buffer is missing or too small.
-    pub fn put(self, needed: usize, make: impl FnOnce() -> Outcome<Vec<T>>) -> Outcome<()> {
-        match self.room() {
-            Some(room) if room >= needed => self.fill(&make()?),
-            _ => self.ask_for(needed),
+    pub fn put(self, needed: usize, make: impl FnOnce() -> Result<Vec<T>>) -> Result<()> {
+        match self.capacity() {
+            Some(capacity) if capacity >= needed => self.fill(&make()?),
+            _ => self.require_length(needed),
         }
     }
 
     /// The number of elements that the buffer has room for, if there is one.
-    fn room(&self) -> Option<usize> {
+    fn capacity(&self) -> Option<usize> {
         // SAFETY: the caller gives a pointer to a number.
-        let room = usize::try_from(unsafe { self.length.read() }).unwrap_or(usize::MAX);
-        (!self.buffer.is_null()).then_some(room)
+        let capacity = usize::try_from(unsafe { self.length.read() }).unwrap_or(usize::MAX);
+        (!self.buffer.is_null()).then_some(capacity)
     }
 
-    fn ask_for(self, needed: usize) -> Outcome<()> {
-        Place(self.length).put(number(needed))?;
+    fn require_length(self, needed: usize) -> Result<()> {
+        OutPointer(self.length).put(number(needed))?;
         if self.buffer.is_null() { Ok(()) } else { Err(CKR_BUFFER_TOO_SMALL.into()) }
     }
 
-    fn fill(self, elements: &[T]) -> Outcome<()> {
+    fn fill(self, elements: &[T]) -> Result<()> {
         // SAFETY: the caller's buffer has room for them.
         unsafe { self.buffer.copy_from_nonoverlapping(elements.as_ptr(), elements.len()) };
-        Place(self.length).put(number(elements.len()))
+        OutPointer(self.length).put(number(elements.len()))
     }
 }
 
 impl Buffer<u8> {
     /// Like [`Buffer::put`], for data whose length is known only after they are made. `make` gets the
     /// room in the buffer, if there is one.
-    pub fn put_output(self, make: impl FnOnce(Option<usize>) -> Outcome<Output>) -> Outcome<()> {
-        match make(self.room())? {
-            Output::Data(data) => self.fill(&data),
-            Output::Secret(data) => self.fill(&data),
-            Output::Room(needed) => self.ask_for(needed),
+    pub fn put_output(
+        self,
+        make: impl FnOnce(Option<usize>) -> Result<BufferOutput>,
+    ) -> Result<()> {
+        match make(self.capacity())? {
+            BufferOutput::Data(data) => self.fill(&data),
+            BufferOutput::Secret(data) => self.fill(&data),
+            BufferOutput::RequiredLength(needed) => self.require_length(needed),
         }
     }
 }
 
 /// A buffer for a part of the results. Some programs say that it has room for more than it has.
-pub struct Part<T> {
+pub struct PartialBuffer<T> {
     buffer: *mut T,
     /// The most elements that the program takes.
-    pub most: usize,
+    pub max_count: usize,
 }
 
-impl<T: 'static> Argument for Part<T> {
-    type Given = *mut T;
+impl<T: 'static> Argument for PartialBuffer<T> {
+    type Raw = *mut T;
     type Length = CK_ULONG;
     type Value<'a> = Self;
 
-    unsafe fn read<'a>(buffer: *mut T, most: CK_ULONG) -> Outcome<Self::Value<'a>> {
-        Ok(Self { buffer, most: usize::try_from(most).unwrap_or(usize::MAX) })
+    unsafe fn read<'a>(buffer: *mut T, max_count: CK_ULONG) -> Result<Self::Value<'a>> {
+        Ok(Self { buffer, max_count: usize::try_from(max_count).unwrap_or(usize::MAX) })
     }
 }
 
-impl<T: Copy> Part<T> {
+impl<T: Copy> PartialBuffer<T> {
     pub fn is_missing(&self) -> bool {
         self.buffer.is_null()
     }
@@ -235,12 +238,12 @@ impl<T: Copy> Part<T> {
 macro_rules! plain_arguments {
     ($($type:ty)*) => {$(
         impl Argument for $type {
-            type Given = Self;
+            type Raw = Self;
             type Length = ();
             type Value<'a> = Self;
 
-            unsafe fn read<'a>(given: Self, (): ()) -> Outcome<Self::Value<'a>> {
-                Ok(given)
+            unsafe fn read<'a>(raw: Self, (): ()) -> Result<Self::Value<'a>> {
+                Ok(raw)
             }
         }
     )*};
@@ -253,7 +256,7 @@ pub fn number(length: usize) -> CK_ULONG {
     CK_ULONG::try_from(length).unwrap_or(CK_ULONG::MAX)
 }
 
-pub fn required<T>(pointer: *const T) -> Outcome<()> {
+pub fn required<T>(pointer: *const T) -> Result<()> {
     if pointer.is_null() { Err(CKR_ARGUMENTS_BAD.into()) } else { Ok(()) }
 }
 
@@ -261,7 +264,7 @@ pub fn required<T>(pointer: *const T) -> Outcome<()> {
 ///
 /// # Safety
 /// The caller must meet the standard's demands.
-pub unsafe fn slice<'a, T>(pointer: *const T, length: CK_ULONG, limit: Limit) -> Outcome<&'a [T]> {
+pub unsafe fn slice<'a, T>(pointer: *const T, length: CK_ULONG, limit: Limit) -> Result<&'a [T]> {
     if length == 0 {
         return Ok(&[]);
     }
@@ -279,7 +282,7 @@ pub unsafe fn slice_mut<'a, T>(
     pointer: *mut T,
     length: CK_ULONG,
     limit: Limit,
-) -> Outcome<&'a mut [T]> {
+) -> Result<&'a mut [T]> {
     if length == 0 {
         return Ok(&mut []);
     }

@@ -4,26 +4,24 @@ use cryptoki_sys::*;
 
 use super::arguments::number;
 use crate::pkcs11::attribute_tables;
-use crate::pkcs11::objects::Value;
-use crate::pkcs11::refusal::{Outcome, Refusal};
+use crate::pkcs11::error::{Error, Result};
+use crate::pkcs11::objects::AttributeData;
 
 /// Writes the values, or the codes for them. The first refusal counts.
 ///
 /// # Safety
 /// The caller must meet the standard's demands.
 pub unsafe fn fill_all(
-    places: &mut [CK_ATTRIBUTE],
-    values: Vec<Result<Value, CK_RV>>,
-) -> Outcome<()> {
+    entries: &mut [CK_ATTRIBUTE],
+    values: Vec<Result<AttributeData, CK_RV>>,
+) -> Result<()> {
     let mut result = Ok(());
-    for (place, value) in places.iter_mut().zip(values) {
+    for (entry, value) in entries.iter_mut().zip(values) {
         // SAFETY: the caller's place, with its buffer.
-        let filled = value.and_then(|value| unsafe { fill(place, &value) });
-        place.ulValueLen = filled.unwrap_or(CK_UNAVAILABLE_INFORMATION);
+        let filled = value.and_then(|value| unsafe { fill(entry, &value) });
+        entry.ulValueLen = filled.unwrap_or(CK_UNAVAILABLE_INFORMATION);
         result = result.and(
-            filled
-                .map(drop)
-                .map_err(|code| Refusal::new(code, attribute_tables::name(place.type_))),
+            filled.map(drop).map_err(|code| Error::new(code, attribute_tables::name(entry.type_))),
         );
     }
     result
@@ -33,33 +31,33 @@ pub unsafe fn fill_all(
 ///
 /// # Safety
 /// The caller must meet the standard's demands.
-unsafe fn fill(place: &mut CK_ATTRIBUTE, value: &Value) -> Result<CK_ULONG, CK_RV> {
+unsafe fn fill(entry: &mut CK_ATTRIBUTE, value: &AttributeData) -> Result<CK_ULONG, CK_RV> {
     let length = match value {
-        Value::Known(bytes) => bytes.len(),
-        Value::Template(attributes) => size_of::<CK_ATTRIBUTE>() * attributes.len(),
-        Value::Secret => return Err(CKR_ATTRIBUTE_SENSITIVE),
+        AttributeData::Known(bytes) => bytes.len(),
+        AttributeData::Template(attributes) => size_of::<CK_ATTRIBUTE>() * attributes.len(),
+        AttributeData::Secret => return Err(CKR_ATTRIBUTE_SENSITIVE),
     };
-    if place.pValue.is_null() {
+    if entry.pValue.is_null() {
         return Ok(number(length));
     }
-    if number(length) > place.ulValueLen {
+    if number(length) > entry.ulValueLen {
         return Err(CKR_BUFFER_TOO_SMALL);
     }
     // SAFETY: the caller's buffer has that many bytes.
     unsafe {
         match value {
-            Value::Template(attributes) => {
-                let inner = place.pValue.cast::<CK_ATTRIBUTE>();
+            AttributeData::Template(attributes) => {
+                let inner = entry.pValue.cast::<CK_ATTRIBUTE>();
                 let inner = std::slice::from_raw_parts_mut(inner, attributes.len());
                 for (inner, (attribute, value)) in inner.iter_mut().zip(attributes) {
                     inner.type_ = *attribute;
-                    inner.ulValueLen = fill(inner, &Value::of(*value))?;
+                    inner.ulValueLen = fill(inner, &AttributeData::of(*value))?;
                 }
             }
-            Value::Known(bytes) => {
-                place.pValue.cast::<u8>().copy_from_nonoverlapping(bytes.as_ptr(), length);
+            AttributeData::Known(bytes) => {
+                entry.pValue.cast::<u8>().copy_from_nonoverlapping(bytes.as_ptr(), length);
             }
-            Value::Secret => {}
+            AttributeData::Secret => {}
         }
     }
     Ok(number(length))

@@ -5,27 +5,27 @@ use kmu_client::lock;
 
 use super::initialization::{open_slots, slots};
 use crate::pkcs11::call::Call;
+use crate::pkcs11::error::{Error, Result};
 use crate::pkcs11::log;
-use crate::pkcs11::refusal::{Outcome, Refusal};
-use crate::pkcs11::sessions::Session;
+use crate::pkcs11::session::SessionState;
 use crate::pkcs11::slot::{OpenSession, Slot};
 use crate::pkcs11::slots::Slots;
 
 /// Runs a function and catches its panics. The program gets only the return code.
-pub fn call(name: &str, run: impl FnOnce(()) -> Outcome<()>) -> CK_RV {
+pub fn call(name: &str, run: impl FnOnce(()) -> Result<()>) -> CK_RV {
     let result = kmu_client::call(|| run(()));
-    let refusal = result.err().unwrap_or_else(|| Refusal::new(CKR_OK, ""));
-    log::write_result(name, refusal.code, &refusal.reason);
-    refusal.code
+    let error = result.err().unwrap_or_else(|| Error::new(CKR_OK, ""));
+    log::write_result(name, error.code, &error.reason);
+    error.code
 }
 
 /// Runs a function that needs the slots.
-pub fn with_slots(name: &str, run: impl FnOnce(&Slots) -> Outcome<()>) -> CK_RV {
+pub fn with_slots(name: &str, run: impl FnOnce(&Slots) -> Result<()>) -> CK_RV {
     call(name, |()| run(&*slots()?))
 }
 
 /// Runs a function of a slot.
-pub fn with_slot(name: &str, id: CK_SLOT_ID, run: impl FnOnce(&Slot) -> Outcome<()>) -> CK_RV {
+pub fn with_slot(name: &str, id: CK_SLOT_ID, run: impl FnOnce(&Slot) -> Result<()>) -> CK_RV {
     with_slots(name, |slots| run(slots.of_slot(id)?))
 }
 
@@ -33,7 +33,7 @@ pub fn with_slot(name: &str, id: CK_SLOT_ID, run: impl FnOnce(&Slot) -> Outcome<
 fn find_session(
     name: &'static str,
     number: CK_SESSION_HANDLE,
-    run: impl FnOnce(&Slot, Call<'_>, &OpenSession) -> Outcome<()>,
+    run: impl FnOnce(&Slot, Call<'_>, &OpenSession) -> Result<()>,
 ) -> CK_RV {
     call(name, |()| {
         let slots = open_slots()?.ok_or(CKR_SESSION_HANDLE_INVALID)?;
@@ -46,7 +46,7 @@ fn find_session(
 pub fn with_all_sessions(
     name: &'static str,
     number: CK_SESSION_HANDLE,
-    run: impl FnOnce((&Slot, Call<'_>)) -> Outcome<()>,
+    run: impl FnOnce((&Slot, Call<'_>)) -> Result<()>,
 ) -> CK_RV {
     find_session(name, number, |slot, call, _| run((slot, call)))
 }
@@ -55,10 +55,10 @@ pub fn with_all_sessions(
 pub fn with_session(
     name: &'static str,
     number: CK_SESSION_HANDLE,
-    run: impl FnOnce((Call<'_>, &mut Session)) -> Outcome<()>,
+    run: impl FnOnce((Call<'_>, &mut SessionState)) -> Result<()>,
 ) -> CK_RV {
     find_session(name, number, |slot, call, session| {
-        let _login = slot.keep_login();
+        let _login = slot.hold_login();
         let mut session = lock(session);
         // Another thread may have closed it while this one waited.
         run((call, session.as_mut().ok_or(CKR_SESSION_HANDLE_INVALID)?))
@@ -70,12 +70,12 @@ pub fn with_session(
 pub fn with_operation(
     name: &'static str,
     number: CK_SESSION_HANDLE,
-    end: fn(&mut Session),
-    run: impl FnOnce((Call<'_>, &mut Session)) -> Outcome<()>,
+    end: fn(&mut SessionState),
+    run: impl FnOnce((Call<'_>, &mut SessionState)) -> Result<()>,
 ) -> CK_RV {
     with_session(name, number, |(call, session)| {
-        run((call, session)).inspect_err(|refusal| {
-            if refusal.code != CKR_BUFFER_TOO_SMALL {
+        run((call, session)).inspect_err(|error| {
+            if error.code != CKR_BUFFER_TOO_SMALL {
                 end(session);
             }
         })

@@ -10,41 +10,41 @@ use super::arguments::*;
 use super::attributes::fill_all;
 use super::calls::{call, with_all_sessions, with_operation, with_session, with_slot, with_slots};
 use super::initialization::{check_arguments, finalize, initialize, open_slots};
-use super::parameters::Mechanism;
+use super::parameters::MechanismArgument;
 use crate::pkcs11::call::{begin, end, running};
-use crate::pkcs11::digest::Digest;
-use crate::pkcs11::encryption::{self, Data as Bytes, Encryption};
-use crate::pkcs11::refusal::Refusal;
-use crate::pkcs11::sessions::LIMIT;
-use crate::pkcs11::signing::Signing;
+use crate::pkcs11::digest::DigestOperation;
+use crate::pkcs11::encryption::{self, Chunk, CipherOperation};
+use crate::pkcs11::error::Error;
+use crate::pkcs11::session::MAX_SESSIONS;
+use crate::pkcs11::signing::SignOperation;
 use crate::pkcs11::{attributes, deriving, new_keys, search, wrapping};
 
 /// A text of a fixed length, filled with blanks.
 fn padded<const N: usize>(text: &str) -> [u8; N] {
     let mut padded = [b' '; N];
-    for (place, byte) in padded.iter_mut().zip(text.bytes()) {
-        *place = byte;
+    for (target, byte) in padded.iter_mut().zip(text.bytes()) {
+        *target = byte;
     }
     padded
 }
 
-const NOTHING: CK_VERSION = CK_VERSION { major: 0, minor: 0 };
+const NO_VERSION: CK_VERSION = CK_VERSION { major: 0, minor: 0 };
 
 /// Declares a function. Its arguments are those of C, and `pointer[length]` is one value.
 macro_rules! function {
     (
-        $name:ident($($first:ident: $first_type:ty)?; $($given:ident $([$length:ident])?: $kind:ty),*)
+        $name:ident($($first:ident: $first_type:ty)?; $($raw:ident $([$length:ident])?: $kind:ty),*)
         $run:ident($($context:expr),*) $of:tt => $body:block
     ) => {
         #[allow(non_snake_case, unused_parens)]
         #[unsafe(no_mangle)]
         unsafe extern "C" fn $name(
             $($first: $first_type,)?
-            $($given: <$kind as Argument>::Given $(, $length: <$kind as Argument>::Length)?),*
+            $($raw: <$kind as Argument>::Raw $(, $length: <$kind as Argument>::Length)?),*
         ) -> CK_RV {
             $run(stringify!($name), $($context,)* |$of| {
                 // SAFETY: the caller meets the standard's demands.
-                $(let $given = unsafe { <$kind as Argument>::read($given, ($($length)?)) }?;)*
+                $(let $raw = unsafe { <$kind as Argument>::read($raw, ($($length)?)) }?;)*
                 $body
             })
         }
@@ -58,39 +58,39 @@ macro_rules! function {
 /// [`Call`]: crate::pkcs11::call::Call
 macro_rules! functions {
     (
-        of the library { $($library:ident($slots:tt; $($library_given:tt)*) $library_body:block)* }
-        of a slot { $($by_slot:ident($slot:tt; $($slot_given:tt)*) $slot_body:block)* }
+        of the library { $($library:ident($slots:tt; $($library_arguments:tt)*) $library_body:block)* }
+        of a slot { $($by_slot:ident($slot:tt; $($slot_arguments:tt)*) $slot_body:block)* }
         of all sessions {
-            $($login:ident($sessions:tt, $own:tt; $($login_given:tt)*) $login_body:block)*
+            $($login:ident($sessions:tt, $login_call:tt; $($login_arguments:tt)*) $login_body:block)*
         }
         of a session {
-            $($session:ident($of:tt $(, $part:ident)?; $($session_given:tt)*) $session_body:block)*
+            $($session:ident($of:tt $(, $part:ident)?; $($session_arguments:tt)*) $session_body:block)*
         }
         of an operation {
-            $($operation:ident($by:tt, $running:ident; $($operation_given:tt)*)
+            $($operation:ident($by:tt, $running:ident; $($operation_arguments:tt)*)
                 $operation_body:block)*
         }
         missing { $($missing:ident($($ignored:ty),*))* }
     ) => {
         $(function! {
-            $library(; $($library_given)*) with_slots() $slots => $library_body
+            $library(; $($library_arguments)*) with_slots() $slots => $library_body
         })*
         $(function! {
-            $by_slot(id: CK_SLOT_ID; $($slot_given)*) with_slot(id) $slot => $slot_body
+            $by_slot(id: CK_SLOT_ID; $($slot_arguments)*) with_slot(id) $slot => $slot_body
         })*
         $(function! {
-            $login(session: CK_SESSION_HANDLE; $($login_given)*)
-            with_all_sessions(session) ($sessions, $own) => $login_body
+            $login(session: CK_SESSION_HANDLE; $($login_arguments)*)
+            with_all_sessions(session) ($sessions, $login_call) => $login_body
         })*
         $(function! {
-            $session(session: CK_SESSION_HANDLE; $($session_given)*)
+            $session(session: CK_SESSION_HANDLE; $($session_arguments)*)
             with_session(session) ($of, _session) => {
                 $(let $part = &mut _session.$part;)?
                 $session_body
             }
         })*
         $(function! {
-            $operation(session: CK_SESSION_HANDLE; $($operation_given)*)
+            $operation(session: CK_SESSION_HANDLE; $($operation_arguments)*)
             with_operation(session, |session| session.$running = None) ($by, session) => {
                 let $running = &mut session.$running;
                 $operation_body
@@ -128,7 +128,7 @@ struct FunctionList(CK_FUNCTION_LIST);
 unsafe impl Sync for FunctionList {}
 
 function! {
-    C_GetFunctionList(; list: Place<*mut CK_FUNCTION_LIST>) call() () => {
+    C_GetFunctionList(; list: OutPointer<*mut CK_FUNCTION_LIST>) call() () => {
         // Programs only read the list.
         list.put(std::ptr::from_ref(&FUNCTIONS.0).cast_mut())
     }
@@ -160,13 +160,13 @@ function! {
 
 functions! {
     of the library {
-        C_GetInfo(slots; info: Place<CK_INFO>) {
+        C_GetInfo(slots; info: OutPointer<CK_INFO>) {
             info.put(CK_INFO {
                 cryptokiVersion: CK_VERSION { major: 2, minor: 40 },
                 manufacturerID: padded("CloudHSM"),
                 flags: 0,
                 libraryDescription: padded("CloudHSM PKCS#11 (kmu)"),
-                libraryVersion: slots.all().first().map_or(NOTHING, |slot| slot.token.rules.version),
+                libraryVersion: slots.all().first().map_or(NO_VERSION, |slot| slot.token.rules.version),
             })
         }
         C_GetSlotList(all; _token_present: CK_BBOOL, slots[count]: Buffer<CK_SLOT_ID>) {
@@ -175,16 +175,16 @@ functions! {
         }
     }
     of a slot {
-        C_GetSlotInfo(_; info: Place<CK_SLOT_INFO>) {
+        C_GetSlotInfo(_; info: OutPointer<CK_SLOT_INFO>) {
             info.put(CK_SLOT_INFO {
                 slotDescription: padded("CloudHSM cluster, emulated by kmu"),
                 manufacturerID: padded("CloudHSM"),
                 flags: CKF_TOKEN_PRESENT | CKF_HW_SLOT,
-                hardwareVersion: NOTHING,
-                firmwareVersion: NOTHING,
+                hardwareVersion: NO_VERSION,
+                firmwareVersion: NO_VERSION,
             })
         }
-        C_GetTokenInfo(slot; info: Place<CK_TOKEN_INFO>) {
+        C_GetTokenInfo(slot; info: OutPointer<CK_TOKEN_INFO>) {
             let (sessions, writable) = slot.count_sessions();
             let unknown = CK_UNAVAILABLE_INFORMATION;
             info.put(CK_TOKEN_INFO {
@@ -193,9 +193,9 @@ functions! {
                 model: padded("LS2"),
                 serialNumber: padded(&slot.token.serial),
                 flags: slot.token.rules.flags,
-                ulMaxSessionCount: number(LIMIT),
+                ulMaxSessionCount: number(MAX_SESSIONS),
                 ulSessionCount: number(sessions),
-                ulMaxRwSessionCount: number(LIMIT),
+                ulMaxRwSessionCount: number(MAX_SESSIONS),
                 ulRwSessionCount: number(writable),
                 ulMaxPinLen: 32,
                 ulMinPinLen: 8,
@@ -203,7 +203,7 @@ functions! {
                 ulFreePublicMemory: unknown,
                 ulTotalPrivateMemory: unknown,
                 ulFreePrivateMemory: unknown,
-                hardwareVersion: NOTHING,
+                hardwareVersion: NO_VERSION,
                 firmwareVersion: CK_VERSION { major: 10, minor: 23 },
                 utcTime: padded(""),
             })
@@ -213,7 +213,7 @@ functions! {
             let numbers: Vec<_> = listed.map(|row| row.number).collect();
             list.put(numbers.len(), || Ok(numbers))
         }
-        C_GetMechanismInfo(slot; number: CK_MECHANISM_TYPE, info: Place<CK_MECHANISM_INFO>) {
+        C_GetMechanismInfo(slot; number: CK_MECHANISM_TYPE, info: OutPointer<CK_MECHANISM_INFO>) {
             info.put(slot.token.mechanism_info(number)?)
         }
         C_OpenSession(
@@ -221,12 +221,12 @@ functions! {
             flags: CK_FLAGS,
             application: *mut c_void,
             notify: CK_NOTIFY,
-            session: Place<CK_SESSION_HANDLE>
+            session: OutPointer<CK_SESSION_HANDLE>
         ) {
-            let wants_calls = !application.is_null() || notify.is_some();
-            if wants_calls && !slot.token.rules.is_standard {
+            let wants_callbacks = !application.is_null() || notify.is_some();
+            if wants_callbacks && !slot.token.rules.is_standard {
                 let reason = "CloudHSM calls nothing back: pass NULL for pApplication and Notify";
-                return Err(Refusal::new(CKR_ARGUMENTS_BAD, reason));
+                return Err(Error::new(CKR_ARGUMENTS_BAD, reason));
             }
             session.put(slot.open_session(flags)?)
         }
@@ -238,7 +238,7 @@ functions! {
         C_CloseSession(slot, call;) {
             slot.close_session(call)
         }
-        C_GetSessionInfo(slot, call; info: Place<CK_SESSION_INFO>) {
+        C_GetSessionInfo(slot, call; info: OutPointer<CK_SESSION_INFO>) {
             let (state, flags) = slot.session_info(call);
             info.put(CK_SESSION_INFO { slotID: slot.id, state, flags, ulDeviceError: 0 })
         }
@@ -262,86 +262,86 @@ functions! {
         }
     }
     of a session {
-        C_CreateObject(call, keys; template[count]: Template, object: Place<CK_OBJECT_HANDLE>) {
+        C_CreateObject(call, keys; template[count]: TemplateArgument, object: OutPointer<CK_OBJECT_HANDLE>) {
             object.put(new_keys::create(call, keys, &template)?)
         }
         C_CopyObject(
             call, keys;
             object: CK_OBJECT_HANDLE,
-            template[count]: Template,
-            copy: Place<CK_OBJECT_HANDLE>
+            template[count]: TemplateArgument,
+            copy: OutPointer<CK_OBJECT_HANDLE>
         ) {
-            copy.put(new_keys::copy(call, keys, object, &template).map_err(Refusal::for_object)?)
+            copy.put(new_keys::copy(call, keys, object, &template).map_err(Error::for_object)?)
         }
         C_DestroyObject(call, keys; object: CK_OBJECT_HANDLE) {
-            new_keys::destroy(call, keys, object).map_err(Refusal::for_object)
+            new_keys::destroy(call, keys, object).map_err(Error::for_object)
         }
-        C_SetAttributeValue(call; object: CK_OBJECT_HANDLE, template[count]: Template) {
-            attributes::set(call, object, &template).map_err(Refusal::for_object)
+        C_SetAttributeValue(call; object: CK_OBJECT_HANDLE, template[count]: TemplateArgument) {
+            attributes::set(call, object, &template).map_err(Error::for_object)
         }
         C_GetAttributeValue(
             call;
             object: CK_OBJECT_HANDLE,
-            places[count]: Changed<CK_ATTRIBUTE, MAX_ATTRIBUTES>
+            entries[count]: InOut<CK_ATTRIBUTE, MAX_ATTRIBUTES>
         ) {
-            let room =
-                |place: &CK_ATTRIBUTE| if place.pValue.is_null() { 0 } else { place.ulValueLen };
-            let wanted: Vec<_> = places.iter().map(|place| (place.type_, room(place))).collect();
-            let values = attributes::read(call, object, &wanted).map_err(Refusal::for_object)?;
+            let capacity =
+                |entry: &CK_ATTRIBUTE| if entry.pValue.is_null() { 0 } else { entry.ulValueLen };
+            let wanted: Vec<_> = entries.iter().map(|entry| (entry.type_, capacity(entry))).collect();
+            let values = attributes::read(call, object, &wanted).map_err(Error::for_object)?;
             // SAFETY: the caller gives places with their buffers.
-            unsafe { fill_all(places, values) }
+            unsafe { fill_all(entries, values) }
         }
-        C_FindObjectsInit(call, found; template[count]: Template) {
+        C_FindObjectsInit(call, found; template[count]: TemplateArgument) {
             begin(found, || search::find(call, &template))
         }
-        C_FindObjects(_, found; objects[most]: Part<CK_OBJECT_HANDLE>, count: Place<CK_ULONG>) {
+        C_FindObjects(_, found; objects[max_count]: PartialBuffer<CK_OBJECT_HANDLE>, count: OutPointer<CK_ULONG>) {
             let found = running(found)?;
             if objects.is_missing() {
                 // AWS's samples count this way, and the search continues.
-                return count.put(number(found.len().min(objects.most)));
+                return count.put(number(found.len().min(objects.max_count)));
             }
-            let next = search::next(found, objects.most);
+            let next = search::next(found, objects.max_count);
             objects.fill(&next);
             count.put(number(next.len()))
         }
         C_FindObjectsFinal(_, found;) {
             end(found).map(drop)
         }
-        C_DigestInit(call, digest; mechanism: Mechanism) {
-            begin(digest, || Digest::begin(call, &mechanism))
+        C_DigestInit(call, digest; mechanism: MechanismArgument) {
+            begin(digest, || DigestOperation::begin(call, &mechanism))
         }
-        C_SignInit(call, signing; mechanism: Mechanism, key: CK_OBJECT_HANDLE) {
-            begin(signing, || Signing::begin(call, &mechanism, key, Attribute::Sign))
+        C_SignInit(call, signing; mechanism: MechanismArgument, key: CK_OBJECT_HANDLE) {
+            begin(signing, || SignOperation::begin(call, &mechanism, key, Attribute::Sign))
         }
-        C_VerifyInit(call, verifying; mechanism: Mechanism, key: CK_OBJECT_HANDLE) {
-            begin(verifying, || Signing::begin(call, &mechanism, key, Attribute::Verify))
+        C_VerifyInit(call, verifying; mechanism: MechanismArgument, key: CK_OBJECT_HANDLE) {
+            begin(verifying, || SignOperation::begin(call, &mechanism, key, Attribute::Verify))
         }
-        C_EncryptInit(call, encrypting; mechanism: Mechanism, key: CK_OBJECT_HANDLE) {
+        C_EncryptInit(call, encrypting; mechanism: MechanismArgument, key: CK_OBJECT_HANDLE) {
             begin(encrypting, || {
-                let (begun, drawn) = Encryption::begin(call, &mechanism, key, Direction::Encrypt)?;
-                mechanism.put_vector(drawn).map(|()| begun)
+                let (begun, generated_iv) = CipherOperation::begin(call, &mechanism, key, Direction::Encrypt)?;
+                mechanism.put_iv(generated_iv).map(|()| begun)
             })
         }
-        C_DecryptInit(call, decrypting; mechanism: Mechanism, key: CK_OBJECT_HANDLE) {
+        C_DecryptInit(call, decrypting; mechanism: MechanismArgument, key: CK_OBJECT_HANDLE) {
             begin(decrypting, || {
-                Ok(Encryption::begin(call, &mechanism, key, Direction::Decrypt)?.0)
+                Ok(CipherOperation::begin(call, &mechanism, key, Direction::Decrypt)?.0)
             })
         }
         C_GenerateKey(
             call, keys;
-            mechanism: Mechanism,
-            template[count]: Template,
-            key: Place<CK_OBJECT_HANDLE>
+            mechanism: MechanismArgument,
+            template[count]: TemplateArgument,
+            key: OutPointer<CK_OBJECT_HANDLE>
         ) {
             key.put(new_keys::generate(call, keys, &mechanism, &template)?)
         }
         C_GenerateKeyPair(
             call, keys;
-            mechanism: Mechanism,
-            public[public_count]: Template,
-            private[private_count]: Template,
-            public_key: Place<CK_OBJECT_HANDLE>,
-            private_key: Place<CK_OBJECT_HANDLE>
+            mechanism: MechanismArgument,
+            public[public_count]: TemplateArgument,
+            private[private_count]: TemplateArgument,
+            public_key: OutPointer<CK_OBJECT_HANDLE>,
+            private_key: OutPointer<CK_OBJECT_HANDLE>
         ) {
             let pair = new_keys::generate_pair(call, keys, &mechanism, &public, &private)?;
             public_key.put(pair.0)?;
@@ -349,54 +349,54 @@ functions! {
         }
         C_WrapKey(
             call, wrapped;
-            mechanism: Mechanism,
+            mechanism: MechanismArgument,
             wrapping_key: CK_OBJECT_HANDLE,
             key: CK_OBJECT_HANDLE,
-            result[room]: Buffer<u8>
+            result[capacity]: Buffer<u8>
         ) {
-            let mut drawn = None;
-            result.put_output(|room| {
+            let mut generated_iv = None;
+            result.put_output(|capacity| {
                 let keys = (wrapping_key, key);
-                let (output, vector) = wrapping::wrap_key(call, wrapped, &mechanism, keys, room)?;
-                drawn = vector;
+                let (output, iv) = wrapping::wrap_key(call, wrapped, &mechanism, keys, capacity)?;
+                generated_iv = iv;
                 Ok(output)
             })?;
-            mechanism.put_vector(drawn)
+            mechanism.put_iv(generated_iv)
         }
         C_UnwrapKey(
             call, keys;
-            mechanism: Mechanism,
+            mechanism: MechanismArgument,
             unwrapping_key: CK_OBJECT_HANDLE,
             wrapped[length]: WrappedKey,
-            template[count]: Template,
-            key: Place<CK_OBJECT_HANDLE>
+            template[count]: TemplateArgument,
+            key: OutPointer<CK_OBJECT_HANDLE>
         ) {
             let unwrap = wrapping::unwrap_key;
             key.put(unwrap(call, keys, &mechanism, unwrapping_key, wrapped, &template)?)
         }
         C_DeriveKey(
             call, keys;
-            mechanism: Mechanism,
+            mechanism: MechanismArgument,
             base: CK_OBJECT_HANDLE,
-            template[count]: Template,
-            key: Place<CK_OBJECT_HANDLE>
+            template[count]: TemplateArgument,
+            key: OutPointer<CK_OBJECT_HANDLE>
         ) {
             key.put(deriving::derive_key(call, keys, &mechanism, base, &template)?)
         }
         C_SeedRandom(call; seed: *mut u8, _length: CK_ULONG) {
             // The system's generator needs no seed. Only AWS's libraries reject one.
-            let is_taken = !call.token.rules.is_aws();
-            if is_taken { required(seed) } else { Err(CKR_RANDOM_SEED_NOT_SUPPORTED.into()) }
+            let is_accepted = !call.token.rules.is_aws();
+            if is_accepted { required(seed) } else { Err(CKR_RANDOM_SEED_NOT_SUPPORTED.into()) }
         }
-        C_GenerateRandom(call; buffer[length]: Changed<u8, { u32::MAX as usize }>) {
+        C_GenerateRandom(call; buffer[length]: InOut<u8, { u32::MAX as usize }>) {
             call.token.with(|session| Ok(session.generate_random(call.function, buffer).into_result()?))
         }
     }
     of an operation {
-        C_Digest(_, digest; data[length]: Data, result[room]: Buffer<u8>) {
+        C_Digest(_, digest; data[length]: InputData, result[capacity]: Buffer<u8>) {
             result.put(running(digest)?.length(true)?, || Ok(end(digest)?.end(data)))
         }
-        C_DigestUpdate(_, digest; part[length]: Data) {
+        C_DigestUpdate(_, digest; part[length]: InputData) {
             running(digest)?.update(part);
             Ok(())
         }
@@ -406,45 +406,45 @@ functions! {
             }
             running(digest)?.add_key(call, key)
         }
-        C_DigestFinal(_, digest; result[room]: Buffer<u8>) {
+        C_DigestFinal(_, digest; result[capacity]: Buffer<u8>) {
             result.put(running(digest)?.length(false)?, || Ok(end(digest)?.end(&[])))
         }
-        C_Sign(call, signing; data[length]: Data, signature[room]: Buffer<u8>) {
+        C_Sign(call, signing; data[length]: InputData, signature[capacity]: Buffer<u8>) {
             let length = running(signing)?.length(true)?;
             signature.put(length, || end(signing)?.sign(call, Some(data)))
         }
-        C_SignUpdate(_, signing; part[length]: Data) {
+        C_SignUpdate(_, signing; part[length]: InputData) {
             running(signing)?.update(part, false)
         }
-        C_SignFinal(call, signing; signature[room]: Buffer<u8>) {
+        C_SignFinal(call, signing; signature[capacity]: Buffer<u8>) {
             signature.put(running(signing)?.length(false)?, || end(signing)?.sign(call, None))
         }
-        C_Verify(call, verifying; data[length]: Data, signature[its_length]: Signature) {
+        C_Verify(call, verifying; data[length]: InputData, signature[its_length]: InputSignature) {
             end(verifying)?.verify(call, Some(data), signature)
         }
-        C_VerifyUpdate(_, verifying; part[length]: Data) {
+        C_VerifyUpdate(_, verifying; part[length]: InputData) {
             running(verifying)?.update(part, false)
         }
-        C_VerifyFinal(call, verifying; signature[length]: Signature) {
+        C_VerifyFinal(call, verifying; signature[length]: InputSignature) {
             end(verifying)?.verify(call, None, signature)
         }
-        C_Encrypt(call, encrypting; data[length]: Data, result[room]: Buffer<u8>) {
-            result.put_output(|room| encryption::run(call, encrypting, Bytes::All(data), room))
+        C_Encrypt(call, encrypting; data[length]: InputData, result[capacity]: Buffer<u8>) {
+            result.put_output(|capacity| encryption::run(call, encrypting, Chunk::All(data), capacity))
         }
-        C_EncryptUpdate(call, encrypting; part[length]: Data, result[room]: Buffer<u8>) {
-            result.put_output(|room| encryption::run(call, encrypting, Bytes::Part(part), room))
+        C_EncryptUpdate(call, encrypting; part[length]: InputData, result[capacity]: Buffer<u8>) {
+            result.put_output(|capacity| encryption::run(call, encrypting, Chunk::Part(part), capacity))
         }
-        C_EncryptFinal(call, encrypting; result[room]: Buffer<u8>) {
-            result.put_output(|room| encryption::run(call, encrypting, Bytes::End, room))
+        C_EncryptFinal(call, encrypting; result[capacity]: Buffer<u8>) {
+            result.put_output(|capacity| encryption::run(call, encrypting, Chunk::End, capacity))
         }
-        C_Decrypt(call, decrypting; data[length]: Data, result[room]: Buffer<u8>) {
-            result.put_output(|room| encryption::run(call, decrypting, Bytes::All(data), room))
+        C_Decrypt(call, decrypting; data[length]: InputData, result[capacity]: Buffer<u8>) {
+            result.put_output(|capacity| encryption::run(call, decrypting, Chunk::All(data), capacity))
         }
-        C_DecryptUpdate(call, decrypting; part[length]: Data, result[room]: Buffer<u8>) {
-            result.put_output(|room| encryption::run(call, decrypting, Bytes::Part(part), room))
+        C_DecryptUpdate(call, decrypting; part[length]: InputData, result[capacity]: Buffer<u8>) {
+            result.put_output(|capacity| encryption::run(call, decrypting, Chunk::Part(part), capacity))
         }
-        C_DecryptFinal(call, decrypting; result[room]: Buffer<u8>) {
-            result.put_output(|room| encryption::run(call, decrypting, Bytes::End, room))
+        C_DecryptFinal(call, decrypting; result[capacity]: Buffer<u8>) {
+            result.put_output(|capacity| encryption::run(call, decrypting, Chunk::End, capacity))
         }
     }
     missing {

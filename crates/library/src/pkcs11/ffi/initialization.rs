@@ -9,13 +9,13 @@ use cryptoki_sys::*;
 use kmu_client::{PerProcess, lock};
 use kmu_cluster_setup::Options;
 
+use crate::pkcs11::error::{Error, Result};
 use crate::pkcs11::log::FRONTEND;
-use crate::pkcs11::refusal::{Outcome, Refusal};
 use crate::pkcs11::slots::Slots;
 
 /// The state of the library.
 #[derive(Default)]
-enum State {
+enum LibraryState {
     #[default]
     Uninitialized,
     /// Running calls keep the slots for a while after `C_Finalize`.
@@ -25,31 +25,31 @@ enum State {
     Reset { sessions: CK_ULONG },
 }
 
-static STATE: PerProcess<Mutex<State>> = PerProcess::new();
+static STATE: PerProcess<Mutex<LibraryState>> = PerProcess::new();
 
 /// The slots. After a [`reset`], this opens them.
-pub fn slots() -> Outcome<Arc<Slots>> {
+pub fn slots() -> Result<Arc<Slots>> {
     let mut state = lock(STATE.get());
     match *state {
-        State::Uninitialized => Err(uninitialized()),
-        State::Open(ref slots) => Ok(Arc::clone(slots)),
-        State::Reset { sessions } => open(&mut state, sessions),
+        LibraryState::Uninitialized => Err(uninitialized()),
+        LibraryState::Open(ref slots) => Ok(Arc::clone(slots)),
+        LibraryState::Reset { sessions } => open(&mut state, sessions),
     }
 }
 
 /// The slots, unless a [`reset`] has closed them.
-pub fn open_slots() -> Outcome<Option<Arc<Slots>>> {
+pub fn open_slots() -> Result<Option<Arc<Slots>>> {
     match &*lock(STATE.get()) {
-        State::Uninitialized => Err(uninitialized()),
-        State::Open(slots) => Ok(Some(Arc::clone(slots))),
-        State::Reset { .. } => Ok(None),
+        LibraryState::Uninitialized => Err(uninitialized()),
+        LibraryState::Open(slots) => Ok(Some(Arc::clone(slots))),
+        LibraryState::Reset { .. } => Ok(None),
     }
 }
 
-fn uninitialized() -> Refusal {
+fn uninitialized() -> Error {
     if FRONTEND.is_inherited() {
         let reason = "only the parent of this process has called C_Initialize";
-        return Refusal::new(CKR_CRYPTOKI_NOT_INITIALIZED, reason);
+        return Error::new(CKR_CRYPTOKI_NOT_INITIALIZED, reason);
     }
     CKR_CRYPTOKI_NOT_INITIALIZED.into()
 }
@@ -58,31 +58,35 @@ fn uninitialized() -> Refusal {
 ///
 /// # Safety
 /// The caller must meet the standard's demands.
-pub unsafe fn check_arguments(arguments: *const c_void) -> Outcome<()> {
+pub unsafe fn check_arguments(arguments: *const c_void) -> Result<()> {
     if arguments.is_null() {
         return Ok(());
     }
     // SAFETY: the caller gives this structure, or NULL.
     let arguments = unsafe { arguments.cast::<CK_C_INITIALIZE_ARGS>().read() };
     let CK_C_INITIALIZE_ARGS { CreateMutex, DestroyMutex, LockMutex, UnlockMutex, .. } = arguments;
-    let given =
+    let callbacks =
         [CreateMutex.is_some(), DestroyMutex.is_some(), LockMutex.is_some(), UnlockMutex.is_some()];
-    let is_half = given.contains(&true) && given.contains(&false);
-    if is_half || !arguments.pReserved.is_null() { Err(CKR_ARGUMENTS_BAD.into()) } else { Ok(()) }
+    let is_partial = callbacks.contains(&true) && callbacks.contains(&false);
+    if is_partial || !arguments.pReserved.is_null() {
+        Err(CKR_ARGUMENTS_BAD.into())
+    } else {
+        Ok(())
+    }
 }
 
-pub fn initialize() -> Outcome<()> {
+pub fn initialize() -> Result<()> {
     FRONTEND.log.capture_panics();
     let mut state = lock(STATE.get());
     match *state {
-        State::Uninitialized => open(&mut state, 0).map(drop),
-        State::Open(_) => Err(CKR_CRYPTOKI_ALREADY_INITIALIZED.into()),
-        State::Reset { sessions } => open(&mut state, sessions).map(drop),
+        LibraryState::Uninitialized => open(&mut state, 0).map(drop),
+        LibraryState::Open(_) => Err(CKR_CRYPTOKI_ALREADY_INITIALIZED.into()),
+        LibraryState::Reset { sessions } => open(&mut state, sessions).map(drop),
     }
 }
 
 /// Opens the slots. They don't reuse the handles of this many earlier sessions.
-fn open(state: &mut State, sessions: CK_ULONG) -> Outcome<Arc<Slots>> {
+fn open(state: &mut LibraryState, sessions: CK_ULONG) -> Result<Arc<Slots>> {
     let clusters = FRONTEND.clusters(library_path().as_deref(), |options| Options {
         warn: |text| FRONTEND.log.warn(text),
         find_command: |name| {
@@ -90,29 +94,29 @@ fn open(state: &mut State, sessions: CK_ULONG) -> Outcome<Arc<Slots>> {
         },
         ..options
     });
-    let clusters = clusters.map_err(|error| Refusal::new(CKR_GENERAL_ERROR, error.to_string()))?;
+    let clusters = clusters.map_err(|error| Error::new(CKR_GENERAL_ERROR, error.to_string()))?;
     let slots = Arc::new(Slots::open(clusters)?);
     slots.all().iter().for_each(|slot| slot.skip_sessions(sessions));
-    *state = State::Open(Arc::clone(&slots));
+    *state = LibraryState::Open(Arc::clone(&slots));
     Ok(slots)
 }
 
-pub fn finalize() -> Outcome<()> {
+pub fn finalize() -> Result<()> {
     if let Some(slots) = open_slots()? {
         // A session that can't be closed ends with the slots. A call that is working may never end:
         // if a signal handler ends the program, it has interrupted that call.
         let idle = slots.all().iter().filter(|slot| slot.is_idle());
         idle.for_each(|slot| drop(slot.close_all_sessions()));
     }
-    *lock(STATE.get()) = State::Uninitialized;
+    *lock(STATE.get()) = LibraryState::Uninitialized;
     Ok(())
 }
 
 /// Closes the slots without a request to their clusters, and forgets the configuration.
 pub fn reset() {
     let mut state = lock(STATE.get());
-    if let State::Open(slots) = &*state {
-        *state = State::Reset { sessions: slots.opened_sessions() };
+    if let LibraryState::Open(slots) = &*state {
+        *state = LibraryState::Reset { sessions: slots.opened_sessions() };
     }
     FRONTEND.reset();
 }

@@ -6,57 +6,57 @@ use kmu_hsm::attribute::Attribute;
 use kmu_hsm::key::Key;
 
 use super::call::Call;
+use super::error::{Error, Result};
 use super::extra_attributes;
-use super::refusal::{Outcome, Refusal};
 use super::rules::Rules;
 use super::token::Token;
 
 /// Whether an operation still waits for the PIN.
-pub struct SecondLogin {
-    is_due: bool,
+pub struct ContextLogin {
+    is_pending: bool,
 }
 
-impl SecondLogin {
+impl ContextLogin {
     /// The state at the beginning of an operation with a key.
     pub fn new(rules: &Rules, key: &Key, ability: Attribute) -> Self {
         let is_private = matches!(ability, Attribute::Sign | Attribute::Decrypt);
-        Self { is_due: rules.is_standard && is_private && extra_attributes::needs_pin(key) }
+        Self { is_pending: rules.is_standard && is_private && extra_attributes::needs_pin(key) }
     }
 
     /// Checks that the operation can use its key.
-    pub fn check(&self) -> Outcome<()> {
+    pub fn check(&self) -> Result<()> {
         let reason = "the key has CKA_ALWAYS_AUTHENTICATE: call C_Login with CKU_CONTEXT_SPECIFIC \
                       after C_SignInit or C_DecryptInit";
-        if self.is_due { Err(Refusal::new(CKR_USER_NOT_LOGGED_IN, reason)) } else { Ok(()) }
+        if self.is_pending { Err(Error::new(CKR_USER_NOT_LOGGED_IN, reason)) } else { Ok(()) }
     }
 }
 
 /// Takes the PIN for the operations of a session.
 pub fn log_in<'a>(
     call: Call<'_>,
-    operations: impl Iterator<Item = &'a mut SecondLogin>,
+    operations: impl Iterator<Item = &'a mut ContextLogin>,
     pin: &[u8],
-) -> Outcome<()> {
-    let waiting: Vec<_> = operations.filter(|it| it.is_due).collect();
+) -> Result<()> {
+    let waiting: Vec<_> = operations.filter(|it| it.is_pending).collect();
     if waiting.is_empty() {
         let reason = "no operation waits for the PIN: use CKU_CONTEXT_SPECIFIC only after an \
                       operation has begun with a key that has CKA_ALWAYS_AUTHENTICATE";
-        return Err(Refusal::new(CKR_OPERATION_NOT_INITIALIZED, reason));
+        return Err(Error::new(CKR_OPERATION_NOT_INITIALIZED, reason));
     }
     check_pin(call.token, call.function, pin)?;
-    waiting.into_iter().for_each(|it| it.is_due = false);
+    waiting.into_iter().for_each(|it| it.is_pending = false);
     Ok(())
 }
 
 /// Checks the PIN of the user who is logged in. A wrong password counts as at a login.
-fn check_pin(token: &Token, function: &'static str, pin: &[u8]) -> Outcome<()> {
+fn check_pin(token: &Token, function: &'static str, pin: &[u8]) -> Result<()> {
     let is_user = |(name, _): &(&str, &str)| {
         token.client.login().user().is_some_and(|(_, user)| user.eq_ignore_ascii_case(name))
     };
     let parts =
         std::str::from_utf8(pin).ok().and_then(kmu_client::name_and_password).filter(is_user);
     let reason = "the PIN must be user:password, of the user who is logged in";
-    let (name, password) = parts.ok_or_else(|| Refusal::new(CKR_PIN_INCORRECT, reason))?;
+    let (name, password) = parts.ok_or_else(|| Error::new(CKR_PIN_INCORRECT, reason))?;
     let mut session = token.client.check_password(function, name, password)?;
     Ok(session.begin_without_fault().log_out().into_result()?)
 }

@@ -1,12 +1,12 @@
 //! Refusals. Their kind determines the exception that the Java program gets.
 
-use kmu_client::{ConfigurationError, Error};
+use kmu_client::ConfigurationError;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{ClientSdk, Reason, Status};
 
 /// The kinds, with the numbers that the Java class `Request` knows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub enum ErrorKind {
     /// No user is logged in.
     Unauthenticated = 1,
     /// The name or the password is wrong.
@@ -33,12 +33,12 @@ pub enum Kind {
 const LOST: &str = "The underlying Provider connection was lost: Communication with the device was lost \
                     during the execution of the function.";
 
-pub type Outcome<T> = Result<T, Refusal>;
+pub type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// A refusal with its reason.
 #[derive(Debug)]
-pub struct Refusal {
-    pub kind: Kind,
+pub struct Error {
+    pub kind: ErrorKind,
     pub reason: String,
     /// The HSM's code, if it has refused the request.
     pub code: Option<ReturnCode>,
@@ -48,14 +48,14 @@ pub struct Refusal {
     pub ends_session: bool,
 }
 
-impl Refusal {
-    pub fn new(kind: Kind, reason: impl Into<String>) -> Self {
+impl Error {
+    pub fn new(kind: ErrorKind, reason: impl Into<String>) -> Self {
         Self { kind, reason: reason.into(), code: None, is_reworded: false, ends_session: false }
     }
 
     /// A refusal without a kind of its own.
     pub fn other(reason: impl Into<String>) -> Self {
-        Self::new(Kind::Other, reason)
+        Self::new(ErrorKind::Other, reason)
     }
 
     /// The refusal of a request whose connection is lost.
@@ -69,37 +69,37 @@ impl Refusal {
     }
 
     /// The same refusal of a search. Without a login, client 5 says that the connection was lost.
-    pub fn of_search(self, sdk: ClientSdk) -> Self {
-        if (self.kind, sdk) != (Kind::Unauthenticated, ClientSdk::Five) {
+    pub fn for_search(self, sdk: ClientSdk) -> Self {
+        if (self.kind, sdk) != (ErrorKind::Unauthenticated, ClientSdk::Five) {
             return self;
         }
         let advice = "No user is logged in: call login, or set HSM_USER and HSM_PASSWORD";
-        Self::new(Kind::Lost, format!("{LOST} {advice}"))
+        Self::new(ErrorKind::Lost, format!("{LOST} {advice}"))
     }
 
     /// The refusal of a new key that lacks an attribute.
     pub fn incomplete(missing: &str) -> Self {
         // People search for the first part.
         let text = "Attributes being specified are incomplete: Incomplete template";
-        Self::new(Kind::Incomplete, format!("{text}: {missing} is missing"))
+        Self::new(ErrorKind::Incomplete, format!("{text}: {missing} is missing"))
     }
 }
 
-/// The kinds for the cluster's codes. All others are [`Kind::Other`].
-const KINDS: [(ReturnCode, Kind); 10] = [
-    (ReturnCode::NOT_LOGGED_IN, Kind::Unauthenticated),
-    (ReturnCode::LOGIN_FAILURE, Kind::WrongPassword),
-    (ReturnCode::UNKNOWN_USER, Kind::WrongPassword),
-    (ReturnCode::UNKNOWN_USER_NAME, Kind::WrongPassword),
-    (ReturnCode::USER_LOCKED, Kind::Locked),
-    (ReturnCode::ALREADY_LOGGED_IN, Kind::LoggedIn),
-    (ReturnCode::IN_PROGRESS, Kind::Internal),
-    (ReturnCode::TOO_MANY_SESSIONS, Kind::Internal),
-    (ReturnCode::STORAGE_FAILURE, Kind::Internal),
-    (ReturnCode::DAEMON_UNREACHABLE, Kind::Lost),
+/// The kinds for the cluster's codes. All others are [`ErrorKind::Other`].
+const KINDS: [(ReturnCode, ErrorKind); 10] = [
+    (ReturnCode::NOT_LOGGED_IN, ErrorKind::Unauthenticated),
+    (ReturnCode::LOGIN_FAILURE, ErrorKind::WrongPassword),
+    (ReturnCode::UNKNOWN_USER, ErrorKind::WrongPassword),
+    (ReturnCode::UNKNOWN_USER_NAME, ErrorKind::WrongPassword),
+    (ReturnCode::USER_LOCKED, ErrorKind::Locked),
+    (ReturnCode::ALREADY_LOGGED_IN, ErrorKind::LoggedIn),
+    (ReturnCode::IN_PROGRESS, ErrorKind::Internal),
+    (ReturnCode::TOO_MANY_SESSIONS, ErrorKind::Internal),
+    (ReturnCode::STORAGE_FAILURE, ErrorKind::Internal),
+    (ReturnCode::DAEMON_UNREACHABLE, ErrorKind::Lost),
 ];
 
-impl From<Status> for Refusal {
+impl From<Status> for Error {
     fn from(status: Status) -> Self {
         let ends_session = status.reason() == Some(Reason::SessionLost);
         // Both clients notice only that their connection has broken.
@@ -107,7 +107,7 @@ impl From<Status> for Refusal {
             return Self::lost();
         }
         let known = KINDS.iter().find(|(code, _)| *code == status.code);
-        let kind = known.map_or(Kind::Other, |(_, kind)| *kind);
+        let kind = known.map_or(ErrorKind::Other, |(_, kind)| *kind);
         // Programs and people look for these texts.
         let known = match status.code {
             ReturnCode::DAEMON_UNREACHABLE => LOST,
@@ -127,22 +127,24 @@ impl From<Status> for Refusal {
     }
 }
 
-impl From<Error> for Refusal {
-    fn from(error: Error) -> Self {
+impl From<kmu_client::Error> for Error {
+    fn from(error: kmu_client::Error) -> Self {
         match error {
-            Error::Refused(status) => status.into(),
-            Error::Forbidden(reason) | Error::Invalid(reason) => Self::other(reason),
-            Error::Missing(name) => Self::incomplete(name),
-            error => Self::new(Kind::Internal, error.to_string()),
+            kmu_client::Error::Refused(status) => status.into(),
+            kmu_client::Error::Forbidden(reason) | kmu_client::Error::Invalid(reason) => {
+                Self::other(reason)
+            }
+            kmu_client::Error::Missing(name) => Self::incomplete(name),
+            error => Self::new(ErrorKind::Internal, error.to_string()),
         }
     }
 }
 
-impl From<ConfigurationError> for Refusal {
+impl From<ConfigurationError> for Error {
     fn from(error: ConfigurationError) -> Self {
         match error {
             ConfigurationError::NoAddress { file, reason } => Self::new(
-                Kind::Internal,
+                ErrorKind::Internal,
                 format!("Unexpected error with the Provider: {reason} ({})", file.display()),
             ),
             ConfigurationError::Invalid(reason) => Self::other(reason),
@@ -150,8 +152,8 @@ impl From<ConfigurationError> for Refusal {
     }
 }
 
-impl From<kmu_hsm::crypto::Error> for Refusal {
+impl From<kmu_hsm::crypto::Error> for Error {
     fn from(error: kmu_hsm::crypto::Error) -> Self {
-        Error::from(error).into()
+        kmu_client::Error::from(error).into()
     }
 }

@@ -7,7 +7,7 @@ use super::vendor;
 
 /// The kinds of keys, in the order of the signs in `attribute_tables`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub enum KeyKind {
     EcPrivate,
     EcPublic,
     RsaPrivate,
@@ -22,7 +22,7 @@ pub enum Kind {
     EdPublic,
 }
 
-impl Kind {
+impl KeyKind {
     /// The kind of keys with this class and type. Older tools can make others, too.
     pub fn of(class: Class, key_type: KeyType) -> Option<Self> {
         Some(match (class, key_type) {

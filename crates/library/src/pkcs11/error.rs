@@ -7,26 +7,26 @@ use kmu_hsm::{Reason, Status};
 
 /// A code with its reason.
 #[derive(Clone, Debug)]
-pub struct Refusal {
+pub struct Error {
     pub code: CK_RV,
     /// The reason, and what to change. Empty if the code is clear.
     pub reason: String,
     /// Whether a fault line has chosen the code.
-    pub is_of_fault: bool,
+    pub is_injected: bool,
 }
 
 /// The result of a call.
-pub type Outcome<T> = Result<T, Refusal>;
+pub type Result<T, E = Error> = std::result::Result<T, E>;
 
-impl Refusal {
+impl Error {
     /// A code with its reason.
     pub fn new(code: CK_RV, reason: impl Into<String>) -> Self {
-        Self { code, reason: reason.into(), is_of_fault: false }
+        Self { code, reason: reason.into(), is_injected: false }
     }
 
     /// A code that a fault line has chosen.
-    fn of_fault(code: CK_RV, reason: &str) -> Self {
-        Self { is_of_fault: true, ..Self::new(code, reason) }
+    fn injected(code: CK_RV, reason: &str) -> Self {
+        Self { is_injected: true, ..Self::new(code, reason) }
     }
 
     /// Replaces `CKR_ATTRIBUTE_VALUE_INVALID`, which only fits templates: other calls return `code`.
@@ -93,7 +93,7 @@ const ADVICE: [(CK_RV, &str); 29] = [
     (CKR_USER_NOT_LOGGED_IN, "call C_Login with CKU_USER and the PIN user:password"),
 ];
 
-impl From<CK_RV> for Refusal {
+impl From<CK_RV> for Error {
     fn from(code: CK_RV) -> Self {
         let advice = ADVICE.iter().find(|(known, _)| *known == code);
         Self::new(code, advice.map_or("", |(_, advice)| advice))
@@ -122,7 +122,7 @@ const CODES: [(ReturnCode, CK_RV); 18] = [
     (ReturnCode::INVALID_PARAMETERS, CKR_ATTRIBUTE_VALUE_INVALID),
 ];
 
-impl From<kmu_client::Error> for Refusal {
+impl From<kmu_client::Error> for Error {
     fn from(error: kmu_client::Error) -> Self {
         match error {
             kmu_client::Error::Refused(status) => status.into(),
@@ -137,17 +137,17 @@ impl From<kmu_client::Error> for Refusal {
     }
 }
 
-impl From<Status> for Refusal {
+impl From<Status> for Error {
     fn from(status: Status) -> Self {
-        let of_fault = cryptoki::code_of(status.code);
+        let injected = cryptoki::code_of(status.code);
         if status.reason() == Some(Reason::SessionLost) {
-            return Self::of_fault(
-                of_fault.map_or(CKR_SESSION_HANDLE_INVALID, CK_RV::from),
+            return Self::injected(
+                injected.map_or(CKR_SESSION_HANDLE_INVALID, CK_RV::from),
                 "a fault line has ended all sessions, with their login and their handles",
             );
         }
-        if let Some(code) = of_fault {
-            return Self::of_fault(code.into(), "a fault line says so");
+        if let Some(code) = injected {
+            return Self::injected(code.into(), "a fault line says so");
         }
         let code = match status.reason() {
             Some(Reason::OtherType(_)) => Some(CKR_KEY_TYPE_INCONSISTENT),
