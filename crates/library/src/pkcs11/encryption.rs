@@ -3,24 +3,19 @@
 use cryptoki_sys::*;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::cipher::{CipherScheme, Direction};
-use kmu_hsm::crypto::{signature, wrap};
+use kmu_hsm::crypto::signature;
 use kmu_hsm::fault::Operation;
 use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;
 use zeroize::Zeroizing;
 
 use super::call::{Call, check_order, running};
+use super::cipher_schemes::cipher_scheme;
 use super::context_login::ContextLogin;
 use super::error::{Error, Result};
 use super::key_check;
 use super::mechanisms::{Encrypts, MAX_DATA, Mechanism};
-use super::parameter::{self, OaepParameters, Parameter, RequestedMechanism, invalid};
-use super::rules::Rules;
-use super::token::Token;
-use super::wrapping::wrap_mechanism;
-
-/// The length of an initialization vector of AES-GCM, in bytes.
-pub const GCM_IV_LENGTH: usize = 12;
+use super::parameter::RequestedMechanism;
 
 /// The data of a call.
 #[derive(Clone, Copy)]
@@ -181,98 +176,6 @@ pub fn run(
         Direction::Encrypt => BufferOutput::Data(std::mem::take(&mut pending)),
         Direction::Decrypt => BufferOutput::Secret(pending),
     })
-}
-
-/// The scheme of a mechanism, with its parameter.
-pub fn cipher_scheme(
-    token: &Token,
-    mechanism: &RequestedMechanism<'_>,
-    row: &Mechanism,
-    direction: Direction,
-) -> Result<CipherScheme> {
-    let nothing = |scheme| mechanism.check_no_parameter().map(|()| scheme);
-    Ok(match row.encrypts.ok_or(CKR_MECHANISM_INVALID)? {
-        Encrypts::Ecb => nothing(CipherScheme::Ecb)?,
-        Encrypts::Cbc => CipherScheme::Cbc(mechanism.bytes()?.to_vec()),
-        Encrypts::CbcPadded => CipherScheme::CbcPadded(mechanism.bytes()?.to_vec()),
-        Encrypts::Counter => {
-            let (bits, block) = parameter::split_number(mechanism.bytes()?)
-                .ok_or_else(|| invalid("the parameter must be a CK_AES_CTR_PARAMS"))?;
-            CipherScheme::Counter { block: block.to_vec(), bits: u32::try_from(bits).unwrap_or(0) }
-        }
-        Encrypts::Gcm => {
-            let (iv, additional_data, tag_length) = gcm_with_iv(token, mechanism, direction)?;
-            CipherScheme::Gcm { vector: iv, additional_data, tag_length }
-        }
-        Encrypts::GcmWithVector => {
-            let (additional_data, tag_length) = cloudhsm_gcm(mechanism)?;
-            CipherScheme::GcmWithVector { additional_data, tag_length }
-        }
-        Encrypts::RsaOaep => {
-            let Parameter::Oaep(oaep) = &mechanism.parameter else {
-                return Err(invalid("the parameter must be a CK_RSA_PKCS_OAEP_PARAMS"));
-            };
-            let label = oaep.label.unwrap_or_default().to_vec();
-            CipherScheme::RsaOaep { hash: oaep_hash(token.rules, oaep)?, label }
-        }
-        Encrypts::RsaPkcs1 => nothing(CipherScheme::RsaPkcs1)?,
-        Encrypts::RsaBlock => nothing(CipherScheme::RsaBlock)?,
-        Encrypts::KeyWrap => {
-            CipherScheme::KeyWrap(wrap_mechanism(token, mechanism, row, direction)?.mechanism)
-        }
-    })
-}
-
-/// The vector, the additional data and the length of the tag for AES-GCM. For encryption, the
-/// HSM draws the vector, unless the library lets programs choose it.
-pub fn gcm_with_iv(
-    token: &Token,
-    mechanism: &RequestedMechanism<'_>,
-    direction: Direction,
-) -> Result<(Vec<u8>, Vec<u8>, usize)> {
-    let Parameter::Gcm { iv, additional_data, tag_bits } = &mechanism.parameter else {
-        return Err(invalid("the parameter must be a CK_GCM_PARAMS"));
-    };
-    let mut iv = iv.unwrap_or_default().to_vec();
-    if direction == Direction::Encrypt && !token.rules.accepts_ivs {
-        if iv != [0; GCM_IV_LENGTH] {
-            return Err(invalid(
-                "pIv must be 12 zero bytes: CloudHSM draws the initialization vector and \
-                 writes it there",
-            ));
-        }
-        token.with(|session| {
-            session.fill_random(&mut iv);
-            Ok(())
-        })?;
-    }
-    Ok((iv, additional_data.to_vec(), tag_length(*tag_bits)?))
-}
-
-/// The additional data and the length of the tag for CloudHSM's own AES-GCM.
-pub fn cloudhsm_gcm(mechanism: &RequestedMechanism<'_>) -> Result<(Vec<u8>, usize)> {
-    let Parameter::Gcm { iv, additional_data, tag_bits } = &mechanism.parameter else {
-        return Err(invalid("the parameter must be a CK_GCM_PARAMS"));
-    };
-    if iv.is_some() {
-        return Err(invalid("pIv must be NULL: the vector stands in front of the encrypted data"));
-    }
-    Ok((additional_data.to_vec(), tag_length(*tag_bits)?))
-}
-
-fn tag_length(bits: CK_ULONG) -> Result<usize> {
-    let length = usize::try_from(bits).ok().filter(|bits| bits.is_multiple_of(8));
-    length.map(|bits| bits / 8).ok_or_else(|| invalid("ulTagBits must be a multiple of 8"))
-}
-
-/// The hash function of OAEP. CloudHSM takes no label.
-pub fn oaep_hash(rules: &Rules, oaep: &OaepParameters<'_>) -> Result<wrap::Hash> {
-    if oaep.label.is_some() && !rules.is_standard {
-        let reason =
-            "pSourceData must be NULL, and ulSourceDataLen 0: CloudHSM has no labels for OAEP";
-        return Err(invalid(reason));
-    }
-    Ok(parameter::common_hash(oaep.functions)?.into())
 }
 
 /// Encrypts or decrypts the data of a call.

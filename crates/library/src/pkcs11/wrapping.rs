@@ -1,11 +1,11 @@
 //! The functions that wrap and unwrap keys.
 
-use std::hash::{DefaultHasher, Hash as _, Hasher};
+use std::hash::{DefaultHasher, Hash, Hasher};
 
 use cryptoki_sys::*;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::cipher::{CipherScheme, Direction};
-use kmu_hsm::crypto::wrap::{Hash, Mechanism as Wrapping};
+use kmu_hsm::crypto::wrap::Mechanism as Wrapping;
 use kmu_hsm::fault::Operation;
 use kmu_hsm::key::Key;
 use kmu_hsm::names::Handle;
@@ -14,17 +14,15 @@ use kmu_hsm::{BareKey, Reason, WrapKey, WrapMechanism};
 
 use super::attribute_tables::Access;
 use super::call::Call;
-use super::encryption::{BufferOutput, cipher_scheme, cloudhsm_gcm, gcm_with_iv, oaep_hash};
+use super::cipher_schemes::{cannot_wrap, cipher_scheme, without_parameters, wrap_mechanism};
+use super::encryption::BufferOutput;
 use super::error::{Error, Result};
 use super::mechanisms::{Mechanism, Wraps};
 use super::new_keys::kind_of;
-use super::parameter::{Parameter, RequestedMechanism, invalid};
+use super::parameter::{RequestedMechanism, invalid};
 use super::template::{self, TemplateAttribute};
 use super::token::Token;
 use super::{implied_attributes, key_check};
-
-/// The default IV of AES key wrap (RFC 3394), which is the only one that CloudHSM accepts.
-const DEFAULT_IV: [u8; 8] = [0xa6; 8];
 
 /// The length of the IV for AES-CBC, in bytes.
 const CBC_IV_LENGTH: usize = 16;
@@ -168,7 +166,7 @@ fn method(
     mechanism: &RequestedMechanism<'_>,
     direction: Direction,
 ) -> Result<(&'static Mechanism, WrapMechanism, Option<CipherScheme>)> {
-    let row = token.rules.mechanism(mechanism, Attribute::Wrap).map_err(|_| unknown(token))?;
+    let row = token.rules.mechanism(mechanism, Attribute::Wrap).map_err(|_| cannot_wrap(token))?;
     if !matches!(row.wraps, Some(Wraps::Cipher)) {
         let how = wrap_mechanism(token, mechanism, row, direction)?;
         // The standard pads a key with zeros for this mechanism. CloudHSM's rejects such a key.
@@ -186,76 +184,6 @@ fn method(
     // The cipher takes the place of this mechanism.
     let unused = without_parameters(Wrapping::NistAesWrapPad);
     Ok((row, unused, Some(cipher_scheme(token, mechanism, row, direction)?)))
-}
-
-/// The refusal of a mechanism that doesn't wrap keys in this library.
-fn unknown(token: &Token) -> Error {
-    let reason = match token.key_wraps {
-        Some(_) => {
-            "this mechanism doesn't wrap keys: use CKM_AES_KEY_WRAP_PAD, or another one with CKF_WRAP"
-        }
-        None => {
-            "wrap keys with CKM_CLOUDHSM_AES_KEY_WRAP_NO_PAD, _PKCS5_PAD or _ZERO_PAD, or run \
-             configure-pkcs11 --aes-key-wrap-mapping for CKM_AES_KEY_WRAP"
-        }
-    };
-    Error::new(CKR_MECHANISM_INVALID, reason)
-}
-
-fn without_parameters(mechanism: Wrapping) -> WrapMechanism {
-    WrapMechanism {
-        mechanism,
-        hash: Hash::default(),
-        initialization_vector: None,
-        additional_data: Vec::new(),
-        tag_length: 16,
-    }
-}
-
-/// The HSM's wrapping mechanism for a row, with the program's parameters.
-pub fn wrap_mechanism(
-    token: &Token,
-    mechanism: &RequestedMechanism<'_>,
-    row: &Mechanism,
-    direction: Direction,
-) -> Result<WrapMechanism> {
-    let mut how = without_parameters(match row.wraps {
-        Some(Wraps::With(wrapping)) => wrapping,
-        Some(Wraps::Mapped(index)) => token.key_wraps.ok_or_else(|| unknown(token))?[index],
-        Some(Wraps::Cipher) | None => return Err(unknown(token)),
-    });
-    match (how.mechanism, &mechanism.parameter) {
-        (Wrapping::AesGcm, _) => {
-            let (iv, additional_data, tag) = gcm_with_iv(token, mechanism, direction)?;
-            let is_generated = direction == Direction::Encrypt && !token.rules.accepts_ivs;
-            how.initialization_vector = (!is_generated).then_some(iv);
-            (how.additional_data, how.tag_length) = (additional_data, short(tag)?);
-        }
-        (Wrapping::CloudHsmAesGcm, _) => {
-            let (additional_data, tag) = cloudhsm_gcm(mechanism)?;
-            (how.additional_data, how.tag_length) = (additional_data, short(tag)?);
-        }
-        (Wrapping::RsaOaep, Parameter::Oaep(oaep))
-        | (Wrapping::RsaAes, Parameter::RsaAes(256, oaep))
-            if oaep.label.unwrap_or_default().is_empty() =>
-        {
-            how.hash = oaep_hash(token.rules, oaep)?;
-        }
-        (Wrapping::RsaOaep | Wrapping::RsaAes, _) => {
-            return Err(invalid("keys are wrapped with an AES key of 256 bits, and no label"));
-        }
-        (Wrapping::NistAesWrapNoPad | Wrapping::AesKeyWrapPadPkcs5, _) => {
-            if ![&[][..], &DEFAULT_IV].contains(&mechanism.bytes()?) {
-                return Err(invalid("the IV must be NULL, or the default: eight bytes 0xA6"));
-            }
-        }
-        _ => mechanism.check_no_parameter()?,
-    }
-    Ok(how)
-}
-
-fn short(tag_length: usize) -> Result<u8> {
-    u8::try_from(tag_length).map_err(|_| invalid("ulTagBits must be 128"))
 }
 
 fn for_wrapping_key(error: Error) -> Error {

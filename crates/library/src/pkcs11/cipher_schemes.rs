@@ -1,0 +1,181 @@
+//! Converts a mechanism and its parameter to the HSM's cipher scheme or wrap mechanism. Encryption and
+//! key wrapping share this module because many mechanisms can do both.
+
+use cryptoki_sys::*;
+use kmu_hsm::WrapMechanism;
+use kmu_hsm::crypto::cipher::{CipherScheme, Direction};
+use kmu_hsm::crypto::wrap::{Hash, Mechanism as Wrapping};
+
+use super::error::{Error, Result};
+use super::mechanisms::{Encrypts, Mechanism, Wraps};
+use super::parameter::{self, OaepParameters, Parameter, RequestedMechanism, invalid};
+use super::rules::Rules;
+use super::token::Token;
+
+/// The length of an initialization vector of AES-GCM, in bytes.
+const GCM_IV_LENGTH: usize = 12;
+
+/// The default IV of AES key wrap (RFC 3394), which is the only one that CloudHSM accepts.
+const DEFAULT_IV: [u8; 8] = [0xa6; 8];
+
+/// The scheme of a mechanism, with its parameter.
+pub fn cipher_scheme(
+    token: &Token,
+    mechanism: &RequestedMechanism<'_>,
+    row: &Mechanism,
+    direction: Direction,
+) -> Result<CipherScheme> {
+    let nothing = |scheme| mechanism.check_no_parameter().map(|()| scheme);
+    Ok(match row.encrypts.ok_or(CKR_MECHANISM_INVALID)? {
+        Encrypts::Ecb => nothing(CipherScheme::Ecb)?,
+        Encrypts::Cbc => CipherScheme::Cbc(mechanism.bytes()?.to_vec()),
+        Encrypts::CbcPadded => CipherScheme::CbcPadded(mechanism.bytes()?.to_vec()),
+        Encrypts::Counter => {
+            let (bits, block) = parameter::split_number(mechanism.bytes()?)
+                .ok_or_else(|| invalid("the parameter must be a CK_AES_CTR_PARAMS"))?;
+            CipherScheme::Counter { block: block.to_vec(), bits: u32::try_from(bits).unwrap_or(0) }
+        }
+        Encrypts::Gcm => {
+            let (iv, additional_data, tag_length) = gcm_with_iv(token, mechanism, direction)?;
+            CipherScheme::Gcm { vector: iv, additional_data, tag_length }
+        }
+        Encrypts::GcmWithVector => {
+            let (additional_data, tag_length) = cloudhsm_gcm(mechanism)?;
+            CipherScheme::GcmWithVector { additional_data, tag_length }
+        }
+        Encrypts::RsaOaep => {
+            let Parameter::Oaep(oaep) = &mechanism.parameter else {
+                return Err(invalid("the parameter must be a CK_RSA_PKCS_OAEP_PARAMS"));
+            };
+            let label = oaep.label.unwrap_or_default().to_vec();
+            CipherScheme::RsaOaep { hash: oaep_hash(token.rules, oaep)?, label }
+        }
+        Encrypts::RsaPkcs1 => nothing(CipherScheme::RsaPkcs1)?,
+        Encrypts::RsaBlock => nothing(CipherScheme::RsaBlock)?,
+        Encrypts::KeyWrap => {
+            CipherScheme::KeyWrap(wrap_mechanism(token, mechanism, row, direction)?.mechanism)
+        }
+    })
+}
+
+/// The HSM's wrapping mechanism for a row, with the program's parameters.
+pub fn wrap_mechanism(
+    token: &Token,
+    mechanism: &RequestedMechanism<'_>,
+    row: &Mechanism,
+    direction: Direction,
+) -> Result<WrapMechanism> {
+    let mut how = without_parameters(match row.wraps {
+        Some(Wraps::With(wrapping)) => wrapping,
+        Some(Wraps::Mapped(index)) => token.key_wraps.ok_or_else(|| cannot_wrap(token))?[index],
+        Some(Wraps::Cipher) | None => return Err(cannot_wrap(token)),
+    });
+    match (how.mechanism, &mechanism.parameter) {
+        (Wrapping::AesGcm, _) => {
+            let (iv, additional_data, tag) = gcm_with_iv(token, mechanism, direction)?;
+            let is_generated = direction == Direction::Encrypt && !token.rules.accepts_ivs;
+            how.initialization_vector = (!is_generated).then_some(iv);
+            (how.additional_data, how.tag_length) = (additional_data, tag_byte(tag)?);
+        }
+        (Wrapping::CloudHsmAesGcm, _) => {
+            let (additional_data, tag) = cloudhsm_gcm(mechanism)?;
+            (how.additional_data, how.tag_length) = (additional_data, tag_byte(tag)?);
+        }
+        (Wrapping::RsaOaep, Parameter::Oaep(oaep))
+        | (Wrapping::RsaAes, Parameter::RsaAes(256, oaep))
+            if oaep.label.unwrap_or_default().is_empty() =>
+        {
+            how.hash = oaep_hash(token.rules, oaep)?;
+        }
+        (Wrapping::RsaOaep | Wrapping::RsaAes, _) => {
+            return Err(invalid("keys are wrapped with an AES key of 256 bits, and no label"));
+        }
+        (Wrapping::NistAesWrapNoPad | Wrapping::AesKeyWrapPadPkcs5, _) => {
+            if ![&[][..], &DEFAULT_IV].contains(&mechanism.bytes()?) {
+                return Err(invalid("the IV must be NULL, or the default: eight bytes 0xA6"));
+            }
+        }
+        _ => mechanism.check_no_parameter()?,
+    }
+    Ok(how)
+}
+
+/// The refusal of a mechanism that doesn't wrap keys in this library.
+pub fn cannot_wrap(token: &Token) -> Error {
+    let reason = match token.key_wraps {
+        Some(_) => {
+            "this mechanism doesn't wrap keys: use CKM_AES_KEY_WRAP_PAD, or another one with CKF_WRAP"
+        }
+        None => {
+            "wrap keys with CKM_CLOUDHSM_AES_KEY_WRAP_NO_PAD, _PKCS5_PAD or _ZERO_PAD, or run \
+             configure-pkcs11 --aes-key-wrap-mapping for CKM_AES_KEY_WRAP"
+        }
+    };
+    Error::new(CKR_MECHANISM_INVALID, reason)
+}
+
+pub fn without_parameters(mechanism: Wrapping) -> WrapMechanism {
+    WrapMechanism {
+        mechanism,
+        hash: Hash::default(),
+        initialization_vector: None,
+        additional_data: Vec::new(),
+        tag_length: 16,
+    }
+}
+
+/// The vector, the additional data and the length of the tag for AES-GCM. For encryption, the
+/// HSM draws the vector, unless the library lets programs choose it.
+fn gcm_with_iv(
+    token: &Token,
+    mechanism: &RequestedMechanism<'_>,
+    direction: Direction,
+) -> Result<(Vec<u8>, Vec<u8>, usize)> {
+    let Parameter::Gcm { iv, additional_data, tag_bits } = &mechanism.parameter else {
+        return Err(invalid("the parameter must be a CK_GCM_PARAMS"));
+    };
+    let mut iv = iv.unwrap_or_default().to_vec();
+    if direction == Direction::Encrypt && !token.rules.accepts_ivs {
+        if iv != [0; GCM_IV_LENGTH] {
+            return Err(invalid(
+                "pIv must be 12 zero bytes: CloudHSM draws the initialization vector and \
+                 writes it there",
+            ));
+        }
+        token.with(|session| {
+            session.fill_random(&mut iv);
+            Ok(())
+        })?;
+    }
+    Ok((iv, additional_data.to_vec(), tag_length(*tag_bits)?))
+}
+
+/// The additional data and the length of the tag for CloudHSM's own AES-GCM.
+fn cloudhsm_gcm(mechanism: &RequestedMechanism<'_>) -> Result<(Vec<u8>, usize)> {
+    let Parameter::Gcm { iv, additional_data, tag_bits } = &mechanism.parameter else {
+        return Err(invalid("the parameter must be a CK_GCM_PARAMS"));
+    };
+    if iv.is_some() {
+        return Err(invalid("pIv must be NULL: the vector stands in front of the encrypted data"));
+    }
+    Ok((additional_data.to_vec(), tag_length(*tag_bits)?))
+}
+
+fn tag_length(bits: CK_ULONG) -> Result<usize> {
+    let length = usize::try_from(bits).ok().filter(|bits| bits.is_multiple_of(8));
+    length.map(|bits| bits / 8).ok_or_else(|| invalid("ulTagBits must be a multiple of 8"))
+}
+
+/// The hash function of OAEP. CloudHSM takes no label.
+fn oaep_hash(rules: &Rules, oaep: &OaepParameters<'_>) -> Result<Hash> {
+    if oaep.label.is_some() && !rules.is_standard {
+        let reason =
+            "pSourceData must be NULL, and ulSourceDataLen 0: CloudHSM has no labels for OAEP";
+        return Err(invalid(reason));
+    }
+    Ok(parameter::common_hash(oaep.functions)?.into())
+}
+
+fn tag_byte(tag_length: usize) -> Result<u8> {
+    u8::try_from(tag_length).map_err(|_| invalid("ulTagBits must be 128"))
+}
