@@ -7,7 +7,7 @@ use kmu_client::curve_of;
 use kmu_hsm::key::Key;
 
 use super::error::{Error, Result};
-use super::token::Token;
+use super::rules::Rules;
 
 /// The configuration file that each program needs its own copy of.
 const APPLICATION_FILE: &str = "azcloudhsm_application.cfg";
@@ -31,9 +31,9 @@ fn has_storage_url(content: &str) -> bool {
 }
 
 /// Checks that the library signs and verifies on the curve of a key.
-pub fn check_signing_curve(token: &Token, key: &Key) -> Result<()> {
+pub fn check_signing_curve(rules: &Rules, key: &Key) -> Result<()> {
     let is_other = curve_of(key).is_some_and(|curve| !SIGNING_CURVES.contains(&curve.nid));
-    if token.rules.is_azure && is_other {
+    if rules.is_azure && is_other {
         let reason = "Azure's library signs and verifies only with P-256 and P-384";
         return Err(Error::new(CKR_KEY_SIZE_RANGE, reason));
     }
@@ -41,9 +41,9 @@ pub fn check_signing_curve(token: &Token, key: &Key) -> Result<()> {
 }
 
 /// Checks that the library allows ECDH on the curve of a key.
-pub fn check_ecdh_curve(token: &Token, key: &Key) -> Result<()> {
+pub fn check_ecdh_curve(rules: &Rules, fips_mode: bool, key: &Key) -> Result<()> {
     let is_restricted = curve_of(key).is_some_and(|curve| matches!(curve.key_bits, 192 | 521));
-    if token.rules.is_azure && token.client.fips_mode && is_restricted {
+    if rules.is_azure && fips_mode && is_restricted {
         let reason = "in FIPS mode, Azure's library has no ECDH with P-192 or P-521";
         return Err(Error::new(CKR_KEY_SIZE_RANGE, reason));
     }

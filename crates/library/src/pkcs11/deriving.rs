@@ -64,7 +64,7 @@ pub fn derive_key(
         };
         let ability = (row, Attribute::Derive);
         let base_key = key_check::check_key_with(call.token, request, base, ability, fits)?;
-        azure::check_ecdh_curve(call.token, &base_key)?;
+        azure::check_ecdh_curve(call.token.rules, call.token.client.fips_mode, &base_key)?;
         if let Derivation::Ecdh { point, .. } = &mut derivation
             && let Some(curve) = curve_of(&base_key)
         {

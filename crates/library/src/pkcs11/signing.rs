@@ -106,7 +106,7 @@ impl SignOperation {
         let row = token.rules.mechanism(mechanism, ability)?;
         let (scheme, hash) = scheme(mechanism, row.signs.ok_or(CKR_MECHANISM_INVALID)?)?;
         let key = key_check::check_key(token, request, handle, (row, ability))?;
-        azure::check_signing_curve(token, &key)?;
+        azure::check_signing_curve(token.rules, &key)?;
         if let (SignatureScheme::Hash(HashScheme::Ecdsa), Some(hash)) = (scheme, hash)
             && ability == Attribute::Sign
         {
