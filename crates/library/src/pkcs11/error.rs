@@ -29,19 +29,19 @@ impl Error {
         Self { is_injected: true, ..Self::new(code, reason) }
     }
 
-    /// Replaces `CKR_ATTRIBUTE_VALUE_INVALID`, which only fits templates: other calls return `code`.
-    pub fn for_invalid_value(self, code: CK_RV) -> Self {
-        let is_invalid = self.code == CKR_ATTRIBUTE_VALUE_INVALID;
-        Self { code: if is_invalid { code } else { self.code }, ..self }
+    /// Replaces the return code `from` with `to`. Other codes and the reason are unchanged.
+    pub fn map_code(self, from: CK_RV, to: CK_RV) -> Self {
+        Self { code: if self.code == from { to } else { self.code }, ..self }
     }
 
-    /// The same for a call that gets a handle of an object, and not of a key.
+    /// Replaces `CKR_ATTRIBUTE_VALUE_INVALID` with `code`, for calls that have no template.
+    pub fn for_invalid_value(self, code: CK_RV) -> Self {
+        self.map_code(CKR_ATTRIBUTE_VALUE_INVALID, code)
+    }
+
+    /// Adapts the error to a call that takes an object handle instead of a key handle.
     pub fn for_object(self) -> Self {
-        let code = match self.code {
-            CKR_KEY_HANDLE_INVALID => CKR_OBJECT_HANDLE_INVALID,
-            code => code,
-        };
-        Self { code, ..self }
+        self.map_code(CKR_KEY_HANDLE_INVALID, CKR_OBJECT_HANDLE_INVALID)
     }
 }
 

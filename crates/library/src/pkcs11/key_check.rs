@@ -9,7 +9,7 @@ use kmu_hsm::user::LoginType;
 
 use super::error::{Error, Result};
 use super::mechanisms::Mechanism;
-use super::template::BOOLEANS;
+use super::template::boolean_type;
 use super::token::Token;
 use super::{attribute_tables, extra_attributes};
 
@@ -56,9 +56,7 @@ pub fn check_key_with(
         return Err(Error::new(CKR_MECHANISM_INVALID, reason));
     }
     if !key.booleans.has(ability) {
-        let row = BOOLEANS.iter().find(|(_, known)| *known == ability);
-        let name =
-            row.map_or_else(String::new, |(attribute, _)| attribute_tables::name(*attribute));
+        let name = boolean_type(ability).map_or_else(String::new, attribute_tables::name);
         let reason = format!("{name} of the key is CK_FALSE: new keys need it in the template");
         return Err(Error::new(CKR_KEY_FUNCTION_NOT_PERMITTED, reason));
     }

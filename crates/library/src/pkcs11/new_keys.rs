@@ -130,12 +130,11 @@ pub fn destroy(call: Call<'_>, keys: &mut Vec<Handle>, object: CK_OBJECT_HANDLE)
     if StoredCertificate::has(handle) {
         return stored_objects::destroy(call, handle);
     }
-    let deleted = call.update(Operation::Delete, |request| {
+    call.update(Operation::Delete, |request| {
         let key = request.describe_key(handle).into_result()?;
         call.check_writable(key.token)?;
         Ok(request.delete_key(handle).into_result()?)
-    });
-    deleted?;
+    })?;
     keys.retain(|key| *key != handle);
     lock(&call.token.objects).forget(handle);
     Ok(())
@@ -153,13 +152,12 @@ pub fn copy(
     }
     check_edits(call)?;
     let handle = call.object(object)?;
-    let copied = call.update(Operation::Create, |request| {
+    let (copy, token) = call.update(Operation::Create, |request| {
         let key = request.describe_key(handle).into_result()?;
         let copy = template::change(call.token.rules, &key, template, true)?;
         call.check_new(&copy)?;
         Ok((request.copy_key(handle, &copy).into_result()?, copy.token))
-    });
-    let (copy, token) = copied?;
+    })?;
     Ok(call.created(keys, copy, token))
 }
 

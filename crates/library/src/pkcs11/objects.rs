@@ -16,7 +16,7 @@ use super::extra_attributes;
 use super::key_kind::KeyKind;
 use super::mechanisms;
 use super::rules::Rules;
-use super::template::BOOLEANS;
+use super::template::{boolean_attribute, boolean_type};
 
 /// The numbers that a program has for certificates and, until the logout, for keys.
 pub struct ObjectHandles {
@@ -120,10 +120,7 @@ pub fn read(
 }
 
 fn template(key: &Key, which: Attribute) -> AttributeData {
-    let number = |(attribute, value)| {
-        let row = BOOLEANS.iter().find(|(_, known)| *known == attribute);
-        row.map(|(number, _)| (*number, value))
-    };
+    let number = |(attribute, value)| Some((boolean_type(attribute)?, value));
     AttributeData::Template(key.template(which).attributes().filter_map(number).collect())
 }
 
@@ -156,10 +153,7 @@ fn bytes(key: &Key, kind: KeyKind, attribute: CK_ATTRIBUTE_TYPE) -> Vec<u8> {
         CKA_EC_POINT => octet_string(&key.modulus),
         CKA_VALUE_LEN => number(key.value_length),
         CKA_CHECK_VALUE => key.check_value.to_vec(),
-        _ => {
-            let row = BOOLEANS.iter().find(|(known, _)| *known == attribute);
-            row.map_or_else(Vec::new, |(_, attribute)| flag(*attribute))
-        }
+        _ => boolean_attribute(attribute).map_or_else(Vec::new, flag),
     }
 }
 

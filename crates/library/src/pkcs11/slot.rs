@@ -308,7 +308,9 @@ impl Slot {
         // Another thread may have lost the session while this one waited.
         self.call(call.function, call.session)?;
         self.check_login(login)?;
-        self.token.log_in(call.function, login, name, password).map_err(|error| self.for_pin(error))
+        self.token
+            .log_in(call.function, login, name, password)
+            .map_err(|error| error.map_code(CKR_PIN_INCORRECT, self.token.rules.wrong_pin))
     }
 
     /// Takes the PIN for the operations of a session that wait for it.
@@ -333,12 +335,6 @@ impl Slot {
             Some(role) if role == login => CKR_USER_ALREADY_LOGGED_IN.into(),
             Some(_) => CKR_USER_ANOTHER_ALREADY_LOGGED_IN.into(),
         })
-    }
-
-    /// The refusal of a PIN with this library's code.
-    fn for_pin(&self, error: Error) -> Error {
-        let is_wrong = error.code == CKR_PIN_INCORRECT;
-        Error { code: if is_wrong { self.token.rules.wrong_pin } else { error.code }, ..error }
     }
 
     /// Gives a crypto user a password, as an officer.

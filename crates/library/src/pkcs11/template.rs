@@ -16,7 +16,7 @@ pub use super::template_attribute::{TemplateAttribute, boolean, find};
 use super::{edwards, extra_attributes, implied_attributes};
 
 /// The boolean attributes of keys, with their names in the cluster.
-pub const BOOLEANS: [(CK_ATTRIBUTE_TYPE, Attribute); 16] = [
+const BOOLEANS: [(CK_ATTRIBUTE_TYPE, Attribute); 16] = [
     (CKA_PRIVATE, Attribute::Private),
     (CKA_ENCRYPT, Attribute::Encrypt),
     (CKA_DECRYPT, Attribute::Decrypt),
@@ -37,6 +37,16 @@ pub const BOOLEANS: [(CK_ATTRIBUTE_TYPE, Attribute); 16] = [
 
 /// The position of the first attribute in [`BOOLEANS`] that only the HSM sets.
 const FIRST_READ_ONLY: usize = 13;
+
+/// The PKCS#11 type of one of the cluster's boolean attributes.
+pub fn boolean_type(attribute: Attribute) -> Option<CK_ATTRIBUTE_TYPE> {
+    BOOLEANS.iter().find(|(_, known)| *known == attribute).map(|(number, _)| *number)
+}
+
+/// The cluster's boolean attribute for a PKCS#11 type.
+pub fn boolean_attribute(number: CK_ATTRIBUTE_TYPE) -> Option<Attribute> {
+    BOOLEANS.iter().find(|(known, _)| *known == number).map(|(_, attribute)| *attribute)
+}
 
 impl TemplateAttribute<'_> {
     /// Whether a key has this value anyhow if its kind lacks the attribute: it can't be used in that
@@ -147,14 +157,11 @@ fn check_context_login(
 /// Sets an attribute.
 fn apply(rules: &Rules, key: &mut KeyTemplate, entry: &TemplateAttribute<'_>) -> Result<()> {
     let too_long = |_| entry.invalid("no longer than 127 bytes");
-    let boolean = BOOLEANS.iter().find(|(attribute, _)| *attribute == entry.attribute);
-    match (entry.attribute, boolean) {
+    match (entry.attribute, boolean_attribute(entry.attribute)) {
         (CKA_TRUSTED, _) if entry.boolean()? => {
             return Err(entry.invalid("CK_FALSE: only an officer can mark a token key as trusted"));
         }
-        (_, Some((_, attribute))) => {
-            key.booleans = key.booleans.with(*attribute, entry.boolean()?);
-        }
+        (_, Some(attribute)) => key.booleans = key.booleans.with(attribute, entry.boolean()?),
         (CKA_TOKEN, _) => key.token = entry.boolean()?,
         (CKA_MODIFIABLE, _) => key.modifiable = entry.boolean()?,
         (CKA_LABEL, _) => key.label = Label::new(entry.text()?).map_err(too_long)?,
@@ -172,10 +179,9 @@ fn apply(rules: &Rules, key: &mut KeyTemplate, entry: &TemplateAttribute<'_>) ->
 /// The template in an attribute. Only boolean attributes can be in it.
 fn inner(entry: &TemplateAttribute<'_>) -> Result<AttributeTemplate> {
     entry.inner.iter().try_fold(AttributeTemplate::default(), |template, inner| {
-        let row = BOOLEANS.iter().find(|(attribute, _)| *attribute == inner.attribute);
-        let (_, attribute) =
-            row.ok_or_else(|| entry.invalid("a template of CK_BBOOL attributes"))?;
-        Ok(template.with(*attribute, inner.boolean()?))
+        let attribute = boolean_attribute(inner.attribute)
+            .ok_or_else(|| entry.invalid("a template of CK_BBOOL attributes"))?;
+        Ok(template.with(attribute, inner.boolean()?))
     })
 }
 
@@ -187,20 +193,18 @@ pub fn check_against(
     unwrap_template: AttributeTemplate,
 ) -> Result<()> {
     for (attribute, value) in unwrap_template.attributes() {
-        let row = BOOLEANS.iter().find(|(_, known)| *known == attribute);
-        let must_be_true = |number| rules.symbol(Access::Unwrap, kind, number) == b'1';
-        if !value && let Some((number, _)) = row.filter(|row| must_be_true(row.0)) {
+        let Some(number) = boolean_type(attribute) else { continue };
+        if !value && rules.symbol(Access::Unwrap, kind, number) == b'1' {
             let reason = format!(
                 "CKA_UNWRAP_TEMPLATE of the unwrapping key has {} = CK_FALSE, which no such key can have",
-                attribute_tables::name(*number)
+                attribute_tables::name(number)
             );
             return Err(Error::new(CKR_ATTRIBUTE_VALUE_INVALID, reason));
         }
-        let entry = row.and_then(|(number, _)| find(template, *number));
-        if let Some(entry) = entry.filter(|entry| entry.boolean().ok() != Some(value)) {
+        if find(template, number).is_some_and(|entry| entry.boolean().ok() != Some(value)) {
             let reason = format!(
                 "CKA_UNWRAP_TEMPLATE of the unwrapping key has another {}",
-                attribute_tables::name(entry.attribute)
+                attribute_tables::name(number)
             );
             return Err(Error::new(CKR_TEMPLATE_INCONSISTENT, reason));
         }

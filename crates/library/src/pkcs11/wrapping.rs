@@ -187,19 +187,13 @@ fn method(
 }
 
 fn for_wrapping_key(error: Error) -> Error {
-    let code = match error.code {
-        CKR_KEY_HANDLE_INVALID => CKR_WRAPPING_KEY_HANDLE_INVALID,
-        CKR_KEY_TYPE_INCONSISTENT => CKR_WRAPPING_KEY_TYPE_INCONSISTENT,
-        code => code,
-    };
-    Error { code, ..error }
+    error
+        .map_code(CKR_KEY_HANDLE_INVALID, CKR_WRAPPING_KEY_HANDLE_INVALID)
+        .map_code(CKR_KEY_TYPE_INCONSISTENT, CKR_WRAPPING_KEY_TYPE_INCONSISTENT)
 }
 
 fn for_unwrapping_key(error: Error) -> Error {
-    let code = match error.code {
-        CKR_KEY_HANDLE_INVALID => CKR_UNWRAPPING_KEY_HANDLE_INVALID,
-        CKR_KEY_TYPE_INCONSISTENT => CKR_UNWRAPPING_KEY_TYPE_INCONSISTENT,
-        code => code,
-    };
-    Error { code, ..error }
+    error
+        .map_code(CKR_KEY_HANDLE_INVALID, CKR_UNWRAPPING_KEY_HANDLE_INVALID)
+        .map_code(CKR_KEY_TYPE_INCONSISTENT, CKR_UNWRAPPING_KEY_TYPE_INCONSISTENT)
 }
