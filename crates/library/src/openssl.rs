@@ -223,7 +223,7 @@ fn log_in() -> Result<Arc<Client>> {
         };
         let is_wrong = status.code == ReturnCode::LOGIN_FAILURE;
         let mut error = Error::from(status);
-        error.reason += &advice;
+        error.reason.to_mut().push_str(&advice);
         if is_wrong {
             login.rejected = Some(error.clone());
         }
@@ -251,7 +251,8 @@ impl KeyReference {
                     "the user of {} has no such key in this cluster: it was deleted or belongs to \
                      another user, or KMU_STATE is missing or names another cluster",
                     loaded().pin
-                );
+                )
+                .into();
             }
             error
         })?;

@@ -8,7 +8,7 @@ use kmu_hsm::fault::Operation;
 use kmu_hsm::names::Handle;
 
 use super::call::Call;
-use super::error::Result;
+use super::error::{Error, Result};
 use super::key_kind::KeyKind;
 use super::objects::{self, AttributeData};
 use super::secret_values::SecretValues;
@@ -31,7 +31,7 @@ pub fn read(
     call.send(Operation::Read, |request| {
         let key = request.describe_key(handle).into_result()?;
         if KeyKind::of_key(&key).is_none() {
-            return Err(CKR_KEY_HANDLE_INVALID.into());
+            return Err(Error::CKR_KEY_HANDLE_INVALID);
         }
         let mut secrets = SecretValues::of(&key);
         let mut read =

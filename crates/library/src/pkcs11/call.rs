@@ -59,7 +59,7 @@ impl Call<'_> {
     /// The key with this number.
     pub fn object(self, number: CK_OBJECT_HANDLE) -> Result<Handle> {
         let found = lock(&self.token.objects).find(number);
-        found.ok_or_else(|| CKR_KEY_HANDLE_INVALID.into())
+        found.ok_or(Error::CKR_KEY_HANDLE_INVALID)
     }
 
     /// The number of a new key. If it isn't a token key, it belongs to the keys of the session, and
@@ -97,7 +97,7 @@ impl Call<'_> {
             return Ok(());
         }
         if self.token.rules.allows_read_only_session_keys {
-            return Err(CKR_SESSION_READ_ONLY.into());
+            return Err(Error::CKR_SESSION_READ_ONLY);
         }
         let reason = "open the session with CKF_RW_SESSION: CloudHSM makes no keys in others, not \
                       even session keys";
@@ -115,7 +115,7 @@ impl Call<'_> {
 /// Begins an operation, unless one of its kind is running.
 pub fn begin<T>(operation: &mut Option<T>, new: impl FnOnce() -> Result<T>) -> Result<()> {
     if operation.is_some() {
-        return Err(CKR_OPERATION_ACTIVE.into());
+        return Err(Error::CKR_OPERATION_ACTIVE);
     }
     *operation = Some(new()?);
     Ok(())
@@ -123,12 +123,12 @@ pub fn begin<T>(operation: &mut Option<T>, new: impl FnOnce() -> Result<T>) -> R
 
 /// The running operation.
 pub fn running<T>(operation: &mut Option<T>) -> Result<&mut T> {
-    operation.as_mut().ok_or_else(|| CKR_OPERATION_NOT_INITIALIZED.into())
+    operation.as_mut().ok_or(Error::CKR_OPERATION_NOT_INITIALIZED)
 }
 
 /// Ends the running operation.
 pub fn end<T>(operation: &mut Option<T>) -> Result<T> {
-    operation.take().ok_or_else(|| CKR_OPERATION_NOT_INITIALIZED.into())
+    operation.take().ok_or(Error::CKR_OPERATION_NOT_INITIALIZED)
 }
 
 /// Refuses a function for all data at once after a first part. The real library gives a wrong

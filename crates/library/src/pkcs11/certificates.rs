@@ -110,7 +110,7 @@ impl SessionObjects {
     /// The place of a handle. They ascend.
     fn index(&self, handle: Handle) -> Result<usize> {
         let index = self.all.binary_search_by_key(&handle.0, |(_, object)| object.handle.0);
-        index.map_err(|_| CKR_KEY_HANDLE_INVALID.into())
+        index.map_err(|_| Error::CKR_KEY_HANDLE_INVALID)
     }
 }
 

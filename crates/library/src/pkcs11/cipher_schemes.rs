@@ -26,7 +26,7 @@ pub fn cipher_scheme(
     direction: Direction,
 ) -> Result<CipherScheme> {
     let nothing = |scheme| mechanism.check_no_parameter().map(|()| scheme);
-    Ok(match row.encrypts.ok_or(CKR_MECHANISM_INVALID)? {
+    Ok(match row.encrypts.ok_or(Error::CKR_MECHANISM_INVALID)? {
         Encrypts::Ecb => nothing(CipherScheme::Ecb)?,
         Encrypts::Cbc => CipherScheme::Cbc(mechanism.bytes()?.to_vec()),
         Encrypts::CbcPadded => CipherScheme::CbcPadded(mechanism.bytes()?.to_vec()),

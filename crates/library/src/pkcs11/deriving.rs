@@ -108,13 +108,13 @@ fn derivation(token: &Token, mechanism: &RequestedMechanism<'_>) -> Result<Deriv
         Parameter::Counter(function, input) => {
             let row = mechanisms::find(*function).filter(|row| token.rules.has(row));
             let Some(Signs::Data(SignatureScheme::Mac(function))) =
-                row.ok_or(CKR_MECHANISM_INVALID)?.signs
+                row.ok_or(Error::CKR_MECHANISM_INVALID)?.signs
             else {
                 return Err(invalid("prftype must be an HMAC or CKM_AES_CMAC"));
             };
             Ok(Derivation::Counter { function, input: counter_input(input)? })
         }
-        _ => Err(CKR_MECHANISM_PARAM_INVALID.into()),
+        _ => Err(Error::CKR_MECHANISM_PARAM_INVALID),
     }
 }
 

@@ -6,7 +6,7 @@ use kmu_hsm::fault::Operation;
 use kmu_hsm::key::Class;
 
 use super::call::{Call, check_order};
-use super::error::Result;
+use super::error::{Error, Result};
 use super::parameter::RequestedMechanism;
 
 /// A digest that is being made.
@@ -23,7 +23,7 @@ impl DigestOperation {
     pub fn begin(call: Call<'_>, mechanism: &RequestedMechanism<'_>) -> Result<Self> {
         mechanism.check_no_parameter()?;
         let row = mechanism.row.filter(|row| call.token.rules.has(row));
-        let hash = row.and_then(|row| row.digests).ok_or(CKR_MECHANISM_INVALID)?;
+        let hash = row.and_then(|row| row.digests).ok_or(Error::CKR_MECHANISM_INVALID)?;
         Ok(Self { hasher: hash.begin(), length: hash.length(), has_parts: false })
     }
 
@@ -38,9 +38,9 @@ impl DigestOperation {
         let value = call.send(Operation::Use, |request| {
             let key = request.describe_key(handle).into_result()?;
             if key.class != Class::Secret {
-                return Err(CKR_KEY_INDIGESTIBLE.into());
+                return Err(Error::CKR_KEY_INDIGESTIBLE);
             }
-            request.read_value(handle).into_result().map_err(|_| CKR_KEY_INDIGESTIBLE.into())
+            request.read_value(handle).into_result().map_err(|_| Error::CKR_KEY_INDIGESTIBLE)
         })?;
         self.update(&value);
         Ok(())

@@ -10,7 +10,7 @@ use kmu_hsm::crypto::curve::ED25519;
 use kmu_hsm::key::Key;
 use kmu_hsm::{KeyMaterial, KeyTemplate};
 
-use super::error::Result;
+use super::error::{Error, Result};
 use super::extra_attributes;
 use super::key_kind::KeyKind;
 use super::template_attribute::{TemplateAttribute, find};
@@ -46,7 +46,7 @@ pub fn key_from(
     template: &[TemplateAttribute<'_>],
 ) -> Result<KeyMaterial> {
     let attribute = if kind == KeyKind::EdPublic { CKA_EC_POINT } else { CKA_VALUE };
-    let entry = find(template, attribute).ok_or(CKR_TEMPLATE_INCOMPLETE)?;
+    let entry = find(template, attribute).ok_or(Error::CKR_TEMPLATE_INCOMPLETE)?;
     let value = match entry.value {
         value if value.len() == LENGTH => value,
         [0x04, 0x20, point @ ..] if point.len() == LENGTH && kind == KeyKind::EdPublic => point,

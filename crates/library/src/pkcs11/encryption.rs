@@ -198,7 +198,7 @@ fn convert(
         let reason = format!("this mechanism takes up to {} bytes a call: {pieces}", running.limit);
         return Err(Error::new(too_long, reason));
     }
-    let mut cipher = running.cipher.take().ok_or(CKR_OPERATION_NOT_INITIALIZED)?;
+    let mut cipher = running.cipher.take().ok_or(Error::CKR_OPERATION_NOT_INITIALIZED)?;
     if matches!(data, Chunk::Part(_)) && !cipher.takes_parts() {
         let reason = format!(
             "this mechanism takes all data at once: use {} for each piece of the data",

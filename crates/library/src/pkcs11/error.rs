@@ -1,5 +1,7 @@
 //! Refused calls: the code for the program, and the reason for the log.
 
+use std::borrow::Cow;
+
 use cryptoki_sys::*;
 use kmu_cluster_setup::cryptoki;
 use kmu_hsm::return_code::ReturnCode;
@@ -9,8 +11,8 @@ use kmu_hsm::{Reason, Status};
 #[derive(Clone, Debug)]
 pub struct Error {
     pub code: CK_RV,
-    /// The reason, and what to change. Empty if the code is clear.
-    pub reason: String,
+    /// The cause and how to fix it, for the log.
+    pub reason: Cow<'static, str>,
     /// Whether a fault line has chosen the code.
     pub is_injected: bool,
 }
@@ -20,12 +22,12 @@ pub type Result<T, E = Error> = std::result::Result<T, E>;
 
 impl Error {
     /// A code with its reason.
-    pub fn new(code: CK_RV, reason: impl Into<String>) -> Self {
+    pub fn new(code: CK_RV, reason: impl Into<Cow<'static, str>>) -> Self {
         Self { code, reason: reason.into(), is_injected: false }
     }
 
     /// A code that a fault line has chosen.
-    fn injected(code: CK_RV, reason: &str) -> Self {
+    fn injected(code: CK_RV, reason: &'static str) -> Self {
         Self { is_injected: true, ..Self::new(code, reason) }
     }
 
@@ -45,59 +47,49 @@ impl Error {
     }
 }
 
-/// What to change after a code that comes without a reason of its own.
-const ADVICE: [(CK_RV, &str); 29] = [
-    (CKR_ARGUMENTS_BAD, "a pointer is NULL, or an argument has a value that the standard forbids"),
-    (CKR_ATTRIBUTE_READ_ONLY, "keys of this kind can't be changed"),
-    (CKR_ATTRIBUTE_VALUE_INVALID, "this library makes no such keys"),
-    (CKR_BUFFER_TOO_SMALL, "call again with a buffer of the length that was returned"),
-    (CKR_CRYPTOKI_ALREADY_INITIALIZED, "C_Initialize was called before: go on"),
-    (CKR_CRYPTOKI_NOT_INITIALIZED, "call C_Initialize first, also in a child process"),
-    (CKR_FUNCTION_NOT_PARALLEL, "functions never run in parallel with the program"),
-    (CKR_FUNCTION_NOT_SUPPORTED, "this library has no such function"),
-    (
-        CKR_KEY_HANDLE_INVALID,
-        "the user has no object with this handle. Handles are valid in one process, until the \
-         logout: search for the object again",
-    ),
-    (
-        CKR_KEY_INDIGESTIBLE,
-        "only a secret key whose CKA_VALUE can be read can be part of a digest: it must be extractable, \
-         and neither sensitive nor CKA_WRAP_WITH_TRUSTED",
-    ),
-    (CKR_KEY_TYPE_INCONSISTENT, "the mechanism needs a key of another type or class"),
-    (
-        CKR_MECHANISM_INVALID,
-        "the library doesn't offer this mechanism, or not for this function: see \
-         C_GetMechanismInfo, and the mechanisms in docs/libraries/pkcs11.md",
-    ),
-    (CKR_MECHANISM_PARAM_INVALID, "the parameter belongs to another mechanism"),
-    (CKR_OPERATION_ACTIVE, "an operation of this kind is running: end it, or open another session"),
-    (
-        CKR_OPERATION_NOT_INITIALIZED,
-        "nothing is running: a failed call and a logout end operations",
-    ),
-    (CKR_RANDOM_SEED_NOT_SUPPORTED, "the HSM's random numbers need no seed: go on"),
-    (CKR_SESSION_COUNT, "the program has too many sessions: close some"),
-    (CKR_SESSION_HANDLE_INVALID, "the session was closed or lost, or belongs to another process"),
-    (CKR_SESSION_PARALLEL_NOT_SUPPORTED, "the flags must have CKF_SERIAL_SESSION"),
-    (CKR_SESSION_READ_ONLY, "open the session with CKF_RW_SESSION"),
-    (CKR_SESSION_READ_ONLY_EXISTS, "close all read-only sessions before an officer logs in"),
-    (CKR_SESSION_READ_WRITE_SO_EXISTS, "an officer is logged in: add CKF_RW_SESSION"),
-    (CKR_SIGNATURE_INVALID, "the signature is of other data, another key or another mechanism"),
-    (CKR_SIGNATURE_LEN_RANGE, "signatures of this key have another length"),
-    (CKR_SLOT_ID_INVALID, "take the numbers of slots from C_GetSlotList"),
-    (CKR_TEMPLATE_INCOMPLETE, "the template lacks the size of the key"),
-    (CKR_USER_ALREADY_LOGGED_IN, "a login counts for all sessions of the program: go on"),
-    (CKR_USER_ANOTHER_ALREADY_LOGGED_IN, "call C_Logout first"),
-    (CKR_USER_NOT_LOGGED_IN, "call C_Login with CKU_USER and the PIN user:password"),
-];
+/// Declares a constant such as `Error::CKR_SESSION_COUNT` for each code and its advice. There is no
+/// other conversion from a bare code, so the compiler ensures that every error has a reason.
+macro_rules! advice {
+    ($($code:ident: $advice:literal,)*) => {
+        impl Error {
+            $(pub const $code: Self =
+                Self { code: $code, reason: Cow::Borrowed($advice), is_injected: false };)*
+        }
+    };
+}
 
-impl From<CK_RV> for Error {
-    fn from(code: CK_RV) -> Self {
-        let advice = ADVICE.iter().find(|(known, _)| *known == code);
-        Self::new(code, advice.map_or("", |(_, advice)| advice))
-    }
+advice! {
+    CKR_ARGUMENTS_BAD: "a pointer is NULL, or an argument has a value that the standard forbids",
+    CKR_ATTRIBUTE_READ_ONLY: "keys of this kind can't be changed",
+    CKR_BUFFER_TOO_SMALL: "call again with a buffer of the length that was returned",
+    CKR_CRYPTOKI_ALREADY_INITIALIZED: "C_Initialize was called before: go on",
+    CKR_CRYPTOKI_NOT_INITIALIZED: "call C_Initialize first, also in a child process",
+    CKR_FUNCTION_NOT_PARALLEL: "functions never run in parallel with the program",
+    CKR_FUNCTION_NOT_SUPPORTED: "this library has no such function",
+    CKR_KEY_HANDLE_INVALID: "the user has no object with this handle. Handles are valid in one process, until the \
+         logout: search for the object again",
+    CKR_KEY_INDIGESTIBLE: "only a secret key whose CKA_VALUE can be read can be part of a digest: it must be extractable, \
+         and neither sensitive nor CKA_WRAP_WITH_TRUSTED",
+    CKR_KEY_TYPE_INCONSISTENT: "the mechanism needs a key of another type or class",
+    CKR_MECHANISM_INVALID: "the library doesn't offer this mechanism, or not for this function: see \
+         C_GetMechanismInfo, and the mechanisms in docs/libraries/pkcs11.md",
+    CKR_MECHANISM_PARAM_INVALID: "the parameter belongs to another mechanism",
+    CKR_OPERATION_ACTIVE: "an operation of this kind is running: end it, or open another session",
+    CKR_OPERATION_NOT_INITIALIZED: "nothing is running: a failed call and a logout end operations",
+    CKR_RANDOM_SEED_NOT_SUPPORTED: "the HSM's random numbers need no seed: go on",
+    CKR_SESSION_COUNT: "the program has too many sessions: close some",
+    CKR_SESSION_HANDLE_INVALID: "the session was closed or lost, or belongs to another process",
+    CKR_SESSION_PARALLEL_NOT_SUPPORTED: "the flags must have CKF_SERIAL_SESSION",
+    CKR_SESSION_READ_ONLY: "open the session with CKF_RW_SESSION",
+    CKR_SESSION_READ_ONLY_EXISTS: "close all read-only sessions before an officer logs in",
+    CKR_SESSION_READ_WRITE_SO_EXISTS: "an officer is logged in: add CKF_RW_SESSION",
+    CKR_SIGNATURE_INVALID: "the signature is of other data, another key or another mechanism",
+    CKR_SIGNATURE_LEN_RANGE: "signatures of this key have another length",
+    CKR_SLOT_ID_INVALID: "take the numbers of slots from C_GetSlotList",
+    CKR_TEMPLATE_INCOMPLETE: "the template lacks the size of the key",
+    CKR_USER_ALREADY_LOGGED_IN: "a login counts for all sessions of the program: go on",
+    CKR_USER_ANOTHER_ALREADY_LOGGED_IN: "call C_Logout first",
+    CKR_USER_NOT_LOGGED_IN: "call C_Login with CKU_USER and the PIN user:password",
 }
 
 /// The library's codes for those of the cluster. All others become `CKR_FUNCTION_FAILED`.
@@ -158,47 +150,5 @@ impl From<Status> for Error {
         };
         let known = CODES.iter().find(|(code, _)| *code == status.code).map(|(_, code)| *code);
         Self::new(code.or(known).unwrap_or(CKR_FUNCTION_FAILED), kmu_client::explain(&status))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// Finds the codes that stand alone in the source, as in `CKR_X.into()` and `ok_or(CKR_X)`.
-    #[test]
-    fn every_code_without_a_reason_has_an_advice() {
-        let mut count = 0;
-        let mut folders =
-            vec![std::path::PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/src"))];
-        while let Some(folder) = folders.pop() {
-            for entry in std::fs::read_dir(folder).unwrap() {
-                let path = entry.unwrap().path();
-                if path.is_dir() {
-                    folders.push(path);
-                    continue;
-                }
-                let text = std::fs::read_to_string(&path).unwrap();
-                for (at, _) in text.match_indices("CKR_") {
-                    let (before, rest) = text.split_at(at);
-                    let end = rest.find(|sign: char| !sign.is_alphanumeric() && sign != '_');
-                    let (name, after) = rest.split_at(end.unwrap());
-                    if name == "CKR_X"
-                        || !after.starts_with(".into()") && !before.ends_with("ok_or(")
-                    {
-                        continue;
-                    }
-                    let has_name = |(code, _): &(CK_RV, &str)| {
-                        u32::try_from(*code).ok().and_then(cryptoki::code_name) == Some(name)
-                    };
-                    // Reading an attribute names it.
-                    let is_known = ADVICE.iter().any(has_name)
-                        || matches!(name, "CKR_ATTRIBUTE_TYPE_INVALID" | "CKR_ATTRIBUTE_SENSITIVE");
-                    assert!(is_known, "{name} in {}", path.display());
-                    count += 1;
-                }
-            }
-        }
-        assert!(count > 30);
     }
 }

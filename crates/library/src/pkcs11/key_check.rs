@@ -22,7 +22,7 @@ pub fn check_login(token: &Token) -> Result<()> {
 pub fn check_user(token: &Token) -> Result<()> {
     match token.role() {
         Some(LoginType::CryptoUser) => Ok(()),
-        _ => Err(CKR_USER_NOT_LOGGED_IN.into()),
+        _ => Err(Error::CKR_USER_NOT_LOGGED_IN),
     }
 }
 
@@ -49,7 +49,7 @@ pub fn check_key_with(
     let key = answer.into_result()?;
     token.client.check_availability(key.token, &status)?;
     if !accepts(&key) {
-        return Err(CKR_KEY_TYPE_INCONSISTENT.into());
+        return Err(Error::CKR_KEY_TYPE_INCONSISTENT);
     }
     if !extra_attributes::allows(&key, row.number) {
         let reason = "CKA_ALLOWED_MECHANISMS of the key doesn't have this mechanism";

@@ -173,7 +173,7 @@ fn pair_kind(token: &Token, public: &[TemplateAttribute<'_>]) -> Result<PairKind
     if let Some(curve) = template::find(public, CKA_EC_PARAMS) {
         return Ok(PairKind::Ec(token.client.curve(curve.value)?));
     }
-    let bits = template::find(public, CKA_MODULUS_BITS).ok_or(CKR_TEMPLATE_INCOMPLETE)?;
+    let bits = template::find(public, CKA_MODULUS_BITS).ok_or(Error::CKR_TEMPLATE_INCOMPLETE)?;
     let modulus_bits = u32::try_from(bits.number()?).unwrap_or(u32::MAX);
     let exponent = template::find(public, CKA_PUBLIC_EXPONENT);
     let exponent = exponent.map_or(&[1, 0, 1][..], |entry| entry.value);

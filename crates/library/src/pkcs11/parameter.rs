@@ -65,7 +65,7 @@ const HASHES: [(CK_MECHANISM_TYPE, CK_RSA_PKCS_MGF_TYPE, Hash); 5] = [
 ];
 
 /// A refusal of a parameter.
-pub fn invalid(reason: impl Into<String>) -> Error {
+pub fn invalid(reason: &'static str) -> Error {
     Error::new(CKR_MECHANISM_PARAM_INVALID, reason)
 }
 

@@ -11,7 +11,7 @@ use kmu_hsm::key::Key;
 use super::attribute_tables::*;
 use super::defaults::{self, Defaults};
 use super::edwards;
-use super::error::Result;
+use super::error::{Error, Result};
 use super::key_kind::KeyKind;
 use super::mechanisms::{self, MECHANISMS, Mechanism, Signs};
 use super::parameter::RequestedMechanism;
@@ -257,7 +257,7 @@ impl Rules {
         ability: Attribute,
     ) -> Result<&'static Mechanism> {
         let row = self.row(requested.row).filter(|row| row.is_for(ability));
-        Ok(row.ok_or(CKR_MECHANISM_INVALID)?)
+        row.ok_or(Error::CKR_MECHANISM_INVALID)
     }
 
     fn rows(&self) -> impl Iterator<Item = &'static KeyAttributeRow> + use<> {

@@ -104,7 +104,7 @@ impl SignOperation {
         ability: Attribute,
     ) -> Result<Self> {
         let row = token.rules.mechanism(mechanism, ability)?;
-        let (scheme, hash) = scheme(mechanism, row.signs.ok_or(CKR_MECHANISM_INVALID)?)?;
+        let (scheme, hash) = scheme(mechanism, row.signs.ok_or(Error::CKR_MECHANISM_INVALID)?)?;
         let key = key_check::check_key(token, request, handle, (row, ability))?;
         azure::check_signing_curve(token.rules, &key)?;
         if let (SignatureScheme::Hash(HashScheme::Ecdsa), Some(hash)) = (scheme, hash)
@@ -190,12 +190,12 @@ impl SignOperation {
         let data = self.finish();
         call.send(Operation::Use, |request| {
             if signature.len() != self.length {
-                return Err(CKR_SIGNATURE_LEN_RANGE.into());
+                return Err(Error::CKR_SIGNATURE_LEN_RANGE);
             }
             let answer = request.verify_with(self.key, self.scheme, &data, signature);
             match answer.into_result() {
                 Ok(true) => Ok(()),
-                Ok(false) => Err(CKR_SIGNATURE_INVALID.into()),
+                Ok(false) => Err(Error::CKR_SIGNATURE_INVALID),
                 Err(status) => Err(Error::from(status).for_invalid_value(CKR_SIGNATURE_INVALID)),
             }
         })

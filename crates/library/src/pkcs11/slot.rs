@@ -81,7 +81,8 @@ impl Slot {
         session: CK_SESSION_HANDLE,
     ) -> Result<(Call<'_>, Arc<OpenSession>)> {
         let sessions = lock(&self.sessions);
-        let (is_writable, found) = sessions.get(&session).ok_or(CKR_SESSION_HANDLE_INVALID)?;
+        let (is_writable, found) =
+            sessions.get(&session).ok_or(Error::CKR_SESSION_HANDLE_INVALID)?;
         let call = Call { function, token: &self.token, session, is_writable: *is_writable };
         Ok((call, Arc::clone(found)))
     }
@@ -98,16 +99,16 @@ impl Slot {
 
     pub fn open_session(&self, flags: CK_FLAGS) -> Result<CK_SESSION_HANDLE> {
         if flags & CKF_SERIAL_SESSION == 0 {
-            return Err(CKR_SESSION_PARALLEL_NOT_SUPPORTED.into());
+            return Err(Error::CKR_SESSION_PARALLEL_NOT_SUPPORTED);
         }
         let is_writable = flags & CKF_RW_SESSION != 0;
         let _login = self.hold_login();
         if !is_writable && self.token.role() == Some(LoginType::CryptoOfficer) {
-            return Err(CKR_SESSION_READ_WRITE_SO_EXISTS.into());
+            return Err(Error::CKR_SESSION_READ_WRITE_SO_EXISTS);
         }
         let mut sessions = lock(&self.sessions);
         if sessions.len() >= session::MAX_SESSIONS {
-            return Err(CKR_SESSION_COUNT.into());
+            return Err(Error::CKR_SESSION_COUNT);
         }
         let number = self.last_session.fetch_add(1, Ordering::Relaxed) + 1;
         let session = Mutex::new(Some(SessionState::default()));
@@ -117,7 +118,7 @@ impl Slot {
 
     pub fn close_session(&self, call: Call<'_>) -> Result<()> {
         let (_, closed) =
-            lock(&self.sessions).remove(&call.session).ok_or(CKR_SESSION_HANDLE_INVALID)?;
+            lock(&self.sessions).remove(&call.session).ok_or(Error::CKR_SESSION_HANDLE_INVALID)?;
         let ended = self.end_session(call.session, &closed);
         self.end_unused_login(call.function)?;
         ended
@@ -191,7 +192,7 @@ impl Slot {
                 return result;
             }
             let injected = result.err().filter(|error| error.is_injected);
-            return Err(injected.unwrap_or_else(|| CKR_SESSION_HANDLE_INVALID.into()));
+            return Err(injected.unwrap_or(Error::CKR_SESSION_HANDLE_INVALID));
         }
         if result.as_ref().is_err_and(|error| error.code == CKR_USER_NOT_LOGGED_IN) {
             let _ = self.end_login_of_deleted_user();
@@ -292,7 +293,7 @@ impl Slot {
             CKU_CONTEXT_SPECIFIC if self.token.rules.is_standard => {
                 return self.log_in_for_operation(call, pin);
             }
-            CKU_CONTEXT_SPECIFIC => return Err(CKR_OPERATION_NOT_INITIALIZED.into()),
+            CKU_CONTEXT_SPECIFIC => return Err(Error::CKR_OPERATION_NOT_INITIALIZED),
             _ => {
                 let reason = "only crypto users use this library: log in as CKU_USER";
                 return Err(Error::new(CKR_USER_TYPE_INVALID, reason));
@@ -318,7 +319,7 @@ impl Slot {
         let (_, session) = self.call(call.function, call.session)?;
         let _login = self.hold_login();
         let mut session = lock(&session);
-        let session = session.as_mut().ok_or(CKR_SESSION_HANDLE_INVALID)?;
+        let session = session.as_mut().ok_or(Error::CKR_SESSION_HANDLE_INVALID)?;
         let signing = session.signing.as_mut().map(|it| &mut it.context_login);
         let decrypting = session.decrypting.as_mut().map(|it| &mut it.context_login);
         context_login::log_in(call, signing.into_iter().chain(decrypting), pin)
@@ -329,11 +330,11 @@ impl Slot {
         let (sessions, writable) = self.count_sessions();
         Err(match self.token.role() {
             None if login == LoginType::CryptoOfficer && writable < sessions => {
-                CKR_SESSION_READ_ONLY_EXISTS.into()
+                Error::CKR_SESSION_READ_ONLY_EXISTS
             }
             None => return Ok(()),
-            Some(role) if role == login => CKR_USER_ALREADY_LOGGED_IN.into(),
-            Some(_) => CKR_USER_ANOTHER_ALREADY_LOGGED_IN.into(),
+            Some(role) if role == login => Error::CKR_USER_ALREADY_LOGGED_IN,
+            Some(_) => Error::CKR_USER_ANOTHER_ALREADY_LOGGED_IN,
         })
     }
 
@@ -342,7 +343,7 @@ impl Slot {
         self.check_officers()?;
         let _login = self.hold_login();
         if self.token.role() != Some(LoginType::CryptoOfficer) {
-            return Err(CKR_USER_NOT_LOGGED_IN.into());
+            return Err(Error::CKR_USER_NOT_LOGGED_IN);
         }
         let (name, password) = new_pin(pin)?;
         let set = self.token.set_password(call.function, name, password);
@@ -353,7 +354,7 @@ impl Slot {
     pub fn change_pin(&self, call: Call<'_>, old: &[u8], new: &[u8]) -> Result<()> {
         self.check_officers()?;
         if !call.is_writable {
-            return Err(CKR_SESSION_READ_ONLY.into());
+            return Err(Error::CKR_SESSION_READ_ONLY);
         }
         let ((name, old), (new_name, new)) = (name_and_password(old)?, new_pin(new)?);
         if name != new_name {

@@ -3,7 +3,7 @@
 use cryptoki_sys::*;
 use kmu_client::ClusterConfig;
 
-use super::error::Result;
+use super::error::{Error, Result};
 use super::slot::Slot;
 
 /// The numbers of a slot's sessions and objects begin above those of the slot before it.
@@ -37,13 +37,13 @@ impl Slots {
     /// The slot with this number.
     pub fn of_slot(&self, id: CK_SLOT_ID) -> Result<&Slot> {
         let found = self.slots.iter().find(|slot| slot.id == id);
-        found.ok_or_else(|| CKR_SLOT_ID_INVALID.into())
+        found.ok_or(Error::CKR_SLOT_ID_INVALID)
     }
 
     /// The slot that a session belongs to.
     pub fn of_session(&self, session: CK_SESSION_HANDLE) -> Result<&Slot> {
         let index = usize::try_from(session / HANDLES_PER_SLOT).ok();
         let found = index.and_then(|index| self.slots.get(index));
-        found.ok_or_else(|| CKR_SESSION_HANDLE_INVALID.into())
+        found.ok_or(Error::CKR_SESSION_HANDLE_INVALID)
     }
 }

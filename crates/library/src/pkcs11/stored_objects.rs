@@ -65,7 +65,7 @@ fn find_object(token: &Token, request: &Admitted<'_>, handle: Handle) -> Result<
     // Private objects of the cluster belong to plain tokens.
     let is_available = is_visible(token, &found, is_logged_in(token))
         && (found.is_shared() || token.rules.is_standard);
-    if is_available { Ok(found) } else { Err(CKR_KEY_HANDLE_INVALID.into()) }
+    if is_available { Ok(found) } else { Err(Error::CKR_KEY_HANDLE_INVALID) }
 }
 
 /// Reads the certificate or data object with a handle.

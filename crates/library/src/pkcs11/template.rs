@@ -97,7 +97,7 @@ pub fn change(
 ) -> Result<KeyTemplate> {
     // A copy can have another `CKA_TOKEN` and `CKA_PRIVATE`.
     let immutable = if is_copy { &[CKA_CLASS, CKA_KEY_TYPE] } else { rules.immutable };
-    let kind = rules.kind_of(key).ok_or(CKR_ATTRIBUTE_READ_ONLY)?;
+    let kind = rules.kind_of(key).ok_or(Error::CKR_ATTRIBUTE_READ_ONLY)?;
     let is_immutable = |attribute| {
         let has_it = rules.symbol(Access::Read, kind, attribute) != b'-';
         immutable.contains(&attribute) || rules.is_standard && has_it && !can_change(attribute)

@@ -80,7 +80,7 @@ impl Token {
 
     /// The sizes and uses of a mechanism.
     pub fn mechanism_info(&self, number: CK_MECHANISM_TYPE) -> Result<CK_MECHANISM_INFO> {
-        let row = self.rules.row(mechanisms::find(number)).ok_or(CKR_MECHANISM_INVALID)?;
+        let row = self.rules.row(mechanisms::find(number)).ok_or(Error::CKR_MECHANISM_INVALID)?;
         let mut info = self.rules.info(row);
         if matches!(row.wraps, Some(Wraps::Cipher)) && self.client.fips_mode {
             info.flags &= !CKF_WRAP;

@@ -182,7 +182,7 @@ impl<T: Copy> Buffer<T> {
 
     fn require_length(self, needed: usize) -> Result<()> {
         OutPointer(self.length).put(number(needed))?;
-        if self.buffer.is_null() { Ok(()) } else { Err(CKR_BUFFER_TOO_SMALL.into()) }
+        if self.buffer.is_null() { Ok(()) } else { Err(Error::CKR_BUFFER_TOO_SMALL) }
     }
 
     fn fill(self, elements: &[T]) -> Result<()> {
@@ -257,7 +257,7 @@ pub fn number(length: usize) -> CK_ULONG {
 }
 
 pub fn required<T>(pointer: *const T) -> Result<()> {
-    if pointer.is_null() { Err(CKR_ARGUMENTS_BAD.into()) } else { Ok(()) }
+    if pointer.is_null() { Err(Error::CKR_ARGUMENTS_BAD) } else { Ok(()) }
 }
 
 /// The elements behind a pointer.

@@ -36,7 +36,7 @@ fn find_session(
     run: impl FnOnce(&Slot, Call<'_>, &OpenSession) -> Result<()>,
 ) -> CK_RV {
     call(name, |()| {
-        let slots = open_slots()?.ok_or(CKR_SESSION_HANDLE_INVALID)?;
+        let slots = open_slots()?.ok_or(Error::CKR_SESSION_HANDLE_INVALID)?;
         let slot = slots.of_session(number)?;
         slot.run(name, number, |call, session| run(slot, call, session))
     })
@@ -61,7 +61,7 @@ pub fn with_session(
         let _login = slot.hold_login();
         let mut session = lock(session);
         // Another thread may have closed it while this one waited.
-        run((call, session.as_mut().ok_or(CKR_SESSION_HANDLE_INVALID)?))
+        run((call, session.as_mut().ok_or(Error::CKR_SESSION_HANDLE_INVALID)?))
     })
 }
 

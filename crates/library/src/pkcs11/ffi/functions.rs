@@ -100,7 +100,7 @@ macro_rules! functions {
             #[allow(non_snake_case)]
             #[unsafe(no_mangle)]
             unsafe extern "C" fn $missing($(_: $ignored),*) -> CK_RV {
-                with_slots(stringify!($missing), |_| Err(CKR_FUNCTION_NOT_SUPPORTED.into()))
+                with_slots(stringify!($missing), |_| Err(Error::CKR_FUNCTION_NOT_SUPPORTED))
             }
         )*
 
@@ -144,17 +144,17 @@ function! {
     C_Finalize(; reserved: *mut c_void) call() () => {
         // An uninitialized library is the first error.
         open_slots()?;
-        if reserved.is_null() { finalize() } else { Err(CKR_ARGUMENTS_BAD.into()) }
+        if reserved.is_null() { finalize() } else { Err(Error::CKR_ARGUMENTS_BAD) }
     }
 }
 function! {
     C_GetFunctionStatus(_session: CK_SESSION_HANDLE;) call() () => {
-        Err(CKR_FUNCTION_NOT_PARALLEL.into())
+        Err(Error::CKR_FUNCTION_NOT_PARALLEL)
     }
 }
 function! {
     C_CancelFunction(_session: CK_SESSION_HANDLE;) call() () => {
-        Err(CKR_FUNCTION_NOT_PARALLEL.into())
+        Err(Error::CKR_FUNCTION_NOT_PARALLEL)
     }
 }
 
@@ -386,7 +386,7 @@ functions! {
         C_SeedRandom(call; seed: *mut u8, _length: CK_ULONG) {
             // The system's generator needs no seed. Only AWS's libraries reject one.
             let is_accepted = !call.token.rules.is_aws();
-            if is_accepted { required(seed) } else { Err(CKR_RANDOM_SEED_NOT_SUPPORTED.into()) }
+            if is_accepted { required(seed) } else { Err(Error::CKR_RANDOM_SEED_NOT_SUPPORTED) }
         }
         C_GenerateRandom(call; buffer[length]: InOut<u8, { u32::MAX as usize }>) {
             call.token.with(|session| Ok(session.generate_random(call.function, buffer).into_result()?))
@@ -402,7 +402,7 @@ functions! {
         }
         C_DigestKey(call, digest; key: CK_OBJECT_HANDLE) {
             if !call.token.rules.is_standard {
-                return Err(CKR_FUNCTION_NOT_SUPPORTED.into());
+                return Err(Error::CKR_FUNCTION_NOT_SUPPORTED);
             }
             running(digest)?.add_key(call, key)
         }

@@ -51,7 +51,7 @@ fn uninitialized() -> Error {
         let reason = "only the parent of this process has called C_Initialize";
         return Error::new(CKR_CRYPTOKI_NOT_INITIALIZED, reason);
     }
-    CKR_CRYPTOKI_NOT_INITIALIZED.into()
+    Error::CKR_CRYPTOKI_NOT_INITIALIZED
 }
 
 /// Checks the arguments of `C_Initialize`. The library has locks of its own, and always uses them.
@@ -69,7 +69,7 @@ pub unsafe fn check_arguments(arguments: *const c_void) -> Result<()> {
         [CreateMutex.is_some(), DestroyMutex.is_some(), LockMutex.is_some(), UnlockMutex.is_some()];
     let is_partial = callbacks.contains(&true) && callbacks.contains(&false);
     if is_partial || !arguments.pReserved.is_null() {
-        Err(CKR_ARGUMENTS_BAD.into())
+        Err(Error::CKR_ARGUMENTS_BAD)
     } else {
         Ok(())
     }
@@ -80,7 +80,7 @@ pub fn initialize() -> Result<()> {
     let mut state = lock(STATE.get());
     match *state {
         LibraryState::Uninitialized => open(&mut state, 0).map(drop),
-        LibraryState::Open(_) => Err(CKR_CRYPTOKI_ALREADY_INITIALIZED.into()),
+        LibraryState::Open(_) => Err(Error::CKR_CRYPTOKI_ALREADY_INITIALIZED),
         LibraryState::Reset { sessions } => open(&mut state, sessions).map(drop),
     }
 }

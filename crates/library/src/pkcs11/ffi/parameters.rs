@@ -6,7 +6,7 @@ use std::ops::Deref;
 use cryptoki_sys::*;
 
 use super::arguments::{Argument, Limit, number, slice, slice_mut};
-use crate::pkcs11::error::Result;
+use crate::pkcs11::error::{Error, Result};
 use crate::pkcs11::mechanisms::{self, ParameterType};
 use crate::pkcs11::parameter::{OaepParameters, Parameter, RequestedMechanism, invalid};
 
@@ -37,7 +37,7 @@ impl Argument for MechanismArgument<'_> {
 
     unsafe fn read<'a>(raw: *mut CK_MECHANISM, (): ()) -> Result<MechanismArgument<'a>> {
         // SAFETY: the caller's mechanism.
-        let raw = unsafe { slice(raw, 1, FIELD) }?.first().ok_or(CKR_ARGUMENTS_BAD)?;
+        let raw = unsafe { slice(raw, 1, FIELD) }?.first().ok_or(Error::CKR_ARGUMENTS_BAD)?;
         // SAFETY: the same.
         Ok(MechanismArgument { requested: unsafe { requested(raw) }?, raw })
     }
@@ -79,7 +79,8 @@ unsafe fn requested(raw: &CK_MECHANISM) -> Result<RequestedMechanism<'_>> {
             ParameterType::RsaAes => {
                 let CK_RSA_AES_KEY_WRAP_PARAMS { ulAESKeyBits, pOAEPParams } =
                     structure(pointer, length)?;
-                let inner = slice(pOAEPParams, 1, FIELD)?.first().ok_or(CKR_ARGUMENTS_BAD)?;
+                let inner =
+                    slice(pOAEPParams, 1, FIELD)?.first().ok_or(Error::CKR_ARGUMENTS_BAD)?;
                 Parameter::RsaAes(ulAESKeyBits, oaep(*inner)?)
             }
             ParameterType::Ecdh => {
