@@ -86,7 +86,16 @@ fn handle(request: &[u8]) -> Vec<u8> {
 
 #[cfg(test)]
 mod tests {
+    use super::error::ErrorKind;
     use super::*;
+
+    /// The numbers and lowercase names of `ErrorKind`. The match doesn't compile if one is missing.
+    macro_rules! variants {
+        ($($name:ident)*) => {{
+            let number = |kind| match kind { $(ErrorKind::$name)|* => kind as u8 };
+            [$((number(ErrorKind::$name), stringify!($name).to_lowercase())),*]
+        }};
+    }
 
     /// The constants of a Java enum, in lower case without underscores.
     fn constants(source: &str) -> Vec<String> {
@@ -104,11 +113,10 @@ mod tests {
         assert_eq!(operations, ours);
 
         let kinds = constants(include_str!("../java/com/amazonaws/cloudhsm/jce/jni/Refusal.java"));
-        let variants = include_str!("java/error.rs").lines().filter_map(|line| {
-            let (name, number) = line.trim().strip_suffix(',')?.split_once(" = ")?;
-            Some((number.parse::<usize>().ok()?, name.to_lowercase()))
-        });
-        assert_eq!((1..).zip(kinds).collect::<Vec<_>>(), variants.collect::<Vec<_>>());
+        let ours = variants!(
+            Unauthenticated WrongPassword Locked LoggedIn Internal Lost Incomplete Other Data Usage
+        );
+        assert_eq!((1..).zip(kinds).collect::<Vec<_>>(), ours);
 
         let limit = include_str!("../java/com/amazonaws/cloudhsm/jce/provider/CipherData.java")
             .lines()
