@@ -96,7 +96,7 @@ fn openssl_signs_with_references() {
              -out signature rsa.csr"
         );
         if padding == "x931" {
-            machine.fails(&sign, "the HSM doesn't have OpenSSL's padding 5");
+            machine.fails(&sign, "the HSM doesn't support OpenSSL padding mode 5");
             continue;
         }
         machine.shell(&format!(
@@ -128,7 +128,7 @@ fn openssl_signs_with_references() {
             match works {
                 true => drop(machine.shell(&certify(curve, how))),
                 false => {
-                    machine.fails(&certify(curve, how), "signs for OpenSSL only on the curves")
+                    machine.fails(&certify(curve, how), "signs only on the curves")
                 }
             }
         }

@@ -97,11 +97,11 @@ impl Client {
         let primary = opened.cluster.session()?;
         if !primary.admits(certificate.as_ref()).into_result()? {
             let cause = match certificate {
-                Some(_) => "none of their trust anchors has signed the client's certificate",
+                Some(_) => "the client's certificate isn't signed by any of their trust anchors",
                 None => "the client has no certificate",
             };
             return Err(Error::MutualTls(format!(
-                "the HSMs demand mutual TLS, and {cause}: name one with {configure} \
+                "the HSMs require mutual TLS, but {cause}: set a certificate with {configure} \
                  --client-cert-hsm-tls-file and --client-key-hsm-tls-file"
             )));
         }

@@ -62,7 +62,8 @@ impl Frontend {
             None => self.log.write(
                 Level::Info,
                 &format_args!(
-                    "{ignored} for the command-line tools: {supported}, and groups such as use"
+                    "{ignored} ignored because it applies only to the command-line tools; \
+                     {supported}, and groups such as use"
                 ),
             ),
         }

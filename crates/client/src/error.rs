@@ -43,7 +43,7 @@ impl fmt::Display for Error {
             | Self::Forbidden(reason)
             | Self::Invalid(reason) => formatter.write_str(reason),
             Self::Missing(name) => write!(formatter, "{name} is missing"),
-            Self::Panicked => formatter.write_str("kmu has failed: please report it"),
+            Self::Panicked => formatter.write_str("internal error in kmu: please report this bug"),
         }
     }
 }
@@ -63,7 +63,7 @@ pub fn explain(status: &Status) -> String {
     match fips_mode_hint(status) {
         Some(reason) => reason,
         None if status.code == ReturnCode::USER_LOCKED => {
-            format!("{status}; an admin unlocks it with cloudhsm-cli user change-password")
+            format!("{status}; an admin can unlock it with cloudhsm-cli user change-password")
         }
         None => status.to_string(),
     }

@@ -80,7 +80,9 @@ impl Client {
             (Class::Private, KeyType::Rsa) => {
                 let modulus = number(MODULUS)?;
                 if numbers::bits(modulus) > 4096 {
-                    return Err(Error::Forbidden("an RSA key has up to 4096 bits".to_owned()));
+                    return Err(Error::Forbidden(
+                        "an RSA key can't be larger than 4096 bits".to_owned(),
+                    ));
                 }
                 let primes: Option<Vec<_>> = PRIMES.map(&get).into_iter().collect();
                 let key = PrivateKey::from_rsa_numbers(

@@ -131,7 +131,7 @@ impl Logger {
             if let Some(location) = panic.location() {
                 self.write(
                     Level::Error,
-                    &format_args!("kmu has failed at {location}: please report it"),
+                    &format_args!("internal error in kmu at {location}: please report this bug"),
                 );
             }
         }));

@@ -34,7 +34,8 @@ pub fn open(options: Options) -> Result<Opened, Error> {
     store::close_inherited().map_err(|error| open_failed(error.to_string()))?;
     if !options.ephemeral && is_foreign(&options) == Some(true) {
         return Err(open_failed(String::from(
-            "this process has loaded two copies of the library: load the same file each time",
+            "this process has loaded two copies of the library: load it from the same file \
+             everywhere",
         )));
     }
     let fault_files = [options.cluster_file.clone(), options.faults_file.clone()];

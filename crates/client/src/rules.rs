@@ -136,8 +136,8 @@ impl Client {
         };
         found.ok_or_else(|| {
             Error::Invalid(format!(
-                "CloudHSM has P-224, P-256, P-384, P-521, secp256k1{outside_fips}: name one by the DER \
-                 of its object identifier"
+                "CloudHSM supports P-224, P-256, P-384, P-521, secp256k1{outside_fips}: specify \
+                 the curve by its DER-encoded object identifier"
             ))
         })
     }
@@ -153,7 +153,7 @@ impl Client {
 /// The RSA pair of a plain token outside FIPS mode, which may be weak.
 fn any_rsa_pair(modulus_bits: u32, exponent: Option<u32>) -> Result<PairKind, Error> {
     if !(512..=4096).contains(&modulus_bits) || !modulus_bits.is_multiple_of(256) {
-        return Err(Error::invalid("an RSA modulus has 512 to 4096 bits, in steps of 256"));
+        return Err(Error::invalid("the RSA modulus must be 512 to 4096 bits, in steps of 256"));
     }
     let exponent = exponent.filter(|exponent| *exponent >= 3 && exponent % 2 == 1);
     let reason = "the exponent must be odd, at least 3, and below 2^32";

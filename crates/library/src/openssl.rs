@@ -129,14 +129,16 @@ fn cluster() -> Result<ClusterConfig> {
     let clusters = loaded().frontend.clusters(library_path().as_deref(), |options| Options {
         warn: |text| loaded().frontend.log.warn(text),
         find_command: |name| {
-            loaded().frontend.ignore_command(name, "OpenSSL obeys functions such as C_Sign")
+            loaded()
+                .frontend
+                .ignore_command(name, "OpenSSL faults can target functions such as C_Sign")
         },
         ..options
     });
     let first = clusters.map(|clusters| clusters.into_iter().next());
     let failed = |reason| Error::new(CKR_GENERAL_ERROR, reason);
     let first = first.map_err(|error| failed(error.to_string()))?;
-    let first = first.ok_or_else(|| failed("the configuration names no cluster".to_owned()))?;
+    let first = first.ok_or_else(|| failed("the configuration contains no cluster".to_owned()))?;
     Ok(lock_cluster().get_or_insert(first).clone())
 }
 
@@ -196,8 +198,8 @@ fn log_in() -> Result<Arc<Client>> {
     let (variable, pin) = PINS.iter().find_map(variable).ok_or_else(|| {
         let pin = loaded().pin;
         let reason = format!(
-            "{pin} is not set: it must be user:password, also for the workers of a web server. nginx \
-             passes it on with the line env {pin};"
+            "{pin} is not set: set it to user:password, and make sure that a web server's workers \
+             inherit it. For nginx, add the line env {pin};"
         );
         Error::new(CKR_USER_NOT_LOGGED_IN, reason)
     })?;
@@ -212,12 +214,12 @@ fn log_in() -> Result<Arc<Client>> {
     if let Err(status) = answer {
         let advice = match status.code {
             ReturnCode::LOGIN_FAILURE => format!(
-                ": correct {variable}, and start the program again. Each process of a web server tries it, \
-                 and the fifth wrong password locks the user"
+                ": correct {variable} and restart the program. Each web server process tries the \
+                 password, and the fifth failure locks the user"
             ),
             ReturnCode::USER_LOCKED => format!(
-                ". The processes of a web server may have tried a wrong {variable}: correct it, type kmu \
-                 cluster unlock {name}, and start the program again"
+                ". A web server's processes may have tried a wrong {variable}: correct it, run kmu \
+                 cluster unlock {name}, and restart the program"
             ),
             _ => String::new(),
         };
@@ -248,8 +250,8 @@ impl KeyReference {
             let mut error = Error::from(status);
             if error.code == CKR_KEY_HANDLE_INVALID {
                 error.reason = format!(
-                    "the user of {} has no such key in this cluster: it was deleted or belongs to \
-                     another user, or KMU_STATE is missing or names another cluster",
+                    "the user in {} has no such key in this cluster: the key was deleted or \
+                     belongs to another user, or KMU_STATE is unset or points to another cluster",
                     loaded().pin
                 )
                 .into();
@@ -262,8 +264,8 @@ impl KeyReference {
                 _ => "cloudhsm-cli key generate-file",
             };
             let reason = format!(
-                "the reference PEM belongs to another key, perhaps of another cluster: write it again \
-                 with {command}"
+                "the reference PEM belongs to another key, possibly in another cluster: regenerate \
+                 it with {command}"
             );
             return Err(Error::new(CKR_KEY_HANDLE_INVALID, reason));
         }
@@ -325,7 +327,7 @@ fn sign_ec(key: &KeyReference, hash: &[u8]) -> Result<Vec<u8>, String> {
             let curves = loaded().curves;
             if curves.iter().all(|(number, _)| *number != found.modulus_bits) {
                 let names = curves.map(|(_, name)| name).join(", ");
-                let reason = format!("CloudHSM signs for OpenSSL only on the curves {names}");
+                let reason = format!("with OpenSSL, CloudHSM signs only on the curves {names}");
                 return Err(Error::new(CKR_KEY_TYPE_INCONSISTENT, reason));
             }
             client.check_hash(&found, hash.len())?;

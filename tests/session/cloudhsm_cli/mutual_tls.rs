@@ -128,7 +128,7 @@ fn once_mutual_tls_is_enforced_clients_need_a_certificate() {
     for line in ["key list", "interactive"] {
         let cause = cluster.run(Some(OWNER), line).stderr();
         assert!(
-            cause.contains("none of their trust anchors") && cause.contains("configure-cli"),
+            cause.contains("any of their trust anchors") && cause.contains("configure-cli"),
             "{cause}"
         );
     }

@@ -77,20 +77,20 @@ fn cipher(
     {
         return Err(Error::new(
             ErrorKind::Data,
-            format!("AES-GCM takes {MAX_SINGLE_PART} bytes at most"),
+            format!("AES-GCM accepts at most {MAX_SINGLE_PART} bytes"),
         ));
     }
     let reason = match &scheme {
         CipherScheme::RsaOaepWithMask { .. } => {
-            "the key, a hash function or the label is wrong. With an OAEPParameterSpec, both sides use \
-             the same: without one, Java's own provider has SHA-1 for the mask, and the HSM the hash of \
-             the cipher's name"
+            "the key, a hash function or the label is wrong. Pass the same OAEPParameterSpec on \
+             both sides: by default, Java's built-in provider uses SHA-1 for MGF1, while the HSM \
+             uses the hash in the cipher's name"
         }
         _ if is_limited => {
-            "the key, the vector, the additional data or the tag is wrong. The vector is what getIV() \
-             gave after doFinal: the HSM draws its own"
+            "the key, the IV, the additional data or the tag is wrong. The HSM generates its own \
+             IV, so use the one that getIV() returned after doFinal"
         }
-        _ => "this key can't decrypt these data",
+        _ => "the data can't be decrypted with this key",
     };
     let result = client.send(request("Cipher", Operation::Use), |admitted| {
         let begun = admitted.begin_encryption(handle, scheme, direction).into_result()?;
@@ -178,7 +178,7 @@ pub fn unwrap(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Res
         && client.with(|session| session.hsm_type().map_err(kmu_client::Error::from))?
             == HsmType::Hsm2m
     {
-        let reason = "an hsm2m.medium doesn't unwrap with AES-CBC and a vector of zeros";
+        let reason = "hsm2m.medium can't unwrap with AES-CBC and an all-zero IV";
         return Err(Error::other(reason));
     }
     let key = BareKey { wrapped, unwrapping_key, how, class, key_type };
@@ -229,8 +229,8 @@ pub fn agree(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Resu
     let client = client(input)?;
     let (base, point) = (input.handle()?, input.bytes()?.to_vec());
     if client.rules.ecdh_without_kdf != Some(true) {
-        let reason = "the shared secret stays in the HSM: configure-jce --enable-ecdh-without-kdf \
-                      changes this";
+        let reason = "the shared secret can't leave the HSM: allow it with configure-jce \
+             --enable-ecdh-without-kdf";
         return Err(Error::other(reason));
     }
     let derivation = Derivation::Ecdh { point, hash: None, shared_info: Vec::new() };

@@ -73,7 +73,7 @@ pub fn client(input: &mut RequestReader<'_>) -> Result<Arc<OpenCluster>> {
     let open = lock(CLUSTERS.get()).get(number)?;
     // Requests without a key have no age.
     if generation != 0 && generation != open.generation {
-        return Err(Error::other("the key is in a cluster that was deleted"));
+        return Err(Error::other("the key belongs to a cluster that was deleted"));
     }
     open.restore_login()?;
     Ok(open)
@@ -195,7 +195,7 @@ impl OpenCluster {
             if self.is_deleted() {
                 return Err(Error::new(
                     ErrorKind::Internal,
-                    "the cluster was deleted: make a new provider",
+                    "the cluster was deleted: create a new provider",
                 ));
             }
             let answer = login.log_in(LOGIN, LoginType::CryptoUser, &user.name, &user.password);
@@ -272,8 +272,8 @@ fn resolve_config(text: &str) -> Result<ClusterConfig, ConfigurationError> {
         }
         (None, Some(id)) if described.servers.is_empty() => {
             return Err(format!(
-                "cloudhsm-jce.cfg has no cluster {id}, and the program names no server: withServer \
-                 does"
+                "cloudhsm-jce.cfg has no cluster {id}, and the program specifies no server: add \
+                 one with withServer"
             )
             .into());
         }
@@ -281,8 +281,9 @@ fn resolve_config(text: &str) -> Result<ClusterConfig, ConfigurationError> {
             FRONTEND.log.write(
                 Level::Info,
                 &format!(
-                    "cloudhsm-jce.cfg has neither {id} nor its address, so it is a cluster of its own: \
-                     configure-jce -a ADDRESS makes it yours"
+                    "cloudhsm-jce.cfg lists neither {id} nor its address, so kmu treats it as a \
+                     separate cluster: to use your default cluster instead, run configure-jce -a \
+                     ADDRESS"
                 ),
             );
             described.options.is_further = true;
@@ -293,12 +294,12 @@ fn resolve_config(text: &str) -> Result<ClusterConfig, ConfigurationError> {
 }
 
 fn first(clusters: Vec<ClusterConfig>) -> Result<ClusterConfig, String> {
-    clusters.into_iter().next().ok_or_else(|| String::from("the configuration names no cluster"))
+    clusters.into_iter().next().ok_or_else(|| String::from("the configuration contains no cluster"))
 }
 
 /// Notes a fault line that names a command of the tools.
 fn ignore_command(name: &str) -> Option<&'static str> {
-    FRONTEND.ignore_command(name, &format!("Java programs obey {}", JAVA_CLASSES.join(", ")))
+    FRONTEND.ignore_command(name, &format!("Java faults can target {}", JAVA_CLASSES.join(", ")))
 }
 
 /// Logs a user in. A provider that does it by itself accepts that another one has done it.
@@ -327,8 +328,8 @@ pub fn log_in(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Result<(
     answer.map_err(|status| match status.code {
         ReturnCode::ALREADY_LOGGED_IN => {
             let reason =
-                "a user is logged in already: by an earlier login, or because HSM_USER and HSM_PASSWORD \
-                 are set";
+                "a user is already logged in, either by an earlier login or because HSM_USER and \
+                 HSM_PASSWORD are set";
             Error::new(ErrorKind::LoggedIn, reason).with_code(status.code)
         }
         _ => status.into(),
@@ -369,7 +370,9 @@ pub fn random(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Res
     // The jars of earlier versions don't send this flag.
     let command = if input.flag().unwrap_or(true) { SECURE_RANDOM } else { "" };
     if length > MAX_RANDOM {
-        return Err(Error::other(format!("the HSM gives {MAX_RANDOM} random bytes at most")));
+        return Err(Error::other(format!(
+            "the HSM returns at most {MAX_RANDOM} random bytes per request"
+        )));
     }
     let mut bytes = vec![0; length];
     client.with(|session| {

@@ -130,7 +130,10 @@ pub fn check(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Result<()
         client.check_availability(key.token, &status)?;
         if !key.booleans.has(ability) {
             let name = ability.name().trim_start_matches("OBJ_ATTR_");
-            return Err(Error::new(ErrorKind::Usage, format!("{name} of the key is false")));
+            return Err(Error::new(
+                ErrorKind::Usage,
+                format!("the key's {name} attribute is false"),
+            ));
         }
         Ok(())
     })
@@ -191,7 +194,7 @@ pub fn check_size(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Resu
     match (key_type(input.byte()?)?, input.number()?) {
         (KeyType::Rsa, bits) => Ok(client.rsa_pair(bits, DEFAULT_EXPONENT).map(drop)?),
         (KeyType::Des3, 168 | 192) => Ok(()),
-        (KeyType::Des3, _) => Err(Error::other("a Triple DES key has 168 or 192 bits")),
+        (KeyType::Des3, _) => Err(Error::other("a Triple DES key must be 168 or 192 bits")),
         (key_type, bits) if bits.is_multiple_of(8) => {
             Ok(client.generated_length(key_type, bits / 8).map(drop)?)
         }
@@ -222,7 +225,7 @@ pub fn import(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Res
     let length = encoded.len().max(attributes.get(VALUE).map_or(0, <[u8]>::len));
     let size = attributes.number(Attribute::ValueLength).filter(|_| class == Class::Secret);
     if size.is_some_and(|size| size as usize != 8 * length) {
-        return Err(Error::other("SIZE isn't the length of the key"));
+        return Err(Error::other("SIZE doesn't match the length of the key"));
     }
     let material = match (class, encoded.is_empty()) {
         (Class::Public, false) => {
@@ -257,7 +260,7 @@ fn check_algorithm(client: &Client, key: &PublicKey, key_type: KeyType) -> Resul
         Algorithm::Ec => key_type == KeyType::Ec,
         _ => false,
     };
-    if is_same { Ok(()) } else { Err(Error::other("the key is for another algorithm")) }
+    if is_same { Ok(()) } else { Err(Error::other("the key is for a different algorithm")) }
 }
 
 /// The template that leaves a key as it is.
@@ -305,8 +308,8 @@ pub fn extract(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Re
     let handle = input.handle()?;
     if !client.behaviour.extracts_keys {
         return Err(Error::other(
-            "keys stay in the HSM; configure-jce --enable-clear-key-extraction-in-software changes \
-             this",
+            "keys can't leave the HSM in plaintext: allow it with configure-jce \
+             --enable-clear-key-extraction-in-software",
         ));
     }
     client.send(request("KeyStore", Operation::Use), |admitted| {

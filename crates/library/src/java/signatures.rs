@@ -56,7 +56,7 @@ fn read(input: &mut RequestReader<'_>) -> Result<SignatureRequest> {
         _ => return Err(malformed()),
     };
     if matches!(scheme, SignatureScheme::Message(_)) && data.len() > MAX_SINGLE_PART {
-        let reason = format!("this signature takes {MAX_SINGLE_PART} bytes at most");
+        let reason = format!("this signature algorithm accepts at most {MAX_SINGLE_PART} bytes");
         return Err(Error::other(reason));
     }
     Ok(SignatureRequest { key, scheme, hash, data })
@@ -123,7 +123,7 @@ pub fn authenticate(input: &mut RequestReader<'_>, output: &mut ResponseWriter) 
         |row: &&Mechanism| matches!(row.signs, Some(Signs::Data(known)) if known == scheme);
     let limit = MECHANISMS.iter().find(is_same).map_or(0, |row| row.limit);
     if message.len() > limit {
-        return Err(Error::other(format!("this Mac takes {limit} bytes at most")));
+        return Err(Error::other(format!("this MAC algorithm accepts at most {limit} bytes")));
     }
     let code = client.send(request("Mac", Operation::Use), |admitted| {
         Ok::<_, Error>(admitted.sign_with(handle, scheme, message).into_result()?)

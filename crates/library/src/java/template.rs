@@ -54,7 +54,8 @@ impl<'a> AttributeList<'a> {
         let secrets = [VALUE, PRIVATE_EXPONENT].into_iter().chain(PRIMES);
         if secrets.chain([EC_POINT]).any(|number| self.get(number).is_some()) {
             return Err(Error::other(
-                "the HSM draws the value of a new key: a factory imports one",
+                "the template of a generated key can't contain key material: use a key factory to \
+                 import a key",
             ));
         }
         Ok(())
@@ -71,7 +72,7 @@ impl<'a> AttributeList<'a> {
         if is(Attribute::Class, &[class.number()]) && is(Attribute::KeyType, types) {
             return Ok(());
         }
-        Err(Error::other("OBJECT_CLASS or KEY_TYPE is that of another kind of key"))
+        Err(Error::other("OBJECT_CLASS or KEY_TYPE doesn't match the key"))
     }
 
     /// The template of a new key of this class and type.
@@ -146,7 +147,7 @@ impl<'a> AttributeList<'a> {
                     let set = key.parameter_set().and_then(parameter_set_index);
                     set.is_some_and(|index| *value == [index])
                 }
-                _ => return Err(Error::other("keys can't be found by secret numbers")),
+                _ => return Err(Error::other("keys can't be searched by their secret values")),
             };
             if !has {
                 return Ok(false);

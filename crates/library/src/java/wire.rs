@@ -10,7 +10,7 @@ pub struct RequestReader<'a>(&'a [u8]);
 
 /// The refusal of a request that the Java classes of this version don't make.
 pub fn malformed() -> Error {
-    let reason = "the classes of the provider are of another version than kmu's library";
+    let reason = "the provider's jar and kmu's library are from different versions";
     Error::new(ErrorKind::Internal, reason)
 }
 

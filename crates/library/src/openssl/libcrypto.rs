@@ -220,7 +220,9 @@ impl Libcrypto {
                 };
                 let number = (functions.ERR_get_next_error_library)();
                 let name = c_ulong::try_from(number).unwrap_or(0) << shift;
-                for (number, text) in [(name, c"CloudHSM"), (name | 1, c"the cluster refuses it")] {
+                for (number, text) in
+                    [(name, c"CloudHSM"), (name | 1, c"the cluster rejected the request")]
+                {
                     let texts = [(number, text.as_ptr()), (0, null())];
                     let texts = texts.map(|(number, text)| ErrorText { number, text });
                     (functions.ERR_load_strings)(0, Box::leak(Box::new(texts)).as_mut_ptr());

@@ -170,7 +170,7 @@ unsafe fn transform<T: AsRef<[u8]>>(
             1 | 8 => run(&reference, Padding::Pkcs1, data),
             3 => run(&reference, Padding::Raw, data),
             4 => run(&reference, Padding::Oaep, data),
-            _ => Err(format!("the HSM doesn't have OpenSSL's padding {padding}")),
+            _ => Err(format!("the HSM doesn't support OpenSSL padding mode {padding}")),
         };
         match result {
             Ok(result) if result.as_ref().len() <= reference.public.len() => {

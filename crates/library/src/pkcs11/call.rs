@@ -85,9 +85,7 @@ impl Call<'_> {
             Ok(is_named && request.find_key(&same).into_result()?.len() > 1)
         });
         if found.unwrap_or(false) {
-            FRONTEND.log.warn(
-                &"another key has the same CKA_ID, which HSMs of the type hsm1.medium refuse",
-            );
+            FRONTEND.log.warn(&"another key has the same CKA_ID, which hsm1.medium would reject");
         }
     }
 
@@ -99,8 +97,8 @@ impl Call<'_> {
         if self.token.rules.allows_read_only_session_keys {
             return Err(Error::CKR_SESSION_READ_ONLY);
         }
-        let reason = "open the session with CKF_RW_SESSION: CloudHSM makes no keys in others, not \
-                      even session keys";
+        let reason =
+            "open the session with CKF_RW_SESSION: CloudHSM requires it even for session keys";
         Err(Error::new(CKR_SESSION_READ_ONLY, reason))
     }
 
@@ -135,6 +133,6 @@ pub fn end<T>(operation: &mut Option<T>) -> Result<T> {
 /// result here.
 pub fn check_order(is_wrong: bool) -> Result<()> {
     let reason =
-        "some data came in parts already: end with the function whose name ends with Final";
+        "a multi-part operation is in progress: finish it with the matching Final function";
     if is_wrong { Err(Error::new(CKR_OPERATION_ACTIVE, reason)) } else { Ok(()) }
 }

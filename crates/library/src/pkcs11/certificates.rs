@@ -190,7 +190,7 @@ pub fn attributes_to_store<'a>(
         };
         let row = rows(class).iter().find(|(known, ..)| *known == entry.attribute);
         let Some((attribute, symbol, max_length)) = row else {
-            let reason = "doesn't belong to such an object";
+            let reason = "isn't valid for this class of object";
             return Err(refused(CKR_ATTRIBUTE_TYPE_INVALID, reason));
         };
         let takes_any = rules.is_standard || rules.is_azure && *attribute != CKA_PRIVATE;
@@ -206,7 +206,10 @@ pub fn attributes_to_store<'a>(
             b'1' => entry.boolean()?,
             b'0' => entry.value.iter().all(|byte| *byte == 0),
             b'r' => {
-                return Err(refused(CKR_ATTRIBUTE_READ_ONLY, "is computed: leave it out"));
+                return Err(refused(
+                    CKR_ATTRIBUTE_READ_ONLY,
+                    "is computed by the token: remove it from the template",
+                ));
             }
             _ => true,
         };
@@ -218,7 +221,7 @@ pub fn attributes_to_store<'a>(
                 _ => true,
             };
         if !fits {
-            let reason = "has a value that such an object can't have in this library";
+            let reason = "has a value that this library doesn't allow for this class of object";
             return Err(refused(CKR_ATTRIBUTE_VALUE_INVALID, reason));
         }
         let is_implied = match *attribute {

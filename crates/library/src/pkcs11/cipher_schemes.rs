@@ -88,11 +88,13 @@ pub fn wrap_mechanism(
             how.hash = oaep_hash(token.rules, oaep)?;
         }
         (Wrapping::RsaOaep | Wrapping::RsaAes, _) => {
-            return Err(invalid("keys are wrapped with an AES key of 256 bits, and no label"));
+            return Err(invalid("the OAEP label must be empty, and any ulAESKeyBits must be 256"));
         }
         (Wrapping::NistAesWrapNoPad | Wrapping::AesKeyWrapPadPkcs5, _) => {
             if ![&[][..], &DEFAULT_IV].contains(&mechanism.bytes()?) {
-                return Err(invalid("the IV must be NULL, or the default: eight bytes 0xA6"));
+                return Err(invalid(
+                    "the IV must be NULL or the default value, eight bytes of 0xA6",
+                ));
             }
         }
         _ => mechanism.check_no_parameter()?,
@@ -104,11 +106,12 @@ pub fn wrap_mechanism(
 pub fn cannot_wrap(token: &Token) -> Error {
     let reason = match token.key_wraps {
         Some(_) => {
-            "this mechanism doesn't wrap keys: use CKM_AES_KEY_WRAP_PAD, or another one with CKF_WRAP"
+            "this mechanism can't wrap keys: use CKM_AES_KEY_WRAP_PAD or another mechanism with \
+             CKF_WRAP"
         }
         None => {
-            "wrap keys with CKM_CLOUDHSM_AES_KEY_WRAP_NO_PAD, _PKCS5_PAD or _ZERO_PAD, or run \
-             configure-pkcs11 --aes-key-wrap-mapping for CKM_AES_KEY_WRAP"
+            "wrap keys with CKM_CLOUDHSM_AES_KEY_WRAP_NO_PAD, _PKCS5_PAD or _ZERO_PAD, or enable \
+             CKM_AES_KEY_WRAP with configure-pkcs11 --aes-key-wrap-mapping"
         }
     };
     Error::new(CKR_MECHANISM_INVALID, reason)
@@ -138,8 +141,7 @@ fn gcm_with_iv(
     if direction == Direction::Encrypt && !token.rules.accepts_ivs {
         if iv != [0; GCM_IV_LENGTH] {
             return Err(invalid(
-                "pIv must be 12 zero bytes: CloudHSM draws the initialization vector and \
-                 writes it there",
+                "pIv must be 12 zero bytes: CloudHSM generates the IV and writes it to that buffer",
             ));
         }
         token.with(|session| {
@@ -156,7 +158,7 @@ fn cloudhsm_gcm(mechanism: &RequestedMechanism<'_>) -> Result<(Vec<u8>, usize)> 
         return Err(invalid("the parameter must be a CK_GCM_PARAMS"));
     };
     if iv.is_some() {
-        return Err(invalid("pIv must be NULL: the vector stands in front of the encrypted data"));
+        return Err(invalid("pIv must be NULL: the IV is prepended to the ciphertext"));
     }
     Ok((additional_data.to_vec(), tag_length(*tag_bits)?))
 }
@@ -170,7 +172,7 @@ fn tag_length(bits: CK_ULONG) -> Result<usize> {
 fn oaep_hash(rules: &Rules, oaep: &OaepParameters<'_>) -> Result<Hash> {
     if oaep.label.is_some() && !rules.is_standard {
         let reason =
-            "pSourceData must be NULL, and ulSourceDataLen 0: CloudHSM has no labels for OAEP";
+            "pSourceData must be NULL and ulSourceDataLen 0: CloudHSM doesn't support OAEP labels";
         return Err(invalid(reason));
     }
     Ok(parameter::common_hash(oaep.functions)?.into())

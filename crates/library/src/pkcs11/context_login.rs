@@ -39,8 +39,8 @@ pub fn log_in<'a>(
 ) -> Result<()> {
     let waiting: Vec<_> = operations.filter(|it| it.is_pending).collect();
     if waiting.is_empty() {
-        let reason = "no operation waits for the PIN: use CKU_CONTEXT_SPECIFIC only after an \
-                      operation has begun with a key that has CKA_ALWAYS_AUTHENTICATE";
+        let reason = "no operation is waiting for a PIN: use CKU_CONTEXT_SPECIFIC only after \
+             initializing an operation with a key that has CKA_ALWAYS_AUTHENTICATE";
         return Err(Error::new(CKR_OPERATION_NOT_INITIALIZED, reason));
     }
     check_pin(call.token, call.function, pin)?;
@@ -55,7 +55,7 @@ fn check_pin(token: &Token, function: &'static str, pin: &[u8]) -> Result<()> {
     };
     let parts =
         std::str::from_utf8(pin).ok().and_then(kmu_client::name_and_password).filter(is_user);
-    let reason = "the PIN must be user:password, of the user who is logged in";
+    let reason = "the PIN must be user:password for the logged-in user";
     let (name, password) = parts.ok_or_else(|| Error::new(CKR_PIN_INCORRECT, reason))?;
     let mut session = token.client.check_password(function, name, password)?;
     Ok(session.begin_without_fault().log_out().into_result()?)

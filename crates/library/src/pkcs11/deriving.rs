@@ -92,8 +92,8 @@ fn derivation(token: &Token, mechanism: &RequestedMechanism<'_>) -> Result<Deriv
                 CKD_NULL if token.reveals_shared_secrets => None,
                 CKD_NULL => {
                     return Err(invalid(
-                        "CKD_NULL must be allowed: run configure-pkcs11 \
-                         --enable-ecdh-without-kdf, or use a CKD_CLOUDHSM_X963 function",
+                        "CKD_NULL is disabled: run configure-pkcs11 --enable-ecdh-without-kdf, or \
+                         use a CKD_CLOUDHSM_X963 function",
                     ));
                 }
                 CKD_SHA1_KDF => Some(Hash::Sha1),
@@ -101,7 +101,7 @@ fn derivation(token: &Token, mechanism: &RequestedMechanism<'_>) -> Result<Deriv
                 CKD_SHA256_KDF => Some(Hash::Sha256),
                 CKD_SHA384_KDF => Some(Hash::Sha384),
                 CKD_SHA512_KDF => Some(Hash::Sha512),
-                _ => return Err(invalid("kdf is unknown")),
+                _ => return Err(invalid("kdf isn't a supported key derivation function")),
             };
             Ok(Derivation::Ecdh { point: point.to_vec(), hash, shared_info: shared_info.to_vec() })
         }
@@ -126,30 +126,30 @@ fn counter_input(parts: &[(CK_ULONG, &[u8])]) -> Result<Vec<CounterInput>> {
         Some((CK_SP800_108_DKM_LENGTH_SUM_OF_KEYS, format)) => {
             Ok(CounterInput::Length(width(format)?))
         }
-        _ => Err(invalid("dkmLengthMethod must be 1, the sum of the keys")),
+        _ => Err(invalid("dkmLengthMethod must be 1 (sum of keys)")),
     };
     if parts.iter().any(|(number, _)| *number == CK_SP800_108_ITERATION_VARIABLE) {
         let part = |(number, value): &(CK_ULONG, &[u8])| match *number {
             CK_SP800_108_ITERATION_VARIABLE => counter(value),
             CK_SP800_108_DKM_LENGTH => length(value),
             CK_SP800_108_BYTE_ARRAY => Ok(CounterInput::Bytes(value.to_vec())),
-            _ => Err(invalid("a part of pDataParams has an unknown type")),
+            _ => Err(invalid("pDataParams has an entry of unknown type")),
         };
         return parts.iter().map(part).collect();
     }
     let find = |wanted| parts.iter().find(|(number, _)| *number == wanted).map(|(_, value)| *value);
     let known = vendor::COUNTER_FORMAT..=vendor::BYTE_ARRAY;
     if parts.iter().any(|(number, _)| !known.contains(number)) {
-        return Err(invalid("a part of pDataParams has an unknown type"));
+        return Err(invalid("pDataParams has an entry of unknown type"));
     }
-    let missing = || invalid("pDataParams must have a counter");
+    let missing = || invalid("pDataParams must include a counter");
     let mut input = vec![counter(find(vendor::COUNTER_FORMAT).ok_or_else(missing)?)?];
     let (label, context) = (find(vendor::LABEL), find(vendor::CONTEXT));
     let fixed = match (find(vendor::BYTE_ARRAY), label.or(context)) {
         (Some(bytes), None) => bytes.to_vec(),
         (None, _) => [label.unwrap_or_default(), &[0], context.unwrap_or_default()].concat(),
         _ => {
-            return Err(invalid("pDataParams has a byte array beside a label or a context"));
+            return Err(invalid("pDataParams can't combine a byte array with a label or context"));
         }
     };
     input.push(CounterInput::Bytes(fixed));

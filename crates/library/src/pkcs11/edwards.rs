@@ -31,7 +31,7 @@ pub fn set_standard_form(key: &mut KeyTemplate, template: &[TemplateAttribute<'_
     let identifier = curve_oid(&ED25519);
     let name = match find(template, CKA_EC_PARAMS) {
         Some(name) if name.value == NAME || name.value == identifier => name.value,
-        Some(name) => return Err(name.invalid("Ed25519: there is no other Edwards curve")),
+        Some(name) => return Err(name.invalid("Ed25519, the only supported Edwards curve")),
         None => &identifier,
     };
     extra_attributes::set(key, CKA_EC_PARAMS, name);

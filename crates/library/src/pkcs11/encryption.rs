@@ -158,7 +158,7 @@ pub fn run(
             pending
         }
         Some(_) => {
-            let reason = "repeat the call whose buffer was too small";
+            let reason = "repeat the call that needed a larger buffer, with the same data";
             return Err(Error::new(CKR_OPERATION_ACTIVE, reason));
         }
         None => convert(call, running, data)?,
@@ -192,16 +192,17 @@ fn convert(
     };
     if data.bytes().len() > running.limit {
         let pieces = match running.cipher.as_ref().is_none_or(kmu_hsm::Encryption::takes_parts) {
-            true => "use C_EncryptUpdate or C_DecryptUpdate for more",
-            false => "encrypt longer data in pieces, each with its own vector",
+            true => "use C_EncryptUpdate or C_DecryptUpdate for longer data",
+            false => "encrypt longer data in pieces, each with its own IV",
         };
-        let reason = format!("this mechanism takes up to {} bytes a call: {pieces}", running.limit);
+        let reason =
+            format!("this mechanism accepts at most {} bytes per call: {pieces}", running.limit);
         return Err(Error::new(too_long, reason));
     }
     let mut cipher = running.cipher.take().ok_or(Error::CKR_OPERATION_NOT_INITIALIZED)?;
     if matches!(data, Chunk::Part(_)) && !cipher.takes_parts() {
         let reason = format!(
-            "this mechanism takes all data at once: use {} for each piece of the data",
+            "this mechanism is single-part only: call {} for each piece of data",
             call.function.trim_end_matches("Update")
         );
         return Err(Error::new(CKR_MECHANISM_INVALID, reason));
@@ -232,11 +233,11 @@ fn convert(
 fn decryption_hint(mechanism: &Mechanism) -> &'static str {
     match mechanism.encrypts {
         Some(Encrypts::Gcm) => {
-            "the key, the tag or the additional data is wrong, or the IV: AES-GCM needs the one that was in \
-             pIv after C_EncryptInit"
+            "the key, the IV, the tag or the additional data is wrong: AES-GCM needs the IV that \
+             was in pIv after C_EncryptInit"
         }
         Some(Encrypts::RsaOaep) => {
-            "the key is wrong, or the data were encrypted with another hash, mask or label"
+            "the key is wrong, or the data was encrypted with a different hash, MGF or label"
         }
         _ => "the data can't be decrypted with this key and these parameters",
     }

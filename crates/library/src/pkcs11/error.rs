@@ -59,35 +59,35 @@ macro_rules! advice {
 }
 
 advice! {
-    CKR_ARGUMENTS_BAD: "a pointer is NULL, or an argument has a value that the standard forbids",
-    CKR_ATTRIBUTE_READ_ONLY: "keys of this kind can't be changed",
-    CKR_BUFFER_TOO_SMALL: "call again with a buffer of the length that was returned",
-    CKR_CRYPTOKI_ALREADY_INITIALIZED: "C_Initialize was called before: go on",
-    CKR_CRYPTOKI_NOT_INITIALIZED: "call C_Initialize first, also in a child process",
-    CKR_FUNCTION_NOT_PARALLEL: "functions never run in parallel with the program",
-    CKR_FUNCTION_NOT_SUPPORTED: "this library has no such function",
-    CKR_KEY_HANDLE_INVALID: "the user has no object with this handle. Handles are valid in one process, until the \
-         logout: search for the object again",
-    CKR_KEY_INDIGESTIBLE: "only a secret key whose CKA_VALUE can be read can be part of a digest: it must be extractable, \
-         and neither sensitive nor CKA_WRAP_WITH_TRUSTED",
-    CKR_KEY_TYPE_INCONSISTENT: "the mechanism needs a key of another type or class",
-    CKR_MECHANISM_INVALID: "the library doesn't offer this mechanism, or not for this function: see \
-         C_GetMechanismInfo, and the mechanisms in docs/libraries/pkcs11.md",
-    CKR_MECHANISM_PARAM_INVALID: "the parameter belongs to another mechanism",
-    CKR_OPERATION_ACTIVE: "an operation of this kind is running: end it, or open another session",
-    CKR_OPERATION_NOT_INITIALIZED: "nothing is running: a failed call and a logout end operations",
-    CKR_RANDOM_SEED_NOT_SUPPORTED: "the HSM's random numbers need no seed: go on",
-    CKR_SESSION_COUNT: "the program has too many sessions: close some",
+    CKR_ARGUMENTS_BAD: "a pointer is NULL, or an argument has a value that PKCS#11 doesn't allow",
+    CKR_ATTRIBUTE_READ_ONLY: "this type of key can't be modified",
+    CKR_BUFFER_TOO_SMALL: "call again with a buffer of the returned length",
+    CKR_CRYPTOKI_ALREADY_INITIALIZED: "C_Initialize was already called; it is safe to continue",
+    CKR_CRYPTOKI_NOT_INITIALIZED: "call C_Initialize first, and again in each child process",
+    CKR_FUNCTION_NOT_PARALLEL: "this library doesn't run functions in parallel with the caller",
+    CKR_FUNCTION_NOT_SUPPORTED: "this library doesn't support this function",
+    CKR_KEY_HANDLE_INVALID: "the user has no object with this handle. A handle is valid only in \
+         one process and only until logout: search for the object again",
+    CKR_KEY_INDIGESTIBLE: "only a secret key with a readable CKA_VALUE can be digested: it must be \
+         extractable, and neither sensitive nor CKA_WRAP_WITH_TRUSTED",
+    CKR_KEY_TYPE_INCONSISTENT: "the mechanism needs a key of a different type or class",
+    CKR_MECHANISM_INVALID: "this library doesn't support the mechanism for this function: see \
+         C_GetMechanismInfo and the list of mechanisms in docs/libraries/pkcs11.md",
+    CKR_MECHANISM_PARAM_INVALID: "the parameter is for a different mechanism",
+    CKR_OPERATION_ACTIVE: "an operation of this type is already active: finish it or open another session",
+    CKR_OPERATION_NOT_INITIALIZED: "no operation is active; a failed call or a logout ends the active operation",
+    CKR_RANDOM_SEED_NOT_SUPPORTED: "the HSM's random number generator needs no seed; it is safe to continue",
+    CKR_SESSION_COUNT: "too many sessions are open: close some",
     CKR_SESSION_HANDLE_INVALID: "the session was closed or lost, or belongs to another process",
-    CKR_SESSION_PARALLEL_NOT_SUPPORTED: "the flags must have CKF_SERIAL_SESSION",
+    CKR_SESSION_PARALLEL_NOT_SUPPORTED: "the flags must include CKF_SERIAL_SESSION",
     CKR_SESSION_READ_ONLY: "open the session with CKF_RW_SESSION",
     CKR_SESSION_READ_ONLY_EXISTS: "close all read-only sessions before an officer logs in",
-    CKR_SESSION_READ_WRITE_SO_EXISTS: "an officer is logged in: add CKF_RW_SESSION",
-    CKR_SIGNATURE_INVALID: "the signature is of other data, another key or another mechanism",
-    CKR_SIGNATURE_LEN_RANGE: "signatures of this key have another length",
-    CKR_SLOT_ID_INVALID: "take the numbers of slots from C_GetSlotList",
-    CKR_TEMPLATE_INCOMPLETE: "the template lacks the size of the key",
-    CKR_USER_ALREADY_LOGGED_IN: "a login counts for all sessions of the program: go on",
+    CKR_SESSION_READ_WRITE_SO_EXISTS: "an officer is logged in: open the session with CKF_RW_SESSION",
+    CKR_SIGNATURE_INVALID: "the signature doesn't match this data, key and mechanism",
+    CKR_SIGNATURE_LEN_RANGE: "the signature has the wrong length for this key",
+    CKR_SLOT_ID_INVALID: "use a slot ID from C_GetSlotList",
+    CKR_TEMPLATE_INCOMPLETE: "the template doesn't specify the key size",
+    CKR_USER_ALREADY_LOGGED_IN: "a login applies to all sessions of the process; it is safe to continue",
     CKR_USER_ANOTHER_ALREADY_LOGGED_IN: "call C_Logout first",
     CKR_USER_NOT_LOGGED_IN: "call C_Login with CKU_USER and the PIN user:password",
 }
@@ -135,11 +135,11 @@ impl From<Status> for Error {
         if status.reason() == Some(Reason::SessionLost) {
             return Self::injected(
                 injected.map_or(CKR_SESSION_HANDLE_INVALID, CK_RV::from),
-                "a fault line has ended all sessions, with their login and their handles",
+                "an injected fault closed all sessions and invalidated their login and handles",
             );
         }
         if let Some(code) = injected {
-            return Self::injected(code.into(), "a fault line says so");
+            return Self::injected(code.into(), "injected fault");
         }
         let code = match status.reason() {
             Some(Reason::OtherType(_)) => Some(CKR_KEY_TYPE_INCONSISTENT),

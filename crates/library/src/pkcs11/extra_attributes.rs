@@ -62,7 +62,8 @@ pub fn check_change(key: &Key, entry: &TemplateAttribute<'_>) -> Result<()> {
         _ => false,
     };
     let name = || attribute_tables::name(entry.attribute);
-    let error = || Error::new(CKR_ATTRIBUTE_READ_ONLY, name() + " can only become stricter");
+    let error =
+        || Error::new(CKR_ATTRIBUTE_READ_ONLY, name() + " can only be made more restrictive");
     if loses { Err(error()) } else { Ok(()) }
 }
 

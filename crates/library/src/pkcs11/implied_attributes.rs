@@ -60,7 +60,7 @@ pub fn check(attribute: CK_ATTRIBUTE_TYPE, matches: bool) -> Result<()> {
         return Ok(());
     }
     let name = attribute_tables::name(attribute);
-    let reason = format!("{name} doesn't match the key: correct it, or leave it out");
+    let reason = format!("{name} doesn't match the key: correct it or remove it from the template");
     Err(Error::new(CKR_TEMPLATE_INCONSISTENT, reason))
 }
 

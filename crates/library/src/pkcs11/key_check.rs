@@ -52,12 +52,13 @@ pub fn check_key_with(
         return Err(Error::CKR_KEY_TYPE_INCONSISTENT);
     }
     if !extra_attributes::allows(&key, row.number) {
-        let reason = "CKA_ALLOWED_MECHANISMS of the key doesn't have this mechanism";
+        let reason = "the key's CKA_ALLOWED_MECHANISMS doesn't include this mechanism";
         return Err(Error::new(CKR_MECHANISM_INVALID, reason));
     }
     if !key.booleans.has(ability) {
         let name = boolean_type(ability).map_or_else(String::new, attribute_tables::name);
-        let reason = format!("{name} of the key is CK_FALSE: new keys need it in the template");
+        let reason =
+            format!("the key's {name} is CK_FALSE: set it to CK_TRUE when you create the key");
         return Err(Error::new(CKR_KEY_FUNCTION_NOT_PERMITTED, reason));
     }
     Ok(key)

@@ -110,7 +110,7 @@ pub fn create(
         |attribute: u32| template::find(template, attribute.into()).map(|entry| entry.value);
     let is_ed25519 = |name: &[u8]| name == curve_oid(&ED25519);
     if !call.token.rules.is_standard && value(CKA_EC_PARAMS as u32).is_some_and(is_ed25519) {
-        let reason = "CloudHSM imports no Ed25519 keys";
+        let reason = "CloudHSM can't import Ed25519 keys";
         return Err(Error::new(CKR_ATTRIBUTE_VALUE_INVALID, reason));
     }
     let material = match kind.is_edwards() {
@@ -189,8 +189,8 @@ pub fn check_edits(call: Call<'_>) -> Result<()> {
     };
     let reason = || {
         format!(
-            "CloudHSM has no {function} for keys: give a new key all attributes in its \
-             template, or change them with {how}"
+            "CloudHSM doesn't support {function} for keys: set all attributes in the template when \
+             you create the key, or change them with {how}"
         )
     };
     let is_copy = function == "C_CopyObject";
@@ -205,17 +205,19 @@ pub fn check_edits(call: Call<'_>) -> Result<()> {
     if is_available { Ok(()) } else { Err(error()) }
 }
 
-const UNSUPPORTED_KEY: &str = "this library has no keys of this class and type: use RSA, EC, AES, Triple DES or a generic secret";
+const UNSUPPORTED_KEY: &str = "this library doesn't support keys of this class and type: use RSA, \
+     EC, AES, Triple DES or a generic secret";
 
-fn cannot_generate(access: &str) -> Error {
-    let reason = format!("this mechanism makes no {access}: use one of C_GetMechanismList");
+fn cannot_generate(what: &str) -> Error {
+    let reason =
+        format!("this mechanism can't generate {what}: choose one from C_GetMechanismList");
     Error::new(CKR_MECHANISM_INVALID, reason)
 }
 
 /// The kind of the key that a template describes.
 pub fn kind_of(rules: &Rules, template: &[TemplateAttribute<'_>]) -> Result<KeyKind> {
     let code = |attribute| {
-        let hint = if rules.is_standard { "" } else { ": CloudHSM has only keys" };
+        let hint = if rules.is_standard { "" } else { ": CloudHSM supports only key objects" };
         let reason = format!("{} is missing{hint}", attribute_tables::name(attribute));
         let entry = template::find(template, attribute);
         let entry = entry.ok_or_else(|| Error::new(CKR_TEMPLATE_INCOMPLETE, reason))?;

@@ -72,7 +72,8 @@ pub fn invalid(reason: &'static str) -> Error {
 /// The function of a hash and its mask, which must be the same.
 pub fn common_hash(functions: (CK_MECHANISM_TYPE, CK_RSA_PKCS_MGF_TYPE)) -> Result<Hash> {
     let row = HASHES.iter().find(|(number, mask, _)| (*number, *mask) == functions);
-    let (.., hash) = row.ok_or_else(|| invalid("hashAlg and mgf must have the same function"))?;
+    let (.., hash) =
+        row.ok_or_else(|| invalid("hashAlg and mgf must use the same hash function"))?;
     Ok(*hash)
 }
 
@@ -81,7 +82,7 @@ impl<'a> RequestedMechanism<'a> {
     pub fn bytes(&self) -> Result<&'a [u8]> {
         match self.parameter {
             Parameter::Bytes(bytes) => Ok(bytes),
-            _ => Err(invalid("the parameter belongs to another mechanism")),
+            _ => Err(invalid("the parameter is for a different mechanism")),
         }
     }
 

@@ -82,7 +82,8 @@ fn find_keys(
             CKA_TOKEN => filter.session = Some(!entry.boolean().unwrap_or(true)),
             CKA_ID => filter.id = Some(entry.value.to_vec()),
             CKA_LABEL if entry.value.is_empty() && !rules.finds_empty_labels => {
-                let reason = "client 3 finds no empty CKA_LABEL: leave it out";
+                let reason =
+                    "Client SDK 3 can't search for an empty CKA_LABEL: remove it from the template";
                 return Err(Error::new(CKR_TEMPLATE_INCONSISTENT, reason));
             }
             CKA_LABEL => match std::str::from_utf8(entry.value) {

@@ -63,7 +63,7 @@ fn edwards(mechanism: &RequestedMechanism<'_>) -> Result<(SignatureScheme, Optio
     match (flag.to_ne_bytes()[0], context) {
         (CK_FALSE, 0) => Ok(whole),
         (_, 0) => Ok((SignatureScheme::Hash(HashScheme::Ed25519ph), Some(Hash::Sha512))),
-        _ => Err(invalid("Ed25519 takes no context here, as on CloudHSM")),
+        _ => Err(invalid("Ed25519 with a context isn't supported, as on CloudHSM")),
     }
 }
 
@@ -75,7 +75,7 @@ fn probabilistic(
     let [function, mask, salt] = mechanism.numbers()?;
     let hash = parameter::common_hash((function, mask))?;
     if fixed_hash.is_some_and(|fixed_hash| fixed_hash != hash) {
-        return Err(invalid("hashAlg must be the function of the mechanism"));
+        return Err(invalid("hashAlg must match the mechanism's hash function"));
     }
     let salt = usize::try_from(salt).map_err(|_| invalid("sLen is too large"))?;
     Ok(SignatureScheme::Hash(HashScheme::Pss(hash, salt)))
@@ -115,7 +115,7 @@ impl SignOperation {
         if let SignatureScheme::Hash(HashScheme::Pss(hash, salt)) = scheme
             && salt > hash.longest_salt(&key.modulus)
         {
-            let reason = "sLen is longer than this key's signatures have room for";
+            let reason = "sLen is too large for this key size";
             return Err(Error::new(CKR_MECHANISM_PARAM_INVALID, reason));
         }
         let length = length(scheme, &key);
@@ -142,7 +142,7 @@ impl SignOperation {
     pub fn update(&mut self, part: &[u8], is_all: bool) -> Result<()> {
         let takes_parts = self.hasher.is_some() || matches!(self.scheme, SignatureScheme::Mac(_));
         if !is_all && !takes_parts {
-            let reason = "this mechanism takes no parts: give all data to C_Sign or C_Verify";
+            let reason = "this mechanism is single-part only: use C_Sign or C_Verify";
             return Err(Error::new(CKR_FUNCTION_NOT_SUPPORTED, reason));
         }
         self.has_parts = true;

@@ -295,7 +295,7 @@ impl Slot {
             }
             CKU_CONTEXT_SPECIFIC => return Err(Error::CKR_OPERATION_NOT_INITIALIZED),
             _ => {
-                let reason = "only crypto users use this library: log in as CKU_USER";
+                let reason = "only crypto users can use this library: log in as CKU_USER";
                 return Err(Error::new(CKR_USER_TYPE_INVALID, reason));
             }
         };
@@ -358,7 +358,7 @@ impl Slot {
         }
         let ((name, old), (new_name, new)) = (name_and_password(old)?, new_pin(new)?);
         if name != new_name {
-            let reason = "both PINs must name the same user";
+            let reason = "the old and new PINs must be for the same user";
             return Err(Error::new(CKR_PIN_INVALID, reason));
         }
         self.token.change_password(call.function, name, old, new)
@@ -367,7 +367,7 @@ impl Slot {
     fn check_officers(&self) -> Result<()> {
         let reason = match self.token.rules.is_azure {
             true => "change passwords with changePswd in azcloudhsm_mgmt_util",
-            false => "CloudHSM changes passwords with cloudhsm-cli user change-password",
+            false => "change passwords with cloudhsm-cli user change-password",
         };
         let error = || Error::new(CKR_FUNCTION_NOT_SUPPORTED, reason);
         if self.token.rules.has_officers { Ok(()) } else { Err(error()) }

@@ -74,8 +74,8 @@ pub fn read(call: Call<'_>, handle: Handle) -> Result<StoredCertificate> {
     let certificate = call.on_cluster(Operation::Read, read)?;
     if certificate.is_shared() && is_set(&certificate, CKA_PRIVATE) {
         FRONTEND.log.warn(
-            &"an older version of kmu has stored this private object: every crypto user can \
-              read it. Copy it with C_CopyObject, and delete the old one",
+            &"this private object was stored by an earlier version of kmu, so every crypto user \
+                 can read it: copy it with C_CopyObject and delete the original",
         );
     }
     Ok(certificate)
@@ -94,12 +94,10 @@ pub fn create(call: Call<'_>, template: &[TemplateAttribute<'_>]) -> Result<CK_O
     if !call.token.stores_certificates {
         let reason = match rules.is_azure {
             true => {
-                "set CERTSTORAGE_URL in the program's azcloudhsm_application.cfg to store \
-                 certificates, or certificate_storage = true in a cluster file"
+                "to store certificates, set CERTSTORAGE_URL in the program's \
+                 azcloudhsm_application.cfg, or certificate_storage = true in a cluster file"
             }
-            false => {
-                "CloudHSM stores certificates only after configure-pkcs11 --enable-certificate-storage"
-            }
+            false => "to store certificates, run configure-pkcs11 --enable-certificate-storage",
         };
         return Err(Error::new(CKR_FUNCTION_FAILED, reason));
     }
@@ -144,7 +142,7 @@ fn is_true(attributes: &[(u32, &[u8])], attribute: CK_ATTRIBUTE_TYPE) -> bool {
 /// Checks that only an officer creates or changes a trusted certificate.
 fn check_trust(token: &Token, is_trusted: bool) -> Result<()> {
     if is_trusted && !token.is_officer() {
-        let reason = "only CKU_SO creates, copies or changes a certificate with CKA_TRUSTED";
+        let reason = "only CKU_SO can create, copy or modify a certificate with CKA_TRUSTED";
         return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
     }
     Ok(())
@@ -158,17 +156,19 @@ pub fn copy(
 ) -> Result<CK_OBJECT_HANDLE> {
     let rules = call.token.rules;
     if rules.is_aws() {
-        let reason = "CloudHSM has no C_CopyObject: read the certificate, and create another one";
+        let reason =
+            "CloudHSM doesn't support C_CopyObject: read the certificate and create a new one";
         return Err(Error::new(CKR_FUNCTION_NOT_SUPPORTED, reason));
     }
     let mut copy = read(call, handle)?;
     if rules.is_azure && !template.is_empty() {
-        let reason = "Azure's library copies certificates unchanged: pass an empty template";
+        let reason =
+            "Azure's library can't modify a certificate while copying it: pass an empty template";
         return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
     }
     let is_default = rules.is_azure && stored(&copy, CKA_COPYABLE).is_none();
     if !is_default && !is_set(&copy, CKA_COPYABLE) {
-        return Err(Error::new(CKR_ACTION_PROHIBITED, "CKA_COPYABLE is FALSE"));
+        return Err(Error::new(CKR_ACTION_PROHIBITED, "CKA_COPYABLE is CK_FALSE"));
     }
     copy.edit(&attributes_to_store(class(&copy), template, rules)?);
     let token = is_set(&copy, CKA_TOKEN);
@@ -191,7 +191,7 @@ pub fn change(call: Call<'_>, handle: Handle, template: &[TemplateAttribute<'_>]
             _ => &[CKA_CLASS, CKA_CERTIFICATE_TYPE, CKA_VALUE, CKA_SUBJECT],
         };
         if let Some(entry) = template.iter().find(|entry| immutable.contains(&entry.attribute)) {
-            let reason = format!("{} never changes", attribute_tables::name(entry.attribute));
+            let reason = format!("{} is read-only", attribute_tables::name(entry.attribute));
             return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
         }
         let attributes = attributes_to_store(class, template, call.token.rules)?;
@@ -212,10 +212,10 @@ fn check_change(token: &Token, object: &StoredCertificate, new: &[(u32, &[u8])])
             // Microsoft's sample clears it on a stored certificate, which stays stored.
             CKA_TOKEN if token.rules.is_azure && !is_session_object(object.handle) => continue,
             CKA_TOKEN | CKA_PRIVATE if is_true != is_set(object, attribute) => {
-                "is fixed when an object is created or copied"
+                "can be set only when an object is created or copied"
             }
             CKA_COPYABLE if is_true && stored(object, attribute) == Some(&[CK_FALSE]) => {
-                "can only become stricter"
+                "can only be made more restrictive"
             }
             _ => continue,
         };
@@ -248,7 +248,7 @@ fn changeable(
     attribute: CK_ATTRIBUTE_TYPE,
 ) -> Result<StoredCertificate> {
     let found = find_object(token, request, handle)?;
-    let reason = || format!("{} is FALSE", attribute_tables::name(attribute));
+    let reason = || format!("{} is CK_FALSE", attribute_tables::name(attribute));
     let allowed = is_set(&found, attribute);
     if allowed { Ok(found) } else { Err(Error::new(CKR_ACTION_PROHIBITED, reason())) }
 }

@@ -103,7 +103,7 @@ pub fn change(
         immutable.contains(&attribute) || rules.is_standard && has_it && !can_change(attribute)
     };
     if let Some(entry) = template.iter().find(|entry| is_immutable(entry.attribute)) {
-        let reason = format!("{} of a key never changes", attribute_tables::name(entry.attribute));
+        let reason = format!("{} is read-only for keys", attribute_tables::name(entry.attribute));
         return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
     }
     check(rules, Access::Generate, kind, template)?;
@@ -112,11 +112,11 @@ pub fn change(
         false => ("CKA_MODIFIABLE", key.is_modifiable() || !rules.is_standard),
     };
     if !is_permitted {
-        return Err(Error::new(CKR_ACTION_PROHIBITED, format!("{permission} is FALSE")));
+        return Err(Error::new(CKR_ACTION_PROHIBITED, format!("{permission} is CK_FALSE")));
     }
     implied_attributes::check_change(template, key)?;
     if !is_copy && key.booleans.has(Attribute::Trusted) && find(template, CKA_TRUSTED).is_some() {
-        return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, "only an officer changes CKA_TRUSTED"));
+        return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, "only an officer can change CKA_TRUSTED"));
     }
     let mut changed = KeyTemplate::new(key.booleans);
     (changed.token, changed.modifiable) = (key.token, key.is_modifiable());
@@ -126,7 +126,10 @@ pub fn change(
         apply(rules, &mut changed, entry)?;
     }
     if rules.is_standard && changed.modifiable && !key.is_modifiable() {
-        return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, "CKA_MODIFIABLE can only become stricter"));
+        return Err(Error::new(
+            CKR_ATTRIBUTE_READ_ONLY,
+            "CKA_MODIFIABLE can't be changed back to CK_TRUE",
+        ));
     }
     check_context_login(&changed, extra_attributes::needs_pin(key), template)?;
     Ok(changed)
@@ -196,14 +199,15 @@ pub fn check_against(
         let Some(number) = boolean_type(attribute) else { continue };
         if !value && rules.symbol(Access::Unwrap, kind, number) == b'1' {
             let reason = format!(
-                "CKA_UNWRAP_TEMPLATE of the unwrapping key has {} = CK_FALSE, which no such key can have",
+                "the unwrapping key's CKA_UNWRAP_TEMPLATE sets {} = CK_FALSE, which isn't allowed \
+                 for this type of key",
                 attribute_tables::name(number)
             );
             return Err(Error::new(CKR_ATTRIBUTE_VALUE_INVALID, reason));
         }
         if find(template, number).is_some_and(|entry| entry.boolean().ok() != Some(value)) {
             let reason = format!(
-                "CKA_UNWRAP_TEMPLATE of the unwrapping key has another {}",
+                "{} conflicts with the unwrapping key's CKA_UNWRAP_TEMPLATE",
                 attribute_tables::name(number)
             );
             return Err(Error::new(CKR_TEMPLATE_INCONSISTENT, reason));
@@ -222,7 +226,8 @@ pub fn check_repetition(
     if find(before, entry.attribute).is_none_or(is_allowed) {
         return Ok(());
     }
-    let reason = format!("{} is given twice", attribute_tables::name(entry.attribute));
+    let reason =
+        format!("{} appears twice in the template", attribute_tables::name(entry.attribute));
     Err(Error::new(CKR_TEMPLATE_INCONSISTENT, reason))
 }
 
@@ -240,34 +245,39 @@ fn check(
         match rules.symbol(access, kind, entry.attribute) {
             b'-' if entry.is_implied() => FRONTEND.log.write(
                 Level::Info,
-                &format_args!("{} is accepted, though AWS's table has none for such a key", name()),
+                &format_args!(
+                    "{} is accepted, although AWS doesn't list it for this type of key",
+                    name()
+                ),
             ),
             b'a' => {
-                let reason = format!("client 3 takes no {} for generic secrets", name());
+                let reason = format!("Client SDK 3 doesn't accept {} for generic secrets", name());
                 return Err(Error::new(CKR_ARGUMENTS_BAD, reason));
             }
             b'-' => {
                 let who = if rules.is_standard { "the token" } else { "CloudHSM" };
-                let reason = format!("{who} takes no {} for such a key: leave it out", name());
+                let reason =
+                    format!("{who} doesn't accept {} for this type of key: remove it", name());
                 return Err(Error::new(rules.unknown_attribute, reason));
             }
             b'r' => {
-                let reason = format!("the HSM itself sets {}: leave it out", name());
+                let reason = format!("{} is set by the HSM: remove it from the template", name());
                 return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
             }
             b'1' if !entry.boolean()? => {
                 let expected = match entry.attribute {
-                    CKA_PRIVATE => "CK_TRUE: all keys of CloudHSM are private, also public ones",
+                    CKA_PRIVATE => "CK_TRUE: CloudHSM requires it even for public keys",
                     CKA_SENSITIVE => {
-                        "CK_TRUE, since CloudHSM's keys can't be read, only wrapped: add --sensitive to \
-                         pkcs11-tool. To read keys in a test, set KMU_PKCS11=standard"
+                        "CK_TRUE because CloudHSM keys can be wrapped but not read: pass \
+                         --sensitive to pkcs11-tool. To read key values in a test, set \
+                         KMU_PKCS11=standard"
                     }
                     _ => "CK_TRUE",
                 };
                 return Err(entry.invalid(expected));
             }
             b'0' if entry.value.iter().any(|byte| *byte != 0) => {
-                return Err(entry.invalid("CK_FALSE or empty for such a key"));
+                return Err(entry.invalid("CK_FALSE or empty for this type of key"));
             }
             _ => {}
         }
@@ -278,7 +288,7 @@ fn check(
             _ => true,
         };
         if !fits {
-            return Err(entry.invalid("what the mechanism makes"));
+            return Err(entry.invalid("consistent with the mechanism"));
         }
     }
     Ok(())

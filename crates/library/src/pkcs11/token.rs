@@ -192,7 +192,8 @@ impl Token {
             Some(guests) if self.role() != Some(LoginType::CryptoUser) => work(&mut lock(guests))
                 .map_err(|error| match error.code {
                     CKR_KEY_HANDLE_INVALID => {
-                        let reason = "only public keys with CKA_PRIVATE = CK_FALSE are on the token without a login";
+                        let reason = "without a login, only public keys with CKA_PRIVATE = \
+                             CK_FALSE are available";
                         Error::new(CKR_USER_NOT_LOGGED_IN, reason)
                     }
                     _ => error,

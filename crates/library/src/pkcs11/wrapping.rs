@@ -175,11 +175,11 @@ fn method(
         return Ok((row, how, cipher.map(CipherScheme::KeyWrap)));
     }
     if direction == Direction::Encrypt && token.client.fips_mode {
-        let reason = "in FIPS mode, AES-CBC only unwraps keys: wrap with CKM_AES_KEY_WRAP_PAD";
+        let reason = "in FIPS mode, AES-CBC can only unwrap keys: wrap with CKM_AES_KEY_WRAP_PAD";
         return Err(Error::new(CKR_MECHANISM_INVALID, reason));
     }
     if mechanism.bytes()?.len() != CBC_IV_LENGTH {
-        return Err(invalid("the parameter must be an IV of 16 bytes"));
+        return Err(invalid("the parameter must be a 16-byte IV"));
     }
     // The cipher takes the place of this mechanism.
     let unused = without_parameters(Wrapping::NistAesWrapPad);

@@ -228,7 +228,7 @@ public class Ciphers extends Checks {
         Mac mac = Mac.getInstance("HmacSHA256", "CloudHSM");
         mac.init(imported(new SecretKeySpec(random(32), "GenericSecret")));
         mac.doFinal(new byte[16_288]);
-        refuse(InternalException.class, "bytes at most", () -> mac.doFinal(new byte[16_289]));
+        refuse(InternalException.class, "accepts at most", () -> mac.doFinal(new byte[16_289]));
     }
 
     private static byte[] inParts(Cipher cipher, byte[] data) throws Exception {

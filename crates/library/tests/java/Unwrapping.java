@@ -64,7 +64,7 @@ public class Unwrapping extends Checks {
         if (arguments[0].equals("hsm1.medium")) {
             withZeros.run();
         } else {
-            refuse(InvalidKeyException.class, "vector of zeros", withZeros);
+            refuse(InvalidKeyException.class, "all-zero IV", withZeros);
         }
         useDefaultIv(inside, own);
         System.out.println("done");

@@ -44,7 +44,10 @@ impl Limit {
         let code = if length == CK_UNAVAILABLE_INFORMATION { CKR_ARGUMENTS_BAD } else { self.code };
         let known = usize::try_from(length).ok().filter(|length| *length <= self.max);
         known.ok_or_else(|| {
-            let reason = format!("a length is {length}, the maximum {}: was it set?", self.max);
+            let reason = format!(
+                "the length {length} exceeds the maximum of {}: check that it was initialized",
+                self.max
+            );
             Error::new(code, reason)
         })
     }

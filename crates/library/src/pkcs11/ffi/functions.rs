@@ -225,7 +225,7 @@ functions! {
         ) {
             let wants_callbacks = !application.is_null() || notify.is_some();
             if wants_callbacks && !slot.token.rules.is_standard {
-                let reason = "CloudHSM calls nothing back: pass NULL for pApplication and Notify";
+                let reason = "CloudHSM doesn't support callbacks: pass NULL for pApplication and Notify";
                 return Err(Error::new(CKR_ARGUMENTS_BAD, reason));
             }
             session.put(slot.open_session(flags)?)

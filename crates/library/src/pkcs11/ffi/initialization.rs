@@ -48,7 +48,7 @@ pub fn open_slots() -> Result<Option<Arc<Slots>>> {
 
 fn uninitialized() -> Error {
     if FRONTEND.is_inherited() {
-        let reason = "only the parent of this process has called C_Initialize";
+        let reason = "C_Initialize was called only in the parent process: call it again after fork";
         return Error::new(CKR_CRYPTOKI_NOT_INITIALIZED, reason);
     }
     Error::CKR_CRYPTOKI_NOT_INITIALIZED
@@ -90,7 +90,7 @@ fn open(state: &mut LibraryState, sessions: CK_ULONG) -> Result<Arc<Slots>> {
     let clusters = FRONTEND.clusters(library_path().as_deref(), |options| Options {
         warn: |text| FRONTEND.log.warn(text),
         find_command: |name| {
-            FRONTEND.ignore_command(name, "programs obey functions such as C_Sign")
+            FRONTEND.ignore_command(name, "PKCS#11 faults can target functions such as C_Sign")
         },
         ..options
     });
