@@ -223,7 +223,7 @@ public class Ciphers extends Checks {
         Cipher gcm = Cipher.getInstance("AES/GCM/NoPadding", "CloudHSM");
         gcm.init(Cipher.ENCRYPT_MODE, key);
         gcm.doFinal(new byte[16_000]);
-        refuse(IllegalBlockSizeException.class, "bytes at most",
+        refuse(IllegalBlockSizeException.class, "accepts at most",
                 () -> gcm.doFinal(new byte[16_001]));
         Mac mac = Mac.getInstance("HmacSHA256", "CloudHSM");
         mac.init(imported(new SecretKeySpec(random(32), "GenericSecret")));

@@ -70,8 +70,8 @@ public class Lasting extends Checks {
             mac.update(ByteBuffer.wrap(part));
             signature.update(part);
         }
-        refuse(InternalException.class, "16288 bytes at most", mac::doFinal);
-        refuse(SignatureException.class, "16000 bytes at most", signature::sign);
+        refuse(InternalException.class, "at most 16288 bytes", mac::doFinal);
+        refuse(SignatureException.class, "at most 16000 bytes", signature::sign);
         require(Arrays.equals(mac.doFinal(new byte[1]), code), "the next message begins anew");
 
         // Copying all additional data for each part would allocate 5 GB.

@@ -88,7 +88,7 @@ public class Pairs extends Checks {
         KeyPair pair = pairs.generateKeyPair();
         KeyFactory keys = KeyFactory.getInstance("ML-DSA", "CloudHSM");
         X509EncodedKeySpec encoded = keys.getKeySpec(pair.getPublic(), X509EncodedKeySpec.class);
-        refuse(InvalidKeySpecException.class, "imports no", () -> keys.generatePublic(encoded));
+        refuse(InvalidKeySpecException.class, "can't import", () -> keys.generatePublic(encoded));
 
         // The file takes its certificate, also if this Java doesn't know the algorithm.
         X500Name name = new X500Name("CN=lattice");

@@ -52,7 +52,8 @@ public class Published extends Checks {
         Exception forbidden = refuse(KeyUsageException.class,
                 "An attempt has been made to use a key for a cryptographic purpose",
                 () -> signature.initSign(pairs.generateKeyPair().getPrivate()));
-        require(forbidden.getCause().getMessage().equals("the key's SIGN attribute is false"), forbidden);
+        require(forbidden.getCause().getMessage().equals("the key's SIGN attribute is false"),
+                forbidden);
 
         KeyFactory factory = KeyFactory.getInstance("RSA", provider);
         refuse(AttributeException.class, "Attributes being specified are incomplete",

@@ -180,6 +180,6 @@ public final class Util extends UtilCompatibility {
     public static byte[] getRSAPrivateKeyComponents(byte[] encoded, int[] lengths)
             throws CFM2Exception {
         throw new CFM2Exception(Refusal.Kind.OTHER,
-                "kmu can't take RSA keys apart: a KeyFactory with an RSAPrivateCrtKeySpec does", 0);
+                "kmu can't extract RSA components: use a KeyFactory with RSAPrivateCrtKeySpec", 0);
     }
 }

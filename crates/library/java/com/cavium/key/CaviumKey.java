@@ -16,7 +16,7 @@ public class CaviumKey extends HsmKey {
     CaviumKey(long handle, CaviumKeyAttributes attributes) {
         super(Dialect.cluster(), attributes.description);
         if (handle != attributes.description.handle) {
-            throw new IllegalArgumentException("these are the attributes of another key: "
+            throw new IllegalArgumentException("the attributes belong to the key with handle "
                     + attributes.description.handle + ", not " + handle);
         }
     }

@@ -74,8 +74,8 @@ public final class Library {
                 return place.toAbsolutePath();
             }
         }
-        throw new ProviderInitializationException("kmu's library is missing at " + places
-                + ": run `kmu install`, or name it with"
+        throw new ProviderInitializationException("kmu's library wasn't found in " + places
+                + ": run `kmu install`, or set"
                 + " KMU_LIBRARY=$(kmu library)");
     }
 
@@ -90,7 +90,7 @@ public final class Library {
         } catch (IOException error) {
             String directory = System.getProperty("java.io.tmpdir");
             throw new IOException(
-                    "the temporary directory " + directory + " can't be written (java.io.tmpdir)",
+                    "the temporary directory " + directory + " isn't writable (java.io.tmpdir)",
                     error);
         }
         try {

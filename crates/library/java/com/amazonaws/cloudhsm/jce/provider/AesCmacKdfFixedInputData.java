@@ -12,7 +12,7 @@ public final class AesCmacKdfFixedInputData {
     /** The length of the counter in bits, and the data around it, which may be null. */
     public AesCmacKdfFixedInputData(int counterBits, byte[] prefix, byte[] suffix) {
         if (counterBits < 8 || counterBits > 32 || counterBits % 8 != 0) {
-            throw new IllegalArgumentException("the counter has 8, 16, 24 or 32 bits");
+            throw new IllegalArgumentException("the counter must be 8, 16, 24 or 32 bits");
         }
         this.counterBits = counterBits;
         this.prefix = prefix == null ? new byte[0] : prefix.clone();

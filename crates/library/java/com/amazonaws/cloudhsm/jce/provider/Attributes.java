@@ -65,12 +65,12 @@ final class Attributes {
         }
         Object curve = attributes.get(KeyAttribute.EC_PARAMS);
         if (curve == null) {
-            throw new AttributeException("EC_POINT needs EC_PARAMS beside it");
+            throw new AttributeException("EC_POINT requires EC_PARAMS");
         }
         Curve known = curve instanceof byte[] ? Curve.of((byte[]) curve)
                                               : Curve.of((ECParameterSpec) curve);
         if (known == null) {
-            throw new AttributeException("EC_PARAMS must be the DER of a curve's name");
+            throw new AttributeException("EC_PARAMS must be a DER-encoded curve OID");
         }
         return known.encode((ECPoint) value);
     }

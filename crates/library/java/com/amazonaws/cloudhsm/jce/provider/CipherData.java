@@ -84,13 +84,13 @@ final class CipherData {
 
     void authenticate(byte[] data, int start, int length) {
         if (kind.mode != Mode.GCM) {
-            throw new IllegalStateException("only AES-GCM authenticates additional data");
+            throw new IllegalStateException("only AES-GCM supports additional data");
         }
         if (isUnanswered) {
             begin();
         }
         if (waiting.length > 0) {
-            throw new IllegalStateException("additional data come before the first update");
+            throw new IllegalStateException("call updateAAD before the first update");
         }
         additional.write(data, start, length);
     }
@@ -177,7 +177,7 @@ final class CipherData {
             Arrays.fill(rest, all.length, rest.length, (byte) padding);
         } else if (kind.hasBlocks() && all.length % kind.block != 0) {
             throw new IllegalBlockSizeException(
-                    "the data must fill blocks of " + kind.block + " bytes");
+                    "the data length must be a multiple of " + kind.block + " bytes");
         }
         if (!kind.mode.takesParts() && rest.length > most()) {
             throw Log.refused(key.cluster, new IllegalBlockSizeException(tooLong()));
@@ -215,8 +215,8 @@ final class CipherData {
 
     private String tooLong() {
         return kind.mode == Mode.GCM
-                ? "AES-GCM takes " + MOST_AT_ONCE + " bytes at most: use AES/CTR or AES/CBC"
-                : "with this key and padding, RSA takes " + most() + " bytes at most";
+                ? "AES-GCM accepts at most " + MOST_AT_ONCE + " bytes: use AES/CTR or AES/CBC"
+                : "with this key and padding, RSA accepts at most " + most() + " bytes";
     }
 
     private byte[] withoutPadding(byte[] data) throws BadPaddingException {
@@ -226,7 +226,7 @@ final class CipherData {
             isValid = data[at] == padding;
         }
         if (!isValid) {
-            throw new BadPaddingException("the padding is wrong: is it the right key?");
+            throw new BadPaddingException("invalid padding: check that the key is correct");
         }
         return Arrays.copyOf(data, data.length - padding);
     }

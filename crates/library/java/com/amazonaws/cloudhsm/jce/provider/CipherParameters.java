@@ -82,7 +82,7 @@ final class CipherParameters {
             int bits = ((GCMParameterSpec) given).getTLen();
             if (bits < 96 || bits > 128 || bits % 8 > 0) {
                 throw new InvalidAlgorithmParameterException(
-                        "the tag has 96, 104, 112, 120 or 128 bits");
+                        "the tag must be 96, 104, 112, 120 or 128 bits");
             }
             vector = ((GCMParameterSpec) given).getIV();
             tagLength = bits / 8;
@@ -92,13 +92,13 @@ final class CipherParameters {
             setKeyWrapIv((IvParameterSpec) given);
             if (vector.length > 0 && !Arrays.equals(vector, DEFAULT_KEY_WRAP_IV)) {
                 throw new InvalidAlgorithmParameterException(
-                        "AESWrap accepts only its default IV: eight bytes 0xA6");
+                        "AESWrap accepts only its default IV, eight bytes of 0xA6");
             }
         } else if (given instanceof OAEPParameterSpec && kind.hash != null) {
             setOaep((OAEPParameterSpec) given);
         } else if (given != null) {
             throw new InvalidAlgorithmParameterException(
-                    "this cipher doesn't take a " + given.getClass().getSimpleName());
+                    "this cipher doesn't accept " + given.getClass().getSimpleName());
         }
     }
 
@@ -115,7 +115,7 @@ final class CipherParameters {
     private void setKeyWrapIv(IvParameterSpec given) throws InvalidAlgorithmParameterException {
         vector = given.getIV();
         if (vector.length > 0 && kind.wrapping == Wrapping.AES_ZERO_PADDING) {
-            throw new InvalidAlgorithmParameterException("AESWrap with ZeroPadding has no vector");
+            throw new InvalidAlgorithmParameterException("AESWrap with ZeroPadding takes no IV");
         }
     }
 
@@ -128,12 +128,12 @@ final class CipherParameters {
         PSource source = given.getPSource();
         if (function == null || ofMask == null || !(source instanceof PSource.PSpecified)) {
             throw new InvalidAlgorithmParameterException(
-                    "OAEP takes SHA-1, SHA-224, SHA-256, SHA-384 or SHA-512, and MGF1");
+                    "OAEP requires MGF1 and SHA-1, SHA-224, SHA-256, SHA-384 or SHA-512");
         }
         byte[] value = ((PSource.PSpecified) source).getValue();
         if (kind.wrapping == Wrapping.RSA_AES && (function != ofMask || value.length > 0)) {
             throw new InvalidAlgorithmParameterException(
-                    "RSAAESWrap takes one function for OAEP and its mask, and no label");
+                    "RSAAESWrap requires the same hash for OAEP and MGF1, and an empty label");
         }
         hash = function;
         mask = ofMask;

@@ -84,7 +84,7 @@ public class CloudHsmProvider extends AuthProvider {
             throw new ProviderInitializationException(refusal.getMessage());
         } catch (UnsatisfiedLinkError missing) {
             throw new ProviderInitializationException(
-                    "kmu's library was built without its feature `java`");
+                    "kmu's library was built without the `java` feature");
         }
         cluster = opened.readInt();
         lease = configuration.isEmpty() ? null : new Lease(cluster);
@@ -166,7 +166,7 @@ public class CloudHsmProvider extends AuthProvider {
         AuthenticationStrategy chosen =
                 ask(asked, strategy) ? strategy.getAuthenticationStrategy() : null;
         if (chosen == null) {
-            throw new LoginException("the CallbackHandler gives neither a password nor a strategy");
+            throw new LoginException("the CallbackHandler set neither a password nor a strategy");
         }
         logIn(chosen.getUsername(), chosen.getPassword(), false);
     }
@@ -179,7 +179,7 @@ public class CloudHsmProvider extends AuthProvider {
         } catch (UnsupportedCallbackException unknown) {
             return false;
         } catch (IOException error) {
-            LoginException failed = new LoginException("the CallbackHandler has failed: " + error);
+            LoginException failed = new LoginException("the CallbackHandler failed: " + error);
             failed.initCause(error);
             throw failed;
         }
@@ -194,7 +194,7 @@ public class CloudHsmProvider extends AuthProvider {
     public void logout() throws LoginException {
         if (isLoggedInByItself) {
             throw new LoginException(
-                    "logout is only for programs that called login: HSM_USER is set");
+                    "can't log out: the provider logged in implicitly because HSM_USER is set");
         }
         try {
             new Request(Operation.LOG_OUT, cluster).send();

@@ -108,7 +108,7 @@ enum Curve {
             }
         }
         throw new AttributeException(
-                "CloudHSM has the curves P-224, P-256, P-384, P-521 and secp256k1, and no others");
+                "CloudHSM supports only the curves P-224, P-256, P-384, P-521 and secp256k1");
     }
 
     /** The length of a coordinate in bytes. */

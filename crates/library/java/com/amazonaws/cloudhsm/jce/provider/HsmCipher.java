@@ -43,12 +43,12 @@ final class HsmCipher extends CipherSpi {
 
     @Override
     protected void engineSetMode(String name) throws NoSuchAlgorithmException {
-        throw new NoSuchAlgorithmException("CloudHSM has no mode " + name);
+        throw new NoSuchAlgorithmException("CloudHSM doesn't support the mode " + name);
     }
 
     @Override
     protected void engineSetPadding(String name) throws NoSuchPaddingException {
-        throw new NoSuchPaddingException("CloudHSM has no padding " + name);
+        throw new NoSuchPaddingException("CloudHSM doesn't support the padding " + name);
     }
 
     @Override
@@ -107,7 +107,7 @@ final class HsmCipher extends CipherSpi {
         }
         if (operation == Cipher.WRAP_MODE && kind.wrapping == Wrapping.AES_CBC) {
             throw Log.refused(
-                    cluster, new InvalidKeyException("AES/CBC only unwraps keys: use AESWrap"));
+                    cluster, new InvalidKeyException("AES/CBC can only unwrap keys: use AESWrap"));
         }
         if (spec instanceof UnwrapKeySpec && operation != Cipher.UNWRAP_MODE) {
             throw Log.refused(cluster,
@@ -146,11 +146,10 @@ final class HsmCipher extends CipherSpi {
         }
         boolean needsVector = kind.takesVector() || kind.mode == Mode.GCM;
         if (needsVector && parameters.vector.length == 0) {
-            throw new InvalidAlgorithmParameterException("decrypting needs the vector of getIV()");
+            throw new InvalidAlgorithmParameterException("decryption requires the IV from getIV()");
         }
         if (kind.takesVector() && parameters.vector.length != kind.block) {
-            throw new InvalidAlgorithmParameterException(
-                    "the vector must have " + kind.block + " bytes");
+            throw new InvalidAlgorithmParameterException("the IV must be " + kind.block + " bytes");
         }
     }
 
@@ -197,7 +196,7 @@ final class HsmCipher extends CipherSpi {
 
     private static void check(int length, int room) throws ShortBufferException {
         if (room < length) {
-            throw new ShortBufferException("the output needs " + length + " bytes");
+            throw new ShortBufferException("the output buffer must hold " + length + " bytes");
         }
     }
 
@@ -260,7 +259,8 @@ final class HsmCipher extends CipherSpi {
         Description wrapped = Keys.forCipher(cluster, given).description();
         if (wrapped.age != key.description().age) {
             throw Log.refused(cluster,
-                    new InvalidKeyException("one of the keys is in a cluster that was deleted"));
+                    new InvalidKeyException(
+                            "one of the keys belongs to a cluster that was deleted"));
         }
         try {
             Answer answer = how(Operation.WRAP).add(wrapped.handle).send();
@@ -277,7 +277,7 @@ final class HsmCipher extends CipherSpi {
     @Override
     protected Key engineUnwrap(byte[] wrapped, String name, int type) throws InvalidKeyException {
         if (type == Cipher.PUBLIC_KEY) {
-            throw Log.refused(cluster, new InvalidKeyException("public keys aren't wrapped"));
+            throw Log.refused(cluster, new InvalidKeyException("public keys can't be unwrapped"));
         }
         if (wrapped == null || name == null) {
             throw Log.refused(cluster,

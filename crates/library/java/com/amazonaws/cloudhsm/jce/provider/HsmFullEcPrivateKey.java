@@ -23,7 +23,7 @@ final class HsmFullEcPrivateKey extends HsmEcPrivateKey implements ECPrivateKey 
     public BigInteger getS() {
         if (!description().isExtracted) {
             if (JavaEc.LEAVES_HIDDEN_KEYS) {
-                throw new UnsupportedOperationException("the key's number stays in the HSM");
+                throw new UnsupportedOperationException("the private value can't leave the HSM");
             }
             return null;
         }

@@ -188,6 +188,6 @@ public abstract class HsmKey implements Key, Destroyable {
     }
 
     private void writeObject(ObjectOutputStream stream) throws NotSerializableException {
-        throw new NotSerializableException("keys stay in the HSM");
+        throw new NotSerializableException("HSM keys can't be serialized");
     }
 }

@@ -17,8 +17,8 @@ import javax.crypto.SecretKey;
 
 /** ECDH with the derivation function of ANSI X9.63. The new key stays in the HSM. */
 final class HsmKeyAgreement extends KeyAgreementSpi {
-    private static final String NEEDED = "the agreement needs a provider.spec."
-            + "EcdhWithX963KdfParamSpec(sharedInfo, attributes), with the SIZE of the new key";
+    private static final String NEEDED = "this key agreement requires a provider.spec."
+            + "EcdhWithX963KdfParamSpec(sharedInfo, attributes) that sets the new key's SIZE";
 
     private final int cluster;
     private final Hash hash;
@@ -51,7 +51,7 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
     protected Key engineDoPhase(Key other, boolean isLast) throws InvalidKeyException {
         byte[] given = pointOf(cluster, other, isLast);
         if (key == null) {
-            throw new IllegalStateException("init comes first");
+            throw new IllegalStateException("call init first");
         }
         point = given;
         return null;
@@ -62,7 +62,7 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
         if (!(other instanceof ECPublicKey) || !isLast) {
             throw Log.refused(cluster,
                     new InvalidKeyException(
-                            "the agreement has one phase, with the other's ECPublicKey"));
+                            "ECDH has a single phase, which takes the peer's ECPublicKey"));
         }
         ECPublicKey ec = (ECPublicKey) other;
         try {
@@ -75,7 +75,7 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
     @Override
     protected SecretKey engineGenerateSecret(String algorithm) throws InvalidKeyException {
         if (point == null) {
-            throw new IllegalStateException("doPhase comes first");
+            throw new IllegalStateException("call doPhase first");
         }
         Request request = key.request(Operation.DERIVE).add(Hash.number(hash)).add(0);
         request.add(point).add(wanted.getSharedInfo());
@@ -92,11 +92,13 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
 
     @Override
     protected byte[] engineGenerateSecret() {
-        throw new IllegalStateException("the secret stays in the HSM: generateSecret(\"AES\")");
+        throw new IllegalStateException(
+                "the secret can't leave the HSM: use generateSecret(\"AES\")");
     }
 
     @Override
     protected int engineGenerateSecret(byte[] buffer, int start) {
-        throw new IllegalStateException("the secret stays in the HSM: generateSecret(\"AES\")");
+        throw new IllegalStateException(
+                "the secret can't leave the HSM: use generateSecret(\"AES\")");
     }
 }

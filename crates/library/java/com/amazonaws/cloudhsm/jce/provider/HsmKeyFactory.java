@@ -91,7 +91,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
         } else if (given instanceof RSAPrivateKeySpec) {
             throw Log.refused(cluster,
                     new InvalidKeySpecException(
-                            "CloudHSM needs all numbers: RSAPrivateCrtKeySpec"));
+                            "CloudHSM requires the CRT values: use RSAPrivateCrtKeySpec"));
         } else if (given instanceof ECPublicKeySpec) {
             ECPublicKeySpec key = (ECPublicKeySpec) given;
             Attributes.with(map, KeyAttribute.EC_PARAMS, key.getParams());
@@ -102,7 +102,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
             put(map, KeyAttribute.VALUE, key.getS());
         } else {
             throw Log.refused(cluster,
-                    new InvalidKeySpecException("an imported key takes a KeyAttributesMap"));
+                    new InvalidKeySpecException("to import a key, pass a KeyAttributesMap"));
         }
         return map;
     }
@@ -127,8 +127,8 @@ final class HsmKeyFactory extends KeyFactorySpi {
         }
         if (made == null) {
             throw Log.refused(cluster,
-                    new InvalidKeySpecException("only public keys have a " + wanted.getSimpleName()
-                            + " outside the HSM"));
+                    new InvalidKeySpecException(
+                            "only public keys can be converted to " + wanted.getSimpleName()));
         }
         return wanted.cast(made);
     }

@@ -44,7 +44,8 @@ final class HsmKeyGenerator extends KeyGeneratorSpi {
             throws InvalidAlgorithmParameterException {
         if (!(given instanceof KeyAttributesMap)) {
             throw Log.refused(cluster,
-                    new InvalidAlgorithmParameterException("a new key takes a KeyAttributesMap"));
+                    new InvalidAlgorithmParameterException(
+                            "the parameters must be a KeyAttributesMap"));
         }
         // Client 5 refuses the size later.
         if (Dialect.of(cluster) != null) {

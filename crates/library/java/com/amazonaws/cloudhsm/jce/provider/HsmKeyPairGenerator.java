@@ -50,7 +50,7 @@ final class HsmKeyPairGenerator extends KeyPairGeneratorSpi {
                 Curve curve = Curve.named("P-" + size);
                 if (curve == null) {
                     throw new InvalidParameterException(
-                            "CloudHSM has no curve of " + size + " bits");
+                            "CloudHSM supports no curve of " + size + " bits");
                 }
                 set(KeyAttribute.EC_PARAMS, curve.der);
                 break;
@@ -64,7 +64,8 @@ final class HsmKeyPairGenerator extends KeyPairGeneratorSpi {
                 break;
             default:
                 if (size != 255 && size != 256) {
-                    throw new InvalidParameterException("CloudHSM has only Ed25519, with 255 bits");
+                    throw new InvalidParameterException(
+                            "CloudHSM supports only Ed25519 (255 bits)");
                 }
                 set(KeyAttribute.EC_PARAMS, PairKind.ED25519_NAME);
         }
@@ -96,7 +97,8 @@ final class HsmKeyPairGenerator extends KeyPairGeneratorSpi {
             Curve curve = Curve.named(name);
             if (curve == null) {
                 throw Log.refused(cluster,
-                        new InvalidAlgorithmParameterException("CloudHSM has no curve " + name));
+                        new InvalidAlgorithmParameterException(
+                                "CloudHSM doesn't support the curve " + name));
             }
             set(KeyAttribute.EC_PARAMS, curve.der);
         } else if (kind == PairKind.ED25519 && nameOf(given).equalsIgnoreCase(kind.name)) {
@@ -104,7 +106,7 @@ final class HsmKeyPairGenerator extends KeyPairGeneratorSpi {
         } else {
             throw Log.refused(cluster,
                     new InvalidAlgorithmParameterException(
-                            kind.name + " pairs take a KeyPairAttributesMap, not " + given));
+                            kind.name + " key pairs require a KeyPairAttributesMap, not " + given));
         }
         if (given instanceof PairAttributes) {
             KeyPairAttributesMap more = ((PairAttributes) given).getAttributes();

@@ -66,7 +66,7 @@ class HsmKeyStore extends KeyStoreSpi {
                 entry.getValue().keep();
             } catch (Refusal refusal) {
                 throw new IOException("the key " + entry.getKey()
-                                + " can't become permanent, until deleteEntry gives it up: "
+                                + " can't be made persistent (call deleteEntry to skip it): "
                                 + refusal.getMessage(),
                         refusal);
             }
@@ -101,12 +101,12 @@ class HsmKeyStore extends KeyStoreSpi {
         }
         if (engineIsCertificateEntry(alias)) {
             throw Log.refused(cluster,
-                    new KeyStoreException("the file has a certificate for " + alias
-                            + ": deleteEntry removes it"));
+                    new KeyStoreException("the file already has a certificate for " + alias
+                            + ": remove it with deleteEntry"));
         }
         if (!isPrivate && !(given instanceof SecretKey)) {
             throw Log.refused(
-                    cluster, new KeyStoreException("a key store takes private and secret keys"));
+                    cluster, new KeyStoreException("the key must be a private or secret key"));
         }
         try {
             // Refusals come before the change in the HSM.
@@ -160,7 +160,8 @@ class HsmKeyStore extends KeyStoreSpi {
     @Override
     public void engineSetKeyEntry(String alias, byte[] key, Certificate[] chain)
             throws KeyStoreException {
-        throw Log.refused(cluster, new KeyStoreException("the HSM takes keys, not their bytes"));
+        throw Log.refused(
+                cluster, new KeyStoreException("setKeyEntry requires a Key, not encoded bytes"));
     }
 
     @Override
@@ -170,13 +171,13 @@ class HsmKeyStore extends KeyStoreSpi {
             throw Log.refused(cluster, new KeyStoreException("the certificate is null"));
         }
         if (engineIsKeyEntry(alias)) {
-            throw Log.refused(
-                    cluster, new KeyStoreException("the HSM has a key with the label " + alias));
+            throw Log.refused(cluster,
+                    new KeyStoreException("the HSM already has a key with the label " + alias));
         }
         if (file.contains(alias)) {
             throw Log.refused(cluster,
-                    new KeyStoreException("the file has a certificate for " + alias
-                            + ": deleteEntry removes it"));
+                    new KeyStoreException("the file already has a certificate for " + alias
+                            + ": remove it with deleteEntry"));
         }
         file.setCertificate(alias, certificate);
     }
@@ -193,7 +194,7 @@ class HsmKeyStore extends KeyStoreSpi {
         if (engineIsKeyEntry(alias)) {
             Log.note(cluster,
                     "deleteEntry leaves the key " + alias
-                            + " in the HSM: its destroy() deletes it");
+                            + " in the HSM: call destroy() on the key to delete it");
         }
     }
 

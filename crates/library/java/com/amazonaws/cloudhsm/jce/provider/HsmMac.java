@@ -40,7 +40,7 @@ final class HsmMac extends MacSpi {
             throws InvalidKeyException, InvalidAlgorithmParameterException {
         if (parameters != null) {
             throw Log.refused(
-                    cluster, new InvalidAlgorithmParameterException("a Mac has no parameters"));
+                    cluster, new InvalidAlgorithmParameterException("a Mac takes no parameters"));
         }
         String[] algorithms = hash == null ? new String[] {"AES"}
                                            : new String[] {"GenericSecret", "AES", "DESede"};
@@ -66,7 +66,7 @@ final class HsmMac extends MacSpi {
             // This may be doFinal(data) again, or the first part again.
             throw Log.refused(cluster,
                     new IllegalStateException(
-                            "the last message got no answer: call doFinal() again, or reset()"));
+                            "the previous request failed: call doFinal() again, or reset()"));
         }
         if (unanswered != null) {
             engineReset();

@@ -41,7 +41,8 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
                 value = ((DESedeKeySpec) given).getKey();
             } else {
                 throw Log.refused(cluster,
-                        new InvalidKeySpecException("a secret key takes a KeyAttributesMap"));
+                        new InvalidKeySpecException(
+                                "to import a secret key, pass a KeyAttributesMap"));
             }
             ObjectClassType secret = ObjectClassType.SECRET_KEY;
             return (SecretKey) Import.encoded(cluster, secret, kind.type, value, attributes);
@@ -63,7 +64,7 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
             throws InvalidKeySpecException {
         byte[] encoded = key == null ? null : key.getEncoded();
         if (encoded == null) {
-            throw Log.refused(cluster, new InvalidKeySpecException("secret keys stay in the HSM"));
+            throw Log.refused(cluster, new InvalidKeySpecException("the key can't leave the HSM"));
         }
         try {
             if (kind == SecretKind.DESEDE && wanted.isAssignableFrom(DESedeKeySpec.class)) {
@@ -78,7 +79,8 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
             Arrays.fill(encoded, (byte) 0);
         }
         throw Log.refused(cluster,
-                new InvalidKeySpecException(kind.name + " keys have no " + wanted.getSimpleName()));
+                new InvalidKeySpecException(
+                        kind.name + " keys can't be converted to " + wanted.getSimpleName()));
     }
 
     @Override

@@ -36,7 +36,7 @@ final class HsmSharedSecret extends KeyAgreementSpi {
             throws InvalidKeyException, InvalidAlgorithmParameterException {
         if (parameters != null) {
             throw Log.refused(
-                    cluster, new InvalidAlgorithmParameterException("ECDH has no parameters"));
+                    cluster, new InvalidAlgorithmParameterException("ECDH takes no parameters"));
         }
         engineInit(given, random);
     }
@@ -45,7 +45,7 @@ final class HsmSharedSecret extends KeyAgreementSpi {
     protected Key engineDoPhase(Key other, boolean isLast) throws InvalidKeyException {
         byte[] given = HsmKeyAgreement.pointOf(cluster, other, isLast);
         if (key == null) {
-            throw new IllegalStateException("init comes first");
+            throw new IllegalStateException("call init first");
         }
         point = given;
         return null;
@@ -54,7 +54,7 @@ final class HsmSharedSecret extends KeyAgreementSpi {
     @Override
     protected byte[] engineGenerateSecret() {
         if (point == null) {
-            throw new IllegalStateException("doPhase comes first");
+            throw new IllegalStateException("call doPhase first");
         }
         try {
             byte[] secret = key.request(Operation.AGREE).add(point).send().readBytes();
@@ -69,7 +69,7 @@ final class HsmSharedSecret extends KeyAgreementSpi {
     protected int engineGenerateSecret(byte[] buffer, int start) throws ShortBufferException {
         int length = point == null ? 0 : point.length / 2;
         if (buffer.length - start < length) {
-            throw new ShortBufferException("the secret has " + length + " bytes");
+            throw new ShortBufferException("the buffer must hold " + length + " bytes");
         }
         byte[] secret = engineGenerateSecret();
         System.arraycopy(secret, 0, buffer, start, length);

@@ -116,7 +116,7 @@ final class HsmSignature extends SignatureSpi {
             forget();
             throw Log.refused(cluster,
                     new SignatureException(
-                            "without a hash function, this key signs " + most + " bytes at most"));
+                            "without a hash function, this key signs at most " + most + " bytes"));
         }
         try {
             byte[] signature = request(Operation.SIGN).send().readBytes();
@@ -148,15 +148,15 @@ final class HsmSignature extends SignatureSpi {
     protected void engineSetParameter(AlgorithmParameterSpec given)
             throws InvalidAlgorithmParameterException {
         if (hasBegun) {
-            throw Log.refused(cluster,
-                    new ProviderException(
-                            "set the parameters before the first part of the message"));
+            throw Log.refused(
+                    cluster, new ProviderException("set the parameters before calling update"));
         }
         if (scheme != Scheme.PSS) {
             // Java sets the curve of a certificate's key, which the key has anyhow.
             if (given != null && scheme != Scheme.ECDSA) {
                 throw Log.refused(cluster,
-                        new InvalidAlgorithmParameterException("this signature has no parameters"));
+                        new InvalidAlgorithmParameterException(
+                                "this signature algorithm takes no parameters"));
             }
             return;
         }
@@ -176,7 +176,7 @@ final class HsmSignature extends SignatureSpi {
         if (function == null || !isMaskSame || ownHash != null && ownHash != function) {
             throw Log.refused(cluster,
                     new InvalidAlgorithmParameterException(
-                            "the message and the mask need the same hash function"));
+                            "the message digest and MGF1 must use the same hash function"));
         }
         try {
             setHash(function);

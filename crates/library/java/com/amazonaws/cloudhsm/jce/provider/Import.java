@@ -16,7 +16,7 @@ import java.util.Arrays;
 public final class Import {
     /** The reason why no ML-DSA key comes in. */
     static final String NO_MLDSA =
-            "CloudHSM imports no ML-DSA keys: its KeyPairGenerator makes them";
+            "CloudHSM can't import ML-DSA keys: generate them with its KeyPairGenerator";
 
     private Import() {}
 

@@ -68,7 +68,8 @@ final class KeySearch {
         }
         if (!(wanted instanceof KeyAttributesMap)) {
             throw Log.refused(cluster,
-                    new InvalidKeySpecException("keys are found by attributes or a key-reference"));
+                    new InvalidKeySpecException(
+                            "to find a key, pass a KeyAttributesMap or a KeyReferenceSpec"));
         }
         Object label = ((KeyAttributesMap) wanted).get(KeyAttribute.LABEL);
         return only(findBy((KeyAttributesMap) wanted), String.valueOf(label));

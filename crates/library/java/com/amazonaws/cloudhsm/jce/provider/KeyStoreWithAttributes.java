@@ -33,7 +33,7 @@ public final class KeyStoreWithAttributes extends KeyStore {
             }
         }
         throw new KeyStoreException(
-                type + " not found: Security.addProvider adds CloudHsmProvider");
+                type + " not found: register CloudHsmProvider with Security.addProvider");
     }
 
     /**

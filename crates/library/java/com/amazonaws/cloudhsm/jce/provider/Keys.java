@@ -45,7 +45,7 @@ final class Keys {
                     .add(bits)
                     .send();
         } catch (Refusal refusal) {
-            throw exception.apply("the key can't have " + bits + " bits: " + refusal.getMessage());
+            throw exception.apply("invalid key size of " + bits + " bits: " + refusal.getMessage());
         }
     }
 
@@ -84,8 +84,8 @@ final class Keys {
         if (Dialect.of(cluster) == null) {
             String what = given == null ? "it is null"
                     : given instanceof HsmKey
-                    ? "it is in the cluster of another provider"
-                    : "it is a " + given.getClass().getName() + ": a KeyFactory can import it";
+                    ? "it belongs to another provider's cluster"
+                    : "it is a " + given.getClass().getName() + ", so import it with a KeyFactory";
             throw Log.refused(cluster,
                     new InvalidKeyException(prefix + "the key isn't in this HSM; " + what));
         }

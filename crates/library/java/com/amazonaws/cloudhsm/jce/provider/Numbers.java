@@ -11,7 +11,7 @@ final class Numbers {
     /** A positive number without a leading zero. */
     static byte[] bytes(BigInteger number) {
         if (number == null || number.signum() < 0) {
-            throw new AttributeException("a number of the key is missing or negative");
+            throw new AttributeException("a key component is missing or negative");
         }
         byte[] bytes = number.toByteArray();
         return bytes.length > 1 && bytes[0] == 0 ? Arrays.copyOfRange(bytes, 1, bytes.length)

@@ -38,8 +38,8 @@ enum PairKind {
                 return kind;
             }
         }
-        throw Log.refused(
-                cluster, new InvalidKeyException("CloudHSM has no key pairs for " + algorithm));
+        throw Log.refused(cluster,
+                new InvalidKeyException("CloudHSM doesn't support key pairs for " + algorithm));
     }
 
     /** The names of its services. */

@@ -11,7 +11,7 @@ import java.security.cert.CertificateException;
 
 /** Client 3's key store {@code Cavium}: all keys of the HSM, and no file. */
 final class ReadOnlyKeyStore extends HsmKeyStore {
-    private static final String REASON = "this key store is read-only: CloudHSM is the other one";
+    private static final String REASON = "this key store is read-only: use the type CloudHSM";
 
     ReadOnlyKeyStore(int cluster) {
         super(cluster);
