@@ -1,4 +1,4 @@
-//! How the library is linked on Linux.
+//! Sets the linker flags for the shared library on Linux.
 
 fn main() {
     if std::env::var("CARGO_CFG_TARGET_OS").is_ok_and(|system| system == "linux") {

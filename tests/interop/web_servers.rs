@@ -127,9 +127,7 @@ fn openssl_signs_with_references() {
         for (how, works) in [(ENGINE, engine), (PROVIDER, provider)] {
             match works {
                 true => drop(machine.shell(&certify(curve, how))),
-                false => {
-                    machine.fails(&certify(curve, how), "signs only on the curves")
-                }
+                false => machine.fails(&certify(curve, how), "signs only on the curves"),
             }
         }
     }

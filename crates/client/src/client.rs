@@ -1,4 +1,4 @@
-//! A program's use of one cluster: its login, and connections for any number of threads.
+//! A process's client for one cluster: one login, and a connection pool that all threads share.
 
 use std::ops::{Deref, DerefMut};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};

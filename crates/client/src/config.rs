@@ -1,5 +1,5 @@
-//! The clusters that a program uses: those of the vendor's configuration file, which `kmu install`
-//! writes, or else the user's own one.
+//! Finds the clusters that a program uses: those in the vendor's configuration file, which `kmu
+//! install` writes, or the user's default cluster if there is no such file.
 
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};

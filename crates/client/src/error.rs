@@ -1,4 +1,4 @@
-//! The reasons why a client gets no answer. Each face words them for its programs.
+//! Client errors. Each front end converts them to its own return codes or exceptions.
 
 use std::fmt;
 

@@ -1,5 +1,5 @@
-//! Makes control characters visible. Text of other users, such as a key's label, could otherwise
-//! change a terminal's title, its clipboard or the order of words.
+//! Escapes control characters in untrusted text. A key label, for example, could otherwise change
+//! the terminal's title or clipboard, or reverse the direction of the text.
 
 /// The text with such characters written as Rust writes them, such as `\u{1b}`.
 #[must_use]

@@ -1,4 +1,4 @@
-//! Keys as programs give them: by the names of curves, and by their numbers.
+//! Builds keys from the raw components that programs supply: curve OIDs, points and big integers.
 
 use kmu_hsm::KeyMaterial;
 use kmu_hsm::crypto::asymmetric::{PrivateKey, PublicKey};

@@ -1,11 +1,11 @@
-//! For kmu's own use: a client of the cluster. The libraries that programs load, and `cloudhsm-cli`,
-//! are faces of it. A face says how it is called ([`Frontend`]), and words the errors.
+//! Client logic shared by kmu's front ends: the libraries that programs load, and `cloudhsm-cli`.
+//! This crate is internal to kmu, and its interface isn't stable.
 //!
-//! - `config` finds the clusters that the vendor's configuration file names;
-//! - `open_clusters` opens them, but not if another copy of the library has;
-//! - `client` has a login, and connections for any number of threads;
-//! - `rules` is what client 5 refuses by itself, and `keys` reads keys that programs describe;
-//! - `process` makes forks safe.
+//! - `config` finds the clusters in the vendor's configuration file, and `open_clusters` opens
+//!   them.
+//! - `client` holds a login and a pool of connections.
+//! - `rules` has the checks that the real client makes itself, and `keys` decodes imported keys.
+//! - `process` handles forks and panics, and `log` writes a library's log.
 #![deny(unsafe_code)]
 
 mod client;

@@ -1,8 +1,8 @@
-//! The log of a face: a line for each call, with its result and the reason of a refusal. There is no
-//! password, no key and no data in it.
+//! A library's log: one line per call, with the result and the cause of any error. It never
+//! contains passwords, keys or data.
 //!
-//! An environment variable names a file for all lines. Without it, the client's configuration file
-//! determines their place and their level, and they look like the real ones.
+//! If the library's log variable is set, every line goes to that file. Otherwise, the client's
+//! configuration file sets the destination and level, and lines use the real client's format.
 
 use std::fmt::Display;
 use std::fs::{self, File, Permissions};

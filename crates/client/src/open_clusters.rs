@@ -1,6 +1,5 @@
-//! Opens clusters in other people's processes. Two copies of the library must not open the same one:
-//! each has an SQLite of its own, and the system drops all locks of a process on a file when one of
-//! them closes it.
+//! Opens clusters inside a host process. Two copies of the library must not open the same cluster:
+//! each has its own SQLite, and closing a file releases all of the process's locks on that file.
 
 use std::collections::HashMap;
 use std::path::PathBuf;

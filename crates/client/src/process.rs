@@ -1,4 +1,4 @@
-//! Calls of programs, and forks between them.
+//! Fork and panic safety for calls from the host program.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::ptr::null_mut;

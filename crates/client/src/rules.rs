@@ -1,5 +1,5 @@
-//! The rules of the client itself, beside those of the HSMs. Each face must pass them, and only words
-//! the refusals.
+//! Checks that the client makes in addition to those of the HSMs. Every front end calls them.
+//! `cloudhsm-cli` prints most of these messages in its JSON output, so their wording is stable.
 
 use kmu_cluster_setup::Library;
 use kmu_hsm::crypto::asymmetric::{Algorithm, PublicKey};

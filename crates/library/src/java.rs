@@ -1,5 +1,6 @@
-//! CloudHSM's Java provider, whose classes are in the folder `java`. A request comes as bytes, and its
-//! answer goes back as bytes. Between two requests, only the clusters and their logins stay here.
+//! The native half of the Java providers, whose classes are in `crates/library/java`. Requests and
+//! responses are byte arrays. The only state kept between requests is open clusters and their
+//! logins.
 
 mod ciphers;
 mod clusters;

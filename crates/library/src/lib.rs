@@ -1,5 +1,5 @@
-//! `libkmu_pkcs11.so`, which programs load instead of CloudHSM's libraries. It has a room for each
-//! interface: PKCS#11, OpenSSL's engine and provider, and the native half of the Java provider.
+//! `libkmu_pkcs11.so`, which programs load in place of CloudHSM's libraries. It has one module per
+//! interface: PKCS#11, OpenSSL's engine and provider, and the native half of the Java providers.
 #![deny(unsafe_code)]
 
 use std::alloc::System;

@@ -1,6 +1,6 @@
-//! CloudHSM's OpenSSL engine and provider. Web servers give them a reference PEM: a key file with the
-//! real public key, and the handle of the private one. OpenSSL asks here for what needs a private RSA
-//! or EC key. Keys whose secret number is no reference are left to OpenSSL.
+//! CloudHSM's OpenSSL engine and provider. A program loads a reference PEM, which is a key file
+//! that contains the real public key and the handle of the private key. Private-key operations on
+//! such RSA and EC keys run in the cluster. OpenSSL handles all other keys itself.
 
 #[allow(unsafe_code)]
 mod builtin;

@@ -1,14 +1,14 @@
 //! CloudHSM's PKCS#11 library.
 //!
-//! - `ffi` turns the pointers of C into slices, and back. It gives each function a `Call`: its name,
-//!   its token and its session.
-//! - `Slots` has a `Slot` for each cluster, with its token, its sessions and their login.
-//! - `search`, `digest`, `signing`, `encryption`, `wrapping`, `deriving`, `new_keys`, `attributes` and
-//!   `stored_objects` are the functions.
-//! - `mechanisms` has a row for each mechanism; `rules` says how the real libraries differ, and
-//!   `attribute_tables` which attributes they accept and show. `defaults` has what a template leaves out.
-//! - `edwards`, `extra_attributes`, `implied_attributes` and `context_login` are only for a plain token,
-//!   and `azure` is only for Azure's library.
+//! - `ffi` converts between C pointers and Rust values. It passes each function a `Call`, which
+//!   holds the function's name, token and session.
+//! - `slots` holds one `Slot` per cluster, with its token, sessions and login.
+//! - `search`, `digest`, `signing`, `encryption`, `wrapping`, `deriving`, `new_keys`, `attributes`
+//!   and `stored_objects` implement the functions.
+//! - `mechanisms`, `attribute_tables` and `defaults` are tables; `rules` selects from them for each
+//!   vendor's library.
+//! - `edwards`, `extra_attributes`, `implied_attributes` and `context_login` apply only to a plain
+//!   token, and `azure` applies only to Azure's library.
 
 mod attribute_tables;
 mod attributes;

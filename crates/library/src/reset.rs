@@ -1,4 +1,4 @@
-//! The entry point with which the pytest fixture isolates tests that share a process.
+//! The entry point that the pytest fixture calls to isolate tests that share a process.
 
 use std::ffi::c_int;
 

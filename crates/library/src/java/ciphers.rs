@@ -1,4 +1,4 @@
-//! Encryption, wrapped keys and derived keys.
+//! Handlers for encryption, decryption, key wrapping and key derivation.
 
 use kmu_client::{MAX_SINGLE_PART, fips_mode_hint};
 use kmu_hsm::attribute::{Attribute, Booleans};

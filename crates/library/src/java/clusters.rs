@@ -1,4 +1,4 @@
-//! The clusters that Java programs use, and their logins.
+//! The clusters that Java providers have open, and handlers for logins, random bytes and logging.
 
 use std::collections::BTreeMap;
 use std::ops::Deref;

@@ -1,4 +1,4 @@
-//! Refusals. Their kind determines the exception that the Java program gets.
+//! Errors returned to Java. An error's kind determines which exception the program gets.
 
 use kmu_client::ConfigurationError;
 use kmu_hsm::return_code::ReturnCode;

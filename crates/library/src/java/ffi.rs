@@ -1,5 +1,5 @@
-//! The border to Java: the one function that its classes call. Java's arrays are read and written
-//! only here, through its native interface (JNI).
+//! The JNI entry point that the Java classes call. This is the only module that accesses Java
+//! arrays.
 
 use std::ptr::null_mut;
 

@@ -1,4 +1,4 @@
-//! Finding, making, importing and deleting keys.
+//! Handlers that find, generate, import, export, modify and delete keys.
 
 use kmu_client::{Client, curve_of, curve_oid};
 use kmu_hsm::attribute::Attribute;

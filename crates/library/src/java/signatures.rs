@@ -1,4 +1,4 @@
-//! Signatures and authentication codes.
+//! Handlers for signatures and MACs.
 
 use kmu_client::{MAX_SINGLE_PART, curve_of};
 use kmu_hsm::crypto::mac::MacScheme;

@@ -1,4 +1,4 @@
-//! Attributes as Java programs give them, and the defaults of those that they leave out.
+//! Key attributes sent by Java, and the defaults for attributes that a program omits.
 
 use kmu_client::{Client, curve_of, curve_oid, strip_leading_zeros};
 use kmu_hsm::attribute::{Attribute, AttributeNumber, Booleans};

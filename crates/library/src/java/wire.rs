@@ -1,4 +1,4 @@
-//! The form of requests and answers. Numbers are big endian, and bytes have their length before them.
+//! The wire format of requests and responses: big-endian integers and length-prefixed byte strings.
 
 use kmu_hsm::names::Handle;
 

@@ -1,6 +1,6 @@
-//! Digests and key operations for programs that request them from the engine, as `openssl dgst
-//! -engine_impl` does. The engine returns OpenSSL's builtin, which call `methods` for private keys. It
-//! lists none of them, so they never become OpenSSL's defaults.
+//! Digests and key methods for programs that request them from the engine, as `openssl dgst
+//! -engine_impl` does. The engine returns OpenSSL's built-in implementations, which call `methods`
+//! for private keys. It doesn't advertise them, so they never become OpenSSL's defaults.
 
 use std::ffi::{CStr, c_int, c_void};
 use std::ptr::null;

@@ -1,4 +1,4 @@
-//! The engine: what OpenSSL calls to load it. Versions from 1.1.1 to 3 have engines.
+//! The entry points that OpenSSL 1.1.1 and 3 call to load the engine.
 
 use std::ffi::{CStr, c_char, c_int, c_ulong, c_void};
 

@@ -1,5 +1,5 @@
-//! The functions of OpenSSL's libcrypto. They are found when the library is loaded, in the file that
-//! loads it, so one library serves all versions from 1.1.1 on, also those inside of programs.
+//! Bindings to libcrypto. Symbols are resolved at run time in the file that loads the library, so
+//! one build works with OpenSSL 1.1.1 and later, even when OpenSSL is linked into the program.
 
 use std::ffi::{CStr, CString, c_char, c_int, c_ulong, c_void};
 use std::ptr::null;

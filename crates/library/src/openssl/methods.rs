@@ -1,4 +1,4 @@
-//! The functions of OpenSSL's keys. Those for private keys are replaced, all others stay its own.
+//! The RSA and EC key methods. Only the private-key operations are replaced.
 
 use std::ffi::c_int;
 use std::ptr::{null, null_mut};

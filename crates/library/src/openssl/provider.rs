@@ -1,6 +1,6 @@
-//! The provider. It has no algorithms of its own: OpenSSL's default provider reads reference PEMs as
-//! well, and which provider it asks first depends on its version. So this one replaces the functions
-//! that the default provider calls for private keys.
+//! The OpenSSL 3 provider. It registers no algorithms, because the default provider can also read
+//! reference PEMs, and which provider OpenSSL tries first depends on its version. Instead, it
+//! replaces the private-key methods that the default provider calls.
 
 use std::ffi::{CStr, c_int, c_void};
 use std::ptr::null;

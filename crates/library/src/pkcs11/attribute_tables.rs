@@ -1,10 +1,10 @@
-//! The attributes that libraries accept and show: tables with a row for each attribute and a sign
-//! for each kind of key.
+//! The attributes that each library accepts and returns. Each table has a row per attribute and a
+//! symbol per kind of key.
 //!
-//! In templates, `+` is accepted, `!` must be there, `1` may only be true and `0` false or empty,
-//! `r` is read-only, `i` is ignored, `a` is a bad argument, and `-` is accepted only with the value
-//! that such a key has anyhow. Where attributes are read, `v` is visible, `s` secret, `x` visible
-//! unless the key is sensitive, and `-` unknown.
+//! In templates, `+` means accepted, `!` required, `1` must be true, `0` must be false or empty,
+//! `r` read-only, `i` ignored, `a` rejected as a bad argument, and `-` accepted only with the value
+//! that the key would have anyway. For reads, `v` means readable, `s` always sensitive, `x`
+//! readable unless the key is sensitive, and `-` not present.
 
 use cryptoki_sys::*;
 

@@ -1,4 +1,4 @@
-//! The functions that read and change the attributes of objects.
+//! `C_GetAttributeValue` and `C_SetAttributeValue`.
 
 use cryptoki_sys::*;
 use kmu_client::lock;

@@ -1,4 +1,4 @@
-//! The rules that only Azure's library has, from Microsoft's guides for PKCS#11 and certificate storage.
+//! Rules specific to Azure's library, from Microsoft's guides to PKCS#11 and certificate storage.
 
 use std::path::Path;
 

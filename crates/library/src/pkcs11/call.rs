@@ -1,4 +1,4 @@
-//! A call of a function in a session, and the operations that run in sessions.
+//! The context of one call in a session, and helpers that start and end a session's operations.
 
 use cryptoki_sys::*;
 use kmu_client::{lock, request, update};

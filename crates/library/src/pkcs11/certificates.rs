@@ -1,4 +1,4 @@
-//! The attributes of certificates and data objects, and those objects that end with their session.
+//! The attributes of certificates and data objects, and storage for those that are session objects.
 
 use cryptoki_sys::*;
 use kmu_hsm::StoredCertificate;

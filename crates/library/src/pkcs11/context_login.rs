@@ -1,5 +1,5 @@
-//! Keys with `CKA_ALWAYS_AUTHENTICATE`: the user gives the PIN again for each signature and each
-//! decryption.
+//! Context-specific login: a key with `CKA_ALWAYS_AUTHENTICATE` requires the PIN again for every
+//! signature and decryption.
 
 use cryptoki_sys::*;
 use kmu_hsm::attribute::Attribute;

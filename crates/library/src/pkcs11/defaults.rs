@@ -1,8 +1,9 @@
-//! The boolean attributes that a new object gets if its template leaves them out: tables with a row
-//! for each attribute and a sign for each class.
+//! Default values for the boolean attributes that a template omits. Each table has a row per
+//! attribute and a symbol per object class.
 //!
-//! `1` is true and `0` false. `+` is true if such a key can have the attribute, `g` if the key is
-//! generated, and `u` if it is unwrapped. With `-`, the table says nothing, and a key gets false.
+//! `1` means true and `0` false. `+` means true if the key can have the attribute, `g` true if the
+//! key is generated, and `u` true if it is unwrapped. `-` means no default, which for a key is
+//! false.
 
 use cryptoki_sys::*;
 

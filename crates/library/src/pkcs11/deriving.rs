@@ -1,4 +1,4 @@
-//! The function that derives keys.
+//! `C_DeriveKey`, with ECDH or the SP 800-108 counter KDF.
 
 use cryptoki_sys::*;
 use kmu_client::{curve_of, raw_point};

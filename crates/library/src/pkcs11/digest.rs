@@ -1,4 +1,4 @@
-//! Digests of data in one part or several.
+//! Single-part and multi-part digests.
 
 use cryptoki_sys::*;
 use kmu_hsm::crypto::signature::Hasher;

@@ -1,8 +1,8 @@
-//! Ed25519 keys by the names of PKCS#11 3.0: the type `CKK_EC_EDWARDS`, and a bare point.
+//! Ed25519 keys in the form that PKCS#11 3.0 defines: type `CKK_EC_EDWARDS` with a raw point.
 //!
-//! CloudHSM has the same keys as `CKK_EC`, with a SubjectPublicKeyInfo as the point. Programs rely on
-//! the form in which they made a key. So a key has the standard's form only if it has stored its
-//! `CKA_EC_PARAMS`, and only on a plain token.
+//! CloudHSM exposes the same keys as `CKK_EC`, with a SubjectPublicKeyInfo as the point. Programs
+//! expect a key to keep the form it was created in, so a key has the standard form only on a plain
+//! token, and only if its `CKA_EC_PARAMS` was stored.
 
 use cryptoki_sys::*;
 use kmu_client::{Client, curve_oid};

@@ -1,4 +1,4 @@
-//! The functions that encrypt and decrypt data.
+//! Single-part and multi-part encryption and decryption.
 
 use cryptoki_sys::*;
 use kmu_hsm::attribute::Attribute;

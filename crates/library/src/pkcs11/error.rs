@@ -1,4 +1,4 @@
-//! Refused calls: the code for the program, and the reason for the log.
+//! PKCS#11 errors: a return code for the caller and a reason for the log.
 
 use std::borrow::Cow;
 

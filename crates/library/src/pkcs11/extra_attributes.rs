@@ -1,5 +1,5 @@
-//! The attributes of keys that only a plain token knows. The cluster keeps them in a key's record,
-//! and its tools ignore them.
+//! Key attributes that only a plain token supports. They are stored in the key's record, and the
+//! command-line tools ignore them.
 
 use cryptoki_sys::*;
 use kmu_hsm::KeyTemplate;

@@ -1,7 +1,7 @@
-//! The border to C: the functions that programs call. Pointers are dereferenced only here.
+//! The C interface of the PKCS#11 library. Callers' pointers are dereferenced only in this module.
 //!
-//! This is sound because of the standard's demands on the caller: a pointer that isn't NULL leads
-//! to as many elements as the number beside it says, and they don't change during the call.
+//! Soundness relies on what PKCS#11 requires of callers: a non-NULL pointer refers to as many
+//! elements as its length argument says, and those elements don't change during the call.
 
 mod arguments;
 mod attributes;

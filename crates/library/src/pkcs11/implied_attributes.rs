@@ -1,5 +1,5 @@
-//! The attributes that a key's value implies: `CKA_VALUE_LEN` and `CKA_PUBLIC_KEY_INFO`. A plain token
-//! accepts them in templates, but only if they match the key.
+//! Attributes that follow from a key's value: `CKA_VALUE_LEN` and `CKA_PUBLIC_KEY_INFO`. A plain
+//! token accepts them in a template only if they match the key.
 
 use cryptoki_sys::*;
 use kmu_hsm::KeyMaterial;

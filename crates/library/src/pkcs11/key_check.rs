@@ -1,4 +1,4 @@
-//! Checks whether a program can use a key for an operation.
+//! Checks that the caller is logged in and may use a key for an operation.
 
 use cryptoki_sys::*;
 use kmu_hsm::Admitted;

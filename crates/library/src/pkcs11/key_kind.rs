@@ -1,4 +1,4 @@
-//! The kinds of keys.
+//! The combinations of key class and key type that the library supports.
 
 use cryptoki_sys::*;
 use kmu_hsm::key::{Class, Key, KeyType};

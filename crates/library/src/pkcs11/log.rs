@@ -1,4 +1,4 @@
-//! Lines of this library in its log.
+//! Logs the result of each PKCS#11 call.
 
 use cryptoki_sys::*;
 use kmu_client::{Frontend, Logger};

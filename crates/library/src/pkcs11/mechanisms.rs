@@ -1,4 +1,5 @@
-//! The mechanisms: a row for each, with the keys that it needs and what it does with them.
+//! The mechanism table: one row per mechanism, with the keys that it takes and the operations that
+//! it supports.
 
 use cryptoki_sys::*;
 use kmu_client::MAX_SINGLE_PART;

@@ -1,4 +1,4 @@
-//! The functions that make, copy and delete keys.
+//! The functions that generate, import, copy and destroy keys.
 
 use cryptoki_sys::*;
 use kmu_client::{curve_oid, lock};

@@ -1,4 +1,4 @@
-//! Keys as objects: their numbers in this process, and their attributes.
+//! Maps PKCS#11 object handles to HSM handles, and reads a key's attributes.
 
 use std::collections::{HashMap, HashSet};
 

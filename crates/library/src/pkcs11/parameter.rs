@@ -1,4 +1,4 @@
-//! Mechanisms with their parameters, as programs give them.
+//! A requested mechanism and its parameter, as safe Rust values.
 
 use cryptoki_sys::*;
 use kmu_hsm::crypto::signature::Hash;

@@ -1,4 +1,4 @@
-//! How the libraries differ: one set of rules for each.
+//! The differences between the vendors' libraries, as one set of rules per library.
 
 use cryptoki_sys::*;
 use kmu_cluster_setup::Library;

@@ -1,5 +1,5 @@
-//! Searches. The cluster finds keys by the attributes that it keeps in columns; the others are
-//! compared key by key.
+//! Object search. The cluster filters on the attributes that it stores in columns, and the
+//! remaining attributes are compared one key at a time.
 
 use cryptoki_sys::*;
 use kmu_client::lock;

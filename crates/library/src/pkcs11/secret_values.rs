@@ -1,4 +1,4 @@
-//! The value of a secret key and the numbers of a private one, if the key isn't sensitive.
+//! Reads the value of a secret key, or the components of a private key, if the key isn't sensitive.
 
 use cryptoki_sys::*;
 use kmu_hsm::Admitted;

@@ -1,4 +1,4 @@
-//! What a session of the program has.
+//! The state of one session: its session keys and active operations.
 
 use cryptoki_sys::*;
 use kmu_hsm::names::Handle;

@@ -1,4 +1,4 @@
-//! Signatures and authentication codes of data in one part or several.
+//! Single-part and multi-part signatures and MACs.
 
 use std::ops::RangeInclusive;
 

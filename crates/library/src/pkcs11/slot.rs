@@ -1,4 +1,4 @@
-//! A cluster as the program uses it, with its sessions and their login.
+//! A slot: one cluster's token, its sessions and the login that they share.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicU64, Ordering};

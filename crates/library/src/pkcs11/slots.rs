@@ -1,4 +1,4 @@
-//! The library between `C_Initialize` and `C_Finalize`: a slot for each cluster.
+//! The slot list, with one slot per configured cluster.
 
 use cryptoki_sys::*;
 use kmu_client::ClusterConfig;

@@ -1,5 +1,5 @@
-//! Certificates as objects, which are visible without a login. A plain token also has data objects,
-//! and certificates that end with their session.
+//! Creates, finds, modifies and destroys certificates, which are readable without a login. A plain
+//! token also supports data objects and session certificates.
 
 use cryptoki_sys::*;
 use kmu_client::lock;

@@ -1,4 +1,4 @@
-//! The templates of new keys, and of changes to old ones.
+//! Validates and applies the templates that create, copy and modify keys.
 
 use cryptoki_sys::*;
 use kmu_cluster_setup::client_file::Level;

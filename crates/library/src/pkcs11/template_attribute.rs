@@ -1,4 +1,4 @@
-//! One attribute of a template, and its value as a boolean, a number or a text.
+//! One entry of a template, with accessors that parse its value as a boolean, number or string.
 
 use cryptoki_sys::*;
 

@@ -1,4 +1,4 @@
-//! The token: a cluster with the rules of the library that kmu's imitates.
+//! A token: a cluster, combined with the rules of the library that kmu emulates.
 
 use std::sync::{Mutex, MutexGuard};
 

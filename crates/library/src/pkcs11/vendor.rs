@@ -1,5 +1,5 @@
-//! Numbers that only CloudHSM's own header has. Those of later versions are 0x80000000 plus the
-//! number that the standard has assigned since.
+//! Vendor-defined constants from CloudHSM's header. Where a later version of PKCS#11 defines the
+//! same constant, CloudHSM's value is the standard value plus 0x80000000.
 
 use cryptoki_sys::{CK_ATTRIBUTE_TYPE, CK_EC_KDF_TYPE, CK_KEY_TYPE, CK_MECHANISM_TYPE, CK_ULONG};
 

@@ -1,4 +1,4 @@
-//! The functions that wrap and unwrap keys.
+//! `C_WrapKey` and `C_UnwrapKey`.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 

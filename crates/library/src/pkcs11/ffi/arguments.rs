@@ -1,5 +1,4 @@
-//! The arguments of the functions. C gives a number, a pointer, or a pointer and a length; the
-//! functions get values and slices.
+//! Converts C arguments (integers, pointers and pointer-length pairs) to Rust values and slices.
 
 use std::ffi::c_void;
 use std::marker::PhantomData;

@@ -1,4 +1,4 @@
-//! Writes the values of attributes into the program's buffers.
+//! Copies attribute values into the caller's buffers.
 
 use cryptoki_sys::*;
 

@@ -1,4 +1,4 @@
-//! Runs the functions for the program.
+//! Wrappers that look up a call's slot or session, catch panics and log the result.
 
 use cryptoki_sys::*;
 use kmu_client::lock;

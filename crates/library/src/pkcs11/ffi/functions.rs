@@ -1,4 +1,4 @@
-//! The functions.
+//! The exported `C_*` functions and the function list.
 
 use std::ffi::c_void;
 

@@ -1,4 +1,4 @@
-//! The library between `C_Initialize` and `C_Finalize`.
+//! The library's global state, which `C_Initialize` creates and `C_Finalize` destroys.
 
 use std::ffi::{CStr, OsStr, c_void};
 use std::os::unix::ffi::OsStrExt;

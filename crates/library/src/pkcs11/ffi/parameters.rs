@@ -1,4 +1,4 @@
-//! The parameters of mechanisms that have pointers in them.
+//! Reads `CK_MECHANISM`, including parameter structures that contain pointers.
 
 use std::ffi::c_void;
 use std::ops::Deref;
