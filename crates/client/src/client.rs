@@ -20,7 +20,7 @@ use crate::process::lock;
 /// The number of handles that a connection takes together. Programs make many session keys.
 const RESERVED_HANDLES: u64 = 32;
 
-/// The most connections of a program with a database that others need, too.
+/// The maximum number of connections to a shared database.
 const MAX_SHARED: usize = 16;
 
 /// The most connections of a program with a state on this machine.
@@ -36,7 +36,7 @@ const NEEDED_STACK: usize = 512 << 10;
 /// The stack for requests of threads that have less.
 const EXTRA_STACK: usize = 1 << 20;
 
-/// A cluster as one face of a program uses it.
+/// One front end's client for a cluster.
 pub struct Client {
     /// The ID of the cluster, if the configuration has one.
     pub cluster_id: Option<String>,
@@ -50,15 +50,15 @@ pub struct Client {
     pub fips_mode: bool,
     /// The certificate that the client presents to the HSMs.
     pub certificate: Option<ClientCertificate>,
-    /// The most calls at the same time, those that wait included. Others are refused.
+    /// The maximum number of concurrent calls, including waiting ones. Further calls are rejected.
     pub max_calls: usize,
-    /// The library that the face imitates.
+    /// The library that the front end emulates.
     pub(crate) emulated: Library,
     /// Whether RSA keys can have less than 2048 bits outside FIPS mode.
     pub has_short_rsa: bool,
     /// The tool that edits the client's configuration.
     pub(crate) configure: String,
-    /// The time for which client 5 goes on asking a busy HSM.
+    /// How long Client SDK 5 keeps retrying a busy HSM.
     retry_limit: Milliseconds,
     /// The session that logs in. All others have its login.
     primary: Mutex<Session>,
@@ -82,7 +82,8 @@ struct Connections {
 }
 
 impl Client {
-    /// Opens a cluster, as client 5. `configure` is the tool that edits the client's configuration.
+    /// Opens a cluster as Client SDK 5. `configure` is the tool that edits the client's
+    /// configuration.
     pub fn open(config: &ClusterConfig, configure: &str) -> Result<Self, Error> {
         Self::with_cluster(config, &open_clusters::open(config.options.clone())?, configure)
     }
@@ -127,7 +128,7 @@ impl Client {
         Ok(client)
     }
 
-    /// Sets the library that the face imitates.
+    /// Sets the library that the front end emulates.
     pub fn emulate(&mut self, library: Library) {
         self.emulated = library;
         self.has_short_rsa = matches!(library, Library::Standard | Library::Azure);
@@ -170,7 +171,7 @@ impl Client {
         Ok(session)
     }
 
-    /// The session that logs in, for a face with one thread.
+    /// The primary session, for a single-threaded front end.
     pub fn session(&mut self) -> &mut Session {
         self.primary.get_mut().unwrap_or_else(PoisonError::into_inner)
     }
@@ -200,7 +201,7 @@ impl Client {
         })
     }
 
-    /// Makes a request on a connection that no other thread uses.
+    /// Sends a request on a connection that no other thread is using.
     pub fn send<T, E: From<Error>>(
         &self,
         request: RequestInfo<'_>,
@@ -309,7 +310,7 @@ impl LoginGuard<'_> {
         password: &str,
     ) -> Result<(), Status> {
         let answer = self.begin(login_request(command, name)).log_in(role, name, password);
-        // The user is logged in even if only the answer was lost.
+        // The user is logged in even if the response was lost.
         self.invalidate_connections();
         answer.into_result()
     }
@@ -339,7 +340,7 @@ impl DerefMut for LoginGuard<'_> {
     }
 }
 
-/// Makes a request, and writes its change to the disk.
+/// Sends a request and syncs its changes to disk.
 pub fn update<T, E: From<Error>>(
     session: &mut Session,
     request: RequestInfo<'_>,

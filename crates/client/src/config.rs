@@ -52,7 +52,7 @@ impl Frontend {
     }
 
     /// Accepts any command in a fault line, because only the tools know whether it exists, and logs
-    /// that the line is ignored. `supported` says what this library triggers, other than groups.
+    /// that the line is ignored. `supported` describes this library's targets, other than groups.
     pub fn ignore_command(&self, command: &str, supported: &str) -> Option<&'static str> {
         let ignored = format!("the fault for {command} is");
         match misspelled_target(command) {
@@ -160,12 +160,11 @@ pub struct ClusterConfig {
     pub servers: Vec<Server>,
 }
 
-/// The time for which client 5 goes on asking a busy HSM: it asks three times more, after 100, 200 and 400
-/// milliseconds.
+/// How long Client SDK 5 keeps retrying a busy HSM: three times, after 100, 200 and 400 ms.
 const RETRY_LIMIT: Milliseconds = 700;
 
 impl ClusterConfig {
-    /// The time for which the client goes on asking a busy HSM.
+    /// How long the client keeps retrying a busy HSM.
     #[must_use]
     pub fn retry_limit(&self) -> Milliseconds {
         if self.behaviour.asks_once { 0 } else { RETRY_LIMIT }

@@ -8,7 +8,7 @@ use kmu_hsm::{Reason, StartError, Status, crypto, store};
 /// Why a request failed.
 #[derive(Clone, Debug)]
 pub enum Error {
-    /// The cluster has refused it.
+    /// The cluster rejected the request.
     Refused(Status),
     /// The cluster can't be opened.
     OpenFailed(String),
@@ -57,7 +57,7 @@ pub fn fips_mode_hint(status: &Status) -> Option<String> {
     Some(format!("{reason}; fips_mode = false in a cluster file turns it off"))
 }
 
-/// The reason of a refusal for the log of a library, with what to do.
+/// Describes a failure for a library's log, with advice if there is any.
 #[must_use]
 pub fn explain(status: &Status) -> String {
     match fips_mode_hint(status) {

@@ -29,7 +29,7 @@ pub use open_clusters::reset_faults;
 pub use process::{PerProcess, call, lock, read_lock, write_lock};
 pub use rules::MIN_HSMS;
 
-/// The most bytes that client 5 takes at once for AES-GCM, Ed25519 and ML-DSA.
+/// The maximum input for AES-GCM, Ed25519 and ML-DSA in Client SDK 5, in bytes.
 pub const MAX_SINGLE_PART: usize = 16_000;
 
 /// The name and the password in a `user:password`. A password may have colons.

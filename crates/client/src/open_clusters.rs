@@ -26,7 +26,7 @@ struct ClusterIdentity {
     fault_files: [Option<PathBuf>; 2],
 }
 
-/// Opens a cluster. All faces of this copy of the library may open the same one.
+/// Opens a cluster. All front ends in this copy of the library may open the same one.
 pub fn open(options: Options) -> Result<Opened, Error> {
     let mut earlier = lock(OPENED.get());
     let open_failed = |reason: String| Error::OpenFailed(reason);

@@ -97,7 +97,7 @@ impl Client {
         if (minimum..=4096).contains(&bits) { Ok(()) } else { Err(reason()) }
     }
 
-    /// Like [`Client::secret_length`], for a key that the HSM draws. FIPS mode demands 112 bits (SP
+    /// Like [`Client::secret_length`], for a generated key. FIPS mode requires 112 bits (SP
     /// 800-131A).
     pub fn generated_length(&self, key_type: KeyType, length: u32) -> Result<u32, Error> {
         let length = self.secret_length(key_type, length)?;

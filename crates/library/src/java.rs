@@ -20,7 +20,7 @@ pub use clusters::reset;
 use error::{Error, Result};
 use wire::{RequestReader, ResponseWriter};
 
-/// An operation: reads the rest of its request, and writes its answer.
+/// Reads the rest of a request and writes its response.
 type Handler = fn(&mut RequestReader<'_>, &mut ResponseWriter) -> Result<()>;
 
 /// The operations in the order of the Java class `Operation`, with their names in the log.
@@ -54,7 +54,7 @@ const OPERATIONS: [(&str, Handler); 27] = [
     ("check size", keys::check_size),
 ];
 
-/// Answers a request: 0 and the result, or the kind of the refusal and its reason.
+/// Handles a request. The response is 0 and the result, or the error's kind and reason.
 fn handle(request: &[u8]) -> Vec<u8> {
     let mut input = RequestReader::new(request);
     let mut name = "a request";

@@ -93,7 +93,7 @@ static CLUSTER: Mutex<Option<ClusterConfig>> = Mutex::new(None);
 #[derive(Default)]
 struct ProcessLogin {
     client: Option<Arc<Client>>,
-    /// Why the user was refused. Another attempt with the same password would only lock the user.
+    /// The error of a failed login. Retrying the same password would only lock the user.
     rejected: Option<Error>,
 }
 

@@ -19,7 +19,7 @@ use super::signatures::hash;
 use super::template::AttributeList;
 use super::wire::{RequestReader, ResponseWriter, malformed};
 
-/// The length of the vector that the HSM draws for AES-GCM, in bytes.
+/// The length of the IV that the HSM generates for AES-GCM, in bytes.
 const GCM_IV_LENGTH: usize = 12;
 
 /// Reads the hash functions of OAEP and of its mask.
@@ -40,7 +40,7 @@ fn scheme(input: &mut RequestReader<'_>, direction: Direction) -> Result<CipherS
         (0, _) => CipherScheme::Ecb,
         (1, _) => CipherScheme::Cbc(iv),
         (2, _) => CipherScheme::Counter { block: iv, bits: 128 },
-        // The program's own vector is ignored.
+        // The caller's IV is ignored.
         (3, Direction::Encrypt) => CipherScheme::GcmWithVector { additional_data, tag_length },
         (3, Direction::Decrypt) => CipherScheme::Gcm { vector: iv, additional_data, tag_length },
         (4, _) => CipherScheme::RsaPkcs1,
@@ -140,7 +140,7 @@ fn wrapping(input: &mut RequestReader<'_>) -> Result<(WrapMechanism, Option<Ciph
     Ok((how, cipher))
 }
 
-/// Wraps a key. The answer also has the vector that the HSM has drawn, or nothing.
+/// Wraps a key. The response starts with the generated IV, which may be empty.
 pub fn wrap(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
     let client = client(input)?;
     let wrapping_key = input.handle()?;

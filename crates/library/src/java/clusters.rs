@@ -23,7 +23,7 @@ use super::error::{Error, ErrorKind, Result};
 use super::wire::{RequestReader, ResponseWriter};
 use crate::pkcs11::ffi::library_path;
 
-/// What the provider is called.
+/// The provider's configuration and log.
 pub static FRONTEND: Frontend = Frontend::new("jce", Logger::new("cloudhsm_jce", JAVA_LOG));
 
 /// An open cluster.
@@ -34,7 +34,7 @@ pub struct OpenCluster {
     is_default: bool,
     /// The identity of its database, if that is a file.
     file: Option<(u64, u64)>,
-    /// The number of this opening. Keys remember it, because a cluster that is made anew gives
+    /// Increases whenever a cluster is opened. Keys record it, because a recreated cluster assigns
     /// their handles to other keys.
     pub generation: u32,
     implicit: Mutex<Option<ImplicitLogin>>,
@@ -71,7 +71,7 @@ const MAX_RANDOM: usize = 1 << 20;
 pub fn client(input: &mut RequestReader<'_>) -> Result<Arc<OpenCluster>> {
     let (number, generation) = (input.number()?, input.number()?);
     let open = lock(CLUSTERS.get()).get(number)?;
-    // Requests without a key have no age.
+    // Requests without a key have generation 0.
     if generation != 0 && generation != open.generation {
         return Err(Error::other("the key belongs to a cluster that was deleted"));
     }
@@ -153,7 +153,7 @@ impl OpenClusters {
         Ok(())
     }
 
-    /// Opens a cluster, with the next age.
+    /// Opens a cluster with the next generation number.
     fn next(
         &mut self,
         config: ClusterConfig,
@@ -240,7 +240,7 @@ fn for_java(options: Options) -> Options {
     Options { warn: |text| FRONTEND.log.warn(text), find_command: ignore_command, ..options }
 }
 
-/// The user's own cluster, which client 3 uses. It has no file of its own that names others.
+/// The user's default cluster. Client SDK 3 has no configuration file that lists others.
 fn default_config() -> Result<ClusterConfig, ConfigurationError> {
     Ok(for_java(kmu_client::options_of(library_path().as_deref())?).into())
 }
@@ -382,7 +382,7 @@ pub fn random(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Res
     Ok(())
 }
 
-/// Writes a refusal of the classes themselves to the log.
+/// Logs an error that the Java classes raised themselves.
 pub fn log(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Result<()> {
     let (_cluster, _generation) = (input.number()?, input.number()?);
     FRONTEND.log.write(Level::Error, &input.text()?);

@@ -35,12 +35,12 @@ const LOST: &str = "The underlying Provider connection was lost: Communication w
 
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
-/// A refusal with its reason.
+/// A failed request.
 #[derive(Debug)]
 pub struct Error {
     pub kind: ErrorKind,
     pub reason: String,
-    /// The HSM's code, if it has refused the request.
+    /// The HSM's return code, if the HSM rejected the request.
     pub code: Option<ReturnCode>,
     /// Whether the reason is in SDK 5's words, where SDK 3 has the text of the HSM's code.
     pub is_reworded: bool,
@@ -53,22 +53,22 @@ impl Error {
         Self { kind, reason: reason.into(), code: None, is_reworded: false, ends_session: false }
     }
 
-    /// A refusal without a kind of its own.
+    /// An error of kind [`ErrorKind::Other`].
     pub fn other(reason: impl Into<String>) -> Self {
         Self::new(ErrorKind::Other, reason)
     }
 
-    /// The refusal of a request whose connection is lost.
+    /// The error for a lost connection.
     pub fn lost() -> Self {
         Status::local(ReturnCode::DAEMON_UNREACHABLE).into()
     }
 
-    /// The same refusal, with the HSM's code.
+    /// Adds the HSM's return code.
     pub fn with_code(self, code: ReturnCode) -> Self {
         Self { code: Some(code), is_reworded: true, ..self }
     }
 
-    /// The same refusal of a search. Without a login, client 5 says that the connection was lost.
+    /// Adapts the error to a search. Without a login, Client SDK 5 reports a lost connection.
     pub fn for_search(self, sdk: ClientSdk) -> Self {
         if (self.kind, sdk) != (ErrorKind::Unauthenticated, ClientSdk::Five) {
             return self;
@@ -77,7 +77,7 @@ impl Error {
         Self::new(ErrorKind::Lost, format!("{LOST} {advice}"))
     }
 
-    /// The refusal of a new key that lacks an attribute.
+    /// The error for a template that lacks a required attribute.
     pub fn incomplete(missing: &str) -> Self {
         // People search for the first part.
         let text = "Attributes being specified are incomplete: Incomplete template";

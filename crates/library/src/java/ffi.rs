@@ -5,10 +5,10 @@ use std::ptr::null_mut;
 
 use jni_sys::{JNIEnv, jbyteArray, jclass};
 
-/// `Core.call`: answers a request. If Java has no memory for the answer, it throws by itself.
+/// `Core.call`: handles a request. The JVM throws if it can't allocate the response.
 ///
 /// # Safety
-/// Only Java calls it, with its functions and an array of bytes.
+/// Only the JVM may call this, with a valid environment and byte array.
 #[unsafe(no_mangle)]
 unsafe extern "system" fn Java_com_amazonaws_cloudhsm_jce_jni_Core_call(
     java: *mut JNIEnv,

@@ -8,7 +8,7 @@ use super::error::{Error, ErrorKind, Result};
 #[derive(Clone)]
 pub struct RequestReader<'a>(&'a [u8]);
 
-/// The refusal of a request that the Java classes of this version don't make.
+/// The error for a request that this version's Java classes never send.
 pub fn malformed() -> Error {
     let reason = "the provider's jar and kmu's library are from different versions";
     Error::new(ErrorKind::Internal, reason)
@@ -57,7 +57,7 @@ impl<'a> RequestReader<'a> {
     }
 }
 
-/// An answer.
+/// A response that is being written.
 #[derive(Default)]
 pub struct ResponseWriter(Vec<u8>);
 

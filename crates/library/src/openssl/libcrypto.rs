@@ -107,8 +107,8 @@ functions! {
     ENGINE_set_EC(*mut Engine, *const EcMethod) -> c_int;
 }
 
-/// Looks up an engine's algorithm by its number. Without a place for the algorithm, it lists the
-/// numbers instead, and returns their count.
+/// Looks up an engine's algorithm by its number. If the output pointer is NULL, it lists the
+/// numbers instead and returns their count.
 pub type Lookup =
     unsafe extern "C" fn(*mut Engine, *mut *const c_void, *mut *const c_int, c_int) -> c_int;
 
@@ -213,7 +213,7 @@ impl Libcrypto {
             // so they are never freed.
             unsafe {
                 let functions = Functions::find(library)?;
-                // The place of the library's number in that of an error depends on the version.
+                // The position of the library number within an error code depends on the version.
                 let (errors, shift) = match NewErrors::find(library) {
                     Ok(errors) => (ErrorQueue::New(errors), 23),
                     Err(_) => (ErrorQueue::Old(OldErrors::find(library)?), 24),

@@ -38,10 +38,10 @@ const TEXTS: [(&CStr, &CStr); 3] = [
 
 static FUNCTIONS: OnceLock<Option<ProviderFunctions>> = OnceLock::new();
 
-/// Starts the provider.
+/// Initializes the provider.
 ///
 /// # Safety
-/// Only OpenSSL calls it, with its functions, and places for this provider's and its state.
+/// Only OpenSSL may call this, with its dispatch table and two writable pointers.
 #[unsafe(no_mangle)]
 unsafe extern "C" fn OSSL_provider_init(
     core: *mut c_void,

@@ -25,7 +25,7 @@ pub enum Access {
     Read,
 }
 
-/// An attribute with its signs.
+/// An attribute and its symbols.
 pub struct KeyAttributeRow {
     pub attribute: CK_ATTRIBUTE_TYPE,
     name: &'static str,
@@ -102,7 +102,7 @@ pub const AWS: &[KeyAttributeRow] = rows! {
     CKA_CHECK_VALUE       b"rrrrrrr--" b"rrrrrrr--" b"---------" b"----rrr--" b"vvvvvv---"
 };
 
-/// The attributes that AWS's client 3 and Azure treat in another way.
+/// The attributes that differ in AWS's Client SDK 3 and in Azure's library.
 #[rustfmt::skip]
 pub const SDK_3_AND_AZURE: &[KeyAttributeRow] = rows! {
     //                 generate     create       unwrap       derive       read
@@ -112,7 +112,7 @@ pub const SDK_3_AND_AZURE: &[KeyAttributeRow] = rows! {
     CKA_VERIFY_RECOVER b"---+-----" b"---+-----" b"---------" b"---------" b"---v-----"
 };
 
-/// The attributes that only AWS's client 3 treats so.
+/// The attributes that differ only in AWS's Client SDK 3.
 #[rustfmt::skip]
 pub const SDK_3: &[KeyAttributeRow] = rows! {
     //                 generate     create       unwrap       derive       read

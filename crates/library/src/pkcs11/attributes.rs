@@ -15,8 +15,8 @@ use super::secret_values::SecretValues;
 use super::template::{self, TemplateAttribute};
 use super::{certificates, new_keys, stored_objects};
 
-/// The values of attributes in their order, or the codes for them. Each attribute comes with the room for
-/// its value.
+/// The value or error code of each attribute, in order. Each attribute is paired with the capacity
+/// of its buffer.
 pub fn read(
     call: Call<'_>,
     object: CK_OBJECT_HANDLE,

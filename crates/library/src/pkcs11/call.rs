@@ -27,7 +27,7 @@ pub struct Call<'a> {
 }
 
 impl Call<'_> {
-    /// Makes the one request of the function, on a connection that no other thread uses.
+    /// Sends the function's request on a connection that no other thread is using.
     pub fn send<T>(
         self,
         operation: Operation,

@@ -11,7 +11,7 @@ use super::objects::AttributeData;
 use super::rules::Rules;
 use super::template::{self, TemplateAttribute};
 
-/// An attribute with its sign as in `attribute_tables`, and the maximum length of its value.
+/// An attribute, its symbol as in `attribute_tables`, and the maximum length of its value.
 pub type ObjectAttributeRow = (CK_ATTRIBUTE_TYPE, u8, usize);
 
 /// The attributes of a certificate. On a plain token, booleans and the category can have any value;
@@ -107,7 +107,7 @@ impl SessionObjects {
         Ok(())
     }
 
-    /// The place of a handle. They ascend.
+    /// The index of an object. Objects are sorted by handle.
     fn index(&self, handle: Handle) -> Result<usize> {
         let index = self.all.binary_search_by_key(&handle.0, |(_, object)| object.handle.0);
         index.map_err(|_| Error::CKR_KEY_HANDLE_INVALID)

@@ -12,7 +12,7 @@ use super::parameter::{self, OaepParameters, Parameter, RequestedMechanism, inva
 use super::rules::Rules;
 use super::token::Token;
 
-/// The length of an initialization vector of AES-GCM, in bytes.
+/// The length of an AES-GCM IV, in bytes.
 const GCM_IV_LENGTH: usize = 12;
 
 /// The default IV of AES key wrap (RFC 3394), which is the only one that CloudHSM accepts.
@@ -102,7 +102,7 @@ pub fn wrap_mechanism(
     Ok(how)
 }
 
-/// The refusal of a mechanism that doesn't wrap keys in this library.
+/// The error for a mechanism that can't wrap keys in this library.
 pub fn cannot_wrap(token: &Token) -> Error {
     let reason = match token.key_wraps {
         Some(_) => {
@@ -127,8 +127,8 @@ pub fn without_parameters(mechanism: Wrapping) -> WrapMechanism {
     }
 }
 
-/// The vector, the additional data and the length of the tag for AES-GCM. For encryption, the
-/// HSM draws the vector, unless the library lets programs choose it.
+/// The IV, additional data and tag length for AES-GCM. The HSM generates the IV for encryption,
+/// unless the library accepts the caller's IV.
 fn gcm_with_iv(
     token: &Token,
     mechanism: &RequestedMechanism<'_>,

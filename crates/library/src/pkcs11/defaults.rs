@@ -58,7 +58,8 @@ const CLOUDHSM_KEYS: &[DefaultsRow] = &[
 ];
 
 impl Defaults {
-    /// The attributes of a new object, with their values. `can_have` decides where the sign is `+`.
+    /// The default attributes of a new object. `can_have` decides the value where the symbol is
+    /// `+`.
     pub fn of(
         &self,
         class: CK_OBJECT_CLASS,

@@ -67,7 +67,7 @@ pub struct CipherOperation {
 }
 
 impl CipherOperation {
-    /// Begins to encrypt or decrypt. Also returns the initialization vector, if the HSM has drawn it.
+    /// Starts encrypting or decrypting. Also returns the IV if the HSM generated it.
     pub fn begin(
         call: Call<'_>,
         mechanism: &RequestedMechanism<'_>,

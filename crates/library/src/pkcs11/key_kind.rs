@@ -5,7 +5,7 @@ use kmu_hsm::key::{Class, Key, KeyType};
 
 use super::vendor;
 
-/// The kinds of keys, in the order of the signs in `attribute_tables`.
+/// The kinds of keys, in the order of the symbols in `attribute_tables`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeyKind {
     EcPrivate,
@@ -37,7 +37,7 @@ impl KeyKind {
         })
     }
 
-    /// The place of the kind's sign in a row of `attribute_tables`.
+    /// The index of this kind's symbol in a row of `attribute_tables`.
     pub fn column(self) -> usize {
         match self {
             Self::EdPrivate => Self::EcPrivate as usize,

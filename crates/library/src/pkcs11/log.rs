@@ -5,7 +5,7 @@ use kmu_client::{Frontend, Logger};
 use kmu_cluster_setup::client_file::Level;
 use kmu_cluster_setup::{cryptoki, environment};
 
-/// What this library is called.
+/// This library's configuration and log.
 pub static FRONTEND: Frontend =
     Frontend::new("pkcs11", Logger::new("cloudhsm_pkcs11", environment::PKCS11_LOG));
 

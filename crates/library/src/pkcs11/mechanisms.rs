@@ -87,7 +87,7 @@ pub enum Encrypts {
 #[derive(Clone, Copy)]
 pub enum Wraps {
     With(Wrapping),
-    /// With the mechanism at this place of `Token::key_wraps`.
+    /// With the mechanism at this index of `Token::key_wraps`.
     Mapped(usize),
     /// With the cipher that the mechanism encrypts data with. FIPS mode allows only unwrapping.
     Cipher,
@@ -151,7 +151,7 @@ impl Mechanism {
         self
     }
 
-    /// Makes keys or pairs.
+    /// Generates keys or key pairs.
     const fn generates(self) -> Self {
         let is_secret = self.keys.private as u8 == self.keys.public as u8;
         self.with(CKF_HW | if is_secret { CKF_GENERATE } else { CKF_GENERATE_KEY_PAIR })
@@ -224,7 +224,7 @@ pub fn find(number: CK_MECHANISM_TYPE) -> Option<&'static Mechanism> {
     MECHANISMS.iter().find(|row| row.number == number)
 }
 
-/// The mechanism that makes keys of a kind.
+/// The mechanism that generates keys of a kind.
 pub fn generator(kind: KeyKind) -> Option<CK_MECHANISM_TYPE> {
     let generates = |row: &&Mechanism| {
         row.info.flags & (CKF_GENERATE | CKF_GENERATE_KEY_PAIR) != 0

@@ -64,7 +64,7 @@ const HASHES: [(CK_MECHANISM_TYPE, CK_RSA_PKCS_MGF_TYPE, Hash); 5] = [
     (CKM_SHA512, CKG_MGF1_SHA512, Hash::Sha512),
 ];
 
-/// A refusal of a parameter.
+/// The error for an invalid parameter.
 pub fn invalid(reason: &'static str) -> Error {
     Error::new(CKR_MECHANISM_PARAM_INVALID, reason)
 }

@@ -61,7 +61,7 @@ pub struct Rules {
     pub defaults: Defaults,
     /// Whether the HSM limits the data of a call.
     pub limits_data: bool,
-    /// Whether programs choose the initialization vectors of AES-GCM.
+    /// Whether the caller can choose the IV for AES-GCM.
     pub accepts_ivs: bool,
     /// The mechanisms behind `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`, if they work.
     pub key_wraps: Option<[Wrapping; 2]>,
@@ -71,10 +71,10 @@ pub struct Rules {
     pub is_azure: bool,
 }
 
-/// CloudHSM's mechanisms that client 3 uses for `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`.
+/// The mechanisms that Client SDK 3 uses for `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`.
 pub const SDK_3_KEY_WRAPS: [Wrapping; 2] = [Wrapping::AesKeyWrapPadPkcs5, Wrapping::NistAesWrapPad];
 
-/// The mechanisms that came with client 5.
+/// The mechanisms that Client SDK 5 introduced.
 const SDK_5_ONLY: [CK_MECHANISM_TYPE; 4] =
     [vendor::ML_DSA_KEY_PAIR_GEN, vendor::ML_DSA, vendor::EXT_MU_ML_DSA, vendor::EDDSA];
 
@@ -264,7 +264,7 @@ impl Rules {
         self.tables.iter().copied().flatten()
     }
 
-    /// The sign of an attribute.
+    /// The symbol for an attribute in this library's tables.
     pub fn symbol(&self, access: Access, kind: KeyKind, attribute: CK_ATTRIBUTE_TYPE) -> u8 {
         let row = self.rows().find(|row| row.attribute == attribute);
         row.map_or(b'-', |row| row.symbols[access as usize][kind.column()])

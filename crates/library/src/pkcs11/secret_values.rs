@@ -17,7 +17,7 @@ impl<'k> SecretValues<'k> {
         Self { key, values: None }
     }
 
-    /// The value of an attribute. If it needs more room, only its length is right.
+    /// The value of an attribute. If it exceeds `capacity`, only its length is correct.
     pub fn read(
         &mut self,
         request: &mut Admitted<'_>,

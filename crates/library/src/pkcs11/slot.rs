@@ -44,8 +44,7 @@ pub struct Slot {
 }
 
 impl Slot {
-    /// Opens the cluster of the slot with this place. The numbers of its sessions and objects are
-    /// above `last`.
+    /// Opens the slot with this index. Its session and object handles start above `last`.
     pub fn new(index: CK_SLOT_ID, last: CK_ULONG, config: ClusterConfig) -> Result<Self> {
         let token = Token::open(config, last)?;
         Ok(Self {

@@ -22,7 +22,7 @@ impl TemplateAttribute<'_> {
         Self { attribute, value: boolean(value), inner: Vec::new() }
     }
 
-    /// The refusal of this value.
+    /// The error for an invalid value.
     pub fn invalid(&self, expected: &str) -> Error {
         let name = attribute_tables::name(self.attribute);
         Error::new(CKR_ATTRIBUTE_VALUE_INVALID, format!("{name} must be {expected}"))

@@ -29,18 +29,18 @@ const CBC_IV_LENGTH: usize = 16;
 
 /// A wrapped key that waits for a buffer.
 pub struct PendingWrap {
-    /// What the program has asked for.
+    /// A hash of the mechanism and keys that the caller requested.
     request_hash: u64,
     key: Vec<u8>,
-    /// The initialization vector, if the HSM has drawn it.
+    /// The IV, if the HSM generated it.
     iv: Option<Vec<u8>>,
     /// The wrapping key and the other one, as they were.
     keys: [Key; 2],
 }
 
-/// The wrapped key, and the initialization vector if the HSM has drawn it. Without `capacity`, only
-/// returns the size that the buffer must have. The next call gets the same key, because each
-/// wrapping takes approvals of its own.
+/// Returns the wrapped key, and the IV if the HSM generated it. Without `capacity`, returns only
+/// the required length and keeps the result for the next call, because each wrap uses up quorum
+/// approvals.
 pub fn wrap_key(
     call: Call<'_>,
     pending: &mut Option<PendingWrap>,
@@ -105,7 +105,7 @@ fn wrap_in_cluster(
                 _ => None,
             };
             let error = Error::from(status).for_invalid_value(match request.how.mechanism {
-                // It wraps keys of any size, so its vector or its tag is wrong.
+                // AES-GCM wraps keys of any size, so the IV or the tag must be invalid.
                 Wrapping::AesGcm | Wrapping::CloudHsmAesGcm => CKR_MECHANISM_PARAM_INVALID,
                 _ => CKR_KEY_SIZE_RANGE,
             });

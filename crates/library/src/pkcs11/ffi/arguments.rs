@@ -128,7 +128,7 @@ impl Argument for TemplateArgument {
     }
 }
 
-/// The place for a result.
+/// A non-NULL pointer that receives a result.
 pub struct OutPointer<T>(*mut T);
 
 impl<T> OutPointer<T> {
@@ -149,8 +149,7 @@ impl<T: 'static> Argument for OutPointer<T> {
     }
 }
 
-/// A buffer for a result, and the place for its length. Without a buffer, the program asks for the
-/// length.
+/// An output buffer and a pointer to its length. A NULL buffer is a query for the length.
 pub struct Buffer<T> {
     buffer: *mut T,
     length: *mut CK_ULONG,
@@ -175,7 +174,7 @@ impl<T: Copy> Buffer<T> {
         }
     }
 
-    /// The number of elements that the buffer has room for, if there is one.
+    /// The number of elements that fit in the buffer, unless it is NULL.
     fn capacity(&self) -> Option<usize> {
         // SAFETY: the caller gives a pointer to a number.
         let capacity = usize::try_from(unsafe { self.length.read() }).unwrap_or(usize::MAX);
@@ -195,8 +194,8 @@ impl<T: Copy> Buffer<T> {
 }
 
 impl Buffer<u8> {
-    /// Like [`Buffer::put`], for data whose length is known only after they are made. `make` gets the
-    /// room in the buffer, if there is one.
+    /// Like [`Buffer::put`], for output whose length isn't known in advance. `make` receives the
+    /// buffer's capacity, unless the buffer is NULL.
     pub fn put_output(
         self,
         make: impl FnOnce(Option<usize>) -> Result<BufferOutput>,
@@ -209,7 +208,7 @@ impl Buffer<u8> {
     }
 }
 
-/// A buffer for a part of the results. Some programs say that it has room for more than it has.
+/// A buffer for one batch of results. Some programs overstate its capacity.
 pub struct PartialBuffer<T> {
     buffer: *mut T,
     /// The most elements that the program takes.

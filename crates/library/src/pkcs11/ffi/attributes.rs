@@ -7,7 +7,7 @@ use crate::pkcs11::attribute_tables;
 use crate::pkcs11::error::{Error, Result};
 use crate::pkcs11::objects::AttributeData;
 
-/// Writes the values, or the codes for them. The first refusal counts.
+/// Writes each value, or marks it as unavailable. Returns the first error.
 ///
 /// # Safety
 /// The caller must meet the standard's demands.

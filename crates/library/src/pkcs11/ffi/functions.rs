@@ -19,7 +19,7 @@ use crate::pkcs11::session::MAX_SESSIONS;
 use crate::pkcs11::signing::SignOperation;
 use crate::pkcs11::{attributes, deriving, new_keys, search, wrapping};
 
-/// A text of a fixed length, filled with blanks.
+/// A fixed-length string, padded with spaces.
 fn padded<const N: usize>(text: &str) -> [u8; N] {
     let mut padded = [b' '; N];
     for (target, byte) in padded.iter_mut().zip(text.bytes()) {

@@ -52,7 +52,7 @@ impl<'a> Deref for MechanismArgument<'a> {
 }
 
 impl MechanismArgument<'_> {
-    /// Writes the initialization vector that the HSM has drawn over the program's one.
+    /// Overwrites the caller's IV with the one that the HSM generated.
     pub fn put_iv(&self, generated_iv: Option<Vec<u8>>) -> Result<()> {
         let Some(generated_iv) = generated_iv else { return Ok(()) };
         // SAFETY: only AES-GCM has drawn vectors, and the program's vector has the same length.
