@@ -1,4 +1,4 @@
-"""Finds and resets every copy of kmu's library that this process has loaded."""
+"""Find and reset every copy of kmu's library that this process has loaded."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _ENTRY_POINTS = (b"C_GetFunctionList", b"bind_engine", b"OSSL_provider_init")
 
 
 class ResetError(Exception):
-    """A loaded library can't be moved to another cluster."""
+    """A loaded library can't be switched to another cluster."""
 
 
 class _ObjectInfo(ctypes.Structure):
@@ -28,12 +28,12 @@ class _ObjectInfo(ctypes.Structure):
 
 
 def reset_all() -> None:
-    """Make every copy close its clusters, and read the environment at its next use."""
+    """Make every copy close its clusters and reread the environment on next use."""
     failures = [name for name in _loaded_files() if not _reset(name)]
     if failures:
         message = (
             f"{os.fsdecode(failures[0])} can't be reset, so tests would share its"
-            " cluster. If it is from an older kmu, run `kmu install` again."
+            " cluster. If an earlier kmu installed it, run `kmu install` again."
         )
         raise ResetError(message)
 
@@ -53,7 +53,7 @@ def _reset(name: bytes) -> bool:
 
 
 def _loaded_files() -> list[bytes]:
-    """Return the names under which the dynamic loader knows its shared objects."""
+    """Return the names of all shared objects that the dynamic loader has loaded."""
     if sys.platform == "darwin":
         name_of = CFUNCTYPE(c_char_p, c_uint32)(("_dyld_get_image_name", _SYSTEM))
         names = [name_of(index) for index in range(_SYSTEM["_dyld_image_count"]())]
@@ -65,6 +65,6 @@ def _loaded_files() -> list[bytes]:
             return 0
 
         callback = CFUNCTYPE(c_int, POINTER(_ObjectInfo), c_size_t, c_void_p)
-        # PyDLL keeps the GIL, which a thread that waits for the loader could hold.
+        # PyDLL keeps the GIL. Otherwise, a thread waiting for the loader could take it.
         ctypes.PyDLL(None).dl_iterate_phdr(callback(collect), None)
     return [name for name in names if name]

@@ -1,4 +1,4 @@
-"""The fixture `kmu` for pytest: each test has a cluster of its own."""
+"""The `kmu` pytest fixture, which gives each test its own cluster."""
 
 from __future__ import annotations
 
@@ -25,17 +25,17 @@ USER, PASSWORD = "example_user", "example_pwd"
 
 
 class CommandFailedError(Exception):
-    """A command of a tool failed. The text is what the tool printed."""
+    """A command failed. The message is the tool's output."""
 
 
 class Cluster:
     """The cluster of one test.
 
-    The environment leads to it, so all programs that the test starts find it.
+    Environment variables point to it, so any program that the test starts uses it.
     """
 
     def __init__(self, folder: Path, log: Path) -> None:
-        """Prepare a cluster that keeps its files in this folder."""
+        """Prepare a cluster that keeps its files in `folder`."""
         self.library = library()
         self.pin = f"{USER}:{PASSWORD}"
         self.log = log
@@ -51,10 +51,10 @@ class Cluster:
         }
 
     def run(self, *commands: str) -> str:
-        """Log in to key_mgmt_util, run these commands, and return what they print."""
+        """Log in to key_mgmt_util, run the commands, and return their output."""
         login = f"loginHSM -u CU -s {USER} -p {PASSWORD}"
         printed = _run(["--strict"], "\n".join([login, *commands, ""]))
-        # Without the first prompt and the login.
+        # Skip the first prompt and the output of the login.
         return printed.split("Command:", 2)[-1].strip()
 
     def cli(self, command: str) -> dict[str, Any]:
@@ -66,12 +66,12 @@ class Cluster:
         return answer
 
     def fault(self, line: str) -> None:
-        """Add a line such as `C_Sign: down` to the faults.
+        """Inject a fault, such as `C_Sign: down`.
 
-        Running programs meet it once, and so does each one that starts later.
+        It applies separately to every process, whether running or started later.
         """
         if os.environ.get("KMU_FAULTS") != str(self._faults):
-            message = "the test has changed KMU_FAULTS, so this fault has no effect"
+            message = "the test changed KMU_FAULTS, so this fault would have no effect"
             raise CommandFailedError(message)
         lines = line.split("\n")
         # A running program would ignore the whole file if a line were invalid.
@@ -86,7 +86,7 @@ class Cluster:
 
 
 def _check_faults(text: str) -> None:
-    """Let kmu read a faults file, with the cluster file and profile of the test."""
+    """Validate a faults file against the test's cluster file and profile."""
     with tempfile.TemporaryDirectory() as folder:
         faults = Path(folder, "faults")
         faults.write_text(text, encoding="utf-8")
@@ -96,22 +96,22 @@ def _check_faults(text: str) -> None:
 
 
 def _slower(line: str, milliseconds: int) -> str:
-    """Make a fault differ from one that a running program has used up before."""
+    """Add a delay, so that a fault differs from an identical, used-up one."""
     if milliseconds == 0 or ":" not in line:
         return line
     given = re.search(r"[:\s]delay\s+(0x)?([0-9a-fA-F]+)", line)
     delay = (int(given[2], 16 if given[1] else 10) if given else 0) + milliseconds
-    # A delay alone lets the request pass, too.
+    # A delay on its own already implies `pass`.
     return re.sub(r"(?<=[:\s])(?<!user )pass(?!\S)", "", line) + f" delay {delay}"
 
 
 def _run(words: list[str], typed: str, variables: dict[str, str] | None = None) -> str:
-    """Run kmu, which must succeed, and return what it prints."""
-    # The wheel puts the program beside Python, which needn't be on the PATH.
+    """Run kmu and return its output, or raise CommandFailedError."""
+    # The wheel installs kmu next to Python, which might not be on the PATH.
     places = os.pathsep.join(
         [sysconfig.get_path("scripts"), os.environ.get("PATH", "")]
     )
-    done = subprocess.run(  # noqa: S603 (the test chooses the words)
+    done = subprocess.run(  # noqa: S603 (the test chooses the arguments)
         [shutil.which("kmu", path=places) or "kmu", *words],
         input=typed,
         env={**os.environ, **(variables or {})},
@@ -128,11 +128,11 @@ def _run(words: list[str], typed: str, variables: dict[str, str] | None = None) 
 def _kmu_cluster(
     tmp_path_factory: pytest.TempPathFactory,
 ) -> Generator[Cluster, None, None]:
-    """Point the environment and all loaded libraries at a new cluster, and back."""
+    """Point the environment and all loaded libraries at a new cluster for one test."""
     folder = tmp_path_factory.mktemp("kmu")
     cluster = Cluster(folder, folder / "kmu.log")
     cluster.log.touch()
-    # Not the test's own monkeypatch, which the test may undo.
+    # Don't use the test's own monkeypatch, because the test may undo it.
     with pytest.MonkeyPatch.context() as patch:
         for name, value in cluster.environment.items():
             patch.setenv(name, value)
@@ -150,7 +150,7 @@ def _kmu_cluster_first(request: pytest.FixtureRequest) -> None:
 
 @pytest.fixture
 def kmu(_kmu_cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> Cluster:
-    """Return a new cluster, which no other test uses."""
+    """Return a new cluster that no other test uses."""
     # An earlier fixture may have cleared or replaced the variables.
     if not _kmu_cluster.environment.items() <= os.environ.items():
         for name, value in _kmu_cluster.environment.items():
@@ -161,7 +161,7 @@ def kmu(_kmu_cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> Cluster:
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
-    """Show the log of the library with a test that fails."""
+    """Attach the library's log to the report of a failed test."""
     report = (yield).get_result()
     cluster = getattr(item, "funcargs", {}).get("kmu")
     if report.failed and isinstance(cluster, Cluster) and cluster.log.stat().st_size:
