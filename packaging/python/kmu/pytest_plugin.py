@@ -41,7 +41,7 @@ class Cluster:
         self.log = log
         self._faults = folder / "faults"
         self._faults.touch()
-        self._mendings = 0
+        self._resets = 0
         self.environment = {
             "KMU_STATE": str(folder / "state"),
             "KMU_FAULTS": str(self._faults),
@@ -53,17 +53,17 @@ class Cluster:
     def run(self, *commands: str) -> str:
         """Log in to key_mgmt_util, run the commands, and return their output."""
         login = f"loginHSM -u CU -s {USER} -p {PASSWORD}"
-        printed = _run(["--strict"], "\n".join([login, *commands, ""]))
+        output = _run(["--strict"], "\n".join([login, *commands, ""]))
         # Skip the first prompt and the output of the login.
-        return printed.split("Command:", 2)[-1].strip()
+        return output.split("Command:", 2)[-1].strip()
 
     def cli(self, command: str) -> dict[str, Any]:
         """Run a command of cloudhsm-cli as a crypto user, and return its JSON."""
         login = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": self.pin}
-        answer: dict[str, Any] = json.loads(
+        response: dict[str, Any] = json.loads(
             _run(["cloudhsm-cli", *shlex.split(command)], "", login)
         )
-        return answer
+        return response
 
     def fault(self, line: str) -> None:
         """Inject a fault, such as `C_Sign: down`.
@@ -77,12 +77,12 @@ class Cluster:
         # A running program would ignore the whole file if a line were invalid.
         _check_faults(self._faults.read_text(encoding="utf-8") + line)
         with self._faults.open("a", encoding="utf-8") as faults:
-            faults.write("".join(_slower(it, self._mendings) + "\n" for it in lines))
+            faults.write("".join(_delayed(it, self._resets) + "\n" for it in lines))
 
     def mend(self) -> None:
         """Remove all faults."""
         self._faults.write_text("", encoding="utf-8")
-        self._mendings += 1
+        self._resets += 1
 
 
 def _check_faults(text: str) -> None:
@@ -95,33 +95,31 @@ def _check_faults(text: str) -> None:
         _run(["cluster", "init"], "", variables)
 
 
-def _slower(line: str, milliseconds: int) -> str:
+def _delayed(line: str, milliseconds: int) -> str:
     """Add a delay, so that a fault differs from an identical, used-up one."""
     if milliseconds == 0 or ":" not in line:
         return line
-    given = re.search(r"[:\s]delay\s+(0x)?([0-9a-fA-F]+)", line)
-    delay = (int(given[2], 16 if given[1] else 10) if given else 0) + milliseconds
+    match = re.search(r"[:\s]delay\s+(0x)?([0-9a-fA-F]+)", line)
+    delay = (int(match[2], 16 if match[1] else 10) if match else 0) + milliseconds
     # A delay on its own already implies `pass`.
     return re.sub(r"(?<=[:\s])(?<!user )pass(?!\S)", "", line) + f" delay {delay}"
 
 
-def _run(words: list[str], typed: str, variables: dict[str, str] | None = None) -> str:
+def _run(args: list[str], stdin: str, variables: dict[str, str] | None = None) -> str:
     """Run kmu and return its output, or raise CommandFailedError."""
     # The wheel installs kmu next to Python, which might not be on the PATH.
-    places = os.pathsep.join(
-        [sysconfig.get_path("scripts"), os.environ.get("PATH", "")]
-    )
-    done = subprocess.run(  # noqa: S603 (the test chooses the arguments)
-        [shutil.which("kmu", path=places) or "kmu", *words],
-        input=typed,
+    paths = os.pathsep.join([sysconfig.get_path("scripts"), os.environ.get("PATH", "")])
+    process = subprocess.run(  # noqa: S603 (the test chooses the arguments)
+        [shutil.which("kmu", path=paths) or "kmu", *args],
+        input=stdin,
         env={**os.environ, **(variables or {})},
         capture_output=True,
         encoding="utf-8",
         check=False,
     )
-    if done.returncode != 0:
-        raise CommandFailedError(done.stdout + done.stderr)
-    return done.stdout
+    if process.returncode != 0:
+        raise CommandFailedError(process.stdout + process.stderr)
+    return process.stdout
 
 
 @pytest.fixture
