@@ -119,9 +119,12 @@ mod tests {
         );
         assert_eq!((1..).zip(kinds).collect::<Vec<_>>(), ours);
 
-        let limit = include_str!("../java/com/amazonaws/cloudhsm/jce/provider/CipherData.java")
-            .lines()
-            .find_map(|line| line.trim().strip_prefix("private static final int MOST_AT_ONCE = "));
+        let limit =
+            include_str!("../java/com/amazonaws/cloudhsm/jce/provider/CipherOperation.java")
+                .lines()
+                .find_map(|line| {
+                    line.trim().strip_prefix("private static final int MAX_SINGLE_PART = ")
+                });
         let limit = limit.unwrap().trim_end_matches(';').replace('_', "");
         assert_eq!(limit, kmu_client::MAX_SINGLE_PART.to_string());
     }

@@ -32,7 +32,7 @@ fn oaep([hash, mask]: [Option<Hash>; 2], label: Vec<u8>) -> Result<CipherScheme>
     Ok(CipherScheme::RsaOaepWithMask { hash: hash.into(), mask: mask.into(), label })
 }
 
-/// Reads a scheme, in the order of the Java class `Mode`. With OAEP, the additional data are the label.
+/// Reads a scheme, in the order of the Java class `CipherMode`. With OAEP, the additional data are the label.
 fn scheme(input: &mut RequestReader<'_>, direction: Direction) -> Result<CipherScheme> {
     let (mode, functions, tag_length) = (input.byte()?, functions(input)?, input.length()?);
     let (iv, additional_data) = (input.bytes()?.to_vec(), input.bytes()?.to_vec());
@@ -107,7 +107,7 @@ fn cipher(
     Ok(())
 }
 
-/// Reads a wrapping mechanism, in the order of the Java class `Wrapping`, or the cipher that takes its
+/// Reads a wrapping mechanism, in the order of the Java class `WrapMode`, or the cipher that takes its
 /// place.
 fn wrapping(input: &mut RequestReader<'_>) -> Result<(WrapMechanism, Option<CipherScheme>)> {
     use wrap::Mechanism::{

@@ -34,7 +34,7 @@ struct SignatureRequest {
 
 const ECDSA: SignatureScheme = SignatureScheme::Hash(HashScheme::Ecdsa);
 
-/// Reads a key, and what it signs. The schemes have the order of the Java class `Scheme`.
+/// Reads a key, and what it signs. The schemes have the order of the Java class `SignatureScheme`.
 fn read(input: &mut RequestReader<'_>) -> Result<SignatureRequest> {
     let key = input.handle()?;
     let (scheme, hash, salt) = (input.byte()?, hash(input)?, input.length()?);

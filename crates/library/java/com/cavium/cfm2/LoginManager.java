@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 
 /** Logs the program in and out. It has one login. */
 public final class LoginManager {
-    private static final LoginManager ONLY = new LoginManager();
+    private static final LoginManager INSTANCE = new LoginManager();
     private static final String FILE = "HsmCredentials.properties";
 
     private final AtomicInteger logins = new AtomicInteger();
@@ -28,7 +28,7 @@ public final class LoginManager {
 
     /** The only one. */
     public static LoginManager getInstance() {
-        return ONLY;
+        return INSTANCE;
     }
 
     /** Loads the library and opens the cluster, which the first request would do otherwise. */
@@ -66,12 +66,12 @@ public final class LoginManager {
      * @throws CFM2Exception if there are none, or the HSM refuses them
      */
     public void login() throws CFM2Exception {
-        List<UnaryOperator<String>> places =
+        List<UnaryOperator<String>> sources =
                 Arrays.asList(file()::getProperty, System::getProperty, System::getenv);
-        for (UnaryOperator<String> place : places) {
-            String partition = place.apply("HSM_PARTITION");
-            String user = place.apply("HSM_USER");
-            String password = place.apply("HSM_PASSWORD");
+        for (UnaryOperator<String> source : sources) {
+            String partition = source.apply("HSM_PARTITION");
+            String user = source.apply("HSM_USER");
+            String password = source.apply("HSM_PASSWORD");
             if (Stream.of(partition, user, password).noneMatch(it -> it == null || it.isEmpty())) {
                 login(partition, user, password);
                 return;

@@ -46,17 +46,17 @@ public final class Library {
 
     /** The library that a variable names, the one beside the jar, or an installed one. */
     private static Path find() throws ProviderInitializationException {
-        List<Path> places = new ArrayList<>();
+        List<Path> candidates = new ArrayList<>();
         String named = System.getenv("KMU_LIBRARY");
         if (named != null && !named.isEmpty()) {
-            places.add(Paths.get(named));
+            candidates.add(Paths.get(named));
         } else {
             CodeSource source = Library.class.getProtectionDomain().getCodeSource();
             try {
                 Path jar = source == null ? null : Paths.get(source.getLocation().toURI());
                 if (jar != null && jar.getParent() != null) {
-                    places.add(jar.resolveSibling("../lib/" + NAME).normalize());
-                    places.add(jar.resolveSibling(NATIVE_NAME));
+                    candidates.add(jar.resolveSibling("../lib/" + NAME).normalize());
+                    candidates.add(jar.resolveSibling(NATIVE_NAME));
                 }
             } catch (URISyntaxException | RuntimeException notFile) {
                 // Classes from elsewhere than a file have no neighbours.
@@ -64,17 +64,17 @@ public final class Library {
             // LD_LIBRARY_PATH is a part of it.
             for (String folder : System.getProperty("java.library.path", "").split(":")) {
                 if (Files.exists(Paths.get(folder, NATIVE_NAME))) {
-                    places.add(Paths.get(folder, NATIVE_NAME));
+                    candidates.add(Paths.get(folder, NATIVE_NAME));
                 }
             }
-            places.add(Paths.get("/opt/cloudhsm/lib", NAME));
+            candidates.add(Paths.get("/opt/cloudhsm/lib", NAME));
         }
-        for (Path place : places) {
-            if (Files.isRegularFile(place)) {
-                return place.toAbsolutePath();
+        for (Path candidate : candidates) {
+            if (Files.isRegularFile(candidate)) {
+                return candidate.toAbsolutePath();
             }
         }
-        throw new ProviderInitializationException("kmu's library wasn't found in " + places
+        throw new ProviderInitializationException("kmu's library wasn't found in " + candidates
                 + ": run `kmu install`, or set"
                 + " KMU_LIBRARY=$(kmu library)");
     }

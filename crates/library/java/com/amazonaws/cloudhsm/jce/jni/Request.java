@@ -25,10 +25,10 @@ public final class Request {
     }
 
     /** A request about a key. It is refused if the cluster was made anew since it had this age. */
-    public Request(Operation operation, int cluster, int age) {
+    public Request(Operation operation, int cluster, int generation) {
         this.operation = operation;
         this.cluster = cluster;
-        bytes.put((byte) operation.ordinal()).putInt(cluster).putInt(age);
+        bytes.put((byte) operation.ordinal()).putInt(cluster).putInt(generation);
     }
 
     /** What the cluster's client does in its own way, or null. */
@@ -38,7 +38,7 @@ public final class Request {
 
     /** Adds a small number or a truth value. */
     public Request add(byte number) {
-        room(1).put(number);
+        reserve(1).put(number);
         return this;
     }
 
@@ -49,13 +49,13 @@ public final class Request {
 
     /** Adds a number. */
     public Request add(int number) {
-        room(4).putInt(number);
+        reserve(4).putInt(number);
         return this;
     }
 
     /** Adds the handle of a key. */
     public Request add(long handle) {
-        room(8).putLong(handle);
+        reserve(8).putLong(handle);
         return this;
     }
 
@@ -66,7 +66,7 @@ public final class Request {
 
     /** Adds a part of an array, and its length before it. */
     public Request add(byte[] data, int start, int length) {
-        room(4 + length).putInt(length).put(data, start, length);
+        reserve(4 + length).putInt(length).put(data, start, length);
         return this;
     }
 
@@ -76,7 +76,7 @@ public final class Request {
     }
 
     /** Makes room for more bytes, and leaves no copy of those that are there. */
-    private ByteBuffer room(int more) {
+    private ByteBuffer reserve(int more) {
         if (bytes.remaining() < more) {
             byte[] old = bytes.array();
             int length = bytes.position();

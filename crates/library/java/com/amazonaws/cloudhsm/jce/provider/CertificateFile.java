@@ -29,7 +29,7 @@ final class CertificateFile {
     CertificateFile(InputStream stream, char[] password)
             throws IOException, NoSuchAlgorithmException, CertificateException {
         try {
-            file = Software.fileStore();
+            file = SoftwareProviders.fileStore();
             file.load(stream, password);
         } catch (KeyStoreException error) {
             throw new IOException(error);
@@ -51,35 +51,35 @@ final class CertificateFile {
     }
 
     List<String> aliases() {
-        List<String> aliases = Collections.list(ask(KeyStore::aliases));
+        List<String> aliases = Collections.list(run(KeyStore::aliases));
         aliases.replaceAll(CertificateFile::aliasOf);
         return aliases;
     }
 
     boolean contains(String alias) {
-        return ask(store -> store.containsAlias(nameOf(alias)));
+        return run(store -> store.containsAlias(nameOf(alias)));
     }
 
     /** Whether the entry is a certificate without a key. */
     boolean isCertificate(String alias) {
-        return ask(store -> store.isCertificateEntry(nameOf(alias)));
+        return run(store -> store.isCertificateEntry(nameOf(alias)));
     }
 
     Certificate certificate(String alias) {
-        return ask(store -> store.getCertificate(nameOf(alias)));
+        return run(store -> store.getCertificate(nameOf(alias)));
     }
 
     Certificate[] chain(String alias) {
-        return ask(store -> store.getCertificateChain(nameOf(alias)));
+        return run(store -> store.getCertificateChain(nameOf(alias)));
     }
 
     Date creationDate(String alias) {
-        return ask(store -> store.getCreationDate(nameOf(alias)));
+        return run(store -> store.getCreationDate(nameOf(alias)));
     }
 
     /** The alias of a certificate, or null. */
     String alias(Certificate certificate) {
-        String name = ask(store -> store.getCertificateAlias(certificate));
+        String name = run(store -> store.getCertificateAlias(certificate));
         return name == null ? null : aliasOf(name);
     }
 
@@ -87,10 +87,10 @@ final class CertificateFile {
         file.setCertificateEntry(hexadecimal(alias), certificate);
     }
 
-    /** Sets the chain of a key in the HSM, with the key from {@link #standIn}. */
-    void setChain(String alias, PrivateKey standIn, char[] password, Certificate[] chain)
+    /** Sets the chain of a key in the HSM, with the key from {@link #placeholderKey}. */
+    void setChain(String alias, PrivateKey placeholderKey, char[] password, Certificate[] chain)
             throws KeyStoreException {
-        file.setKeyEntry(hexadecimal(alias), standIn, orEmpty(password), chain);
+        file.setKeyEntry(hexadecimal(alias), placeholderKey, orEmpty(password), chain);
     }
 
     void delete(String alias) throws KeyStoreException {
@@ -103,14 +103,14 @@ final class CertificateFile {
      *
      * @throws GeneralSecurityException if the file wouldn't take the chain
      */
-    static PrivateKey standIn(char[] password, Certificate[] chain)
+    static PrivateKey placeholderKey(char[] password, Certificate[] chain)
             throws GeneralSecurityException, IOException {
         KeyPairGenerator pairs;
         try {
-            pairs = Software.pairs(chain[0].getPublicKey().getAlgorithm());
+            pairs = SoftwareProviders.pairs(chain[0].getPublicKey().getAlgorithm());
         } catch (NoSuchAlgorithmException unknown) {
             // Java has ML-DSA only since version 24.
-            pairs = Software.pairs("EC");
+            pairs = SoftwareProviders.pairs("EC");
         }
         PrivateKey key = pairs.generateKeyPair().getPrivate();
         new CertificateFile(null, null).setChain("trial", key, password, chain);
@@ -124,7 +124,7 @@ final class CertificateFile {
     /** The name of an entry in the file. Other programs don't write it in hexadecimal. */
     private String nameOf(String alias) {
         String name = hexadecimal(alias);
-        boolean isForeign = ask(store -> !store.containsAlias(name) && store.containsAlias(alias));
+        boolean isForeign = run(store -> !store.containsAlias(name) && store.containsAlias(alias));
         return isForeign ? alias : name;
     }
 
@@ -151,15 +151,15 @@ final class CertificateFile {
     }
 
     /** Asks the file. Its key store throws only if it isn't loaded. */
-    private <T> T ask(Question<T> question) {
+    private <T> T run(Query<T> query) {
         try {
-            return question.ask(file);
+            return query.run(file);
         } catch (KeyStoreException error) {
             throw new IllegalStateException(error);
         }
     }
 
-    private interface Question<T> {
-        T ask(KeyStore file) throws KeyStoreException;
+    private interface Query<T> {
+        T run(KeyStore file) throws KeyStoreException;
     }
 }

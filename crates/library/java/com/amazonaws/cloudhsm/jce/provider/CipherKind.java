@@ -6,10 +6,10 @@ final class CipherKind {
     final String algorithm;
 
     /** The mode for data, or null if the cipher is only for keys. */
-    final Mode mode;
+    final CipherMode mode;
 
     /** The way to wrap keys, or null if the cipher is only for data. */
-    final Wrapping wrapping;
+    final WrapMode wrapping;
 
     final boolean isPadded;
 
@@ -19,7 +19,7 @@ final class CipherKind {
     /** The length of a block in bytes. */
     final int block;
 
-    CipherKind(String algorithm, Mode mode, Wrapping wrapping, boolean isPadded, Hash hash) {
+    CipherKind(String algorithm, CipherMode mode, WrapMode wrapping, boolean isPadded, Hash hash) {
         this.algorithm = algorithm;
         this.mode = mode;
         this.wrapping = wrapping;
@@ -30,7 +30,7 @@ final class CipherKind {
 
     /** Whether data are encrypted in whole blocks. */
     boolean hasBlocks() {
-        return mode == Mode.ECB || mode == Mode.CBC;
+        return mode == CipherMode.ECB || mode == CipherMode.CBC;
     }
 
     /** Whether it is one of the ciphers {@code AESWrap}. */
@@ -39,7 +39,7 @@ final class CipherKind {
     }
 
     /** Whether the program gives the vector. The HSM draws that of AES-GCM. */
-    boolean takesVector() {
-        return mode == Mode.CBC || mode == Mode.CTR;
+    boolean takesIv() {
+        return mode == CipherMode.CBC || mode == CipherMode.CTR;
     }
 }

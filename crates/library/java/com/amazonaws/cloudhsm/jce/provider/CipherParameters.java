@@ -16,7 +16,7 @@ import javax.crypto.spec.PSource;
 
 /** The parameters of a cipher, between two calls of {@code init}. */
 final class CipherParameters {
-    static final byte[] NOTHING = {};
+    static final byte[] EMPTY = {};
 
     /** The default IV of RFC 3394. */
     private static final byte[] DEFAULT_KEY_WRAP_IV = {(byte) 0xa6, (byte) 0xa6, (byte) 0xa6,
@@ -25,7 +25,7 @@ final class CipherParameters {
     private final CipherKind kind;
 
     /** The vector of the program, or the one that the HSM has drawn for AES-GCM. */
-    byte[] vector = NOTHING;
+    byte[] iv = EMPTY;
 
     /** The length of the tag of AES-GCM in bytes. */
     int tagLength = 16;
@@ -36,7 +36,7 @@ final class CipherParameters {
     Hash mask;
 
     /** The label of OAEP. */
-    byte[] label = NOTHING;
+    byte[] label = EMPTY;
 
     /** The attributes of an unwrapped key. */
     KeyAttributesMap unwrapped = new KeyAttributesMap();
@@ -55,7 +55,7 @@ final class CipherParameters {
             return null;
         }
         Class<? extends AlgorithmParameterSpec> type = IvParameterSpec.class;
-        if (kind.mode == Mode.GCM) {
+        if (kind.mode == CipherMode.GCM) {
             type = GCMParameterSpec.class;
         } else if (kind.hash != null) {
             type = OAEPParameterSpec.class;
@@ -74,23 +74,23 @@ final class CipherParameters {
         } else if (given instanceof UnwrapParameters) {
             UnwrapParameters both = (UnwrapParameters) given;
             unwrapped = both.getAttributes();
-            boolean hasVector = both.getVector() != null && kind.mode == Mode.GCM;
-            vector = hasVector ? both.getVector() : NOTHING;
+            boolean hasIv = both.getVector() != null && kind.mode == CipherMode.GCM;
+            iv = hasIv ? both.getVector() : EMPTY;
         } else if (given instanceof UnwrapKeySpec) {
             setUnwrapping((UnwrapKeySpec) given);
-        } else if (given instanceof GCMParameterSpec && kind.mode == Mode.GCM) {
+        } else if (given instanceof GCMParameterSpec && kind.mode == CipherMode.GCM) {
             int bits = ((GCMParameterSpec) given).getTLen();
             if (bits < 96 || bits > 128 || bits % 8 > 0) {
                 throw new InvalidAlgorithmParameterException(
                         "the tag must be 96, 104, 112, 120 or 128 bits");
             }
-            vector = ((GCMParameterSpec) given).getIV();
+            iv = ((GCMParameterSpec) given).getIV();
             tagLength = bits / 8;
-        } else if (given instanceof IvParameterSpec && kind.takesVector()) {
-            vector = ((IvParameterSpec) given).getIV();
+        } else if (given instanceof IvParameterSpec && kind.takesIv()) {
+            iv = ((IvParameterSpec) given).getIV();
         } else if (given instanceof IvParameterSpec && kind.isKeyWrap()) {
             setKeyWrapIv((IvParameterSpec) given);
-            if (vector.length > 0 && !Arrays.equals(vector, DEFAULT_KEY_WRAP_IV)) {
+            if (iv.length > 0 && !Arrays.equals(iv, DEFAULT_KEY_WRAP_IV)) {
                 throw new InvalidAlgorithmParameterException(
                         "AESWrap accepts only its default IV, eight bytes of 0xA6");
             }
@@ -113,8 +113,8 @@ final class CipherParameters {
     }
 
     private void setKeyWrapIv(IvParameterSpec given) throws InvalidAlgorithmParameterException {
-        vector = given.getIV();
-        if (vector.length > 0 && kind.wrapping == Wrapping.AES_ZERO_PADDING) {
+        iv = given.getIV();
+        if (iv.length > 0 && kind.wrapping == WrapMode.AES_ZERO_PADDING) {
             throw new InvalidAlgorithmParameterException("AESWrap with ZeroPadding takes no IV");
         }
     }
@@ -131,7 +131,7 @@ final class CipherParameters {
                     "OAEP requires MGF1 and SHA-1, SHA-224, SHA-256, SHA-384 or SHA-512");
         }
         byte[] value = ((PSource.PSpecified) source).getValue();
-        if (kind.wrapping == Wrapping.RSA_AES && (function != ofMask || value.length > 0)) {
+        if (kind.wrapping == WrapMode.RSA_AES && (function != ofMask || value.length > 0)) {
             throw new InvalidAlgorithmParameterException(
                     "RSAAESWrap requires the same hash for OAEP and MGF1, and an empty label");
         }
@@ -144,16 +144,16 @@ final class CipherParameters {
     AlgorithmParameters asJava() {
         try {
             AlgorithmParameters parameters = null;
-            if (kind.mode == Mode.RSA_OAEP) {
+            if (kind.mode == CipherMode.RSA_OAEP) {
                 parameters = AlgorithmParameters.getInstance("OAEP");
                 parameters.init(new OAEPParameterSpec(hash.name, "MGF1",
                         new MGF1ParameterSpec(mask.name), new PSource.PSpecified(label)));
-            } else if (kind.mode == Mode.GCM && vector.length > 0) {
+            } else if (kind.mode == CipherMode.GCM && iv.length > 0) {
                 parameters = AlgorithmParameters.getInstance("GCM");
-                parameters.init(new GCMParameterSpec(8 * tagLength, vector));
-            } else if (vector.length > 0 && kind.takesVector()) {
+                parameters.init(new GCMParameterSpec(8 * tagLength, iv));
+            } else if (iv.length > 0 && kind.takesIv()) {
                 parameters = AlgorithmParameters.getInstance(kind.algorithm);
-                parameters.init(new IvParameterSpec(vector));
+                parameters.init(new IvParameterSpec(iv));
             }
             return parameters;
         } catch (GeneralSecurityException error) {

@@ -48,7 +48,7 @@ public class CloudHsmProvider extends AuthProvider {
     /** Null without a configuration: such providers share a cluster, which stays open. */
     private final transient Lease lease;
 
-    private transient boolean isLoggedInByItself;
+    private transient boolean isLoggedInImplicitly;
     private transient CallbackHandler handler;
 
     /**
@@ -76,7 +76,7 @@ public class CloudHsmProvider extends AuthProvider {
             throws ProviderInitializationException, LoginException {
         super(name, VERSION, "CloudHSM on a cluster that kmu emulates, for tests");
         Library.load();
-        Lease.makeRoom();
+        Lease.closeUnused();
         Answer opened;
         try {
             opened = new Request(Operation.OPEN, 0).add(configuration).send();
@@ -103,14 +103,14 @@ public class CloudHsmProvider extends AuthProvider {
     }
 
     /** Logs a user in. If a provider does it by itself, another one may have done it before. */
-    private void logIn(String user, char[] password, boolean byItself) throws LoginException {
+    private void logIn(String user, char[] password, boolean isImplicit) throws LoginException {
         // A buffer that had to grow would leave a copy behind.
         ByteBuffer encoded = ByteBuffer.allocate(3 * password.length);
         StandardCharsets.UTF_8.newEncoder()
                 .onMalformedInput(CodingErrorAction.REPLACE)
                 .encode(CharBuffer.wrap(password), encoded, true);
         try {
-            Request request = new Request(Operation.LOG_IN, cluster).add(byItself).add(user);
+            Request request = new Request(Operation.LOG_IN, cluster).add(isImplicit).add(user);
             request.add(encoded.array(), 0, encoded.position()).send();
         } catch (Refusal refusal) {
             switch (refusal.getKind()) {
@@ -129,7 +129,7 @@ public class CloudHsmProvider extends AuthProvider {
             Arrays.fill(encoded.array(), (byte) 0);
             Arrays.fill(password, ' ');
         }
-        isLoggedInByItself = byItself;
+        isLoggedInImplicitly = isImplicit;
     }
 
     /**
@@ -139,13 +139,13 @@ public class CloudHsmProvider extends AuthProvider {
      */
     @Override
     public void login(Subject subject, CallbackHandler given) throws LoginException {
-        CallbackHandler asked = given == null ? handler : given;
-        if (asked == null) {
+        CallbackHandler chosenHandler = given == null ? handler : given;
+        if (chosenHandler == null) {
             throw new LoginException("login needs a CallbackHandler");
         }
         PasswordCallback pin = new PasswordCallback("user:password", false);
         // A handler may know only one of the two.
-        char[] text = ask(asked, pin) ? pin.getPassword() : null;
+        char[] text = invoke(chosenHandler, pin) ? pin.getPassword() : null;
         pin.clearPassword();
         if (text != null) {
             int colon = 0;
@@ -164,7 +164,7 @@ public class CloudHsmProvider extends AuthProvider {
         }
         AuthenticationStrategyCallback strategy = new AuthenticationStrategyCallback();
         AuthenticationStrategy chosen =
-                ask(asked, strategy) ? strategy.getAuthenticationStrategy() : null;
+                invoke(chosenHandler, strategy) ? strategy.getAuthenticationStrategy() : null;
         if (chosen == null) {
             throw new LoginException("the CallbackHandler set neither a password nor a strategy");
         }
@@ -172,9 +172,10 @@ public class CloudHsmProvider extends AuthProvider {
     }
 
     /** Asks a program. Returns whether it knows the question. */
-    private static boolean ask(CallbackHandler handler, Callback question) throws LoginException {
+    private static boolean invoke(CallbackHandler handler, Callback callback)
+            throws LoginException {
         try {
-            handler.handle(new Callback[] {question});
+            handler.handle(new Callback[] {callback});
             return true;
         } catch (UnsupportedCallbackException unknown) {
             return false;
@@ -192,7 +193,7 @@ public class CloudHsmProvider extends AuthProvider {
      */
     @Override
     public void logout() throws LoginException {
-        if (isLoggedInByItself) {
+        if (isLoggedInImplicitly) {
             throw new LoginException(
                     "can't log out: the provider logged in implicitly because HSM_USER is set");
         }

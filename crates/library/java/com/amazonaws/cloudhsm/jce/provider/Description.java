@@ -14,7 +14,7 @@ public final class Description {
     private static final int PRIVATE = 3;
 
     /** The attributes that are true or false, in the order of the bits of an answer. */
-    private static final List<KeyAttribute> TRUTHS = Arrays.asList(KeyAttribute.ENCRYPT,
+    private static final List<KeyAttribute> BOOLEANS = Arrays.asList(KeyAttribute.ENCRYPT,
             KeyAttribute.DECRYPT, KeyAttribute.WRAP, KeyAttribute.UNWRAP, KeyAttribute.SIGN,
             KeyAttribute.VERIFY, KeyAttribute.DERIVE, KeyAttribute.LOCAL, null,
             KeyAttribute.EXTRACTABLE, null, null, KeyAttribute.DESTROYABLE, KeyAttribute.TRUSTED,
@@ -44,9 +44,9 @@ public final class Description {
     final boolean isExtracted;
 
     /** Tells its cluster from one that was made anew in the same place. */
-    final int age;
+    final int generation;
 
-    private final int truths;
+    private final int booleans;
 
     /** Reads an answer. */
     public Description(Answer answer) {
@@ -61,13 +61,13 @@ public final class Description {
         curve = answer.readBytes();
         encoded = answer.readBytes();
         isExtracted = answer.readBoolean() && !isPublic();
-        truths = answer.readInt();
-        age = answer.readInt();
+        booleans = answer.readInt();
+        generation = answer.readInt();
     }
 
     /** Whether an attribute of the key is true. */
     public boolean has(KeyAttribute attribute) {
-        return (truths >> TRUTHS.indexOf(attribute) & 1) == 1;
+        return (booleans >> BOOLEANS.indexOf(attribute) & 1) == 1;
     }
 
     /** The algorithm, by the name that Java has for such keys. */
@@ -142,7 +142,7 @@ public final class Description {
                 if (isPublic) {
                     return new HsmEcPublicKey(cluster, this);
                 }
-                return isExtracted || JavaEc.LEAVES_HIDDEN_KEYS
+                return isExtracted || SunEcProbe.REJECTS_OPAQUE_KEYS
                         ? new HsmFullEcPrivateKey(cluster, this)
                         : new HsmEcPrivateKey(cluster, this);
             case "EdDSA":

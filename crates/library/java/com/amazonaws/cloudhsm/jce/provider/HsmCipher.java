@@ -26,14 +26,14 @@ import javax.crypto.ShortBufferException;
 
 /** All ciphers, for data and for keys. */
 final class HsmCipher extends CipherSpi {
-    private static final byte[] NOTHING = CipherParameters.NOTHING;
+    private static final byte[] EMPTY = CipherParameters.EMPTY;
 
     private final int cluster;
     private final CipherKind kind;
     private CipherParameters parameters;
     private HsmKey key;
     private boolean isEncrypting;
-    private CipherData data;
+    private CipherOperation data;
 
     HsmCipher(int cluster, CipherKind kind) {
         this.cluster = cluster;
@@ -71,7 +71,7 @@ final class HsmCipher extends CipherSpi {
 
     @Override
     protected byte[] engineGetIV() {
-        return parameters.vector.length == 0 ? null : parameters.vector.clone();
+        return parameters.iv.length == 0 ? null : parameters.iv.clone();
     }
 
     @Override
@@ -101,16 +101,16 @@ final class HsmCipher extends CipherSpi {
         isEncrypting = operation == Cipher.ENCRYPT_MODE || operation == Cipher.WRAP_MODE;
         boolean isForKeys = operation == Cipher.WRAP_MODE || operation == Cipher.UNWRAP_MODE;
         if ((isForKeys ? kind.wrapping : kind.mode) == null) {
-            throw Log.refused(cluster,
+            throw Log.rejected(cluster,
                     new InvalidKeyException(
                             "this cipher is only for " + (isForKeys ? "data" : "wrapping keys")));
         }
-        if (operation == Cipher.WRAP_MODE && kind.wrapping == Wrapping.AES_CBC) {
-            throw Log.refused(
+        if (operation == Cipher.WRAP_MODE && kind.wrapping == WrapMode.AES_CBC) {
+            throw Log.rejected(
                     cluster, new InvalidKeyException("AES/CBC can only unwrap keys: use AESWrap"));
         }
         if (spec instanceof UnwrapKeySpec && operation != Cipher.UNWRAP_MODE) {
-            throw Log.refused(cluster,
+            throw Log.rejected(cluster,
                     new InvalidAlgorithmParameterException(
                             spec.getClass().getSimpleName() + " is only for unwrapping keys"));
         }
@@ -122,33 +122,33 @@ final class HsmCipher extends CipherSpi {
         parameters = new CipherParameters(kind);
         try {
             parameters.set(spec);
-            setVector();
-        } catch (InvalidAlgorithmParameterException refused) {
-            throw Log.refused(cluster, refused);
+            setIv();
+        } catch (InvalidAlgorithmParameterException rejected) {
+            throw Log.rejected(cluster, rejected);
         }
-        data = isForKeys ? null : new CipherData(kind, parameters, key, isEncrypting);
+        data = isForKeys ? null : new CipherOperation(kind, parameters, key, isEncrypting);
     }
 
     /** Draws a vector if the program gives none, and checks the others. */
-    private void setVector() throws InvalidAlgorithmParameterException {
-        if (kind.mode == Mode.GCM && isEncrypting) {
+    private void setIv() throws InvalidAlgorithmParameterException {
+        if (kind.mode == CipherMode.GCM && isEncrypting) {
             // The HSM draws its own.
-            parameters.vector = NOTHING;
+            parameters.iv = EMPTY;
             return;
         }
-        if (kind.takesVector() && isEncrypting && parameters.vector.length == 0) {
-            parameters.vector = HsmRandom.generate(cluster, kind.block, false);
+        if (kind.takesIv() && isEncrypting && parameters.iv.length == 0) {
+            parameters.iv = HsmRandom.generate(cluster, kind.block, false);
         }
-        if (kind.mode == Mode.GCM && parameters.vector.length == 16
+        if (kind.mode == CipherMode.GCM && parameters.iv.length == 16
                 && Dialect.of(cluster) != null) {
             // Some programs of client 3 expect a counter of 4 bytes behind the vector.
-            parameters.vector = Arrays.copyOf(parameters.vector, 12);
+            parameters.iv = Arrays.copyOf(parameters.iv, 12);
         }
-        boolean needsVector = kind.takesVector() || kind.mode == Mode.GCM;
-        if (needsVector && parameters.vector.length == 0) {
+        boolean needsIv = kind.takesIv() || kind.mode == CipherMode.GCM;
+        if (needsIv && parameters.iv.length == 0) {
             throw new InvalidAlgorithmParameterException("decryption requires the IV from getIV()");
         }
-        if (kind.takesVector() && parameters.vector.length != kind.block) {
+        if (kind.takesIv() && parameters.iv.length != kind.block) {
             throw new InvalidAlgorithmParameterException("the IV must be " + kind.block + " bytes");
         }
     }
@@ -172,10 +172,10 @@ final class HsmCipher extends CipherSpi {
     }
 
     @Override
-    protected int engineUpdate(byte[] more, int start, int length, byte[] output, int place)
+    protected int engineUpdate(byte[] more, int start, int length, byte[] output, int offset)
             throws ShortBufferException {
-        byte[] done = update(more, start, length, output.length - place);
-        System.arraycopy(done, 0, output, place, done.length);
+        byte[] done = update(more, start, length, output.length - offset);
+        System.arraycopy(done, 0, output, offset, done.length);
         return done.length;
     }
 
@@ -188,14 +188,14 @@ final class HsmCipher extends CipherSpi {
         return done.length;
     }
 
-    private byte[] update(byte[] more, int start, int length, int room)
+    private byte[] update(byte[] more, int start, int length, int capacity)
             throws ShortBufferException {
-        check(data.ready(length), room);
+        check(data.ready(length), capacity);
         return data.update(more, start, length);
     }
 
-    private static void check(int length, int room) throws ShortBufferException {
-        if (room < length) {
+    private static void check(int length, int capacity) throws ShortBufferException {
+        if (capacity < length) {
             throw new ShortBufferException("the output buffer must hold " + length + " bytes");
         }
     }
@@ -214,10 +214,10 @@ final class HsmCipher extends CipherSpi {
     }
 
     @Override
-    protected int engineDoFinal(byte[] more, int start, int length, byte[] output, int place)
+    protected int engineDoFinal(byte[] more, int start, int length, byte[] output, int offset)
             throws ShortBufferException, IllegalBlockSizeException, BadPaddingException {
-        byte[] result = finish(more, start, length, output.length - place);
-        System.arraycopy(result, 0, output, place, result.length);
+        byte[] result = finish(more, start, length, output.length - offset);
+        System.arraycopy(result, 0, output, offset, result.length);
         return result.length;
     }
 
@@ -232,41 +232,41 @@ final class HsmCipher extends CipherSpi {
     }
 
     /** The rest of the result, if there is room. If not, the program can call again with more. */
-    private byte[] finish(byte[] more, int start, int length, int room)
+    private byte[] finish(byte[] more, int start, int length, int capacity)
             throws ShortBufferException, IllegalBlockSizeException, BadPaddingException {
         if (isEncrypting) {
-            check(data.outputSize(length), room);
+            check(data.outputSize(length), capacity);
         }
-        CipherData.Undo undo = data.remember();
+        CipherOperation.Undo undo = data.remember();
         byte[] result = data.finish(more, start, length);
-        if (room < result.length) {
+        if (capacity < result.length) {
             undo.run();
-            check(result.length, room);
+            check(result.length, capacity);
         }
         return result;
     }
 
     /** Adds the way to wrap to a request. */
-    private Request how(Operation operation) {
+    private Request wrapRequest(Operation operation) {
         Request request = key.request(operation).add((byte) kind.wrapping.ordinal());
         request.add(Hash.number(parameters.hash)).add(Hash.number(parameters.mask));
-        request.add((byte) parameters.tagLength).add(isEncrypting ? NOTHING : parameters.vector);
+        request.add((byte) parameters.tagLength).add(isEncrypting ? EMPTY : parameters.iv);
         return request.add(parameters.label);
     }
 
     @Override
     protected byte[] engineWrap(Key given) throws InvalidKeyException {
         Description wrapped = Keys.forCipher(cluster, given).description();
-        if (wrapped.age != key.description().age) {
-            throw Log.refused(cluster,
+        if (wrapped.generation != key.description().generation) {
+            throw Log.rejected(cluster,
                     new InvalidKeyException(
                             "one of the keys belongs to a cluster that was deleted"));
         }
         try {
-            Answer answer = how(Operation.WRAP).add(wrapped.handle).send();
-            byte[] drawn = answer.readBytes();
-            if (drawn.length > 0) {
-                parameters.vector = drawn;
+            Answer answer = wrapRequest(Operation.WRAP).add(wrapped.handle).send();
+            byte[] generatedIv = answer.readBytes();
+            if (generatedIv.length > 0) {
+                parameters.iv = generatedIv;
             }
             return answer.readBytes();
         } catch (Refusal refusal) {
@@ -277,10 +277,10 @@ final class HsmCipher extends CipherSpi {
     @Override
     protected Key engineUnwrap(byte[] wrapped, String name, int type) throws InvalidKeyException {
         if (type == Cipher.PUBLIC_KEY) {
-            throw Log.refused(cluster, new InvalidKeyException("public keys can't be unwrapped"));
+            throw Log.rejected(cluster, new InvalidKeyException("public keys can't be unwrapped"));
         }
         if (wrapped == null || name == null) {
-            throw Log.refused(cluster,
+            throw Log.rejected(cluster,
                     new InvalidKeyException("unwrap needs a wrapped key and its algorithm"));
         }
         boolean isSecret = type == Cipher.SECRET_KEY;
@@ -288,7 +288,7 @@ final class HsmCipher extends CipherSpi {
                 isSecret ? ObjectClassType.SECRET_KEY : ObjectClassType.PRIVATE_KEY;
         int number = isSecret ? SecretKind.of(name).type.getNumber()
                               : PairKind.of(cluster, name).type.getNumber();
-        Request request = how(Operation.UNWRAP);
+        Request request = wrapRequest(Operation.UNWRAP);
         request.add((byte) keyClass.getNumber()).add((byte) number).add(wrapped);
         try {
             return HsmKey.read(cluster, Attributes.add(request, parameters.unwrapped).send());

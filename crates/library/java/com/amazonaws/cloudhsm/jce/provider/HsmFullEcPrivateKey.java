@@ -22,7 +22,7 @@ final class HsmFullEcPrivateKey extends HsmEcPrivateKey implements ECPrivateKey 
     @Override
     public BigInteger getS() {
         if (!description().isExtracted) {
-            if (JavaEc.LEAVES_HIDDEN_KEYS) {
+            if (SunEcProbe.REJECTS_OPAQUE_KEYS) {
                 throw new UnsupportedOperationException("the private value can't leave the HSM");
             }
             return null;

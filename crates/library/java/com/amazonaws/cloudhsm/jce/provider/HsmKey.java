@@ -27,7 +27,7 @@ public abstract class HsmKey implements Key, Destroyable {
     private static final long serialVersionUID = 1;
 
     /** The keys that a key store will make permanent, by their ages and handles. */
-    private static final Set<List<Long>> WAITING = ConcurrentHashMap.newKeySet();
+    private static final Set<List<Long>> PENDING = ConcurrentHashMap.newKeySet();
 
     /** The number of the cluster that has the key. */
     final transient int cluster;
@@ -54,12 +54,12 @@ public abstract class HsmKey implements Key, Destroyable {
 
     /** A request about this key. */
     protected final Request request(Operation operation) {
-        return new Request(operation, cluster, description.age).add(description.handle);
+        return new Request(operation, cluster, description.generation).add(description.handle);
     }
 
     /** Whether both objects mean the same key of the HSM. */
     boolean isSame(HsmKey other) {
-        return place().equals(other.place());
+        return identity().equals(other.identity());
     }
 
     /** The properties of the key. */
@@ -67,13 +67,13 @@ public abstract class HsmKey implements Key, Destroyable {
         return description;
     }
 
-    private List<Long> place() {
-        return Arrays.asList((long) description.age, description.handle);
+    private List<Long> identity() {
+        return Arrays.asList((long) description.generation, description.handle);
     }
 
     /** Remembers that {@link #keep()} will follow. */
-    void willBeKept() {
-        WAITING.add(place());
+    void markPending() {
+        PENDING.add(identity());
     }
 
     /**
@@ -82,17 +82,17 @@ public abstract class HsmKey implements Key, Destroyable {
      */
     void keep() throws Refusal {
         try {
-            if (WAITING.contains(place())) {
+            if (PENDING.contains(identity())) {
                 boolean isOnly = Dialect.of(cluster) == null;
                 request(Operation.KEEP).add(isOnly).send();
             }
         } catch (Refusal refusal) {
             // Another thread may have destroyed it just now.
-            if (WAITING.contains(place())) {
+            if (PENDING.contains(identity())) {
                 throw refusal;
             }
         }
-        WAITING.remove(place());
+        PENDING.remove(identity());
     }
 
     /** The label that the key has now. Other programs can change it. */
@@ -132,12 +132,12 @@ public abstract class HsmKey implements Key, Destroyable {
     /** Deletes the key in the HSM. */
     @Override
     public void destroy() throws DestroyFailedException {
-        boolean wasWaiting = WAITING.remove(place());
+        boolean wasPending = PENDING.remove(identity());
         try {
             request(Operation.DELETE).send();
         } catch (Refusal refusal) {
-            if (wasWaiting) {
-                WAITING.add(place());
+            if (wasPending) {
+                PENDING.add(identity());
             }
             DestroyFailedException failed = new DestroyFailedException(refusal.getMessage());
             failed.initCause(refusal);
@@ -179,7 +179,7 @@ public abstract class HsmKey implements Key, Destroyable {
             return null;
         }
         try {
-            return number.apply((RSAPrivateCrtKey) Software.privateKey("RSA", bytes));
+            return number.apply((RSAPrivateCrtKey) SoftwareProviders.privateKey("RSA", bytes));
         } catch (GeneralSecurityException error) {
             throw new IllegalStateException(error);
         } finally {

@@ -33,14 +33,14 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
 
     @Override
     protected void engineInit(Key given, SecureRandom random) throws InvalidKeyException {
-        throw Log.refused(cluster, new InvalidKeyException(NEEDED));
+        throw Log.rejected(cluster, new InvalidKeyException(NEEDED));
     }
 
     @Override
     protected void engineInit(Key given, AlgorithmParameterSpec parameters, SecureRandom random)
             throws InvalidKeyException, InvalidAlgorithmParameterException {
         if (!(parameters instanceof EcdhWithX963KdfParamSpec)) {
-            throw Log.refused(cluster, new InvalidAlgorithmParameterException(NEEDED));
+            throw Log.rejected(cluster, new InvalidAlgorithmParameterException(NEEDED));
         }
         key = Keys.check(cluster, given, KeyAttribute.DERIVE, "EC");
         wanted = (EcdhWithX963KdfParamSpec) parameters;
@@ -60,15 +60,15 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
     /** The point of the other party's key. */
     static byte[] pointOf(int cluster, Key other, boolean isLast) throws InvalidKeyException {
         if (!(other instanceof ECPublicKey) || !isLast) {
-            throw Log.refused(cluster,
+            throw Log.rejected(cluster,
                     new InvalidKeyException(
                             "ECDH has a single phase, which takes the peer's ECPublicKey"));
         }
         ECPublicKey ec = (ECPublicKey) other;
         try {
             return Curve.of(ec.getParams()).encode(ec.getW());
-        } catch (AttributeException refused) {
-            throw Log.refused(cluster, new InvalidKeyException(refused.getMessage(), refused));
+        } catch (AttributeException rejected) {
+            throw Log.rejected(cluster, new InvalidKeyException(rejected.getMessage(), rejected));
         }
     }
 

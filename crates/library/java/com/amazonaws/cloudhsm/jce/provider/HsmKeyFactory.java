@@ -48,22 +48,23 @@ final class HsmKeyFactory extends KeyFactorySpi {
 
     private HsmKey make(ObjectClassType keyClass, KeySpec given) throws InvalidKeySpecException {
         if (kind == PairKind.MLDSA) {
-            throw Log.refused(cluster, new InvalidKeySpecException(Import.NO_MLDSA));
+            throw Log.rejected(cluster, new InvalidKeySpecException(Import.NO_MLDSA));
         }
         boolean isEncoded = given instanceof EncodedKeySpec;
         byte[] encoded = isEncoded ? ((EncodedKeySpec) given).getEncoded() : new byte[0];
         if (isEncoded && encoded.length == 0) {
-            throw Log.refused(cluster, new InvalidKeySpecException("the encoded key is empty"));
+            throw Log.rejected(cluster, new InvalidKeySpecException("the encoded key is empty"));
         }
         try {
             KeyAttributesMap attributes = isEncoded ? new KeyAttributesMap() : numbers(given);
             return Import.encoded(cluster, keyClass, kind.type, encoded, attributes);
-        } catch (AttributeException refused) {
+        } catch (AttributeException rejected) {
             // Client 5 lets this unchecked exception through for an incomplete template.
-            if (refused.getCause() instanceof Refusal && Dialect.of(cluster) == null) {
-                throw refused;
+            if (rejected.getCause() instanceof Refusal && Dialect.of(cluster) == null) {
+                throw rejected;
             }
-            throw Log.refused(cluster, new InvalidKeySpecException(refused.getMessage(), refused));
+            throw Log.rejected(
+                    cluster, new InvalidKeySpecException(rejected.getMessage(), rejected));
         } catch (Refusal refusal) {
             throw new InvalidKeySpecException(refusal.getMessage(), refusal);
         }
@@ -89,7 +90,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
             put(map, KeyAttribute.PRIME_EXPONENT_Q, key.getPrimeExponentQ());
             put(map, KeyAttribute.CRT_COEFFICIENT, key.getCrtCoefficient());
         } else if (given instanceof RSAPrivateKeySpec) {
-            throw Log.refused(cluster,
+            throw Log.rejected(cluster,
                     new InvalidKeySpecException(
                             "CloudHSM requires the CRT values: use RSAPrivateCrtKeySpec"));
         } else if (given instanceof ECPublicKeySpec) {
@@ -101,7 +102,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
             Attributes.with(map, KeyAttribute.EC_PARAMS, key.getParams());
             put(map, KeyAttribute.VALUE, key.getS());
         } else {
-            throw Log.refused(cluster,
+            throw Log.rejected(cluster,
                     new InvalidKeySpecException("to import a key, pass a KeyAttributesMap"));
         }
         return map;
@@ -126,7 +127,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
             made = new ECPublicKeySpec(ec.getW(), ec.getParams());
         }
         if (made == null) {
-            throw Log.refused(cluster,
+            throw Log.rejected(cluster,
                     new InvalidKeySpecException(
                             "only public keys can be converted to " + wanted.getSimpleName()));
         }

@@ -43,7 +43,7 @@ final class HsmKeyGenerator extends KeyGeneratorSpi {
     protected void engineInit(AlgorithmParameterSpec given, SecureRandom random)
             throws InvalidAlgorithmParameterException {
         if (!(given instanceof KeyAttributesMap)) {
-            throw Log.refused(cluster,
+            throw Log.rejected(cluster,
                     new InvalidAlgorithmParameterException(
                             "the parameters must be a KeyAttributesMap"));
         }

@@ -96,7 +96,7 @@ final class HsmKeyPairGenerator extends KeyPairGeneratorSpi {
             String name = ((ECGenParameterSpec) given).getName();
             Curve curve = Curve.named(name);
             if (curve == null) {
-                throw Log.refused(cluster,
+                throw Log.rejected(cluster,
                         new InvalidAlgorithmParameterException(
                                 "CloudHSM doesn't support the curve " + name));
             }
@@ -104,7 +104,7 @@ final class HsmKeyPairGenerator extends KeyPairGeneratorSpi {
         } else if (kind == PairKind.ED25519 && nameOf(given).equalsIgnoreCase(kind.name)) {
             initialize(256, random);
         } else {
-            throw Log.refused(cluster,
+            throw Log.rejected(cluster,
                     new InvalidAlgorithmParameterException(
                             kind.name + " key pairs require a KeyPairAttributesMap, not " + given));
         }

@@ -93,24 +93,25 @@ class HsmKeyStore extends KeyStoreSpi {
         boolean isPrivate = given instanceof PrivateKey;
         if (isPrivate
                 && (chain == null || chain.length == 0 || Arrays.asList(chain).contains(null))) {
-            throw Log.refused(
+            throw Log.rejected(
                     cluster, new KeyStoreException("a private key needs a certificate chain"));
         }
         if (alias.isEmpty()) {
-            throw Log.refused(cluster, new KeyStoreException("the alias is empty"));
+            throw Log.rejected(cluster, new KeyStoreException("the alias is empty"));
         }
         if (engineIsCertificateEntry(alias)) {
-            throw Log.refused(cluster,
+            throw Log.rejected(cluster,
                     new KeyStoreException("the file already has a certificate for " + alias
                             + ": remove it with deleteEntry"));
         }
         if (!isPrivate && !(given instanceof SecretKey)) {
-            throw Log.refused(
+            throw Log.rejected(
                     cluster, new KeyStoreException("the key must be a private or secret key"));
         }
         try {
             // Refusals come before the change in the HSM.
-            PrivateKey standIn = isPrivate ? CertificateFile.standIn(password, chain) : null;
+            PrivateKey placeholderKey =
+                    isPrivate ? CertificateFile.placeholderKey(password, chain) : null;
             HsmKey key;
             synchronized (ALIASES) {
                 key = name(given, alias);
@@ -118,9 +119,9 @@ class HsmKeyStore extends KeyStoreSpi {
             // It may have had another alias.
             changed.values().removeIf(key::isSame);
             changed.put(alias, key);
-            key.willBeKept();
+            key.markPending();
             if (isPrivate) {
-                file.setChain(alias, standIn, password, chain);
+                file.setChain(alias, placeholderKey, password, chain);
             }
         } catch (Refusal | GeneralSecurityException | IOException error) {
             throw new KeyStoreException(error.getMessage(), error);
@@ -135,7 +136,7 @@ class HsmKeyStore extends KeyStoreSpi {
         boolean isClient5 = Dialect.of(cluster) == null;
         String label = own == null ? alias : own.readLabel();
         if (isClient5 && !label.equals(alias)) {
-            throw Log.refused(cluster,
+            throw Log.rejected(cluster,
                     new KeyStoreException("The given alias \"" + alias
                             + "\" does not match label \"" + label + "\""));
         }
@@ -143,7 +144,7 @@ class HsmKeyStore extends KeyStoreSpi {
         boolean mayShare = !isClient5 && own != null && label.equals(alias);
         if (!mayShare
                 && keys.named(alias).stream().anyMatch(key -> own == null || !key.isSame(own))) {
-            throw Log.refused(cluster,
+            throw Log.rejected(cluster,
                     new KeyStoreException("the HSM has another key with the label " + alias));
         }
         if (own == null) {
@@ -160,7 +161,7 @@ class HsmKeyStore extends KeyStoreSpi {
     @Override
     public void engineSetKeyEntry(String alias, byte[] key, Certificate[] chain)
             throws KeyStoreException {
-        throw Log.refused(
+        throw Log.rejected(
                 cluster, new KeyStoreException("setKeyEntry requires a Key, not encoded bytes"));
     }
 
@@ -168,14 +169,14 @@ class HsmKeyStore extends KeyStoreSpi {
     public synchronized void engineSetCertificateEntry(String alias, Certificate certificate)
             throws KeyStoreException {
         if (certificate == null) {
-            throw Log.refused(cluster, new KeyStoreException("the certificate is null"));
+            throw Log.rejected(cluster, new KeyStoreException("the certificate is null"));
         }
         if (engineIsKeyEntry(alias)) {
-            throw Log.refused(cluster,
+            throw Log.rejected(cluster,
                     new KeyStoreException("the HSM already has a key with the label " + alias));
         }
         if (file.contains(alias)) {
-            throw Log.refused(cluster,
+            throw Log.rejected(cluster,
                     new KeyStoreException("the file already has a certificate for " + alias
                             + ": remove it with deleteEntry"));
         }

@@ -15,19 +15,19 @@ import javax.crypto.MacSpi;
 final class HsmMac extends MacSpi {
     private final int cluster;
     private final Hash hash;
-    private final Message message;
+    private final MessageBuffer message;
     private HsmKey key;
 
     /** The number of parts of the message. */
     private int parts;
 
     /** A message that got no answer, so that the program can try again. */
-    private byte[] unanswered;
+    private byte[] retryData;
 
     HsmMac(int cluster, Hash hash) {
         this.cluster = cluster;
         this.hash = hash;
-        message = new Message(hash == null ? Integer.MAX_VALUE : Message.TOO_LONG);
+        message = new MessageBuffer(hash == null ? Integer.MAX_VALUE : MessageBuffer.TOO_LONG);
     }
 
     @Override
@@ -39,7 +39,7 @@ final class HsmMac extends MacSpi {
     protected void engineInit(Key given, AlgorithmParameterSpec parameters)
             throws InvalidKeyException, InvalidAlgorithmParameterException {
         if (parameters != null) {
-            throw Log.refused(
+            throw Log.rejected(
                     cluster, new InvalidAlgorithmParameterException("a Mac takes no parameters"));
         }
         String[] algorithms = hash == null ? new String[] {"AES"}
@@ -55,20 +55,20 @@ final class HsmMac extends MacSpi {
 
     @Override
     protected void engineUpdate(ByteBuffer data) {
-        byte[] bytes = new byte[Math.min(data.remaining(), message.room())];
+        byte[] bytes = new byte[Math.min(data.remaining(), message.remainingCapacity())];
         data.get(bytes).position(data.limit());
         engineUpdate(bytes, 0, bytes.length);
     }
 
     @Override
     protected void engineUpdate(byte[] data, int start, int length) {
-        if (unanswered != null && parts > 1) {
+        if (retryData != null && parts > 1) {
             // This may be doFinal(data) again, or the first part again.
-            throw Log.refused(cluster,
+            throw Log.rejected(cluster,
                     new IllegalStateException(
                             "the previous request failed: call doFinal() again, or reset()"));
         }
-        if (unanswered != null) {
+        if (retryData != null) {
             engineReset();
         }
         parts++;
@@ -77,14 +77,14 @@ final class HsmMac extends MacSpi {
 
     @Override
     protected byte[] engineDoFinal() {
-        if (unanswered == null) {
-            unanswered = message.toByteArray();
+        if (retryData == null) {
+            retryData = message.toByteArray();
             message.reset();
         }
         try {
             byte[] code = key.request(Operation.AUTHENTICATE)
                                   .add(Hash.number(hash))
-                                  .add(unanswered)
+                                  .add(retryData)
                                   .send()
                                   .readBytes();
             engineReset();
@@ -97,7 +97,7 @@ final class HsmMac extends MacSpi {
 
     @Override
     protected void engineReset() {
-        unanswered = null;
+        retryData = null;
         parts = 0;
         message.reset();
     }

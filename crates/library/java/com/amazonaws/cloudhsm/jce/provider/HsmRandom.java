@@ -11,7 +11,7 @@ final class HsmRandom extends SecureRandomSpi {
     private static final long serialVersionUID = 1;
 
     /** The most bytes that the HSM gives at once. */
-    private static final int MOST = 1 << 20;
+    private static final int MAX_REQUEST = 1 << 20;
 
     private final int cluster;
 
@@ -25,8 +25,8 @@ final class HsmRandom extends SecureRandomSpi {
 
     @Override
     protected void engineNextBytes(byte[] bytes) {
-        for (int left = bytes.length; left > 0; left -= MOST) {
-            int count = Math.min(MOST, left);
+        for (int left = bytes.length; left > 0; left -= MAX_REQUEST) {
+            int count = Math.min(MAX_REQUEST, left);
             System.arraycopy(generate(cluster, count, true), 0, bytes, bytes.length - left, count);
         }
     }

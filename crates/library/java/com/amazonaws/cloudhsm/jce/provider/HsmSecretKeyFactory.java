@@ -40,7 +40,7 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
             } else if (given instanceof DESedeKeySpec) {
                 value = ((DESedeKeySpec) given).getKey();
             } else {
-                throw Log.refused(cluster,
+                throw Log.rejected(cluster,
                         new InvalidKeySpecException(
                                 "to import a secret key, pass a KeyAttributesMap"));
             }
@@ -64,7 +64,7 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
             throws InvalidKeySpecException {
         byte[] encoded = key == null ? null : key.getEncoded();
         if (encoded == null) {
-            throw Log.refused(cluster, new InvalidKeySpecException("the key can't leave the HSM"));
+            throw Log.rejected(cluster, new InvalidKeySpecException("the key can't leave the HSM"));
         }
         try {
             if (kind == SecretKind.DESEDE && wanted.isAssignableFrom(DESedeKeySpec.class)) {
@@ -78,7 +78,7 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
         } finally {
             Arrays.fill(encoded, (byte) 0);
         }
-        throw Log.refused(cluster,
+        throw Log.rejected(cluster,
                 new InvalidKeySpecException(
                         kind.name + " keys can't be converted to " + wanted.getSimpleName()));
     }

@@ -35,7 +35,7 @@ final class HsmSharedSecret extends KeyAgreementSpi {
     protected void engineInit(Key given, AlgorithmParameterSpec parameters, SecureRandom random)
             throws InvalidKeyException, InvalidAlgorithmParameterException {
         if (parameters != null) {
-            throw Log.refused(
+            throw Log.rejected(
                     cluster, new InvalidAlgorithmParameterException("ECDH takes no parameters"));
         }
         engineInit(given, random);

@@ -23,7 +23,7 @@ import java.security.spec.PSSParameterSpec;
 /** All signatures. Java hashes the message, and the HSM signs the hash. */
 final class HsmSignature extends SignatureSpi {
     private final int cluster;
-    private final Scheme scheme;
+    private final SignatureScheme scheme;
 
     /** The function that the name of the signature has, or null. */
     private final Hash ownHash;
@@ -35,24 +35,24 @@ final class HsmSignature extends SignatureSpi {
     /** Hashes the message. Null if the HSM gets it as it is. */
     private MessageDigest digest;
 
-    private final Message message = new Message(Message.TOO_LONG);
+    private final MessageBuffer message = new MessageBuffer(MessageBuffer.TOO_LONG);
 
     /** Whether there is a part of a message. */
     private boolean hasBegun;
 
     /** The message or hash of an attempt that got no answer, so that the program can try again. */
-    private byte[] unanswered;
+    private byte[] retryData;
 
-    HsmSignature(int cluster, Scheme scheme, Hash hash) throws GeneralSecurityException {
+    HsmSignature(int cluster, SignatureScheme scheme, Hash hash) throws GeneralSecurityException {
         this.cluster = cluster;
         this.scheme = scheme;
         ownHash = hash;
-        setHash(hash == null && scheme == Scheme.PSS ? Hash.SHA1 : hash);
+        setHash(hash == null && scheme == SignatureScheme.PSS ? Hash.SHA1 : hash);
     }
 
     private void setHash(Hash function) throws GeneralSecurityException {
         hash = function;
-        digest = function == null ? null : Software.digest(function.name);
+        digest = function == null ? null : SoftwareProviders.digest(function.name);
         saltLength = function == null ? 0 : function.length();
     }
 
@@ -68,13 +68,13 @@ final class HsmSignature extends SignatureSpi {
 
     private void begin(Key given, KeyAttribute use) throws InvalidKeyException {
         key = Keys.check(cluster, given, use, scheme.algorithm);
-        forget();
+        resetMessage();
     }
 
     /** Begins a new message. */
-    private void forget() {
+    private void resetMessage() {
         hasBegun = false;
-        unanswered = null;
+        retryData = null;
         message.reset();
         if (digest != null) {
             digest.reset();
@@ -89,7 +89,7 @@ final class HsmSignature extends SignatureSpi {
     @Override
     protected void engineUpdate(byte[] data, int start, int length) {
         hasBegun = true;
-        unanswered = null;
+        retryData = null;
         if (digest == null) {
             message.write(data, start, length);
         } else {
@@ -99,31 +99,32 @@ final class HsmSignature extends SignatureSpi {
 
     /** A request with the message, or with its hash. */
     private Request request(Operation operation) {
-        if (unanswered == null) {
+        if (retryData == null) {
             byte[] signed = digest == null ? message.toByteArray() : digest.digest();
-            forget();
-            unanswered = signed;
+            resetMessage();
+            retryData = signed;
         }
         Request request = key.request(operation).add((byte) scheme.ordinal());
         request.add(Hash.number(hash)).add(saltLength);
-        return request.add(unanswered);
+        return request.add(retryData);
     }
 
     @Override
     protected byte[] engineSign() throws SignatureException {
-        int most = scheme == Scheme.RSA ? key.description().modulus.length - 11 : Integer.MAX_VALUE;
-        if (digest == null && message.size() > most) {
-            forget();
-            throw Log.refused(cluster,
-                    new SignatureException(
-                            "without a hash function, this key signs at most " + most + " bytes"));
+        int maxLength = scheme == SignatureScheme.RSA ? key.description().modulus.length - 11
+                                                      : Integer.MAX_VALUE;
+        if (digest == null && message.size() > maxLength) {
+            resetMessage();
+            throw Log.rejected(cluster,
+                    new SignatureException("without a hash function, this key signs at most "
+                            + maxLength + " bytes"));
         }
         try {
             byte[] signature = request(Operation.SIGN).send().readBytes();
-            forget();
+            resetMessage();
             return signature;
         } catch (Refusal refusal) {
-            forget();
+            resetMessage();
             throw new SignatureException(refusal.getMessage(), refusal);
         }
     }
@@ -131,15 +132,15 @@ final class HsmSignature extends SignatureSpi {
     @Override
     protected boolean engineVerify(byte[] signature) throws SignatureException {
         if (signature == null) {
-            forget();
-            throw Log.refused(cluster, new SignatureException("the signature is null"));
+            resetMessage();
+            throw Log.rejected(cluster, new SignatureException("the signature is null"));
         }
         try {
             boolean isValid = request(Operation.VERIFY).add(signature).send().readBoolean();
-            forget();
+            resetMessage();
             return isValid;
         } catch (Refusal refusal) {
-            forget();
+            resetMessage();
             throw new SignatureException(refusal.getMessage(), refusal);
         }
     }
@@ -148,20 +149,20 @@ final class HsmSignature extends SignatureSpi {
     protected void engineSetParameter(AlgorithmParameterSpec given)
             throws InvalidAlgorithmParameterException {
         if (hasBegun) {
-            throw Log.refused(
+            throw Log.rejected(
                     cluster, new ProviderException("set the parameters before calling update"));
         }
-        if (scheme != Scheme.PSS) {
+        if (scheme != SignatureScheme.PSS) {
             // Java sets the curve of a certificate's key, which the key has anyhow.
-            if (given != null && scheme != Scheme.ECDSA) {
-                throw Log.refused(cluster,
+            if (given != null && scheme != SignatureScheme.ECDSA) {
+                throw Log.rejected(cluster,
                         new InvalidAlgorithmParameterException(
                                 "this signature algorithm takes no parameters"));
             }
             return;
         }
         if (!(given instanceof PSSParameterSpec)) {
-            throw Log.refused(cluster,
+            throw Log.rejected(cluster,
                     new InvalidAlgorithmParameterException("RSASSA-PSS needs a PSSParameterSpec"));
         }
         PSSParameterSpec pss = (PSSParameterSpec) given;
@@ -170,11 +171,11 @@ final class HsmSignature extends SignatureSpi {
         boolean isMaskSame = mask instanceof MGF1ParameterSpec
                 && Hash.named(((MGF1ParameterSpec) mask).getDigestAlgorithm()) == function;
         if (pss.getTrailerField() != 1) {
-            throw Log.refused(
+            throw Log.rejected(
                     cluster, new InvalidAlgorithmParameterException("the trailer field must be 1"));
         }
         if (function == null || !isMaskSame || ownHash != null && ownHash != function) {
-            throw Log.refused(cluster,
+            throw Log.rejected(cluster,
                     new InvalidAlgorithmParameterException(
                             "the message digest and MGF1 must use the same hash function"));
         }
@@ -188,7 +189,7 @@ final class HsmSignature extends SignatureSpi {
 
     @Override
     protected AlgorithmParameters engineGetParameters() {
-        if (scheme != Scheme.PSS) {
+        if (scheme != SignatureScheme.PSS) {
             return null;
         }
         MGF1ParameterSpec mask = new MGF1ParameterSpec(hash.name);

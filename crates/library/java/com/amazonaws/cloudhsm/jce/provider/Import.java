@@ -30,7 +30,7 @@ public final class Import {
             throws Refusal, InvalidKeyException {
         byte[] encoded = key == null ? null : key.getEncoded();
         if (encoded == null || encoded.length == 0) {
-            throw Log.refused(cluster,
+            throw Log.rejected(cluster,
                     new InvalidKeyException("the key has no encoding, so it can't be imported"));
         }
         ObjectClassType keyClass = key instanceof PublicKey ? ObjectClassType.PUBLIC_KEY
@@ -49,7 +49,7 @@ public final class Import {
         }
         PairKind kind = PairKind.of(cluster, key.getAlgorithm());
         if (kind == PairKind.MLDSA) {
-            throw Log.refused(cluster, new InvalidKeyException(NO_MLDSA));
+            throw Log.rejected(cluster, new InvalidKeyException(NO_MLDSA));
         }
         return kind.type;
     }

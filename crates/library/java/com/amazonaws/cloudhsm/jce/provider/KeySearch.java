@@ -67,7 +67,7 @@ final class KeySearch {
             }
         }
         if (!(wanted instanceof KeyAttributesMap)) {
-            throw Log.refused(cluster,
+            throw Log.rejected(cluster,
                     new InvalidKeySpecException(
                             "to find a key, pass a KeyAttributesMap or a KeyReferenceSpec"));
         }
@@ -81,7 +81,7 @@ final class KeySearch {
 
     private List<HsmKey> findBy(KeyAttributesMap wanted) throws InvalidKeySpecException {
         if (wanted == null) {
-            throw Log.refused(cluster, new InvalidKeySpecException("the attributes are null"));
+            throw Log.rejected(cluster, new InvalidKeySpecException("the attributes are null"));
         }
         try {
             return find(wanted);
@@ -109,7 +109,7 @@ final class KeySearch {
                     .orElse(keys.get(0));
         }
         if (keys.size() > 1) {
-            throw Log.refused(cluster,
+            throw Log.rejected(cluster,
                     new KeyStoreException(
                             "KeyStore should return only one key for the provided alias " + name));
         }

@@ -54,7 +54,7 @@ final class Keys {
         HsmKey key = inside(cluster, given);
         if (!Arrays.asList(algorithms).contains(key.getAlgorithm())) {
             String wanted = String.join(" or ", algorithms);
-            throw Log.refused(cluster,
+            throw Log.rejected(cluster,
                     new InvalidKeyException(
                             "the key is for " + key.getAlgorithm() + ", not " + wanted));
         }
@@ -86,7 +86,7 @@ final class Keys {
                     : given instanceof HsmKey
                     ? "it belongs to another provider's cluster"
                     : "it is a " + given.getClass().getName() + ", so import it with a KeyFactory";
-            throw Log.refused(cluster,
+            throw Log.rejected(cluster,
                     new InvalidKeyException(prefix + "the key isn't in this HSM; " + what));
         }
         try {

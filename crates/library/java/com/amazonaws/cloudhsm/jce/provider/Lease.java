@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class Lease {
     /** The number of new leases after which Java is asked to find the dropped ones. */
-    private static final int FEW = 8;
+    private static final int GC_INTERVAL = 8;
 
     /** The leases by the numbers of their clusters. */
     private static final Map<Integer, WeakReference<Lease>> OPEN = new ConcurrentHashMap<>();
@@ -38,9 +38,9 @@ final class Lease {
      * Closes the clusters of dropped providers. Java itself looks for them only when it needs
      * memory, and files and connections run out much earlier.
      */
-    static synchronized void makeRoom() {
+    static synchronized void closeUnused() {
         kept = Math.min(kept, OPEN.size());
-        if (OPEN.size() >= kept + FEW) {
+        if (OPEN.size() >= kept + GC_INTERVAL) {
             System.gc();
             OPEN.keySet().stream().filter(cluster -> of(cluster) == null).forEach(Lease::close);
             kept = OPEN.size();

@@ -12,7 +12,7 @@ final class Log {
      * Writes the reason of an exception. Java may hide it: if a provider refuses a key, it tries
      * another one, and reports what that says.
      */
-    static <E extends Exception> E refused(int cluster, E exception) {
+    static <E extends Exception> E rejected(int cluster, E exception) {
         note(cluster, exception.getMessage());
         return exception;
     }

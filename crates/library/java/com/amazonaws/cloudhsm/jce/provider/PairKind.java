@@ -38,7 +38,7 @@ enum PairKind {
                 return kind;
             }
         }
-        throw Log.refused(cluster,
+        throw Log.rejected(cluster,
                 new InvalidKeyException("CloudHSM doesn't support key pairs for " + algorithm));
     }
 

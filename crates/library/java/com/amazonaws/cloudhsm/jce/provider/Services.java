@@ -23,7 +23,7 @@ public final class Services {
     static List<Provider.Service> of(Provider provider, int cluster, boolean givesSecrets) {
         Services services = new Services(provider, cluster);
         services.addCommon();
-        services.addOwn();
+        services.addSdk5();
         if (givesSecrets) {
             services.add("KeyAgreement", () -> new HsmSharedSecret(cluster), "ECDH");
         }
@@ -40,9 +40,9 @@ public final class Services {
         services.add("KeyStore", () -> new HsmKeyStore(cluster), "CloudHSM", "LSKS");
         services.add("SecureRandom", () -> new HsmRandom(cluster), "X9-17-RNG");
         // What a name alone stands for. AWS and Azure disagree on AES.
-        services.cipher("AES", null, Wrapping.AES_NO_PADDING, false, null, "AESWrap");
-        services.cipher("RSA", Mode.RSA_PKCS1, Wrapping.RSA_PKCS1, false, null, "RSA");
-        services.cipher("RSA", null, Wrapping.RSA_AES, false, Hash.SHA1, "RSAAESWrap");
+        services.cipher("AES", null, WrapMode.AES_NO_PADDING, false, null, "AESWrap");
+        services.cipher("RSA", CipherMode.RSA_PKCS1, WrapMode.RSA_PKCS1, false, null, "RSA");
+        services.cipher("RSA", null, WrapMode.RSA_AES, false, Hash.SHA1, "RSAAESWrap");
         return services.services;
     }
 
@@ -52,19 +52,19 @@ public final class Services {
         addKeys();
         addCiphers();
         for (Hash hash : Hash.values()) {
-            add("MessageDigest", () -> Software.digest(hash.name), hash.name);
+            add("MessageDigest", () -> SoftwareProviders.digest(hash.name), hash.name);
         }
         add("SecureRandom", () -> new HsmRandom(cluster), "AES-CTR-DRBG");
     }
 
     /** What only client 5 has. */
-    private void addOwn() {
-        signature(Scheme.PSS, null, "RSASSA-PSS");
-        signature(Scheme.ED25519, null, "Ed25519", "EdDSA");
-        signature(Scheme.ED25519PH, Hash.SHA512, "Ed25519ph");
+    private void addSdk5() {
+        signature(SignatureScheme.PSS, null, "RSASSA-PSS");
+        signature(SignatureScheme.ED25519, null, "Ed25519", "EdDSA");
+        signature(SignatureScheme.ED25519PH, Hash.SHA512, "Ed25519ph");
         // Bouncy Castle asks for the parameter set.
-        signature(Scheme.MLDSA, null, "ML-DSA", "ML-DSA-44", "ML-DSA-65", "ML-DSA-87");
-        signature(Scheme.MLDSA_MU, null, "ML-DSA-EXTERNAL-MU");
+        signature(SignatureScheme.MLDSA, null, "ML-DSA", "ML-DSA-44", "ML-DSA-65", "ML-DSA-87");
+        signature(SignatureScheme.MLDSA_MU, null, "ML-DSA-EXTERNAL-MU");
         pairs(PairKind.ED25519);
         pairs(PairKind.MLDSA);
         for (Hash hash : Hash.values()) {
@@ -77,15 +77,15 @@ public final class Services {
     private void addSignatures() {
         for (Hash hash : Hash.values()) {
             String name = hash.shortName();
-            signature(Scheme.RSA, hash, name + "withRSA");
-            signature(Scheme.PSS, hash, name + "withRSA/PSS", name + "withRSAandMGF1");
-            signature(Scheme.ECDSA, hash, name + "withECDSA");
+            signature(SignatureScheme.RSA, hash, name + "withRSA");
+            signature(SignatureScheme.PSS, hash, name + "withRSA/PSS", name + "withRSAandMGF1");
+            signature(SignatureScheme.ECDSA, hash, name + "withECDSA");
         }
-        signature(Scheme.RSA, null, "NONEwithRSA");
-        signature(Scheme.ECDSA, null, "NONEwithECDSA");
+        signature(SignatureScheme.RSA, null, "NONEwithRSA");
+        signature(SignatureScheme.ECDSA, null, "NONEwithECDSA");
     }
 
-    private void signature(Scheme scheme, Hash hash, String... names) {
+    private void signature(SignatureScheme scheme, Hash hash, String... names) {
         add("Signature", () -> new HsmSignature(cluster, scheme, hash), names);
     }
 
@@ -112,21 +112,22 @@ public final class Services {
     private void addCiphers() {
         boolean isClient5 = Dialect.of(cluster) == null;
         for (String algorithm : new String[] {"AES", "DESede"}) {
-            for (Mode mode : new Mode[] {Mode.ECB, Mode.CBC}) {
+            for (CipherMode mode : new CipherMode[] {CipherMode.ECB, CipherMode.CBC}) {
                 String name = algorithm + "/" + mode + "/";
-                boolean unwraps = isClient5 && algorithm.equals("AES") && mode == Mode.CBC;
-                Wrapping wrapping = unwraps ? Wrapping.AES_CBC : null;
+                boolean unwraps = isClient5 && algorithm.equals("AES") && mode == CipherMode.CBC;
+                WrapMode wrapping = unwraps ? WrapMode.AES_CBC : null;
                 cipher(algorithm, mode, wrapping, false, null, name + "NoPadding");
                 cipher(algorithm, mode, null, true, null, name + "PKCS5Padding");
             }
         }
-        cipher("AES", Mode.CTR, null, false, null, "AES/CTR/NoPadding");
-        cipher("AES", Mode.GCM, Wrapping.GCM, false, null, "AES/GCM/NoPadding");
-        cipher("AES", null, Wrapping.AES_NO_PADDING, false, null, "AESWrap/ECB/NoPadding");
-        cipher("AES", null, Wrapping.AES_PKCS5_PADDING, false, null, "AESWrap/ECB/PKCS5Padding");
-        cipher("AES", null, Wrapping.AES_ZERO_PADDING, false, null, "AESWrap/ECB/ZeroPadding");
-        cipher("RSA", Mode.RSA_PKCS1, Wrapping.RSA_PKCS1, false, null, "RSA/ECB/PKCS1Padding");
-        cipher("RSA", Mode.RSA_BLOCK, null, false, null, "RSA/ECB/NoPadding");
+        cipher("AES", CipherMode.CTR, null, false, null, "AES/CTR/NoPadding");
+        cipher("AES", CipherMode.GCM, WrapMode.GCM, false, null, "AES/GCM/NoPadding");
+        cipher("AES", null, WrapMode.AES_NO_PADDING, false, null, "AESWrap/ECB/NoPadding");
+        cipher("AES", null, WrapMode.AES_PKCS5_PADDING, false, null, "AESWrap/ECB/PKCS5Padding");
+        cipher("AES", null, WrapMode.AES_ZERO_PADDING, false, null, "AESWrap/ECB/ZeroPadding");
+        cipher("RSA", CipherMode.RSA_PKCS1, WrapMode.RSA_PKCS1, false, null,
+                "RSA/ECB/PKCS1Padding");
+        cipher("RSA", CipherMode.RSA_BLOCK, null, false, null, "RSA/ECB/NoPadding");
         oaep(Hash.SHA1, "OAEPPadding");
         for (Hash hash : Hash.values()) {
             oaep(hash, "OAEPWith" + hash.name + "ANDMGF1Padding");
@@ -134,42 +135,42 @@ public final class Services {
     }
 
     private void oaep(Hash hash, String padding) {
-        cipher("RSA", Mode.RSA_OAEP, Wrapping.RSA_OAEP, false, hash, "RSA/ECB/" + padding);
-        cipher("RSA", null, Wrapping.RSA_AES, false, hash, "RSAAESWrap/ECB/" + padding);
+        cipher("RSA", CipherMode.RSA_OAEP, WrapMode.RSA_OAEP, false, hash, "RSA/ECB/" + padding);
+        cipher("RSA", null, WrapMode.RSA_AES, false, hash, "RSAAESWrap/ECB/" + padding);
     }
 
-    private void cipher(String algorithm, Mode mode, Wrapping wrapping, boolean isPadded, Hash hash,
-            String name) {
+    private void cipher(String algorithm, CipherMode mode, WrapMode wrapping, boolean isPadded,
+            Hash hash, String name) {
         CipherKind kind = new CipherKind(algorithm, mode, wrapping, isPadded, hash);
         add("Cipher", () -> new HsmCipher(cluster, kind), name);
     }
 
     /** Adds a service with a name and further ones. */
-    private void add(String type, Maker maker, String... names) {
+    private void add(String type, Factory factory, String... names) {
         List<String> others = Arrays.asList(names).subList(1, names.length);
-        services.add(new Service(provider, cluster, type, maker, names[0], others));
+        services.add(new Service(provider, cluster, type, factory, names[0], others));
     }
 
     /** Makes the object that does the work. */
-    private interface Maker {
-        Object make() throws GeneralSecurityException;
+    private interface Factory {
+        Object create() throws GeneralSecurityException;
     }
 
     private static final class Service extends Provider.Service {
         private final int cluster;
-        private final Maker maker;
+        private final Factory factory;
 
-        Service(Provider provider, int cluster, String type, Maker maker, String name,
+        Service(Provider provider, int cluster, String type, Factory factory, String name,
                 List<String> others) {
             super(provider, type, name, Services.class.getName() + "." + type, others, null);
             this.cluster = cluster;
-            this.maker = maker;
+            this.factory = factory;
         }
 
         @Override
         public Object newInstance(Object parameter) throws NoSuchAlgorithmException {
             try {
-                return maker.make();
+                return factory.create();
             } catch (GeneralSecurityException error) {
                 throw new NoSuchAlgorithmException(error);
             }

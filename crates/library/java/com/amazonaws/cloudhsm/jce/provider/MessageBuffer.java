@@ -6,24 +6,24 @@ import java.io.ByteArrayOutputStream;
  * A message that the HSM takes at once, and that a program gives in parts. If it is much too long,
  * only its start is kept, which is still long enough to be refused.
  */
-final class Message extends ByteArrayOutputStream {
+final class MessageBuffer extends ByteArrayOutputStream {
     /** More bytes than the HSM takes for any HMAC or signature. */
     static final int TOO_LONG = 1 << 16;
 
     private final int limit;
 
     /** A message that keeps this number of bytes at most. */
-    Message(int limit) {
+    MessageBuffer(int limit) {
         this.limit = limit;
     }
 
     /** The number of further bytes that it keeps. */
-    int room() {
+    int remainingCapacity() {
         return limit - count;
     }
 
     @Override
     public void write(byte[] data, int start, int length) {
-        super.write(data, start, Math.min(length, room()));
+        super.write(data, start, Math.min(length, remainingCapacity()));
     }
 }

@@ -12,8 +12,8 @@ import java.security.Security;
 import java.security.spec.PKCS8EncodedKeySpec;
 
 /** What Java's other providers do, whatever the order in which they are registered. */
-final class Software {
-    private Software() {}
+final class SoftwareProviders {
+    private SoftwareProviders() {}
 
     static MessageDigest digest(String algorithm) throws NoSuchAlgorithmException {
         return MessageDigest.getInstance(algorithm, provider("MessageDigest", algorithm));

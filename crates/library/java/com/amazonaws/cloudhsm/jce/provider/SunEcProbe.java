@@ -7,26 +7,26 @@ import java.security.interfaces.ECPrivateKey;
 import java.security.spec.ECParameterSpec;
 
 /** Finds out what Java's own provider does with an {@code ECPrivateKey} that hides its number. */
-final class JavaEc {
+final class SunEcProbe {
     /**
      * Whether it refuses the key at once, so that Java goes on to the next provider. Java 25 does.
      * Java 17 accepts the key, and fails when it needs the number.
      */
-    static final boolean LEAVES_HIDDEN_KEYS = leavesHiddenKeys();
+    static final boolean REJECTS_OPAQUE_KEYS = rejectsOpaqueKeys();
 
-    private JavaEc() {}
+    private SunEcProbe() {}
 
-    private static boolean leavesHiddenKeys() {
+    private static boolean rejectsOpaqueKeys() {
         try {
-            Signature.getInstance("SHA256withECDSA", "SunEC").initSign(new Hidden());
+            Signature.getInstance("SHA256withECDSA", "SunEC").initSign(new OpaqueKey());
             return false;
-        } catch (GeneralSecurityException | RuntimeException refused) {
+        } catch (GeneralSecurityException | RuntimeException rejected) {
             return true;
         }
     }
 
     /** A key like those of the HSM. */
-    private static final class Hidden implements ECPrivateKey {
+    private static final class OpaqueKey implements ECPrivateKey {
         private static final long serialVersionUID = 1;
 
         @Override

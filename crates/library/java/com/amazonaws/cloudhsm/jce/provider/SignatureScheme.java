@@ -1,7 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
 /** The signature schemes. Requests have their places. */
-enum Scheme {
+enum SignatureScheme {
     /** RSASSA-PKCS1-v1_5. */
     RSA("RSA"),
     /** RSASSA-PSS. */
@@ -20,7 +20,7 @@ enum Scheme {
     /** The algorithm of its keys. */
     final String algorithm;
 
-    Scheme(String algorithm) {
+    SignatureScheme(String algorithm) {
         this.algorithm = algorithm;
     }
 }

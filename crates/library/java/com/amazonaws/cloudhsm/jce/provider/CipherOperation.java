@@ -17,14 +17,14 @@ import javax.crypto.IllegalBlockSizeException;
  * <p>The HSM remembers nothing. It gets whole blocks, and the next request goes on with the last
  * block, or with the next counter. If a request gets no answer, the program can repeat its call.
  */
-final class CipherData {
-    private static final byte[] NOTHING = CipherParameters.NOTHING;
+final class CipherOperation {
+    private static final byte[] EMPTY = CipherParameters.EMPTY;
 
     /** The most data that AES-GCM takes, in bytes. */
-    private static final int MOST_AT_ONCE = 16_000;
+    private static final int MAX_SINGLE_PART = 16_000;
 
     /** The most bytes of a request, if the data can come in parts. */
-    private static final int PART = 1 << 24;
+    private static final int MAX_PART = 1 << 24;
 
     private final CipherKind kind;
     private final CipherParameters parameters;
@@ -37,13 +37,14 @@ final class CipherData {
     /** The number of bytes of the counter's block that are used up. */
     private int used;
 
-    private byte[] waiting;
+    private byte[] buffered;
     private ByteArrayOutputStream additional;
 
     /** Whether the last data have got no answer. The program repeats the call, or begins anew. */
-    private boolean isUnanswered;
+    private boolean isRetryable;
 
-    CipherData(CipherKind kind, CipherParameters parameters, HsmKey key, boolean isEncrypting) {
+    CipherOperation(
+            CipherKind kind, CipherParameters parameters, HsmKey key, boolean isEncrypting) {
         this.kind = kind;
         this.parameters = parameters;
         this.key = key;
@@ -53,14 +54,14 @@ final class CipherData {
 
     /** The state after {@code init}, to which {@code doFinal} returns. */
     private void begin() {
-        next = parameters.vector;
+        next = parameters.iv;
         used = 0;
-        waiting = NOTHING;
+        buffered = EMPTY;
         additional = new ByteArrayOutputStream();
-        isUnanswered = false;
+        isRetryable = false;
     }
 
-    private static byte[] joined(byte[] first, byte[] data, int start, int length) {
+    private static byte[] concat(byte[] first, byte[] data, int start, int length) {
         byte[] all = Arrays.copyOf(first, Math.addExact(first.length, length));
         if (length > 0) {
             System.arraycopy(data, start, all, first.length, length);
@@ -73,8 +74,8 @@ final class CipherData {
         if (kind.algorithm.equals("RSA")) {
             return key.description().modulus.length;
         }
-        long length = (long) waiting.length + more;
-        if (kind.mode == Mode.GCM) {
+        long length = (long) buffered.length + more;
+        if (kind.mode == CipherMode.GCM) {
             length += isEncrypting ? parameters.tagLength : -parameters.tagLength;
         } else if (kind.isPadded && isEncrypting) {
             length += kind.block - length % kind.block;
@@ -83,13 +84,13 @@ final class CipherData {
     }
 
     void authenticate(byte[] data, int start, int length) {
-        if (kind.mode != Mode.GCM) {
+        if (kind.mode != CipherMode.GCM) {
             throw new IllegalStateException("only AES-GCM supports additional data");
         }
-        if (isUnanswered) {
+        if (isRetryable) {
             begin();
         }
-        if (waiting.length > 0) {
+        if (buffered.length > 0) {
             throw new IllegalStateException("call updateAAD before the first update");
         }
         additional.write(data, start, length);
@@ -97,8 +98,8 @@ final class CipherData {
 
     /** The number of bytes that the next part gives. */
     int ready(int more) {
-        long length = (long) waiting.length + more;
-        if (!kind.mode.takesParts()) {
+        long length = (long) buffered.length + more;
+        if (!kind.mode.isMultiPart()) {
             return 0;
         }
         if (kind.hasBlocks()) {
@@ -111,16 +112,16 @@ final class CipherData {
 
     /** Processes a part of the data. */
     byte[] update(byte[] data, int start, int length) {
-        if (isUnanswered) {
+        if (isRetryable) {
             begin();
         }
         // Java's streams would hide a refusal at the end of the data, and write nothing.
-        if (!kind.mode.takesParts() && length > most() - waiting.length) {
-            throw Log.refused(key.cluster, new IllegalStateException(tooLong()));
+        if (!kind.mode.isMultiPart() && length > maxLength() - buffered.length) {
+            throw Log.rejected(key.cluster, new IllegalStateException(tooLong()));
         }
-        byte[] all = joined(waiting, data, start, length);
+        byte[] all = concat(buffered, data, start, length);
         int ready = ready(length);
-        byte[] done = NOTHING;
+        byte[] done = EMPTY;
         try {
             if (ready > 0) {
                 done = send(all, ready);
@@ -128,25 +129,25 @@ final class CipherData {
         } catch (Refusal refusal) {
             throw new IllegalStateException(refusal.getMessage(), refusal);
         }
-        waiting = Arrays.copyOfRange(all, ready, all.length);
+        buffered = Arrays.copyOfRange(all, ready, all.length);
         return done;
     }
 
     /** Processes the rest of the data. The next ones are a new message. */
     byte[] finish(byte[] data, int start, int length)
             throws IllegalBlockSizeException, BadPaddingException {
-        byte[] all = joined(waiting, data, start, length);
-        isUnanswered = true;
+        byte[] all = concat(buffered, data, start, length);
+        isRetryable = true;
         try {
             byte[] result = finish(all);
             begin();
             return result;
-        } catch (IllegalBlockSizeException | BadPaddingException refused) {
-            isUnanswered = false;
-            if (!kind.mode.takesParts()) {
+        } catch (IllegalBlockSizeException | BadPaddingException rejected) {
+            isRetryable = false;
+            if (!kind.mode.isMultiPart()) {
                 begin();
             }
-            throw refused;
+            throw rejected;
         }
     }
 
@@ -158,12 +159,12 @@ final class CipherData {
     /** Remembers the present state. */
     Undo remember() {
         byte[] oldNext = next;
-        byte[] oldWaiting = waiting;
+        byte[] oldWaiting = buffered;
         ByteArrayOutputStream oldAdditional = additional;
         int oldUsed = used;
         return () -> {
             next = oldNext;
-            waiting = oldWaiting;
+            buffered = oldWaiting;
             additional = oldAdditional;
             used = oldUsed;
         };
@@ -179,11 +180,11 @@ final class CipherData {
             throw new IllegalBlockSizeException(
                     "the data length must be a multiple of " + kind.block + " bytes");
         }
-        if (!kind.mode.takesParts() && rest.length > most()) {
-            throw Log.refused(key.cluster, new IllegalBlockSizeException(tooLong()));
+        if (!kind.mode.isMultiPart() && rest.length > maxLength()) {
+            throw Log.rejected(key.cluster, new IllegalBlockSizeException(tooLong()));
         }
-        if (rest.length == 0 && kind.mode.takesParts()) {
-            return NOTHING;
+        if (rest.length == 0 && kind.mode.isMultiPart()) {
+            return EMPTY;
         }
         try {
             byte[] result = send(rest, rest.length);
@@ -196,27 +197,27 @@ final class CipherData {
             if (isEncrypting) {
                 throw new IllegalBlockSizeException(refusal.getMessage());
             }
-            throw kind.mode == Mode.GCM ? new AEADBadTagException(refusal.getMessage())
-                                        : new BadPaddingException(refusal.getMessage());
+            throw kind.mode == CipherMode.GCM ? new AEADBadTagException(refusal.getMessage())
+                                              : new BadPaddingException(refusal.getMessage());
         }
     }
 
     /** The most bytes that the HSM takes, if they can't come in parts. */
-    private int most() {
-        if (kind.mode == Mode.GCM) {
-            return MOST_AT_ONCE + (isEncrypting ? 0 : parameters.tagLength);
+    private int maxLength() {
+        if (kind.mode == CipherMode.GCM) {
+            return MAX_SINGLE_PART + (isEncrypting ? 0 : parameters.tagLength);
         }
         int length = key.description().modulus.length;
-        if (!isEncrypting || kind.mode == Mode.RSA_BLOCK) {
+        if (!isEncrypting || kind.mode == CipherMode.RSA_BLOCK) {
             return length;
         }
-        return length - (kind.mode == Mode.RSA_PKCS1 ? 11 : 2 + 2 * parameters.hash.length());
+        return length - (kind.mode == CipherMode.RSA_PKCS1 ? 11 : 2 + 2 * parameters.hash.length());
     }
 
     private String tooLong() {
-        return kind.mode == Mode.GCM
-                ? "AES-GCM accepts at most " + MOST_AT_ONCE + " bytes: use AES/CTR or AES/CBC"
-                : "with this key and padding, RSA accepts at most " + most() + " bytes";
+        return kind.mode == CipherMode.GCM
+                ? "AES-GCM accepts at most " + MAX_SINGLE_PART + " bytes: use AES/CTR or AES/CBC"
+                : "with this key and padding, RSA accepts at most " + maxLength() + " bytes";
     }
 
     private byte[] withoutPadding(byte[] data) throws BadPaddingException {
@@ -233,14 +234,14 @@ final class CipherData {
 
     /** Encrypts or decrypts the first bytes, in as many requests as they need. */
     private byte[] send(byte[] data, int length) throws Refusal {
-        if (!kind.mode.takesParts() || length <= PART) {
+        if (!kind.mode.isMultiPart() || length <= MAX_PART) {
             return sendPart(data, 0, length);
         }
         Undo undo = remember();
         byte[] result = new byte[length];
         try {
-            for (int at = 0; at < length; at += PART) {
-                byte[] part = sendPart(data, at, Math.min(PART, length - at));
+            for (int at = 0; at < length; at += MAX_PART) {
+                byte[] part = sendPart(data, at, Math.min(MAX_PART, length - at));
                 System.arraycopy(part, 0, result, at, part.length);
             }
             return result;
@@ -253,36 +254,37 @@ final class CipherData {
     /** Makes a request, and remembers the vector for the next one. */
     private byte[] sendPart(byte[] data, int start, int length) throws Refusal {
         // The counter begins with a whole block, so the used bytes are sent again.
-        byte[] sent = joined(new byte[used], data, start, length);
+        byte[] sent = concat(new byte[used], data, start, length);
         Request request = key.request(isEncrypting ? Operation.ENCRYPT : Operation.DECRYPT);
         request.add((byte) kind.mode.ordinal());
         request.add(Hash.number(parameters.hash)).add(Hash.number(parameters.mask));
         request.add(parameters.tagLength).add(next);
-        request.add(kind.mode == Mode.RSA_OAEP ? parameters.label : additional.toByteArray())
+        request.add(kind.mode == CipherMode.RSA_OAEP ? parameters.label : additional.toByteArray())
                 .add(sent);
         byte[] result = request.send().readBytes();
-        if (kind.mode == Mode.CBC) {
+        if (kind.mode == CipherMode.CBC) {
             byte[] encrypted = isEncrypting ? result : sent;
             next = Arrays.copyOfRange(encrypted, encrypted.length - kind.block, encrypted.length);
-        } else if (kind.mode == Mode.CTR) {
+        } else if (kind.mode == CipherMode.CTR) {
             result = Arrays.copyOfRange(result, used, result.length);
-            next = later(next, sent.length / kind.block);
+            next = addBlocks(next, sent.length / kind.block);
             used = sent.length % kind.block;
-        } else if (kind.mode == Mode.GCM && isEncrypting) {
+        } else if (kind.mode == CipherMode.GCM && isEncrypting) {
             // The HSM has drawn it.
-            parameters.vector = Arrays.copyOf(result, 12);
+            parameters.iv = Arrays.copyOf(result, 12);
             result = Arrays.copyOfRange(result, 12, result.length);
         }
         return result;
     }
 
     /** The counter after some blocks. */
-    private static byte[] later(byte[] counter, int blocks) {
+    private static byte[] addBlocks(byte[] counter, int blocks) {
         BigInteger number = new BigInteger(1, counter).add(BigInteger.valueOf(blocks));
         byte[] bytes = number.toByteArray();
-        byte[] later = new byte[counter.length];
-        int length = Math.min(bytes.length, later.length);
-        System.arraycopy(bytes, bytes.length - length, later, later.length - length, length);
-        return later;
+        byte[] addBlocks = new byte[counter.length];
+        int length = Math.min(bytes.length, addBlocks.length);
+        System.arraycopy(
+                bytes, bytes.length - length, addBlocks, addBlocks.length - length, length);
+        return addBlocks;
     }
 }

@@ -1,7 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
 /** The ways to wrap keys. Requests have their places. */
-enum Wrapping {
+enum WrapMode {
     AES_NO_PADDING,
     AES_PKCS5_PADDING,
     AES_ZERO_PADDING,

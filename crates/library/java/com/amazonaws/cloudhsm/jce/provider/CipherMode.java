@@ -1,7 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
 /** The modes and paddings of ciphers. Requests have their places. */
-enum Mode {
+enum CipherMode {
     ECB,
     CBC,
     CTR,
@@ -11,7 +11,7 @@ enum Mode {
     RSA_BLOCK;
 
     /** Whether the HSM takes data in parts. Otherwise, it gets all of them at the end. */
-    boolean takesParts() {
+    boolean isMultiPart() {
         return this == ECB || this == CBC || this == CTR;
     }
 }
