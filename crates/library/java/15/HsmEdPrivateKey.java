@@ -6,7 +6,7 @@ import java.security.interfaces.EdECPrivateKey;
 import java.security.spec.NamedParameterSpec;
 import java.util.Optional;
 
-/** A private Ed25519 key, from Java 15 on. keytool and jarsigner ask it for its curve. */
+/** A private Ed25519 key on Java 15 and later, where keytool and jarsigner query its curve. */
 final class HsmEdPrivateKey extends HsmPrivateKey implements EdECPrivateKey {
     private static final long serialVersionUID = 1;
 

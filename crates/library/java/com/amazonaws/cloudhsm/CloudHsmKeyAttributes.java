@@ -2,7 +2,7 @@ package com.amazonaws.cloudhsm;
 
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 
-/** The attributes of a key that programs of client 3 can set. */
+/** The key attributes that Client SDK 3 programs can set. */
 public enum CloudHsmKeyAttributes {
     /** The name of the key. */
     CKA_LABEL(KeyAttribute.LABEL),

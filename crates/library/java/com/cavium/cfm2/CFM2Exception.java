@@ -2,7 +2,7 @@ package com.cavium.cfm2;
 
 import com.amazonaws.cloudhsm.jce.jni.Refusal;
 
-/** The HSM has refused a request, or doesn't answer. Other exceptions have it as their cause. */
+/** The HSM rejected a request or didn't respond. Other exceptions have this as their cause. */
 public class CFM2Exception extends Refusal {
     private static final long serialVersionUID = 1;
 

@@ -11,7 +11,7 @@ import com.cavium.key.CaviumKey;
 import java.util.concurrent.Callable;
 import java.util.function.UnaryOperator;
 
-/** The connection to the cluster, which all classes of this client share. */
+/** The connection to the cluster, shared by all Client SDK 3 classes. */
 final class Connection extends Dialect {
     private static boolean isOpen;
 

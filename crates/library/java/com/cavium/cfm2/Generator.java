@@ -10,7 +10,7 @@ import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import javax.crypto.KeyGenerator;
 
-/** Makes keys in one call. The registered provider {@code Cavium} does it. */
+/** Generates keys in one call, using the registered {@code Cavium} provider. */
 public final class Generator {
     private Generator() {}
 

@@ -8,7 +8,7 @@ import com.cavium.key.parameter.CaviumKeyGenAlgorithmParameterSpec;
 import java.security.InvalidKeyException;
 import java.security.Key;
 
-/** Imports keys of other providers. */
+/** Imports keys from other providers. */
 public final class ImportKey {
     private ImportKey() {}
 

@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** Logs the program in and out. It has one login. */
+/** Manages the process's single login. */
 public final class LoginManager {
     private static final LoginManager INSTANCE = new LoginManager();
     private static final String FILE = "HsmCredentials.properties";

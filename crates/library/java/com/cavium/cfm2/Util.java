@@ -24,7 +24,7 @@ import java.util.List;
 import javax.crypto.BadPaddingException;
 import javax.crypto.Cipher;
 
-/** What programs do with the keys in the HSM. */
+/** Static helpers that find, export, wrap and delete keys in the HSM. */
 public final class Util extends UtilCompatibility {
     private Util() {}
 

@@ -4,7 +4,7 @@ import com.cavium.key.CaviumRSAPrivateKey;
 import com.cavium.key.parameter.CaviumKeyGenAlgorithmParameterSpec;
 import java.security.Key;
 
-/** Keeps programs working that were compiled against an earlier {@link Util}. */
+/** Keeps binary compatibility with programs compiled against an earlier {@link Util}. */
 class UtilCompatibility {
     UtilCompatibility() {}
 

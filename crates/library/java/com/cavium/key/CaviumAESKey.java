@@ -2,7 +2,7 @@ package com.cavium.key;
 
 import javax.crypto.SecretKey;
 
-/** An AES key, or one for HMAC. */
+/** An AES or HMAC key. */
 public class CaviumAESKey extends CaviumKey implements SecretKey {
     private static final long serialVersionUID = 1;
 

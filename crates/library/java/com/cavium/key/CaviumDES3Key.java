@@ -2,7 +2,7 @@ package com.cavium.key;
 
 import javax.crypto.SecretKey;
 
-/** A key for Triple DES. */
+/** A Triple DES key. */
 public class CaviumDES3Key extends CaviumKey implements SecretKey {
     private static final long serialVersionUID = 1;
 

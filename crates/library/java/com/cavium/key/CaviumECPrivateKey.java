@@ -5,8 +5,8 @@ import java.security.interfaces.ECKey;
 import java.security.spec.ECParameterSpec;
 
 /**
- * A private EC key. It isn't an {@code ECPrivateKey}: Java's own provider would accept that, and
- * fail when it signs.
+ * A private EC key. It doesn't implement {@code ECPrivateKey}, because SunEC would accept such a
+ * key and then fail when signing.
  */
 public class CaviumECPrivateKey extends CaviumKey implements PrivateKey, ECKey {
     private static final long serialVersionUID = 1;

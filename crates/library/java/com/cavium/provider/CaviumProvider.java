@@ -6,7 +6,7 @@ import com.cavium.cfm2.LoginManager;
 import java.io.IOException;
 import java.security.Provider;
 
-/** The provider {@code Cavium} of AWS's client 3, which is also Azure's. */
+/** The {@code Cavium} provider of AWS's Client SDK 3, which Azure also ships. */
 public class CaviumProvider extends Provider {
     private static final long serialVersionUID = 1;
 

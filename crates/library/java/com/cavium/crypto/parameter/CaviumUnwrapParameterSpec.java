@@ -4,7 +4,7 @@ import com.amazonaws.cloudhsm.CloudHsmKeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.UnwrapParameters;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 
-/** The attributes of an unwrapped key, and the vector with which it was wrapped. */
+/** The attributes of an unwrapped key, and the IV that it was wrapped with. */
 public class CaviumUnwrapParameterSpec implements UnwrapParameters {
     private final byte[] vector;
     private final KeyAttributesMap attributes;

@@ -3,7 +3,7 @@ package com.cavium.key.parameter;
 import com.amazonaws.cloudhsm.CloudHsmKeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 
-/** A new AES key. */
+/** Parameters for a new AES key. */
 public class CaviumAESKeyGenParameterSpec extends CaviumKeyGenAlgorithmParameterSpec {
     /** A key of 256 bits with default attributes. */
     public CaviumAESKeyGenParameterSpec() {

@@ -3,7 +3,7 @@ package com.cavium.key.parameter;
 import com.amazonaws.cloudhsm.CloudHsmKeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 
-/** A new key for Triple DES, of 168 or 192 bits. */
+/** Parameters for a new Triple DES key of 168 or 192 bits. */
 public class CaviumDESKeyGenParameterSpec extends CaviumKeyGenAlgorithmParameterSpec {
     /** A key of this length in bits. */
     public CaviumDESKeyGenParameterSpec(

@@ -5,7 +5,7 @@ import com.amazonaws.cloudhsm.jce.provider.PairAttributes;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMap;
 import java.security.spec.ECGenParameterSpec;
 
-/** A new EC pair on a curve that has this name. */
+/** Parameters for a new EC key pair on a named curve. */
 public class CaviumECGenParameterSpec extends ECGenParameterSpec implements PairAttributes {
     /** P-256. */
     public static final String PRIME256 = "secp256r1";

@@ -3,7 +3,7 @@ package com.cavium.key.parameter;
 import com.amazonaws.cloudhsm.CloudHsmKeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 
-/** A new key for HMAC. Its length is rounded up to whole bytes. */
+/** Parameters for a new HMAC key. Its length is rounded up to whole bytes. */
 public class CaviumGenericSecretKeyGenParameterSpec extends CaviumKeyGenAlgorithmParameterSpec {
     /** A key of this length in bits. */
     public CaviumGenericSecretKeyGenParameterSpec(

@@ -6,7 +6,7 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMap;
 import java.math.BigInteger;
 import java.security.spec.RSAKeyGenParameterSpec;
 
-/** A new RSA pair. Java's own provider takes this, too. */
+/** Parameters for a new RSA key pair. Java's built-in provider also accepts them. */
 public class CaviumRSAKeyGenParameterSpec extends RSAKeyGenParameterSpec implements PairAttributes {
     private final KeyPairAttributesMap attributes;
 

@@ -3,7 +3,7 @@ package com.cavium.key.parameter;
 import com.amazonaws.cloudhsm.CloudHsmKeyPairAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMap;
 
-/** The attributes of pairs, in the forms that programs have. */
+/** Converts Client SDK 3's key pair attributes to a {@link KeyPairAttributesMap}. */
 final class Pairs {
     private Pairs() {}
 

@@ -3,7 +3,7 @@ package com.amazonaws.cloudhsm.jce.jni;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** The answer to a {@link Request}. */
+/** The response to a {@link Request}. */
 public final class Answer {
     private final ByteBuffer bytes;
 

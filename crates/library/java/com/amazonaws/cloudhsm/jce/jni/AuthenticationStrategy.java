@@ -2,7 +2,7 @@ package com.amazonaws.cloudhsm.jce.jni;
 
 import java.util.Objects;
 
-/** The way in which a user logs in: with a name and a password. */
+/** The credentials for a login: a user name and a password. */
 public final class AuthenticationStrategy {
     private final String name;
     private final char[] password;

@@ -1,9 +1,6 @@
 package com.amazonaws.cloudhsm.jce.jni;
 
-/**
- * The border to the HSMs: a request goes there as bytes, and its answer comes back as bytes.
- * Nothing else crosses it.
- */
+/** The JNI boundary. Only byte arrays cross it: a request in, and its response out. */
 final class Core {
     private Core() {}
 

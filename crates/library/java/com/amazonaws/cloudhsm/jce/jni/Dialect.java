@@ -3,8 +3,8 @@ package com.amazonaws.cloudhsm.jce.jni;
 import java.security.Key;
 
 /**
- * What client 3 does in another way than client 5. Its programs use one cluster, with one login,
- * which all providers of a process share.
+ * The behavior of Client SDK 3 where it differs from Client SDK 5. All SDK 3 providers in a process
+ * share one cluster and one login.
  */
 public abstract class Dialect {
     private static volatile Dialect opened;

@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
-/** Writes a shared object that has no code and needs one library. The names are those of elf.h. */
+/** Writes a shared object that has no code and one dependency. Constants are named as in elf.h. */
 final class ElfStub {
     private static final byte ELFCLASS64 = 2;
     private static final byte ELFDATA2LSB = 1;

@@ -11,7 +11,7 @@ import java.security.CodeSource;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Loads kmu's library, which also is the PKCS#11 library. */
+/** Loads kmu's native library, which is the same file as the PKCS#11 library. */
 public final class Library {
     private static final String NAME = "libcloudhsm_pkcs11.so";
 

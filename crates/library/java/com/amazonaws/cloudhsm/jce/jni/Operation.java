@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.jni;
 
-/** The requests that the library understands. It knows them by their order. */
+/** The operations of the native library, which identifies them by ordinal. */
 public enum Operation {
     /** Opens a cluster. */
     OPEN,

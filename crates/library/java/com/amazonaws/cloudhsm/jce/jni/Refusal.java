@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.jni;
 
-/** A refused request. Each caller makes the exception of it that its programs expect. */
+/** A rejected request. Each caller converts it to the exception that its API specifies. */
 public class Refusal extends Exception {
     private static final long serialVersionUID = 1;
 

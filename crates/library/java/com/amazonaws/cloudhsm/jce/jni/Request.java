@@ -9,7 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** A request to a cluster. All numbers are big endian. */
+/** A request to a cluster. All integers are big-endian. */
 public final class Request {
     private static final int UNAUTHENTICATED = 1;
     private static final String FORBIDDEN_USE = "An attempt has been made to use a key for a "
@@ -24,7 +24,7 @@ public final class Request {
         this(operation, cluster, 0);
     }
 
-    /** A request about a key. It is refused if the cluster was made anew since it had this age. */
+    /** A request about a key. It fails if the cluster was recreated after this generation. */
     public Request(Operation operation, int cluster, int generation) {
         this.operation = operation;
         this.cluster = cluster;

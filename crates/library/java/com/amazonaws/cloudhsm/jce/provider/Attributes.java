@@ -14,7 +14,7 @@ import java.security.spec.ECParameterSpec;
 import java.security.spec.ECPoint;
 import java.util.Map;
 
-/** Attributes as requests have them: a number, and the bytes of the value. */
+/** Encodes attributes for a request, each as a number followed by the bytes of its value. */
 final class Attributes {
     private Attributes() {}
 

@@ -17,10 +17,10 @@ import java.util.Date;
 import java.util.List;
 
 /**
- * The PKCS#12 file of a key store, which has the certificates.
+ * The PKCS#12 file that holds a key store's certificates.
  *
- * <p>In the file, an alias is the hexadecimal text of its bytes. Java's own key store can read it:
- * a certificate's private key there is one that nobody uses, because the real one is in the HSM.
+ * <p>Aliases are hex-encoded in the file. Java's built-in key store can read it, because each
+ * certificate chain is stored with a placeholder for the private key that is in the HSM.
  */
 final class CertificateFile {
     private final KeyStore file;

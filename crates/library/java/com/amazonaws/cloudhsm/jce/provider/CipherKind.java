@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
-/** The properties of a cipher, which its name determines. */
+/** The properties of a cipher, as determined by its transformation name. */
 final class CipherKind {
     /** The algorithm of its keys. */
     final String algorithm;
@@ -38,7 +38,7 @@ final class CipherKind {
         return mode == null && algorithm.equals("AES");
     }
 
-    /** Whether the program gives the vector. The HSM draws that of AES-GCM. */
+    /** Whether the program supplies the IV. For AES-GCM, the HSM generates it. */
     boolean takesIv() {
         return mode == CipherMode.CBC || mode == CipherMode.CTR;
     }

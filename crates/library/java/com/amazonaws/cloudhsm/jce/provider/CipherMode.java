@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
-/** The modes and paddings of ciphers. Requests have their places. */
+/** Cipher modes and RSA paddings. Requests identify them by ordinal. */
 enum CipherMode {
     ECB,
     CBC,

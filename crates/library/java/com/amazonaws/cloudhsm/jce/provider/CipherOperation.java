@@ -12,10 +12,10 @@ import javax.crypto.BadPaddingException;
 import javax.crypto.IllegalBlockSizeException;
 
 /**
- * Encrypts or decrypts data, which may come in parts.
+ * A single-part or multi-part encryption or decryption.
  *
- * <p>The HSM remembers nothing. It gets whole blocks, and the next request goes on with the last
- * block, or with the next counter. If a request gets no answer, the program can repeat its call.
+ * <p>The HSM keeps no state between requests. It receives whole blocks, and each request continues
+ * from the previous block or counter. If a request fails, the program can repeat its call.
  */
 final class CipherOperation {
     private static final byte[] EMPTY = CipherParameters.EMPTY;
@@ -31,7 +31,7 @@ final class CipherOperation {
     private final HsmKey key;
     private final boolean isEncrypting;
 
-    /** The vector for the next part. */
+    /** The IV for the next part. */
     private byte[] next;
 
     /** The number of bytes of the counter's block that are used up. */
@@ -40,7 +40,7 @@ final class CipherOperation {
     private byte[] buffered;
     private ByteArrayOutputStream additional;
 
-    /** Whether the last data have got no answer. The program repeats the call, or begins anew. */
+    /** Whether the final request failed. The program can repeat the call or start over. */
     private boolean isRetryable;
 
     CipherOperation(
@@ -251,7 +251,7 @@ final class CipherOperation {
         }
     }
 
-    /** Makes a request, and remembers the vector for the next one. */
+    /** Sends a request and saves the IV for the next one. */
     private byte[] sendPart(byte[] data, int start, int length) throws Refusal {
         // The counter begins with a whole block, so the used bytes are sent again.
         byte[] sent = concat(new byte[used], data, start, length);
@@ -270,7 +270,7 @@ final class CipherOperation {
             next = addBlocks(next, sent.length / kind.block);
             used = sent.length % kind.block;
         } else if (kind.mode == CipherMode.GCM && isEncrypting) {
-            // The HSM has drawn it.
+            // The HSM prepends the IV that it generated.
             parameters.iv = Arrays.copyOf(result, 12);
             result = Arrays.copyOfRange(result, 12, result.length);
         }

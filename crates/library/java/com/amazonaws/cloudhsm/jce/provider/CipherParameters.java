@@ -14,7 +14,7 @@ import javax.crypto.spec.IvParameterSpec;
 import javax.crypto.spec.OAEPParameterSpec;
 import javax.crypto.spec.PSource;
 
-/** The parameters of a cipher, between two calls of {@code init}. */
+/** The parameters of a cipher, as set by the most recent call to {@code init}. */
 final class CipherParameters {
     static final byte[] EMPTY = {};
 
@@ -24,7 +24,7 @@ final class CipherParameters {
 
     private final CipherKind kind;
 
-    /** The vector of the program, or the one that the HSM has drawn for AES-GCM. */
+    /** The program's IV, or the one that the HSM generated for AES-GCM. */
     byte[] iv = EMPTY;
 
     /** The length of the tag of AES-GCM in bytes. */

@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A cluster in a program's own configuration. */
+/** A cluster in a programmatic configuration. */
 public final class CloudHsmCluster {
     /** The cluster as in a configuration file. */
     final Map<String, Object> settings;

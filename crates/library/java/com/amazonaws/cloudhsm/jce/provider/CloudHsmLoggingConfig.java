@@ -3,7 +3,7 @@ package com.amazonaws.cloudhsm.jce.provider;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** The log in a program's own configuration. */
+/** The log settings in a programmatic configuration. */
 public final class CloudHsmLoggingConfig {
     /** The log as in a configuration file. */
     final Map<String, Object> settings;

@@ -26,8 +26,8 @@ import javax.security.auth.callback.UnsupportedCallbackException;
 import javax.security.auth.login.LoginException;
 
 /**
- * The provider. It uses one cluster, and logs in by itself if the system properties or the
- * environment variables {@code HSM_USER} and {@code HSM_PASSWORD} are set.
+ * The Client SDK 5 provider for one cluster. It logs in implicitly if {@code HSM_USER} and {@code
+ * HSM_PASSWORD} are set as system properties or environment variables.
  */
 public class CloudHsmProvider extends AuthProvider {
     /** The name of a provider without a configuration of its own. */

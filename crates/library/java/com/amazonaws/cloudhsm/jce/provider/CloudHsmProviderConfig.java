@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.UUID;
 
-/** A program's own configuration of a provider, in place of {@code cloudhsm-jce.cfg}. */
+/** A programmatic provider configuration, used in place of {@code cloudhsm-jce.cfg}. */
 public final class CloudHsmProviderConfig {
     private final CloudHsmCluster cluster;
     private final CloudHsmLoggingConfig logging;

@@ -3,7 +3,7 @@ package com.amazonaws.cloudhsm.jce.provider;
 import java.math.BigInteger;
 import java.security.interfaces.RSAPrivateCrtKey;
 
-/** A private RSA key. Its secret numbers are null if they stay in the HSM. */
+/** A private RSA key. Its private components are null unless the key can be extracted. */
 public final class CloudHsmRsaPrivateCrtKey extends HsmPrivateKey implements RSAPrivateCrtKey {
     private static final long serialVersionUID = 1;
 

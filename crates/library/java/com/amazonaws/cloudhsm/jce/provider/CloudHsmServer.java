@@ -3,7 +3,7 @@ package com.amazonaws.cloudhsm.jce.provider;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** An HSM in a program's own configuration. */
+/** An HSM in a programmatic configuration. */
 public final class CloudHsmServer {
     /** The server as in a configuration file. */
     final Map<String, Object> settings;

@@ -8,7 +8,7 @@ import java.security.spec.ECPoint;
 import java.security.spec.EllipticCurve;
 import java.util.Arrays;
 
-/** The curves of CloudHSM (SEC 2). Newer versions of Java don't know all of them. */
+/** The SEC 2 curves that CloudHSM supports. Recent versions of Java lack some of them. */
 enum Curve {
     P224("2b81040021", "secp224r1 P-224 1.3.132.0.33",
             "ffffffffffffffffffffffffffffffff000000000000000000000001",

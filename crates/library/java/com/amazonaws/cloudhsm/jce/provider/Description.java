@@ -8,7 +8,7 @@ import java.security.spec.ECPoint;
 import java.util.Arrays;
 import java.util.List;
 
-/** The properties of a key, as an answer has them. */
+/** The properties of a key, as read from a response. */
 public final class Description {
     private static final int PUBLIC = 2;
     private static final int PRIVATE = 3;

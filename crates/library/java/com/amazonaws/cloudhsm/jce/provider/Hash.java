@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
-/** The hash functions. Requests have their places, from 1. */
+/** The hash functions. Requests identify them by ordinal plus one. */
 enum Hash {
     SHA1("SHA-1"),
     SHA224("SHA-224"),

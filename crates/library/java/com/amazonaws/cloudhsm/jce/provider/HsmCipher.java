@@ -24,7 +24,7 @@ import javax.crypto.IllegalBlockSizeException;
 import javax.crypto.NoSuchPaddingException;
 import javax.crypto.ShortBufferException;
 
-/** All ciphers, for data and for keys. */
+/** Implements every cipher, for both encryption and key wrapping. */
 final class HsmCipher extends CipherSpi {
     private static final byte[] EMPTY = CipherParameters.EMPTY;
 
@@ -129,10 +129,10 @@ final class HsmCipher extends CipherSpi {
         data = isForKeys ? null : new CipherOperation(kind, parameters, key, isEncrypting);
     }
 
-    /** Draws a vector if the program gives none, and checks the others. */
+    /** Validates the program's IV, or generates one if there is none. */
     private void setIv() throws InvalidAlgorithmParameterException {
         if (kind.mode == CipherMode.GCM && isEncrypting) {
-            // The HSM draws its own.
+            // The HSM generates the IV.
             parameters.iv = EMPTY;
             return;
         }

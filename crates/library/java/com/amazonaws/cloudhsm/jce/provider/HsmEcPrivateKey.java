@@ -4,8 +4,8 @@ import java.security.interfaces.ECKey;
 import java.security.spec.ECParameterSpec;
 
 /**
- * A private EC key that isn't an {@code ECPrivateKey}. In older versions of Java, its own provider
- * would accept that, and fail when it signs.
+ * A private EC key that doesn't implement {@code ECPrivateKey}. In older versions of Java, SunEC
+ * would accept such a key and then fail when signing.
  */
 class HsmEcPrivateKey extends HsmPrivateKey implements ECKey {
     private static final long serialVersionUID = 1;

@@ -8,9 +8,9 @@ import java.security.interfaces.ECPrivateKey;
 import java.util.Arrays;
 
 /**
- * A private EC key that is an {@code ECPrivateKey}. In older versions of Java, only two kinds are:
- * those that the HSM gives out, and those from a {@code KeyFactory}, with which a signature must
- * name the provider.
+ * A private EC key that implements {@code ECPrivateKey}. In older versions of Java, it is used only
+ * for extractable keys and for keys from a {@code KeyFactory}. Signing with the latter requires
+ * specifying the provider.
  */
 final class HsmFullEcPrivateKey extends HsmEcPrivateKey implements ECPrivateKey {
     private static final long serialVersionUID = 1;

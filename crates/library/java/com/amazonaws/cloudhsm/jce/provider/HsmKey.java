@@ -20,13 +20,13 @@ import javax.security.auth.DestroyFailedException;
 import javax.security.auth.Destroyable;
 
 /**
- * A key in the HSM. Nothing but {@link #destroy()} and the end of the login deletes it there, also
- * if no program refers to it any more.
+ * A key in the HSM. Garbage collection never deletes it there: only {@link #destroy()} does or, for
+ * a session key, the end of the login.
  */
 public abstract class HsmKey implements Key, Destroyable {
     private static final long serialVersionUID = 1;
 
-    /** The keys that a key store will make permanent, by their ages and handles. */
+    /** The keys that a key store will make permanent, by generation and handle. */
     private static final Set<List<Long>> PENDING = ConcurrentHashMap.newKeySet();
 
     /** The number of the cluster that has the key. */

@@ -15,7 +15,7 @@ import java.security.spec.AlgorithmParameterSpec;
 import javax.crypto.KeyAgreementSpi;
 import javax.crypto.SecretKey;
 
-/** ECDH with the derivation function of ANSI X9.63. The new key stays in the HSM. */
+/** ECDH with the ANSI X9.63 KDF. The derived key stays in the HSM. */
 final class HsmKeyAgreement extends KeyAgreementSpi {
     private static final String NEEDED = "this key agreement requires a provider.spec."
             + "EcdhWithX963KdfParamSpec(sharedInfo, attributes) that sets the new key's SIZE";

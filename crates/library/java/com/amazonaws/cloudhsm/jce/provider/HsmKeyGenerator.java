@@ -14,7 +14,7 @@ import java.security.spec.AlgorithmParameterSpec;
 import javax.crypto.KeyGeneratorSpi;
 import javax.crypto.SecretKey;
 
-/** Makes secret keys. */
+/** Generates secret keys. */
 final class HsmKeyGenerator extends KeyGeneratorSpi {
     private final int cluster;
     private final SecretKind kind;

@@ -22,7 +22,7 @@ import java.security.spec.ECGenParameterSpec;
 import java.security.spec.ECParameterSpec;
 import java.security.spec.RSAKeyGenParameterSpec;
 
-/** Makes key pairs. */
+/** Generates key pairs. */
 final class HsmKeyPairGenerator extends KeyPairGeneratorSpi {
     private final int cluster;
     private final PairKind kind;

@@ -30,7 +30,7 @@ import java.util.Map;
 import java.util.Set;
 import javax.crypto.SecretKey;
 
-/** Joins the keys of the HSM and the certificates of a file. The alias of a key is its label. */
+/** Combines the keys in the HSM with the certificates in a file. A key's alias is its label. */
 class HsmKeyStore extends KeyStoreSpi {
     /** The keys of the HSM. */
     final KeySearch keys;

@@ -11,7 +11,7 @@ import java.security.Key;
 import java.security.spec.AlgorithmParameterSpec;
 import javax.crypto.MacSpi;
 
-/** HMAC, and AES-CMAC without a hash function. */
+/** HMAC, or AES-CMAC if the hash function is null. */
 final class HsmMac extends MacSpi {
     private final int cluster;
     private final Hash hash;
@@ -21,7 +21,7 @@ final class HsmMac extends MacSpi {
     /** The number of parts of the message. */
     private int parts;
 
-    /** A message that got no answer, so that the program can try again. */
+    /** The message of a failed request, kept so that the program can try again. */
     private byte[] retryData;
 
     HsmMac(int cluster, Hash hash) {

@@ -6,7 +6,7 @@ import com.amazonaws.cloudhsm.jce.jni.Request;
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import java.security.SecureRandomSpi;
 
-/** Random numbers of the HSM. */
+/** Random numbers from the HSM. */
 final class HsmRandom extends SecureRandomSpi {
     private static final long serialVersionUID = 1;
 

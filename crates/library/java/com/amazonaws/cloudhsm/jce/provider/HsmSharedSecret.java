@@ -15,7 +15,7 @@ import javax.crypto.SecretKey;
 import javax.crypto.ShortBufferException;
 import javax.crypto.spec.SecretKeySpec;
 
-/** ECDH without a derivation function. The program gets the shared secret. */
+/** ECDH without a KDF, which returns the shared secret to the program. */
 final class HsmSharedSecret extends KeyAgreementSpi {
     private final int cluster;
     private HsmKey key;

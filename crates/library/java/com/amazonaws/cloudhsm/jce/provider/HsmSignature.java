@@ -20,7 +20,7 @@ import java.security.spec.AlgorithmParameterSpec;
 import java.security.spec.MGF1ParameterSpec;
 import java.security.spec.PSSParameterSpec;
 
-/** All signatures. Java hashes the message, and the HSM signs the hash. */
+/** Implements every signature algorithm. Where one hashes the message, that happens in Java. */
 final class HsmSignature extends SignatureSpi {
     private final int cluster;
     private final SignatureScheme scheme;
@@ -40,7 +40,7 @@ final class HsmSignature extends SignatureSpi {
     /** Whether there is a part of a message. */
     private boolean hasBegun;
 
-    /** The message or hash of an attempt that got no answer, so that the program can try again. */
+    /** The message or hash of a failed request, kept so that the program can try again. */
     private byte[] retryData;
 
     HsmSignature(int cluster, SignatureScheme scheme, Hash hash) throws GeneralSecurityException {

@@ -12,7 +12,7 @@ import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.util.Arrays;
 
-/** Brings keys into the HSM. */
+/** Imports keys into the HSM. */
 public final class Import {
     /** The reason why no ML-DSA key comes in. */
     static final String NO_MLDSA =

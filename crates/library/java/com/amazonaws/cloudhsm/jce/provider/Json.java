@@ -3,7 +3,7 @@ package com.amazonaws.cloudhsm.jce.provider;
 import java.util.List;
 import java.util.Map;
 
-/** Writes JSON, which the configuration files of CloudHSM have. */
+/** Writes the JSON of a CloudHSM configuration file. */
 final class Json {
     private Json() {}
 

@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** Finds keys in the HSM: by their labels, their attributes or their key-references. */
+/** Finds keys in the HSM by label, attributes or key reference. */
 final class KeySearch {
     private final int cluster;
 

@@ -11,7 +11,7 @@ import java.security.spec.InvalidKeySpecException;
 import java.security.spec.KeySpec;
 import java.util.List;
 
-/** The key store, which also finds keys by their attributes. */
+/** A key store that can also find keys by their attributes. */
 public final class KeyStoreWithAttributes extends KeyStore {
     private final HsmKeyStore store;
 

@@ -12,7 +12,7 @@ import java.security.Key;
 import java.util.Arrays;
 import java.util.function.Function;
 
-/** Checks keys that programs give. */
+/** Validates the keys that programs pass to the provider. */
 final class Keys {
     private Keys() {}
 

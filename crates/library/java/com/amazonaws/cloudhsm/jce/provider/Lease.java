@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Keeps the cluster of a provider with a configuration open. A provider has no method to close it,
- * so it is closed when the program has dropped the provider and all its keys.
+ * Keeps a programmatically configured provider's cluster open. Providers have no close method, so
+ * the cluster is closed when the provider and all of its keys become unreachable.
  */
 final class Lease {
     /** The number of new leases after which Java is asked to find the dropped ones. */

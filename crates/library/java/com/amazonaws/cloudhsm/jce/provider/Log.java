@@ -4,7 +4,7 @@ import com.amazonaws.cloudhsm.jce.jni.Operation;
 import com.amazonaws.cloudhsm.jce.jni.Refusal;
 import com.amazonaws.cloudhsm.jce.jni.Request;
 
-/** The log, which also has the refusals of the library. */
+/** Writes to the native library's log. */
 final class Log {
     private Log() {}
 

@@ -3,8 +3,8 @@ package com.amazonaws.cloudhsm.jce.provider;
 import java.io.ByteArrayOutputStream;
 
 /**
- * A message that the HSM takes at once, and that a program gives in parts. If it is much too long,
- * only its start is kept, which is still long enough to be refused.
+ * Collects the parts of a message that the HSM takes in one request. An oversized message is
+ * truncated to save memory, but remains long enough to be rejected.
  */
 final class MessageBuffer extends ByteArrayOutputStream {
     /** More bytes than the HSM takes for any HMAC or signature. */

@@ -4,7 +4,7 @@ import com.amazonaws.cloudhsm.jce.jni.exception.AttributeException;
 import java.math.BigInteger;
 import java.util.Arrays;
 
-/** Large numbers as bytes. */
+/** Converts big integers to bytes. */
 final class Numbers {
     private Numbers() {}
 

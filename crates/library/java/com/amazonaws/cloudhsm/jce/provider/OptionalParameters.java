@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
-/** Switches of a cluster in a program's own configuration. */
+/** Cluster options in a programmatic configuration. */
 public enum OptionalParameters {
     /** Whether a key is checked when an operation begins, not only when it ends. */
     VALIDATE_KEY_AT_INIT,

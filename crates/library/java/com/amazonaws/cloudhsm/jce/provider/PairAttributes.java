@@ -2,7 +2,7 @@ package com.amazonaws.cloudhsm.jce.provider;
 
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMap;
 
-/** Java's parameters of a pair, which also have attributes of its keys. */
+/** A key pair parameter spec that also carries attributes for both keys. */
 public interface PairAttributes {
     /** The attributes of both keys. */
     KeyPairAttributesMap getAttributes();

@@ -9,7 +9,7 @@ import java.security.NoSuchAlgorithmException;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 
-/** Client 3's key store {@code Cavium}: all keys of the HSM, and no file. */
+/** Client SDK 3's {@code Cavium} key store, which lists the keys in the HSM and has no file. */
 final class ReadOnlyKeyStore extends HsmKeyStore {
     private static final String REASON = "this key store is read-only: use the type CloudHSM";
 

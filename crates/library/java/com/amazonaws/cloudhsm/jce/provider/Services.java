@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** The services of the providers, in one table. */
+/** The table of services for both providers. */
 public final class Services {
     private final Provider provider;
     private final int cluster;

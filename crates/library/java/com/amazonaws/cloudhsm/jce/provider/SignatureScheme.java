@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
-/** The signature schemes. Requests have their places. */
+/** Signature schemes. Requests identify them by ordinal. */
 enum SignatureScheme {
     /** RSASSA-PKCS1-v1_5. */
     RSA("RSA"),

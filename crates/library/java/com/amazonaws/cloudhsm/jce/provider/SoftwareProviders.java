@@ -11,7 +11,7 @@ import java.security.Provider;
 import java.security.Security;
 import java.security.spec.PKCS8EncodedKeySpec;
 
-/** What Java's other providers do, whatever the order in which they are registered. */
+/** Gets software implementations from other providers, regardless of provider order. */
 final class SoftwareProviders {
     private SoftwareProviders() {}
 

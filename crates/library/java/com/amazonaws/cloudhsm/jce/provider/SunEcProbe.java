@@ -6,7 +6,7 @@ import java.security.Signature;
 import java.security.interfaces.ECPrivateKey;
 import java.security.spec.ECParameterSpec;
 
-/** Finds out what Java's own provider does with an {@code ECPrivateKey} that hides its number. */
+/** Detects how SunEC treats an {@code ECPrivateKey} whose private value is inaccessible. */
 final class SunEcProbe {
     /**
      * Whether it refuses the key at once, so that Java goes on to the next provider. Java 25 does.

@@ -3,7 +3,7 @@ package com.amazonaws.cloudhsm.jce.provider;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import java.security.spec.AlgorithmParameterSpec;
 
-/** Parameters of a cipher, which also describe the unwrapped key. */
+/** Cipher parameters that also carry the attributes of the unwrapped key. */
 public interface UnwrapParameters extends AlgorithmParameterSpec {
     /** The vector for AES-GCM, or null. */
     byte[] getVector();

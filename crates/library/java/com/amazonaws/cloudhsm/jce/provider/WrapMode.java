@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
-/** The ways to wrap keys. Requests have their places. */
+/** Key wrapping mechanisms. Requests identify them by ordinal. */
 enum WrapMode {
     AES_NO_PADDING,
     AES_PKCS5_PADDING,

@@ -2,7 +2,7 @@ package com.amazonaws.cloudhsm.jce.jni.exception;
 
 import javax.security.auth.login.LoginException;
 
-/** A user is logged in already. */
+/** A user is already logged in. */
 public class AccountAlreadyLoggedInException extends LoginException {
     private static final long serialVersionUID = 1;
 

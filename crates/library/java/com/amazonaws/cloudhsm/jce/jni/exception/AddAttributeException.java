@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.jni.exception;
 
-/** An attribute of a key has a value of the wrong type. */
+/** A key attribute was given a value of the wrong type. */
 public class AddAttributeException extends Exception {
     private static final long serialVersionUID = 1;
 

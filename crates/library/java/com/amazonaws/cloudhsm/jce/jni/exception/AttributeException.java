@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.jni.exception;
 
-/** Attributes of a key are missing, or don't suit each other. */
+/** Key attributes are missing or inconsistent. */
 public class AttributeException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.jni.exception;
 
-/** The HSM has refused or can't answer a request. */
+/** The HSM rejected a request or couldn't process it. */
 public class InternalException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

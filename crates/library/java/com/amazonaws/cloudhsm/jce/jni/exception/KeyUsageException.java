@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.jni.exception;
 
-/** The attributes of a key forbid this use. The cause names the attribute. */
+/** The key's attributes don't allow this operation. The cause identifies the attribute. */
 public class KeyUsageException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.jni.exception;
 
-/** The provider can't start: there is no configuration, no library or no cluster. */
+/** The provider can't start because its configuration, library or cluster is unavailable. */
 public class ProviderInitializationException extends Exception {
     private static final long serialVersionUID = 1;
 

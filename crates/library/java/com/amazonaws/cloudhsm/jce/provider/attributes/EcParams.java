@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.provider.attributes;
 
-/** Names of curves in DER, for {@link KeyAttribute#EC_PARAMS}. */
+/** DER-encoded curve OIDs for {@link KeyAttribute#EC_PARAMS}. */
 public final class EcParams {
     /** P-256. */
     public static final byte[] EC_CURVE_PRIME256 = {

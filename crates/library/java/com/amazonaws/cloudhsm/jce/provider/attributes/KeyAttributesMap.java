@@ -7,7 +7,7 @@ import java.util.Collections;
 import java.util.EnumMap;
 import java.util.Map;
 
-/** Attributes of a new key, or of keys to find. */
+/** The attributes of a new key, or the criteria of a search. */
 public class KeyAttributesMap implements KeySpec, AlgorithmParameterSpec {
     private final Map<KeyAttribute, Object> values = new EnumMap<>(KeyAttribute.class);
 

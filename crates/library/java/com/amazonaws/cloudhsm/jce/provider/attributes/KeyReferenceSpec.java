@@ -2,7 +2,7 @@ package com.amazonaws.cloudhsm.jce.provider.attributes;
 
 import java.security.spec.KeySpec;
 
-/** Names a key by its key-reference in {@code cloudhsm-cli}. */
+/** Identifies a key by the key reference that {@code cloudhsm-cli} shows. */
 public class KeyReferenceSpec implements KeySpec {
     private final long reference;
 

@@ -3,7 +3,7 @@ package com.amazonaws.cloudhsm.jce.provider.authentication;
 import com.amazonaws.cloudhsm.jce.jni.AuthenticationStrategy;
 import javax.security.auth.callback.Callback;
 
-/** Asks a program how to log in. */
+/** A callback through which a program supplies its credentials. */
 public class AuthenticationStrategyCallback implements Callback {
     private AuthenticationStrategy strategy;
 
