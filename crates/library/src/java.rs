@@ -18,10 +18,10 @@ use kmu_hsm::return_code::ReturnCode;
 use clusters::FRONTEND;
 pub use clusters::reset;
 use error::{Error, Result};
-use wire::{RequestReader, ResponseWriter};
+use wire::{Decoder, Encoder};
 
 /// Reads the rest of a request and writes its response.
-type Handler = fn(&mut RequestReader<'_>, &mut ResponseWriter) -> Result<()>;
+type Handler = fn(&mut Decoder<'_>, &mut Encoder) -> Result<()>;
 
 /// The operations in the order of the Java class `Operation`, with their names in the log.
 const OPERATIONS: [(&str, Handler); 27] = [
@@ -56,13 +56,13 @@ const OPERATIONS: [(&str, Handler); 27] = [
 
 /// Handles a request. The response is 0 and the result, or the error's kind and reason.
 fn handle(request: &[u8]) -> Vec<u8> {
-    let mut input = RequestReader::new(request);
+    let mut input = Decoder::new(request);
     let mut name = "a request";
     let result = kmu_client::call(|| {
         let operation = OPERATIONS.get(usize::from(input.byte()?));
         let (operation_name, run) = operation.ok_or_else(wire::malformed)?;
         name = operation_name;
-        let mut output = ResponseWriter::default();
+        let mut output = Encoder::default();
         output.byte(0);
         clusters::reporting_loss(&mut input, |input| run(input, &mut output))?;
         Ok(output)
@@ -74,7 +74,7 @@ fn handle(request: &[u8]) -> Vec<u8> {
         }
         Err(Error { kind, reason, code, is_reworded, .. }) => {
             FRONTEND.log.write(Level::Error, &format_args!("{name}: {reason}"));
-            let mut output = ResponseWriter::default();
+            let mut output = Encoder::default();
             output.byte(kind as u8);
             output.bytes(reason.as_bytes());
             // Client 3 has the HSM's own code and text.

@@ -17,13 +17,13 @@ use super::error::{Error, ErrorKind, Result};
 use super::keys::{secret_length, write_new};
 use super::signatures::hash;
 use super::template::AttributeList;
-use super::wire::{RequestReader, ResponseWriter, malformed};
+use super::wire::{Decoder, Encoder, malformed};
 
 /// The length of the IV that the HSM generates for AES-GCM, in bytes.
 const GCM_IV_LENGTH: usize = 12;
 
 /// Reads the hash functions of OAEP and of its mask.
-fn functions(input: &mut RequestReader<'_>) -> Result<[Option<Hash>; 2]> {
+fn functions(input: &mut Decoder<'_>) -> Result<[Option<Hash>; 2]> {
     Ok([hash(input)?, hash(input)?])
 }
 
@@ -33,7 +33,7 @@ fn oaep([hash, mask]: [Option<Hash>; 2], label: Vec<u8>) -> Result<CipherScheme>
 }
 
 /// Reads a scheme, in the order of the Java class `CipherMode`. With OAEP, the additional data are the label.
-fn scheme(input: &mut RequestReader<'_>, direction: Direction) -> Result<CipherScheme> {
+fn scheme(input: &mut Decoder<'_>, direction: Direction) -> Result<CipherScheme> {
     let (mode, functions, tag_length) = (input.byte()?, functions(input)?, input.length()?);
     let (iv, additional_data) = (input.bytes()?.to_vec(), input.bytes()?.to_vec());
     Ok(match (mode, direction) {
@@ -51,20 +51,16 @@ fn scheme(input: &mut RequestReader<'_>, direction: Direction) -> Result<CipherS
 }
 
 /// Encrypts whole blocks, or all data.
-pub fn encrypt(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
+pub fn encrypt(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     cipher(input, output, Direction::Encrypt)
 }
 
 /// Decrypts whole blocks, or all data.
-pub fn decrypt(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
+pub fn decrypt(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     cipher(input, output, Direction::Decrypt)
 }
 
-fn cipher(
-    input: &mut RequestReader<'_>,
-    output: &mut ResponseWriter,
-    direction: Direction,
-) -> Result<()> {
+fn cipher(input: &mut Decoder<'_>, output: &mut Encoder, direction: Direction) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
     let scheme = scheme(input, direction)?;
@@ -109,7 +105,7 @@ fn cipher(
 
 /// Reads a wrapping mechanism, in the order of the Java class `WrapMode`, or the cipher that takes its
 /// place.
-fn wrapping(input: &mut RequestReader<'_>) -> Result<(WrapMechanism, Option<CipherScheme>)> {
+fn wrapping(input: &mut Decoder<'_>) -> Result<(WrapMechanism, Option<CipherScheme>)> {
     use wrap::Mechanism::{
         AesGcm, AesKeyWrapPadPkcs5, CloudHsmAesGcm, NistAesWrapNoPad, NistAesWrapPad, RsaAes,
         RsaOaep, RsaPkcs,
@@ -141,7 +137,7 @@ fn wrapping(input: &mut RequestReader<'_>) -> Result<(WrapMechanism, Option<Ciph
 }
 
 /// Wraps a key. The response starts with the generated IV, which may be empty.
-pub fn wrap(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
+pub fn wrap(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let wrapping_key = input.handle()?;
     let (how, cipher) = wrapping(input)?;
@@ -165,7 +161,7 @@ pub fn wrap(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Resul
 }
 
 /// Unwraps a key.
-pub fn unwrap(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
+pub fn unwrap(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let unwrapping_key = input.handle()?;
     let (how, cipher) = wrapping(input)?;
@@ -193,7 +189,7 @@ pub fn unwrap(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Res
 }
 
 /// Derives a secret key: with ECDH if there is a hash function, else with AES-CMAC in counter mode.
-pub fn derive(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
+pub fn derive(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let base = input.handle()?;
     let hash = hash(input)?;
@@ -225,7 +221,7 @@ pub fn derive(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Res
 }
 
 /// Computes the shared secret of ECDH, and gives it to the program.
-pub fn agree(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
+pub fn agree(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let (base, point) = (input.handle()?, input.bytes()?.to_vec());
     if client.rules.ecdh_without_kdf != Some(true) {

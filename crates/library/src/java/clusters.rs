@@ -20,7 +20,7 @@ use kmu_hsm::{ClientSdk, StartError};
 use zeroize::Zeroizing;
 
 use super::error::{Error, ErrorKind, Result};
-use super::wire::{RequestReader, ResponseWriter};
+use super::wire::{Decoder, Encoder};
 use crate::pkcs11::ffi::library_path;
 
 /// The provider's configuration and log.
@@ -68,7 +68,7 @@ const LOGIN: &str = "AuthProvider";
 const MAX_RANDOM: usize = 1 << 20;
 
 /// The cluster of a request.
-pub fn client(input: &mut RequestReader<'_>) -> Result<Arc<OpenCluster>> {
+pub fn client(input: &mut Decoder<'_>) -> Result<Arc<OpenCluster>> {
     let (number, generation) = (input.number()?, input.number()?);
     let open = lock(CLUSTERS.get()).get(number)?;
     // Requests without a key have generation 0.
@@ -82,8 +82,8 @@ pub fn client(input: &mut RequestReader<'_>) -> Result<Arc<OpenCluster>> {
 /// Runs a request. If it fails while another thread loses the session, it reports the lost
 /// connection, too, rather than a consequence such as the missing login.
 pub fn reporting_loss(
-    input: &mut RequestReader<'_>,
-    run: impl FnOnce(&mut RequestReader<'_>) -> Result<()>,
+    input: &mut Decoder<'_>,
+    run: impl FnOnce(&mut Decoder<'_>) -> Result<()>,
 ) -> Result<()> {
     let number = input.clone().number()?;
     let open = lock(CLUSTERS.get()).open.get(&number).cloned();
@@ -98,7 +98,7 @@ pub fn reporting_loss(
 
 /// Opens the cluster that a configuration describes, or that of the configuration file. Each provider with
 /// a configuration has its own login. All others of a client share one.
-pub fn open(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
+pub fn open(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let (sdk, _generation, text) = (input.number()?, input.number()?, input.text()?);
     let sdk = if sdk == 3 { ClientSdk::Three } else { ClientSdk::Five };
     let mut clusters = lock(CLUSTERS.get());
@@ -126,7 +126,7 @@ pub fn open(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Resul
 }
 
 /// Closes the cluster of a provider that the program has dropped.
-pub fn close(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Result<()> {
+pub fn close(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let number = input.number()?;
     let closed = lock(CLUSTERS.get()).open.remove(&number);
     // Closing takes time, in which other requests need the lock.
@@ -303,7 +303,7 @@ fn ignore_command(name: &str) -> Option<&'static str> {
 }
 
 /// Logs a user in. A provider that does it by itself accepts that another one has done it.
-pub fn log_in(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Result<()> {
+pub fn log_in(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let (number, _generation) = (input.number()?, input.number()?);
     let (is_implicit, name, password) = (input.flag()?, input.text()?, input.text()?);
     let client = current(number)?;
@@ -351,7 +351,7 @@ fn current(number: u32) -> Result<Arc<OpenCluster>> {
 }
 
 /// Logs the user out.
-pub fn log_out(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Result<()> {
+pub fn log_out(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     *lock(&client.implicit) = None;
     let mut login = client.login();
@@ -364,7 +364,7 @@ pub fn log_out(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Result<
 }
 
 /// Generates random bytes, for `SecureRandom` or for the IV of a cipher.
-pub fn random(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
+pub fn random(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let length = input.length()?;
     // The jars of earlier versions don't send this flag.
@@ -383,7 +383,7 @@ pub fn random(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Res
 }
 
 /// Logs an error that the Java classes raised themselves.
-pub fn log(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Result<()> {
+pub fn log(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let (_cluster, _generation) = (input.number()?, input.number()?);
     FRONTEND.log.write(Level::Error, &input.text()?);
     Ok(())

@@ -12,7 +12,7 @@ use kmu_hsm::{Admitted, FindKey, KeyMaterial, KeyTemplate, PairKind};
 use super::clusters::{OpenCluster, client, request};
 use super::error::{Error, ErrorKind, Result};
 use super::template::{AttributeList, EC_PARAMS, PARAMETER_SET, VALUE, size};
-use super::wire::{RequestReader, ResponseWriter, malformed};
+use super::wire::{Decoder, Encoder, malformed};
 
 /// The public exponent of a new RSA key, unless the program chooses one.
 const DEFAULT_EXPONENT: &[u8] = &[1, 0, 1];
@@ -28,7 +28,7 @@ fn write(
     client: &OpenCluster,
     admitted: &Admitted<'_>,
     key: &Key,
-    output: &mut ResponseWriter,
+    output: &mut Encoder,
 ) -> Result<()> {
     let encoded = match key.class {
         Class::Public => admitted.export_public_key(key.handle).into_result()?,
@@ -55,7 +55,7 @@ pub fn write_new(
     client: &OpenCluster,
     admitted: &Admitted<'_>,
     handle: Handle,
-    output: &mut ResponseWriter,
+    output: &mut Encoder,
 ) -> Result<()> {
     let key = admitted.describe_key(handle).into_result()?;
     write(client, admitted, &key, output)
@@ -68,7 +68,7 @@ fn search<T>(client: &Client, run: impl FnOnce(&mut Admitted<'_>) -> Result<T>) 
 }
 
 /// Finds keys by their attributes.
-pub fn find(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
+pub fn find(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let attributes = AttributeList::read(input)?;
     let byte = |attribute: Attribute| match attributes.get(attribute.number()) {
@@ -84,7 +84,7 @@ pub fn find(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Resul
         id: attributes.get(Attribute::Id.number()).map(<[u8]>::to_vec),
         ..FindKey::default()
     };
-    let mut found = ResponseWriter::default();
+    let mut found = Encoder::default();
     let mut count = 0;
     search(&client, |admitted| {
         for key in admitted.describe_keys(&wanted).into_result()? {
@@ -101,7 +101,7 @@ pub fn find(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Resul
 }
 
 /// Lists the labels of all keys.
-pub fn list_labels(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
+pub fn list_labels(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let labels = search(&client, |admitted| Ok(admitted.find_labels().into_result()?))?;
     output.length(labels.len());
@@ -112,14 +112,14 @@ pub fn list_labels(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -
 }
 
 /// Describes a key.
-pub fn describe(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
+pub fn describe(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
     search(&client, |admitted| write_new(&client, admitted, handle, output))
 }
 
 /// Checks that a key may be used, and is on enough HSMs.
-pub fn check(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Result<()> {
+pub fn check(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
     let ability = Attribute::from_number(input.number()?).ok_or_else(malformed)?;
@@ -140,7 +140,7 @@ pub fn check(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Result<()
 }
 
 /// Makes a key pair.
-pub fn generate_pair(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
+pub fn generate_pair(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let number = input.byte()?;
     let key_type = key_type(number)?;
@@ -174,7 +174,7 @@ pub fn generate_pair(input: &mut RequestReader<'_>, output: &mut ResponseWriter)
 }
 
 /// Makes a secret key.
-pub fn generate(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
+pub fn generate(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let key_type = key_type(input.byte()?)?;
     let attributes = AttributeList::read(input)?;
@@ -189,7 +189,7 @@ pub fn generate(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> R
 }
 
 /// Checks that the client generates keys of a type and a size in bits. The HSMs aren't asked.
-pub fn check_size(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Result<()> {
+pub fn check_size(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     match (key_type(input.byte()?)?, input.number()?) {
         (KeyType::Rsa, bits) => Ok(client.rsa_pair(bits, DEFAULT_EXPONENT).map(drop)?),
@@ -217,7 +217,7 @@ pub fn secret_length(
 }
 
 /// Imports a key: its encoding, or the numbers among its attributes.
-pub fn import(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
+pub fn import(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let class = Class::from_number(input.byte()?).ok_or_else(malformed)?;
     let key_type = key_type(input.byte()?)?;
@@ -274,7 +274,7 @@ fn unchanged(key: &Key) -> KeyTemplate {
 }
 
 /// Gives a key a label.
-pub fn label(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Result<()> {
+pub fn label(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
     let label = Label::new(input.text()?).map_err(|_| Error::other("the label is too long"))?;
@@ -288,7 +288,7 @@ pub fn label(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Result<()
 }
 
 /// Makes a session key permanent. With client 5, no other one may have its label.
-pub fn keep(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Result<()> {
+pub fn keep(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let (handle, is_unique) = (input.handle()?, input.flag()?);
     client.update(request("KeyStore", Operation::Create), |admitted| {
@@ -303,7 +303,7 @@ pub fn keep(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Result<()>
 
 /// Gives out a secret or private key in the clear, if the configuration allows it, and the secret number
 /// of an EC key.
-pub fn extract(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
+pub fn extract(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
     if !client.behaviour.extracts_keys {
@@ -321,7 +321,7 @@ pub fn extract(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Re
 }
 
 /// Deletes a key.
-pub fn delete(input: &mut RequestReader<'_>, _: &mut ResponseWriter) -> Result<()> {
+pub fn delete(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
     client.update(request("KeyStore", Operation::Delete), |admitted| {

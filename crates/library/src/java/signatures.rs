@@ -11,14 +11,14 @@ use kmu_hsm::{MessageScheme, SignatureScheme};
 
 use super::clusters::{client, request};
 use super::error::{Error, Result};
-use super::wire::{RequestReader, ResponseWriter, malformed};
+use super::wire::{Decoder, Encoder, malformed};
 use crate::pkcs11::mechanisms::{MECHANISMS, Mechanism, Signs};
 
 /// The hash functions in the order of the Java class `Hash`.
 const HASHES: [Hash; 5] = [Hash::Sha1, Hash::Sha224, Hash::Sha256, Hash::Sha384, Hash::Sha512];
 
 /// The function with this number. 0 stands for none.
-pub fn hash(input: &mut RequestReader<'_>) -> Result<Option<Hash>> {
+pub fn hash(input: &mut Decoder<'_>) -> Result<Option<Hash>> {
     let Some(index) = input.byte()?.checked_sub(1) else { return Ok(None) };
     HASHES.get(usize::from(index)).copied().map(Some).ok_or_else(malformed)
 }
@@ -35,7 +35,7 @@ struct SignatureRequest {
 const ECDSA: SignatureScheme = SignatureScheme::Hash(HashScheme::Ecdsa);
 
 /// Reads a key, and what it signs. The schemes have the order of the Java class `SignatureScheme`.
-fn read(input: &mut RequestReader<'_>) -> Result<SignatureRequest> {
+fn read(input: &mut Decoder<'_>) -> Result<SignatureRequest> {
     let key = input.handle()?;
     let (scheme, hash, salt) = (input.byte()?, hash(input)?, input.length()?);
     let mut data = input.bytes()?.to_vec();
@@ -63,7 +63,7 @@ fn read(input: &mut RequestReader<'_>) -> Result<SignatureRequest> {
 }
 
 /// Signs.
-pub fn sign(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
+pub fn sign(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let SignatureRequest { key, scheme, hash, data } = read(input)?;
     let signature = client.send(request("Signature", Operation::Use), |admitted| {
@@ -83,7 +83,7 @@ pub fn sign(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Resul
 }
 
 /// Verifies a signature.
-pub fn verify(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
+pub fn verify(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let SignatureRequest { key, scheme, data, .. } = read(input)?;
     let mut signature = input.bytes()?.to_vec();
@@ -114,7 +114,7 @@ fn raw_signature(signature: &[u8], length: usize) -> Option<Vec<u8>> {
 }
 
 /// Authenticates a message, with CMAC if there is no hash function.
-pub fn authenticate(input: &mut RequestReader<'_>, output: &mut ResponseWriter) -> Result<()> {
+pub fn authenticate(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
     let scheme = SignatureScheme::Mac(hash(input)?.map_or(MacScheme::Cmac, MacScheme::Hmac));

@@ -8,7 +8,7 @@ use kmu_hsm::names::{KeyId, Label};
 use kmu_hsm::{ClientSdk, KeyTemplate};
 
 use super::error::{Error, Result};
-use super::wire::RequestReader;
+use super::wire::Decoder;
 
 /// PKCS#11's numbers of attributes that the cluster doesn't have under them.
 pub const VALUE: AttributeNumber = 17;
@@ -24,7 +24,7 @@ pub const PARAMETER_SET: AttributeNumber = 1 << 30;
 pub struct AttributeList<'a>(Vec<(AttributeNumber, &'a [u8])>);
 
 impl<'a> AttributeList<'a> {
-    pub fn read(input: &mut RequestReader<'a>) -> Result<Self> {
+    pub fn read(input: &mut Decoder<'a>) -> Result<Self> {
         let count = input.length()?;
         let attribute = |_| Ok((input.number()?, input.bytes()?));
         (0..count).map(attribute).collect::<Result<_>>().map(Self)

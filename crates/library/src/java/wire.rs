@@ -6,7 +6,7 @@ use super::error::{Error, ErrorKind, Result};
 
 /// The rest of a request.
 #[derive(Clone)]
-pub struct RequestReader<'a>(&'a [u8]);
+pub struct Decoder<'a>(&'a [u8]);
 
 /// The error for a request that this version's Java classes never send.
 pub fn malformed() -> Error {
@@ -14,7 +14,7 @@ pub fn malformed() -> Error {
     Error::new(ErrorKind::Internal, reason)
 }
 
-impl<'a> RequestReader<'a> {
+impl<'a> Decoder<'a> {
     pub fn new(request: &'a [u8]) -> Self {
         Self(request)
     }
@@ -59,9 +59,9 @@ impl<'a> RequestReader<'a> {
 
 /// A response that is being written.
 #[derive(Default)]
-pub struct ResponseWriter(Vec<u8>);
+pub struct Encoder(Vec<u8>);
 
-impl ResponseWriter {
+impl Encoder {
     pub fn byte(&mut self, byte: u8) {
         self.0.push(byte);
     }
