@@ -13,6 +13,7 @@ mod template;
 mod wire;
 
 use kmu_cluster_setup::client_file::Level;
+use kmu_hsm::crypto::cipher::Direction;
 use kmu_hsm::return_code::ReturnCode;
 
 use clusters::FRONTEND;
@@ -42,8 +43,8 @@ const OPERATIONS: [(&str, Handler); 27] = [
     ("random", clusters::random),
     ("log", clusters::log),
     ("authenticate", signatures::authenticate),
-    ("encrypt", ciphers::encrypt),
-    ("decrypt", ciphers::decrypt),
+    ("encrypt", |input, output| ciphers::cipher(input, output, Direction::Encrypt)),
+    ("decrypt", |input, output| ciphers::cipher(input, output, Direction::Decrypt)),
     ("wrap", ciphers::wrap),
     ("unwrap", ciphers::unwrap),
     ("derive", ciphers::derive),

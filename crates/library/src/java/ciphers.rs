@@ -50,17 +50,8 @@ fn scheme(input: &mut Decoder<'_>, direction: Direction) -> Result<CipherScheme>
     })
 }
 
-/// Encrypts whole blocks, or all data.
-pub fn encrypt(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
-    cipher(input, output, Direction::Encrypt)
-}
-
-/// Decrypts whole blocks, or all data.
-pub fn decrypt(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
-    cipher(input, output, Direction::Decrypt)
-}
-
-fn cipher(input: &mut Decoder<'_>, output: &mut Encoder, direction: Direction) -> Result<()> {
+/// Encrypts or decrypts whole blocks, or a whole message.
+pub fn cipher(input: &mut Decoder<'_>, output: &mut Encoder, direction: Direction) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
     let scheme = scheme(input, direction)?;

@@ -84,20 +84,14 @@ pub fn find(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
         id: attributes.get(Attribute::Id.number()).map(<[u8]>::to_vec),
         ..FindKey::default()
     };
-    let mut found = Encoder::default();
-    let mut count = 0;
     search(&client, |admitted| {
+        let mut found = Vec::new();
         for key in admitted.describe_keys(&wanted).into_result()? {
-            if attributes.matches(&key)? {
-                write(&client, admitted, &key, &mut found)?;
-                count += 1;
-            }
+            found.extend(attributes.matches(&key)?.then_some(key));
         }
-        Ok(())
-    })?;
-    output.length(count);
-    output.append(found);
-    Ok(())
+        output.length(found.len());
+        found.iter().try_for_each(|key| write(&client, admitted, key, output))
+    })
 }
 
 /// Lists the labels of all keys.

@@ -84,10 +84,6 @@ impl Encoder {
         self.0.extend(bytes);
     }
 
-    pub fn append(&mut self, other: Self) {
-        self.0.extend(other.0);
-    }
-
     pub fn into_bytes(self) -> Vec<u8> {
         self.0
     }

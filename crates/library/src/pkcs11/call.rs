@@ -53,7 +53,7 @@ impl Call<'_> {
         operation: Operation,
         run: impl FnOnce(&mut Admitted<'_>) -> Result<T>,
     ) -> Result<T> {
-        self.token.with_user(|session| update(session, request(self.function, operation), run))
+        self.token.client.update(request(self.function, operation), run)
     }
 
     /// The key with this number.

@@ -182,27 +182,21 @@ fn pair_kind(token: &Token, public: &[TemplateAttribute<'_>]) -> Result<PairKind
 
 /// Checks that the library copies or changes keys.
 pub fn check_edits(call: Call<'_>) -> Result<()> {
-    let function = call.function;
-    let how = match call.token.rules.is_azure {
-        true => "C_SetAttributeValue",
-        false => "cloudhsm-cli key set-attribute",
-    };
-    let reason = || {
-        format!(
-            "CloudHSM doesn't support {function} for keys: set all attributes in the template when \
-             you create the key, or change them with {how}"
-        )
-    };
+    let (function, rules) = (call.function, call.token.rules);
     let is_copy = function == "C_CopyObject";
-    // If certificates can be stored, C_SetAttributeValue exists, but refuses keys.
-    let code = match call.token.stores_certificates && !is_copy {
-        true => CKR_ATTRIBUTE_READ_ONLY,
-        false => CKR_FUNCTION_NOT_SUPPORTED,
-    };
-    let error = || Error::new(code, reason());
-    let rules = call.token.rules;
     let is_available = if is_copy { rules.copies_keys } else { !rules.immutable.is_empty() };
-    if is_available { Ok(()) } else { Err(error()) }
+    if is_available {
+        return Ok(());
+    }
+    let how = if rules.is_azure { "C_SetAttributeValue" } else { "cloudhsm-cli key set-attribute" };
+    let reason = format!(
+        "CloudHSM doesn't support {function} for keys: set all attributes in the template when \
+         you create the key, or change them with {how}"
+    );
+    // With certificate storage, C_SetAttributeValue exists but rejects keys.
+    let exists = call.token.stores_certificates && !is_copy;
+    let code = if exists { CKR_ATTRIBUTE_READ_ONLY } else { CKR_FUNCTION_NOT_SUPPORTED };
+    Err(Error::new(code, reason))
 }
 
 const UNSUPPORTED_KEY: &str = "this library doesn't support keys of this class and type: use RSA, \

@@ -10,14 +10,13 @@ use kmu_hsm::crypto::signed_hash::HashScheme;
 use kmu_hsm::fault::Operation;
 use kmu_hsm::key::{Key, KeyType};
 use kmu_hsm::names::Handle;
-use kmu_hsm::{Admitted, MessageScheme, SignatureScheme};
+use kmu_hsm::{MessageScheme, SignatureScheme};
 
 use super::call::{Call, check_order};
 use super::context_login::ContextLogin;
 use super::error::{Error, Result};
 use super::mechanisms::{MAX_DATA, Signs};
 use super::parameter::{self, RequestedMechanism, invalid};
-use super::token::Token;
 use super::{azure, key_check};
 
 /// A signature that is being made or verified.
@@ -92,43 +91,34 @@ impl SignOperation {
         key_check::check_login(call.token)?;
         let handle = call.object(key)?;
         call.send(Operation::Read, |request| {
-            Self::begin_with(call.token, request, mechanism, handle, ability)
-        })
-    }
-
-    fn begin_with(
-        token: &Token,
-        request: &Admitted<'_>,
-        mechanism: &RequestedMechanism<'_>,
-        handle: Handle,
-        ability: Attribute,
-    ) -> Result<Self> {
-        let row = token.rules.mechanism(mechanism, ability)?;
-        let (scheme, hash) = scheme(mechanism, row.signs.ok_or(Error::CKR_MECHANISM_INVALID)?)?;
-        let key = key_check::check_key(token, request, handle, (row, ability))?;
-        azure::check_signing_curve(token.rules, &key)?;
-        if let (SignatureScheme::Hash(HashScheme::Ecdsa), Some(hash)) = (scheme, hash)
-            && ability == Attribute::Sign
-        {
-            token.client.check_hash(&key, hash.length())?;
-        }
-        if let SignatureScheme::Hash(HashScheme::Pss(hash, salt)) = scheme
-            && salt > hash.longest_salt(&key.modulus)
-        {
-            let reason = "sLen is too large for this key size";
-            return Err(Error::new(CKR_MECHANISM_PARAM_INVALID, reason));
-        }
-        let length = length(scheme, &key);
-        let limit = if token.rules.limits_data { row.limit } else { MAX_DATA };
-        Ok(Self {
-            key: handle,
-            scheme,
-            hasher: hash.map(|hash| (hash, hash.begin())),
-            data: Vec::new(),
-            lengths: lengths(scheme, length, limit),
-            has_parts: false,
-            length,
-            context_login: ContextLogin::new(token.rules, &key, ability),
+            let token = call.token;
+            let row = token.rules.mechanism(mechanism, ability)?;
+            let (scheme, hash) = scheme(mechanism, row.signs.ok_or(Error::CKR_MECHANISM_INVALID)?)?;
+            let key = key_check::check_key(token, request, handle, (row, ability))?;
+            azure::check_signing_curve(token.rules, &key)?;
+            if let (SignatureScheme::Hash(HashScheme::Ecdsa), Some(hash)) = (scheme, hash)
+                && ability == Attribute::Sign
+            {
+                token.client.check_hash(&key, hash.length())?;
+            }
+            if let SignatureScheme::Hash(HashScheme::Pss(hash, salt)) = scheme
+                && salt > hash.longest_salt(&key.modulus)
+            {
+                let reason = "sLen is too large for this key size";
+                return Err(Error::new(CKR_MECHANISM_PARAM_INVALID, reason));
+            }
+            let length = length(scheme, &key);
+            let limit = if token.rules.limits_data { row.limit } else { MAX_DATA };
+            Ok(Self {
+                key: handle,
+                scheme,
+                hasher: hash.map(|hash| (hash, hash.begin())),
+                data: Vec::new(),
+                lengths: lengths(scheme, length, limit),
+                has_parts: false,
+                length,
+                context_login: ContextLogin::new(token.rules, &key, ability),
+            })
         })
     }
 

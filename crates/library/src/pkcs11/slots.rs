@@ -17,11 +17,8 @@ pub struct Slots {
 impl Slots {
     /// Opens the clusters.
     pub fn open(clusters: Vec<ClusterConfig>) -> Result<Self> {
-        let mut slots = Vec::new();
-        for (index, config) in (0..).zip(clusters) {
-            slots.push(Slot::new(index, index * HANDLES_PER_SLOT, config)?);
-        }
-        Ok(Self { slots })
+        let open = |(index, config)| Slot::new(index, index * HANDLES_PER_SLOT, config);
+        Ok(Self { slots: (0..).zip(clusters).map(open).collect::<Result<_>>()? })
     }
 
     /// All slots, in their order.

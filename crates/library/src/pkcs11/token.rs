@@ -198,19 +198,14 @@ impl Token {
                     }
                     _ => error,
                 }),
-            _ => self.with_user(work),
+            _ => self.client.with(work),
         }
-    }
-
-    /// Works with a connection that has the login, if there is one.
-    pub fn with_user<T>(&self, work: impl FnOnce(&mut Session) -> Result<T>) -> Result<T> {
-        self.client.with(work)
     }
 
     /// Gives a crypto user a password, as the officer who is logged in. A new user is created.
     pub fn set_password(&self, function: &'static str, name: &str, password: &str) -> Result<()> {
         let user = (LoginType::CryptoUser, name);
-        self.with_user(|session| self.set_password_with(session, function, user, password))
+        self.client.with(|session| self.set_password_with(session, function, user, password))
     }
 
     /// Changes the password of a crypto user, or of the officer who is logged in. They must give the
