@@ -151,13 +151,8 @@ final class CipherOperation {
         }
     }
 
-    /** Goes back to the data before {@link #finish}, if its result didn't fit. */
-    interface Undo {
-        void run();
-    }
-
-    /** Remembers the present state. */
-    Undo remember() {
+    /** Returns an action that restores the current state, in case a result doesn't fit. */
+    Runnable remember() {
         byte[] oldNext = next;
         byte[] oldWaiting = buffered;
         ByteArrayOutputStream oldAdditional = additional;
@@ -237,7 +232,7 @@ final class CipherOperation {
         if (!kind.mode.isMultiPart() || length <= MAX_PART) {
             return sendPart(data, 0, length);
         }
-        Undo undo = remember();
+        Runnable undo = remember();
         byte[] result = new byte[length];
         try {
             for (int at = 0; at < length; at += MAX_PART) {

@@ -15,11 +15,6 @@ enum Hash {
         this.name = name;
     }
 
-    /** The name as in {@code SHA256withRSA}. */
-    String shortName() {
-        return name();
-    }
-
     /** The length of a hash in bytes. */
     int length() {
         return this == SHA1 ? 20 : Integer.parseInt(name.substring(4)) / 8;

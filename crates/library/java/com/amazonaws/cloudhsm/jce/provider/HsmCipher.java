@@ -237,7 +237,7 @@ final class HsmCipher extends CipherSpi {
         if (isEncrypting) {
             check(data.outputSize(length), capacity);
         }
-        CipherOperation.Undo undo = data.remember();
+        Runnable undo = data.remember();
         byte[] result = data.finish(more, start, length);
         if (capacity < result.length) {
             undo.run();

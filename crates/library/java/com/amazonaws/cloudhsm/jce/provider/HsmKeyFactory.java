@@ -139,10 +139,6 @@ final class HsmKeyFactory extends KeyFactorySpi {
         if (key instanceof HsmKey) {
             return Keys.own(cluster, key, kind.algorithm);
         }
-        try {
-            return Import.key(cluster, key, new KeyAttributesMap());
-        } catch (Refusal refusal) {
-            throw new InvalidKeyException(refusal.getMessage(), refusal);
-        }
+        return Import.sessionKey(cluster, key);
     }
 }

@@ -88,10 +88,6 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
         if (key instanceof HsmKey) {
             return (SecretKey) Keys.own(cluster, key, kind.name);
         }
-        try {
-            return (SecretKey) Import.key(cluster, key, new KeyAttributesMap());
-        } catch (Refusal refusal) {
-            throw new InvalidKeyException(refusal.getMessage(), refusal);
-        }
+        return (SecretKey) Import.sessionKey(cluster, key);
     }
 }

@@ -3,7 +3,6 @@ package com.amazonaws.cloudhsm.jce.provider;
 import com.amazonaws.cloudhsm.jce.jni.Operation;
 import com.amazonaws.cloudhsm.jce.jni.Refusal;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.InvalidKeyException;
 import java.security.Key;
@@ -82,10 +81,7 @@ final class HsmSharedSecret extends KeyAgreementSpi {
     protected SecretKey engineGenerateSecret(String algorithm) throws InvalidKeyException {
         byte[] secret = engineGenerateSecret();
         try {
-            Key key = new SecretKeySpec(secret, algorithm);
-            return (SecretKey) Import.key(cluster, key, new KeyAttributesMap());
-        } catch (Refusal refusal) {
-            throw new InvalidKeyException(refusal.getMessage(), refusal);
+            return (SecretKey) Import.sessionKey(cluster, new SecretKeySpec(secret, algorithm));
         } finally {
             Arrays.fill(secret, (byte) 0);
         }

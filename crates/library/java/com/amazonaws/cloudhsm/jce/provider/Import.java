@@ -43,6 +43,15 @@ public final class Import {
         }
     }
 
+    /** Imports a key from another provider with the default attributes. */
+    static HsmKey sessionKey(int cluster, Key key) throws InvalidKeyException {
+        try {
+            return key(cluster, key, new KeyAttributesMap());
+        } catch (Refusal refusal) {
+            throw new InvalidKeyException(refusal.getMessage(), refusal);
+        }
+    }
+
     private static KeyType typeOf(int cluster, Key key) throws InvalidKeyException {
         if (!(key instanceof PublicKey || key instanceof PrivateKey)) {
             return SecretKind.of(key.getAlgorithm()).type;

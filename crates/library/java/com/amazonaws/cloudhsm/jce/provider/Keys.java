@@ -5,7 +5,6 @@ import com.amazonaws.cloudhsm.jce.jni.Operation;
 import com.amazonaws.cloudhsm.jce.jni.Refusal;
 import com.amazonaws.cloudhsm.jce.jni.Request;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyType;
 import java.security.InvalidKeyException;
 import java.security.Key;
@@ -51,7 +50,7 @@ final class Keys {
 
     /** The key, if it is in this cluster, and has one of the algorithms. */
     static HsmKey own(int cluster, Key given, String... algorithms) throws InvalidKeyException {
-        HsmKey key = inside(cluster, given);
+        HsmKey key = inside(cluster, given, "");
         if (!Arrays.asList(algorithms).contains(key.getAlgorithm())) {
             String wanted = String.join(" or ", algorithms);
             throw Log.rejected(cluster,
@@ -61,22 +60,13 @@ final class Keys {
         return key;
     }
 
-    /**
-     * The key, if it is in this cluster. Client 3 imports others, as session keys that stay until
-     * the logout.
-     */
-    static HsmKey inside(int cluster, Key given) throws InvalidKeyException {
-        return inside(cluster, given, "");
-    }
-
-    /**
-     * Like {@link #inside(int, Key)}, with the message of AWS's ciphers, which people search for.
-     */
+    /** Like {@link #inside}, with the message of AWS's ciphers, which people search for. */
     static HsmKey forCipher(int cluster, Key given) throws InvalidKeyException {
         return inside(
                 cluster, given, "Non CloudHsm key is not supported for this cipher operation: ");
     }
 
+    /** The key, if it is in this cluster. Client SDK 3 imports other keys as session keys. */
     private static HsmKey inside(int cluster, Key given, String prefix) throws InvalidKeyException {
         if (given instanceof HsmKey && ((HsmKey) given).cluster == cluster) {
             return (HsmKey) given;
@@ -89,10 +79,6 @@ final class Keys {
             throw Log.rejected(cluster,
                     new InvalidKeyException(prefix + "the key isn't in this HSM; " + what));
         }
-        try {
-            return Import.key(cluster, given, new KeyAttributesMap());
-        } catch (Refusal refusal) {
-            throw new InvalidKeyException(refusal.getMessage(), refusal);
-        }
+        return Import.sessionKey(cluster, given);
     }
 }

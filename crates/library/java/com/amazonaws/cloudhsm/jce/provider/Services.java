@@ -68,7 +68,7 @@ public final class Services {
         pairs(PairKind.ED25519);
         pairs(PairKind.MLDSA);
         for (Hash hash : Hash.values()) {
-            String agreement = "ECDHwithX963" + hash.shortName() + "KDF";
+            String agreement = "ECDHwithX963" + hash.name() + "KDF";
             add("KeyAgreement", () -> new HsmKeyAgreement(cluster, hash), agreement);
         }
         add("KeyStore", () -> new HsmKeyStore(cluster), CloudHsmProvider.CLOUDHSM_KEYSTORE_TYPE);
@@ -76,7 +76,7 @@ public final class Services {
 
     private void addSignatures() {
         for (Hash hash : Hash.values()) {
-            String name = hash.shortName();
+            String name = hash.name();
             signature(SignatureScheme.RSA, hash, name + "withRSA");
             signature(SignatureScheme.PSS, hash, name + "withRSA/PSS", name + "withRSAandMGF1");
             signature(SignatureScheme.ECDSA, hash, name + "withECDSA");
@@ -97,7 +97,7 @@ public final class Services {
             add("SecretKeyFactory", () -> new HsmSecretKeyFactory(cluster, kind), kind.name);
         }
         for (Hash hash : Hash.values()) {
-            String name = "Hmac" + hash.shortName();
+            String name = "Hmac" + hash.name();
             add("KeyGenerator", () -> new HsmKeyGenerator(cluster, SecretKind.GENERIC), name);
             add("Mac", () -> new HsmMac(cluster, hash), name);
         }
