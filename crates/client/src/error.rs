@@ -1,12 +1,11 @@
 //! Client errors. Each front end converts them to its own return codes or exceptions.
 
-use std::fmt;
-
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Reason, StartError, Status, crypto, store};
 
 /// Why a request failed.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, thiserror::Error)]
+#[error("{0}")]
 pub enum Error {
     /// The cluster rejected the request.
     Refused(Status),
@@ -21,8 +20,10 @@ pub enum Error {
     /// No key of CloudHSM has this value.
     Invalid(String),
     /// A key lacks this attribute.
+    #[error("{0} is missing")]
     Missing(&'static str),
     /// A panic has ended the call.
+    #[error("internal error in kmu: please report this bug")]
     Panicked,
 }
 
@@ -32,23 +33,6 @@ impl Error {
         Self::Invalid(reason.to_owned())
     }
 }
-
-impl fmt::Display for Error {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Refused(status) => status.fmt(formatter),
-            Self::OpenFailed(reason)
-            | Self::MutualTls(reason)
-            | Self::SyncFailed(reason)
-            | Self::Forbidden(reason)
-            | Self::Invalid(reason) => formatter.write_str(reason),
-            Self::Missing(name) => write!(formatter, "{name} is missing"),
-            Self::Panicked => formatter.write_str("internal error in kmu: please report this bug"),
-        }
-    }
-}
-
-impl std::error::Error for Error {}
 
 /// Why FIPS mode forbids a request, and how to turn it off.
 #[must_use]
