@@ -2,11 +2,13 @@ package com.amazonaws.cloudhsm.jce.provider;
 
 import com.amazonaws.cloudhsm.jce.jni.Operation;
 import com.amazonaws.cloudhsm.jce.jni.Refusal;
+import com.amazonaws.cloudhsm.jce.jni.exception.AttributeException;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.InvalidKeyException;
 import java.security.Key;
 import java.security.SecureRandom;
+import java.security.interfaces.ECPublicKey;
 import java.security.spec.AlgorithmParameterSpec;
 import java.util.Arrays;
 import javax.crypto.KeyAgreementSpi;
@@ -15,10 +17,10 @@ import javax.crypto.ShortBufferException;
 import javax.crypto.spec.SecretKeySpec;
 
 /** ECDH without a KDF, which returns the shared secret to the program. */
-final class HsmSharedSecret extends KeyAgreementSpi {
-    private final int cluster;
-    private HsmKey key;
-    private byte[] point;
+class HsmSharedSecret extends KeyAgreementSpi {
+    final int cluster;
+    HsmKey key;
+    byte[] point;
 
     HsmSharedSecret(int cluster) {
         this.cluster = cluster;
@@ -42,12 +44,27 @@ final class HsmSharedSecret extends KeyAgreementSpi {
 
     @Override
     protected Key engineDoPhase(Key other, boolean isLast) throws InvalidKeyException {
-        byte[] given = HsmKeyAgreement.pointOf(cluster, other, isLast);
+        byte[] given = pointOf(other, isLast);
         if (key == null) {
             throw new IllegalStateException("call init first");
         }
         point = given;
         return null;
+    }
+
+    /** The point of the other party's key. */
+    private byte[] pointOf(Key other, boolean isLast) throws InvalidKeyException {
+        if (!(other instanceof ECPublicKey) || !isLast) {
+            throw Log.rejected(cluster,
+                    new InvalidKeyException(
+                            "ECDH has a single phase, which takes the peer's ECPublicKey"));
+        }
+        ECPublicKey ec = (ECPublicKey) other;
+        try {
+            return Curve.of(ec.getParams()).encode(ec.getW());
+        } catch (AttributeException rejected) {
+            throw Log.rejected(cluster, new InvalidKeyException(rejected.getMessage(), rejected));
+        }
     }
 
     @Override
