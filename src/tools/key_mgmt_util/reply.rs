@@ -28,6 +28,8 @@ pub enum Reply {
     PartitionQueryFailed(Usage, Status),
     /// The values that are probably the reason why a command has failed.
     Hints(Vec<String>),
+    /// The reason why a line is not run. As text, it follows `Error: `.
+    Rejected(String),
     /// An error message, in which `{i}` stands for the indent, and each `{}` for the next value. JSON
     /// has it as a message.
     Error(&'static str, Vec<String>),
@@ -227,11 +229,6 @@ pub struct AttributesRead {
 }
 
 impl Reply {
-    /// The reply to a line that is not run, for this reason.
-    pub fn rejection(reason: String) -> Self {
-        Self::Error("\n{i}Error: {}\n", vec![reason])
-    }
-
     /// Whether the reply reports that the command, or a part of it, failed.
     pub fn is_failure(&self) -> bool {
         match self {
@@ -242,6 +239,7 @@ impl Reply {
             }
             Self::UnknownCommand(_)
             | Self::PartitionQueryFailed(..)
+            | Self::Rejected(_)
             | Self::Error(..)
             | Self::LoginStatusFailed(_)
             | Self::UnreadablePublicKey(_)

@@ -78,7 +78,7 @@ impl Tool for KeyMgmtUtil {
 
     fn refuse(&mut self, reason: &str, console: &mut dyn Console) {
         let mut printer = Printer::new(self.output);
-        printer.show(&Reply::rejection(reason.to_owned()), console);
+        printer.show(&Reply::Rejected(reason.to_owned()), console);
         printer.finish(None, Outcome::Refused, console);
     }
 

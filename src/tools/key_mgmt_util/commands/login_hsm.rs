@@ -7,6 +7,8 @@ use crate::tools::key_mgmt_util::language::ValueHint;
 use kmu_hsm::fault::RequestInfo;
 use kmu_hsm::user::{LoginType, MAX_NAME_LENGTH, PASSWORD_LENGTH};
 
+const NO_TERMINAL: &str = "-hpswd needs a terminal to read the password from.";
+
 static USER_TYPE: Flag<String> = Flag::required(
     "-u",
     "<user type>",
@@ -70,13 +72,10 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         match context.ask_password() {
             Ok(password) => password,
             Err(reason) => {
-                match reason {
-                    NoAnswer::Cancelled => context.show(&Reply::Cancelled),
-                    NoAnswer::Unusable => context.error(
-                        "\n{i}Error: -hpswd needs a terminal to read the password from.\n",
-                        &[],
-                    ),
-                }
+                context.show(&match reason {
+                    NoAnswer::Cancelled => Reply::Cancelled,
+                    NoAnswer::Unusable => Reply::Rejected(NO_TERMINAL.to_owned()),
+                });
                 return Ok(ReturnCode::INVALID_USER_INPUT);
             }
         }

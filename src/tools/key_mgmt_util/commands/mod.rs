@@ -232,7 +232,7 @@ fn help_on(word: Option<&str>, vendor: Vendor) -> Reply {
 /// The reply to a name that runs nothing in kmu.
 fn not_run(name: &str, vendor: Vendor) -> Reply {
     if unsupported(vendor).any(|(_, unsupported)| unsupported == name) {
-        return Reply::rejection(format!("kmu doesn't support {name}"));
+        return Reply::Rejected(format!("kmu doesn't support {name}"));
     }
     Reply::UnknownCommand(unknown_command(name))
 }

@@ -13,7 +13,7 @@ use kmu_hsm::{HostWrap, Status};
 
 /// The message about a key whose algorithm the HSM doesn't support. The client has no number for
 /// its type.
-pub const INVALID_KEY_TYPE: &str = "Error: Invalid Key Type -1\n";
+pub const INVALID_KEY_TYPE: &str = "Invalid Key Type -1";
 
 /// The beginnings of the messages about a file that a command can't read.
 const UNREADABLE: &str = "WARNING: Failed to read from the file";
@@ -105,7 +105,7 @@ pub fn signature_error(verdict: Verdict) -> Option<&'static str> {
 /// The message of importPubKey about a file without a public key.
 pub fn unreadable_public_key(i: &str, key: &UnreadableKey) -> String {
     match key.reason.error {
-        crypto::Error::UnknownAlgorithm => INVALID_KEY_TYPE.to_owned(),
+        crypto::Error::UnknownAlgorithm => format!("Error: {INVALID_KEY_TYPE}\n"),
         _ => format!("\n{i} Failed to read Public Key from file {}\n", key.file.display()),
     }
 }

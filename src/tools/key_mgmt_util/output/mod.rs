@@ -188,7 +188,7 @@ impl OutputFormat {
     /// The text about an event outside of commands.
     pub fn notice(&self, notice: Notice<'_>) -> String {
         let i = self.indent.text();
-        let failure = match notice {
+        let reason = match notice {
             Notice::SingleCommand(words) => {
                 let words: String =
                     words.iter().map(|word| format!(" {} ", word.as_str())).collect();
@@ -197,16 +197,18 @@ impl OutputFormat {
             Notice::ScriptLine(line) => return format!("Command String: {line} \n"),
             Notice::ScriptComment(line) => return format!("Comment: {line} \n"),
             // The client prints nothing.
-            Notice::NoCommand if !self.is_json() => String::new(),
+            Notice::NoCommand if !self.is_json() => return String::new(),
             Notice::NoCommand => String::from("singlecmd needs a command"),
             Notice::ScriptMissing(file) => {
-                format!("\n{i}Error: Failed to open script file {}. \n", file.display())
+                format!("Failed to open script file {}. ", file.display())
             }
-            Notice::ShellRefused => {
-                format!("\n{i}Error: shell lines are run with --allow-shell only.\n")
-            }
+            Notice::ShellRefused => String::from("shell lines are run with --allow-shell only."),
         };
-        if self.is_json() { json::failure(None, &failure) } else { failure }
+        if self.is_json() {
+            json::failure(None, &reason)
+        } else {
+            format!("\n{i}Error: {reason}\n")
+        }
     }
 
     /// Whether a printed line reports a file that the command can't read.
@@ -217,7 +219,7 @@ impl OutputFormat {
     /// The message about arguments that select no mode.
     pub fn unknown_mode(&self) -> String {
         if self.is_json() {
-            return json::failure(None, "Error: Unknown commandline arguments.");
+            return json::failure(None, "Unknown commandline arguments.");
         }
         let i = self.indent.text();
         format!(

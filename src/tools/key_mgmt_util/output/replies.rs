@@ -29,6 +29,7 @@ pub fn render(s: Style, reply: &Reply) -> String {
             usage_text(i, usage) + &s.returned("Cfm3GetPartitionInfo", status.code)
         }
         Reply::Usage(name, usage) => usage_text(i, usage) + &usage_help(s, name, usage),
+        Reply::Rejected(reason) => format!("\n{i}Error: {reason}\n"),
         Reply::Error(template, values) | Reply::Warn(template, values) => {
             let values: Vec<_> = values.iter().map(|value| value as &dyn Display).collect();
             s.fill(template, &values)
@@ -79,7 +80,7 @@ pub fn render(s: Style, reply: &Reply) -> String {
         }
         Reply::KeyFileNotOpened(file, reason) => key_file_not_opened(file, reason),
         Reply::UnreadablePrivateKey(key) => match key.reason.error {
-            crypto::Error::UnknownAlgorithm => INVALID_KEY_TYPE.to_owned(),
+            crypto::Error::UnknownAlgorithm => format!("Error: {INVALID_KEY_TYPE}\n"),
             _ => String::from("failed to read private key from file\n\n"),
         },
         Reply::KeyWrapped(status, file, length) => keys::key_wrapped(s, status, file, *length),

@@ -107,7 +107,7 @@ impl JsonRecord {
 
 /// The object of a failure outside of a command, with the end of its line.
 pub fn failure(code: Option<ReturnCode>, message: &str) -> String {
-    let messages = vec![bare(message)];
+    let messages = vec![message.trim().to_owned()];
     let record = JsonRecord { messages, ..JsonRecord::default() };
     let code = code.map(Into::into);
     line(&Object { schema: SCHEMA, command: None, ok: false, code, record })
@@ -120,16 +120,10 @@ pub fn administered(action: &str, text: &str, result: Option<Value>) -> String {
         Some(Value::Object(result)) => result,
         _ => Map::new(),
     };
-    let messages = if found { Vec::new() } else { vec![bare(text)] };
+    let messages = if found { Vec::new() } else { vec![text.trim().to_owned()] };
     let record = JsonRecord { result, messages, ..JsonRecord::default() };
     let command = format!("cluster {action}");
     line(&Object { schema: SCHEMA, command: Some(&command), ok: true, code: None, record })
-}
-
-/// Removes the blanks and the `Error: ` around a message of the client.
-fn bare(message: &str) -> String {
-    let message = message.trim();
-    message.strip_prefix("Error: ").unwrap_or(message).to_owned()
 }
 
 fn line(object: &Object<'_>) -> String {

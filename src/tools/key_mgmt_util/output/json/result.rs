@@ -5,14 +5,14 @@ use std::path::Path;
 use serde_json::Value;
 
 use super::values::{self, ended, file, nodes};
-use super::{JsonRecord, Poll, StepResult, bare};
+use super::{JsonRecord, Poll, StepResult};
 use crate::tools::key_mgmt_util::commands::find;
 use crate::tools::key_mgmt_util::language::{Message, Usage};
 use crate::tools::key_mgmt_util::output::templates::Style;
 use crate::tools::key_mgmt_util::output::{files, replies};
 use crate::tools::key_mgmt_util::reply::Reply;
 use crate::tools::key_mgmt_util::reply::{Exported, FakePem, KeyCreated, PolledKey, ValidHandle};
-use kmu_hsm::crypto::signature::Verdict;
+use kmu_hsm::crypto::{Error::UnknownAlgorithm, signature::Verdict};
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Answer, ExportStep, ImportStep, KeyPair, Status};
 
@@ -113,6 +113,12 @@ impl JsonRecord {
                 let error = answer.value.and_then(files::signature_error);
                 self.messages.extend(error.map(String::from));
                 self.add_lines(&files::unsupported_mechanism("", &answer.status, "verification"));
+            }
+            Reply::Rejected(reason) => self.add_lines(reason),
+            Reply::UnreadablePublicKey(key) | Reply::UnreadablePrivateKey(key)
+                if matches!(key.reason.error, UnknownAlgorithm) =>
+            {
+                self.add_lines(files::INVALID_KEY_TYPE)
             }
             // Only the message is added: the result line has the code of the command.
             Reply::UnreadablePublicKey(key) => {
@@ -217,7 +223,8 @@ impl JsonRecord {
 
     /// Adds a message for each line of a text.
     fn add_lines(&mut self, text: &str) {
-        self.messages.extend(text.lines().map(bare).filter(|line| !line.is_empty()));
+        self.messages
+            .extend(text.lines().map(str::trim).filter(|it| !it.is_empty()).map(Into::into));
     }
 
     fn add_usage(&mut self, usage: &Usage) {
