@@ -136,7 +136,6 @@ impl From<Status> for Failure {
         }
         let Status { code, detail, .. } = status;
         let reason = REASONS.iter().find(|(known, _)| *known == code).map(|(_, reason)| *reason);
-        let text = code.text();
         let is_explained = detail.is_some();
         let reason = match (reason, detail) {
             // Only the signatures of approvals are refused with a reason.
@@ -145,9 +144,9 @@ impl From<Status> for Failure {
             }
             (Some(_), Some(detail)) if code != ReturnCode::UNWRAP_FAILED => sentence(&detail),
             (Some(reason), _) => reason.to_owned(),
-            // Other codes have the texts of the older tools, without their prefixes.
-            (None, None) => without_prefix(&text).to_owned(),
-            (None, Some(detail)) => format!("{}: {detail}", without_prefix(&text)),
+            // Other codes have the same description as in the SDK 3 tools.
+            (None, None) => code.description().to_owned(),
+            (None, Some(detail)) => format!("{}: {detail}", code.description()),
         };
         let advice = ADVICE.iter().find(|(known, _)| *known == code && !is_explained);
         Self { reason, advice: advice.map(|(_, advice)| *advice) }
@@ -218,10 +217,6 @@ fn explain(reason: Reason) -> Option<String> {
         reason @ Reason::StateDeleted(_) => format!("{reason}: start kmu again for a new one."),
         _ => return None,
     })
-}
-
-fn without_prefix(text: &str) -> &str {
-    text.split_once(": ").map_or(text, |(_, text)| text)
 }
 
 /// Makes a detail a sentence of its own.

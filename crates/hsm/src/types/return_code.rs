@@ -15,124 +15,133 @@ pub enum Origin {
 
 /// Declares the constants and the table from one list.
 macro_rules! return_codes {
-    ($($(#[$doc:meta])* $name:ident = $number:literal, $text:literal, $origin:ident;)*) => {
+    ($($(#[$doc:meta])* $name:ident = $number:literal, $prefix:literal $text:literal, $origin:ident;)*) => {
         impl ReturnCode {
             $($(#[$doc])* pub const $name: Self = Self($number);)*
+
+            /// The code's [text](Self::text) without its prefix, such as `HSM Error: `.
+            #[must_use]
+            pub fn description(self) -> &'static str {
+                match self {
+                    $(Self::$name => $text,)*
+                    _ => "Unknown error code",
+                }
+            }
         }
 
         /// All codes that kmu can return, with their texts and origins.
         pub const RETURN_CODES: &[(ReturnCode, &str, Origin)] =
-            &[$((ReturnCode::$name, $text, Origin::$origin)),*];
+            &[$((ReturnCode::$name, concat!($prefix, $text), Origin::$origin)),*];
     };
 }
 
 return_codes! {
     /// The request succeeded.
-    SUCCESS = 0x00, "HSM Return: SUCCESS", Public;
+    SUCCESS = 0x00, "HSM Return: " "SUCCESS", Public;
     /// The signature doesn't match the message and the key.
-    BAD_PKCS_DATA = 0x1b, "CSP Error: ERR_BAD_PKCS_DATA", Public;
+    BAD_PKCS_DATA = 0x1b, "CSP Error: " "ERR_BAD_PKCS_DATA", Public;
     /// A file from the command line can't be opened.
-    OPEN_FILE = 0x30, "CSP Error: ERR_OPEN_FILE", Kmu;
+    OPEN_FILE = 0x30, "CSP Error: " "ERR_OPEN_FILE", Kmu;
     /// A result can't be written to its file.
-    WRITE_OUTPUT_FILE = 0x31, "CSP Error: ERR_WRITE_OUTPUT_FILE", Kmu;
+    WRITE_OUTPUT_FILE = 0x31, "CSP Error: " "ERR_WRITE_OUTPUT_FILE", Kmu;
     /// A file doesn't have the expected content.
-    INVALID_INPUT = 0x35, "CSP Error: ERR_INVALID_INPUT", Kmu;
+    INVALID_INPUT = 0x35, "CSP Error: " "ERR_INVALID_INPUT", Kmu;
     /// The user's input is invalid.
-    INVALID_USER_INPUT = 0x32, "CSP Error: ERR_INVALID_USER_INPUT", Kmu;
+    INVALID_USER_INPUT = 0x32, "CSP Error: " "ERR_INVALID_USER_INPUT", Kmu;
     /// An argument is invalid, or asks for something impossible.
-    ARGUMENTS_BAD = 0x33, "CSP Error: ERR_ARGUMENTS_BAD", Kmu;
+    ARGUMENTS_BAD = 0x33, "CSP Error: " "ERR_ARGUMENTS_BAD", Kmu;
     /// A node's answer has no valid attestation.
-    ATTESTATION_CHECK = 0x34, "CSP Error: ERR_ATTESTATION_CHECK", Kmu;
+    ATTESTATION_CHECK = 0x34, "CSP Error: " "ERR_ATTESTATION_CHECK", Kmu;
     /// The user cancelled the request.
-    CANCELLED = 0x36, "CSP Error: ERR_CANCELLED", Kmu;
+    CANCELLED = 0x36, "CSP Error: " "ERR_CANCELLED", Kmu;
     /// The command isn't possible in the HSM's current state.
-    INVALID_STATE = 0x82, "HSM Error: Invalid command in the current state/configuration", Public;
+    INVALID_STATE = 0x82, "HSM Error: " "Invalid command in the current state/configuration", Public;
     /// The password is too short or too long.
-    INVALID_PASSWORD = 0x83, "HSM Error: min pswd len 7 and max pswd len 32", Kmu;
+    INVALID_PASSWORD = 0x83, "HSM Error: " "min pswd len 7 and max pswd len 32", Kmu;
     /// The parameters are invalid.
-    INVALID_PARAMETERS = 0x84, "HSM Error: Invalid input data/params", Kmu;
+    INVALID_PARAMETERS = 0x84, "HSM Error: " "Invalid input data/params", Kmu;
     /// The HSM doesn't know the session.
-    INVALID_SESSION = 0x90, "HSM Error: Invalid session handle passed in the command", Public;
+    INVALID_SESSION = 0x90, "HSM Error: " "Invalid session handle passed in the command", Public;
     /// The client has no free session.
-    TOO_MANY_SESSIONS = 0x91, "HSM Error: All sessions are in use", Kmu;
+    TOO_MANY_SESSIONS = 0x91, "HSM Error: " "All sessions are in use", Kmu;
     /// The partition has no room for another user.
-    TOO_MANY_USERS = 0x9b, "HSM Error: No more users can be created, MaxUsers is reached", Kmu;
+    TOO_MANY_USERS = 0x9b, "HSM Error: " "No more users can be created, MaxUsers is reached", Kmu;
     /// The user still owns keys.
-    USER_OWNS_KEYS = 0x9c, "HSM Error: This user owns keys and can't be deleted", Kmu;
+    USER_OWNS_KEYS = 0x9c, "HSM Error: " "This user owns keys and can't be deleted", Kmu;
     /// No user of this type has this name.
-    UNKNOWN_USER_NAME = 0x9d, "HSM Error: user isn't initialized or user with this name doesn't exist", Public;
+    UNKNOWN_USER_NAME = 0x9d, "HSM Error: " "user isn't initialized or user with this name doesn't exist", Public;
     /// Another user already has this name.
-    USER_EXISTS = 0x9e, "HSM Error: This user is already created", Kmu;
+    USER_EXISTS = 0x9e, "HSM Error: " "This user is already created", Kmu;
     /// A user is already logged in to this session.
-    ALREADY_LOGGED_IN = 0x9f, "HSM Error: This type of user has already logged in", Public;
+    ALREADY_LOGGED_IN = 0x9f, "HSM Error: " "This type of user has already logged in", Public;
     /// No user is logged in to this session.
-    NOT_LOGGED_IN = 0xa0, "HSM Error: No user is logged in to do this operation", Public;
+    NOT_LOGGED_IN = 0xa0, "HSM Error: " "No user is logged in to do this operation", Public;
     /// The password is wrong.
-    LOGIN_FAILURE = 0xa3, "HSM Error: RET_USER_LOGIN_FAILURE", Public;
+    LOGIN_FAILURE = 0xa3, "HSM Error: " "RET_USER_LOGIN_FAILURE", Public;
     /// The account is locked after too many wrong passwords.
-    USER_LOCKED = 0xa5, "HSM Error: This user is locked after too many login failures", Kmu;
+    USER_LOCKED = 0xa5, "HSM Error: " "This user is locked after too many login failures", Kmu;
     /// There is no key with this handle that the user may see.
-    INVALID_HANDLE = 0xa8, "HSM Error: Invalid object handle is passed to this operation", Public;
+    INVALID_HANDLE = 0xa8, "HSM Error: " "Invalid object handle is passed to this operation", Public;
     /// The key doesn't have this attribute.
-    ATTRIBUTE_NOT_FOUND = 0xa9, "HSM Error: This object doesn't have the requested attribute", Kmu;
+    ATTRIBUTE_NOT_FOUND = 0xa9, "HSM Error: " "This object doesn't have the requested attribute", Kmu;
     /// The attribute can't have this value.
-    ATTRIBUTE_READ_ONLY = 0xaa, "HSM Error: This attribute value can't be set on this object", Kmu;
+    ATTRIBUTE_READ_ONLY = 0xaa, "HSM Error: " "This attribute value can't be set on this object", Kmu;
     /// The partition has no room for another key.
-    KEY_STORE_FULL = 0xac, "HSM Error: No more keys can be stored, MaxKeys is reached", Kmu;
+    KEY_STORE_FULL = 0xac, "HSM Error: " "No more keys can be stored, MaxKeys is reached", Kmu;
     /// The node is read-only.
-    WRITE_REFUSED = 0xad, "HSM Error: This HSM is read-only, nothing was changed on it", Kmu;
+    WRITE_REFUSED = 0xad, "HSM Error: " "This HSM is read-only, nothing was changed on it", Kmu;
     /// FIPS mode, or the cluster's configuration, forbids the operation.
-    POLICY_VIOLATION = 0xb3, "HSM Error: This operation violates the current configured/FIPS policies", Public;
+    POLICY_VIOLATION = 0xb3, "HSM Error: " "This operation violates the current configured/FIPS policies", Public;
     /// Another key already has this id.
-    DUPLICATE_KEY_ID = 0xb4, "HSM Error: A key with this ID already exists", Kmu;
+    DUPLICATE_KEY_ID = 0xb4, "HSM Error: " "A key with this ID already exists", Kmu;
     /// The key would need more approvals than its users can give.
-    M_VALUE_TOO_LARGE = 0xb5, "HSM Error: M value is more than the number of users of the key", Kmu;
+    M_VALUE_TOO_LARGE = 0xb5, "HSM Error: " "M value is more than the number of users of the key", Kmu;
     /// A key is shared with the user who owns it.
-    SHARED_WITH_OWNER = 0xb6, "HSM Error: A key can't be shared with its own owner", Kmu;
+    SHARED_WITH_OWNER = 0xb6, "HSM Error: " "A key can't be shared with its own owner", Kmu;
     /// There are no more free handles.
-    NO_FREE_HANDLE = 0xb7, "HSM Error: No more object handles are available", Kmu;
+    NO_FREE_HANDLE = 0xb7, "HSM Error: " "No more object handles are available", Kmu;
     /// An operation of this kind is already in progress.
-    IN_PROGRESS = 0xbb, "HSM Error: This operation is already in progress", Public;
+    IN_PROGRESS = 0xbb, "HSM Error: " "This operation is already in progress", Public;
     /// The key's attributes don't allow this use.
-    USE_NOT_PERMITTED = 0xb8, "HSM Error: The key's attributes don't permit this operation", Kmu;
+    USE_NOT_PERMITTED = 0xb8, "HSM Error: " "The key's attributes don't permit this operation", Kmu;
     /// The use needs approvals by other users.
-    QUORUM_NOT_MET = 0xb9, "HSM Error: Not enough users have approved the use of this key", Kmu;
+    QUORUM_NOT_MET = 0xb9, "HSM Error: " "Not enough users have approved the use of this key", Kmu;
     /// The key isn't extractable.
-    NOT_EXTRACTABLE = 0xba, "HSM Error: This key is not extractable", Kmu;
+    NOT_EXTRACTABLE = 0xba, "HSM Error: " "This key is not extractable", Kmu;
     /// The wrapped key can't be unwrapped with this key.
-    UNWRAP_FAILED = 0xbe, "HSM Error: The wrapped key can't be unwrapped with this key", Kmu;
+    UNWRAP_FAILED = 0xbe, "HSM Error: " "The wrapped key can't be unwrapped with this key", Kmu;
     /// The state can't be read or written. Nothing was changed.
-    STORAGE_FAILURE = 0xbc, "HSM Error: Key storage is not available, nothing was changed", Kmu;
+    STORAGE_FAILURE = 0xbc, "HSM Error: " "Key storage is not available, nothing was changed", Kmu;
     /// A stored record was changed by anything but the HSM.
-    RECORD_DAMAGED = 0xbd, "HSM Error: Stored object fails its integrity check", Kmu;
+    RECORD_DAMAGED = 0xbd, "HSM Error: " "Stored object fails its integrity check", Kmu;
     /// Changes would need more approvals than officers can give.
-    TOO_FEW_OFFICERS = 0xbf, "HSM Error: M value is more than the number of officers with a registered key", Kmu;
+    TOO_FEW_OFFICERS = 0xbf, "HSM Error: " "M value is more than the number of officers with a registered key", Kmu;
     /// The requested token isn't needed, because no other users must approve.
-    QUORUM_NOT_ASKED = 0xc0, "HSM Error: This key doesn't need approvals", Kmu;
+    QUORUM_NOT_ASKED = 0xc0, "HSM Error: " "This key doesn't need approvals", Kmu;
     /// This is not a token of this cluster.
-    TOKEN_INVALID = 0xc1, "HSM Error: This is not a token of this cluster", Kmu;
+    TOKEN_INVALID = 0xc1, "HSM Error: " "This is not a token of this cluster", Kmu;
     /// The token was used or deleted, or its session has ended.
-    TOKEN_UNKNOWN = 0xc2, "HSM Error: This token doesn't exist any more", Kmu;
+    TOKEN_UNKNOWN = 0xc2, "HSM Error: " "This token doesn't exist any more", Kmu;
     /// The token has expired.
-    TOKEN_TIMED_OUT = 0xc3, "HSM Error: The token has timed out", Kmu;
+    TOKEN_TIMED_OUT = 0xc3, "HSM Error: " "The token has timed out", Kmu;
     /// The user has already approved the token.
-    ALREADY_APPROVED = 0xc4, "HSM Error: This user has already approved the token", Kmu;
+    ALREADY_APPROVED = 0xc4, "HSM Error: " "This user has already approved the token", Kmu;
     /// The user has no public key for approvals.
-    NO_QUORUM_KEY = 0xc5, "HSM Error: This user has no registered public key", Kmu;
+    NO_QUORUM_KEY = 0xc5, "HSM Error: " "This user has no registered public key", Kmu;
     /// Only the owner may do this.
-    ACCESS_DENIED = 0xc6, "HSM Error: Key Access is denied", Public;
+    ACCESS_DENIED = 0xc6, "HSM Error: " "Key Access is denied", Public;
     /// No user has this number or, for a login, this name.
-    UNKNOWN_USER = 0xce, "HSM Error: This user doesn't exist", Public;
+    UNKNOWN_USER = 0xce, "HSM Error: " "This user doesn't exist", Public;
     /// Users of this type may not do this.
-    INVALID_USER_TYPE = 0xdb, "HSM Error: Invalid User Type.", Public;
+    INVALID_USER_TYPE = 0xdb, "HSM Error: " "Invalid User Type.", Public;
     /// The node doesn't answer, or nothing was sent to it.
-    SERVER_UNAVAILABLE = 0x3000_0085, "HSM CLUSTER ERROR: Server in cluster is unavailable", Public;
+    SERVER_UNAVAILABLE = 0x3000_0085, "HSM CLUSTER ERROR: " "Server in cluster is unavailable", Public;
     /// The key hasn't reached this node yet.
-    NOT_SYNCHRONIZED = 0x3000_0086, "HSM CLUSTER ERROR: Key is not synchronized to this server yet", Kmu;
+    NOT_SYNCHRONIZED = 0x3000_0086, "HSM CLUSTER ERROR: " "Key is not synchronized to this server yet", Kmu;
     /// Fewer nodes hold the key than the request demands (RET_CLUSTER_OPERATION_INCOMPLETE).
-    INCOMPLETE = 0x3000_0087, "HSM CLUSTER ERROR: Operation is not complete on all the servers", Kmu;
+    INCOMPLETE = 0x3000_0087, "HSM CLUSTER ERROR: " "Operation is not complete on all the servers", Kmu;
     /// No node answers.
-    DAEMON_UNREACHABLE = 0x4000_0040, "LIQUIDSECURITY: Daemon socket connection error", Public;
+    DAEMON_UNREACHABLE = 0x4000_0040, "LIQUIDSECURITY: " "Daemon socket connection error", Public;
 }
 
 impl ReturnCode {
@@ -154,7 +163,7 @@ impl ReturnCode {
     pub fn text(self) -> String {
         match RETURN_CODES.iter().find(|(code, ..)| *code == self) {
             Some((_, text, _)) => (*text).to_owned(),
-            None => format!("{}Unknown error code", self.prefix()),
+            None => [self.prefix(), self.description()].concat(),
         }
     }
 
