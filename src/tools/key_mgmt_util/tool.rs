@@ -131,11 +131,11 @@ pub fn after_prompt(line: &str) -> Option<&str> {
 /// The files that the approval template of a command line names.
 fn approval_files(words: &[Word]) -> Vec<PathBuf> {
     let command = words.first().and_then(|name| commands::find(name));
-    let files_in = |pair: &[Word]| {
-        let flag = command?.flag(&pair[0])?.declaration();
-        Some((flag.files_in)(Path::new(pair[1].as_str())))
-    };
-    words.windows(2).filter_map(files_in).flatten().collect()
+    let flags = command.into_iter().flat_map(|command| command.flags_in(&words[1..]));
+    flags
+        .filter_map(|(flag, file)| Some((flag.files_in)(Path::new(file?.as_str()))))
+        .flatten()
+        .collect()
 }
 
 #[cfg(test)]
