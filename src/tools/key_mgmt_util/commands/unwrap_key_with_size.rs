@@ -7,8 +7,6 @@ use super::unwrap_key::FILE;
 use crate::tools::key_mgmt_util::language::{Message, WRAPPING_KEY};
 use crate::tools::key_mgmt_util::reply::KeyCreated;
 use kmu_hsm::crypto::wrap::Mechanism;
-use kmu_hsm::names::KeyId;
-use kmu_hsm::settings::Vendor;
 use kmu_hsm::{KeyOptions, UnwrapWithSize};
 
 /// The length of an initialization vector, in a flag or at the beginning of a file, in bytes.
@@ -126,9 +124,8 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     let file = arguments.required(&FILE)?;
     let key_type = arguments.required(&KEY_TYPE)?;
     let unwrapping_key = arguments.required(&KEY)?;
-    let mechanism = arguments.get(&MECHANISM);
-    let used = mechanism.unwrap_or(Mechanism::NistAesWrapNoPad);
-    let size = if used == Mechanism::AesKeyWrapPadPkcs5 {
+    let mechanism = arguments.get(&MECHANISM).unwrap_or(Mechanism::NistAesWrapNoPad);
+    let size = if mechanism == Mechanism::AesKeyWrapPadPkcs5 {
         if arguments.has(&SIZE) {
             let message = "don't pass key size for CRYPTO_MECH_AES_KEY_WRAP_PKCS_PAD";
             return Err(Usage::with_message(Message::Open(String::from(message))));
@@ -145,25 +142,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
             "Modulus size in bits (-m) is missing for RSA key type in no template case",
         ));
     }
-    if !arguments.has(&IV) {
-        context.warn(
-            "\n{i}Warning: IV (-i) is missing.\n\
-             {i}{i} 0xA6A6A6A6A6A6A6A6/0x0 is considered as default IV based on fw ver\n",
-            &[],
-        );
-    }
-    if mechanism.is_none() {
-        context.warn(
-            "\n{i} Warning: Mechanism for wrap/unwrap is missing.\
-             \n{i} NIST_AES_WRAP_NO_PAD is the default mechanishm\n",
-            &[],
-        );
-    }
-    let warning = match template {
-        true => "\n{i}WARN IV is ignored for template case\n",
-        false => "\n{i}WARN template option is missing.\n{i}so unwrapping key without template.\n",
-    };
-    context.warn(warning, &[]);
+    warn_of_defaults(context, arguments);
     let (vector, wrapped) = match file.content.split_at_checked(IV_LENGTH) {
         Some((vector, wrapped)) if template => (Some(vector.to_vec()), wrapped),
         // A file that is too short for the vector holds no key either.
@@ -175,21 +154,14 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     let answer = context.begin().unwrap_with_size(&UnwrapWithSize {
         wrapped: wrapped.to_vec(),
         unwrapping_key,
-        mechanism: used,
+        mechanism,
         vector,
         key_type,
         size,
         modulus_bits,
         options: KeyOptions {
-            label,
-            id: KeyId::default(),
-            session: arguments.has(&SESSION),
             extractable: arguments.has(&EXTRACTABLE),
-            shared_with: Vec::new(),
-            m_value: 0,
-            minimum_servers: 0,
-            wrap_with_trusted: arguments.vendor() == Vendor::Azure,
-            chosen: None,
+            ..new_key_flags::options_with_label(arguments, label)
         },
     });
     context.end(&Reply::KeyCreated(KeyCreated {
@@ -197,4 +169,27 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         answer,
         attested: None,
     }))
+}
+
+/// Prints the client's warnings about the IV, the mechanism and the template.
+fn warn_of_defaults(context: &mut Context<'_>, arguments: &Arguments) {
+    if !arguments.has(&IV) {
+        context.warn(
+            "\n{i}Warning: IV (-i) is missing.\n\
+             {i}{i} 0xA6A6A6A6A6A6A6A6/0x0 is considered as default IV based on fw ver\n",
+            &[],
+        );
+    }
+    if !arguments.has(&MECHANISM) {
+        context.warn(
+            "\n{i} Warning: Mechanism for wrap/unwrap is missing.\
+             \n{i} NIST_AES_WRAP_NO_PAD is the default mechanishm\n",
+            &[],
+        );
+    }
+    let warning = match arguments.has(&TEMPLATE) {
+        true => "\n{i}WARN IV is ignored for template case\n",
+        false => "\n{i}WARN template option is missing.\n{i}so unwrapping key without template.\n",
+    };
+    context.warn(warning, &[]);
 }
