@@ -62,23 +62,6 @@ impl CloudhsmMgmtUtil {
         }
     }
 
-    fn run_command(
-        &mut self,
-        command: &Command,
-        words: &[Word],
-        console: &mut dyn Console,
-    ) -> Outcome {
-        let mut context = Context {
-            servers: &mut self.servers,
-            name: command.name,
-            operation: command.operation,
-            usage: command.usage(),
-            user: None,
-            console,
-        };
-        (command.run)(&mut context, words)
-    }
-
     /// The syntax of a command, or the names of all commands.
     fn help(&self, word: Option<&Word>) -> String {
         let Some(word) = word.filter(|it| !matches!(commands::find(it), Lookup::Help)) else {
@@ -171,7 +154,12 @@ impl Tool for CloudhsmMgmtUtil {
         };
         let invalid_values = arguments::invalid_values(command, words, self.servers.count());
         let outcome = match self.check(command, words) {
-            Ok(()) => self.run_command(command, words, console),
+            Ok(()) => {
+                let (name, operation, usage) = (command.name, command.operation, command.usage());
+                let servers = &mut self.servers;
+                let mut context = Context { servers, name, operation, usage, user: None, console };
+                (command.run)(&mut context, words)
+            }
             Err(reason) => {
                 console.print_failure(&(reason + "\n"));
                 Outcome::Refused

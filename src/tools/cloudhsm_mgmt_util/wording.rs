@@ -1,6 +1,5 @@
 //! Texts that differ between the vendors, and those around commands.
 
-use std::fmt::Write;
 use std::path::Path;
 
 use super::config_file::ServerEntry;
@@ -144,17 +143,14 @@ pub fn without_certificate(number: usize, entry: &ServerEntry, file: &Path) -> S
 
 fn aws_connection(entry: &ServerEntry, connection: ConnectionState) -> String {
     let ServerEntry { name, hostname, port } = entry;
-    let mut text =
-        format!("\nConnecting to server '{name}': hostname '{hostname}', port {port}...\n");
-    let _ = if connection != ConnectionState::Failed {
-        writeln!(text, "Connected to server '{name}': hostname '{hostname}', port {port}.")
-    } else {
-        writeln!(
-            text,
+    let server = format!("server '{name}': hostname '{hostname}', port {port}");
+    let result = match connection {
+        ConnectionState::Failed => format!(
             "Connection to server {hostname}({hostname}) on port {port} failed:Connection timed out"
-        )
+        ),
+        _ => format!("Connected to {server}."),
     };
-    text
+    format!("\nConnecting to {server}...\n{result}\n")
 }
 
 fn azure_connection(number: usize, entry: &ServerEntry, connection: ConnectionState) -> String {

@@ -36,9 +36,9 @@ fn read_code(word: &str) -> Result<ReturnCode, Rejection> {
     let without_prefix = || u32::from_str_radix(word, 16).ok().filter(|_| !word.starts_with('+'));
     let number = read::c_number(word).and_then(|number| u32::try_from(number).ok());
     let number = number.or_else(without_prefix);
-    number.map(ReturnCode).ok_or_else(|| {
-        Rejection::error(String::from("Response code (-r) is not a number of up to 32 bits."))
-    })
+    number
+        .map(ReturnCode)
+        .ok_or_else(|| Rejection::error("Response code (-r) is not a number of up to 32 bits."))
 }
 
 #[cfg(test)]

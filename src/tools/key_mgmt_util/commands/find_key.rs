@@ -47,7 +47,7 @@ static SESSION: Flag<bool> = Flag::optional(
         "0" => Ok(false),
         "1" => Ok(true),
         number if read::integer(number).is_ok() => Err(Rejection::ShowHelp),
-        _ => Err(Rejection::error(String::from("Invalid value for -sess."))),
+        _ => Err(Rejection::error("Invalid value for -sess.")),
     },
 )
 .numbers(&[0..=0, 1..=1])

@@ -5,7 +5,7 @@ use super::new_key_flags::{
     self, ATTEST, ID, LABEL, M_VALUE, NON_EXTRACTABLE, SESSION, USERS, WRAP_WITH_TRUSTED,
 };
 use super::prelude::*;
-use crate::tools::key_mgmt_util::language::{CheckFailure, PartitionQuery};
+use crate::tools::key_mgmt_util::language::{Message, PartitionQuery};
 use crate::tools::key_mgmt_util::reply::PairAlgorithm;
 use kmu_hsm::names::MAX_CLUSTER_SIZE;
 use kmu_hsm::{GenerateDsaKeyPair, dsa_modulus_allowed};
@@ -24,13 +24,12 @@ static MODULUS: Flag<u32> = Flag::required(
 static MINIMUM_SERVERS: Flag<u8> =
     new_key_flags::MINIMUM_SERVERS.read_by(|word| match read::integer(word) {
         Ok(value) if value <= u32::from(MAX_CLUSTER_SIZE) => Ok(value as u8),
-        Ok(_) => Err(Rejection::error(String::from("Invalid value for -min_srv."))),
-        Err(_) => Err(Rejection::error(String::from("Not able to decode core -min_srv argument."))),
+        Ok(_) => Err(Rejection::error("Invalid value for -min_srv.")),
+        Err(_) => Err(Rejection::error("Not able to decode core -min_srv argument.")),
     });
 
 static TIMEOUT: Flag<u32> = new_key_flags::TIMEOUT.read_by(|word| {
-    read::integer(word)
-        .map_err(|_| Rejection::error(String::from("Not able to decode core -timeout argument.")))
+    read::integer(word).map_err(|_| Rejection::error("Not able to decode core -timeout argument."))
 });
 
 pub static COMMAND: Command = Command {
@@ -62,11 +61,11 @@ pub static COMMAND: Command = Command {
 };
 
 /// Unlike genRSAKeyPair, this command checks the modulus before the flags about waiting.
-fn modulus_is_allowed(arguments: &Arguments) -> Option<CheckFailure> {
+fn modulus_is_allowed(arguments: &Arguments) -> Option<Message> {
     let fips_mode = arguments.fips_mode();
     let allowed = arguments.get(&MODULUS).is_some_and(|bits| dsa_modulus_allowed(fips_mode, bits));
     (!arguments.shows_help() && !allowed)
-        .then(|| CheckFailure::Remark(new_key_flags::incorrect_modulus(fips_mode)))
+        .then(|| Message::Remark(new_key_flags::incorrect_modulus(fips_mode).into()))
 }
 
 fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {

@@ -51,7 +51,7 @@ static MODE: Flag<HostWrap> = Flag::required(
     |word| match word {
         "1" => Ok(HostWrap::Wrap),
         "0" => Ok(HostWrap::Unwrap),
-        _ => Err(Rejection::error(String::from("wrapping or unwrapping mode should be 0 or 1."))),
+        _ => Err(Rejection::error("wrapping or unwrapping mode should be 0 or 1.")),
     },
 )
 .choices(&[("1", "wrap"), ("0", "unwrap")], |value, name| format!("\n {name} - {value}"))

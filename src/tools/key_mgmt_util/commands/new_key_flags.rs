@@ -1,7 +1,7 @@
 //! The flags that the commands for new keys share.
 
 use super::prelude::*;
-use crate::tools::key_mgmt_util::language::{Check, CheckFailure, ValueHint};
+use crate::tools::key_mgmt_util::language::{Check, Message, ValueHint};
 use kmu_hsm::KeyOptions;
 use kmu_hsm::names::{KeyId, Label, UserId};
 use kmu_hsm::settings::Vendor;
@@ -116,15 +116,15 @@ pub static TIMEOUT: Flag<u32> = Flag::optional(
 /// The checks of most commands that have these flags.
 pub const CHECKS: &[Check] = &[timeout_needs_minimum_servers, session_keys_are_not_shared];
 
-pub fn timeout_needs_minimum_servers(arguments: &Arguments) -> Option<CheckFailure> {
+pub fn timeout_needs_minimum_servers(arguments: &Arguments) -> Option<Message> {
     (arguments.has(&TIMEOUT) && !arguments.has(&MINIMUM_SERVERS))
-        .then_some(CheckFailure::Error("Minimum servers (-min_srv) option is missing"))
+        .then(|| Message::Error("Minimum servers (-min_srv) option is missing".into()))
 }
 
 /// Checks that a session key is not shared: it belongs to its session.
-pub fn session_keys_are_not_shared(arguments: &Arguments) -> Option<CheckFailure> {
+pub fn session_keys_are_not_shared(arguments: &Arguments) -> Option<Message> {
     (arguments.has(&SESSION) && arguments.has(&USERS))
-        .then_some(CheckFailure::Error("sharing session keys is not allowed"))
+        .then(|| Message::Error("sharing session keys is not allowed".into()))
 }
 
 /// The message for a modulus length that the HSM doesn't support.

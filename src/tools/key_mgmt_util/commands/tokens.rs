@@ -5,9 +5,7 @@ use std::io;
 use super::key_flags;
 use super::prelude::*;
 use crate::files::write_file::{NewFile, Readers};
-use crate::tools::key_mgmt_util::language::{
-    CheckFailure, GUARDED_PAIR, Message, TOKEN, ValueHint,
-};
+use crate::tools::key_mgmt_util::language::{GUARDED_PAIR, Message, TOKEN, ValueHint};
 use kmu_hsm::token::{Service, TOKEN_LENGTH};
 use kmu_hsm::user::MAX_NAME_LENGTH;
 use kmu_hsm::{DeleteTokens, GetToken};
@@ -121,9 +119,9 @@ fn key_service(number: u32) -> Option<Service> {
 }
 
 /// The client checks the number whatever else is wrong. A missing one counts as 0.
-fn service_is_known(arguments: &Arguments) -> Option<CheckFailure> {
+fn service_is_known(arguments: &Arguments) -> Option<Message> {
     let service = arguments.get(&SERVICE).and_then(key_service);
-    service.is_none().then_some(CheckFailure::Remark("Invalid service number"))
+    service.is_none().then(|| Message::Remark("Invalid service number".into()))
 }
 
 fn get(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {

@@ -42,9 +42,7 @@ static MODULUS_BITS: Flag<u32> = Flag::optional(
     "modlen",
     &[" Bits of an RSA modulus;", "\t\t             needed without -template"],
     |word| match read::integer(word) {
-        Ok(0) => {
-            Err(Rejection::Message(Message::Plain(String::from("modules should not be zero"))))
-        }
+        Ok(0) => Err(Rejection::Message(Message::Plain("modules should not be zero".into()))),
         other => other,
     },
 )
@@ -58,9 +56,7 @@ static MECHANISM: Flag<Mechanism> =
             Ok(5) => Ok(Mechanism::NistAesWrapNoPad),
             Ok(10) => Ok(Mechanism::AesKeyWrapPadPkcs5),
             Ok(_) => Err(Rejection::ShowHelp),
-            Err(_) => {
-                Err(Rejection::Message(Message::AtMargin(String::from("Invalid mech type passed"))))
-            }
+            Err(_) => Err(Rejection::Message(Message::AtMargin("Invalid mech type passed".into()))),
         }
     })
     .choices(
@@ -128,7 +124,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     let size = if mechanism == Mechanism::AesKeyWrapPadPkcs5 {
         if arguments.has(&SIZE) {
             let message = "don't pass key size for CRYPTO_MECH_AES_KEY_WRAP_PKCS_PAD";
-            return Err(Usage::with_message(Message::Open(String::from(message))));
+            return Err(Usage::with_message(Message::Open(message.into())));
         }
         None
     } else {

@@ -93,7 +93,7 @@ pub static IV: Flag<Vec<u8>> = Flag::optional(
     &["Initialization vector of mechanisms 4 and 5: 8 bytes in hexadecimal"],
     |word| match read::hexadecimal(word) {
         Ok(iv) if iv.len() == 8 => Ok(iv),
-        _ => Err(Rejection::error(String::from("Invalid IV length, 8 bytes are needed."))),
+        _ => Err(Rejection::error("Invalid IV length, 8 bytes are needed.")),
     },
 )
 .takes("16 hexadecimal digits")
@@ -122,7 +122,7 @@ pub static TAG_LENGTH: Flag<u8> = Flag::optional(
 pub fn read_tag_length(word: &str, minimum: u32) -> Result<u8, Rejection> {
     match read::integer(word) {
         Ok(length @ (4 | 8 | 12..=16)) if length >= minimum => Ok(length as u8),
-        _ => Err(Rejection::error(String::from("Invalid value for -tag_size."))),
+        _ => Err(Rejection::error("Invalid value for -tag_size.")),
     }
 }
 

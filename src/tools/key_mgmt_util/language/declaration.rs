@@ -2,7 +2,7 @@
 
 use super::arguments::{Arguments, Usage};
 use super::example::Example;
-use super::flag::{AnyFlag, Declaration};
+use super::flag::{AnyFlag, Declaration, Message};
 use crate::shell::words::Word;
 use crate::tools::key_mgmt_util::context::Context;
 use kmu_hsm::fault::Operation;
@@ -50,17 +50,8 @@ pub enum Ending {
     AttributesNote,
 }
 
-/// An error in the combination of arguments, and the form of its message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum CheckFailure {
-    /// Indented, after `Error: `.
-    Error(&'static str),
-    /// At the margin, without a prefix.
-    Remark(&'static str),
-}
-
 /// Checks several arguments together. Returns the error, if there is one.
-pub type Check = fn(&Arguments) -> Option<CheckFailure>;
+pub type Check = fn(&Arguments) -> Option<Message>;
 
 /// Whether a command asks the partition for its FIPS state even if its words are wrong.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,7 +3,7 @@
 //! reported. The reasons on standard error are kmu's own, and name every mistake.
 
 use super::arguments::{Arguments, Usage};
-use super::declaration::{CheckFailure, Command, Words};
+use super::declaration::{Command, Words};
 use super::flag::{AnyFlag, Declaration, IfUnreadable, Message, Rejection};
 use crate::shell::suggest;
 use crate::shell::tool::asks_for_help;
@@ -209,12 +209,7 @@ impl Parser {
         let Self { mut arguments, mut usage, help_requested, has_error, .. } = self;
         arguments.shows_help = help_requested || has_error || !usage.messages.is_empty();
         usage.unchecked = usage.messages.len();
-        for check in command.checks {
-            usage.messages.extend(check(&arguments).map(|failure| match failure {
-                CheckFailure::Error(text) => Message::Error(text.to_owned()),
-                CheckFailure::Remark(text) => Message::Remark(text.to_owned()),
-            }));
-        }
+        usage.messages.extend(command.checks.iter().filter_map(|check| check(&arguments)));
         if help_requested || has_error || !usage.messages.is_empty() {
             usage.help_requested = help_requested && !has_error && usage.messages.is_empty();
             usage.reasons.append(&mut arguments.hints);

@@ -1,5 +1,6 @@
 //! The readers of values. Each converts a word, or says what is wrong with it.
 
+use std::collections::BTreeSet;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
@@ -40,7 +41,7 @@ pub fn password(word: &str) -> Result<Word, Rejection> {
 
 pub fn label(word: &str) -> Result<Label, Rejection> {
     if word.contains('\0') {
-        return Err(Rejection::error(String::from("Key label (-l) has a zero byte.")));
+        return Err(Rejection::error("Key label (-l) has a zero byte."));
     }
     Label::new(word).map_err(|_| {
         Rejection::error(format!("Key label (-l) is longer than {MAX_TEXT_LENGTH} bytes."))
@@ -76,14 +77,9 @@ pub fn boolean(word: &str) -> Result<bool, Rejection> {
 /// A comma-separated list of user ids. The result is sorted, without duplicates or empty items.
 pub fn users(word: &str) -> Result<Vec<UserId>, Rejection> {
     let items = word.split(',').filter(|item| !item.is_empty());
-    let users: Option<Vec<UserId>> = items.map(digits).collect();
-    let users = users.map(|mut users| {
-        users.sort_unstable();
-        users.dedup();
-        users
-    });
+    let users: Option<BTreeSet<UserId>> = items.map(digits).collect();
     match users {
-        Some(users) if users.len() <= MAX_USERS_SHARED => Ok(users),
+        Some(users) if users.len() <= MAX_USERS_SHARED => Ok(users.into_iter().collect()),
         Some(_) => Err(Rejection::error(format!(
             "more than {MAX_USERS_SHARED} user ids are passed with -u."
         ))),
@@ -93,25 +89,22 @@ pub fn users(word: &str) -> Result<Vec<UserId>, Rejection> {
 
 /// `-m_value`: 0 to 8; a greater number shows the help.
 pub fn m_value(word: &str) -> Result<u8, Rejection> {
-    match digits::<u64>(word) {
-        Some(value) if value <= MAX_USERS_SHARED as u64 => Ok(value as u8),
-        Some(_) => Err(Rejection::ShowHelp),
-        None => Err(Rejection::error(String::from("Invalid value for -m_value."))),
-    }
+    at_most(MAX_USERS_SHARED as u8, word, "-m_value")
 }
 
 /// `-min_srv`: up to the maximum size of a cluster; a greater number shows the help.
 pub fn minimum_servers(word: &str) -> Result<u8, Rejection> {
-    match digits::<u64>(word) {
-        Some(value) if value <= u64::from(MAX_CLUSTER_SIZE) => Ok(value as u8),
-        Some(_) => Err(Rejection::ShowHelp),
-        None => Err(Rejection::error(String::from("Invalid value for -min_srv."))),
-    }
+    at_most(MAX_CLUSTER_SIZE, word, "-min_srv")
+}
+
+fn at_most(maximum: u8, word: &str, flag: &str) -> Result<u8, Rejection> {
+    let value: u64 = digits(word).ok_or(Rejection::error(format!("Invalid value for {flag}.")))?;
+    u8::try_from(value).ok().filter(|value| *value <= maximum).ok_or(Rejection::ShowHelp)
 }
 
 /// `-timeout`: seconds, 32 bits.
 pub fn timeout(word: &str) -> Result<u32, Rejection> {
-    digits(word).ok_or_else(|| Rejection::error(String::from("Invalid value for -timeout.")))
+    digits(word).ok_or_else(|| Rejection::error("Invalid value for -timeout."))
 }
 
 /// Bytes as hexadecimal digits, with or without `0x`. If their number is odd, the first one is a

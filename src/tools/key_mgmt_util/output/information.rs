@@ -21,41 +21,38 @@ fn fips(state: FipsState) -> String {
 pub fn hsm(i: &str, information: &HsmInformation) -> String {
     let row = |name: &str, value: &str| format!("{i}{name:<21}:{value}\n");
     let number = |name: &str, value: u64| row(name, &value.to_string());
-    let newline = String::from("\n");
-    [
-        newline.clone(),
-        row("Label", LABEL),
-        row("Model", MODEL),
-        row("Serial Number", &information.serial_number),
-        number("HSM Flags", 0),
-        row("FIPS state", &fips(information.fips_state)),
-        newline.clone(),
-        row("Manufacturer ID", " "),
-        row("Device ID", "00"),
-        row("Class Code", "00"),
-        row("System vendor ID", "00"),
-        row("SubSystem ID", "00"),
-        newline.clone(),
-        newline.clone(),
-        number("TotalPublicMemory", information.public_memory),
-        number("FreePublicMemory", information.free_public_memory),
-        number("TotalPrivateMemory", information.private_memory),
-        number("FreePrivateMemory", information.free_private_memory),
-        newline.clone(),
-        row("Hardware Major", "0"),
-        row("Hardware Minor", "0"),
-        newline.clone(),
-        row("Firmware Major", env!("CARGO_PKG_VERSION_MAJOR")),
-        row("Firmware Minor", &format!("{:0>2}", env!("CARGO_PKG_VERSION_MINOR"))),
-        newline.clone(),
-        row("Temperature", "0 C"),
-        newline.clone(),
-        row("Build Number", BUILD),
-        newline.clone(),
-        row("Firmware ID", concat!("kmu-", env!("CARGO_PKG_VERSION"))),
-        newline,
-    ]
-    .concat()
+    let groups = [
+        vec![
+            row("Label", LABEL),
+            row("Model", MODEL),
+            row("Serial Number", &information.serial_number),
+            number("HSM Flags", 0),
+            row("FIPS state", &fips(information.fips_state)),
+        ],
+        vec![
+            row("Manufacturer ID", " "),
+            row("Device ID", "00"),
+            row("Class Code", "00"),
+            row("System vendor ID", "00"),
+            row("SubSystem ID", "00"),
+        ],
+        vec![],
+        vec![
+            number("TotalPublicMemory", information.public_memory),
+            number("FreePublicMemory", information.free_public_memory),
+            number("TotalPrivateMemory", information.private_memory),
+            number("FreePrivateMemory", information.free_private_memory),
+        ],
+        vec![row("Hardware Major", "0"), row("Hardware Minor", "0")],
+        vec![
+            row("Firmware Major", env!("CARGO_PKG_VERSION_MAJOR")),
+            row("Firmware Minor", &format!("{:0>2}", env!("CARGO_PKG_VERSION_MINOR"))),
+        ],
+        vec![row("Temperature", "0 C")],
+        vec![row("Build Number", BUILD)],
+        vec![row("Firmware ID", concat!("kmu-", env!("CARGO_PKG_VERSION")))],
+    ];
+    String::from("\n") + &groups.map(|rows| rows.concat() + "\n").concat()
 }
 
 /// The text that getPartitionInfo prints before its request.

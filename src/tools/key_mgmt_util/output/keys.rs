@@ -165,8 +165,7 @@ fn handle_line(s: Style, created: &KeyCreated) -> String {
 
 /// The handle, the attestation and the cluster block.
 fn handle_and_rest(s: Style, created: &KeyCreated) -> String {
-    let i = s.indent;
-    let attestation = created.attested.map_or_else(String::new, |passed| attested(i, passed));
+    let attestation = created.attested.map(|it| attested(s.indent, it)).unwrap_or_default();
     handle_line(s, created) + &attestation + &s.cluster(&created.answer.status)
 }
 

@@ -30,7 +30,7 @@ fn the_value_of_an_optional_flag_is_never_dropped() {
 
 #[test]
 fn a_required_flag_with_a_bad_value_is_missing() {
-    let missing = Message::Error(String::from("Key handle (-k) is missing."));
+    let missing = Message::Error("Key handle (-k) is missing.".into());
     assert_eq!(messages("deleteKey -k abc"), [missing]);
     assert!(parsed("deleteKey -k abc -k 7").is_ok());
     assert_eq!(messages("deleteKey -k 7 -k 8"), []);
