@@ -28,8 +28,10 @@ pub enum Expected {
     File,
     /// One of these names, which are completed from their beginning only.
     Names(Vec<Choice>),
-    /// One of these values, or several with commas between them.
+    /// One of these values.
     Values(Vec<Choice>),
+    /// A comma-separated list of these values.
+    List(Vec<Choice>),
 }
 
 /// The completions of the word before the cursor.
@@ -58,6 +60,7 @@ pub fn candidates(line: &str, completer: &Completer) -> Completions {
             Completions { pairs: fitting.map(shown).collect(), ..Completions::default() }
         }
         Expected::Values(choices) => values(choices, word),
+        Expected::List(choices) => list_item(choices, word),
     };
     completions.start += start;
     // Control characters in the line would reach the terminal.
@@ -83,11 +86,18 @@ fn starts_with(text: &str, start: &str) -> bool {
     text.to_lowercase().starts_with(&start.to_lowercase())
 }
 
-/// Completes the last value of a comma-separated list, by its first characters or else by its name.
-fn values(mut choices: Vec<Choice>, list: &str) -> Completions {
+/// Completes the last item of a comma-separated list. No space is added, because a comma may follow.
+fn list_item(mut choices: Vec<Choice>, list: &str) -> Completions {
     let start = list.rfind(',').map_or(0, |comma| comma + 1);
     let (listed, word) = list.split_at(start);
     choices.retain(|choice| !listed.split(',').any(|value| value == choice.value));
+    let mut completions = Completions { start, ..values(choices, word) };
+    completions.pairs.iter_mut().for_each(|it| it.replacement = it.replacement.trim_end().into());
+    completions
+}
+
+/// Completes a value by its first characters, or else by its name.
+fn values(mut choices: Vec<Choice>, word: &str) -> Completions {
     // Several keys may have one label.
     choices.dedup();
     let shown = |Choice { value, meaning, .. }: &Choice| {
@@ -96,7 +106,7 @@ fn values(mut choices: Vec<Choice>, list: &str) -> Completions {
     let pairs: Vec<_> =
         choices.iter().filter(|it| starts_with(&it.value, word)).map(shown).collect();
     if !pairs.is_empty() {
-        return Completions { start, pairs, meanings: Vec::new() };
+        return Completions { start: 0, pairs, meanings: Vec::new() };
     }
     let mut pairs: Vec<_> = Choice::named(&choices, word).into_iter().map(shown).collect();
     let meanings = pairs.iter().map(|pair| pair.display.clone()).collect();
@@ -104,7 +114,7 @@ fn values(mut choices: Vec<Choice>, list: &str) -> Completions {
         // An ambiguous name stays as it is.
         pairs = vec![Pair { replacement: word.to_owned(), display: String::new() }];
     }
-    Completions { start, pairs, meanings }
+    Completions { start: 0, pairs, meanings }
 }
 
 /// The files whose names begin with the word. A directory is completed without
@@ -148,8 +158,9 @@ mod tests {
         let choices = || vec![Choice::new(6, "mine"), Choice::new(60, "yours")];
         let values = |line: &str| replacements(line, move || Expected::Values(choices()));
         assert_eq!(values("x 6"), ["x 6 ", "x 60 "]);
-        assert_eq!(values("x 6,YOU"), ["x 6,60 "]);
-        assert_eq!(values("x 6,"), ["x 6,60 "]);
+        let list = |line: &str| replacements(line, move || Expected::List(choices()));
+        assert_eq!(list("x 6"), ["x 6", "x 60"]);
+        assert_eq!([list("x 6,YOU"), list("x 6,")], [["x 6,60"]; 2]);
         let names = |line: &str| replacements(line, move || Expected::Names(choices()));
         assert_eq!((names("x 60"), names("x mine")), (vec![String::from("x 60 ")], vec![]));
         assert!(values("x 'open ").is_empty());

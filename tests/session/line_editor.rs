@@ -142,10 +142,12 @@ fn a_name_becomes_a_number_and_stays_on_the_screen() {
 
     // The same in a line that wraps.
     let label = "x".repeat(90);
-    pty.send(format!("-l {label} -u ali\t")).expect("4  alice").expect("-u 4 ");
+    pty.send(format!("-l {label} -u ali\t")).expect("4  alice").expect("-u 4");
     let lines = format!("x -u ali\n4  alice\nCommand:  genECCKeyPair -i 2 -l {label} -u 4");
     assert!(pty.screen().contains(&lines), "{}", pty.screen());
-    pty.send("\r").expect("private key handle: 7");
+    // No space follows a user ID, so the list can continue.
+    pty.send(",5\r").expect("private key handle: 7");
+    pty.send("getKeyInfo -k 7\r").expect("shared to following 2 user(s)");
 }
 
 #[test]

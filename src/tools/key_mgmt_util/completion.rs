@@ -35,8 +35,8 @@ fn value(flag: &Declaration, known: &CompletionSource, vendor: Vendor) -> Expect
         ValueHint::File => return Expected::File,
         ValueHint::Handle => known.handles(flag.class),
         ValueHint::Label => known.keys.iter().map(|(.., label)| Choice::new(label, "")).collect(),
-        ValueHint::UserId => user_ids(&known.users),
-        ValueHint::OtherCryptoUser => user_ids(&known.other_crypto_users),
+        ValueHint::UserId => return Expected::List(user_ids(&known.users)),
+        ValueHint::OtherCryptoUser => return Expected::List(user_ids(&known.other_crypto_users)),
         ValueHint::UserName => known.users.iter().map(|(_, name)| Choice::new(name, "")).collect(),
     })
 }
@@ -94,7 +94,8 @@ mod tests {
         assert_eq!(replacements("genECCKeyPair -i 2").len(), 1);
         assert_eq!(replacements("deleteKey -k 6"), ["deleteKey -k 6 ", "deleteKey -k 60 "]);
         assert_eq!(replacements("findKey -l "), ["findKey -l mine ", "findKey -l 'a b' "]);
-        assert_eq!(replacements("genSymKey -u 3,al"), ["genSymKey -u 3,4 "]);
+        assert_eq!(replacements("genSymKey -u 3,al"), ["genSymKey -u 3,4"]);
+        assert_eq!(replacements("findKey -u al"), ["findKey -u 4"]);
         assert_eq!(replacements("getAttribute -a kcv"), ["getAttribute -a 371 "]);
         assert_eq!(replacements("genSymKey -t aes"), ["genSymKey -t 31 "]);
         assert!(replacements("genSymKey -l ").is_empty());
@@ -138,7 +139,7 @@ mod tests {
         };
         match value(flag.declaration(), &known, Vendor::Azure) {
             Expected::File => vec![(String::from("file"), String::new())],
-            Expected::Values(choices) => {
+            Expected::Values(choices) | Expected::List(choices) => {
                 choices.into_iter().map(|choice| (choice.value, choice.meaning)).collect()
             }
             other => panic!("{other:?}"),
