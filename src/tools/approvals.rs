@@ -66,7 +66,7 @@ impl ApprovalError {
     pub fn detail(&self) -> Option<String> {
         match self {
             Self::NotOpened(file, _) if file.as_os_str().is_empty() => Some(String::from(
-                "the template lacks a file name: check Token File Path and Approval File",
+                "a file name is missing from the template; check Token File Path and Approval File",
             )),
             Self::TemplateNotOpened(file, reason) | Self::NotOpened(file, reason) => {
                 Some(format!("{}: {reason}", file.display()))

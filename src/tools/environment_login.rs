@@ -33,9 +33,9 @@ pub struct CompletedLogin {
 pub fn log_in(session: &mut Session) -> Result<bool, String> {
     let Some(name) = variable(environment::USER)? else { return Ok(false) };
     let password = password()?.ok_or("KMU_USER needs KMU_PASSWORD or KMU_PASSWORD_FILE")?;
-    attempt(session, &name, &password)
-        .map(|_| true)
-        .map_err(|status| format!("login of KMU_USER {}: {}", *name, error_hints::text(&status)))
+    attempt(session, &name, &password).map(|_| true).map_err(|status| {
+        format!("login as KMU_USER {} failed: {}", *name, error_hints::text(&status))
+    })
 }
 
 /// The user of `--login`.
@@ -114,7 +114,7 @@ fn variable(name: &str) -> Result<Option<Zeroizing<String>>, String> {
 fn read_private(path: &Path) -> io::Result<Zeroizing<String>> {
     let file = own::open(path)?;
     if file.metadata()?.permissions().mode() & 0o077 != 0 {
-        let reason = "other users can read it: take that right away first (chmod go-rwx)";
+        let reason = "other users can read this file; restrict it with chmod go-rwx";
         return Err(io::Error::other(reason));
     }
     read_whole::read_opened(file)

@@ -12,16 +12,18 @@ pub fn explanation(status: &Status) -> Option<String> {
         Some(Reason::SecondFactor) => {
             "this user needs a second factor: log in with cloudhsm_mgmt_util and -2fa".into()
         }
-        Some(Reason::NotDestroyable) => "set its attribute 370 to 1 first".into(),
+        Some(Reason::NotDestroyable) => {
+            "the key is not destroyable; set its attribute 370 to 1 first".into()
+        }
         Some(Reason::NotTrusted(KEY_ENCRYPTION_KEY)) => {
-            "key 4 is not trusted; wrap it with a key on which an officer has set attribute 134"
+            "key 4 is not trusted; use a wrapping key on which an officer has set attribute 134"
                 .into()
         }
         Some(Reason::NotTrusted(key)) => {
             format!("key {key} is not trusted; an officer must set its attribute 134 first")
         }
         Some(reason @ Reason::StateDeleted(_)) => {
-            format!("{reason}: start kmu again for a new one")
+            format!("{reason}; restart kmu to create a new one")
         }
         Some(Reason::FipsMode(_)) => return kmu_client::fips_mode_hint(status),
         _ => return status.detail.clone(),

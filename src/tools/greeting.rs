@@ -63,7 +63,7 @@ impl LoginSyntax {
         }
         Ok(match self.example(&users, &DocumentedPasswords::new(&opened.settings)) {
             Some(command) => format!("log in with {command}"),
-            None => String::from("the cluster has no user who can log in here"),
+            None => String::from("the cluster has no user who can log in to this tool"),
         })
     }
 }
@@ -71,8 +71,8 @@ impl LoginSyntax {
 /// Adds to a first line where the cluster is kept, and how to get help.
 pub fn greeting(opened: &Opened, first_line: &str) -> String {
     let location = opened.location.as_ref().map_or_else(
-        || String::from("The cluster is in memory: it is gone when you exit."),
-        |location| format!("The cluster is kept in {location}."),
+        || String::from("The cluster is in memory until you exit."),
+        |location| format!("The cluster is stored in {location}."),
     );
-    format!("{first_line}\n{location} \"help\" lists the commands.")
+    format!("{first_line}\n{location} Type \"help\" to list the commands.")
 }

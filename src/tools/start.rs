@@ -95,7 +95,7 @@ pub fn unused_faults(lines: &[String], cluster: &Cluster) -> Vec<String> {
         // Lines about nodes add no faults of requests, so their errors don't matter here.
         let _ = fault_words::apply(line, &mut described, super::find_command);
         unused.remove(unused.iter().position(|fault| described.faults.contains(fault))?);
-        Some(format!("no request has met --fault {line:?}"))
+        Some(format!("--fault {line:?} was never triggered"))
     };
     lines.iter().filter_map(warning).collect()
 }
@@ -111,7 +111,7 @@ pub fn sdk3_session(cluster: &Arc<Cluster>) -> Result<Session, Error> {
         return Ok(session);
     }
     Err(Error::Invalid(String::from(
-        "the HSMs demand mutual TLS, which this tool doesn't know: use cloudhsm-cli, or end the demand \
+        "the HSMs require mutual TLS, which this tool doesn't support; use cloudhsm-cli, or turn it off \
          with cloudhsm-cli cluster mtls set-enforcement --level none",
     )))
 }

@@ -145,7 +145,7 @@ fn a_session_does_not_go_on_in_a_new_cluster() {
         assert_ne!(code(&old.send(line)), 0, "{line}");
     }
     assert_eq!(found(&new.send("findKey")), [6]);
-    assert!(old.finish().contains("was deleted: start kmu again"));
+    assert!(old.finish().contains("was deleted; restart kmu"));
 }
 
 #[test]

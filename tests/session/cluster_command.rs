@@ -222,7 +222,7 @@ fn a_locked_account_can_be_unlocked() {
     };
     for _ in 0..5 {
         let (success, reason) = log_in("wrong_pwd");
-        assert!(!success && reason.contains("the password is wrong"), "{reason}");
+        assert!(!success && reason.contains("incorrect password"), "{reason}");
     }
     let (success, reason) = log_in("example_pwd");
     assert!(!success && reason.contains("kmu cluster unlock alice"), "{reason}");

@@ -57,7 +57,7 @@ fn a_password_file_is_for_its_owner_only() {
         std::fs::set_permissions(&file, PermissionsExt::from_mode(mode)).unwrap();
         let finished = run(&scratch, &variables, MAKE_KEY);
         assert_eq!(finished.status(), status, "{mode:o}: {}", finished.stderr());
-        assert_eq!(finished.stderr().contains("other users can read it"), status != 0);
+        assert_eq!(finished.stderr().contains("other users can read this file"), status != 0);
     }
 }
 

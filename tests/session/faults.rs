@@ -296,7 +296,7 @@ fn a_fault_that_no_request_has_met_fails_a_strict_run() {
             let options = if option == "--ephemeral" { &options[1..] } else { &options[..] };
             let finished = scratch.run(&[options, &words(tool)].concat(), input);
             assert_eq!(finished.status(), status, "{option} {fault} {tool}");
-            let told = finished.stderr().contains("no request has met --fault \"sign: down\"");
+            let told = finished.stderr().contains("--fault \"sign: down\" was never triggered");
             assert_eq!(told, strict == 1, "{}", finished.stderr());
         }
     }
@@ -327,7 +327,11 @@ fn a_lost_session_ends_the_wait_for_other_nodes() {
     let options = ["--ephemeral", "--clock", "virtual", "--faults", "faults", "--strict"];
     let finished = scratch.run(&options, format!("{LOGIN}\n{MADE} -min_srv 3 -timeout 5\n"));
     assert_eq!((finished.status(), finished.stdout().matches("Checking").count()), (1, 1));
-    assert!(finished.stderr().contains("log in again; the key stays"), "{}", finished.stderr());
+    assert!(
+        finished.stderr().contains("log in again; the key was not deleted"),
+        "{}",
+        finished.stderr()
+    );
 }
 
 #[test]

@@ -152,5 +152,5 @@ fn nothing_is_suggested_that_means_something_else() {
 #[test]
 fn a_name_without_its_flag_gets_the_flag_and_the_number() {
     let hints = Scratch::new().run(&["--ephemeral"], "genECCKeyPair p256 -l x").stderr();
-    assert!(hints.contains("; write -i 2\n"), "{hints}");
+    assert!(hints.contains("; did you mean -i 2?\n"), "{hints}");
 }

@@ -137,14 +137,14 @@ fn pasted_lines_are_run_one_by_one() {
 fn interrupt_a_wait(pty: &mut Pty) {
     pty.enter("genECCKeyPair -i 2 -l two -min_srv 3");
     pty.expect("Checking private key status (0 seconds)").send("\x03");
-    pty.expect("kmu: the waiting was ended").expect("Couldn't verify key sync on 3 servers");
+    pty.expect("kmu: the wait was interrupted").expect("Couldn't verify key sync on 3 servers");
     pty.expect("Rolling back").enter("findKey").expect("Total number of keys present 0").exit();
 }
 
 #[test]
 fn control_c_cancels_a_question_and_ends_a_wait_and_never_the_shell() {
     on_both_terminals(&["--cluster", "slow.toml"], |pty| {
-        let canceled = "kmu: cancelled; nothing has been done";
+        let canceled = "kmu: canceled; nothing was changed";
         pty.enter(LOGIN).enter("genECCKeyPair -i 2 -l one -sess").enter("setAttribute -o 7 -a 1");
         pty.expect("(0 or 1):").idle().send("\x03").expect(canceled);
         pty.enter("logoutHSM").enter(HIDDEN_LOGIN);
@@ -168,7 +168,7 @@ fn a_password_is_never_shown_and_the_terminal_echoes_after_it() {
             .expect("Enter password: ")
             .idle()
             .send("secret\x03")
-            .expect("cancelled");
+            .expect("canceled");
         pty.enter(HIDDEN_LOGIN).expect("Enter password: ").send("secret\x15examplf\x7fe_pwd\r");
         let text = pty.expect("Cfm3LoginHSM returned: 0x00").exit();
         for part in ["secret", "exampl_", "e_pwd"] {

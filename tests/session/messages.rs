@@ -93,7 +93,7 @@ fn both_wrong_values_are_named_with_the_right_ones() {
         (
             "key_mgmt_util",
             "loginHSM CU alice hunter2",
-            ["\"CU\" is not a flag", "write loginHSM -u"],
+            ["\"CU\" is not a flag", "usage: loginHSM -u"],
         ),
         (
             "cloudhsm_mgmt_util",
@@ -138,7 +138,7 @@ fn both_wrong_values_are_named_with_the_right_ones() {
         (
             "cloudhsm-cli",
             "key wrap aes-no-pad --payload-filter attr.label=a --wrapping-filter attr.label=b",
-            ["\"Key selection criteria matched 0", "--wrapping-filter is wrong, too"],
+            ["\"Key selection criteria matched 0", "--wrapping-filter is also invalid"],
         ),
         (
             "cloudhsm-cli",
@@ -158,7 +158,7 @@ fn both_wrong_values_are_named_with_the_right_ones() {
         (
             "cloudhsm-cli",
             "user change-password --username nobody --role admin --password short",
-            ["--username is wrong", "8 to 32 characters"],
+            ["--username is also invalid", "8 to 32 characters"],
         ),
         ("cloudhsm-cli", "login --username x --role co --passwort y", ["'admin'", "'--password'"]),
     ] {

@@ -89,7 +89,7 @@ fn slips_are_answered_with_what_may_be_meant() {
     pty.enter("genEccKeypair -i 2").expect("did you mean genECCKeyPair?");
     pty.enter("genECCKeyPair -i 2 -l x -min_serv 2").expect("did you mean -min_srv?");
     pty.enter("exSymKey -k 6 -out x").expect("Handle of wrapping Key (-w) is missing");
-    pty.expect("4 is the HSM's own wrapping key; genSymKey").exit();
+    pty.expect("use -w 4, the built-in wrapping key").exit();
     // On a pipe, the suggestion goes to standard error, and standard output is exact.
     let finished = scratch.run(&["--ephemeral"], "genEccKeypair\n");
     assert!(finished.stderr().contains("did you mean genECCKeyPair?"));
@@ -128,7 +128,7 @@ fn control_c_gives_long_work_up_and_nothing_has_happened() {
                 .send("\x03")
                 .expect("Cfm3GenerateKeyPair");
             pty.expect("returned: 0x36 : CSP Error: ERR_CANCELLED");
-            pty.expect("kmu: cancelled; nothing has been done");
+            pty.expect("kmu: canceled; nothing was changed");
         }
         pty.enter("findKey").expect("Total number of keys present 0").exit();
     }
@@ -193,7 +193,7 @@ fn a_mistyped_command_comes_back_without_its_password_and_is_not_saved() {
 fn a_person_is_greeted_and_a_client_is_silent() {
     let scratch = Scratch::new();
     let text = scratch.on_plain_terminal("xterm", &["--state", "s"]).prompt().output();
-    for fact in [LOGIN, "kept in s.", "\"help\""] {
+    for fact in [LOGIN, "stored in s.", "\"help\""] {
         assert!(text.contains(fact), "{fact}: {text}");
     }
     let mut client = scratch.program(scratch.link("key_mgmt_util"));

@@ -321,23 +321,23 @@ fn the_reason_for_a_usage_text_is_on_standard_error() {
     assert!(reason(&["scriptfile"]).contains("scriptfile takes one file"));
     assert!(reason(&["scriptfile", "none"]).contains("none: No such file"));
     for (line, expected) in [
-        ("nonsense -x", "unknown command; help lists all of them"),
+        ("nonsense -x", "unknown command; type help to list the commands"),
         ("findkey -x", "unknown command \"findkey\"; did you mean findKey?"),
-        ("findKey\t-l\tx", "not with TABs"),
-        ("findKey -l my label", "findKey has no flag \"label\"; a value with blanks needs quotes"),
+        ("findKey\t-l\tx", "not tabs"),
+        ("findKey -l my label", "findKey has no flag \"label\"; quote values that contain spaces"),
         ("findKey -l", "-l needs a value: <key label>"),
-        ("deleteKey 7", "deleteKey has no flag \"7\"; write -k 7\n"),
+        ("deleteKey 7", "deleteKey has no flag \"7\"; did you mean -k 7?\n"),
         ("login", "unknown command \"login\"; did you mean loginHSM?\n"),
-        ("listkeys", "unknown command \"listkeys\"; findKey lists the keys\n"),
-        ("findKey -l x -l y", "-l is given twice"),
+        ("listkeys", "unknown command \"listkeys\"; use findKey to list keys\n"),
+        ("findKey -l x -l y", "-l was specified twice"),
         ("findKey -sess 2", "-sess 2: must be 0 or 1\n"),
         ("deleteKey -k abc", "-k abc: must be a key's handle, decimal\n"),
         ("genECCKeyPair -i 2 -l x -m_value 9", "-m_value 9: must be 0 to 8"),
         ("genECCKeyPair -i P-256 -l x", "-i P-256: must be 1 to 16; did you mean 2?\n"),
         ("findKey -c abc", "-c abc: must be 2, 3 or 4\n"),
         ("getAttribute -o 7 -attr_7", "getAttribute has no flag \"-attr_7\"\n"),
-        ("loginHSM -u CU -s x -psecret", "loginHSM: word 5 is not a flag; write loginHSM -u "),
-        ("loginStatus now", "loginStatus takes no words"),
+        ("loginHSM -u CU -s x -psecret", "loginHSM: argument 5 is not a flag; usage: loginHSM -u "),
+        ("loginStatus now", "loginStatus takes no arguments"),
     ] {
         let finished = scratch.run(&["--ephemeral", "--strict"], format!("{line}\n"));
         let stderr = finished.stderr();

@@ -45,7 +45,7 @@ impl Context<'_> {
         }
         for node in std::mem::take(&mut self.connection.missed) {
             self.console.warn(&format!(
-                "node {node} has missed this change: repeat the command when the node answers again"
+                "node {node} missed this change; run the command again once the node is reachable"
             ));
         }
         let succeeded = result.is_ok();
@@ -68,7 +68,7 @@ impl Context<'_> {
     ) -> Result<(A, B), Failure> {
         match (first, second) {
             (Err(first), Err(second)) if self.connection.client.role().is_some() => {
-                self.console.warn(&format!("{option} is wrong, too: {}", second.reason()));
+                self.console.warn(&format!("{option} is also invalid: {}", second.reason()));
                 Err(first)
             }
             (first, second) => Ok((first?, second?)),

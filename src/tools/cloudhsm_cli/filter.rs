@@ -125,7 +125,7 @@ impl Context<'_> {
         };
         let found: Vec<_> = handles.into_iter().filter(matches).collect();
         if found.is_empty() && filter.has_open_quote() {
-            self.console.warn("the filter has a quote without the one that closes it");
+            self.console.warn("the filter has an unclosed quote");
         }
         Ok(found)
     }
@@ -175,7 +175,8 @@ impl Context<'_> {
         status: &Status,
         reason: impl FnOnce() -> String,
     ) -> Result<(), Failure> {
-        let advice = "key_availability_check = false in a cluster file turns this check off";
+        let advice =
+            "to disable this check, set key_availability_check = false in the cluster file";
         let checked = self.connection.client.check_availability(is_token_key, status);
         checked.map_err(|_| Failure::advised(reason(), advice))
     }

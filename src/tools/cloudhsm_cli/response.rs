@@ -114,7 +114,7 @@ const REASONS: [(ReturnCode, &str); 24] = [
 /// Advice for reasons that have the real tool's words.
 const ADVICE: [(ReturnCode, &str); 3] = [
     (ReturnCode::ACCESS_DENIED, "only the owner of the key can do this"),
-    (ReturnCode::UNKNOWN_USER, "user list shows the users with their roles"),
+    (ReturnCode::UNKNOWN_USER, "run user list to see the users and their roles"),
     (
         ReturnCode::M_VALUE_TOO_LARGE,
         "the quorum value is larger than the number of users who own or share the key",
@@ -126,7 +126,7 @@ const WRONG_CREDENTIALS: &str = "Incorrect credentials: no user has this name, r
 impl From<Status> for Failure {
     fn from(status: Status) -> Self {
         if status.reason() == Some(Reason::SessionLost) {
-            return Self::advised("HSM is disconnected", "a fault line has ended the session");
+            return Self::advised("HSM is disconnected", "an injected fault ended the session");
         }
         if let Some(text) = status.reason().and_then(explain) {
             return Self::new(text);

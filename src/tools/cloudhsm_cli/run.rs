@@ -34,7 +34,7 @@ const LOGIN: LoginSyntax = LoginSyntax {
 /// Runs the tool with these arguments. If they are invalid, ends the process with exit status 2.
 pub fn run(start: &Start, arguments: RawArguments) -> io::Result<Ended> {
     if start.recording.is_some() {
-        report_error(&"record doesn't take cloudhsm-cli: its answers are JSON already");
+        report_error(&"record doesn't support cloudhsm-cli, whose output is already JSON");
         return Ok(Ended::NotStarted);
     }
     let words = arguments.0.iter().map(|word| Word::new(word.to_string_lossy().into_owned()));

@@ -71,7 +71,7 @@ fn accepting_any_value(command: Command, option: &str) -> Command {
 fn suggest(error: &mut Error) {
     let cause = std::error::Error::source(error).and_then(|it| it.downcast_ref::<ParseIntError>());
     if cause.is_some_and(|cause| *cause.kind() == IntErrorKind::InvalidDigit) {
-        let tip = ContextValue::StyledStrs(vec!["write a whole number".into()]);
+        let tip = ContextValue::StyledStrs(vec!["enter a whole number".into()]);
         error.insert(ContextKind::Suggested, tip);
         return;
     }

@@ -19,22 +19,22 @@ type ArgumentRule = (&'static str, fn(&Word) -> bool, &'static str);
 
 const RULES: [ArgumentRule; 17] = [
     ("user-type", |it| login_type(it).is_some(), "CU, CO or PRECO"),
-    ("password | -hpswd", is_password, "text of 7 to 32 bytes"),
-    ("new-password | -hpswd", is_password, "text of 7 to 32 bytes"),
-    ("user id", |it| it.parse::<UserId>().is_ok(), "a user's number, which listUsers shows"),
-    ("key handle", is_handle, "a key's number, which findAllKeys shows"),
-    ("key-handle", is_handle, "a key's number, which findAllKeys shows"),
-    ("attribute id", is_attribute, "an attribute's number, which listAttributes shows"),
+    ("password | -hpswd", is_password, "7 to 32 bytes long"),
+    ("new-password | -hpswd", is_password, "7 to 32 bytes long"),
+    ("user id", |it| it.parse::<UserId>().is_ok(), "a user ID (see listUsers)"),
+    ("key handle", is_handle, "a key handle (see findAllKeys)"),
+    ("key-handle", is_handle, "a key handle (see findAllKeys)"),
+    ("attribute id", is_attribute, "an attribute number (see listAttributes)"),
     ("key hash (0/1)", is_boolean, "0 or 1"),
-    ("(share/unshare key?) 1/0", is_boolean, "1 to share the key, or 0"),
-    ("service", |it| service(it).is_some(), "3 for users, or 4 for other tasks"),
-    ("m value", |it| it.parse::<u8>().is_ok(), "a number of officers, such as 2"),
+    ("(share/unshare key?) 1/0", is_boolean, "1 (share) or 0 (unshare)"),
+    ("service", |it| service(it).is_some(), "3 (user management) or 4 (other tasks)"),
+    ("m value", |it| it.parse::<u8>().is_ok(), "the number of approvers, such as 2"),
     ("type: 1, 2, 4, 8 or 16", |it| is_one_of(it, &[1, 2, 4, 8, 16]), "1, 2, 4, 8 or 16"),
     ("type: 4 or 8", |it| is_one_of(it, &[4, 8]), "4 or 8"),
-    ("approval file", is_file, "a file that exists"),
-    ("registration-token", is_file, "a file that exists"),
-    ("signed-registration-token", is_file, "a file that exists"),
-    ("public-key", is_file, "a file that exists"),
+    ("approval file", is_file, "an existing file"),
+    ("registration-token", is_file, "an existing file"),
+    ("signed-registration-token", is_file, "an existing file"),
+    ("public-key", is_file, "an existing file"),
 ];
 
 fn is_password(word: &Word) -> bool {
@@ -146,10 +146,10 @@ mod tests {
         for (line, expected) in [
             (
                 "createUser cu carol short",
-                "user-type cu: must be CU, CO or PRECO\npassword: must be text of 7 to 32 bytes",
+                "user-type cu: must be CU, CO or PRECO\npassword: must be 7 to 32 bytes long",
             ),
             ("createUser secret carol", "user-type: must be CU, CO or PRECO"),
-            ("getKeyInfo -k x", "key-handle x: must be a key's number, which findAllKeys shows"),
+            ("getKeyInfo -k x", "key-handle x: must be a key handle (see findAllKeys)"),
             ("server 3", "server ID 3: must be 0 to 2"),
             ("shareKey 6 4 1", ""),
         ] {

@@ -53,7 +53,7 @@ fn entries(content: &Value) -> Result<Vec<ServerEntry>, String> {
     let servers = content.get("servers").and_then(Value::as_array).into_iter().flatten();
     let servers: Vec<_> = servers.filter_map(entry).collect();
     if servers.is_empty() {
-        return Err(String::from("it names no server (\"servers\": [{\"hostname\": ...}])"));
+        return Err(String::from("no servers are listed (\"servers\": [{\"hostname\": ...}])"));
     }
     Ok(servers)
 }
@@ -95,14 +95,14 @@ mod tests {
 
     #[test]
     fn a_file_without_servers_says_so() {
-        assert!(parse("{}").unwrap_err().contains("names no server"));
+        assert!(parse("{}").unwrap_err().contains("no servers are listed"));
         assert!(parse("servers").is_err());
     }
 
     #[test]
     fn deep_nesting_is_refused() {
         let nested = |depth| parse(&("[".repeat(depth) + &"]".repeat(depth))).unwrap_err();
-        assert!(nested(MAX_BRACKETS).contains("names no server"));
+        assert!(nested(MAX_BRACKETS).contains("no servers are listed"));
         assert_eq!(nested(200_000), "it has more than 1000 opening brackets");
     }
 }

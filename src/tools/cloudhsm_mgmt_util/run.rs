@@ -19,13 +19,13 @@ const LOGIN: LoginSyntax = LoginSyntax {
     command: "loginHSM CO",
     before_password: "",
     without_password: " -hpswd",
-    activation: "log in with loginHSM PRECO, and set a new password with changePswd PRECO",
+    activation: "log in with loginHSM PRECO, then set a new password with changePswd PRECO",
 };
 
 /// Runs the tool with the wording of a vendor and the servers of a configuration file.
 pub fn run(start: &Start, wording: Wording, file: Option<&Path>) -> io::Result<Ended> {
     if start.shell.json {
-        report_error(&"cloudhsm_mgmt_util prints text only: it takes no --output json");
+        report_error(&"cloudhsm_mgmt_util only prints text; it doesn't support --output json");
         return Ok(Ended::NotStarted);
     }
     let connected = start.open(Some(&LOGIN), |opened| {

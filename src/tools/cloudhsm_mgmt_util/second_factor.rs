@@ -41,7 +41,7 @@ pub fn file(words: &[Word]) -> Option<&Word> {
 /// Writes a file with digests, waits until the user has signed them, and reads the signature.
 pub fn sign(context: &mut Context<'_>, file: &Word) -> Result<SignedChallenge, String> {
     if context.console.recorder().is_some() {
-        warn_of_replay(&"-2fa needs another program to sign during the command");
+        warn_of_replay(&"-2fa requires an external program to sign while the command runs");
     }
     let listed = context.servers.list.iter().filter(|server| server.is_listed);
     let servers: Vec<_> = listed.map(|server| format!("hsm-{:011}", server.node)).collect();

@@ -27,7 +27,7 @@ const GIVING_UP: &str = "Connection to one of servers failed, exiting...\n";
 fn entries(file: Option<&Path>) -> Vec<ServerEntry> {
     let read = |file: &Path| {
         config_file::read(file).unwrap_or_else(|reason| {
-            warn(&format_args!("{}: {reason}; all nodes are used", file.display()));
+            warn(&format_args!("{}: {reason}; using all nodes", file.display()));
             Vec::new()
         })
     };

@@ -277,15 +277,15 @@ impl Reply {
                 Some(format!("{}: {}", key.file.display(), key.reason))
             }
             Self::UnreadableFile(file) => Some(file.detail()),
-            Self::Cancelled => Some("cancelled; nothing has been done".into()),
+            Self::Cancelled => Some("canceled; nothing was changed".into()),
             Self::WaitEnded => {
-                Some("the waiting was ended before enough servers had the key".into())
+                Some("the wait was interrupted before enough servers had the key".into())
             }
             Self::ErrorText(code) => {
                 let is_invented =
                     |row: &&(ReturnCode, &str, Origin)| row.0 == *code && row.2 == Origin::Kmu;
                 RETURN_CODES.iter().find(is_invented)?;
-                Some("kmu chose this code: the real one is not public".into())
+                Some("this code is specific to kmu, because the real one isn't published".into())
             }
             _ => {
                 let status = self.status()?;
@@ -331,10 +331,10 @@ fn advice(code: ReturnCode) -> Option<&'static str> {
     Some(match code {
         ReturnCode::NOT_LOGGED_IN => "log in first: loginHSM -u CU -s NAME -p PASSWORD",
         ReturnCode::LOGIN_FAILURE => {
-            "the password is wrong; five wrong ones in a row lock the account"
+            "incorrect password; five failed logins in a row lock the account"
         }
         ReturnCode::POLICY_VIOLATION => {
-            "FIPS mode forbids this; fips_mode = false in a cluster file turns it off"
+            "FIPS mode forbids this; to disable it, set fips_mode = false in the cluster file"
         }
         ReturnCode::INVALID_HANDLE => "there is no such key; findKey lists the handles",
         _ => return None,

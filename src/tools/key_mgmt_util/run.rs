@@ -43,11 +43,11 @@ impl InputMode {
 pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Result<Ended> {
     let is_json = start.shell.json;
     if is_json && start.recording.is_some() {
-        report_error(&"a recording is a session in text: record takes no --output json");
+        report_error(&"record doesn't support --output json, because recordings are plain text");
         return Ok(Ended::NotStarted);
     }
     if start.recording.is_some() && !matches!(input, InputMode::Lines) {
-        report_error(&"record writes down what is typed or piped in: it takes no mode");
+        report_error(&"record needs typed or piped input, not singlecmd or scriptfile");
         return Ok(Ended::NotStarted);
     }
     let prompt = matches!(input, InputMode::Lines).then_some(&LOGIN);
@@ -139,7 +139,7 @@ pub fn reject_arguments(start: &Start, indent: Option<Indent>, reason: &str) -> 
     let output =
         OutputFormat::new(settings.firmware, settings.vendor, indent).with_json(start.shell.json);
     print(&(output.start(settings.fips_state()) + &output.unknown_mode()))?;
-    report_error(&format_args!("{reason}; kmu --help says more"));
+    report_error(&format_args!("{reason}; see kmu --help"));
     Ok(true)
 }
 

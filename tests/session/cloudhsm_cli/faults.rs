@@ -88,14 +88,14 @@ fn a_fault_that_breaks_nothing_is_reported() {
     let finished = run(&cluster, &faults[..2], OWNER, "key list");
     assert_eq!(told(&finished), "");
     let finished = run(&cluster, &[faults[0], faults[2]], OWNER, "key list");
-    assert_eq!(told(&finished), "kmu: no request has met --fault \"sign: down\"\n");
+    assert_eq!(told(&finished), "kmu: --fault \"sign: down\" was never triggered\n");
     // The other tools.
     let options = ["--fault", "sign: down", "--fault", "findKey: delay 1"];
     let finished = cluster.scratch.run(&options, format!("{LOGIN}\nfindKey\n"));
-    assert!(told(&finished).ends_with("kmu: no request has met --fault \"sign: down\"\n"));
+    assert!(told(&finished).ends_with("kmu: --fault \"sign: down\" was never triggered\n"));
     let options = ["--fault", "listUsers: down", "cloudhsm_mgmt_util"];
     let finished = cluster.scratch.run(&options, "quit\n");
-    assert!(told(&finished).ends_with("kmu: no request has met --fault \"listUsers: down\"\n"));
+    assert!(told(&finished).ends_with("kmu: --fault \"listUsers: down\" was never triggered\n"));
     // A file may be for many runs.
     cluster.scratch.write("faults", "sign: down\n");
     let options = ["--faults", "faults", "cloudhsm-cli", "user", "list"];

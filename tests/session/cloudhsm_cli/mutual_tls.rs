@@ -82,7 +82,7 @@ fn an_hsm_that_missed_an_anchor_gets_it_with_the_same_command() {
     let missed = Finished(command.args(line.split(' ')).output().unwrap());
     let coverage = |answer: &Answer, place| answer.text_at(&format!("{place}/cluster-coverage"));
     assert_eq!(coverage(&Answer::new(missed.stdout()), "/data/trust_anchor"), "inconsistent");
-    assert!(missed.stderr().contains("node 1 has missed this change"), "{}", missed.stderr());
+    assert!(missed.stderr().contains("node 1 missed this change"), "{}", missed.stderr());
     let repaired = cluster.fail(Some(ADMIN), &line);
     assert!(repaired.ends_with("Trust anchor is already installed in Hsm."), "{repaired}");
     let list = cluster.succeed(ADMIN, "cluster mtls list-trust-anchors");

@@ -117,7 +117,7 @@ fn a_node_that_missed_a_change_is_named_and_gets_it_with_the_same_command() {
     ] {
         let missed = run("node 1 down", line);
         assert_eq!(missed.status(), 0, "{}", missed.stdout());
-        assert!(missed.stderr().contains("node 1 has missed this change"), "{}", missed.stderr());
+        assert!(missed.stderr().contains("node 1 missed this change"), "{}", missed.stderr());
         assert_eq!(coverage().as_deref(), before, "{line}");
         let repaired = cluster.run(Some(ADMIN), line);
         assert_eq!((repaired.status(), repaired.stderr().as_str()), (0, ""), "{line}");

@@ -221,7 +221,7 @@ fn every_command_succeeds_and_fails_as_the_schema_says() {
         failed.iter().find(|object| object["command"] == name).unwrap_or_else(|| panic!("{name}"))
     };
     assert_eq!(named("help")["result"]["commands"].as_array().unwrap().len(), COMMANDS.len());
-    let unknown = json!(["unknown command; help lists all of them"]);
+    let unknown = json!(["unknown command; type help to list the commands"]);
     let unknown: Vec<_> = failed.iter().filter(|object| object["details"] == unknown).collect();
     // It may be a password, typed in the wrong place.
     assert_eq!(unknown.len(), 1);
@@ -279,8 +279,8 @@ fn what_the_client_says_is_told_line_by_line() {
             null
         ]),
         json!([null, null, ["-k is missing"], null]),
-        json!([null, null, ["either -tf or -f is needed"], null]),
-        json!([null, null, ["-id and -idx exclude each other"], null]),
+        json!([null, null, ["either -tf or -f is required"], null]),
+        json!([null, null, ["-id and -idx are mutually exclusive"], null]),
         json!([
             53,
             [

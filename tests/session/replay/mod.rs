@@ -445,7 +445,7 @@ fn a_recording_takes_no_mode() {
     let scratch = Scratch::new();
     let finished =
         scratch.run(&["--ephemeral", "record", "s.txt", "singlecmd", "listECCCurveIds"], "");
-    assert!(finished.stderr().contains("it takes no mode"), "{}", finished.stderr());
+    assert!(finished.stderr().contains("not singlecmd or scriptfile"), "{}", finished.stderr());
     assert_eq!((finished.status(), finished.stdout()), (255, String::new()));
     assert!(!scratch.path("s.txt").exists());
 }

@@ -72,5 +72,5 @@ impl Session {
 }
 
 fn cancelled() -> Refusal {
-    Refusal::explained(ReturnCode::CANCELLED, String::from("cancelled; nothing has been done"))
+    Refusal::explained(ReturnCode::CANCELLED, String::from("canceled; nothing was changed"))
 }

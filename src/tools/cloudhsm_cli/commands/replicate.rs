@@ -66,10 +66,10 @@ fn replication_failure(status: Status, what: &str, inconsistent: &str) -> Failur
     let advice = match status.reason() {
         Some(Reason::NotEverywhere) => return Failure::new(inconsistent),
         Some(Reason::OtherVersion) => {
-            "the destination has it with other attributes: delete the version that you don't need"
+            "the destination has a copy with different attributes; delete the one you don't need"
         }
         Some(Reason::FirstType) => {
-            "users of hsm2m.medium can't go to hsm1.medium: create them there"
+            "users can't be replicated from hsm2m.medium to hsm1.medium; create them there instead"
         }
         _ => return status.into(),
     };

@@ -153,7 +153,7 @@ impl ChangePasswordArgs {
         let mut credentials = credentials.into_result().inspect_err(|_| {
             let is_match = |user: &User| user.name.eq_ignore_ascii_case(&username);
             if context.users().is_ok_and(|users| !users.iter().any(is_match)) {
-                context.console.warn("--username is wrong, too: user list shows the users");
+                context.console.warn("--username is also invalid; run user list to see the users");
             }
         })?;
         if !self.deregister_mfa.unwrap_or_default() {

@@ -96,7 +96,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     let id = match (arguments.get(&ID), arguments.get(&ID_HEXADECIMAL)) {
         (Some(_), Some(_)) => {
             let (text, bytes) = (ID.declaration.name, ID_HEXADECIMAL.declaration.name);
-            return Err(Usage::with_reason(format!("{text} and {bytes} exclude each other")));
+            return Err(Usage::with_reason(format!("{text} and {bytes} are mutually exclusive")));
         }
         (text, bytes) => text.map(String::into_bytes).or(bytes),
     };
@@ -130,7 +130,7 @@ fn read_modulus(path: &Path) -> Result<Vec<u8>, UnreadableFile> {
         Err(_) => Err(UnreadableFile {
             path: path.to_owned(),
             empty: false,
-            reason: typography::explain(&"it does not hold hexadecimal digits", &text),
+            reason: typography::explain(&"it must contain only hexadecimal digits", &text),
         }),
     }
 }

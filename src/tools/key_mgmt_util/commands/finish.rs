@@ -135,7 +135,7 @@ fn wait(
             context.show(&Reply::Polled(Polled { key: *key, second, status }));
             if let Some(reason) = lost {
                 // Without a login, the key can be neither found nor deleted.
-                context.show(&Reply::Hints(vec![format!("{reason}; the key stays")]));
+                context.show(&Reply::Hints(vec![format!("{reason}; the key was not deleted")]));
                 return code;
             }
         }

@@ -11,7 +11,8 @@ use kmu_hsm::key::Class;
 use kmu_hsm::{AttributeDump, ImportKey, Incoming};
 
 /// Advice for a user who left the AES key out, where the HSM's own key can't be used.
-pub const AES_KEY_ADVICE: &str = "genSymKey -t 31 -s 32 -l wrapping -sess makes an AES key";
+pub const AES_KEY_ADVICE: &str =
+    "to generate an AES key, run genSymKey -t 31 -s 32 -l wrapping -sess";
 
 /// `-wk`: the bytes of the wrapping key, with which the client itself wraps the imported key.
 pub static HOST_KEY: Flag<FileContent> = Flag::optional(

@@ -4,7 +4,7 @@ use super::prelude::*;
 
 /// Advice for a user who left the wrapping key out.
 const WRAPPING_KEY_ADVICE: &str =
-    "4 is the HSM's own wrapping key; genSymKey -t 31 -s 32 -l wrapping -sess makes one";
+    "use -w 4, the built-in wrapping key, or generate one: genSymKey -t 31 -s 32 -l wrapping -sess";
 
 pub static KEY: Flag<Handle> = Flag::required(
     "-k",

@@ -205,15 +205,16 @@ fn unknown_values(session: &mut Session, arguments: &Arguments, code: ReturnCode
     }
     for (flag, users) in arguments.all::<Vec<UserId>>() {
         for user in users.iter().filter(|user| is_unknown_user(session, **user)) {
-            unknown
-                .push(format!("{flag} {user}: there is no such user; listUsers shows the numbers"));
+            unknown.push(format!(
+                "{flag} {user}: there is no such user; listUsers shows the user IDs"
+            ));
         }
     }
     let users = arguments.get(&new_key_flags::USERS).map_or(0, |users| users.len()) + 1;
     let m_value = arguments.get(&new_key_flags::M_VALUE).unwrap_or(0);
     if usize::from(m_value) > users && code != ReturnCode::M_VALUE_TOO_LARGE {
         unknown.push(format!(
-            "-m_value {m_value}: must be at most {users}, the owner and those of -u"
+            "-m_value {m_value}: must be at most {users} (the owner plus the users in -u)"
         ));
     }
     unknown
@@ -244,7 +245,7 @@ fn unknown_command(name: &str) -> String {
         return COMMENT_HINT.to_owned();
     }
     if name.contains('\t') {
-        return String::from("unknown command; separate words with blanks, not with TABs");
+        return String::from("unknown command; separate arguments with spaces, not tabs");
     }
     if let Some((_, advice)) = COMMON_GUESSES
         .iter()
@@ -253,15 +254,15 @@ fn unknown_command(name: &str) -> String {
         return format!("unknown command {name:?}; {advice}");
     }
     nearest_name(name).map_or_else(
-        || String::from("unknown command; help lists all of them"),
+        || String::from("unknown command; type help to list the commands"),
         |nearest| format!("unknown command {name:?}; did you mean {nearest}?"),
     )
 }
 
 /// Words that people know from other tools, and advice for them.
 const COMMON_GUESSES: [(&[&str], &str); 7] = [
-    (&["listKeys"], "findKey lists the keys"),
-    (&["list", "ls"], "findKey lists the keys, and listUsers the users"),
+    (&["listKeys"], "use findKey to list keys"),
+    (&["list", "ls"], "use findKey to list keys, or listUsers to list users"),
     (&["clear"], "Ctrl-L clears the screen"),
     (
         &["genKey", "genKeyPair", "generateKey", "generateKeyPair", "createKey"],
@@ -269,10 +270,7 @@ const COMMON_GUESSES: [(&[&str], &str); 7] = [
     ),
     (&["exportKey"], "use exSymKey, exportPrivateKey or exportPubKey"),
     (&["importKey"], "use imSymKey, importPrivateKey or importPubKey"),
-    (
-        &["createUser", "deleteUser", "changePswd", "shareKey"],
-        "it belongs to kmu cloudhsm_mgmt_util",
-    ),
+    (&["createUser", "deleteUser", "changePswd", "shareKey"], "run it in kmu cloudhsm_mgmt_util"),
 ];
 
 /// The name of the command that was probably meant.

@@ -162,7 +162,7 @@ fn delete(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode
         _ if arguments.has(&DELETE_ALL) => DeleteTokens::AllOfUser,
         None => {
             let (file, all) = (TOKEN_FILE.declaration.name, DELETE_ALL.declaration.name);
-            return Err(Usage::with_reason(format!("either {file} or {all} is needed")));
+            return Err(Usage::with_reason(format!("either {file} or {all} is required")));
         }
         Some(file) if !file.content.len().is_multiple_of(TOKEN_LENGTH) => {
             let text = String::from("Improper token passed");

@@ -23,7 +23,8 @@ pub fn parse(
         Words::None if words.is_empty() => return Ok(Arguments::default()),
         Words::None => {
             let help_requested = words.len() == 1 && asks_for_help(&words[0]);
-            let reason = (!help_requested).then(|| format!("{} takes no words", command.name()));
+            let reason =
+                (!help_requested).then(|| format!("{} takes no arguments", command.name()));
             let reasons = reason.into_iter().collect();
             return Err(Usage { help_requested, reasons, ..Usage::default() });
         }
@@ -82,7 +83,7 @@ impl Parser {
             let flag = flags.find(|flag| flag.declaration().name == word.as_str());
             let Some(flag) = flag.filter(|flag| !self.is_repetition(*flag)) else {
                 match flag {
-                    Some(_) => self.reject(format!("{} is given twice", word.as_str())),
+                    Some(_) => self.reject(format!("{} was specified twice", word.as_str())),
                     None => {
                         self.reject_unknown(word, || unknown_word(command, word, words, vendor))
                     }
@@ -237,11 +238,11 @@ fn unknown_word(command: &Command, word: &Word, words: &[Word], vendor: Vendor) 
         Some((flag.declaration().name, value?))
     });
     let hint = if let Some((flag, value)) = meant {
-        format!("; write {flag} {value}")
+        format!("; did you mean {flag} {value}?")
     } else if word.contains('\t') {
-        String::from("; words are separated by blanks, not by TABs")
+        String::from("; separate arguments with spaces, not tabs")
     } else if word.starts_with(char::is_alphanumeric) {
-        String::from("; a value with blanks needs quotes")
+        String::from("; quote values that contain spaces")
     } else {
         flag_meant(command, word, vendor)
             .map_or_else(String::new, |it| format!("; did you mean {it}?"))
@@ -256,7 +257,8 @@ fn unknown_secret(command: &Command, word: &Word, words: &[Word], vendor: Vendor
     let is_value =
         flags().any(|flag| flag.choices.iter().any(|(value, _)| *value == word.as_str()));
     let position = words.iter().position(|it| std::ptr::eq(it, word)).unwrap_or_default() + 1;
-    let what = if is_value { format!("{:?}", word.as_str()) } else { format!("word {position}") };
+    let what =
+        if is_value { format!("{:?}", word.as_str()) } else { format!("argument {position}") };
     let name = command.name();
     if let Some(meant) = flag_meant(command, word, vendor).filter(|_| word.starts_with('-')) {
         return format!("{name}: {what} is not a flag; did you mean {meant}?");
@@ -264,7 +266,7 @@ fn unknown_secret(command: &Command, word: &Word, words: &[Word], vendor: Vendor
     let expected = flags().filter(|flag| !flag.optional);
     let expected: String =
         expected.map(|flag| format!(" {} {}", flag.name, flag.placeholder)).collect();
-    format!("{name}: {what} is not a flag; write {name}{expected}")
+    format!("{name}: {what} is not a flag; usage: {name}{expected}")
 }
 
 /// The flag that an unknown word probably stands for. A flag is also known by what it takes, as

@@ -49,7 +49,7 @@ pub fn help_table(s: Style) -> String {
 
 /// The names of all commands, as many on a line as fit.
 pub fn brief_help(vendor: Vendor) -> String {
-    let mut text = String::from("\n\"help COMMAND\" explains a command. There are:\n");
+    let mut text = String::from("\nType \"help COMMAND\" for details. Commands:\n");
     for (group, headings) in GROUPS {
         let members = COMMANDS.iter().filter(|command| command.group == group);
         let names = members.map(|command| command.name()).collect::<Vec<_>>();
@@ -65,7 +65,7 @@ pub fn brief_help(vendor: Vendor) -> String {
     }
     let missing = unsupported(vendor).count();
     if missing > 0 {
-        text += &format!("kmu doesn't support {missing} others, which the client has.\n");
+        text += &format!("The real tool has {missing} more commands that kmu doesn't support.\n");
     }
     text
 }

@@ -202,7 +202,7 @@ fn usage_text(i: &str, usage: &Usage) -> String {
 pub fn brief_usage(s: Style, name: &str, usage: &Usage) -> String {
     let help = match usage.unknown_curve {
         true => usage_help(s, name, usage),
-        false => format!("\n{}{name} -h explains the flags.\n", s.indent),
+        false => format!("\n{}Run {name} -h to see its flags.\n", s.indent),
     };
     usage_text(s.indent, usage) + &help
 }

@@ -100,8 +100,8 @@ fn commands_without_words_take_none() {
     assert!(parsed("listUsers").is_ok() && parsed("listAttributes x -h").is_ok());
     for (line, asked, reason) in [
         ("listUsers -h", true, None),
-        ("listUsers x", false, Some("listUsers takes no words")),
-        ("listUsers -h x", false, Some("listUsers takes no words")),
+        ("listUsers x", false, Some("listUsers takes no arguments")),
+        ("listUsers -h x", false, Some("listUsers takes no arguments")),
     ] {
         let usage = parsed(line).err().unwrap();
         let reasons: Vec<&str> = reason.into_iter().collect();
@@ -119,31 +119,31 @@ fn the_reasons_for_a_help_are_told() {
         ("deleteKey -k abc", "-k abc: must be a key's handle, decimal"),
         ("genECCKeyPair -i 2 -l x -min_srv 33", "-min_srv 33: must be 0 to 32"),
         ("deleteKey -k", "-k needs a value: <key handle>"),
-        ("deleteKey -k 7 -k 8", "-k is given twice"),
+        ("deleteKey -k 7 -k 8", "-k was specified twice"),
         (
             "deleteKey -x 1 -k abc",
             "deleteKey has no flag \"-x\"\n-k abc: must be a key's handle, decimal",
         ),
-        ("findKey -l my key -c 9", "findKey has no flag \"key\"; a value with blanks needs quotes"),
+        ("findKey -l my key -c 9", "findKey has no flag \"key\"; quote values that contain spaces"),
         ("findKey -x 1 -y 2", "findKey has no flag \"-x\"\nfindKey has no flag \"-y\""),
         (
             "genECCKeyPair -i 99 -l x -min_srv 99",
             "-i 99: must be 1 to 16\n-min_srv 99: must be 0 to 32",
         ),
-        ("deleteKey x 1", "deleteKey has no flag \"x\"; a value with blanks needs quotes"),
+        ("deleteKey x 1", "deleteKey has no flag \"x\"; quote values that contain spaces"),
         // The shell explains the wrong dash.
         ("deleteKey \u{2013}k 7", "deleteKey has no flag \"\u{2013}k\""),
         (
             "deleteKey -k\t7",
-            "deleteKey has no flag \"-k\\t7\"; words are separated by blanks, not by TABs",
+            "deleteKey has no flag \"-k\\t7\"; separate arguments with spaces, not tabs",
         ),
         (
             "loginHSM -u CU secret x",
-            "loginHSM: word 3 is not a flag; write loginHSM -u <user type> -s <username> -p <password>",
+            "loginHSM: argument 3 is not a flag; usage: loginHSM -u <user type> -s <username> -p <password>",
         ),
         (
             "loginHSM CU name secret",
-            "loginHSM: \"CU\" is not a flag; write loginHSM -u <user type> -s <username> -p <password>",
+            "loginHSM: \"CU\" is not a flag; usage: loginHSM -u <user type> -s <username> -p <password>",
         ),
     ] {
         assert_eq!(parsed(line).err().unwrap().reasons.join("\n"), reason, "{line}");
