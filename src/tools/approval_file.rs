@@ -1,4 +1,4 @@
-//! The template of approveToken: a text file that names token files and approvals.
+//! Parses the `approveToken` template, a text file that lists token files and approvers.
 
 use std::path::PathBuf;
 

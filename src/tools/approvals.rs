@@ -1,4 +1,4 @@
-//! Loads the tokens and signatures that a template names.
+//! Loads the tokens and signatures that an approval template refers to.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! Base64 with line breaks: `base64 FILE` ends a line after 76 characters.
+//! Base64 decoding that tolerates line breaks, which `base64 FILE` inserts every 76 characters.
 
 use base64ct::{Base64, Encoding};
 

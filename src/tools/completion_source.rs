@@ -1,4 +1,4 @@
-//! The keys and users that completion offers.
+//! The keys and users that tab completion offers.
 
 use crate::shell::completion::Choice;
 use kmu_hsm::key::Class;

@@ -1,5 +1,5 @@
-//! Logins without `loginHSM`: `--login`, and `KMU_USER` with `KMU_PASSWORD` or `KMU_PASSWORD_FILE`.
-//! They keep passwords off command lines, which other users can read.
+//! Logging in without `loginHSM`: `--login`, or `KMU_USER` with `KMU_PASSWORD` or
+//! `KMU_PASSWORD_FILE`. Both keep the password off the command line, where other users could see it.
 
 use std::ffi::OsString;
 use std::io::{self, IsTerminal};

@@ -1,4 +1,4 @@
-//! Explanations of refused requests, for the older tools and `kmu cluster`.
+//! Explains why a request failed, for the SDK 3 tools and `kmu cluster`.
 
 use kmu_hsm::names::KEY_ENCRYPTION_KEY;
 use kmu_hsm::{Reason, Status};

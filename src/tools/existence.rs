@@ -1,5 +1,5 @@
-//! Keys and users that a failed command has named, and that don't exist. The HSM refuses the first one
-//! only; people want to know about all. No fault meets these requests.
+//! Checks whether the keys and users in a failed command exist, so that a hint can list all the
+//! missing ones; the HSM reports only the first. These requests never trigger a fault.
 
 use kmu_hsm::Session;
 use kmu_hsm::names::{Handle, KEY_ENCRYPTION_KEY, UserId};

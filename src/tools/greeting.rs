@@ -1,4 +1,4 @@
-//! The greeting before the first prompt of a terminal, and its advice on logging in.
+//! The banner shown before the first interactive prompt, including how to log in.
 
 use kmu_cluster_setup::Opened;
 use kmu_hsm::StartError;

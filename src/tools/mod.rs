@@ -1,6 +1,5 @@
-//! The client tools, each in a folder of its own. A tool uses the shell's trait, but no other tool.
-//! Code that several of them need has a file here. Each tool has a function `run`, which opens the
-//! cluster and returns when the tool ends.
+//! The three emulated tools, each in its own directory, and the code they share. The tools don't
+//! depend on each other. Each has a `run` function that opens the cluster and returns on exit.
 
 pub mod approval_file;
 pub mod approvals;

@@ -1,4 +1,4 @@
-//! The start of every tool: open the cluster, greet the user at a terminal, record the session.
+//! Startup code for all tools: opens the cluster, prints the banner and starts the recording.
 
 use std::ffi::OsString;
 use std::fmt;

@@ -1,5 +1,5 @@
-//! The usual names of the values that the tools take as numbers. Completion and the "did you mean"
-//! hints both use these tables.
+//! Common names for values that the tools take as numbers, such as curves and mechanisms. Tab
+//! completion and the "did you mean" hints both use these tables.
 
 use crate::shell::completion::Choice;
 use kmu_hsm::attribute::{ALL_ATTRIBUTES, ATTRIBUTES};

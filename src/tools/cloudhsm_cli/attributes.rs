@@ -1,4 +1,4 @@
-//! The attributes of keys, by their names in this tool.
+//! Key attributes as `cloudhsm-cli` names, parses and prints them.
 
 use serde::ser::{Serialize, SerializeMap, Serializer};
 use serde_json::Value;

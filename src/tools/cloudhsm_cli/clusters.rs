@@ -1,4 +1,4 @@
-//! The clusters that a prompt works with, and the two between which a command replicates.
+//! The open cluster connections, including the source and destination of a replication.
 
 use std::io;
 

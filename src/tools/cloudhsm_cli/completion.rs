@@ -1,4 +1,4 @@
-//! Completion of commands, options and their values.
+//! Tab completion of commands, options and values.
 
 use clap::{Arg, Command};
 

@@ -1,4 +1,5 @@
-//! The configuration file that `kmu install` creates and `configure-cli` changes.
+//! Selects a cluster from the configuration file, which `kmu install` creates and `configure-cli`
+//! edits.
 
 use std::path::PathBuf;
 

@@ -1,4 +1,4 @@
-//! The sessions with the cluster.
+//! The connection to a cluster: one session for key requests, and one per node for the rest.
 
 use super::fault_names;
 use super::response::Failure;

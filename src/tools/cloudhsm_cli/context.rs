@@ -1,4 +1,4 @@
-//! The context in which commands run: the sessions and the console.
+//! What a running command has access to: the connection, the console and files.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! The description of a key in answers: its reference, its users and its attributes.
+//! A key as it appears in responses: its reference, users and attributes.
 
 use serde::Serialize;
 

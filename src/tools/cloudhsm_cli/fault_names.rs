@@ -1,4 +1,4 @@
-//! The names of the commands' requests in fault lines.
+//! Maps each command to the name that fault lines use for its requests.
 
 use clap::ArgMatches;
 use kmu_hsm::fault::{Operation, RequestInfo};

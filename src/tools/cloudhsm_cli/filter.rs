@@ -1,5 +1,5 @@
-//! Filters, by which commands select keys: `key-reference=0x80007`, or `attr.label=mine` and other
-//! attributes, all of which the key must have.
+//! Key filters, such as `key-reference=0x80007` or `attr.label=mine`. A key must match every
+//! condition.
 
 use super::attributes::{self, Attributes};
 use super::context::Context;

@@ -1,5 +1,5 @@
-//! Values that clap takes as any text or number, but that are wrong. Each command refuses the first
-//! one. People want to know about all.
+//! Validates the values that clap accepts as plain text or numbers. A command stops at the first
+//! invalid value, so this check runs beforehand to report all of them together.
 
 use clap::ArgMatches;
 

@@ -1,7 +1,7 @@
-//! `cloudhsm-cli`, the tool of AWS's client SDK 5. It manages users and keys, and answers in JSON.
+//! `cloudhsm-cli`, the Client SDK 5 tool, which manages users and keys and responds in JSON.
 //!
-//! `commands` has the commands: clap reads their options from there, and makes the help.
-//! `client` has the sessions with the cluster, `filter` finds keys, and `described_key` shows them.
+//! `commands` declares the commands for clap, `connection` holds the sessions, `filter` selects keys,
+//! and `response` formats results and errors.
 
 pub mod attributes;
 mod clusters;

@@ -1,5 +1,5 @@
-//! Quorum token files. The tool writes a token. The approvers sign it with other programs and add
-//! their signatures. The file then approves an operation.
+//! Quorum token files. The tool writes a token, the approvers add signatures created with other
+//! programs, and the signed file then authorizes an operation.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! The answers of commands: JSON with an error code, and data or the reason of a failure.
+//! Command responses: JSON with an error code, and either the data or an error message.
 
 use serde::Serialize;
 

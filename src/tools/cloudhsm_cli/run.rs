@@ -1,4 +1,4 @@
-//! Runs the tool: one command, or commands at a prompt.
+//! The entry point: runs a single command or the interactive prompt.
 
 use std::ffi::OsString;
 use std::fmt::Display;

@@ -1,5 +1,5 @@
-//! Second factors: the tool writes a token for each HSM, the user signs the tokens with another
-//! program, and the tool reads the signatures.
+//! Multi-factor authentication. The tool writes a token for each HSM, waits while the user signs them
+//! with another program, and reads the signatures back.
 
 use std::path::{Path, PathBuf};
 

@@ -1,4 +1,4 @@
-//! Finds the words of a line that are passwords.
+//! Identifies the arguments that are, or might be, passwords.
 
 use clap::Arg;
 

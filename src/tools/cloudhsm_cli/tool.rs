@@ -1,4 +1,4 @@
-//! `cloudhsm-cli` as a [`Tool`] of the shell.
+//! Implements the shell's [`Tool`] trait for `cloudhsm-cli`.
 
 use std::ffi::OsString;
 use std::io;

@@ -1,4 +1,4 @@
-//! Command lines with mistakes. clap stops at the first one, and people want to know all at once.
+//! Reports all usage errors in a command line at once, where clap would stop at the first.
 
 use std::borrow::Cow;
 use std::ffi::OsString;

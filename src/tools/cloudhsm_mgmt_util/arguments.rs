@@ -1,5 +1,4 @@
-//! The arguments of commands, by their places in the syntax: what fits there, and what to say about
-//! a word that doesn't.
+//! Validates positional arguments against a command's syntax, and explains invalid ones.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! The declaration of a command.
+//! How a command is declared.
 
 use std::ops::RangeInclusive;
 

@@ -1,4 +1,4 @@
-//! Completion at kmu's own prompt.
+//! Tab completion of commands and arguments.
 
 use super::commands::{Lookup, find, names};
 use super::wording::Wording;

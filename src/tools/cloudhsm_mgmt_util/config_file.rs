@@ -1,5 +1,5 @@
-//! The configuration file, which lists the servers. The files of all vendors can be read, even with
-//! trailing commas or comments.
+//! Parses the configuration file that lists the servers. Every vendor's format is accepted, including
+//! comments and trailing commas.
 
 use std::path::Path;
 

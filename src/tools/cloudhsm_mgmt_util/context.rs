@@ -1,4 +1,4 @@
-//! The context in which commands run: the servers and the console.
+//! What a running command has access to: the servers and the console.
 
 use std::path::Path;
 

@@ -1,8 +1,8 @@
-//! `cloudhsm_mgmt_util`: officers manage users, share keys and mark them as trusted. Azure calls it
-//! `azcloudhsm_mgmt_util`, Alibaba `hsm_mgmt_tool`, Oracle `user_mgmt_util`.
+//! `cloudhsm_mgmt_util`, with which crypto officers manage users and keys. Azure ships it as
+//! `azcloudhsm_mgmt_util`, Alibaba as `hsm_mgmt_tool`, and Oracle as `user_mgmt_util`.
 //!
-//! It sends requests to each server separately (`servers`), asks before it changes anything
-//! (`client`), and prints a line for each server. The commands are in `commands`.
+//! The tool connects to each server separately (`servers`). `context` asks for confirmation, sends a
+//! request to each server in turn and prints the results. The commands are in `commands`.
 
 mod arguments;
 mod command;

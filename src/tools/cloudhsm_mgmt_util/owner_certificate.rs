@@ -1,5 +1,5 @@
-//! The certificate of the cluster's owner. Without it, the real tool can't encrypt its connections,
-//! and runs few commands.
+//! Checks for the cluster owner's certificate. Without it, the real tool can't encrypt its
+//! connections, and most commands are unavailable.
 
 use std::path::{Path, PathBuf};
 

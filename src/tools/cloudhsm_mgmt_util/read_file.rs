@@ -1,4 +1,4 @@
-//! Reading the files that commands name.
+//! Reads the files passed to commands.
 
 use std::path::Path;
 

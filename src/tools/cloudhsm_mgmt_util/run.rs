@@ -1,4 +1,4 @@
-//! Runs the tool.
+//! The entry point: connects to the servers and starts the prompt.
 
 use std::io;
 use std::path::Path;

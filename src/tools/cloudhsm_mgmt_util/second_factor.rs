@@ -1,5 +1,4 @@
-//! Second factors: the tool writes a file with digests, the user signs them and puts the signatures
-//! into the file.
+//! Two-factor authentication. The tool writes digests to a file, and the user adds signatures.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! Finds the words of a line that are passwords, or may be.
+//! Identifies the arguments that are, or might be, passwords.
 
 use super::command::Command;
 use super::commands::{Lookup, find, login_type};

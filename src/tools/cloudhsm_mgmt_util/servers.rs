@@ -1,4 +1,4 @@
-//! The servers to which the tool is connected. Each is a node of the cluster with its own login.
+//! The servers that the tool connects to. Each is a cluster node with a separate login.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! `cloudhsm_mgmt_util` as a [`Tool`] of the shell.
+//! Implements the shell's [`Tool`] trait for `cloudhsm_mgmt_util`.
 
 use std::io;
 

@@ -1,4 +1,4 @@
-//! Texts that differ between the vendors, and those around commands.
+//! Prompts, warnings and connection messages, in each vendor's wording.
 
 use std::path::Path;
 

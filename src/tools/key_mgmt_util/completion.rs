@@ -1,4 +1,4 @@
-//! Completion of commands, missing flags and values.
+//! Tab completion of commands, flags and values.
 
 use super::commands::{self, COMMANDS, OTHER_NAMES};
 use super::language::{Declaration, ValueHint};

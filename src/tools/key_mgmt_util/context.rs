@@ -1,4 +1,4 @@
-//! The context in which commands run: the session, the console, and the presenter of their replies.
+//! What a running command has access to: the session, the console and the reply presenter.
 
 use std::fmt::Display;
 

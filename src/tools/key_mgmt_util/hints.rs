@@ -1,4 +1,4 @@
-//! Hints for standard error, none of which the real tool prints.
+//! Hints on standard error that the real tool doesn't print.
 
 use super::commands;
 use crate::shell::words::Word;

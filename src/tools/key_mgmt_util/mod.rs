@@ -1,8 +1,5 @@
-//! `key_mgmt_util`: the declaration of commands (`language`), the commands themselves (`commands`),
-//! and the texts of their replies (`output`).
-//!
-//! Commands show replies, and a reply can be the help of a command. Therefore `language`, `console`
-//! and `reply` refer to each other.
+//! `key_mgmt_util`, the Client SDK 3 key management shell. `language` parses a line, `commands` runs
+//! it and produces a typed `reply`, and `output` renders the reply.
 
 pub mod commands;
 mod completion;

@@ -1,4 +1,4 @@
-//! Prints the replies of one command as text, or collects them for its JSON object.
+//! Prints a command's replies as text, or collects them into its JSON object.
 
 use super::context::Presenter;
 use super::output::varying::without_key_material;

@@ -1,4 +1,4 @@
-//! The replies of commands. `output` turns them into text.
+//! The typed replies that commands produce and `output` renders.
 
 use std::path::PathBuf;
 

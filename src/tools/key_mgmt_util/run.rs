@@ -1,4 +1,4 @@
-//! Runs the tool: at a prompt, for one command, or for a file of commands.
+//! The entry point: runs the prompt, a single command or a script file.
 
 use std::fmt::Display;
 use std::io;

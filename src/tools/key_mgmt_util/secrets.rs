@@ -1,4 +1,4 @@
-//! Finds the passwords in a line, also those in the wrong place.
+//! Identifies the arguments that are, or might be, passwords, including misplaced ones.
 
 use super::commands::{self, COMMANDS};
 use super::language::{Declaration, ValueHint};

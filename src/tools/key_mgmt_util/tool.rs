@@ -1,4 +1,4 @@
-//! `key_mgmt_util` as a [`Tool`] of the shell: words become a command, and replies become text.
+//! Implements the shell's [`Tool`] trait for `key_mgmt_util`.
 
 use std::io;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! `user change-mfa`: gives users a second factor, a key with which they sign each login.
+//! `user change-mfa` registers or removes the key with which a user signs each login.
 
 use super::prelude::*;
 use super::{NamedUser, Role};

@@ -1,4 +1,4 @@
-//! `cluster activate` and `cluster hsm-info`.
+//! The `cluster activate` and `cluster hsm-info` commands.
 
 use super::mtls::Mtls;
 use super::prelude::*;

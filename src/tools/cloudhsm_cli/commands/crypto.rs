@@ -1,4 +1,4 @@
-//! `crypto sign` and `crypto verify`.
+//! The `crypto sign` and `crypto verify` commands.
 
 use super::hash_function::{HashFunction, Mgf};
 use super::prelude::*;

@@ -1,4 +1,4 @@
-//! The hash functions of signatures and wrapped keys.
+//! The hash and mask generation functions for signing and key wrapping.
 
 use clap::ValueEnum;
 

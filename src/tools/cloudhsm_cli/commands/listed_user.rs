@@ -1,4 +1,4 @@
-//! A user as answers show them.
+//! A user as listed in responses.
 
 use kmu_hsm::user::{MAX_LOGIN_FAILURES, User, UserType};
 use serde::Serialize;

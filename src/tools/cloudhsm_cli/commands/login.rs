@@ -1,4 +1,4 @@
-//! `login` and `logout`, and the login of a single command.
+//! `login` and `logout`, and logging in from environment variables for a single command.
 
 use std::env;
 

@@ -1,4 +1,4 @@
-//! The commands. clap reads the options from the structures, and the help from their comments.
+//! The commands. clap derives the options from the structs, and the help from their doc comments.
 
 mod change_mfa;
 mod cluster;

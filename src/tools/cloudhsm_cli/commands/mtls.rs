@@ -1,4 +1,4 @@
-//! `cluster mtls`: manages the trust anchors of mutual TLS, and its enforcement.
+//! `cluster mtls` manages the trust anchors for mutual TLS, and whether it is enforced.
 
 use super::prelude::*;
 use crate::shell::warn;

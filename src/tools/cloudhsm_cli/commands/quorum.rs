@@ -1,4 +1,4 @@
-//! `quorum token-sign`.
+//! The `quorum token-sign` command.
 
 use super::prelude::*;
 use crate::tools::cloudhsm_cli::quorum_file::{QuorumFile, RegistrationFile};

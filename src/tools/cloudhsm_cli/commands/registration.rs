@@ -1,4 +1,4 @@
-//! `user change-quorum`: users register the public keys with which they approve operations.
+//! `user change-quorum` registers the public key with which a user approves operations.
 
 use super::prelude::*;
 use super::{NamedUser, Role};

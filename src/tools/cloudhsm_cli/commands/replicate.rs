@@ -1,4 +1,4 @@
-//! `key replicate` and `user replicate`: copy to a cluster that was made from a copy of this one.
+//! `key replicate` and `user replicate` copy a key or user to a clone of the cluster.
 
 use super::Role;
 use super::listed_user::ListedUser;

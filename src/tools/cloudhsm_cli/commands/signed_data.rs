@@ -1,5 +1,4 @@
-//! Signatures in all schemes: the options for data and signatures, the check of the key, and the
-//! requests.
+//! Code shared by all signature schemes: the input options, the key check and the request.
 
 use base64ct::{Base64, Encoding};
 

@@ -1,4 +1,4 @@
-//! `user list`, `create`, `delete`, `change-password` and `change-quorum`.
+//! The `user` subcommands, with `list`, `create`, `delete` and `change-password` implemented here.
 
 use clap::ArgAction;
 

@@ -1,4 +1,4 @@
-//! Signatures of whole messages: Ed25519 and ML-DSA.
+//! Options for Ed25519 and ML-DSA, which sign the whole message instead of a digest.
 
 use super::prelude::*;
 use super::signed_data::{InputData, SignatureRequest};

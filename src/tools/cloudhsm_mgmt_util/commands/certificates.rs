@@ -1,4 +1,4 @@
-//! `getCert`, `getCertReq` and `storeCert`.
+//! The `getCert`, `getCertReq` and `storeCert` commands.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! `findAllKeys`.
+//! The `findAllKeys` command.
 
 use super::prelude::*;
 use crate::tools::hexadecimal;

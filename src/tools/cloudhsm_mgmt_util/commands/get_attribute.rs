@@ -1,4 +1,4 @@
-//! `getAttribute` and `listAttributes`.
+//! The `getAttribute` and `listAttributes` commands.
 
 use super::prelude::*;
 use crate::shell::escape::escape_controls;

@@ -1,4 +1,4 @@
-//! `getHSMInfo`.
+//! The `getHSMInfo` command.
 
 use crate::tools::cloudhsm_mgmt_util::command::Command;
 use kmu_hsm::HsmInformation;

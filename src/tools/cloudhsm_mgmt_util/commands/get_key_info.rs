@@ -1,4 +1,4 @@
-//! `getKeyInfo`.
+//! The `getKeyInfo` command.
 
 use crate::tools::cloudhsm_mgmt_util::command::Command;
 use kmu_hsm::KeyInfo;

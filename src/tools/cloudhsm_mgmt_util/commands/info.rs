@@ -1,4 +1,4 @@
-//! `info` and `getClusterInfo`.
+//! The `info` and `getClusterInfo` commands.
 
 use super::prelude::*;
 use crate::tools::cloudhsm_mgmt_util::wording::Wording;

@@ -1,4 +1,4 @@
-//! `listUsers`.
+//! The `listUsers` command.
 
 use crate::tools::cloudhsm_mgmt_util::command::Command;
 use kmu_hsm::user::User;

@@ -1,4 +1,4 @@
-//! `loginHSM`, `logoutHSM` and `enable_e2e`.
+//! The `loginHSM`, `logoutHSM` and `enable_e2e` commands.
 
 use super::prelude::*;
 use crate::tools::cloudhsm_mgmt_util::second_factor;

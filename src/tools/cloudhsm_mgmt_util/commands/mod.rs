@@ -1,4 +1,4 @@
-//! The commands, grouped by topic.
+//! The command table, and lookup by name or unique prefix.
 
 mod certificates;
 mod find_all_keys;

@@ -1,4 +1,4 @@
-//! The names that most commands need.
+//! Imports that most commands need.
 
 pub use crate::shell::tool::Outcome;
 pub use crate::shell::words::Word;

@@ -1,4 +1,4 @@
-//! `registerQuorumPubKey`, `setMValue` and `getMValue`.
+//! The `registerQuorumPubKey`, `setMValue` and `getMValue` commands.
 
 use std::path::Path;
 

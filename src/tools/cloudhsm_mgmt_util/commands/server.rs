@@ -1,4 +1,4 @@
-//! `server`, `exit` and `quit`.
+//! The `server`, `exit` and `quit` commands.
 
 use super::prelude::*;
 use crate::tools::cloudhsm_mgmt_util::servers::is_unencrypted;

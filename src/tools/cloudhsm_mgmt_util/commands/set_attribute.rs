@@ -1,4 +1,4 @@
-//! `setAttribute`.
+//! The `setAttribute` command.
 
 use super::prelude::*;
 

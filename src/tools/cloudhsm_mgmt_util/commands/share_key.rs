@@ -1,4 +1,4 @@
-//! `shareKey`.
+//! The `shareKey` command.
 
 use super::prelude::*;
 

@@ -1,4 +1,4 @@
-//! `syncKey` and `syncUser`: copy a key or a user to another server.
+//! `syncKey` and `syncUser` copy a key or user to another server.
 
 use super::prelude::*;
 use kmu_hsm::names::{NodeId, UserId};

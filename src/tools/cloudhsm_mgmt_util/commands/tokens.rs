@@ -1,4 +1,4 @@
-//! `getToken`, `approveToken` and `listTokens`: the quorum approvals of officers.
+//! `getToken`, `approveToken` and `listTokens`: quorum approval for crypto officers.
 
 use std::io;
 use std::path::Path;

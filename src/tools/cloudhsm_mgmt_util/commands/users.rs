@@ -1,4 +1,4 @@
-//! `createUser`, `changePswd`, `deleteUser`, `unlockUser` and `getUserInfo`.
+//! The `createUser`, `changePswd`, `deleteUser`, `unlockUser` and `getUserInfo` commands.
 
 use super::prelude::*;
 use crate::tools::cloudhsm_mgmt_util::commands::login::login_type;

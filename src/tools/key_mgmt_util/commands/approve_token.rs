@@ -1,4 +1,4 @@
-//! `approveToken`: sends the signed tokens that a template names to the HSM.
+//! `approveToken` submits the tokens and signatures listed in a template.
 
 use super::prelude::*;
 use crate::tools::approval_file::ApprovalTemplate;

@@ -1,4 +1,4 @@
-//! `createPublicKey`.
+//! The `createPublicKey` command.
 
 use super::finish;
 use super::new_key_flags::{self, LABEL, MINIMUM_SERVERS, SESSION, TIMEOUT};

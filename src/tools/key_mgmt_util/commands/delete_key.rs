@@ -1,4 +1,4 @@
-//! `deleteKey`.
+//! The `deleteKey` command.
 
 use super::key_flags;
 use super::prelude::*;

@@ -1,4 +1,4 @@
-//! `Error2String`.
+//! The `Error2String` command.
 
 use super::prelude::*;
 

@@ -1,4 +1,4 @@
-//! `exportPrivateKey`.
+//! The `exportPrivateKey` command.
 
 use zeroize::Zeroizing;
 

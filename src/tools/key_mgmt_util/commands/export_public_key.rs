@@ -1,4 +1,4 @@
-//! `exportPubKey`.
+//! The `exportPubKey` command.
 
 use std::path::Path;
 

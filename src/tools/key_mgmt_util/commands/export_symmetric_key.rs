@@ -1,4 +1,4 @@
-//! `exSymKey`.
+//! The `exSymKey` command.
 
 use super::import_export::{HOST_UNWRAPPING_KEY, KEY_FILE, MECHANISM, export};
 use super::key_flags;

@@ -1,4 +1,4 @@
-//! `getCaviumPrivKey` and `IsValidKeyHandlefile`.
+//! The `getCaviumPrivKey` and `IsValidKeyHandlefile` commands.
 
 use std::path::Path;
 

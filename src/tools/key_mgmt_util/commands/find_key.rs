@@ -1,4 +1,4 @@
-//! `findKey`.
+//! The `findKey` command.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! `findSingleKey`.
+//! The `findSingleKey` command.
 
 use super::prelude::*;
 

@@ -1,5 +1,5 @@
-//! The last steps of a command that has made a key or a pair: it shows the reply, waits until
-//! enough nodes have the keys, and deletes them if they don't.
+//! The final steps of every command that creates a key or key pair: print the reply, wait until
+//! enough nodes have the keys, and roll back if they don't.
 
 use super::new_key_flags::{ATTEST, MINIMUM_SERVERS, TIMEOUT};
 use super::prelude::*;

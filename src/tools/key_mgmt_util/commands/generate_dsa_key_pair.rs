@@ -1,4 +1,4 @@
-//! `genDSAKeyPair`.
+//! The `genDSAKeyPair` command.
 
 use super::finish;
 use super::new_key_flags::{

@@ -1,4 +1,4 @@
-//! `genECCKeyPair`.
+//! The `genECCKeyPair` command.
 
 use super::finish;
 use super::new_key_flags::{self, ATTEST, ID, LABEL, M_VALUE, MINIMUM_SERVERS, NON_EXTRACTABLE};

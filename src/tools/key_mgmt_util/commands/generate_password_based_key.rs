@@ -1,4 +1,4 @@
-//! `genPBEKey`.
+//! The `genPBEKey` command.
 
 use super::finish;
 use super::new_key_flags::{self, ATTEST, ID, LABEL_WITH_SPACE, MINIMUM_SERVERS, NON_EXTRACTABLE};

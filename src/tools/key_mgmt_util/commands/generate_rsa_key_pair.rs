@@ -1,4 +1,4 @@
-//! `genRSAKeyPair`.
+//! The `genRSAKeyPair` command.
 
 use super::finish;
 use super::new_key_flags::{self, ATTEST, ID, LABEL, MINIMUM_SERVERS, NON_EXTRACTABLE};

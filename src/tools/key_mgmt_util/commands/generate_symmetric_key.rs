@@ -1,4 +1,4 @@
-//! `genSymKey`.
+//! The `genSymKey` command.
 
 use super::finish;
 use super::new_key_flags::{

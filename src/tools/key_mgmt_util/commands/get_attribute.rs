@@ -1,4 +1,4 @@
-//! `getAttribute`.
+//! The `getAttribute` command.
 
 use super::key_flags;
 use super::new_key_flags::ATTEST_ONCE;

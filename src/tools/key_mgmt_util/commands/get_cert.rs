@@ -1,4 +1,4 @@
-//! `getCert`.
+//! The `getCert` command.
 
 use super::output_file;
 use super::prelude::*;

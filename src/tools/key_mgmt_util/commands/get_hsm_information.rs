@@ -1,4 +1,4 @@
-//! `getHSMInfo` and `getPartitionInfo`.
+//! The `getHSMInfo` and `getPartitionInfo` commands.
 
 use super::prelude::*;
 

@@ -1,4 +1,4 @@
-//! `getKeyInfo`.
+//! The `getKeyInfo` command.
 
 use super::key_flags::KEY;
 use super::prelude::*;

@@ -1,4 +1,4 @@
-//! `aesWrapUnwrap` and `aesUnwrapPkcs8Buffer`.
+//! The `aesWrapUnwrap` and `aesUnwrapPkcs8Buffer` commands.
 
 use super::import_export::AES_KEY_ADVICE;
 use super::output_file;

@@ -1,4 +1,4 @@
-//! The flags and steps that the imports and exports of secret material share.
+//! Flags and steps shared by the commands that import and export secret key material.
 
 use zeroize::Zeroizing;
 

@@ -1,4 +1,4 @@
-//! `importPrivateKey`.
+//! The `importPrivateKey` command.
 
 use super::import_export::{HOST_KEY, host_key, import};
 use super::key_flags;

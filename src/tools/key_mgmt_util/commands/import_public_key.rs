@@ -1,4 +1,4 @@
-//! `importPubKey`.
+//! The `importPubKey` command.
 
 use super::finish;
 use super::new_key_flags::{self, ID, LABEL, MINIMUM_SERVERS, SESSION, TIMEOUT};

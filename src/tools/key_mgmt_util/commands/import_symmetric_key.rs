@@ -1,4 +1,4 @@
-//! `imSymKey`.
+//! The `imSymKey` command.
 
 use zeroize::Zeroizing;
 

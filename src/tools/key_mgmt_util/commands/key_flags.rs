@@ -1,4 +1,4 @@
-//! The flags that name a key. Commands change their words where the client has others.
+//! Flags that take a key handle. Commands override the wording where the real tool's differs.
 
 use super::prelude::*;
 

@@ -1,4 +1,4 @@
-//! `listAttributes`. It ignores all words, `-h` included.
+//! The `listAttributes` command, which ignores all arguments, even `-h`.
 
 use super::prelude::*;
 

@@ -1,4 +1,4 @@
-//! `listECCCurveIds`. It ignores all words, `-h` included.
+//! The `listECCCurveIds` command, which ignores all arguments, even `-h`.
 
 use super::prelude::*;
 

@@ -1,4 +1,4 @@
-//! `listUsers`.
+//! The `listUsers` command.
 
 use super::prelude::*;
 

@@ -1,4 +1,4 @@
-//! `loginHSM`.
+//! The `loginHSM` command.
 
 use super::prelude::*;
 use crate::shell::tool::NoAnswer;

@@ -1,4 +1,4 @@
-//! `loginStatus`.
+//! The `loginStatus` command.
 
 use super::prelude::*;
 

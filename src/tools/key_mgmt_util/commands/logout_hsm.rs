@@ -1,4 +1,4 @@
-//! `logoutHSM`.
+//! The `logoutHSM` command.
 
 use super::prelude::*;
 

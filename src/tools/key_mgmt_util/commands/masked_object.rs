@@ -1,4 +1,4 @@
-//! `extractMaskedObject` and `insertMaskedObject`.
+//! The `extractMaskedObject` and `insertMaskedObject` commands.
 
 use super::key_flags::OBJECT;
 use super::new_key_flags::{MINIMUM_SERVERS, TIMEOUT};

@@ -1,5 +1,5 @@
-//! The commands, one file each: its flags, its help and its requests to the cluster. The texts of
-//! the replies are in `output`.
+//! The command table and dispatch. Each command's file declares its flags and help, and sends its
+//! requests. `output` renders the replies.
 
 mod approve_token;
 mod create_public_key;

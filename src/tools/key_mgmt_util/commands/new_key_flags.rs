@@ -1,4 +1,4 @@
-//! The flags that the commands for new keys share.
+//! Flags shared by the commands that create keys.
 
 use super::prelude::*;
 use crate::tools::key_mgmt_util::language::{Check, Message, ValueHint};

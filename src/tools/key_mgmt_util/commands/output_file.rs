@@ -1,4 +1,4 @@
-//! The file to which a command writes its result.
+//! Writes a command's result to its output file.
 
 use std::io;
 use std::path::Path;

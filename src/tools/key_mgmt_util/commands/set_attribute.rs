@@ -1,4 +1,4 @@
-//! `setAttribute`. It asks for the value, which has no flag.
+//! The `setAttribute` command, which prompts for the value instead of taking a flag.
 
 use super::key_flags::OBJECT;
 use super::prelude::*;

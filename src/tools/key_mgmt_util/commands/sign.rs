@@ -1,4 +1,4 @@
-//! `sign` and `verify`, which share their mechanisms.
+//! The `sign` and `verify` commands.
 
 use super::prelude::*;
 use super::{key_flags, output_file};

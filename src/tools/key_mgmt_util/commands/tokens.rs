@@ -1,4 +1,4 @@
-//! `getToken`, `delToken`, `listTokens`.
+//! The `getToken`, `delToken` and `listTokens` commands.
 
 use std::io;
 

@@ -1,4 +1,4 @@
-//! The commands that only the help table of Azure's client lists. Only their names are public.
+//! Commands that appear only in Azure's help table. Nothing but their names is published.
 
 use crate::tools::key_mgmt_util::language::Group;
 use kmu_hsm::settings::Vendor;

@@ -1,4 +1,4 @@
-//! `unWrapKey`.
+//! The `unWrapKey` command.
 
 use super::new_key_flags::{
     self, ATTEST_ONCE, ID, M_VALUE, MINIMUM_SERVERS, NON_EXTRACTABLE, SESSION,

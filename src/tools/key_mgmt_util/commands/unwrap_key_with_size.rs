@@ -1,4 +1,4 @@
-//! `unWrapKeyWithSize`: unwraps keys that other tools wrapped. The flags describe the keys.
+//! `unWrapKeyWithSize` imports a key wrapped by another tool, using flags to describe the key.
 
 use super::key_flags;
 use super::new_key_flags::{self, KEY_TYPES, LABEL, SESSION, listed};

@@ -1,4 +1,4 @@
-//! The result of reading a command's words: its arguments, or the reason why it doesn't run.
+//! The result of parsing a command line: typed arguments, or a usage error.
 
 use std::any::Any;
 

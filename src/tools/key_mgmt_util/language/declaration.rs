@@ -1,4 +1,4 @@
-//! The declaration of a command: its flags, its help and its function.
+//! How a command is declared: its flags, help and handler.
 
 use super::arguments::{Arguments, Usage};
 use super::example::Example;

@@ -1,4 +1,4 @@
-//! Examples of commands, line by line as they can be typed.
+//! The examples shown by `help COMMAND` and in the command reference.
 
 /// An example and its conditions. By default, it runs on a new cluster without a cluster file.
 #[derive(Debug)]

@@ -1,5 +1,4 @@
-//! A flag, declared once: its name, its value, its explanation, and the client's message if it is
-//! missing.
+//! How a flag is declared: its name, value, help text and error messages.
 
 use std::any::Any;
 use std::ops::RangeInclusive;

@@ -1,4 +1,4 @@
-//! The declaration of commands, and the reading of their words. No specific command is known here.
+//! Types for declaring commands, and the argument parser. Independent of any specific command.
 
 pub mod arguments;
 mod declaration;

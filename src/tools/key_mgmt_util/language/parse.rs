@@ -1,6 +1,6 @@
-//! Parses the words after a command, by the client's rules: a flag must match a whole word, `-h`
-//! swallows the next word, an unknown word shows the help, and only the first missing flag is
-//! reported. The reasons on standard error are kmu's own, and name every mistake.
+//! Parses arguments by the real tool's rules: a flag must match exactly, `-h` consumes the next
+//! argument, an unknown argument prints the help, and only the first missing flag is reported. kmu
+//! also lists every error on standard error.
 
 use super::arguments::{Arguments, Usage};
 use super::declaration::{Command, Words};

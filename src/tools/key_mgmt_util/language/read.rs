@@ -1,4 +1,4 @@
-//! The readers of values. Each converts a word, or says what is wrong with it.
+//! Parsers for flag values. Each returns a typed value or the reason it was rejected.
 
 use std::collections::BTreeSet;
 use std::io::{self, Read};

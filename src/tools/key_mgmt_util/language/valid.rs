@@ -1,4 +1,4 @@
-//! The valid values of a flag. Both the check and the description in the help come from them.
+//! A flag's valid values, from which both the validation and the help text are derived.
 
 use std::ops::RangeInclusive;
 

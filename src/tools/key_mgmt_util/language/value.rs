@@ -1,4 +1,4 @@
-//! The properties that a flag gets from the type of its value.
+//! The defaults that a flag inherits from the type of its value.
 
 use std::path::PathBuf;
 

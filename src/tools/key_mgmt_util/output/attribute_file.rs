@@ -1,5 +1,4 @@
-//! Attribute files, as `getAttribute -out` writes them: a line with the name,
-//! a line with the value.
+//! The file format of `getAttribute -out`: one line for each name, followed by one for its value.
 
 use crate::tools::hexadecimal;
 use kmu_hsm::AttributeDump;

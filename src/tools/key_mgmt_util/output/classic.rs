@@ -1,5 +1,4 @@
-//! The classic dialect, which the specification shows: failures on one line,
-//! cluster blocks with the highest node first.
+//! The classic dialect: one-line errors, and cluster status with the highest node first.
 
 use std::path::Path;
 

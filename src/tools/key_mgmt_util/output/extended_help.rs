@@ -1,5 +1,4 @@
-//! The text of `help COMMAND`: the help as the client prints it, and additions for which that form
-//! has no room.
+//! `help COMMAND`: the regular help, followed by aliases, valid values, defaults and an example.
 
 use super::help;
 use super::templates::Style;

@@ -1,4 +1,4 @@
-//! The messages about files that commands read and write.
+//! Messages about the files that commands read and write.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! The help of a command, from its declaration.
+//! Renders a command's `-h` help from its declaration.
 
 use super::lists;
 use super::templates::Style;

@@ -1,4 +1,4 @@
-//! The listings of getHSMInfo and getPartitionInfo, the same in every dialect.
+//! The output of `getHSMInfo` and `getPartitionInfo`, which is the same in every dialect.
 
 use kmu_hsm::information::{FipsState, HsmInformation, OFFICER_SERVICES, PartitionInformation};
 use kmu_hsm::names::{MAX_PASSWORD_LENGTH, MIN_PASSWORD_LENGTH};

@@ -1,4 +1,4 @@
-//! The text of findKey's result, in parts, as there may be millions of keys.
+//! Renders the result of `findKey` in chunks, because it can list millions of keys.
 
 use std::fmt::Write;
 

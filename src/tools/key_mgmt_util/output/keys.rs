@@ -1,4 +1,4 @@
-//! The texts about keys that commands make, import and export.
+//! The output of commands that generate, import and export keys.
 
 use std::path::Path;
 

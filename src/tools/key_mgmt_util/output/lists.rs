@@ -1,4 +1,4 @@
-//! The lists that commands print: the help table, the curves, the attributes.
+//! The help table, and the lists of curves and attributes.
 
 use super::templates::Style;
 use crate::tools::key_mgmt_util::commands::{COMMANDS, unsupported};

@@ -1,8 +1,7 @@
-//! Renders replies as text, or as a JSON object (`json`). All texts are in this folder, which runs
-//! nothing.
+//! Renders replies as text or as JSON (`json`). Nothing here sends a request.
 //!
-//! A dialect is a table of templates (`classic`, `v3`), and belongs to a generation of the
-//! firmware. The other files have the texts that the dialects share.
+//! Each firmware generation has a dialect, which is a table of templates (`classic` or `v3`). The
+//! other files hold the text that both dialects share.
 
 mod attribute_file;
 mod classic;

@@ -1,4 +1,4 @@
-//! The text of every reply. Texts that differ between the dialects are in their templates.
+//! Maps each reply to its text, using the dialect's templates where the dialects differ.
 
 use std::fmt::Display;
 

@@ -1,4 +1,4 @@
-//! The texts in which the dialects differ. All others are the same in both.
+//! The templates that each dialect provides, and the functions that fill them in.
 
 use std::fmt::Display;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! Texts about quorum tokens.
+//! The output for quorum tokens.
 
 use crate::tools::hexadecimal;
 use kmu_hsm::TokenInfo;

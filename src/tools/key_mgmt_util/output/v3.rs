@@ -1,5 +1,5 @@
-//! The v3 dialect, which later clients print: failures on two lines, cluster
-//! blocks with the lowest node first, TAB bytes.
+//! The dialect of version 3 clients: two-line errors, cluster status with the lowest node first, and
+//! tabs for indentation.
 
 use std::path::Path;
 

@@ -1,5 +1,5 @@
-//! The places of values in the printed text that differ from run to run. A replay compares them by
-//! other means than their bytes.
+//! Locates the values in the output that change between runs, such as handles, so that a replay
+//! doesn't have to compare them byte for byte.
 
 /// A kind of value that differs from run to run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

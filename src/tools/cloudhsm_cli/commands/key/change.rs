@@ -1,4 +1,4 @@
-//! `key set-attribute`.
+//! The `key set-attribute` command.
 
 use super::Selection;
 use crate::tools::cloudhsm_cli::attributes::{self, boolean};

@@ -1,4 +1,4 @@
-//! `key delete`.
+//! The `key delete` command.
 
 use crate::tools::cloudhsm_cli::commands::prelude::*;
 

@@ -1,4 +1,4 @@
-//! `key generate-file`.
+//! The `key generate-file` command.
 
 use crate::tools::cloudhsm_cli::commands::prelude::*;
 use kmu_hsm::Status;

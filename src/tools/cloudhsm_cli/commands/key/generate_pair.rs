@@ -1,4 +1,4 @@
-//! `key generate-asymmetric-pair`.
+//! The `key generate-asymmetric-pair` command.
 
 use super::require_approvals;
 use crate::tools::cloudhsm_cli::commands::prelude::*;

@@ -1,4 +1,4 @@
-//! `key generate-symmetric`.
+//! The `key generate-symmetric` command.
 
 use super::NewSecretKey;
 use crate::tools::cloudhsm_cli::commands::prelude::*;

@@ -1,4 +1,4 @@
-//! `key import pem`.
+//! The `key import pem` command.
 
 use crate::tools::cloudhsm_cli::commands::prelude::*;
 use crate::tools::cloudhsm_cli::described_key::OneKey;

@@ -1,4 +1,4 @@
-//! `key list`.
+//! The `key list` command.
 
 use std::num::NonZeroUsize;
 

@@ -1,4 +1,4 @@
-//! The mechanisms of `key wrap` and `key unwrap`, and their options.
+//! The mechanism options shared by `key wrap` and `key unwrap`.
 
 use clap::Args;
 

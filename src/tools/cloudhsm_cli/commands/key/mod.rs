@@ -1,4 +1,4 @@
-//! `key …`: the commands for keys.
+//! The `key` subcommands.
 
 mod change;
 mod delete;

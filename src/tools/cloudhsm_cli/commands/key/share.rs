@@ -1,4 +1,4 @@
-//! `key share` and `key unshare`.
+//! The `key share` and `key unshare` commands.
 
 use super::Selection;
 use crate::tools::cloudhsm_cli::commands::Role;

@@ -1,4 +1,4 @@
-//! `key unwrap`.
+//! The `key unwrap` command.
 
 use super::mechanism::{GcmArgs, OaepArgs, hexadecimal, plain};
 use super::{NewSecretKey, Selection};

@@ -1,4 +1,4 @@
-//! `key wrap`.
+//! The `key wrap` command.
 
 use base64ct::{Base64, Encoding};
 

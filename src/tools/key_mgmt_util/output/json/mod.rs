@@ -1,4 +1,4 @@
-//! Replies as JSON: one object for a command, on one line. docs/reference/json.md describes it.
+//! JSON output: one object per command, on a single line. See docs/reference/json.md.
 
 mod result;
 mod values;

@@ -1,4 +1,4 @@
-//! The data that each reply adds to the object of its command.
+//! What each reply adds to its command's JSON object.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! Values of the domain as JSON: numbers as numbers, bytes in hexadecimal, no secrets.
+//! Converts domain values to JSON. Bytes become hexadecimal strings, and secrets are omitted.
 
 use std::path::Path;
 
