@@ -31,7 +31,7 @@ impl Flags {
         for flag in command.required {
             let name = flag.declaration().name;
             if !flags.iter().any(|(given, _)| *given == name)
-                && flag.declaration().unless.is_empty()
+                && flag.declaration().requirement.is_none()
             {
                 return Err(format!("{name} is missing."));
             }

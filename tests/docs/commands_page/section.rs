@@ -1,132 +1,90 @@
-//! The section of a command.
+//! Renders one command's section: its purpose, synopsis, flags and example.
 
-use kmu::tools::key_mgmt_util::language::{AnyFlag, Command, Usage};
-use kmu::tools::key_mgmt_util::output::OutputFormat;
-use kmu::tools::key_mgmt_util::reply::Reply;
-
-use crate::support::{LOGIN, Scratch};
+use kmu::tools::key_mgmt_util::language::{Command, Declaration, Valid};
 use kmu_hsm::settings::Vendor;
 
-pub fn render(command: &'static Command) -> String {
-    [heading(command), syntax(command), flags(command), example(command)].concat()
-}
+use super::wording::Rewording;
+use crate::support::{LOGIN, Scratch};
 
-fn heading(command: &Command) -> String {
-    let others = match &command.names[1..] {
-        [] => String::new(),
-        others => format!(" It can also be typed as {}.", others.join(", ")),
-    };
-    let purpose = command.purpose.join(" ").replace("  ", " ");
-    format!("\n## {}\n\n{purpose}{others}\n", command.name())
-}
+/// The width at which a synopsis wraps.
+const WIDTH: usize = 100;
 
-/// The syntax as the help shows it.
-fn syntax(command: &'static Command) -> String {
-    let help = help(command);
-    let Some((_, rest)) = help.split_once("Syntax:") else { return String::new() };
-    let shown = rest.split("Where:").next().unwrap();
-    let lines: String = shown.trim().lines().map(|line| format!("{}\n", line.trim_end())).collect();
-    format!("\n```text\n{lines}```\n")
-}
-
-fn flags(command: &'static Command) -> String {
-    if command.flags.is_empty() {
-        return String::new();
+pub fn render(command: &Command, wording: &mut Rewording) -> String {
+    let mut text = format!("\n## {}\n\n{}", command.name(), wording.of(command.purpose));
+    text.extend(command.names[1..].iter().map(|alias| format!(" Alias: `{alias}`.")));
+    text += "\n";
+    if !command.flags.is_empty() {
+        text += &format!("\n```text\n{}\n```\n\n", synopsis(command));
+        text += "| Flag | Description | Values | Default |\n|---|---|---|---|\n";
+        text.extend(command.flags.iter().map(|flag| row(flag.declaration(), wording)));
     }
-    let mut text =
-        String::from("\n| flag | | meaning | takes | default |\n|---|---|---|---|---|\n");
-    for flag in command.flags {
-        text += &row(*flag);
-    }
-    text + &after_flags(command)
-}
-
-/// The text of the help after its last flag, such as the list of curves.
-fn after_flags(command: &'static Command) -> String {
-    let help = help(command);
-    let last_line = |flag: &dyn AnyFlag| {
-        flag.declaration().explanation().into_iter().rfind(|line| !line.is_empty())
-    };
-    let explained = command.flags_of(Vendor::Aws).filter_map(last_line).last();
-    let (_, rest) = help.rsplit_once(explained.unwrap().trim()).unwrap();
-    match rest.trim_end().trim_start_matches('\n') {
-        "" => String::new(),
-        rest => format!("\n```text\n{rest}\n```\n"),
+    match command.example.needs {
+        "" => text + &example(command),
+        // The example can't run without files from other programs.
+        needs => format!("{text}\n{}\n", wording.of(&[needs])),
     }
 }
 
-fn help(command: &'static Command) -> String {
-    let asked = Usage { help_requested: true, ..Usage::default() };
-    OutputFormat::default().render(&Reply::Usage(command.name(), asked))
-}
-
-fn row(flag: &dyn AnyFlag) -> String {
-    let declaration = flag.declaration();
-    let mut meaning: Vec<_> =
-        declaration.explanation().iter().map(|line| line.trim().to_owned()).collect();
-    meaning.retain(|line| !line.is_empty());
-    // Such a line is the heading of a list.
-    let heading = meaning.iter().position(|line| line.ends_with(':') || line.ends_with("default"));
-    let meaning = match heading {
-        // The client accepts the flag, and doesn't explain it.
-        None if meaning.is_empty() => {
-            String::from("as elsewhere: how many users must approve each use of the key")
+/// The command with its required flags, followed by the optional ones in brackets.
+fn synopsis(command: &Command) -> String {
+    let mut flags: Vec<_> = command.flags_of(Vendor::Aws).map(|flag| flag.declaration()).collect();
+    flags.sort_by_key(|flag| flag.optional);
+    let mut lines = vec![command.name().to_owned()];
+    for flag in flags {
+        let value = flag.placeholder.trim_matches(['<', '>', ' ']);
+        let usage =
+            if value.is_empty() { flag.name.into() } else { format!("{} <{value}>", flag.name) };
+        let usage = if flag.optional { format!(" [{usage}]") } else { format!(" {usage}") };
+        match lines.last_mut() {
+            Some(line) if line.len() + usage.len() <= WIDTH => *line += &usage,
+            _ => lines.push(format!("   {usage}")),
         }
-        None => meaning.join(" "),
-        Some(at) => {
-            let (heading, list) = meaning.split_at(at + 1);
-            [&[heading.join(" ")], list].concat().join("<br>")
-        }
-    };
-    let needed = match declaration.unless {
-        _ if declaration.optional => String::from("optional"),
-        "" => String::from("required"),
-        case => format!("required, but {case}"),
-    };
-    let vendor = match declaration.only_for {
+    }
+    lines.join("\n")
+}
+
+fn row(flag: &Declaration, wording: &mut Rewording) -> String {
+    let vendor = match flag.only_for {
         None => "",
         Some(Vendor::Aws) => " (AWS)",
         Some(Vendor::Azure) => " (Azure)",
     };
-    let cells = [&*declaration.takes(), declaration.default].map(|cell| cell.replace('|', "\\|"));
-    format!(
-        "| `{}`{vendor} | {needed} | {} | {} | {} |\n",
-        declaration.name,
-        meaning.replace('|', "\\|"),
-        cells[0],
-        cells[1]
-    )
+    let named = flag.choices.iter().filter(|(_, name)| !name.is_empty());
+    let named: Vec<_> = named.map(|(value, name)| format!("{value} ({name})")).collect();
+    let values = match named.is_empty() || matches!(flag.valid, Valid::Any) {
+        true => wording.of(&[&flag.takes()]),
+        false => named.join("<br>"),
+    };
+    let default = match flag.requirement {
+        _ if flag.optional => wording.of(&[flag.default]),
+        requirement => requirement.unwrap_or("required").to_owned(),
+    };
+    let cells = [wording.of(flag.description), values, default].map(|it| it.replace('|', "\\|"));
+    format!("| `{}`{vendor} | {} |\n", flag.name, cells.join(" | "))
 }
 
-/// The example with its output, or its lines alone if it needs files from outside.
+/// The example with its preconditions and its output.
 fn example(command: &Command) -> String {
     let example = &command.example;
     let runs = |line: &&str| command.names.contains(&line.split(' ').next().unwrap_or_default());
     let first = example.lines.iter().position(runs).unwrap();
-    let mut conditions = Vec::new();
-    if !example.cluster.is_empty() {
-        conditions
-            .push(format!("with `{}` in the [cluster file](cluster-file.md)", example.cluster));
-    }
-    let before: Vec<_> = example.lines[..first].iter().filter(|line| **line != LOGIN).collect();
-    if !before.is_empty() {
-        let lines: Vec<_> = before.iter().map(|line| format!("`{line}`")).collect();
-        conditions.push(format!("after {}", lines.join(", ")));
-    }
-    if !example.needs.is_empty() {
-        conditions.push(format!("with {}", example.needs));
-    }
-    let conditions: String = conditions.iter().map(|condition| format!(" {condition}")).collect();
-    format!("\nExample{conditions}:\n\n```text\n{}\n```\n", shown(command, first))
+    let cluster = match example.cluster {
+        "" => String::new(),
+        line => format!(", with `{line}` in the [cluster file](cluster-file.md)"),
+    };
+    let setup = example.lines[..first].iter().filter(|line| **line != LOGIN);
+    let setup = match &setup.map(|line| format!("`{line}`")).collect::<Vec<_>>()[..] {
+        [] => String::new(),
+        [only] => format!(", after running {only}"),
+        [others @ .., last] => format!(", after running {} and {last}", others.join(", ")),
+    };
+    format!("\nExample{cluster}{setup}:\n\n```text\n{}\n```\n", shown(command, first))
 }
 
 /// What the terminal shows from this line of the example on.
 fn shown(command: &Command, first: usize) -> String {
     let example = &command.example;
     let typed = format!("Command:  {}", example.lines[first]);
-    if !example.needs.is_empty() {
-        return typed;
-    }
     let scratch = Scratch::new();
     let mut arguments = vec!["--ephemeral", "--strict", "--echo", "--seed", "1"];
     if !example.cluster.is_empty() {

@@ -110,10 +110,12 @@ pub struct Declaration {
     pub missing: &'static str,
     /// Whether that message lacks the prefix `Error: `.
     pub missing_plainly: bool,
-    /// The case in which a required flag is not needed, in words. The command checks it.
-    pub unless: &'static str,
-    /// The lines of the explanation in the help. A flag without them is left out there.
-    explanation: &'static [&'static str],
+    /// For a flag that is only sometimes required, the whole rule in words. The command enforces it.
+    pub requirement: Option<&'static str>,
+    /// The lines of the explanation in the help, without the choices.
+    pub description: &'static [&'static str],
+    /// Whether the help omits the flag.
+    hidden: bool,
     /// The only valid values, each with its name.
     pub choices: Choices,
     /// Formats a choice at the end of the explanation, beginning with the separator from the one
@@ -146,10 +148,10 @@ pub type Choices = &'static [(&'static str, &'static str)];
 impl Declaration {
     /// The lines of the explanation; none if the help leaves the flag out.
     pub fn explanation(&self) -> Vec<String> {
-        if self.explanation.is_empty() {
+        if self.hidden {
             return Vec::new();
         }
-        let mut text = self.explanation.join("\n");
+        let mut text = self.description.join("\n");
         if !self.choices.is_empty() {
             text.extend(self.choices.iter().map(|(value, name)| (self.choice_text)(value, name)));
             text.truncate(text.trim_end_matches([',', ';']).len());
@@ -228,8 +230,9 @@ impl<T: FlagValue> Flag<T> {
             optional: false,
             missing,
             missing_plainly: false,
-            unless: "",
-            explanation,
+            requirement: None,
+            description: explanation,
+            hidden: false,
             choices: &[],
             choice_text: |_, _| String::new(),
             valid: T::VALID,
@@ -270,7 +273,13 @@ impl<T: FlagValue> Flag<T> {
 
     /// The same flag, with these lines in the help.
     pub const fn explained(mut self, lines: &'static [&'static str]) -> Self {
-        self.declaration.explanation = lines;
+        self.declaration.description = lines;
+        self
+    }
+
+    /// The same flag, which the help omits.
+    pub const fn hidden(mut self) -> Self {
+        self.declaration.hidden = true;
         self
     }
 
@@ -315,9 +324,9 @@ impl<T: FlagValue> Flag<T> {
         self
     }
 
-    /// The same flag, which is not needed in this case.
-    pub const fn unless(mut self, case: &'static str) -> Self {
-        self.declaration.unless = case;
+    /// The same flag, which is required only as this rule says.
+    pub const fn requirement(mut self, rule: &'static str) -> Self {
+        self.declaration.requirement = Some(rule);
         self
     }
 

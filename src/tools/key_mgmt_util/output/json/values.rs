@@ -125,7 +125,7 @@ pub(super) fn flags(vendor: Vendor, command: &Command) -> Value {
         json!({
             "flag": declaration.name,
             "value": declaration.placeholder,
-            "required": !declaration.optional && declaration.unless.is_empty(),
+            "required": !declaration.optional && declaration.requirement.is_none(),
             "takes": declaration.takes(),
             "default": declaration.default,
             "text": declaration.explanation().join(" ").trim(),

@@ -1,0 +1,29 @@
+//! Replaces phrases of the built-in help with the reference's wording from `wording.txt`.
+
+/// Each phrase of the help, its replacement, and whether it has been used.
+pub struct Rewording(Vec<(&'static str, &'static str, bool)>);
+
+impl Rewording {
+    pub fn load() -> Self {
+        let lines = include_str!("wording.txt").lines();
+        let entries = lines.filter(|line| !line.is_empty() && !line.starts_with('#'));
+        let pairs = entries.map(|line| line.split_once(" => ").expect(line));
+        Self(pairs.map(|(help, reference)| (help, reference, false)).collect())
+    }
+
+    /// The wording for these lines of the help. Several lines must have a replacement, because
+    /// joining text that was laid out for a terminal can garble it.
+    pub fn of(&mut self, lines: &[&str]) -> String {
+        let help = lines.join(" ").split_whitespace().collect::<Vec<_>>().join(" ");
+        let Some((_, reference, is_used)) = self.0.iter_mut().find(|it| it.0 == help) else {
+            assert!(lines.len() == 1, "add a line to wording.txt for: {help}");
+            return help;
+        };
+        *is_used = true;
+        (*reference).to_owned()
+    }
+
+    pub fn unused(&self) -> Vec<&str> {
+        self.0.iter().filter(|(.., is_used)| !is_used).map(|(help, ..)| *help).collect()
+    }
+}
