@@ -6,21 +6,15 @@ use clap::CommandFactory;
 
 use crate::cli::{Cli, TopCommand};
 use crate::mode::{MODES, RunMode};
+use crate::session_options::is_fault;
 use crate::shell::suggest::nearest;
 use crate::shell::words;
 use crate::tools::key_mgmt_util::commands::nearest_name;
 use crate::tools::{cloudhsm_cli, cloudhsm_mgmt_util, find_command};
-use kmu_cluster_setup::fault_words;
-use kmu_hsm::settings::{Node, Settings};
 
 impl Cli {
     /// A mistake in `--fault` or `--faults` that would leave the faults without effect.
     pub fn fault_option_error(&self) -> Option<String> {
-        let is_fault = |line: &str| {
-            let nodes = (0..=u8::MAX).map(Node::new).collect();
-            let mut settings = Settings { nodes, ..Settings::default() };
-            fault_words::apply(line, &mut settings, find_command).is_ok()
-        };
         for line in &self.session.fault {
             let Some((command, _)) = line.split_once(':') else { continue };
             if !is_fault(&format!("{command}: down"))

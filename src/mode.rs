@@ -52,23 +52,19 @@ impl RunMode {
             [first, file] if first == "scriptfile" => {
                 Self::KeyMgmtUtil(InputMode::Script(PathBuf::from(file)))
             }
-            [first, rest @ ..] if first == "scriptfile" => {
-                let files = rest.len();
-                Self::Unknown(format!("scriptfile takes one file, but got {files} arguments"))
-            }
+            [first, rest @ ..] if first == "scriptfile" => Self::not_one_file(first, rest),
             [first, rest @ ..] => match (mgmt_util_wording(first), rest) {
                 (Some(wording), []) => Self::CloudhsmMgmtUtil(wording, None),
                 (Some(wording), [file]) => Self::CloudhsmMgmtUtil(wording, Some(file.into())),
-                (Some(_), _) => {
-                    let name = first.display();
-                    Self::Unknown(format!(
-                        "{name} takes one file, but got {} arguments",
-                        rest.len()
-                    ))
-                }
+                (Some(_), _) => Self::not_one_file(first, rest),
                 (None, _) => Self::Unknown(unknown_mode(&first.to_string_lossy())),
             },
         }
+    }
+
+    fn not_one_file(mode: &OsStr, arguments: &[OsString]) -> Self {
+        let (mode, count) = (mode.display(), arguments.len());
+        Self::Unknown(format!("{mode} takes one file, but got {count} arguments"))
     }
 }
 

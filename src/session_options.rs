@@ -8,8 +8,8 @@ use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use crate::shell::warn;
 use crate::tools::find_command;
 use crate::tools::key_mgmt_util::output::Indent;
-use kmu_cluster_setup::{DIALECTS, Options, PROFILES, Profile, Word, environment};
-use kmu_hsm::settings::Firmware;
+use kmu_cluster_setup::{DIALECTS, Options, PROFILES, Profile, Word, environment, fault_words};
+use kmu_hsm::settings::{Firmware, Node, Settings};
 
 /// The options of a session, which recordings have, too.
 #[derive(Clone, Debug, Default, clap::Args)]
@@ -99,4 +99,10 @@ impl SessionOptions {
             ..Options::default()
         }
     }
+}
+
+/// Whether a line would be a valid fault in some cluster.
+pub fn is_fault(line: &str) -> bool {
+    let nodes = (0..=u8::MAX).map(Node::new).collect();
+    fault_words::apply(line, &mut Settings { nodes, ..Settings::default() }, find_command).is_ok()
 }

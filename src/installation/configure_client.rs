@@ -29,53 +29,31 @@ pub struct ConfigureTool {
     own_values: &'static [&'static str],
 }
 
-/// The tool for `cloudhsm-cli`.
+const fn tool(name: &'static str, client: &'static str, about: &'static str) -> ConfigureTool {
+    ConfigureTool { name, client, about, is_for_libraries: true, own_values: &[] }
+}
+
 const CLI: ConfigureTool = ConfigureTool {
-    name: "configure-cli",
-    client: "cloudhsm-cli",
-    about: "Configure cloudhsm-cli",
     is_for_libraries: false,
-    own_values: &[],
+    ..tool("configure-cli", "cloudhsm-cli", "Configure cloudhsm-cli")
 };
-
-/// The tool for the PKCS#11 library.
 const PKCS11: ConfigureTool = ConfigureTool {
-    name: "configure-pkcs11",
-    client: "cloudhsm-pkcs11",
-    about: "Configure the PKCS#11 library",
-    is_for_libraries: true,
     own_values: &[CERTIFICATE_STORAGE],
+    ..tool("configure-pkcs11", "cloudhsm-pkcs11", "Configure the PKCS#11 library")
 };
-
-/// The tool for OpenSSL's engine.
-const DYN: ConfigureTool = ConfigureTool {
-    name: "configure-dyn",
-    client: "cloudhsm-dyn",
-    about: "Configure the OpenSSL engine",
-    is_for_libraries: true,
-    own_values: &[],
-};
-
-/// The tool for OpenSSL's provider.
-const OPENSSL_PROVIDER: ConfigureTool = ConfigureTool {
-    name: "configure-openssl-provider",
-    client: "cloudhsm-openssl-provider",
-    about: "Configure the OpenSSL provider",
-    is_for_libraries: true,
-    own_values: &[],
-};
-
-/// The tool for the Java provider.
+const DYN: ConfigureTool = tool("configure-dyn", "cloudhsm-dyn", "Configure the OpenSSL engine");
+const OPENSSL_PROVIDER: ConfigureTool = tool(
+    "configure-openssl-provider",
+    "cloudhsm-openssl-provider",
+    "Configure the OpenSSL provider",
+);
 const JCE: ConfigureTool = ConfigureTool {
-    name: "configure-jce",
-    client: "cloudhsm-jce",
-    about: "Configure the Java provider",
-    // It has no mechanisms to choose.
+    // It has no options for mechanisms.
     is_for_libraries: false,
     own_values: &[CLEAR_EXTRACTION, RAW_ECDH],
+    ..tool("configure-jce", "cloudhsm-jce", "Configure the Java provider")
 };
 
-/// All tools.
 pub const TOOLS: [ConfigureTool; 5] = [CLI, PKCS11, DYN, OPENSSL_PROVIDER, JCE];
 
 impl ConfigureTool {

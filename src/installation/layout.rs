@@ -198,13 +198,8 @@ impl Layout {
         let configurations =
             tools.iter().map(|tool| (tool.file(), File::text(pretty(&tool.template()))));
         let classes = classes.iter().map(|(name, jar)| ((*name).to_owned(), File::data(jar)));
-        program
-            .chain(links)
-            .chain(infos.iter().map(info))
-            .chain(texts)
-            .chain(configurations)
-            .chain(classes)
-            .collect()
+        let programs = program.chain(links).chain(infos.iter().map(info));
+        programs.chain(texts).chain(configurations).chain(classes).collect()
     }
 }
 

@@ -93,13 +93,11 @@ fn kind_of(line: &str) -> LineKind {
         let setting = comment.strip_prefix(' ').and_then(|comment| comment.split_once(':'));
         let name =
             |name: &str| !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_lowercase());
-        return match setting.filter(|(word, _)| name(word)) {
-            Some((word, value)) => LineKind::Comment(
-                word.to_owned(),
-                value.strip_prefix(' ').unwrap_or(value).to_owned(),
-            ),
-            None => LineKind::Comment(String::new(), comment.to_owned()),
+        let (name, value) = match setting.filter(|(word, _)| name(word)) {
+            Some((word, value)) => (word, value.strip_prefix(' ').unwrap_or(value)),
+            None => ("", comment),
         };
+        return LineKind::Comment(name.to_owned(), value.to_owned());
     }
     if let Some(inspect) = line.strip_prefix("$ ") {
         return LineKind::Inspect(inspect.trim_matches(' ').to_owned());

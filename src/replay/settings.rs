@@ -2,9 +2,8 @@
 //! settings.
 
 use super::match_mode::{MatchMode, MatchModes};
+use crate::session_options::is_fault;
 use crate::tools::find_command;
-use kmu_cluster_setup::fault_words;
-use kmu_hsm::settings::{Node, Settings};
 
 /// The settings that describe the cluster and its files. They appear before the first prompt. Only
 /// `copy` may also appear at the command that reads the file.
@@ -56,11 +55,7 @@ fn is_typo(word: &str, name: &str) -> bool {
 fn is_value(name: &str, text: &str) -> bool {
     let Some(first) = text.split_whitespace().next() else { return false };
     match name {
-        "fault" => {
-            let nodes = (0..=u8::MAX).map(Node::new).collect();
-            let mut settings = Settings { nodes, ..Settings::default() };
-            !first.starts_with('#') && fault_words::apply(text, &mut settings, find_command).is_ok()
-        }
+        "fault" => !first.starts_with('#') && is_fault(text),
         "before" => find_command(first).is_some() && text.contains(" -"),
         "kmu" => first.strip_prefix("--").is_some_and(|option| OPTIONS.contains(&option)),
         "cluster" => text.parse::<toml::Table>().is_ok_and(|table| !table.is_empty()),

@@ -40,6 +40,6 @@ impl Choice {
 }
 
 /// A name in lower case and without hyphens and underscores, so that `P-256` equals `p256`.
-fn normalized(name: &str) -> String {
+pub fn normalized(name: &str) -> String {
     name.to_lowercase().replace(['-', '_'], "")
 }

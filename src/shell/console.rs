@@ -103,7 +103,7 @@ impl ShellConsole {
         self.color = color;
     }
 
-    /// Reads hidden passwords from this tape from now on, and prints no warnings.
+    /// Reads passwords from `memory` instead of the terminal, and suppresses warnings.
     pub fn read_passwords_from(&mut self, memory: MemoryIo) {
         self.memory = Some(memory);
     }

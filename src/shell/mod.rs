@@ -159,7 +159,7 @@ impl Shell {
         Ok(shell)
     }
 
-    /// A shell that reads from this tape, and prints to it.
+    /// A shell whose input and output are in memory.
     pub fn in_memory(
         mut tool: impl Tool + 'static,
         options: ShellOptions,
@@ -209,7 +209,7 @@ impl Shell {
 
     /// Prints the greeting and the introduction, which precede the first prompt.
     pub fn begin(&mut self) -> io::Result<()> {
-        self.print_greeting();
+        self.console.print(&self.tool.greeting());
         self.console.print(&self.tool.introduction());
         if let Some(SilentCommand { line, output }) = self.silent_command.take() {
             self.console.record_command(&line, &*self.tool)?;
@@ -217,14 +217,6 @@ impl Shell {
             self.console.record_end(Outcome::Ran(ReturnCode::SUCCESS))?;
         }
         self.console.check()
-    }
-
-    fn print_farewell(&mut self) {
-        self.console.print(&self.tool.farewell());
-    }
-
-    fn print_greeting(&mut self) {
-        self.console.print(&self.tool.greeting());
     }
 
     /// Reads and runs lines until `exit` or the end of the input. In strict
@@ -241,7 +233,7 @@ impl Shell {
             }
             let Some(outcome) = self.run_next()? else {
                 self.console.finish_recording(&*self.tool, true)?;
-                self.print_farewell();
+                self.console.print(&self.tool.farewell());
                 break;
             };
             failed |= !outcome.is_success();
@@ -261,7 +253,7 @@ impl Shell {
     /// Runs one command from the process's arguments. If they begin with a login that another
     /// command follows, the login runs first.
     pub fn run_single(&mut self, words: &[Word]) -> io::Result<Ended> {
-        self.print_greeting();
+        self.console.print(&self.tool.greeting());
         let (login, command) = words.split_at(self.tool.login_length(words));
         let mut is_login_refused = false;
         if !login.is_empty() {
@@ -297,7 +289,7 @@ impl Shell {
     }
 
     pub fn run_script(&mut self, file: &Path) -> io::Result<Ended> {
-        self.print_greeting();
+        self.console.print(&self.tool.greeting());
         let opened = match own::open(file) {
             Ok(opened) => opened,
             Err(error) => {

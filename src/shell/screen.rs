@@ -59,7 +59,8 @@ enum LastLine {
 
 impl Screen {
     pub fn new() -> io::Result<Self> {
-        let (terminal, dev_null) = (terminal()?, dev_null()?);
+        let terminal = io::stdout().as_fd().try_clone_to_owned()?.into();
+        let dev_null = File::options().write(true).open("/dev/null")?;
         let shared = Arc::new(ScreenInner { terminal, dev_null, state: Mutex::default() });
         let (hints, received) = mpsc::channel::<(u64, String)>();
         let shown = Arc::clone(&shared);
@@ -150,14 +151,6 @@ impl ScreenInner {
             (state.shown, state.hint) = (LastLine::Hint, hint.to_owned());
         }
     }
-}
-
-fn terminal() -> io::Result<File> {
-    Ok(io::stdout().as_fd().try_clone_to_owned()?.into())
-}
-
-fn dev_null() -> io::Result<File> {
-    File::options().write(true).open("/dev/null")
 }
 
 /// Makes this file standard output.

@@ -69,21 +69,14 @@ pub fn masked(line: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> 
     if secrecy.contains(&Secrecy::Suspect) {
         return None;
     }
-    let mut masked = String::new();
     if !secrecy.contains(&Secrecy::Secret) {
-        masked.push_str(line);
-        return Some(masked);
+        return Some(line.to_owned());
     }
-    for (word, secrecy) in words.iter().zip(secrecy) {
-        if !masked.is_empty() {
-            masked.push(' ');
-        }
-        match secrecy {
-            Secrecy::Secret => masked.push_str(&words::quoted(&mask(word))),
-            _ => masked.push_str(&words::quoted(word)),
-        }
-    }
-    Some(masked)
+    let shown = words.iter().zip(secrecy).map(|(word, secrecy)| match secrecy {
+        Secrecy::Secret => words::quoted(&mask(word)),
+        _ => words::quoted(word),
+    });
+    Some(shown.collect::<Vec<_>>().join(" "))
 }
 
 /// The line as it is echoed from a script, with every word masked that may be a password. `nearest`

@@ -2,6 +2,7 @@
 //! passwords.
 
 use std::io::{self, BufRead, Read};
+use std::os::fd::AsFd;
 
 use zeroize::{Zeroize, Zeroizing};
 
@@ -10,15 +11,10 @@ const BUFFER_LENGTH: usize = 64 * 1024;
 
 /// Standard input without the buffer of the standard library, if possible.
 pub fn open() -> Box<dyn Read> {
-    match unbuffered() {
-        Ok(file) => Box::new(file),
+    match io::stdin().as_fd().try_clone_to_owned() {
+        Ok(descriptor) => Box::new(std::fs::File::from(descriptor)),
         Err(_) => Box::new(io::stdin()),
     }
-}
-
-fn unbuffered() -> io::Result<std::fs::File> {
-    use std::os::fd::AsFd;
-    io::stdin().as_fd().try_clone_to_owned().map(std::fs::File::from)
 }
 
 /// Whether standard input can be read without waiting, also at its end.

@@ -1,5 +1,7 @@
 //! "Did you mean" suggestions for misspelled commands and flags.
 
+use super::choice::normalized;
+
 /// The candidate that a person may have meant: the one with the fewest
 /// characters added, left out, changed or exchanged (Damerau and Levenshtein),
 /// whatever their case, if these are at most a third of the word. Otherwise, the only one that
@@ -46,15 +48,15 @@ pub fn by_meaning<'n>(
     word: &str,
     names: impl Iterator<Item = (&'n str, Vec<String>)>,
 ) -> Option<&'n str> {
-    let word = letters(word);
+    let word = normalized(word);
     let allowed = word.chars().count() / 3;
     let edits = |text: &str| strsim::damerau_levenshtein(&word, text);
     let mut close: Vec<_> = names
         .filter_map(|(name, others)| {
-            let own = letters(name);
+            let own = normalized(name);
             // Two slips in the name itself, or one in another word for it.
             let direct = Some(edits(&own)).filter(|edits| *edits <= allowed.min(2));
-            let others = others.iter().map(|other| letters(other)).chain(paraphrases(name));
+            let others = others.iter().map(|other| normalized(other)).chain(paraphrases(name));
             let other = others.map(|it| edits(&it)).min().filter(|it| *it <= allowed.min(1));
             let is_start = word.len() > 2 && own.starts_with(&word);
             let costs =
@@ -65,11 +67,6 @@ pub fn by_meaning<'n>(
     close.sort_by_key(|(cost, ..)| *cost);
     let (cost, own, name) = close.first()?;
     close.iter().all(|other| other.0 > *cost || other.1 == *own).then_some(name)
-}
-
-/// A name in lower case, without its dashes and underscores.
-fn letters(name: &str) -> String {
-    name.to_lowercase().replace(['-', '_'], "")
 }
 
 /// All spellings of a name in which any of its parts is replaced by a synonym.
@@ -91,7 +88,7 @@ fn parts(name: &str) -> Vec<String> {
     let starts =
         (1..name.len()).filter(|at| is_upper(*at) && (is_lower(at - 1) || is_lower(at + 1)));
     let bounds: Vec<_> = [0].into_iter().chain(starts).chain([name.len()]).collect();
-    bounds.windows(2).map(|pair| letters(&name[pair[0]..pair[1]])).collect()
+    bounds.windows(2).map(|pair| normalized(&name[pair[0]..pair[1]])).collect()
 }
 
 #[cfg(test)]

@@ -36,7 +36,7 @@ pub fn split(line: &str, in_shell: bool) -> Result<Vec<ShellWord>, String> {
 }
 
 /// Whether a backslash stands before each sign that the shell would read.
-fn is_literal(word: &str) -> bool {
+pub fn is_literal(word: &str) -> bool {
     let mut characters = word.chars();
     while let Some(character) = characters.next() {
         match character {

@@ -3,6 +3,7 @@
 
 use std::ops::Range;
 
+use crate::translation::line::is_literal;
 use crate::translation::syntax::{BLOCKS, Tree};
 use crate::translation::values::unescaped;
 
@@ -67,13 +68,8 @@ impl SessionInput {
 
     /// The text, and whether the shell fills in variables. If not, the old tool read it like this.
     pub fn text(&self) -> (String, bool) {
-        let mut characters = self.text.chars();
-        while let Some(character) = characters.next() {
-            match character {
-                '\\' => drop(characters.next()),
-                '$' | '`' => return (self.text.clone(), true),
-                _ => {}
-            }
+        if !is_literal(&self.text) {
+            return (self.text.clone(), true);
         }
         (unescaped(&self.text, |it| "$`\\\n".contains(it)), false)
     }
