@@ -33,9 +33,9 @@ pub use varying::Item;
 /// What an indented line starts with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Indent {
-    /// Eight spaces, as AWS's guide prints them.
+    /// Eight spaces, as in AWS's guide.
     Blanks,
-    /// A TAB byte, as captures of the real program have it.
+    /// A tab, as in transcripts of the real tool.
     Tab,
 }
 
