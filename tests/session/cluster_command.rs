@@ -426,7 +426,7 @@ fn a_cluster_behind_a_link_is_not_called_deleted() {
     std::os::unix::fs::symlink(&real, scratch.path("s/cluster.sqlite")).unwrap();
     let finished = scratch.run(&["--state", "s", "cluster", "reset", "--yes"], "");
     assert_eq!(finished.status(), 1);
-    assert!(finished.stderr().contains("is not a regular file"), "{}", finished.stderr());
+    assert!(finished.stderr().contains("is not a plain file"), "{}", finished.stderr());
     assert!(real.is_file() && scratch.path("s/cluster.sqlite").is_symlink());
 }
 

@@ -299,14 +299,14 @@ fn the_directory_is_its_owners_only_and_a_link_is_not_followed() {
     .unwrap();
     let finished = scratch.run(&["--state", "a/b/s"], "");
     assert_eq!(finished.status(), 255);
-    assert!(finished.stderr().contains("is writable by other users"), "{}", finished.stderr());
+    assert!(finished.stderr().contains("can be written by other users"), "{}", finished.stderr());
 
     std::fs::create_dir(scratch.path("linked")).unwrap();
     std::os::unix::fs::symlink(scratch.path("target"), scratch.path("linked/cluster.sqlite"))
         .unwrap();
     let finished = scratch.run(&["--state", "linked"], "");
     assert_eq!(finished.status(), 255);
-    assert!(finished.stderr().contains("is not a regular file"), "{}", finished.stderr());
+    assert!(finished.stderr().contains("is not a plain file"), "{}", finished.stderr());
     assert!(!scratch.path("target").exists());
 
     // The directory may be a link: users choose its place.

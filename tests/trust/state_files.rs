@@ -32,7 +32,7 @@ fn a_state_that_others_can_write_is_refused() {
     std::fs::set_permissions(&directory, std::fs::Permissions::from_mode(0o777)).unwrap();
     let finished = scratch.run(&[], "findKey\n");
     assert_eq!(finished.status(), 255);
-    assert!(finished.stderr().contains("is writable by other users"), "{}", finished.stderr());
+    assert!(finished.stderr().contains("can be written by other users"), "{}", finished.stderr());
 }
 
 #[test]

@@ -9,7 +9,7 @@ pub(super) fn check_name(name: &str) -> Result<(), String> {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
     if name.is_empty() || name.len() > MAX_NAME_LENGTH || !name.bytes().all(is_plain) {
         return Err(format!(
-            "can't be the name of a cluster: use 1 to {MAX_NAME_LENGTH} letters, digits, - and _"
+            "can't be the name of a cluster: it has 1 to {MAX_NAME_LENGTH} letters, digits, - and _"
         ));
     }
     Ok(())

@@ -8,7 +8,7 @@ use crate::types::{Reason, Refusal, ReturnCode};
 fn advice(cause: &std::io::Error) -> &'static str {
     match cause.kind() {
         std::io::ErrorKind::PermissionDenied => {
-            "; this process's user must own it (chown -R) and have access to its parent directories"
+            "; it must belong to the user of this process (chown -R), in a directory that they can enter"
         }
         _ => "",
     }
@@ -35,33 +35,31 @@ pub enum Error {
     #[error("the database can't be reached: {0}")]
     Unreachable(String),
     /// The connection broke during the commit.
-    #[error(
-        "the connection to the database broke, and the change may or may not have been committed: {0}"
-    )]
+    #[error("the connection to the database broke, and the change may have happened or not: {0}")]
     Uncertain(String),
     /// Other users may write to the directory or the file.
-    #[error("{} is writable by other users: remove their write permission (chmod go-w)", .0.display())]
+    #[error("{} can be written by other users: take that right away first (chmod go-w)", .0.display())]
     Unprotected(PathBuf),
     /// The directory has files, but not the state of a cluster.
     #[error("{} is not the state of a cluster", .0.display())]
     NotAState(PathBuf),
     /// The destination of a copy already has a cluster.
-    #[error("a cluster already exists there")]
+    #[error("there is a cluster already")]
     NotEmpty,
     /// Another process has the state open.
     #[error("another process is using the cluster")]
     InUse,
     /// The directory or the file belongs to another user, who could write to it.
-    #[error("{} belongs to another user: change its owner first (chown)", .0.display())]
+    #[error("{} belongs to another user: give it to this one first (chown)", .0.display())]
     Foreign(PathBuf),
     /// The database is a symbolic link, or not a file.
-    #[error("{} is not a regular file", .0.display())]
+    #[error("{} is not a plain file", .0.display())]
     NotAFile(PathBuf),
     /// The file is another program's database.
     #[error("the database in the state directory is not a cluster state")]
     OtherProgram,
     /// The state was written by a later version of kmu.
-    #[error("the state has format {0}, which this version of kmu doesn't support")]
+    #[error("the state has format {0}, which this kmu doesn't know")]
     UnknownFormat(i64),
     /// Other processes locked the database for the whole lock timeout.
     #[error("the cluster state is locked by another process: nothing was changed, try again")]
@@ -70,7 +68,7 @@ pub enum Error {
     #[error("the cluster state is damaged: its users are missing")]
     NoUsers,
     /// Committed changes can't be written to disk.
-    #[error("the cluster state could not be synced to disk: {0}")]
+    #[error("the cluster state is not safe from a power failure: {0}")]
     Unsynced(std::io::Error),
     /// A row has values that kmu never writes.
     #[error("a record of the cluster state is damaged")]

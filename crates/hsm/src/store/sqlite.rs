@@ -297,7 +297,7 @@ impl Backend for Sqlite {
         match self.connection.query_row("PRAGMA quick_check(1)", [], |row| row.get::<_, String>(0))
         {
             Ok(result) if result == "ok" => Ok(()),
-            Ok(_) => Err(Error::damaged("its pages are inconsistent")),
+            Ok(_) => Err(Error::damaged("its pages don't fit together")),
             Err(error) => Err(error.into()),
         }
     }

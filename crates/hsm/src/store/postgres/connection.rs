@@ -157,7 +157,7 @@ impl Connection {
         // A timeout can be created only inside the runtime.
         let results = async { timeout(self.response_timeout, results).await };
         let results = forks::waiting(|| runtime.block_on(results));
-        let silent = || vec![Err(Failure::Lost(String::from("the database doesn't respond")))];
+        let silent = || vec![Err(Failure::Lost(String::from("the database doesn't answer")))];
         let explained = |results: Vec<QueryResult>| {
             results.into_iter().map(|result| result.map_err(|error| self.failure(&error))).collect()
         };

@@ -26,7 +26,7 @@ pub fn find(config: &Config, url: &Url) -> Result<Option<Zeroizing<String>>, Str
     let wanted = wanted(config);
     let found = lines.find_map(|line| password_of(line, &wanted));
     if found.is_some() && is_open_to_others(&file) {
-        return Err(format!("other users can read {}: run chmod 600 on it first", file.display()));
+        return Err(format!("others may read {}: run chmod 600 on it first", file.display()));
     }
     Ok(found)
 }

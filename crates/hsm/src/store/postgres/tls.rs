@@ -73,7 +73,7 @@ impl Tls {
                 checked
                     + ". sslmode=verify-full needs a certificate with the server's name as \
                        subjectAltName, and sslrootcert=FILE with the one that signed it: \
-                       docs/guides/shared-cluster.md shows how to create them"
+                       docs/guides/shared-cluster.md shows how to make them"
             }
             Some(rustls::Error::AlertReceived(AlertDescription::ProtocolVersion)) => format!(
                 ". The server has no TLS version between {} and {}",
@@ -139,7 +139,7 @@ fn identity(
     // Root may share a key with a group.
     let forbidden = |owner| if owner == 0 { 0o037 } else { 0o077 };
     if key_file.metadata().is_ok_and(|found| found.mode() & forbidden(found.uid()) != 0) {
-        return Err(failed("other users can read it: run chmod 600 on it first"));
+        return Err(failed("others may read it: run chmod 600 on it first"));
     }
     let text = read_pem(&key_file).map_err(|error| failed(&error.to_string()))?;
     let key = PrivateKeyDer::from_pem_slice(&text);

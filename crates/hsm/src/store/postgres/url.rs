@@ -66,7 +66,7 @@ impl Url {
             }
         }
         let names = options.get("host").or(options.get("hostaddr")).cloned();
-        let names = names.ok_or("the URL has no host, and PGHOST is not set")?;
+        let names = names.ok_or("the URL names no host, and PGHOST is not set")?;
         let tls = TlsOptions::take(&mut options, !names.split(',').all(is_socket))?;
         Ok(Self { hosts: hosts(&names, options, tls.mode)?, cluster, tls, password_file })
     }

@@ -103,8 +103,8 @@ fn handle(connection: &Connection) -> Handle {
 pub fn close_inherited() -> Result<(), Error> {
     if forks::is_torn() {
         return Err(Error::Database(String::from(
-            "a signal handler forked this process while its thread was using the \
-             cluster: fork outside of signal handlers, or call exec() in the child",
+            "a signal handler has made this process by fork() while its thread was using the \
+             cluster: make it outside of signal handlers, or call exec() in it",
         )));
     }
     let process = forks::process();
