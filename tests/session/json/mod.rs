@@ -448,7 +448,7 @@ fn groups_print_their_objects_in_order() {
 fn the_documentation_has_objects_of_the_schema_and_names_every_command() {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/json.md");
     let text = std::fs::read_to_string(file).unwrap();
-    let examples: Vec<_> = text.lines().filter(|line| line.starts_with('{')).collect();
+    let examples: Vec<_> = text.lines().filter(|line| line.starts_with("{\"schema")).collect();
     let lines = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x\nfindKey -l x\n");
     let printed = Scratch::new().run(&["--ephemeral", "--output", "json"], lines).stdout();
     assert_eq!(printed.lines().collect::<Vec<_>>(), examples);
