@@ -7,7 +7,7 @@ use std::os::fd::AsFd;
 use zeroize::{Zeroize, Zeroizing};
 
 /// The number of bytes that are read at once.
-const BUFFER_LENGTH: usize = 64 * 1024;
+const BUFFER_LENGTH: usize = 8 * 1024;
 
 /// Standard input without the buffer of the standard library, if possible.
 pub fn open() -> Box<dyn Read> {

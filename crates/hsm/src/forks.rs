@@ -153,7 +153,8 @@ pub fn is_torn() -> bool {
     IS_TORN.load(Ordering::Relaxed)
 }
 
-/// Declares that the functions of this module are registered with `pthread_atfork`.
+/// Declares that the functions of this module are registered with `pthread_atfork`, or that the
+/// program never forks without `exec`. The process ID is then cached.
 pub fn watch() {
     IS_WATCHED.store(true, Ordering::Relaxed);
 }
