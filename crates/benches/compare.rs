@@ -213,17 +213,19 @@ fn bulk(runs: usize) {
         });
         let script = scratch.path().join("script");
         std::fs::write(&script, format!("{LOGIN}\n{}", format!("{line}\n").repeat(BULK))).unwrap();
-        let mut rates = Vec::new();
-        for number in 0..runs {
-            let state = scratch.path().join(format!("state{number}"));
-            let mut command = Command::new(&*KMU);
-            command.arg("--state").arg(&state).arg("--cluster").arg(&cluster);
-            command.stdin(std::fs::File::open(&script).unwrap()).stdout(Stdio::null());
-            let seconds = time(|| assert!(command.status().unwrap().success())).as_secs_f64();
-            rates.push(BULK as f64 / seconds);
-            std::fs::remove_dir_all(state).unwrap();
-        }
-        let ours = median(rates).unwrap();
+        let state = scratch.path().join("state");
+        let rate = |location: &[&str]| {
+            let rates = (0..runs).map(|_| {
+                let mut command = Command::new(&*KMU);
+                command.args(location).arg("--strict").arg("--cluster").arg(&cluster);
+                command.stdin(std::fs::File::open(&script).unwrap()).stdout(Stdio::null());
+                let _ = std::fs::remove_dir_all(&state);
+                BULK as f64 / time(|| assert!(command.status().unwrap().success())).as_secs_f64()
+            });
+            median(rates.collect()).unwrap()
+        };
+        println!("{line:<30}{:.0} in memory", rate(&["--ephemeral"]));
+        let ours = rate(&["--state", state.to_str().unwrap()]);
         match theirs {
             Some(theirs) => println!("{line:<30}{}", compared(ours, theirs)),
             None => println!("{line:<30}{ours:.0}, and the peer is not here"),
