@@ -92,10 +92,12 @@ mod tests {
     proptest! {
         #[test]
         fn every_byte_comes_once(
-            bytes in proptest::collection::vec(any::<u8>(), 0..3 * BUFFER_LENGTH),
+            length in 0..3 * BUFFER_LENGTH,
             step in 1..BUFFER_LENGTH * 2,
         ) {
-            let mut reader = WipingReader::new(bytes.as_slice());
+            // The period is prime, so a lost or repeated buffer shifts the pattern.
+            let bytes = &Vec::from_iter(0..251).repeat(length / 251 + 1)[..length];
+            let mut reader = WipingReader::new(bytes);
             let mut read = Vec::new();
             let mut part = vec![0; step];
             loop {

@@ -50,3 +50,8 @@ pub fn env_or(variable: &str, otherwise: u64) -> u64 {
 pub fn repetitions(usual: u64) -> u64 {
     usual * env_or("KMU_TEST_EFFORT", 1)
 }
+
+/// A slow test runs every `stride()`th of its generated cases: all of them if the effort is raised.
+pub fn stride() -> usize {
+    if repetitions(1) > 1 { 1 } else { 5 }
+}

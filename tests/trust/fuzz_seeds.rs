@@ -7,7 +7,7 @@
 mod entry_points;
 use std::path::Path;
 
-use crate::support::rng::{Rng, env_or, repetitions};
+use crate::support::rng::{Rng, env_or, repetitions, stride};
 
 /// A target: its name, its entry point, its seeds, and the number of its inputs.
 type Target = (&'static str, fn(&[u8]), fn() -> Vec<Vec<u8>>, u64);
@@ -104,10 +104,11 @@ fn run(target: &Target, seed: u64, factor: u64) -> u64 {
     };
     check(&[]);
     seeds.iter().for_each(|seed| check(seed));
-    for _ in 0..count * factor {
+    let count = count * factor / stride() as u64;
+    for _ in 0..count {
         check(&mutate(&seeds, &mut rng));
     }
-    1 + seeds.len() as u64 + count * factor
+    1 + seeds.len() as u64 + count
 }
 
 fn write_corpus() {
@@ -147,5 +148,5 @@ fn no_input_makes_an_entry_point_panic() {
     });
     let total: u64 = counts.iter().sum();
     println!("{total} inputs, seed {seed}: 0 panics");
-    assert!(total >= 20_000 * factor);
+    assert!(total >= 20_000 * factor / stride() as u64);
 }

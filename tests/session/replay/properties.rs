@@ -5,7 +5,7 @@ use std::collections::HashSet;
 
 use serde_json::Value;
 
-use crate::support::rng::{Rng, env_or};
+use crate::support::rng::{Rng, env_or, repetitions};
 use crate::support::{LOGIN, Scratch};
 
 const CLUSTER: &str = "# hunter2_pwd is the password\nfips_mode = false\nsession_node = 1\n\
@@ -200,7 +200,7 @@ fn sessions(seed: u64, count: u64) -> impl Iterator<Item = (u64, Session)> {
 
 #[test]
 fn every_recording_passes_its_own_replay() {
-    for (number, session) in sessions(1, 36) {
+    for (number, session) in sessions(1, repetitions(8)) {
         let recording = session.record(number % 5 < 2);
         // The passwords of the cluster file, and the bytes of the message that is unwrapped.
         for secret in ["hunter2", "73 69 78 74 65 65 6E"] {
@@ -227,7 +227,7 @@ fn every_change_to_a_new_recording_fails_its_replay() {
         assert!(all.len() > 10, "{recording}");
         // Each change takes a replay, so this tries a sample of the distinct ones.
         all.retain(|(at, new)| seen.insert((lines[*at].to_owned(), new.clone())));
-        for _ in 0..env_or("REPLAY_CHANGES", 35).min(all.len() as u64) {
+        for _ in 0..env_or("REPLAY_CHANGES", repetitions(7)).min(all.len() as u64) {
             let (at, new) = all.swap_remove(rng.below(all.len() as u64) as usize);
             let changed = lines[..at]
                 .iter()

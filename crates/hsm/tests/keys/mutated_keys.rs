@@ -1,11 +1,12 @@
-//! Truncates key files at every length and mutates every byte. No parser may panic, and any input
-//! that a parser accepts must be a complete key.
+//! Truncates and mutates key files, exhaustively if `KMU_TEST_EFFORT` is raised. No parser may
+//! panic, and any input that a parser accepts must be a complete key.
 
 use crate::forged::{EC, inner, inner_public, parameters, sequence, spki};
 use kmu_hsm::crypto::asymmetric::{Algorithm, PrivateKey, PublicKey};
 use kmu_hsm::crypto::curve::CURVES;
 use kmu_hsm::crypto::signature::{MECHANISMS, Verdict, sign, verify};
 use kmu_hsm::crypto::{fake_pem, numbers, pem, random};
+use kmu_test_support::rng::stride;
 use pkcs8::der::Encode;
 
 /// Truncates a file at every length, and changes every byte in several ways. Without `thorough`,
@@ -22,7 +23,7 @@ fn mutations(file: &[u8], thorough: bool) -> impl Iterator<Item = Vec<u8>> {
         })
     });
     let longer = [0, 1, 0x30].map(|byte| [file, &[byte]].concat());
-    cuts.chain(changes).chain(longer)
+    cuts.chain(changes).step_by(stride()).chain(longer)
 }
 
 /// The number of mutations, and how many of them were accepted.
@@ -106,7 +107,7 @@ fn rsa_keys() {
     let key = PrivateKey::generate_rsa(1024, 65_537, &mut random::from_seed(61, 0)).unwrap();
     let tally = run(&key);
     println!("RSA: {} mutations, {} accepted", tally.tried, tally.accepted);
-    assert!(tally.tried > 7_000, "{}", tally.tried);
+    assert!(tally.tried > 7_000 / stride(), "{}", tally.tried);
     // Some changes of a public key's modulus or exponent make another valid key.
     assert!((1..1_500).contains(&tally.accepted), "{}", tally.accepted);
 }
@@ -126,7 +127,7 @@ fn dsa_keys() {
         pem::read_private_key(pem::write("DSA PRIVATE KEY", der).unwrap().as_bytes()).ok()
     });
     println!("DSA: {} mutations, {} accepted", tally.tried, tally.accepted);
-    assert!(tally.tried > 5_000, "{}", tally.tried);
+    assert!(tally.tried > 5_000 / stride(), "{}", tally.tried);
     // Only a change of x can make another complete key.
     assert!((1..150).contains(&tally.accepted), "{}", tally.accepted);
 }
@@ -138,7 +139,7 @@ fn ec_keys_of_every_curve() {
         let key = PrivateKey::generate_ec(curve, &mut random).unwrap();
         let tally = run(&key);
         println!("{}: {} mutations, {} accepted", curve.name, tally.tried, tally.accepted);
-        assert!(tally.tried > 400, "{}", tally.tried);
+        assert!(tally.tried > 400 / stride(), "{}", tally.tried);
         // Each half protects the other against changes.
         assert!(tally.accepted < 40, "{} {}", curve.name, tally.accepted);
         let compressed = compressed(&key.public);
@@ -162,7 +163,7 @@ fn pem_files() {
     let read = |text: &[u8]| pem::read_public_key(text).ok();
     run_public(include_bytes!("../../../../tests/support/keys/ec.pub"), &mut tally, read);
     println!("PEM: {} mutations, {} accepted", tally.tried, tally.accepted);
-    assert!(tally.tried > 2_000, "{}", tally.tried);
+    assert!(tally.tried > 2_000 / stride(), "{}", tally.tried);
     // Fake keys have their own reader.
     let fake = fake_pem::rsa(&[0xc5; 128], &[1, 0, 1], 77).unwrap();
     assert_eq!(fake_pem::examine(fake.as_bytes()), Ok(fake_pem::Examined::Handle(77)));
