@@ -10,6 +10,7 @@
 
 use std::path::{Path, PathBuf};
 
+use clap::{ArgAction::Append, CommandFactory, FromArgMatches};
 use kmu_test_support::{Finished, Scratch};
 use libtest_mimic::{Arguments, Failed, Trial};
 
@@ -33,7 +34,15 @@ fn main() -> std::process::ExitCode {
             tests.push(test.with_ignored_flag(needs_openssl));
         }
     }
-    libtest_mimic::run(&Arguments::from_args(), tests).exit_code()
+    // Cargo passes the same arguments to every test program, and libtest-mimic takes only one filter.
+    let matches = Arguments::command().mut_arg("filter", |it| it.num_args(1..).action(Append));
+    let matches = matches.get_matches();
+    let arguments = Arguments { filter: None, ..Arguments::from_arg_matches(&matches).unwrap() };
+    if let Some(filters) = matches.get_many::<String>("filter") {
+        let selects = |name: &str, it: &str| name == it || !arguments.exact && name.contains(it);
+        tests.retain(|test| filters.clone().any(|it| selects(test.name(), it)));
+    }
+    libtest_mimic::run(&arguments, tests).exit_code()
 }
 
 fn transcripts(directory: &str) -> Vec<PathBuf> {
