@@ -10,11 +10,11 @@
 //! | find the command | [`src/tools/key_mgmt_util/commands/mod.rs`](tools::key_mgmt_util::commands) |
 //! | parse its flags | [`src/tools/key_mgmt_util/language/parse.rs`](tools::key_mgmt_util::language) |
 //! | build the request | `src/tools/key_mgmt_util/commands/generate_ecc_key_pair.rs` |
-//! | turn it into key templates | [`crates/hsm/src/operations/keys/requests.rs`](kmu_hsm::GenerateEccKeyPair) |
-//! | check the policy, generate the pair | [`crates/hsm/src/operations/keys/generate.rs`](kmu_hsm::PairKind) |
-//! | assign handles, seal, store | `crates/hsm/src/operations/keys/store_key.rs` |
-//! | build a typed reply | [`src/tools/key_mgmt_util/reply.rs`](tools::key_mgmt_util::reply) |
-//! | write the `Cfm3…` text | [`src/tools/key_mgmt_util/output/keys.rs`](tools::key_mgmt_util::output) |
+//! | look up the curve, build the key templates | [`crates/hsm/src/operations/keys/requests.rs`](kmu_hsm::GenerateEccKeyPair) |
+//! | check the policy, generate the pair (`make_pair`) | [`crates/hsm/src/operations/keys/generate.rs`](kmu_hsm::PairKind) |
+//! | assign handles, seal, store (`create_keys`) | `crates/hsm/src/operations/keys/store_key.rs` |
+//! | build a typed reply | `src/tools/key_mgmt_util/commands/finish.rs` |
+//! | write the `Cfm3…` text (`key_pair`) | [`src/tools/key_mgmt_util/output/keys.rs`](tools::key_mgmt_util::output) |
 //!
 //! Imports point one way: [`replay`] and [`installation`] use [`tools`], which use [`shell`], which
 //! uses [`files`]. All of them use the cluster and [`kmu_cluster_setup`], which opens it.

@@ -180,7 +180,7 @@ impl Admitted<'_> {
         Ok(owner)
     }
 
-    /// Stores a new pair. The public key comes first and gets the lower handle.
+    /// Stores a new pair. The public key is assigned its handle first.
     pub(crate) fn create_pair(
         &mut self,
         public: OpenKey,
