@@ -19,7 +19,7 @@ pub struct RecordedFiles {
     /// The files of the running command, as they were before it.
     begun: Vec<(NamedFile, Option<Version>)>,
     /// The files that commands have used, as they were afterward.
-    used: BTreeMap<PathBuf, (Access, Version)>,
+    used: BTreeMap<PathBuf, (FileUse, Version)>,
     /// The names that the recording has, or for which there was a warning.
     known: BTreeSet<String>,
 }
@@ -32,7 +32,7 @@ pub struct NamedFile {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Access {
+enum FileUse {
     Read,
     Written,
 }
@@ -117,20 +117,20 @@ impl RecordedFiles {
         let may_be_read = before.is_some() && !file.is_output && (!has_changed || is_named_twice);
         let access = match may_be_read {
             // To the command, a file that can't be opened is as good as missing.
-            true => own::open(path).ok().map(|_| Access::Read)?,
-            false => has_changed.then_some(Access::Written)?,
+            true => own::open(path).ok().map(|_| FileUse::Read)?,
+            false => has_changed.then_some(FileUse::Written)?,
         };
         let canonical = path.canonicalize().unwrap_or_default();
         let last = self.used.get(&canonical).copied();
-        let is_own = access == Access::Written || matches!(last, Some((Access::Written, _)));
-        self.used.insert(canonical, (if is_own { Access::Written } else { access }, after));
+        let is_own = access == FileUse::Written || matches!(last, Some((FileUse::Written, _)));
+        self.used.insert(canonical, (if is_own { FileUse::Written } else { access }, after));
         match (last, access) {
-            (Some((Access::Read, _)), Access::Written) => warn(&format_args!(
+            (Some((FileUse::Read, _)), FileUse::Written) => warn(&format_args!(
                 "the session overwrites {} after reading it; to replay, put the original file \
                  next to the recording",
                 path.display()
             )),
-            (Some((_, last)), Access::Read) if before != Some(last) && !has_changed => {
+            (Some((_, last)), FileUse::Read) if before != Some(last) && !has_changed => {
                 warn_of_replay(&format_args!("another program changed {}", path.display()));
             }
             _ => {}

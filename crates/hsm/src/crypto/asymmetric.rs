@@ -335,7 +335,7 @@ impl Engine {
         curve: &Curve,
         random: &mut dyn CryptoRng,
     ) -> Result<PrivateKey, Error> {
-        match curve.aws_lc(self).and_then(aws_lc_ec::Curve::generate) {
+        match curve.aws_lc(self).and_then(aws_lc_ec::AwsLcCurve::generate) {
             Some((secret, point)) => PrivateKey::from_pair(curve, &secret, point),
             None => PrivateKey::generate_ec(curve, random),
         }

@@ -18,16 +18,16 @@ use zeroize::Zeroizing;
 
 /// A curve of AWS-LC.
 #[derive(Clone, Copy)]
-pub(super) struct Curve {
+pub(super) struct AwsLcCurve {
     group: unsafe extern "C" fn() -> *const EC_GROUP,
     /// The length of a coordinate and of the order, in bytes.
     length: usize,
 }
 
-pub(super) const P224: Curve = Curve { group: EC_group_p224, length: 28 };
-pub(super) const P256: Curve = Curve { group: EC_group_p256, length: 32 };
-pub(super) const P384: Curve = Curve { group: EC_group_p384, length: 48 };
-pub(super) const P521: Curve = Curve { group: EC_group_p521, length: 66 };
+pub(super) const P224: AwsLcCurve = AwsLcCurve { group: EC_group_p224, length: 28 };
+pub(super) const P256: AwsLcCurve = AwsLcCurve { group: EC_group_p256, length: 32 };
+pub(super) const P384: AwsLcCurve = AwsLcCurve { group: EC_group_p384, length: 48 };
+pub(super) const P521: AwsLcCurve = AwsLcCurve { group: EC_group_p521, length: 66 };
 
 /// A value of AWS-LC, and the function that frees it.
 struct OwnedPtr<T>(NonNull<T>, unsafe extern "C" fn(*mut T));
@@ -63,7 +63,7 @@ fn number(bytes: &[u8]) -> Option<OwnedPtr<BIGNUM>> {
     OwnedPtr::new(unsafe { BN_bin2bn(bytes.as_ptr(), bytes.len(), ptr::null_mut()) }, BN_free)
 }
 
-impl Curve {
+impl AwsLcCurve {
     fn group(self) -> *const EC_GROUP {
         // SAFETY: the function returns a constant.
         unsafe { (self.group)() }
@@ -152,7 +152,7 @@ impl Curve {
 
 /// An open private key.
 pub(super) struct EcKey {
-    curve: Curve,
+    curve: AwsLcCurve,
     key: OwnedPtr<EC_KEY>,
 }
 

@@ -114,7 +114,7 @@ impl Curve {
     }
 
     /// The implementation in AWS-LC, if it has the curve and `engine` selects it.
-    pub(super) fn aws_lc(&self, engine: Engine) -> Option<aws_lc_ec::Curve> {
+    pub(super) fn aws_lc(&self, engine: Engine) -> Option<aws_lc_ec::AwsLcCurve> {
         match self.arithmetic {
             Prime(curve) if engine == Engine::AwsLc => curve.aws_lc(),
             _ => None,

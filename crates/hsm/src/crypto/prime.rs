@@ -73,7 +73,7 @@ impl PrimeCurve {
     }
 
     /// The implementation in AWS-LC, if it has the curve.
-    pub(super) fn aws_lc(self) -> Option<aws_lc_ec::Curve> {
+    pub(super) fn aws_lc(self) -> Option<aws_lc_ec::AwsLcCurve> {
         match self {
             Self::P224 => Some(aws_lc_ec::P224),
             Self::P256 => Some(aws_lc_ec::P256),
@@ -135,7 +135,7 @@ fn sign_prehash<C: PrimeOrder>(
     secret: &[u8],
     hash: &[u8],
     random: &mut dyn CryptoRng,
-    fast: Option<aws_lc_ec::Curve>,
+    fast: Option<aws_lc_ec::AwsLcCurve>,
 ) -> Result<(Vec<u8>, Vec<u8>), Error> {
     let secret = Zeroizing::new(scalar::<C>(secret)?);
     let hash = reduce::<C>(hash);
@@ -198,7 +198,7 @@ fn generate_secret<C: CurveArithmetic>(random: &mut dyn CryptoRng) -> Zeroizing<
 
 fn public_point<C: PrimeOrder>(
     secret: &[u8],
-    fast: Option<aws_lc_ec::Curve>,
+    fast: Option<aws_lc_ec::AwsLcCurve>,
 ) -> Result<Vec<u8>, Error> {
     let secret = Zeroizing::new(scalar::<C>(secret)?);
     Ok(generator_multiple(&secret, fast))
@@ -207,7 +207,7 @@ fn public_point<C: PrimeOrder>(
 /// The multiple of the base point, in uncompressed form.
 fn generator_multiple<C: PrimeOrder>(
     scalar: &NonZeroScalar<C>,
-    fast: Option<aws_lc_ec::Curve>,
+    fast: Option<aws_lc_ec::AwsLcCurve>,
 ) -> Vec<u8> {
     let bytes = Zeroizing::new(scalar.to_repr());
     fast.and_then(|curve| curve.public_point(&bytes)).unwrap_or_else(|| {

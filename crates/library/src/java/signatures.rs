@@ -24,7 +24,7 @@ pub fn hash(input: &mut Decoder<'_>) -> Result<Option<Hash>> {
 }
 
 /// A signature that is asked for.
-struct SignatureRequest {
+struct SignatureCall {
     key: Handle,
     scheme: SignatureScheme,
     /// The function that has hashed the data.
@@ -35,7 +35,7 @@ struct SignatureRequest {
 const ECDSA: SignatureScheme = SignatureScheme::Hash(HashScheme::Ecdsa);
 
 /// Reads a key, and what it signs. The schemes have the order of the Java class `SignatureScheme`.
-fn read(input: &mut Decoder<'_>) -> Result<SignatureRequest> {
+fn read(input: &mut Decoder<'_>) -> Result<SignatureCall> {
     let key = input.handle()?;
     let (scheme, hash, salt) = (input.byte()?, hash(input)?, input.length()?);
     let mut data = input.bytes()?.to_vec();
@@ -59,13 +59,13 @@ fn read(input: &mut Decoder<'_>) -> Result<SignatureRequest> {
         let reason = format!("this signature algorithm accepts at most {MAX_SINGLE_PART} bytes");
         return Err(Error::other(reason));
     }
-    Ok(SignatureRequest { key, scheme, hash, data })
+    Ok(SignatureCall { key, scheme, hash, data })
 }
 
 /// Signs.
 pub fn sign(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
-    let SignatureRequest { key, scheme, hash, data } = read(input)?;
+    let SignatureCall { key, scheme, hash, data } = read(input)?;
     let signature = client.send(request("Signature", Operation::Use), |admitted| {
         if let (ECDSA, Some(hash)) = (scheme, hash) {
             client.check_hash(&admitted.describe_key(key).into_result()?, hash.length())?;
@@ -85,7 +85,7 @@ pub fn sign(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
 /// Verifies a signature.
 pub fn verify(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
-    let SignatureRequest { key, scheme, data, .. } = read(input)?;
+    let SignatureCall { key, scheme, data, .. } = read(input)?;
     let mut signature = input.bytes()?.to_vec();
     let is_valid = client.send(request("Signature", Operation::Use), |admitted| {
         if scheme == ECDSA {

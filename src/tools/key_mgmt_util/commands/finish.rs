@@ -22,7 +22,7 @@ pub fn pair(
     context.show(&Reply::KeyPairGenerated(answer, attested, algorithm));
     let Some(pair) = pair else { return status.code };
     let again = Some(Reply::KeyPairHandles(pair));
-    let code = wait(context, arguments, &status, &NewKeys::Pair(pair), again);
+    let code = wait(context, arguments, &status, &Created::Pair(pair), again);
     // The client only shows the verdict. The code makes a strict run fail.
     if code.is_success() && attested == Some(false) { ReturnCode::ATTESTATION_CHECK } else { code }
 }
@@ -55,19 +55,19 @@ pub fn key(
     // The client shows the handle of a PBE key only once.
     let repeats = origin != KeyOrigin::GeneratePasswordBased;
     let again = repeats.then_some(Reply::KeyHandle(origin, handle));
-    wait(context, arguments, &status, &NewKeys::Key(handle), again)
+    wait(context, arguments, &status, &Created::Key(handle), again)
 }
 
 /// The seconds after which a wait on a virtual clock ends, if the cluster has settled by then. Only
 /// waiting moves such a clock, so nothing else can happen.
 const LONGEST_VIRTUAL_WAIT: u64 = 3600;
 
-enum NewKeys {
+enum Created {
     Key(Handle),
     Pair(KeyPair),
 }
 
-impl NewKeys {
+impl Created {
     /// The keys to look for in each round, in order. The first one decides whether all are deleted
     /// again.
     fn polled(&self) -> Vec<(PolledKey, Handle)> {
@@ -97,7 +97,7 @@ fn wait(
     context: &mut Context<'_>,
     arguments: &Arguments,
     status: &Status,
-    created: &NewKeys,
+    created: &Created,
     again: Option<Reply>,
 ) -> ReturnCode {
     let minimum_servers = arguments.get(&MINIMUM_SERVERS).unwrap_or(0);

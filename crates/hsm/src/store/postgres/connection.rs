@@ -56,7 +56,7 @@ impl Statement {
 }
 
 /// The reasons why the server didn't carry out a request.
-pub enum Failure {
+pub enum PgError {
     /// The connection is lost, and it is unknown what the server has done.
     Lost(String),
     /// The server has undone the change because of a conflict with another one.
@@ -68,7 +68,7 @@ pub enum Failure {
 }
 
 /// A connection to a cluster in a database.
-pub struct Connection {
+pub struct PgConnection {
     hosts: Vec<Config>,
     tls: Tls,
     begin: Statement,
@@ -86,7 +86,7 @@ struct Socket {
     process: u32,
 }
 
-impl Connection {
+impl PgConnection {
     /// Prepares connections to a URL.
     pub fn new(url: &Url, lock_timeout: Duration) -> Result<Self, Error> {
         let failed = |reason| Error::Unreachable(format!("{url}: {reason}"));
@@ -132,7 +132,7 @@ impl Connection {
 
     /// Sends statements together, as one transaction. After the first failure, the transaction is
     /// undone.
-    pub fn transact(&mut self, statements: &[Statement]) -> Result<Vec<Vec<Row>>, Failure> {
+    pub fn transact(&mut self, statements: &[Statement]) -> Result<Vec<Vec<Row>>, PgError> {
         // If a statement fails, this commit undoes everything.
         let commit = Statement::new("COMMIT", &[]);
         let all = [&[self.begin()], statements, &[commit]].concat();
@@ -142,7 +142,7 @@ impl Connection {
 
     /// Sends statements together, and waits for all answers. They are executed in this order. If
     /// the connection breaks, there are fewer answers, and the last one has the reason.
-    pub fn send(&mut self, statements: &[Statement]) -> Vec<Result<Vec<Row>, Failure>> {
+    pub fn send(&mut self, statements: &[Statement]) -> Vec<Result<Vec<Row>, PgError>> {
         if !self.is_open()
             && let Err(failure) = self.connect()
         {
@@ -151,28 +151,28 @@ impl Connection {
         let Some(Socket { client, runtime, process, .. }) = &self.open else { return Vec::new() };
         if *process != forks::process() {
             let reason = String::from("this process has inherited the connection");
-            return vec![Err(Failure::Fatal(Error::Unreachable(reason)))];
+            return vec![Err(PgError::Fatal(Error::Unreachable(reason)))];
         }
         let results = pipeline(client, statements);
         // A timeout can be created only inside the runtime.
         let results = async { timeout(self.response_timeout, results).await };
         let results = forks::waiting(|| runtime.block_on(results));
-        let silent = || vec![Err(Failure::Lost(String::from("the database doesn't answer")))];
+        let silent = || vec![Err(PgError::Lost(String::from("the database doesn't answer")))];
         let explained = |results: Vec<QueryResult>| {
             results.into_iter().map(|result| result.map_err(|error| self.failure(&error))).collect()
         };
         let results: Vec<_> = results.map_or_else(|_| silent(), explained);
-        if results.iter().any(|result| matches!(result, Err(Failure::Lost(_)))) {
+        if results.iter().any(|result| matches!(result, Err(PgError::Lost(_)))) {
             self.open = None;
         }
         results
     }
 
     /// Connects to the first host that accepts the user.
-    fn connect(&mut self) -> Result<(), Failure> {
+    fn connect(&mut self) -> Result<(), PgError> {
         self.open = None;
         let runtime = Builder::new_current_thread().enable_all().build();
-        let runtime = runtime.map_err(|error| Failure::Lost(error.to_string()))?;
+        let runtime = runtime.map_err(|error| PgError::Lost(error.to_string()))?;
         let mut reasons = Vec::new();
         let mut attempts: VecDeque<_> =
             in_connection_order(&self.hosts).into_iter().cloned().collect();
@@ -205,18 +205,18 @@ impl Connection {
         }
         // A server without TLS rejects both attempts for the same reason.
         reasons.dedup();
-        Err(Failure::Lost(reasons.join("; ")))
+        Err(PgError::Lost(reasons.join("; ")))
     }
 
-    fn failure(&self, error: &tokio_postgres::Error) -> Failure {
+    fn failure(&self, error: &tokio_postgres::Error) -> PgError {
         match error.code().map(SqlState::code) {
-            None => Failure::Lost(describe(error)),
-            Some(code) if is_end(code) => Failure::Lost(describe(error)),
+            None => PgError::Lost(describe(error)),
+            Some(code) if is_end(code) => PgError::Lost(describe(error)),
             // Two changes were in conflict, or an administrator has cancelled this one.
-            Some("40001" | "40P01" | "57014") => Failure::RolledBack,
-            Some("55P03") => Failure::Fatal(Error::Locked),
-            Some("42P01" | "3F000") => Failure::Fatal(Error::Deleted(self.shown.clone())),
-            Some(_) => Failure::Fatal(Error::Database(describe(error))),
+            Some("40001" | "40P01" | "57014") => PgError::RolledBack,
+            Some("55P03") => PgError::Fatal(Error::Locked),
+            Some("42P01" | "3F000") => PgError::Fatal(Error::Deleted(self.shown.clone())),
+            Some(_) => PgError::Fatal(Error::Database(describe(error))),
         }
     }
 }
@@ -239,7 +239,7 @@ fn is_end(code: &str) -> bool {
         || ["25006", "25P03", "25P04", "40003"].contains(&code)
 }
 
-impl Drop for Connection {
+impl Drop for PgConnection {
     /// Closes the connection properly, so that the server doesn't log an error.
     fn drop(&mut self) {
         let Some(open) = self.open.take() else { return };

@@ -1,6 +1,6 @@
 //! Creates, checks and drops the tables in a cluster's schema.
 
-use super::connection::{Connection, Failure, Statement};
+use super::connection::{PgConnection, PgError, Statement};
 use super::url::Url;
 use crate::store::value::Row;
 use crate::store::{Error, schema};
@@ -39,30 +39,30 @@ fn tables() -> impl Iterator<Item = String> {
 }
 
 /// The identity of the cluster, if there is one.
-pub fn identity(connection: &mut Connection, url: &Url) -> Result<Option<String>, Failure> {
+pub fn identity(connection: &mut PgConnection, url: &Url) -> Result<Option<String>, PgError> {
     // Use the schema's name, so that a missing permission isn't mistaken for a missing cluster.
     let sql = IDENTIFY.replace("cluster", &format!("\"{}\".cluster", url.schema()));
     match connection.transact(&[Statement::new(&sql, &[])]) {
         Ok(results) => read_identity(results.into_iter().flatten().next()).map(Some),
-        Err(Failure::Fatal(Error::Deleted(_))) => Ok(None),
+        Err(PgError::Fatal(Error::Deleted(_))) => Ok(None),
         Err(failure) => Err(failure),
     }
 }
 
 /// Reads the answer to [`IDENTIFY`], and checks that this version of kmu knows the format.
-pub fn read_identity(row: Option<Row>) -> Result<String, Failure> {
+pub fn read_identity(row: Option<Row>) -> Result<String, PgError> {
     let read = |Row(columns): Row| {
         let columns = &mut columns.into_iter();
         Ok((Row::next(columns)?, Row::next(columns)?))
     };
-    match row.ok_or(Error::Record).and_then(read).map_err(Failure::Fatal)? {
+    match row.ok_or(Error::Record).and_then(read).map_err(PgError::Fatal)? {
         (identity, schema::FORMAT) => Ok(identity),
-        (_, other) => Err(Failure::Fatal(Error::UnknownFormat(other))),
+        (_, other) => Err(PgError::Fatal(Error::UnknownFormat(other))),
     }
 }
 
 /// Creates the tables if they don't exist, and stores the cluster's identity.
-pub fn prepare(connection: &mut Connection, url: &Url, new: &str) -> Result<String, Failure> {
+pub fn prepare(connection: &mut PgConnection, url: &Url, new: &str) -> Result<String, PgError> {
     let mut failure = None;
     for _ in 0..ATTEMPTS {
         if let Some(identity) = identity(connection, url)? {
@@ -71,14 +71,14 @@ pub fn prepare(connection: &mut Connection, url: &Url, new: &str) -> Result<Stri
         // This fails if another machine does the same at once. Then its tables exist.
         match create(connection, &url.schema(), new) {
             Ok(()) => return Ok(new.to_owned()),
-            Err(Failure::Lost(reason)) => return Err(Failure::Lost(reason)),
+            Err(PgError::Lost(reason)) => return Err(PgError::Lost(reason)),
             Err(other) => failure = Some(other),
         }
     }
-    Err(failure.unwrap_or(Failure::RolledBack))
+    Err(failure.unwrap_or(PgError::RolledBack))
 }
 
-fn create(connection: &mut Connection, schema: &str, identity: &str) -> Result<(), Failure> {
+fn create(connection: &mut PgConnection, schema: &str, identity: &str) -> Result<(), PgError> {
     let there = "SELECT 1 FROM information_schema.schemata WHERE schema_name = ?1";
     let encoding = "SELECT current_setting('server_encoding')";
     let queries = [Statement::new(there, &[schema.into()]), Statement::new(encoding, &[])];
@@ -86,7 +86,7 @@ fn create(connection: &mut Connection, schema: &str, identity: &str) -> Result<(
     let encoding = there.get(1).and_then(|rows| rows.first()?.clone().only::<String>().ok());
     // Names of users and keys may have any characters.
     if let Some(other) = encoding.filter(|name| !["UTF8", "SQL_ASCII"].contains(&name.as_str())) {
-        return Err(Failure::Fatal(Error::Database(format!(
+        return Err(PgError::Fatal(Error::Database(format!(
             "the database's encoding is {other}, and kmu needs UTF-8 (createdb --encoding UTF8 \
              --template template0)"
         ))));
@@ -104,7 +104,7 @@ fn create(connection: &mut Connection, schema: &str, identity: &str) -> Result<(
 
 /// Drops the tables, but waits for a running change. The schema stays, because it may belong to
 /// another user.
-pub fn drop_all(connection: &mut Connection) -> Result<(), Failure> {
+pub fn drop_all(connection: &mut PgConnection) -> Result<(), PgError> {
     let names = tables().filter_map(|sql| {
         let words = sql.strip_prefix("CREATE TABLE ")?;
         words.split_whitespace().next().map(str::to_owned)

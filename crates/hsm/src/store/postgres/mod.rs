@@ -19,7 +19,7 @@ use std::time::{Duration, Instant};
 use super::backend::{AUTOCOMMIT_TIMEOUT, Backend};
 use super::value::{Row, Value};
 use super::{Contents, Error};
-use connection::{Connection, Failure, Statement};
+use connection::{PgConnection, PgError, Statement};
 use transaction::{Queued, Transaction};
 
 pub use url::{FORM, Url};
@@ -53,7 +53,7 @@ impl Endpoint {
 
     /// Connects. The first connection creates the tables if they don't exist.
     pub fn connect(&self) -> Result<Postgres, Error> {
-        let mut connection = Connection::new(&self.url, self.lock_timeout)?;
+        let mut connection = PgConnection::new(&self.url, self.lock_timeout)?;
         let mut name = [0; 16];
         getrandom::fill(&mut name).map_err(|error| Error::Database(error.to_string()))?;
         let name: String = name.iter().map(|byte| format!("{byte:02x}")).collect();
@@ -78,7 +78,7 @@ impl Endpoint {
 
     /// The contents of the cluster, or `None` if there isn't one.
     pub fn contents(&self) -> Result<Option<Contents>, Error> {
-        let mut connection = Connection::new(&self.url, self.lock_timeout)?;
+        let mut connection = PgConnection::new(&self.url, self.lock_timeout)?;
         let count = "SELECT (SELECT count(*) FROM users), (SELECT count(*) FROM keys)";
         let counted =
             layout::identity(&mut connection, &self.url).and_then(|identity| match identity {
@@ -95,23 +95,23 @@ impl Endpoint {
 
     /// Deletes the cluster.
     pub fn delete(&self) -> Result<(), Error> {
-        let mut connection = Connection::new(&self.url, self.lock_timeout)?;
+        let mut connection = PgConnection::new(&self.url, self.lock_timeout)?;
         layout::drop_all(&mut connection).map_err(store_error)
     }
 }
 
-fn store_error(failure: Failure) -> Error {
+fn store_error(failure: PgError) -> Error {
     match failure {
-        Failure::Lost(reason) => Error::Unreachable(reason),
-        Failure::RolledBack | Failure::Conflict => Error::Locked,
-        Failure::Fatal(error) => error,
+        PgError::Lost(reason) => Error::Unreachable(reason),
+        PgError::RolledBack | PgError::Conflict => Error::Locked,
+        PgError::Fatal(error) => error,
     }
 }
 
 /// A connection to a cluster in a database.
 pub struct Postgres {
     endpoint: Endpoint,
-    connection: RefCell<Connection>,
+    connection: RefCell<PgConnection>,
     /// Distinguishes the cluster from a later one in the same place.
     identity: String,
     /// Distinguishes this connection's changes from those of others.
@@ -136,20 +136,20 @@ struct Prefetch {
 impl Postgres {
     /// Repeats an attempt until it succeeds or the lock timeout is over. The first time, a lost
     /// connection is replaced at once, because the server may have closed it while it was unused.
-    fn retry<T>(&self, mut attempt: impl FnMut() -> Result<T, Failure>) -> Result<T, Error> {
+    fn retry<T>(&self, mut attempt: impl FnMut() -> Result<T, PgError>) -> Result<T, Error> {
         let begin = Instant::now();
         let mut is_first = true;
         loop {
             match attempt() {
                 Ok(value) => return Ok(value),
-                Err(Failure::Lost(_)) if is_first => is_first = false,
-                Err(Failure::Lost(_) | Failure::RolledBack)
+                Err(PgError::Lost(_)) if is_first => is_first = false,
+                Err(PgError::Lost(_) | PgError::RolledBack)
                     if begin.elapsed() < self.endpoint.lock_timeout =>
                 {
                     std::thread::sleep(RETRY_INTERVAL);
                 }
                 Err(failure) => {
-                    self.has_conflict.set(matches!(failure, Failure::Conflict));
+                    self.has_conflict.set(matches!(failure, PgError::Conflict));
                     return Err(store_error(failure));
                 }
             }
@@ -253,7 +253,7 @@ impl Backend for Postgres {
                 return Ok(());
             }
             let outcome = self.flush(&mut transaction, &self.end());
-            transaction.is_in_doubt = matches!(outcome, Err(Failure::Lost(_)));
+            transaction.is_in_doubt = matches!(outcome, Err(PgError::Lost(_)));
             outcome
         });
         match outcome {

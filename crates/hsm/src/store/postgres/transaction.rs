@@ -1,7 +1,7 @@
 //! A transaction that survives a lost connection: its statements are kept until the commit, and are
 //! replayed on a new connection if necessary.
 
-use super::connection::{Failure, Statement};
+use super::connection::{PgError, Statement};
 use super::{Postgres, layout};
 use crate::store::Error;
 use crate::store::value::Row;
@@ -34,11 +34,11 @@ impl Postgres {
         &self,
         transaction: &mut Transaction,
         end: &[Statement],
-    ) -> Result<(), Failure> {
+    ) -> Result<(), PgError> {
         let was_open = std::mem::take(&mut transaction.is_open);
         // A new connection doesn't have the change.
         if was_open && !self.connection.borrow().is_open() {
-            return Err(Failure::Lost(String::from("the server has closed the connection")));
+            return Err(PgError::Lost(String::from("the server has closed the connection")));
         }
         self.try_flush(transaction, end, was_open).inspect_err(|_| self.send_rollback())
     }
@@ -48,7 +48,7 @@ impl Postgres {
         transaction: &mut Transaction,
         end: &[Statement],
         was_open: bool,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), PgError> {
         let mut statements = Vec::new();
         if !was_open {
             transaction.done = 0;
@@ -68,7 +68,7 @@ impl Postgres {
             statements.extend_from_slice(end);
         }
         let mut results = self.connection.borrow_mut().send(&statements).into_iter();
-        let mut next = || results.next().unwrap_or(Err(Failure::RolledBack));
+        let mut next = || results.next().unwrap_or(Err(PgError::RolledBack));
         if !was_open {
             next()?;
             self.check_identity(next()?.pop())?;
@@ -89,7 +89,7 @@ impl Postgres {
             // Another change has altered the data that this one is based on. Check this before a
             // write fails for the same reason.
             if step.result.as_ref().is_some_and(|before| *before != result) {
-                return Err(Failure::Conflict);
+                return Err(PgError::Conflict);
             }
             step.result = step.is_query.then_some(result);
         }
@@ -100,11 +100,11 @@ impl Postgres {
     }
 
     /// Checks that the cluster is still the one that was opened.
-    pub(super) fn check_identity(&self, row: Option<Row>) -> Result<(), Failure> {
+    pub(super) fn check_identity(&self, row: Option<Row>) -> Result<(), PgError> {
         if layout::read_identity(row)? == self.identity {
             return Ok(());
         }
-        Err(Failure::Fatal(Error::Deleted(self.endpoint.url.to_string())))
+        Err(PgError::Fatal(Error::Deleted(self.endpoint.url.to_string())))
     }
 
     pub(super) fn send_rollback(&self) {

@@ -20,14 +20,14 @@ struct List {
     /// The process that opened them.
     process: u32,
     /// Each connection, with the device and the inode of its file if it has one.
-    connections: Vec<(Handle, Option<(u64, u64)>)>,
+    connections: Vec<(RawHandle, Option<(u64, u64)>)>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-struct Handle(*mut ffi::sqlite3);
+struct RawHandle(*mut ffi::sqlite3);
 
 // SAFETY: the address is used only to close a connection that no thread uses any more.
-unsafe impl Send for Handle {}
+unsafe impl Send for RawHandle {}
 
 /// A connection in the list.
 pub struct Registered {
@@ -90,9 +90,9 @@ pub fn has(file: (u64, u64)) -> bool {
     open().connections.iter().any(|(_, known)| *known == Some(file))
 }
 
-fn handle(connection: &Connection) -> Handle {
+fn handle(connection: &Connection) -> RawHandle {
     // SAFETY: the connection is open, and its address is used only as a key while it is.
-    Handle(unsafe { connection.handle() })
+    RawHandle(unsafe { connection.handle() })
 }
 
 /// Closes the connections that this process has inherited. Call it before opening a database.
@@ -113,7 +113,7 @@ pub fn close_inherited() -> Result<(), Error> {
         return Ok(());
     }
     open.process = process;
-    for (Handle(connection), _) in open.connections.drain(..) {
+    for (RawHandle(connection), _) in open.connections.drain(..) {
         // SAFETY: the process has forked while no thread was inside SQLite (`forks`), so the child's
         // copy of the connection is whole. The child has none of the threads that used it, and never
         // drops the `Connection` (`Registered::drop`).

@@ -24,7 +24,7 @@ pub struct JsonRecord {
     #[serde(skip_serializing_if = "Option::is_none")]
     nodes: Option<Vec<NodeResult>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    steps: Vec<StepResult>,
+    steps: Vec<JsonStep>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     polls: Vec<Poll>,
     /// Present as soon as new keys are being deleted again.
@@ -38,7 +38,7 @@ pub struct JsonRecord {
 
 /// A part of a command that has a result line of its own.
 #[derive(Serialize)]
-struct StepResult {
+struct JsonStep {
     step: &'static str,
     #[serde(flatten)]
     code: Code,

@@ -5,7 +5,7 @@ use std::path::Path;
 use serde_json::Value;
 
 use super::values::{self, ended, file, nodes};
-use super::{JsonRecord, Poll, StepResult};
+use super::{JsonRecord, JsonStep, Poll};
 use crate::tools::key_mgmt_util::commands::find;
 use crate::tools::key_mgmt_util::language::{Message, Usage};
 use crate::tools::key_mgmt_util::output::templates::Style;
@@ -315,7 +315,7 @@ impl JsonRecord {
         let done = steps.iter().filter(|(step, _)| *step <= reached);
         self.steps.extend(done.map(|(step, name)| {
             let code = if *step == reached { status.code } else { ReturnCode::SUCCESS };
-            StepResult { step: name, code: code.into() }
+            JsonStep { step: name, code: code.into() }
         }));
     }
 }
