@@ -27,7 +27,7 @@ fn what_has_no_effect_is_named_on_standard_error() {
         (faults, "file", "Any: down", "did you mean any?"),
         ("KMU_PKCS11_LOG", "file/log", "", "Not a directory"),
         (config, "file", &options(r#""ecdh-without-kfd": true"#), "mean ecdh_without_kdf?"),
-        (config, "file", &options(r#""default_retry_mode": "Off""#), "neither off nor standard"),
+        (config, "file", &options(r#""default_retry_mode": "Off""#), "must be off or standard"),
     ] {
         let errors = errors(variable, file, content);
         assert_eq!(errors.matches(expected).count(), 1, "{variable}, {content}: {errors}");
