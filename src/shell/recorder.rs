@@ -213,13 +213,19 @@ impl Recorder {
 
     /// Ends the recording, which needs at least one prompt.
     pub fn finish(mut self, prompt: &str, is_complete: bool) -> io::Result<()> {
+        let defect = match (is_complete, self.has_commands) {
+            (false, _) => Some("the session stopped early"),
+            (true, false) => Some("no command was recorded"),
+            (true, true) => None,
+        };
         if !self.has_commands {
             self.flush_output()?;
             self.write_command(prompt, "")?;
         }
         let comments = std::mem::take(&mut self.comments);
         self.write(&comments)?;
-        self.file.close(is_complete)
+        let failed = |error| io::Error::other(format!("can't write the recording: {error}"));
+        self.file.close(defect).map_err(failed)
     }
 
     /// Writes a prompt with its input, below the pending comments.

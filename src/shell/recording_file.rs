@@ -48,14 +48,21 @@ impl RecordingFile {
         Ok(())
     }
 
-    /// Replaces the existing file, if there is one and the session `is_complete`.
-    pub fn close(self, is_complete: bool) -> io::Result<()> {
-        let Self::Replacement(mut file, text) = self else { return Ok(()) };
-        if !is_complete {
-            warn(&"the session stopped early, so the existing recording was not replaced");
-            return Ok(());
+    /// Replaces the existing file, if there is one, unless the recording has a `defect`.
+    pub fn close(self, defect: Option<&str>) -> io::Result<()> {
+        match (self, defect) {
+            (Self::Replacement(mut file, text), None) => {
+                file.write(text.as_bytes())?;
+                return file.commit();
+            }
+            (Self::Replacement(..), Some(defect)) => {
+                warn(&format_args!("{defect}, so the existing recording was not replaced"));
+            }
+            (Self::New(_), Some(defect)) => {
+                warn(&format_args!("{defect}, so the recording is incomplete; don't commit it"));
+            }
+            (Self::New(_), None) => {}
         }
-        file.write(text.as_bytes())?;
-        file.commit()
+        Ok(())
     }
 }

@@ -194,7 +194,12 @@ fn an_existing_recording_survives_until_the_new_one_is_complete() {
 
     let stopped = scratch.run(&arguments, "findKey\nlistUsers\n");
     assert!(stopped.stderr().contains("was not replaced"), "{}", stopped.stderr());
-    assert_eq!((stopped.status(), scratch.read("s.txt")), (1, good));
+    assert_eq!((stopped.status(), &scratch.read("s.txt")), (1, &good));
+    let empty = scratch.run(&arguments, "");
+    assert!(empty.stderr().contains("no command was recorded"), "{}", empty.stderr());
+    assert_eq!(scratch.read("s.txt"), good);
+    let partial = scratch.run(&["--ephemeral", "--strict", "record", "new.txt"], "findKey\n");
+    assert!(partial.stderr().contains("the recording is incomplete"), "{}", partial.stderr());
 
     scratch.run(&arguments, "listUsers\nexit\n").succeeded();
     let new = scratch.read("s.txt");
