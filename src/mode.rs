@@ -77,5 +77,8 @@ fn unknown_mode(word: &str) -> String {
     if commands::find(word).is_some() {
         return format!("to run a single command, use {SINGLE_COMMAND} {word} ...");
     }
-    format!("unknown mode {word:?}")
+    match commands::advice_for(word) {
+        Some(advice) => format!("unknown command {word:?}; {advice}"),
+        None => format!("unknown mode {word:?}"),
+    }
 }

@@ -209,6 +209,7 @@ fn a_word_that_names_no_mode_gets_one_line() {
     scratch.write("s.txt", "listUsers\n");
     for (line, expected) in [
         ("nonsense", "unknown mode \"nonsense\"; see kmu --help"),
+        ("listKeys", "unknown command \"listKeys\"; use findKey to list keys; see kmu --help"),
         ("genEccKey -i 2", "unknown mode \"genEccKey\"; did you mean kmu genECCKeyPair?"),
         ("singelcmd findKey", "unknown mode \"singelcmd\"; did you mean kmu singlecmd?"),
         ("keys", "unknown mode \"keys\"; did you mean kmu cluster keys?"),

@@ -247,16 +247,19 @@ fn unknown_command(name: &str) -> String {
     if name.contains('\t') {
         return String::from("unknown command; separate arguments with spaces, not tabs");
     }
-    if let Some((_, advice)) = COMMON_GUESSES
-        .iter()
-        .find(|(words, _)| words.iter().any(|it| it.eq_ignore_ascii_case(name)))
-    {
+    if let Some(advice) = advice_for(name) {
         return format!("unknown command {name:?}; {advice}");
     }
     nearest_name(name).map_or_else(
         || String::from("unknown command; type help to list the commands"),
         |nearest| format!("unknown command {name:?}; did you mean {nearest}?"),
     )
+}
+
+/// Advice for a word that is a command in another tool.
+pub fn advice_for(name: &str) -> Option<&'static str> {
+    let is_name = |word: &&str| word.eq_ignore_ascii_case(name);
+    COMMON_GUESSES.iter().find(|(words, _)| words.iter().any(is_name)).map(|guess| guess.1)
 }
 
 /// Words that people know from other tools, and advice for them.
