@@ -194,7 +194,7 @@ pub enum TopCommand {
         /// The vendor whose package to imitate
         #[arg(long, value_enum, default_value_t)]
         vendor: Package,
-        /// Install only this version of AWS's Client SDK, and remove any SDK 3 files
+        /// Install only AWS's Client SDK 5, and remove any SDK 3 files
         #[arg(long, value_enum, value_name = "VERSION")]
         client: Option<Sdk>,
         /// Install into DIR/opt/cloudhsm or DIR/opt/azurecloudhsm

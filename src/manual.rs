@@ -53,8 +53,11 @@ fn subcommands(command: &clap::Command) -> Roff {
             for argument in subcommand.get_arguments().filter(|it| !it.is_global_set()) {
                 let help = argument.get_help().map(ToString::to_string).unwrap_or_default();
                 if let Some(name) = argument.get_long().filter(|name| *name != "help") {
+                    let value = argument.get_value_names().and_then(<[_]>::first);
+                    let value = value.filter(|_| argument.get_action().takes_values());
+                    let value = value.map(|value| format!(" {value}")).unwrap_or_default();
                     roff.control("br", []);
-                    roff.text([bold(format!("--{name}")), roman(format!(": {help}"))]);
+                    roff.text([bold(format!("--{name}")), roman(format!("{value}: {help}"))]);
                 }
             }
         }
@@ -68,12 +71,9 @@ fn subcommands(command: &clap::Command) -> Roff {
 fn commands() -> Roff {
     let mut roff = Roff::new();
     roff.control("SH", ["KEY_MGMT_UTIL COMMANDS"]);
+    let names: Vec<_> = COMMANDS.iter().map(|command| command.names.join(", ")).collect();
+    roff.text([roman(names.join(", "))]).control("PP", []);
     roff.text([roman("For details on a command, run "), bold("kmu help COMMAND"), roman(".")]);
-    for command in COMMANDS {
-        roff.control("TP", []);
-        roff.text([bold(command.names.join(", "))]);
-        roff.text([roman(command.purpose.join(" "))]);
-    }
     roff
 }
 
@@ -87,7 +87,8 @@ const STATUSES: [HelpRow; 4] = [
     (
         "2",
         "The command line is invalid (an unknown mode, command, option or value, or a missing \
-         file), or a file can't be replayed or translated.",
+         file), or a file can't be replayed or translated. With --strict, an unknown mode or \
+         command exits with 1 instead.",
     ),
     ("255", "The tool couldn't start, or the login for --login or singlecmd failed."),
 ];

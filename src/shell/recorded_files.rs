@@ -145,8 +145,7 @@ impl RecordedFiles {
         let found = directory.join(path).canonicalize().ok().filter(|it| it.starts_with(directory));
         if !path.is_dir() && (found.is_none() || found != path.canonicalize().ok()) {
             warn(&format_args!(
-                "a replay looks for {} next to the recording and doesn't follow links; copy the \
-                 file to {}, or replay with --files DIR",
+                "to replay this recording, copy {} to {} (a link won't work), or pass --files DIR",
                 path.display(),
                 directory.join(path).display()
             ));
