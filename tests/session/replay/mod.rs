@@ -313,7 +313,10 @@ fn recording_warns_of_what_a_replay_lacks() {
     let pair = "genECCKeyPair -i 2 -l x";
     let sign = |file: &str| format!("{pair}\nsign -f {file} -k 7 -m 17 -out s");
     let told = record(&["--ephemeral"], &sign("message"));
-    assert!(told.contains("copy the file to ") && told.contains("golden/message"), "{told}");
+    assert!(
+        told.contains("to replay this recording, copy") && told.contains("golden/message"),
+        "{told}"
+    );
     assert_eq!(scratch.run(&["replay", "golden/s.txt"], "").status(), 2);
     assert_eq!(scratch.run(&["replay", "--files", ".", "golden/s.txt"], "").status(), 0);
     let told = record(&["--ephemeral"], &sign(&path));
