@@ -65,7 +65,7 @@ impl Context<'_> {
         self.presenter.show(reply, self.console);
     }
 
-    /// Shows a text, as [`Reply::Say`] describes it.
+    /// Shows a text, as [`Reply::Error`] describes it.
     pub fn error(&mut self, template: &'static str, values: &[&dyn Display]) {
         self.show(&Reply::Error(template, values.iter().map(ToString::to_string).collect()));
     }
