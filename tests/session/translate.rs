@@ -165,7 +165,7 @@ fn new_keys_have_the_same_abilities() {
 }
 
 #[test]
-#[ignore = "needs jq"]
+#[ignore = "needs jq and xxd"]
 fn later_commands_find_the_new_keys() {
     let clusters = Clusters::new();
     clusters.write("message", "text");
