@@ -66,7 +66,7 @@ fn a_database_without_all_characters_is_refused() {
 fn published_passwords_in_a_database_are_warned_of() {
     let server = Server::common();
     let scratch = Scratch::on_cluster(&server.url("new", ""));
-    let warning = "the passwords of admin";
+    let warning = "the default passwords of admin";
     assert!(scratch.run(&[], "").stderr().contains(warning));
     assert_eq!(scratch.run(&[], "").stderr(), "");
 }
