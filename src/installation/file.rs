@@ -102,7 +102,7 @@ pub fn share(directory: &Path) -> io::Result<()> {
     fs::set_permissions(directory, PermissionsExt::from_mode(0o1777))
 }
 
-/// Formats JSON like the real program: names in order, four blanks for each level.
+/// Formats JSON like the real program: names in order, four spaces for each level.
 pub fn pretty(content: &Value) -> String {
     let mut text = Vec::new();
     let formatter = serde_json::ser::PrettyFormatter::with_indent(b"    ");

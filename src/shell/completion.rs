@@ -118,7 +118,7 @@ fn values(mut choices: Vec<Choice>, word: &str) -> Completions {
 }
 
 /// The files whose names begin with the word. A directory is completed without
-/// a blank after it, for the file in it; a name with blanks is put in quotes.
+/// a space after it, for the file in it; a name with spaces is put in quotes.
 fn files(word: &str) -> Vec<Pair> {
     let (directory, begin) = word.split_at(word.rfind('/').map_or(0, |slash| slash + 1));
     let folder = if directory.is_empty() { Path::new(".") } else { Path::new(directory) };

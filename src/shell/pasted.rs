@@ -17,7 +17,7 @@ fn typed<'l>(line: &'l str, tool: &dyn Tool) -> Option<&'l str> {
     if let Some(typed) = after_prompt(line) {
         return Some(typed);
     }
-    // Guides put blanks around the > as they like.
+    // Guides put spaces around the > as they like.
     let (name, typed) = line.split_once('>')?;
     let name = name.trim_end_matches(' ');
     let is_prompt = |text: &str| after_prompt(text).is_some_and(str::is_empty);

@@ -17,9 +17,9 @@ pub enum SplitError {
     TooManyWords,
 }
 
-/// Splits at blanks; several blanks are one, a TAB is part of a word. A word
+/// Splits at spaces; a run of spaces counts as one, a TAB is part of a word. A word
 /// that begins with a single or double quote goes on to the next such quote,
-/// blanks included. A quote anywhere else is a character like any other.
+/// spaces included. A quote anywhere else is a character like any other.
 ///
 /// The real tools' rules for quotes are unknown, so kmu follows other shells: between double
 /// quotes, `\"` is a quote.

@@ -7,7 +7,7 @@ use crate::shell::words;
 
 /// Splits a line into words. In a here-document, the shell fills in variables.
 pub fn split(line: &str, in_shell: bool) -> Result<Vec<ShellWord>, String> {
-    // The blanks in a command don't separate words.
+    // The spaces in a command don't separate words.
     let inner = if in_shell { substitutions(line) } else { Vec::new() };
     let mark = |at| format!("${{kmu_{at}}}");
     let marked = inner

@@ -173,7 +173,7 @@ pub fn command_lines(command: &str, indent: &str) -> String {
         .join(&format!(" \\\n{indent}  "))
 }
 
-/// Breaks a text at some of these blanks, so that its lines are not longer than this.
+/// Breaks a text at some of these spaces, so that its lines are not longer than this.
 fn broken(text: &str, spaces: impl Iterator<Item = usize>, width: usize) -> Vec<String> {
     let mut lines = vec![String::new()];
     let mut begin = 0;

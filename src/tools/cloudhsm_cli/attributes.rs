@@ -10,7 +10,7 @@ use kmu_hsm::crypto::curve;
 use kmu_hsm::crypto::ml_dsa::ParameterSet;
 use kmu_hsm::key::{Class, Key, KeyType};
 
-/// The boolean attributes, in the order in which they are shown. The older tools have no attribute
+/// The boolean attributes, in the order in which they are shown. The SDK 3 tools have no attribute
 /// MODIFIABLE.
 pub const BOOLEANS: [(&str, Option<Attribute>); 18] = [
     ("encrypt", Some(Attribute::Encrypt)),

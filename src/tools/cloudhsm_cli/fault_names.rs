@@ -4,8 +4,8 @@ use clap::ArgMatches;
 use kmu_hsm::fault::{Operation, RequestInfo};
 
 /// The commands that send requests to the cluster, and the names of their requests. These are the
-/// names of the older tools' commands for the same purpose, so that one fault line works for all
-/// tools. Commands that the older tools lack have their own name.
+/// names of the SDK 3 tools' commands for the same purpose, so that one fault line works for all
+/// tools. Commands that the SDK 3 tools lack have their own name.
 pub const NAMES: [(&str, &str); 32] = [
     ("cluster activate", "changePswd"),
     ("cluster hsm-info", "getHSMInfo"),

@@ -66,7 +66,7 @@ fn accepting_any_value(command: Command, option: &str) -> Command {
     command.mut_subcommands(|command| accepting_any_value(command, option))
 }
 
-/// Adds what was probably meant: roles have other names in the older tools. For numbers, clap
+/// Adds what was probably meant: roles have other names in the SDK 3 tools. For numbers, clap
 /// doesn't say that they are ones.
 fn suggest(error: &mut Error) {
     let cause = std::error::Error::source(error).and_then(|it| it.downcast_ref::<ParseIntError>());

@@ -16,7 +16,7 @@ use kmu_cluster_setup::typography;
 use kmu_hsm::QuorumKey;
 use kmu_hsm::crypto::pem;
 
-/// The text before the question for the file. The missing blanks are the real tool's.
+/// The text before the question for the file. The missing spaces are the real tool's.
 const EXPLANATION: &str = "Generate Base64-encoded signatures for SHA256 digests in the \
     authentication datafile. To generate the signatures, use the RSA private key, which is the \
     second factor ofauthentication for this user. Paste the signatures and the corresponding \

@@ -58,7 +58,7 @@ impl Wording {
 
     /// The warning before a change, with the question after it.
     pub fn caution(self) -> String {
-        // The later edition has blanks at the ends of its lines.
+        // The later edition has spaces at the ends of its lines.
         let [synchronizes, please, cluster] = match self {
             Self::Aws => [
                 "cluster. AWS does NOT synchronize these changes automatically with the \n",

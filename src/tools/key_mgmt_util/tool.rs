@@ -121,7 +121,7 @@ impl Tool for KeyMgmtUtil {
 }
 
 /// Returns the input after the prompt. The line can be written as the client prints it or as in the
-/// guide: indented, or with a single blank after the prompt.
+/// guide: indented, or with a single space after the prompt.
 pub fn after_prompt(line: &str) -> Option<&str> {
     let typed = line.trim_start_matches([' ', '\t']).strip_prefix(OutputFormat::PROMPT.trim())?;
     let is_separated = |text: &&str| text.is_empty() || text.starts_with([' ', '\t']);

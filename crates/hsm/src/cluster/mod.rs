@@ -222,7 +222,7 @@ impl Cluster {
         (0..count).map(|_| Handle::new(node, next())).collect()
     }
 
-    /// A random generator for one session. No other session draws the same bytes.
+    /// A random generator for one session. No other session gets the same bytes.
     pub(crate) fn generator(&self) -> Result<Random, getrandom::Error> {
         let mut random = locked(&self.random);
         let next = if self.seeded { random::beside(&random) } else { random::from_system()? };

@@ -5,7 +5,7 @@
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Engine {
-    /// Fast. It draws its own random numbers, so keys and signatures can't be reproduced.
+    /// Fast. It generates its own random numbers, so keys and signatures can't be reproduced.
     AwsLc,
     /// Draws all random numbers from the caller's generator, so that a seed reproduces all keys and
     /// signatures.

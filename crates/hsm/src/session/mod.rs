@@ -189,7 +189,7 @@ impl Session {
         (message, Sha256::digest(message).into())
     }
 
-    /// Sets the client software of the session. The default is the older tools.
+    /// Sets the client software of the session. The default is the SDK 3 tools.
     pub fn set_client(&mut self, client: ClientSdk) {
         self.client = client;
         self.allows_same_ids = client == ClientSdk::Five;

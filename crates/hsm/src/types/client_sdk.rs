@@ -18,7 +18,7 @@ pub enum ClientSdk {
 }
 
 impl ClientSdk {
-    /// The number of users who must approve a service with a key. The older tools have one number
+    /// The number of users who must approve a service with a key. The SDK 3 tools have one number
     /// for all services.
     pub(crate) fn m_value(self, key: &Key, service: Service) -> u8 {
         match self {

@@ -85,7 +85,7 @@ impl Service {
 }
 
 /// Stands in the place of the key in tokens for changes to the cluster itself, such as mutual TLS.
-/// Their service is [`Service::ManageQuorum`], because the older tools know no better one.
+/// Their service is [`Service::ManageQuorum`], because the SDK 3 tools have no closer match.
 pub const WHOLE_CLUSTER: Handle = Handle(u64::MAX);
 
 /// The random number of a session in its tokens. Its last byte is the session's node.

@@ -16,7 +16,7 @@ use super::rules::Rules;
 use super::template::{self, TemplateAttribute};
 use super::{certificates, key_check, stored_objects, vendor};
 
-/// The types of keys that the older tools make, and PKCS#11 programs don't find.
+/// The types of keys that the SDK 3 tools create and that PKCS#11 programs can't see.
 const UNKNOWN: [KeyType; 2] = [KeyType::Dsa, KeyType::Rc4];
 
 /// Finds keys and certificates. The first one comes last.

@@ -39,7 +39,7 @@ pub static LABEL: Flag<Label> = Flag::required(
     read::label,
 );
 
-/// `-l` of the commands whose syntax has a blank in `<label >`.
+/// `-l` of the commands whose syntax has a space in `<label >`.
 pub static LABEL_WITH_SPACE: Flag<Label> = LABEL.shown_as("<label >");
 
 pub static ID: Flag<KeyId> =

@@ -101,7 +101,7 @@ impl<T> Clone for Flag<T> {
 pub struct Declaration {
     /// The flag, with its dash.
     pub name: &'static str,
-    /// The placeholder of the value in the syntax, with its angle brackets and blanks; empty for a
+    /// The placeholder of the value in the syntax, with its angle brackets and spaces; empty for a
     /// flag without a value.
     pub placeholder: &'static str,
     pub optional: bool,

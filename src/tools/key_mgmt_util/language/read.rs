@@ -194,7 +194,7 @@ pub fn c_number(word: &str) -> Option<u64> {
     number.then(|| u64::from_str_radix(digits, radix).ok()).flatten()
 }
 
-/// Parses a decimal number of digits only: no sign, no blanks.
+/// Parses a decimal number of digits only: no sign, no spaces.
 fn digits<T: std::str::FromStr>(word: &str) -> Option<T> {
     let decimal = !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_digit());
     decimal.then(|| word.parse().ok()).flatten()

@@ -25,7 +25,7 @@ pub fn render(s: Style, command: &Command) -> String {
         .collect();
     let syntax = [syntax, &vendor_flags, end].concat().replace('\t', i);
     let mut text = format!("\n\nDescription\n===========\n{purpose}\n\n{syntax}\n");
-    // The client has blanks here.
+    // The client has spaces here.
     let spaces = if command.group == Group::Quorum { "   " } else { "" };
     let help_flag = format!("Shows this text{spaces}");
     text += &explained(i, "Where: -h", &[help_flag], command.column);
@@ -41,7 +41,7 @@ pub fn render(s: Style, command: &Command) -> String {
 }
 
 /// A flag with its explanation. Each line starts at `column`, unless it has TABs of its own, which
-/// become `i`. A first line that begins with a TAB follows its flag after two blanks.
+/// become `i`. A first line that begins with a TAB follows its flag after two spaces.
 fn explained(i: &str, flag: &str, explanation: &[String], column: usize) -> String {
     let line = |line: &String| match line.chars().next() {
         None => String::new(),
@@ -50,7 +50,7 @@ fn explained(i: &str, flag: &str, explanation: &[String], column: usize) -> Stri
     };
     let others = explanation.iter().skip(1).map(|other| String::from("\n") + &line(other));
     let text = explanation.iter().take(1).cloned().chain(others).collect::<String>();
-    // A flag that reaches the column keeps a blank before its explanation.
+    // A flag that reaches the column keeps a space before its explanation.
     let length = flag.trim_start_matches('\n').len();
     let spaces = " ".repeat(column.saturating_sub(length).max(1));
     match text.strip_prefix('\t') {

@@ -22,11 +22,11 @@ pub enum Item {
     NodeOrder,
     /// The number of nodes in a cluster block, and their ids.
     NodeCount,
-    /// Blanks at the beginning and the end of lines, their number within, and empty lines.
+    /// Leading and trailing spaces, the number of spaces between words, and empty lines.
     Layout,
 }
 
-/// The texts before a handle; blanks may follow.
+/// The texts before a handle; spaces may follow.
 pub const BEFORE_HANDLES: [&str; 3] = ["Key Handle:", "key handle:", "imported with handle "];
 
 /// The texts after a handle at the beginning of a line.

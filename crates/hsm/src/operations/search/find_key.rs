@@ -210,7 +210,7 @@ impl Admitted<'_> {
         request: &FindKey,
         hidden: &[KeyType],
     ) -> Outcome<(Vec<Handle>, Vec<NodeStatus>)> {
-        // The older tools don't know ML-DSA.
+        // The SDK 3 tools don't support ML-DSA.
         let ml_dsa = (self.session.client == ClientSdk::Three).then_some(ML_DSA);
         let hidden: Vec<u8> = hidden.iter().map(|it| it.number()).chain(ml_dsa).collect();
         if let Some(login) = &self.session.login {

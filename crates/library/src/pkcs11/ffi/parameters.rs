@@ -55,7 +55,7 @@ impl MechanismArgument<'_> {
     /// Overwrites the caller's IV with the one that the HSM generated.
     pub fn put_iv(&self, generated_iv: Option<Vec<u8>>) -> Result<()> {
         let Some(generated_iv) = generated_iv else { return Ok(()) };
-        // SAFETY: only AES-GCM has drawn vectors, and the program's vector has the same length.
+        // SAFETY: only AES-GCM generates an IV, and the caller's IV buffer has the same length.
         // Nobody else uses it during the call.
         unsafe {
             let raw: CK_GCM_PARAMS = structure(self.raw.pParameter, self.raw.ulParameterLen)?;
