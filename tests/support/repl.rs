@@ -9,13 +9,13 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use super::Scratch;
 
 /// The prompt of `key_mgmt_util`.
-const PROMPT: &str = "\nCommand:  ";
+pub const PROMPT: &str = "\nCommand:  ";
 
 /// The prompt of `cloudhsm_mgmt_util`.
 const MGMT_UTIL_PROMPT: &str = "aws-cloudhsm>";
 
 /// The longest that a test waits for a reply: many times what any command takes.
-const TIMEOUT: Duration = Duration::from_secs(120);
+pub const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// A running process.
 pub struct Repl {

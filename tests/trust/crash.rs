@@ -4,12 +4,14 @@
 //! `KMU_CRASH_KILLS` sets the number of kills, and `KMU_CRASH_SEED` sets their timing.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::{BufRead, BufReader, Write};
-use std::process::Stdio;
+use std::io::{BufRead, BufReader, ErrorKind, Read, Write};
+use std::os::fd::OwnedFd;
+use std::os::unix::net::UnixStream;
+use std::process::{Child, Stdio};
 use std::sync::mpsc;
 use std::time::Duration;
 
-use crate::support::repl::{code, found};
+use crate::support::repl::{PROMPT, TIMEOUT, code, found, wait_until};
 use crate::support::rng::{Rng, env_or, repetitions};
 use crate::support::{LOGIN, Scratch, handle};
 
@@ -47,6 +49,14 @@ struct Stats {
     half_pairs: u64,
     reused_handles: u64,
     not_opened: u64,
+}
+
+impl Stats {
+    fn assert_no_damage(&self) {
+        let damage =
+            [self.lost, self.resurrected, self.half_pairs, self.reused_handles, self.not_opened];
+        assert_eq!(damage, [0; 5], "{self:?}");
+    }
 }
 
 /// A command of a child, and the reply that was received.
@@ -295,24 +305,63 @@ fn killed_processes_lose_nothing_and_leave_nothing_halfway() {
         let stats = worker.join().unwrap();
         println!("crash test, seed {seed}: {stats:?}");
         assert_eq!(stats.kills, kills);
-        let faults = [
-            stats.lost, stats.resurrected, stats.half_pairs, stats.reused_handles, stats.not_opened,
-        ];
-        assert_eq!(faults, [0; 5], "{stats:?}");
+        stats.assert_no_damage();
         // Otherwise nothing was put to the test.
         assert!(stats.acknowledged_keys > 10 * kills, "{stats:?}");
         assert!(stats.acknowledged_deletions > kills, "{stats:?}");
-        // Few kills land between a commit and its output, so a short run may have none.
-        assert!(stats.done_unheard > 0 || kills < 100, "{stats:?}");
     }
+}
+
+/// Starts a child, logs it in, and sends it a command whose reply blocks forever.
+fn start_with_blocked_output(scratch: &Scratch, line: &str) -> (Child, UnixStream) {
+    let (mut reader, mut writer) = UnixStream::pair().unwrap();
+    let output = OwnedFd::from(writer.try_clone().unwrap());
+    let mut child = scratch.command(&OPTIONS).stdin(Stdio::piped()).stdout(output).spawn().unwrap();
+    let input = child.stdin.as_mut().unwrap();
+    writeln!(input, "{LOGIN}").unwrap();
+    reader.set_read_timeout(Some(TIMEOUT)).unwrap();
+    let mut text = String::new();
+    while text.matches(PROMPT).count() < 2 {
+        let mut byte = [0];
+        reader.read_exact(&mut byte).unwrap();
+        text.push(char::from(byte[0]));
+    }
+    // The child is waiting for input, so it doesn't notice that its output is briefly nonblocking.
+    writer.set_nonblocking(true).unwrap();
+    let full = std::iter::repeat_with(|| writer.write(b" ")).find_map(Result::err).unwrap();
+    assert_eq!(full.kind(), ErrorKind::WouldBlock);
+    writer.set_nonblocking(false).unwrap();
+    writeln!(input, "{line}").unwrap();
+    (child, reader)
+}
+
+/// Few random kills land between a commit and its reply, so this test stops the child there.
+#[test]
+fn a_change_that_is_committed_but_never_reported_is_complete() {
+    let scratch = crate::new_scratch();
+    scratch.write("cluster.toml", "");
+    let mut ledger = Ledger::default();
+    for line in ["genECCKeyPair -i 2 -l pair", "genSymKey -t 31 -s 32 -l secret", "deleteKey -k 6"]
+    {
+        let (mut child, _reader) = start_with_blocked_output(&scratch, line);
+        wait_until(|| found(&scratch.as_user(&OPTIONS, "findKey")).len() != ledger.kept.len());
+        child.kill().unwrap();
+        child.wait().unwrap();
+        ledger.check(&scratch, &[Heard { line: line.to_owned(), reply: String::new() }], &[]);
+    }
+    ledger.stats.assert_no_damage();
+    assert_eq!(ledger.stats.done_unheard, 3);
+    assert_eq!(ledger.kept.into_values().collect::<Vec<_>>(), ["pair", "secret"]);
 }
 
 #[test]
 fn a_cluster_whose_set_up_is_killed_is_set_up_by_the_next_process() {
-    let kills = env_or("KMU_CRASH_KILLS", 200).div_ceil(5);
+    let kills = env_or("KMU_CRASH_KILLS", 200).div_ceil(10);
     let mut rng = Rng::from_environment("KMU_CRASH_SEED", 20_261_125);
-    let mut half_made = 0;
-    for _ in 0..kills {
+    // The longest delay before a kill, in microseconds. It adapts to the speed of the machine.
+    let mut window = 50_000;
+    let mut interrupted = 0;
+    while interrupted < kills {
         let scratch = crate::new_scratch();
         let mut child = scratch
             .command(&["--state", "s"])
@@ -321,15 +370,18 @@ fn a_cluster_whose_set_up_is_killed_is_set_up_by_the_next_process() {
             .stderr(Stdio::null())
             .spawn()
             .unwrap();
-        std::thread::sleep(Duration::from_micros(rng.below(150_000)));
-        // The child may have ended already.
+        std::thread::sleep(Duration::from_micros(rng.below(window)));
+        // The child may have exited already.
         let _ = child.kill();
-        half_made += u64::from(!child.wait().unwrap().success());
+        if child.wait().unwrap().success() {
+            window -= window / 3;
+        } else {
+            window += window / 8;
+            interrupted += 1;
+        }
         let lines = format!("{LOGIN}\ngenECCKeyPair -i 2 -l first\nlistUsers\n");
         let output = scratch.run(&["--state", "s"], lines).stdout();
         assert_eq!(handle(&output, "public key handle"), 6);
         assert!(output.contains("Number Of Users found 6\n"), "{output}");
     }
-    println!("set-up: {half_made} of {kills} processes were killed on their way, 0 states lost");
-    assert!(half_made > kills / 10);
 }
