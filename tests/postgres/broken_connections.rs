@@ -1,7 +1,7 @@
 //! Server crashes, failovers and network outages while clients generate keys.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread;
 use std::time::Duration;
 
@@ -18,8 +18,12 @@ const CLIENTS: usize = 4;
 
 /// Lets clients make pairs while something happens to the server, and compares the reported pairs
 /// with those on the last server.
-pub fn check(url: &str, schema: &str, last: &Server, happens: impl FnOnce()) {
-    let is_over = AtomicBool::new(false);
+pub fn check(url: &str, schema: &str, last: &Server, happens: impl FnOnce() + Send) {
+    let (is_over, pairs) = (AtomicBool::new(false), AtomicUsize::new(0));
+    let wait_for_pairs = || {
+        let before = pairs.load(Ordering::Relaxed);
+        wait_until(|| pairs.load(Ordering::Relaxed) > before + 10 * CLIENTS);
+    };
     let work = |client: usize, mut repl: Repl| {
         let mut reported = Vec::new();
         for number in 0.. {
@@ -29,6 +33,7 @@ pub fn check(url: &str, schema: &str, last: &Server, happens: impl FnOnce()) {
             let label = format!("c{client}-{number}");
             let reply = repl.send(&format!("genECCKeyPair -i 2 -l {label}"));
             if code(&reply) == 0 {
+                pairs.fetch_add(1, Ordering::Relaxed);
                 let half = |name| handle(&reply, name);
                 reported.push((label, [half("public key handle"), half("private key handle")]));
             }
@@ -45,9 +50,15 @@ pub fn check(url: &str, schema: &str, last: &Server, happens: impl FnOnce()) {
                 scope.spawn(move || work(client, repl))
             })
             .collect();
-        happens();
-        thread::sleep(Duration::from_millis(500));
+        let driver = scope.spawn(|| {
+            wait_for_pairs();
+            happens();
+            wait_for_pairs();
+        });
+        // The clients must stop even if the driver has panicked.
+        let driven = driver.join();
         is_over.store(true, Ordering::Relaxed);
+        driven.unwrap();
         for client in clients {
             let (pairs, wait) = client.join().unwrap();
             reported.extend(pairs);
@@ -61,7 +72,6 @@ pub fn check(url: &str, schema: &str, last: &Server, happens: impl FnOnce()) {
         there.entry(label).or_default().push(handle.parse().unwrap());
     }
     println!("{} pairs reported, {} there, longest wait {longest:?}", reported.len(), there.len());
-    assert!(reported.len() > CLIENTS);
     for (label, handles) in &reported {
         assert_eq!(there.get(label.as_str()).map(Vec::as_slice), Some(&handles[..]), "{label}");
     }
@@ -175,7 +185,6 @@ fn a_standby_takes_over() {
     let url =
         format!("postgresql://kmu@{hosts}/postgres?cluster=a&target_session_attrs=read-write");
     check(&url, "kmu_a", &standby, || {
-        thread::sleep(Duration::from_millis(500));
         primary.control("stop");
         standby.control("promote");
     });

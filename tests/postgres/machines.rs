@@ -47,7 +47,7 @@ fn users_and_keys_of_one_machine_are_there_on_the_other() {
 fn sixteen_machines_lose_nothing_and_make_nothing_twice() {
     let time = Duration::from_secs(env_or("KMU_SECONDS", 5));
     let begin = Instant::now();
-    let commands = mix(&Scratch::on_postgres(), 16, |_| begin.elapsed() > time);
+    let commands = mix(&Scratch::on_postgres(), 16, |done| done >= 2 && begin.elapsed() > time);
     assert!(commands > 16);
 }
 

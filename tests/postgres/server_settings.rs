@@ -13,9 +13,19 @@ fn a_change_waits_for_others_longer_than_a_statement_may_take() {
     let url = server.url("patient", "&options=-c%20statement_timeout%3D100");
     let mut repl = Repl::logged_in(&Scratch::on_cluster(&url), &[], "example_user");
     thread::scope(|scope| {
+        // Holds the lock until kmu has waited for three times its statement timeout.
         scope.spawn(|| {
             server.sql(
-                "BEGIN; SELECT FROM kmu_patient.cluster FOR UPDATE; SELECT pg_sleep(0.5); COMMIT",
+                "SET statement_timeout = '120s';
+                 BEGIN;
+                 SELECT FROM kmu_patient.cluster FOR UPDATE;
+                 DO $$ BEGIN
+                     WHILE NOT EXISTS (
+                         SELECT FROM pg_locks WHERE pg_backend_pid() = ANY (pg_blocking_pids(pid))
+                     ) LOOP PERFORM pg_sleep(0.05); END LOOP;
+                 END $$;
+                 SELECT pg_sleep(0.3);
+                 COMMIT",
             )
         });
         let asleep = "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'";

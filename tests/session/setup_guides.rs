@@ -1,7 +1,6 @@
 //! Follows cluster setup guides to the first signature, using the scripts in scripts/guides.
 
 use std::fs;
-use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Output;
 
@@ -21,8 +20,7 @@ fn new_machine() -> Scratch {
     fs::create_dir(scratch.path("bin")).unwrap();
     let programs = STUBS.map(|name| (name, "#!/bin/sh\n"));
     for (name, text) in programs.into_iter().chain([("sudo", SUDO)]) {
-        let file = scratch.write(&format!("bin/{name}"), text);
-        fs::set_permissions(file, PermissionsExt::from_mode(0o755)).unwrap();
+        scratch.write_script(&format!("bin/{name}"), text);
     }
     scratch
 }

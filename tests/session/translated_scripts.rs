@@ -4,7 +4,7 @@
 mod variations;
 
 use std::fs::{self, File};
-use std::os::unix::fs::{PermissionsExt, symlink};
+use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Mutex;
@@ -99,8 +99,7 @@ fn run(script: &[u8]) -> Effects {
         symlink(env!("CARGO_BIN_EXE_kmu"), path("tools").join(name)).unwrap();
     }
     let program = |directory: &str, name: &str, text: &str| {
-        let file = scratch.write(&format!("{directory}/{name}"), text);
-        fs::set_permissions(file, PermissionsExt::from_mode(0o755)).unwrap();
+        scratch.write_script(&format!("{directory}/{name}"), text);
     };
     PROGRAMS.iter().for_each(|(name, text)| program("bin", name, text));
     for directory in ["bin", "opt/cloudhsm/bin"] {

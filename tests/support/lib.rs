@@ -118,6 +118,14 @@ impl Scratch {
         assert!(copied.unwrap().success());
     }
 
+    /// Writes an executable script. As in [`Scratch::copy_program`], a child process writes it.
+    pub fn write_script(&self, name: &str, text: &str) {
+        let write = r#"printf %s "$1" > "$2" && chmod 755 "$2""#;
+        let written =
+            Command::new("sh").args(["-c", write, "sh", text]).arg(self.path(name)).status();
+        assert!(written.unwrap().success());
+    }
+
     /// The program under strace.
     pub fn traced(&self, strace: &[&str], arguments: &[&str]) -> Command {
         let kmu = self.command(arguments);

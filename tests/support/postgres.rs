@@ -36,9 +36,13 @@ pub struct Pooler {
     _watchdog: ChildStdin,
 }
 
-/// A free port.
+/// A free port below the ephemeral range, so that no other connection takes it while a server is
+/// starting or stopped.
 pub fn free_port() -> u16 {
-    TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
+    static NUMBER: AtomicU32 = AtomicU32::new(0);
+    let next = || std::process::id().wrapping_mul(100) + NUMBER.fetch_add(1, Ordering::Relaxed);
+    let ports = std::iter::repeat_with(|| 20_000 + u16::try_from(next() % 10_000).unwrap());
+    ports.take(1_000).find(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok()).unwrap()
 }
 
 /// A command as a user whom PostgreSQL accepts: it doesn't run for root.

@@ -70,14 +70,15 @@ fn a_process_that_is_stopped_locks_nobody_out() {
     let scratch = Scratch::new();
     let lines = format!("{LOGIN}\n") + &"genSymKey -t 31 -s 16 -l x\n".repeat(100_000);
     scratch.write("lines", lines);
-    let mut command = scratch.command(&["scriptfile", "lines"]);
+    scratch.write("cluster.toml", "max_keys = 1000000\n");
+    let mut other = Repl::logged_in(&scratch, &["--cluster", "cluster.toml"], "alice");
+    let mut command = scratch.command(&["--cluster", "cluster.toml", "scriptfile", "lines"]);
     let mut busy = command.stdin(Stdio::null()).stdout(Stdio::null()).spawn().unwrap();
     let pid = Pid::from_child(&busy);
     let is_stopped = || {
         let status = std::fs::read_to_string(format!("/proc/{}/stat", busy.id())).unwrap();
         status.rsplit(')').next().unwrap().trim_start().starts_with('T')
     };
-    let mut other = Repl::logged_in(&scratch, &["--lock-timeout", "1000"], "alice");
     for round in 0..20 {
         // At another moment of a change each time.
         std::thread::sleep(Duration::from_micros(20_000 + 137 * round));

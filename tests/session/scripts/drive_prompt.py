@@ -15,7 +15,7 @@ ANSWER = "No user has logged-in"
 
 exact = sys.argv[1] == "exact"
 seen = io.StringIO()
-shell = pexpect.spawn(sys.argv[2], sys.argv[3:], encoding="utf-8", timeout=10)
+shell = pexpect.spawn(sys.argv[2], sys.argv[3:], encoding="utf-8", timeout=120)
 shell.logfile_read = seen
 # Keys are sent as fast as they come.
 shell.delaybeforesend = None

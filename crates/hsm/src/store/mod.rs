@@ -346,7 +346,10 @@ mod tests {
             quorum_key: None,
             second_factor: false,
         };
-        for round in 1..=100 {
+        for round in 1..=1_000 {
+            if round > 100 && deleted > 0 {
+                break;
+            }
             drop(open());
             let mut store = std::thread::scope(|scope| {
                 let opening = scope.spawn(open);
