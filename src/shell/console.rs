@@ -139,6 +139,10 @@ impl ShellConsole {
         recorder.end_command(outcome)
     }
 
+    pub fn record_idle(&self) -> io::Result<()> {
+        self.recorder.as_ref().map_or(Ok(()), Recorder::note_idle)
+    }
+
     /// Ends the recording. It replaces an existing file only if the session `is_complete`.
     pub fn finish_recording(&mut self, tool: &dyn Tool, is_complete: bool) -> io::Result<()> {
         self.recorder.take().map_or(Ok(()), |recorder| recorder.finish(&tool.prompt(), is_complete))

@@ -20,7 +20,7 @@ pub mod progress;
 mod raw_mode;
 pub mod recorded_files;
 pub mod recorder;
-mod recording_file;
+pub mod recording_file;
 mod screen;
 pub mod secrets;
 pub mod signals;
@@ -230,6 +230,7 @@ impl Shell {
             StandardOutput::count_line()?;
             if !self.console.has_waiting_input() {
                 self.tool.sync()?;
+                self.console.record_idle()?;
             }
             let Some(outcome) = self.run_next()? else {
                 self.console.finish_recording(&*self.tool, true)?;

@@ -211,6 +211,11 @@ impl Recorder {
         self.flush_output()
     }
 
+    /// Notes that all input so far has been run and recorded.
+    pub fn note_idle(&self) -> io::Result<()> {
+        self.file.mark_complete()
+    }
+
     /// Ends the recording, which needs at least one prompt.
     pub fn finish(mut self, prompt: &str, is_complete: bool) -> io::Result<()> {
         let defect = match (is_complete, self.has_commands) {

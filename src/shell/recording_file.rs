@@ -2,16 +2,22 @@
 
 use std::fs::{File, Permissions};
 use std::io::{self, Write};
-use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
+use std::os::unix::fs::{FileExt, OpenOptionsExt, PermissionsExt};
 use std::path::Path;
 
 use super::messages::warn;
 use crate::files::write_file::{NewFile, Readers};
 use kmu_cluster_setup::own;
 
+/// The last line of a new recording while there is input left to run, so that a script that is
+/// killed halfway doesn't leave a fragment that passes as a test.
+pub const UNFINISHED: &str = "# kmu record has not finished writing this file.";
+
 pub enum RecordingFile {
-    /// A new or empty file, which grows as the session runs.
-    New(File),
+    /// A new or empty file, which grows as the session runs, and its length without [`UNFINISHED`].
+    New(File, u64),
+    /// A device or a pipe.
+    Stream(File),
     /// The replacement for an existing file. Its text stays in memory until the session is complete,
     /// because a partial recording would still pass as a test.
     Replacement(NewFile, String),
@@ -34,22 +40,36 @@ impl RecordingFile {
         }
         let file =
             File::options().write(true).create(true).truncate(false).mode(0o600).open(path)?;
-        if file.metadata()?.is_file() {
-            file.set_permissions(Permissions::from_mode(0o600))?;
+        if !file.metadata()?.is_file() {
+            return Ok(Self::Stream(file));
         }
-        Ok(Self::New(file))
+        file.set_permissions(Permissions::from_mode(0o600))?;
+        Ok(Self::New(file, 0))
     }
 
     pub fn write(&mut self, text: &str) -> io::Result<()> {
         match self {
-            Self::New(file) => file.write_all(text.as_bytes())?,
+            Self::New(file, length) => {
+                file.write_all_at(format!("{text}{UNFINISHED}\n").as_bytes(), *length)?;
+                *length += text.len() as u64;
+            }
+            Self::Stream(file) => file.write_all(text.as_bytes())?,
             Self::Replacement(_, buffer) => buffer.push_str(text),
         }
         Ok(())
     }
 
+    /// Removes [`UNFINISHED`] until the next write.
+    pub fn mark_complete(&self) -> io::Result<()> {
+        match self {
+            Self::New(file, length) => file.set_len(*length),
+            Self::Stream(_) | Self::Replacement(..) => Ok(()),
+        }
+    }
+
     /// Replaces the existing file, if there is one, unless the recording has a `defect`.
     pub fn close(self, defect: Option<&str>) -> io::Result<()> {
+        self.mark_complete()?;
         match (self, defect) {
             (Self::Replacement(mut file, text), None) => {
                 file.write(text.as_bytes())?;
@@ -58,10 +78,10 @@ impl RecordingFile {
             (Self::Replacement(..), Some(defect)) => {
                 warn(&format_args!("{defect}, so the existing recording was not replaced"));
             }
-            (Self::New(_), Some(defect)) => {
+            (_, Some(defect)) => {
                 warn(&format_args!("{defect}, so the recording is incomplete; don't commit it"));
             }
-            (Self::New(_), None) => {}
+            (_, None) => {}
         }
         Ok(())
     }

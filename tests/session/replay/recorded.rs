@@ -1,7 +1,7 @@
 //! What `kmu record` writes, and its warnings.
 
 use super::{record, replayed};
-use crate::support::repl::Repl;
+use crate::support::repl::{Repl, wait_until};
 use crate::support::{Finished, LOGIN, Scratch};
 
 #[test]
@@ -148,7 +148,7 @@ fn record_says_why_a_session_may_not_replay() {
     scratch.write("s.txt", "");
     let mut child = scratch
         .spawn(&[&["--faults", "faults"][..], &record].concat(), std::process::Stdio::piped());
-    while !std::fs::read_to_string(scratch.path("s.txt")).unwrap().ends_with("sessions\n") {
+    while !std::fs::read_to_string(scratch.path("s.txt")).unwrap().contains("sessions\n") {
         assert_eq!(child.try_wait().unwrap(), None);
         std::thread::sleep(std::time::Duration::from_millis(10));
     }
@@ -204,6 +204,32 @@ fn an_existing_recording_survives_until_the_new_one_is_complete() {
     scratch.run(&arguments, "listUsers\nexit\n").succeeded();
     let new = scratch.read("s.txt");
     assert!(new.contains("listUsers") && !new.contains("genECCKeyPair"), "{new}");
+}
+
+#[test]
+fn the_fragment_of_a_killed_script_does_not_pass() {
+    let scratch = Scratch::new();
+    let script = scratch.write("script", format!("{LOGIN}\ngenECCKeyPair -i 2 -l x\nfindKey\n"));
+    scratch.write("s.txt", "");
+    let arguments = ["--ephemeral", "--fault", "findKey: delay 3600000", "record", "s.txt"];
+    let mut command = scratch.command(&arguments);
+    command.stdin(std::fs::File::open(script).unwrap()).stdout(std::process::Stdio::null());
+    let mut child = command.spawn().unwrap();
+    wait_until(|| scratch.read("s.txt").contains("Command:  findKey"));
+    child.kill().unwrap();
+    child.wait().unwrap();
+    let fragment = scratch.read("s.txt");
+    for arguments in [&["replay", "s.txt"][..], &["replay", "--bless", "s.txt"], &["replay", "."]] {
+        let replayed = scratch.run(arguments, "");
+        let report = replayed.stdout() + &replayed.stderr();
+        assert!(replayed.status() == 2 && report.contains("was interrupted"), "{report}");
+    }
+    assert_eq!(scratch.read("s.txt"), fragment);
+    // The commands that finished aren't lost.
+    let (finished, _) = fragment.split_once("\nCommand:  findKey").unwrap();
+    assert!(finished.contains("private key handle: 7"), "{fragment}");
+    scratch.write("s.txt", finished);
+    scratch.run(&["replay", "s.txt"], "").succeeded();
 }
 
 #[test]
