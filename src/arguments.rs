@@ -6,7 +6,7 @@ use std::path::Path;
 
 use clap::builder::Resettable;
 use clap::error::{ContextKind, ErrorKind};
-use clap::{Arg, CommandFactory, FromArgMatches};
+use clap::{Arg, Command, CommandFactory, FromArgMatches};
 
 use crate::cli::Cli;
 use crate::mode::{self, MODES, NAME};
@@ -88,6 +88,7 @@ impl Cli {
             // The usage in a message would list options that come from the environment, as if they
             // were required.
             let command = Self::command().mut_args(|option| option.env(Resettable::Reset));
+            let command = without_unused_options(command);
             let mut error = command.try_get_matches_from(arguments).err().unwrap_or(error);
             if error.kind() == ErrorKind::UnknownArgument {
                 // clap advises putting `--` first, which would make a file name of the option.
@@ -96,6 +97,22 @@ impl Cli {
             exit_with(&error)
         })
     }
+}
+
+/// Hides each global option from the help of the subcommands that accept it but don't use it.
+fn without_unused_options(kmu: Command) -> Command {
+    let globals: Vec<_> = kmu.get_arguments().filter(|it| it.is_global_set()).cloned().collect();
+    kmu.mut_subcommands(|subcommand| {
+        let used: &[&str] = match subcommand.get_name() {
+            "cluster" => &["cluster", "profile", "state", "output"],
+            "record" => &["cluster", "profile", "dialect", "state"],
+            "replay" => &["cluster", "profile", "dialect", "output"],
+            "translate" => &["cluster"],
+            _ => &[],
+        };
+        let unused = globals.iter().filter(|option| !used.contains(&option.get_id().as_str()));
+        subcommand.args(unused.map(|option| option.clone().hide(true)))
+    })
 }
 
 /// Separates kmu's own options from the arguments of the tool whose name the program has.

@@ -43,7 +43,6 @@ const REPLAY_OPTIONS: &str = "\
 Session options:
       --allow-shell    Run `$ openssl` lines in recordings
       --fault <FAULT>  Inject a fault into every recording (repeatable)
-      --output json    Print a JSON object for each recording
 
 --cluster and --profile apply only to recordings that don't specify their own.
 
@@ -92,7 +91,7 @@ pub struct Cli {
     #[arg(long, hide_short_help = true)]
     pub echo: bool,
 
-    /// Output format: text, or json for one object per command
+    /// Output format: text, or json for one object per command or recording
     #[arg(
         long,
         hide_short_help = true,

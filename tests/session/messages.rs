@@ -51,6 +51,24 @@ fn a_strict_run_says_which_line_stopped_it() {
 }
 
 #[test]
+fn the_help_of_a_subcommand_lists_only_the_options_that_it_uses() {
+    let scratch = Scratch::new();
+    for (command, used, unused) in [
+        (&["replay"][..], "--output", "--state"),
+        (&["record"], "--state", "--output"),
+        (&["translate"], "--cluster", "--profile"),
+        (&["install"], "--root", "--cluster"),
+        (&["cluster", "show"], "--state", "--dialect"),
+        (&["man"], "--help", "--state"),
+    ] {
+        let help = scratch.run(&[command, &["--help"]].concat(), "").succeeded();
+        assert!(help.matches(used).count() == 1 && !help.contains(unused), "{help}");
+    }
+    // Scripts may pass the same options to every subcommand.
+    scratch.run(&["man", "--state", "unused"], "").succeeded();
+}
+
+#[test]
 fn every_tool_knows_the_words_for_help_and_the_way_out() {
     let scratch = Scratch::new();
     let tools = [&[][..], &["cloudhsm_mgmt_util"], &["cloudhsm-cli", "interactive"]];
