@@ -69,6 +69,32 @@ fn the_help_of_a_subcommand_lists_only_the_options_that_it_uses() {
 }
 
 #[test]
+fn common_errors_get_a_hint() {
+    let scratch = Scratch::new();
+    scratch.write("message", "hello");
+    scratch.as_user(&[], "genECCKeyPair -i 2 -l ec\ngenSymKey -t 31 -s 32 -l aes");
+    scratch.as_user(&[], "genRSAKeyPair -m 2048 -e 65537 -l rsa");
+    let officer = "loginHSM -u CO -s admin -p admin_pwd";
+    for (login, line, hint) in [
+        ("", "loginHSM -u CU -s admin -p admin_pwd", "no user of this type has this name"),
+        ("", "loginHSM -u CU -s nobody -p example_pwd", "no user of this type has this name"),
+        (LOGIN, LOGIN, "run logoutHSM first"),
+        (officer, "genECCKeyPair -i 2 -l x", "only crypto users"),
+        (LOGIN, "genSymKey -t 31 -s 32 -l x -u 1", "only crypto users"),
+        (LOGIN, "sign -f message -k 7 -m 1 -out s", "an EC key requires an ECDSA mechanism"),
+        (LOGIN, "sign -f message -k 10 -m 17 -out s", "an RSA key requires an RSA mechanism"),
+        (LOGIN, "sign -f message -k 8 -m 17 -out s", "requires an RSA or EC key"),
+        (LOGIN, "sign -f message -k 6 -m 17 -out s", "requires the pair's private key"),
+        (LOGIN, "verify -f message -s message -k 7 -m 17", "requires the pair's public key"),
+        (LOGIN, "wrapKey -k 8 -w 7 -out wrapped", "such as WRAP or SIGN"),
+        (LOGIN, "deleteKey -k ec", "run findKey -l LABEL"),
+    ] {
+        let hints = scratch.run(&[], format!("{login}\n{line}\n")).stderr();
+        assert!(hints.contains(hint) && hints.lines().count() == 1, "{line}: {hints}");
+    }
+}
+
+#[test]
 fn every_tool_knows_the_words_for_help_and_the_way_out() {
     let scratch = Scratch::new();
     let tools = [&[][..], &["cloudhsm_mgmt_util"], &["cloudhsm-cli", "interactive"]];

@@ -332,7 +332,10 @@ fn the_reason_for_a_usage_text_is_on_standard_error() {
         ("listkeys", "unknown command \"listkeys\"; use findKey to list keys\n"),
         ("findKey -l x -l y", "-l was specified twice"),
         ("findKey -sess 2", "-sess 2: must be 0 or 1\n"),
-        ("deleteKey -k abc", "-k abc: must be a key's handle, decimal\n"),
+        (
+            "deleteKey -k abc",
+            "-k abc: must be a key handle (a decimal number); to look one up, run findKey -l LABEL\n",
+        ),
         ("genECCKeyPair -i 2 -l x -m_value 9", "-m_value 9: must be 0 to 8"),
         ("genECCKeyPair -i P-256 -l x", "-i P-256: must be 1 to 16; did you mean 2?\n"),
         ("findKey -c abc", "-c abc: must be 2, 3 or 4\n"),

@@ -337,6 +337,15 @@ fn advice(code: ReturnCode) -> Option<&'static str> {
             "FIPS mode forbids this; to disable it, set fips_mode = false in the cluster file"
         }
         ReturnCode::INVALID_HANDLE => "there is no such key; findKey lists the handles",
+        ReturnCode::UNKNOWN_USER_NAME => {
+            "no user of this type has this name; listUsers shows each user's name and type"
+        }
+        ReturnCode::ALREADY_LOGGED_IN => "to switch users, run logoutHSM first",
+        ReturnCode::INVALID_USER_TYPE => "only crypto users (CU) can own, share or use keys",
+        ReturnCode::USE_NOT_PERMITTED => {
+            "the key lacks an attribute that this command requires, such as WRAP or SIGN; check \
+             it with getAttribute -a 512"
+        }
         _ => return None,
     })
 }

@@ -180,8 +180,15 @@ impl Declaration {
         if self.secret {
             return format!("{name}: must be {takes}");
         }
+        let shown = word.escape_debug();
+        if self.hint == ValueHint::Handle {
+            return format!(
+                "{name} {shown}: must be a key handle (a decimal number); to look one up, run \
+                 findKey -l LABEL"
+            );
+        }
         let suggestion = value_names::suggestion(&self.named_values(vendor), word);
-        format!("{name} {}: must be {takes}{suggestion}", word.escape_debug())
+        format!("{name} {shown}: must be {takes}{suggestion}")
     }
 }
 

@@ -122,18 +122,22 @@ fn fitting(
     key: &Key,
     class: Class,
 ) -> Outcome<&'static Mechanism> {
+    let invalid = |reason: &str| Refusal::explained(ReturnCode::INVALID_USER_INPUT, reason.into());
     let algorithm = match key.key_type {
-        KeyType::Rsa => Some(Algorithm::Rsa),
-        KeyType::Ec => Some(Algorithm::Ec),
-        _ => None,
+        KeyType::Rsa => Algorithm::Rsa,
+        KeyType::Ec => Algorithm::Ec,
+        _ => return Err(invalid("this operation requires an RSA or EC key")),
     };
-    let mechanism = mechanism
-        .filter(|mechanism| algorithm.is_some_and(|algorithm| mechanism.fits(algorithm)))
-        .ok_or(ReturnCode::INVALID_USER_INPUT)?;
+    let mechanism = mechanism.ok_or(ReturnCode::INVALID_USER_INPUT)?;
+    if !mechanism.fits(algorithm) {
+        return Err(invalid(match algorithm {
+            Algorithm::Rsa => "an RSA key requires an RSA mechanism",
+            _ => "an EC key requires an ECDSA mechanism",
+        }));
+    }
     if key.class != class {
         let needed = if class == Class::Public { "public" } else { "private" };
-        let reason = format!("this takes the {needed} key of the pair");
-        return Err(Refusal::explained(ReturnCode::INVALID_USER_INPUT, reason));
+        return Err(invalid(&format!("this operation requires the pair's {needed} key")));
     }
     Ok(mechanism)
 }

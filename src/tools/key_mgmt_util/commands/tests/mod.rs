@@ -3,7 +3,7 @@
 mod parse;
 
 use super::*;
-use crate::tools::key_mgmt_util::language::{AnyFlag, Valid};
+use crate::tools::key_mgmt_util::language::{AnyFlag, Valid, ValueHint};
 
 #[test]
 fn every_declared_flag_is_explained_and_every_used_flag_is_declared() {
@@ -139,8 +139,12 @@ fn all_wrong_values_are_named_with_the_right_ones() {
                 Err(usage) => usage.reasons,
             };
             for flag in flags {
+                let takes = match flag.hint {
+                    ValueHint::Handle => "run findKey -l LABEL".into(),
+                    _ => flag.takes(),
+                };
                 let is_told = |reason: &&String| {
-                    reason.starts_with(flag.name) && reason.ends_with(&flag.takes())
+                    reason.starts_with(flag.name) && reason.ends_with(&takes)
                         || reason.starts_with(WRONG)
                 };
                 let told = reasons.iter().find(is_told);

@@ -116,13 +116,16 @@ fn commands_without_words_take_none() {
 #[test]
 fn the_reasons_for_a_help_are_told() {
     for (line, reason) in [
-        ("deleteKey -k abc", "-k abc: must be a key's handle, decimal"),
+        (
+            "deleteKey -k abc",
+            "-k abc: must be a key handle (a decimal number); to look one up, run findKey -l LABEL",
+        ),
         ("genECCKeyPair -i 2 -l x -min_srv 33", "-min_srv 33: must be 0 to 32"),
         ("deleteKey -k", "-k needs a value: <key handle>"),
         ("deleteKey -k 7 -k 8", "-k was specified twice"),
         (
             "deleteKey -x 1 -k abc",
-            "deleteKey has no flag \"-x\"\n-k abc: must be a key's handle, decimal",
+            "deleteKey has no flag \"-x\"\n-k abc: must be a key handle (a decimal number); to look one up, run findKey -l LABEL",
         ),
         ("findKey -l my key -c 9", "findKey has no flag \"key\"; quote values that contain spaces"),
         ("findKey -x 1 -y 2", "findKey has no flag \"-x\"\nfindKey has no flag \"-y\""),
