@@ -9,7 +9,7 @@ const RETURN_CODES_PAGE: &str = include_str!("../../docs/reference/return-codes.
 
 /// The cells of the table of commands.
 fn rows() -> Vec<Vec<&'static str>> {
-    let (_, rest) = COMPATIBILITY.split_once("| Command | Same |").unwrap();
+    let (_, rest) = COMPATIBILITY.split_once("| Command | Same as the real tool |").unwrap();
     let rows = rest.lines().skip(2).take_while(|line| line.starts_with('|'));
     rows.map(|row| row.trim_matches('|').split('|').map(str::trim).collect()).collect()
 }

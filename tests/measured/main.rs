@@ -186,7 +186,7 @@ fn open_questions_can_be_asked() {
 #[test]
 fn the_documentation_has_the_differences() {
     let document = include_str!("../../docs/reference/compatibility.md");
-    let (_, section) = document.split_once("\n## Measured on real clusters\n").unwrap();
+    let (_, section) = document.split_once("\n## Comparison with real clusters\n").unwrap();
     let section = section.split("\n## ").next().unwrap();
     let listed: Vec<_> = section.lines().filter_map(|line| line.strip_prefix("- ")).collect();
     let answers = read();

@@ -2,7 +2,8 @@
 //!
 //! - `ffi` converts between C pointers and Rust values. It passes each function a `Call`, which
 //!   holds the function's name, token and session.
-//! - `slots` holds one `Slot` per cluster, with its token, sessions and login.
+//! - `slots` holds one `Slot` per cluster, with its token, sessions and login. The clusters come
+//!   from CloudHSM's configuration file, and `kmu_cluster_setup::client_file` locates them.
 //! - `search`, `digest`, `signing`, `encryption`, `wrapping`, `deriving`, `new_keys`, `attributes`
 //!   and `stored_objects` implement the functions.
 //! - `mechanisms`, `attribute_tables` and `defaults` are tables; `rules` selects from them for each

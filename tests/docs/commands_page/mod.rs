@@ -31,7 +31,9 @@ fn render() -> String {
          # Command reference\n\n\
          This page describes every `key_mgmt_util` command. At the prompt, `help` lists the commands, `help COMMAND` explains\n\
          one, and `COMMAND -h` prints its help in the real tool's format. Type `exit` or `quit` to end the session.\n\n\
-         Flags can appear in any order. The examples run on a new cluster, after\n`{LOGIN}`.\n\n\
+         Flags can appear in any order. Flags marked (Azure) or (AWS) apply only to that vendor's [profiles](profiles.md).\n\
+         As in the real tool, mechanism numbers and value ranges can differ between commands.\n\n\
+         The examples run on a new cluster, after `{LOGIN}`.\n\n\
          See [Security](security.md) for who can run each command, and [Compatibility](compatibility.md) for\n\
          differences from the real tool.\n\n\
          | Category | Commands |\n|---|---|\n"

@@ -16,7 +16,7 @@ pub fn render(command: &Command, wording: &mut Rewording) -> String {
     if !command.flags.is_empty() {
         text += &format!("\n```text\n{}\n```\n\n", synopsis(command));
         text += "| Flag | Description | Values | Default |\n|---|---|---|---|\n";
-        text.extend(command.flags.iter().map(|flag| row(flag.declaration(), wording)));
+        text.extend(command.flags.iter().map(|flag| row(command, flag.declaration(), wording)));
     }
     match command.example.needs {
         "" => text + &example(command),
@@ -43,7 +43,7 @@ fn synopsis(command: &Command) -> String {
     lines.join("\n")
 }
 
-fn row(flag: &Declaration, wording: &mut Rewording) -> String {
+fn row(command: &Command, flag: &Declaration, wording: &mut Rewording) -> String {
     let vendor = match flag.only_for {
         None => "",
         Some(Vendor::Aws) => " (AWS)",
@@ -57,6 +57,10 @@ fn row(flag: &Declaration, wording: &mut Rewording) -> String {
     };
     let default = match flag.requirement {
         _ if flag.optional => wording.of(&[flag.default]),
+        // The parser accepts either flag, but the built-in help lists this one as required.
+        None if flag.secret && command.flag("-hpswd").is_some() => {
+            "required, unless you use `-hpswd`".into()
+        }
         requirement => requirement.unwrap_or("required").to_owned(),
     };
     let cells = [wording.of(flag.description), values, default].map(|it| it.replace('|', "\\|"));

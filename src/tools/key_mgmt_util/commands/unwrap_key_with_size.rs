@@ -35,7 +35,7 @@ static SIZE: Flag<u32> = Flag::required(
     read::integer,
 )
 .numbers(&[1..=u32::MAX as u64])
-.requirement("required, except with mechanism 10, which rejects it");
+.requirement("required; omit it with `-mech 10`");
 
 static MODULUS_BITS: Flag<u32> = Flag::optional(
     "-m",

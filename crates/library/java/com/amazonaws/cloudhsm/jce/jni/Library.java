@@ -80,8 +80,8 @@ public final class Library {
     }
 
     /**
-     * Loads an empty library that needs the real one. Java loads a file in one class loader only,
-     * and two copies of the real one can't share a cluster.
+     * Loads an empty stub that links to kmu's library. Only one class loader can load a given file,
+     * and a second copy of the library would put two instances of SQLite in one process.
      */
     private static void loadThroughLink(Path library) throws IOException {
         File link;
