@@ -4,7 +4,6 @@ use super::match_mode::{MatchMode, MatchModes};
 use super::recording::{LineKind, Recording};
 use super::step::{ReplayStep, StepAction, Terminator};
 use super::{Diagnostic, input, settings};
-use crate::shell::recording_file::UNFINISHED;
 use crate::tools::cloudhsm_mgmt_util::wording::{self, Wording};
 use crate::tools::key_mgmt_util::output::Item;
 
@@ -36,10 +35,6 @@ impl Plan {
         (line, name, value): Setting,
         text: &str,
     ) -> Result<(), String> {
-        if text == UNFINISHED {
-            let reason = "kmu record was interrupted or is still running; record the session again";
-            return Err(reason.into());
-        }
         if let Some(mode) = MatchMode::from_name(&name) {
             return step.modes.set(&value, mode);
         }

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use super::Diagnostic;
 use crate::shell::recorder::{MAX_LENGTH, needs_escape};
+use crate::shell::recording_file::UNFINISHED;
 use crate::tools::cloudhsm_mgmt_util::wording;
 use crate::tools::key_mgmt_util::tool as key_mgmt_util;
 use kmu_cluster_setup::read_whole::read_whole;
@@ -38,7 +39,14 @@ impl Recording {
             return Err(Diagnostic::whole("not a regular file"));
         }
         let file = std::fs::File::open(path).map_err(unreadable)?;
-        Self::parse(&read_whole(file, MAX_LENGTH).map_err(unreadable)?)
+        let recording = Self::parse(&read_whole(file, MAX_LENGTH).map_err(unreadable)?)?;
+        match recording.lines.iter().position(|line| line == UNFINISHED) {
+            Some(index) => Err(Diagnostic::at(
+                index + 1,
+                "kmu record was interrupted or is still running; record the session again",
+            )),
+            None => Ok(recording),
+        }
     }
 
     /// Reads a text. Line ends may be LF or CRLF, also mixed.

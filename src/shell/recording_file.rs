@@ -50,7 +50,13 @@ impl RecordingFile {
     pub fn write(&mut self, text: &str) -> io::Result<()> {
         match self {
             Self::New(file, length) => {
-                file.write_all_at(format!("{text}{UNFINISHED}\n").as_bytes(), *length)?;
+                write_unfinished(file, *length, text).inspect_err(|_| {
+                    // A marker that is cut off would be read as a comment.
+                    let _ = file
+                        .set_len(*length)
+                        .and_then(|()| write_unfinished(file, *length, ""))
+                        .or_else(|_| file.set_len(0));
+                })?;
                 *length += text.len() as u64;
             }
             Self::Stream(file) => file.write_all(text.as_bytes())?,
@@ -85,4 +91,9 @@ impl RecordingFile {
         }
         Ok(())
     }
+}
+
+/// Writes `text` at `offset`, followed by [`UNFINISHED`].
+fn write_unfinished(file: &File, offset: u64, text: &str) -> io::Result<()> {
+    file.write_all_at(format!("{text}{UNFINISHED}\n").as_bytes(), offset)
 }

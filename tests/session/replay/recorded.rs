@@ -225,11 +225,25 @@ fn the_fragment_of_a_killed_script_does_not_pass() {
         assert!(replayed.status() == 2 && report.contains("was interrupted"), "{report}");
     }
     assert_eq!(scratch.read("s.txt"), fragment);
+    assert_eq!(scratch.run(&["translate", "s.txt"], "").status(), 2);
     // The commands that finished aren't lost.
     let (finished, _) = fragment.split_once("\nCommand:  findKey").unwrap();
     assert!(finished.contains("private key handle: 7"), "{fragment}");
     scratch.write("s.txt", finished);
     scratch.run(&["replay", "s.txt"], "").succeeded();
+}
+
+#[test]
+fn a_recording_that_runs_out_of_space_does_not_pass() {
+    let scratch = Scratch::new();
+    scratch.link("kmu");
+    scratch.write("script", format!("{LOGIN}\n") + &"genSymKey -t 31 -s 32 -l key\n".repeat(100));
+    for blocks in 1..=20 {
+        let file = format!("{blocks}.txt");
+        let record = format!("ulimit -f {blocks}; ./kmu --ephemeral record {file} < script");
+        assert_eq!(scratch.shell(&record).status.code(), Some(1), "{blocks}");
+        assert_eq!(scratch.run(&["replay", &file], "").status(), 2, "{}", scratch.read(&file));
+    }
 }
 
 #[test]
