@@ -86,11 +86,14 @@ fn common_errors_get_a_hint() {
         (LOGIN, "sign -f message -k 8 -m 17 -out s", "requires an RSA or EC key"),
         (LOGIN, "sign -f message -k 6 -m 17 -out s", "requires the pair's private key"),
         (LOGIN, "verify -f message -s message -k 7 -m 17", "requires the pair's public key"),
-        (LOGIN, "wrapKey -k 8 -w 7 -out wrapped", "such as WRAP or SIGN"),
+        (LOGIN, "wrapKey -k 8 -w 7 -m 4 -out wrapped", "such as WRAP or SIGN"),
+        (LOGIN, "aesWrapUnwrap -w 4 -f message -m 1", "built-in wrapping key"),
         (LOGIN, "deleteKey -k ec", "run findKey -l LABEL"),
     ] {
-        let hints = scratch.run(&[], format!("{login}\n{line}\n")).stderr();
-        assert!(hints.contains(hint) && hints.lines().count() == 1, "{line}: {hints}");
+        for dialect in ["classic", "v3"] {
+            let hints = scratch.run(&["--dialect", dialect], format!("{login}\n{line}\n")).stderr();
+            assert!(hints.contains(hint) && hints.lines().count() == 1, "{line}: {hints}");
+        }
     }
 }
 

@@ -287,6 +287,10 @@ impl Reply {
                 RETURN_CODES.iter().find(is_invented)?;
                 Some("this code is specific to kmu, because the real one isn't published".into())
             }
+            // The v3 dialect has another code for an unknown name.
+            Self::LoginReturned(_, status) if status.code == ReturnCode::UNKNOWN_USER => {
+                advice(ReturnCode::UNKNOWN_USER_NAME).map(str::to_owned)
+            }
             _ => {
                 let status = self.status()?;
                 error_hints::explanation(status).or_else(|| advice(status.code).map(str::to_owned))
@@ -343,8 +347,8 @@ fn advice(code: ReturnCode) -> Option<&'static str> {
         ReturnCode::ALREADY_LOGGED_IN => "to switch users, run logoutHSM first",
         ReturnCode::INVALID_USER_TYPE => "only crypto users (CU) can own, share or use keys",
         ReturnCode::USE_NOT_PERMITTED => {
-            "the key lacks an attribute that this command requires, such as WRAP or SIGN; check \
-             it with getAttribute -a 512"
+            "the key lacks an attribute that this command requires, such as WRAP or SIGN; to list \
+             its attributes, run getAttribute -o HANDLE -a 512 -out FILE"
         }
         _ => return None,
     })

@@ -30,7 +30,9 @@ impl Admitted<'_> {
         self.answering_locally(|hsm| {
             if handle == KEY_ENCRYPTION_KEY {
                 hsm.user()?;
-                return Err(ReturnCode::USE_NOT_PERMITTED.into());
+                let reason =
+                    "this command can't use the built-in wrapping key; use an AES key of your own";
+                return Err(Refusal::explained(ReturnCode::USE_NOT_PERMITTED, reason.into()));
             }
             let attribute = match direction {
                 HostWrap::Wrap => Attribute::Wrap,
