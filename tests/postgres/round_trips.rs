@@ -21,6 +21,7 @@ fn the_commonest_commands_take_few_trips() {
         ("genECCKeyPair -i 2 -l two -id a -u 4", 3),
         ("findKey -l two", 1),
         ("findSingleKey -k 6", 1),
+        ("logoutHSM", 1),
     ] {
         let reply = repl.send(line);
         assert_eq!(code(&reply), 0, "{reply}");
