@@ -81,12 +81,14 @@ fn pasted_character((step, result): Failure<'_>, recording: &Recording) -> Optio
     lines.find_map(|at| describe_line(recording.lines().get(at)?, at + 1))
 }
 
-fn missing_file((_, result): Failure<'_>) -> Option<String> {
+fn missing_file((step, result): Failure<'_>) -> Option<String> {
     let misses_file = |hunk: &Hunk| matches!(hunk, Hunk::Added(lines) if lines.iter().any(|it| OutputFormat::names_unreadable_file(it)));
     result.hunks.iter().any(misses_file).then(|| {
-        add(
-            "a file that the session reads is missing; put it next to the recording",
-            &["copy: NAME".into()],
+        format!(
+            "line {} reads a file that doesn't exist. If an earlier command creates the file, fix \
+             that command. Otherwise, put the file next to the recording and list it in a \
+             `# copy:` line",
+            step.line
         )
     })
 }

@@ -45,7 +45,9 @@ impl ScratchDir {
                     return made.map_err(|error| named(name, &error));
                 }
                 let found = |path: &Path| path.canonicalize().map_err(|error| named(name, &error));
-                let file = found(&beside.join(name))?;
+                let file = found(&beside.join(name)).map_err(|reason| {
+                    format!("{reason}; put the file next to the recording, or pass --files DIR")
+                })?;
                 if !file.starts_with(found(beside)?) {
                     return Err(format!(
                         "{name}: links to a file outside the recording's directory"

@@ -88,6 +88,7 @@ fn common_errors_get_a_hint() {
         (LOGIN, "verify -f message -s message -k 7 -m 17", "requires the pair's public key"),
         (LOGIN, "wrapKey -k 8 -w 7 -m 4 -out wrapped", "such as WRAP or SIGN"),
         (LOGIN, "aesWrapUnwrap -w 4 -f message -m 1", "built-in wrapping key"),
+        (LOGIN, "unWrapKey -f message -w 8 -m 4", "use -noheader"),
         (LOGIN, "deleteKey -k ec", "run findKey -l LABEL"),
     ] {
         for dialect in ["classic", "v3"] {
@@ -95,6 +96,14 @@ fn common_errors_get_a_hint() {
             assert!(hints.contains(hint) && hints.lines().count() == 1, "{line}: {hints}");
         }
     }
+}
+
+#[test]
+fn a_tilde_in_a_file_name_gets_a_warning() {
+    let lines =
+        format!("{LOGIN}\ngenECCKeyPair -i 2 -l ~/label\nexportPubKey -k 6 -out ~/key.pem\n");
+    let hints = Scratch::new().run(&["--ephemeral"], lines).stderr();
+    assert!(hints.starts_with("kmu: -out ~/key.pem: ~ isn't expanded"), "{hints}");
 }
 
 #[test]

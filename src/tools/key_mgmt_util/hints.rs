@@ -1,6 +1,7 @@
 //! Hints on standard error that the real tool doesn't print.
 
 use super::commands;
+use super::language::ValueHint;
 use crate::shell::words::Word;
 use crate::tools::greeting::{DocumentedPasswords, LoginSyntax};
 use kmu_hsm::Session;
@@ -47,6 +48,9 @@ impl Hints {
             if !flag.secret && (value == "-h" || command.flag(value).is_some()) {
                 warnings
                     .push(format!("{value} is taken as the value of {name}; is a value missing?"));
+            }
+            if flag.hint == ValueHint::File && value.starts_with("~/") {
+                warnings.push(format!("{name} {value}: ~ isn't expanded; use the full path"));
             }
             if name == "-min_srv" && value.parse().is_ok_and(|wanted: usize| wanted > self.nodes) {
                 warnings.push(format!(

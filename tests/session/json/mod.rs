@@ -258,13 +258,13 @@ fn what_the_client_says_is_told_line_by_line() {
         json!([
             50,
             ["Unsupported hash type/provided key not valid for signature mechanism"],
-            ["an RSA key requires an RSA mechanism"],
+            ["an RSA key requires an RSA mechanism (0 to 9)"],
             null
         ]),
         json!([
             50,
             ["Unsupported hash type/provided key not valid for verification mechanism"],
-            ["an RSA key requires an RSA mechanism"],
+            ["an RSA key requires an RSA mechanism (0 to 9)"],
             null
         ]),
         json!([27, ["Invalid signature"], null, { "valid": false }]),

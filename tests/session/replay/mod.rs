@@ -295,7 +295,10 @@ fn a_recording_names_the_files_that_its_session_reads() {
     // Without the line, the replay says what is missing.
     let recording = session("importPrivateKey -f ec.pem -l x -w 4");
     let (_, printed, _) = replayed(&scratch, recording.replace("# copy: ec.pem\n", ""));
-    assert!(printed.contains("\nhint  a file that the session reads is missing"), "{printed}");
+    assert!(
+        printed.contains("\nhint  line ") && printed.contains("reads a file that doesn't exist"),
+        "{printed}"
+    );
     let (_, printed, _) = replayed(&scratch, SESSION.replace("violates", "breaks"));
     assert!(!printed.contains("hint"), "{printed}");
 }

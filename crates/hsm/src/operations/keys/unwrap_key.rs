@@ -195,11 +195,13 @@ impl Admitted<'_> {
         unwrapping: &WrappingSecret,
         owner: UserId,
     ) -> Outcome<OpenKey> {
-        let (header, length) =
-            WrapHeader::decode(&request.wrapped).ok_or(ReturnCode::UNWRAP_FAILED)?;
+        let failed = |reason: &str| Refusal::explained(ReturnCode::UNWRAP_FAILED, reason.into());
+        let (header, length) = WrapHeader::decode(&request.wrapped).ok_or_else(|| {
+            failed("the file has no valid header; to unwrap a key without one, use -noheader")
+        })?;
         let (front, wrapped) = request.wrapped.split_at(length);
         if request.mechanism_given && request.how.mechanism != header.mechanism {
-            return Err(ReturnCode::UNWRAP_FAILED.into());
+            return Err(failed("the key was wrapped with a different mechanism"));
         }
         let vector = header.initialization_vector.clone();
         let how = WrapMechanism {

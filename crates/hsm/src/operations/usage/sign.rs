@@ -131,8 +131,8 @@ fn fitting(
     let mechanism = mechanism.ok_or(ReturnCode::INVALID_USER_INPUT)?;
     if !mechanism.fits(algorithm) {
         return Err(invalid(match algorithm {
-            Algorithm::Rsa => "an RSA key requires an RSA mechanism",
-            _ => "an EC key requires an ECDSA mechanism",
+            Algorithm::Rsa => "an RSA key requires an RSA mechanism (0 to 9)",
+            _ => "an EC key requires an ECDSA mechanism (15 to 19)",
         }));
     }
     if key.class != class {
