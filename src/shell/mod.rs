@@ -20,7 +20,7 @@ pub mod progress;
 mod raw_mode;
 pub mod recorded_files;
 pub mod recorder;
-pub mod recording_file;
+pub(crate) mod recording_file;
 mod screen;
 pub mod secrets;
 pub mod signals;
