@@ -69,8 +69,8 @@ impl Roles {
         self.recorded.get(&(item, run.to_owned())).map(String::as_str)
     }
 
-    /// The recording's value for one of the run. If there is none yet, it becomes the run's value,
-    /// or a free number if that is taken.
+    /// Maps a value from this run to the recorded value. An unmapped value maps to itself, or to
+    /// an unused number if the recording already uses it.
     pub fn name(&mut self, item: Item, run: &str) -> String {
         if let Some(recorded) = self.recorded(item, run) {
             return recorded.to_owned();

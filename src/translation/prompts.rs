@@ -14,7 +14,7 @@ pub fn after_prompt(line: &str) -> Option<&str> {
         .or_else(|| after_other_prompt(line))
 }
 
-/// The lines of a session, also if its prompts aren't those of the old tools.
+/// The lines of a session, even if its prompts don't belong to the SDK 3 tools.
 pub fn lines(source: &Recording) -> impl Iterator<Item = LineKind> {
     source.kinds().map(|line| match &line {
         LineKind::Output(text) => match after_prompt(text) {

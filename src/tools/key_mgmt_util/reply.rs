@@ -287,7 +287,7 @@ impl Reply {
                 RETURN_CODES.iter().find(is_invented)?;
                 Some("this code is specific to kmu, because the real one isn't published".into())
             }
-            // The v3 dialect has another code for an unknown name.
+            // The v3 dialect uses a different code for an unknown name.
             Self::LoginReturned(_, status) if status.code == ReturnCode::UNKNOWN_USER => {
                 advice(ReturnCode::UNKNOWN_USER_NAME).map(str::to_owned)
             }

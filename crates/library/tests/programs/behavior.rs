@@ -626,7 +626,7 @@ fn java_opens_a_key_store_with_keys_of_all_types() {
     assert_eq!(String::from_utf8_lossy(&output.stdout), "[Aes, GenericSecret]\n", "{errors}");
 }
 
-/// Makes keys of all types that the older tools know.
+/// Generates keys of every type that the SDK 3 tools support.
 fn make_older_keys() {
     let opened = kmu_cluster_setup::open(Options::from_environment().unwrap()).unwrap();
     let mut session = opened.cluster.session().unwrap();

@@ -16,7 +16,7 @@ impl Admitted<'_> {
         self.export(handle, is_open)
     }
 
-    /// The bytes of a secret key, or the PKCS#8 of a private one, also if it is sensitive. AWS's Java
+    /// The bytes of a secret key, or the PKCS#8 of a private one, even if it is sensitive. AWS's Java
     /// provider unwraps such keys outside the HSM.
     ///
     /// 0xb8 if the key is not extractable, or if only a trusted key may wrap it.

@@ -244,7 +244,7 @@ functions! {
         }
         C_Login(slot, call; user: CK_USER_TYPE, pin: *mut u8, length: CK_ULONG) {
             if slot.token.rules.is_standard {
-                // NULL asks for a PIN pad, and there is none.
+                // NULL requests a PIN pad, which kmu doesn't have.
                 required(pin)?;
             }
             // SAFETY: the caller's PIN.
