@@ -1,4 +1,5 @@
 //! Atomic writes of output files.
 
+pub mod descriptor;
 mod temporary;
 pub mod write_file;

@@ -12,7 +12,9 @@ use std::path::{Path, PathBuf};
 
 use zeroize::Zeroizing;
 
+use super::descriptor;
 use super::temporary::TempFile;
+use kmu_client::posix;
 use kmu_cluster_setup::own::{self, directory};
 
 pub use super::temporary::Readers;
@@ -55,15 +57,13 @@ impl NewFile {
         if existing.as_ref().is_some_and(|existing| existing.permissions().readonly()) {
             return Err(io::ErrorKind::PermissionDenied.into());
         }
+        own::check_outside_dev(path)?;
         let target = resolved(path)?;
         // The permissions of any new file; the umask reduces them.
         let mode = if readers == Readers::Owner { 0o600 } else { 0o666 };
         let mut file = match TempFile::create(directory(&target), mode).map_err(without_path) {
             Err(error) if existing.is_some() && is_irreplaceable(&error) => {
-                return Ok(Self::InPlace(
-                    open_in_place(&target, readers, false)?,
-                    Zeroizing::default(),
-                ));
+                return Ok(Self::InPlace(open_in_place(&target, readers)?, Zeroizing::default()));
             }
             created => created?,
         };
@@ -96,7 +96,7 @@ impl NewFile {
             Self::Replacement(file, target, readers, content) => {
                 match file.persist(&target, readers).map_err(without_path) {
                     Err(error) if target.is_file() && is_irreplaceable(&error) => {
-                        Self::InPlace(open_in_place(&target, readers, false)?, content).commit()
+                        Self::InPlace(open_in_place(&target, readers)?, content).commit()
                     }
                     done => done.map(|()| sync_directory(&target)),
                 }
@@ -129,15 +129,18 @@ fn is_irreplaceable(error: &io::Error) -> bool {
     matches!(error.kind(), PermissionDenied | ReadOnlyFilesystem | ResourceBusy)
 }
 
-/// Opens an ordinary file to write into it, from its beginning or its end. A file for a secret
-/// becomes readable by its owner only.
-fn open_in_place(path: &Path, readers: Readers, at_end: bool) -> io::Result<File> {
-    let file = File::options().write(true).append(at_end).open(path)?;
+/// Opens an ordinary file to overwrite it. A file for a secret becomes readable by its owner only.
+fn open_in_place(path: &Path, readers: Readers) -> io::Result<File> {
+    let file = File::options().write(true).open(path)?;
     if readers == Readers::Owner {
         check_owner(path)?;
-        file.set_permissions(Permissions::from_mode(0o600)).map_err(|_| foreign_owner_error())?;
+        make_private(&file)?;
     }
     Ok(file)
+}
+
+fn make_private(file: &File) -> io::Result<()> {
+    file.set_permissions(Permissions::from_mode(0o600)).map_err(|_| foreign_owner_error())
 }
 
 /// Writes to an open file. An ordinary file is synced, so that it survives a crash.
@@ -164,65 +167,26 @@ fn incomplete(error: io::Error) -> io::Error {
     io::Error::new(error.kind(), format!("{error}; the file may be incomplete"))
 }
 
-/// Opens the stream that a name such as `/dev/stdout` or `/dev/fd/3` leads to, if kmu was started
-/// with it. The output is appended to what is there. Standard input, and files that kmu itself has
-/// opened, are refused.
+/// Duplicates the descriptor that a path such as `/dev/stdout` or `/dev/fd/3` refers to. The copy
+/// shares its position, so later output follows kmu's. Standard input and kmu's own descriptors are
+/// rejected.
 fn open_stream(path: &Path, readers: Readers) -> io::Result<Option<File>> {
-    let is_input = || own::identity(path) == own::identity(Path::new("/dev/fd/0"));
-    let descriptor = match descriptor(path).as_ref().and_then(|number| number.to_str()) {
-        Some("1") => io::stdout().as_fd().try_clone_to_owned()?,
-        Some("2") => io::stderr().as_fd().try_clone_to_owned()?,
-        Some(number) if is_input() || path.is_file() && !takes_output(number) => {
-            return Err(io::Error::other("this stream is not open for output"));
-        }
-        Some(number) if path.is_file() => {
-            let at_end = open_in_place(path, readers, true)?;
-            return Ok(Some(duplicate(number).unwrap_or(at_end)));
-        }
-        _ => return Ok(None),
+    let file = match descriptor::named_by(path) {
+        None => return Ok(None),
+        Some(1) => return Ok(Some(io::stdout().as_fd().try_clone_to_owned()?.into())),
+        Some(2) => return Ok(Some(io::stderr().as_fd().try_clone_to_owned()?.into())),
+        Some(number) => posix::inherited_output(number)
+            .filter(|_| !descriptor::is_standard_input(path))
+            .ok_or_else(|| io::Error::other("this stream is not open for output"))?,
     };
-    Ok(Some(descriptor.into()))
-}
-
-/// Duplicates a descriptor that this process was started with. Both share one position, so what
-/// others write next follows kmu's output; a file opened anew doesn't ensure that. Some containers
-/// forbid it.
-#[cfg(target_os = "linux")]
-fn duplicate(number: &str) -> Option<File> {
-    use rustix::process::{PidfdFlags, PidfdGetfdFlags, getpid, pidfd_getfd, pidfd_open};
-    let process = pidfd_open(getpid(), PidfdFlags::empty()).ok()?;
-    pidfd_getfd(process, number.parse().ok()?, PidfdGetfdFlags::empty()).ok().map(File::from)
-}
-
-#[cfg(not(target_os = "linux"))]
-fn duplicate(_number: &str) -> Option<File> {
-    None
-}
-
-/// Whether this process was started with this descriptor, open for writing. Those that kmu has
-/// opened itself are marked as close-on-exec, which proc(5) shows.
-fn takes_output(number: &str) -> bool {
-    use rustix::fs::OFlags;
-    let shown = std::fs::read_to_string(format!("/proc/self/fdinfo/{number}")).unwrap_or_default();
-    let flags = shown.lines().find_map(|line| line.strip_prefix("flags:"));
-    let flags = flags.and_then(|flags| u32::from_str_radix(flags.trim(), 8).ok());
-    let flags = flags.map(OFlags::from_bits_retain).unwrap_or(OFlags::CLOEXEC);
-    !flags.contains(OFlags::CLOEXEC) && flags.intersects(OFlags::WRONLY | OFlags::RDWR)
-}
-
-/// The number of this process's descriptor that a name leads to, also through links.
-fn descriptor(path: &Path) -> Option<std::ffi::OsString> {
-    let own = PathBuf::from(format!("/proc/{}/fd", std::process::id()));
-    let mut path = path.to_owned();
-    // The system, too, follows at most 40 links.
-    for _ in 0..40 {
-        let parent = directory(&path).canonicalize().ok()?;
-        if parent == own {
-            return path.file_name().map(ToOwned::to_owned);
-        }
-        path = parent.join(path.read_link().ok()?);
+    let is_file = file.metadata()?.is_file();
+    if path.exists() && (!is_file || readers == Readers::Owner) {
+        check_owner(path)?;
     }
-    None
+    if is_file && readers == Readers::Owner {
+        make_private(&file)?;
+    }
+    Ok(Some(file))
 }
 
 /// Resolves links. The file itself may be missing.

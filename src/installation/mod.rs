@@ -139,6 +139,7 @@ pub fn install(package: Package, only: Option<Sdk>, root: &Path) -> Result<Strin
             }
         }
     }
+    kmu_cluster_setup::own::check_outside_dev(&prefix).map_err(failed(root))?;
     fs::create_dir_all(root).map_err(failed(root))?;
     for directory in layout.directories {
         let path = prefix.join(directory);

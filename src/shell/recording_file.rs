@@ -6,6 +6,7 @@ use std::os::unix::fs::{FileExt, OpenOptionsExt, PermissionsExt};
 use std::path::Path;
 
 use super::messages::warn;
+use crate::files::descriptor;
 use crate::files::write_file::{NewFile, Readers};
 use kmu_cluster_setup::own;
 
@@ -27,7 +28,8 @@ impl RecordingFile {
     /// Opens a file that only its owner can read. Replacing a file with content requires `force`.
     pub fn open(path: &Path, force: bool) -> io::Result<Self> {
         own::check(path)?;
-        if path.is_file() && own::identity(path) == own::identity(Path::new("/dev/fd/0")) {
+        own::check_outside_dev(path)?;
+        if path.is_file() && descriptor::is_standard_input(path) {
             let reason = "this file is also standard input; record to a different file";
             return Err(io::Error::other(reason));
         }

@@ -239,7 +239,6 @@ fn has_known_key(bytes: &[u8]) -> bool {
 }
 
 #[test]
-#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn streams_that_were_opened_for_kmu_are_written_to() {
     use std::os::unix::fs::PermissionsExt;
     let scratch = Scratch::new();
@@ -267,24 +266,15 @@ fn streams_that_were_opened_for_kmu_are_written_to() {
     assert_eq!(std::fs::read(scratch.path("piped")).unwrap(), KNOWN_KEY);
 }
 
-#[cfg(target_os = "linux")]
 #[test]
-fn a_stream_goes_on_after_what_kmu_has_written() {
-    use rustix::process::{PidfdFlags, PidfdGetfdFlags, getpid, pidfd_getfd, pidfd_open};
-    let own = pidfd_open(getpid(), PidfdFlags::empty());
-    let can_duplicate = own.and_then(|own| pidfd_getfd(own, 0, PidfdGetfdFlags::empty())).is_ok();
+fn later_output_to_a_descriptor_follows_the_exported_key() {
     let scratch = Scratch::new();
     let lines = export_a_known_key(&scratch, "/dev/fd/3");
     let kmu = env!("CARGO_BIN_EXE_kmu");
     let run = format!("printf '{lines}' | {kmu} --ephemeral");
     scratch.shell(&format!("{{ printf before >&3; {run}; printf after >&3; }} 3> log"));
     let log = std::fs::read(scratch.path("log")).unwrap();
-    // Some containers forbid pidfd_getfd. kmu then reopens the file, and the shell keeps its offset.
-    let expected: [&[u8]; 3] = match can_duplicate {
-        true => [b"before", KNOWN_KEY, b"after"],
-        false => [b"before", b"after", &KNOWN_KEY[5..]],
-    };
-    assert_eq!(log, expected.concat());
+    assert_eq!(log, [b"before", &KNOWN_KEY[..], b"after"].concat());
 }
 
 #[test]

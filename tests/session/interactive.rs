@@ -62,6 +62,7 @@ fn the_history_is_kept_without_the_password() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_hidden_password_needs_a_terminal() {
     let scratch = Scratch::new();
     let mut command = Command::new("setsid");

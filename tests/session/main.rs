@@ -47,6 +47,7 @@ mod translated_scripts;
 mod unwrap_with_size;
 mod user_rights;
 mod user_scripts;
+mod without_proc;
 mod wrapped_keys;
 
 use kmu_test_support as support;

@@ -170,7 +170,7 @@ fn split<'a>(text: &'a [u8], separator: &'a [u8]) -> impl Iterator<Item = &'a [u
 }
 
 #[test]
-#[ignore = "needs jq"]
+#[ignore = "needs Linux and jq"]
 fn translated_scripts_do_the_same() {
     check("same", |file| {
         let translation = translate(file);
@@ -187,6 +187,7 @@ fn translated_scripts_do_the_same() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn unfinished_translations_say_so_and_do_nothing() {
     check("todo", |file| {
         let translation = translate(file);

@@ -6,6 +6,7 @@
 //! - `client` holds a login and a pool of connections.
 //! - `rules` has the checks that the real client makes itself, and `keys` decodes imported keys.
 //! - `process` handles forks and panics, and `log` writes a library's log.
+//! - `posix` inspects the process's signals and descriptors.
 #![deny(unsafe_code)]
 
 mod client;
@@ -15,6 +16,8 @@ mod escape;
 mod keys;
 mod log;
 mod open_clusters;
+#[allow(unsafe_code)]
+pub mod posix;
 #[allow(unsafe_code)]
 mod process;
 mod rules;

@@ -163,6 +163,7 @@ fn append(name: &Path, is_shared: bool, line: &str) -> io::Result<()> {
 /// Creates a log. In a directory where all users can create files, all can write a log for all: otherwise, it
 /// would have only the lines of the first one.
 fn create(name: &Path, is_shared: bool) -> io::Result<File> {
+    kmu_cluster_setup::own::check_outside_dev(name)?;
     let directory = name.parent().unwrap_or(Path::new("."));
     fs::create_dir_all(directory)?;
     let file = File::options().append(true).create_new(true).open(name)?;

@@ -11,6 +11,7 @@ use kmu_hsm::fault::LostSessions;
 use kmu_hsm::store::{self, Location, Store};
 
 use crate::error::Error;
+use crate::posix;
 use crate::process::{PerProcess, lock};
 
 /// The fault counts of each cluster that this process has opened. One thread opens at a time, so
@@ -61,8 +62,5 @@ fn database(location: &Location) -> Option<PathBuf> {
 /// Whether this process has the database open, but not through this copy of the library.
 fn is_foreign(options: &Options) -> Option<bool> {
     let database = own::identity(&database(&options.location().ok()?)?)?;
-    // Other systems than Linux have no such directory.
-    let mut open = std::fs::read_dir("/proc/self/fd").ok()?;
-    let is_open = open.any(|file| file.is_ok_and(|it| own::identity(&it.path()) == Some(database)));
-    Some(is_open && !store::is_open(database))
+    Some(!store::is_open(database) && posix::is_open(database))
 }

@@ -6,6 +6,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
+pub use kmu_hsm::store::check_outside_dev;
+
 static PROTECTED: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
 
 static RECORDING: OnceLock<PathBuf> = OnceLock::new();
@@ -31,6 +33,7 @@ pub fn keep_recording(file: &Path) {
 /// # Errors
 /// If the directory can't be created.
 pub fn make_directory(path: &Path) -> io::Result<()> {
+    check_outside_dev(path)?;
     let mut builder = std::fs::DirBuilder::new();
     std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
     builder.recursive(true).create(path)

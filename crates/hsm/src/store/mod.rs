@@ -4,6 +4,7 @@
 mod backend;
 mod cluster_name;
 mod copy;
+mod dev;
 mod directory;
 mod error;
 mod events;
@@ -29,6 +30,7 @@ use std::sync::OnceLock;
 use crate::types::Outcome;
 use backend::Backend;
 
+pub use dev::check_outside_dev;
 pub use directory::{CLI_HISTORY_NAME, HISTORY_NAME, MGMT_HISTORY_NAME};
 pub use error::Error;
 pub use keys::{KeyFilter, KeyIndex, KeyRow};

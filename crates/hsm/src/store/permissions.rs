@@ -21,6 +21,7 @@ pub fn work_for(user: u32, group: Option<u32>) {
 /// Creates the directory (0700) and the file (0600) if they don't exist.
 pub fn make(directory: &Path, file: &Path) -> std::io::Result<()> {
     use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, fchown, lchown};
+    super::check_outside_dev(file)?;
     if !directory.exists() {
         let is_missing = |it: &&Path| !it.as_os_str().is_empty() && !it.exists();
         let missing: Vec<_> = directory.ancestors().take_while(is_missing).collect();

@@ -1,0 +1,41 @@
+//! Keeps states and output files out of `/dev`.
+
+use std::io;
+use std::path::{Component, Path, PathBuf};
+
+/// Checks that creating or replacing a file, along with any missing parent directories, wouldn't
+/// change an entry of `/dev` itself. Root can write there, so a missing device would silently become
+/// a regular file that keeps whatever is written to it. Subdirectories such as `/dev/shm` are allowed.
+///
+/// # Errors
+/// If it would.
+pub fn check_outside_dev(path: &Path) -> io::Result<()> {
+    // An existing device or pipe is only written to.
+    if path.metadata().is_ok_and(|found| !found.is_file()) {
+        return Ok(());
+    }
+    let dev = Path::new("/dev").canonicalize().unwrap_or_else(|_| PathBuf::from("/dev"));
+    let mut resolved = PathBuf::new();
+    for component in std::path::absolute(path).unwrap_or_default().components() {
+        if component == Component::ParentDir {
+            resolved.pop();
+            continue;
+        }
+        resolved.push(component);
+        match (resolved.canonicalize(), resolved.read_link()) {
+            (Ok(real), _) => resolved = real,
+            // The descriptor of a deleted file has no path.
+            (Err(_), _) if resolved.exists() => return Ok(()),
+            // Opening a dangling link creates its target.
+            (Err(error), Ok(target)) if error.kind() == io::ErrorKind::NotFound => {
+                check_outside_dev(&resolved.parent().unwrap_or(&resolved).join(target))?;
+            }
+            (Err(_), _) => {}
+        }
+        if resolved.parent() == Some(&dev) && !resolved.is_dir() {
+            let reason = "there is no such device, and kmu doesn't create or replace files in /dev";
+            return Err(io::Error::other(reason));
+        }
+    }
+    Ok(())
+}

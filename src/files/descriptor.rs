@@ -1,0 +1,82 @@
+//! Recognizes the paths that stand for this process's open descriptors, such as `/dev/stdout`.
+//!
+//! As in bash, these paths work even if they don't exist, so the result doesn't depend on how the
+//! system implements `/dev/fd`.
+
+use std::os::fd::RawFd;
+use std::path::Path;
+
+use kmu_client::posix;
+use kmu_cluster_setup::own::{self, directory};
+
+/// The paths of descriptors 0, 1 and 2.
+const STANDARD_STREAMS: [&str; 3] = ["/dev/stdin", "/dev/stdout", "/dev/stderr"];
+
+/// The directories whose entries are named after descriptors.
+const DIRECTORIES: [&str; 2] = ["/dev/fd", "/proc/self/fd"];
+
+/// The most symbolic links that Linux follows in one path.
+const MAX_LINKS: usize = 40;
+
+/// The descriptor that a path refers to, directly or through symbolic links.
+pub fn named_by(path: &Path) -> Option<RawFd> {
+    let mut path = path.to_owned();
+    for _ in 0..MAX_LINKS {
+        if path.as_os_str().as_encoded_bytes().ends_with(b"/") {
+            return None;
+        }
+        let parent = directory(&path);
+        let entry = parent.canonicalize().as_deref().unwrap_or(parent).join(path.file_name()?);
+        if let Some((number, _)) = (0..).zip(STANDARD_STREAMS).find(|(_, name)| entry == **name) {
+            return Some(number);
+        }
+        let number = path.file_name()?.to_str().and_then(|name| name.parse().ok());
+        if number.is_some() && DIRECTORIES.iter().any(|it| is_same(parent, Path::new(it))) {
+            return number;
+        }
+        path = parent.join(path.read_link().ok()?);
+    }
+    None
+}
+
+/// Whether a path refers to the file that is open as standard input.
+pub fn is_standard_input(path: &Path) -> bool {
+    let file = named_by(path).map_or_else(|| own::identity(path), posix::identity);
+    file.is_some() && file == posix::identity(0)
+}
+
+fn is_same(one: &Path, other: &Path) -> bool {
+    one == other || matches!((one.canonicalize(), other.canonicalize()), (Ok(a), Ok(b)) if a == b)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn descriptor_paths_are_recognized_through_links() {
+        let scratch = tempfile::tempdir().unwrap();
+        let link = |name: &str, target: &str| {
+            std::os::unix::fs::symlink(target, scratch.path().join(name)).unwrap();
+        };
+        link("log", "/dev/stderr");
+        link("indirect", "log");
+        link("descriptors", "/dev/fd");
+        link("loop", "loop");
+        for (path, expected) in [
+            ("/dev/stdin", Some(0)),
+            ("/dev/../dev//stdout", Some(1)),
+            ("/dev/fd/700", Some(700)),
+            ("/proc/self/fd/9", Some(9)),
+            ("indirect", Some(2)),
+            ("descriptors/3", Some(3)),
+            ("/dev/stdout/", None),
+            ("/dev/fd/x", None),
+            ("/dev/null", None),
+            ("3", None),
+            ("loop", None),
+        ] {
+            assert_eq!(named_by(&scratch.path().join(path)), expected, "{path}");
+        }
+    }
+}
