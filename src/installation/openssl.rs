@@ -7,8 +7,17 @@ use std::path::{Path, PathBuf};
 use super::file::create_directory;
 use super::layout::LibraryNames;
 
-/// The directories for libraries, below the root. Debian has one for each kind of processor.
-const LIBRARIES: [&str; 4] = ["usr/lib", "usr/lib64", "usr/local/lib", "usr/local/lib64"];
+/// The directories for libraries, below the root. Debian has a subdirectory for each architecture.
+const LIBRARIES: [&str; 7] = [
+    "usr/lib",
+    "usr/lib64",
+    "usr/local/lib",
+    "usr/local/lib64",
+    // Homebrew on Apple silicon, Intel Macs and Linux.
+    "opt/homebrew/opt/openssl@3/lib",
+    "usr/local/opt/openssl@3/lib",
+    "home/linuxbrew/.linuxbrew/opt/openssl@3/lib",
+];
 
 /// The directories for engines and providers of the same OpenSSL.
 const MODULES: [&[&str]; 2] = [&["engines-3", "ossl-modules"], &["engines-1.1"]];
@@ -28,14 +37,20 @@ pub fn links(root: &Path, prefix: &str, library: &LibraryNames) -> Vec<ModuleLin
     let link = |directory: PathBuf| {
         let path = root.join(&directory).join(library.module);
         // The target is relative, so that it stays right if the root moves into an image.
-        let relative = match (root.join(&directory).canonicalize(), root.canonicalize()) {
-            (Ok(real), Ok(root)) => real.strip_prefix(root).ok()?.to_owned(),
+        let relative = match (resolve(&root.join(&directory)), root.canonicalize()) {
+            (Some(real), Ok(root)) => real.strip_prefix(root).ok()?.to_owned(),
             _ => directory,
         };
         let up: PathBuf = relative.components().map(|_| "..").collect();
         Some(ModuleLink { path, target: up.join(prefix).join(library.name) })
     };
     directories.into_iter().filter_map(link).collect()
+}
+
+/// Resolves the symbolic links in the path of a directory that may not exist yet.
+fn resolve(directory: &Path) -> Option<PathBuf> {
+    let in_parent = || Some(directory.parent()?.canonicalize().ok()?.join(directory.file_name()?));
+    directory.canonicalize().ok().or_else(in_parent)
 }
 
 /// OpenSSL's directories below a root.

@@ -104,6 +104,25 @@ fn openssl_finds_the_library_under_the_names_of_the_packages() {
 }
 
 #[test]
+fn install_links_the_library_into_homebrews_openssl() {
+    let scratch = Scratch::new();
+    let layout = "mkdir -p root/opt/homebrew && cd root/opt/homebrew && \
+        mkdir -p opt Cellar/openssl@3/3.5.0/lib/engines-3 && ln -s ../Cellar/openssl@3/3.5.0 opt/openssl@3";
+    assert!(scratch.shell(layout).status.success());
+    install(&scratch, &[]).succeeded();
+    let library = scratch.path("root/opt/cloudhsm/lib/libcloudhsm_pkcs11.so");
+    let links = ["engines-3", "ossl-modules"].map(|directory| {
+        let path = format!("root/opt/homebrew/opt/openssl@3/lib/{directory}/cloudhsm");
+        scratch.path(&path).with_extension(std::env::consts::DLL_EXTENSION)
+    });
+    for link in &links {
+        assert_eq!(link.canonicalize().unwrap(), library.canonicalize().unwrap());
+    }
+    install(&scratch, &["--remove"]).succeeded();
+    assert!(!links.iter().any(|link| link.is_symlink()));
+}
+
+#[test]
 fn a_program_without_its_library_installs_the_rest_and_says_so() {
     let scratch = Scratch::new();
     scratch.copy_program();
