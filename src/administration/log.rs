@@ -1,6 +1,7 @@
 //! `kmu cluster log`: prints the audit log as text or in CloudWatch's JSON format.
 
 use std::io::{self, BufWriter, Write};
+use std::time::Duration;
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use serde_json::json;
@@ -13,8 +14,8 @@ use kmu_hsm::audit_log::{LogEvent, Reader, Stream, is_kept};
 use kmu_hsm::names::NodeId;
 use kmu_hsm::store::Store;
 
-/// The interval in which `--follow` looks for new events, in nanoseconds.
-const INTERVAL: i64 = 200_000_000;
+/// The interval in which `--follow` looks for new events.
+const INTERVAL: Duration = Duration::from_millis(200);
 
 /// Prints the events of one HSM, or of all. With `follows`, this ends when nobody reads the output
 /// any more.
@@ -56,16 +57,22 @@ pub fn print(
         if !follows {
             return Ok(());
         }
-        // Without any flag, this waits for the end of the reader.
-        let wait = Timespec { tv_sec: 0, tv_nsec: INTERVAL };
-        let ended = poll(&mut [PollFd::new(&output, PollFlags::empty())], Some(&wait));
-        if ended.is_ok_and(|count| count > 0) {
+        std::thread::sleep(INTERVAL);
+        if is_closed(&output) {
             return Err(io::Error::from(io::ErrorKind::BrokenPipe).into());
         }
         if database() != opened {
             return Err(Error::Refused(String::from("the cluster was deleted")));
         }
     }
+}
+
+/// Whether the program that read the output has exited.
+fn is_closed(output: &io::Stdout) -> bool {
+    // macOS only watches a descriptor if some event is requested. This one never occurs on a pipe.
+    let mut watched = [PollFd::new(output, PollFlags::RDBAND)];
+    poll(&mut watched, Some(&Timespec::default())).is_ok()
+        && watched[0].revents().intersects(PollFlags::ERR | PollFlags::HUP)
 }
 
 /// Events that are printed together.
