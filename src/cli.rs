@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use clap::{ArgAction, Parser, Subcommand, ValueEnum};
+use clap::{ArgAction, Parser, Subcommand};
 
 use crate::help;
 use crate::installation::{Package, Sdk};
@@ -13,6 +13,8 @@ use crate::replay;
 use crate::session_options::SessionOptions;
 use crate::shell;
 use crate::shell::editing::Editing;
+pub use crate::shell::presentation::Format;
+use crate::shell::presentation::{Persona, Preferences, Presentation};
 use crate::tools::start::Start;
 use kmu_cluster_setup::{Options, environment};
 
@@ -132,16 +134,6 @@ pub struct Cli {
     /// A command of kmu itself.
     #[command(subcommand)]
     pub command: Option<TopCommand>,
-}
-
-/// The format of standard output.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-pub enum Format {
-    /// The same output as the real tool.
-    #[default]
-    Text,
-    /// One line of JSON per command, and nothing else.
-    Json,
 }
 
 /// The commands of kmu itself.
@@ -297,15 +289,30 @@ impl Cli {
     }
 
     pub fn start(&self) -> Start {
+        let presentation = self.presentation();
         let shell = shell::ShellOptions {
-            json: self.output == Format::Json,
-            echo: self.echo,
+            presentation,
             strict: self.strict,
             allow_shell: self.allow_shell,
-            editing: self.editing,
-            as_client: self.session.name.is_some(),
         };
-        Start { cluster: self.cluster(), shell, login: self.login, recording: None }
+        let cluster = Options { warn: presentation.warn_function(), ..self.cluster() };
+        Start { cluster, shell, login: self.login, recording: None }
+    }
+
+    fn presentation(&self) -> Presentation {
+        let format = match self.mode() {
+            // cloudhsm-cli always prints JSON, and adds prompts only at a terminal.
+            RunMode::CloudhsmCli(_) if shell::is_interactive() => Format::Text,
+            RunMode::CloudhsmCli(_) => Format::Json,
+            _ => self.output,
+        };
+        let persona = if self.session.name.is_some() { Persona::RealTool } else { Persona::Kmu };
+        Presentation::of_process(Preferences {
+            format,
+            persona,
+            echo: self.echo,
+            editing: self.editing,
+        })
     }
 
     /// The mode that the words after the options ask for.

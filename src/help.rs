@@ -30,7 +30,7 @@ pub const MODES: [HelpRow; 6] = [
     ("cloudhsm-cli COMMAND...", "Manage users and keys with the Client SDK 5 tool"),
 ];
 
-pub const VARIABLES: [HelpRow; 10] = [
+pub const VARIABLES: [HelpRow; 12] = [
     (environment::USER, "The crypto user that --login and singlecmd log in as"),
     (environment::PASSWORD, "That user's password"),
     (
@@ -44,6 +44,8 @@ pub const VARIABLES: [HelpRow; 10] = [
     (environment::DIALECT, "The default for --dialect"),
     (environment::LOCK_TIMEOUT, "The default for --lock-timeout"),
     ("NO_COLOR", "Disables colors and inline hints"),
+    ("CLICOLOR", "0 has the same effect as NO_COLOR"),
+    ("CLICOLOR_FORCE", "Colors kmu's help and replay's diffs even in a pipe or a file"),
 ];
 
 /// A section of `--help`, without a final line end.

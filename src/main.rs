@@ -16,7 +16,8 @@ use kmu::installation;
 use kmu::manual;
 use kmu::mode::RunMode;
 use kmu::replay;
-use kmu::shell::{Ended, StandardOutput, messages, print, suspension, warn};
+use kmu::shell::presentation::Persona;
+use kmu::shell::{Ended, StandardOutput, print, suspension, warn};
 use kmu::tools::key_mgmt_util::output::{OutputFormat, json};
 use kmu::tools::start::RecordingTarget;
 use kmu::tools::{cloudhsm_cli, cloudhsm_mgmt_util, key_mgmt_util};
@@ -101,16 +102,14 @@ fn run(cli: &Cli) -> io::Result<Exit> {
 
 /// Runs the client tool that the arguments name.
 fn run_tool(cli: &Cli) -> io::Result<Exit> {
-    if cli.session.name.is_some() {
-        messages::imitate_client();
-    }
+    let (mut start, indent) = (cli.start(), cli.session.indent);
+    let presentation = start.shell.presentation;
     if let Some(file) = cli.configuration().filter(|file| !file.is_file()) {
-        warn(&format_args!(
+        presentation.warn(&format_args!(
             "{} does not exist; kmu doesn't need a configuration file",
             file.display()
         ));
     }
-    let (mut start, indent) = (cli.start(), cli.session.indent);
     if let Some(TopCommand::Record { file, force, .. }) = &cli.command {
         let is_new = cli.ephemeral || !administration::warn_if_used(&start.cluster);
         let header = replay::header(&cli.session, &mut start.cluster, is_new);
@@ -123,7 +122,7 @@ fn run_tool(cli: &Cli) -> io::Result<Exit> {
         }
         RunMode::CloudhsmCli(arguments) => cloudhsm_cli::run::run(&start, arguments),
         // Without a client to imitate, the error takes one line.
-        RunMode::Unknown(reason) if !start.shell.as_client => {
+        RunMode::Unknown(reason) if presentation.persona == Persona::Kmu => {
             let meant = cli.suggestion().map_or_else(
                 || String::from("see kmu --help"),
                 |meant| format!("did you mean {meant}?"),
@@ -145,7 +144,7 @@ fn run_tool(cli: &Cli) -> io::Result<Exit> {
 fn fail(cli: &Cli, reason: &dyn Display) {
     match cli.mode() {
         RunMode::CloudhsmCli(_) => cloudhsm_cli::run::fail(reason),
-        _ => key_mgmt_util::run::fail(cli.output == Format::Json, reason),
+        _ => key_mgmt_util::run::fail(cli.output, reason),
     }
 }
 

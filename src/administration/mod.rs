@@ -14,8 +14,7 @@ use std::time::Duration;
 use serde_json::Value;
 
 use crate::cli::{ClusterAction, Format};
-use crate::shell::typography::check_password;
-use crate::shell::{ask_hidden, messages::warn, words::Word};
+use crate::shell::{Presentation, ask_hidden, check_password, messages::warn, words::Word};
 use crate::tools::{environment_login, error_hints};
 use kmu_cluster_setup::cluster_file::Description;
 use kmu_cluster_setup::text::Utf8;
@@ -108,7 +107,8 @@ pub fn run(
         ClusterAction::Keys => {
             let state = open(location, lock_timeout)?;
             let mut session = kmu_cluster_setup::open(options)?.cluster.session()?;
-            let logged_in = environment_login::log_in(&mut session).map_err(Error::Refused)?;
+            let logged_in = environment_login::log_in(&mut session, Presentation::default())
+                .map_err(Error::Refused)?;
             keys::list(&state, logged_in.then_some(session))
         }
         ClusterAction::Log { hsm, follow } => {
@@ -256,7 +256,7 @@ fn register_key(options: Options, name: &str, file: &Path) -> Result<String, Err
 /// Asks for a password: hidden at a terminal, otherwise one line of standard input.
 fn ask_password(name: &str) -> io::Result<Word> {
     if io::stdin().is_terminal() {
-        return ask_hidden(&format!("Password for {name}: "));
+        return ask_hidden(&format!("Password for {name}: "), Presentation::default());
     }
     let mut line = String::new();
     if BufReader::new(Utf8::new(io::stdin())).read_line(&mut line)? == 0 {
@@ -267,7 +267,7 @@ fn ask_password(name: &str) -> io::Result<Word> {
         // As a wrong password, it would count toward the lock of the account.
         return Err(io::Error::other("the password is empty"));
     }
-    check_password("the password", password);
+    check_password("the password", password, Presentation::default());
     Ok(Word::new(password.to_owned()))
 }
 

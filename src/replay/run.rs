@@ -166,7 +166,8 @@ impl Run {
         let (cluster, settings) = (opened.cluster, opened.settings);
         let session = cluster.session().map_err(|error| not_started(&error))?;
         let memory = MemoryIo::default();
-        let options = shell::ShellOptions { echo: true, ..shell::ShellOptions::default() };
+        let presentation = shell::Presentation::of_replay();
+        let options = shell::ShellOptions { presentation, ..shell::ShellOptions::default() };
         let shell = Shell::in_memory(KeyMgmtUtil::new(session, output), options, &memory);
         let mut other_shell = None;
         if plan.mgmt_util.is_some()

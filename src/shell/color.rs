@@ -7,7 +7,8 @@ pub const BOLD: &str = "\x1b[1m";
 pub const GRAY: &str = "\x1b[90m";
 pub const RESET: &str = "\x1b[0m";
 
-/// Whether the user has left colors on. See <https://no-color.org>.
+/// Whether standard output may be colored: on a terminal that supports it, unless `NO_COLOR`,
+/// `CLICOLOR` or `CLICOLOR_FORCE` says otherwise. clap applies the same rule to `kmu --help`.
 pub fn is_wanted() -> bool {
-    std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
+    anstream::AutoStream::choice(&std::io::stdout()) != anstream::ColorChoice::Never
 }

@@ -5,20 +5,21 @@ use std::io::{self, Read, Write};
 
 use super::color;
 use super::completion::Expected;
-use super::escape::escape_controls;
+use super::escape::{escape_controls, escape_output};
 use super::interrupt::Interrupts;
 use super::line::{self, Line};
 use super::memory_io::MemoryIo;
-use super::messages::{warn, warn_of_replay};
+use super::messages::warn_of_replay;
 use super::password;
 use super::pasted::without_prompt;
+use super::presentation::{Echo, Presentation};
 use super::recorded_files::NamedFile;
 use super::recorder::Recorder;
 use super::secrets;
 use super::standard_input::{self, WipingReader};
 use super::terminal::Terminal;
 use super::tool::{Console, NoAnswer, Outcome, Tool};
-use super::typography::check_password;
+use super::typography::password_remark;
 use super::words::{self, Word};
 use kmu_cluster_setup::text::Utf8;
 use kmu_hsm::user::PASSWORD_LENGTH;
@@ -39,22 +40,10 @@ impl LineSource {
     }
 }
 
-/// How lines from a pipe are printed after their prompts.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Echo {
-    Off,
-    Verbatim,
-    /// For a person at a terminal: without passwords, and with the last line ended.
-    Masked,
-}
-
 pub struct ShellConsole {
     source: LineSource,
     sink: Box<dyn Write>,
-    /// Whether prompts and the lines typed after them are left out of the output.
-    json: bool,
-    echo: Echo,
-    color: bool,
+    presentation: Presentation,
     /// The number of lines that were read from a pipe.
     lines_read: usize,
     interrupts: Interrupts,
@@ -66,23 +55,17 @@ pub struct ShellConsole {
 }
 
 impl ShellConsole {
-    /// Reads from `source` and prints to `sink`; with `echo`, lines from a
-    /// pipe are printed after their prompts; with `json`, neither is printed.
     pub fn new(
         source: LineSource,
         sink: Box<dyn Write>,
-        json: bool,
-        echo: bool,
+        presentation: Presentation,
         interrupts: Interrupts,
     ) -> Self {
-        let echo = if echo { Echo::Verbatim } else { Echo::Off };
         let (write_error, memory, recorder) = (None, None, None);
         Self {
             source,
             sink,
-            json,
-            echo,
-            color: false,
+            presentation,
             lines_read: 0,
             interrupts,
             write_error,
@@ -91,19 +74,7 @@ impl ShellConsole {
         }
     }
 
-    /// Echoes lines from a pipe without their passwords, unless they are echoed already.
-    pub fn echo_masked(&mut self) {
-        if self.echo == Echo::Off {
-            self.echo = Echo::Masked;
-        }
-    }
-
-    /// Chooses whether failures are red.
-    pub fn set_color(&mut self, color: bool) {
-        self.color = color;
-    }
-
-    /// Reads passwords from `memory` instead of the terminal, and suppresses warnings.
+    /// Reads passwords from `memory` instead of the terminal.
     pub fn read_passwords_from(&mut self, memory: MemoryIo) {
         self.memory = Some(memory);
     }
@@ -114,7 +85,10 @@ impl ShellConsole {
 
     pub fn record_command(&mut self, line: &str, tool: &dyn Tool) -> io::Result<()> {
         let Some(recorder) = &mut self.recorder else { return Ok(()) };
-        recorder.command(line, &tool.prompt(), |words| tool.secrecy(words))?;
+        let comment = masked_comment(line, tool);
+        recorder.command(comment.as_deref().unwrap_or(line), &tool.prompt(), |words| {
+            tool.secrecy(words)
+        })?;
         recorder.files.begin(named_files(line, tool));
         Ok(())
     }
@@ -171,7 +145,9 @@ impl ShellConsole {
         self.check()?;
         let LineSource::Terminal(terminal) = &mut self.source else {
             let masked = |line: &str| {
-                secrets::echoed(line, |name| tool.nearest_command(name), |it| tool.secrecy(it))
+                masked_comment(line, tool).unwrap_or_else(|| {
+                    secrets::echoed(line, |name| tool.nearest_command(name), |it| tool.secrecy(it))
+                })
             };
             return self.read_piped(|line| without_prompt(line, tool), masked);
         };
@@ -205,12 +181,20 @@ impl ShellConsole {
 
     /// Prints a prompt or a command line, except in JSON mode.
     pub fn print_frame(&mut self, text: &str) {
-        if !self.json {
+        if !self.presentation.is_json() {
             self.write(text);
         }
     }
 
+    /// Writes output, which may repeat a label or a file name that has escape sequences.
     fn write(&mut self, text: &str) {
+        match self.presentation.is_own_screen() {
+            true => self.write_raw(&Word::new(escape_output(text))),
+            false => self.write_raw(text),
+        }
+    }
+
+    fn write_raw(&mut self, text: &str) {
         if self.write_error.is_none() {
             let written = self.sink.write_all(text.as_bytes()).and_then(|()| self.sink.flush());
             self.write_error = written.err();
@@ -253,7 +237,7 @@ impl ShellConsole {
             line => line,
         };
         self.lines_read += 1;
-        match (self.echo, &line) {
+        match (self.presentation.echo, &line) {
             (Echo::Off, _) | (Echo::Verbatim, Line::Interrupted | Line::End) => {}
             (Echo::Verbatim, Line::Text(text)) => self.print_frame(&format!("{}\n", text.as_str())),
             (Echo::Masked, Line::Text(text)) => {
@@ -265,7 +249,11 @@ impl ShellConsole {
     }
 
     fn password_of(&self, line: io::Result<Line>) -> Result<Word, NoAnswer> {
-        self.answer_of(line).inspect(|password| check_password("the password", password))
+        let password = self.answer_of(line)?;
+        if let Some(remark) = password_remark("the password", &password) {
+            self.warn(&remark);
+        }
+        Ok(password)
     }
 
     fn answer_of(&self, line: io::Result<Line>) -> Result<Word, NoAnswer> {
@@ -284,6 +272,10 @@ impl ShellConsole {
 }
 
 impl Console for ShellConsole {
+    fn presentation(&self) -> Presentation {
+        self.presentation
+    }
+
     /// After an error, which [`ShellConsole::check`] reports, nothing more is printed.
     fn print(&mut self, text: &str) {
         self.record_output(text);
@@ -291,8 +283,8 @@ impl Console for ShellConsole {
     }
 
     fn set_failing(&mut self, is_failing: bool) {
-        if self.color && self.recorder.is_none() {
-            self.print_frame(if is_failing { color::RED } else { color::RESET });
+        if self.presentation.has_red_failures() && self.recorder.is_none() {
+            self.write_raw(if is_failing { color::RED } else { color::RESET });
         }
     }
 
@@ -322,15 +314,16 @@ impl Console for ShellConsole {
         self.begin_wait();
         self.recorder.iter_mut().for_each(Recorder::note_password_prompt);
         let prompt = if self.is_terminal() { self.print_to_prompt(question) } else { "" };
+        let shows_length = self.presentation.shows_password_length();
         let answer = match (&mut self.source, self.memory.clone()) {
-            (LineSource::Terminal(terminal), _) => terminal.ask_password(prompt),
+            (LineSource::Terminal(terminal), _) => terminal.ask_password(prompt, shows_length),
             (LineSource::Piped(_), Some(memory)) => {
                 self.print(question);
                 memory.password().map(Line::Text).ok_or_else(|| io::ErrorKind::NotFound.into())
             }
             (LineSource::Piped(_), None) => {
                 self.record_output(question);
-                password::ask(question).map(Line::Text)
+                password::ask(question, shows_length).map(Line::Text)
             }
         };
         self.password_of(answer)
@@ -359,9 +352,7 @@ impl Console for ShellConsole {
     }
 
     fn warn(&self, text: &str) {
-        if self.memory.is_none() {
-            warn(&text);
-        }
+        self.presentation.warn(&text);
     }
 }
 
@@ -370,9 +361,14 @@ fn named_files(line: &str, tool: &dyn Tool) -> Vec<NamedFile> {
     let words = words::split(line).unwrap_or_default();
     let expected = tool.completer();
     let is_file = |at: &usize| expected(&words[..*at]).expected == Expected::File;
-    let is_output = |at: usize| words[at - 1].as_str() == "-out";
+    let is_output = |at: usize| tool.is_output_flag(&words[at - 1]);
     let named = |at: usize| NamedFile { name: words[at].clone(), is_output: is_output(at) };
     (1..words.len()).filter(is_file).map(named).collect()
+}
+
+/// The line without its passwords, if it is a comment.
+fn masked_comment(line: &str, tool: &dyn Tool) -> Option<String> {
+    Some(format!("#{}", tool.masked_comment(line.trim_start().strip_prefix('#')?)))
 }
 
 /// Makes a login that was recalled from the history, and so has no password, ask for one.

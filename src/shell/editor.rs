@@ -17,7 +17,6 @@ use rustyline::{
     EventContext, EventHandler, Helper, KeyCode, KeyEvent, Modifiers, RepeatCount, Validator,
 };
 
-use super::color;
 use super::completion;
 use super::editing::Editing;
 use super::line::{self, Line, Unreadable};
@@ -39,7 +38,7 @@ pub struct LineEditor {
 impl LineEditor {
     /// Takes the terminal. The file `history` keeps lines between sessions; `editing` chooses the
     /// keys.
-    pub fn new(history: Option<&Path>, editing: Option<Editing>) -> io::Result<Self> {
+    pub fn new(history: Option<&Path>, editing: Option<Editing>, hints: bool) -> io::Result<Self> {
         let editing = editing.or_else(Editing::from_inputrc).unwrap_or(Editing::Emacs);
         let mut config = Config::builder()
             .max_history_size(HISTORY_SIZE)
@@ -65,7 +64,7 @@ impl LineEditor {
         editor.set_helper(Some(EditorHelper {
             completes: false,
             completer: Box::new(|_| completion::NextWord::default()),
-            hints: color::is_wanted(),
+            hints,
             screen: screen.clone(),
             hidden: Arc::clone(&hidden),
         }));

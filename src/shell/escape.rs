@@ -3,6 +3,15 @@
 pub use kmu_client::escape_controls;
 use kmu_client::needs_escaping;
 
+/// Like [`escape_controls`], but keeps the line ends and tabs that lay out the text.
+pub fn escape_output(text: &str) -> String {
+    let lines = text.split('\n').map(|line| {
+        let cells: Vec<_> = line.split('\t').map(escape_controls).collect();
+        cells.join("\t")
+    });
+    lines.collect::<Vec<_>>().join("\n")
+}
+
 /// Equivalent JSON without such characters, except line ends between the values.
 pub fn escape_json(json: &str) -> String {
     let mut shown = String::with_capacity(json.len());

@@ -1,24 +1,9 @@
 //! kmu's own warnings and errors, which go to standard error.
 
 use std::fmt::Display;
-use std::io::{self, IsTerminal, Write};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::io::{self, Write};
 
 use super::escape::escape_controls;
-
-/// Whether the terminal shows only the client's own output and errors.
-static ONLY_CLIENT: AtomicBool = AtomicBool::new(false);
-
-/// Leaves out warnings, progress and the asterisks of passwords if standard error is a terminal.
-/// A script that drives the client there reads everything that is printed.
-pub fn imitate_client() {
-    ONLY_CLIENT.store(io::stderr().is_terminal(), Ordering::Relaxed);
-}
-
-/// Whether [`imitate_client`] had an effect.
-pub fn is_client_imitated() -> bool {
-    ONLY_CLIENT.load(Ordering::Relaxed)
-}
 
 /// Reports why kmu can't start or go on.
 pub fn report_error(reason: &dyn Display) {
@@ -84,11 +69,10 @@ pub fn exit_with(error: &clap::Error) -> ! {
     std::process::exit(if is_lost { error.exit_code().max(1) } else { error.exit_code() })
 }
 
-/// Warns of something in the emulator itself, which goes on.
+/// Prints a warning from one of kmu's own subcommands, such as `record`. The emulated tools warn
+/// through their console or their presentation, which may have to be silent.
 pub fn warn(text: &dyn Display) {
-    if !is_client_imitated() {
-        report_error(text);
-    }
+    report_error(text);
 }
 
 /// Warns that a replay can't repeat what the session does.

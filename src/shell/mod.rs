@@ -16,14 +16,17 @@ mod outcome;
 mod password;
 mod pasted;
 mod plain;
+pub mod presentation;
 pub mod progress;
 mod raw_mode;
 pub mod recorded_files;
 pub mod recorder;
 pub(crate) mod recording_file;
 mod screen;
+mod script;
 pub mod secrets;
 pub mod signals;
+mod single;
 mod standard_input;
 mod standard_output;
 mod stdio;
@@ -34,21 +37,22 @@ pub mod tool;
 pub mod typography;
 pub mod words;
 
-use std::io::{self, BufRead, BufReader, IsTerminal, Write};
+use std::io::{self, BufRead, Write};
 use std::path::Path;
 
 pub use messages::warn;
+pub use presentation::Presentation;
 pub use standard_output::StandardOutput;
-pub use stdio::{argument_words, ask_hidden, is_interactive, print, run_standalone};
+pub use stdio::{
+    argument_words, ask_hidden, check_password, is_interactive, print, run_standalone,
+};
 
 use console::{LineSource, ShellConsole};
-use editing::Editing;
 use interrupt::Interrupts;
-use kmu_cluster_setup::own;
-use kmu_cluster_setup::text::Utf8;
 use kmu_hsm::return_code::ReturnCode;
 use line::Line;
 use memory_io::MemoryIo;
+use presentation::{Input, Persona, Screen};
 use recorder::{Header, Recorder};
 use terminal::Terminal;
 use tool::{Console, Notice, Outcome, Tool};
@@ -69,28 +73,20 @@ pub struct SilentCommand {
 
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ShellOptions {
-    /// Whether standard output gets JSON objects, and so no prompts.
-    pub json: bool,
-    /// Whether lines from a pipe are printed after their prompts.
-    pub echo: bool,
+    pub presentation: Presentation,
     /// Whether the first failed command ends the run, except at a terminal.
     pub strict: bool,
     /// Whether a script's shell lines are run.
     pub allow_shell: bool,
-    /// The keys that edit lines; `None` for those of readline's file.
-    pub editing: Option<Editing>,
-    /// Whether the terminal is used like the client does: without a line editor, unless `editing`
-    /// asks for one.
-    pub as_client: bool,
 }
 
 impl ShellOptions {
     /// The end of a run whose command line is wrong. The clients count that as success.
     pub fn refused(self) -> Ended {
-        match (self.strict, self.as_client) {
+        match (self.strict, self.presentation.persona) {
             (true, _) => Ended::CommandFailed,
-            (false, true) => Ended::Normally,
-            (false, false) => Ended::Refused,
+            (false, Persona::RealTool) => Ended::Normally,
+            (false, Persona::Kmu) => Ended::Refused,
         }
     }
 }
@@ -121,42 +117,38 @@ impl Shell {
         Self::with_source(tool, options, source, sink, Interrupts::default())
     }
 
+    /// A shell for a single command or a script file, which reads only answers from standard input.
     pub fn on_standard_streams(
-        mut tool: impl Tool + 'static,
+        tool: impl Tool + 'static,
         options: ShellOptions,
     ) -> io::Result<Self> {
-        let source = LineSource::piped(standard_input::open());
-        let (sink, interrupts) = (Box::new(StandardOutput), Interrupts::fatal()?);
-        tool.report_progress(progress::hook(interrupts.clone(), true));
-        Ok(Self::with_source(tool, options, source, sink, interrupts))
+        let presentation = options.presentation.without_prompt();
+        Self::for_user(tool, ShellOptions { presentation, ..options }, None)
     }
 
-    /// A shell on the terminal, if standard input and output are one; on standard streams
-    /// otherwise. The file `history` keeps the terminal's lines.
+    /// A shell that reads its commands from standard input. At a terminal, the file `history` keeps
+    /// them.
     pub fn for_user(
         mut tool: impl Tool + 'static,
         options: ShellOptions,
         history: Option<&Path>,
     ) -> io::Result<Self> {
-        if is_interactive() {
-            let edited = options.editing.is_some() || !options.as_client;
-            let edited = edited && terminal::can_redraw();
-            let terminal = match edited {
-                true => Terminal::with_editor(history, options.editing)?,
-                false => Terminal::plain()?,
-            };
-            let terminal = LineSource::Terminal(terminal);
-            let (sink, interrupts) = (Box::new(io::stdout()), Interrupts::caught()?);
-            tool.report_progress(progress::hook(interrupts.clone(), true));
-            let mut shell = Self::with_source(tool, options, terminal, sink, interrupts);
-            shell.console.set_color(edited && !options.as_client && color::is_wanted());
-            return Ok(shell);
-        }
-        let mut shell = Self::on_standard_streams(tool, options)?;
-        if io::stdout().is_terminal() && !options.as_client {
-            shell.console.echo_masked();
-        }
-        Ok(shell)
+        let Presentation { input, screen, remarks, .. } = options.presentation;
+        let source = match input {
+            Input::Script | Input::Keyboard => LineSource::piped(standard_input::open()),
+            Input::Terminal => LineSource::Terminal(Terminal::plain()?),
+            Input::Editor(editing) => {
+                // Only their color distinguishes inline hints from typed text.
+                let hints = screen == Screen::Color;
+                LineSource::Terminal(Terminal::with_editor(history, editing, hints)?)
+            }
+        };
+        let (sink, interrupts): (Box<dyn Write>, _) = match source {
+            LineSource::Terminal(_) => (Box::new(io::stdout()), Interrupts::caught()?),
+            LineSource::Piped(_) => (Box::new(StandardOutput), Interrupts::fatal()?),
+        };
+        tool.report_progress(progress::hook(interrupts.clone(), remarks));
+        Ok(Self::with_source(tool, options, source, sink, interrupts))
     }
 
     /// A shell whose input and output are in memory.
@@ -165,7 +157,7 @@ impl Shell {
         options: ShellOptions,
         memory: &MemoryIo,
     ) -> Self {
-        tool.report_progress(progress::hook(memory.interrupts(), false));
+        tool.report_progress(progress::hook(memory.interrupts(), options.presentation.remarks));
         let source = LineSource::piped(memory.clone());
         let sink = Box::new(memory.clone());
         let mut shell = Self::with_source(tool, options, source, sink, memory.interrupts());
@@ -203,14 +195,14 @@ impl Shell {
         sink: Box<dyn Write>,
         interrupts: Interrupts,
     ) -> Self {
-        let console = ShellConsole::new(source, sink, options.json, options.echo, interrupts);
+        let console = ShellConsole::new(source, sink, options.presentation, interrupts);
         Self { tool: Box::new(tool), console, options, silent_command: None }
     }
 
     /// Prints the greeting and the introduction, which precede the first prompt.
     pub fn begin(&mut self) -> io::Result<()> {
-        self.console.print(&self.tool.greeting());
-        self.console.print(&self.tool.introduction());
+        self.print_text(&self.tool.greeting());
+        self.print_text(&self.tool.introduction());
         if let Some(SilentCommand { line, output }) = self.silent_command.take() {
             self.console.record_command(&line, &*self.tool)?;
             self.console.record_output(&output);
@@ -224,7 +216,7 @@ impl Shell {
     pub fn run_lines(&mut self) -> io::Result<Ended> {
         self.begin()?;
         let mut failed = false;
-        let mut lines = progress::LineCounter::begin();
+        let mut lines = progress::LineCounter::begin(self.options.presentation.remarks);
         for number in 0.. {
             lines.count(number);
             StandardOutput::count_line()?;
@@ -239,7 +231,7 @@ impl Shell {
             };
             failed |= !outcome.is_success();
             if self.options.strict && failed && !self.console.is_terminal() {
-                warn_of_stop(self.console.line_number());
+                self.warn_of_stop(self.console.line_number());
                 self.console.finish_recording(&*self.tool, false)?;
                 break;
             }
@@ -249,109 +241,6 @@ impl Shell {
         }
         self.console.finish_recording(&*self.tool, true)?;
         self.ended(failed)
-    }
-
-    /// Runs one command from the process's arguments. If they begin with a login that another
-    /// command follows, the login runs first.
-    pub fn run_single(&mut self, words: &[Word]) -> io::Result<Ended> {
-        self.console.print(&self.tool.greeting());
-        let (login, command) = words.split_at(self.tool.login_length(words));
-        let mut is_login_refused = false;
-        if !login.is_empty() {
-            match self.run_words(login)? {
-                Outcome::Ran(code) if !code.is_success() => return Ok(Ended::LoginFailed),
-                Outcome::Refused if self.options.strict => return Ok(Ended::CommandFailed),
-                Outcome::Refused => {
-                    // As in the client, the command still runs.
-                    warn(
-                        &"the loginHSM arguments are invalid, so the command runs without a login",
-                    );
-                    is_login_refused = true;
-                }
-                _ => {}
-            }
-        }
-        if command.is_empty() {
-            if login.is_empty() {
-                self.console.print(&self.tool.notice(Notice::NoCommand));
-                warn(&"singlecmd needs a command");
-                self.console.check()?;
-                return Ok(self.options.refused());
-            }
-            return self.ended(false);
-        }
-        self.print_frame(Notice::SingleCommand(command));
-        let outcome = self.run_words(command)?;
-        if is_login_refused || outcome == Outcome::Refused {
-            self.tool.sync()?;
-            return Ok(self.options.refused());
-        }
-        self.ended(!outcome.is_success())
-    }
-
-    pub fn run_script(&mut self, file: &Path) -> io::Result<Ended> {
-        self.console.print(&self.tool.greeting());
-        let opened = match own::open(file) {
-            Ok(opened) => opened,
-            Err(error) => {
-                self.console.print(&self.tool.notice(Notice::ScriptMissing(file)));
-                warn(&format_args!("{}: {error}", file.display()));
-                self.console.check()?;
-                return Ok(self.options.refused());
-            }
-        };
-        let named =
-            |error: io::Error| io::Error::new(error.kind(), format!("{}: {error}", file.display()));
-        let mut input = BufReader::new(Utf8::new(opened));
-        let mut failed = false;
-        for number in 1.. {
-            StandardOutput::count_line()?;
-            let outcome = match line::read(&mut input).map_err(named)? {
-                Line::Text(text) => Some(self.run_script_line(text)?),
-                line => self.run_line(line)?,
-            };
-            let Some(outcome) = outcome else { break };
-            failed |= !outcome.is_success();
-            if self.options.strict && failed {
-                warn_of_stop(number);
-                break;
-            }
-            if outcome == Outcome::Exit {
-                break;
-            }
-        }
-        self.ended(failed)
-    }
-
-    /// Runs a line of a script: a comment, a program for the system's shell, or a command.
-    fn run_script_line(&mut self, text: Word) -> io::Result<Outcome> {
-        let text = pasted::without_prompt(text, &*self.tool);
-        if text.is_empty() {
-            return Ok(Outcome::Nothing);
-        }
-        if text.starts_with('#') || self.is_comment(&text) {
-            self.print_frame(Notice::ScriptComment(&text));
-            return self.console.check().map(|()| Outcome::Nothing);
-        }
-        if let Some(program) = words::after_shell(&text) {
-            return self.run_program(program);
-        }
-        self.print_frame(Notice::ScriptLine(&text));
-        Ok(self.run_line(Line::Text(text))?.unwrap_or(Outcome::Nothing))
-    }
-
-    /// Gives the rest of a script's `shell` line to the system's shell, if that is allowed.
-    fn run_program(&mut self, program: &str) -> io::Result<Outcome> {
-        self.console.record_nothing("a shell line")?;
-        if !self.options.allow_shell {
-            self.console.print(&self.tool.notice(Notice::ShellRefused));
-            return self.console.check().map(|()| Outcome::Refused);
-        }
-        self.console.print_frame(&format!("\n{program}\n"));
-        self.console.check()?;
-        let status = std::process::Command::new("sh").arg("-c").arg(program).status();
-        let success = status.is_ok_and(|status| status.success());
-        Ok(if success { Outcome::Nothing } else { Outcome::Refused })
     }
 
     /// Runs a line. Returns `None` at the end of the input. An empty line succeeds without output.
@@ -384,12 +273,6 @@ impl Shell {
         self.options.strict && words::is_comment(line)
     }
 
-    /// Runs words that come from the process's arguments.
-    fn run_words(&mut self, words: &[Word]) -> io::Result<Outcome> {
-        self.console.record_command(&words::join(words), &*self.tool)?;
-        self.run_split(words)
-    }
-
     fn run_split(&mut self, words: &[Word]) -> io::Result<Outcome> {
         if let Some(remark) = typography::remark(words, || self.tool.secrecy(words)) {
             self.console.warn(&remark);
@@ -406,12 +289,23 @@ impl Shell {
         Ok(if self.options.strict && failed { Ended::CommandFailed } else { Ended::Normally })
     }
 
+    /// Prints text that has no place among JSON objects.
+    fn print_text(&mut self, text: &str) {
+        if !self.options.presentation.is_json() {
+            self.console.print(text);
+        }
+    }
+
+    fn print_notice(&mut self, notice: Notice<'_>) {
+        self.console.print(&self.tool.notice(notice, self.options.presentation.format));
+    }
+
     /// Prints the text before the output of a line. It may hold a password, so it is not recorded.
     fn print_frame(&mut self, notice: Notice<'_>) {
-        self.console.print_frame(&self.tool.notice(notice));
+        self.console.print_frame(&self.tool.notice(notice, self.options.presentation.format));
     }
-}
 
-fn warn_of_stop(line: usize) {
-    warn(&format_args!("stopping because line {line} failed (--strict)"));
+    fn warn_of_stop(&self, line: usize) {
+        self.console.warn(&format!("stopping because line {line} failed (--strict)"));
+    }
 }

@@ -12,6 +12,8 @@ pub enum Outcome {
     Nothing,
     /// There is no such command, or its words are wrong.
     Refused,
+    /// The line ran and failed, without a return code.
+    Failed,
     Exit,
 }
 
@@ -21,7 +23,7 @@ impl Outcome {
         match self {
             Self::Ran(code) => code.is_success(),
             Self::Helped | Self::Nothing | Self::Exit => true,
-            Self::Refused => false,
+            Self::Refused | Self::Failed => false,
         }
     }
 }

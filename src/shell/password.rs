@@ -5,17 +5,16 @@ use std::io;
 
 use rustix::termios::{LocalModes, OptionalActions, Termios, tcgetattr, tcsetattr};
 
-use super::messages::is_client_imitated;
 use super::raw_mode::RawModeGuard;
 use super::words::Word;
 
-/// Asks for a password. It is shown as asterisks, or not at all if the client is imitated. After
-/// Ctrl-C, the error is [`io::ErrorKind::Interrupted`].
-pub fn ask(question: &str) -> io::Result<Word> {
+/// Asks for a password, and shows an asterisk per character if `shows_length`. After Ctrl-C, the
+/// error is [`io::ErrorKind::Interrupted`].
+pub fn ask(question: &str, shows_length: bool) -> io::Result<Word> {
     let _silent = NoEchoGuard::new()?;
-    let config = match is_client_imitated() {
-        true => rpassword::ConfigBuilder::new(),
-        false => rpassword::ConfigBuilder::new().password_feedback_mask('*'),
+    let config = match shows_length {
+        true => rpassword::ConfigBuilder::new().password_feedback_mask('*'),
+        false => rpassword::ConfigBuilder::new(),
     };
     rpassword::prompt_password_with_config(question, config.build()).map(Word::new)
 }

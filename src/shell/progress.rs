@@ -1,13 +1,12 @@
-//! Shows a spinner on standard error during long operations, if the terminal supports it.
+//! Shows a spinner on standard error during long operations.
 
 use std::cell::RefCell;
-use std::io::{self, IsTerminal};
 use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressStyle};
 
 use super::interrupt::Interrupts;
-use super::{messages, terminal};
+use super::presentation::Remarks;
 
 /// Called again and again during long work with its description, and with `None` at its end.
 /// Returns whether to give up.
@@ -49,13 +48,9 @@ impl Drop for Spinner {
     }
 }
 
-fn can_be_shown() -> bool {
-    io::stderr().is_terminal() && terminal::can_redraw() && !messages::is_client_imitated()
-}
-
-/// Shows long work if `shown`, and gives it up after Ctrl-C.
-pub fn hook(interrupts: Interrupts, shown: bool) -> ProgressHook {
-    let shown = shown && can_be_shown();
+/// Shows a spinner during long work if `remarks` allow it, and gives the work up after Ctrl-C.
+pub fn hook(interrupts: Interrupts, remarks: Remarks) -> ProgressHook {
+    let shown = remarks >= Remarks::Spinner;
     let spinner: RefCell<Option<Spinner>> = RefCell::default();
     Box::new(move |what| {
         let mut spinner = spinner.borrow_mut();
@@ -75,14 +70,13 @@ pub fn hook(interrupts: Interrupts, shown: bool) -> ProgressHook {
     })
 }
 
-/// Shows the number of lines that have run, if the output doesn't go to the terminal.
+/// Shows the number of lines that have run, while the output goes to a file.
 pub struct LineCounter(Option<Spinner>);
 
 impl LineCounter {
-    /// Begins to count, if the number can be shown.
-    pub fn begin() -> Self {
-        let shown = !io::stdout().is_terminal() && can_be_shown();
-        Self(shown.then(|| Spinner::new("{spinner} {pos} lines, {elapsed}")))
+    pub fn begin(remarks: Remarks) -> Self {
+        let shown = remarks >= Remarks::LineCount;
+        Self(shown.then(|| Spinner::new("{spinner} line {pos}, {elapsed}")))
     }
 
     /// Sets the number of lines that have run.

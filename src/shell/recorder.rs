@@ -153,7 +153,7 @@ impl Recorder {
         self.flush_output()?;
         if let Some(comment) = line.trim_start().strip_prefix('#') {
             // No setting begins with ##.
-            self.comments += &format!("##{}\n", secrets::masked_comment(comment, secrecy));
+            self.comments += &format!("##{comment}\n");
             self.line_state = Some(LineState::LeftOut);
             return Ok(());
         }

@@ -86,9 +86,6 @@ pub fn echoed(
     nearest: impl Fn(&str) -> Option<&'static str>,
     secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>,
 ) -> String {
-    if let Some(comment) = line.trim_start().strip_prefix('#') {
-        return format!("#{}", masked_comment(comment, secrecy));
-    }
     let words = split_leniently(line);
     let Some(secrecy) = secrecy(&words).or_else(|| secrecy(&corrected(&words, nearest)?)) else {
         return if words.is_empty() { line } else { MASK }.to_owned();
@@ -101,40 +98,6 @@ pub fn echoed(
         Secrecy::Secret | Secrecy::Suspect => MASK.to_owned(),
     });
     shown.collect::<Vec<_>>().join(" ")
-}
-
-/// A comment without the passwords of the commands in it, such as a login that is commented out.
-pub fn masked_comment(text: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> String {
-    let bare = |word: &str| Word::new(word.trim_start_matches(['#', '`']).to_owned());
-    let words: Vec<Word> = text.split_whitespace().map(bare).collect();
-    let mut is_hidden: Vec<_> = (0..words.len()).map(|at| looks_secret(&words, at)).collect();
-    for start in 0..words.len().saturating_sub(1) {
-        let Some(found) = secrecy(&words[start..]) else { continue };
-        // Prose can name a command, too, but continues with other words than its arguments.
-        if found.get(1) == Some(&Secrecy::Plain) || words[start + 1].starts_with('-') {
-            for (is_hidden, found) in is_hidden[start..].iter_mut().zip(found) {
-                *is_hidden |= found != Secrecy::Plain;
-            }
-        }
-    }
-    if !is_hidden.contains(&true) {
-        return text.to_owned();
-    }
-    let words = text.split_whitespace().zip(is_hidden);
-    words.flat_map(|(word, is_hidden)| [" ", if is_hidden { MASK } else { word }]).collect()
-}
-
-/// Whether a word is a password in the syntax of any tool, or in an assignment to a variable. A comment
-/// can quote another tool than the one that runs.
-fn looks_secret(words: &[Word], at: usize) -> bool {
-    let before = |count: usize| at.checked_sub(count).map_or("", |at| words[at].as_str());
-    let is_secret_variable = |name: &str| name.ends_with("PASSWORD") || name.ends_with("_PIN");
-    before(1) == "--password"
-        || words[at]
-            .split_once('=')
-            .is_some_and(|(name, _)| is_secret_variable(name) || name == "--password")
-        || ["loginHSM", "createUser", "changePswd"].contains(&before(3))
-            && ["CU", "CO", "PCO", "PRECO", "AU"].contains(&before(2))
 }
 
 /// The text in place of a password. What is too short or too long to be one stays so: in a replay, it

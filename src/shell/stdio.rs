@@ -5,8 +5,9 @@ use std::io::{self, IsTerminal, Write};
 
 use super::console::{LineSource, ShellConsole};
 use super::interrupt::Interrupts;
+use super::presentation::{Echo, Format, Presentation};
 use super::tool::Console;
-use super::typography::check_password;
+use super::typography::password_remark;
 use super::words::Word;
 use super::{StandardOutput, escape, password, standard_input};
 
@@ -16,10 +17,16 @@ pub fn print(text: &str) -> io::Result<()> {
 }
 
 /// Runs one command outside of a shell. It prints to standard output, and asks at the terminal.
-pub fn run_standalone(command: impl FnOnce(&mut dyn Console)) -> io::Result<()> {
+pub fn run_standalone(
+    presentation: Presentation,
+    command: impl FnOnce(&mut dyn Console),
+) -> io::Result<()> {
     let source = LineSource::piped(standard_input::open());
     let interrupts = Interrupts::fatal()?;
-    let mut console = ShellConsole::new(source, Box::new(StandardOutput), false, false, interrupts);
+    // Questions are printed even between JSON objects, and their answers are not.
+    let presentation =
+        Presentation { format: Format::Text, echo: Echo::Off, ..presentation.without_prompt() };
+    let mut console = ShellConsole::new(source, Box::new(StandardOutput), presentation, interrupts);
     command(&mut console);
     console.check()
 }
@@ -30,11 +37,18 @@ pub fn is_interactive() -> bool {
 }
 
 /// Asks for a password at the terminal, outside of a shell.
-pub fn ask_hidden(question: &str) -> io::Result<Word> {
+pub fn ask_hidden(question: &str, presentation: Presentation) -> io::Result<Word> {
     // Ctrl-C must not end the process before the terminal is restored.
     let _caught = Interrupts::caught()?;
-    password::ask(&escape::escape_controls(question))
-        .inspect(|it| check_password("the password", it))
+    password::ask(&escape::escape_controls(question), presentation.shows_password_length())
+        .inspect(|password| check_password("the password", password, presentation))
+}
+
+/// Warns if a password has a character that is hard to see. `source` says which password.
+pub fn check_password(source: &str, password: &str, presentation: Presentation) {
+    if let Some(remark) = password_remark(source, password) {
+        presentation.warn(&remark);
+    }
 }
 
 /// Turns the process's arguments into words. The error is the first one that is not UTF-8.

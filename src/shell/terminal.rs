@@ -8,7 +8,6 @@ use super::editing::Editing;
 use super::editor::LineEditor;
 use super::interrupt::Interrupts;
 use super::line::Line;
-use super::messages::is_client_imitated;
 use super::password;
 use super::plain::PlainReader;
 
@@ -24,8 +23,12 @@ pub enum Terminal {
 impl Terminal {
     /// Takes a terminal that [can draw lines anew](can_redraw). The file `history` keeps lines
     /// between sessions; `editing` chooses the keys.
-    pub fn with_editor(history: Option<&Path>, editing: Option<Editing>) -> io::Result<Self> {
-        Ok(Self::Edited(Box::new(LineEditor::new(history, editing)?)))
+    pub fn with_editor(
+        history: Option<&Path>,
+        editing: Option<Editing>,
+        hints: bool,
+    ) -> io::Result<Self> {
+        Ok(Self::Edited(Box::new(LineEditor::new(history, editing, hints)?)))
     }
 
     /// Takes a terminal that only echoes the input.
@@ -62,13 +65,14 @@ impl Terminal {
         }
     }
 
-    /// Asks for a password, which is shown as asterisks. After Ctrl-C, the error is
+    /// Asks for a password, which is shown as asterisks if `shows_length`. After Ctrl-C, the error is
     /// [`io::ErrorKind::Interrupted`].
-    pub fn ask_password(&mut self, question: &str) -> io::Result<Line> {
+    pub fn ask_password(&mut self, question: &str, shows_length: bool) -> io::Result<Line> {
         match self {
-            // The clients don't even show the length of a password.
-            Self::Edited(editor) if !is_client_imitated() => editor.ask_password(question),
-            Self::Edited(_) | Self::Plain(_) => password::ask(question).map(Line::Text),
+            Self::Edited(editor) if shows_length => editor.ask_password(question),
+            Self::Edited(_) | Self::Plain(_) => {
+                password::ask(question, shows_length).map(Line::Text)
+            }
         }
     }
 }

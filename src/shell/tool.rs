@@ -5,6 +5,7 @@ use std::path::Path;
 
 use super::completion::Completer;
 pub use super::outcome::Outcome;
+use super::presentation::{Format, Presentation};
 use super::progress::ProgressHook;
 pub use super::recorder::AfterPrompt;
 use super::recorder::Recorder;
@@ -46,7 +47,7 @@ pub trait Tool {
     }
 
     /// The text for an event outside of commands.
-    fn notice(&self, _notice: Notice<'_>) -> String {
+    fn notice(&self, _notice: Notice<'_>, _format: Format) -> String {
         String::new()
     }
 
@@ -69,6 +70,14 @@ pub trait Tool {
 
     /// The secrecy of each word; `None` if the line is not a command.
     fn secrecy(&self, words: &[Word]) -> Option<Vec<Secrecy>>;
+
+    /// The text of a comment, with everything masked that may be a password.
+    fn masked_comment(&self, text: &str) -> String;
+
+    /// Whether the file after this flag is only written, never read.
+    fn is_output_flag(&self, _flag: &str) -> bool {
+        false
+    }
 
     /// The command with this name, or the one that was probably meant.
     fn nearest_command(&self, name: &str) -> Option<&'static str>;
@@ -96,7 +105,11 @@ pub enum Notice<'a> {
 
 /// The console as commands see it: it prints text and asks questions.
 pub trait Console {
-    /// Prints at once.
+    fn presentation(&self) -> Presentation {
+        Presentation::default()
+    }
+
+    /// Prints at once. On a terminal, control characters are escaped.
     fn print(&mut self, text: &str);
 
     /// Starts or ends a failure: the whole lines that are printed in between, warnings included, are

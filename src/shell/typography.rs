@@ -2,7 +2,6 @@
 //! Like the real tools, kmu takes them literally, so the label “backup” includes its quotes. kmu
 //! also prints a warning, because the difference is hard to see.
 
-use super::messages::warn;
 use super::secrets::Secrecy;
 use super::words::Word;
 use kmu_cluster_setup::typography::{in_line, is_dash, is_invisible, is_quote};
@@ -44,12 +43,11 @@ fn trailing_space(value: &str) -> Option<&'static str> {
     }
 }
 
-/// Warns if a password that isn't on a command line ends with white space, or has a typographic
+/// A remark if a password that isn't on a command line ends with white space, or has a typographic
 /// character. `source` says which password.
-pub fn check_password(source: &str, password: &str) {
-    if let Some(what) = trailing_space(password).map(str::to_owned).or_else(|| in_line(password)) {
-        warn(&format_args!("{source} {what}"));
-    }
+pub fn password_remark(source: &str, password: &str) -> Option<String> {
+    let what = trailing_space(password).map(str::to_owned).or_else(|| in_line(password))?;
+    Some(format!("{source} {what}"))
 }
 
 #[cfg(test)]

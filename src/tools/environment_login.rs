@@ -10,9 +10,8 @@ use zeroize::Zeroizing;
 
 use super::error_hints;
 use super::greeting::DocumentedPasswords;
-use crate::shell::ask_hidden;
-use crate::shell::typography::check_password;
 use crate::shell::words::Word;
+use crate::shell::{Presentation, ask_hidden, check_password};
 use kmu_cluster_setup::{environment, own, read_whole};
 use kmu_hsm::fault::{Operation, RequestInfo};
 use kmu_hsm::return_code::ReturnCode;
@@ -30,9 +29,10 @@ pub struct CompletedLogin {
 }
 
 /// Logs in as the crypto user `KMU_USER`. Returns false if the variable is not set.
-pub fn log_in(session: &mut Session) -> Result<bool, String> {
+pub fn log_in(session: &mut Session, presentation: Presentation) -> Result<bool, String> {
     let Some(name) = variable(environment::USER)? else { return Ok(false) };
-    let password = password()?.ok_or("KMU_USER needs KMU_PASSWORD or KMU_PASSWORD_FILE")?;
+    let password =
+        password(presentation)?.ok_or("KMU_USER needs KMU_PASSWORD or KMU_PASSWORD_FILE")?;
     attempt(session, &name, &password).map(|_| true).map_err(|status| {
         format!("login as KMU_USER {} failed: {}", *name, error_hints::text(&status))
     })
@@ -48,6 +48,7 @@ pub fn user_name() -> Result<Word, String> {
 pub fn log_in_by_option(
     session: &mut Session,
     documented: &DocumentedPasswords,
+    presentation: Presentation,
 ) -> Result<CompletedLogin, String> {
     let name = user_name()?;
     let failure = |reason: &str| format!("--login as {} failed: {reason}", *name);
@@ -56,14 +57,14 @@ pub fn log_in_by_option(
         if !io::stdin().is_terminal() && !io::stderr().is_terminal() {
             return Err(advice());
         }
-        match ask_hidden(&format!("Enter password for {}: ", *name)) {
+        match ask_hidden(&format!("Enter password for {}: ", *name), presentation) {
             // As a wrong password, an empty one would count toward locking the account.
             Ok(password) if password.is_empty() => Err(failure("no password was entered")),
             Err(error) if error.kind() == io::ErrorKind::Interrupted => Err(failure("canceled")),
             answer => answer.map_err(|_| advice()),
         }
     };
-    let result = match (password()?, documented.of(&name)) {
+    let result = match (password(presentation)?, documented.of(&name)) {
         (Some(password), _) => attempt(session, &name, &password),
         (None, None) => attempt(session, &name, &ask("the password is unknown")?),
         (None, Some(password)) => match attempt(session, &name, password) {
@@ -88,9 +89,9 @@ fn attempt(session: &mut Session, name: &Word, password: &str) -> Result<Complet
 }
 
 /// The password in the environment, if there is one.
-fn password() -> Result<Option<Word>, String> {
+fn password(presentation: Presentation) -> Result<Option<Word>, String> {
     if let Some(password) = variable(environment::PASSWORD)? {
-        check_password(environment::PASSWORD, &password);
+        check_password(environment::PASSWORD, &password, presentation);
         return Ok(Some(password));
     }
     let Some(file) = variable(environment::PASSWORD_FILE)? else { return Ok(None) };
@@ -101,7 +102,7 @@ fn password() -> Result<Option<Word>, String> {
     if password.is_empty() {
         return Err(format!("KMU_PASSWORD_FILE {}: its first line is empty", *file));
     }
-    check_password("the password in KMU_PASSWORD_FILE", &password);
+    check_password("the password in KMU_PASSWORD_FILE", &password, presentation);
     Ok(Some(password))
 }
 

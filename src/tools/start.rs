@@ -10,7 +10,7 @@ use super::environment_login::user_name;
 use super::greeting::{LoginSyntax, greeting};
 use crate::shell::messages::report_error;
 use crate::shell::recorder::Header;
-use crate::shell::{self, Ended, Shell, is_interactive, warn};
+use crate::shell::{self, Ended, Shell};
 use kmu_cluster_setup::{Error, Opened, Options, fault_words, open};
 use kmu_hsm::settings::{Node, Settings};
 use kmu_hsm::{Cluster, Session};
@@ -50,12 +50,12 @@ impl Start {
     ) -> Result<(T, Opened), Error> {
         let mut opened = open(self.cluster.clone())?;
         let connected = connect(&opened)?;
-        if let Some(login) = prompt.filter(|_| !self.shell.as_client && is_interactive()) {
+        if let Some(login) = prompt.filter(|_| self.shell.presentation.is_own_prompt()) {
             let first_line = match self.login {
                 true => format!("logged in as {}", *user_name().map_err(Error::Invalid)?),
                 false => login.first_step(&opened)?,
             };
-            warn(&greeting(&opened, &first_line));
+            self.shell.presentation.warn(&greeting(&opened, &first_line));
         }
         // The users' passwords are not needed any more.
         opened.settings.users.clear();
@@ -67,7 +67,7 @@ impl Start {
     /// Returns how the run ends: in strict mode, an unused fault is a failure.
     pub fn end(&self, ended: Ended, cluster: &Cluster) -> Ended {
         let unused = unused_faults(&self.cluster.faults, cluster);
-        unused.iter().for_each(|warning| warn(warning));
+        unused.iter().for_each(|warning| self.shell.presentation.warn(warning));
         match ended {
             Ended::Normally if !unused.is_empty() && self.shell.strict => Ended::CommandFailed,
             ended => ended,

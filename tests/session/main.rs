@@ -30,6 +30,7 @@ mod mgmt_util_quorum;
 mod non_pem_files;
 mod options_after_mode;
 mod piped_scripts;
+mod presentation;
 mod program_names;
 mod prompt;
 mod prompt_automation;

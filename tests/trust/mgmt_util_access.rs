@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use crate::access_matrix::table;
 use crate::support::{Scratch, keys};
+use kmu::shell::Presentation;
 use kmu::shell::tool::{Console, NoAnswer, Outcome, Tool};
 use kmu::shell::words::{self, Word};
 use kmu::tools::cloudhsm_mgmt_util::commands::COMMANDS;
@@ -98,7 +99,8 @@ fn every_command_of_the_officers_allows_and_refuses_as_the_table_says() {
     let mut differences = Vec::new();
     for (line, codes) in &table {
         for ((column, login), expected) in COLUMNS.iter().zip(codes) {
-            let servers = Servers::connect(&cluster(), Wording::Aws, None).unwrap();
+            let servers =
+                Servers::connect(&cluster(), Wording::Aws, None, Presentation::default()).unwrap();
             let tool = &mut CloudhsmMgmtUtil::new(servers);
             assert_eq!(run(tool, login), 0, "{login}");
             let user = login.split(' ').nth(2).unwrap_or("trent");

@@ -5,7 +5,7 @@ mod json;
 mod junit;
 mod text;
 
-use std::io::{self, IsTerminal, Write};
+use std::io::{self, Write};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -30,8 +30,7 @@ impl ReportStyle {
     /// The style that suits this process's standard output and environment.
     pub fn from_process(is_json: bool) -> Self {
         let variable = |name| std::env::var_os(name).unwrap_or_default();
-        let is_color_wanted = color::is_wanted() && variable("TERM") != "dumb";
-        let is_colored = is_color_wanted && io::stdout().is_terminal();
+        let is_colored = color::is_wanted();
         Self { is_json, is_colored, is_annotated: variable("GITHUB_ACTIONS") == "true" }
     }
 }

@@ -101,7 +101,7 @@ impl ClusterConnections {
             return Ok(index);
         }
         let cluster = find(self.options.clone(), id).map_err(Failure::new)?;
-        self.all.push(Connection::new(Client::open(&cluster, configuration::TOOL))?);
+        self.all.push(Connection::new(Client::open(&cluster, configuration::TOOL), &self.options)?);
         Ok(self.all.len() - 1)
     }
 }

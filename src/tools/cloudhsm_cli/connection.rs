@@ -2,8 +2,8 @@
 
 use super::fault_names;
 use super::response::Failure;
-use crate::shell::warn;
 use kmu_client::{Client, Error, request};
+use kmu_cluster_setup::Options;
 use kmu_hsm::fault::{Operation, RequestInfo};
 use kmu_hsm::names::NodeId;
 use kmu_hsm::return_code::ReturnCode;
@@ -28,9 +28,9 @@ const DONE: [ReturnCode; 2] = [ReturnCode::USER_EXISTS, ReturnCode::UNKNOWN_USER
 impl Connection {
     /// Takes the result of opening a cluster. The real tool doesn't say why HSMs refuse a client, so
     /// standard error does.
-    pub fn new(opened: Result<Client, Error>) -> Result<Self, Failure> {
+    pub fn new(opened: Result<Client, Error>, options: &Options) -> Result<Self, Failure> {
         if let Err(Error::MutualTls(cause)) = &opened {
-            warn(cause);
+            (options.warn)(cause);
         }
         Ok(Self { client: opened?, nodes: Vec::new(), command: "", missed: Vec::new() })
     }

@@ -16,7 +16,7 @@ use super::tool::CloudhsmCli;
 use super::{NAME, configuration, invalid_values, usage_errors};
 use crate::shell::messages::{exit_with, report_error};
 use crate::shell::words::Word;
-use crate::shell::{self, Ended, Shell, print, run_standalone, typography, warn};
+use crate::shell::{Ended, Presentation, Shell, print, run_standalone, typography};
 use crate::tools::greeting::LoginSyntax;
 use crate::tools::start::{RawArguments, Start};
 use kmu_cluster_setup::Error;
@@ -40,7 +40,7 @@ pub fn run(start: &Start, arguments: RawArguments) -> io::Result<Ended> {
     let words = arguments.0.iter().map(|word| Word::new(word.to_string_lossy().into_owned()));
     let words: Vec<_> = words.collect();
     if let Some(remark) = typography::remark(&words, || secrecy(&words)) {
-        warn(&remark);
+        start.shell.presentation.warn(&remark);
     }
     let arguments = [OsString::from(NAME)].into_iter().chain(arguments.0);
     let matches = usage_errors::parse(CommandLine::command(), arguments.collect());
@@ -56,8 +56,10 @@ pub fn run(start: &Start, arguments: RawArguments) -> io::Result<Ended> {
         let options = cluster.options.clone();
         let start = Start { cluster: options, recording: None, ..*start };
         start.open(is_interactive.then_some(&LOGIN), |opened| {
-            let connection =
-                Connection::new(Client::with_cluster(&cluster, opened, configuration::TOOL));
+            let connection = Connection::new(
+                Client::with_cluster(&cluster, opened, configuration::TOOL),
+                &start.cluster,
+            );
             connection.map_err(|failure| Error::Invalid(failure.reason()))
         })
     });
@@ -74,17 +76,15 @@ pub fn run(start: &Start, arguments: RawArguments) -> io::Result<Ended> {
         }
     };
     let ended = if is_interactive {
-        // Without a terminal, standard output has JSON only.
-        let options = shell::ShellOptions { json: !shell::is_interactive(), ..start.shell };
         let history = opened.history(CLI_HISTORY_NAME);
-        Shell::for_user(CloudhsmCli::new(clusters), options, history.as_deref())?.run_lines()?
+        Shell::for_user(CloudhsmCli::new(clusters), start.shell, history.as_deref())?.run_lines()?
     } else if let Some(failure) =
         invalid_values::combined_failure(&matches, &clusters.current().client)
     {
         print(&failure.text())?;
         Ended::CommandFailed
     } else {
-        run_command(clusters, command, name)?
+        run_command(clusters, command, name, start.shell.presentation)?
     };
     Ok(start.end(ended, &opened.cluster))
 }
@@ -94,9 +94,10 @@ fn run_command(
     mut clusters: ClusterConnections,
     command: Command,
     name: &'static str,
+    presentation: Presentation,
 ) -> io::Result<Ended> {
     let mut succeeded = false;
-    run_standalone(|console| {
+    run_standalone(presentation, |console| {
         succeeded = clusters.execute(console, command, name, |context, is_public| {
             if is_public { Ok(()) } else { log_in_from_environment(context) }
         });

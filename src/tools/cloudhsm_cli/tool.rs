@@ -14,6 +14,7 @@ use crate::shell::progress::ProgressHook;
 use crate::shell::secrets::Secrecy;
 use crate::shell::tool::{AfterPrompt, Console, Outcome, Tool};
 use crate::shell::words::Word;
+use crate::tools::comments;
 use crate::tools::completion_source::CompletionSource;
 use kmu_client::Client;
 use kmu_hsm::return_code::ReturnCode;
@@ -175,6 +176,10 @@ impl Tool for CloudhsmCli {
 
     fn secrecy(&self, words: &[Word]) -> Option<Vec<Secrecy>> {
         secrecy::secrecy(words)
+    }
+
+    fn masked_comment(&self, text: &str) -> String {
+        comments::masked(text, secrecy::secrecy)
     }
 
     fn nearest_command(&self, _: &str) -> Option<&'static str> {

@@ -24,19 +24,23 @@ const LOGIN: LoginSyntax = LoginSyntax {
 
 /// Runs the tool with the wording of a vendor and the servers of a configuration file.
 pub fn run(start: &Start, wording: Wording, file: Option<&Path>) -> io::Result<Ended> {
-    if start.shell.json {
+    if start.shell.presentation.is_json() {
         report_error(&"cloudhsm_mgmt_util only prints text; it doesn't support --output json");
         return Ok(Ended::NotStarted);
     }
     let connected = start.open(Some(&LOGIN), |opened| {
         sdk3_session(&opened.cluster)?;
         let wording = wording.of(opened.settings.firmware, opened.settings.vendor);
-        Ok(Servers::connect(&opened.cluster, wording, file)?)
+        Ok(Servers::connect(&opened.cluster, wording, file, start.shell.presentation)?)
     });
     let (servers, opened) = match connected {
         Ok(connected) => connected,
         Err(Error::Unreachable { firmware, vendor }) => {
-            print(&Servers::unreachable(wording.of(firmware, vendor), file))?;
+            print(&Servers::unreachable(
+                wording.of(firmware, vendor),
+                file,
+                start.shell.presentation,
+            ))?;
             return Ok(Ended::NotStarted);
         }
         Err(error) => {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::config_file::{self, ServerEntry};
 use super::owner_certificate::missing;
 use super::wording::{ConnectionState, Wording};
-use crate::shell::warn;
+use crate::shell::Presentation;
 use kmu_hsm::names::NodeId;
 use kmu_hsm::settings::Vendor;
 use kmu_hsm::{Cluster, Session, StartError};
@@ -24,10 +24,10 @@ pub struct Server {
 const GIVING_UP: &str = "Connection to one of servers failed, exiting...\n";
 
 /// Reads the servers of a configuration file. If that fails, warns that all nodes are used.
-fn entries(file: Option<&Path>) -> Vec<ServerEntry> {
+fn entries(file: Option<&Path>, presentation: Presentation) -> Vec<ServerEntry> {
     let read = |file: &Path| {
         config_file::read(file).unwrap_or_else(|reason| {
-            warn(&format_args!("{}: {reason}; using all nodes", file.display()));
+            presentation.warn(&format_args!("{}: {reason}; using all nodes", file.display()));
             Vec::new()
         })
     };
@@ -61,9 +61,10 @@ impl Servers {
         cluster: &Arc<Cluster>,
         wording: Wording,
         file: Option<&Path>,
+        presentation: Presentation,
     ) -> Result<Self, StartError> {
         let missing_certificate = file.filter(|_| wording != Wording::Azure).and_then(missing);
-        Self::connect_to(cluster, wording, entries(file), missing_certificate)
+        Self::connect_to(cluster, wording, entries(file, presentation), missing_certificate)
     }
 
     /// Like [`Servers::connect`], with the content of the configuration file.
@@ -126,8 +127,15 @@ impl Servers {
     }
 
     /// The tool's first text if no node of the cluster answers.
-    pub fn unreachable(wording: Wording, file: Option<&Path>) -> String {
-        let first = entries(file).into_iter().next().unwrap_or_else(|| ServerEntry::of_number(0));
+    pub fn unreachable(
+        wording: Wording,
+        file: Option<&Path>,
+        presentation: Presentation,
+    ) -> String {
+        let first = entries(file, presentation)
+            .into_iter()
+            .next()
+            .unwrap_or_else(|| ServerEntry::of_number(0));
         wording.start(&[(&first, ConnectionState::Failed)], None) + GIVING_UP
     }
 

@@ -19,6 +19,7 @@ use crate::shell::secrets::Secrecy;
 use crate::shell::suggest::nearest;
 use crate::shell::tool::{AfterPrompt, COMMENT_HINT, Console, Outcome, Tool, asks_for_help};
 use crate::shell::words::{Word, is_comment, quoted};
+use crate::tools::comments;
 use crate::tools::completion_source::CompletionSource;
 
 pub struct CloudhsmMgmtUtil {
@@ -179,6 +180,10 @@ impl Tool for CloudhsmMgmtUtil {
 
     fn secrecy(&self, words: &[Word]) -> Option<Vec<Secrecy>> {
         secrets::secrecy(words)
+    }
+
+    fn masked_comment(&self, text: &str) -> String {
+        comments::masked(text, secrets::secrecy)
     }
 
     fn nearest_command(&self, name: &str) -> Option<&'static str> {

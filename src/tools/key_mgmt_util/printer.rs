@@ -25,7 +25,7 @@ impl Printer {
 
     /// Ends the command. `name` is its first word.
     pub fn finish(self, name: Option<&Word>, outcome: Outcome, console: &mut dyn Console) {
-        if self.output.is_json() {
+        if console.presentation().is_json() {
             console.print(&self.record.finish(name, outcome));
         }
         self.details.iter().for_each(|detail| console.warn(detail));
@@ -34,7 +34,7 @@ impl Printer {
 
 impl Presenter for Printer {
     fn show(&mut self, reply: &Reply, console: &mut dyn Console) {
-        if self.output.is_json() {
+        if console.presentation().is_json() {
             self.output.collect(&mut self.record, reply);
             self.details.extend(reply.details());
             return;

@@ -10,8 +10,9 @@ use super::output::{Indent, OutputFormat, json};
 use super::reply::Reply;
 use super::tool::KeyMgmtUtil;
 use crate::shell::messages::report_error;
+use crate::shell::presentation::Format;
 use crate::shell::words::quoted;
-use crate::shell::{self, Ended, Shell, SilentCommand, is_interactive, print};
+use crate::shell::{self, Ended, Shell, SilentCommand, print};
 use crate::tools::environment_login::{self, CompletedLogin};
 use crate::tools::greeting::{DocumentedPasswords, LoginSyntax};
 use crate::tools::start::{RawArguments, Start, sdk3_session};
@@ -41,8 +42,8 @@ impl InputMode {
 }
 
 pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Result<Ended> {
-    let is_json = start.shell.json;
-    if is_json && start.recording.is_some() {
+    let presentation = start.shell.presentation;
+    if presentation.is_json() && start.recording.is_some() {
         report_error(&"record doesn't support --output json, because recordings are plain text");
         return Ok(Ended::NotStarted);
     }
@@ -60,21 +61,19 @@ pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Resul
     let ((session, hints, login), opened) = match opened {
         Ok(opened) => opened,
         Err(Error::Unreachable { firmware, vendor }) => {
-            let output = OutputFormat::new(firmware, vendor, indent).with_json(is_json);
+            let output = OutputFormat::new(firmware, vendor, indent);
             // An error of standard output doesn't matter: the start has failed anyway.
-            let _ = print(&output.daemon_unreachable());
+            let _ = print(&output.daemon_unreachable(presentation.format));
             return Ok(Ended::NotStarted);
         }
         Err(error) => {
-            fail(is_json, &error);
+            fail(presentation.format, &error);
             return Ok(Ended::NotStarted);
         }
     };
     let Settings { firmware, vendor, .. } = opened.settings;
-    let is_at_prompt =
-        matches!(input, InputMode::Lines) && !start.shell.as_client && is_interactive();
+    let is_at_prompt = matches!(input, InputMode::Lines) && presentation.is_own_prompt();
     let output = OutputFormat::new(firmware, vendor, indent)
-        .with_json(is_json)
         .with_brief_help(is_at_prompt)
         .with_program(std::env::args_os().next().as_deref());
     let tool = KeyMgmtUtil::new(session, output).with_hints(hints);
@@ -90,7 +89,10 @@ pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Resul
         InputMode::Single(RawArguments(words)) => match shell::argument_words(words) {
             Ok(words) => Shell::on_standard_streams(tool, start.shell)?.run_single(&words),
             Err(argument) => {
-                fail(is_json, &format_args!("the argument {argument:?} is not valid UTF-8"));
+                fail(
+                    presentation.format,
+                    &format_args!("the argument {argument:?} is not valid UTF-8"),
+                );
                 Ok(Ended::NotStarted)
             }
         },
@@ -106,11 +108,12 @@ fn log_in(
     session: &mut Session,
     documented: &DocumentedPasswords,
 ) -> Result<Option<CompletedLogin>, String> {
+    let presentation = start.shell.presentation;
     if start.login {
-        return environment_login::log_in_by_option(session, documented).map(Some);
+        return environment_login::log_in_by_option(session, documented, presentation).map(Some);
     }
     if input.runs_without_login() {
-        environment_login::log_in(session)?;
+        environment_login::log_in(session, presentation)?;
     }
     Ok(None)
 }
@@ -129,23 +132,23 @@ fn as_typed(
 /// Reports that the arguments select no mode, as the real tool does, and then the `reason`. Returns
 /// false if the settings can't be read.
 pub fn reject_arguments(start: &Start, indent: Option<Indent>, reason: &str) -> io::Result<bool> {
+    let format = start.shell.presentation.format;
     let settings = match read_settings(&start.cluster) {
         Ok(settings) => settings,
         Err(reason) => {
-            fail(start.shell.json, &reason);
+            fail(format, &reason);
             return Ok(false);
         }
     };
-    let output =
-        OutputFormat::new(settings.firmware, settings.vendor, indent).with_json(start.shell.json);
-    print(&(output.start(settings.fips_state()) + &output.unknown_mode()))?;
+    let output = OutputFormat::new(settings.firmware, settings.vendor, indent);
+    print(&output.unknown_mode(settings.fips_state(), format))?;
     report_error(&format_args!("{reason}; see kmu --help"));
     Ok(true)
 }
 
 /// Reports why kmu can't start or go on. If the output is JSON, prints an object, too.
-pub fn fail(is_json: bool, reason: &dyn Display) {
-    if is_json {
+pub fn fail(format: Format, reason: &dyn Display) {
+    if format == Format::Json {
         // An error of standard output doesn't matter: kmu has failed anyway.
         let _ = print(&json::failure(None, &reason.to_string()));
     }

@@ -12,10 +12,12 @@ use super::printer::Printer;
 use super::reply::Reply;
 use super::secrets;
 use crate::shell::completion::Completer;
+use crate::shell::presentation::Format;
 use crate::shell::progress::ProgressHook;
 use crate::shell::secrets::Secrecy;
 use crate::shell::tool::{AfterPrompt, Console, Notice, Outcome, Tool};
 use crate::shell::words::Word;
+use crate::tools::comments;
 use crate::tools::completion_source::CompletionSource;
 use kmu_hsm::Session;
 use kmu_hsm::fault::Operation;
@@ -57,8 +59,8 @@ impl Tool for KeyMgmtUtil {
         self.output.recorded_options().map(|option| format!("# kmu: {option}\n")).collect()
     }
 
-    fn notice(&self, notice: Notice<'_>) -> String {
-        self.output.notice(notice)
+    fn notice(&self, notice: Notice<'_>, format: Format) -> String {
+        self.output.notice(notice, format)
     }
 
     fn run(&mut self, words: &[Word], console: &mut dyn Console) -> Outcome {
@@ -100,6 +102,14 @@ impl Tool for KeyMgmtUtil {
 
     fn secrecy(&self, words: &[Word]) -> Option<Vec<Secrecy>> {
         secrets::secrecy(words)
+    }
+
+    fn masked_comment(&self, text: &str) -> String {
+        comments::masked(text, secrets::secrecy)
+    }
+
+    fn is_output_flag(&self, flag: &str) -> bool {
+        flag == "-out"
     }
 
     fn nearest_command(&self, name: &str) -> Option<&'static str> {

@@ -4,7 +4,7 @@ use std::env;
 
 use super::prelude::*;
 use super::{NamedUser, Role};
-use crate::shell::typography::check_password;
+use crate::shell::{Presentation, check_password};
 use crate::tools::cloudhsm_cli::connection::Connection;
 
 #[derive(Args)]
@@ -58,20 +58,22 @@ pub fn log_out(context: &mut Context<'_>) -> CommandResult {
 /// Logs in the user of `CLOUDHSM_ROLE` and `CLOUDHSM_PIN`, if they are set. The destination of a
 /// replication has variables of its own, which must be set.
 pub fn log_in_from_environment(context: &mut Context<'_>) -> Result<(), Failure> {
-    log_in_with_variables(context.connection, "CLOUDHSM_ROLE", "CLOUDHSM_PIN")?;
+    let presentation = context.console.presentation();
+    log_in_with_variables(context.connection, "CLOUDHSM_ROLE", "CLOUDHSM_PIN", presentation)?;
     let Some(destination) = &mut context.destination else { return Ok(()) };
     let [role, pin] = ["DESTINATION_CLOUDHSM_ROLE", "DESTINATION_CLOUDHSM_PIN"];
     if env::var_os(role).is_none() || env::var_os(pin).is_none() {
         let reason = format!("The destination needs a login, too: set {role} and {pin}.");
         return Err(Failure::new(reason));
     }
-    log_in_with_variables(destination, role, pin)
+    log_in_with_variables(destination, role, pin, presentation)
 }
 
 fn log_in_with_variables(
     connection: &mut Connection,
     role_name: &str,
     pin_name: &str,
+    presentation: Presentation,
 ) -> Result<(), Failure> {
     let (Ok(role), Ok(pin)) = (env::var(role_name), env::var(pin_name)) else { return Ok(()) };
     let role = Role::from_str(&role, false).map_err(|_| {
@@ -80,6 +82,6 @@ fn log_in_with_variables(
     let (name, password) = kmu_client::name_and_password(&pin).ok_or_else(|| {
         Failure::new(format!("{pin_name} is USERNAME:PASSWORD, but it has no colon."))
     })?;
-    check_password(pin_name, password);
+    check_password(pin_name, password, presentation);
     connection.log_in(role.login_type(), name, password)
 }

@@ -1,7 +1,6 @@
 //! `cluster mtls` manages the trust anchors for mutual TLS, and whether it is enforced.
 
 use super::prelude::*;
-use crate::shell::warn;
 use kmu_cluster_setup::text::utf8;
 use kmu_cluster_setup::typography;
 use kmu_hsm::TrustAnchor;
@@ -103,7 +102,7 @@ impl Mtls {
                 let chain = String::from_utf8_lossy(&chain);
                 register(context, &chain).inspect_err(|_| {
                     if let Some(cause) = typography::in_text(&chain) {
-                        warn(&format_args!("{}: {cause}", path.display()));
+                        context.console.warn(&format!("{}: {cause}", path.display()));
                     }
                 })
             }

@@ -5,7 +5,6 @@ use std::path::Path;
 
 use super::prelude::*;
 use crate::files::write_file::{NewFile, Readers};
-use crate::shell::warn;
 use crate::tools::approvals::{self, Approvals};
 use crate::tools::cloudhsm_mgmt_util::commands::quorum::service;
 use kmu_hsm::{DeleteTokens, GetToken, TokenInfo};
@@ -62,12 +61,12 @@ pub static APPROVE: Command = Command {
                 context.each(|request| request.approve_tokens(&tokens, &approvals))
             }
             Err(error) => {
-                error.detail().inspect(|detail| warn(detail));
+                error.detail().inspect(|detail| context.console.warn(detail));
                 context.reject(&error.to_string())
             }
         };
         if let Some(cause) = cause.filter(|_| !outcome.is_success()) {
-            warn(&format_args!("{}: {cause}", words[0].as_str()));
+            context.console.warn(&format!("{}: {cause}", words[0].as_str()));
         }
         outcome
     })

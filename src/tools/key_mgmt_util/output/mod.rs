@@ -22,6 +22,7 @@ pub mod varying;
 use std::ffi::OsStr;
 use std::path::Path;
 
+use crate::shell::presentation::Format;
 use crate::shell::tool::Notice;
 use crate::tools::key_mgmt_util::reply::Reply;
 use kmu_hsm::AttributeDump;
@@ -60,8 +61,6 @@ pub struct OutputFormat {
     firmware: Firmware,
     vendor: Vendor,
     indent: Indent,
-    /// Whether each command prints one JSON object, on a line of its own, and nothing else.
-    is_json: bool,
     /// Whether the list of commands fits on a screen, and is printed only on request.
     is_brief: bool,
     /// Whether the client is Alibaba's, which spells a word correctly.
@@ -85,12 +84,7 @@ impl OutputFormat {
             Firmware::First => Indent::Blanks,
             Firmware::Later => Indent::Tab,
         });
-        Self { firmware, vendor, indent, is_json: false, is_brief: false, is_alibaba: false }
-    }
-
-    /// The same output, as JSON or not.
-    pub fn with_json(self, is_json: bool) -> Self {
-        Self { is_json, ..self }
+        Self { firmware, vendor, indent, is_brief: false, is_alibaba: false }
     }
 
     /// The same output, for a person at kmu's own prompt or not.
@@ -108,11 +102,6 @@ impl OutputFormat {
     pub fn recorded_options(self) -> impl Iterator<Item = String> {
         let brief = self.is_brief.then(|| String::from("--brief-help"));
         brief.into_iter().chain(self.is_alibaba.then(|| format!("--program {ALIBABA_NAME}")))
-    }
-
-    /// Whether a command's replies are collected into one object.
-    pub fn is_json(self) -> bool {
-        self.is_json
     }
 
     /// Adds a reply to the record of its command.
@@ -147,16 +136,13 @@ impl OutputFormat {
 
     /// The first text of the program if its cluster answers.
     pub fn start(self, state: FipsState) -> String {
-        if self.is_json() {
-            return String::new();
-        }
         let (s, state) = (self.style(), format!("{:08x}", state.number()));
         self.first_lines() + &s.fill(s.templates.started, &[&state])
     }
 
     /// The text between the start and the first prompt.
     pub fn before_first_prompt(self) -> String {
-        let help = self.templates().help_at_start && !self.is_json();
+        let help = self.templates().help_at_start;
         if help { self.render(&Reply::HelpTable) } else { String::new() }
     }
 
@@ -185,7 +171,7 @@ impl OutputFormat {
     }
 
     /// The text about an event outside of commands.
-    pub fn notice(&self, notice: Notice<'_>) -> String {
+    pub fn notice(&self, notice: Notice<'_>, format: Format) -> String {
         let i = self.indent.text();
         let reason = match notice {
             Notice::SingleCommand(words) => {
@@ -196,14 +182,14 @@ impl OutputFormat {
             Notice::ScriptLine(line) => return format!("Command String: {line} \n"),
             Notice::ScriptComment(line) => return format!("Comment: {line} \n"),
             // The client prints nothing.
-            Notice::NoCommand if !self.is_json() => return String::new(),
+            Notice::NoCommand if format == Format::Text => return String::new(),
             Notice::NoCommand => String::from("singlecmd needs a command"),
             Notice::ScriptMissing(file) => {
                 format!("Failed to open script file {}. ", file.display())
             }
             Notice::ShellRefused => String::from("shell lines are run with --allow-shell only."),
         };
-        if self.is_json() {
+        if format == Format::Json {
             json::failure(None, &reason)
         } else {
             format!("\n{i}Error: {reason}\n")
@@ -216,13 +202,14 @@ impl OutputFormat {
     }
 
     /// The message about arguments that select no mode.
-    pub fn unknown_mode(&self) -> String {
-        if self.is_json() {
+    pub fn unknown_mode(&self, state: FipsState, format: Format) -> String {
+        if format == Format::Json {
             return json::failure(None, "Unknown commandline arguments.");
         }
         let i = self.indent.text();
-        format!(
-            "\n{i}Error: Unknown commandline arguments. \n\
+        self.start(state)
+            + &format!(
+                "\n{i}Error: Unknown commandline arguments. \n\
              {i}{i}To run one command and end, type: \n\
              {i}{i}{i}\"Cfm3Util singlecmd <command>\" \n\
              {i}{i}where <command> is a command of the shell with its flags, \n\
@@ -230,7 +217,7 @@ impl OutputFormat {
              {i}{i}A command that only a user may run needs a login before it,\n\
              {i}{i}on the same line: \n\
              {i}{i}{i}\"Cfm3Util singlecmd [loginHSM -u <CU> -s <username> -p <password>] <command>\" \n\n"
-        )
+            )
     }
 
     /// The output of `-v`. kmu's version stands for those of the utility, the interface and the
@@ -244,10 +231,10 @@ impl OutputFormat {
     }
 
     /// The message if no node of the cluster answers at the start.
-    pub fn daemon_unreachable(&self) -> String {
+    pub fn daemon_unreachable(&self, format: Format) -> String {
         let i = self.indent.text();
         let code = kmu_hsm::return_code::ReturnCode::DAEMON_UNREACHABLE;
-        if self.is_json() {
+        if format == Format::Json {
             return json::failure(Some(code), "The cluster does not answer.");
         }
         self.first_lines()

@@ -99,7 +99,7 @@ impl JsonRecord {
         });
         let code = match outcome {
             Outcome::Ran(code) => Some(code.into()),
-            Outcome::Helped | Outcome::Nothing | Outcome::Refused | Outcome::Exit => None,
+            _ => None,
         };
         line(&Object { schema: SCHEMA, command, ok: outcome.is_success(), code, record: self })
     }

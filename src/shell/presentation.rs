@@ -1,0 +1,271 @@
+//! Decides how a session looks, from the options, the program's name and the standard streams.
+
+use std::fmt::Display;
+use std::io::{self, IsTerminal};
+use std::os::fd::AsFd;
+
+use rustix::fs::{FileType, fstat};
+
+use super::editing::Editing;
+use super::{color, messages, terminal};
+
+/// How a session looks. The default suits a pipe: plain text, with warnings on standard error.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Presentation {
+    pub format: Format,
+    pub persona: Persona,
+    pub input: Input,
+    pub echo: Echo,
+    pub screen: Screen,
+    pub remarks: Remarks,
+}
+
+/// The format of standard output.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
+pub enum Format {
+    /// The same output as the real tool.
+    #[default]
+    Text,
+    /// One line of JSON per command, and nothing else.
+    Json,
+}
+
+/// Whose name the program was started under.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Persona {
+    #[default]
+    Kmu,
+    /// The name of a real tool, which has none of kmu's conveniences.
+    RealTool,
+}
+
+/// Where command lines come from.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Input {
+    /// A pipe or a file.
+    #[default]
+    Script,
+    /// A terminal, while the output is redirected, as in `kmu | tee log`.
+    Keyboard,
+    /// A terminal that only echoes what is typed.
+    Terminal,
+    /// A terminal with a line editor, and its key bindings if `--editing` chose them.
+    Editor(Option<Editing>),
+}
+
+/// How lines that the terminal doesn't echo are printed after their prompts.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Echo {
+    #[default]
+    Off,
+    Verbatim,
+    /// For a person at a terminal: without passwords, and with the last line ended.
+    Masked,
+}
+
+/// What standard output can show. The tools' output is never colored in a pipe or a file.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Screen {
+    /// It isn't a terminal.
+    #[default]
+    None,
+    Monochrome,
+    Color,
+}
+
+/// What kmu prints on standard error besides fatal errors. Each level includes the one before.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Remarks {
+    /// Nothing: a program that drives the real tool on a terminal reads both streams.
+    Silent,
+    #[default]
+    Warnings,
+    /// A spinner while a command takes long.
+    Spinner,
+    /// A count of the script's lines, while the output goes to a file.
+    LineCount,
+}
+
+/// What the command line asks for.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Preferences {
+    pub format: Format,
+    pub persona: Persona,
+    pub echo: bool,
+    pub editing: Option<Editing>,
+}
+
+/// What the standard streams are connected to, and what their terminal supports.
+#[derive(Clone, Copy, Debug)]
+struct Streams {
+    input: Stream,
+    output: Stream,
+    errors: Stream,
+    can_redraw: bool,
+    is_color_wanted: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Stream {
+    Terminal,
+    /// A pipe or a socket.
+    Pipe,
+    /// A regular file, or a device such as `/dev/null`.
+    File,
+}
+
+impl Stream {
+    pub(super) fn of(stream: impl AsFd + IsTerminal) -> Self {
+        match fstat(&stream).map(|stat| FileType::from_raw_mode(stat.st_mode)) {
+            Ok(FileType::Fifo | FileType::Socket) => Self::Pipe,
+            _ if stream.is_terminal() => Self::Terminal,
+            _ => Self::File,
+        }
+    }
+}
+
+impl Presentation {
+    /// The presentation for this process's standard streams and environment.
+    pub fn of_process(preferences: Preferences) -> Self {
+        let streams = Streams {
+            input: Stream::of(io::stdin()),
+            output: Stream::of(io::stdout()),
+            errors: Stream::of(io::stderr()),
+            can_redraw: terminal::can_redraw(),
+            is_color_wanted: color::is_wanted(),
+        };
+        Self::resolve(preferences, streams)
+    }
+
+    /// The presentation of a replay, whose output must look like a recording.
+    pub fn of_replay() -> Self {
+        Self { echo: Echo::Verbatim, remarks: Remarks::Silent, ..Self::default() }
+    }
+
+    fn resolve(Preferences { format, persona, echo, editing }: Preferences, to: Streams) -> Self {
+        use Stream::{File, Pipe, Terminal};
+
+        let is_kmu = persona == Persona::Kmu;
+        let input = match (to.input, to.output) {
+            (Pipe | File, _) => Input::Script,
+            (Terminal, Pipe | File) => Input::Keyboard,
+            _ if to.can_redraw && (is_kmu || editing.is_some()) => Input::Editor(editing),
+            _ => Input::Terminal,
+        };
+        let screen = match to.output {
+            Pipe | File => Screen::None,
+            Terminal if to.is_color_wanted => Screen::Color,
+            Terminal => Screen::Monochrome,
+        };
+        let echo = match echo {
+            true => Echo::Verbatim,
+            false if is_kmu && to.output == Terminal => Echo::Masked,
+            false => Echo::Off,
+        };
+        let remarks = match to.output {
+            _ if to.errors != Terminal => Remarks::Warnings,
+            _ if !is_kmu => Remarks::Silent,
+            _ if !to.can_redraw => Remarks::Warnings,
+            // The pipe's reader may write to the same terminal, across a spinner.
+            Pipe => Remarks::Warnings,
+            File if input == Input::Script => Remarks::LineCount,
+            File | Terminal => Remarks::Spinner,
+        };
+        Self { format, persona, input, echo, screen, remarks }
+    }
+
+    /// The presentation for commands from the arguments or a script file. Standard input then
+    /// supplies only the answers to questions.
+    pub(super) fn without_prompt(self) -> Self {
+        let echo = if self.echo == Echo::Masked { Echo::Off } else { self.echo };
+        Self { input: Input::Script, echo, ..self }
+    }
+
+    /// Whether standard output has only JSON, and so no prompts.
+    pub fn is_json(self) -> bool {
+        self.format == Format::Json
+    }
+
+    /// Whether standard input and output are both terminals.
+    pub fn is_interactive(self) -> bool {
+        matches!(self.input, Input::Terminal | Input::Editor(_))
+    }
+
+    /// Whether a person is at kmu's own prompt, which has a banner and shorter help.
+    pub fn is_own_prompt(self) -> bool {
+        self.persona == Persona::Kmu && self.is_interactive()
+    }
+
+    /// Whether the output goes to a terminal under the name `kmu`, so that it may differ from the real
+    /// tool's: control characters are escaped, and help is wrapped.
+    pub(super) fn is_own_screen(self) -> bool {
+        self.persona == Persona::Kmu && self.screen != Screen::None
+    }
+
+    pub(super) fn has_red_failures(self) -> bool {
+        let is_edited = matches!(self.input, Input::Editor(_));
+        self.is_own_prompt() && is_edited && self.screen == Screen::Color && !self.is_json()
+    }
+
+    /// Whether a typed password is shown as asterisks. The real tools show nothing.
+    pub(super) fn shows_password_length(self) -> bool {
+        self.remarks != Remarks::Silent
+    }
+
+    /// Prints a warning that the real tool doesn't have, unless kmu must be silent.
+    pub fn warn(self, text: &dyn Display) {
+        self.warn_function()(text);
+    }
+
+    /// [`Presentation::warn`], for code that doesn't know about presentations.
+    pub fn warn_function(self) -> fn(&dyn Display) {
+        if self.remarks == Remarks::Silent { |_| {} } else { messages::warn }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Every combination of persona and streams, with colors forced on.
+    fn all_presentations() -> Vec<(Streams, Presentation)> {
+        const STREAMS: [Stream; 3] = [Stream::Terminal, Stream::Pipe, Stream::File];
+        let resolved = |index: usize| {
+            let [input, output, errors] = [1, 3, 9].map(|place| STREAMS[index / place % 3]);
+            let streams =
+                Streams { input, output, errors, can_redraw: true, is_color_wanted: true };
+            let persona = [Persona::Kmu, Persona::RealTool][index / 27];
+            let preferences = Preferences { persona, ..Preferences::default() };
+            (streams, Presentation::resolve(preferences, streams))
+        };
+        (0..54).map(resolved).collect()
+    }
+
+    #[test]
+    fn redirected_output_is_never_colored_escaped_or_echoed() {
+        for (streams, it) in all_presentations() {
+            let is_changed = it.has_red_failures() || it.is_own_screen() || it.echo != Echo::Off;
+            let is_allowed = streams.output == Stream::Terminal && it.persona == Persona::Kmu;
+            assert_eq!(is_changed, is_allowed, "{streams:?}");
+        }
+    }
+
+    #[test]
+    fn spinner_needs_a_terminal_that_no_pipe_can_write_to() {
+        for (streams, it) in all_presentations() {
+            let is_allowed = streams.errors == Stream::Terminal
+                && streams.output != Stream::Pipe
+                && it.persona == Persona::Kmu;
+            assert_eq!(it.remarks >= Remarks::Spinner, is_allowed, "{streams:?}");
+            assert!(it.remarks != Remarks::LineCount || streams.input != Stream::Terminal);
+        }
+    }
+
+    #[test]
+    fn only_a_real_tool_on_a_terminal_is_silent() {
+        for (streams, it) in all_presentations() {
+            let is_silent = streams.errors == Stream::Terminal && it.persona == Persona::RealTool;
+            assert_eq!(it.remarks == Remarks::Silent, is_silent, "{streams:?}");
+        }
+    }
+}

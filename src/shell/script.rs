@@ -1,0 +1,85 @@
+//! Runs a script file (`scriptfile`), which can also have comments and `shell` lines.
+
+use std::io::{self, BufReader};
+use std::path::Path;
+use std::process::Command;
+
+use super::line::{self, Line};
+use super::tool::{Console, Notice, Outcome};
+use super::words::{self, Word};
+use super::{Ended, Shell, StandardOutput, pasted};
+use kmu_cluster_setup::own;
+use kmu_cluster_setup::text::Utf8;
+
+impl Shell {
+    /// Runs the lines of a file until `exit` or its end.
+    pub fn run_script(&mut self, file: &Path) -> io::Result<Ended> {
+        self.print_text(&self.tool.greeting());
+        let opened = match own::open(file) {
+            Ok(opened) => opened,
+            Err(error) => {
+                self.print_notice(Notice::ScriptMissing(file));
+                self.console.warn(&format!("{}: {error}", file.display()));
+                self.console.check()?;
+                return Ok(self.options.refused());
+            }
+        };
+        let named =
+            |error: io::Error| io::Error::new(error.kind(), format!("{}: {error}", file.display()));
+        let mut input = BufReader::new(Utf8::new(opened));
+        let mut failed = false;
+        for number in 1.. {
+            StandardOutput::count_line()?;
+            let outcome = match line::read(&mut input).map_err(named)? {
+                Line::Text(text) => Some(self.run_script_line(text)?),
+                line => self.run_line(line)?,
+            };
+            let Some(outcome) = outcome else { break };
+            failed |= !outcome.is_success();
+            if self.options.strict && failed {
+                self.warn_of_stop(number);
+                break;
+            }
+            if outcome == Outcome::Exit {
+                break;
+            }
+        }
+        self.ended(failed)
+    }
+
+    /// Runs a line of a script: a comment, a program for the system's shell, or a command.
+    fn run_script_line(&mut self, text: Word) -> io::Result<Outcome> {
+        let text = pasted::without_prompt(text, &*self.tool);
+        if text.is_empty() {
+            return Ok(Outcome::Nothing);
+        }
+        if text.starts_with('#') || self.is_comment(&text) {
+            self.print_frame(Notice::ScriptComment(&text));
+            return self.console.check().map(|()| Outcome::Nothing);
+        }
+        if let Some(program) = words::after_shell(&text) {
+            return self.run_program(program);
+        }
+        self.print_frame(Notice::ScriptLine(&text));
+        Ok(self.run_line(Line::Text(text))?.unwrap_or(Outcome::Nothing))
+    }
+
+    /// Gives the rest of a script's `shell` line to the system's shell, if that is allowed.
+    fn run_program(&mut self, program: &str) -> io::Result<Outcome> {
+        self.console.record_nothing("a shell line")?;
+        if !self.options.allow_shell {
+            self.print_notice(Notice::ShellRefused);
+            return self.console.check().map(|()| Outcome::Refused);
+        }
+        self.console.print_frame(&format!("\n{program}\n"));
+        self.console.check()?;
+        Ok(match Command::new("sh").arg("-c").arg(program).status() {
+            Ok(status) if status.success() => Outcome::Nothing,
+            Ok(_) => Outcome::Failed,
+            Err(error) => {
+                self.console.warn(&format!("can't start sh: {error}"));
+                Outcome::Failed
+            }
+        })
+    }
+}

@@ -1,0 +1,54 @@
+//! Runs a single command from the process's arguments (`singlecmd`).
+
+use std::io;
+
+use super::tool::{Console, Notice, Outcome};
+use super::words::{self, Word};
+use super::{Ended, Shell};
+
+impl Shell {
+    /// Runs one command from the process's arguments. If they begin with a login that another
+    /// command follows, the login runs first.
+    pub fn run_single(&mut self, words: &[Word]) -> io::Result<Ended> {
+        self.print_text(&self.tool.greeting());
+        let (login, command) = words.split_at(self.tool.login_length(words));
+        let mut is_login_refused = false;
+        if !login.is_empty() {
+            match self.run_words(login)? {
+                Outcome::Ran(code) if !code.is_success() => return Ok(Ended::LoginFailed),
+                Outcome::Refused if self.options.strict => return Ok(Ended::CommandFailed),
+                Outcome::Refused => {
+                    // As in the client, the command still runs.
+                    self.console.warn(&format!(
+                        "the {} arguments are invalid, so the command runs without a login",
+                        login[0].as_str()
+                    ));
+                    is_login_refused = true;
+                }
+                _ => {}
+            }
+        }
+        if command.is_empty() {
+            if login.is_empty() {
+                self.print_notice(Notice::NoCommand);
+                self.console.warn("singlecmd needs a command");
+                self.console.check()?;
+                return Ok(self.options.refused());
+            }
+            return self.ended(false);
+        }
+        self.print_frame(Notice::SingleCommand(command));
+        let outcome = self.run_words(command)?;
+        if is_login_refused || outcome == Outcome::Refused {
+            self.tool.sync()?;
+            return Ok(self.options.refused());
+        }
+        self.ended(!outcome.is_success())
+    }
+
+    /// Runs words that come from the process's arguments.
+    fn run_words(&mut self, words: &[Word]) -> io::Result<Outcome> {
+        self.console.record_command(&words::join(words), &*self.tool)?;
+        self.run_split(words)
+    }
+}

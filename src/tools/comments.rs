@@ -1,0 +1,38 @@
+//! Masks the passwords in a script's comments before they are echoed or recorded.
+
+use crate::shell::secrets::{MASK, Secrecy};
+use crate::shell::words::Word;
+
+/// A comment without the passwords of the commands in it, such as a login that is commented out.
+pub fn masked(text: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> String {
+    let bare = |word: &str| Word::new(word.trim_start_matches(['#', '`']).to_owned());
+    let words: Vec<Word> = text.split_whitespace().map(bare).collect();
+    let mut is_hidden: Vec<_> = (0..words.len()).map(|at| looks_secret(&words, at)).collect();
+    for start in 0..words.len().saturating_sub(1) {
+        let Some(found) = secrecy(&words[start..]) else { continue };
+        // Prose can name a command, too, but continues with other words than its arguments.
+        if found.get(1) == Some(&Secrecy::Plain) || words[start + 1].starts_with('-') {
+            for (is_hidden, found) in is_hidden[start..].iter_mut().zip(found) {
+                *is_hidden |= found != Secrecy::Plain;
+            }
+        }
+    }
+    if !is_hidden.contains(&true) {
+        return text.to_owned();
+    }
+    let words = text.split_whitespace().zip(is_hidden);
+    words.flat_map(|(word, is_hidden)| [" ", if is_hidden { MASK } else { word }]).collect()
+}
+
+/// Whether a word is a password in the syntax of any tool, or in an assignment to a variable. A comment
+/// can quote another tool than the one that runs.
+fn looks_secret(words: &[Word], at: usize) -> bool {
+    let before = |count: usize| at.checked_sub(count).map_or("", |at| words[at].as_str());
+    let is_secret_variable = |name: &str| name.ends_with("PASSWORD") || name.ends_with("_PIN");
+    before(1) == "--password"
+        || words[at]
+            .split_once('=')
+            .is_some_and(|(name, _)| is_secret_variable(name) || name == "--password")
+        || ["loginHSM", "createUser", "changePswd"].contains(&before(3))
+            && ["CU", "CO", "PCO", "PRECO", "AU"].contains(&before(2))
+}

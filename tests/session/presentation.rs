@@ -1,0 +1,90 @@
+//! Colors, spinners and control characters, on terminals and in pipes.
+
+use crate::support::pty::Pty;
+use crate::support::{LOGIN, Scratch};
+
+const FORCED: [(&str, &str); 2] = [("TERM", "xterm"), ("CLICOLOR_FORCE", "1")];
+
+#[test]
+fn clicolor_force_colors_a_piped_diff_unless_no_color_is_set() {
+    let scratch = Scratch::new();
+    scratch.run(&["--ephemeral", "--login", "record", "keys.txt"], "genSymKey -t 31 -s 16 -l a\n");
+    for (no_color, format, is_colored) in
+        [("", "text", true), ("1", "text", false), ("", "json", false)]
+    {
+        let mut replay =
+            scratch.command(&["replay", "--output", format, "--fault", "node 1 down", "keys.txt"]);
+        let output = replay.envs(FORCED).env("NO_COLOR", no_color).output().unwrap();
+        assert_eq!(output.status.code(), Some(1));
+        assert_eq!(output.stdout.contains(&0x1b), is_colored, "{no_color} {format}");
+    }
+}
+
+#[test]
+fn clicolor_force_never_colors_the_piped_output_of_a_tool() {
+    let scratch = Scratch::new();
+    scratch.write("script", "help\nnonsense\nfindKey\nkey list\nkey list --help\n");
+    for tool in [&[][..], &["cloudhsm_mgmt_util"], &["cloudhsm-cli", "interactive"]] {
+        let script = std::fs::File::open(scratch.path("script")).unwrap();
+        let output = scratch.command(tool).envs(FORCED).stdin(script).output().unwrap();
+        assert!(!output.stdout.is_empty() && !output.stdout.contains(&0x1b), "{tool:?}");
+    }
+}
+
+#[test]
+fn clicolor_0_turns_off_red_failures_at_the_prompt() {
+    let scratch = Scratch::new();
+    for (clicolor, is_red) in [("1", true), ("0", false)] {
+        let mut kmu = scratch.command(&["--ephemeral"]);
+        let mut pty = Pty::spawn(kmu.env("TERM", "xterm").env("CLICOLOR", clicolor), None);
+        pty.enter("findKey").expect("Cfm3FindKey").exit();
+        assert_eq!(!pty.red_lines().is_empty(), is_red);
+    }
+}
+
+#[test]
+fn no_spinner_is_drawn_when_standard_output_is_a_pipe() {
+    let scratch = Scratch::new();
+    scratch.link("kmu");
+    scratch.write("script", "getHSMInfo\nloginStatus\nloginStatus\n");
+    let ptys = ["| cat", "> log"].map(|output| {
+        let kmu = "./kmu --ephemeral --fault 'getHSMInfo: delay 2500' < script";
+        let script = format!("TERM=xterm {kmu} {output}");
+        Pty::spawn(scratch.program("sh").args(["-c", &script]), None)
+    });
+    let has_spinner = ptys.map(|mut pty| {
+        assert!(pty.wait().success());
+        pty.output().contains(|it| ('\u{2800}'..='\u{28ff}').contains(&it))
+    });
+    assert_eq!(has_spinner, [false, true]);
+}
+
+#[test]
+fn control_characters_are_escaped_on_a_terminal_but_not_in_a_pipe() {
+    let scratch = Scratch::new();
+    let text = "a\x1b[2Jb";
+    scratch.write("script", format!("# {text}\n{LOGIN}\nfindKey -l {text}\n"));
+    for words in [
+        &["findKey", "-l", text][..],
+        &["sign", "-f", text, "-k", "6", "-m", "17", "-out", "signature"],
+        &["scriptfile", "script"],
+        &["scriptfile", text],
+    ] {
+        let arguments = [&["--ephemeral", "--login"], words].concat();
+        let mut pty = scratch.on_terminal(&arguments);
+        pty.wait();
+        let shown = pty.output();
+        assert!(shown.contains(r"a\u{1b}[2Jb") && !shown.contains(text), "{shown:?}");
+        assert!(scratch.run(&arguments, "").stdout().contains(text), "{words:?}");
+    }
+}
+
+#[test]
+fn shell_line_reports_that_sh_cannot_start() {
+    let scratch = Scratch::new();
+    scratch.write("script", "shell true\n");
+    let arguments = ["--ephemeral", "--strict", "--allow-shell", "scriptfile", "script"];
+    let output = scratch.command(&arguments).env("PATH", scratch.path("none")).output().unwrap();
+    assert_eq!(output.status.code(), Some(1));
+    assert!(String::from_utf8_lossy(&output.stderr).contains("can't start sh: No such file"));
+}
