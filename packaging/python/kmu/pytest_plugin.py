@@ -10,6 +10,8 @@ import shutil
 import subprocess
 import sysconfig
 import tempfile
+import warnings
+from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -26,6 +28,10 @@ USER, PASSWORD = "example_user", "example_pwd"
 
 class CommandFailedError(Exception):
     """A command failed. The message is the tool's output."""
+
+
+class FaultWarning(UserWarning):
+    """A fault is valid, but might never fire. The message is kmu's warning."""
 
 
 class Cluster:
@@ -69,29 +75,58 @@ class Cluster:
         """Inject a fault, such as `C_Sign: down`.
 
         It applies separately to every process, whether running or started later.
+        kmu's warnings about it, such as an unknown user, become a `FaultWarning`.
         """
         if os.environ.get("KMU_FAULTS") != str(self._faults):
             message = "the test changed KMU_FAULTS, so this fault would have no effect"
             raise CommandFailedError(message)
-        lines = line.split("\n")
+        lines = [it.strip() for it in re.split(r"\r\n?|\n", line)]
+        given = "".join(f"{it}\n" for it in lines)
+        added = "".join(f"{_delayed(it, self._resets)}\n" for it in lines)
+        earlier = self._faults.read_text(encoding="utf-8")
         # A running program would ignore the whole file if a line were invalid.
-        _check_faults(self._faults.read_text(encoding="utf-8") + line)
+        _check_faults(earlier + given)
+        if added != given:
+            _check_faults(earlier + added)
         with self._faults.open("a", encoding="utf-8") as faults:
-            faults.write("".join(_delayed(it, self._resets) + "\n" for it in lines))
+            faults.write(added)
+        found = self._warnings(earlier + added)
+        known = self._warnings(earlier) if found else []
+        for warning in found:
+            if warning not in known:
+                warnings.warn(warning, FaultWarning, stacklevel=2)
 
     def mend(self) -> None:
         """Remove all faults."""
         self._faults.write_text("", encoding="utf-8")
         self._resets += 1
 
+    def _warnings(self, faults: str) -> list[str]:
+        """Return the warnings that kmu prints when it starts with these faults."""
+        state = self.environment["KMU_STATE"]
+        # The test may have added users. If it has no cluster yet, don't create one.
+        args = ["--state", state] if Path(state).exists() else ["--ephemeral"]
+        # This makes kmu exit after its warnings, before any request.
+        with _faults_file(faults + "unreachable\n") as file:
+            return _run_unchecked(
+                args, "", {"KMU_FAULTS": str(file)}
+            ).stderr.splitlines()
+
+
+@contextmanager
+def _faults_file(text: str) -> Generator[Path, None, None]:
+    """Write a faults file in a temporary directory."""
+    with tempfile.TemporaryDirectory() as folder:
+        file = Path(folder, "faults")
+        file.write_text(text, encoding="utf-8")
+        yield file
+
 
 def _check_faults(text: str) -> None:
     """Validate a faults file against the test's cluster file and profile."""
-    with tempfile.TemporaryDirectory() as folder:
-        faults = Path(folder, "faults")
-        faults.write_text(text, encoding="utf-8")
+    with _faults_file(text) as file:
         # Unlike a session, this also accepts faults that make the cluster unreachable.
-        variables = {"KMU_FAULTS": str(faults), "KMU_STATE": str(Path(folder, "state"))}
+        variables = {"KMU_FAULTS": str(file), "KMU_STATE": str(file.with_name("state"))}
         _run(["cluster", "init"], "", variables)
 
 
@@ -107,19 +142,26 @@ def _delayed(line: str, milliseconds: int) -> str:
 
 def _run(args: list[str], stdin: str, variables: dict[str, str] | None = None) -> str:
     """Run kmu and return its output, or raise CommandFailedError."""
+    process = _run_unchecked(args, stdin, variables or {})
+    if process.returncode != 0:
+        raise CommandFailedError(process.stdout + process.stderr)
+    return process.stdout
+
+
+def _run_unchecked(
+    args: list[str], stdin: str, variables: dict[str, str]
+) -> subprocess.CompletedProcess[str]:
+    """Run kmu until it exits, whatever its status."""
     # The wheel installs kmu next to Python, which might not be on the PATH.
     paths = os.pathsep.join([sysconfig.get_path("scripts"), os.environ.get("PATH", "")])
-    process = subprocess.run(  # noqa: S603 (the test chooses the arguments)
+    return subprocess.run(  # noqa: S603 (the test chooses the arguments)
         [shutil.which("kmu", path=paths) or "kmu", *args],
         input=stdin,
-        env={**os.environ, **(variables or {})},
+        env={**os.environ, **variables},
         capture_output=True,
         encoding="utf-8",
         check=False,
     )
-    if process.returncode != 0:
-        raise CommandFailedError(process.stdout + process.stderr)
-    return process.stdout
 
 
 @pytest.fixture

@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+import subprocess
+import warnings
+from pathlib import Path
 
 import pytest
 from cryptoki import CKR_DEVICE_ERROR, CryptokiError, Module
 
-from kmu.pytest_plugin import Cluster, CommandFailedError
-
-if TYPE_CHECKING:
-    from pathlib import Path
+from kmu.pytest_plugin import Cluster, CommandFailedError, FaultWarning
 
 SEARCH_FAILS = "C_FindObjectsInit: code CKR_DEVICE_ERROR"
 
@@ -76,3 +75,42 @@ def test_a_fault_is_new_after_mend(kmu: Cluster, module: Module) -> None:
         kmu.fault(SEARCH_FAILS + " delay 01")
         assert module.count_keys() == 0
         assert_one_search_fails(module)
+
+
+@pytest.mark.parametrize("end", ["", " ", "\n", "\r\n", "\r", "\r\n\r\n"])
+def test_a_fault_fires_after_mend_with_any_line_end(
+    kmu: Cluster, module: Module, end: str
+) -> None:
+    kmu.mend()
+    kmu.fault(SEARCH_FAILS + end)
+    assert_one_search_fails(module)
+
+
+def test_a_line_that_mend_would_make_invalid_is_rejected(kmu: Cluster) -> None:
+    longest = f"C_Sign: delay {2**64 - 1}"
+    kmu.fault(longest)
+    kmu.mend()
+    with pytest.raises(CommandFailedError, match="line 1"):
+        kmu.fault(longest)
+
+
+def test_an_unknown_user_causes_one_warning(kmu: Cluster) -> None:
+    with pytest.warns(FaultWarning, match='user "exampel_user"') as caught:
+        kmu.fault("C_Login: down user exampel_user")
+    assert [warning.filename for warning in caught] == [__file__]
+    assert not Path(kmu.environment["KMU_STATE"]).exists()
+    with warnings.catch_warnings():
+        warnings.simplefilter("error")
+        kmu.fault("C_Login: down user example_user")
+
+
+@pytest.mark.filterwarnings("error")
+def test_a_user_that_the_test_created_causes_no_warning(
+    kmu: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    script = "loginHSM CO admin admin_pwd\ncreateUser CU carol carol_pwd\ny\n"
+    command = ["kmu", "--strict", "cloudhsm_mgmt_util"]
+    subprocess.run(command, input=script, text=True, check=True)
+    # kmu warns about this variable, too, but that has nothing to do with the fault.
+    monkeypatch.setenv("KMU_FAULT", "node 1 down")
+    kmu.fault("C_Login: down user carol")
