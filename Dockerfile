@@ -15,11 +15,14 @@
 # Only the Python wheel, which holds both:
 #
 #   docker build --target wheel --output . .
+#
+# To show the commit in `kmu --version`, add --build-arg KMU_BUILD_COMMIT=$(git rev-parse HEAD).
 FROM rust:1-alpine AS build
 # SQLite and AWS-LC are compiled from their C sources; AWS-LC needs the kernel's headers.
 RUN apk add --no-cache ca-certificates linux-headers musl-dev
 WORKDIR /kmu
 COPY . .
+ARG KMU_BUILD_COMMIT
 RUN cargo build --profile dist --locked -p kmu && mkdir /state && chmod 700 /state
 
 FROM scratch AS program
@@ -41,15 +44,17 @@ COPY --from=build-library /kmu/target/dist/libkmu_pkcs11.so /libkmu_pkcs11.so
 
 FROM build-library AS build-wheel
 RUN dnf install --assumeyes python3.11-pip && pip3.11 install maturin
+ARG KMU_BUILD_COMMIT
 RUN packaging/build-wheel --release --out /wheels
 
 FROM scratch AS wheel
 COPY --from=build-wheel /wheels /
 
 FROM program
-# Other images copy it from here.
+# For other images to copy. Unlike the program, the library needs glibc.
 COPY --from=library /libkmu_pkcs11.so /libkmu_pkcs11.so
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/ca-certificates.crt
+COPY LICENSE THIRD-PARTY-NOTICES /usr/share/doc/kmu/
 COPY --from=build --chown=1000:1000 /state /state
 # Temporary files lie beside what they replace, so nothing else is written.
 ENV KMU_STATE=/state

@@ -1,12 +1,12 @@
 name: kmu
-description: Puts key_mgmt_util and its relatives on the PATH, answered by an emulated CloudHSM cluster
+description: Install kmu, a local emulator for AWS CloudHSM and its command-line tools
 branding:
   icon: key
   color: blue
 
 inputs:
   version:
-    description: A release, such as v1.2.3. The default is the latest one.
+    description: A release such as v1.2.3, or `latest`. The default is the release that the action's own tag points to.
     default: ''
 
 runs:

@@ -1,7 +1,8 @@
 //! Embeds the Git commit in the version that `kmu --version` prints.
 //!
 //! Only release builds do this, because a new commit would otherwise trigger a full rebuild during
-//! development.
+//! development. A build without the repository, as in a container, takes the commit from
+//! `KMU_BUILD_COMMIT`.
 
 use std::env;
 use std::fs;
@@ -12,9 +13,20 @@ fn main() {
     println!("cargo::rerun-if-changed=src/build.rs");
     let version = env::var("CARGO_PKG_VERSION").unwrap_or_default();
     let release = env::var("PROFILE").is_ok_and(|profile| profile == "release");
-    let commit = if release { commit_of_git().or_else(commit_of_package) } else { None };
+    let found = || if release { commit_of_git().or_else(commit_of_package) } else { None };
+    let commit = commit_of_environment().or_else(found);
     let version = commit.map_or(version.clone(), |commit| format!("{version} ({commit})"));
     println!("cargo::rustc-env=KMU_VERSION={version}");
+}
+
+fn commit_of_environment() -> Option<String> {
+    println!("cargo::rerun-if-env-changed=KMU_BUILD_COMMIT");
+    let commit = env::var("KMU_BUILD_COMMIT").ok().filter(|commit| !commit.is_empty())?;
+    let short = commit.get(..12).filter(|_| commit.bytes().all(|byte| byte.is_ascii_hexdigit()));
+    if short.is_none() {
+        println!("cargo::error=KMU_BUILD_COMMIT must be at least 12 digits of a commit hash");
+    }
+    short.map(str::to_owned)
 }
 
 /// The commit of the working copy, if this is one and git is there.

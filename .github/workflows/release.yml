@@ -1,5 +1,5 @@
 # A tag such as v1.2.3 becomes a release: programs, libraries and Python wheels for Linux and macOS, their
-# checksums, a Debian package, and a container image.
+# checksums, Debian packages, and a container image for x86-64 and Arm.
 name: Release
 
 on:

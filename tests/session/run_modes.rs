@@ -233,10 +233,10 @@ fn a_word_that_names_no_mode_gets_one_line() {
 #[test]
 fn versions_are_three_lines() {
     let finished = Scratch::new().run(&["-v"], "");
-    assert_eq!(
-        finished.stdout(),
-        "Util Version\t\t\t:\t0.01\nSDK API Version\t\t\t:\t0.01\nLiquidSec Client Version\t:\t0.01\n"
-    );
+    let version =
+        format!("{}.{:0>2}", env!("CARGO_PKG_VERSION_MAJOR"), env!("CARGO_PKG_VERSION_MINOR"));
+    let names = ["Util Version\t\t", "SDK API Version\t\t", "LiquidSec Client Version"];
+    assert_eq!(finished.stdout(), names.map(|name| format!("{name}\t:\t{version}\n")).concat());
 }
 
 #[test]
