@@ -11,8 +11,21 @@ permissions:
 env:
   CARGO_TERM_COLOR: always
 
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
 jobs:
-  # Formatting, lints, documentation and every test, with the oldest Rust that Cargo.toml promises.
+  # Together, lint and test are .ci/run, with the oldest Rust that Cargo.toml promises.
+  lint:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6
+      - run: . .ci/rust
+      - uses: Swatinem/rust-cache@v2
+      - run: .ci/run lint
+
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
@@ -20,7 +33,18 @@ jobs:
       - uses: actions/checkout@v6
       # The tests and the newcomer's system need more disk space than a runner has free.
       - run: sudo rm -rf /usr/local/lib/android /usr/share/dotnet
-      - run: .ci/run
+      - run: . .ci/rust
+      - uses: Swatinem/rust-cache@v2
+      - run: .ci/run test
+
+  arm:
+    runs-on: ubuntu-24.04-arm
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v6
+      - run: . .ci/rust
+      - uses: Swatinem/rust-cache@v2
+      - run: cargo test --locked --no-fail-fast
 
   # The README's script and golden test, with an installed kmu.
   macos:
@@ -29,6 +53,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - run: rustup toolchain install stable --profile minimal && rustup default stable
+      - uses: Swatinem/rust-cache@v2
       - run: packaging/install --debug --prefix "$RUNNER_TEMP/kmu"
       - run: packaging/test-program "$RUNNER_TEMP/kmu/bin/kmu"
 
@@ -38,6 +63,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - run: rustup toolchain install stable --profile minimal && rustup default stable
+      - uses: Swatinem/rust-cache@v2
       - run: cargo check --locked --all-targets
       - run: cargo check --locked --no-default-features
 
@@ -48,6 +74,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - run: rustup toolchain install stable --profile minimal && rustup default stable
+      - uses: Swatinem/rust-cache@v2
       - run: cargo package --locked
 
   # Known vulnerabilities and yanked crates. .ci/run checks the rest of .cargo/deny.toml.
@@ -56,6 +83,7 @@ jobs:
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v6
+      - uses: Swatinem/rust-cache@v2
       - run: cargo install --debug --locked cargo-deny
       - run: cargo deny --locked check advisories
 
@@ -66,5 +94,6 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - run: rustup toolchain install stable --profile minimal && rustup default stable
+      - uses: Swatinem/rust-cache@v2
       - run: cargo install --debug --locked cargo-deb
       - run: packaging/release build x86_64-unknown-linux-musl "$RUNNER_TEMP/artifacts"

@@ -45,9 +45,7 @@ impl Reader {
             std::fs::create_dir(scratch.path(name)).unwrap();
         }
         scratch.write("home/variables", "");
-        let program = std::path::Path::new(env!("CARGO_BIN_EXE_kmu"));
-        let library = kmu_test_support::library_path();
-        for file in [program, &library] {
+        for file in [kmu_test_support::kmu(), kmu_test_support::library_path()] {
             let link = scratch.path("home/programs").join(file.file_name().unwrap());
             std::os::unix::fs::symlink(file, link).unwrap();
         }

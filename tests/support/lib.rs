@@ -23,11 +23,12 @@ use std::process::{Child, Command, Output, Stdio};
 
 pub use scratch::*;
 
-/// The path of the program under test.
+/// The path of the program under test. `KMU_TEST_PROGRAM` selects another build of it.
 pub fn kmu() -> PathBuf {
     // Cargo sets the variable, but a runner such as sudo drops it.
     let built = || std::env::current_exe().unwrap().parent().unwrap().with_file_name("kmu");
-    std::env::var_os("CARGO_BIN_EXE_kmu").map_or_else(built, PathBuf::from)
+    let configured = ["KMU_TEST_PROGRAM", "CARGO_BIN_EXE_kmu"].iter().find_map(std::env::var_os);
+    configured.map_or_else(built, PathBuf::from)
 }
 
 /// The file name of the PKCS#11 library on this platform.
