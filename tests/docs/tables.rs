@@ -79,3 +79,15 @@ fn the_table_of_return_codes_is_complete() {
     }
     assert_eq!(rows.len(), RETURN_CODES.len());
 }
+
+#[test]
+fn environment_table_lists_every_variable() {
+    let (_, section) = COMMAND_LINE.split_once("## Environment variables").unwrap();
+    let (section, _) = section.split_once("\n## ").unwrap();
+    let source = include_str!("../../crates/cluster-setup/src/environment.rs");
+    let names: Vec<_> = source.split('"').filter(|text| text.starts_with("KMU_")).collect();
+    assert!(names.len() > 10, "{names:?}");
+    for name in names {
+        assert!(section.contains(&format!("`{name}`")), "{name}");
+    }
+}
