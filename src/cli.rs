@@ -45,6 +45,7 @@ const REPLAY_OPTIONS: &str = "\
 Session options:
       --allow-shell    Run `$ openssl` lines in recordings
       --fault <FAULT>  Inject a fault into every recording (repeatable)
+      --strict         Fail if no recording triggers a --fault
 
 --cluster and --profile apply only to recordings that don't specify their own.
 

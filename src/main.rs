@@ -57,6 +57,11 @@ fn run(cli: &Cli) -> io::Result<Exit> {
         print(&OutputFormat::versions(major, number(env!("CARGO_PKG_VERSION_MINOR"))))?;
         return Ok(Exit::Shell(Ended::Normally));
     }
+    if let Some(TopCommand::Replay { options, .. }) = &cli.command
+        && let Err(error) = options.reserve_report()
+    {
+        return replay_failed(cli, error);
+    }
     if let None | Some(TopCommand::Record { .. } | TopCommand::Replay { .. }) = &cli.command
         && let Some(reason) = cli.fault_option_error()
     {
@@ -76,11 +81,12 @@ fn run(cli: &Cli) -> io::Result<Exit> {
         Some(TopCommand::Replay { recordings, options }) => {
             let options = replay::ReplayOptions {
                 allow_shell: cli.allow_shell,
+                strict: cli.strict,
                 style: replay::ReportStyle::from_process(cli.output == Format::Json),
                 ..options.clone()
             };
             let replayed = replay::replay(recordings, &options, &cli.session, &mut StandardOutput);
-            replayed.map(Exit::Replayed)
+            replayed.map(Exit::Replayed).or_else(|error| replay_failed(cli, error))
         }
         Some(TopCommand::Translate { file }) => translate(cli, file),
         Some(TopCommand::Install { vendor, client, root, remove }) => {
@@ -145,6 +151,16 @@ fn fail(cli: &Cli, reason: &dyn Display) {
     match cli.mode() {
         RunMode::CloudhsmCli(_) => cloudhsm_cli::run::fail(reason),
         _ => key_mgmt_util::run::fail(cli.output, reason),
+    }
+}
+
+fn replay_failed(cli: &Cli, error: replay::ReplayError) -> io::Result<Exit> {
+    match error {
+        replay::ReplayError::Output(error) => Err(error),
+        replay::ReplayError::System(reason) => {
+            fail(cli, &reason);
+            Ok(Exit::Replayed(replay::ReplayResult::Unreadable))
+        }
     }
 }
 

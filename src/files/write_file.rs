@@ -25,6 +25,12 @@ pub fn write_file(path: &Path, content: &[u8], readers: Readers) -> io::Result<(
     file.commit()
 }
 
+/// Whether `path` is a device, a pipe or an open descriptor, which a write doesn't replace.
+pub(crate) fn is_stream(path: &Path) -> bool {
+    descriptor::named_by(path).is_some()
+        || path.metadata().is_ok_and(|it| !it.is_file() && !it.is_dir())
+}
+
 /// A file that is being written. Dropped before [`NewFile::commit`], it leaves an
 /// ordinary file as it was.
 pub enum NewFile {

@@ -1,62 +1,127 @@
-//! Finds the recordings in a directory.
+//! Finds the recordings in a directory. Every recording is replayed or skipped with a warning.
 
-use std::collections::HashSet;
-use std::io;
+use std::collections::{HashMap, HashSet};
+use std::fs::{DirEntry, File};
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use super::recording::{LineKind, Recording};
+use super::recording::{LineKind, Recording, after_prompt};
 use super::scratch_dir::copied_names;
 use super::{Diagnostic, ReplayOptions};
+use crate::shell::messages::without_passwords;
+use crate::shell::recorder::MAX_LENGTH;
+use crate::shell::recording_file::UNFINISHED;
+use kmu_cluster_setup::text::utf8;
 
-/// A file to replay, or a path with the reason why it can't be searched.
-pub type Found = (PathBuf, Option<Diagnostic>);
+const SUFFIX: &[u8] = b".txt";
 
-/// The path itself, unless it is a directory. Then the `*.txt` below it, sorted by name, without
-/// the files that recordings copy.
-pub fn recordings(path: &Path, options: &ReplayOptions) -> Vec<Found> {
+/// What to do with a path that the search found.
+pub enum Action {
+    Replay,
+    /// Skip a recording with this warning.
+    Skip(Diagnostic),
+    /// Report a directory that can't be searched, or that has nothing to replay.
+    Fail(Diagnostic),
+}
+
+/// Returns `path` itself, or if it is a directory, the recordings below it in order of name.
+pub fn recordings(path: &Path, options: &ReplayOptions) -> Vec<(PathBuf, Action)> {
     if !path.is_dir() {
-        return vec![(path.to_owned(), None)];
+        return vec![(path.to_owned(), Action::Replay)];
     }
     let mut found = Vec::new();
     search(path, &mut HashSet::new(), &mut found);
-    let inputs: HashSet<_> = found.iter().flat_map(|(file, _)| inputs_of(file, options)).collect();
-    if !inputs.is_empty() {
-        found.retain(|(file, _)| !file.canonicalize().is_ok_and(|file| inputs.contains(&file)));
+    let recordings = found.iter().map(|(file, _)| file).filter(|file| may_be_recording(file));
+    let recordings: HashSet<PathBuf> = recordings.cloned().collect();
+
+    // Maps each input file to the first recording that reads it.
+    let mut readers = HashMap::new();
+    for (file, _) in found.iter().filter(|(file, _)| recordings.contains(file)) {
+        for input in inputs_of(file, options) {
+            readers.entry(input).or_insert_with(|| file.clone());
+        }
     }
-    if found.is_empty() {
-        let diagnostic = Diagnostic::whole("no recordings (*.txt) in this directory");
-        found.push((path.to_owned(), Some(diagnostic)));
+    let junit = options.junit.as_ref().and_then(|file| file.canonicalize().ok());
+
+    found.retain_mut(|(file, action)| {
+        if matches!(action, Action::Fail(_)) {
+            return true;
+        }
+        let resolved = file.canonicalize().ok();
+        let reader = resolved.as_ref().and_then(|file| readers.get(file));
+        if !recordings.contains(file) {
+            // Replaying a stray file reports what is wrong with it.
+            let is_report = junit.is_some() && junit == resolved;
+            return reader.is_none() && !is_report && is_named_like_recording(file);
+        }
+        if let Some(reader) = reader {
+            *action = Action::Skip(Diagnostic::whole(format!(
+                "skipped, because {} reads it as an input file; to replay it, name it on the \
+                 command line",
+                without_passwords(&reader.to_string_lossy())
+            )));
+        }
+        true
+    });
+    if found.iter().all(|(_, action)| matches!(action, Action::Skip(_))) {
+        let error = Diagnostic::whole("no recordings (*.txt) to replay in this directory");
+        found.push((path.to_owned(), Action::Fail(error)));
     }
     found
 }
 
-/// Links are followed, so `visited` keeps a directory from being searched twice.
-fn search(directory: &Path, visited: &mut HashSet<PathBuf>, found: &mut Vec<Found>) {
+/// Collects the `*.txt` files, in any case. Links are followed, so `visited` prevents loops.
+fn search(directory: &Path, visited: &mut HashSet<PathBuf>, found: &mut Vec<(PathBuf, Action)>) {
     if directory.canonicalize().is_ok_and(|directory| !visited.insert(directory)) {
         return;
     }
-    let paths = sorted_entries(directory).unwrap_or_else(|error| {
-        let diagnostic = Diagnostic::whole(format!("can't read the directory: {error}"));
-        found.push((directory.to_owned(), Some(diagnostic)));
+    let entries = sorted_entries(directory).unwrap_or_else(|error| {
+        let error = Diagnostic::whole(format!("can't read the directory: {error}"));
+        found.push((directory.to_owned(), Action::Fail(error)));
         Vec::new()
     });
-    for path in paths {
-        if path.is_dir() {
+    for entry in entries {
+        let path = entry.path();
+        // Without search permission on `directory`, only the entry itself tells its type.
+        if path.is_dir() || entry.file_type().is_ok_and(|kind| kind.is_dir()) {
             search(&path, visited, found);
-        } else if path.extension().is_some_and(|extension| extension == "txt") {
-            found.push((path, None));
+        } else if name_of(&path).to_ascii_lowercase().ends_with(SUFFIX) {
+            found.push((path, Action::Replay));
         }
     }
 }
 
-fn sorted_entries(directory: &Path) -> io::Result<Vec<PathBuf>> {
-    let entries = std::fs::read_dir(directory)?;
-    let mut paths = entries.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
-    paths.sort();
-    Ok(paths)
+fn sorted_entries(directory: &Path) -> io::Result<Vec<DirEntry>> {
+    let mut entries = std::fs::read_dir(directory)?.collect::<io::Result<Vec<_>>>()?;
+    entries.sort_by_cached_key(DirEntry::file_name);
+    Ok(entries)
 }
 
-/// The other files that a recording copies.
+/// False for names that other programs create, such as `.#keys.txt`, `._keys.txt` and `README.TXT`.
+fn is_named_like_recording(file: &Path) -> bool {
+    !name_of(file).starts_with(b".") && name_of(file).ends_with(SUFFIX)
+}
+
+fn name_of(file: &Path) -> &[u8] {
+    file.file_name().unwrap_or_default().as_encoded_bytes()
+}
+
+/// True unless the file is known not to be a recording. A damaged or unreadable recording counts,
+/// so that its error is reported.
+fn may_be_recording(file: &Path) -> bool {
+    // This excludes dangling links, and named pipes, which would block.
+    if !file.is_file() {
+        return false;
+    }
+    let mut bytes = Vec::new();
+    if File::open(file).and_then(|file| file.take(MAX_LENGTH).read_to_end(&mut bytes)).is_err() {
+        return true;
+    }
+    let is_evidence = |line: &str| after_prompt(line).is_some() || line == UNFINISHED;
+    String::from_utf8_lossy(&utf8(&bytes)).lines().any(is_evidence)
+}
+
+/// The other files that a recording copies, as canonical paths.
 fn inputs_of(file: &Path, options: &ReplayOptions) -> Vec<PathBuf> {
     let recording = Recording::read(file).unwrap_or_default();
     let names = recording.kinds().flat_map(|kind| match kind {

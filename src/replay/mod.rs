@@ -7,6 +7,7 @@ mod compare;
 mod corrections;
 mod diff;
 mod discovery;
+mod faults;
 mod header;
 mod hints;
 mod input;
@@ -31,6 +32,7 @@ use std::time::Instant;
 
 use crate::files::write_file::{Readers, write_file};
 use crate::session_options::SessionOptions;
+use discovery::Action;
 pub use header::header;
 use plan::Plan;
 pub use recording::{LineKind, Recording};
@@ -44,6 +46,10 @@ pub struct ReplayOptions {
     /// Update the recordings that differ with the new output
     #[arg(long)]
     pub bless: bool,
+
+    /// Fail any recording that has a warning, and don't update it with --bless
+    #[arg(long)]
+    pub deny_warnings: bool,
 
     /// Print only failures
     #[arg(short, long, conflicts_with = "verbose")]
@@ -65,12 +71,22 @@ pub struct ReplayOptions {
     #[arg(skip)]
     pub allow_shell: bool,
 
+    /// Whether a `--fault` that no recording triggers fails the run.
+    #[arg(skip)]
+    pub strict: bool,
+
     /// The format of the results.
     #[arg(skip)]
     pub style: ReportStyle,
 }
 
 impl ReplayOptions {
+    /// Replaces an earlier run's JUnit report with one that says that this run didn't finish. Call
+    /// this before anything that can fail.
+    pub fn reserve_report(&self) -> Result<(), ReplayError> {
+        self.junit.as_deref().map_or(Ok(()), report::junit_file::reserve)
+    }
+
     /// The directory from which this recording copies files.
     fn files_of<'a>(&'a self, recording: &'a Path) -> &'a Path {
         self.files.as_deref().unwrap_or_else(|| kmu_cluster_setup::own::directory(recording))
@@ -112,8 +128,18 @@ impl fmt::Display for Diagnostic {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ReplayResult {
     Same,
+    /// The output differs, or a warning counts as a failure.
     Different,
     Unreadable,
+}
+
+/// An error that ends the whole run.
+#[derive(Debug)]
+pub enum ReplayError {
+    /// The results can't be printed.
+    Output(io::Error),
+    /// The working directory or the JUnit file can't be used.
+    System(String),
 }
 
 /// Replays these recordings and those in these directories, one after another, and reports to
@@ -126,19 +152,25 @@ pub fn replay(
     options: &ReplayOptions,
     session: &SessionOptions,
     sink: &mut dyn Write,
-) -> io::Result<ReplayResult> {
-    let start_dir = std::env::current_dir()?;
-    let mut reporter = Reporter::new(options, session, sink)?;
-    for (file, diagnostic) in paths.iter().flat_map(|path| discovery::recordings(path, options)) {
+) -> Result<ReplayResult, ReplayError> {
+    let start_dir = std::env::current_dir().map_err(|error| {
+        ReplayError::System(format!("can't access the current directory: {error}"))
+    })?;
+    let mut reporter = Reporter::new(options, session, sink);
+    for (file, action) in paths.iter().flat_map(|path| discovery::recordings(path, options)) {
         let start = Instant::now();
-        let mut report = ReplayReport::new(file);
-        let replayed = match diagnostic {
-            Some(diagnostic) => Err(diagnostic),
-            None => replay_one(&mut report, &start_dir, options, session),
+        let mut report = ReplayReport::new(file, options);
+        report.status = match action {
+            Action::Replay => replay_one(&mut report, &start_dir, options, session)
+                .unwrap_or_else(ReplayStatus::Error),
+            Action::Skip(warning) => {
+                report.warnings.push(warning);
+                ReplayStatus::Skipped
+            }
+            Action::Fail(error) => ReplayStatus::Error(error),
         };
-        report.status = replayed.unwrap_or_else(ReplayStatus::Error);
         report.duration = start.elapsed();
-        reporter.add(report)?;
+        reporter.add(report).map_err(ReplayError::Output)?;
     }
     reporter.finish()
 }
@@ -171,6 +203,7 @@ fn replay_one(
         run::RunContext { start_dir, files: &files, session, allow_shell: options.allow_shell };
     let ran = run::run(&plan, &context).map_err(explained)?;
     report.warnings.extend(ran.warnings.iter().map(Diagnostic::whole));
+    report.add_faults(&ran.faults);
     if let Some(file) = context.session.faults.as_ref().filter(|file| !file.exists()) {
         report
             .warnings
@@ -184,10 +217,13 @@ fn replay_one(
         return Ok(ReplayStatus::Same);
     }
     if options.bless {
+        report.warnings.extend(blessing_warnings(&plan, &ran, &context.session));
+        if report.is_denied() {
+            return Ok(ReplayStatus::Different(differences));
+        }
         let text = diff::blessed(&recording, &plan, &ran.steps);
         write_file(&report.file, text.as_bytes(), Readers::Anybody)
             .map_err(|error| Diagnostic::whole(format!("can't rewrite the recording: {error}")))?;
-        report.warnings.extend(blessing_warnings(&plan, &ran, &context.session));
         return Ok(ReplayStatus::Rewritten(differences));
     }
     if let Some(line) = diff::cut_off(&recording, &plan, &ran.steps) {
@@ -211,7 +247,7 @@ fn blessing_warnings(
         failures.map(|(step, _)| Diagnostic::at(step.line, reason)).collect();
     if !session.fault.is_empty() || session.faults.is_some() || session.cluster.is_some() {
         warnings.push(Diagnostic::whole(
-            "the recording was rewritten using faults or a cluster file that it doesn't include; \
+            "the new output depends on faults or a cluster file that the recording doesn't include; \
              pass the same options to every replay, or add them as `# fault:` and `# cluster:` \
              lines",
         ));

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use super::Diagnostic;
 use super::compare::{Hunk, compare_step, differ};
+use super::faults::FaultUse;
 use super::input::{self, CommandInput};
 use super::match_mode::MatchMode;
 use super::mgmt_input::{self, Passwords};
@@ -24,7 +25,6 @@ use crate::tools::cloudhsm_mgmt_util::wording::Wording;
 use crate::tools::key_mgmt_util::output::varying::without_key_material;
 use crate::tools::key_mgmt_util::output::{Item, OutputFormat};
 use crate::tools::key_mgmt_util::tool::KeyMgmtUtil;
-use crate::tools::start::unused_faults;
 use kmu_hsm::settings::InitialUser;
 
 /// The beginning of a `# before:` line for `cloudhsm_mgmt_util`.
@@ -50,6 +50,7 @@ pub struct RunResult {
     pub users: Vec<InitialUser>,
     /// Warnings about the command-line options that had no effect.
     pub warnings: Vec<String>,
+    pub faults: FaultUse,
     guesses: Guesses,
 }
 
@@ -89,7 +90,8 @@ fn run_once(
         Diagnostic::whole(format!("can't create a temporary directory (set TMPDIR): {error}"))
     })?;
     let setup = setup::start(plan, context.session.clone(), &directory, context.files)?;
-    let (cluster, mut warnings) = (setup.opened.cluster.clone(), setup.warnings.clone());
+    let (cluster, warnings) = (setup.opened.cluster.clone(), setup.warnings.clone());
+    let faults = setup.faults.clone();
     let mut run = Run::new(plan, setup)?;
     run.prepared.guesses = guesses;
     run.prepare(plan)?;
@@ -110,8 +112,8 @@ fn run_once(
         }
         steps.push(result);
     }
-    warnings.extend(unused_faults(&context.session.fault, &cluster));
-    Ok(RunResult { steps, users: run.users, warnings, guesses: run.prepared.guesses })
+    let faults = faults.use_in(&cluster);
+    Ok(RunResult { steps, users: run.users, warnings, faults, guesses: run.prepared.guesses })
 }
 
 impl RunResult {

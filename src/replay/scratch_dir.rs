@@ -1,8 +1,8 @@
 //! The temporary directory that a replay runs in. It holds the session's input files, and `$` lines
 //! inspect the files that the session writes there.
 
-use std::fs::Permissions;
-use std::io;
+use std::fs::{File, Permissions};
+use std::io::{self, Read};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
@@ -20,7 +20,8 @@ pub struct ScratchDir {
 }
 
 impl ScratchDir {
-    /// Creates the directory and enters it. Without a writable `TMPDIR`, it is created in `home`,
+    /// Creates the directory and enters it. Without a writable `TMPDIR`, it is created in
+    /// `start_dir`,
     /// which is the current directory before and afterward.
     pub fn enter(start_dir: &Path) -> io::Result<Self> {
         let mut cleanup = cleanup::lock();
@@ -56,8 +57,7 @@ impl ScratchDir {
                 if !file.is_file() {
                     return Err(format!("{name}: not a regular file"));
                 }
-                let content = std::fs::read(file).map_err(|error| named(name, &error))?;
-                self.write(name, &content)
+                self.write(name, File::open(file).map_err(|error| named(name, &error))?)
             });
         }
         let (name, text) = value.split_once(' ').unwrap_or((value, ""));
@@ -65,17 +65,20 @@ impl ScratchDir {
             "hex" => {
                 let bytes = hexadecimal::decode(text);
                 let bytes = bytes.or_else(|| text.is_empty().then(Vec::new));
-                self.write(name, &bytes.ok_or("expected pairs of hexadecimal digits")?)
+                self.write(name, bytes.ok_or("expected pairs of hexadecimal digits")?.as_slice())
             }
             _ => self.write(name, text.as_bytes()),
         }
     }
 
-    fn write(&self, name: &str, content: &[u8]) -> Result<(), String> {
+    fn write(&self, name: &str, mut content: impl Read) -> Result<(), String> {
         check_path(name)?;
         let path = self.directory.path().join(name);
         let made = path.parent().map_or(Ok(()), std::fs::create_dir_all);
-        made.and_then(|()| std::fs::write(&path, content)).map_err(|error| named(name, &error))
+        let copied = made.and_then(|()| io::copy(&mut content, &mut File::create(&path)?));
+        copied.map(drop).map_err(|error| {
+            format!("{name}: can't create the file in the temporary directory (TMPDIR): {error}")
+        })
     }
 
     /// The output of a line that begins with `$`.

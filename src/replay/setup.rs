@@ -9,6 +9,7 @@ use clap::{CommandFactory, FromArgMatches, Parser};
 use tempfile::NamedTempFile;
 
 use super::Diagnostic;
+use super::faults::InjectedFaults;
 use super::header::{faults_in, option_words};
 use super::input::check_path;
 use super::plan::Plan;
@@ -25,6 +26,7 @@ pub struct Setup {
     pub output: OutputFormat,
     /// Warnings about the command-line options that the recording overrides.
     pub warnings: Vec<String>,
+    pub faults: InjectedFaults,
     /// The servers of `cloudhsm_mgmt_util`.
     pub servers: Vec<ServerEntry>,
 }
@@ -53,6 +55,8 @@ pub fn start(
     files: &Path,
 ) -> Result<Setup, Diagnostic> {
     let requested = option_words(&session);
+    let mut faults = InjectedFaults::default();
+    faults.update(&session.fault, None);
     let mut options = RecordedOptions { session, ..RecordedOptions::default() };
     let (mut cluster, mut servers) = (String::new(), Vec::new());
     for (line, name, value) in &plan.settings {
@@ -65,6 +69,7 @@ pub fn start(
             "before" => {}
             _ => directory.put(name, value, files).map_err(at)?,
         }
+        faults.update(&options.session.fault, Some(*line));
     }
     let RecordedOptions { mut session, brief_help, program } = options;
     let effective = option_words(&session);
@@ -89,7 +94,7 @@ pub fn start(
         OutputFormat::new(opened.settings.firmware, opened.settings.vendor, session.indent)
             .with_brief_help(brief_help)
             .with_program(program.as_deref());
-    Ok(Setup { opened, output, warnings, servers })
+    Ok(Setup { opened, output, warnings, faults, servers })
 }
 
 pub fn not_started(error: &dyn std::error::Error) -> Diagnostic {

@@ -4,6 +4,7 @@ use std::fmt::Display;
 use std::io::{self, Write};
 
 use super::escape::escape_controls;
+use super::workflow_commands::defused;
 
 /// Reports why kmu can't start or go on.
 pub fn report_error(reason: &dyn Display) {
@@ -11,7 +12,7 @@ pub fn report_error(reason: &dyn Display) {
     let width = window_width().unwrap_or(usize::MAX);
     let lines: Vec<_> = reason.lines().map(|line| wrapped(&escape_controls(line), width)).collect();
     // The session doesn't depend on this message, so it may get lost.
-    let _ = writeln!(io::stderr(), "{}", lines.join("\n"));
+    let _ = writeln!(io::stderr(), "{}", defused(&lines.join("\n")));
 }
 
 /// The columns of the terminal that shows standard error; `None` if no terminal does.
@@ -59,7 +60,7 @@ pub fn without_passwords(text: &str) -> String {
 /// status.
 pub fn exit_with(error: &clap::Error) -> ! {
     let text = error.to_string();
-    let shown = without_passwords(&text);
+    let shown = defused(&without_passwords(&text));
     let printed = match shown == text {
         true => error.print().and_then(|()| io::stdout().flush()),
         false => io::stderr().write_all(shown.as_bytes()),

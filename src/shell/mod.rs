@@ -36,6 +36,7 @@ mod terminal;
 pub mod tool;
 pub mod typography;
 pub mod words;
+pub(crate) mod workflow_commands;
 
 use std::io::{self, BufRead, Write};
 use std::path::Path;

@@ -67,7 +67,9 @@ impl Start {
     /// Returns how the run ends: in strict mode, an unused fault is a failure.
     pub fn end(&self, ended: Ended, cluster: &Cluster) -> Ended {
         let unused = unused_faults(&self.cluster.faults, cluster);
-        unused.iter().for_each(|warning| self.shell.presentation.warn(warning));
+        for index in &unused {
+            self.shell.presentation.warn(&unused_fault_warning(&self.cluster.faults[*index]));
+        }
         match ended {
             Ended::Normally if !unused.is_empty() && self.shell.strict => Ended::CommandFailed,
             ended => ended,
@@ -86,18 +88,26 @@ impl Start {
     }
 }
 
-/// A warning for each of these `--fault` lines that no request has triggered.
-pub fn unused_faults(lines: &[String], cluster: &Cluster) -> Vec<String> {
+/// The indexes of the fault lines that no request has triggered, in ascending order.
+pub fn unused_faults(lines: &[String], cluster: &Cluster) -> Vec<usize> {
     let mut unused = cluster.unused_faults();
-    let warning = |line: &String| {
+    let is_unused = |index: &usize| {
         let nodes = cluster.nodes().into_iter().map(Node::new).collect();
         let mut described = Settings { nodes, ..Settings::default() };
         // Lines about nodes add no faults of requests, so their errors don't matter here.
-        let _ = fault_words::apply(line, &mut described, super::find_command);
-        unused.remove(unused.iter().position(|fault| described.faults.contains(fault))?);
-        Some(format!("--fault {line:?} was never triggered"))
+        let _ = fault_words::apply(&lines[*index], &mut described, super::find_command);
+        let position = unused.iter().position(|fault| described.faults.contains(fault));
+        position.map(|position| unused.remove(position)).is_some()
     };
-    lines.iter().filter_map(warning).collect()
+    // Of two identical faults, the first one triggers first.
+    let mut indexes: Vec<_> = (0..lines.len()).rev().filter(is_unused).collect();
+    indexes.reverse();
+    indexes
+}
+
+/// The warning about a `--fault` that no request has triggered.
+pub fn unused_fault_warning(line: &str) -> String {
+    format!("--fault {line:?} was never triggered")
 }
 
 /// Begins a session for a tool of client 3, which knows no mutual TLS.

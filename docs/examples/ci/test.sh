@@ -36,4 +36,4 @@ grep -q 'could not export public key 6' stderr.log
 unset KMU_FAULTS
 
 echo "- the runbook session replays"
-kmu replay "$here/runbook.txt"
+kmu replay --deny-warnings "$here/runbook.txt"

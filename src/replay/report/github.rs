@@ -1,55 +1,52 @@
 //! GitHub Actions workflow commands that annotate the failing lines of a recording.
 
-use sha2::{Digest, Sha256};
+use std::path::Path;
 
 use super::{ReplayReport, ReplayStatus, text};
 use crate::replay::Diagnostic;
 use crate::shell::escape::escape_controls;
 use crate::shell::messages::without_passwords;
-use crate::tools::hexadecimal;
+use crate::shell::workflow_commands::defused;
+use kmu_cluster_setup::own::directory;
 
-/// The start of a workflow command in the older syntax, which counts anywhere in a line.
-const OLDER_COMMAND: &str = "##[";
-
-/// An annotation for each warning, error and differing command.
-pub fn annotations(report: &ReplayReport) -> String {
-    let file = report.name();
-    // GitHub matches the path with those in the repository.
+/// One line for each error, differing command and warning, in that order.
+pub fn annotations(report: &ReplayReport) -> Vec<String> {
+    let file = path_in_workspace(&report.file).unwrap_or_else(|| report.name());
     let file = escaped(&escape_controls(file.trim_start_matches("./")))
         .replace(':', "%3A")
         .replace(',', "%2C");
     let annotation = |level: &str, line: usize, message: &str| {
-        format!("::{level} file={file},line={line}::{}\n", escaped(message))
+        format!("::{level} file={file},line={line}::{}\n", escaped(&defused(message)))
     };
     let of_diagnostic = |level: &str, diagnostic: &Diagnostic| {
         annotation(level, diagnostic.line.unwrap_or(1), &without_passwords(&diagnostic.reason))
     };
-    let mut lines: String = report.warnings.iter().map(|it| of_diagnostic("warning", it)).collect();
-    lines.extend(report.error().map(|diagnostic| of_diagnostic("error", diagnostic)));
+    let mut lines = Vec::from_iter(report.error().map(|error| of_diagnostic("error", error)));
     if let ReplayStatus::Different(differences) = &report.status {
         for difference in differences {
             let message = format!("The output differs:\n{}", text::diff(difference, false));
-            lines += &annotation("error", difference.line, message.trim_end());
+            lines.push(annotation("error", difference.line, message.trim_end()));
         }
     }
+    let level = if report.is_denied() { "error" } else { "warning" };
+    lines.extend(report.warnings.iter().map(|warning| of_diagnostic(level, warning)));
     lines
 }
 
-/// Keeps GitHub from running workflow commands that a label puts into these lines.
-pub fn inert(text: &str) -> String {
-    let is_command =
-        |line: &str| line.trim_start().starts_with("::") || line.contains(OLDER_COMMAND);
-    if !text.lines().any(is_command) {
-        return text.to_owned();
-    }
-    // No text contains its own hash.
-    let token = hexadecimal::encode(&Sha256::digest(text));
-    format!("::stop-commands::{token}\n{text}::{token}::\n")
+/// An annotation for an error that doesn't belong to a file.
+pub fn run_error(message: &str) -> String {
+    format!("::error::{}\n", escaped(&defused(&without_passwords(message))))
 }
 
-/// The same for a line of JSON.
-pub fn inert_json(json: &str) -> String {
-    json.replace(OLDER_COMMAND, "#\\u0023[")
+/// GitHub resolves an annotation's file from the workspace, not from the step's working directory.
+/// A file outside the workspace gets its absolute path.
+fn path_in_workspace(file: &Path) -> Option<String> {
+    let workspace = Path::new(&std::env::var_os("GITHUB_WORKSPACE")?).canonicalize().ok()?;
+    let path = match file.canonicalize() {
+        Ok(target) if target.starts_with(&workspace) => target,
+        _ => directory(file).canonicalize().ok()?.join(file.file_name()?),
+    };
+    Some(path.strip_prefix(&workspace).unwrap_or(&path).to_string_lossy().into_owned())
 }
 
 fn escaped(text: &str) -> String {

@@ -1,4 +1,4 @@
-//! Formats the result of a replay as one line of JSON, as described in docs/guides/golden-tests.md.
+//! Formats the result of a replay as one line of JSON, as described in docs/reference/json.md.
 
 use serde_json::{Value, json};
 
@@ -13,6 +13,7 @@ pub fn object(report: &ReplayReport) -> String {
         ReplayStatus::Same => ("same", &[][..]),
         ReplayStatus::Rewritten(differences) => ("rewritten", &differences[..]),
         ReplayStatus::Different(differences) => ("different", &differences[..]),
+        ReplayStatus::Skipped => ("skipped", &[][..]),
         ReplayStatus::Error(_) => ("error", &[][..]),
     };
     let mut object = json!({

@@ -1,50 +1,128 @@
 //! A JUnit XML report with one test case per recording.
 
+use std::time::Duration;
+
 use super::{ReplayReport, ReplayStatus, text};
-use crate::replay::ReplayResult;
+use crate::replay::Diagnostic;
 use crate::shell::escape::escape_controls;
 use crate::shell::messages::without_passwords;
+use crate::shell::workflow_commands::{LEGACY_PREFIX, starts_with_command};
 
-pub fn document(reports: &[ReplayReport]) -> String {
-    let count = |result| reports.iter().filter(|report| report.result() == result).count();
+/// The report of a run. Each of `run_failures` becomes a failed test case without a file.
+pub fn document(reports: &[ReplayReport], run_failures: &[String]) -> String {
+    let failures = run_failures.iter().map(|reason| TestCase::of_run(Verdict::Failure, reason));
+    test_suite(&reports.iter().map(TestCase::of_recording).chain(failures).collect::<Vec<_>>())
+}
+
+/// The report that CI finds if a run ends before it has written its results.
+pub fn unfinished() -> String {
+    test_suite(&[TestCase::of_run(Verdict::Error, "kmu replay didn't finish; see the job's log")])
+}
+
+#[derive(Default)]
+struct TestCase {
+    name: String,
+    /// The line to annotate, if `name` is a file.
+    line: Option<usize>,
+    duration: Duration,
+    /// `None` if the test passed.
+    verdict: Option<Verdict>,
+    message: String,
+    details: String,
+    warnings: String,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Verdict {
+    Failure,
+    Error,
+    Skipped,
+}
+
+impl TestCase {
+    fn of_run(verdict: Verdict, reason: &str) -> Self {
+        let details = without_passwords(reason);
+        let (name, message) = (String::from("kmu replay"), details.clone());
+        Self { name, verdict: Some(verdict), message, details, ..Self::default() }
+    }
+
+    fn of_recording(report: &ReplayReport) -> Self {
+        let shown = |diagnostic: &Diagnostic| without_passwords(&diagnostic.to_string());
+        let warnings: String =
+            report.warnings.iter().map(|it| format!("warning: {}\n", shown(it))).collect();
+        let warning_line = report.warnings.iter().find_map(|warning| warning.line);
+        let (verdict, line, details) = match &report.status {
+            ReplayStatus::Error(error) => (Some(Verdict::Error), error.line, shown(error)),
+            ReplayStatus::Different(differences) => (
+                Some(Verdict::Failure),
+                differences.first().map(|difference| difference.line),
+                text::details(report, differences, false),
+            ),
+            _ if report.is_denied() => (Some(Verdict::Failure), warning_line, warnings.clone()),
+            ReplayStatus::Skipped => (Some(Verdict::Skipped), None, warnings.clone()),
+            ReplayStatus::Same | ReplayStatus::Rewritten(_) => (None, warning_line, String::new()),
+        };
+        let message = match &report.status {
+            ReplayStatus::Different(differences) => text::count(differences),
+            _ => details.lines().next().unwrap_or_default().to_owned(),
+        };
+        let (name, line) = (escape_controls(&report.name()), Some(line.unwrap_or(1)));
+        Self { name, line, duration: report.duration, verdict, message, details, warnings }
+    }
+
+    fn to_xml(&self) -> String {
+        let (name, time) = (escaped(&self.name), self.duration.as_secs_f64());
+        let place = self.line.map(|line| format!(r#" file="{name}" line="{line}""#));
+        let start = format!(
+            r#"    <testcase classname="kmu replay" name="{name}"{} time="{time:.3}""#,
+            place.unwrap_or_default()
+        );
+        let mut children = String::new();
+        if let Some(verdict) = self.verdict {
+            let element = match verdict {
+                Verdict::Failure => "failure",
+                Verdict::Error => "error",
+                Verdict::Skipped => "skipped",
+            };
+            let (message, details) = (escaped(&self.message), escaped(&self.details));
+            children += &format!("      <{element} message=\"{message}\">{details}</{element}>\n");
+        }
+        if !self.warnings.is_empty() {
+            children += &format!("      <system-err>{}</system-err>\n", escaped(&self.warnings));
+        }
+        if children.is_empty() {
+            start + "/>\n"
+        } else {
+            format!("{start}>\n{children}    </testcase>\n")
+        }
+    }
+}
+
+fn test_suite(cases: &[TestCase]) -> String {
+    let count = |verdict| cases.iter().filter(|case| case.verdict == Some(verdict)).count();
     let attributes = format!(
         r#"name="kmu replay" tests="{}" failures="{}" errors="{}" time="{:.3}""#,
-        reports.len(),
-        count(ReplayResult::Different),
-        count(ReplayResult::Unreadable),
-        reports.iter().map(|report| report.duration.as_secs_f64()).sum::<f64>()
+        cases.len(),
+        count(Verdict::Failure),
+        count(Verdict::Error),
+        cases.iter().map(|case| case.duration).sum::<Duration>().as_secs_f64()
     );
-    let cases: String = reports.iter().map(test_case).collect();
+    let skipped = count(Verdict::Skipped);
+    let cases: String = cases.iter().map(TestCase::to_xml).collect();
     format!(
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites {attributes}>\n  \
-         <testsuite {attributes}>\n{cases}  </testsuite>\n</testsuites>\n"
+         <testsuite {attributes} skipped=\"{skipped}\">\n{cases}  </testsuite>\n</testsuites>\n"
     )
 }
 
-fn test_case(report: &ReplayReport) -> String {
-    let (name, time) = (escaped(&escape_controls(&report.name())), report.duration.as_secs_f64());
-    let start = format!(
-        r#"    <testcase classname="kmu replay" name="{name}" file="{name}" time="{time:.3}""#
-    );
-    let (element, message, details) = match &report.status {
-        ReplayStatus::Same | ReplayStatus::Rewritten(_) => return start + "/>\n",
-        ReplayStatus::Different(differences) => {
-            ("failure", text::count(differences), text::details(report, differences, false))
-        }
-        ReplayStatus::Error(diagnostic) => {
-            let details = without_passwords(&diagnostic.to_string());
-            ("error", details.lines().next().unwrap_or_default().to_owned(), details)
-        }
-    };
-    let (message, details) = (escaped(&message), escaped(&details));
-    format!(
-        "{start}>\n      <{element} message=\"{message}\">{details}</{element}>\n    </testcase>\n"
-    )
-}
-
-/// Text for an attribute or an element, without the characters that XML forbids.
+/// Escapes text for an attribute or an element, and replaces the characters that XML forbids. The
+/// result contains no workflow commands, because the report may be printed to a job's log.
 fn escaped(text: &str) -> String {
-    let lines: Vec<_> = text.split('\n').map(text::printable).collect();
-    let text = lines.join("\n").replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}");
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
+    let escape = |line: &str| {
+        let line = text::printable(line).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}");
+        let line = line.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
+        let line = line.replace('"', "&quot;").replace(LEGACY_PREFIX, "#&#35;[");
+        if starts_with_command(&line) { line.replacen(':', "&#58;", 1) } else { line }
+    };
+    text.split('\n').map(escape).collect::<Vec<_>>().join("\n")
 }

@@ -3,6 +3,7 @@
 mod github;
 mod json;
 mod junit;
+pub mod junit_file;
 mod text;
 
 use std::io::{self, Write};
@@ -10,12 +11,12 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use super::diff::Difference;
-use super::{Diagnostic, Recording, ReplayOptions, ReplayResult, plan};
-use crate::files::write_file::{Readers, write_file};
+use super::faults::FaultUse;
+use super::{Diagnostic, ReplayError, ReplayOptions, ReplayResult};
 use crate::session_options::SessionOptions;
 use crate::shell::escape::escape_controls;
-use crate::shell::messages::without_passwords;
-use crate::shell::{color, warn};
+use crate::shell::messages::{report_error, without_passwords};
+use crate::shell::{color, workflow_commands};
 
 /// The format of the results on standard output.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -29,9 +30,8 @@ pub struct ReportStyle {
 impl ReportStyle {
     /// The style that suits this process's standard output and environment.
     pub fn from_process(is_json: bool) -> Self {
-        let variable = |name| std::env::var_os(name).unwrap_or_default();
         let is_colored = color::is_wanted();
-        Self { is_json, is_colored, is_annotated: variable("GITHUB_ACTIONS") == "true" }
+        Self { is_json, is_colored, is_annotated: workflow_commands::is_github_actions() }
     }
 }
 
@@ -44,19 +44,42 @@ pub struct ReplayReport {
     /// The session as it ran, if that was asked for.
     pub session: String,
     pub duration: Duration,
+    /// The indexes of the `--fault` options that weren't triggered; `None` if no session ran.
+    unused_faults: Option<Vec<usize>>,
+    denies_warnings: bool,
 }
 
 pub enum ReplayStatus {
     Same,
     Rewritten(Vec<Difference>),
     Different(Vec<Difference>),
+    /// Not replayed, for the reason that a warning gives.
+    Skipped,
     Error(Diagnostic),
 }
 
 impl ReplayReport {
-    pub fn new(file: PathBuf) -> Self {
-        let (warnings, hints, session, duration) = Default::default();
-        Self { file, status: ReplayStatus::Same, warnings, hints, session, duration }
+    pub fn new(file: PathBuf, options: &ReplayOptions) -> Self {
+        Self {
+            file,
+            status: ReplayStatus::Same,
+            warnings: Vec::new(),
+            hints: Vec::new(),
+            session: String::new(),
+            duration: Duration::ZERO,
+            unused_faults: None,
+            denies_warnings: options.deny_warnings,
+        }
+    }
+
+    pub fn add_faults(&mut self, faults: &FaultUse) {
+        self.warnings.extend_from_slice(&faults.warnings);
+        self.unused_faults = Some(faults.unused_options.clone());
+    }
+
+    /// Whether `--deny-warnings` fails this recording. If so, `--bless` must not write it.
+    pub fn is_denied(&self) -> bool {
+        self.denies_warnings && !self.warnings.is_empty()
     }
 
     /// The path of the recording. An argument in the wrong place may be a URL with a password.
@@ -66,9 +89,12 @@ impl ReplayReport {
 
     fn result(&self) -> ReplayResult {
         match self.status {
-            ReplayStatus::Same | ReplayStatus::Rewritten(_) => ReplayResult::Same,
-            ReplayStatus::Different(_) => ReplayResult::Different,
             ReplayStatus::Error(_) => ReplayResult::Unreadable,
+            ReplayStatus::Different(_) => ReplayResult::Different,
+            _ if self.is_denied() => ReplayResult::Different,
+            ReplayStatus::Same | ReplayStatus::Rewritten(_) | ReplayStatus::Skipped => {
+                ReplayResult::Same
+            }
         }
     }
 
@@ -83,41 +109,39 @@ pub struct Reporter<'a> {
     session: &'a SessionOptions,
     sink: &'a mut dyn Write,
     reports: Vec<ReplayReport>,
+    /// Every annotation but the first of each recording. GitHub shows only ten of each level per
+    /// step, so these are printed last.
+    deferred_annotations: String,
 }
 
 impl<'a> Reporter<'a> {
-    /// Fails if the JUnit file would replace a recording, as with `--junit *.txt`.
     pub fn new(
         options: &'a ReplayOptions,
         session: &'a SessionOptions,
         sink: &'a mut dyn Write,
-    ) -> io::Result<Self> {
-        if let Some(file) = &options.junit
-            && Recording::read(file).is_ok_and(|recording| plan::read(&recording).is_ok())
-        {
-            let reason = format!("--junit would overwrite the recording {}", file.display());
-            return Err(io::Error::other(reason));
-        }
-        Ok(Self { options, session, sink, reports: Vec::new() })
+    ) -> Self {
+        Self { options, session, sink, reports: Vec::new(), deferred_annotations: String::new() }
     }
 
     pub fn add(&mut self, mut report: ReplayReport) -> io::Result<()> {
         let name = escape_controls(&report.name());
         for diagnostic in report.warnings.iter().chain(report.error()) {
             let separator = if diagnostic.line.is_some() { "," } else { ":" };
-            warn(&format_args!("{name}{separator} {diagnostic}"));
+            report_error(&format_args!("{name}{separator} {diagnostic}"));
         }
         let ReplayOptions { style, quiet, .. } = *self.options;
         let printed = match &report.status {
-            ReplayStatus::Same if quiet => String::new(),
+            ReplayStatus::Same | ReplayStatus::Skipped if quiet && !report.is_denied() => {
+                String::new()
+            }
             _ if style.is_json => json::object(&report),
             _ => text::report(&report, style.is_colored),
         };
         self.print(&printed)?;
         if style.is_annotated {
-            // GitHub also reads standard error, which leaves standard output to JSON.
-            let sink = if style.is_json { &mut io::stderr() } else { &mut *self.sink };
-            sink.write_all(github::annotations(&report).as_bytes())?;
+            let mut annotations = github::annotations(&report).into_iter();
+            self.annotate(&annotations.next().unwrap_or_default())?;
+            self.deferred_annotations.extend(annotations);
         }
         report.session = String::new();
         self.reports.push(report);
@@ -125,28 +149,57 @@ impl<'a> Reporter<'a> {
     }
 
     /// Ends the run, and returns its worst result.
-    pub fn finish(mut self) -> io::Result<ReplayResult> {
-        let result =
-            self.reports.iter().map(ReplayReport::result).max().unwrap_or(ReplayResult::Same);
+    pub fn finish(mut self) -> Result<ReplayResult, ReplayError> {
+        let failures = self.run_failures();
+        let results = self.reports.iter().map(ReplayReport::result);
+        let results = results.chain(failures.iter().map(|_| ReplayResult::Different));
+        let result = results.max().unwrap_or(ReplayResult::Same);
+        // The report comes last, so that it doesn't pass if printing fails.
+        self.print_end(result, &failures).map_err(ReplayError::Output)?;
         if let Some(file) = &self.options.junit {
-            write_file(file, junit::document(&self.reports).as_bytes(), Readers::Anybody).map_err(
-                |error| io::Error::other(format!("--junit {}: {error}", file.display())),
-            )?;
+            junit_file::write(file, &junit::document(&self.reports, &failures))?;
+        }
+        Ok(result)
+    }
+
+    /// With `--strict`, one message for each `--fault` that no session triggered.
+    fn run_failures(&self) -> Vec<String> {
+        let sessions: Vec<_> = self.reports.iter().flat_map(|it| &it.unused_faults).collect();
+        if !self.options.strict || sessions.is_empty() {
+            return Vec::new();
+        }
+        let faults = self.session.fault.iter().enumerate();
+        faults
+            .filter(|(index, _)| sessions.iter().all(|unused| unused.contains(index)))
+            .map(|(_, fault)| format!("no recording triggered --fault {fault:?} (--strict)"))
+            .collect()
+    }
+
+    fn print_end(&mut self, result: ReplayResult, failures: &[String]) -> io::Result<()> {
+        if self.options.style.is_annotated {
+            let mut annotations: String = failures.iter().map(|it| github::run_error(it)).collect();
+            annotations += &self.deferred_annotations;
+            self.annotate(&annotations)?;
         }
         let is_silent = self.options.quiet && result == ReplayResult::Same;
         if !self.options.style.is_json && !is_silent {
             self.print(&text::summary(&self.reports, self.options, self.session))?;
         }
-        self.sink.flush()?;
-        Ok(result)
+        failures.iter().for_each(|failure| report_error(failure));
+        self.sink.flush()
     }
 
     fn print(&mut self, text: &str) -> io::Result<()> {
-        let text = match self.options.style {
-            ReportStyle { is_annotated: true, is_json: true, .. } => github::inert_json(text),
-            ReportStyle { is_annotated: true, .. } => github::inert(text),
-            _ => text.to_owned(),
+        let text = match self.options.style.is_json {
+            true => workflow_commands::defused_json(text),
+            false => workflow_commands::fenced(text),
         };
         self.sink.write_all(text.as_bytes())
+    }
+
+    fn annotate(&mut self, lines: &str) -> io::Result<()> {
+        // GitHub also reads standard error, which leaves standard output to JSON.
+        let sink = if self.options.style.is_json { &mut io::stderr() } else { &mut *self.sink };
+        sink.write_all(lines.as_bytes())
     }
 }

@@ -21,16 +21,23 @@ pub fn report(report: &ReplayReport, is_colored: bool) -> String {
     if !text.is_empty() {
         text.push('\n');
     }
+    let denied = match report.warnings.len() {
+        1 => String::from("1 warning"),
+        count => format!("{count} warnings"),
+    };
     let (color, result) = match &report.status {
+        ReplayStatus::Error(_) => (RED, format!("ERROR {name}")),
+        ReplayStatus::Different(differences) => {
+            text += &details(report, differences, is_colored);
+            let denied = if report.is_denied() { format!(", {denied}") } else { String::new() };
+            (RED, format!("FAIL  {name}: {}{denied}", count(differences)))
+        }
+        _ if report.is_denied() => (RED, format!("FAIL  {name}: {denied} (--deny-warnings)")),
         ReplayStatus::Same => (GREEN, format!("ok    {name}")),
+        ReplayStatus::Skipped => (YELLOW, format!("skip  {name}")),
         ReplayStatus::Rewritten(differences) => {
             (YELLOW, format!("new   {name}: {}", count(differences)))
         }
-        ReplayStatus::Different(differences) => {
-            text += &details(report, differences, is_colored);
-            (RED, format!("FAIL  {name}: {}", count(differences)))
-        }
-        ReplayStatus::Error(_) => (RED, format!("ERROR {name}")),
     };
     text + &line(&result, color, is_colored)
 }
@@ -93,18 +100,9 @@ pub fn summary(
     options: &ReplayOptions,
     session: &SessionOptions,
 ) -> String {
-    let with = |result| reports.iter().filter(move |report| report.result() == result);
     let mut text = String::new();
     if reports.len() > 1 {
-        let rewritten =
-            reports.iter().filter(|it| matches!(it.status, ReplayStatus::Rewritten(_))).count();
-        text += &format!(
-            "{} same, {} different, {} not replayed{}\n",
-            with(ReplayResult::Same).count() - rewritten,
-            with(ReplayResult::Different).count(),
-            with(ReplayResult::Unreadable).count(),
-            if rewritten > 0 { format!(", {rewritten} rewritten") } else { String::new() }
-        );
+        text += &counts(reports);
         let failed = reports.iter().filter(|report| report.result() != ReplayResult::Same);
         let names: String =
             failed.map(|it| format!("  {}\n", escape_controls(&it.name()))).collect();
@@ -112,13 +110,39 @@ pub fn summary(
             text += &format!("Failed:\n{names}");
         }
     }
-    let files: Vec<_> = with(ReplayResult::Different).map(|it| argument(&it.file)).collect();
+    let different = reports.iter().filter(|it| matches!(it.status, ReplayStatus::Different(_)));
+    let files: Vec<_> = different.map(|it| argument(&it.file)).collect();
     if !files.is_empty() {
-        let words = repeated_options(options, session).into_iter().chain(files);
-        let words: String = words.map(|word| format!(" {}", shell_word(&word))).collect();
-        text += &format!("To accept the new output: kmu replay --bless{words}\n");
+        let mut words = repeated_options(options, session);
+        // With --bless, a recording still differs only if its warnings were denied.
+        let despite = if options.bless { " despite the warnings" } else { "" };
+        if options.deny_warnings && !options.bless {
+            words.push(String::from("--deny-warnings"));
+        }
+        let words: String =
+            words.iter().chain(&files).map(|word| format!(" {}", shell_word(word))).collect();
+        text += &format!("To accept the new output{despite}: kmu replay --bless{words}\n");
     }
     text
+}
+
+/// A line with the number of recordings for each outcome.
+fn counts(reports: &[ReplayReport]) -> String {
+    let [mut same, mut different, mut errors, mut rewritten, mut skipped, mut denied] = [0; 6];
+    for report in reports {
+        *match report.status {
+            ReplayStatus::Error(_) => &mut errors,
+            ReplayStatus::Different(_) => &mut different,
+            _ if report.is_denied() => &mut denied,
+            ReplayStatus::Same => &mut same,
+            ReplayStatus::Rewritten(_) => &mut rewritten,
+            ReplayStatus::Skipped => &mut skipped,
+        } += 1;
+    }
+    let rare = [(rewritten, "rewritten"), (skipped, "skipped"), (denied, "failed with warnings")];
+    let rare = rare.iter().filter(|(count, _)| *count > 0);
+    let rare: String = rare.map(|(count, outcome)| format!(", {count} {outcome}")).collect();
+    format!("{same} same, {different} different, {errors} not replayed{rare}\n")
 }
 
 /// The options of this run that affect the output of sessions.

@@ -12,6 +12,7 @@ use super::tool::KeyMgmtUtil;
 use crate::shell::messages::report_error;
 use crate::shell::presentation::Format;
 use crate::shell::words::quoted;
+use crate::shell::workflow_commands::defused_json;
 use crate::shell::{self, Ended, Shell, SilentCommand, print};
 use crate::tools::environment_login::{self, CompletedLogin};
 use crate::tools::greeting::{DocumentedPasswords, LoginSyntax};
@@ -150,7 +151,7 @@ pub fn reject_arguments(start: &Start, indent: Option<Indent>, reason: &str) -> 
 pub fn fail(format: Format, reason: &dyn Display) {
     if format == Format::Json {
         // An error of standard output doesn't matter: kmu has failed anyway.
-        let _ = print(&json::failure(None, &reason.to_string()));
+        let _ = print(&defused_json(&json::failure(None, &reason.to_string())));
     }
     report_error(reason);
 }

@@ -132,6 +132,25 @@ fn schema() -> Schema {
     Schema(serde_json::from_str(&std::fs::read_to_string(file).unwrap()).unwrap())
 }
 
+#[test]
+fn every_status_of_replay_matches_the_schema() {
+    let schema = Schema(json!({ "$ref": "#/$defs/replay", "$defs": schema().0["$defs"] }));
+    let scratch = Scratch::new();
+    scratch.write("a.txt", "# copy: b.txt\n# fault: sign: down\nCommand:  exit\n");
+    scratch.write("b.txt", "Command:  exit\n");
+    scratch.write("c.txt", "Command:  Error2String -r 0\nwrong\n");
+    scratch.write("d.txt", "notes");
+    let mut statuses = Vec::new();
+    for option in ["--verbose", "--bless"] {
+        for line in scratch.run(&["replay", "--output", "json", option, "."], "").stdout().lines() {
+            let object: Value = serde_json::from_str(line).unwrap();
+            assert_eq!(schema.check(&object), Ok(()));
+            statuses.push(object["status"].as_str().unwrap().to_owned());
+        }
+    }
+    assert_eq!(statuses.join(" "), "same skipped different error same skipped rewritten error");
+}
+
 fn scratch() -> Scratch {
     let scratch = Scratch::new();
     scratch.write("cluster.toml", CLUSTER);

@@ -1,9 +1,11 @@
 //! `kmu replay` and `kmu record`: diffs, session files and invalid recordings.
 
+mod ci_reports;
 mod edited;
 mod properties;
 mod recorded;
 mod runner;
+mod skipping;
 
 use std::path::Path;
 

@@ -209,7 +209,10 @@ fn every_recording_passes_its_own_replay() {
         let scratch = with_inputs();
         scratch.write("session.txt", &recording);
         let replayed = scratch.run(&["replay", "session.txt"], "");
-        let shown = replayed.stdout() + &replayed.stderr();
+        // A generated session may lack the command that triggers its fault.
+        let stderr = replayed.stderr();
+        let warnings = stderr.split_inclusive('\n').filter(|it| !it.contains("never triggered"));
+        let shown = replayed.stdout() + &warnings.collect::<String>();
         assert_eq!(shown, "ok    session.txt\n", "{session:?}\n{recording}");
     }
 }

@@ -143,18 +143,6 @@ fn labels_stay_text_in_every_report() {
 }
 
 #[test]
-fn a_report_never_replaces_a_recording_and_is_never_lost() {
-    let scratch = Scratch::new();
-    scratch.write("s.txt", SESSION);
-    for report in ["s.txt", "missing/report.xml"] {
-        let run = scratch.run(&["replay", "--junit", report, "s.txt"], "");
-        assert_eq!(run.status(), 1);
-        assert!(run.stderr().contains("--junit"), "{}", run.stderr());
-    }
-    assert_eq!(scratch.read("s.txt"), SESSION);
-}
-
-#[test]
 fn files_are_in_the_temporary_directory_and_a_signal_removes_them() {
     let scratch = Scratch::new();
     let recording = format!(

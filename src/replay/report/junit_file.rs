@@ -1,0 +1,63 @@
+//! The file that `--junit` names. It never replaces anything but a report, and never keeps the
+//! results of an earlier run.
+
+use std::fs::{self, File};
+use std::io::{self, Read};
+use std::path::Path;
+
+use super::junit;
+use crate::files::write_file::{Readers, is_stream, write_file};
+use crate::replay::ReplayError;
+use kmu_cluster_setup::own::{self, directory};
+
+/// How much of an existing file is searched for the root element of a report.
+const HEAD_LENGTH: u64 = 1024;
+
+/// Creates the file and its directory, with a report that says that the run didn't finish.
+pub fn reserve(file: &Path) -> Result<(), ReplayError> {
+    write_placeholder(file).map_err(|error| failed(file, &error))
+}
+
+pub fn write(file: &Path, document: &str) -> Result<(), ReplayError> {
+    write_file(file, document.as_bytes(), Readers::Anybody).map_err(|error| failed(file, &error))
+}
+
+fn write_placeholder(file: &Path) -> io::Result<()> {
+    if is_stream(file) {
+        return Ok(());
+    }
+    let has_content = file.metadata().is_ok_and(|found| found.is_file() && found.len() > 0);
+    if has_content && !is_report(file)? {
+        return Err(io::Error::other(
+            "refusing to overwrite a file that isn't a JUnit report; choose another name",
+        ));
+    }
+    own::check_outside_dev(file)?;
+    fs::create_dir_all(directory(file))?;
+    let written = write_file(file, junit::unfinished().as_bytes(), Readers::Anybody);
+    if written.is_err() && has_content {
+        // Deleting works on a full disk, and truncating works in a read-only directory.
+        let _ = file.canonicalize().and_then(fs::remove_file).or_else(|_| truncate(file));
+    }
+    written
+}
+
+fn truncate(file: &Path) -> io::Result<()> {
+    File::options().write(true).open(file)?.set_len(0)
+}
+
+/// Whether the file is XML whose root is `testsuites` or `testsuite`.
+fn is_report(file: &Path) -> io::Result<bool> {
+    let mut head = Vec::new();
+    File::open(file)?.take(HEAD_LENGTH).read_to_end(&mut head)?;
+    let head = String::from_utf8_lossy(&head);
+    let head = head.trim_start_matches('\u{feff}');
+    let declaration = head.strip_prefix("<?xml").and_then(|rest| rest.split_once("?>"));
+    let root = declaration.map_or(head, |(_, rest)| rest).trim_start();
+    let name = root.split([' ', '\t', '\r', '\n', '/', '>']).next();
+    Ok(matches!(name, Some("<testsuites" | "<testsuite")))
+}
+
+fn failed(file: &Path, error: &io::Error) -> ReplayError {
+    ReplayError::System(format!("--junit {}: {error}", file.display()))
+}

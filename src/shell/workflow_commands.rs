@@ -1,0 +1,48 @@
+//! Keeps GitHub Actions from running file names, labels and other user text as workflow commands.
+//!
+//! The runner looks for commands on both output streams: `::name::` at the start of a line, and
+//! `##[name]` anywhere. It reads the streams in no fixed order, so only one of them can rely on
+//! `::stop-commands::`. Standard output uses [`fenced`], and standard error uses [`defused`].
+
+use sha2::{Digest, Sha256};
+
+use crate::tools::hexadecimal;
+
+/// Starts a command anywhere in a line.
+pub const LEGACY_PREFIX: &str = "##[";
+
+pub fn is_github_actions() -> bool {
+    std::env::var_os("GITHUB_ACTIONS").is_some_and(|value| value == "true")
+}
+
+/// Under GitHub Actions, breaks up each command in `text` with a backslash.
+pub fn defused(text: &str) -> String {
+    if !is_github_actions() {
+        return text.to_owned();
+    }
+    let defuse = |line: &str| match starts_with_command(line) {
+        true => line.replacen("::", "\\::", 1),
+        false => line.to_owned(),
+    };
+    text.split_inclusive('\n').map(defuse).collect::<String>().replace(LEGACY_PREFIX, "##\\[")
+}
+
+/// Under GitHub Actions, returns equivalent JSON that contains no command.
+pub fn defused_json(json: &str) -> String {
+    if is_github_actions() { json.replace(LEGACY_PREFIX, "#\\u0023[") } else { json.to_owned() }
+}
+
+/// Under GitHub Actions, turns off commands around `lines` if they contain one.
+pub fn fenced(lines: &str) -> String {
+    let has_command = lines.contains(LEGACY_PREFIX) || lines.lines().any(starts_with_command);
+    if !has_command || !is_github_actions() {
+        return lines.to_owned();
+    }
+    // No text contains its own hash, so the text can't turn commands back on.
+    let token = hexadecimal::encode(&Sha256::digest(lines));
+    format!("::stop-commands::{token}\n{lines}::{token}::\n")
+}
+
+pub fn starts_with_command(line: &str) -> bool {
+    line.trim_start().starts_with("::")
+}

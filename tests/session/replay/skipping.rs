@@ -1,0 +1,244 @@
+//! Nothing is skipped silently: every recording in a directory and every fault either takes effect
+//! or is named in each report.
+
+use std::collections::BTreeMap;
+use std::os::unix::fs::symlink;
+
+use serde_json::Value;
+
+use super::SESSION;
+use crate::support::rng::{Rng, env_or, repetitions};
+use crate::support::{Finished, Scratch};
+
+const TRIGGERED: &str = "listUsers: down";
+const UNTRIGGERED: [&str; 3] = ["sign: down", "findKey: code 0xbc", "listUsers: down user nobody"];
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Content {
+    Passing,
+    Differing,
+    /// A recording that can't be replayed.
+    Damaged,
+    /// Text, binary data or a dangling link.
+    Other,
+}
+
+#[derive(Debug)]
+struct GeneratedFile {
+    /// The path below `golden`.
+    name: String,
+    content: Content,
+    /// The index of the file in its `# copy:` line.
+    input: Option<usize>,
+    has_unused_fault: bool,
+}
+
+impl GeneratedFile {
+    fn generate(rng: &mut Rng, index: usize, count: usize) -> Self {
+        let directory = rng.pick(&["", "", "", "sub/", ".history/"]);
+        let prefix = rng.pick(&["", "", "", ".", ".#", "._"]);
+        let suffix = rng.pick(&["txt", "txt", "txt", "TXT", "Txt"]);
+        let name = format!("{directory}{prefix}file{index}.{suffix}");
+        use Content::{Damaged, Differing, Other, Passing};
+        let content = *rng.pick(&[Passing, Passing, Passing, Differing, Damaged, Other, Other]);
+        let runs = matches!(content, Passing | Differing);
+        let other = rng.below(count as u64) as usize;
+        let input = (runs && other != index && rng.one_in(3)).then_some(other);
+        Self { name, content, input, has_unused_fault: runs && rng.one_in(4) }
+    }
+
+    fn write(&self, files: &[Self], is_input: bool, rng: &mut Rng, scratch: &Scratch) {
+        let path = format!("golden/{}", self.name);
+        let mut settings = String::new();
+        settings.extend(self.input.map(|input| format!("# copy: {}\n", files[input].name)));
+        if self.has_unused_fault {
+            settings += &format!("# fault: {}\n", rng.pick(&UNTRIGGERED));
+        }
+        let bytes: Vec<u8> = match (self.content, rng.below(3)) {
+            (Content::Passing, 0) => {
+                let text = format!("\u{feff}{settings}{SESSION}");
+                text.encode_utf16().flat_map(u16::to_le_bytes).collect()
+            }
+            (Content::Passing, _) => (settings + SESSION).into(),
+            (Content::Differing, _) => (settings + &SESSION.replace("violates", "breaks")).into(),
+            (Content::Damaged, 0) => format!("# faults: node 1 down\n{SESSION}").into(),
+            (Content::Damaged, 1) => [SESSION.as_bytes(), b"\xff\n"].concat(),
+            (Content::Damaged, _) => format!("\x1b[0m\n{SESSION}").into(),
+            (Content::Other, 0) if !is_input => {
+                return symlink("someone@laptop.1234", scratch.path(&path)).unwrap();
+            }
+            // Only a recording can claim another file as its input.
+            (Content::Other, 1) => format!("# copy: {}\nnotes\n", files[0].name).into(),
+            (Content::Other, _) => b"\0\x05\x16\x07\0\x02\0\0Mac OS X        ".into(),
+        };
+        scratch.write(&path, bytes);
+    }
+
+    /// The status and the number of warnings that the manual promises; `None` if it isn't reported.
+    fn expected(&self, is_input: bool) -> Option<(&'static str, usize)> {
+        let name = self.name.rsplit('/').next().unwrap();
+        let warnings = usize::from(self.has_unused_fault);
+        match self.content {
+            Content::Other if is_input || name.starts_with('.') || !name.ends_with("txt") => None,
+            _ if is_input => Some(("skipped", 1)),
+            Content::Passing => Some(("same", warnings)),
+            Content::Differing => Some(("different", warnings)),
+            Content::Damaged | Content::Other => Some(("error", 0)),
+        }
+    }
+}
+
+#[test]
+fn every_recording_and_fault_in_a_generated_directory_is_accounted_for() {
+    let first_seed = env_or("REPLAY_SEED", 1);
+    let mut seen = BTreeMap::<_, usize>::new();
+    for seed in first_seed..first_seed + repetitions(60) {
+        let (rng, scratch) = (&mut Rng::new(seed), Scratch::new());
+        let count = 1 + rng.below(5) as usize;
+        let files: Vec<_> = (0..count).map(|it| GeneratedFile::generate(rng, it, count)).collect();
+        for directory in ["golden/sub", "golden/.history"] {
+            std::fs::create_dir_all(scratch.path(directory)).unwrap();
+        }
+        let mut expected = BTreeMap::new();
+        for (index, file) in files.iter().enumerate() {
+            let is_input = files.iter().any(|reader| reader.input == Some(index));
+            file.write(&files, is_input, rng, &scratch);
+            let name = format!("golden/{}", file.name);
+            expected.extend(file.expected(is_input).map(|expected| (name, expected)));
+        }
+        if expected.values().all(|(status, _)| *status == "skipped") {
+            expected.insert(String::from("golden"), ("error", 0));
+        }
+        let denies = rng.one_in(2);
+        let context = format!("seed {seed}, denies {denies}: {files:#?}");
+        let mut arguments = vec!["replay", "--files", "golden", "--junit", "report.xml", "golden"];
+        arguments.extend(denies.then_some("--deny-warnings"));
+        let text = scratch.run(&arguments, "");
+        let json = scratch.run(&[&arguments[..], &["--output", "json"]].concat(), "");
+
+        let objects = objects(&json);
+        let reported = objects.iter().map(|object| {
+            let warnings = object["warnings"].as_array().unwrap().len();
+            let status = object["status"].as_str().unwrap();
+            (object["file"].as_str().unwrap().to_owned(), (status, warnings))
+        });
+        assert_eq!(reported.collect::<BTreeMap<_, _>>(), expected, "{context}");
+
+        let report = scratch.read("report.xml");
+        let mut worst = 0;
+        for (name, (status, warnings)) in &expected {
+            let exit_status = match *status {
+                "error" => 2,
+                status => i32::from(status == "different" || denies && *warnings > 0),
+            };
+            worst = worst.max(exit_status);
+            let object = objects.iter().find(|object| object["file"] == name.as_str()).unwrap();
+            assert_eq!(object["ok"], exit_status == 0, "{name}, {context}");
+            let mut cases = report.split("<testcase ");
+            let case = cases.find(|case| case.contains(&format!(" name=\"{name}\""))).unwrap();
+            assert_eq!(case.contains("<failure "), exit_status == 1, "{case}, {context}");
+            assert_eq!(case.contains("<error "), exit_status == 2, "{case}, {context}");
+            assert_eq!(case.contains("<system-err>"), *warnings > 0, "{case}, {context}");
+            assert!(text.stdout().contains(name), "{name}, {context}");
+            assert!(*warnings == 0 || text.stderr().contains(&format!("kmu: {name}")), "{context}");
+            *seen.entry((*status, exit_status)).or_default() += 1;
+        }
+        assert_eq!((text.status(), json.status()), (worst, worst), "{context}");
+    }
+    assert_eq!(seen.len(), 6, "the generator missed an outcome: {seen:?}");
+}
+
+fn objects(run: &Finished) -> Vec<Value> {
+    run.stdout().lines().map(|line| serde_json::from_str(line).unwrap()).collect()
+}
+
+/// Records a session that triggers [`TRIGGERED`], and returns the recording without that setting.
+fn session_with_fault(scratch: &Scratch) -> String {
+    let arguments = ["--ephemeral", "--fault", TRIGGERED, "record", "recorded"];
+    scratch.run(&arguments, "listUsers\n").succeeded();
+    scratch.read("recorded").replace(&format!("# fault: {TRIGGERED}\n"), "")
+}
+
+#[test]
+fn strict_fails_only_if_no_recording_triggers_a_fault_option() {
+    let scratch = Scratch::new();
+    scratch.write("with.txt", session_with_fault(&scratch));
+    scratch.write("without.txt", SESSION);
+    let run = |arguments: &[&str]| {
+        let options = ["replay", "--junit", "report.xml", "--fault", TRIGGERED];
+        scratch.run(&[&options, arguments].concat(), "")
+    };
+    run(&["without.txt"]).succeeded();
+    run(&["--strict", "without.txt", "with.txt"]).succeeded();
+    run(&["--strict", "with.txt", "without.txt"]).succeeded();
+
+    let failed = run(&["--strict", "--fault", "sign: down", "with.txt"]);
+    assert_eq!(failed.status(), 1);
+    assert_eq!(
+        failed.stderr(),
+        "kmu: with.txt: --fault \"sign: down\" was never triggered\n\
+         kmu: no recording triggered --fault \"sign: down\" (--strict)\n"
+    );
+    assert!(scratch.read("report.xml").contains(r#"tests="2" failures="1" errors="0""#));
+}
+
+#[test]
+fn an_untriggered_fault_setting_is_reported_with_its_line() {
+    let scratch = Scratch::new();
+    let session = session_with_fault(&scratch);
+    let settings = format!("# fault: sign: down\n# fault: {TRIGGERED}\n");
+    scratch.write("s.txt", format!("{settings}{session}"));
+    let warning = |line: usize, fault: &str| {
+        format!(
+            "kmu: s.txt, line {line}: the fault {fault:?} was never triggered; correct it or \
+             remove it\n"
+        )
+    };
+    let run = scratch.run(&["replay", "--strict", "s.txt"], "");
+    assert_eq!((run.succeeded(), run.stderr()), ("ok    s.txt\n".into(), warning(1, "sign: down")));
+
+    // The option comes first, so it is the recording's identical fault that stays unused.
+    let run = scratch.run(&["replay", "--strict", "--fault", TRIGGERED, "s.txt"], "");
+    run.succeeded();
+    assert_eq!(run.stderr(), warning(1, "sign: down") + &warning(2, TRIGGERED));
+
+    let run = scratch.run(&["replay", "--quiet", "--deny-warnings", "s.txt"], "");
+    assert_eq!(run.status(), 1);
+    assert_eq!(run.stdout(), "FAIL  s.txt: 1 warning (--deny-warnings)\n");
+}
+
+#[test]
+fn deny_warnings_keeps_bless_from_writing_only_the_files_with_warnings() {
+    let scratch = Scratch::new();
+    let outdated = SESSION.replace("violates", "breaks");
+    let kept = [
+        ("fault.txt", format!("# fault: sign: down\n{outdated}")),
+        ("newly-failing.txt", String::from("Command:  findKey\n\nCommand:  exit\n")),
+    ];
+    scratch.write("clean.txt", &outdated);
+    for (name, text) in &kept {
+        scratch.write(name, text);
+    }
+    let run = scratch.run(&["replay", "--bless", "--deny-warnings", "."], "");
+    assert_eq!(run.status(), 1);
+    assert_eq!(scratch.read("clean.txt"), SESSION);
+    for (name, text) in &kept {
+        assert_eq!(scratch.read(name), *text);
+    }
+    let advice = "despite the warnings: kmu replay --bless ./fault.txt ./newly-failing.txt\n";
+    assert!(run.stdout().ends_with(advice), "{}", run.stdout());
+}
+
+#[test]
+fn a_recording_that_is_an_input_runs_when_it_is_named() {
+    let scratch = Scratch::new();
+    scratch.write("a.txt", format!("# copy: b.txt\n{SESSION}"));
+    scratch.write("b.txt", SESSION.replace("violates", "breaks"));
+    let run = scratch.run(&["replay", "."], "");
+    assert_eq!(
+        run.succeeded(),
+        "ok    ./a.txt\nskip  ./b.txt\n1 same, 0 different, 0 not replayed, 1 skipped\n"
+    );
+    assert!(run.stderr().contains("./b.txt: skipped, because ./a.txt reads it as an input file"));
+    assert_eq!(scratch.run(&["replay", "a.txt", "b.txt"], "").status(), 1);
+}
