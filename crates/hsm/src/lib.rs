@@ -36,7 +36,7 @@ pub use operations::usage::host_wrap::HostWrap;
 pub use operations::usage::signature_scheme::{MessageScheme, SignatureScheme};
 pub use operations::users::manage_users::Credentials;
 pub use session::login::Attempt;
-pub use session::{Admitted, CompletionData, ProgressHook, Session};
+pub use session::{Admitted, CompletionData, OwnKey, ProgressHook, Session};
 pub use types::*;
 
 /// Checked by the compiler: threads can share a cluster, and a session can move between them.

@@ -3,6 +3,7 @@
 
 use crate::cluster::users::user_type;
 use crate::session::Session;
+use crate::session::own_keys::owned_or_shared;
 use crate::store::{self, KeyFilter};
 use crate::types::{Class, Handle, UserId, UserType};
 
@@ -23,9 +24,25 @@ impl Session {
     /// Unreadable rows are left out.
     #[must_use]
     pub fn completion_data(&self) -> CompletionData {
-        let keys = self.newest_keys().unwrap_or_default();
+        let visible = |user| KeyFilter {
+            visible_to: Some((user, Class::Public.number())),
+            ..KeyFilter::default()
+        };
+        let keys = self.newest_keys(visible).unwrap_or_default();
+        CompletionData { keys, users: self.user_names() }
+    }
+
+    /// Like [`CompletionData::keys`], but without other users' public keys.
+    #[must_use]
+    pub fn newest_own_keys(&self) -> Vec<(Handle, Class, String)> {
+        self.newest_keys(owned_or_shared).unwrap_or_default()
+    }
+
+    /// The IDs and names of all users, or nothing if they can't be read.
+    #[must_use]
+    pub fn user_names(&self) -> Vec<(UserId, String)> {
         let users = self.state.read().users().unwrap_or_default();
-        CompletionData { keys, users: users.into_iter().map(|user| (user.id, user.name)).collect() }
+        users.into_iter().map(|user| (user.id, user.name)).collect()
     }
 
     /// The ids and names of the users with whom a key can be shared: the crypto users other than
@@ -42,13 +59,15 @@ impl Session {
             .collect()
     }
 
-    fn newest_keys(&self) -> Result<Vec<(Handle, Class, String)>, store::Error> {
+    fn newest_keys(
+        &self,
+        filter: fn(UserId) -> KeyFilter,
+    ) -> Result<Vec<(Handle, Class, String)>, store::Error> {
         let user = match &self.login {
             Some(login) if login.user_type() == UserType::CryptoUser => login.user,
             _ => return Ok(Vec::new()),
         };
-        let filter =
-            KeyFilter { visible_to: Some((user, Class::Public.number())), ..KeyFilter::default() };
+        let filter = filter(user);
         let mut keys = self.state.read().newest_keys(&filter, MAX_KEYS)?;
         keys.extend(self.session_keys.read().newest_keys(&filter, MAX_KEYS)?);
         let key =

@@ -9,6 +9,7 @@ mod completion;
 pub(crate) mod keys;
 pub(crate) mod login;
 mod loss;
+mod own_keys;
 mod pending_event;
 pub(crate) mod permit;
 mod progress;
@@ -41,6 +42,7 @@ use loss::LossCount;
 
 pub use admitted::Admitted;
 pub use completion::CompletionData;
+pub use own_keys::OwnKey;
 pub use progress::ProgressHook;
 
 /// A user's connection to a cluster. Several sessions of one cluster may run on different threads,

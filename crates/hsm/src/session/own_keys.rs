@@ -1,0 +1,61 @@
+//! Lists a user's own and shared keys for kmu's additions to the tools, such as naming a key by its
+//! label. This isn't a request: it triggers no fault, writes no audit event and uses no randomness.
+
+use crate::cluster::nodes::KeyPlacement;
+use crate::session::Session;
+use crate::session::keys::open_row;
+use crate::store::{KeyFilter, KeyIndex};
+use crate::types::{Answer, Handle, Key, Outcome, ReturnCode, UserId, UserType};
+
+/// A key that a user owns, or that is shared with the user.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct OwnKey {
+    /// The columns that are stored unencrypted.
+    pub index: KeyIndex,
+    /// All attributes; `None` if the key's record is damaged.
+    pub key: Option<Key>,
+}
+
+impl Session {
+    /// The keys that the user owns or that are shared with the user, oldest first, whether or not
+    /// their nodes are up. With a `label`, only the keys that have exactly this label.
+    ///
+    /// Fails with the code that a request would get unless a crypto user is logged in.
+    #[must_use]
+    pub fn own_keys(&self, label: Option<&str>) -> Answer<Vec<OwnKey>> {
+        Answer::local(self.read_own_keys(label))
+    }
+
+    fn read_own_keys(&self, label: Option<&str>) -> Outcome<Vec<OwnKey>> {
+        let login = self.login.as_ref().filter(|_| !self.is_lost());
+        let login = login.ok_or(ReturnCode::NOT_LOGGED_IN)?;
+        let nodes = self.nodes();
+        // Rows that were prefetched for the last request may be stale.
+        self.state.forget();
+        login.check(&self.state.read(), nodes.session_node())?;
+        if login.user_type() != UserType::CryptoUser {
+            return Err(ReturnCode::INVALID_USER_TYPE.into());
+        }
+        let filter = KeyFilter { label: label.map(str::to_owned), ..owned_or_shared(login.user) };
+        let mut keys = Vec::new();
+        for (store, token) in [(&self.session_keys, false), (&self.state, true)] {
+            for row in store.read().rows_of_keys(&filter)? {
+                let (handle, created) = (Handle(row.index.handle), row.index.created);
+                // A session key that went down with its node is only deleted by the next request.
+                if token || !nodes.have_lost(KeyPlacement { handle, token, created }) {
+                    let key = open_row(&row, token, &login.cluster_key).ok().map(|open| open.key);
+                    keys.push(OwnKey { index: row.index, key });
+                }
+            }
+        }
+        keys.sort_by_key(|key| (key.index.serial, key.index.handle));
+        Ok(keys)
+    }
+}
+
+/// Matches a user's own and shared keys, but not other users' public keys.
+pub(super) fn owned_or_shared(user: UserId) -> KeyFilter {
+    const NO_CLASS: u8 = 0;
+    KeyFilter { visible_to: Some((user, NO_CLASS)), ..KeyFilter::default() }
+}
