@@ -221,9 +221,13 @@ pub enum ClusterAction {
     Show,
     /// List the keys (no password needed)
     ///
-    /// The size of a secret key is shown only if KMU_USER and KMU_PASSWORD identify a user who can
-    /// access that key.
-    Keys,
+    /// Some attributes, such as the size of a secret key, are shown only if you log in as a user who
+    /// can access the key. Use `kmu --login cluster keys`, or set KMU_USER and KMU_PASSWORD.
+    Keys {
+        /// Also show whether each key is extractable, its storage and its quorum
+        #[arg(long, short)]
+        verbose: bool,
+    },
     /// Print the audit log of logins and changes to users and keys (no password needed)
     ///
     /// To enable the log, set `audit_log = true` in the cluster file. With `--output json`, events
@@ -268,7 +272,7 @@ impl ClusterAction {
         match self {
             Self::Init { .. } => "init",
             Self::Show => "show",
-            Self::Keys => "keys",
+            Self::Keys { .. } => "keys",
             Self::Log { .. } => "log",
             Self::Unlock { .. } => "unlock",
             Self::Reset { .. } => "reset",

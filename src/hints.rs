@@ -4,7 +4,7 @@ use std::path::Path;
 
 use clap::CommandFactory;
 
-use crate::cli::{Cli, TopCommand};
+use crate::cli::{Cli, ClusterAction, TopCommand};
 use crate::mode::{MODES, RunMode};
 use crate::session_options::is_fault;
 use crate::shell::suggest::nearest;
@@ -44,10 +44,12 @@ impl Cli {
             }
             (_, RunMode::CloudhsmMgmtUtil(..)) => "; in cloudhsm_mgmt_util, use loginHSM CO NAME",
             (None | Some(TopCommand::Record { .. }), _) => return None,
+            (Some(TopCommand::Cluster { action: ClusterAction::Keys { .. } }), _) => return None,
             (Some(TopCommand::Replay { .. }), _) => "; a recording contains its own login",
             _ => "",
         };
-        self.login.then(|| format!("--login applies only to key_mgmt_util{advice}"))
+        self.login
+            .then(|| format!("--login applies only to key_mgmt_util and kmu cluster keys{advice}"))
     }
 
     /// The mode or command that was probably meant by an unknown word.

@@ -207,7 +207,7 @@ fn administer(cli: &Cli, action: &ClusterAction) -> io::Result<Exit> {
         Format::Json => json::administered(action.name(), &done.text, done.result),
         Format::Text => done.text,
     };
-    match administration::run(action, cli.cluster(), cli.output) {
+    match administration::run(action, cli.cluster(), cli.login, cli.output) {
         // The audit log ends with its reader, as in `kmu cluster log --follow | head`.
         Err(administration::Error::Io(error)) if error.kind() == io::ErrorKind::BrokenPipe => {
             if cli.strict { Err(error) } else { Ok(Exit::Succeeded) }

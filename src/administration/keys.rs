@@ -1,121 +1,45 @@
-//! `kmu cluster keys`: lists the keys in a table. No password is needed, except for the size of a
-//! secret key, which is encrypted along with the key.
+//! `kmu cluster keys`: lists all users' keys. It needs no login, except for the attributes that are
+//! encrypted along with a key, such as the size of a secret key.
 
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::{ActionOutput, Error};
-use crate::shell::escape::escape_controls;
-use kmu_hsm::attribute::{Attribute, AttributeValue};
-use kmu_hsm::crypto::curve::{CURVES, ED25519};
-use kmu_hsm::key::{Class, KeyType, ML_DSA};
+use crate::shell::Presentation;
+use crate::tools::environment_login;
+use crate::tools::greeting::DocumentedPasswords;
+use crate::tools::key_table::{KeyTable, Layout};
+use kmu_cluster_setup::Options;
 use kmu_hsm::names::Handle;
-use kmu_hsm::store::{KeyFilter, KeyIndex, Store};
-use kmu_hsm::{AttributeDump, Session};
+use kmu_hsm::store::{KeyFilter, Store};
 
-/// A column: its title, and its name in JSON.
-const COLUMNS: [(&str, &str); 8] = [
-    ("handle", "handle"),
-    ("class", "class"),
-    ("type", "type"),
-    ("size or curve", "size"),
-    ("label", "label"),
-    ("id", "id"),
-    ("owner", "owner"),
-    ("shared with", "shared_with"),
-];
-
-/// Lists the keys. Secret keys have a size if the session's user may see them.
-pub fn list(state: &Store, mut session: Option<Session>) -> Result<ActionOutput, Error> {
+/// Lists the keys. `login` is the option `--login`; without it, `KMU_USER` logs in if it is set.
+pub fn list(
+    state: &Store,
+    options: Options,
+    login: bool,
+    layout: Layout,
+) -> Result<ActionOutput, Error> {
+    let opened = kmu_cluster_setup::open(options)?;
+    let mut session = opened.cluster.session()?;
+    let presentation = Presentation::default();
+    if login {
+        let documented = DocumentedPasswords::new(&opened.settings);
+        environment_login::log_in_by_option(&mut session, &documented, presentation)
+            .map_err(Error::Refused)?;
+    } else {
+        environment_login::log_in(&mut session, presentation).map_err(Error::Refused)?;
+    }
     let view = state.read();
-    let users = view.users()?;
-    let name = |id: &u16| {
-        let user = users.iter().find(|user| user.id == *id);
-        user.map_or_else(|| id.to_string(), |user| user.name.clone())
-    };
-    let mut keys = Vec::new();
+    let users = view.users()?.into_iter().map(|user| (user.id, user.name));
+    let mut table = KeyTable::new(layout, users.collect());
     for handle in view.find_keys(&KeyFilter::default())? {
         // Another process may have deleted it.
-        let Some(key) = view.key(handle)?.map(|row| row.index) else { continue };
-        let size = size(&key).or_else(|| secret_size(session.as_mut()?, handle));
-        keys.push([
-            handle.into(),
-            Class::from_number(key.class).map(|class| class.to_string()).into(),
-            type_word(key.key_type).into(),
-            size.into(),
-            key.label.into(),
-            String::from_utf8_lossy(&key.id).into(),
-            name(&key.owner).into(),
-            key.shared_with.iter().map(name).collect(),
-        ]);
+        let Some(row) = view.key(handle)? else { continue };
+        let key = match session.user() {
+            Some(_) => session.begin_without_fault().describe_key(Handle(handle)).value,
+            None => None,
+        };
+        table.add(&row.index, key.as_ref());
     }
-    let object = |key: &[Value; 8]| -> Value {
-        COLUMNS.iter().zip(key).map(|((_, name), value)| (*name, value.clone())).collect()
-    };
-    let result = json!({ "keys": keys.iter().map(object).collect::<Value>() });
-    Ok(ActionOutput { text: table(&keys), result: Some(result) })
-}
-
-fn table(keys: &[[Value; 8]]) -> String {
-    let mut lines = vec![COLUMNS.map(|(title, _)| title.to_owned())];
-    lines.extend(keys.iter().map(|key| key.each_ref().map(cell)));
-    let width = |column: usize| {
-        lines.iter().map(|line| line[column].chars().count()).max().unwrap_or_default()
-    };
-    let widths: [usize; 8] = std::array::from_fn(width);
-    let line = |cells: &[String; 8]| {
-        let cells = cells.iter().zip(widths).map(|(cell, width)| format!("{cell:<width$}"));
-        cells.collect::<Vec<_>>().join("  ").trim_end().to_owned() + "\n"
-    };
-    lines.iter().map(line).collect()
-}
-
-/// Formats a value as text. A label may hold control sequences of terminals, so it is escaped.
-fn cell(value: &Value) -> String {
-    match value {
-        Value::Null => String::from("?"),
-        Value::String(text) => escape_controls(text),
-        Value::Array(names) => names.iter().map(cell).collect::<Vec<_>>().join(","),
-        other => other.to_string(),
-    }
-}
-
-fn type_word(number: u8) -> &'static str {
-    match KeyType::from_number(number) {
-        Some(KeyType::Rsa) => "RSA",
-        Some(KeyType::Dsa) => "DSA",
-        Some(KeyType::Ec) => "EC",
-        Some(KeyType::GenericSecret) => "generic",
-        Some(KeyType::Rc4) => "RC4",
-        Some(KeyType::Des3) => "3DES",
-        Some(KeyType::Aes) => "AES",
-        None if number == ML_DSA => "ML-DSA",
-        None => "?",
-    }
-}
-
-/// Bits of the modulus, or the curve that the point is on; `None` for a secret key.
-fn size(key: &KeyIndex) -> Option<Value> {
-    if KeyType::from_number(key.key_type) == Some(KeyType::Ec) {
-        let mut curves = CURVES.iter().chain([&ED25519]);
-        let curve = curves.find(|curve| curve.check_public(&key.modulus).is_ok())?;
-        return Some(curve.openssl_name.into());
-    }
-    if key.key_type == ML_DSA {
-        // The lengths of the public keys in FIPS 204.
-        let sets = [(1312, "ML-DSA-44"), (1952, "ML-DSA-65"), (2592, "ML-DSA-87")];
-        return sets.into_iter().find(|set| set.0 == key.modulus.len()).map(|set| set.1.into());
-    }
-    let first = key.modulus.iter().position(|byte| *byte != 0)?;
-    let bits = 8 * (key.modulus.len() - first) - key.modulus[first].leading_zeros() as usize;
-    Some(bits.into())
-}
-
-/// Bits of a secret key that the session's user may see.
-fn secret_size(session: &mut Session, handle: u64) -> Option<Value> {
-    let request = session.begin_without_fault();
-    let length = Attribute::ValueLength.number();
-    match request.get_attribute(Handle(handle), length).value? {
-        AttributeDump::One(_, AttributeValue::Number(bytes)) => Some((8 * bytes).into()),
-        _ => None,
-    }
+    Ok(ActionOutput { text: table.to_text(), result: Some(json!({ "keys": table.to_json() })) })
 }

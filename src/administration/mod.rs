@@ -15,7 +15,8 @@ use serde_json::Value;
 
 use crate::cli::{ClusterAction, Format};
 use crate::shell::{Presentation, ask_hidden, check_password, messages::warn, words::Word};
-use crate::tools::{environment_login, error_hints};
+use crate::tools::error_hints;
+use crate::tools::key_table::Layout;
 use kmu_cluster_setup::cluster_file::Description;
 use kmu_cluster_setup::text::Utf8;
 use kmu_cluster_setup::{
@@ -82,6 +83,7 @@ impl From<String> for ActionOutput {
 pub fn run(
     action: &ClusterAction,
     options: Options,
+    login: bool,
     format: Format,
 ) -> Result<Option<ActionOutput>, Error> {
     kmu_cluster_setup::work_for_caller();
@@ -104,12 +106,9 @@ pub fn run(
         ClusterAction::Show => {
             describe::describe(&open(location, lock_timeout)?, location, &settings()?)
         }
-        ClusterAction::Keys => {
-            let state = open(location, lock_timeout)?;
-            let mut session = kmu_cluster_setup::open(options)?.cluster.session()?;
-            let logged_in = environment_login::log_in(&mut session, Presentation::default())
-                .map_err(Error::Refused)?;
-            keys::list(&state, logged_in.then_some(session))
+        ClusterAction::Keys { verbose } => {
+            let layout = if *verbose { Layout::Full } else { Layout::Brief };
+            keys::list(&open(location, lock_timeout)?, options, login, layout)
         }
         ClusterAction::Log { hsm, follow } => {
             let state = open(location, lock_timeout)?;

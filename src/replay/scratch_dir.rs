@@ -10,6 +10,7 @@ use tempfile::TempDir;
 
 use super::cleanup;
 use super::input::check_path;
+use crate::shell::inspect::{self, Inspection};
 use crate::shell::words;
 use crate::tools::hexadecimal;
 
@@ -86,41 +87,15 @@ impl ScratchDir {
         let words =
             if inspect.starts_with("openssl") { split_at_spaces(inspect) } else { split(inspect) };
         let words: Vec<&str> = words.iter().map(String::as_str).collect();
-        let bytes = |name: &str| -> Result<Result<Vec<u8>, String>, String> {
-            check_path(name)?;
-            Ok(std::fs::read(self.directory.path().join(name))
-                .map_err(|error| format!("{}\n", named(name, &error))))
-        };
-        match words.as_slice() {
-            ["cat", name] => bytes(name).map(|found| match found.map(String::from_utf8) {
-                Ok(Ok(text)) => text,
-                Ok(Err(_)) => format!("{name}: it is not text; $ hex shows it\n"),
-                Err(reason) => reason,
-            }),
-            ["hex", name] => {
-                bytes(name).map(|found| found.map_or_else(|it| it, |found| rows(&found)))
+        match (words.as_slice(), Inspection::after_prefix(&words)) {
+            (_, Some(Inspection::Files(inspection))) => {
+                inspection.files().into_iter().try_for_each(check_path)?;
+                Ok(inspect::output(&inspection.run()).to_string())
             }
-            ["cmp", one, other] => match (bytes(one)?, bytes(other)?) {
-                (Ok(first), Ok(second)) if first == second => Ok(String::new()),
-                (Ok(_), Ok(_)) => Ok(format!("{one} {other} differ\n")),
-                (Err(reason), _) | (_, Err(reason)) => Ok(reason),
-            },
-            ["ls"] => self.names().map_err(|error| error.to_string()),
-            ["openssl", words @ ..] if allow_programs => self.openssl(words),
-            ["openssl", ..] => Err(String::from("running programs requires --allow-shell")),
-            _ => Err(format!(
-                "can't replay {inspect:?}: a $ line must be cat FILE, hex FILE, cmp FILE FILE or \
-                 ls"
-            )),
+            (["openssl", words @ ..], _) if allow_programs => self.openssl(words),
+            (["openssl", ..], _) => Err(String::from("running programs requires --allow-shell")),
+            _ => Err(format!("can't replay {inspect:?}: a $ line must be {}", inspect::usage())),
         }
-    }
-
-    fn names(&self) -> io::Result<String> {
-        let mut names = std::fs::read_dir(self.directory.path())?
-            .map(|entry| entry.map(|entry| entry.file_name().to_string_lossy().into_owned()))
-            .collect::<io::Result<Vec<_>>>()?;
-        names.sort();
-        Ok(names.iter().map(|name| format!("{name}\n")).collect())
     }
 
     fn openssl(&self, words: &[&str]) -> Result<String, String> {
@@ -169,9 +144,4 @@ fn split_at_spaces(text: &str) -> Vec<String> {
 
 fn named(name: &str, error: &io::Error) -> String {
     format!("{name}: {error}")
-}
-
-/// Bytes in hexadecimal, 32 in a line.
-fn rows(bytes: &[u8]) -> String {
-    bytes.chunks(32).map(|row| hexadecimal::encode(row) + "\n").collect()
 }

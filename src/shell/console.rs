@@ -46,6 +46,8 @@ pub struct ShellConsole {
     presentation: Presentation,
     /// The number of lines that were read from a pipe.
     lines_read: usize,
+    /// Whether a prompt was printed that no echo of the input follows.
+    is_prompt_line_open: bool,
     interrupts: Interrupts,
     /// The first error of the sink. It ends the session.
     write_error: Option<io::Error>,
@@ -67,6 +69,7 @@ impl ShellConsole {
             sink,
             presentation,
             lines_read: 0,
+            is_prompt_line_open: false,
             interrupts,
             write_error,
             memory,
@@ -144,6 +147,7 @@ impl ShellConsole {
         self.print_frame(&prompt[..printed]);
         self.check()?;
         let LineSource::Terminal(terminal) = &mut self.source else {
+            self.is_prompt_line_open = self.presentation.echo == Echo::Off;
             let masked = |line: &str| {
                 masked_comment(line, tool).unwrap_or_else(|| {
                     secrets::echoed(line, |name| tool.nearest_command(name), |it| tool.secrecy(it))
@@ -291,6 +295,12 @@ impl Console for ShellConsole {
     fn print_secret(&mut self, text: &str, masked: &str) {
         self.record_output(masked);
         self.write(text);
+    }
+
+    fn end_prompt_line(&mut self) {
+        if self.is_prompt_line_open {
+            self.print_frame("\n");
+        }
     }
 
     fn recorder(&mut self) -> Option<&mut Recorder> {

@@ -8,6 +8,7 @@ mod console;
 pub mod editing;
 mod editor;
 pub mod escape;
+pub mod inspect;
 mod interrupt;
 pub mod line;
 pub mod memory_io;

@@ -128,6 +128,9 @@ pub trait Console {
         self.print(text);
     }
 
+    /// Moves to a new line if the prompt's line is still open, as it is in a pipe without `--echo`.
+    fn end_prompt_line(&mut self) {}
+
     /// The recorder, if the session is being recorded.
     fn recorder(&mut self) -> Option<&mut Recorder> {
         None

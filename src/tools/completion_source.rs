@@ -21,9 +21,9 @@ impl CompletionSource {
         Self { keys, users, other_crypto_users: session.other_crypto_users() }
     }
 
-    /// The handles of the keys of one class, or of all keys.
-    pub fn handles(&self, wanted: Option<Class>) -> Vec<Choice> {
-        let keys = self.keys.iter().filter(|(_, class, _)| wanted.is_none_or(|it| it == *class));
+    /// The handles of the keys of these classes, or of all keys.
+    pub fn handles(&self, wanted: Option<&[Class]>) -> Vec<Choice> {
+        let keys = self.keys.iter().filter(|key| wanted.is_none_or(|it| it.contains(&key.1)));
         keys.map(|(handle, class, label)| Choice::new(handle, &format!("{class} {label}")))
             .collect()
     }

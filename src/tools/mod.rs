@@ -14,6 +14,7 @@ mod existence;
 pub mod greeting;
 pub mod hexadecimal;
 pub mod key_mgmt_util;
+pub mod key_table;
 pub mod start;
 mod value_names;
 

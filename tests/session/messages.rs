@@ -89,7 +89,7 @@ fn common_errors_get_a_hint() {
         (LOGIN, "wrapKey -k 8 -w 7 -m 4 -out wrapped", "such as WRAP or SIGN"),
         (LOGIN, "aesWrapUnwrap -w 4 -f message -m 1", "built-in wrapping key"),
         (LOGIN, "unWrapKey -f message -w 8 -m 4", "use -noheader"),
-        (LOGIN, "deleteKey -k ec", "run findKey -l LABEL"),
+        (LOGIN, "deleteKey -k ec", "$ keys lists your keys"),
     ] {
         for dialect in ["classic", "v3"] {
             let hints = scratch.run(&["--dialect", dialect], format!("{login}\n{line}\n")).stderr();

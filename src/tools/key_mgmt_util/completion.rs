@@ -33,7 +33,7 @@ fn value(flag: &Declaration, known: &CompletionSource, vendor: Vendor) -> Expect
     Expected::Values(match flag.hint {
         ValueHint::Nothing | ValueHint::Curve | ValueHint::Attribute => flag.named_values(vendor),
         ValueHint::File => return Expected::File,
-        ValueHint::Handle => known.handles(flag.class),
+        ValueHint::Handle => known.handles(Some(flag.classes)),
         ValueHint::Label => known.keys.iter().map(|(.., label)| Choice::new(label, "")).collect(),
         ValueHint::UserId => return Expected::List(user_ids(&known.users)),
         ValueHint::OtherCryptoUser => return Expected::List(user_ids(&known.other_crypto_users)),

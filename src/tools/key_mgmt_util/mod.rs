@@ -5,6 +5,7 @@ pub mod commands;
 mod completion;
 pub mod context;
 mod hints;
+mod inspect;
 pub mod language;
 pub mod output;
 pub mod printer;

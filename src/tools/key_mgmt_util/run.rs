@@ -10,7 +10,7 @@ use super::output::{Indent, OutputFormat, json};
 use super::reply::Reply;
 use super::tool::KeyMgmtUtil;
 use crate::shell::messages::report_error;
-use crate::shell::presentation::Format;
+use crate::shell::presentation::{Format, Persona};
 use crate::shell::words::quoted;
 use crate::shell::workflow_commands::defused_json;
 use crate::shell::{self, Ended, Shell, SilentCommand, print};
@@ -74,9 +74,13 @@ pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Resul
     };
     let Settings { firmware, vendor, .. } = opened.settings;
     let is_at_prompt = matches!(input, InputMode::Lines) && presentation.is_own_prompt();
-    let output = OutputFormat::new(firmware, vendor, indent)
-        .with_brief_help(is_at_prompt)
-        .with_program(std::env::args_os().next().as_deref());
+    let output =
+        OutputFormat::new(firmware, vendor, indent).with_brief_help(is_at_prompt).with_program(
+            std::env::args_os()
+                .next()
+                .filter(|_| presentation.persona == Persona::RealTool)
+                .as_deref(),
+        );
     let tool = KeyMgmtUtil::new(session, output).with_hints(hints);
     // Only a recording needs the password any longer.
     let login = login.filter(|_| start.recording.is_some()).map(|it| as_typed(it, output));

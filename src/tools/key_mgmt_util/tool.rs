@@ -7,11 +7,13 @@ use super::commands;
 use super::completion;
 use super::context::Presenter;
 use super::hints::Hints;
+use super::inspect::Inspector;
 use super::output::OutputFormat;
 use super::printer::Printer;
 use super::reply::Reply;
 use super::secrets;
 use crate::shell::completion::Completer;
+use crate::shell::inspect::Inspection;
 use crate::shell::presentation::Format;
 use crate::shell::progress::ProgressHook;
 use crate::shell::secrets::Secrecy;
@@ -35,6 +37,10 @@ impl KeyMgmtUtil {
 
     pub(super) fn with_hints(self, hints: Hints) -> Self {
         Self { hints, ..self }
+    }
+
+    fn inspection<'w>(&self, words: &'w [Word]) -> Option<Inspection<'w>> {
+        Inspection::parse(words).filter(|_| self.output.is_extended())
     }
 }
 
@@ -64,12 +70,19 @@ impl Tool for KeyMgmtUtil {
     }
 
     fn run(&mut self, words: &[Word], console: &mut dyn Console) -> Outcome {
+        if let Some(inspection) = self.inspection(words) {
+            let inspector = Inspector { session: &mut self.session, hints: &self.hints, console };
+            let outcome = inspector.run(&words[1], inspection);
+            self.session.wipe_traces();
+            return outcome;
+        }
         self.hints.warnings(words).iter().for_each(|warning| console.warn(warning));
         if let Some(recorder) = console.recorder() {
             recorder.note_approvals(approval_files(words));
         }
         let mut printer = Printer::new(self.output);
-        let outcome = commands::run(&mut self.session, console, &mut printer, words);
+        let is_extended = self.output.is_extended();
+        let outcome = commands::run(&mut self.session, console, &mut printer, words, is_extended);
         if printer.needs_login {
             console.warn(&self.hints.login(&mut self.session));
         }
@@ -101,7 +114,8 @@ impl Tool for KeyMgmtUtil {
     }
 
     fn secrecy(&self, words: &[Word]) -> Option<Vec<Secrecy>> {
-        secrets::secrecy(words)
+        let plain = self.inspection(words).map(|_| vec![Secrecy::Plain; words.len()]);
+        plain.or_else(|| secrets::secrecy(words))
     }
 
     fn masked_comment(&self, text: &str) -> String {

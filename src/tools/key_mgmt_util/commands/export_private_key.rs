@@ -9,7 +9,7 @@ use kmu_hsm::crypto::pem;
 use kmu_hsm::key::Class;
 
 static KEY: Flag<Handle> =
-    key_flags::KEY.explained(&["Handle of the private key"]).class(Class::Private);
+    key_flags::KEY.explained(&["Handle of the private key"]).classes(&[Class::Private]);
 
 pub static COMMAND: Command = Command {
     names: &["exportPrivateKey"],

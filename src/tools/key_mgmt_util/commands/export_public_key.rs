@@ -10,7 +10,7 @@ use kmu_hsm::crypto::pem;
 use kmu_hsm::key::Class;
 
 static KEY: Flag<Handle> =
-    key_flags::KEY.explained(&["Handle of the public key"]).class(Class::Public);
+    key_flags::KEY.explained(&["Handle of the public key"]).classes(&[Class::Public]);
 
 static FILE: Flag<PathBuf> = KEY_FILE.explained(&["PEM file to write the key to"]);
 

@@ -12,7 +12,7 @@ static KEY: Flag<Handle> = Flag::required(
     &["Handle of the key to export"],
     read::handle,
 )
-.class(Class::Secret);
+.classes(&[Class::Secret]);
 
 static WRAPPING_KEY: Flag<Handle> = key_flags::EXPORT_KEY
     .shown_as("<wrapping key>")

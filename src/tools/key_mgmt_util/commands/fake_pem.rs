@@ -20,7 +20,7 @@ static KEY: Flag<Handle> = key_flags::KEY
     .explained(&["Handle of an RSA or EC private key"])
     .read_by(|word| read::c_number(word).map(Handle).ok_or(Rejection::CountsAsMissing))
     .takes("a handle: decimal, hexadecimal after 0x, octal after 0")
-    .class(Class::Private);
+    .classes(&[Class::Private]);
 
 static OUTPUT: Flag<PathBuf> = KEY_FILE.explained(&["File to write the handle to"]);
 

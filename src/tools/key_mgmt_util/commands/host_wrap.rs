@@ -6,6 +6,7 @@ use super::prelude::*;
 use crate::files::write_file::Readers;
 use crate::tools::key_mgmt_util::reply::HostWrapped;
 use kmu_hsm::HostWrap;
+use kmu_hsm::key::Class;
 
 /// The longest file that is wrapped, in bytes.
 const MAX_LENGTH: usize = 4096;
@@ -38,6 +39,7 @@ static KEY: Flag<Handle> = Flag::required(
     &["Handle of the AES key"],
     read::handle,
 )
+.classes(&[Class::Secret])
 .advice(AES_KEY_ADVICE);
 
 static UNWRAPPING_KEY: Flag<Handle> =

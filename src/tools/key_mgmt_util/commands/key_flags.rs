@@ -1,6 +1,7 @@
 //! Flags that take a key handle. Commands override the wording where the real tool's differs.
 
 use super::prelude::*;
+use kmu_hsm::key::Class;
 
 /// Advice for a user who left the wrapping key out.
 const WRAPPING_KEY_ADVICE: &str =
@@ -30,6 +31,7 @@ pub static EXPORT_KEY: Flag<Handle> = Flag::required(
     &["Handle of the AES key that wraps it on its way; 4 is the HSM's own"],
     read::handle,
 )
+.classes(&[Class::Secret])
 .advice(WRAPPING_KEY_ADVICE);
 
 /// `-w` of the commands by which a key enters the HSM.
@@ -40,5 +42,6 @@ pub static IMPORT_KEY: Flag<Handle> = Flag::required(
     &["Handle of the AES key that wraps it on its way; 4 is the HSM's own"],
     read::handle,
 )
+.classes(&[Class::Secret])
 .advice(WRAPPING_KEY_ADVICE)
 .repeatable();

@@ -45,18 +45,23 @@ mod unwrap_key;
 mod unwrap_key_with_size;
 mod wrap_key;
 
+use crate::shell::inspect;
 use crate::shell::suggest::by_meaning;
 use crate::shell::tool::{COMMENT_HINT, Console, Outcome, asks_for_help};
 use crate::shell::words::{Word, is_comment};
 use crate::tools::existence::{is_unknown_key, is_unknown_user};
 use crate::tools::key_mgmt_util::context::{Context, Presenter};
-use crate::tools::key_mgmt_util::language::{Arguments, Command, PartitionQuery, Usage, parse};
+use crate::tools::key_mgmt_util::language::{
+    Arguments, Command, KeyLookup, PartitionQuery, Usage, parse,
+};
 use crate::tools::key_mgmt_util::reply::Reply;
 use kmu_hsm::Session;
 use kmu_hsm::fault::{Operation, RequestInfo};
+use kmu_hsm::key::Class;
 use kmu_hsm::names::{Handle, UserId};
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::settings::Vendor;
+use kmu_hsm::user::UserType;
 pub use unsupported::unsupported;
 
 /// Every command, in the order of the help table.
@@ -119,12 +124,14 @@ pub fn is_other_name(word: &str) -> bool {
     OTHER_NAMES.contains(&word) || asks_for_help(word)
 }
 
-/// Runs a line that has been split into words. Without any word, shows the help.
+/// Runs a line that has been split into words. Without any word, shows the help. `is_extended` allows
+/// kmu's own syntax, which the real tool rejects.
 pub fn run(
     session: &mut Session,
     console: &mut dyn Console,
     presenter: &mut dyn Presenter,
     words: &[Word],
+    is_extended: bool,
 ) -> Outcome {
     let (name, words) =
         words.split_first().map_or(("help", words), |(name, rest)| (name.as_str(), rest));
@@ -137,12 +144,16 @@ pub fn run(
                 .show(&help_on(words.first().map(|word| word.as_str()), session.vendor()), console);
             return Outcome::Helped;
         }
-        presenter.show(&not_run(name, session.vendor()), console);
+        let reply = match inspection_hint(name).filter(|_| is_extended) {
+            Some(hint) => Reply::UnknownCommand(hint),
+            None => not_run(name, session.vendor()),
+        };
+        presenter.show(&reply, console);
         return Outcome::Refused;
     };
     let request = RequestInfo { command: command.name(), operation: command.operation, user: None };
     let context = &mut Context { session, request, console, presenter };
-    match parse_and_run(command, words, context) {
+    match parse_and_run(command, words, context, is_extended) {
         Ok(code) => Outcome::Ran(code),
         Err(usage) => reject(command, usage, context),
     }
@@ -153,8 +164,15 @@ fn parse_and_run(
     command: &'static Command,
     words: &[Word],
     context: &mut Context<'_>,
+    is_extended: bool,
 ) -> Result<ReturnCode, Usage> {
-    let arguments = parse(command, words, context.session.fips_mode(), context.session.vendor())?;
+    let session = &*context.session;
+    let labeled = |label: &str| {
+        let keys = session.own_keys(Some(label)).into_result()?.into_iter().map(|key| key.index);
+        Ok(keys.filter_map(|it| Some((Handle(it.handle), Class::from_number(it.class)?))).collect())
+    };
+    let keys = is_extended.then_some::<KeyLookup<'_>>(&labeled);
+    let arguments = parse(command, words, session.fips_mode(), session.vendor(), keys)?;
     for file in arguments.unreadable_files() {
         context.show(&Reply::UnreadableFile(file.clone()));
     }
@@ -198,7 +216,9 @@ fn unknown_values(session: &mut Session, arguments: &Arguments, code: ReturnCode
     if is_clear || code.is_success() {
         return unknown;
     }
-    for (flag, key) in arguments.all::<Handle>() {
+    // Other users can't use any key, so it doesn't matter which ones exist.
+    let is_crypto_user = session.user().is_some_and(|(kind, _)| kind == UserType::CryptoUser);
+    for (flag, key) in arguments.all::<Handle>().filter(|_| is_crypto_user) {
         if is_unknown_key(session, *key) {
             unknown.push(format!("{flag} {key}: there is no such key"));
         }
@@ -254,6 +274,23 @@ fn unknown_command(name: &str) -> String {
         || String::from("unknown command; type help to list the commands"),
         |nearest| format!("unknown command {name:?}; did you mean {nearest}?"),
     )
+}
+
+/// The hint for an unknown name that suggests a `$` line.
+fn inspection_hint(name: &str) -> Option<String> {
+    let name = name.to_lowercase();
+    let advice = match name.strip_prefix(inspect::PREFIX).unwrap_or(&name) {
+        "" => return Some(format!("unknown command; a $ line must be {}", inspect::usage())),
+        "keys" | "listkeys" => "to list your keys, type $ keys",
+        "list" | "ls" | "dir" => {
+            "type $ keys for your keys, $ ls for files, or listUsers for users"
+        }
+        "cat" | "less" | "more" => "to show a file, type $ cat FILE",
+        "hex" | "hexdump" | "xxd" => "to show a binary file, type $ hex FILE",
+        "cmp" | "diff" => "to compare two files, type $ cmp FILE FILE",
+        _ => return None,
+    };
+    Some(format!("unknown command {name:?}; {advice}"))
 }
 
 /// Advice for a word that is a command in another tool.

@@ -30,11 +30,11 @@ static SIGNATURE: Flag<FileContent> = Flag::required(
 static PRIVATE_KEY: Flag<Handle> = key_flags::KEY
     .if_missing("Private Key (-k) is missing.")
     .explained(&["Handle of the private key"])
-    .class(Class::Private);
+    .classes(&[Class::Private]);
 
 /// The client's message says "private key" here, too, but the command needs the public one.
 static PUBLIC_KEY: Flag<Handle> =
-    PRIVATE_KEY.explained(&["Handle of the public key"]).class(Class::Public);
+    PRIVATE_KEY.explained(&["Handle of the public key"]).classes(&[Class::Public]);
 
 const MECHANISMS: Choices = &[
     ("0", "SHA1_RSA_PKCS"),

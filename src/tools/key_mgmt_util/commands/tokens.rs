@@ -6,6 +6,7 @@ use super::key_flags;
 use super::prelude::*;
 use crate::files::write_file::{NewFile, Readers};
 use crate::tools::key_mgmt_util::language::{GUARDED_PAIR, Message, TOKEN, ValueHint};
+use kmu_hsm::key::Class;
 use kmu_hsm::token::{Service, TOKEN_LENGTH};
 use kmu_hsm::user::MAX_NAME_LENGTH;
 use kmu_hsm::{DeleteTokens, GetToken};
@@ -20,8 +21,10 @@ static SERVICE: Flag<u32> =
             format!("\n\t\t{value} - {name}")
         });
 
-static KEY: Flag<Handle> =
-    key_flags::KEY.shown_as("<Key>").if_missing("Key Handle (-k) is missing.");
+static KEY: Flag<Handle> = key_flags::KEY
+    .shown_as("<Key>")
+    .if_missing("Key Handle (-k) is missing.")
+    .classes(&[Class::Private, Class::Secret]);
 
 static USER: Flag<String> =
     Flag::required("-u", "<user_name>", "", &["Name of the user who asks: your own"], user_name)

@@ -12,10 +12,12 @@ use super::wrap_key::{
 use super::{finish, key_flags};
 use crate::tools::key_mgmt_util::language::WRAPPING_KEY as WRAPPING_AES_KEY;
 use kmu_hsm::crypto::wrap::Mechanism;
+use kmu_hsm::key::Class;
 use kmu_hsm::{Described, UnwrapKey};
 
-static UNWRAPPING_KEY: Flag<Handle> =
-    key_flags::IMPORT_KEY.explained(&["Handle of the key that unwraps it; 4 is the HSM's own"]);
+static UNWRAPPING_KEY: Flag<Handle> = key_flags::IMPORT_KEY
+    .explained(&["Handle of the key that unwraps it; 4 is the HSM's own"])
+    .classes(&[Class::Private, Class::Secret]);
 
 pub static FILE: Flag<FileContent> = Flag::required(
     "-f",

@@ -8,6 +8,7 @@ use super::{key_flags, output_file};
 use crate::files::write_file::{NewFile, Readers, is_same_file};
 use crate::tools::key_mgmt_util::language::WRAPPING_KEY as WRAPPING_AES_KEY;
 use kmu_hsm::crypto::wrap::{Hash, Mechanism};
+use kmu_hsm::key::Class;
 use kmu_hsm::settings::{Firmware, Vendor};
 use kmu_hsm::{WrapKey, WrapMechanism};
 
@@ -17,11 +18,13 @@ static KEY: Flag<Handle> = Flag::required(
     "key to be wrapped (-k) is missing.",
     &["Handle of the key to wrap"],
     read::handle,
-);
+)
+.classes(&[Class::Private, Class::Secret]);
 
 static WRAPPING_KEY: Flag<Handle> = key_flags::EXPORT_KEY
     .if_missing("wrapping Key handle (-w) is missing.")
     .explained(&["Handle of the key that wraps it; 4 is the HSM's own"])
+    .classes(&[Class::Public, Class::Secret])
     .repeatable();
 
 static OUTPUT: Flag<PathBuf> = Flag::required(

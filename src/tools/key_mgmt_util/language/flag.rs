@@ -4,6 +4,7 @@ use std::any::Any;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
+use super::key_name::{ALL_CLASSES, KeyName};
 use super::valid::Valid;
 use super::value::{FlagValue, ValueHint};
 use crate::shell::completion::Choice;
@@ -135,8 +136,8 @@ pub struct Declaration {
     pub files_in: fn(&Path) -> Vec<PathBuf>,
     /// The kind of values that completion offers beside the choices.
     pub hint: ValueHint,
-    /// The class of the keys that completion offers; `None` for all.
-    pub class: Option<Class>,
+    /// The classes of keys that can work with this flag. `@LABEL` and completion ignore the others.
+    pub classes: &'static [Class],
     /// The only vendor whose client has the flag; `None` if all have it.
     pub only_for: Option<Vendor>,
     /// Advice on how to get a value, if the flag was left out; may be empty.
@@ -171,6 +172,11 @@ impl Declaration {
             ValueHint::Attribute => value_names::attributes(),
             _ => self.choices.iter().map(|(value, name)| value_names::named(value, name)).collect(),
         }
+    }
+
+    /// Parses `@LABEL`, if this flag takes the handle of a key.
+    pub fn key_name<'w>(&self, word: &'w str) -> Option<KeyName<'w>> {
+        KeyName::parse(word).filter(|_| self.hint == ValueHint::Handle)
     }
 
     /// Explains a refusal: names the valid values, and the refused word unless it may be a
@@ -249,7 +255,7 @@ impl<T: FlagValue> Flag<T> {
             secret: false,
             files_in: |_| Vec::new(),
             hint: T::HINT,
-            class: None,
+            classes: &ALL_CLASSES,
             only_for: None,
             advice: "",
         };
@@ -258,9 +264,9 @@ impl<T: FlagValue> Flag<T> {
 }
 
 impl Flag<Handle> {
-    /// The same flag, for keys of this class.
-    pub const fn class(mut self, class: Class) -> Self {
-        self.declaration.class = Some(class);
+    /// Limits the flag to keys of these classes.
+    pub const fn classes(mut self, classes: &'static [Class]) -> Self {
+        self.declaration.classes = classes;
         self
     }
 }

@@ -5,18 +5,26 @@
 use super::arguments::{Arguments, Usage};
 use super::declaration::{Command, Words};
 use super::flag::{AnyFlag, Declaration, IfUnreadable, Message, Rejection};
+use super::key_name::KeyLookup;
+use super::value::ValueHint;
 use crate::shell::suggest;
 use crate::shell::tool::asks_for_help;
-use crate::shell::words::Word;
+use crate::shell::words::{Word, quoted};
 use kmu_cluster_setup::typography::is_dash;
+use kmu_hsm::names::Handle;
 use kmu_hsm::settings::Vendor;
 
+/// No key has this handle.
+const NO_KEY: Handle = Handle(0);
+
 /// Reads the words after a command. The [`Usage`] says what to print if the command must not run.
+/// Without `keys`, a key name is an invalid value, as it is for the real tool.
 pub fn parse(
     command: &'static Command,
     words: &[Word],
     fips_mode: bool,
     vendor: Vendor,
+    keys: Option<KeyLookup<'_>>,
 ) -> Result<Arguments, Usage> {
     match command.words {
         Words::Ignored => return Ok(Arguments::default()),
@@ -30,7 +38,7 @@ pub fn parse(
         }
         Words::Flags | Words::FlagsUntilHelp => {}
     }
-    let mut parser = Parser::default();
+    let mut parser = Parser { keys, ..Parser::default() };
     parser.arguments.fips_mode = fips_mode;
     parser.arguments.vendor = vendor;
     let rest = parser.read(command, words, vendor);
@@ -47,7 +55,8 @@ pub fn parse(
 
 /// The state of parsing after some of the words.
 #[derive(Default)]
-struct Parser {
+struct Parser<'k> {
+    keys: Option<KeyLookup<'k>>,
     arguments: Arguments,
     usage: Usage,
     help_requested: bool,
@@ -59,9 +68,11 @@ struct Parser {
     saw_unknown: bool,
     /// The flags whose values were refused.
     rejected: Vec<&'static str>,
+    /// Whether a key name matched no key or several. Repeating its flag doesn't make up for that.
+    has_unresolved_name: bool,
 }
 
-impl Parser {
+impl Parser<'_> {
     /// Reads words up to the end, or up to an unknown curve. Returns those that are left.
     fn read<'w>(
         &mut self,
@@ -138,12 +149,19 @@ impl Parser {
         let declaration = flag.declaration();
         let name = declaration.name;
         let error = |text: String| Message::Error(text);
-        let read = flag.read(word);
+        let (read, name_error) = match self.resolve(declaration, word) {
+            Some(Ok(handle)) => (flag.read(&handle.to_string()), None),
+            Some(Err(reason)) => (flag.read(word), Some(reason)),
+            None => (flag.read(word), None),
+        };
+        self.has_unresolved_name |= name_error.is_some();
         let reason = match &read {
             Ok(_) => None,
             Err(Rejection::UnreadableFile(_, IfUnreadable::Continue)) => None,
             Err(Rejection::UnreadableFile(file, _)) => Some(file.detail()),
-            Err(_) => Some(declaration.explain_rejection(word, vendor)),
+            Err(_) => {
+                name_error.or_else(|| Some(self.explain_rejection(declaration, word, vendor)))
+            }
         };
         if let Some(reason) = reason {
             self.usage.reasons.push(reason);
@@ -180,6 +198,32 @@ impl Parser {
         }
     }
 
+    /// Looks up the key that a value names. Returns `None` if the value isn't a key name.
+    fn resolve(&mut self, flag: &Declaration, word: &str) -> Option<Result<Handle, String>> {
+        let (keys, name) = self.keys.zip(flag.key_name(word))?;
+        let explained = |reason| format!("{} {}: {reason}", flag.name, quoted(word));
+        Some(match keys(name.label) {
+            Ok(labeled) => name.select(flag.classes, &labeled).map_err(explained),
+            // The request will fail for the same reason, and print what it prints for any handle.
+            Err(status) => {
+                self.arguments.hints.extend(status.detail.map(explained));
+                Ok(NO_KEY)
+            }
+        })
+    }
+
+    fn explain_rejection(&self, flag: &Declaration, word: &str, vendor: Vendor) -> String {
+        if flag.hint != ValueHint::Handle || self.keys.is_none() {
+            return flag.explain_rejection(word, vendor);
+        }
+        format!(
+            "{} {}: must be a key handle (a decimal number), @LABEL, private@LABEL, public@LABEL \
+             or secret@LABEL; $ keys lists your keys",
+            flag.name,
+            word.escape_debug()
+        )
+    }
+
     /// Finds a missing flag, and runs the checks.
     fn finish(mut self, command: &Command) -> Result<Arguments, Usage> {
         let missing =
@@ -207,6 +251,7 @@ impl Parser {
             }
             self.has_error = true;
         }
+        self.has_error |= self.has_unresolved_name;
         let Self { mut arguments, mut usage, help_requested, has_error, .. } = self;
         arguments.shows_help = help_requested || has_error || !usage.messages.is_empty();
         usage.unchecked = usage.messages.len();

@@ -65,6 +65,8 @@ pub struct OutputFormat {
     is_brief: bool,
     /// Whether the client is Alibaba's, which spells a word correctly.
     is_alibaba: bool,
+    /// Whether `@LABEL` and `$` lines are accepted. Under a real tool's name, they aren't.
+    is_extended: bool,
 }
 
 impl Default for OutputFormat {
@@ -84,7 +86,7 @@ impl OutputFormat {
             Firmware::First => Indent::Blanks,
             Firmware::Later => Indent::Tab,
         });
-        Self { firmware, vendor, indent, is_brief: false, is_alibaba: false }
+        Self { firmware, vendor, indent, is_brief: false, is_alibaba: false, is_extended: true }
     }
 
     /// The same output, for a person at kmu's own prompt or not.
@@ -92,16 +94,23 @@ impl OutputFormat {
         Self { is_brief, ..self }
     }
 
-    /// The same output, of the client that has this name.
+    /// Imitates the real tool that has this name. `None` stands for the name `kmu`.
     pub fn with_program(self, name: Option<&OsStr>) -> Self {
         let stem = name.and_then(|name| Path::new(name).file_stem());
-        Self { is_alibaba: stem.is_some_and(|stem| stem == ALIBABA_NAME), ..self }
+        let is_alibaba = stem.is_some_and(|stem| stem == ALIBABA_NAME);
+        Self { is_alibaba, is_extended: name.is_none(), ..self }
     }
 
     /// The options with which a replay prints the same, apart from those of the session.
     pub fn recorded_options(self) -> impl Iterator<Item = String> {
         let brief = self.is_brief.then(|| String::from("--brief-help"));
-        brief.into_iter().chain(self.is_alibaba.then(|| format!("--program {ALIBABA_NAME}")))
+        let program = if self.is_alibaba { ALIBABA_NAME } else { "key_mgmt_util" };
+        brief.into_iter().chain((!self.is_extended).then(|| format!("--program {program}")))
+    }
+
+    /// Whether `@LABEL` and `$` lines are accepted.
+    pub fn is_extended(self) -> bool {
+        self.is_extended
     }
 
     /// Adds a reply to the record of its command.

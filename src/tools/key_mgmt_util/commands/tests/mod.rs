@@ -134,7 +134,7 @@ fn all_wrong_values_are_named_with_the_right_ones() {
             let flags = [first, second].map(|flag| flag.declaration());
             let words = flags.iter().flat_map(|flag| [flag.name, WRONG]);
             let words: Vec<_> = words.map(|word| Word::new(word.to_owned())).collect();
-            let reasons = match parse(command, &words, true, Vendor::Aws) {
+            let reasons = match parse(command, &words, true, Vendor::Aws, None) {
                 Ok(arguments) => arguments.hints().to_vec(),
                 Err(usage) => usage.reasons,
             };

@@ -9,7 +9,7 @@ use kmu_hsm::settings::Vendor;
 
 fn parsed(line: &str) -> Result<Arguments, Usage> {
     let words: Vec<_> = line.split(' ').map(|word| Word::new(word.to_owned())).collect();
-    parse(find(words[0].as_str()).unwrap(), &words[1..], true, Vendor::Aws)
+    parse(find(words[0].as_str()).unwrap(), &words[1..], true, Vendor::Aws, None)
 }
 
 fn messages(line: &str) -> Vec<Message> {
@@ -78,7 +78,7 @@ fn what_was_given_is_known_and_nothing_else() {
     assert!(arguments.has(&SESSION) && !arguments.has(&NON_EXTRACTABLE));
     assert!(arguments.fips_mode() && !arguments.shows_help());
     assert!(!arguments.is_unreadable(&SESSION) && arguments.unreadable_files().count() == 0);
-    let outside = parse(find("listUsers").unwrap(), &[], false, Vendor::Aws).ok().unwrap();
+    let outside = parse(find("listUsers").unwrap(), &[], false, Vendor::Aws, None).ok().unwrap();
     assert!(!outside.fips_mode());
     let last = parsed("importPrivateKey -w 6 -l x -f x -w 7").ok().unwrap();
     let wrapping_key = Flag::required("-w", "<w>", "", &[], read::handle);

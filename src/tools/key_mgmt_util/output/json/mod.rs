@@ -126,6 +126,18 @@ pub fn administered(action: &str, text: &str, result: Option<Value>) -> String {
     line(&Object { schema: SCHEMA, command: Some(&command), ok: true, code: None, record })
 }
 
+/// The object of a `$` line: its result, or why it failed.
+pub fn inspected(command: &str, result: Result<Value, &str>) -> String {
+    let mut record = JsonRecord::default();
+    let ok = result.is_ok();
+    match result {
+        Ok(Value::Object(result)) => record.result = result,
+        Ok(_) => {}
+        Err(message) => record.messages.push(message.to_owned()),
+    }
+    line(&Object { schema: SCHEMA, command: Some(command), ok, code: None, record })
+}
+
 fn line(object: &Object<'_>) -> String {
     // Texts, numbers and lists of them can always be serialized.
     escape_json(&serde_json::to_string(object).unwrap_or_default()) + "\n"

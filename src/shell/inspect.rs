@@ -1,0 +1,149 @@
+//! The `$` lines, which show files and keys without leaving the session. They start no program.
+
+use std::io;
+use std::path::Path;
+
+use zeroize::Zeroizing;
+
+use super::words::Word;
+use kmu_cluster_setup::own;
+use kmu_cluster_setup::read_whole::read_whole;
+
+/// The first word of every such line.
+pub const PREFIX: &str = "$";
+
+/// The second word of each line, and the syntax of the rest.
+pub const SYNTAX: [(&str, &str); 5] =
+    [("keys", "[LABEL]"), ("ls", ""), ("cat", "FILE"), ("hex", "FILE"), ("cmp", "FILE FILE")];
+
+/// The size limit of a file, which is the same as for the files that commands read.
+const MAX_FILE_LENGTH: u64 = 64 * 1024 * 1024;
+
+const BYTES_PER_HEX_LINE: usize = 32;
+
+/// A `$` line.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Inspection<'a> {
+    Files(FileInspection<'a>),
+    /// `$ keys`, with its label. Only a tool can run it.
+    Keys(Option<&'a str>),
+}
+
+/// A `$` line that looks at files, relative to the current directory.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FileInspection<'a> {
+    Cat(&'a str),
+    Hex(&'a str),
+    Cmp(&'a str, &'a str),
+    Ls,
+}
+
+/// The result of a [`FileInspection`] that succeeded.
+pub enum Found {
+    Text(Zeroizing<String>),
+    Bytes(Zeroizing<Vec<u8>>),
+    SameContents,
+    Names(Vec<String>),
+}
+
+/// Why a [`FileInspection`] failed. Recordings contain these messages as expected output.
+#[derive(Debug, thiserror::Error)]
+pub enum Failure {
+    #[error("{0}: {1}")]
+    Unreadable(String, io::Error),
+    #[error("{0}: it is not text; $ hex shows it")]
+    NotText(String),
+    #[error("{0} {1} differ")]
+    Different(String, String),
+}
+
+impl<'a> Inspection<'a> {
+    /// Parses the words of a line, including the `$`. Returns `None` for any other line.
+    pub fn parse(words: &'a [Word]) -> Option<Self> {
+        let (_, rest) = words.split_first().filter(|(first, _)| first.as_str() == PREFIX)?;
+        Self::after_prefix(&rest.iter().map(|word| word.as_str()).collect::<Vec<_>>())
+    }
+
+    /// Parses the words after the `$`.
+    pub fn after_prefix(words: &[&'a str]) -> Option<Self> {
+        Some(match *words {
+            ["keys"] => Self::Keys(None),
+            ["keys", label] => Self::Keys(Some(label)),
+            ["ls"] => Self::Files(FileInspection::Ls),
+            ["cat", file] => Self::Files(FileInspection::Cat(file)),
+            ["hex", file] => Self::Files(FileInspection::Hex(file)),
+            ["cmp", one, other] => Self::Files(FileInspection::Cmp(one, other)),
+            _ => return None,
+        })
+    }
+}
+
+/// Lists the valid lines, for an error message.
+pub fn usage() -> String {
+    let lines = SYNTAX.map(|(name, rest)| format!("{PREFIX} {name} {rest}").trim_end().to_owned());
+    let [others @ .., last] = &lines;
+    format!("{} or {last}", others.join(", "))
+}
+
+impl<'a> FileInspection<'a> {
+    /// The names of the files that it reads.
+    pub fn files(self) -> Vec<&'a str> {
+        match self {
+            Self::Cat(file) | Self::Hex(file) => vec![file],
+            Self::Cmp(one, other) => vec![one, other],
+            Self::Ls => Vec::new(),
+        }
+    }
+
+    pub fn run(self) -> Result<Found, Failure> {
+        match self {
+            Self::Cat(file) => match std::str::from_utf8(&read(file)?) {
+                Ok(text) => Ok(Found::Text(Zeroizing::new(text.to_owned()))),
+                Err(_) => Err(Failure::NotText(file.to_owned())),
+            },
+            Self::Hex(file) => read(file).map(Found::Bytes),
+            Self::Cmp(one, other) if read(one)? == read(other)? => Ok(Found::SameContents),
+            Self::Cmp(one, other) => Err(Failure::Different(one.to_owned(), other.to_owned())),
+            Self::Ls => {
+                names().map(Found::Names).map_err(|error| Failure::Unreadable(".".into(), error))
+            }
+        }
+    }
+}
+
+/// The lines that a result prints.
+pub fn output(result: &Result<Found, Failure>) -> Zeroizing<String> {
+    Zeroizing::new(match result {
+        Ok(Found::Text(text)) if text.is_empty() || text.ends_with('\n') => text.to_string(),
+        Ok(Found::Text(text)) => format!("{}\n", **text),
+        Ok(Found::Bytes(bytes)) => {
+            let digits = |bytes: &[u8]| bytes.iter().map(|it| format!("{it:02x}")).collect();
+            let line = |bytes| -> String { [digits(bytes), String::from("\n")].concat() };
+            bytes.chunks(BYTES_PER_HEX_LINE).map(line).collect()
+        }
+        Ok(Found::SameContents) => String::new(),
+        Ok(Found::Names(names)) => names.iter().map(|name| format!("{name}\n")).collect(),
+        Err(failure) => format!("{failure}\n"),
+    })
+}
+
+fn read(name: &str) -> Result<Zeroizing<Vec<u8>>, Failure> {
+    let path = Path::new(name);
+    let contents = match path.metadata() {
+        // A pipe or device could block forever, or swallow the rest of the script.
+        Ok(found) if !found.is_file() && !found.is_dir() => {
+            Err(io::Error::other("it isn't a regular file"))
+        }
+        _ => own::open(path).and_then(|file| read_whole(file, MAX_FILE_LENGTH)),
+    };
+    contents.map_err(|error| Failure::Unreadable(name.to_owned(), error))
+}
+
+/// The sorted names in the current directory.
+fn names() -> io::Result<Vec<String>> {
+    let mut names = std::fs::read_dir(".")?
+        .map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned()))
+        .collect::<io::Result<Vec<_>>>()?;
+    names.sort();
+    Ok(names)
+}

@@ -1,0 +1,87 @@
+//! Runs a `$` line, and prints its result as text or JSON.
+
+use serde_json::json;
+
+use super::hints::Hints;
+use super::output::json;
+use crate::shell::inspect::{self, FileInspection, Found, Inspection};
+use crate::shell::tool::{Console, Outcome};
+use crate::tools::key_table::{KeyTable, Layout};
+use crate::tools::{error_hints, hexadecimal};
+use kmu_hsm::Session;
+use kmu_hsm::return_code::ReturnCode;
+
+pub struct Inspector<'a> {
+    pub session: &'a mut Session,
+    pub hints: &'a Hints,
+    pub console: &'a mut dyn Console,
+}
+
+impl Inspector<'_> {
+    /// `name` is the word after the `$`.
+    pub fn run(self, name: &str, inspection: Inspection<'_>) -> Outcome {
+        let command = format!("{} {name}", inspect::PREFIX);
+        self.console.end_prompt_line();
+        match inspection {
+            Inspection::Files(files) => self.show_files(&command, files),
+            Inspection::Keys(label) => self.show_keys(&command, label),
+        }
+    }
+
+    fn show_files(mut self, command: &str, files: FileInspection<'_>) -> Outcome {
+        let found = match files.run() {
+            Ok(found) => found,
+            Err(failure) => return self.fail(command, &failure.to_string()),
+        };
+        if self.console.presentation().is_json() {
+            let result = match found {
+                Found::Text(text) => json!({ "contents": *text }),
+                Found::Bytes(bytes) => json!({ "hex": hexadecimal::encode(&bytes) }),
+                Found::Names(names) => json!({ "files": names }),
+                Found::SameContents => json!({}),
+            };
+            self.console.print(&json::inspected(command, Ok(result)));
+        } else {
+            self.console.print(&inspect::output(&Ok(found)));
+        }
+        Outcome::Nothing
+    }
+
+    fn show_keys(mut self, command: &str, label: Option<&str>) -> Outcome {
+        let keys = match self.session.own_keys(label).into_result() {
+            Ok(keys) => keys,
+            Err(status) => {
+                let outcome = self.fail(command, &status.code.text());
+                let hint = match status.code {
+                    ReturnCode::NOT_LOGGED_IN => Some(self.hints.login(self.session)),
+                    ReturnCode::INVALID_USER_TYPE => {
+                        Some("only crypto users (CU) have keys".into())
+                    }
+                    _ => error_hints::explanation(&status),
+                };
+                hint.iter().for_each(|hint| self.console.warn(hint));
+                return outcome;
+            }
+        };
+        let mut table = KeyTable::new(Layout::Full, self.session.user_names());
+        keys.iter().for_each(|own| table.add(&own.index, own.key.as_ref()));
+        let printed = match self.console.presentation().is_json() {
+            true => json::inspected(command, Ok(json!({ "keys": table.to_json() }))),
+            false => table.to_text(),
+        };
+        self.console.print(&printed);
+        if keys.is_empty() && label.is_some_and(|label| label.starts_with('@')) {
+            self.console.warn("$ keys takes a label without the @");
+        }
+        Outcome::Nothing
+    }
+
+    fn fail(&mut self, command: &str, message: &str) -> Outcome {
+        if self.console.presentation().is_json() {
+            self.console.print(&json::inspected(command, Err(message)));
+        } else {
+            self.console.print_failure(&format!("{message}\n"));
+        }
+        Outcome::Failed
+    }
+}

@@ -1,0 +1,115 @@
+//! `@LABEL`, which names a key wherever a flag takes a handle. A name means exactly one key, or the
+//! command doesn't run.
+
+use std::fmt;
+
+use crate::shell::words::quoted;
+use kmu_hsm::Status;
+use kmu_hsm::key::Class;
+use kmu_hsm::names::Handle;
+
+pub const ALL_CLASSES: [Class; 3] = [Class::Public, Class::Private, Class::Secret];
+
+/// The most keys that an error message lists.
+const MAX_CANDIDATES: usize = 10;
+
+/// Finds the user's keys that have a label. It fails if a request would fail too, such as without a
+/// login.
+pub type KeyLookup<'a> = &'a dyn Fn(&str) -> Result<Vec<(Handle, Class)>, Status>;
+
+/// `@LABEL` or `CLASS@LABEL`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct KeyName<'a> {
+    pub class: Option<Class>,
+    pub label: &'a str,
+}
+
+impl<'a> KeyName<'a> {
+    /// The first `@` ends the class, so the label may contain more of them.
+    pub fn parse(word: &'a str) -> Option<Self> {
+        let (class, label) = word.split_once('@')?;
+        let named = ALL_CLASSES.into_iter().find(|it| it.to_string() == class);
+        // `@$LABEL` with an unset variable must not select a key that has no label.
+        let is_name = !label.is_empty() && (class.is_empty() || named.is_some());
+        is_name.then_some(Self { class: named, label })
+    }
+
+    /// Picks the one key that this name means among those with its label, for a flag that works with
+    /// keys of these `classes`. The error says what to write instead.
+    pub fn select(self, classes: &[Class], labeled: &[(Handle, Class)]) -> Result<Handle, String> {
+        let classes = self.class.as_ref().map_or(classes, std::slice::from_ref);
+        let mut matches = labeled.to_vec();
+        matches.retain(|(_, class)| classes.contains(class));
+        match matches[..] {
+            [(handle, _)] => Ok(handle),
+            [] => Err(self.explain_no_match(classes, labeled)),
+            _ => Err(self.explain_ambiguity(&matches)),
+        }
+    }
+
+    fn explain_no_match(self, classes: &[Class], labeled: &[(Handle, Class)]) -> String {
+        if !labeled.is_empty() {
+            let classes: Vec<_> = classes.iter().map(Class::to_string).collect();
+            let (classes, found) = (classes.join(" or "), list(labeled));
+            return format!("you have no {classes} key with this label, only {found}");
+        }
+        if self.label.starts_with(['\'', '"']) {
+            return String::from("you have no key with this label; put the quote before the @");
+        }
+        let others = match classes.contains(&Class::Public) {
+            true => " (another user's public key needs its handle)",
+            false => "",
+        };
+        format!("you have no key with this label{others}; $ keys lists your keys")
+    }
+
+    fn explain_ambiguity(self, matches: &[(Handle, Class)]) -> String {
+        let is_unique = |class: &Class| matches.iter().filter(|it| it.1 == *class).count() == 1;
+        let name = |class| quoted(&Self { class: Some(class), ..self }.to_string());
+        let names: Vec<_> = ALL_CLASSES.into_iter().filter(is_unique).map(name).collect();
+        let advice = match names.is_empty() {
+            true => String::from("use a handle"),
+            false => format!("use {} or a handle", names.join(", ")),
+        };
+        format!("{} keys match: {}; {advice}", matches.len(), list(matches))
+    }
+}
+
+impl fmt::Display for KeyName<'_> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let class = self.class.map(|class| class.to_string()).unwrap_or_default();
+        write!(formatter, "{class}@{}", self.label)
+    }
+}
+
+fn list(keys: &[(Handle, Class)]) -> String {
+    let shown = keys.iter().take(MAX_CANDIDATES);
+    let shown: Vec<_> = shown.map(|(handle, class)| format!("{class} key {handle}")).collect();
+    match keys.len() - shown.len() {
+        0 => shown.join(", "),
+        more => format!("{} and {more} more", shown.join(", ")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn first_at_sign_separates_class_and_label() {
+        let parsed = |word| KeyName::parse(word).map(|name| (name.class, name.label));
+        assert_eq!(parsed("@public@a b"), Some((None, "public@a b")));
+        assert_eq!(parsed("secret@@"), Some((Some(Class::Secret), "@")));
+        for word in ["7", "root", "@", "private@", "Private@root", "me@example.com"] {
+            assert_eq!(parsed(word), None, "{word}");
+        }
+    }
+
+    #[test]
+    fn long_list_of_candidates_is_shortened() {
+        let keys: Vec<_> = (6..20).map(|handle| (Handle(handle), Class::Secret)).collect();
+        let error = KeyName { class: None, label: "a" }.select(&ALL_CLASSES, &keys).unwrap_err();
+        assert!(error.starts_with("14 keys match: secret key 6, "), "{error}");
+        assert!(error.ends_with("secret key 15 and 4 more; use a handle"), "{error}");
+    }
+}

@@ -1,0 +1,158 @@
+//! The table of keys that `$ keys` and `kmu cluster keys` print, as text and as JSON.
+
+use serde_json::Value;
+use unicode_width::UnicodeWidthStr;
+
+use crate::shell::escape::escape_controls;
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::crypto::curve::{CURVES, ED25519};
+use kmu_hsm::key::{Class, Key, KeyType, ML_DSA};
+use kmu_hsm::names::UserId;
+use kmu_hsm::store::KeyIndex;
+
+/// The title of each column, and its name in JSON.
+const COLUMNS: [(&str, &str); 11] = [
+    ("handle", "handle"),
+    ("class", "class"),
+    ("type", "type"),
+    ("size or curve", "size"),
+    ("label", "label"),
+    ("id", "id"),
+    ("owner", "owner"),
+    ("shared with", "shared_with"),
+    ("extractable", "extractable"),
+    ("storage", "storage"),
+    ("quorum", "m_value"),
+];
+
+/// The number of columns in [`Layout::Brief`].
+const BRIEF_COLUMNS: usize = 8;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Layout {
+    /// The columns up to `shared with`.
+    Brief,
+    /// All columns. Empty cells show `-`, so that a row is unambiguous without its padding.
+    Full,
+}
+
+pub struct KeyTable {
+    layout: Layout,
+    users: Vec<(UserId, String)>,
+    rows: Vec<[Value; COLUMNS.len()]>,
+}
+
+impl KeyTable {
+    /// An empty table that shows these users by name.
+    pub fn new(layout: Layout, users: Vec<(UserId, String)>) -> Self {
+        Self { layout, users, rows: Vec::new() }
+    }
+
+    /// Adds a key. Without the decrypted `key`, the cells that need it are unknown.
+    pub fn add(&mut self, index: &KeyIndex, key: Option<&Key>) {
+        let name = |id: &UserId| {
+            let user = self.users.iter().find(|(user, _)| user == id);
+            user.map_or_else(|| id.to_string(), |(_, name)| name.clone())
+        };
+        self.rows.push([
+            index.handle.into(),
+            Class::from_number(index.class).map(|class| class.to_string()).into(),
+            type_name(index.key_type).into(),
+            size(index, key).into(),
+            index.label.as_str().into(),
+            String::from_utf8_lossy(&index.id).into(),
+            name(&index.owner).into(),
+            index.shared_with.iter().map(name).collect(),
+            key.map(|key| key.booleans.has(Attribute::Extractable)).into(),
+            if key.is_none_or(|key| key.token) { "token" } else { "session" }.into(),
+            key.map(|key| key.m_value).into(),
+        ]);
+    }
+
+    /// A list with an object for each key.
+    pub fn to_json(&self) -> Value {
+        let object = |row: &[Value]| -> Value {
+            self.columns()
+                .iter()
+                .zip(row)
+                .map(|((_, name), value)| (*name, value.clone()))
+                .collect()
+        };
+        self.rows.iter().map(|row| object(row)).collect()
+    }
+
+    pub fn to_text(&self) -> String {
+        let count = self.columns().len();
+        let mut lines = vec![self.columns().iter().map(|(title, _)| (*title).to_owned()).collect()];
+        let cells = |row: &[Value]| row.iter().map(|it| self.cell(it)).collect::<Vec<_>>();
+        lines.extend(self.rows.iter().map(|row| cells(&row[..count])));
+        let width = |column: usize| lines.iter().map(|line| line[column].width()).max();
+        let widths: Vec<_> = (0..count).filter_map(width).collect();
+        let line = |cells: &Vec<String>| {
+            let padded =
+                |(cell, width): (&String, &usize)| cell.clone() + &" ".repeat(width - cell.width());
+            let cells: Vec<_> = cells.iter().zip(&widths).map(padded).collect();
+            cells.join("  ").trim_end().to_owned() + "\n"
+        };
+        lines.iter().map(line).collect()
+    }
+
+    fn columns(&self) -> &'static [(&'static str, &'static str)] {
+        match self.layout {
+            Layout::Brief => &COLUMNS[..BRIEF_COLUMNS],
+            Layout::Full => &COLUMNS,
+        }
+    }
+
+    fn cell(&self, value: &Value) -> String {
+        let text = plain_text(value);
+        if text.is_empty() && self.layout == Layout::Full { String::from("-") } else { text }
+    }
+}
+
+fn plain_text(value: &Value) -> String {
+    match value {
+        Value::Null => String::from("?"),
+        Value::Bool(is_set) => String::from(if *is_set { "yes" } else { "no" }),
+        // A label may contain terminal escape sequences or line breaks.
+        Value::String(text) => escape_controls(text),
+        Value::Array(names) => names.iter().map(plain_text).collect::<Vec<_>>().join(","),
+        other => other.to_string(),
+    }
+}
+
+fn type_name(number: u8) -> &'static str {
+    match KeyType::from_number(number) {
+        Some(KeyType::Rsa) => "RSA",
+        Some(KeyType::Dsa) => "DSA",
+        Some(KeyType::Ec) => "EC",
+        Some(KeyType::GenericSecret) => "generic",
+        Some(KeyType::Rc4) => "RC4",
+        Some(KeyType::Des3) => "3DES",
+        Some(KeyType::Aes) => "AES",
+        None if number == ML_DSA => "ML-DSA",
+        None => "?",
+    }
+}
+
+/// The key's length in bits, or the name of its curve or parameter set.
+fn size(index: &KeyIndex, key: Option<&Key>) -> Option<Value> {
+    let public = &index.modulus;
+    if KeyType::from_number(index.key_type) == Some(KeyType::Ec) {
+        // Only the encrypted record names the curve. Without it, find one that the point is on.
+        let curve = CURVES.iter().chain([&ED25519]).find(|curve| match key {
+            Some(key) => curve.nid == key.modulus_bits,
+            None => curve.check_public(public).is_ok(),
+        });
+        return Some(curve?.openssl_name.into());
+    }
+    if index.key_type == ML_DSA {
+        // The lengths of the public keys in FIPS 204.
+        let sets = [(1312, "ML-DSA-44"), (1952, "ML-DSA-65"), (2592, "ML-DSA-87")];
+        return sets.into_iter().find(|set| set.0 == public.len()).map(|set| set.1.into());
+    }
+    let Some(first) = public.iter().position(|byte| *byte != 0) else {
+        return key.map(|secret| (8 * secret.value_length).into());
+    };
+    Some((8 * (public.len() - first) - public[first].leading_zeros() as usize).into())
+}

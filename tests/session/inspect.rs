@@ -1,0 +1,141 @@
+//! The `$` lines, and the table of keys that they share with `kmu cluster keys`.
+
+use crate::support::Scratch;
+use serde_json::{Value, json};
+
+const STRICT: [&str; 3] = ["--ephemeral", "--login", "--strict"];
+
+fn with_files() -> Scratch {
+    let scratch = Scratch::new();
+    scratch.write("a note", "one\n\ttwo");
+    scratch.write("copy", "one\n\ttwo");
+    scratch.write("binary", [0xff; 33]);
+    scratch
+}
+
+/// The output of each line, without the prompts.
+fn outputs(scratch: &Scratch, options: &[&str], lines: &str) -> Vec<String> {
+    let output = scratch.run(options, lines).succeeded();
+    let mut outputs: Vec<_> = output.split("\nCommand:  \n").skip(1).map(str::to_owned).collect();
+    let last = outputs.pop().unwrap();
+    outputs.push(last.strip_suffix("\nCommand:  ").unwrap().to_owned());
+    outputs
+}
+
+#[test]
+fn file_lines_print_text_bytes_and_names() {
+    let lines = "$ cat 'a note'\n$ hex binary\n$ cmp 'a note' copy\n$ ls\n";
+    let hex = format!("{}\nff\n", "ff".repeat(32));
+    let expected = ["one\n\ttwo\n", &hex, "", "a note\nbinary\ncopy\n"];
+    assert_eq!(outputs(&with_files(), &STRICT, lines), expected);
+}
+
+#[test]
+fn failed_line_names_the_cause_and_stops_a_strict_script() {
+    let scratch = with_files();
+    for (line, message) in [
+        ("$ cat none", "none: No such file or directory"),
+        ("$ hex .", ".: Is a directory"),
+        ("$ cat binary", "binary: it is not text; $ hex shows it"),
+        ("$ cmp copy binary", "copy binary differ"),
+        ("$ cmp copy none", "none: No such file or directory"),
+        ("$ cat /dev/stdin", "/dev/stdin: it isn't a regular file"),
+        ("$ hex state/cluster.sqlite", "it belongs to the cluster's state"),
+        ("$ keys", "No user is logged in"),
+    ] {
+        let finished =
+            scratch.run(&["--state", "state", "--strict"], format!("{line}\nlistUsers\n"));
+        let output = finished.stdout();
+        assert!(output.contains(message) && !output.contains("alice"), "{line}: {output}");
+        assert_eq!(finished.status(), 1, "{line}");
+    }
+}
+
+#[test]
+fn each_line_prints_one_json_object() {
+    let lines = "$ cat copy\n$ hex copy\n$ ls\n$ cmp copy copy\n$ cmp copy binary\n$ keys\n";
+    let output = with_files().run(&["--ephemeral", "--login", "--output", "json"], lines);
+    let objects: Vec<Value> =
+        output.succeeded().lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    let succeeded = |command: &str, result: Value| json!({"schema": 1, "command": command, "ok": true, "result": result});
+    let expected = [
+        succeeded("$ cat", json!({"contents": "one\n\ttwo"})),
+        succeeded("$ hex", json!({"hex": "6f6e650a0974776f"})),
+        succeeded("$ ls", json!({"files": ["a note", "binary", "copy"]})),
+        json!({"schema": 1, "command": "$ cmp", "ok": true}),
+        json!({"schema": 1, "command": "$ cmp", "ok": false, "messages": ["copy binary differ"]}),
+        succeeded("$ keys", json!({"keys": []})),
+    ];
+    assert_eq!(objects, expected);
+}
+
+#[test]
+fn control_characters_are_escaped_only_on_a_terminal() {
+    let scratch = Scratch::new();
+    scratch.write("\x1b[2J", "");
+    scratch.write("title", "\x1b]0;title\x07\tend\n");
+    assert_eq!(outputs(&scratch, &STRICT, "$ cat title\n"), ["\x1b]0;title\x07\tend\n"]);
+    let shown = scratch.on_terminal(&["--ephemeral"]).enter("$ cat title").enter("$ ls").exit();
+    assert!(shown.contains("\\u{1b}]0;title\\u{7}") && shown.contains("\\u{1b}[2J"), "{shown}");
+}
+
+#[test]
+fn other_dollar_lines_are_unknown_commands_with_a_hint() {
+    let scratch = Scratch::new();
+    let unknown = scratch.run(&["--ephemeral"], "bogus\n").succeeded();
+    for (line, hint) in [
+        ("$ touch file", "must be $ keys [LABEL], $ ls, $ cat FILE, $ hex FILE or $ cmp FILE FILE"),
+        ("$ ls -l", "must be $ keys"),
+        ("$", "must be $ keys"),
+        ("$cat file", "type $ cat FILE"),
+        ("cat file", "type $ cat FILE"),
+        ("ls", "$ ls for files"),
+        ("keys", "type $ keys"),
+    ] {
+        let finished = scratch.run(&["--ephemeral"], format!("{line}\n"));
+        assert_eq!(finished.succeeded(), unknown, "{line}");
+        assert!(finished.stderr().contains(hint), "{line}: {}", finished.stderr());
+    }
+}
+
+const KEYS: &str = "\
+loginHSM -u CU -s alice -p example_pwd
+genECCKeyPair -i 2 -l shared -u 3,5 -m_value 2
+genSymKey -t 31 -s 16 -l hidden
+logoutHSM
+loginHSM -u CU -s example_user -p example_pwd
+genECCKeyPair -i 14 -l 鍵 -id 01 -nex
+genSymKey -t 31 -s 32 -l temporary -sess
+";
+
+#[test]
+fn keys_lists_own_and_shared_keys() {
+    let lines = format!("{KEYS}$ keys\n$ keys temporary\n$ keys temp\n");
+    let tables = outputs(&Scratch::new(), &["--ephemeral", "--strict"], &lines);
+    let [.., all, one, none] = &tables[..] else { panic!("{tables:?}") };
+    let expected = "\
+handle  class    type  size or curve  label      id  owner         shared with       extractable  storage  quorum
+7       private  EC    prime256v1     shared     -   alice         example_user,bob  yes          token    2
+9       public   EC    secp384r1      鍵         01  example_user  -                 yes          token    0
+10      private  EC    secp384r1      鍵         01  example_user  -                 no           token    0
+11      secret   AES   256            temporary  -   example_user  -                 yes          session  0
+";
+    assert_eq!(all, expected);
+    assert_eq!([one, none].map(|table| table.lines().count()), [2, 1]);
+}
+
+#[test]
+fn verbose_cluster_keys_shows_what_the_login_can_decrypt() {
+    let scratch = Scratch::new();
+    scratch.run(&["--strict"], KEYS).succeeded();
+    let cells = |options: &[&str], handle: &str| {
+        let table = scratch.run(options, "").succeeded();
+        let row = table.lines().find(|row| row.starts_with(handle)).unwrap();
+        row.split_whitespace().skip(3).collect::<Vec<_>>().join(" ")
+    };
+    let verbose = ["--login", "cluster", "keys", "--verbose"];
+    assert_eq!(cells(&verbose[1..3], "10"), "secp384r1 鍵 01 example_user");
+    assert_eq!(cells(&verbose[1..], "10"), "secp384r1 鍵 01 example_user - ? token ?");
+    assert_eq!(cells(&verbose, "10"), "secp384r1 鍵 01 example_user - no token 0");
+    assert_eq!(cells(&verbose, "8"), "? hidden - alice - ? token ?");
+}
