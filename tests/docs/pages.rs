@@ -48,6 +48,7 @@ pages! {
     performance: "docs/reference/performance.md";
     profiles: "docs/reference/profiles.md";
     return_codes: "docs/reference/return-codes.md";
+    shell_additions: "docs/reference/shell-additions.md";
 }
 
 const AWS: &str = "docs/guides/aws.md";

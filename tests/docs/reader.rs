@@ -76,8 +76,8 @@ impl Reader {
     /// for it. If the document shows nothing else of the session, all of it must succeed. `...` below
     /// a command stands for its output.
     fn run_console(&self, text: &str, at: &str) {
-        for part in text.split("$ ").skip(1) {
-            let (line, shown) = part.split_once('\n').unwrap();
+        for part in format!("\n{text}").split("\n$ ").skip(1) {
+            let (line, shown) = part.split_once('\n').unwrap_or((part, ""));
             let typed: Vec<_> =
                 shown.lines().filter_map(|it| it.strip_prefix("Command:  ")).collect();
             let printed = if typed.is_empty() {
