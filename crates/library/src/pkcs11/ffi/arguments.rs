@@ -166,41 +166,39 @@ impl<T: 'static> Argument for Buffer<T> {
 }
 
 impl<T: Copy> Buffer<T> {
-    /// Gives the program the elements, or their number if its buffer is missing or too small.
-    pub fn put(self, needed: usize, make: impl FnOnce() -> Result<Vec<T>>) -> Result<()> {
+    /// Writes the `needed` elements that `make` returns. If the buffer is NULL or too small, reports
+    /// their number instead, without calling `make`.
+    pub fn put(&self, needed: usize, make: impl FnOnce() -> Result<Vec<T>>) -> Result<()> {
         match self.capacity() {
             Some(capacity) if capacity >= needed => self.fill(&make()?),
             _ => self.require_length(needed),
         }
     }
 
-    /// The number of elements that fit in the buffer, unless it is NULL.
-    fn capacity(&self) -> Option<usize> {
-        // SAFETY: the caller gives a pointer to a number.
-        let capacity = usize::try_from(unsafe { self.length.read() }).unwrap_or(usize::MAX);
-        (!self.buffer.is_null()).then_some(capacity)
+    /// The number of elements that fit in the buffer, or `None` if it is NULL.
+    pub fn capacity(&self) -> Option<usize> {
+        // SAFETY: `read` requires that `length` is valid for reads, and has checked that it isn't NULL.
+        let capacity = || unsafe { self.length.read() };
+        (!self.buffer.is_null()).then(|| usize::try_from(capacity()).unwrap_or(usize::MAX))
     }
 
-    fn require_length(self, needed: usize) -> Result<()> {
+    fn require_length(&self, needed: usize) -> Result<()> {
         OutPointer(self.length).put(number(needed))?;
         if self.buffer.is_null() { Ok(()) } else { Err(Error::CKR_BUFFER_TOO_SMALL) }
     }
 
-    fn fill(self, elements: &[T]) -> Result<()> {
-        // SAFETY: the caller's buffer has room for them.
-        unsafe { self.buffer.copy_from_nonoverlapping(elements.as_ptr(), elements.len()) };
+    fn fill(&self, elements: &[T]) -> Result<()> {
+        check_fit(elements, self.capacity())?;
+        // SAFETY: `read` requires that a non-NULL buffer is valid for `capacity` elements.
+        unsafe { self.buffer.copy_from(elements.as_ptr(), elements.len()) };
         OutPointer(self.length).put(number(elements.len()))
     }
 }
 
 impl Buffer<u8> {
-    /// Like [`Buffer::put`], for output whose length isn't known in advance. `make` receives the
-    /// buffer's capacity, unless the buffer is NULL.
-    pub fn put_output(
-        self,
-        make: impl FnOnce(Option<usize>) -> Result<BufferOutput>,
-    ) -> Result<()> {
-        match make(self.capacity())? {
+    /// Like [`Buffer::put`], for output that was computed for the buffer's [capacity](Self::capacity).
+    pub fn put_output(&self, output: BufferOutput) -> Result<()> {
+        match output {
             BufferOutput::Data(data) => self.fill(&data),
             BufferOutput::Secret(data) => self.fill(&data),
             BufferOutput::RequiredLength(needed) => self.require_length(needed),
@@ -208,11 +206,20 @@ impl Buffer<u8> {
     }
 }
 
+/// Fails if `elements` would overflow a buffer, which means that kmu mispredicted their number. The
+/// operation has ended by then, so `CKR_BUFFER_TOO_SMALL` would invite a retry that can't work.
+fn check_fit<T>(elements: &[T], capacity: Option<usize>) -> Result<()> {
+    if capacity.is_some_and(|capacity| elements.len() <= capacity) {
+        return Ok(());
+    }
+    let reason = "internal error in kmu: the result doesn't fit its buffer; please report this bug";
+    Err(Error::new(CKR_GENERAL_ERROR, reason))
+}
+
 /// A buffer for one batch of results. Some programs overstate its capacity.
 pub struct PartialBuffer<T> {
     buffer: *mut T,
-    /// The most elements that the program takes.
-    pub max_count: usize,
+    max_count: usize,
 }
 
 impl<T: 'static> Argument for PartialBuffer<T> {
@@ -226,13 +233,20 @@ impl<T: 'static> Argument for PartialBuffer<T> {
 }
 
 impl<T: Copy> PartialBuffer<T> {
+    /// The maximum number of elements that the caller accepts.
+    pub fn max_count(&self) -> usize {
+        self.max_count
+    }
+
     pub fn is_missing(&self) -> bool {
         self.buffer.is_null()
     }
 
-    pub fn fill(self, elements: &[T]) {
-        // SAFETY: the caller's buffer has room for them.
-        unsafe { self.buffer.copy_from_nonoverlapping(elements.as_ptr(), elements.len()) };
+    pub fn fill(&self, elements: &[T]) -> Result<()> {
+        check_fit(elements, (!self.is_missing()).then_some(self.max_count))?;
+        // SAFETY: `read` requires that a non-NULL buffer is valid for the results, up to `max_count`.
+        unsafe { self.buffer.copy_from(elements.as_ptr(), elements.len()) };
+        Ok(())
     }
 }
 
@@ -291,4 +305,48 @@ pub unsafe fn slice_mut<'a, T>(
     let length = limit.check(length)?;
     // SAFETY: as in `slice`; and the caller lets nobody else use the buffer.
     Ok(unsafe { std::slice::from_raw_parts_mut(pointer, length) })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::ptr::null_mut;
+
+    use super::*;
+
+    #[test]
+    fn result_longer_than_predicted_is_not_written() {
+        for (count, code) in [(4, None), (5, Some(CKR_GENERAL_ERROR))] {
+            let fills: [fn(&Buffer<u8>, Vec<u8>) -> Result<()>; 3] = [
+                |buffer, data| buffer.put(1, || Ok(data)),
+                |buffer, data| buffer.put_output(BufferOutput::Data(data)),
+                |buffer, data| buffer.put_output(BufferOutput::Secret(data.into())),
+            ];
+            for fill in fills {
+                let (mut memory, mut length) = ([0; 8], 4);
+                let buffer = Buffer { buffer: memory.as_mut_ptr(), length: &raw mut length };
+                assert_eq!(fill(&buffer, vec![7; count]).err().map(|error| error.code), code);
+                let expected = if code.is_none() { [7, 7, 7, 7, 0, 0, 0, 0] } else { [0; 8] };
+                assert_eq!((memory, length), (expected, 4));
+            }
+        }
+    }
+
+    #[test]
+    fn null_buffer_is_not_written() {
+        let mut length = 4;
+        let buffer = Buffer { buffer: null_mut(), length: &raw mut length };
+        let error = buffer.put_output(BufferOutput::Data(vec![7])).unwrap_err();
+        assert_eq!(error.code, CKR_GENERAL_ERROR);
+        let batch = PartialBuffer { buffer: null_mut(), max_count: 4 };
+        assert_eq!(batch.fill(&[7]).unwrap_err().code, CKR_GENERAL_ERROR);
+    }
+
+    #[test]
+    fn batch_longer_than_requested_is_not_written() {
+        let mut memory = [0; 4];
+        let batch = PartialBuffer { buffer: memory.as_mut_ptr(), max_count: 2 };
+        assert_eq!(batch.fill(&[7; 3]).unwrap_err().code, CKR_GENERAL_ERROR);
+        batch.fill(&[8; 2]).unwrap();
+        assert_eq!(memory, [8, 8, 0, 0]);
+    }
 }

@@ -298,10 +298,10 @@ functions! {
             let found = running(found)?;
             if objects.is_missing() {
                 // AWS's samples count this way, and the search continues.
-                return count.put(number(found.len().min(objects.max_count)));
+                return count.put(number(found.len().min(objects.max_count())));
             }
-            let next = search::next(found, objects.max_count);
-            objects.fill(&next);
+            let next = search::next(found, objects.max_count());
+            objects.fill(&next)?;
             count.put(number(next.len()))
         }
         C_FindObjectsFinal(_, found;) {
@@ -354,13 +354,10 @@ functions! {
             key: CK_OBJECT_HANDLE,
             result[capacity]: Buffer<u8>
         ) {
-            let mut generated_iv = None;
-            result.put_output(|capacity| {
-                let keys = (wrapping_key, key);
-                let (output, iv) = wrapping::wrap_key(call, wrapped, &mechanism, keys, capacity)?;
-                generated_iv = iv;
-                Ok(output)
-            })?;
+            let keys = (wrapping_key, key);
+            let (output, generated_iv) =
+                wrapping::wrap_key(call, wrapped, &mechanism, keys, result.capacity())?;
+            result.put_output(output)?;
             mechanism.put_iv(generated_iv)
         }
         C_UnwrapKey(
@@ -429,22 +426,22 @@ functions! {
             end(verifying)?.verify(call, None, signature)
         }
         C_Encrypt(call, encrypting; data[length]: InputData, result[capacity]: Buffer<u8>) {
-            result.put_output(|capacity| encryption::run(call, encrypting, Chunk::All(data), capacity))
+            result.put_output(encryption::run(call, encrypting, Chunk::All(data), result.capacity())?)
         }
         C_EncryptUpdate(call, encrypting; part[length]: InputData, result[capacity]: Buffer<u8>) {
-            result.put_output(|capacity| encryption::run(call, encrypting, Chunk::Part(part), capacity))
+            result.put_output(encryption::run(call, encrypting, Chunk::Part(part), result.capacity())?)
         }
         C_EncryptFinal(call, encrypting; result[capacity]: Buffer<u8>) {
-            result.put_output(|capacity| encryption::run(call, encrypting, Chunk::End, capacity))
+            result.put_output(encryption::run(call, encrypting, Chunk::End, result.capacity())?)
         }
         C_Decrypt(call, decrypting; data[length]: InputData, result[capacity]: Buffer<u8>) {
-            result.put_output(|capacity| encryption::run(call, decrypting, Chunk::All(data), capacity))
+            result.put_output(encryption::run(call, decrypting, Chunk::All(data), result.capacity())?)
         }
         C_DecryptUpdate(call, decrypting; part[length]: InputData, result[capacity]: Buffer<u8>) {
-            result.put_output(|capacity| encryption::run(call, decrypting, Chunk::Part(part), capacity))
+            result.put_output(encryption::run(call, decrypting, Chunk::Part(part), result.capacity())?)
         }
         C_DecryptFinal(call, decrypting; result[capacity]: Buffer<u8>) {
-            result.put_output(|capacity| encryption::run(call, decrypting, Chunk::End, capacity))
+            result.put_output(encryption::run(call, decrypting, Chunk::End, result.capacity())?)
         }
     }
     missing {
