@@ -44,7 +44,7 @@ const AWS_JARS: &[(&str, &[u8])] = &[
 ];
 
 /// The files in AWS's directory that the packages of Client SDK 5 don't have.
-pub const SDK_3_FILES: [&str; 11] = [
+pub const SDK_3_FILES: [&str; 12] = [
     "bin/cloudhsm_client",
     "bin/cloudhsm_mgmt_util",
     "bin/configure",
@@ -56,6 +56,7 @@ pub const SDK_3_FILES: [&str; 11] = [
     "java/log4j-core-2.17.1.jar",
     "lib/libcaviumjca.so",
     "lib/libcloudhsm_openssl.so",
+    "lib/libcloudhsm_pkcs11_standard.so",
 ];
 
 /// The files of Azure's package that its guides include, copy or edit.
@@ -90,8 +91,9 @@ const AWS_LIBRARY: LibraryNames = LibraryNames {
     links: &[
         "lib/libcloudhsm_openssl_engine.so",
         "lib/libcloudhsm_openssl_provider.so",
-        // The engine of client 3.
+        // Client SDK 3's engine and PKCS#11 library.
         "lib/libcloudhsm_openssl.so",
+        "lib/libcloudhsm_pkcs11_standard.so",
         // For `openssl list -providers -provider-path /opt/cloudhsm/lib -provider cloudhsm`.
         if cfg!(target_os = "macos") { "lib/cloudhsm.dylib" } else { "lib/cloudhsm.so" },
         // The Java library of client 3.

@@ -15,6 +15,7 @@ use kmu_hsm::{
 use crate::config::ClusterConfig;
 use crate::error::Error;
 use crate::open_clusters;
+use crate::policy::Policy;
 use crate::process::lock;
 
 /// The number of handles that a connection takes together. Programs make many session keys.
@@ -53,7 +54,7 @@ pub struct Client {
     /// The maximum number of concurrent calls, including waiting ones. Further calls are rejected.
     pub max_calls: usize,
     /// The library that the front end emulates.
-    pub(crate) emulated: Library,
+    pub emulated: Library,
     /// Whether RSA keys can have less than 2048 bits outside FIPS mode.
     pub has_short_rsa: bool,
     /// The tool that edits the client's configuration.
@@ -85,7 +86,17 @@ impl Client {
     /// Opens a cluster as Client SDK 5. `configure` is the tool that edits the client's
     /// configuration.
     pub fn open(config: &ClusterConfig, configure: &str) -> Result<Self, Error> {
-        Self::with_cluster(config, &open_clusters::open(config.options.clone())?, configure)
+        Self::open_as(config, configure, |_| Library::Aws5)
+    }
+
+    /// Like [`Client::open`], as the library that `choose` returns for the cluster's settings.
+    pub fn open_as(
+        config: &ClusterConfig,
+        configure: &str,
+        choose: impl FnOnce(Clients) -> Library,
+    ) -> Result<Self, Error> {
+        let opened = open_clusters::open(config.options.clone())?;
+        Self::new(config, &opened, configure, choose(opened.clients))
     }
 
     /// Like [`Client::open`], for a cluster that was opened with these options.
@@ -94,6 +105,16 @@ impl Client {
         opened: &Opened,
         configure: &str,
     ) -> Result<Self, Error> {
+        Self::new(config, opened, configure, Library::Aws5)
+    }
+
+    fn new(
+        config: &ClusterConfig,
+        opened: &Opened,
+        configure: &str,
+        emulated: Library,
+    ) -> Result<Self, Error> {
+        let policy = Policy::of(emulated);
         let certificate = config.options.certificate.read().map_err(Error::OpenFailed)?;
         let primary = opened.cluster.session()?;
         if !primary.admits(certificate.as_ref()).into_result()? {
@@ -101,21 +122,26 @@ impl Client {
                 Some(_) => "the client's certificate isn't signed by any of their trust anchors",
                 None => "the client has no certificate",
             };
+            let how = match policy.has_configure_tool {
+                true => format!(
+                    "with {configure} --client-cert-hsm-tls-file and --client-key-hsm-tls-file"
+                ),
+                false => String::from("in the configuration file"),
+            };
             return Err(Error::MutualTls(format!(
-                "the HSMs require mutual TLS, but {cause}: set a certificate with {configure} \
-                 --client-cert-hsm-tls-file and --client-key-hsm-tls-file"
+                "the HSMs require mutual TLS, but {cause}: set a certificate {how}"
             )));
         }
         let is_shared = opened.location.as_ref().is_some_and(|it| it.directory().is_none());
-        let mut client = Self {
+        let client = Self {
             cluster_id: config.options.cluster_id.clone(),
             rules: opened.clients,
             behaviour: config.behaviour,
             fips_mode: primary.fips_mode(),
             certificate,
             max_calls: usize::MAX,
-            emulated: Library::Aws5,
-            has_short_rsa: false,
+            emulated,
+            has_short_rsa: policy.has_short_rsa,
             configure: configure.to_owned(),
             retry_limit: config.retry_limit(),
             cluster: Arc::clone(&opened.cluster),
@@ -124,23 +150,17 @@ impl Client {
             returned: Condvar::new(),
             max_connections: if is_shared { MAX_SHARED } else { MAX_LOCAL },
         };
-        client.emulate(Library::Aws5);
+        client.identify(&mut lock(&client.primary));
         Ok(client)
     }
 
-    /// Sets the library that the front end emulates.
-    pub fn emulate(&mut self, library: Library) {
-        self.emulated = library;
-        self.has_short_rsa = matches!(library, Library::Standard | Library::Azure);
-        self.identify(&mut lock(&self.primary));
+    pub(crate) fn policy(&self) -> &'static Policy {
+        Policy::of(self.emulated)
     }
 
     /// The client software that the cluster sees.
     pub fn sdk(&self) -> ClientSdk {
-        match self.emulated {
-            Library::Aws3 | Library::Azure => ClientSdk::Three,
-            Library::Aws5 | Library::Standard => ClientSdk::Five,
-        }
+        self.policy().sdk
     }
 
     /// Tells the cluster which client software a session belongs to.

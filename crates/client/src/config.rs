@@ -11,6 +11,12 @@ use kmu_hsm::{Milliseconds, forks};
 
 use crate::log::Logger;
 
+/// The file name of Client SDK 3's PKCS#11 library.
+const SDK_3_LIBRARY: &str = "libcloudhsm_pkcs11_standard.so";
+
+/// The longest chain of symbolic links that Linux follows.
+const MAX_LINKS: usize = 40;
+
 /// A library that programs load, as the user knows it.
 pub struct Frontend {
     /// Its part of the names `cloudhsm-pkcs11.cfg` and `configure-pkcs11`.
@@ -136,6 +142,8 @@ pub fn options_of(library: Option<&Path>) -> Result<Options, String> {
     if is_azure(library) {
         options.program = Some(Profile::Azure);
         options.clients.library = Some(Library::Azure);
+    } else if library.is_some_and(is_sdk_3) {
+        options.clients.library = Some(Library::Aws3);
     }
     Ok(options)
 }
@@ -147,6 +155,14 @@ pub fn is_azure(library: Option<&Path>) -> bool {
         file.file_name().is_some_and(|name| name.to_string_lossy().contains("azcloudhsm"))
     };
     library.is_some_and(|file| has_name(file) || file.canonicalize().is_ok_and(|it| has_name(&it)))
+}
+
+/// Whether a library has the name of Client SDK 3's, or is a link that leads through that name. The
+/// installed file is itself a link to Client SDK 5's, so the final target doesn't tell.
+fn is_sdk_3(library: &Path) -> bool {
+    let target = |link: &PathBuf| Some(link.parent()?.join(link.read_link().ok()?));
+    let mut names = std::iter::successors(Some(library.to_owned()), target).take(MAX_LINKS);
+    names.any(|name| name.ends_with(SDK_3_LIBRARY))
 }
 
 /// A cluster of the configuration.

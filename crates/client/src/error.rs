@@ -1,6 +1,5 @@
 //! Client errors. Each front end converts them to its own return codes or exceptions.
 
-use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Reason, StartError, Status, crypto, store};
 
 /// Why a request failed.
@@ -44,13 +43,7 @@ pub fn fips_mode_hint(status: &Status) -> Option<String> {
 /// Describes a failure for a library's log, with advice if there is any.
 #[must_use]
 pub fn explain(status: &Status) -> String {
-    match fips_mode_hint(status) {
-        Some(reason) => reason,
-        None if status.code == ReturnCode::USER_LOCKED => {
-            format!("{status}; an admin can unlock it with cloudhsm-cli user change-password")
-        }
-        None => status.to_string(),
-    }
+    fips_mode_hint(status).unwrap_or_else(|| status.to_string())
 }
 
 impl From<Status> for Error {

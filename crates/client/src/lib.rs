@@ -4,7 +4,8 @@
 //! - `config` finds the clusters in the vendor's configuration file, and `open_clusters` opens
 //!   them.
 //! - `client` holds a login and a pool of connections.
-//! - `rules` has the checks that the real client makes itself, and `keys` decodes imported keys.
+//! - `rules` has the checks that the real client makes itself, `policy` says how they differ between
+//!   clients, and `keys` decodes imported keys.
 //! - `process` handles forks and panics, and `log` writes a library's log.
 //! - `posix` inspects the process's signals and descriptors.
 #![deny(unsafe_code)]
@@ -16,6 +17,7 @@ mod escape;
 mod keys;
 mod log;
 mod open_clusters;
+mod policy;
 #[allow(unsafe_code)]
 pub mod posix;
 #[allow(unsafe_code)]

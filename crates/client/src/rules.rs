@@ -1,7 +1,6 @@
 //! Checks that the client makes in addition to those of the HSMs. Every front end calls them.
 //! `cloudhsm-cli` prints most of these messages in its JSON output, so their wording is stable.
 
-use kmu_cluster_setup::Library;
 use kmu_hsm::crypto::asymmetric::{Algorithm, PublicKey};
 use kmu_hsm::crypto::curve::{CURVES, Curve, ED25519};
 use kmu_hsm::crypto::signature::Hash;
@@ -11,6 +10,7 @@ use kmu_hsm::{PairKind, Status};
 use crate::client::Client;
 use crate::error::Error;
 use crate::keys::{curve_of, curve_oid};
+use crate::policy::WeakHashes;
 
 /// The HSMs that must have a key that stays before it can be used.
 pub const MIN_HSMS: usize = 2;
@@ -21,8 +21,8 @@ const MIN_EXPONENT: u32 = 65_537;
 impl Client {
     /// Checks that enough HSMs have a key that stays. `found` is the status of a request for it.
     pub fn check_availability(&self, is_token: bool, found: &Status) -> Result<(), Error> {
-        let is_standard = self.emulated == Library::Standard;
-        let is_checked = self.rules.key_availability_check.unwrap_or(!is_standard);
+        let by_default = self.policy().checks_availability;
+        let is_checked = self.rules.key_availability_check.unwrap_or(by_default);
         if !is_checked || !is_token || found.successes() >= MIN_HSMS {
             return Ok(());
         }
@@ -36,15 +36,15 @@ impl Client {
         )))
     }
 
-    /// Checks that ECDSA may sign a hash of this length in bytes. In FIPS mode, it must be as strong as
-    /// the key. Only client 5 compares them: the others refuse SHA-1.
+    /// Checks that ECDSA may sign a hash of this length in bytes.
     pub fn check_hash(&self, key: &Key, length: usize) -> Result<(), Error> {
         let functions = [Hash::Sha512, Hash::Sha384, Hash::Sha256, Hash::Sha224];
         let hash = functions.into_iter().find(|hash| hash.length() <= length);
         let hash = hash.unwrap_or(Hash::Sha1);
-        let is_weak = match self.emulated {
-            Library::Aws5 => curve_of(key).is_some_and(|curve| hash.is_weaker_than(curve)),
-            _ => hash == Hash::Sha1,
+        let is_weak = match self.policy().weak_hashes {
+            WeakHashes::None => false,
+            WeakHashes::Sha1 => hash == Hash::Sha1,
+            WeakHashes::WeakerThanKey => curve_of(key).is_some_and(|it| hash.is_weaker_than(it)),
         };
         if !is_weak || !self.fips_mode || self.behaviour.takes_weak_hashes {
             return Ok(());
@@ -58,9 +58,9 @@ impl Client {
         )))
     }
 
-    /// The tool that edits the client's configuration. Only AWS has one.
+    /// The tool that edits the client's configuration, if it has one.
     fn configure_tool(&self) -> Option<&str> {
-        matches!(self.emulated, Library::Aws5 | Library::Aws3).then_some(&self.configure)
+        self.policy().has_configure_tool.then_some(&self.configure)
     }
 
     /// The RSA pair with a modulus of this length in bits, and this public exponent, big endian.
@@ -68,11 +68,10 @@ impl Client {
         let exponent = exponent.iter().try_fold(0_u32, |number, byte| {
             number.checked_mul(256).and_then(|number| number.checked_add((*byte).into()))
         });
-        if self.emulated == Library::Standard && !self.fips_mode {
+        if self.policy().has_weak_rsa && !self.fips_mode {
             return any_rsa_pair(modulus_bits, exponent);
         }
-        // Programs for client 3 know the code with which the HSM refuses short keys in FIPS mode.
-        let is_strict = self.fips_mode && self.emulated != Library::Aws3;
+        let is_strict = self.fips_mode && !self.policy().hsm_rejects_short_rsa;
         if !kmu_hsm::rsa_modulus_allowed(is_strict || !self.has_short_rsa, modulus_bits) {
             return Err(Error::invalid("an RSA modulus has 2048 to 4096 bits, in steps of 256"));
         }
@@ -92,18 +91,18 @@ impl Client {
 
     /// Checks the length in bits of an imported public RSA key. Private ones can be shorter.
     pub(crate) fn check_public_modulus(&self, bits: u32) -> Result<(), Error> {
-        let minimum = if self.emulated == Library::Aws5 { 2048 } else { 1024 };
+        let minimum = self.policy().min_public_modulus;
         let reason = || Error::Invalid(format!("a public RSA key has {minimum} to 4096 bits"));
         if (minimum..=4096).contains(&bits) { Ok(()) } else { Err(reason()) }
     }
 
-    /// Like [`Client::secret_length`], for a generated key. FIPS mode requires 112 bits (SP
-    /// 800-131A).
+    /// Like [`Client::secret_length`], for a generated key.
     pub fn generated_length(&self, key_type: KeyType, length: u32) -> Result<u32, Error> {
         let length = self.secret_length(key_type, length)?;
-        if self.emulated == Library::Aws5 && self.fips_mode && length < 14 {
-            let reason = "in FIPS mode, a new secret has 14 bytes or more";
-            return Err(Error::Forbidden(reason.to_owned()));
+        let minimum = self.policy().min_fips_secret;
+        if self.fips_mode && length < minimum {
+            let reason = format!("in FIPS mode, a new secret has {minimum} bytes or more");
+            return Err(Error::Forbidden(reason));
         }
         Ok(length)
     }
@@ -120,19 +119,17 @@ impl Client {
 
     /// The curve with this name, which is an object identifier in DER.
     pub fn curve(&self, name: &[u8]) -> Result<&'static Curve, Error> {
-        let is_azure = self.emulated == Library::Azure;
-        let shortest = if is_azure { 192 } else { 224 };
+        let (shortest, has_ed25519) = (self.policy().min_curve, self.policy().has_ed25519);
         let is_known = |curve: &&Curve| !curve.is_binary() && curve.key_bits >= shortest;
         let found = CURVES.iter().filter(is_known).find(|curve| curve_oid(curve) == name);
-        let has_ed25519 = self.emulated != Library::Aws3;
         if has_ed25519 && name == curve_oid(&ED25519) {
             self.check_curve(&ED25519)?;
             return Ok(&ED25519);
         }
-        let outside_fips = match self.emulated {
-            Library::Aws3 => "",
-            Library::Azure => " and, outside FIPS mode, P-192 and Ed25519",
-            Library::Aws5 | Library::Standard => " and, outside FIPS mode, Ed25519",
+        let outside_fips = match (has_ed25519, shortest) {
+            (false, _) => "",
+            (true, 192) => " and, outside FIPS mode, P-192 and Ed25519",
+            (true, _) => " and, outside FIPS mode, Ed25519",
         };
         found.ok_or_else(|| {
             Error::Invalid(format!(

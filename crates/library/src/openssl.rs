@@ -208,8 +208,8 @@ fn log_in() -> Result<Arc<Client>> {
     let (name, password) = name_and_password(&pin).ok_or_else(|| {
         Error::new(CKR_PIN_INCORRECT, format!("{variable} must be user:password"))
     })?;
-    let mut client = Client::open(&cluster()?, &loaded().frontend.configure())?;
-    client.emulate(loaded().library);
+    let configure = loaded().frontend.configure();
+    let mut client = Client::open_as(&cluster()?, &configure, |_| loaded().library)?;
     // Unlike Azure's PKCS#11 library, its engine generates no short keys.
     client.has_short_rsa = false;
     let answer = client.login().log_in("C_Login", LoginType::CryptoUser, name, password);

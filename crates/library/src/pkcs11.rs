@@ -6,11 +6,12 @@
 //!   from CloudHSM's configuration file, and `kmu_cluster_setup::client_file` locates them.
 //! - `search`, `digest`, `signing`, `encryption`, `wrapping`, `deriving`, `new_keys`, `attributes`
 //!   and `stored_objects` implement the functions.
-//! - `mechanisms`, `attribute_tables` and `defaults` are tables; `rules` selects from them for each
-//!   vendor's library.
+//! - `mechanisms`, `attribute_tables`, `defaults` and `hints` are tables; `rules` selects from them
+//!   for each vendor's library.
 //! - `edwards`, `extra_attributes`, `implied_attributes` and `context_login` apply only to a plain
 //!   token, and `azure` applies only to Azure's library.
 
+mod attribute_names;
 mod attribute_tables;
 mod attributes;
 mod azure;
@@ -27,6 +28,7 @@ pub mod error;
 mod extra_attributes;
 #[allow(unsafe_code)]
 pub mod ffi;
+mod hints;
 mod implied_attributes;
 mod key_check;
 mod key_kind;

@@ -236,6 +236,11 @@ impl FaultQueue {
         unused.map(|(fault, _)| fault.clone()).collect()
     }
 
+    pub fn targets(&self, command: &str) -> bool {
+        let names = |fault: &Fault| matches!(fault.target, Target::Command(it) if it == command);
+        self.entries.iter().any(|(fault, _)| names(fault))
+    }
+
     /// Returns the first matching fault that isn't used up, and counts this request.
     pub fn take(&self, request: RequestInfo<'_>, recipients: Recipients) -> Option<Fault> {
         let triggers = |(fault, count): &&Counted| {

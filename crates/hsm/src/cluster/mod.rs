@@ -198,6 +198,14 @@ impl Cluster {
         locked(&self.live).faults.take(request, recipients)
     }
 
+    /// Whether any fault has `command` as its target, even one that is used up.
+    #[must_use]
+    pub fn has_fault_for(&self, command: &str) -> bool {
+        // The faults file may have changed.
+        self.current_snapshot();
+        locked(&self.live).faults.targets(command)
+    }
+
     /// Counts triggered faults in `counts`, so that one that is used up stays so when the program
     /// opens the cluster again. Call this before the first request.
     pub fn remember(&self, counts: &LostSessions) {

@@ -37,13 +37,22 @@ impl Session {
         self.begin_with(request.into(), self.recipients(), &mut None)
     }
 
-    /// Asks the session's node for random bytes, which needs no login. Only the faults for `command`
-    /// apply: programs ask for random numbers in passing, and must not use up the fault of a group.
+    /// Asks the session's node for random bytes, as in [`Session::ping`].
     #[must_use]
     pub fn generate_random(&mut self, command: &str, bytes: &mut [u8]) -> Answer<()> {
+        let answer = self.ping(command);
+        if answer.value.is_some() {
+            self.fill_random(bytes);
+        }
+        answer
+    }
+
+    /// Sends a request that needs no login and has no effect. Only the faults for `command` apply:
+    /// programs make such requests in passing, and must not use up the fault of a group.
+    #[must_use]
+    pub fn ping(&mut self, command: &str) -> Answer<()> {
         let request = RequestInfo { command, operation: Operation::Read, user: None };
-        let admitted = self.begin_with(request, Recipients::ByName, &mut None).check();
-        Answer::local(admitted.map(|()| self.fill_random(bytes)))
+        Answer::local(self.begin_with(request, Recipients::ByName, &mut None).check())
     }
 
     /// Begins one request on several nodes, with one session for each. A fault applies to all of

@@ -60,6 +60,8 @@ return_codes! {
     INVALID_PASSWORD = 0x83, "HSM Error: " "min pswd len 7 and max pswd len 32", Kmu;
     /// The parameters are invalid.
     INVALID_PARAMETERS = 0x84, "HSM Error: " "Invalid input data/params", Kmu;
+    /// The HSM has no room for another session.
+    SESSION_LIMIT = 0x8c, "HSM Error: " "Already maximum number of sessions are issued", Public;
     /// The HSM doesn't know the session.
     INVALID_SESSION = 0x90, "HSM Error: " "Invalid session handle passed in the command", Public;
     /// The client has no free session.

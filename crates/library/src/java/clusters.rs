@@ -165,15 +165,14 @@ impl OpenClusters {
                 .log
                 .write(Level::Info, &format!("the provider uses the cluster in {location}"));
         }
-        let mut client = Client::open(&config, &FRONTEND.configure())
+        let library = if sdk == ClientSdk::Three { Library::Aws3 } else { Library::Aws5 };
+        let mut client = Client::open_as(&config, &FRONTEND.configure(), |_| library)
             .map_err(|error| Error::other(error.to_string()))?;
         if sdk == ClientSdk::Three {
-            client.emulate(Library::Aws3);
             // It has no settings for this.
             client.rules.key_availability_check = Some(false);
             client.rules.ecdh_without_kdf = Some(true);
             client.behaviour.extracts_keys = true;
-            client.behaviour.takes_weak_hashes = true;
             client.has_short_rsa = true;
         }
         client.max_calls = SESSIONS;

@@ -121,7 +121,11 @@ impl From<Status> for Error {
             }
             _ => "",
         };
-        let reason = if known.is_empty() { kmu_client::explain(&status) } else { known.to_owned() };
+        let reason = match known {
+            "" if kind == ErrorKind::Locked => format!("{status}; run kmu cluster unlock NAME"),
+            "" => kmu_client::explain(&status),
+            known => known.to_owned(),
+        };
         let is_reworded = !known.is_empty() || kmu_client::fips_mode_hint(&status).is_some();
         Self { kind, reason, code: Some(status.code), is_reworded, ends_session }
     }

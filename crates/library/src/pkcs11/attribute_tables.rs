@@ -2,9 +2,10 @@
 //! symbol per kind of key.
 //!
 //! In templates, `+` means accepted, `!` required, `1` must be true, `0` must be false or empty,
-//! `r` read-only, `i` ignored, `a` rejected as a bad argument, and `-` accepted only with the value
-//! that the key would have anyway. For reads, `v` means readable, `s` always sensitive, `x`
-//! readable unless the key is sensitive, and `-` not present.
+//! `r` read-only, `i` ignored, `a` rejected as a bad argument, `=` must equal `CKA_SIGN` or
+//! `CKA_VERIFY`, and `-` accepted only with the value that the key would have anyway. For reads, `v`
+//! means readable, `s` always sensitive, `x` readable unless the key is sensitive, and `-` not
+//! present.
 
 use cryptoki_sys::*;
 
@@ -28,21 +29,13 @@ pub enum Access {
 /// An attribute and its symbols.
 pub struct KeyAttributeRow {
     pub attribute: CK_ATTRIBUTE_TYPE,
-    name: &'static str,
     pub symbols: [&'static [u8; 9]; 5],
-}
-
-/// The name of an attribute, or its number if no library knows it.
-pub fn name(attribute: CK_ATTRIBUTE_TYPE) -> String {
-    let row = COMMON.iter().chain(PLAIN).find(|row| row.attribute == attribute);
-    row.map_or_else(|| format!("attribute {attribute:#x}"), |row| row.name.to_owned())
 }
 
 macro_rules! rows {
     ($($name:ident $generate:literal $create:literal $unwrap:literal $derive:literal $read:literal)*) => {
         &[$(KeyAttributeRow {
             attribute: $name,
-            name: stringify!($name),
             symbols: [$generate, $create, $unwrap, $derive, $read],
         }),*]
     };
@@ -115,9 +108,15 @@ pub const SDK_3_AND_AZURE: &[KeyAttributeRow] = rows! {
 /// The attributes that differ only in AWS's Client SDK 3.
 #[rustfmt::skip]
 pub const SDK_3: &[KeyAttributeRow] = rows! {
-    //                 generate     create       unwrap       derive       read
-    CKA_ENCRYPT        b"-+-+++a--" b"---+++a--" b"----++a--" b"----++a--" b"---vvv---"
-    CKA_DECRYPT        b"+-+-++a--" b"--+-++a--" b"--+-++a--" b"----++a--" b"--v-vv---"
+    //                    generate     create       unwrap       derive       read
+    CKA_ENCRYPT           b"-+-+++a--" b"---+++a--" b"----++a--" b"----++a--" b"---vvv---"
+    CKA_DECRYPT           b"+-+-++a--" b"--+-++a--" b"--+-++a--" b"----++a--" b"--v-vv---"
+    CKA_SIGN_RECOVER      b"--=------" b"--=------" b"--=------" b"---------" b"--v------"
+    CKA_VERIFY_RECOVER    b"---=-----" b"---=-----" b"---------" b"---------" b"---v-----"
+    CKA_DESTROYABLE       b"+++++++++" b"+++++++--" b"+-+-+++--" b"----111--" b"vvvvvvvvv"
+    CKA_EXTRACTABLE       b"+-+-++++-" b"+-+-+++--" b"+-+-+++--" b"----+++--" b"v-v-vvvv-"
+    CKA_ALWAYS_SENSITIVE  b"r-r------" b"r-r-rrr--" b"r-r-rrr--" b"----rrr--" b"vvvvvvvvv"
+    CKA_NEVER_EXTRACTABLE b"r-r-rrr--" b"r-r-rrr--" b"r-r-rrr--" b"----rrr--" b"v-v-vvvv-"
 };
 
 /// `CKA_MODIFIABLE` if any value is accepted. Keys stay modifiable.

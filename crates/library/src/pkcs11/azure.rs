@@ -40,16 +40,6 @@ pub fn check_signing_curve(rules: &Rules, key: &Key) -> Result<()> {
     Ok(())
 }
 
-/// Checks that the library allows ECDH on the curve of a key.
-pub fn check_ecdh_curve(rules: &Rules, fips_mode: bool, key: &Key) -> Result<()> {
-    let is_restricted = curve_of(key).is_some_and(|curve| matches!(curve.key_bits, 192 | 521));
-    if rules.is_azure && fips_mode && is_restricted {
-        let reason = "in FIPS mode, Azure's library doesn't support ECDH with P-192 or P-521";
-        return Err(Error::new(CKR_KEY_SIZE_RANGE, reason));
-    }
-    Ok(())
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -5,7 +5,7 @@ use kmu_hsm::StoredCertificate;
 use kmu_hsm::crypto::signature::Hash;
 use kmu_hsm::names::Handle;
 
-use super::attribute_tables;
+use super::attribute_names;
 use super::error::{Error, Result};
 use super::objects::AttributeData;
 use super::rules::Rules;
@@ -186,7 +186,7 @@ pub fn attributes_to_store<'a>(
             }
         }
         let refused = |code, reason: &str| {
-            Error::new(code, format!("{} {reason}", attribute_tables::name(entry.attribute)))
+            Error::new(code, format!("{} {reason}", attribute_names::name(entry.attribute)))
         };
         let row = rows(class).iter().find(|(known, ..)| *known == entry.attribute);
         let Some((attribute, symbol, max_length)) = row else {

@@ -15,7 +15,7 @@ use super::token::Token;
 /// The length of an AES-GCM IV, in bytes.
 const GCM_IV_LENGTH: usize = 12;
 
-/// The default IV of AES key wrap (RFC 3394), which is the only one that CloudHSM accepts.
+/// The default IV of AES key wrap (RFC 3394).
 const DEFAULT_IV: [u8; 8] = [0xa6; 8];
 
 /// The scheme of a mechanism, with its parameter.
@@ -89,6 +89,13 @@ pub fn wrap_mechanism(
         }
         (Wrapping::RsaOaep | Wrapping::RsaAes, _) => {
             return Err(invalid("the OAEP label must be empty, and any ulAESKeyBits must be 256"));
+        }
+        _ if row.number == CKM_AES_KEY_WRAP && token.rules.accepts_key_wrap_ivs => {
+            how.initialization_vector = match mechanism.bytes()? {
+                [] => None,
+                iv if iv.len() == DEFAULT_IV.len() => Some(iv.to_vec()),
+                _ => return Err(invalid("the IV must be NULL or 8 bytes long")),
+            };
         }
         (Wrapping::NistAesWrapNoPad | Wrapping::AesKeyWrapPadPkcs5, _) => {
             if ![&[][..], &DEFAULT_IV].contains(&mechanism.bytes()?) {

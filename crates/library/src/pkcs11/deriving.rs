@@ -15,6 +15,7 @@ use kmu_hsm::return_code::ReturnCode;
 use super::attribute_tables::Access;
 use super::call::Call;
 use super::error::{Error, Result};
+use super::key_check;
 use super::key_kind::KeyKind;
 use super::mechanisms::{self, Signs};
 use super::new_keys::{self, kind_of};
@@ -22,7 +23,6 @@ use super::parameter::{self, Parameter, RequestedMechanism, invalid};
 use super::template::{self, TemplateAttribute};
 use super::token::Token;
 use super::vendor;
-use super::{azure, key_check};
 
 /// Derives a key.
 pub fn derive_key(
@@ -64,10 +64,10 @@ pub fn derive_key(
         };
         let ability = (row, Attribute::Derive);
         let base_key = key_check::check_key_with(call.token, request, base, ability, fits)?;
-        azure::check_ecdh_curve(call.token.rules, call.token.client.fips_mode, &base_key)?;
         if let Derivation::Ecdh { point, .. } = &mut derivation
             && let Some(curve) = curve_of(&base_key)
         {
+            check_ecdh_curve(call.token, curve.key_bits)?;
             *point = raw_point(curve, point).to_vec();
         }
         // Without a length, ECDH gives the whole secret, which is half a point, or the longest AES key
@@ -84,6 +84,18 @@ pub fn derive_key(
     Ok(call.created(keys, handle, key.token))
 }
 
+fn check_ecdh_curve(token: &Token, bits: u16) -> Result<()> {
+    let mode = if token.rules.curves_without_ecdh.contains(&bits) {
+        ""
+    } else if token.client.fips_mode && token.rules.curves_without_fips_ecdh.contains(&bits) {
+        "in FIPS mode, "
+    } else {
+        return Ok(());
+    };
+    let reason = format!("{mode}this library doesn't support ECDH with P-{bits}: use P-384");
+    Err(Error::new(CKR_KEY_SIZE_RANGE, reason))
+}
+
 fn derivation(token: &Token, mechanism: &RequestedMechanism<'_>) -> Result<Derivation> {
     match &mechanism.parameter {
         Parameter::Ecdh { function, shared_info, point } => {
@@ -91,10 +103,9 @@ fn derivation(token: &Token, mechanism: &RequestedMechanism<'_>) -> Result<Deriv
             let hash = match function & !vendor::KDF {
                 CKD_NULL if token.reveals_shared_secrets => None,
                 CKD_NULL => {
-                    return Err(invalid(
-                        "CKD_NULL is disabled: run configure-pkcs11 --enable-ecdh-without-kdf, or \
-                         use a CKD_CLOUDHSM_X963 function",
-                    ));
+                    let reason =
+                        format!("CKD_NULL is disabled: {}", token.rules.hints.allow_null_kdf);
+                    return Err(Error::new(CKR_MECHANISM_PARAM_INVALID, reason));
                 }
                 CKD_SHA1_KDF => Some(Hash::Sha1),
                 CKD_SHA224_KDF => Some(Hash::Sha224),

@@ -1,7 +1,7 @@
 //! Single-part and multi-part digests.
 
 use cryptoki_sys::*;
-use kmu_hsm::crypto::signature::Hasher;
+use kmu_hsm::crypto::signature::{Hash, Hasher};
 use kmu_hsm::fault::Operation;
 use kmu_hsm::key::Class;
 
@@ -13,8 +13,7 @@ use super::parameter::RequestedMechanism;
 pub struct DigestOperation {
     /// The data so far.
     hasher: Hasher,
-    /// The length of the digest, in bytes.
-    length: usize,
+    hash: Hash,
     /// Whether a part of the data was given.
     has_parts: bool,
 }
@@ -24,7 +23,7 @@ impl DigestOperation {
         mechanism.check_no_parameter()?;
         let row = mechanism.row.filter(|row| call.token.rules.has(row));
         let hash = row.and_then(|row| row.digests).ok_or(Error::CKR_MECHANISM_INVALID)?;
-        Ok(Self { hasher: hash.begin(), length: hash.length(), has_parts: false })
+        Ok(Self { hasher: hash.begin(), hash, has_parts: false })
     }
 
     pub fn update(&mut self, part: &[u8]) {
@@ -49,11 +48,15 @@ impl DigestOperation {
     /// The length of the digest, in bytes. With `is_all`, all data come at once.
     pub fn length(&self, is_all: bool) -> Result<usize> {
         check_order(is_all && self.has_parts)?;
-        Ok(self.length)
+        Ok(self.hash.length())
     }
 
-    pub fn end(mut self, last: &[u8]) -> Vec<u8> {
-        self.hasher.update(last);
-        self.hasher.finish()
+    /// The digest of `all` the data, or else of the parts so far.
+    pub fn finish(mut self, call: Call<'_>, all: Option<&[u8]>) -> Result<Vec<u8>> {
+        if let Some(data) = all {
+            call.token.rules.check_single_part(self.hash, data)?;
+            self.hasher.update(data);
+        }
+        Ok(self.hasher.finish())
     }
 }

@@ -15,6 +15,8 @@ pub struct Error {
     pub reason: Cow<'static, str>,
     /// Whether a fault line has chosen the code.
     pub is_injected: bool,
+    /// The HSM's own return code, if it rejected the request.
+    pub hsm_code: Option<ReturnCode>,
 }
 
 /// The result of a call.
@@ -23,7 +25,7 @@ pub type Result<T, E = Error> = std::result::Result<T, E>;
 impl Error {
     /// A code with its reason.
     pub fn new(code: CK_RV, reason: impl Into<Cow<'static, str>>) -> Self {
-        Self { code, reason: reason.into(), is_injected: false }
+        Self { code, reason: reason.into(), is_injected: false, hsm_code: None }
     }
 
     /// A code that a fault line has chosen.
@@ -52,8 +54,12 @@ impl Error {
 macro_rules! advice {
     ($($code:ident: $advice:literal,)*) => {
         impl Error {
-            $(pub const $code: Self =
-                Self { code: $code, reason: Cow::Borrowed($advice), is_injected: false };)*
+            $(pub const $code: Self = Self {
+                code: $code,
+                reason: Cow::Borrowed($advice),
+                is_injected: false,
+                hsm_code: None,
+            };)*
         }
     };
 }
@@ -149,6 +155,7 @@ impl From<Status> for Error {
             _ => None,
         };
         let known = CODES.iter().find(|(code, _)| *code == status.code).map(|(_, code)| *code);
-        Self::new(code.or(known).unwrap_or(CKR_FUNCTION_FAILED), kmu_client::explain(&status))
+        let code = code.or(known).unwrap_or(CKR_FUNCTION_FAILED);
+        Self { hsm_code: Some(status.code), ..Self::new(code, kmu_client::explain(&status)) }
     }
 }

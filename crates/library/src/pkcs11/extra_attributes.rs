@@ -5,7 +5,7 @@ use cryptoki_sys::*;
 use kmu_hsm::KeyTemplate;
 use kmu_hsm::key::Key;
 
-use super::attribute_tables;
+use super::attribute_names;
 use super::error::{Error, Result};
 use super::template_attribute::TemplateAttribute;
 
@@ -61,7 +61,7 @@ pub fn check_change(key: &Key, entry: &TemplateAttribute<'_>) -> Result<()> {
         CKA_ALLOWED_MECHANISMS => !mechanisms(entry.value).all(|number| allows(key, number)),
         _ => false,
     };
-    let name = || attribute_tables::name(entry.attribute);
+    let name = || attribute_names::name(entry.attribute);
     let error =
         || Error::new(CKR_ATTRIBUTE_READ_ONLY, name() + " can only be made more restrictive");
     if loses { Err(error()) } else { Ok(()) }

@@ -6,7 +6,7 @@ use kmu_hsm::KeyMaterial;
 use kmu_hsm::crypto::asymmetric::{PrivateKey, PublicKey};
 use kmu_hsm::key::Key;
 
-use super::attribute_tables;
+use super::attribute_names;
 use super::error::{Error, Result};
 use super::template_attribute::{TemplateAttribute, find};
 
@@ -59,7 +59,7 @@ pub fn check(attribute: CK_ATTRIBUTE_TYPE, matches: bool) -> Result<()> {
     if matches {
         return Ok(());
     }
-    let name = attribute_tables::name(attribute);
+    let name = attribute_names::name(attribute);
     let reason = format!("{name} doesn't match the key: correct it or remove it from the template");
     Err(Error::new(CKR_TEMPLATE_INCONSISTENT, reason))
 }

@@ -11,7 +11,7 @@ use super::error::{Error, Result};
 use super::mechanisms::Mechanism;
 use super::template::boolean_type;
 use super::token::Token;
-use super::{attribute_tables, extra_attributes};
+use super::{attribute_names, extra_attributes};
 
 /// Checks that a program can use keys. A plain token has some for everybody.
 pub fn check_login(token: &Token) -> Result<()> {
@@ -56,7 +56,7 @@ pub fn check_key_with(
         return Err(Error::new(CKR_MECHANISM_INVALID, reason));
     }
     if !key.booleans.has(ability) {
-        let name = boolean_type(ability).map_or_else(String::new, attribute_tables::name);
+        let name = boolean_type(ability).map_or_else(String::new, attribute_names::name);
         let reason =
             format!("the key's {name} is CK_FALSE: set it to CK_TRUE when you create the key");
         return Err(Error::new(CKR_KEY_FUNCTION_NOT_PERMITTED, reason));

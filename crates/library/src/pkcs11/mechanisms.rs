@@ -307,6 +307,15 @@ pub static MECHANISMS: &[Mechanism] = &[
     row(CKM_SHA512_HMAC, GENERIC).signs(Data(Mac(Hmac(Sha512)))).up_to(16_224),
 ];
 
+/// The mechanisms that have other key sizes in Client SDK 3.
+pub const SDK_3_ONLY: &[Mechanism] =
+    &[row(CKM_GENERIC_SECRET_KEY_GEN, secret(KeyKind::Generic, 1, 64)).generates()];
+
+/// The most bytes that Client SDK 3 digests, signs or verifies in a single-part call, by hash
+/// function. These are tables 3.1 and 3.2 on AWS's page of its mechanisms.
+pub const SDK_3_SINGLE_PART: &[(Hash, usize)] =
+    &[(Sha1, 16_296), (Sha224, 16_264), (Sha256, 16_296), (Sha384, 16_232), (Sha512, 16_232)];
+
 /// The mechanisms that have more uses in Azure's library.
 #[rustfmt::skip]
 pub const AZURE_ONLY: &[Mechanism] = &[

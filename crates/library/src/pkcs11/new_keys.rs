@@ -9,10 +9,12 @@ use kmu_hsm::key::{Class, KeyType};
 use kmu_hsm::names::Handle;
 use kmu_hsm::{PairKind, StoredCertificate};
 
-use super::attribute_tables::{self, Access};
+use super::attribute_names;
+use super::attribute_tables::Access;
 use super::call::Call;
 use super::error::{Error, Result};
 use super::key_kind::KeyKind;
+use super::mechanisms::MechanismKeys;
 use super::parameter::RequestedMechanism;
 use super::rules::Rules;
 use super::template::{self, TemplateAttribute};
@@ -47,11 +49,19 @@ pub fn generate(
     template: &[TemplateAttribute<'_>],
 ) -> Result<CK_OBJECT_HANDLE> {
     check_generator(call.token.rules, mechanism, template)?;
-    let generator = mechanism.row.filter(|row| row.info.flags & CKF_GENERATE != 0);
-    let kind = generator.ok_or_else(|| cannot_generate("secret keys"))?.keys.private;
+    let row = call.token.rules.row(mechanism.row);
+    let generator = row.filter(|row| row.info.flags & CKF_GENERATE != 0);
+    let MechanismKeys { private: kind, sizes: (min, max), .. } =
+        generator.ok_or_else(|| cannot_generate("secret keys"))?.keys;
     let (_, key_type) = kind.class_and_type();
     let key = template::read(call.token.rules, Access::Generate, kind, template)?;
     call.check_new(&key)?;
+    if let Some(length) = template::find(template, CKA_VALUE_LEN)
+        && kind == KeyKind::Generic
+        && !(min..=max).contains(&length.number()?)
+    {
+        return Err(length.invalid(&format!("{min} to {max} for a generic secret")));
+    }
     let length =
         call.token.client.generated_length(key_type, length(call.token, template, key_type)?)?;
     let handle = call.update(Operation::Create, |request| {
@@ -188,7 +198,7 @@ pub fn check_edits(call: Call<'_>) -> Result<()> {
     if is_available {
         return Ok(());
     }
-    let how = if rules.is_azure { "C_SetAttributeValue" } else { "cloudhsm-cli key set-attribute" };
+    let how = rules.hints.change_keys;
     let reason = format!(
         "CloudHSM doesn't support {function} for keys: set all attributes in the template when \
          you create the key, or change them with {how}"
@@ -212,7 +222,7 @@ fn cannot_generate(what: &str) -> Error {
 pub fn kind_of(rules: &Rules, template: &[TemplateAttribute<'_>]) -> Result<KeyKind> {
     let code = |attribute| {
         let hint = if rules.is_standard { "" } else { ": CloudHSM supports only key objects" };
-        let reason = format!("{} is missing{hint}", attribute_tables::name(attribute));
+        let reason = format!("{} is missing{hint}", attribute_names::name(attribute));
         let entry = template::find(template, attribute);
         let entry = entry.ok_or_else(|| Error::new(CKR_TEMPLATE_INCOMPLETE, reason))?;
         let number = entry.number()?;

@@ -5,13 +5,16 @@ use kmu_cluster_setup::Library;
 use kmu_hsm::SignatureScheme;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::mac::MacScheme;
+use kmu_hsm::crypto::signature::Hash;
 use kmu_hsm::crypto::wrap::Mechanism as Wrapping;
 use kmu_hsm::key::Key;
+use kmu_hsm::return_code::ReturnCode;
 
 use super::attribute_tables::*;
 use super::defaults::{self, Defaults};
 use super::edwards;
 use super::error::{Error, Result};
+use super::hints::{self, Hints};
 use super::key_kind::KeyKind;
 use super::mechanisms::{self, MECHANISMS, Mechanism, Signs};
 use super::parameter::RequestedMechanism;
@@ -23,8 +26,8 @@ pub struct Rules {
     tables: &'static [&'static [KeyAttributeRow]],
     /// The mechanisms that it lacks.
     without: &'static [CK_MECHANISM_TYPE],
-    /// The mechanisms that have more uses than in other libraries.
-    extended: &'static [Mechanism],
+    /// The mechanisms that have other uses or key sizes than in other libraries.
+    overrides: &'static [Mechanism],
     /// The mechanisms that it doesn't list in FIPS mode.
     unlisted: &'static [CK_MECHANISM_TYPE],
     /// Whether `C_GetMechanismInfo` has the sizes and uses that were measured with client 5.
@@ -61,6 +64,20 @@ pub struct Rules {
     pub defaults: Defaults,
     /// Whether the HSM limits the data of a call.
     pub limits_data: bool,
+    /// The most bytes that a single-part call can hash, for the functions that have a limit.
+    single_part_limits: &'static [(Hash, usize)],
+    /// The sizes of the curves that ECDH rejects, in bits.
+    pub curves_without_ecdh: &'static [u16],
+    /// The sizes of further curves that ECDH rejects in FIPS mode.
+    pub curves_without_fips_ecdh: &'static [u16],
+    /// Whether `C_OpenSession` fails if the cluster is unreachable.
+    pub opens_sessions_on_hsm: bool,
+    /// The HSM's return codes that this library reports differently from the others.
+    codes: &'static [(ReturnCode, CK_RV)],
+    /// Advice that names the library's own tools.
+    pub hints: Hints,
+    /// Whether the caller can choose the IV for `CKM_AES_KEY_WRAP`.
+    pub accepts_key_wrap_ivs: bool,
     /// Whether the caller can choose the IV for AES-GCM.
     pub accepts_ivs: bool,
     /// The mechanisms behind `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`, if they work.
@@ -75,13 +92,18 @@ pub struct Rules {
 pub const SDK_3_KEY_WRAPS: [Wrapping; 2] = [Wrapping::AesKeyWrapPadPkcs5, Wrapping::NistAesWrapPad];
 
 /// The mechanisms that Client SDK 5 introduced.
-const SDK_5_ONLY: [CK_MECHANISM_TYPE; 4] =
-    [vendor::ML_DSA_KEY_PAIR_GEN, vendor::ML_DSA, vendor::EXT_MU_ML_DSA, vendor::EDDSA];
+const SDK_5_ONLY: [CK_MECHANISM_TYPE; 5] = [
+    CKM_AES_CMAC,
+    vendor::ML_DSA_KEY_PAIR_GEN,
+    vendor::ML_DSA,
+    vendor::EXT_MU_ML_DSA,
+    vendor::EDDSA,
+];
 
 const AWS_5: Rules = Rules {
     tables: &[AWS, COMMON],
     without: &[vendor::DES3_NIST_WRAP],
-    extended: &[],
+    overrides: &[],
     unlisted: &[
         CKM_RSA_X9_31_KEY_PAIR_GEN,
         CKM_SHA224,
@@ -108,57 +130,79 @@ const AWS_5: Rules = Rules {
     forces_private: true,
     defaults: defaults::CLOUDHSM,
     limits_data: true,
+    single_part_limits: &[],
+    curves_without_ecdh: &[],
+    curves_without_fips_ecdh: &[],
+    opens_sessions_on_hsm: false,
+    codes: &[],
+    hints: hints::SDK_5,
+    accepts_key_wrap_ivs: false,
     accepts_ivs: false,
     key_wraps: None,
     is_standard: false,
     is_azure: false,
 };
 
-const AWS_3: Rules = Rules {
-    tables: &[SDK_3, SDK_3_AND_AZURE, AWS, COMMON],
-    without: &SDK_5_ONLY,
+/// The rules that Client SDK 3 and Azure's library have in common.
+const CAVIUM: Rules = Rules {
     unlisted: &[],
     is_measured: false,
-    version: CK_VERSION { major: 2, minor: 3 },
-    flags: CKF_LOGIN_REQUIRED | CKF_TOKEN_INITIALIZED,
-    finds_empty_labels: false,
     first_slot: 1,
-    label: "cavium",
     uses_hsm_handles: true,
-    pin_without_name: CKR_ARGUMENTS_BAD,
-    unknown_attribute: CKR_ATTRIBUTE_VALUE_INVALID,
     allows_read_only_session_keys: true,
+    opens_sessions_on_hsm: true,
     key_wraps: Some(SDK_3_KEY_WRAPS),
     ..AWS_5
 };
 
-/// Client 3 with the variable that Oracle's databases need: their master keys are not modifiable.
+const AWS_3: Rules = Rules {
+    tables: &[SDK_3, SDK_3_AND_AZURE, AWS, COMMON],
+    without: &SDK_5_ONLY,
+    overrides: mechanisms::SDK_3_ONLY,
+    version: CK_VERSION { major: 2, minor: 3 },
+    flags: CKF_LOGIN_REQUIRED | CKF_TOKEN_INITIALIZED,
+    finds_empty_labels: false,
+    label: "cavium",
+    pin_without_name: CKR_ARGUMENTS_BAD,
+    unknown_attribute: CKR_ATTRIBUTE_VALUE_INVALID,
+    single_part_limits: mechanisms::SDK_3_SINGLE_PART,
+    curves_without_ecdh: &[521],
+    codes: &[
+        (ReturnCode::IN_PROGRESS, CKR_OPERATION_ACTIVE),
+        (ReturnCode::SESSION_LIMIT, CKR_ARGUMENTS_BAD),
+        (ReturnCode::TOO_MANY_SESSIONS, CKR_ARGUMENTS_BAD),
+    ],
+    hints: hints::SDK_3,
+    accepts_key_wrap_ivs: true,
+    ..CAVIUM
+};
+
+/// Client SDK 3 with the variable that Oracle's databases need: their master keys are not modifiable.
 const AWS_3_FOR_ORACLE: Rules =
     Rules { tables: &[ANY_MODIFIABLE, SDK_3, SDK_3_AND_AZURE, AWS, COMMON], ..AWS_3 };
 
 const AZURE: Rules = Rules {
     tables: &[AZURE_ONLY, SDK_3_AND_AZURE, AWS, COMMON],
     without: &[
-        CKM_AES_CMAC,
         CKM_RSA_X_509,
         vendor::AES_KEY_WRAP_ZERO_PAD,
         SDK_5_ONLY[0],
         SDK_5_ONLY[1],
         SDK_5_ONLY[2],
         SDK_5_ONLY[3],
+        SDK_5_ONLY[4],
     ],
-    extended: mechanisms::AZURE_ONLY,
+    overrides: mechanisms::AZURE_ONLY,
     version: CK_VERSION { major: 2, minor: 9 },
-    flags: AWS_5.flags,
-    finds_empty_labels: true,
     label: "cloudhsm",
     wrong_pin: CKR_PIN_EXPIRED,
     pin_without_name: CKR_PIN_EXPIRED,
-    unknown_attribute: CKR_ATTRIBUTE_TYPE_INVALID,
     immutable: &[CKA_CLASS, CKA_KEY_TYPE, CKA_TOKEN, CKA_PRIVATE, CKA_ID, CKA_EXTRACTABLE],
     defaults: defaults::AZURE,
+    curves_without_fips_ecdh: &[192, 521],
+    hints: hints::AZURE,
     is_azure: true,
-    ..AWS_3
+    ..CAVIUM
 };
 
 const STANDARD: Rules = Rules {
@@ -199,6 +243,26 @@ impl Rules {
         !self.is_standard && !self.is_azure
     }
 
+    /// Gives an error of the HSM the return code that this library reports for it.
+    pub fn translate(&self, error: Error) -> Error {
+        let own = self.codes.iter().find(|(code, _)| Some(*code) == error.hsm_code);
+        Error { code: own.map_or(error.code, |(_, code)| *code), ..error }
+    }
+
+    /// Checks the length of a message that is hashed in a single-part call.
+    pub fn check_single_part(&self, hash: Hash, message: &[u8]) -> Result<()> {
+        match self.single_part_limits.iter().find(|(function, _)| *function == hash) {
+            Some((_, limit)) if message.len() > *limit => {
+                let reason = format!(
+                    "this mechanism accepts at most {limit} bytes in a single-part call: pass longer \
+                     data to C_DigestUpdate, C_SignUpdate or C_VerifyUpdate"
+                );
+                Err(Error::new(CKR_DATA_LEN_RANGE, reason))
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// The key type for a number in a template. A plain token has types for HMAC, which are generic
     /// secrets.
     pub fn key_type(&self, number: CK_KEY_TYPE) -> CK_KEY_TYPE {
@@ -227,7 +291,7 @@ impl Rules {
     /// The library's own row for a mechanism, if it offers the mechanism.
     pub fn row(&self, common: Option<&'static Mechanism>) -> Option<&'static Mechanism> {
         let common = common.filter(|row| self.has(row))?;
-        Some(self.extended.iter().find(|row| row.number == common.number).unwrap_or(common))
+        Some(self.overrides.iter().find(|row| row.number == common.number).unwrap_or(common))
     }
 
     /// The mechanisms that the library lists.

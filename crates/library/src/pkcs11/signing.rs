@@ -148,6 +148,14 @@ impl SignOperation {
         Ok(())
     }
 
+    /// Takes the whole message of a single-part call.
+    fn set_message(&mut self, call: Call<'_>, message: &[u8]) -> Result<()> {
+        if let Some((hash, _)) = self.hasher {
+            call.token.rules.check_single_part(hash, message)?;
+        }
+        self.update(message, true)
+    }
+
     /// Ends the data, and returns what the HSM signs.
     fn finish(&mut self) -> Vec<u8> {
         match (self.scheme, self.hasher.take()) {
@@ -162,7 +170,7 @@ impl SignOperation {
     pub fn sign(mut self, call: Call<'_>, all: Option<&[u8]>) -> Result<Vec<u8>> {
         self.context_login.check()?;
         if let Some(data) = all {
-            self.update(data, true)?;
+            self.set_message(call, data)?;
         }
         let data = self.finish();
         call.send(Operation::Use, |request| {
@@ -175,7 +183,7 @@ impl SignOperation {
     pub fn verify(mut self, call: Call<'_>, all: Option<&[u8]>, signature: &[u8]) -> Result<()> {
         if let Some(data) = all {
             check_order(self.has_parts)?;
-            self.update(data, true)?;
+            self.set_message(call, data)?;
         }
         let data = self.finish();
         call.send(Operation::Use, |request| {

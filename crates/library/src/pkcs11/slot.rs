@@ -8,6 +8,7 @@ use cryptoki_sys::*;
 use kmu_client::{ClusterConfig, lock, read_lock, write_lock};
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::names::Handle;
+use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::user::LoginType;
 
 use super::call::Call;
@@ -101,13 +102,17 @@ impl Slot {
             return Err(Error::CKR_SESSION_PARALLEL_NOT_SUPPORTED);
         }
         let is_writable = flags & CKF_RW_SESSION != 0;
+        let requested = self.token.request_session();
+        self.close_lost_sessions()?;
+        requested?;
         let _login = self.hold_login();
         if !is_writable && self.token.role() == Some(LoginType::CryptoOfficer) {
             return Err(Error::CKR_SESSION_READ_WRITE_SO_EXISTS);
         }
         let mut sessions = lock(&self.sessions);
         if sessions.len() >= session::MAX_SESSIONS {
-            return Err(Error::CKR_SESSION_COUNT);
+            let hsm_code = Some(ReturnCode::SESSION_LIMIT);
+            return Err(Error { hsm_code, ..Error::CKR_SESSION_COUNT });
         }
         let number = self.last_session.fetch_add(1, Ordering::Relaxed) + 1;
         let session = Mutex::new(Some(SessionState::default()));
@@ -364,10 +369,7 @@ impl Slot {
     }
 
     fn check_officers(&self) -> Result<()> {
-        let reason = match self.token.rules.is_azure {
-            true => "change passwords with changePswd in azcloudhsm_mgmt_util",
-            false => "change passwords with cloudhsm-cli user change-password",
-        };
+        let reason = self.token.rules.hints.change_passwords;
         let error = || Error::new(CKR_FUNCTION_NOT_SUPPORTED, reason);
         if self.token.rules.has_officers { Ok(()) } else { Err(error()) }
     }

@@ -8,7 +8,8 @@ use kmu_hsm::names::Handle;
 use kmu_hsm::user::LoginType;
 use kmu_hsm::{Admitted, StoredCertificate};
 
-use super::attribute_tables::{self, Access};
+use super::attribute_names;
+use super::attribute_tables::Access;
 use super::call::Call;
 use super::certificates::{
     self, ObjectAttributeRow, attributes_to_store, class, is_session_object, is_set, rows, stored,
@@ -92,20 +93,13 @@ pub fn create(call: Call<'_>, template: &[TemplateAttribute<'_>]) -> Result<CK_O
     let token = template::find(template, CKA_TOKEN).map_or(Ok(true), TemplateAttribute::boolean)?;
     call.check_writable(token)?;
     if !call.token.stores_certificates {
-        let reason = match rules.is_azure {
-            true => {
-                "to store certificates, set CERTSTORAGE_URL in the program's \
-                 azcloudhsm_application.cfg, or certificate_storage = true in a cluster file"
-            }
-            false => "to store certificates, run configure-pkcs11 --enable-certificate-storage",
-        };
-        return Err(Error::new(CKR_FUNCTION_FAILED, reason));
+        return Err(Error::new(CKR_FUNCTION_FAILED, rules.hints.store_certificates));
     }
     let is_missing = |(attribute, symbol, _): &&ObjectAttributeRow| {
         *symbol == b'!' && template::find(template, *attribute).is_none()
     };
     if let Some((attribute, ..)) = rows(class).iter().find(is_missing) {
-        let reason = format!("{} is missing", attribute_tables::name(*attribute));
+        let reason = format!("{} is missing", attribute_names::name(*attribute));
         return Err(Error::new(CKR_TEMPLATE_INCOMPLETE, reason));
     }
     store(call, token, &attributes_to_store(class, template, rules)?)
@@ -191,7 +185,7 @@ pub fn change(call: Call<'_>, handle: Handle, template: &[TemplateAttribute<'_>]
             _ => &[CKA_CLASS, CKA_CERTIFICATE_TYPE, CKA_VALUE, CKA_SUBJECT],
         };
         if let Some(entry) = template.iter().find(|entry| immutable.contains(&entry.attribute)) {
-            let reason = format!("{} is read-only", attribute_tables::name(entry.attribute));
+            let reason = format!("{} is read-only", attribute_names::name(entry.attribute));
             return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
         }
         let attributes = attributes_to_store(class, template, call.token.rules)?;
@@ -219,7 +213,7 @@ fn check_change(token: &Token, object: &StoredCertificate, new: &[(u32, &[u8])])
             }
             _ => continue,
         };
-        let reason = format!("{} {reason}", attribute_tables::name(attribute));
+        let reason = format!("{} {reason}", attribute_names::name(attribute));
         return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
     }
     Ok(())
@@ -248,7 +242,7 @@ fn changeable(
     attribute: CK_ATTRIBUTE_TYPE,
 ) -> Result<StoredCertificate> {
     let found = find_object(token, request, handle)?;
-    let reason = || format!("{} is CK_FALSE", attribute_tables::name(attribute));
+    let reason = || format!("{} is CK_FALSE", attribute_names::name(attribute));
     let allowed = is_set(&found, attribute);
     if allowed { Ok(found) } else { Err(Error::new(CKR_ACTION_PROHIBITED, reason())) }
 }

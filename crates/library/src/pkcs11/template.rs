@@ -7,7 +7,8 @@ use kmu_hsm::key::Key;
 use kmu_hsm::names::{KeyId, Label};
 use kmu_hsm::{AttributeTemplate, KeyTemplate};
 
-use super::attribute_tables::{self, Access};
+use super::attribute_names;
+use super::attribute_tables::Access;
 use super::error::{Error, Result};
 use super::key_kind::KeyKind;
 use super::log::FRONTEND;
@@ -68,7 +69,7 @@ pub fn read(
     check(rules, access, kind, template)?;
     let missing = |required: &CK_ATTRIBUTE_TYPE| find(template, *required).is_none();
     if let Some(attribute) = rules.required(access, kind).find(missing) {
-        let reason = format!("{} is missing", attribute_tables::name(attribute));
+        let reason = format!("{} is missing", attribute_names::name(attribute));
         return Err(Error::new(CKR_TEMPLATE_INCOMPLETE, reason));
     }
     let (class, _) = kind.class_and_type();
@@ -83,6 +84,17 @@ pub fn read(
     template.iter().filter(counts).try_for_each(|entry| apply(rules, &mut key, entry))?;
     if kind.is_edwards() {
         edwards::set_standard_form(&mut key, template)?;
+    }
+    for (recover, usage) in [(CKA_SIGN_RECOVER, CKA_SIGN), (CKA_VERIFY_RECOVER, CKA_VERIFY)] {
+        let value = boolean_attribute(usage).is_some_and(|usage| key.booleans.has(usage));
+        if let Some(entry) = find(template, recover)
+            && rules.symbol(access, kind, recover) == b'='
+            && entry.boolean()? != value
+        {
+            let [recover, usage] = [recover, usage].map(attribute_names::name);
+            let reason = format!("{recover} must have the same value as {usage}");
+            return Err(Error::new(CKR_TEMPLATE_INCONSISTENT, reason));
+        }
     }
     check_context_login(&key, false, template)?;
     Ok(key)
@@ -103,7 +115,7 @@ pub fn change(
         immutable.contains(&attribute) || rules.is_standard && has_it && !can_change(attribute)
     };
     if let Some(entry) = template.iter().find(|entry| is_immutable(entry.attribute)) {
-        let reason = format!("{} is read-only for keys", attribute_tables::name(entry.attribute));
+        let reason = format!("{} is read-only for keys", attribute_names::name(entry.attribute));
         return Err(Error::new(CKR_ATTRIBUTE_READ_ONLY, reason));
     }
     check(rules, Access::Generate, kind, template)?;
@@ -201,14 +213,14 @@ pub fn check_against(
             let reason = format!(
                 "the unwrapping key's CKA_UNWRAP_TEMPLATE sets {} = CK_FALSE, which isn't allowed \
                  for this type of key",
-                attribute_tables::name(number)
+                attribute_names::name(number)
             );
             return Err(Error::new(CKR_ATTRIBUTE_VALUE_INVALID, reason));
         }
         if find(template, number).is_some_and(|entry| entry.boolean().ok() != Some(value)) {
             let reason = format!(
                 "{} conflicts with the unwrapping key's CKA_UNWRAP_TEMPLATE",
-                attribute_tables::name(number)
+                attribute_names::name(number)
             );
             return Err(Error::new(CKR_TEMPLATE_INCONSISTENT, reason));
         }
@@ -227,7 +239,7 @@ pub fn check_repetition(
         return Ok(());
     }
     let reason =
-        format!("{} appears twice in the template", attribute_tables::name(entry.attribute));
+        format!("{} appears twice in the template", attribute_names::name(entry.attribute));
     Err(Error::new(CKR_TEMPLATE_INCONSISTENT, reason))
 }
 
@@ -240,7 +252,7 @@ fn check(
 ) -> Result<()> {
     let (class, _) = kind.class_and_type();
     for (at, entry) in template.iter().enumerate() {
-        let name = || attribute_tables::name(entry.attribute);
+        let name = || attribute_names::name(entry.attribute);
         check_repetition(rules, &template[..at], entry)?;
         match rules.symbol(access, kind, entry.attribute) {
             b'-' if entry.is_implied() => FRONTEND.log.write(

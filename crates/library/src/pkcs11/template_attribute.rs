@@ -2,7 +2,7 @@
 
 use cryptoki_sys::*;
 
-use super::attribute_tables;
+use super::attribute_names;
 use super::error::{Error, Result};
 
 /// An attribute as the program gives it.
@@ -24,7 +24,7 @@ impl TemplateAttribute<'_> {
 
     /// The error for an invalid value.
     pub fn invalid(&self, expected: &str) -> Error {
-        let name = attribute_tables::name(self.attribute);
+        let name = attribute_names::name(self.attribute);
         Error::new(CKR_ATTRIBUTE_VALUE_INVALID, format!("{name} must be {expected}"))
     }
 

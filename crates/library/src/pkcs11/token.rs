@@ -4,7 +4,7 @@ use std::sync::{Mutex, MutexGuard};
 
 use cryptoki_sys::*;
 use kmu_client::{Client, ClusterConfig, lock, request};
-use kmu_cluster_setup::{Clients, Options};
+use kmu_cluster_setup::Clients;
 use kmu_hsm::crypto::wrap::Mechanism;
 use kmu_hsm::fault::Operation;
 use kmu_hsm::return_code::ReturnCode;
@@ -46,14 +46,11 @@ impl Token {
     /// Opens a cluster of the configuration. The numbers of its objects are above `last`.
     pub fn open(config: ClusterConfig, last: CK_ULONG) -> Result<Self> {
         let failed = |reason: String| Error::new(CKR_GENERAL_ERROR, reason);
-        let Options { library, .. } = config.options;
-        let client = Client::open(&config, &FRONTEND.configure());
-        let mut client = client.map_err(|error| failed(error.to_string()))?;
-        let settings = client.rules;
-        let Clients { library: of_cluster, .. } = settings;
-        let library = library.or(of_cluster).unwrap_or_default();
-        let rules = Rules::of(library);
-        client.emulate(library);
+        let library =
+            |cluster: Clients| config.options.library.or(cluster.library).unwrap_or_default();
+        let client = Client::open_as(&config, &FRONTEND.configure(), library);
+        let client = client.map_err(|error| failed(error.to_string()))?;
+        let (settings, rules) = (client.rules, Rules::of(client.emulated));
         let id = client.cluster_id.as_deref().unwrap_or("kmu");
         let guests = rules.is_standard.then(|| client.cluster.guest_session()).transpose();
         let mut guests = guests.map_err(|error| failed(error.to_string()))?;
@@ -91,6 +88,23 @@ impl Token {
             info.ulMinKeySize = if encrypts || self.rules.is_azure { 1024 } else { 512 };
         }
         Ok(info)
+    }
+
+    /// Contacts the cluster for a new session. Libraries that open sessions without the HSM do so
+    /// only if a fault names the function, which would otherwise be ignored.
+    pub fn request_session(&self) -> Result<()> {
+        const FUNCTION: &str = "C_OpenSession";
+        if self.rules.opens_sessions_on_hsm {
+            // A query also fails if the cluster's database is down.
+            self.client.login().begin_without_fault().list_users().into_result()?;
+        }
+        if !self.client.cluster.has_fault_for(FUNCTION)
+            || self.client.login().unreachable().is_some()
+        {
+            return Ok(());
+        }
+        // Not on the login's session, where a delay would block other threads.
+        self.client.with(|session| Ok(session.ping(FUNCTION).into_result()?))
     }
 
     /// The session keys that are there without a login.
@@ -148,7 +162,7 @@ impl Token {
             }
         }
         answer.map_err(|status| match status.code {
-            ReturnCode::USER_LOCKED if !self.rules.is_aws() => {
+            ReturnCode::USER_LOCKED => {
                 let reason = format!("{status}; run kmu cluster unlock {name}");
                 Error::new(CKR_PIN_LOCKED, reason)
             }

@@ -59,7 +59,9 @@ const CASES: [Case; 35] = [
         const REFUSED: CK_RV = CKR_KEY_FUNCTION_NOT_PERMITTED;
         [REFUSED, REFUSED, REFUSED, OK]
     }),
-    ("ECDSA with SHA-1 in FIPS mode", weak_hash, [CKR_FUNCTION_FAILED; 4]),
+    ("ECDSA with SHA-1 in FIPS mode", weak_hash, {
+        [CKR_FUNCTION_FAILED, OK, CKR_FUNCTION_FAILED, CKR_FUNCTION_FAILED]
+    }),
     ("a salt of 4 GiB", long_salt, [PARAMETER; 4]),
     ("a block above the modulus", large_block, {
         [CKR_DATA_INVALID, CKR_DATA_INVALID, CKR_MECHANISM_INVALID, CKR_DATA_INVALID]
@@ -533,7 +535,7 @@ const LISTED: &str = "
 0x1085 53ap AES_CBC_PAD
 0x1086 53ap AES_CTR
 0x1087 53ap AES_GCM
-0x108a 53p AES_CMAC
+0x108a 5p AES_CMAC
 0x2109 53ap AES_KEY_WRAP
 0x210a 53ap AES_KEY_WRAP
 0x80000001 53ap CLOUDHSM_SP800_108_COUNTER_KDF

@@ -138,7 +138,7 @@ fn fips_mode_refuses_ecdsa_with_a_hash_weaker_than_the_key_unless_the_file_allow
     let home = tempfile::tempdir().unwrap();
     for (options, behavior, refused) in [
         ("", "aws-5", "P-256 with SHA-1\nP-384 with SHA-1\nP-384 with SHA-256"),
-        ("", "aws-3", "P-256 with SHA-1\nP-384 with SHA-1"),
+        ("", "aws-3", ""),
         (r#""enable_ecdsa_with_weak_hash": true"#, "aws-5", ""),
     ] {
         configure(home.path(), &format!(r#"{{ "cluster": {{ "options": {{ {options} }} }} }}"#));

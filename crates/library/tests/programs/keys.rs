@@ -184,7 +184,7 @@ fn wrap_with_an_own_vector() {
 }
 
 #[test]
-fn aes_key_wrap_accepts_its_default_iv_and_no_other() {
+fn vendor_aes_key_wrap_accepts_its_default_iv_and_no_other() {
     for behavior in ["aws-5", "aws-3"] {
         let home = tempfile::tempdir().unwrap();
         assert_eq!(run(wrap_with_the_default_iv, home.path(), behavior), "done", "{behavior}");
@@ -202,8 +202,7 @@ fn wrap_with_the_default_iv() {
     let wrap = |number, iv: &[u8]| {
         library.wrap(session, mechanism(number, &mut iv.to_vec()[..]), key, key)
     };
-    let is_sdk_3 = std::env::var("KMU_PKCS11").unwrap() == "aws-3";
-    for number in [no_pad, pkcs5_pad].into_iter().chain(is_sdk_3.then_some(CKM_AES_KEY_WRAP)) {
+    for number in [no_pad, pkcs5_pad] {
         let wrapped = wrap(number, &[0xa6; 8]).unwrap();
         assert_eq!(wrap(number, &[]).as_ref(), Ok(&wrapped));
         library

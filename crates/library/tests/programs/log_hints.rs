@@ -3,22 +3,24 @@
 use cryptoki_sys::*;
 
 use crate::child::run;
-use crate::library::{CURVE, call};
+use crate::library::call;
 use crate::plain_attributes::{CERTIFICATE, Token, YES, bare};
+use crate::sdk_3::ecdh;
 
 #[test]
-fn only_the_libraries_of_aws_recommend_its_tools_and_mechanisms() {
-    for (behavior, is_aws) in [("aws-5", true), ("azure", false), ("standard", false)] {
+fn only_sdk_5_recommends_its_tools_and_mechanisms() {
+    for behavior in ["aws-5", "aws-3", "azure", "standard"] {
         let home = tempfile::tempdir().unwrap();
         let one_node = "key_availability_check = true\n[[node]]\nid = 0\n";
         std::fs::write(home.path().join("cluster.toml"), one_node).unwrap();
         assert_eq!(run(make_mistakes, home.path(), behavior), "done");
         let log = std::fs::read_to_string(home.path().join("log")).unwrap();
-        for advice in ["HSMs;", "strong as the ECDSA key", "C_WrapKey: CKR_MECH", "is locked"] {
+        for advice in ["HSMs;", "C_WrapKey: CKR_MECH", "run kmu cluster unlock alice"] {
             assert!(log.contains(advice), "{behavior}: {advice}: {log}");
         }
-        for name in ["configure-pkcs11", "cloudhsm-cli", "CKM_CLOUDHSM"] {
-            assert_eq!(log.contains(name), is_aws, "{behavior}: {name}: {log}");
+        assert_eq!(log.contains("strong as the ECDSA key"), behavior != "aws-3", "{log}");
+        for name in ["configure-pkcs11", "cloudhsm-cli", "CKM_CLOUDHSM", "CKD_CLOUDHSM"] {
+            assert_eq!(log.contains(name), behavior == "aws-5", "{behavior}: {name}: {log}");
         }
     }
 }
@@ -33,10 +35,11 @@ fn make_mistakes() {
     library.wrap(session, bare(CKM_AES_CTR), key, key).unwrap_err();
     let stored = library.make_pair(session).unwrap();
     library.sign_data(session, bare(CKM_ECDSA), stored, &[7; 32]).unwrap_err();
-    let pair = token.pair(CKM_EC_KEY_PAIR_GEN, &[(CKA_EC_PARAMS, &CURVE)], &[(CKA_SIGN, YES)]);
-    library.sign_data(session, bare(CKM_ECDSA_SHA1), pair.unwrap().1, b"message").unwrap_err();
+    let private = token.ec(&[(CKA_SIGN, YES), (CKA_DERIVE, YES)]).unwrap().1;
     token.aes(&[(CKA_TRUSTED, YES)]).unwrap_err();
-    // A plain token allows these.
+    // Some libraries allow these.
+    let _ = library.sign_data(session, bare(CKM_ECDSA_SHA1), private, b"message");
+    let _ = ecdh(&token, CKD_NULL, private, &[]);
     let _ = (token.copy(key, &[]), token.create(&[CERTIFICATE]));
     let mut pin = *b"alice:wrong_password";
     let (pin, length) = (pin.as_mut_ptr(), pin.len().try_into().unwrap());

@@ -20,6 +20,8 @@ mod plain_checks;
 mod plain_operations;
 mod promises;
 mod samples;
+mod sdk_3;
+mod sessions;
 mod suites;
 mod threads;
 mod warnings;

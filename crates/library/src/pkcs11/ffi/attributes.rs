@@ -3,7 +3,7 @@
 use cryptoki_sys::*;
 
 use super::arguments::number;
-use crate::pkcs11::attribute_tables;
+use crate::pkcs11::attribute_names;
 use crate::pkcs11::error::{Error, Result};
 use crate::pkcs11::objects::AttributeData;
 
@@ -21,7 +21,7 @@ pub unsafe fn fill_all(
         let filled = value.and_then(|value| unsafe { fill(entry, &value) });
         entry.ulValueLen = filled.unwrap_or(CK_UNAVAILABLE_INFORMATION);
         result = result.and(
-            filled.map(drop).map_err(|code| Error::new(code, attribute_tables::name(entry.type_))),
+            filled.map(drop).map_err(|code| Error::new(code, attribute_names::name(entry.type_))),
         );
     }
     result

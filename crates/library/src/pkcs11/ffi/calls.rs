@@ -26,7 +26,10 @@ pub fn with_slots(name: &str, run: impl FnOnce(&Slots) -> Result<()>) -> CK_RV {
 
 /// Runs a function of a slot.
 pub fn with_slot(name: &str, id: CK_SLOT_ID, run: impl FnOnce(&Slot) -> Result<()>) -> CK_RV {
-    with_slots(name, |slots| run(slots.of_slot(id)?))
+    with_slots(name, |slots| {
+        let slot = slots.of_slot(id)?;
+        run(slot).map_err(|error| slot.token.rules.translate(error))
+    })
 }
 
 /// Finds the session of a call.
@@ -38,7 +41,8 @@ fn find_session(
     call(name, |()| {
         let slots = open_slots()?.ok_or(Error::CKR_SESSION_HANDLE_INVALID)?;
         let slot = slots.of_session(number)?;
-        slot.run(name, number, |call, session| run(slot, call, session))
+        let result = slot.run(name, number, |call, session| run(slot, call, session));
+        result.map_err(|error| slot.token.rules.translate(error))
     })
 }
 

@@ -390,8 +390,8 @@ functions! {
         }
     }
     of an operation {
-        C_Digest(_, digest; data[length]: InputData, result[capacity]: Buffer<u8>) {
-            result.put(running(digest)?.length(true)?, || Ok(end(digest)?.end(data)))
+        C_Digest(call, digest; data[length]: InputData, result[capacity]: Buffer<u8>) {
+            result.put(running(digest)?.length(true)?, || end(digest)?.finish(call, Some(data)))
         }
         C_DigestUpdate(_, digest; part[length]: InputData) {
             running(digest)?.update(part);
@@ -403,8 +403,8 @@ functions! {
             }
             running(digest)?.add_key(call, key)
         }
-        C_DigestFinal(_, digest; result[capacity]: Buffer<u8>) {
-            result.put(running(digest)?.length(false)?, || Ok(end(digest)?.end(&[])))
+        C_DigestFinal(call, digest; result[capacity]: Buffer<u8>) {
+            result.put(running(digest)?.length(false)?, || end(digest)?.finish(call, None))
         }
         C_Sign(call, signing; data[length]: InputData, signature[capacity]: Buffer<u8>) {
             let length = running(signing)?.length(true)?;

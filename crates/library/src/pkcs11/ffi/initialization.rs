@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
 use cryptoki_sys::*;
-use kmu_client::{PerProcess, lock};
-use kmu_cluster_setup::Options;
+use kmu_client::{ConfigurationError, PerProcess, lock, options_of};
+use kmu_cluster_setup::{Library, Options, read_description};
 
 use crate::pkcs11::error::{Error, Result};
 use crate::pkcs11::log::FRONTEND;
@@ -94,11 +94,26 @@ fn open(state: &mut LibraryState, sessions: CK_ULONG) -> Result<Arc<Slots>> {
         },
         ..options
     });
-    let clusters = clusters.map_err(|error| Error::new(CKR_GENERAL_ERROR, error.to_string()))?;
+    let clusters = clusters.map_err(|error| {
+        let reason = match error {
+            ConfigurationError::NoAddress { .. } if configured_library() == Some(Library::Aws3) => {
+                String::from("no HSM is configured: set any address with configure -a 10.0.0.1")
+            }
+            error => error.to_string(),
+        };
+        Error::new(CKR_GENERAL_ERROR, reason)
+    })?;
     let slots = Arc::new(Slots::open(clusters)?);
     slots.all().iter().for_each(|slot| slot.skip_sessions(sessions));
     *state = LibraryState::Open(Arc::clone(&slots));
     Ok(slots)
+}
+
+/// The library that the environment, the cluster file or the file name selects, if any.
+fn configured_library() -> Option<Library> {
+    let options = options_of(library_path().as_deref()).ok()?;
+    let in_cluster_file = || read_description(&options).ok()?.clients.library;
+    options.library.or_else(in_cluster_file).or(options.clients.library)
 }
 
 pub fn finalize() -> Result<()> {

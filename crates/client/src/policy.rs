@@ -1,0 +1,89 @@
+//! The rules that differ between the vendors' clients, as one table per client.
+
+use kmu_cluster_setup::Library;
+use kmu_hsm::ClientSdk;
+
+/// The hashes that ECDSA rejects in FIPS mode.
+#[derive(Clone, Copy)]
+pub enum WeakHashes {
+    None,
+    Sha1,
+    WeakerThanKey,
+}
+
+/// One client's rules.
+pub struct Policy {
+    /// The client software that the cluster sees.
+    pub sdk: ClientSdk,
+    /// Whether the client has a tool such as `configure-pkcs11`, which errors can recommend.
+    pub has_configure_tool: bool,
+    /// Whether a token key must be on two HSMs to be used, unless a setting says otherwise.
+    pub checks_availability: bool,
+    pub weak_hashes: WeakHashes,
+    /// Whether generated RSA keys can have 1024 bits outside FIPS mode.
+    pub has_short_rsa: bool,
+    /// Whether they can also have 512 bits, or a small exponent.
+    pub has_weak_rsa: bool,
+    /// Whether short RSA keys reach the HSM in FIPS mode, so that programs get its return code.
+    pub hsm_rejects_short_rsa: bool,
+    /// The minimum size of an imported RSA public key, in bits.
+    pub min_public_modulus: u32,
+    /// The minimum length of a generated secret in FIPS mode, in bytes.
+    pub min_fips_secret: u32,
+    /// The minimum size of a curve, in bits.
+    pub min_curve: u16,
+    /// Whether Ed25519 keys exist outside FIPS mode.
+    pub has_ed25519: bool,
+}
+
+const AWS_5: Policy = Policy {
+    sdk: ClientSdk::Five,
+    has_configure_tool: true,
+    checks_availability: true,
+    weak_hashes: WeakHashes::WeakerThanKey,
+    has_short_rsa: false,
+    has_weak_rsa: false,
+    hsm_rejects_short_rsa: false,
+    min_public_modulus: 2048,
+    // 112 bits, as SP 800-131A requires.
+    min_fips_secret: 14,
+    min_curve: 224,
+    has_ed25519: true,
+};
+
+const AWS_3: Policy = Policy {
+    sdk: ClientSdk::Three,
+    has_configure_tool: false,
+    checks_availability: false,
+    weak_hashes: WeakHashes::None,
+    has_short_rsa: false,
+    has_weak_rsa: false,
+    hsm_rejects_short_rsa: true,
+    min_public_modulus: 1024,
+    min_fips_secret: 1,
+    min_curve: 224,
+    has_ed25519: false,
+};
+
+const AZURE: Policy = Policy {
+    weak_hashes: WeakHashes::Sha1,
+    has_short_rsa: true,
+    hsm_rejects_short_rsa: false,
+    min_curve: 192,
+    has_ed25519: true,
+    ..AWS_3
+};
+
+const STANDARD: Policy =
+    Policy { sdk: ClientSdk::Five, has_weak_rsa: true, min_curve: 224, ..AZURE };
+
+impl Policy {
+    pub fn of(library: Library) -> &'static Self {
+        match library {
+            Library::Aws5 => &AWS_5,
+            Library::Aws3 => &AWS_3,
+            Library::Azure => &AZURE,
+            Library::Standard => &STANDARD,
+        }
+    }
+}

@@ -1,0 +1,34 @@
+//! The advice in the log that depends on the library, because each comes with different tools.
+
+/// How to do what a library has just rejected.
+pub struct Hints {
+    pub store_certificates: &'static str,
+    pub allow_null_kdf: &'static str,
+    /// The command or function that changes a key's attributes.
+    pub change_keys: &'static str,
+    pub change_passwords: &'static str,
+}
+
+pub const SDK_5: Hints = Hints {
+    store_certificates: "to store certificates, run configure-pkcs11 --enable-certificate-storage",
+    allow_null_kdf: "run configure-pkcs11 --enable-ecdh-without-kdf, or use a CKD_CLOUDHSM_X963 \
+                     function",
+    change_keys: "cloudhsm-cli key set-attribute",
+    change_passwords: "change passwords with cloudhsm-cli user change-password",
+};
+
+pub const SDK_3: Hints = Hints {
+    store_certificates: "Client SDK 3 can't store certificates: keep them in files",
+    allow_null_kdf: "use a function such as CKD_SHA256_KDF, or set ecdh_without_kdf = true in a \
+                     cluster file",
+    change_keys: "setAttribute in cloudhsm_mgmt_util",
+    change_passwords: "change passwords with changePswd in cloudhsm_mgmt_util",
+};
+
+pub const AZURE: Hints = Hints {
+    store_certificates: "to store certificates, set CERTSTORAGE_URL in the program's \
+                         azcloudhsm_application.cfg, or certificate_storage = true in a cluster file",
+    change_keys: "C_SetAttributeValue",
+    change_passwords: "change passwords with changePswd in azcloudhsm_mgmt_util",
+    ..SDK_3
+};

@@ -1,0 +1,79 @@
+//! The ways in which `C_OpenSession` fails.
+
+use std::path::Path;
+use std::ptr::null_mut;
+
+use cryptoki_sys::*;
+
+use crate::child::run;
+use crate::library::{Library, call};
+use crate::plain_attributes::Token;
+
+fn run_with_each_library(program: fn()) {
+    for behavior in ["aws-5", "aws-3", "azure", "standard"] {
+        let home = tempfile::tempdir().unwrap();
+        std::fs::write(home.path().join("faults"), "").unwrap();
+        assert_eq!(run(program, home.path(), behavior), "done", "{behavior}");
+    }
+}
+
+fn behavior() -> String {
+    std::env::var("KMU_PKCS11").unwrap()
+}
+
+fn set_faults(lines: &str) {
+    std::fs::write(Path::new(&std::env::var_os("KMU_FAULTS").unwrap()), lines).unwrap();
+}
+
+fn open(library: Library) -> CK_RV {
+    let slot = library.slots()[0];
+    call!(library, C_OpenSession(slot, CKF_SERIAL_SESSION, null_mut(), None, &mut 0))
+}
+
+#[test]
+fn unreachable_cluster_fails_only_with_sdk_3_and_azure() {
+    run_with_each_library(open_while_unreachable);
+}
+
+fn open_while_unreachable() {
+    let token = Token::anonymous();
+    let code = if matches!(&*behavior(), "aws-3" | "azure") { CKR_DEVICE_ERROR } else { CKR_OK };
+    for faults in ["unreachable", "unreachable\nC_OpenSession: pass"] {
+        set_faults(faults);
+        assert_eq!(open(token.library), code, "{faults}");
+    }
+    set_faults("");
+    assert_eq!(open(token.library), CKR_OK);
+}
+
+#[test]
+fn open_session_triggers_only_faults_that_name_it() {
+    run_with_each_library(open_with_faults);
+}
+
+fn open_with_faults() {
+    let token = Token::begin();
+    set_faults("any: down\nread: down\nC_OpenSession: pass\nC_OpenSession: code CKR_HOST_MEMORY");
+    assert_eq!([(); 3].map(|()| open(token.library)), [CKR_OK, CKR_HOST_MEMORY, CKR_OK]);
+    assert_eq!(token.aes(&[]), Err(CKR_DEVICE_ERROR));
+
+    set_faults("C_OpenSession: session lost");
+    assert_eq!(open(token.library), CKR_SESSION_HANDLE_INVALID);
+    let (library, session) = (token.library, token.library.log_in());
+    assert_eq!(token.aes(&[]), Err(CKR_SESSION_HANDLE_INVALID));
+    library.make_pair(session).unwrap();
+}
+
+#[test]
+fn session_beyond_the_limit_fails_with_the_code_of_the_library() {
+    run_with_each_library(exhaust_sessions);
+}
+
+fn exhaust_sessions() {
+    let token = Token::anonymous();
+    assert!((1..1024).all(|_| open(token.library) == CKR_OK));
+    let code = if behavior() == "aws-3" { CKR_ARGUMENTS_BAD } else { CKR_SESSION_COUNT };
+    assert_eq!(open(token.library), code);
+    assert_eq!(call!(token.library, C_CloseSession(token.session)), CKR_OK);
+    assert_eq!(open(token.library), CKR_OK);
+}
