@@ -163,3 +163,48 @@ fn quorum_values_come_together_and_ask_for_somebody_else() {
         assert_eq!(cluster.run(Some(OWNER), &format!("{create} {option}")).status(), 2);
     }
 }
+
+#[test]
+fn token_ends_with_the_login_that_generated_it() {
+    let cluster = guarded_key();
+    cluster.succeed(ADMIN, "user create --username admin2 --role admin --password admin_pwd");
+    register(&cluster, ADMIN, "trent");
+    register(&cluster, ("admin", "admin2:admin_pwd"), "bob");
+    cluster.succeed(ADMIN, "quorum token-sign set-quorum-value --service user --value 2");
+    let admins = [("admin", "admin", "trent"), ("admin2", "admin", "bob")];
+    let sign = "crypto sign ecdsa --key-filter attr.label=q --hash-function sha256 --data AAAA";
+    let change = "user change-password --username bob --role crypto-user --password example_pwd";
+    for (user, service, approvers, command) in
+        [(OWNER, "key-usage --filter attr.label=q", USERS, sign), (ADMIN, "user", admins, change)]
+    {
+        let (name, password) = user.1.split_once(':').unwrap();
+        let login = format!("login --username {name} --role {} --password {password}", user.0);
+        let generate =
+            |file| format!("quorum token-sign generate --token {file} --service {service}");
+        for (fault, ending, survives) in [
+            ("delete: pass", "", true),
+            ("delete: pass", "logout", false),
+            ("logout: down", "logout", true),
+            ("logout: down", "logout\nlogout", false),
+            ("logout: session lost", "logout", false),
+            ("read: session lost", "cluster hsm-info", false),
+        ] {
+            cluster.succeed(user, &generate("other"));
+            let script = format!("{login}\n{}\n{ending}\n", generate("token"));
+            cluster.scratch.run(&["--fault", fault, "cloudhsm-cli", "interactive"], &script);
+            // Using an admin's token would also use up the other one.
+            let other = (!survives).then_some(("other", true));
+            for (file, is_valid) in [("token", survives)].into_iter().chain(other) {
+                approve(&cluster, file, &approvers);
+                let output =
+                    cluster.run(Some(user), &format!("{command} --approval {file}")).stdout();
+                let expected =
+                    if is_valid { "\"error_code\": 0" } else { "Invalid username-signature" };
+                assert!(
+                    output.contains(expected),
+                    "{service}, {fault}, {ending}, {file}: {output}"
+                );
+            }
+        }
+    }
+}

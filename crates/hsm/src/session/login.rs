@@ -1,10 +1,11 @@
 //! The logged-in user, and password and second-factor checks.
 
 use std::cell::{Cell, RefCell};
+use std::sync::{Arc, Mutex};
 
 use rand_core::Rng;
 
-use crate::cluster::users;
+use crate::cluster::{locked, users};
 use crate::crypto::random::Random;
 use crate::crypto::seal::SealingKey;
 use crate::session::Session;
@@ -28,6 +29,8 @@ pub(crate) struct Login {
     pub cluster_key: Box<SealingKey>,
     /// The session's number in its tokens, set when the first one is requested.
     pub session: Option<SessionId>,
+    /// The numbers of all sessions that share this login and have requested tokens.
+    pub all_sessions: Arc<Mutex<Vec<SessionId>>>,
     pub signing_keys: SigningKeys,
     pub cache: RefCell<ReadCache>,
 }
@@ -42,7 +45,8 @@ impl Login {
         let signing_keys = SigningKeys::default();
         let cache = RefCell::default();
         let user_type = Cell::new(user_type);
-        Self { user, user_type, name, cluster_key, session: None, signing_keys, cache }
+        let (session, all_sessions) = (None, Arc::default());
+        Self { user, user_type, name, cluster_key, session, all_sessions, signing_keys, cache }
     }
 
     /// The user's type.
@@ -90,7 +94,8 @@ impl Login {
     /// The same login for another session.
     pub fn duplicate(&self) -> Self {
         let (name, cluster_key) = (self.name.clone(), self.cluster_key.clone());
-        Self::new(self.user, self.user_type(), name, cluster_key)
+        let all_sessions = Arc::clone(&self.all_sessions);
+        Self { all_sessions, ..Self::new(self.user, self.user_type(), name, cluster_key) }
     }
 
     pub fn as_crypto_user(&self) -> CryptoUser<'_> {
@@ -103,6 +108,7 @@ impl Login {
             let mut session = SessionId::default();
             random.fill_bytes(&mut session);
             session[session.len() - 1] = node;
+            locked(&self.all_sessions).push(session);
             session
         })
     }

@@ -284,12 +284,12 @@ impl Session {
         Nodes::new(&self.cluster, self.node, self.is_pinned)
     }
 
-    /// Ends the login and deletes its session keys.
+    /// Ends the login and deletes its session keys and tokens.
     pub(crate) fn end_login(&mut self) -> Result<(), store::Error> {
-        self.end_tokens();
+        let tokens_ended = self.end_login_tokens();
         self.login = None;
         self.session_keys = Store::in_memory()?;
-        Ok(())
+        tokens_ended
     }
 }
 
@@ -301,7 +301,8 @@ fn overwrite_stack() {
 
 impl Drop for Session {
     fn drop(&mut self) {
-        self.end_tokens();
+        // A token that can't be deleted expires by itself.
+        let _ = self.end_session_tokens();
         self.log_end();
         // Errors are ignored here. Callers that need them use Session::sync before.
         let _ = self.sync();

@@ -1,10 +1,11 @@
 //! Loads, updates and deletes the quorum tokens in the store.
 
+use crate::cluster::locked;
 use crate::crypto::random::Random;
 use crate::crypto::seal::{self, SealingKey};
 use crate::session::Session;
-use crate::store::{Change, TokenRow, UserRow, View};
-use crate::types::{ClientSdk, Handle, Key, Outcome, ReturnCode, Token, UserId};
+use crate::store::{self, Change, TokenRow, UserRow, View};
+use crate::types::{ClientSdk, Handle, Key, Outcome, ReturnCode, SessionId, Token, UserId};
 
 /// A token in the state.
 pub(crate) struct StoredToken {
@@ -86,24 +87,36 @@ pub(crate) fn approvals_context(record: &[u8]) -> Vec<u8> {
 
 impl Session {
     /// Deletes the session's tokens if it belongs to `cloudhsm_mgmt_util`, where tokens end with
-    /// the session. Other tokens remain until they are used or have timed out, so that each step of
-    /// a script can be a separate process.
-    pub(crate) fn end_tokens(&mut self) {
-        if !self.is_pinned || self.client != ClientSdk::Three {
-            return;
-        }
-        let Self { login, state, .. } = self;
-        let Some(login) = login else { return };
-        let Some(session) = login.session else { return };
-        let mut delete = || -> Outcome<()> {
-            let change = state.change()?;
-            for stored in load(&change.read(), &login.cluster_key)? {
-                if stored.token.session == session {
-                    change.delete_token(stored.row)?;
-                }
+    /// the session. Other tokens outlive it, so that each step of a script can be a separate process.
+    pub(crate) fn end_session_tokens(&mut self) -> Result<(), store::Error> {
+        let is_mgmt_util = self.is_pinned && self.client == ClientSdk::Three;
+        let session = self.login.as_ref().and_then(|login| login.session);
+        self.delete_tokens_of(session.filter(|_| is_mgmt_util).as_slice())
+    }
+
+    /// Deletes the tokens that end with the login. In `cloudhsm-cli`, these are all that the login
+    /// has requested, on any node.
+    pub(crate) fn end_login_tokens(&mut self) -> Result<(), store::Error> {
+        match &self.login {
+            Some(login) if self.client == ClientSdk::Five => {
+                let sessions = locked(&login.all_sessions).clone();
+                self.delete_tokens_of(&sessions)
             }
-            Ok(change.commit()?)
+            _ => self.end_session_tokens(),
+        }
+    }
+
+    fn delete_tokens_of(&mut self, sessions: &[SessionId]) -> Result<(), store::Error> {
+        let Some(login) = self.login.as_ref().filter(|_| !sessions.is_empty()) else {
+            return Ok(());
         };
-        let _ = delete();
+        let change = self.state.change()?;
+        for row in change.read().tokens()? {
+            let token = Token::decode(&row.record, &login.cluster_key);
+            if token.is_some_and(|token| sessions.contains(&token.session)) {
+                change.delete_token(row.id)?;
+            }
+        }
+        change.commit()
     }
 }
