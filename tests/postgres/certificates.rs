@@ -196,6 +196,54 @@ fn tls_versions_client_certificates_and_the_fallback_work_as_in_psql() {
 }
 
 #[test]
+#[ignore = "needs the openssl command"]
+fn verify_full_accepts_a_self_signed_authority_only_if_it_is_trusted_and_names_the_server() {
+    let server = Server::start("fsync = off\n");
+    let check = |name: &str, root: &str, refusal: &str| {
+        let directory = server.encrypt(&format!(
+            "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=db -keyout server.key -out server.crt \
+                 -addext subjectAltName=DNS:{name}
+             {OTHER}"
+        ));
+        let root = directory.join(root);
+        compare(&server, "kmu?sslmode=verify-full", "", &[("root.crt", &root)], refusal);
+    };
+    check("localhost", "server.crt", "");
+    check("localhost", "other.crt", "CA:FALSE");
+    check("db.example.com", "server.crt", "with the server's name");
+
+    let expired = "printf 'subjectAltName=DNS:localhost\\nbasicConstraints=CA:TRUE' > extensions
+         openssl req -new -key server.key -subj /CN=db |
+             openssl x509 -req -key server.key -days -1 -extfile extensions -out server.crt";
+    let root = server.encrypt(expired).join("server.crt");
+    compare(&server, "kmu?sslmode=verify-full", "", &[("root.crt", &root)], "root.crt");
+}
+
+#[test]
+#[ignore = "needs the openssl command"]
+fn missing_files_and_empty_options_are_treated_as_by_psql() {
+    let server = Server::start("fsync = off\n");
+    server.encrypt(MANUAL[0]);
+    for (options, refusal) in [
+        ("sslmode=require&sslrootcert=missing.crt", ""),
+        ("sslmode=verify-ca&sslrootcert=missing.crt", "missing.crt"),
+        ("sslmode=verify-full&sslrootcert=missing.crt", "missing.crt"),
+        ("sslcert=&sslkey=&sslrootcert=&sslpassword=&sslcrl=&sslcrldir=", ""),
+        ("ssl_min_protocol_version=&ssl_max_protocol_version=&sslcompression=", ""),
+        ("client_encoding=&requirepeer=", ""),
+        ("sslmode=", "sslmode"),
+        ("client_encoding=UTF-8", ""),
+        ("client_encoding=Unicode", ""),
+        ("client_encoding=UTF-9", "client_encoding"),
+    ] {
+        compare(&server, &format!("kmu?{options}"), "", &[], refusal);
+    }
+    // psql has this value only since version 16.
+    let errors = create(&server, "localhost", "sslmode=disable&sslrootcert=system");
+    assert!(errors.contains("sslrootcert=system needs sslmode=verify-full"), "{errors}");
+}
+
+#[test]
 fn a_revocation_list_is_not_ignored() {
     let url = format!("postgresql://kmu@127.0.0.1:{}/kmu?sslmode=verify-full", free_port());
     let scratch = Scratch::on_cluster(&url);

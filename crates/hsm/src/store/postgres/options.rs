@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 pub type ConnectionOptions = BTreeMap<String, String>;
 
 /// The environment variables, and the options that they set.
-const VARIABLES: [(&str, &str); 29] = [
+const VARIABLES: [(&str, &str); 30] = [
     ("PGHOST", "host"),
     ("PGHOSTADDR", "hostaddr"),
     ("PGPORT", "port"),
@@ -29,6 +29,7 @@ const VARIABLES: [(&str, &str); 29] = [
     ("PGSSLMINPROTOCOLVERSION", "ssl_min_protocol_version"),
     ("PGSSLMAXPROTOCOLVERSION", "ssl_max_protocol_version"),
     ("PGMINPROTOCOLVERSION", "min_protocol_version"),
+    ("PGMAXPROTOCOLVERSION", "max_protocol_version"),
     ("PGGSSENCMODE", "gssencmode"),
     ("PGCHANNELBINDING", "channel_binding"),
     ("PGREQUIREAUTH", "require_auth"),
@@ -51,10 +52,11 @@ const MORE_OPTIONS: [&str; 7] = [
 
 /// The options that kmu doesn't implement, with the values that ask for nothing beyond what it does.
 /// Any other value is an error, because ignoring it could drop a security check.
-const UNSUPPORTED: [(&str, &[&str]); 11] = [
-    ("client_encoding", &["auto", "UTF8", "utf8"]),
+const UNSUPPORTED: [(&str, &[&str]); 12] = [
+    ("client_encoding", &["auto", "UTF8"]),
     ("gssdelegation", &["0"]),
     ("gssencmode", &["disable", "prefer"]),
+    ("max_protocol_version", &["3.0", "3.2", "latest"]),
     ("min_protocol_version", &["3.0"]),
     ("require_auth", &[]),
     ("requirepeer", &[]),
@@ -63,6 +65,24 @@ const UNSUPPORTED: [(&str, &[&str]); 11] = [
     ("sslcrl", &[]),
     ("sslcrldir", &[]),
     ("sslpassword", &[]),
+];
+
+/// The options that count as unset if they are empty, as URL templates leave them. As in `psql`, the
+/// empty value still overrides the option's variable.
+const UNSET_IF_EMPTY: [&str; 13] = [
+    "client_encoding",
+    "gssdelegation",
+    "require_auth",
+    "requirepeer",
+    "ssl_max_protocol_version",
+    "ssl_min_protocol_version",
+    "sslcert",
+    "sslcompression",
+    "sslcrl",
+    "sslcrldir",
+    "sslkey",
+    "sslpassword",
+    "sslrootcert",
 ];
 
 /// The defaults if neither the URL nor a variable sets an option. Times are in seconds.
@@ -77,10 +97,17 @@ pub fn resolve<'a>(name: &'a str, value: &'a str) -> Option<(&'a str, &'a str)> 
     match (name, value) {
         ("ssl", "true") | ("requiressl", "1") => Some(("sslmode", "require")),
         ("requiressl", "0") => Some(("sslmode", "prefer")),
+        ("client_encoding", _) if is_utf8(value) => Some((name, "UTF8")),
         // tokio-postgres has its own name for this option.
         ("keepalives_count", _) => Some(("keepalives_retries", value)),
         _ => is_known.then_some((name, value)),
     }
+}
+
+/// Whether PostgreSQL takes this for a name of UTF-8. It ignores case and punctuation.
+fn is_utf8(encoding: &str) -> bool {
+    let name = encoding.replace(|it: char| !it.is_ascii_alphanumeric(), "").to_ascii_lowercase();
+    name == "utf8" || name == "unicode"
 }
 
 /// Adds the missing options from environment variables and defaults, and removes those without
@@ -108,6 +135,7 @@ pub fn complete(
     for (option, value) in DEFAULTS {
         fill(option, Some(value.to_owned()));
     }
+    options.retain(|option, value| !value.is_empty() || !UNSET_IF_EMPTY.contains(&option.as_str()));
     for (option, values) in UNSUPPORTED {
         if options.remove(option).is_some_and(|value| !values.contains(&value.as_str())) {
             return Err(match values {

@@ -19,7 +19,7 @@ use zeroize::Zeroizing;
 
 use super::options::name_of;
 use super::tls_options::{Roots, TlsMode, TlsOptions};
-use super::verifier::AnyName;
+use super::verifier::{AnyName, SameName, is_authority};
 
 /// The TLS side of the connections to a database.
 pub struct Tls {
@@ -44,8 +44,14 @@ impl Tls {
         let builder = if options.mode == TlsMode::VerifyFull {
             let mut store = RootCertStore::empty();
             let of_system = || rustls_native_certs::load_native_certs().certs;
-            store.add_parsable_certificates(roots.unwrap_or_else(of_system));
-            builder.with_root_certificates(store)
+            store.add_parsable_certificates(roots.clone().unwrap_or_else(of_system));
+            match roots {
+                Some(roots) if !store.is_empty() => {
+                    let verifier = Arc::new(SameName::new(provider, roots, store)?);
+                    builder.dangerous().with_custom_certificate_verifier(verifier)
+                }
+                _ => builder.with_root_certificates(store),
+            }
         } else {
             let verifier = Arc::new(AnyName { provider, roots });
             builder.dangerous().with_custom_certificate_verifier(verifier)
@@ -63,10 +69,16 @@ impl Tls {
     /// A hint that names the setting behind a failed handshake. Empty for other errors.
     pub fn advice(&self, error: &Error) -> String {
         match handshake_error(error) {
-            Some(rustls::Error::InvalidCertificate(_)) => {
+            Some(rustls::Error::InvalidCertificate(cause)) => {
                 let checked = self.root_file.as_ref().map_or_else(String::new, |file| {
                     format!(". The certificate was checked against {}", file.display())
                 });
+                if is_authority(cause) {
+                    return checked
+                        + ". The server's certificate is marked CA:TRUE, so sslrootcert must contain \
+                           that very certificate. Otherwise, create one with CA:FALSE, as in \
+                           docs/guides/shared-cluster.md";
+                }
                 if self.mode != TlsMode::VerifyFull {
                     return checked;
                 }
@@ -108,6 +120,8 @@ fn root_file(options: &TlsOptions) -> Result<Option<PathBuf>, String> {
     let file = match &options.roots {
         Roots::Default => default_file("root.crt"),
         Roots::System => None,
+        // `require` verifies the server only if the file exists. The stricter modes report it.
+        Roots::File(file) if options.mode == TlsMode::Require && !file.exists() => None,
         Roots::File(file) => Some(file.clone()),
     };
     if file.is_none() && options.mode == TlsMode::VerifyCa {

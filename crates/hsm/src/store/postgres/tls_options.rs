@@ -52,7 +52,7 @@ impl TlsOptions {
     /// Removes the TLS options from `options`. Without a TCP host, nothing is encrypted.
     pub fn take(options: &mut ConnectionOptions, has_tcp_host: bool) -> Result<Self, String> {
         let roots = match options.remove("sslrootcert").as_deref() {
-            None | Some("") => Roots::Default,
+            None => Roots::Default,
             Some("system") => Roots::System,
             Some(file) => Roots::File(file.into()),
         };
@@ -68,11 +68,11 @@ impl TlsOptions {
                 return Err(format!("{} must be {modes}", name_of("sslmode")));
             }
         };
-        let mode = if has_tcp_host { mode } else { TlsMode::Disable };
         // Anybody can get a certificate from a public authority, so the name must be checked, too.
-        if roots == Roots::System && !matches!(mode, TlsMode::Disable | TlsMode::VerifyFull) {
+        if roots == Roots::System && mode != TlsMode::VerifyFull {
             return Err(String::from("sslrootcert=system needs sslmode=verify-full"));
         }
+        let mode = if has_tcp_host { mode } else { TlsMode::Disable };
         // `prefer` would fall back to an unencrypted connection, and ignore the file.
         if roots != Roots::Default && mode == TlsMode::Prefer {
             return Err(format!(

@@ -333,7 +333,13 @@ mod tests {
 
     #[test]
     fn options_of_psql_that_change_nothing_are_accepted() {
-        for options in ["gssencmode=disable", "sslsni=1", "sslcompression=0&client_encoding=auto"] {
+        for options in [
+            "gssencmode=disable",
+            "sslsni=1",
+            "sslcompression=0&client_encoding=auto",
+            "max_protocol_version=3.0",
+            "max_protocol_version=latest&require_auth=",
+        ] {
             assert!(read(&format!("postgresql://h/d?{options}"), &[]).is_ok(), "{options}");
         }
         assert!(!read("postgresql://h", &[("PGSSLSNI", "0")]).unwrap().tls.sends_name);

@@ -1,9 +1,11 @@
-//! Verifies a server's certificate for the values of `sslmode` below `verify-full`.
+//! Verifies a server's certificate as `psql` does, where that differs from rustls.
 
 use std::sync::Arc;
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::client::verify_server_cert_signed_by_trust_anchor;
+use rustls::client::{
+    WebPkiServerVerifier, verify_server_cert_signed_by_trust_anchor, verify_server_name,
+};
 use rustls::crypto::CryptoProvider;
 use rustls::pki_types::{
     CertificateDer, ServerName, SignatureVerificationAlgorithm, SubjectPublicKeyInfoDer, UnixTime,
@@ -135,4 +137,75 @@ impl ServerCertVerifier for AnyName {
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
         self.provider.signature_verification_algorithms.supported_schemes()
     }
+}
+
+/// The verifier for `verify-full` with a file of roots. It is rustls's own, except that it also accepts
+/// a root itself as the server's certificate: `openssl req -x509` marks a self-signed certificate as an
+/// authority, which webpki rejects.
+#[derive(Debug)]
+pub struct SameName {
+    roots: Vec<CertificateDer<'static>>,
+    standard: Arc<WebPkiServerVerifier>,
+}
+
+impl SameName {
+    pub fn new(
+        provider: Arc<CryptoProvider>,
+        roots: Vec<CertificateDer<'static>>,
+        store: RootCertStore,
+    ) -> Result<Self, String> {
+        let standard = WebPkiServerVerifier::builder_with_provider(store.into(), provider).build();
+        Ok(Self { roots, standard: standard.map_err(|error| error.to_string())? })
+    }
+}
+
+impl ServerCertVerifier for SameName {
+    fn verify_server_cert(
+        &self,
+        certificate: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        name: &ServerName<'_>,
+        ocsp_response: &[u8],
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, rustls::Error> {
+        let verified =
+            self.standard.verify_server_cert(certificate, intermediates, name, ocsp_response, now);
+        let is_root = self.roots.iter().any(|root| root == certificate);
+        if is_root
+            && matches!(&verified, Err(rustls::Error::InvalidCertificate(cause)) if is_authority(cause))
+            && current_version(certificate, now).is_some()
+        {
+            verify_server_name(&ParsedCertificate::try_from(certificate)?, name)?;
+            return Ok(ServerCertVerified::assertion());
+        }
+        verified
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        self.standard.verify_tls12_signature(message, certificate, signature)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        self.standard.verify_tls13_signature(message, certificate, signature)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.standard.supported_verify_schemes()
+    }
+}
+
+/// Whether a server's certificate was rejected because it is marked `CA:TRUE`.
+pub fn is_authority(cause: &CertificateError) -> bool {
+    let CertificateError::Other(other) = cause else { return false };
+    matches!(other.0.downcast_ref(), Some(webpki::Error::CaUsedAsEndEntity))
 }
