@@ -83,7 +83,7 @@ fn an_empty_variable_counts_as_unset_but_not_for_the_state() {
         0
     );
     let finished = run(&["KMU_STATE"], &["cluster", "init"]);
-    let reason = "kmu: --state: expected a directory or a URL, found nothing\n";
+    let reason = "kmu: KMU_STATE: expected a directory or a URL, found nothing\n";
     assert_eq!(refused(&finished), reason);
 }
 

@@ -146,7 +146,10 @@ impl Options {
     /// The place of the user's own cluster.
     fn default_location(&self) -> Result<Location, String> {
         match &self.state {
-            Some(place) => Location::parse(place).map_err(|reason| format!("--state: {reason}")),
+            Some(place) => Location::parse(place).map_err(|reason| {
+                let is_variable = variable(environment::STATE).as_ref() == Some(place);
+                format!("{}: {reason}", if is_variable { environment::STATE } else { "--state" })
+            }),
             None => sudo::state_directory()
                 .map(Location::Directory)
                 .ok_or_else(|| String::from("there is no home directory: say where with --state")),
