@@ -8,7 +8,8 @@ use jni_sys::{JNIEnv, jbyteArray, jclass};
 /// `Core.call`: handles a request. The JVM throws if it can't allocate the response.
 ///
 /// # Safety
-/// Only the JVM may call this, with a valid environment and byte array.
+/// `java` must be the calling thread's JNI environment, and `request` must be a non-null reference
+/// to a `byte[]`.
 #[unsafe(no_mangle)]
 unsafe extern "system" fn Java_com_amazonaws_cloudhsm_jce_jni_Core_call(
     java: *mut JNIEnv,

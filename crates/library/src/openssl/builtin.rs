@@ -62,7 +62,7 @@ unsafe fn load(library: &SharedObject) -> Option<Builtin> {
 }
 
 /// # Safety
-/// Only OpenSSL calls it.
+/// As for [`look_up`].
 unsafe extern "C" fn digest(
     _: *mut Engine,
     out: *mut *const c_void,
@@ -73,19 +73,19 @@ unsafe extern "C" fn digest(
         let found = builtin.digests.iter().find(|(known, _)| *known == number);
         found.map_or(null(), |(_, digest)| *digest)
     };
-    // SAFETY: the arguments are OpenSSL's.
+    // SAFETY: guaranteed by the caller.
     unsafe { look_up(out, list, find) }
 }
 
 /// # Safety
-/// Only OpenSSL calls it.
+/// As for [`look_up`].
 unsafe extern "C" fn key_method(
     _: *mut Engine,
     out: *mut *const c_void,
     list: *mut *const c_int,
     number: c_int,
 ) -> c_int {
-    // SAFETY: the arguments are OpenSSL's.
+    // SAFETY: guaranteed by the caller.
     unsafe { look_up(out, list, |builtin| (builtin.functions.EVP_PKEY_meth_find)(number)) }
 }
 

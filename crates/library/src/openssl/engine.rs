@@ -30,7 +30,8 @@ extern "C" fn v_check(version: c_ulong) -> c_ulong {
 /// Gives an engine its functions.
 ///
 /// # Safety
-/// Only OpenSSL calls it, with a new engine, its ID or NULL, and its own structure.
+/// `engine` must be a live `ENGINE`, `id` must be NULL or a C string, and `host` must point to the
+/// `dynamic_fns` of the libcrypto that created the engine.
 #[unsafe(no_mangle)]
 unsafe extern "C" fn bind_engine(
     engine: *mut Engine,

@@ -73,7 +73,7 @@ fn loaded() -> Option<(&'static Libcrypto, &'static Methods)> {
 /// The data that OpenSSL gives. Without data, the pointer may be NULL.
 ///
 /// # Safety
-/// The pointer must lead to `length` bytes, which nobody changes meanwhile.
+/// `data` must be NULL or valid for reads of `length` bytes, which don't change during `'a`.
 unsafe fn input<'a>(data: *const u8, length: c_int) -> &'a [u8] {
     match usize::try_from(length) {
         // SAFETY: the caller gives `length` bytes.
@@ -85,7 +85,8 @@ unsafe fn input<'a>(data: *const u8, length: c_int) -> &'a [u8] {
 /// The bytes of a number.
 ///
 /// # Safety
-/// The number must be OpenSSL's, or NULL, and nobody may change it meanwhile.
+/// `number` must be NULL or a live `BIGNUM` of this libcrypto, which doesn't change during the
+/// call.
 unsafe fn bytes(functions: &Functions, number: *const BigNum) -> Zeroizing<Vec<u8>> {
     if number.is_null() {
         return Zeroizing::default();
@@ -109,7 +110,7 @@ fn number(functions: &Functions, bytes: &[u8]) -> *mut BigNum {
 /// The reference in an RSA key, if it is one.
 ///
 /// # Safety
-/// The key must be OpenSSL's.
+/// `key` must be a live `RSA` of this libcrypto.
 unsafe fn rsa_reference(functions: &Functions, key: *const Rsa) -> Option<KeyReference> {
     let (mut modulus, mut exponent, mut secret) = (null(), null(), null());
     // SAFETY: OpenSSL writes three pointers to numbers that the key keeps.
@@ -123,7 +124,7 @@ unsafe fn rsa_reference(functions: &Functions, key: *const Rsa) -> Option<KeyRef
 /// The reference in an EC key, if it is one.
 ///
 /// # Safety
-/// The key must be OpenSSL's.
+/// `key` must be a live `EC_KEY` of this libcrypto.
 unsafe fn ec_reference(functions: &Functions, key: *const EcKey) -> Option<KeyReference> {
     /// The number of OpenSSL for points with both coordinates.
     const UNCOMPRESSED: c_int = 4;
@@ -133,6 +134,10 @@ unsafe fn ec_reference(functions: &Functions, key: *const EcKey) -> Option<KeyRe
         let handle = fake_pem::ec_handle(&bytes(functions, secret))?;
         let group = (functions.EC_KEY_get0_group)(key);
         let point = (functions.EC_KEY_get0_public_key)(key);
+        if group.is_null() || point.is_null() {
+            // OpenSSL would dereference them. Without a point, the reference matches no key.
+            return Some(KeyReference { handle: Handle(handle), public: Vec::new() });
+        }
         let mut public = vec![0; 256];
         let (buffer, capacity) = (public.as_mut_ptr(), public.len());
         let length = (functions.EC_POINT_point2oct)(
@@ -151,7 +156,8 @@ unsafe fn ec_reference(functions: &Functions, key: *const EcKey) -> Option<KeyRe
 /// Does the work of a transformation for a reference, or leaves another key to OpenSSL.
 ///
 /// # Safety
-/// The arguments must be OpenSSL's.
+/// `key` must be a live `RSA` of the loaded libcrypto, `from` must be NULL or valid for reads of
+/// `length` bytes, and `to` must be valid for writes of as many bytes as the key's modulus has.
 unsafe fn transform<T: AsRef<[u8]>>(
     (length, from, to): (c_int, *const u8, *mut u8),
     (key, padding): (*mut Rsa, c_int),
@@ -188,7 +194,7 @@ unsafe fn transform<T: AsRef<[u8]>>(
 }
 
 /// # Safety
-/// Only OpenSSL calls it.
+/// As for [`transform`].
 unsafe extern "C" fn sign_rsa(
     length: c_int,
     from: *const u8,
@@ -196,14 +202,14 @@ unsafe extern "C" fn sign_rsa(
     key: *mut Rsa,
     padding: c_int,
 ) -> c_int {
-    // SAFETY: the arguments are OpenSSL's.
+    // SAFETY: guaranteed by the caller.
     unsafe {
         transform((length, from, to), (key, padding), super::sign_rsa, |methods| methods.sign_rsa)
     }
 }
 
 /// # Safety
-/// Only OpenSSL calls it.
+/// As for [`transform`].
 unsafe extern "C" fn decrypt_rsa(
     length: c_int,
     from: *const u8,
@@ -211,7 +217,7 @@ unsafe extern "C" fn decrypt_rsa(
     key: *mut Rsa,
     padding: c_int,
 ) -> c_int {
-    // SAFETY: the arguments are OpenSSL's.
+    // SAFETY: guaranteed by the caller.
     unsafe {
         let builtin = |methods: &Methods| methods.decrypt_rsa;
         transform((length, from, to), (key, padding), super::decrypt_rsa, builtin)
@@ -221,7 +227,8 @@ unsafe extern "C" fn decrypt_rsa(
 /// Makes a key in the cluster. The key of the program becomes a reference.
 ///
 /// # Safety
-/// Only OpenSSL calls it.
+/// `key` must be a live `RSA` of the loaded libcrypto that no other thread uses, and `exponent`
+/// must be NULL or a live `BIGNUM`.
 unsafe extern "C" fn generate_rsa(
     key: *mut Rsa,
     bits: c_int,
@@ -254,7 +261,8 @@ unsafe extern "C" fn generate_rsa(
 }
 
 /// # Safety
-/// Only OpenSSL calls it.
+/// `key` must be a live `EC_KEY` of the loaded libcrypto, `hash` must be NULL or valid for reads of
+/// `length` bytes, and `inverse` and `r` must be NULL or live `BIGNUM`s.
 unsafe extern "C" fn sign_ec(
     hash: *const u8,
     length: c_int,
@@ -274,14 +282,11 @@ unsafe extern "C" fn sign_ec(
             Ok(signed) => {
                 let (r, s) = signed.split_at(signed.len() / 2);
                 let signature = (functions.ECDSA_SIG_new)();
-                if !signature.is_null() {
-                    (functions.ECDSA_SIG_set0)(
-                        signature,
-                        number(functions, r),
-                        number(functions, s),
-                    );
-                }
-                signature
+                let [r, s] = [r, s].map(|bytes| number(functions, bytes));
+                // These calls fail only if memory has run out.
+                let is_set =
+                    !signature.is_null() && (functions.ECDSA_SIG_set0)(signature, r, s) == 1;
+                if is_set { signature } else { null_mut() }
             }
             Err(reason) => {
                 libcrypto.report(&reason);

@@ -41,7 +41,8 @@ static FUNCTIONS: OnceLock<Option<ProviderFunctions>> = OnceLock::new();
 /// Initializes the provider.
 ///
 /// # Safety
-/// Only OpenSSL may call this, with its dispatch table and two writable pointers.
+/// `core_table` must be libcrypto's dispatch table, with at least one function. `provider_table`
+/// and `state` must be valid for writes.
 #[unsafe(no_mangle)]
 unsafe extern "C" fn OSSL_provider_init(
     core: *mut c_void,
@@ -71,7 +72,7 @@ unsafe extern "C" fn OSSL_provider_init(
 /// Fills in what OpenSSL wants to know about the provider.
 ///
 /// # Safety
-/// Only OpenSSL calls it, with a list of parameters.
+/// `wanted` must be NULL or a terminated, writable array of `OSSL_PARAM`.
 unsafe extern "C" fn describe(_: *mut c_void, wanted: *mut OsslParam) -> c_int {
     let Some(Some(functions)) = FUNCTIONS.get() else { return 0 };
     // SAFETY: the list is OpenSSL's, and so are the functions that read it and write to it.

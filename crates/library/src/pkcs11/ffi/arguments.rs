@@ -21,7 +21,10 @@ pub trait Argument {
     /// Checks and reads the argument.
     ///
     /// # Safety
-    /// The caller must meet the standard's demands.
+    /// Every pointer in `raw` and `length`, and in the structures that they point to, must be NULL,
+    /// or aligned and valid for as many elements as its length says (one, if it has no length).
+    /// Outputs must be valid for writes. Nothing else may change that memory, and the result must
+    /// be dropped before the C function returns.
     unsafe fn read<'a>(raw: Self::Raw, length: Self::Length) -> Result<Self::Value<'a>>;
 }
 
@@ -72,7 +75,7 @@ impl<const MAX: usize, const CODE: CK_RV> Argument for Bytes<MAX, CODE> {
     type Value<'a> = &'a [u8];
 
     unsafe fn read<'a>(raw: *mut u8, length: CK_ULONG) -> Result<&'a [u8]> {
-        // SAFETY: the caller's bytes.
+        // SAFETY: the trait requires `length` readable bytes at `raw`.
         unsafe { slice(raw, length, Limit::new(MAX, CODE)) }
     }
 }
@@ -86,7 +89,7 @@ impl<T: 'static, const MAX: usize> Argument for InOut<T, MAX> {
     type Value<'a> = &'a mut [T];
 
     unsafe fn read<'a>(raw: *mut T, length: CK_ULONG) -> Result<&'a mut [T]> {
-        // SAFETY: the caller's elements, which nobody else uses.
+        // SAFETY: the trait requires `length` writable elements at `raw`, which nothing else uses.
         unsafe { slice_mut(raw, length, Limit::new(MAX, CKR_ARGUMENTS_BAD)) }
     }
 }
@@ -107,7 +110,7 @@ impl Argument for TemplateArgument {
         length: CK_ULONG,
     ) -> Result<Vec<TemplateAttribute<'a>>> {
         let flat = |it: &CK_ATTRIBUTE| {
-            // SAFETY: the caller's value.
+            // SAFETY: the trait requires `ulValueLen` readable bytes at `pValue`.
             let value = unsafe { slice(it.pValue.cast::<u8>(), it.ulValueLen, VALUE) }?;
             Ok(TemplateAttribute { attribute: it.type_, value, inner: Vec::new() })
         };
@@ -117,13 +120,13 @@ impl Argument for TemplateArgument {
             }
             // Templates in such a template have no meaning.
             let count = it.ulValueLen / size_of::<CK_ATTRIBUTE>() as CK_ULONG;
-            // SAFETY: the caller's template in this one.
+            // SAFETY: the value of these two attributes is an array of `ulValueLen` bytes.
             let inner = unsafe { slice(it.pValue.cast::<CK_ATTRIBUTE>(), count, INNER_TEMPLATE) }?;
             let inner = inner.iter().map(flat).collect::<Result<_>>()?;
             Ok(TemplateAttribute { attribute: it.type_, value: &[], inner })
         };
         let limit = Limit::new(MAX_ATTRIBUTES, CKR_ARGUMENTS_BAD);
-        // SAFETY: the caller's template.
+        // SAFETY: the trait requires `length` attributes at `raw`.
         unsafe { slice(raw, length, limit) }?.iter().map(attribute).collect()
     }
 }
@@ -133,7 +136,7 @@ pub struct OutPointer<T>(*mut T);
 
 impl<T> OutPointer<T> {
     pub fn put(self, value: T) -> Result<()> {
-        // SAFETY: the caller gives a pointer to a value of this type, which isn't NULL.
+        // SAFETY: `read` requires that the pointer is valid for writes, and has checked that it isn't NULL.
         unsafe { self.0.write(value) };
         Ok(())
     }
@@ -278,7 +281,8 @@ pub fn required<T>(pointer: *const T) -> Result<()> {
 /// The elements behind a pointer.
 ///
 /// # Safety
-/// The caller must meet the standard's demands.
+/// Unless `pointer` is NULL or `length` is 0 or above the limit, `pointer` must be aligned and
+/// valid for reads of `length` elements, which don't change during `'a`.
 pub unsafe fn slice<'a, T>(pointer: *const T, length: CK_ULONG, limit: Limit) -> Result<&'a [T]> {
     if length == 0 {
         return Ok(&[]);
@@ -292,12 +296,9 @@ pub unsafe fn slice<'a, T>(pointer: *const T, length: CK_ULONG, limit: Limit) ->
 /// Like [`slice`], but writable.
 ///
 /// # Safety
-/// The caller must meet the standard's demands.
-pub unsafe fn slice_mut<'a, T>(
-    pointer: *mut T,
-    length: CK_ULONG,
-    limit: Limit,
-) -> Result<&'a mut [T]> {
+/// As for [`slice`], and the elements must be valid for writes and have no other reference during
+/// `'a`.
+unsafe fn slice_mut<'a, T>(pointer: *mut T, length: CK_ULONG, limit: Limit) -> Result<&'a mut [T]> {
     if length == 0 {
         return Ok(&mut []);
     }

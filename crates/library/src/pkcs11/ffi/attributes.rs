@@ -10,14 +10,14 @@ use crate::pkcs11::objects::AttributeData;
 /// Writes each value, or marks it as unavailable. Returns the first error.
 ///
 /// # Safety
-/// The caller must meet the standard's demands.
+/// Each entry must meet the conditions of [`fill`].
 pub unsafe fn fill_all(
     entries: &mut [CK_ATTRIBUTE],
     values: Vec<Result<AttributeData, CK_RV>>,
 ) -> Result<()> {
     let mut result = Ok(());
     for (entry, value) in entries.iter_mut().zip(values) {
-        // SAFETY: the caller's place, with its buffer.
+        // SAFETY: guaranteed by the caller.
         let filled = value.and_then(|value| unsafe { fill(entry, &value) });
         entry.ulValueLen = filled.unwrap_or(CK_UNAVAILABLE_INFORMATION);
         result = result.and(
@@ -30,7 +30,9 @@ pub unsafe fn fill_all(
 /// Writes a value, and returns its length. Without a buffer, only returns the length.
 ///
 /// # Safety
-/// The caller must meet the standard's demands.
+/// `entry.pValue` must be NULL or valid for writes of `entry.ulValueLen` bytes. If `value` is a
+/// template, those bytes must be aligned, initialized `CK_ATTRIBUTE`s that meet the same
+/// conditions.
 unsafe fn fill(entry: &mut CK_ATTRIBUTE, value: &AttributeData) -> Result<CK_ULONG, CK_RV> {
     let length = match value {
         AttributeData::Known(bytes) => bytes.len(),
@@ -43,7 +45,7 @@ unsafe fn fill(entry: &mut CK_ATTRIBUTE, value: &AttributeData) -> Result<CK_ULO
     if number(length) > entry.ulValueLen {
         return Err(CKR_BUFFER_TOO_SMALL);
     }
-    // SAFETY: the caller's buffer has that many bytes.
+    // SAFETY: the buffer isn't NULL, and `length` is at most its capacity.
     unsafe {
         match value {
             AttributeData::Template(attributes) => {

@@ -43,7 +43,7 @@ macro_rules! function {
             $($raw: <$kind as Argument>::Raw $(, $length: <$kind as Argument>::Length)?),*
         ) -> CK_RV {
             $run(stringify!($name), $($context,)* |$of| {
-                // SAFETY: the caller meets the standard's demands.
+                // SAFETY: PKCS#11 requires valid pointers and lengths, and the values end with the call.
                 $(let $raw = unsafe { <$kind as Argument>::read($raw, ($($length)?)) }?;)*
                 $body
             })
@@ -247,7 +247,7 @@ functions! {
                 // NULL requests a PIN pad, which kmu doesn't have.
                 required(pin)?;
             }
-            // SAFETY: the caller's PIN.
+            // SAFETY: PKCS#11 requires `length` readable bytes at `pin`.
             let pin = unsafe { Pin::read(pin, length) }?;
             slot.log_in(call, user, pin)
         }
@@ -288,7 +288,7 @@ functions! {
                 |entry: &CK_ATTRIBUTE| if entry.pValue.is_null() { 0 } else { entry.ulValueLen };
             let wanted: Vec<_> = entries.iter().map(|entry| (entry.type_, capacity(entry))).collect();
             let values = attributes::read(call, object, &wanted).map_err(Error::for_object)?;
-            // SAFETY: the caller gives places with their buffers.
+            // SAFETY: PKCS#11 requires that each `pValue` is NULL or has `ulValueLen` writable bytes.
             unsafe { fill_all(entries, values) }
         }
         C_FindObjectsInit(call, found; template[count]: TemplateArgument) {

@@ -57,7 +57,7 @@ fn uninitialized() -> Error {
 /// Checks the arguments of `C_Initialize`. The library has locks of its own, and always uses them.
 ///
 /// # Safety
-/// The caller must meet the standard's demands.
+/// `arguments` must be NULL, or aligned and valid for reads of a `CK_C_INITIALIZE_ARGS`.
 pub unsafe fn check_arguments(arguments: *const c_void) -> Result<()> {
     if arguments.is_null() {
         return Ok(());

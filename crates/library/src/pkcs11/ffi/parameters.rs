@@ -5,7 +5,7 @@ use std::ops::Deref;
 
 use cryptoki_sys::*;
 
-use super::arguments::{Argument, Limit, number, slice, slice_mut};
+use super::arguments::{Argument, Limit, slice};
 use crate::pkcs11::error::{Error, Result};
 use crate::pkcs11::mechanisms::{self, ParameterType};
 use crate::pkcs11::parameter::{OaepParameters, Parameter, RequestedMechanism, invalid};
@@ -36,9 +36,9 @@ impl Argument for MechanismArgument<'_> {
     type Value<'a> = MechanismArgument<'a>;
 
     unsafe fn read<'a>(raw: *mut CK_MECHANISM, (): ()) -> Result<MechanismArgument<'a>> {
-        // SAFETY: the caller's mechanism.
+        // SAFETY: the trait requires one readable mechanism at `raw`.
         let raw = unsafe { slice(raw, 1, FIELD) }?.first().ok_or(Error::CKR_ARGUMENTS_BAD)?;
-        // SAFETY: the same.
+        // SAFETY: the trait's conditions include the parameter and its pointers.
         Ok(MechanismArgument { requested: unsafe { requested(raw) }?, raw })
     }
 }
@@ -55,18 +55,24 @@ impl MechanismArgument<'_> {
     /// Overwrites the caller's IV with the one that the HSM generated.
     pub fn put_iv(&self, generated_iv: Option<Vec<u8>>) -> Result<()> {
         let Some(generated_iv) = generated_iv else { return Ok(()) };
-        // SAFETY: only AES-GCM generates an IV, and the caller's IV buffer has the same length.
-        // Nobody else uses it during the call.
+        let length = generated_iv.len();
+        if !matches!(self.parameter, Parameter::Gcm { iv: Some(iv), .. } if iv.len() == length) {
+            return Err(invalid("pIv has no room for the IV that the HSM generated"));
+        }
+        // SAFETY: the parameter is a `CK_GCM_PARAMS` with an IV of this length, which CloudHSM requires
+        // to be writable. The old IV isn't read again.
         unsafe {
             let raw: CK_GCM_PARAMS = structure(self.raw.pParameter, self.raw.ulParameterLen)?;
-            slice_mut(raw.pIv, number(generated_iv.len()), FIELD)?.copy_from_slice(&generated_iv);
+            raw.pIv.copy_from(generated_iv.as_ptr(), length);
         }
         Ok(())
     }
 }
 
 /// # Safety
-/// The caller must meet the standard's demands.
+/// `raw.pParameter` must be NULL or valid for reads of `raw.ulParameterLen` bytes. If the
+/// mechanism's parameter is a structure, each pointer in it must be NULL, or aligned and valid for
+/// reads of its length. None of that memory may change while `raw` is borrowed.
 unsafe fn requested(raw: &CK_MECHANISM) -> Result<RequestedMechanism<'_>> {
     // SAFETY: the caller's mechanism, with a parameter of this length. The structures are what the
     // standard has for the number of the mechanism.
@@ -108,7 +114,7 @@ unsafe fn requested(raw: &CK_MECHANISM) -> Result<RequestedMechanism<'_>> {
 /// The beginning of a parameter.
 ///
 /// # Safety
-/// `pointer` must have `length` bytes, which can be read as this structure.
+/// `pointer` must be NULL or valid for reads of `length` bytes, and any bytes must be a valid `T`.
 unsafe fn structure<T>(pointer: *const c_void, length: CK_ULONG) -> Result<T> {
     let is_whole = usize::try_from(length).is_ok_and(|length| length >= size_of::<T>());
     if pointer.is_null() || !is_whole {
@@ -119,9 +125,9 @@ unsafe fn structure<T>(pointer: *const c_void, length: CK_ULONG) -> Result<T> {
 }
 
 /// # Safety
-/// As [`requested`].
+/// `pIv` and `pAAD` must each be NULL or valid for reads of their lengths during `'a`.
 unsafe fn gcm<'a>(raw: CK_GCM_PARAMS) -> Result<Parameter<'a>> {
-    // SAFETY: the caller's buffers.
+    // SAFETY: guaranteed by the caller.
     unsafe {
         let iv = slice(raw.pIv, raw.ulIvLen, FIELD)?;
         Ok(Parameter::Gcm {
@@ -133,10 +139,35 @@ unsafe fn gcm<'a>(raw: CK_GCM_PARAMS) -> Result<Parameter<'a>> {
 }
 
 /// # Safety
-/// As [`requested`].
+/// `pSourceData` must be NULL or valid for reads of `ulSourceDataLen` bytes during `'a`.
 unsafe fn oaep<'a>(raw: CK_RSA_PKCS_OAEP_PARAMS) -> Result<OaepParameters<'a>> {
-    // SAFETY: the caller's buffer.
+    // SAFETY: guaranteed by the caller.
     let label = unsafe { slice(raw.pSourceData.cast::<u8>(), raw.ulSourceDataLen, FIELD) }?;
     let label = (!raw.pSourceData.is_null()).then_some(label);
     Ok(OaepParameters { functions: (raw.hashAlg, raw.mgf), label })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn generated_iv_is_written_only_to_a_gcm_iv_of_its_length() {
+        for (mechanism, length, is_written) in
+            [(CKM_AES_GCM, 12, true), (CKM_AES_GCM, 8, false), (CKM_AES_CBC, 12, false)]
+        {
+            let mut iv = [0; 12];
+            let mut gcm =
+                CK_GCM_PARAMS { pIv: iv.as_mut_ptr(), ulIvLen: length, ..CK_GCM_PARAMS::default() };
+            let mut raw = CK_MECHANISM {
+                mechanism,
+                pParameter: (&raw mut gcm).cast(),
+                ulParameterLen: size_of::<CK_GCM_PARAMS>() as CK_ULONG,
+            };
+            // SAFETY: all pointers lead to the variables above, which outlive the argument.
+            let argument = unsafe { MechanismArgument::read(&raw mut raw, ()) }.unwrap();
+            assert_eq!(argument.put_iv(Some(vec![7; 12])).is_ok(), is_written);
+            assert_eq!(iv, if is_written { [7; 12] } else { [0; 12] });
+        }
+    }
 }
