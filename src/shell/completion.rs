@@ -1,13 +1,14 @@
 //! Tab completion and inline hints. The tool reports what can follow the words typed so far, and
 //! the shell matches that against the word under the cursor.
 
+use std::collections::HashSet;
 use std::path::Path;
 
 use rustyline::completion::Pair;
 
 pub use super::choice::Choice;
 use super::escape::escape_controls;
-use super::words::{self, Word};
+use super::words::{self, LastWord, Word};
 
 /// Says what a tool expects after the words of a line.
 pub type Completer = Box<dyn Fn(&[Word]) -> NextWord>;
@@ -40,31 +41,27 @@ pub struct Completions {
     /// Where the word starts in the line.
     pub start: usize,
     pub pairs: Vec<Pair>,
-    /// If the word is a name, such as `p256`, a line for each value that it may stand for.
+    /// The text that replaces the word: the only candidate, or the start that all of them share.
+    pub inserted: String,
+    /// Lines that explain an inserted number, or list the candidates of a word that stays.
     pub meanings: Vec<String>,
 }
 
+/// A word that fits.
+struct Candidate {
+    value: String,
+    display: String,
+    /// What follows the value and its closing quote.
+    suffix: &'static str,
+}
+
 /// Completes the word at the end of a line, ignoring case.
+///
+/// A number is never replaced by another number: the user may have meant a key that is gone.
 pub fn candidates(line: &str, completer: &Completer) -> Completions {
-    let start = line.rfind(' ').map_or(0, |space| space + 1);
-    let (before, word) = line.split_at(start);
-    let Ok(words) = words::split(before) else { return Completions::default() };
-    let mut completions = match completer(&words).expected {
-        Expected::Unknown => Completions::default(),
-        Expected::File => Completions { pairs: files(word), ..Completions::default() },
-        Expected::Names(names) => {
-            let fitting = names.iter().filter(|name| starts_with(&name.value, word));
-            let shown = |Choice { value, meaning, .. }: &Choice| {
-                pair(value, format!("{value} {meaning}").trim_end().to_owned())
-            };
-            Completions { pairs: fitting.map(shown).collect(), ..Completions::default() }
-        }
-        Expected::Values(choices) => values(choices, word),
-        Expected::List(choices) => list_item(choices, word),
-    };
-    completions.start += start;
-    // Control characters in the line would reach the terminal.
-    completions.pairs.retain(|pair| !pair.replacement.contains(char::is_control));
+    let of_value = with_quote_moved(line).map(|line| complete(&line, completer));
+    let mut completions =
+        of_value.filter(|it| !it.pairs.is_empty()).unwrap_or_else(|| complete(line, completer));
     let displays = completions.pairs.iter_mut().map(|pair| &mut pair.display);
     for text in displays.chain(&mut completions.meanings) {
         *text = escape_controls(text);
@@ -74,12 +71,43 @@ pub fn candidates(line: &str, completer: &Completer) -> Completions {
 
 /// The hint at the next word, if the last one is complete.
 pub fn hint(line: &str, completer: &Completer) -> Option<String> {
-    let words = words::split(line).ok().filter(|_| line.ends_with(' '))?;
+    // This runs for every key, and pasted text may be padded with thousands of spaces.
+    let follows_word = line.ends_with(' ') && !line.ends_with("  ");
+    let words = follows_word.then(|| words::split(line))?.ok()?;
     completer(&words).hint
 }
 
-fn pair(replacement: &str, display: String) -> Pair {
-    Pair { replacement: format!("{replacement} "), display }
+/// If a line ends inside a quoted value, as in `name="a b`, rewrites that word as `"name=a b`.
+fn with_quote_moved(line: &str) -> Option<String> {
+    let equals = line.rfind("=\"").max(line.rfind("='"))?;
+    let LastWord { start, text: name, open_quote, .. } = words::last_word(&line[..equals]);
+    let (quote, value) = line[equals + 1..].split_at(1);
+    let is_open = open_quote.is_none() && !value.contains(quote);
+    is_open.then(|| format!("{}{quote}{}={value}", &line[..start], name.as_str()))
+}
+
+fn complete(line: &str, completer: &Completer) -> Completions {
+    let LastWord { before, start, text, .. } = words::last_word(line);
+    let (typed, word) = (&line[start..], text.as_str());
+    let completions = match completer(&before).expected {
+        Expected::Unknown => Completions::default(),
+        Expected::File => extend(typed, files(word)),
+        Expected::Names(names) => {
+            let fitting = names.iter().filter(|name| starts_with(&name.value, word));
+            keep_number(typed, extend(typed, fitting.map(|name| name.candidate(" ", " "))))
+        }
+        Expected::Values(choices) => values(choices, typed, " "),
+        Expected::List(choices) => list_item(choices, typed),
+    };
+    Completions { start: start + completions.start, ..completions }
+}
+
+impl Choice {
+    /// `gap` separates the value from its meaning in a list.
+    fn candidate(&self, gap: &str, suffix: &'static str) -> Candidate {
+        let display = format!("{}{gap}{}", self.value, self.meaning).trim_end().to_owned();
+        Candidate { value: self.value.clone(), display, suffix }
+    }
 }
 
 fn starts_with(text: &str, start: &str) -> bool {
@@ -89,62 +117,138 @@ fn starts_with(text: &str, start: &str) -> bool {
 /// Completes the last item of a comma-separated list. No space is added, because a comma may follow.
 fn list_item(mut choices: Vec<Choice>, list: &str) -> Completions {
     let start = list.rfind(',').map_or(0, |comma| comma + 1);
-    let (listed, word) = list.split_at(start);
+    let (listed, item) = list.split_at(start);
     choices.retain(|choice| !listed.split(',').any(|value| value == choice.value));
-    let mut completions = Completions { start, ..values(choices, word) };
-    completions.pairs.iter_mut().for_each(|it| it.replacement = it.replacement.trim_end().into());
-    completions
+    Completions { start, ..values(choices, item, "") }
 }
 
 /// Completes a value by its first characters, or else by its name.
-fn values(mut choices: Vec<Choice>, word: &str) -> Completions {
+fn values(mut choices: Vec<Choice>, typed: &str, suffix: &'static str) -> Completions {
     // Several keys may have one label.
-    choices.dedup();
-    let shown = |Choice { value, meaning, .. }: &Choice| {
-        pair(&words::quoted(value), format!("{value}  {meaning}").trim_end().to_owned())
-    };
-    let pairs: Vec<_> =
-        choices.iter().filter(|it| starts_with(&it.value, word)).map(shown).collect();
-    if !pairs.is_empty() {
-        return Completions { start: 0, pairs, meanings: Vec::new() };
+    let mut seen = HashSet::new();
+    choices.retain(|choice| seen.insert((choice.value.clone(), choice.meaning.clone())));
+    let word = words::last_word(typed).text;
+    let candidate = |choice: &Choice| choice.candidate("  ", suffix);
+    let fitting = choices.iter().filter(|choice| starts_with(&choice.value, &word));
+    let by_value = extend(typed, fitting.map(candidate));
+    if !by_value.pairs.is_empty() {
+        return keep_number(typed, by_value);
     }
-    let mut pairs: Vec<_> = Choice::named(&choices, word).into_iter().map(shown).collect();
-    let meanings = pairs.iter().map(|pair| pair.display.clone()).collect();
-    if pairs.len() > 1 {
-        // An ambiguous name stays as it is.
-        pairs = vec![Pair { replacement: word.to_owned(), display: String::new() }];
+    let by_name = extend(typed, Choice::named(&choices, &word).into_iter().map(candidate));
+    match by_name.pairs.as_slice() {
+        [] => by_name,
+        [only] => {
+            let meanings = vec![only.display.clone()];
+            keep_number(typed, Completions { meanings, ..by_name })
+        }
+        _ => only_listed(typed, by_name),
     }
-    Completions { start: 0, pairs, meanings }
 }
 
-/// The files whose names begin with the word. A directory is completed without
-/// a space after it, for the file in it; a name with spaces is put in quotes.
-fn files(word: &str) -> Vec<Pair> {
+/// Offers candidates for a word as it was `typed`, quotes included.
+fn extend(typed: &str, candidates: impl IntoIterator<Item = Candidate>) -> Completions {
+    // Control characters in the line would reach the terminal.
+    let candidates: Vec<_> =
+        candidates.into_iter().filter(|it| !it.value.contains(char::is_control)).collect();
+    let pair = |Candidate { value, display, suffix }: &Candidate| Pair {
+        replacement: words::quoted(value) + suffix,
+        display: display.clone(),
+    };
+    let pairs: Vec<_> = candidates.iter().map(pair).collect();
+    let inserted = match pairs.as_slice() {
+        [only] => only.replacement.clone(),
+        _ => common_start(typed, &candidates).unwrap_or_else(|| typed.to_owned()),
+    };
+    Completions { pairs, inserted, ..Completions::default() }
+}
+
+/// The start that all candidates share, if that extends the word. A quote is left open, so that the
+/// user can type the rest of any candidate.
+fn common_start(typed: &str, candidates: &[Candidate]) -> Option<String> {
+    let mut common = candidates.first()?.value.clone();
+    while !candidates.iter().all(|it| it.value.starts_with(&common)) {
+        common.pop();
+    }
+    let LastWord { text: word, open_quote, .. } = words::last_word(typed);
+    if common.len() <= word.len() {
+        return None;
+    }
+    if open_quote.is_none() && words::quoted(&common) == common {
+        return Some(common);
+    }
+    let has_apostrophe = candidates.iter().any(|it| it.value.contains('\''));
+    Some(match has_apostrophe || open_quote == Some('"') {
+        true => format!("\"{}", common.replace('"', "\\\"")),
+        false => format!("'{common}"),
+    })
+}
+
+/// Only lists the candidates if inserting them would turn a number into another one.
+fn keep_number(typed: &str, completions: Completions) -> Completions {
+    let word = words::last_word(typed).text;
+    let inserted = words::last_word(completions.inserted.trim_end()).text;
+    match is_number(&word) && is_number(&inserted) && word != inserted {
+        true => only_listed(typed, completions),
+        false => completions,
+    }
+}
+
+/// Leaves the word as it was typed, and lists the candidates below the line.
+fn only_listed(typed: &str, completions: Completions) -> Completions {
+    Completions {
+        start: 0,
+        pairs: vec![Pair { replacement: typed.to_owned(), display: String::new() }],
+        inserted: typed.to_owned(),
+        meanings: completions.pairs.into_iter().map(|pair| pair.display).collect(),
+    }
+}
+
+/// Whether any of the tools may read a word as a number.
+fn is_number(word: &str) -> bool {
+    let word = word.trim_start_matches(['+', '-']).to_ascii_lowercase();
+    let (digits, radix) = word.strip_prefix("0x").map_or((word.as_str(), 10), |it| (it, 16));
+    !digits.is_empty() && digits.chars().all(|digit| digit.is_digit(radix))
+}
+
+/// The files whose names begin with the word. A directory is completed with a slash instead of a
+/// space, so that a file in it can follow.
+fn files(word: &str) -> Vec<Candidate> {
     let (directory, begin) = word.split_at(word.rfind('/').map_or(0, |slash| slash + 1));
     let folder = if directory.is_empty() { Path::new(".") } else { Path::new(directory) };
     let Ok(entries) = std::fs::read_dir(folder) else { return Vec::new() };
-    let mut pairs: Vec<_> = entries
+    let mut files: Vec<_> = entries
         .flatten()
         .filter_map(|entry| {
             let name = entry.file_name().into_string().ok()?;
             let hidden = name.starts_with('.') && !begin.starts_with('.');
             (starts_with(&name, begin) && !hidden).then(|| {
-                let path = words::quoted(&format!("{directory}{name}"));
-                if entry.path().is_dir() {
-                    Pair { replacement: format!("{path}/"), display: format!("{name}/") }
-                } else {
-                    pair(&path, name)
-                }
+                let suffix = if entry.path().is_dir() { "/" } else { " " };
+                let display = format!("{name}{}", suffix.trim());
+                Candidate { value: format!("{directory}{name}"), display, suffix }
             })
         })
         .collect();
-    pairs.sort_by(|one, other| one.display.cmp(&other.display));
-    pairs
+    files.sort_by(|one, other| one.display.cmp(&other.display));
+    files
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use proptest::prelude::*;
+
+    /// The line after a press of Tab.
+    fn after_tab(line: &str, expected: impl Fn() -> Expected + 'static) -> String {
+        let completer: Completer =
+            Box::new(move |_| NextWord { expected: expected(), ..NextWord::default() });
+        let Completions { start, pairs, inserted, .. } = candidates(line, &completer);
+        if pairs.is_empty() { line.to_owned() } else { line[..start].to_owned() + &inserted }
+    }
+
+    fn among(values: &[impl AsRef<str>]) -> impl Fn() -> Expected + Clone + 'static {
+        let choices: Vec<_> = values.iter().map(|value| Choice::new(value.as_ref(), "")).collect();
+        move || Expected::Values(choices.clone())
+    }
 
     fn replacements(line: &str, expected: impl Fn() -> Expected + 'static) -> Vec<String> {
         let completer: Completer =
@@ -196,5 +300,67 @@ mod tests {
         assert_eq!(replacements(&line(&format!("{path}/k"))), expected);
         assert_eq!(replacements(&line(&format!("{path}/"))).len(), 3);
         assert!(replacements(&line("/no/such/folder/")).is_empty());
+    }
+
+    #[test]
+    fn completion_continues_after_a_quote() {
+        let names = among(&["@root", "@root key", "private@my key", "private@my lock", "a=b c"]);
+        for (line, completed) in [
+            ("x @ro", "x @root"),
+            ("x '@ro", "x '@root"),
+            ("x '@root ", "x '@root key' "),
+            ("x pr", "x 'private@my "),
+            ("x \"pr", "x \"private@my "),
+            ("x 'private@my L", "x 'private@my lock' "),
+            ("x 'private@my 'k", "x 'private@my key' "),
+            ("x a=\"b ", "x 'a=b c' "),
+            ("x c=\"d pr", "x c=\"d 'private@my "),
+        ] {
+            assert_eq!(after_tab(line, names.clone()), completed, "{line}");
+        }
+    }
+
+    #[test]
+    fn file_in_a_quoted_directory_is_completed() {
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::create_dir_all(folder.path().join("sub dir/keys")).unwrap();
+        let path = folder.path().to_str().unwrap();
+        let line = after_tab(&format!("x {path}/s"), || Expected::File);
+        assert_eq!(line, format!("x '{path}/sub dir'/"));
+        assert_eq!(after_tab(&line, || Expected::File), format!("x '{path}/sub dir/keys'/"));
+    }
+
+    proptest! {
+        #[test]
+        fn number_is_never_replaced_by_another(
+            keys in prop::collection::vec(("[1-3]{1,3}", "[a1-3x0-]{0,4}"), 0..5),
+            number in "(-|0|0x)?[1-3]{1,2}",
+            quote in "['\"]?",
+        ) {
+            let choices: Vec<_> = keys.iter().map(|(key, label)| Choice::new(key, label)).collect();
+            for expected in [Expected::Values, Expected::List, Expected::Names] {
+                let choices = choices.clone();
+                let line = after_tab(&format!("x {quote}{number}"), move || expected(choices.clone()));
+                let word = words::last_word(line.trim_end()).text;
+                prop_assert_eq!(word.as_str(), &number);
+            }
+        }
+
+        #[test]
+        fn tab_keeps_every_candidate_reachable(
+            values in prop::collection::btree_set("[abé '\"\\\\]{1,6}", 1..4),
+        ) {
+            let values: Vec<_> = values.iter().map(|value| format!("k{value}")).collect();
+            let line = after_tab("x k", among(&values));
+            if let [only] = values.as_slice() {
+                let words = words::split(&line).unwrap();
+                prop_assert_eq!((words.len(), words[1].as_str()), (2, only.as_str()));
+            } else {
+                let last = words::last_word(&line);
+                prop_assert_eq!(last.before.len(), 1);
+                prop_assert!(values.iter().all(|value| value.starts_with(last.text.as_str())));
+                prop_assert_eq!(after_tab(&line, among(&values)), line);
+            }
+        }
     }
 }

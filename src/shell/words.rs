@@ -24,32 +24,47 @@ pub enum SplitError {
 /// The real tools' rules for quotes are unknown, so kmu follows other shells: between double
 /// quotes, `\"` is a quote.
 pub fn split(line: &str) -> Result<Vec<Word>, SplitError> {
-    let mut words = Vec::new();
-    let mut word: Option<Word> = None;
-    let mut quote = None;
-    let mut characters = line.chars().peekable();
-    while let Some(character) = characters.next() {
-        match (quote, character) {
-            (Some('"'), '\\') if characters.next_if_eq(&'"').is_some() => {
-                word.get_or_insert_default().push('"');
-            }
-            (Some(open), closing) if open == closing => quote = None,
-            (None, '"' | '\'') if word.is_none() => {
-                quote = Some(character);
-                word = Some(Word::default());
-            }
-            (None, ' ') => words.extend(word.take()),
-            _ => word.get_or_insert_default().push(character),
-        }
-    }
-    if quote.is_some() {
+    let LastWord { before: mut words, start, text, open_quote } = last_word(line);
+    if open_quote.is_some() {
         return Err(SplitError::OpenQuote);
     }
-    words.extend(word);
+    words.extend((start < line.len()).then_some(text));
     if words.len() > MAX_WORDS {
         return Err(SplitError::TooManyWords);
     }
     Ok(words)
+}
+
+/// The word at the end of a line that is still being typed.
+#[derive(Default)]
+pub struct LastWord {
+    pub before: Vec<Word>,
+    /// The word's offset in the line, or the line's length if no word has begun.
+    pub start: usize,
+    /// The word without its quotes.
+    pub text: Word,
+    pub open_quote: Option<char>,
+}
+
+/// Like [`split`], but the line may end inside quotes.
+pub fn last_word(line: &str) -> LastWord {
+    let mut last = LastWord::default();
+    let mut characters = line.char_indices().peekable();
+    while let Some((offset, character)) = characters.next() {
+        match (last.open_quote, character) {
+            (Some('"'), '\\') if characters.next_if(|(_, next)| *next == '"').is_some() => {
+                last.text.push('"');
+            }
+            (Some(open), closing) if open == closing => last.open_quote = None,
+            (None, '"' | '\'') if offset == last.start => last.open_quote = Some(character),
+            (None, ' ') => {
+                last.before.extend((offset > last.start).then(|| std::mem::take(&mut last.text)));
+                last.start = offset + 1;
+            }
+            _ => last.text.push(character),
+        }
+    }
+    last
 }
 
 /// Puts a word in quotes if [`split`] needs them to read it back.

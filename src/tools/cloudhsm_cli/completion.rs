@@ -73,7 +73,7 @@ fn value(
     choices.extend(values.iter().map(|value| Choice::new(value.get_name(), "")));
     if name.ends_with("filter") {
         let labels = known.keys.iter().map(|(.., label)| format!("attr.label={label}"));
-        let mut labels: Vec<_> = labels.filter(|label| !label.contains(' ')).collect();
+        let mut labels: Vec<_> = labels.collect();
         labels.sort_unstable();
         labels.dedup();
         choices.extend(labels.into_iter().map(|label| Choice::new(label, "")));
