@@ -156,31 +156,23 @@ impl ShellConsole {
             return self.read_piped(|line| without_prompt(line, tool), masked);
         };
         self.interrupts.clear();
-        let has_history = matches!(terminal, Terminal::Edited(_));
-        terminal.complete_with(tool.completer());
-        let line = match terminal.read_command(&prompt[last_line..], &self.interrupts)? {
-            Line::Text(text) => Line::Text(without_prompt(text, tool)),
-            line => line,
-        };
-        match &line {
-            Line::Text(text) => {
-                let secrecy = |words: &[Word]| tool.secrecy(words);
-                if let Some(kept) = secrets::kept(text, secrecy) {
-                    terminal.remember(&kept, true);
-                } else if let Some(kept) =
-                    secrets::mistyped(text, |name| tool.nearest_command(name), secrecy)
-                {
-                    terminal.remember(&kept, false);
-                }
-            }
+        let line =
+            terminal.read_command(&prompt[last_line..], tool.completer(), &self.interrupts)?;
+        let Line::Text(text) = line else {
             // Ctrl-D echoes nothing; what comes after the program begins its own line.
-            Line::End => self.print_frame("\n"),
-            Line::Unreadable(_) | Line::Interrupted => {}
+            self.print_frame(if line == Line::End { "\n" } else { "" });
+            return Ok(line);
+        };
+        let text = without_prompt(text, tool);
+        if let Some(command) = tool.whole_command(&text) {
+            remember(terminal, &command, tool);
+            terminal.lend_to(&command);
         }
-        Ok(match line {
-            Line::Text(text) if has_history => Line::Text(asking_for_password(text, tool)),
-            line => line,
-        })
+        Ok(Line::Text(if terminal.may_be_recalled() {
+            asking_for_password(text, tool)
+        } else {
+            text
+        }))
     }
 
     /// Prints a prompt or a command line, except in JSON mode.
@@ -379,6 +371,18 @@ fn named_files(line: &str, tool: &dyn Tool) -> Vec<NamedFile> {
 /// The line without its passwords, if it is a comment.
 fn masked_comment(line: &str, tool: &dyn Tool) -> Option<String> {
     Some(format!("#{}", tool.masked_comment(line.trim_start().strip_prefix('#')?)))
+}
+
+/// Adds a command to the history, without its passwords. A mistyped one isn't saved to the file.
+fn remember(terminal: &mut Terminal, command: &str, tool: &dyn Tool) {
+    let secrecy = |words: &[Word]| tool.secrecy(words);
+    if let Some(kept) = secrets::kept(command, secrecy) {
+        terminal.remember(&kept, true);
+    } else if let Some(kept) =
+        secrets::mistyped(command, |name| tool.nearest_command(name), secrecy)
+    {
+        terminal.remember(&kept, false);
+    }
 }
 
 /// Makes a login that was recalled from the history, and so has no password, ask for one.

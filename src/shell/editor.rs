@@ -1,149 +1,149 @@
-//! The line editor, built on rustyline, with completion, history and masked password input.
+//! The line editor, built on rustyline, with completion and history.
 
 use std::borrow::Cow;
-use std::io;
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
-use rustyline::completion::{Completer, Pair};
+use rustyline::completion::{self as rustyline_completion, Pair};
 use rustyline::config::Configurer;
 use rustyline::error::ReadlineError;
-use rustyline::highlight::{CmdKind, Highlighter};
+use rustyline::highlight::Highlighter;
 use rustyline::hint::Hinter;
-use rustyline::history::{DefaultHistory, History};
+use rustyline::history::DefaultHistory;
+use rustyline::line_buffer::LineBuffer;
 use rustyline::{
-    Cmd, ColorMode, CompletionType, ConditionalEventHandler, Config, Context, Editor, Event,
-    EventContext, EventHandler, Helper, KeyCode, KeyEvent, Modifiers, RepeatCount, Validator,
+    Changeset, Cmd, ColorMode, CompletionType, ConditionalEventHandler, Config, Context, Editor,
+    Event, EventContext, EventHandler, Helper, KeyCode, KeyEvent, Modifiers, RepeatCount,
+    Validator,
 };
 
-use super::completion;
+use super::completion::{self, Completer};
 use super::editing::Editing;
-use super::line::{self, Line, Unreadable};
-use super::raw_mode::{self, RawModeGuard};
+use super::keyboard::{Key, Keyboard};
+use super::line::Line;
+use super::raw_mode::SpecialKeys;
 use super::screen::Screen;
+use super::{history, inputrc, plain, relay, words};
 
-/// The number of lines that the history keeps.
-const HISTORY_SIZE: usize = 1000;
-
-/// A terminal's line editor. It keeps what it has read beyond a line for the next one.
 pub struct LineEditor {
     editor: Editor<EditorHelper, DefaultHistory>,
-    /// The history's file, with the lines to save in it.
-    saved: Option<(PathBuf, DefaultHistory)>,
+    history_file: Option<PathBuf>,
     screen: Screen,
-    hidden: Arc<AtomicBool>,
+    had_editing_keys: bool,
 }
 
 impl LineEditor {
-    /// Takes the terminal. The file `history` keeps lines between sessions; `editing` chooses the
-    /// keys.
+    /// The file `history` keeps lines between sessions; `editing` chooses the key bindings.
     pub fn new(history: Option<&Path>, editing: Option<Editing>, hints: bool) -> io::Result<Self> {
-        let editing = editing.or_else(Editing::from_inputrc).unwrap_or(Editing::Emacs);
         let mut config = Config::builder()
-            .max_history_size(HISTORY_SIZE)
+            .max_history_size(history::MAX_ENTRIES)
             .and_then(|config| config.history_ignore_dups(true))
             .map_err(io::Error::other)?
             .completion_type(CompletionType::List)
-            .edit_mode(editing.into())
-            // Pasted lines are run one by one, as if they were typed.
+            .edit_mode(editing.map_or_else(inputrc::editing_mode, Into::into))
             .bracketed_paste(false)
-            // Without colours the editor would not hide a password.
+            // Without colors, the editor wouldn't let `Screen` draw the prompt.
             .color_mode(ColorMode::Forced);
-        // Its control sequences would surround the prompt.
+        // Like those of bracketed paste, its control sequences would surround the prompt.
         config.enable_synchronized_output(false);
-        let config = config.build();
-        let saved = history.map(|file| {
-            let mut lines = DefaultHistory::with_config(&config);
-            // The file is missing until the first line is saved.
-            let _ = lines.load(file);
-            (file.to_owned(), lines)
-        });
-        let mut editor = Editor::with_config(config).map_err(io::Error::other)?;
-        let (screen, hidden) = (Screen::new()?, Arc::new(AtomicBool::new(false)));
-        editor.set_helper(Some(EditorHelper {
-            completes: false,
-            completer: Box::new(|_| completion::NextWord::default()),
-            hints,
-            screen: screen.clone(),
-            hidden: Arc::clone(&hidden),
-        }));
-        // Some terminals and programs bracket what is pasted without having been asked to.
-        for bracket in [KeyCode::BracketedPasteStart, KeyCode::BracketedPasteEnd] {
-            editor.bind_sequence(KeyEvent(bracket, Modifiers::NONE), Cmd::Noop);
-        }
-        let keys = KeyHandler { screen: screen.clone(), hidden: Arc::clone(&hidden) };
+        let mut editor = Editor::with_config(config.build()).map_err(io::Error::other)?;
+        let screen = Screen::new()?;
+        editor.set_helper(Some(EditorHelper { completer: None, hints, screen: screen.clone() }));
+        // A marker gets this far if it was sent slowly. The editor would wait for its counterpart.
+        editor.bind_sequence(KeyEvent(KeyCode::BracketedPasteStart, Modifiers::NONE), Cmd::Noop);
+        let keys = KeyHandler { screen: screen.clone() };
         editor.bind_sequence(Event::Any, EventHandler::Conditional(Box::new(keys)));
-        if let Some(file) = history {
-            let _ = editor.load_history(file);
+        // The file is missing until the first line is saved.
+        for line in history.and_then(|file| history::load(file).ok()).unwrap_or_default() {
+            editor.add_history_entry(line).map_err(io::Error::other)?;
         }
-        Ok(Self { editor, saved, screen, hidden })
+        let history_file = history.map(Path::to_owned);
+        Ok(Self { editor, history_file, screen, had_editing_keys: false })
     }
 
-    pub fn complete_with(&mut self, completer: completion::Completer) {
-        if let Some(helper) = self.editor.helper_mut() {
-            helper.completer = completer;
+    /// Prints a prompt and reads a line. A line that arrives in one piece needs no editing, so it is
+    /// only echoed: rustyline would redraw all of it for each row that it fills.
+    pub fn read(
+        &mut self,
+        keyboard: &mut Keyboard,
+        prompt: &str,
+        completer: Option<Completer>,
+    ) -> io::Result<Line> {
+        print(prompt)?;
+        self.had_editing_keys = false;
+        let mut text = String::new();
+        let mut key = keyboard.wait_for_key(|| false)?;
+        while let Some(Key::Text(character)) = key {
+            text.push(character);
+            key = keyboard.queued_key()?;
         }
-    }
-
-    pub fn read_command(&mut self, prompt: &str) -> io::Result<Line> {
-        self.read(prompt, true)
-    }
-
-    pub fn ask(&mut self, question: &str) -> io::Result<Line> {
-        self.read(question, false)
-    }
-
-    /// Asks for a password and shows asterisks for its characters.
-    pub fn ask_password(&mut self, question: &str) -> io::Result<Line> {
-        self.hidden.store(true, Ordering::Relaxed);
-        let line = self.read(question, false);
-        self.hidden.store(false, Ordering::Relaxed);
-        line
-    }
-
-    fn read(&mut self, prompt: &str, completes: bool) -> io::Result<Line> {
-        if let Some(helper) = self.editor.helper_mut() {
-            helper.completes = completes;
-        }
-        let _guard = RawModeGuard::new(io::stdin());
-        let read = self.editor.readline(prompt);
-        self.screen.line_ended();
-        match read {
-            Ok(text) => Ok(line::from_bytes(text.into_bytes())),
-            Err(ReadlineError::Interrupted | ReadlineError::Signal(_)) => Ok(Line::Interrupted),
-            Err(ReadlineError::Eof) => Ok(Line::End),
-            Err(ReadlineError::Io(error)) if error.kind() == io::ErrorKind::InvalidData => {
-                Ok(Line::Unreadable(Unreadable::NotUtf8))
+        match key {
+            Some(Key::Hangup) => Ok(Line::End),
+            Some(Key::Enter) => {
+                // Ctrl-C must interrupt the command from the moment that its line has ended.
+                keyboard.enter_raw_mode(SpecialKeys::Kernel)?;
+                let mut echo = String::new();
+                text.chars().for_each(|character| plain::push_echo(&mut echo, character));
+                print(&(echo + "\n"))?;
+                Ok(keyboard.finish_line(text))
             }
-            Err(error) => Err(io::Error::other(error)),
+            _ => {
+                if let Some(helper) = self.editor.helper_mut() {
+                    helper.completer = completer;
+                }
+                self.edit(keyboard, prompt, text.chars().map(Key::Text).chain(key).collect())
+            }
         }
+    }
+
+    /// Whether the last line was entered with keys other than text and Enter.
+    pub fn had_editing_keys(&self) -> bool {
+        self.had_editing_keys
     }
 
     /// Adds a line to the session's history, and to the file if it is to be `saved`.
     pub fn remember(&mut self, line: &str, saved: bool) {
         let _ = self.editor.add_history_entry(line);
-        if let Some((file, history)) = self.saved.as_mut().filter(|_| saved) {
+        if let Some(file) = self.history_file.as_ref().filter(|_| saved) {
             // A history that cannot be saved is no reason to stop working.
-            let _ = history.add(line).and_then(|_| history.append(file));
+            let _ = history::append(file, line);
         }
     }
+
+    fn edit(&mut self, keyboard: &mut Keyboard, prompt: &str, keys: Vec<Key>) -> io::Result<Line> {
+        let result = relay::run(keyboard, keys, || self.editor.readline(prompt));
+        self.screen.line_ended();
+        let (edited, relayed) = result?;
+        self.had_editing_keys = relayed.has_editing_keys;
+        match edited {
+            _ if relayed.is_hung_up => Ok(Line::End),
+            Ok(text) => Ok(keyboard.finish_line(text)),
+            Err(ReadlineError::Interrupted | ReadlineError::Signal(_)) => {
+                Ok(keyboard.cancel_line())
+            }
+            Err(ReadlineError::Eof) => Ok(Line::End),
+            Err(error) => Err(io::Error::other(error)),
+        }
+    }
+}
+
+fn print(text: &str) -> io::Result<()> {
+    let mut output = io::stdout();
+    output.write_all(text.as_bytes())?;
+    output.flush()
 }
 
 /// Answers the editor's requests while a line is typed.
 #[derive(Helper, Validator)]
 struct EditorHelper {
-    /// Whether the line is a command, which can be completed.
-    completes: bool,
-    /// Finds what can follow the words of a line.
-    completer: completion::Completer,
-    /// Whether hints are shown. Only their colour distinguishes them from typed text.
+    /// Missing while the line is the answer to a question.
+    completer: Option<Completer>,
+    /// Whether hints are shown. Only their color distinguishes them from typed text.
     hints: bool,
     screen: Screen,
-    hidden: Arc<AtomicBool>,
 }
 
-impl Completer for EditorHelper {
+impl rustyline_completion::Completer for EditorHelper {
     type Candidate = Pair;
 
     fn complete(
@@ -152,15 +152,23 @@ impl Completer for EditorHelper {
         position: usize,
         _context: &Context<'_>,
     ) -> rustyline::Result<(usize, Vec<Pair>)> {
-        if !self.completes {
-            return Ok((0, Vec::new()));
-        }
+        let Some(completer) = &self.completer else { return Ok((0, Vec::new())) };
         let before_cursor = line.get(..position).unwrap_or(line);
-        let found = completion::candidates(before_cursor, &self.completer);
+        let mut found = completion::candidates(before_cursor, completer);
         if !found.meanings.is_empty() {
             self.screen.print_below(line, before_cursor, &found.meanings.join("\n"));
         }
+        // The editor inserts the common prefix of the replacements, but doesn't know about quotes.
+        found.pairs.iter_mut().for_each(|pair| pair.replacement.clone_from(&found.inserted));
         Ok((found.start, found.pairs))
+    }
+
+    /// Replaces the word before the cursor, and a closing quote after it that is no longer needed.
+    fn update(&self, line: &mut LineBuffer, start: usize, text: &str, changes: &mut Changeset) {
+        let open_quote = |text| words::last_word(text).open_quote;
+        let closed = open_quote(&line[start..line.pos()]).filter(|_| open_quote(text).is_none());
+        let is_closed_twice = closed.is_some_and(|quote| line[line.pos()..].starts_with(quote));
+        line.replace(start..line.pos() + usize::from(is_closed_twice), text, changes);
     }
 }
 
@@ -169,43 +177,24 @@ impl Hinter for EditorHelper {
 
     /// The editor itself would show a hint at once, and redraw the line for it.
     fn hint(&self, line: &str, position: usize, _context: &Context<'_>) -> Option<String> {
-        let shown = self.hints && self.completes && position == line.len();
-        if let Some(hint) = completion::hint(line, &self.completer).filter(|_| shown) {
-            self.screen.show_after_pause(hint);
-        }
+        let completer = self.completer.as_ref().filter(|_| self.hints && position == line.len())?;
+        self.screen.show_after_pause(completion::hint(line, completer)?);
         None
     }
 }
 
 impl Highlighter for EditorHelper {
-    fn highlight<'l>(&self, line: &'l str, _position: usize) -> Cow<'l, str> {
-        if self.hidden.load(Ordering::Relaxed) {
-            return Cow::Owned("*".repeat(line.chars().count()));
-        }
-        Cow::Borrowed(line)
-    }
-
     fn highlight_prompt<'b, 's: 'b, 'p: 'b>(&'s self, prompt: &'p str, _: bool) -> Cow<'b, str> {
-        // The editor redraws the prompt when it resumes after Ctrl-Z.
-        raw_mode::set_raw(true);
         Cow::Owned(self.screen.draw_prompt(prompt))
-    }
-
-    /// Whether the editor must redraw the line instead of only adding the typed text.
-    fn highlight_char(&self, _line: &str, _position: usize, _kind: CmdKind) -> bool {
-        self.hidden.load(Ordering::Relaxed)
     }
 }
 
 /// Sees every key before the editor does.
 struct KeyHandler {
     screen: Screen,
-    hidden: Arc<AtomicBool>,
 }
 
 impl ConditionalEventHandler for KeyHandler {
-    /// In a password, only the keys below have an effect. Others could save a part of it for the
-    /// next prompt, or insert an earlier line.
     fn handle(
         &self,
         event: &Event,
@@ -213,22 +202,14 @@ impl ConditionalEventHandler for KeyHandler {
         _positive: bool,
         _context: &EventContext<'_>,
     ) -> Option<Cmd> {
-        let hint = self.screen.key_pressed();
-        if !self.hidden.load(Ordering::Relaxed) {
-            raw_mode::set_raw(event.get(0) != Some(&KeyEvent::ctrl('Z')));
-            let takes = [KeyEvent(KeyCode::Right, Modifiers::NONE), KeyEvent::ctrl('F')];
-            // Placeholders in the hint, such as `<label>`, are left to type.
-            let text = hint.filter(|_| event.get(0).is_some_and(|key| takes.contains(key)))?;
-            let text = text.split(['<', '[']).next().unwrap_or_default();
-            return (!text.is_empty()).then(|| Cmd::Insert(1, text.to_owned()));
+        let key = event.get(0)?;
+        if relay::acknowledge(key) {
+            return Some(Cmd::Noop);
         }
-        match event.get(0)? {
-            KeyEvent(KeyCode::Char(_) | KeyCode::Enter | KeyCode::Backspace, Modifiers::NONE)
-            | KeyEvent(KeyCode::Char('C' | 'D' | 'J' | 'M' | '\\'), Modifiers::CTRL) => None,
-            // Ctrl-U undoes the input instead of killing it: killed text could be yanked at the
-            // next prompt.
-            KeyEvent(KeyCode::Char('U'), Modifiers::CTRL) => Some(Cmd::Undo(RepeatCount::MAX)),
-            _ => Some(Cmd::Noop),
-        }
+        let accepts_hint = [KeyEvent(KeyCode::Right, Modifiers::NONE), KeyEvent::ctrl('F')];
+        let hint = self.screen.key_pressed().filter(|_| accepts_hint.contains(key))?;
+        // Placeholders in the hint, such as `<label>`, are left to type.
+        let text = hint.split(['<', '[']).next().unwrap_or_default();
+        (!text.is_empty()).then(|| Cmd::Insert(1, text.to_owned()))
     }
 }

@@ -6,8 +6,11 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use kmu_client::posix::is_ignored;
 use signal_hook::consts::SIGINT;
-use signal_hook::{flag, low_level};
+use signal_hook::flag;
+
+use super::default_action::{register_default_action, take_default_action};
 
 /// The effect of Ctrl-C, and whether it was pressed.
 #[derive(Clone, Default)]
@@ -20,7 +23,7 @@ pub struct Interrupts {
     handled: Arc<AtomicBool>,
     /// Whether Ctrl-C ends the process at once.
     fatal: Arc<AtomicBool>,
-    /// The value of `deadly` outside of waits.
+    /// The value of `fatal` outside of waits.
     fatal_by_default: bool,
 }
 
@@ -32,7 +35,7 @@ impl Interrupts {
         let interrupts = Self::default();
         if !is_ignored(SIGINT) {
             // The order matters: the second Ctrl-C must find the flag of the first.
-            flag::register_conditional_default(SIGINT, Arc::clone(&interrupts.unchecked))?;
+            register_default_action(SIGINT, Arc::clone(&interrupts.unchecked))?;
             flag::register(SIGINT, Arc::clone(&interrupts.unchecked))?;
         }
         interrupts.registered()
@@ -48,7 +51,7 @@ impl Interrupts {
     fn registered(self) -> io::Result<Self> {
         if !is_ignored(SIGINT) {
             // The order matters: a Ctrl-C that ends the process needs no flag.
-            flag::register_conditional_default(SIGINT, Arc::clone(&self.fatal))?;
+            register_default_action(SIGINT, Arc::clone(&self.fatal))?;
             flag::register(SIGINT, Arc::clone(&self.pressed))?;
         }
         Ok(self)
@@ -91,17 +94,7 @@ impl Interrupts {
     pub fn end_wait(&self) {
         self.fatal.store(self.fatal_by_default, Ordering::Relaxed);
         if self.fatal_by_default && self.pressed() {
-            // This returns only on systems where a process can't end itself by a signal.
-            let _ = low_level::emulate_default_handler(SIGINT);
+            take_default_action(SIGINT);
         }
     }
-}
-
-/// Whether the process was started with a signal ignored, as shells do with SIGINT for background
-/// jobs. It stays ignored.
-pub(super) fn is_ignored(signal: i32) -> bool {
-    let Ok(status) = std::fs::read_to_string("/proc/self/status") else { return false };
-    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
-    let mask = mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok());
-    mask.is_some_and(|mask| mask & 1 << (signal - 1) != 0)
 }

@@ -27,6 +27,8 @@ pub enum Unreadable {
     Nul,
     #[error("the line is not valid UTF-8.")]
     NotUtf8,
+    #[error("the terminal may have truncated this long line; wait for the prompt and resend it.")]
+    Truncated,
 }
 
 /// Reads to the next newline or the end. Carriage returns are dropped wherever

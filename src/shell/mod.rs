@@ -5,11 +5,15 @@ mod choice;
 pub mod color;
 pub mod completion;
 mod console;
+mod default_action;
 pub mod editing;
 mod editor;
 pub mod escape;
+mod history;
+mod inputrc;
 pub mod inspect;
 mod interrupt;
+mod keyboard;
 pub mod line;
 pub mod memory_io;
 pub mod messages;
@@ -23,6 +27,8 @@ mod raw_mode;
 pub mod recorded_files;
 pub mod recorder;
 pub(crate) mod recording_file;
+mod relay;
+mod saved_terminal;
 mod screen;
 mod script;
 pub mod secrets;
@@ -35,6 +41,7 @@ pub mod suggest;
 pub mod suspension;
 mod terminal;
 pub mod tool;
+mod typed_input;
 pub mod typography;
 pub mod words;
 pub(crate) mod workflow_commands;
@@ -137,7 +144,8 @@ impl Shell {
     ) -> io::Result<Self> {
         let Presentation { input, screen, remarks, .. } = options.presentation;
         let source = match input {
-            Input::Script | Input::Keyboard => LineSource::piped(standard_input::open()),
+            Input::Script => LineSource::piped(standard_input::open()),
+            Input::Keyboard => LineSource::piped(standard_input::open_for_prompt()?),
             Input::Terminal => LineSource::Terminal(Terminal::plain()?),
             Input::Editor(editing) => {
                 // Only their color distinguishes inline hints from typed text.
@@ -249,7 +257,10 @@ impl Shell {
     fn run_line(&mut self, line: Line) -> io::Result<Option<Outcome>> {
         let reason = match line {
             Line::End => return Ok(None),
-            Line::Interrupted => return Ok(Some(Outcome::Nothing)),
+            Line::Interrupted => {
+                self.tool.cancel_command();
+                return Ok(Some(Outcome::Nothing));
+            }
             Line::Unreadable(reason) => {
                 self.console.record_nothing(&reason.to_string())?;
                 reason.to_string()

@@ -1,51 +1,46 @@
 //! Prompts for a password on the controlling terminal, even if standard input is redirected.
 
 use std::fs::File;
-use std::io;
+use std::io::{self, Write};
 
-use rustix::termios::{LocalModes, OptionalActions, Termios, tcgetattr, tcsetattr};
+use signal_hook::consts::SIGINT;
 
-use super::raw_mode::RawModeGuard;
+use super::keyboard::Keyboard;
+use super::line::Line;
+use super::plain::{self, Echo};
+use super::raw_mode::SpecialKeys;
 use super::words::Word;
 
-/// Asks for a password, and shows an asterisk per character if `shows_length`. After Ctrl-C, the
-/// error is [`io::ErrorKind::Interrupted`].
+/// Asks for a password, and shows an asterisk per character if `shows_length`. Ctrl-C raises
+/// SIGINT, and the error is then [`io::ErrorKind::Interrupted`].
 pub fn ask(question: &str, shows_length: bool) -> io::Result<Word> {
-    let _silent = NoEchoGuard::new()?;
-    let config = match shows_length {
-        true => rpassword::ConfigBuilder::new().password_feedback_mask('*'),
-        false => rpassword::ConfigBuilder::new(),
-    };
-    rpassword::prompt_password_with_config(question, config.build()).map(Word::new)
+    let mut terminal = File::options().read(true).write(true).open("/dev/tty")?;
+    let line = read(&mut Keyboard::new(&terminal)?, &mut terminal, question, shows_length)?;
+    match line {
+        Line::Text(password) => Ok(password),
+        Line::Unreadable(reason) => Err(io::Error::new(io::ErrorKind::InvalidData, reason)),
+        Line::End => Err(io::ErrorKind::UnexpectedEof.into()),
+        Line::Interrupted => {
+            signal_hook::low_level::raise(SIGINT)?;
+            Err(io::ErrorKind::Interrupted.into())
+        }
+    }
+}
+
+/// Like [`ask`], on a terminal that is open already. Ctrl-C raises no signal.
+pub fn read(
+    keyboard: &mut Keyboard,
+    output: &mut dyn Write,
+    question: &str,
+    shows_length: bool,
+) -> io::Result<Line> {
+    let echo = if shows_length { Echo::Asterisks } else { Echo::Hidden };
+    keyboard.enter_raw_mode(SpecialKeys::Reader)?;
+    let line = plain::read_line(keyboard, output, question, echo, || false)?;
+    keyboard.end_input(&line)?;
+    Ok(line)
 }
 
 pub fn has_terminal() -> bool {
     File::open("/dev/tty").is_ok()
-}
-
-/// A terminal without echo, lines and signals, until this is dropped. The reader of passwords turns
-/// the echo off only after the prompt, so the answer of a program that types at once would be shown.
-struct NoEchoGuard {
-    terminal: File,
-    before: Termios,
-    _guard: RawModeGuard,
-}
-
-impl NoEchoGuard {
-    fn new() -> io::Result<Self> {
-        let terminal = File::options().read(true).write(true).open("/dev/tty")?;
-        let before = tcgetattr(&terminal)?;
-        let _guard = RawModeGuard::new(&terminal);
-        let mut silent = before.clone();
-        silent.local_modes.remove(LocalModes::ECHO | LocalModes::ICANON | LocalModes::ISIG);
-        tcsetattr(&terminal, OptionalActions::Now, &silent)?;
-        Ok(Self { terminal, before, _guard })
-    }
-}
-
-impl Drop for NoEchoGuard {
-    fn drop(&mut self) {
-        // This fails only if the terminal has gone.
-        let _ = tcsetattr(&self.terminal, OptionalActions::Now, &self.before);
-    }
 }

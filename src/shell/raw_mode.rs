@@ -1,55 +1,77 @@
-//! Restores the terminal's settings if a signal kills the process in raw mode.
+//! Turns off the terminal's own line editing, echo and newline translation.
 //!
-//! Outside raw mode, fatal signals keep their default action. In raw mode, they wake a thread that
-//! restores the terminal first.
+//! Raw mode lasts for the whole session, because pasted text keeps arriving while commands run. In
+//! canonical mode, the kernel would truncate its long lines and turn each CRLF into two lines.
 
 use std::fs::File;
 use std::io;
-use std::os::fd::AsFd;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, LazyLock, Once};
+use std::sync::Arc;
 
-use rustix::termios::{OptionalActions, tcgetattr, tcsetattr};
-use signal_hook::flag;
+use rustix::termios::{
+    InputModes, LocalModes, OptionalActions, SpecialCodeIndex, Termios, tcgetattr, tcsetattr,
+};
 
-use super::signals;
+use super::{default_action, saved_terminal, signals};
 
-static IS_COOKED: LazyLock<Arc<AtomicBool>> = LazyLock::new(|| Arc::new(true.into()));
+/// Who handles Ctrl-C, Ctrl-Z and flow control.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum SpecialKeys {
+    Kernel,
+    /// They are read like any other key.
+    Reader,
+}
 
-/// Protects a terminal's settings until it is dropped. Create it before changing them.
-pub struct RawModeGuard(());
+/// A terminal whose settings are restored when this is dropped, or when a signal stops or
+/// terminates the process.
+pub struct RawMode {
+    pub terminal: File,
+    pub original: Termios,
+    /// Whether another `RawMode` had already changed the settings.
+    is_nested: bool,
+}
 
-impl RawModeGuard {
-    pub fn new(terminal: impl AsFd) -> Self {
-        static WATCH: Once = Once::new();
-        // Without the thread, the prompt works all the same.
-        WATCH.call_once(|| drop(watch(terminal)));
-        set_raw(true);
-        Self(())
+impl RawMode {
+    /// Saves the terminal's settings, without changing them yet.
+    pub fn new(terminal: File) -> io::Result<Self> {
+        let original = tcgetattr(&terminal)?;
+        if saved_terminal::save(&terminal, &original)? {
+            for signal in signals::fatal_and(&[]) {
+                default_action::register_default_action(signal, Arc::new(true.into()))?;
+            }
+        }
+        Ok(Self { terminal, original, is_nested: saved_terminal::set_raw(true) })
+    }
+
+    /// Enters raw mode. Returns true if the terminal was in canonical mode.
+    pub fn enter(&self, special_keys: SpecialKeys) -> io::Result<bool> {
+        let was_canonical = tcgetattr(&self.terminal)?.local_modes.contains(LocalModes::ICANON);
+        let mut raw = self.original.clone();
+        raw.local_modes.remove(LocalModes::ICANON | LocalModes::ECHO | LocalModes::IEXTEN);
+        raw.input_modes.remove(InputModes::ICRNL | InputModes::ISTRIP);
+        if special_keys == SpecialKeys::Reader {
+            raw.local_modes.remove(LocalModes::ISIG);
+            raw.input_modes.remove(InputModes::IXON);
+        }
+        raw.special_codes[SpecialCodeIndex::VMIN] = 1;
+        raw.special_codes[SpecialCodeIndex::VTIME] = 0;
+        saved_terminal::take_backgrounded();
+        saved_terminal::set_raw(true);
+        tcsetattr(&self.terminal, OptionalActions::Now, &raw)?;
+        Ok(was_canonical)
+    }
+
+    pub fn leave(&self) {
+        // A process that was resumed in the background has left raw mode already.
+        if !saved_terminal::take_backgrounded() {
+            // This fails only if the terminal is gone.
+            let _ = tcsetattr(&self.terminal, OptionalActions::Now, &self.original);
+        }
+        saved_terminal::set_raw(self.is_nested);
     }
 }
 
-impl Drop for RawModeGuard {
+impl Drop for RawMode {
     fn drop(&mut self) {
-        set_raw(false);
+        self.leave();
     }
-}
-
-/// Records whether the terminal is in raw mode. It isn't while the line editor is suspended, and a
-/// background process that changed it would be stopped instead of exiting.
-pub fn set_raw(is_raw: bool) {
-    IS_COOKED.store(!is_raw, Ordering::SeqCst);
-}
-
-fn watch(terminal: impl AsFd) -> io::Result<()> {
-    let terminal = File::from(terminal.as_fd().try_clone_to_owned()?);
-    let settings = tcgetattr(&terminal)?;
-    let fatal = signals::fatal_and(&[]);
-    for signal in &fatal {
-        flag::register_conditional_default(*signal, Arc::clone(&IS_COOKED))?;
-    }
-    signals::before_exit(fatal, move |_| {
-        // This fails only if the terminal is gone.
-        let _ = tcsetattr(&terminal, OptionalActions::Now, &settings);
-    })
 }

@@ -3,8 +3,8 @@
 //! These programs wait for the prompt, send a line, and wait for the next prompt. rustyline redraws
 //! the prompt during typing and always follows it with escape sequences, so they would match it too
 //! often, and never at the end of the output. To prevent that:
-//! - This module prints the prompt once, unchanged. Whatever rustyline draws before the first key
-//!   press goes to /dev/null.
+//! - The prompt is printed once, unchanged, before rustyline starts. Whatever rustyline draws before
+//!   it handles the first key goes to /dev/null.
 //! - When rustyline redraws the prompt, no-op escape sequences separate its characters.
 //! - A hint appears only after a pause in typing, and any key removes it.
 
@@ -75,13 +75,14 @@ impl Screen {
         Ok(Self { shared, hints })
     }
 
-    /// Prints a prompt that the editor is about to draw. Returns the text to draw instead.
+    /// Discards the editor's first drawing of the prompt, which is on the screen already. Returns
+    /// the text to draw in place of the prompt.
     pub fn draw_prompt(&self, prompt: &str) -> String {
         let mut state = self.shared.state();
         state.prompt_width = prompt.chars().count();
         if state.shown == LastLine::Output {
-            // An error comes up again when the editor reads.
-            let _ = self.shared.print(prompt).and_then(|()| redirect(&self.shared.dev_null));
+            // If this fails, the prompt is merely drawn twice.
+            let _ = redirect(&self.shared.dev_null);
             state.shown = LastLine::Prompt;
         }
         prompt.chars().flat_map(|letter| [letter, '\x1b', '[', 'm']).collect()

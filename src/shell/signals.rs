@@ -6,10 +6,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 
+use kmu_client::posix::is_ignored;
 use signal_hook::consts::{SIGALRM, SIGHUP, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
 use signal_hook::{flag, low_level};
 
-use super::interrupt::is_ignored;
+use super::default_action::take_default_action;
 
 /// The signals that are sent to end a process, except SIGINT, which a prompt survives.
 const FATAL: [i32; 6] = [SIGTERM, SIGHUP, SIGQUIT, SIGALRM, SIGUSR1, SIGUSR2];
@@ -33,7 +34,7 @@ pub fn before_exit(
         if wakeups.read_exact(&mut [0]).is_ok() {
             let signal = watched[index.load(Ordering::SeqCst)];
             clean_up(signal);
-            let _ = low_level::emulate_default_handler(signal);
+            take_default_action(signal);
         }
     })?;
     for (index, signal) in signals.into_iter().enumerate() {

@@ -6,15 +6,28 @@ use std::os::fd::AsFd;
 
 use zeroize::{Zeroize, Zeroizing};
 
+use super::typed_input::TypedInput;
+
 /// The number of bytes that are read at once.
 const BUFFER_LENGTH: usize = 8 * 1024;
 
 /// Standard input without the buffer of the standard library, if possible.
 pub fn open() -> Box<dyn Read> {
+    if let Some(typed) = TypedInput::open() {
+        return Box::new(typed);
+    }
     match io::stdin().as_fd().try_clone_to_owned() {
         Ok(descriptor) => Box::new(std::fs::File::from(descriptor)),
         Err(_) => Box::new(io::stdin()),
     }
+}
+
+/// Like [`open`], for a session that prompts for commands.
+pub fn open_for_prompt() -> io::Result<Box<dyn Read>> {
+    Ok(match TypedInput::open() {
+        Some(typed) => Box::new(typed.for_prompt()?),
+        None => open(),
+    })
 }
 
 /// Whether standard input can be read without waiting, also at its end.

@@ -5,10 +5,11 @@ use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, LazyLock};
 
+use kmu_client::posix::is_ignored;
 use signal_hook::consts::SIGTSTP;
-use signal_hook::{flag, low_level};
+use signal_hook::flag;
 
-use super::interrupt::is_ignored;
+use super::default_action::{register_default_action, take_default_action};
 
 /// Whether the process may stop at once.
 static IS_IDLE: LazyLock<Arc<AtomicBool>> = LazyLock::new(|| Arc::new(true.into()));
@@ -21,7 +22,7 @@ pub fn defer_during_transactions() -> io::Result<()> {
     if !is_ignored(SIGTSTP) {
         // A Ctrl-Z that stops the process at once also sets the second flag. The next change resets
         // it.
-        flag::register_conditional_default(SIGTSTP, Arc::clone(&IS_IDLE))?;
+        register_default_action(SIGTSTP, Arc::clone(&IS_IDLE))?;
         flag::register(SIGTSTP, Arc::clone(&IS_REQUESTED))?;
         kmu_hsm::store::watch_changes(watch);
     }
@@ -37,7 +38,6 @@ fn watch(in_transaction: bool) {
     let is_requested = IS_REQUESTED.swap(false, Ordering::Relaxed);
     IS_IDLE.store(true, Ordering::Relaxed);
     if is_requested {
-        // This returns when the process continues.
-        let _ = low_level::emulate_default_handler(SIGTSTP);
+        take_default_action(SIGTSTP);
     }
 }

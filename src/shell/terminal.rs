@@ -1,95 +1,110 @@
 //! Reads lines from a terminal, with a line editor if the terminal supports one.
 
-use std::io::{self, Write};
+use std::io;
 use std::path::Path;
 
 use super::completion::Completer;
 use super::editing::Editing;
 use super::editor::LineEditor;
 use super::interrupt::Interrupts;
+use super::keyboard::Keyboard;
 use super::line::Line;
-use super::password;
-use super::plain::PlainReader;
+use super::plain::{self, Echo};
+use super::raw_mode::SpecialKeys;
+use super::{password, relay};
 
 /// Terminals without line editing. The empty name stands for a missing one.
 const WITHOUT_EDITING: [&str; 4] = ["", "dumb", "cons25", "emacs"];
 
-/// A terminal. One reader reads both commands and answers, so that lines typed ahead stay in order.
-pub enum Terminal {
-    Edited(Box<LineEditor>),
-    Plain(PlainReader),
+/// The terminal of an interactive session. It stays in raw mode until this is dropped.
+pub struct Terminal {
+    keyboard: Keyboard,
+    editor: Option<Box<LineEditor>>,
 }
 
 impl Terminal {
-    /// Takes a terminal that [can draw lines anew](can_redraw). The file `history` keeps lines
-    /// between sessions; `editing` chooses the keys.
+    /// Takes a terminal that [can redraw lines](can_redraw). The file `history` keeps lines
+    /// between sessions; `editing` chooses the key bindings.
     pub fn with_editor(
         history: Option<&Path>,
         editing: Option<Editing>,
         hints: bool,
     ) -> io::Result<Self> {
-        Ok(Self::Edited(Box::new(LineEditor::new(history, editing, hints)?)))
+        let mut terminal = Self::plain()?;
+        if relay::is_available() {
+            terminal.editor = Some(Box::new(LineEditor::new(history, editing, hints)?));
+        }
+        Ok(terminal)
     }
 
     /// Takes a terminal that only echoes the input.
     pub fn plain() -> io::Result<Self> {
-        Ok(Self::Plain(PlainReader::new()?))
-    }
-
-    pub fn complete_with(&mut self, completer: Completer) {
-        if let Self::Edited(editor) = self {
-            editor.complete_with(completer);
-        }
+        Ok(Self { keyboard: Keyboard::new(io::stdin())?, editor: None })
     }
 
     /// Adds a line to the session's history, if there is one, and to its file if it is to be
     /// `saved`.
     pub fn remember(&mut self, line: &str, saved: bool) {
-        if let Self::Edited(editor) = self {
+        if let Some(editor) = &mut self.editor {
             editor.remember(line, saved);
         }
     }
 
-    pub fn read_command(&mut self, prompt: &str, interrupts: &Interrupts) -> io::Result<Line> {
-        match self {
-            Self::Edited(editor) => editor.read_command(prompt),
-            Self::Plain(reader) => plain_line(reader, prompt, interrupts),
-        }
+    /// Whether the last line may come from the history, because it wasn't merely typed or pasted.
+    pub fn may_be_recalled(&self) -> bool {
+        self.editor.as_ref().is_some_and(|editor| editor.had_editing_keys())
+    }
+
+    /// See [`Keyboard::lend_to`].
+    pub fn lend_to(&self, command: &str) {
+        self.keyboard.lend_to(command);
+    }
+
+    pub fn read_command(
+        &mut self,
+        prompt: &str,
+        completer: Completer,
+        interrupts: &Interrupts,
+    ) -> io::Result<Line> {
+        self.read(prompt, Some(completer), interrupts)
     }
 
     /// Asks a command's question and reads the answer.
     pub fn ask(&mut self, question: &str, interrupts: &Interrupts) -> io::Result<Line> {
-        match self {
-            Self::Edited(editor) => editor.ask(question),
-            Self::Plain(reader) => plain_line(reader, question, interrupts),
-        }
+        self.read(question, None, interrupts)
     }
 
-    /// Asks for a password, which is shown as asterisks if `shows_length`. After Ctrl-C, the error is
-    /// [`io::ErrorKind::Interrupted`].
+    /// Asks for a password, and shows an asterisk per character if `shows_length`.
     pub fn ask_password(&mut self, question: &str, shows_length: bool) -> io::Result<Line> {
-        match self {
-            Self::Edited(editor) if shows_length => editor.ask_password(question),
-            Self::Edited(_) | Self::Plain(_) => {
-                password::ask(question, shows_length).map(Line::Text)
-            }
-        }
+        password::read(&mut self.keyboard, &mut io::stdout(), question, shows_length)
+    }
+
+    fn read(
+        &mut self,
+        prompt: &str,
+        completer: Option<Completer>,
+        interrupts: &Interrupts,
+    ) -> io::Result<Line> {
+        let keyboard = &mut self.keyboard;
+        let Some(editor) = &mut self.editor else {
+            keyboard.enter_raw_mode(SpecialKeys::Kernel)?;
+            let is_interrupted = || interrupts.pressed();
+            return plain::read_line(
+                keyboard,
+                &mut io::stdout(),
+                prompt,
+                Echo::Text,
+                is_interrupted,
+            );
+        };
+        keyboard.enter_raw_mode(SpecialKeys::Reader)?;
+        let line = editor.read(keyboard, prompt, completer)?;
+        keyboard.end_input(&line)?;
+        Ok(line)
     }
 }
 
 pub fn can_redraw() -> bool {
     let name = std::env::var("TERM").unwrap_or_default();
     !WITHOUT_EDITING.iter().any(|plain| plain.eq_ignore_ascii_case(&name))
-}
-
-fn plain_line(reader: &mut PlainReader, prompt: &str, interrupts: &Interrupts) -> io::Result<Line> {
-    let mut output = io::stdout();
-    output.write_all(prompt.as_bytes())?;
-    output.flush()?;
-    let line = reader.read_line(interrupts)?;
-    if line == Line::Interrupted {
-        // The system has shown ^C.
-        output.write_all(b"\n")?;
-    }
-    Ok(line)
 }

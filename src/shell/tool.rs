@@ -54,6 +54,15 @@ pub trait Tool {
     /// Runs a line that has been split into words.
     fn run(&mut self, words: &[Word], console: &mut dyn Console) -> Outcome;
 
+    /// The command that this line would complete, together with the lines that it continues.
+    /// Returns `None` if more lines must follow.
+    fn whole_command(&self, line: &str) -> Option<Word> {
+        Some(Word::new(line.to_owned()))
+    }
+
+    /// Discards the lines of an unfinished command after Ctrl-C.
+    fn cancel_command(&mut self) {}
+
     /// Prints why a line can't be split into words.
     fn refuse(&mut self, reason: &str, console: &mut dyn Console);
 

@@ -133,7 +133,8 @@ fn a_name_becomes_a_number_and_stays_on_the_screen() {
     let scratch = Scratch::new();
     let mut pty =
         Pty::spawn(scratch.command(&["--login"]).env("TERM", "xterm").env("NO_COLOR", "1"), None);
-    pty.prompt().send("genecc\t-i p256\t").expect_line("Command:  genECCKeyPair -i 2 ");
+    pty.prompt().send("genecc\t").expect_line("Command:  genECCKeyPair ");
+    pty.send("-i p256\t").expect_line("Command:  genECCKeyPair -i 2 ");
     assert!(
         pty.screen().contains("-i p256\n2  NID_X9_62_prime256v1 (P-256)\n"),
         "{}",
@@ -156,8 +157,73 @@ fn an_ambiguous_word_stays_and_its_meanings_are_listed() {
     let mut pty = scratch.on_terminal(&["--login"]);
     pty.prompt().send("genECCKeyPair -i secp256\t").expect("2  NID_X9_62_prime256v1");
     pty.expect("16  NID_secp256k1").expect_line("Command:  genECCKeyPair -i secp256");
-    pty.send("r\t-u \t\t").expect("6  trent").expect_line("Command:  genECCKeyPair -i 2 -u ");
+    pty.send("r\t").expect_line("Command:  genECCKeyPair -i 2 ");
+    pty.send("-u ")
+        .list_candidates()
+        .expect("6  trent")
+        .expect_line("Command:  genECCKeyPair -i 2 -u ");
     let screen = pty.screen();
     let offered: Vec<_> = screen.lines().rev().nth(1).unwrap().split_whitespace().collect();
     assert_eq!(offered, ["4", "alice", "5", "bob", "6", "trent"]);
+}
+
+#[test]
+fn tab_lists_other_handles_instead_of_replacing_a_number() {
+    let scratch = Scratch::new();
+    scratch.as_user(
+        &[],
+        "genSymKey -t 31 -s 16 -l old\ngenSymKey -t 31 -s 16 -l aes256\ndeleteKey -k 6",
+    );
+    let mut pty = scratch.on_terminal(&["--login"]);
+    pty.prompt().send("deleteKey -k 6\t").expect("7  secret aes256");
+    pty.expect_line("Command:  deleteKey -k 6");
+}
+
+#[test]
+fn file_name_is_completed_after_an_inserted_quote_and_before_a_closing_one() {
+    let scratch = Scratch::new();
+    scratch.write("key one", "");
+    scratch.write("key two", "");
+    let mut pty = scratch.on_plain_terminal("xterm", &["--ephemeral"]);
+    pty.prompt().send("sign -f key\t").expect_line("Command:  sign -f 'key ");
+    pty.send("o\t").expect_line("Command:  sign -f 'key one' ");
+    pty.send("-out 'key t'\x02\t").expect("'key two'").send("\x05x");
+    pty.expect_line("Command:  sign -f 'key one' -out 'key two' x");
+}
+
+#[test]
+fn damaged_history_line_is_skipped_and_new_lines_are_saved() {
+    let scratch = Scratch::new();
+    scratch.run(&["--state", "s", "cluster", "init"], "").succeeded();
+    scratch.write("s/history", b"#V2\nfindKey -l caf\xe9\nfindKey -l older\n");
+    scratch.on_terminal(&["--state", "s"]).enter("findKey -l newer").prompt().send("\x04").wait();
+    let mut pty = scratch.on_terminal(&["--state", "s"]);
+    pty.prompt().send("\x1b[A").expect_line("Command:  findKey -l newer");
+    pty.send("\x1b[A").expect_line("Command:  findKey -l older");
+}
+
+#[test]
+fn empty_inputrc_variable_falls_back_to_the_home_directory() {
+    let scratch = Scratch::new();
+    scratch.write(".inputrc", "$include ~/vi\n");
+    scratch.write("vi", "$if term=xterm\nset Editing-Mode Vi # always\n$endif\n");
+    let mut kmu = scratch.command(&["--ephemeral"]);
+    let mut pty = Pty::spawn(kmu.env("TERM", "xterm").env("INPUTRC", ""), None);
+    pty.enter("xloginStatus\x1b0x").expect("No user has logged-in");
+}
+
+#[test]
+fn control_z_restores_the_terminal_and_fg_resumes_the_line() {
+    for term in ["xterm", "dumb"] {
+        let scratch = Scratch::new();
+        scratch.link("kmu");
+        let script = "set -m; ./kmu --ephemeral; echo suspended; read line; fg";
+        let mut pty =
+            Pty::spawn(scratch.program("sh").args(["-c", script]).env("TERM", term), None);
+        pty.prompt().send("loginSt").expect("loginSt").send("\x1a").expect("suspended");
+        assert!(pty.is_cooked(), "{term}");
+        pty.send("\r").expect("./kmu").send("atus\r").expect("No user has logged-in").prompt();
+        assert!(!pty.is_cooked(), "{term}");
+        assert!(pty.send("exit\r").wait().success() && pty.is_cooked(), "{term}");
+    }
 }

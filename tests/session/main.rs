@@ -31,6 +31,7 @@ mod mgmt_util;
 mod mgmt_util_quorum;
 mod non_pem_files;
 mod options_after_mode;
+mod pasting;
 mod piped_scripts;
 mod presentation;
 mod program_names;

@@ -18,15 +18,18 @@ fn commands_flags_values_and_files_are_completed() {
     let mut pty = with_a_key(&scratch);
     pty.prompt().send("genEC\t").expect("genECCKeyPair ").send("-i 571k\t").expect("-i 11 ");
     pty.send("-l x\r").expect("Cfm3GenerateKeyPair returned: 0x00");
-    pty.enter("findKey -l my\t").expect("findKey -l 'my label'");
+    pty.prompt().send("findKey -l my\t").expect("findKey -l 'my label'").send("\r");
     pty.expect("Total number of keys present 2");
-    pty.prompt().send("getAttribute -a \t\t").expect("371  OBJ_ATTR_KCV");
-    pty.send("371 -o \t\t").expect("7  private my label");
+    pty.prompt().send("getAttribute -a ").list_candidates().expect("371  OBJ_ATTR_KCV");
+    pty.send("371 -o ").list_candidates().expect("7  private my label");
     pty.send("7 -out out\r").expect("Attributes dumped into out");
-    pty.enter("importPubKey -l y -f pub\t").expect("importPubKey -l y -f 'public key.pem'");
-    pty.expect("Failed to read Public Key from file public key.pem");
-    pty.prompt().send("loginHSM -u \t\t").expect("PRECO").expect("loginHSM -u ");
-    pty.send("\x15genECCKeyPair -i 2 -\t\t").expect("-l <label>").expect("genECCKeyPair -i 2 -");
+    pty.prompt().send("importPubKey -l y -f pub\t").expect("-f 'public key.pem'");
+    pty.send("\r").expect("Failed to read Public Key from file public key.pem");
+    pty.prompt().send("loginHSM -u ").list_candidates().expect("PRECO").expect("loginHSM -u ");
+    pty.send("\x15genECCKeyPair -i 2 -")
+        .list_candidates()
+        .expect("-l <label>")
+        .expect("genECCKeyPair -i 2 -");
     pty.send("\x15exit\r").wait();
     // The flag that is given is not offered.
     let text = pty.output();
@@ -146,6 +149,7 @@ fn a_second_control_c_ends_what_does_not_hear_the_first() {
         pty.enter(LOGIN).expect("Cfm3LoginHSM returned: 0x00");
         pty.enter("verify -f pipe -s pipe -k 6 -m 17").expect("-k 6 -m 17").expect("\n");
         assert_eq!(pty.idle().send("\x03").idle().send("\x03").wait().signal(), Some(libc::SIGINT));
+        assert!(pty.is_cooked());
     }
 }
 
@@ -171,8 +175,8 @@ fn a_label_with_escape_sequences_does_not_reach_the_terminal_by_completion() {
     scratch.as_user(&[], "genECCKeyPair -i 2 -l \x1b]0;title\x07\ngenECCKeyPair -i 2 -l plain");
     let mut pty = scratch.on_plain_terminal("xterm", &[]);
     pty.enter(LOGIN).expect("SUCCESS");
-    pty.prompt().send("getAttribute -a 371 -o \t\t").expect("9  private plain");
-    pty.send("\x15findKey -l \t\r").expect("findKey -l plain");
+    pty.prompt().send("getAttribute -a 371 -o ").list_candidates().expect("9  private plain");
+    pty.send("\x15findKey -l \t").expect("findKey -l plain").send("\r");
     let text = pty.expect("Total number of keys present 2").exit();
     assert!(text.contains(r"7  private \u{1b}]0;title\u{7}"), "{text}");
     assert!(!text.contains("\x1b]0;"), "{text}");

@@ -5,7 +5,7 @@ use std::process::Stdio;
 
 use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 
-use crate::support::{LOGIN, Scratch, handle, with_default_sigint};
+use crate::support::{LOGIN, Scratch, handle, with_default_signals};
 
 const FAILURE: &str = "deleteKey -k 99";
 
@@ -453,7 +453,7 @@ fn waiting_run(scratch: &Scratch) -> std::process::Child {
         format!("--cluster cluster.toml singlecmd {LOGIN} genECCKeyPair -i 2 -l x -min_srv 2");
     let words: Vec<_> = words.split(' ').collect();
     let mut command = scratch.command(&words);
-    let mut child = with_default_sigint(&mut command).stdout(Stdio::piped()).spawn().unwrap();
+    let mut child = with_default_signals(&mut command).stdout(Stdio::piped()).spawn().unwrap();
     let mut output = BufReader::new(child.stdout.take().unwrap());
     let mut line = String::new();
     while !line.contains("Checking") {

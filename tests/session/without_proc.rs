@@ -119,3 +119,13 @@ find /dev -type f"#;
     let finished = run_without_proc(&Scratch::new(), script);
     assert_eq!(finished.stdout(), expected, "{}", finished.stderr());
 }
+
+#[test]
+#[ignore = "needs root"]
+fn ignored_sigint_stays_ignored_as_root() {
+    let scratch = Scratch::new();
+    scratch.write("script", "shell kill -INT $PPID\nloginStatus\n");
+    let run = "trap '' INT; exec \"$KMU\" --ephemeral --allow-shell scriptfile script";
+    let output = run_without_proc(&scratch, run).succeeded();
+    assert!(output.contains("No user has logged-in"), "{output}");
+}

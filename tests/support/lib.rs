@@ -41,11 +41,20 @@ pub fn library_path() -> PathBuf {
     std::env::current_exe().unwrap().with_file_name(library_name())
 }
 
-/// Lets Ctrl-C reach a command even if the tests run as a background job, which ignores SIGINT.
-pub fn with_default_sigint(command: &mut Command) -> &mut Command {
-    use nix::sys::signal::{SigHandler, Signal, signal};
-    // SAFETY: between fork and exec, the closure makes one system call, which installs no handler.
-    unsafe { command.pre_exec(|| Ok(signal(Signal::SIGINT, SigHandler::SigDfl).map(drop)?)) }
+/// Lets signals reach a command even if the tests inherited them as ignored: `nohup` ignores SIGHUP,
+/// a background job SIGINT and SIGQUIT, and a command substitution the job control signals.
+pub fn with_default_signals(command: &mut Command) -> &mut Command {
+    use nix::sys::signal::Signal::{SIGHUP, SIGINT, SIGQUIT, SIGTSTP, SIGTTIN, SIGTTOU};
+    use nix::sys::signal::{SigHandler, signal};
+    // SAFETY: between fork and exec, the closure only makes system calls, which install no handler.
+    unsafe {
+        command.pre_exec(|| {
+            for ignored in [SIGHUP, SIGINT, SIGQUIT, SIGTSTP, SIGTTIN, SIGTTOU] {
+                signal(ignored, SigHandler::SigDfl)?;
+            }
+            Ok(())
+        })
+    }
 }
 
 /// The program runs in a scratch directory with a clean environment.

@@ -63,7 +63,7 @@ impl Pty {
                 Ok(ioctl_tiocsctty(rustix::stdio::stdout())?)
             });
         }
-        let child = super::with_default_sigint(command).spawn().unwrap();
+        let child = super::with_default_signals(command).spawn().unwrap();
         let prompt = "Command:  ";
         Self { child, master: master.into(), slave, prompt, output: Vec::new(), matched: 0 }
     }
@@ -77,6 +77,23 @@ impl Pty {
     pub fn send(&mut self, keys: impl AsRef<[u8]>) -> &mut Self {
         self.master.write_all(keys.as_ref()).unwrap();
         self
+    }
+
+    /// Like [`Pty::send`], but reads the output meanwhile, so that the text can be of any length.
+    #[track_caller]
+    pub fn paste(&mut self, text: impl AsRef<[u8]>) -> &mut Self {
+        let (mut master, text) = (self.master.try_clone().unwrap(), text.as_ref().to_vec());
+        let writer = std::thread::spawn(move || master.write_all(&text));
+        self.read_until("the end of the paste", |_| writer.is_finished());
+        writer.join().unwrap().unwrap();
+        self
+    }
+
+    /// Presses Tab twice to list the candidates. The first tab completes only if no input follows
+    /// it, so this waits for the bell in between.
+    #[track_caller]
+    pub fn list_candidates(&mut self) -> &mut Self {
+        self.send("\t").expect("\x07").send("\t")
     }
 
     /// Waits for the next prompt, types a line and presses Enter.
@@ -184,6 +201,20 @@ impl Pty {
     pub fn is_cooked(&self) -> bool {
         let cooked = LocalModes::ECHO | LocalModes::ICANON | LocalModes::ISIG;
         tcgetattr(&self.slave).unwrap().local_modes.contains(cooked)
+    }
+
+    /// Waits until [`Pty::is_cooked`] is true.
+    #[track_caller]
+    pub fn wait_until_cooked(&mut self) -> &mut Self {
+        self.read_until("canonical mode", |pty| pty.is_cooked());
+        self
+    }
+
+    /// Waits until the program has taken over the terminal.
+    #[track_caller]
+    pub fn wait_until_raw(&mut self) -> &mut Self {
+        self.read_until("raw mode", |pty| !pty.is_cooked());
+        self
     }
 
     fn terminal(&self) -> vt100::Parser {

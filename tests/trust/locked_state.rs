@@ -7,7 +7,7 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use crate::concurrency::STORAGE_FAILURE;
 use crate::support::repl::{Repl, code, found};
-use crate::support::{LOGIN, Scratch, handle};
+use crate::support::{LOGIN, Scratch, handle, with_default_signals};
 
 #[test]
 fn a_state_that_is_locked_for_long_is_named_and_the_session_goes_on() {
@@ -73,6 +73,7 @@ fn a_process_that_is_stopped_locks_nobody_out() {
     scratch.write("cluster.toml", "max_keys = 1000000\n");
     let mut other = Repl::logged_in(&scratch, &["--cluster", "cluster.toml"], "alice");
     let mut command = scratch.command(&["--cluster", "cluster.toml", "scriptfile", "lines"]);
+    with_default_signals(&mut command);
     let mut busy = command.stdin(Stdio::null()).stdout(Stdio::null()).spawn().unwrap();
     let pid = Pid::from_child(&busy);
     let is_stopped = || {

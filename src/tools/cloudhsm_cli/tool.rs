@@ -13,7 +13,7 @@ use crate::shell::completion::Completer;
 use crate::shell::progress::ProgressHook;
 use crate::shell::secrets::Secrecy;
 use crate::shell::tool::{AfterPrompt, Console, Outcome, Tool};
-use crate::shell::words::Word;
+use crate::shell::words::{self, Word};
 use crate::tools::comments;
 use crate::tools::completion_source::CompletionSource;
 use kmu_client::Client;
@@ -86,6 +86,11 @@ fn parse(words: &[Word], client: &Client) -> Result<ParsedLine, clap::Error> {
     })
 }
 
+/// Whether a word at the end of a line continues the command on the next line.
+fn is_continuation(word: &Word) -> bool {
+    word.as_str() == "\\"
+}
+
 /// Returns the input after a prompt that shows a user and a cluster.
 fn after_cluster(line: &str) -> Option<&str> {
     let (prompt, rest) = line.split_once(" > ")?;
@@ -140,7 +145,7 @@ impl Tool for CloudhsmCli {
             return Outcome::Nothing;
         }
         self.pending.extend_from_slice(words);
-        if self.pending.pop_if(|word| word.as_str() == "\\").is_some() {
+        if self.pending.pop_if(|word| is_continuation(word)).is_some() {
             return Outcome::Nothing;
         }
         let words = std::mem::take(&mut self.pending);
@@ -166,6 +171,20 @@ impl Tool for CloudhsmCli {
         }
     }
 
+    fn whole_command(&self, line: &str) -> Option<Word> {
+        match words::split(line) {
+            Ok(words) if words.last().is_none_or(is_continuation) => None,
+            Ok(words) if !self.pending.is_empty() => {
+                Some(words::join(&[&self.pending, &words[..]].concat()))
+            }
+            _ => Some(Word::new(line.to_owned())),
+        }
+    }
+
+    fn cancel_command(&mut self) {
+        self.pending.clear();
+    }
+
     fn refuse(&mut self, reason: &str, console: &mut dyn Console) {
         console.print_failure(&Failure::new(reason).text());
     }
@@ -188,7 +207,8 @@ impl Tool for CloudhsmCli {
 
     fn completer(&self) -> Completer {
         let known = CompletionSource::new(&self.clusters.current().client.login());
-        Box::new(move |words| completion::next(words, &known))
+        let pending = self.pending.clone();
+        Box::new(move |words| completion::next(&[&pending, words].concat(), &known))
     }
 
     fn report_progress(&mut self, _: ProgressHook) {}

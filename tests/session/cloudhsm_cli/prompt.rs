@@ -45,7 +45,11 @@ fn a_terminal_has_a_prompt_completion_and_a_history_without_passwords() {
     pty.expect(
         "log in with login --role crypto-user --username example_user --password example_pwd",
     );
-    pty.enter("user li\t").expect("internal(APPLIANCE_USER)");
+    pty.prompt()
+        .send("user li\t")
+        .expect("user list ")
+        .send("\r")
+        .expect("internal(APPLIANCE_USER)");
     pty.enter("login --username example_user --role crypto-user").expect("Enter password:");
     pty.send("example_pwd\r").expect("\"role\": \"crypto-user\"");
     pty.enter("login --username alice --role crypto-user --password example_pwd");
@@ -53,4 +57,44 @@ fn a_terminal_has_a_prompt_completion_and_a_history_without_passwords() {
     let history = cluster.scratch.read(".local/share/kmu/history-cloudhsm-cli");
     assert!(history.contains("login --username alice"), "{history}");
     assert!(!history.contains("example_pwd"), "{history}");
+}
+
+#[test]
+fn continued_command_is_one_history_entry_without_its_password() {
+    let cluster = Cluster::new();
+    let mut pty = cluster.on_terminal();
+    pty.enter(
+        "login --username example_user \\\r  --password \\\r\rexample_pwd \\\r--role crypto-user",
+    );
+    pty.expect("\"error_code\": 0");
+    pty.enter("key generate-symmetric aes \\\r  --label 'a b' \\\r  --key-length-bytes 32");
+    let whole = "key generate-symmetric aes --label 'a b' --key-length-bytes 32";
+    pty.expect("\"error_code\": 0").prompt().send("\x1b[A").expect(whole);
+    pty.send("\r").expect("\"label\": \"a b\"").enter("quit").wait();
+    assert_eq!(
+        cluster.scratch.read(".local/share/kmu/history-cloudhsm-cli"),
+        format!(
+            "#V2\nlogin --username example_user --password --role crypto-user\n{whole}\nquit\n"
+        )
+    );
+}
+
+#[test]
+fn continued_command_is_completed_as_a_whole_and_discarded_by_control_c() {
+    let cluster = Cluster::new();
+    let mut pty = cluster.on_terminal();
+    pty.enter("key list \\").expect("\n> ").send("--ver\t").expect_line("> --verbose ");
+    pty.send("\x03").enter("user list").expect("internal(APPLIANCE_USER)");
+}
+
+#[test]
+fn filter_on_a_label_with_spaces_is_completed() {
+    let cluster = Cluster::new();
+    cluster.scratch.as_user(&[], "genSymKey -t 31 -s 16 -l 'my key'");
+    let mut pty = cluster.on_terminal();
+    pty.enter("login --username example_user --role crypto-user --password example_pwd");
+    for typed in ["attr.label=m", "attr.label=\"my k"] {
+        pty.prompt().send(format!("key list --filter {typed}\t")).expect("'attr.label=my key' ");
+        pty.send("\r").expect("\"total_key_count\": 1");
+    }
 }

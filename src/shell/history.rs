@@ -1,0 +1,113 @@
+//! The history file, which has one command per line. A damaged line costs only that line.
+//!
+//! The format is rustyline's, so that every version of kmu can share the file.
+
+use std::fs::{File, Permissions};
+use std::io::{self, Read, Seek, Write};
+use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
+use std::path::Path;
+
+/// The number of commands that the history keeps.
+pub const MAX_ENTRIES: usize = 1000;
+
+/// The first line of a file in which backslashes are doubled.
+const HEADER: &str = "#V2";
+
+/// Reads the commands, oldest first.
+pub fn load(path: &Path) -> io::Result<Vec<String>> {
+    let mut file = File::open(path)?;
+    file.lock_shared()?;
+    Ok(parse(&read(&mut file)?))
+}
+
+/// Adds a command, unless it repeats the last one. Other sessions may do so at the same time.
+pub fn append(path: &Path, command: &str) -> io::Result<()> {
+    let mut file = File::options()
+        .read(true)
+        .write(true)
+        .create(true)
+        .truncate(false)
+        .mode(0o600)
+        .open(path)?;
+    file.lock()?;
+    let old = read(&mut file)?;
+    let mut entries = parse(&old);
+    entries.push(command.to_owned());
+    entries.dedup();
+    let mut new = format!("{HEADER}\n");
+    for entry in &entries[entries.len().saturating_sub(MAX_ENTRIES)..] {
+        new += &(entry.replace('\\', r"\\") + "\n");
+    }
+    if !file.metadata()?.is_file() {
+        // A link to /dev/null turns the history off.
+        return Ok(());
+    }
+    // Only the owner may do this, but others may be allowed to write.
+    let _ = file.set_permissions(Permissions::from_mode(0o600));
+    if let Some(added) = new.as_bytes().strip_prefix(old.as_slice()) {
+        return file.write_all(added);
+    }
+    file.rewind()?;
+    file.write_all(new.as_bytes())?;
+    file.set_len(new.len() as u64)
+}
+
+fn read(file: &mut File) -> io::Result<Vec<u8>> {
+    let (length, mut bytes) = (file.metadata()?.len(), Vec::new());
+    file.take(length).read_to_end(&mut bytes)?;
+    Ok(bytes)
+}
+
+fn parse(bytes: &[u8]) -> Vec<String> {
+    let is_command = |line: &&str| {
+        !["", HEADER].contains(line) && !line.contains(|it: char| it.is_control() && it != '\t')
+    };
+    bytes
+        .split(|byte| *byte == b'\n')
+        .filter_map(|line| std::str::from_utf8(line).ok())
+        .map(|line| line.trim_end_matches('\r'))
+        .filter(is_command)
+        .map(|line| line.replace(r"\\", r"\"))
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    #[test]
+    fn only_the_newest_commands_are_kept_and_only_the_owner_can_read_them() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("history");
+        let old: String = (0..MAX_ENTRIES).map(|number| format!("{number}\n")).collect();
+        std::fs::write(&path, old).unwrap();
+        for command in [r"a\\b\n", "c", "c"] {
+            append(&path, command).unwrap();
+        }
+        let entries = load(&path).unwrap();
+        assert_eq!((entries.len(), entries[0].as_str()), (MAX_ENTRIES, "2"));
+        assert_eq!(entries[MAX_ENTRIES - 2..], [r"a\\b\n", "c"]);
+        assert_eq!(path.metadata().unwrap().permissions().mode() & 0o777, 0o600);
+    }
+
+    proptest! {
+        #[test]
+        fn damaged_line_costs_only_that_line(
+            garbage: Vec<u8>,
+            damage in prop::sample::select(vec![0u8, 0x1b, 0xc3, 0xff]),
+            position in 0..=3usize,
+        ) {
+            let mut damaged: Vec<_> = garbage.into_iter().filter(|byte| *byte != b'\n').collect();
+            damaged.push(damage);
+            let mut lines = vec![HEADER.as_bytes(), b"one", b"two"];
+            lines.insert(position, &damaged);
+            let directory = tempfile::tempdir().unwrap();
+            let path = directory.path().join("history");
+            std::fs::write(&path, lines.join(&b'\n')).unwrap();
+            prop_assert_eq!(load(&path).unwrap(), ["one", "two"]);
+            append(&path, "three").unwrap();
+            prop_assert_eq!(std::fs::read_to_string(&path).unwrap(), "#V2\none\ntwo\nthree\n");
+        }
+    }
+}

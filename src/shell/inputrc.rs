@@ -1,0 +1,176 @@
+//! Finds the editing mode in readline's init file. Other settings and key bindings are ignored.
+
+use std::cmp::Ordering;
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+
+use rustyline::EditMode;
+
+/// The name that `$if` compares with an application name.
+const APPLICATION: &str = "kmu";
+
+/// The version of readline that `$if version` sees.
+const VERSION: (u32, u32) = (8, 2);
+
+/// Ends a cycle of `$include` directives.
+const MAX_DEPTH: usize = 8;
+
+/// Reads the file that `INPUTRC` names, or else `~/.inputrc`, or else `/etc/inputrc`.
+pub fn editing_mode() -> EditMode {
+    let home = std::env::var_os("HOME").map(PathBuf::from);
+    let terminal = std::env::var("TERM").unwrap_or_default();
+    let mut parser = Parser { mode: EditMode::Emacs, home, terminal, conditions: Vec::new() };
+    // Like readline, carry on without a file that can't be read.
+    let _ = match std::env::var_os("INPUTRC").filter(|file| !file.is_empty()) {
+        Some(file) => parser.read(file.as_ref(), 0),
+        None => parser
+            .read("~/.inputrc".as_ref(), 0)
+            .or_else(|_| parser.read("/etc/inputrc".as_ref(), 0)),
+    };
+    parser.mode
+}
+
+struct Parser {
+    mode: EditMode,
+    home: Option<PathBuf>,
+    terminal: String,
+    /// For each open `$if`, whether its current branch applies.
+    conditions: Vec<bool>,
+}
+
+impl Parser {
+    fn read(&mut self, path: &Path, depth: usize) -> io::Result<()> {
+        let file = match (path.strip_prefix("~"), &self.home) {
+            (Ok(rest), Some(home)) => File::open(home.join(rest))?,
+            _ => File::open(path)?,
+        };
+        let (length, mut bytes) = (file.metadata()?.len(), Vec::new());
+        file.take(length).read_to_end(&mut bytes)?;
+        String::from_utf8_lossy(&bytes).lines().for_each(|line| self.parse_line(line, depth));
+        Ok(())
+    }
+
+    fn parse_line(&mut self, line: &str, depth: usize) {
+        let applies = !self.conditions.contains(&false);
+        let directive = line.trim_start().strip_prefix('$');
+        let (keyword, rest) = first_word(directive.unwrap_or(line));
+        match (directive.is_some(), keyword.to_ascii_lowercase().as_str()) {
+            (true, "if") => self.conditions.push(self.holds(&rest.to_ascii_lowercase())),
+            (true, "else") => self.conditions.last_mut().into_iter().for_each(|it| *it = !*it),
+            (true, "endif") => drop(self.conditions.pop()),
+            (true, "include") if applies && depth < MAX_DEPTH => {
+                let _ = self.read(rest.as_ref(), depth + 1);
+            }
+            (false, "set") if applies => self.set(&rest.to_ascii_lowercase()),
+            _ => {}
+        }
+    }
+
+    fn set(&mut self, assignment: &str) {
+        let ("editing-mode", value) = first_word(assignment) else { return };
+        // readline looks only at the start of the value, so a comment may follow.
+        let value = value.strip_prefix('"').unwrap_or(value);
+        if value.starts_with("vi") {
+            self.mode = EditMode::Vi;
+        } else if value.starts_with("emacs") {
+            self.mode = EditMode::Emacs;
+        }
+    }
+
+    /// Evaluates the lowercase condition of an `$if`.
+    fn holds(&self, condition: &str) -> bool {
+        let mode = if self.mode == EditMode::Vi { "vi" } else { "emacs" };
+        let (word, rest) = first_word(condition);
+        if let Some(name) = word.strip_prefix("term=") {
+            let terminal = self.terminal.to_ascii_lowercase();
+            terminal == name || terminal.split('-').next() == Some(name)
+        } else if let Some(name) = word.strip_prefix("mode=") {
+            name == mode
+        } else if let Some(comparison) = condition.strip_prefix("version") {
+            compare(comparison, |version| {
+                let (major, minor) = version.split_once('.').unwrap_or((version, "0"));
+                Some(VERSION.cmp(&(major.parse().ok()?, minor.parse().unwrap_or(0))))
+            })
+        } else if word == "editing-mode" {
+            !rest.starts_with(['<', '>']) && compare(rest, |value| Some(mode.cmp(value)))
+        } else {
+            word == APPLICATION
+        }
+    }
+}
+
+/// Evaluates an operator and its right operand. `order` compares the left operand with that one.
+fn compare(comparison: &str, order: impl Fn(&str) -> Option<Ordering>) -> bool {
+    let comparison = comparison.trim_start();
+    let operand = comparison.trim_start_matches(['=', '!', '<', '>']);
+    let Some(order) = order(first_word(operand).0) else { return false };
+    match &comparison[..comparison.len() - operand.len()] {
+        "=" | "==" => order.is_eq(),
+        "!=" => order.is_ne(),
+        "<" => order.is_lt(),
+        "<=" => order.is_le(),
+        ">" => order.is_gt(),
+        ">=" => order.is_ge(),
+        _ => false,
+    }
+}
+
+fn first_word(text: &str) -> (&str, &str) {
+    let (word, rest) = text.trim().split_once([' ', '\t']).unwrap_or((text.trim(), ""));
+    (word, rest.trim_start())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn selects_vi(text: &[u8]) -> bool {
+        let home = tempfile::tempdir().unwrap();
+        std::fs::write(home.path().join(".inputrc"), text).unwrap();
+        std::fs::write(home.path().join("vi mode"), "set editing-mode vi\n").unwrap();
+        let mut parser = Parser {
+            mode: EditMode::Emacs,
+            home: Some(home.path().to_owned()),
+            terminal: String::from("xterm-256color"),
+            conditions: Vec::new(),
+        };
+        parser.read("~/.inputrc".as_ref(), 0).unwrap();
+        parser.mode == EditMode::Vi
+    }
+
+    #[test]
+    fn last_setting_that_applies_selects_the_mode() {
+        for (text, is_vi) in [
+            (&b"set editing-mode vi"[..], true),
+            (b"\tSET  Editing-Mode\tVi # always\r\n", true),
+            (b"set editing-mode \"vi\"", true),
+            (b"# \xe4\nset editing-mode vi", true),
+            (b"# set editing-mode vi", false),
+            (b"set keymap vi", false),
+            (b"set editing-mode vi\nset editing-mode emacs", false),
+            (b"set editing-mode vi\nset editing-mode nano", true),
+            (b"$include ~/vi mode", true),
+            (b"$include ~/missing\n$include ~/.inputrc\nset editing-mode vi", true),
+            (b"$if mysql\n$include ~/vi mode\n$endif", false),
+            (b"$if mysql\n$else\nset editing-mode vi\n$endif", true),
+            (b"$if mysql\n$if bash\n$else\nset editing-mode vi\n$endif\n$endif", false),
+            (b"$if mysql\n$endif\n$endif\n$else\nset editing-mode vi", true),
+        ] {
+            assert_eq!(selects_vi(text), is_vi, "{}", text.escape_ascii());
+        }
+    }
+
+    #[test]
+    fn conditions_test_the_application_terminal_mode_and_version() {
+        let true_conditions = "KMU,term=xterm,term=xterm-256color,mode=emacs,version >= 7.0,\
+                               version>8,editing-mode == emacs,editing-mode != vi";
+        let false_conditions = ",Bash,term=rxvt,mode=vi,version < 7,version,editing-mode = vi";
+        for (conditions, holds) in [(true_conditions, true), (false_conditions, false)] {
+            for condition in conditions.split(',') {
+                let text = format!("$if {condition}\nset editing-mode vi\n$endif\n");
+                assert_eq!(selects_vi(text.as_bytes()), holds, "{condition}");
+            }
+        }
+    }
+}

@@ -1,0 +1,315 @@
+//! Decodes a terminal's input into keys, so that pasted text means the same as in a pipe.
+//!
+//! Commands, answers and passwords are all read through a [`Keyboard`]. It reads one byte at a
+//! time, so the input after a line stays in the terminal for whoever reads next.
+
+use std::fs::{self, File, Metadata};
+use std::io::{self, Read};
+use std::os::fd::AsFd;
+use std::os::unix::fs::MetadataExt;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use rustix::io::{Errno, ioctl_fionread};
+use rustix::termios::{SpecialCodeIndex, Termios};
+use zeroize::Zeroizing;
+
+use super::line::{self, Line, MAX_LINE_LENGTH, Unreadable};
+use super::raw_mode::{RawMode, SpecialKeys};
+use super::saved_terminal;
+
+pub const ESCAPE: u8 = 0x1b;
+
+/// Stands in the line for input that isn't text. The line is rejected unless the user deletes it.
+const PLACEHOLDER: char = char::REPLACEMENT_CHARACTER;
+
+/// The markers of a bracketed paste. kmu doesn't request them, but some terminals and programs send
+/// them anyway.
+const PASTE_START: &[u8] = b"\x1b[200~";
+const PASTE_END: &[u8] = b"\x1b[201~";
+
+/// The number of bytes at which a terminal in canonical mode truncates a line.
+const CANONICAL_LIMIT: usize = if cfg!(target_os = "linux") { 4095 } else { 1023 };
+
+/// Nobody types this many bytes at once. Such a paste may arrive in chunks, up to [`CHUNK_GAP`]
+/// apart.
+const LONG_BURST: usize = 200;
+const CHUNK_GAP: Duration = Duration::from_millis(100);
+
+/// How long to wait after an escape byte before it counts as the Escape key.
+const ESCAPE_GAP: Duration = Duration::from_millis(50);
+
+/// How long to wait for the rest of a character, a marker or a bracketed paste.
+const SEQUENCE_GAP: Duration = Duration::from_secs(1);
+
+/// How often a wait checks for a cancellation that didn't interrupt it.
+const TICK: Duration = Duration::from_millis(200);
+
+/// Whether the last byte was a carriage return. It is global because a password prompt may read
+/// the second half of a CRLF with a keyboard of its own.
+static FOLLOWS_RETURN: AtomicBool = AtomicBool::new(false);
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Key {
+    /// A character of the line. This includes pasted tabs.
+    Text(char),
+    /// An editing key, or the first byte of an escape sequence.
+    Control(u8),
+    /// CR, LF or CRLF.
+    Enter,
+    /// The terminal was closed.
+    Hangup,
+}
+
+/// A terminal in raw mode.
+pub struct Keyboard {
+    mode: RawMode,
+    special_keys: SpecialKeys,
+    /// Bytes that were read to decode a key, but not consumed yet.
+    lookahead: Zeroizing<Vec<u8>>,
+    is_closed: bool,
+    is_in_paste: bool,
+    /// The number of bytes read since the input last paused.
+    burst: usize,
+    /// The number of waiting bytes that arrived in canonical mode.
+    canonical_bytes: usize,
+    was_canonical: bool,
+    line: LineState,
+}
+
+#[derive(Default)]
+struct LineState {
+    /// The bytes of text since the start of the line or the last editing key.
+    length: usize,
+    may_be_truncated: bool,
+    /// What the line's [`PLACEHOLDER`] stands for.
+    defect: Option<Unreadable>,
+}
+
+impl Keyboard {
+    pub fn new(terminal: impl AsFd) -> io::Result<Self> {
+        let mut keyboard = Self {
+            mode: RawMode::new(File::from(terminal.as_fd().try_clone_to_owned()?))?,
+            special_keys: SpecialKeys::Kernel,
+            lookahead: Zeroizing::default(),
+            is_closed: false,
+            is_in_paste: false,
+            burst: 0,
+            canonical_bytes: 0,
+            was_canonical: false,
+            line: LineState::default(),
+        };
+        keyboard.enter_raw_mode(SpecialKeys::Kernel)?;
+        Ok(keyboard)
+    }
+
+    pub fn enter_raw_mode(&mut self, special_keys: SpecialKeys) -> io::Result<()> {
+        self.special_keys = special_keys;
+        if self.mode.enter(special_keys)? {
+            let waiting = ioctl_fionread(&self.mode.terminal)?;
+            self.canonical_bytes = usize::try_from(waiting).unwrap_or(usize::MAX);
+            // A truncated line fills the kernel's buffer, so it can only be the first.
+            self.line.may_be_truncated = self.canonical_bytes >= CANONICAL_LIMIT;
+        }
+        Ok(())
+    }
+
+    /// Lets Ctrl-C interrupt the command that runs after this line.
+    pub fn end_input(&mut self, line: &Line) -> io::Result<()> {
+        // The terminal may be gone at the end of the input.
+        self.enter_raw_mode(SpecialKeys::Kernel).or_else(|error| match line {
+            Line::End => Ok(()),
+            _ => Err(error),
+        })
+    }
+
+    /// Leaves raw mode until the next line is read if a command names the terminal as a file, as in
+    /// `-f /dev/stdin`. Only in canonical mode does Ctrl-D end such a file.
+    pub fn lend_to(&self, command: &str) {
+        let device = |file: io::Result<Metadata>| file.ok().map(|file| file.rdev());
+        let is_terminal = |path: &str| {
+            path == "/dev/tty"
+                || device(fs::metadata(path)) == device(self.mode.terminal.metadata())
+        };
+        if command.split([' ', '=', '\'', '"']).any(|it| it.starts_with('/') && is_terminal(it)) {
+            self.mode.leave();
+        }
+    }
+
+    /// The terminal's settings outside raw mode.
+    pub fn settings(&self) -> &Termios {
+        &self.mode.original
+    }
+
+    /// Whether the terminal's settings assign this function to a byte.
+    pub fn is_assigned(&self, byte: u8, function: SpecialCodeIndex) -> bool {
+        self.settings().special_codes[function] == byte
+    }
+
+    /// Whether the last key arrived in canonical mode, so that the kernel has echoed it.
+    pub fn was_echoed(&self) -> bool {
+        self.was_canonical
+    }
+
+    /// Waits for a key. Returns `None` as soon as `is_canceled` returns true.
+    pub fn wait_for_key(&mut self, is_canceled: impl Fn() -> bool) -> io::Result<Option<Key>> {
+        while !is_canceled() {
+            if saved_terminal::take_backgrounded() {
+                // This stops the process until it is in the foreground again.
+                self.enter_raw_mode(self.special_keys)?;
+            }
+            if let Some(key) = self.queued_key()? {
+                return Ok(Some(key));
+            }
+            is_readable(&self.mode.terminal, TICK)?;
+        }
+        Ok(None)
+    }
+
+    /// Returns the next key if it has arrived, or arrives as part of the current paste.
+    pub fn queued_key(&mut self) -> io::Result<Option<Key>> {
+        while let Some(byte) = self.peek(0, Duration::ZERO)? {
+            let follows_return = FOLLOWS_RETURN.swap(byte == b'\r', Ordering::Relaxed);
+            if byte == ESCAPE && self.skip_paste_marker()? {
+                FOLLOWS_RETURN.store(follows_return, Ordering::Relaxed);
+                continue;
+            }
+            self.consume(1);
+            let text = match byte {
+                b'\n' if follows_return => continue,
+                b'\n' | b'\r' => return Ok(Some(Key::Enter)),
+                // Linux stores the end-of-file key of canonical mode as a NUL byte.
+                0 if self.was_canonical => {
+                    return Ok(Some(Key::Control(
+                        self.settings().special_codes[SpecialCodeIndex::VEOF],
+                    )));
+                }
+                _ if byte.is_ascii_control() && !self.is_pasted(byte)? => {
+                    self.line.length = 0;
+                    return Ok(Some(Key::Control(byte)));
+                }
+                0 => Err(Unreadable::Nul),
+                _ => self.decode_character(byte)?.ok_or(Unreadable::NotUtf8),
+            };
+            if let Some(character) = self.line.add(text) {
+                return Ok(Some(Key::Text(character)));
+            }
+        }
+        Ok(self.is_closed.then_some(Key::Hangup))
+    }
+
+    /// Ends the current line, which has this text after editing.
+    pub fn finish_line(&mut self, text: String) -> Line {
+        match std::mem::take(&mut self.line).defect {
+            Some(defect) if text.contains(PLACEHOLDER) => Line::Unreadable(defect),
+            _ => line::from_bytes(text.into_bytes()),
+        }
+    }
+
+    /// Ends the current line after Ctrl-C.
+    pub fn cancel_line(&mut self) -> Line {
+        (self.line, self.is_in_paste, self.canonical_bytes) = (LineState::default(), false, 0);
+        Line::Interrupted
+    }
+
+    /// Whether a control character that was just consumed is text, rather than a key press.
+    fn is_pasted(&mut self, byte: u8) -> io::Result<bool> {
+        if self.is_in_paste {
+            return Ok(!self.is_assigned(byte, SpecialCodeIndex::VINTR));
+        }
+        Ok(matches!(byte, b'\t' | 0) && self.peek(0, Duration::ZERO)?.is_some())
+    }
+
+    fn skip_paste_marker(&mut self) -> io::Result<bool> {
+        for length in 2..=PASTE_START.len() {
+            let gap = if length == 2 { ESCAPE_GAP } else { SEQUENCE_GAP };
+            if self.peek(length - 1, gap)?.is_none() {
+                return Ok(false);
+            }
+            let start = &self.lookahead[..length];
+            if !PASTE_START.starts_with(start) && !PASTE_END.starts_with(start) {
+                return Ok(false);
+            }
+        }
+        self.is_in_paste = self.lookahead.starts_with(PASTE_START);
+        self.consume(PASTE_START.len());
+        Ok(true)
+    }
+
+    /// Reads the rest of a UTF-8 character. Returns `None` if the bytes are invalid.
+    fn decode_character(&mut self, first: u8) -> io::Result<Option<char>> {
+        let mut bytes = [first, 0, 0, 0];
+        let mut length = 1;
+        loop {
+            match std::str::from_utf8(&bytes[..length]) {
+                Ok(text) => return Ok(text.chars().next()),
+                Err(error) if error.error_len().is_some() => return Ok(None),
+                Err(_) => {}
+            }
+            let Some(next @ 0x80..=0xbf) = self.peek(0, SEQUENCE_GAP)? else { return Ok(None) };
+            self.consume(1);
+            bytes[length] = next;
+            length += 1;
+        }
+    }
+
+    /// Returns the byte at this offset in the input. Waits up to `gap` for it, or longer in a paste.
+    fn peek(&mut self, offset: usize, gap: Duration) -> io::Result<Option<u8>> {
+        while self.lookahead.len() <= offset && !self.is_closed {
+            let gap = match self.burst {
+                _ if self.is_in_paste => SEQUENCE_GAP,
+                LONG_BURST.. => gap.max(CHUNK_GAP),
+                _ => gap,
+            };
+            if !is_readable(&self.mode.terminal, gap)? {
+                // The end marker is lost if Ctrl-C discards the rest of a paste.
+                (self.burst, self.is_in_paste, self.canonical_bytes) = (0, false, 0);
+                break;
+            }
+            let mut byte = [0];
+            match (&self.mode.terminal).read(&mut byte) {
+                Ok(0) => self.is_closed = true,
+                Ok(_) => self.lookahead.push(byte[0]),
+                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+                Err(error) => return Err(error),
+            }
+            self.burst += 1;
+        }
+        Ok(self.lookahead.get(offset).copied())
+    }
+
+    fn consume(&mut self, count: usize) {
+        self.lookahead.drain(..count);
+        self.was_canonical = self.canonical_bytes > 0;
+        self.canonical_bytes = self.canonical_bytes.saturating_sub(count);
+    }
+}
+
+impl LineState {
+    /// Returns the character to add to the line. Past the length limit there is none, so that
+    /// memory stays bounded.
+    fn add(&mut self, text: Result<char, Unreadable>) -> Option<char> {
+        let (limit, excess) = match self.may_be_truncated {
+            true => (CANONICAL_LIMIT - 1, Unreadable::Truncated),
+            false => (MAX_LINE_LENGTH, Unreadable::TooLong),
+        };
+        if self.length > limit {
+            return None;
+        }
+        self.length += text.map_or(1, char::len_utf8);
+        let text = if self.length > limit { Err(excess) } else { text };
+        self.defect = text.err().or(self.defect);
+        Some(text.unwrap_or(PLACEHOLDER))
+    }
+}
+
+/// Waits until a read wouldn't block. Returns false after a timeout or a signal.
+pub fn is_readable(file: impl AsFd, timeout: Duration) -> io::Result<bool> {
+    let timeout = Timespec::try_from(timeout).map_err(io::Error::other)?;
+    match poll(&mut [PollFd::new(&file, PollFlags::IN)], Some(&timeout)) {
+        Ok(ready) => Ok(ready > 0),
+        Err(Errno::INTR) => Ok(false),
+        Err(error) => Err(error.into()),
+    }
+}

@@ -1,0 +1,134 @@
+//! Feeds keys to rustyline through a private pseudo-terminal.
+//!
+//! rustyline reads ahead into a buffer that its callers can't see, so it can't tell them whether a
+//! tab was pasted, and it would take input that belongs to the next prompt. It therefore never reads
+//! the real terminal: a thread relays the keys of one line to it.
+
+use std::fs::File;
+use std::io::{self, Read, Write};
+use std::os::fd::OwnedFd;
+use std::thread;
+use std::time::Duration;
+
+use rustix::stdio::{dup2_stdin, stdin};
+use rustix::termios::{OptionalActions, SpecialCodeIndex, tcgetattr, tcsetattr};
+use rustyline::KeyEvent;
+use zeroize::Zeroizing;
+
+use super::keyboard::{Key, Keyboard, is_readable};
+use super::raw_mode::SpecialKeys;
+
+/// Follows each key that may end the line. If the editor is still running, it reads this key and
+/// calls [`acknowledge`]; otherwise its terminal is closed.
+const PROBE: u8 = 0;
+
+/// Ctrl-V, which makes the editor insert the next character literally.
+const QUOTE: u8 = 0x16;
+
+/// What the relay saw while a line was edited.
+#[derive(Default)]
+pub struct Relayed {
+    pub has_editing_keys: bool,
+    pub is_hung_up: bool,
+}
+
+/// Whether this system lets kmu open a pseudo-terminal.
+pub fn is_available() -> bool {
+    nix::pty::openpty(None, None).is_ok()
+}
+
+/// Runs `edit` with a standard input that delivers `keys`, and then the keyboard's keys up to the
+/// end of the line.
+pub fn run<T>(
+    keyboard: &mut Keyboard,
+    keys: Vec<Key>,
+    edit: impl FnOnce() -> T,
+) -> io::Result<(T, Relayed)> {
+    let pty = nix::pty::openpty(None, None)?;
+    let mut settings = tcgetattr(&pty.slave)?;
+    settings.special_codes = keyboard.settings().special_codes.clone();
+    settings.make_raw();
+    tcsetattr(&pty.slave, OptionalActions::Now, &settings)?;
+    let terminal = stdin().try_clone_to_owned()?;
+    let master = File::from(pty.master);
+    thread::scope(|scope| {
+        let relay = thread::Builder::new().name("relay".into());
+        let relay = relay.spawn_scoped(scope, move || relay_line(keyboard, keys, master))?;
+        let redirected = dup2_stdin(&pty.slave);
+        drop(pty.slave);
+        redirected?;
+        let edited = {
+            let _restore = RestoreStdin(terminal);
+            edit()
+        };
+        let relayed = relay.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;
+        Ok((edited, relayed))
+    })
+}
+
+/// Answers the relay if this key is its probe, which the editor must otherwise ignore.
+pub fn acknowledge(key: &KeyEvent) -> bool {
+    let is_probe = *key == KeyEvent::from(char::from(PROBE));
+    if is_probe {
+        // This fails only if the relay has ended, which ends the line as well.
+        let _ = rustix::io::retry_on_intr(|| rustix::io::write(stdin(), b"."));
+    }
+    is_probe
+}
+
+/// Closes the editor's terminal when dropped, which ends the relay even after a panic.
+struct RestoreStdin(OwnedFd);
+
+impl Drop for RestoreStdin {
+    fn drop(&mut self) {
+        // Both descriptors are open, so this can't fail.
+        let _ = dup2_stdin(&self.0);
+    }
+}
+
+fn relay_line(keyboard: &mut Keyboard, keys: Vec<Key>, mut editor: File) -> io::Result<Relayed> {
+    let mut relayed = Relayed::default();
+    let mut keys = keys.into_iter();
+    // An escape sequence must be written in one piece.
+    let mut batch = Zeroizing::new(Vec::new());
+    loop {
+        let mut key = keys.next().map_or_else(|| keyboard.queued_key(), |key| Ok(Some(key)))?;
+        if key.is_none() && editor.write_all(&std::mem::take(&mut batch)).is_ok() {
+            key = keyboard.wait_for_key(|| is_readable(&editor, Duration::ZERO).unwrap_or(true))?;
+        }
+        match key {
+            None => return Ok(relayed),
+            Some(Key::Hangup) => return Ok(Relayed { is_hung_up: true, ..relayed }),
+            Some(Key::Text(character)) => {
+                batch.extend(character.is_control().then_some(QUOTE));
+                batch.extend(character.encode_utf8(&mut [0; 4]).bytes());
+                continue;
+            }
+            Some(Key::Control(PROBE)) => continue,
+            Some(Key::Control(byte)) => {
+                relayed.has_editing_keys = true;
+                batch.push(byte);
+                if !may_end_line(keyboard, byte) {
+                    continue;
+                }
+            }
+            Some(Key::Enter) => {
+                // Ctrl-C must interrupt the command from the moment that the editor ends the line.
+                keyboard.enter_raw_mode(SpecialKeys::Kernel)?;
+                batch.push(b'\r');
+            }
+        }
+        batch.push(PROBE);
+        let written = editor.write_all(&std::mem::take(&mut batch));
+        if written.and_then(|()| editor.read_exact(&mut [0])).is_err() {
+            return Ok(relayed);
+        }
+        keyboard.enter_raw_mode(SpecialKeys::Reader)?;
+    }
+}
+
+fn may_end_line(keyboard: &Keyboard, byte: u8) -> bool {
+    [SpecialCodeIndex::VINTR, SpecialCodeIndex::VQUIT, SpecialCodeIndex::VEOF]
+        .into_iter()
+        .any(|function| keyboard.is_assigned(byte, function))
+}

@@ -1,0 +1,78 @@
+//! Standard input as a stream of lines, when it is a terminal but the output is redirected, as in
+//! `kmu | tee log`.
+
+use std::fs::File;
+use std::io::{self, IsTerminal, Read};
+use std::os::fd::AsFd;
+
+use rustix::fs::{OFlags, fcntl_getfl};
+use zeroize::Zeroizing;
+
+use super::keyboard::Keyboard;
+use super::line::{Line, MAX_LINE_LENGTH, Unreadable};
+use super::plain::{self, Echo};
+use super::raw_mode::SpecialKeys;
+
+/// Delivers typed lines as a pipe would.
+pub struct TypedInput {
+    /// Missing until it is needed, so that `kmu listUsers | less` leaves the terminal alone.
+    keyboard: Option<Keyboard>,
+    echo: File,
+    line: io::Cursor<Zeroizing<Vec<u8>>>,
+}
+
+impl TypedInput {
+    /// Returns `None` unless standard input is a terminal that can show the echo.
+    pub fn open() -> Option<Self> {
+        let stdin = Some(io::stdin()).filter(IsTerminal::is_terminal)?;
+        let echo = match fcntl_getfl(&stdin).ok()?.contains(OFlags::RDWR) {
+            true => stdin.as_fd().try_clone_to_owned().ok()?.into(),
+            false => File::options().write(true).open("/dev/tty").ok()?,
+        };
+        Some(Self { keyboard: None, echo, line: io::Cursor::default() })
+    }
+
+    /// Enters raw mode right away, so that nothing sent after the first prompt is truncated.
+    pub fn for_prompt(self) -> io::Result<Self> {
+        Ok(Self { keyboard: Some(Keyboard::new(io::stdin())?), ..self })
+    }
+
+    fn next_line(&mut self) -> io::Result<Vec<u8>> {
+        let keyboard = match &mut self.keyboard {
+            Some(keyboard) => keyboard,
+            missing => missing.insert(Keyboard::new(io::stdin())?),
+        };
+        keyboard.enter_raw_mode(SpecialKeys::Kernel)?;
+        // A line that isn't text is replaced by bytes that are rejected for the same reason.
+        let mut bytes = match plain::read_line(keyboard, &mut self.echo, "", Echo::Text, || false)?
+        {
+            Line::End => return Ok(Vec::new()),
+            Line::Interrupted => Vec::new(),
+            Line::Text(text) => {
+                keyboard.lend_to(&text);
+                text.as_bytes().to_vec()
+            }
+            Line::Unreadable(Unreadable::Nul) => vec![0],
+            Line::Unreadable(Unreadable::NotUtf8) => vec![0x80],
+            Line::Unreadable(Unreadable::TooLong) => vec![b' '; MAX_LINE_LENGTH + 1],
+            Line::Unreadable(reason @ Unreadable::Truncated) => {
+                return Err(io::Error::other(reason));
+            }
+        };
+        bytes.push(b'\n');
+        Ok(bytes)
+    }
+}
+
+impl Read for TypedInput {
+    fn read(&mut self, target: &mut [u8]) -> io::Result<usize> {
+        if self.line.get_ref().is_empty() {
+            self.line = io::Cursor::new(self.next_line()?.into());
+        }
+        let length = self.line.read(target)?;
+        if self.line.position() == self.line.get_ref().len() as u64 {
+            self.line = io::Cursor::default();
+        }
+        Ok(length)
+    }
+}
