@@ -17,7 +17,7 @@
 //! | write the `Cfm3…` text (`key_pair`) | [`src/tools/key_mgmt_util/output/keys.rs`](tools::key_mgmt_util::output) |
 //!
 //! Imports point one way: [`replay`] and [`installation`] use [`tools`], which use [`shell`], which
-//! uses [`files`]. All of them use the cluster and [`kmu_cluster_setup`], which opens it.
+//! uses [`files`] and [`recording`]. All of them use the cluster and [`kmu_cluster_setup`], which opens it.
 
 #![deny(unsafe_code)]
 // Only the program uses these items, so they are documented only where the name isn't enough.
@@ -33,6 +33,7 @@ mod hints;
 pub mod installation;
 pub mod manual;
 pub mod mode;
+pub mod recording;
 pub mod replay;
 pub mod session_options;
 pub mod shell;

@@ -8,7 +8,7 @@ use std::io::Cursor;
 use std::path::{Component, Path};
 use std::time::Duration;
 
-use kmu::replay::Recording;
+use kmu::recording::Recording;
 use kmu::shell::line::{Line, read};
 use kmu::shell::tool::{Console, NoAnswer};
 use kmu::shell::words::{self, Word};
@@ -373,6 +373,7 @@ pub fn translate(data: &[u8]) {
 pub fn recording(data: &[u8]) {
     let Ok(recording) = Recording::parse(data) else { return };
     assert_eq!(recording.kinds().count(), recording.lines().len());
+    assert_eq!(recording.to_bytes(), data);
 }
 
 /// The configuration file of a client. No cluster that it names lies outside the user's own.

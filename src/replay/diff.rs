@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 
 use super::compare::{Hunk, differ};
 use super::plan::Plan;
-use super::recording::{Recording, escaped};
 use super::run::StepResult;
+use crate::recording::Recording;
+use crate::recording::line::escaped;
 
 /// A command whose output differs.
 pub struct Difference {
@@ -61,7 +62,7 @@ pub fn blessed(recording: &Recording, plan: &Plan, results: &[StepResult]) -> St
             match row {
                 DiffLine::Kept(_, line) => lines.push(line),
                 DiffLine::Missing(..) => {}
-                DiffLine::Added(line) => lines.push(escaped(&line)),
+                DiffLine::Added(line) => lines.push(escaped(&line).into_owned()),
             }
         }
     }

@@ -5,12 +5,11 @@ use std::fs::{DirEntry, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use super::recording::{LineKind, Recording, after_prompt};
 use super::scratch_dir::copied_names;
 use super::{Diagnostic, ReplayOptions};
+use crate::recording::line::UNFINISHED;
+use crate::recording::{LineKind, MAX_LENGTH, Recording, prompt};
 use crate::shell::messages::without_passwords;
-use crate::shell::recorder::MAX_LENGTH;
-use crate::shell::recording_file::UNFINISHED;
 use kmu_cluster_setup::text::utf8;
 
 const SUFFIX: &[u8] = b".txt";
@@ -117,7 +116,7 @@ fn may_be_recording(file: &Path) -> bool {
     if File::open(file).and_then(|file| file.take(MAX_LENGTH).read_to_end(&mut bytes)).is_err() {
         return true;
     }
-    let is_evidence = |line: &str| after_prompt(line).is_some() || line == UNFINISHED;
+    let is_evidence = |line: &str| prompt::after_any(line).is_some() || line == UNFINISHED;
     String::from_utf8_lossy(&utf8(&bytes)).lines().any(is_evidence)
 }
 

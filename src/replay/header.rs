@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use toml::{Table, Value};
 use zeroize::Zeroizing;
 
+use crate::recording::line::setting;
 use crate::session_options::{ClockChoice, SessionOptions};
 use crate::shell::messages::warn_of_replay;
 use crate::shell::recorder::Header;
@@ -43,10 +44,10 @@ pub fn header(session: &SessionOptions, cluster: &mut Options, is_new: bool) -> 
     let mut text = String::new();
     let options = option_words(&session);
     if !options.is_empty() {
-        text += &format!("# kmu: {}\n", options.join(" "));
+        text += &setting("kmu", &options.join(" "));
     }
     if is_new {
-        text += &format!("# exact: {}\n", repeatable_items(&session));
+        text += &setting("exact", &repeatable_items(&session));
     }
     match (&cluster_file, description) {
         (_, Some((file, table))) => text += &cluster_lines(table, own::directory(file)),
@@ -60,7 +61,7 @@ pub fn header(session: &SessionOptions, cluster: &mut Options, is_new: bool) -> 
             None => text += &not_embedded(file, "--faults"),
         }
     }
-    text.extend(faults.iter().map(|fault| format!("# fault: {fault}\n")));
+    text.extend(faults.iter().map(|fault| setting("fault", fault)));
     let sources = cluster_file.into_iter().chain(session.faults);
     let sources = sources.filter(|file| file.is_file() || !file.exists()).collect();
     Header { text, sources, is_seeded: session.seed.is_some() }
@@ -136,13 +137,13 @@ fn cluster_lines(mut table: Table, directory: &Path) -> String {
             let path = directory.join(&*file);
             *file = format!("quorum-key-{id}.pem");
             if let Some(key) = public_key(&path) {
-                keys += &format!("# hex: {file} {}\n", hexadecimal::encode(key.as_bytes()));
+                keys += &setting("hex", &format!("{file} {}", hexadecimal::encode(key.as_bytes())));
             }
         }
     }
     let text = table.to_string();
     let lines = text.lines().filter(|line| !line.is_empty());
-    lines.map(|line| format!("# cluster: {line}\n")).chain([keys]).collect()
+    lines.map(|line| setting("cluster", line)).chain([keys]).collect()
 }
 
 /// The public key in a file, as PEM. It is encoded again, because the file may hold more.

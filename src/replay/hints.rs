@@ -6,10 +6,10 @@ use super::input::{self, RecordedLogin};
 use super::match_mode::MatchMode;
 use super::mgmt_input;
 use super::plan::Plan;
-use super::recording::{Recording, after_prompt};
 use super::roles::Roles;
 use super::run::{MGMT_UTIL, RunResult, StepResult};
 use super::step::{ReplayStep, StepAction};
+use crate::recording::{Recording, prompt};
 use crate::shell::secrets::MASK;
 use crate::shell::tool::Outcome;
 use crate::shell::words::quoted;
@@ -65,7 +65,7 @@ pub fn with_cause(mut diagnostic: Diagnostic, recording: &Recording) -> Diagnost
 
 /// Whether a line would be a prompt with ordinary spaces.
 fn has_damaged_prompt(line: &str) -> bool {
-    after_prompt(line).is_none() && after_prompt(&typography::as_typed(line)).is_some()
+    prompt::after_any(line).is_none() && prompt::after_any(&typography::as_typed(line)).is_some()
 }
 
 fn describe_line(line: &str, number: usize) -> Option<String> {

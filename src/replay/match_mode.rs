@@ -1,5 +1,6 @@
 //! How values that vary between runs are compared. A recording can override the defaults.
 
+use crate::recording::line::MODE_SETTINGS;
 use crate::tools::key_mgmt_util::output::Item;
 
 /// The way to compare an item.
@@ -18,12 +19,10 @@ pub enum MatchMode {
 use MatchMode::{ByRole, Exact, Free, Trimmed};
 
 impl MatchMode {
-    /// The settings that choose a treatment.
-    pub const NAMES: [(&str, Self); 3] = [("exact", Exact), ("role", ByRole), ("free", Free)];
-
     /// The treatment that a comment of this name asks for.
     pub fn from_name(name: &str) -> Option<Self> {
-        Self::NAMES.into_iter().find(|(known, _)| *known == name).map(|(_, mode)| mode)
+        let mut modes = MODE_SETTINGS.into_iter().zip([Exact, ByRole, Free]);
+        modes.find(|(known, _)| *known == name).map(|(_, mode)| mode)
     }
 }
 

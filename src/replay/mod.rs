@@ -15,7 +15,6 @@ mod match_mode;
 mod mgmt_input;
 mod plan;
 mod prepared_keys;
-mod recording;
 mod report;
 mod roles;
 mod run;
@@ -31,11 +30,11 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use crate::files::write_file::{Readers, write_file};
+use crate::recording::{self, Recording};
 use crate::session_options::SessionOptions;
 use discovery::Action;
 pub use header::header;
 use plan::Plan;
-pub use recording::{LineKind, Recording};
 pub use report::ReportStyle;
 use report::{ReplayReport, ReplayStatus, Reporter};
 use step::{ReplayStep, StepAction};
@@ -112,6 +111,12 @@ impl Diagnostic {
 
     fn whole(reason: impl Into<String>) -> Self {
         Self { line: None, reason: reason.into() }
+    }
+}
+
+impl From<recording::Error> for Diagnostic {
+    fn from(error: recording::Error) -> Self {
+        Self { line: error.line(), reason: error.to_string() }
     }
 }
 

@@ -1,9 +1,10 @@
 //! Parses a recording into a plan: the cluster's settings, followed by the steps to run.
 
 use super::match_mode::{MatchMode, MatchModes};
-use super::recording::{LineKind, Recording};
 use super::step::{ReplayStep, StepAction, Terminator};
 use super::{Diagnostic, input, settings};
+use crate::recording::line::SETUP_SETTINGS;
+use crate::recording::{LineKind, Recording};
 use crate::tools::cloudhsm_mgmt_util::wording::{self, Wording};
 use crate::tools::key_mgmt_util::output::Item;
 
@@ -38,7 +39,7 @@ impl Plan {
         if let Some(mode) = MatchMode::from_name(&name) {
             return step.modes.set(&value, mode);
         }
-        if settings::SETUP.contains(&name.as_str()) {
+        if SETUP_SETTINGS.contains(&name.as_str()) {
             if step.line > 0 && name != "copy" {
                 return Err(format!("the {name} setting must come before the first prompt"));
             }

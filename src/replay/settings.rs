@@ -1,13 +1,9 @@
-//! The names of a recording's settings, and detection of comments that look like misspelled
-//! settings.
+//! Detects comments that look like misspelled settings.
 
 use super::match_mode::{MatchMode, MatchModes};
+use crate::recording::line::{MODE_SETTINGS, SETUP_SETTINGS};
 use crate::session_options::is_fault;
 use crate::tools::find_command;
-
-/// The settings that describe the cluster and its files. They appear before the first prompt. Only
-/// `copy` may also appear at the command that reads the file.
-pub const SETUP: [&str; 8] = ["kmu", "cluster", "fault", "copy", "file", "hex", "before", "server"];
 
 /// The options that belong in a `# kmu:` line.
 const OPTIONS: [&str; 5] = ["seed", "clock", "profile", "dialect", "indent"];
@@ -44,7 +40,7 @@ pub fn near_miss(comment: &str) -> Option<String> {
 }
 
 fn names() -> impl Iterator<Item = &'static str> {
-    SETUP.into_iter().chain(MatchMode::NAMES.map(|(name, _)| name))
+    SETUP_SETTINGS.into_iter().chain(MODE_SETTINGS)
 }
 
 fn is_typo(word: &str, name: &str) -> bool {

@@ -26,7 +26,7 @@ pub mod progress;
 mod raw_mode;
 pub mod recorded_files;
 pub mod recorder;
-pub(crate) mod recording_file;
+mod recording_file;
 mod relay;
 mod saved_terminal;
 mod screen;
@@ -179,7 +179,7 @@ impl Shell {
     pub fn record(&mut self, file: &Path, force: bool, header: &Header) -> io::Result<()> {
         let text = header.text.clone() + &self.tool.recorded_settings();
         let header = Header { text, ..header.clone() };
-        self.console.record(Recorder::create(file, force, &header, self.tool.after_prompt())?);
+        self.console.record(Recorder::create(file, force, &header)?);
         Ok(())
     }
 

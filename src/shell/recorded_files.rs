@@ -8,6 +8,7 @@ use std::time::SystemTime;
 
 use super::messages::{warn, warn_of_replay};
 use super::words::{self, Word};
+use crate::recording::line;
 use kmu_cluster_setup::own;
 
 /// The files that the commands of a session have named so far.
@@ -53,7 +54,7 @@ impl RecordedFiles {
     pub fn text_of(path: &Path) -> Option<(String, String)> {
         let name = path.to_str().filter(|_| is_plain(path) && path.is_file())?;
         let text = std::fs::read_to_string(path).ok()?;
-        let is_binary = text.contains(|it: char| it.is_control() && !matches!(it, '\t' | '\n'));
+        let is_binary = text.split('\n').any(|it| line::control_character(it).is_some());
         (!is_binary).then(|| (name.to_owned(), text))
     }
 
@@ -88,7 +89,7 @@ impl RecordedFiles {
             if let Some(needed) = self.needed_for(file, *before, is_named_twice)
                 && self.known.insert(needed.clone())
             {
-                lines += &format!("# copy: {}\n", words::quoted(&needed));
+                lines += &line::setting("copy", &words::quoted(&needed));
                 self.check_beside(Path::new(&needed));
             }
         }

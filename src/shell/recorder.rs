@@ -11,16 +11,11 @@ use super::recorded_files::RecordedFiles;
 use super::recording_file::RecordingFile;
 use super::secrets::{self, MASK, Secrecy};
 use super::words::{self, Word};
+use crate::recording::{MAX_LENGTH, line};
 use kmu_cluster_setup::own;
-
-/// The size limit of a recording that is replayed, in bytes.
-pub const MAX_LENGTH: u64 = 16 * 1024 * 1024;
 
 /// The reason for leaving out a line that can't be masked.
 const MAY_BE_SECRET: &str = "it isn't a known command, or may contain a password";
-
-/// Returns the input on a line that begins with a prompt; `None` for other lines.
-pub type AfterPrompt = fn(&str) -> Option<&str>;
 
 /// How a recorded session was set up.
 #[derive(Clone, Debug, Default)]
@@ -38,7 +33,6 @@ pub struct Recorder {
     file: RecordingFile,
     /// The number of bytes written.
     length: u64,
-    after_prompt: AfterPrompt,
     is_seeded: bool,
     /// The current line; `None` before the first one.
     line_state: Option<LineState>,
@@ -66,19 +60,12 @@ enum LineState {
 }
 
 impl Recorder {
-    /// Begins a recording for a tool with these prompts.
-    pub fn create(
-        path: &Path,
-        force: bool,
-        header: &Header,
-        after_prompt: AfterPrompt,
-    ) -> io::Result<Self> {
+    pub fn create(path: &Path, force: bool, header: &Header) -> io::Result<Self> {
         let file = RecordingFile::open(path, force)?;
         own::keep_recording(path);
         let mut recorder = Self {
             file,
             length: 0,
-            after_prompt,
             is_seeded: header.is_seeded,
             line_state: None,
             has_commands: false,
@@ -147,13 +134,13 @@ impl Recorder {
             ));
             return self.leave_out(reason);
         }
-        if line.contains(|character: char| character.is_control() && character != '\t') {
+        if line::control_character(line).is_some() {
             return self.leave_out("it has control characters");
         }
         self.flush_output()?;
         if let Some(comment) = line.trim_start().strip_prefix('#') {
             // No setting begins with ##.
-            self.comments += &format!("##{comment}\n");
+            self.comments += &line::comment(comment);
             self.line_state = Some(LineState::LeftOut);
             return Ok(());
         }
@@ -173,7 +160,7 @@ impl Recorder {
     pub fn leave_out(&mut self, reason: &str) -> io::Result<()> {
         self.flush_output()?;
         self.line_state = Some(LineState::LeftOut);
-        self.comments += &format!("# A line is left out here: {reason}\n");
+        self.comments += &format!("{}{reason}\n", line::LEFT_OUT);
         Ok(())
     }
 
@@ -245,14 +232,8 @@ impl Recorder {
     fn flush_output(&mut self) -> io::Result<()> {
         let pending_output = std::mem::take(&mut self.pending_output);
         let mut written = String::with_capacity(pending_output.len() + 64);
-        for line in pending_output.split_inclusive('\n') {
-            if needs_escape(line.trim_end_matches(['\r', '\n']), self.after_prompt) {
-                written.push('\\');
-            }
-            written.push_str(line);
-        }
-        // The line of an unanswered question has no end.
-        if !written.is_empty() && !written.ends_with('\n') {
+        for output in pending_output.lines() {
+            written += &line::escaped(output);
             written.push('\n');
         }
         self.write(&written)
@@ -268,11 +249,6 @@ impl Recorder {
     }
 }
 
-/// Whether a line of output would be read as something else without a `\` before it.
-pub fn needs_escape(line: &str, after_prompt: AfterPrompt) -> bool {
-    line.starts_with(['\\', '#']) || line.starts_with("$ ") || after_prompt(line).is_some()
-}
-
 /// Quotes a last word that ends with a TAB, because a replay trims its input.
 fn with_trailing_tab_quoted(line: &str) -> String {
     let mut words = words::split(line).unwrap_or_default();
@@ -285,17 +261,15 @@ fn with_trailing_tab_quoted(line: &str) -> String {
 mod tests {
     use super::*;
 
-    const AFTER_PROMPT: AfterPrompt = |line| line.strip_prefix("> ");
-
     #[test]
     fn a_recording_that_holds_something_is_kept() {
         let directory = tempfile::tempdir().unwrap();
         let (path, header) = (directory.path().join("s.txt"), Header::default());
         std::fs::write(&path, "kept").unwrap();
-        let refused = Recorder::create(&path, false, &header, AFTER_PROMPT).err().unwrap();
+        let refused = Recorder::create(&path, false, &header).err().unwrap();
         assert_eq!(refused.kind(), io::ErrorKind::AlreadyExists);
         assert_eq!(std::fs::read(&path).unwrap(), b"kept");
-        let mut recorder = Recorder::create(&path, true, &header, AFTER_PROMPT).unwrap();
+        let mut recorder = Recorder::create(&path, true, &header).unwrap();
         let secrecy = |_: &[Word]| Some(vec![Secrecy::Plain, Secrecy::Plain, Secrecy::Secret]);
         recorder.command("loginHSM -p my_secret", "\n> ", secrecy).unwrap();
         recorder.print("# no comment\nplain\n");

@@ -8,11 +8,8 @@ use std::path::Path;
 use super::messages::warn;
 use crate::files::descriptor;
 use crate::files::write_file::{NewFile, Readers};
+use crate::recording::line::UNFINISHED;
 use kmu_cluster_setup::own;
-
-/// The last line of a new recording while there is input left to run, so that a script that is
-/// killed halfway doesn't leave a fragment that passes as a test.
-pub const UNFINISHED: &str = "# kmu record has not finished writing this file.";
 
 pub enum RecordingFile {
     /// A new or empty file, which grows as the session runs, and its length without [`UNFINISHED`].

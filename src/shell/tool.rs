@@ -7,10 +7,12 @@ use super::completion::Completer;
 pub use super::outcome::Outcome;
 use super::presentation::{Format, Presentation};
 use super::progress::ProgressHook;
-pub use super::recorder::AfterPrompt;
 use super::recorder::Recorder;
 use super::secrets::Secrecy;
 use super::words::Word;
+
+/// Returns the input on a line that begins with a prompt; `None` for other lines.
+pub type AfterPrompt = fn(&str) -> Option<&str>;
 
 /// Whether a word asks for help, in place of a command or after one.
 pub fn asks_for_help(word: &str) -> bool {

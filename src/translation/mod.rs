@@ -24,7 +24,7 @@ mod wrapped_keys;
 
 use std::path::Path;
 
-use crate::replay::Recording;
+use crate::recording::Recording;
 use kmu_cluster_setup::text::utf8;
 use kmu_cluster_setup::typography;
 use kmu_hsm::settings::InitialUser;
@@ -59,7 +59,10 @@ pub fn translate(
         let (text, needs_attention) = shell_scripts::translate(&mut script, &bytes);
         return Ok(Translation { text, data: Some(data), needs_attention, typography });
     }
-    let source = Recording::read(file).map_err(|problem| problem.to_string())?;
+    let source = Recording::read(file).map_err(|error| match error.line() {
+        Some(line) => format!("line {line}: {error}"),
+        None => error.to_string(),
+    })?;
     script.begin(file);
     if prompts::are_in(&source) {
         recorded::translate(&mut script, &source);

@@ -2,16 +2,12 @@
 //! ones such as `> `, `cloudhsm> ` and `* Command: `.
 
 use super::table;
-use crate::replay::{LineKind, Recording};
-use crate::tools::cloudhsm_mgmt_util::wording;
-use crate::tools::key_mgmt_util;
+use crate::recording::{LineKind, Recording, prompt};
 use kmu_cluster_setup::typography::as_typed;
 
 /// What was typed after a prompt; `None` for a line without one.
 pub fn after_prompt(line: &str) -> Option<&str> {
-    key_mgmt_util::tool::after_prompt(line)
-        .or_else(|| wording::after_prompt(line))
-        .or_else(|| after_other_prompt(line))
+    prompt::after_any(line).or_else(|| after_other_prompt(line))
 }
 
 /// The lines of a session, even if its prompts don't belong to the SDK 3 tools.

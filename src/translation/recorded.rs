@@ -6,7 +6,7 @@ use std::iter::repeat;
 use super::script::ScriptWriter;
 use super::shell_scripts::{self, STOP, session_tool};
 use super::{prompts, table};
-use crate::replay::{LineKind, Recording};
+use crate::recording::{LineKind, Recording};
 use crate::tools::cloudhsm_mgmt_util::wording::QUESTION;
 
 const SHELL_PROMPT: &str = "$ ";

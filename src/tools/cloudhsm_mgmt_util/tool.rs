@@ -10,7 +10,8 @@ use super::config_file::ServerEntry;
 use super::context::Context;
 use super::secrets;
 use super::servers::Servers;
-use super::wording::{FAREWELL, after_prompt};
+use super::wording::FAREWELL;
+use crate::recording::prompt;
 use crate::shell::completion::Completer;
 use crate::shell::escape::escape_controls;
 use crate::shell::messages::warn_of_replay;
@@ -102,7 +103,7 @@ impl Tool for CloudhsmMgmtUtil {
     }
 
     fn after_prompt(&self) -> AfterPrompt {
-        after_prompt
+        prompt::after_mgmt_util
     }
 
     fn greeting(&self) -> String {

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use super::config_file::ServerEntry;
+use crate::recording::prompt;
 use kmu_hsm::settings::{Firmware, Vendor};
 
 /// The vendor whose messages the tool prints.
@@ -51,8 +52,8 @@ impl Wording {
     /// The prompt in global mode.
     pub fn prompt(self) -> &'static str {
         match self {
-            Self::FirstAws | Self::Aws => "aws-cloudhsm>",
-            Self::Azure => "cloudmgmt>",
+            Self::FirstAws | Self::Aws => prompt::AWS_MGMT_UTIL,
+            Self::Azure => prompt::AZURE_MGMT_UTIL,
         }
     }
 
@@ -183,29 +184,9 @@ pub fn of_prompt(line: &str) -> Option<Wording> {
     [Wording::Aws, Wording::Azure].into_iter().find(|wording| line.starts_with(wording.prompt()))
 }
 
-/// Returns the input that follows a prompt of any vendor.
-pub fn after_prompt(line: &str) -> Option<&str> {
-    let global = [Wording::Aws, Wording::Azure].map(Wording::prompt);
-    let typed = global.iter().find_map(|prompt| line.strip_prefix(prompt)).or_else(|| {
-        let (number, typed) = line.strip_prefix("server")?.split_once('>')?;
-        Some(typed).filter(|_| number.trim().parse::<u8>().is_ok())
-    });
-    typed.map(|typed| typed.trim_matches([' ', '\t']))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn lines_with_a_prompt_are_found() {
-        assert_eq!(after_prompt("aws-cloudhsm> listUsers"), Some("listUsers"));
-        assert_eq!(after_prompt("cloudmgmt>quit"), Some("quit"));
-        assert_eq!(after_prompt("server 0>exit"), Some("exit"));
-        assert_eq!(after_prompt("server0>"), Some(""));
-        assert_eq!(after_prompt("server down > x"), None);
-        assert_eq!(after_prompt("Users on server 0(10.0.0.1):"), None);
-    }
 
     #[test]
     fn the_frame_of_the_warning_is_64_stars_wide() {

@@ -12,6 +12,7 @@ use super::output::OutputFormat;
 use super::printer::Printer;
 use super::reply::Reply;
 use super::secrets;
+use crate::recording::{line, prompt};
 use crate::shell::completion::Completer;
 use crate::shell::inspect::Inspection;
 use crate::shell::presentation::Format;
@@ -50,7 +51,7 @@ impl Tool for KeyMgmtUtil {
     }
 
     fn after_prompt(&self) -> AfterPrompt {
-        after_prompt
+        prompt::after_key_mgmt_util
     }
 
     fn greeting(&self) -> String {
@@ -62,7 +63,7 @@ impl Tool for KeyMgmtUtil {
     }
 
     fn recorded_settings(&self) -> String {
-        self.output.recorded_options().map(|option| format!("# kmu: {option}\n")).collect()
+        self.output.recorded_options().map(|option| line::setting("kmu", &option)).collect()
     }
 
     fn notice(&self, notice: Notice<'_>, format: Format) -> String {
@@ -144,14 +145,6 @@ impl Tool for KeyMgmtUtil {
     }
 }
 
-/// Returns the input after the prompt. The line can be written as the client prints it or as in the
-/// guide: indented, or with a single space after the prompt.
-pub fn after_prompt(line: &str) -> Option<&str> {
-    let typed = line.trim_start_matches([' ', '\t']).strip_prefix(OutputFormat::PROMPT.trim())?;
-    let is_separated = |text: &&str| text.is_empty() || text.starts_with([' ', '\t']);
-    Some(typed).filter(is_separated).map(|typed| typed.trim_matches([' ', '\t']))
-}
-
 /// The files that the approval template of a command line names.
 fn approval_files(words: &[Word]) -> Vec<PathBuf> {
     let command = words.first().and_then(|name| commands::find(name));
@@ -180,15 +173,6 @@ mod tests {
         let cluster =
             Cluster::open(Settings::default(), store, Clock::new_virtual(), Some(1)).unwrap();
         KeyMgmtUtil::new(cluster.session().unwrap(), OutputFormat::default())
-    }
-
-    #[test]
-    fn only_a_prompt_is_one() {
-        assert_eq!(after_prompt("Command:  findKey"), Some("findKey"));
-        assert_eq!(after_prompt("\t Command: findKey -l x "), Some("findKey -l x"));
-        assert_eq!(after_prompt("Command:"), Some(""));
-        assert_eq!(after_prompt("Command:findKey"), None);
-        assert_eq!(after_prompt("Command String: findKey"), None);
     }
 
     fn run(input: &[u8]) -> Ended {

@@ -23,7 +23,7 @@ use runbooks::Runbook;
 use super::script::ScriptWriter;
 use super::syntax::Tree;
 use super::{prompts, table};
-use crate::replay::Recording;
+use crate::recording::Recording;
 use consumers::DataFlow;
 pub use invocations::session_tool;
 

@@ -1,0 +1,120 @@
+//! Reads and writes the individual lines of a recording.
+
+use std::borrow::Cow;
+
+use super::lookalike::{self, Lookalike};
+use super::prompt;
+
+/// The settings that describe the cluster and its files. They appear before the first prompt. Only
+/// `copy` may also appear at the command that reads the file.
+pub const SETUP_SETTINGS: [&str; 8] =
+    ["kmu", "cluster", "fault", "copy", "file", "hex", "before", "server"];
+
+/// The settings that choose how values are compared.
+pub const MODE_SETTINGS: [&str; 3] = ["exact", "role", "free"];
+
+/// The last line of a file until `kmu record` has written the whole session.
+pub const UNFINISHED: &str = "# kmu record has not finished writing this file.";
+
+/// The first line of a recording that was written to a pipe, where [`UNFINISHED`] couldn't be
+/// removed again. Such a recording is complete only if it contains [`STREAM_END`].
+pub const STREAM_START: &str = "# kmu record started writing to a pipe.";
+
+pub const STREAM_END: &str = "# kmu record finished writing to a pipe.";
+
+/// The start of the comment that replaces a line that couldn't be recorded. The reason follows.
+pub const LEFT_OUT: &str = "# A line is left out here: ";
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum LineKind {
+    /// `# NAME: VALUE`, or another comment, whose name is empty.
+    Comment(String, String),
+    /// A prompt, with what was typed after it.
+    Prompt(String),
+    /// `$ WORDS`, which inspects the session's files or keys.
+    Inspect(String),
+    /// Expected output, unescaped.
+    Output(String),
+}
+
+impl LineKind {
+    pub fn of(line: &str) -> Self {
+        if let Some(output) = line.strip_prefix('\\') {
+            return Self::Output(output.to_owned());
+        }
+        if let Some(comment) = line.strip_prefix('#') {
+            let setting = comment.strip_prefix(' ').and_then(|comment| comment.split_once(':'));
+            let is_name =
+                |name: &str| !name.is_empty() && name.bytes().all(|it| it.is_ascii_lowercase());
+            let (name, value) = match setting.filter(|(word, _)| is_name(word)) {
+                Some((word, value)) => (word, value.strip_prefix(' ').unwrap_or(value)),
+                None => ("", comment),
+            };
+            return Self::Comment(name.to_owned(), value.to_owned());
+        }
+        if let Some(words) = line.strip_prefix("$ ") {
+            return Self::Inspect(words.trim_matches(' ').to_owned());
+        }
+        prompt::after_any(line)
+            .map_or_else(|| Self::Output(line.to_owned()), |typed| Self::Prompt(typed.to_owned()))
+    }
+}
+
+/// A line of output as a recording stores it: after a backslash if kmu or a person could take it
+/// for anything but output.
+pub fn escaped(output: &str) -> Cow<'_, str> {
+    let is_ambiguous = output.starts_with('\\')
+        || Lookalike::of(output).is_some()
+        || lookalike::opens_or_closes_conflict(output);
+    if is_ambiguous { format!("\\{output}").into() } else { output.into() }
+}
+
+/// A setting, with its line end.
+pub fn setting(name: &str, value: &str) -> String {
+    format!("# {name}: {value}\n")
+}
+
+/// A comment that can't be mistaken for a setting, with its line end.
+pub fn comment(text: &str) -> String {
+    format!("##{text}\n")
+}
+
+/// The first character of `line` that a recording can't contain.
+pub fn control_character(line: &str) -> Option<char> {
+    line.chars().find(|character| character.is_control() && *character != '\t')
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+    use proptest::test_runner::RngSeed;
+
+    use super::*;
+
+    #[test]
+    fn lines_are_classified_by_their_start() {
+        for (line, kind) in [
+            ("# kmu: --seed 1", LineKind::Comment("kmu".into(), "--seed 1".into())),
+            ("# A note: x", LineKind::Comment(String::new(), " A note: x".into())),
+            ("", LineKind::Output(String::new())),
+            ("Command: findKey", LineKind::Prompt("findKey".into())),
+            ("$  cat f", LineKind::Inspect("cat f".into())),
+            ("\\# x", LineKind::Output("# x".into())),
+        ] {
+            assert_eq!(LineKind::of(line), kind);
+        }
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..Default::default() })]
+
+        #[test]
+        fn escaped_output_is_read_back_and_resembles_nothing_else(
+            output in "[\\\\#$ \t]{0,2}(Command: |server ?[0-9]>|aws-cloudhsm>|cloudmgmt>|fault:)?\\PC*"
+        ) {
+            let line = escaped(&output);
+            prop_assert_eq!(Lookalike::of(&line), None);
+            prop_assert_eq!(LineKind::of(&line), LineKind::Output(output.clone()));
+        }
+    }
+}

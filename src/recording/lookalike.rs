@@ -1,0 +1,120 @@
+//! Detects lines that count as expected output, but were probably meant as something else. kmu
+//! escapes real output of this form, so `--bless` can assume that a person or Git wrote the line.
+
+use std::collections::BTreeSet;
+
+use super::line::{MODE_SETTINGS, SETUP_SETTINGS};
+use super::prompt;
+use kmu_cluster_setup::typography::as_typed;
+
+/// The default length of Git's conflict markers. They can be configured to be longer.
+const MARKER_LENGTH: usize = 7;
+
+/// What a line resembles.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Lookalike {
+    SettingOrComment,
+    Inspection,
+    Command,
+}
+
+impl Lookalike {
+    /// Also matches the lines that really are settings, comments, `$` lines or commands.
+    pub fn of(line: &str) -> Option<Self> {
+        if line.starts_with('\\') {
+            return None;
+        }
+        let typed = as_typed(line);
+        let typed = typed.trim_start_matches(|it: char| it.is_whitespace() || it == '\u{feff}');
+        if typed.starts_with('#') || is_setting_without_hash(typed) {
+            Some(Self::SettingOrComment)
+        } else if typed.starts_with('$') {
+            Some(Self::Inspection)
+        } else {
+            (prompt::after_any(line).is_some() || is_misspelled_prompt(typed))
+                .then_some(Self::Command)
+        }
+    }
+}
+
+/// The indexes of the lines that belong to a complete set of conflict markers. A single marker
+/// doesn't count, because `=======` is a valid label.
+pub fn conflict_markers(lines: &[String]) -> BTreeSet<usize> {
+    let (mut complete, mut open) = (BTreeSet::new(), Vec::new());
+    for (index, line) in lines.iter().enumerate() {
+        // Besides Git's separators, these are the ones of jj.
+        let is_separator = || "=|%+-".chars().any(|symbol| is_marker(line, symbol));
+        if is_marker(line, '<') {
+            open = vec![index];
+        } else if !open.is_empty() && is_separator() {
+            open.push(index);
+        } else if open.len() > 1 && is_marker(line, '>') {
+            complete.extend(open.drain(..).chain([index]));
+        }
+    }
+    complete
+}
+
+pub(super) fn opens_or_closes_conflict(line: &str) -> bool {
+    is_marker(line, '<') || is_marker(line, '>')
+}
+
+fn is_marker(line: &str, symbol: char) -> bool {
+    let rest = line.trim_start_matches(symbol);
+    line.len() - rest.len() >= MARKER_LENGTH && (rest.is_empty() || rest.starts_with(' '))
+}
+
+/// Matches lines such as `fault: node 1 down` and `// fault: node 1 down`.
+fn is_setting_without_hash(line: &str) -> bool {
+    line.split_once(':').is_some_and(|(name, _)| {
+        let name = name.trim_matches(|it: char| !it.is_alphanumeric());
+        SETUP_SETTINGS.contains(&name) || MODE_SETTINGS.contains(&name)
+    })
+}
+
+/// Matches lines such as `Command:findKey`, `comand: findKey` and `aws-cloudhsm > listUsers`.
+fn is_misspelled_prompt(line: &str) -> bool {
+    let Some(end) = line.find([':', '>']) else { return false };
+    let name = line[..end].trim_end().to_lowercase();
+    let is_short = name.len() <= "command".len() + 1;
+    is_short && strsim::damerau_levenshtein(&name, "command") <= 1
+        || prompt::after_mgmt_util(&format!("{name}>")).is_some() && line[end..].starts_with('>')
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lookalikes_are_told_from_ordinary_output() {
+        for (lines, expected) in [
+            (
+                &["  # fault: x", "\u{a0}# note", "\u{feff}# kmu: x", "fault: x", "// free : x"][..],
+                Some(Lookalike::SettingOrComment),
+            ),
+            (&["$cat f", " $ ls", "$\tls", "$\u{a0}ls"], Some(Lookalike::Inspection)),
+            (
+                &["Command:findKey", "comand: x", "Command:\u{a0}x", " cloudmgmt > x", "Server0>x"],
+                Some(Lookalike::Command),
+            ),
+            (&["", "\\ # x", "=======", "Command String: x", "server 0: up", "a # b"], None),
+        ] {
+            for line in lines {
+                assert_eq!(Lookalike::of(line), expected, "{line}");
+            }
+        }
+    }
+
+    #[test]
+    fn only_complete_sets_of_conflict_markers_count() {
+        for (text, expected) in [
+            ("a\n<<<<<<< HEAD\nb\n=======\nc\n>>>>>>> other", &[1, 3, 5][..]),
+            ("<<<<<<<<<\n||||||||| base\n=========\n>>>>>>>>>\n=======", &[0, 1, 2, 3]),
+            ("=======\n<<<<<<<\n>>>>>>>", &[]),
+            ("\\<<<<<<<\n=======\n\\>>>>>>>", &[]),
+        ] {
+            let lines: Vec<_> = text.lines().map(str::to_owned).collect();
+            assert_eq!(Vec::from_iter(conflict_markers(&lines)), expected, "{text}");
+        }
+    }
+}

@@ -1,0 +1,270 @@
+//! The format of recordings, described in docs/reference/recordings.md. `record`, `replay`,
+//! `--bless` and `translate` all read and write it through this module.
+//!
+//! Parsing loses nothing: [`Recording::to_bytes`] returns the bytes that were parsed, with their
+//! encoding, byte-order mark and line ends.
+
+mod encoding;
+pub mod line;
+pub mod lookalike;
+pub mod prompt;
+
+use std::io;
+use std::path::Path;
+
+use encoding::{Encoding, LineEnd};
+use kmu_cluster_setup::read_whole::read_whole;
+use kmu_cluster_setup::text::utf8;
+pub use line::LineKind;
+
+/// The size limit of a recording, in bytes.
+pub const MAX_LENGTH: u64 = 16 * 1024 * 1024;
+
+/// The limit on lines. A replay needs far more memory for a short line than the line's bytes.
+pub const MAX_LINES: usize = 2_000_000;
+
+/// How many of the empty lines at the end of a file are treated as lines. The rest can't be the
+/// output of a command, so they are only preserved, and don't count toward [`MAX_LINES`].
+const MAX_TRAILING_LINES: usize = 1000;
+
+/// The reason why a file can't be read as a recording. Lines count from 1.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error("can't read the file: {0}")]
+    Io(#[from] io::Error),
+    #[error("not a regular file")]
+    NotAFile,
+    #[error("the recording is longer than {MAX_LENGTH} bytes; split it into several recordings")]
+    TooLong,
+    #[error("the recording has more than {MAX_LINES} lines; split it into several recordings")]
+    TooManyLines,
+    #[error("the line is not valid UTF-8")]
+    NotUtf8 { line: usize },
+    #[error(
+        "the line contains the control character 0x{code:02x}, but a recording must be plain text"
+    )]
+    ControlCharacter { line: usize, code: u32 },
+    #[error("kmu record was interrupted or is still running; record the session again")]
+    Unfinished { line: usize },
+}
+
+impl Error {
+    pub fn line(&self) -> Option<usize> {
+        match *self {
+            Self::NotUtf8 { line }
+            | Self::ControlCharacter { line, .. }
+            | Self::Unfinished { line } => Some(line),
+            Self::Io(_) | Self::NotAFile | Self::TooLong | Self::TooManyLines => None,
+        }
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Recording {
+    encoding: Encoding,
+    lines: Vec<String>,
+    /// The end of each line. Only the last line can lack one.
+    ends: Vec<Option<LineEnd>>,
+    /// The encoded empty lines after the first [`MAX_TRAILING_LINES`].
+    tail: Vec<u8>,
+}
+
+/// A line of an edited recording.
+#[derive(Clone, Copy, Debug)]
+pub enum EditedLine<'a> {
+    /// The original line with this index, from 0.
+    Kept(usize),
+    /// A new line of expected output, not yet escaped.
+    Output(&'a str),
+}
+
+impl Recording {
+    /// Reads a file, and rejects it unless `kmu record` finished writing it.
+    pub fn read(path: &Path) -> Result<Self, Error> {
+        // Opening a named pipe would wait for a writer.
+        if !path.metadata()?.is_file() {
+            return Err(Error::NotAFile);
+        }
+        let bytes = read_whole(std::fs::File::open(path)?, MAX_LENGTH)?;
+        let recording = Self::parse(&bytes).map_err(|error| match error {
+            // `kmu record` extends the file before it fills in the new bytes.
+            Error::ControlCharacter { line, code: 0 } if bytes.ends_with(&[0, 0]) => {
+                Error::Unfinished { line }
+            }
+            error => error,
+        })?;
+        recording.check_finished().map(|()| recording)
+    }
+
+    /// Parses text in any encoding, and with any line ends, that kmu accepts for text input.
+    pub fn parse(bytes: &[u8]) -> Result<Self, Error> {
+        if bytes.len() as u64 > MAX_LENGTH {
+            return Err(Error::TooLong);
+        }
+        let text = utf8(bytes);
+        let lines = || text.split_inclusive(|byte| *byte == b'\n');
+        let trailing = lines().rev().take_while(|line| matches!(*line, b"\n" | b"\r\n")).count();
+        let count = lines().count() - trailing.saturating_sub(MAX_TRAILING_LINES);
+        if count > MAX_LINES {
+            return Err(Error::TooManyLines);
+        }
+        let encoding = Encoding::of(bytes);
+        let mut recording = Self { encoding, ..Self::default() };
+        recording.lines.reserve_exact(count);
+        let mut offset = encoding.byte_order_mark().len();
+        for (decoded, line) in lines().zip(1..=count) {
+            let decoded = std::str::from_utf8(decoded).map_err(|_| Error::NotUtf8 { line })?;
+            offset += encoding.encoded_length(decoded);
+            let (content, end) = encoding.split_line_end(decoded, &bytes[..offset]);
+            if let Some(control) = line::control_character(content) {
+                return Err(Error::ControlCharacter { line, code: control.into() });
+            }
+            recording.lines.push(content.to_owned());
+            recording.ends.push(end);
+        }
+        recording.tail = bytes[offset..].to_vec();
+        Ok(recording)
+    }
+
+    pub fn to_bytes(&self) -> Vec<u8> {
+        self.encode((0..self.lines.len()).map(EditedLine::Kept))
+    }
+
+    /// Builds a recording from `lines`, in this one's encoding. A kept line keeps its bytes, and a
+    /// new line ends like the original line in its position.
+    pub fn edited<'a>(&self, lines: impl Iterator<Item = EditedLine<'a>>) -> Result<Self, Error> {
+        Self::parse(&self.encode(lines))
+    }
+
+    pub fn kinds(&self) -> impl Iterator<Item = LineKind> + '_ {
+        self.lines.iter().map(|line| LineKind::of(line))
+    }
+
+    /// The lines as they appear in the file, without their line ends.
+    pub fn lines(&self) -> &[String] {
+        &self.lines
+    }
+
+    /// Whether the last line has no line end, which may mean that the file was truncated.
+    pub fn lacks_end(&self) -> bool {
+        self.ends.last() == Some(&None)
+    }
+
+    fn check_finished(&self) -> Result<(), Error> {
+        let find = |marker: &str| self.lines.iter().position(|line| line == marker);
+        let unfinished = find(line::UNFINISHED)
+            .or_else(|| find(line::STREAM_START).filter(|_| find(line::STREAM_END).is_none()));
+        unfinished.map_or(Ok(()), |index| Err(Error::Unfinished { line: index + 1 }))
+    }
+
+    fn encode<'a>(&self, lines: impl Iterator<Item = EditedLine<'a>>) -> Vec<u8> {
+        let mut bytes = self.encoding.byte_order_mark().to_vec();
+        let last_end = self.ends.iter().rev().find_map(|end| *end).unwrap_or(LineEnd::Lf);
+        let (mut lines, mut position) = (lines.peekable(), 0);
+        while let Some(edited) = lines.next() {
+            let (text, end) = match edited {
+                EditedLine::Kept(index) => {
+                    position = index + 1;
+                    (self.lines[index].as_str().into(), self.ends[index])
+                }
+                EditedLine::Output(text) => {
+                    (line::escaped(text), self.ends.get(position).copied().flatten())
+                }
+            };
+            self.encoding.encode(&text, &mut bytes);
+            // An empty line exists only through its line end.
+            let stays_open = self.lacks_end() && lines.peek().is_none() && !text.is_empty();
+            if end.is_some() || !stays_open {
+                self.encoding.encode(end.unwrap_or(last_end).as_str(), &mut bytes);
+            }
+        }
+        bytes.extend(&self.tail);
+        bytes
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+    use proptest::test_runner::RngSeed;
+
+    use super::*;
+
+    fn encoded(text: &str, encoding: usize) -> Vec<u8> {
+        let marked = format!("\u{feff}{text}");
+        match encoding {
+            0 => text.into(),
+            1 => marked.into(),
+            2 => marked.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+            _ => marked.encode_utf16().flat_map(u16::to_be_bytes).collect(),
+        }
+    }
+
+    #[test]
+    fn invalid_text_is_rejected_with_its_line_number() {
+        let error = |bytes: &[u8]| Recording::parse(bytes).unwrap_err();
+        assert!(matches!(error(b"a\n\xff\n"), Error::NotUtf8 { line: 2 }));
+        assert!(matches!(error(b"a\nb\n\x1b[0m\n"), Error::ControlCharacter { line: 3, code: 27 }));
+    }
+
+    #[test]
+    fn trailing_empty_lines_are_preserved_but_not_counted() {
+        let text = String::from("a\r\n") + &"\n".repeat(MAX_LINES);
+        let recording = Recording::parse(text.as_bytes()).unwrap();
+        assert_eq!(recording.lines().len(), 1 + MAX_TRAILING_LINES);
+        assert!(recording.to_bytes() == text.as_bytes());
+        assert!(matches!(Recording::parse((text + "b").as_bytes()), Err(Error::TooManyLines)));
+    }
+
+    #[test]
+    fn new_lines_end_like_their_neighbors() {
+        use EditedLine::{Kept, Output};
+        for (original, edit, expected) in [
+            ("a\nb\r\nc\n", &[Kept(0), Output("x"), Kept(2)][..], "a\nx\r\nc\n"),
+            ("a\rb\r", &[Kept(0), Kept(1), Output("# x")], "a\rb\r\\# x\r"),
+            ("a\r\nb", &[Kept(0), Output("x")], "a\r\nx"),
+            ("a\r\nb", &[Kept(0), Kept(1), Output("")], "a\r\nb\r\n\r\n"),
+            ("a\r\nb", &[Kept(0)], "a\r\n"),
+        ] {
+            for encoding in 0..4 {
+                let recording = Recording::parse(&encoded(original, encoding)).unwrap();
+                let edited = recording.edited(edit.iter().copied()).unwrap();
+                assert_eq!(edited.to_bytes(), encoded(expected, encoding), "{original:?}");
+            }
+        }
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..Default::default() })]
+
+        #[test]
+        fn any_accepted_bytes_round_trip(
+            mark in "(\u{feff})?",
+            text in "[a \t\r\n\u{feff}\u{d0a}\u{a0d}\u{1f511}]{0,12}",
+            encoding in 0..4_usize,
+            damage in proptest::collection::vec(any::<u8>(), 0..2),
+        ) {
+            let bytes = [encoded(&(mark + &text), encoding), damage].concat();
+            if let Ok(recording) = Recording::parse(&bytes) {
+                prop_assert_eq!(recording.to_bytes(), bytes);
+            }
+        }
+
+        #[test]
+        fn every_encoding_and_line_end_round_trips(
+            lines in proptest::collection::vec(("\\PC+", any::<bool>()), 1..9),
+            ends in proptest::sample::select(&[["\n", "\r\n"], ["\r", "\r"]][..]),
+            is_open: bool,
+            encoding in 0..4_usize,
+        ) {
+            let ended = lines.iter().map(|(line, end)| format!("{line}{}", ends[usize::from(*end)]));
+            let text: String = ended.collect();
+            let text = if is_open { text.trim_end_matches(['\r', '\n']) } else { &text };
+            let bytes = encoded(text, encoding);
+            let recording = Recording::parse(&bytes).unwrap();
+            prop_assert!(recording.lines().iter().eq(lines.iter().map(|(line, _)| line)));
+            prop_assert_eq!(recording.lacks_end(), is_open);
+            prop_assert_eq!(recording.to_bytes(), bytes);
+        }
+    }
+}

@@ -1,0 +1,55 @@
+//! Recognizes the prompts that introduce commands in a recording. A recording doesn't say which
+//! tool made it, so a reader or writer must always consider the prompts of both.
+
+/// The prompt of AWS's `cloudhsm_mgmt_util`.
+pub const AWS_MGMT_UTIL: &str = "aws-cloudhsm>";
+
+/// The prompt of Azure's `cloudhsm_mgmt_util`.
+pub const AZURE_MGMT_UTIL: &str = "cloudmgmt>";
+
+const BLANKS: [char; 2] = [' ', '\t'];
+
+/// The input on a line that begins with the prompt of either tool.
+pub fn after_any(line: &str) -> Option<&str> {
+    after_key_mgmt_util(line).or_else(|| after_mgmt_util(line))
+}
+
+/// The input after `Command:`. AWS's guide indents this prompt, and varies the space after it.
+pub fn after_key_mgmt_util(line: &str) -> Option<&str> {
+    let typed = line.trim_start_matches(BLANKS).strip_prefix("Command:")?;
+    (typed.is_empty() || typed.starts_with(BLANKS)).then(|| typed.trim_matches(BLANKS))
+}
+
+/// The input after a prompt of `cloudhsm_mgmt_util`, including that of a single server.
+pub fn after_mgmt_util(line: &str) -> Option<&str> {
+    let global = [AWS_MGMT_UTIL, AZURE_MGMT_UTIL];
+    let typed = global.iter().find_map(|prompt| line.strip_prefix(prompt)).or_else(|| {
+        let (number, typed) = line.strip_prefix("server")?.split_once('>')?;
+        Some(typed).filter(|_| number.trim().parse::<u8>().is_ok())
+    });
+    typed.map(|typed| typed.trim_matches(BLANKS))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn prompts_of_both_tools_are_recognized() {
+        for (line, typed) in [
+            ("Command:  findKey", Some("findKey")),
+            ("\t Command: findKey -l x ", Some("findKey -l x")),
+            ("Command:", Some("")),
+            ("Command:findKey", None),
+            ("Command String: findKey", None),
+            ("aws-cloudhsm> listUsers", Some("listUsers")),
+            ("cloudmgmt>quit", Some("quit")),
+            ("server 0>exit", Some("exit")),
+            ("server0>", Some("")),
+            ("server down > x", None),
+            ("Users on server 0(10.0.0.1):", None),
+        ] {
+            assert_eq!(after_any(line), typed, "{line}");
+        }
+    }
+}
