@@ -3,7 +3,7 @@
 use super::match_mode::{MatchMode, MatchModes};
 use super::step::{ReplayStep, StepAction, Terminator};
 use super::{Diagnostic, input, settings};
-use crate::recording::line::SETUP_SETTINGS;
+use crate::recording::line::{LEFT_OUT, SETUP_SETTINGS};
 use crate::recording::{LineKind, Recording};
 use crate::tools::cloudhsm_mgmt_util::wording::{self, Wording};
 use crate::tools::key_mgmt_util::output::Item;
@@ -18,7 +18,7 @@ pub struct Plan {
     pub steps: Vec<ReplayStep>,
     /// The wording of `cloudhsm_mgmt_util`; `None` for a session of `key_mgmt_util`.
     pub mgmt_util: Option<Wording>,
-    /// The comments that were probably meant to be settings.
+    /// The lines that `record` left out, and comments that were probably meant to be settings.
     pub warnings: Vec<Diagnostic>,
 }
 
@@ -46,7 +46,14 @@ impl Plan {
             self.settings.push((line, name, value));
             return Ok(());
         }
-        if name.is_empty() {
+        if let Some(reason) = text.strip_prefix(LEFT_OUT) {
+            let warning = format!(
+                "kmu record left out a line here: {}. Add the line, or delete this comment if the \
+                 test doesn't need it",
+                reason.trim_end_matches('.')
+            );
+            self.warnings.push(Diagnostic::at(line, warning));
+        } else if name.is_empty() {
             self.warnings.extend(settings::near_miss(&value).map(|it| Diagnostic::at(line, it)));
         }
         step.comments.push(text.to_owned());

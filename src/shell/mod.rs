@@ -179,7 +179,7 @@ impl Shell {
     pub fn record(&mut self, file: &Path, force: bool, header: &Header) -> io::Result<()> {
         let text = header.text.clone() + &self.tool.recorded_settings();
         let header = Header { text, ..header.clone() };
-        self.console.record(Recorder::create(file, force, &header)?);
+        self.console.record(Recorder::create(file, force, &header, &self.tool.prompt())?);
         Ok(())
     }
 
@@ -217,6 +217,7 @@ impl Shell {
             self.console.record_command(&line, &*self.tool)?;
             self.console.record_output(&output);
             self.console.record_end(Outcome::Ran(ReturnCode::SUCCESS))?;
+            self.console.recorder().into_iter().for_each(Recorder::note_automatic_commands);
         }
         self.console.check()
     }

@@ -75,6 +75,11 @@ impl RecordedFiles {
         self.begun.push(versioned(NamedFile { name: name.clone(), is_output: true }));
     }
 
+    /// Forgets the files of a command that is left out of the recording.
+    pub fn cancel(&mut self) {
+        self.begun.clear();
+    }
+
     /// The lines for the recording about the files that the command has used. Warns of files that a
     /// replay won't find.
     pub fn end(&mut self) -> String {

@@ -1,6 +1,6 @@
 //! Records a session's input and output in the format that `kmu replay` reads.
 
-use std::io;
+use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
 
 use zeroize::Zeroizing;
@@ -8,10 +8,10 @@ use zeroize::Zeroizing;
 use super::messages::{warn, warn_of_replay};
 use super::outcome::Outcome;
 use super::recorded_files::RecordedFiles;
-use super::recording_file::RecordingFile;
+use super::recording_file::{Ending, RecordingFile};
 use super::secrets::{self, MASK, Secrecy};
 use super::words::{self, Word};
-use crate::recording::{MAX_LENGTH, line};
+use crate::recording::{MAX_LENGTH, MAX_LINES, line};
 use kmu_cluster_setup::own;
 
 /// The reason for leaving out a line that can't be masked.
@@ -31,16 +31,20 @@ pub struct Header {
 /// A recording that grows with its session.
 pub struct Recorder {
     file: RecordingFile,
-    /// The number of bytes written.
-    length: u64,
     is_seeded: bool,
+    /// Whether a person types the input, so that the session is complete after every command.
+    is_typed: bool,
+    /// The empty line that the tool prints before its prompt, if it does.
+    spacing: String,
+    /// Whether the spacing before the next prompt has been written, because a comment follows it.
+    is_spaced: bool,
     /// The current line; `None` before the first one.
     line_state: Option<LineState>,
+    has_prompt: bool,
+    /// Whether the user has run anything besides empty lines and `exit`.
     has_commands: bool,
     /// The output since the last prompt.
     pending_output: Zeroizing<String>,
-    /// The comments that go above the next prompt.
-    comments: String,
     /// A text file that the current command wrote.
     text_file: Option<PathBuf>,
     pub files: RecordedFiles,
@@ -60,22 +64,31 @@ enum LineState {
 }
 
 impl Recorder {
-    pub fn create(path: &Path, force: bool, header: &Header) -> io::Result<Self> {
+    /// Begins a recording for a tool with this prompt.
+    pub fn create(path: &Path, force: bool, header: &Header, prompt: &str) -> io::Result<Self> {
         let file = RecordingFile::open(path, force)?;
         own::keep_recording(path);
         let mut recorder = Self {
             file,
-            length: 0,
             is_seeded: header.is_seeded,
+            is_typed: io::stdin().is_terminal(),
+            spacing: prompt.trim_end_matches(|it| it != '\n').to_owned(),
+            is_spaced: false,
             line_state: None,
+            has_prompt: false,
             has_commands: false,
             pending_output: Zeroizing::default(),
-            comments: String::new(),
             text_file: None,
             files: RecordedFiles::new(path, &header.sources),
         };
-        recorder.write(&header.text)?;
+        recorder.file.append(&header.text)?;
         Ok(recorder)
+    }
+
+    /// Notes that kmu, not the user, ran the commands so far. They don't make a session worth
+    /// keeping.
+    pub fn note_automatic_commands(&mut self) {
+        self.has_commands = false;
     }
 
     pub fn print(&mut self, text: &str) {
@@ -127,22 +140,14 @@ impl Recorder {
         secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>,
     ) -> io::Result<()> {
         if line.starts_with("$ ") {
-            let reason = "lines that begin with $ are added to a recording by hand";
-            warn(&format_args!(
-                "`$` lines aren't recorded; add them to the recording by hand, and run kmu replay \
-                 --bless to fill in their output"
-            ));
-            return self.leave_out(reason);
+            return self.leave_out("lines that begin with $ are added to a recording by hand");
         }
         if line::control_character(line).is_some() {
             return self.leave_out("it has control characters");
         }
         self.flush_output()?;
         if let Some(comment) = line.trim_start().strip_prefix('#') {
-            // No setting begins with ##.
-            self.comments += &line::comment(comment);
-            self.line_state = Some(LineState::LeftOut);
-            return Ok(());
+            return self.write_comment(&line::comment(comment));
         }
         if let Some(masked) = secrets::masked(line, &secrecy) {
             return self.write_command(prompt, &masked);
@@ -159,9 +164,8 @@ impl Recorder {
     /// Leaves out a line that can't be replayed, and its output.
     pub fn leave_out(&mut self, reason: &str) -> io::Result<()> {
         self.flush_output()?;
-        self.line_state = Some(LineState::LeftOut);
-        self.comments += &format!("{}{reason}\n", line::LEFT_OUT);
-        Ok(())
+        warn(&format_args!("this line is left out of the recording: {reason}"));
+        self.write_comment(&format!("{}{reason}\n", line::LEFT_OUT))
     }
 
     /// Writes the files and the output of the command that has ended.
@@ -178,17 +182,16 @@ impl Recorder {
             }
             line_state => self.line_state = line_state,
         }
-        let (files, text_file) = (self.files.end(), self.text_file.take());
+        let text_file = self.text_file.take();
         if matches!(self.line_state, Some(LineState::LeftOut)) {
             if matches!(outcome, Outcome::Ran(_)) {
-                warn_of_replay(
-                    &"this command ran but wasn't recorded; a comment in the recording explains \
-                        why",
-                );
+                warn_of_replay(&"this command ran but wasn't recorded");
             }
+            self.files.cancel();
             return Ok(());
         }
-        self.write(&files)?;
+        let copies = self.files.end();
+        self.write(&copies)?;
         self.flush_output()?;
         let Some((name, text)) = text_file.and_then(|file| RecordedFiles::text_of(&file)) else {
             return Ok(());
@@ -198,34 +201,51 @@ impl Recorder {
         self.flush_output()
     }
 
-    /// Notes that all input so far has been run and recorded.
+    /// Notes that all input so far has been run and recorded. More may follow from a pipe, so this
+    /// completes the recording only at a terminal.
     pub fn note_idle(&self) -> io::Result<()> {
-        self.file.mark_complete()
+        if self.is_typed { self.file.mark_complete() } else { Ok(()) }
     }
 
     /// Ends the recording, which needs at least one prompt.
     pub fn finish(mut self, prompt: &str, is_complete: bool) -> io::Result<()> {
-        let defect = match (is_complete, self.has_commands) {
-            (false, _) => Some("the session stopped early"),
-            (true, false) => Some("no command was recorded"),
-            (true, true) => None,
-        };
-        if !self.has_commands {
+        if !self.has_prompt {
             self.flush_output()?;
             self.write_command(prompt, "")?;
         }
-        let comments = std::mem::take(&mut self.comments);
-        self.write(&comments)?;
-        let failed = |error| io::Error::other(format!("can't write the recording: {error}"));
-        self.file.close(defect).map_err(failed)
+        let text = self.file.text();
+        if text.len() as u64 > MAX_LENGTH || text.lines().count() > MAX_LINES {
+            let mebibytes = MAX_LENGTH >> 20;
+            warn_of_replay(&format_args!("it is larger than {mebibytes} MiB or {MAX_LINES} lines"));
+        }
+        let ending = match (is_complete, self.has_commands) {
+            (false, _) => Ending::StoppedEarly,
+            (true, false) => Ending::Empty,
+            (true, true) => Ending::Complete,
+        };
+        self.file.close(ending).map_err(not_written)
     }
 
-    /// Writes a prompt with its input, below the pending comments.
+    /// Writes a comment in place of the current line, directly above the next prompt.
+    fn write_comment(&mut self, comment: &str) -> io::Result<()> {
+        self.line_state = Some(LineState::LeftOut);
+        self.write_spaced(comment)
+    }
+
+    /// Writes a prompt with its input.
     fn write_command(&mut self, prompt: &str, line: &str) -> io::Result<()> {
-        let (spacing, prompt) = prompt.split_at(prompt.rfind('\n').map_or(0, |end| end + 1));
-        let comments = std::mem::take(&mut self.comments);
-        (self.line_state, self.has_commands) = (Some(LineState::Recorded), true);
-        self.write(&format!("{spacing}{comments}{prompt}{}\n", with_trailing_tab_quoted(line)))
+        let prompt = prompt.trim_start_matches('\n');
+        self.write_spaced(&format!("{prompt}{}\n", with_trailing_tab_quoted(line)))?;
+        let name = line.split_whitespace().next();
+        self.has_commands |= name.is_some_and(|name| !["exit", "quit"].contains(&name));
+        (self.line_state, self.has_prompt, self.is_spaced) =
+            (Some(LineState::Recorded), true, false);
+        Ok(())
+    }
+
+    fn write_spaced(&mut self, text: &str) -> io::Result<()> {
+        let spacing = if std::mem::replace(&mut self.is_spaced, true) { "" } else { &self.spacing };
+        self.write(&format!("{spacing}{text}"))
     }
 
     /// Writes the output so far to the file.
@@ -240,13 +260,12 @@ impl Recorder {
     }
 
     fn write(&mut self, text: &str) -> io::Result<()> {
-        let was_short = self.length <= MAX_LENGTH;
-        self.length += text.len() as u64;
-        if was_short && self.length > MAX_LENGTH {
-            warn_of_replay(&format_args!("it is larger than {} MiB", MAX_LENGTH >> 20));
-        }
-        self.file.write(text)
+        self.file.append(text).map_err(not_written)
     }
+}
+
+fn not_written(error: io::Error) -> io::Error {
+    io::Error::other(format!("can't write the recording: {error}"))
 }
 
 /// Quotes a last word that ends with a TAB, because a replay trims its input.
@@ -262,21 +281,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_recording_that_holds_something_is_kept() {
+    fn an_existing_recording_is_replaced_only_with_force() {
         let directory = tempfile::tempdir().unwrap();
         let (path, header) = (directory.path().join("s.txt"), Header::default());
         std::fs::write(&path, "kept").unwrap();
-        let refused = Recorder::create(&path, false, &header).err().unwrap();
+        let refused = Recorder::create(&path, false, &header, "\n> ").err().unwrap();
         assert_eq!(refused.kind(), io::ErrorKind::AlreadyExists);
         assert_eq!(std::fs::read(&path).unwrap(), b"kept");
-        let mut recorder = Recorder::create(&path, true, &header).unwrap();
+        let mut recorder = Recorder::create(&path, true, &header, "\n> ").unwrap();
         let secrecy = |_: &[Word]| Some(vec![Secrecy::Plain, Secrecy::Plain, Secrecy::Secret]);
         recorder.command("loginHSM -p my_secret", "\n> ", secrecy).unwrap();
         recorder.print("# no comment\nplain\n");
         recorder.leave_out("why").unwrap();
         recorder.print("not kept\n");
         recorder.finish("\n> ", true).unwrap();
-        let expected = "\n> loginHSM -p ********\n\\# no comment\nplain\n\
+        let expected = "\n> loginHSM -p ********\n\\# no comment\nplain\n\n\
                         # A line is left out here: why\n";
         assert_eq!(std::fs::read_to_string(&path).unwrap(), expected);
     }

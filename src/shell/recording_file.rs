@@ -1,4 +1,7 @@
 //! The file that a recording is written to.
+//!
+//! However the process ends, the file holds the whole session, still has its previous content, or
+//! is rejected by `kmu replay`. A fragment would otherwise pass as a test.
 
 use std::fs::{File, Permissions};
 use std::io::{self, Write};
@@ -8,22 +11,105 @@ use std::path::Path;
 use super::messages::warn;
 use crate::files::descriptor;
 use crate::files::write_file::{NewFile, Readers};
-use crate::recording::line::UNFINISHED;
+use crate::recording::line::{STREAM_END, STREAM_START, UNFINISHED};
 use kmu_cluster_setup::own;
 
-pub enum RecordingFile {
-    /// A new or empty file, which grows as the session runs, and its length without [`UNFINISHED`].
-    New(File, u64),
-    /// A device or a pipe.
+pub struct RecordingFile {
+    /// The recording so far.
+    text: String,
+    target: Target,
+}
+
+enum Target {
+    /// A new or empty file. It grows as the session runs, and ends with [`UNFINISHED`].
+    New(File),
+    /// The replacement for an existing file, which is written when the session ends.
+    Replacement(NewFile),
+    /// A device or a pipe, which is written when the session ends.
     Stream(File),
-    /// The replacement for an existing file. Its text stays in memory until the session is complete,
-    /// because a partial recording would still pass as a test.
-    Replacement(NewFile, String),
+}
+
+/// How a recorded session ended.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Ending {
+    Complete,
+    /// It ran to its end, but did nothing that is worth replacing another recording with.
+    Empty,
+    StoppedEarly,
 }
 
 impl RecordingFile {
     /// Opens a file that only its owner can read. Replacing a file with content requires `force`.
     pub fn open(path: &Path, force: bool) -> io::Result<Self> {
+        Ok(Self { text: String::new(), target: Target::open(path, force)? })
+    }
+
+    pub fn text(&self) -> &str {
+        &self.text
+    }
+
+    pub fn append(&mut self, text: &str) -> io::Result<()> {
+        self.insert(self.text.len(), text)
+    }
+
+    pub fn insert(&mut self, offset: usize, text: &str) -> io::Result<()> {
+        self.text.insert_str(offset, text);
+        match &self.target {
+            Target::New(file) if !text.is_empty() => {
+                let rest = format!("{}{UNFINISHED}\n", &self.text[offset..]);
+                // The write overwrites the old marker, and may be cut short before the new one.
+                // Extending the file first leaves NUL bytes in that case, which are rejected, too.
+                file.set_len((offset + rest.len()) as u64)?;
+                file.write_all_at(rest.as_bytes(), offset as u64)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Removes [`UNFINISHED`] until the next write.
+    pub fn mark_complete(&self) -> io::Result<()> {
+        match &self.target {
+            Target::New(file) => file.set_len(self.text.len() as u64),
+            Target::Stream(_) | Target::Replacement(_) => Ok(()),
+        }
+    }
+
+    pub fn close(self, ending: Ending) -> io::Result<()> {
+        let is_stopped = ending == Ending::StoppedEarly;
+        let consequence = match self.target {
+            Target::Replacement(mut file) if ending == Ending::Complete => {
+                file.write(self.text.as_bytes())?;
+                return file.commit();
+            }
+            Target::Replacement(_) => "the existing recording was not replaced",
+            _ if is_stopped => "the recording is incomplete, and kmu replay will reject it",
+            _ => "the recording tests nothing",
+        };
+        match &self.target {
+            Target::New(file) if !is_stopped => {
+                // Some file systems report a full disk only now.
+                file.sync_data()?;
+                self.mark_complete()?;
+            }
+            Target::Stream(stream) => {
+                let end = if is_stopped { UNFINISHED } else { STREAM_END };
+                (&*stream).write_all(format!("{STREAM_START}\n{}{end}\n", self.text).as_bytes())?;
+            }
+            Target::New(_) | Target::Replacement(_) => {}
+        }
+        match ending {
+            Ending::Complete => {}
+            Ending::Empty => warn(&format_args!("no command was recorded, so {consequence}")),
+            Ending::StoppedEarly => {
+                warn(&format_args!("the session stopped early, so {consequence}"));
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Target {
+    fn open(path: &Path, force: bool) -> io::Result<Self> {
         own::check(path)?;
         own::check_outside_dev(path)?;
         if path.is_file() && descriptor::is_standard_input(path) {
@@ -35,7 +121,13 @@ impl RecordingFile {
                 let reason = "the file already exists; use --force to replace it";
                 return Err(io::Error::new(io::ErrorKind::AlreadyExists, reason));
             }
-            return Ok(Self::Replacement(NewFile::open(path, Readers::Owner)?, String::new()));
+            let mut file = NewFile::open(path, Readers::Owner)?;
+            if let NewFile::Replacement(_, _, readers, _) = &mut file {
+                // The permissions are set. Commit by renaming, which is atomic, rather than by
+                // deleting the old file first, as for a secret.
+                *readers = Readers::Anybody;
+            }
+            return Ok(Self::Replacement(file));
         }
         let file =
             File::options().write(true).create(true).truncate(false).mode(0o600).open(path)?;
@@ -43,56 +135,6 @@ impl RecordingFile {
             return Ok(Self::Stream(file));
         }
         file.set_permissions(Permissions::from_mode(0o600))?;
-        Ok(Self::New(file, 0))
+        Ok(Self::New(file))
     }
-
-    pub fn write(&mut self, text: &str) -> io::Result<()> {
-        match self {
-            Self::New(file, length) => {
-                write_unfinished(file, *length, text).inspect_err(|_| {
-                    // A marker that is cut off would be read as a comment.
-                    let _ = file
-                        .set_len(*length)
-                        .and_then(|()| write_unfinished(file, *length, ""))
-                        .or_else(|_| file.set_len(0));
-                })?;
-                *length += text.len() as u64;
-            }
-            Self::Stream(file) => file.write_all(text.as_bytes())?,
-            Self::Replacement(_, buffer) => buffer.push_str(text),
-        }
-        Ok(())
-    }
-
-    /// Removes [`UNFINISHED`] until the next write.
-    pub fn mark_complete(&self) -> io::Result<()> {
-        match self {
-            Self::New(file, length) => file.set_len(*length),
-            Self::Stream(_) | Self::Replacement(..) => Ok(()),
-        }
-    }
-
-    /// Replaces the existing file, if there is one, unless the recording has a `defect`.
-    pub fn close(self, defect: Option<&str>) -> io::Result<()> {
-        self.mark_complete()?;
-        match (self, defect) {
-            (Self::Replacement(mut file, text), None) => {
-                file.write(text.as_bytes())?;
-                return file.commit();
-            }
-            (Self::Replacement(..), Some(defect)) => {
-                warn(&format_args!("{defect}, so the existing recording was not replaced"));
-            }
-            (_, Some(defect)) => {
-                warn(&format_args!("{defect}, so the recording is incomplete; don't commit it"));
-            }
-            (_, None) => {}
-        }
-        Ok(())
-    }
-}
-
-/// Writes `text` at `offset`, followed by [`UNFINISHED`].
-fn write_unfinished(file: &File, offset: u64, text: &str) -> io::Result<()> {
-    file.write_all_at(format!("{text}{UNFINISHED}\n").as_bytes(), offset)
 }
