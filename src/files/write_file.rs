@@ -13,6 +13,7 @@ use std::path::{Path, PathBuf};
 use zeroize::Zeroizing;
 
 use super::descriptor;
+use super::journal;
 use super::temporary::TempFile;
 use kmu_client::posix;
 use kmu_cluster_setup::own::{self, directory};
@@ -71,7 +72,7 @@ impl NewFile {
             Err(error) if existing.is_some() && is_irreplaceable(&error) => {
                 return Ok(Self::InPlace(open_in_place(&target, readers)?, Zeroizing::default()));
             }
-            created => created?,
+            created => created.inspect_err(journal::note_error)?,
         };
         if let Some(existing) = existing.filter(|_| readers == Readers::Anybody) {
             file.file().set_permissions(kept(existing.permissions()))?;
@@ -80,6 +81,10 @@ impl NewFile {
     }
 
     pub fn write(&mut self, content: &[u8]) -> io::Result<()> {
+        self.write_to_target(content).inspect_err(journal::note_error)
+    }
+
+    fn write_to_target(&mut self, content: &[u8]) -> io::Result<()> {
         match self {
             Self::Replacement(file, .., copy) => {
                 copy.extend_from_slice(content);
@@ -104,7 +109,7 @@ impl NewFile {
                     Err(error) if target.is_file() && is_irreplaceable(&error) => {
                         Self::InPlace(open_in_place(&target, readers)?, content).commit()
                     }
-                    done => done.map(|()| sync_directory(&target)),
+                    done => done.map(|()| sync_directory(&target)).inspect_err(journal::note_error),
                 }
             }
             Self::InPlace(mut file, content) => {

@@ -25,6 +25,16 @@ pub enum Hunk {
     Added(Vec<String>),
 }
 
+impl Hunk {
+    pub fn missing(&self) -> &[usize] {
+        if let Self::Missing(lines) = self { lines } else { &[] }
+    }
+
+    pub fn added(&self) -> &[String] {
+        if let Self::Added(lines) = self { lines } else { &[] }
+    }
+}
+
 pub fn differ(hunks: &[Hunk]) -> bool {
     hunks.iter().any(|hunk| !matches!(hunk, Hunk::Same(_)))
 }

@@ -1,12 +1,12 @@
-//! Builds the diff between a recording and its replay, and the updated recording for `--bless`.
+//! Builds the diff between a recording and its replay.
 
 use std::collections::BTreeSet;
 
 use super::compare::{Hunk, differ};
 use super::plan::Plan;
 use super::run::StepResult;
+use super::step::ReplayStep;
 use crate::recording::Recording;
-use crate::recording::line::escaped;
 
 /// A command whose output differs.
 pub struct Difference {
@@ -22,6 +22,13 @@ pub enum DiffLine {
     Kept(usize, String),
     Missing(usize, String),
     Added(String),
+}
+
+/// Like [`DiffLine`], with the index of a line, from 0, instead of a copy.
+pub enum Row<'a> {
+    Kept(usize),
+    Missing(usize),
+    Added(&'a str),
 }
 
 impl Difference {
@@ -47,26 +54,15 @@ pub fn differences(recording: &Recording, plan: &Plan, results: &[StepResult]) -
     differing
         .map(|(step, result)| {
             let title = step.line.checked_sub(1).map_or("", |at| recording.lines()[at].trim());
-            let rows = rows(recording, step.region.clone(), &result.hunks);
-            Difference { line: step.line.max(1), title: title.to_owned(), rows }
+            let text = |at: usize| recording.lines()[at].clone();
+            let rows = rows(step, &result.hunks).into_iter().map(|row| match row {
+                Row::Kept(at) => DiffLine::Kept(at + 1, text(at)),
+                Row::Missing(at) => DiffLine::Missing(at + 1, text(at)),
+                Row::Added(line) => DiffLine::Added(line.to_owned()),
+            });
+            Difference { line: step.line.max(1), title: title.to_owned(), rows: rows.collect() }
         })
         .collect()
-}
-
-/// The recording with the printed output in place of the expected one.
-pub fn blessed(recording: &Recording, plan: &Plan, results: &[StepResult]) -> String {
-    let mut lines = Vec::new();
-    for (step, result) in plan.steps.iter().zip(results) {
-        lines.extend(step.line.checked_sub(1).map(|at| recording.lines()[at].clone()));
-        for row in rows(recording, step.region.clone(), &result.hunks) {
-            match row {
-                DiffLine::Kept(_, line) => lines.push(line),
-                DiffLine::Missing(..) => {}
-                DiffLine::Added(line) => lines.push(escaped(&line).into_owned()),
-            }
-        }
-    }
-    lines.join("\n") + "\n"
 }
 
 /// The last line of the recording, from 1, if the file ends in the middle of a line's output.
@@ -74,17 +70,17 @@ pub fn cut_off(recording: &Recording, plan: &Plan, results: &[StepResult]) -> Op
     let (step, result) = (plan.steps.last()?, &results.last()?.hunks);
     let last = recording.lines().last()?;
     let number = recording.lines().len();
-    let begun = |hunk: &Hunk| matches!(hunk, Hunk::Added(lines) if lines.iter().any(|line| line.starts_with(last)));
+    let begun = |hunk: &Hunk| hunk.added().iter().any(|line| line.starts_with(last));
     let within = step.line == number || result.iter().any(begun);
     (recording.lacks_end() && differ(result) && within).then_some(number)
 }
 
 /// Every line of a step, and every line that it lacks, in order.
-fn rows(recording: &Recording, region: std::ops::Range<usize>, hunks: &[Hunk]) -> Vec<DiffLine> {
+pub fn rows<'a>(step: &ReplayStep, hunks: &'a [Hunk]) -> Vec<Row<'a>> {
     let mut missing: BTreeSet<usize> = BTreeSet::new();
     // If the order of nodes is free, changes are not in the order of lines.
     let mut added: Vec<(usize, &str)> = Vec::new();
-    let mut next = region.start;
+    let mut next = step.region.start;
     for hunk in hunks {
         match hunk {
             Hunk::Added(lines) => added.extend(lines.iter().map(|line| (next, line.as_str()))),
@@ -98,13 +94,12 @@ fn rows(recording: &Recording, region: std::ops::Range<usize>, hunks: &[Hunk]) -
     }
     let mut added = added.into_iter().peekable();
     let mut rows = Vec::new();
-    for at in region {
+    for at in step.region.clone() {
         while let Some((_, line)) = added.next_if(|(before, _)| *before <= at) {
-            rows.push(DiffLine::Added(line.to_owned()));
+            rows.push(Row::Added(line));
         }
-        let row = if missing.contains(&at) { DiffLine::Missing } else { DiffLine::Kept };
-        rows.push(row(at + 1, recording.lines()[at].clone()));
+        rows.push(if missing.contains(&at) { Row::Missing(at) } else { Row::Kept(at) });
     }
-    rows.extend(added.map(|(_, line)| DiffLine::Added(line.to_owned())));
+    rows.extend(added.map(|(_, line)| Row::Added(line)));
     rows
 }

@@ -9,6 +9,7 @@ use super::plan::Plan;
 use super::roles::Roles;
 use super::run::{MGMT_UTIL, RunResult, StepResult};
 use super::step::{ReplayStep, StepAction};
+use crate::recording::lookalike::{Lookalike, conflict_markers};
 use crate::recording::{Recording, prompt};
 use crate::shell::secrets::MASK;
 use crate::shell::tool::Outcome;
@@ -26,6 +27,8 @@ const EXAMINED: usize = 5;
 const FOREIGN_ITEMS: [&str; 5] =
     ["node-order", "node-count", "layout", "layout, node-order", "layout, node-order, node-count"];
 
+const CONFLICT: &str = "this is a conflict marker; resolve the merge conflict first";
+
 /// A command that differs, with its result.
 type Failure<'a> = (&'a ReplayStep, &'a StepResult);
 
@@ -38,6 +41,7 @@ pub fn hints(recording: &Recording, plan: &Plan, ran: &RunResult) -> Vec<String>
     let login = first(&|failure| failed_login(failure, plan, &ran.users))
         .or_else(|| first(&|failure| missing_login(failure, plan, &ran.users)));
     let others = [
+        misplaced_line(recording, ran).map(|problem| problem.to_string()),
         first(&|failure| pasted_character(failure, recording)),
         first(&missing_file),
         first(&other_servers).or_else(|| first(&foreign_items)),
@@ -45,7 +49,28 @@ pub fn hints(recording: &Recording, plan: &Plan, ran: &RunResult) -> Vec<String>
     login.into_iter().chain(others.into_iter().flatten()).collect()
 }
 
-/// Adds to an error that a pasted character may have caused it.
+/// The first line that counts as missing output, but that a person or Git probably wrote.
+pub fn misplaced_line(recording: &Recording, ran: &RunResult) -> Option<Diagnostic> {
+    let markers = conflict_markers(recording.lines());
+    let hunks = ran.steps.iter().flat_map(|result| &result.hunks);
+    hunks.flat_map(Hunk::missing).find_map(|&index| {
+        if markers.contains(&index) {
+            return Some(Diagnostic::at(index + 1, CONFLICT));
+        }
+        let (kind, start) = match Lookalike::of(&recording.lines()[index])? {
+            Lookalike::SettingOrComment => ("a setting or comment", "\"# \""),
+            Lookalike::Inspection => ("a $ line", "\"$ \""),
+            Lookalike::Command => ("a command", "the tool's exact prompt"),
+        };
+        let reason = format!(
+            "this looks like {kind}, but counts as expected output; start the line with {start}, \
+             or delete it"
+        );
+        Some(Diagnostic::at(index + 1, reason))
+    })
+}
+
+/// Adds to an error that a merge conflict or a pasted character may have caused it.
 pub fn with_cause(mut diagnostic: Diagnostic, recording: &Recording) -> Diagnostic {
     let is_suspect = |line: &str, number: usize| match line.strip_prefix('#') {
         // An error in a cluster or a fault doesn't name its own line.
@@ -60,6 +85,9 @@ pub fn with_cause(mut diagnostic: Diagnostic, recording: &Recording) -> Diagnost
     if let Some(cause) = suspects.find_map(|(line, number)| describe_line(line, number)) {
         diagnostic.reason += &format!("\n{cause}");
     }
+    if let Some(index) = conflict_markers(recording.lines()).first() {
+        diagnostic.reason += &format!("\n{}", Diagnostic::at(index + 1, CONFLICT));
+    }
     diagnostic
 }
 
@@ -73,17 +101,14 @@ fn describe_line(line: &str, number: usize) -> Option<String> {
 }
 
 fn pasted_character((step, result): Failure<'_>, recording: &Recording) -> Option<String> {
-    let missing = result.hunks.iter().flat_map(|hunk| match hunk {
-        Hunk::Missing(lines) => lines.as_slice(),
-        Hunk::Same(_) | Hunk::Added(_) => &[],
-    });
+    let missing = result.hunks.iter().flat_map(Hunk::missing);
     let mut lines = step.line.checked_sub(1).into_iter().chain(missing.copied());
     lines.find_map(|at| describe_line(recording.lines().get(at)?, at + 1))
 }
 
 fn missing_file((step, result): Failure<'_>) -> Option<String> {
-    let misses_file = |hunk: &Hunk| matches!(hunk, Hunk::Added(lines) if lines.iter().any(|it| OutputFormat::names_unreadable_file(it)));
-    result.hunks.iter().any(misses_file).then(|| {
+    let mut added = result.hunks.iter().flat_map(Hunk::added);
+    added.any(|line| OutputFormat::names_unreadable_file(line)).then(|| {
         format!(
             "line {} reads a file that doesn't exist. If an earlier command creates the file, fix \
              that command. Otherwise, put the file next to the recording and list it in a \

@@ -21,7 +21,7 @@ use kmu_hsm::settings::InitialUser;
 /// The error of a login that can't ask for the password.
 const NO_TERMINAL: &str = "-hpswd needs a terminal";
 
-/// The password for a login that failed in the recording.
+/// The password for a login that was refused in the recording.
 pub const WRONG_PASSWORD: &str = "a wrong password";
 
 pub struct CommandInput {
@@ -206,9 +206,10 @@ impl Parsed {
 
     /// The password that a mask stands for.
     fn password(&self, step: Option<&ReplayStep>, users: &[InitialUser]) -> Word {
-        // If the connection broke, the login may have taken effect.
-        let lost = ReturnCode::DAEMON_UNREACHABLE.text();
-        if self.is_login() && step.is_some_and(|it| !it.expects(SUCCEEDED) && !it.expects(&lost)) {
+        // A login can succeed although some nodes refuse it.
+        if self.is_login()
+            && step.is_some_and(|it| it.shows_refused_login() && !it.expects(SUCCEEDED))
+        {
             return word(WRONG_PASSWORD);
         }
         let name = self.user_name();
@@ -279,12 +280,13 @@ mod tests {
     }
 
     #[test]
-    fn masked_passwords_are_right_where_the_login_was() {
+    fn masked_password_is_wrong_only_if_the_login_was_refused() {
         let login = |expected: &str| {
             line("loginHSM -u CU -s Alice -p ********", expected, &mut Roles::default()).unwrap()
         };
         assert!(login("Cfm3LoginHSM returned: 0x00 : x").ends_with("-p example_pwd"));
-        assert!(login("Cfm3LoginHSM returned: 0xa3 : x").ends_with("-p 'a wrong password'"));
+        assert!(login("").ends_with("-p example_pwd"));
+        assert!(login("Cfm3LoginHSM returned: 0xa3").ends_with("-p 'a wrong password'"));
     }
 
     #[test]

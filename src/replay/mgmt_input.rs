@@ -28,12 +28,14 @@ const SUCCEEDED: &str = "success";
 pub struct Passwords {
     users: Vec<InitialUser>,
     changed: Vec<String>,
+    /// The user whose password the current command sets.
+    changing: Option<String>,
 }
 
 impl Passwords {
     /// The passwords of a new cluster.
     pub fn new(users: Vec<InitialUser>) -> Self {
-        Self { users, changed: Vec::new() }
+        Self { users, changed: Vec::new(), changing: None }
     }
 
     /// The input for a recorded line.
@@ -57,18 +59,23 @@ impl Passwords {
         let (Some(index), Some(name)) = (command.password, recorded.get(2)) else {
             return CommandInput::new(line, &recorded, &words, None, Vec::new());
         };
-        let (name, succeeded) = (name.to_lowercase(), step.expects(SUCCEEDED));
+        let name = name.to_lowercase();
         let password = if command.operation != Operation::Login {
-            self.changed.extend(succeeded.then_some(name));
+            self.changing = Some(name);
             word(MASK)
-        } else if succeeded {
-            self.of(&name)
-        } else {
+        } else if step.shows_refused_login() && !step.expects(SUCCEEDED) {
             word(WRONG_PASSWORD)
+        } else {
+            self.of(&name)
         };
         let masked = Some(index + 1).filter(|at| words.get(*at).is_some_and(|it| **it == MASK));
         let prompted = prompted(step, &password);
         CommandInput::new(line, &recorded, &words, masked.map(|at| (at, password)), prompted)
+    }
+
+    /// Notes the actual output of the current command, which may have changed a password.
+    pub fn note_output(&mut self, printed: &str) {
+        self.changed.extend(self.changing.take().filter(|_| printed.contains(SUCCEEDED)));
     }
 
     fn of(&self, name: &str) -> Word {

@@ -1,7 +1,8 @@
 //! `kmu replay`: runs recorded `key_mgmt_util` and `cloudhsm_mgmt_util` sessions on a fresh
-//! in-memory cluster, and compares their output with the recording. docs/guides/golden-tests.md
+//! in-memory cluster, and compares their output with the recording. docs/reference/recordings.md
 //! describes the format.
 
+mod bless;
 mod cleanup;
 mod compare;
 mod corrections;
@@ -22,6 +23,7 @@ mod scratch_dir;
 mod settings;
 mod setup;
 mod step;
+mod system_error;
 mod tokenize;
 
 use std::fmt;
@@ -29,12 +31,10 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use crate::files::write_file::{Readers, write_file};
 use crate::recording::{self, Recording};
 use crate::session_options::SessionOptions;
 use discovery::Action;
 pub use header::header;
-use plan::Plan;
 pub use report::ReportStyle;
 use report::{ReplayReport, ReplayStatus, Reporter};
 use step::{ReplayStep, StepAction};
@@ -222,13 +222,12 @@ fn replay_one(
         return Ok(ReplayStatus::Same);
     }
     if options.bless {
-        report.warnings.extend(blessing_warnings(&plan, &ran, &context.session));
+        let blessed = bless::bless(&recording, &plan, &ran, &context)?;
+        report.warnings.extend_from_slice(&blessed.warnings);
         if report.is_denied() {
             return Ok(ReplayStatus::Different(differences));
         }
-        let text = diff::blessed(&recording, &plan, &ran.steps);
-        write_file(&report.file, text.as_bytes(), Readers::Anybody)
-            .map_err(|error| Diagnostic::whole(format!("can't rewrite the recording: {error}")))?;
+        blessed.write(&report.file, &recording)?;
         return Ok(ReplayStatus::Rewritten(differences));
     }
     if let Some(line) = diff::cut_off(&recording, &plan, &ran.steps) {
@@ -236,26 +235,4 @@ fn replay_one(
     }
     report.hints = hints::hints(&recording, &plan, &ran);
     Ok(ReplayStatus::Different(differences))
-}
-
-/// Warns if `--bless` has accepted failures, or output that depends on the command line.
-fn blessing_warnings(
-    plan: &Plan,
-    ran: &run::RunResult,
-    session: &SessionOptions,
-) -> Vec<Diagnostic> {
-    let failures = plan.steps.iter().zip(&ran.steps).filter(|(_, result)| {
-        compare::differ(&result.hunks) && result.outcome.is_some_and(|it| !it.is_success())
-    });
-    let reason = "this command fails, and the recording now expects the failure";
-    let mut warnings: Vec<_> =
-        failures.map(|(step, _)| Diagnostic::at(step.line, reason)).collect();
-    if !session.fault.is_empty() || session.faults.is_some() || session.cluster.is_some() {
-        warnings.push(Diagnostic::whole(
-            "the new output depends on faults or a cluster file that the recording doesn't include; \
-             pass the same options to every replay, or add them as `# fault:` and `# cluster:` \
-             lines",
-        ));
-    }
-    warnings
 }

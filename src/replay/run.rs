@@ -14,7 +14,9 @@ use super::roles::Roles;
 use super::scratch_dir::ScratchDir;
 use super::setup::{self, Setup, not_started};
 use super::step::{ReplayStep, StepAction};
+use super::system_error;
 use super::tokenize::{handles_in, tokenize};
+use crate::files::journal;
 use crate::session_options::SessionOptions;
 use crate::shell::memory_io::{MAX_OUTPUT_LENGTH, MemoryIo};
 use crate::shell::tool::Outcome;
@@ -61,6 +63,8 @@ pub struct StepResult {
     pub printed: Vec<String>,
     /// The outcome, if the step is a command.
     pub outcome: Option<Outcome>,
+    /// The handles in the command: each as the recording has it, and as it was sent.
+    pub handles: Vec<(String, String)>,
     /// The comparison. Lines count as in the recording, from 0.
     pub hunks: Vec<Hunk>,
 }
@@ -94,7 +98,8 @@ fn run_once(
     let faults = setup.faults.clone();
     let mut run = Run::new(plan, setup)?;
     run.prepared.guesses = guesses;
-    run.prepare(plan)?;
+    journal::start();
+    run.prepare(plan).or_else(|error| system_error::check(error.line).and(Err(error)))?;
     let mut steps = Vec::with_capacity(plan.steps.len());
     for step in &plan.steps {
         let mut result = match &step.action {
@@ -107,6 +112,9 @@ fn run_once(
             }
         };
         result.hunks = compare_step(step, &result.printed, &step.modes, &mut run.roles);
+        if differ(&result.hunks) {
+            system_error::check(Some(step.line.max(1)))?;
+        }
         if !run.prepared.is_empty() {
             run.prepared.note_output(&handles_in(&step.texts()), step.line, &run.roles);
         }
@@ -133,7 +141,7 @@ impl RunResult {
     }
 
     /// The index of the first step that differs, or the number of steps.
-    fn first_difference(&self) -> usize {
+    pub fn first_difference(&self) -> usize {
         self.steps.iter().take_while(|step| !differ(&step.hunks)).count()
     }
 
@@ -145,7 +153,7 @@ impl RunResult {
 impl StepResult {
     fn new(heading: String, printed: &str, outcome: Option<Outcome>) -> Self {
         let printed = printed.lines().map(|line| line.trim_end_matches('\r').to_owned()).collect();
-        Self { heading, printed, outcome, hunks: Vec::new() }
+        Self { heading, printed, outcome, ..Self::default() }
     }
 }
 
@@ -287,17 +295,17 @@ impl Run {
         if self.ended {
             return Err(Diagnostic::at(step.line, "the session has already ended at this line"));
         }
+        let recorded_handles = self.handles_used_by(line);
         if !self.prepared.is_empty() {
-            for handle in self.handles_used_by(line) {
-                self.prepared.note_use(&handle, step.line, &mut self.roles);
+            for handle in &recorded_handles {
+                self.prepared.note_use(handle, step.line, &mut self.roles);
             }
         }
+        let roles = &mut self.roles;
         let (typed, answers) = match &mut self.mgmt_passwords {
-            Some(passwords) => {
-                (passwords.typed(line, step, &mut self.roles), mgmt_input::answers(step))
-            }
+            Some(passwords) => (passwords.typed(line, step, roles), mgmt_input::answers(step)),
             None => (
-                input::typed(line, Some(step), &self.users, &mut self.roles),
+                input::typed(line, Some(step), &self.users, roles),
                 input::answers(step, self.output),
             ),
         };
@@ -305,10 +313,15 @@ impl Run {
         let heading = format!("{}{}\n", self.shell.prompt(), typed.shown);
         let (mut printed, outcome) = self.run(step.line, &typed, &answers)?;
         self.ended = outcome == Outcome::Exit;
+        if let Some(passwords) = &mut self.mgmt_passwords {
+            passwords.note_output(&printed);
+        }
         if !step.shows_key_material() {
             printed = without_key_material(&printed);
         }
-        Ok(StepResult::new(heading, &printed, Some(outcome)))
+        let handles = recorded_handles.into_iter().zip(self.handles_used_by(&typed.shown));
+        let result = StepResult::new(heading, &printed, Some(outcome));
+        Ok(StepResult { handles: handles.collect(), ..result })
     }
 
     fn run(

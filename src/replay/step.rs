@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use super::match_mode::MatchModes;
-use crate::tools::key_mgmt_util::output::varying::{KEY_MATERIAL, is_bytes};
+use crate::tools::key_mgmt_util::output::varying::{KEY_MATERIAL, is_bytes, reports};
+use kmu_hsm::return_code::ReturnCode;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StepAction {
@@ -57,6 +58,11 @@ impl ReplayStep {
     /// Whether a line of the expected output contains this text.
     pub fn expects(&self, text: &str) -> bool {
         self.expected.iter().any(|(_, line)| line.contains(text))
+    }
+
+    /// Whether the expected output reports that a password was wrong.
+    pub fn shows_refused_login(&self) -> bool {
+        self.expected.iter().any(|(_, line)| reports(line, ReturnCode::LOGIN_FAILURE))
     }
 
     /// Whether the recording has the bytes of a wrapped or unwrapped key, or asks for every byte.

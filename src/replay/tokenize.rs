@@ -71,6 +71,14 @@ pub fn handles_in(lines: &[String]) -> Vec<String> {
     values.filter(|value| value.item == Item::Handles).map(|value| value.text).collect()
 }
 
+/// The handles that lines of output announce for new keys.
+pub fn created_handles(lines: &[String]) -> Vec<String> {
+    let handles = |line: &String| -> Vec<String> {
+        announced(line).into_iter().map(|span| line[span].to_owned()).collect()
+    };
+    lines.iter().flat_map(handles).collect()
+}
+
 /// The number of lines that form one value, and its kind, which follow from the line before them.
 fn rows_after(before: &str, next: &[String], modes: &MatchModes) -> Option<(Item, usize)> {
     let rows = |is_row: fn(&str) -> bool| next.iter().take_while(|row| is_row(row.trim())).count();
@@ -188,14 +196,19 @@ fn spans(line: &str, in_list: bool) -> Vec<(Item, Range<usize>)> {
     if let Some(number) = line.strip_prefix(KEY_LENGTH) {
         return vec![(Item::Data, KEY_LENGTH.len()..KEY_LENGTH.len() + digits(number))];
     }
+    announced(line).into_iter().map(|span| (Item::Handles, span)).collect()
+}
+
+/// The positions of the handles of new keys in a line, from left to right.
+fn announced(line: &str) -> Vec<Range<usize>> {
     let mut spans: Vec<_> = BEFORE_HANDLES
         .iter()
         .flat_map(|before| line.match_indices(before).map(|(at, before)| at + before.len()))
         .map(|at| line.len() - line[at..].trim_start().len())
-        .map(|from| (Item::Handles, from..from + digits(&line[from..])))
-        .filter(|(_, span)| !span.is_empty())
+        .map(|from| from..from + digits(&line[from..]))
+        .filter(|span| !span.is_empty())
         .collect();
-    spans.sort_by_key(|(_, span)| span.start);
+    spans.sort_by_key(|span| span.start);
     spans
 }
 

@@ -1,6 +1,8 @@
 //! Locates the values in the output that change between runs, such as handles, so that a replay
 //! doesn't have to compare them byte for byte.
 
+use kmu_hsm::return_code::ReturnCode;
+
 /// A kind of value that differs from run to run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Item {
@@ -70,6 +72,13 @@ pub const RESULT_DATA: &str = "result data:";
 
 /// The line in place of these bytes in a recording.
 pub const KEY_MATERIAL: &str = "(key material is not recorded)";
+
+/// Whether a line reports this return code. Some dialects print only its number, or only its text.
+pub fn reports(line: &str, code: ReturnCode) -> bool {
+    let number = line.split_once("returned: 0x").and_then(|(_, rest)| rest.split(' ').next());
+    number.is_some_and(|it| u32::from_str_radix(it, 16) == Ok(code.0))
+        || line.contains(&code.text())
+}
 
 /// Whether a line is a row of bytes in hexadecimal.
 pub fn is_bytes(row: &str) -> bool {

@@ -1,0 +1,44 @@
+//! Notes what happens to output files while a command runs.
+//!
+//! The emulated tools turn every I/O error into a return code, as the real ones do. A replay must
+//! still tell a full disk from a change in a tool's behavior.
+
+use std::cell::RefCell;
+use std::io::{self, ErrorKind};
+
+thread_local! {
+    static JOURNAL: RefCell<Option<Journal>> = const { RefCell::new(None) };
+}
+
+#[derive(Default)]
+pub struct Journal {
+    /// The first write that failed because of the machine's state, rather than the file's name.
+    pub system_error: Option<String>,
+}
+
+/// Starts a new journal for this thread.
+pub fn start() {
+    JOURNAL.set(Some(Journal::default()));
+}
+
+/// Ends the journal, and returns it.
+pub fn finish() -> Journal {
+    JOURNAL.take().unwrap_or_default()
+}
+
+pub(super) fn note_error(error: &io::Error) {
+    let is_repeatable = matches!(
+        error.kind(),
+        ErrorKind::NotFound
+            | ErrorKind::NotADirectory
+            | ErrorKind::IsADirectory
+            | ErrorKind::InvalidFilename
+            | ErrorKind::InvalidInput
+            | ErrorKind::PermissionDenied
+    );
+    JOURNAL.with_borrow_mut(|journal| {
+        if let Some(journal) = journal.as_mut().filter(|_| !is_repeatable) {
+            journal.system_error.get_or_insert_with(|| error.to_string());
+        }
+    });
+}

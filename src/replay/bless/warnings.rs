@@ -1,0 +1,108 @@
+//! Finds the consequences of `--bless` that are easy to overlook in a diff.
+
+use std::collections::HashMap;
+
+use crate::replay::Diagnostic;
+use crate::replay::compare::differ;
+use crate::replay::plan::Plan;
+use crate::replay::run::{RunResult, StepResult};
+use crate::replay::step::{ReplayStep, StepAction};
+use crate::replay::tokenize::created_handles;
+use crate::session_options::SessionOptions;
+use crate::shell::tool::Outcome;
+use crate::tools::key_mgmt_util::output::varying::reports;
+
+/// Identifies a key across runs: the index of the step that creates it, and its position among
+/// that step's keys.
+type Origin = (usize, usize);
+
+/// Compares the `old` recording and its run with the `new` ones. Both have the same steps.
+pub fn collect(
+    old: &Plan,
+    old_run: &RunResult,
+    new: &Plan,
+    new_run: &RunResult,
+    session: &SessionOptions,
+) -> Vec<Diagnostic> {
+    let mut warnings = retargeted_handles(old, new, new_run);
+    for ((step, first), result) in old.steps.iter().zip(&old_run.steps).zip(&new_run.steps) {
+        let has_changed = differ(&first.hunks) || first.outcome != result.outcome;
+        if has_changed && is_new_failure(step, result, old.mgmt_util.is_some()) {
+            let subject =
+                if matches!(step.action, StepAction::Inspect(_)) { "check" } else { "command" };
+            let reason =
+                format!("this {subject} fails, and --bless makes that the expected result");
+            warnings.push(Diagnostic::at(step.line, reason));
+        }
+    }
+    warnings.sort_by_key(|warning| warning.line);
+    if !session.fault.is_empty() || session.faults.is_some() || session.cluster.is_some() {
+        warnings.push(Diagnostic::whole(
+            "the new output depends on faults or a cluster file that the recording doesn't \
+             include; pass the same options to every replay, or add them as `# fault:` and \
+             `# cluster:` lines",
+        ));
+    }
+    warnings
+}
+
+/// Whether a step fails, and its recorded output doesn't already report the same failure.
+fn is_new_failure(step: &ReplayStep, result: &StepResult, is_mgmt_util: bool) -> bool {
+    let printed = result.printed.iter().map(|line| line.trim()).filter(|line| !line.is_empty());
+    let report: Vec<_> = match result.outcome {
+        Some(Outcome::Ran(code)) if !code.is_success() => {
+            printed.filter(|line| reports(line, code)).collect()
+        }
+        // key_mgmt_util prints the error first, and then the command's help.
+        Some(Outcome::Refused)
+            if !is_mgmt_util && matches!(step.action, StepAction::Command(_)) =>
+        {
+            printed.take(1).collect()
+        }
+        Some(outcome) if !outcome.is_success() => Vec::new(),
+        _ => return false,
+    };
+    report.is_empty() || !report.iter().all(|line| step.expects(line))
+}
+
+/// Warns about each handle in a command that means a different key than in the old recording.
+fn retargeted_handles(old: &Plan, new: &Plan, new_run: &RunResult) -> Vec<Diagnostic> {
+    let mut warnings = Vec::new();
+    let mut recorded_origins: HashMap<String, Origin> = HashMap::new();
+    let mut actual_origins: HashMap<String, Origin> = HashMap::new();
+    for (index, (step, result)) in old.steps.iter().zip(&new_run.steps).enumerate() {
+        for (written, sent) in &result.handles {
+            let change = match (recorded_origins.get(written), actual_origins.get(sent)) {
+                (Some(recorded), actual) if actual != Some(recorded) => {
+                    let (creator, position) = *recorded;
+                    let moved = created_handles(&new.steps[creator].texts());
+                    let moved = moved.get(position).filter(|handle| *handle != written);
+                    format!(
+                        "no longer means the key from line {}{}",
+                        old.steps[creator].line,
+                        moved.map(|it| format!(", whose new handle is {it}")).unwrap_or_default()
+                    )
+                }
+                // If the creating command had no output, nothing says what the handle meant.
+                (None, Some(&(creator, _)))
+                    if !created_handles(&old.steps[creator].texts()).is_empty() =>
+                {
+                    format!("now means the key from line {}", old.steps[creator].line)
+                }
+                _ => continue,
+            };
+            let reason = format!("handle {written} {change}; name the key as @LABEL instead");
+            warnings.push(Diagnostic::at(step.line, reason));
+        }
+        if matches!(step.action, StepAction::Command(_)) {
+            let origins = |output: &[String]| {
+                let handles = created_handles(output).into_iter().enumerate();
+                handles.map(|(position, handle)| (handle, (index, position))).collect::<Vec<_>>()
+            };
+            recorded_origins.extend(origins(&step.texts()));
+            actual_origins.extend(origins(&result.printed));
+        }
+    }
+    warnings.dedup();
+    warnings
+}

@@ -1,0 +1,22 @@
+//! Tells problems of the machine, such as a full disk, from changes in a session's output.
+
+use std::io::Write;
+
+use super::Diagnostic;
+use crate::files::journal;
+
+/// Fails if the scratch directory can explain the unexpected result of the command on `line`.
+pub fn check(line: Option<usize>) -> Result<(), Diagnostic> {
+    let noted = journal::finish().system_error;
+    journal::start();
+    // The journal doesn't cover reads or other programs, so also try the directory now.
+    let probe = || tempfile::tempfile_in(".").and_then(|mut file| file.write_all(b"\n"));
+    let Some(cause) = noted.or_else(|| probe().err().map(|error| error.to_string())) else {
+        return Ok(());
+    };
+    let reason = format!(
+        "can't write to the temporary directory: {cause}; free up space, or set TMPDIR to another \
+         directory"
+    );
+    Err(Diagnostic { line, reason })
+}
