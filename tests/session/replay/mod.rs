@@ -1,6 +1,8 @@
 //! `kmu replay` and `kmu record`: diffs, session files and invalid recordings.
 
+mod bless;
 mod ci_reports;
+mod completeness;
 mod edited;
 mod properties;
 mod recorded;
@@ -378,7 +380,7 @@ fn lines_for_files_are_added_to_a_recording_by_hand() {
     let scratch = Scratch::new();
     let lines = format!("{LOGIN}\n$ ls\nfindKey\nexit\n");
     let told = scratch.run(&["--ephemeral", "record", "s.txt"], lines).stderr();
-    assert!(told.contains("add them to the recording by hand"), "{told}");
+    assert!(told.contains("added to a recording by hand"), "{told}");
     let recording = scratch.read("s.txt") + "$ ls\n";
     assert!(recording.contains("# A line is left out here: lines that begin with $"));
     scratch.write("s.txt", format!("# file: f x\n{recording}"));

@@ -209,9 +209,12 @@ fn every_recording_passes_its_own_replay() {
         let scratch = with_inputs();
         scratch.write("session.txt", &recording);
         let replayed = scratch.run(&["replay", "session.txt"], "");
-        // A generated session may lack the command that triggers its fault.
+        // A generated session may have a mistyped line, or lack the command that triggers its fault.
         let stderr = replayed.stderr();
-        let warnings = stderr.split_inclusive('\n').filter(|it| !it.contains("never triggered"));
+        let omissions = recording.matches("\n# A line is left out").count();
+        assert_eq!(stderr.matches("left out a line").count(), omissions, "{stderr}");
+        let is_expected = |it: &str| it.contains("never triggered") || it.contains("left out a");
+        let warnings = stderr.split_inclusive('\n').filter(|it| !is_expected(it));
         let shown = replayed.stdout() + &warnings.collect::<String>();
         assert_eq!(shown, "ok    session.txt\n", "{session:?}\n{recording}");
     }

@@ -55,6 +55,7 @@ fn random_values_of_attribute_files_are_matched_by_role() {
     let file = scratch.read("kcv");
     let found = session.send(&format!("findKey -kcv {}", &file.lines().nth(1).unwrap()[2..]));
     assert!(found.contains("keys present 1"), "{found}");
+    session.finish();
     let recording = scratch.read("s.txt");
     assert!(recording.contains(&format!("$ cat kcv\n{file}")), "{recording}");
     scratch.run(&["replay", "s.txt"], "").succeeded();

@@ -1,0 +1,247 @@
+//! `kmu replay --bless` changes expected output, and nothing else.
+
+use super::{SESSION, record, replayed};
+use crate::support::rng::{Rng, repetitions};
+use crate::support::{Finished, LOGIN, Scratch};
+
+const MASKED_LOGIN: &str = "Command:  loginHSM -u CU -s example_user -p ********";
+
+const COMMANDS: [&str; 8] = [
+    "genSymKey -t 31 -s 32 -l k",
+    "genSymKey -t 31 -s 32 -l =======\ngetAttribute -o 6 -a 3 -out f",
+    "genECCKeyPair -i 2 -l 'schl\u{fc}ssel \u{1f511}'\ngetAttribute -o 6 -a 3 -out f",
+    "genSymKey -t 31 -s 32 -l '# fault: x'\ngetAttribute -o 6 -a 3 -out f",
+    "findKey",
+    "deleteKey -k 99",
+    "logoutHSM\nloginHSM -u CU -s alice -p example_pwd",
+    "# a comment",
+];
+
+/// Lines that count as output, although a person or Git wrote them.
+const MISPLACED: [&str; 9] = [
+    "  # fault: node 1 down",
+    "\t# a note",
+    "fault: node 1 down",
+    "$cat f",
+    " $ ls",
+    "Command:findKey",
+    "Command:\u{a0} findKey",
+    "<<<<<<< HEAD\n=======\n>>>>>>> other",
+    "<<<<<<< HEAD\nCommand:  listUsers\n||||||| base\n=======\n>>>>>>> other",
+];
+
+/// How an editor saved a file.
+#[derive(Clone, Copy, Debug)]
+struct Style {
+    encoding: &'static str,
+    line_end: &'static str,
+    /// The end of the lines that aren't output. Tools that edit a file may mix line ends.
+    input_line_end: &'static str,
+}
+
+impl Style {
+    fn new(rng: &mut Rng) -> Self {
+        let ends = [("\n", "\n"), ("\r\n", "\r\n"), ("\r", "\r"), ("\n", "\r\n")];
+        let (line_end, input_line_end) = *rng.pick(&ends);
+        let encoding = *rng.pick(&["UTF-8", "UTF-8 with BOM", "UTF-16LE", "UTF-16BE"]);
+        Self { encoding, line_end, input_line_end }
+    }
+
+    fn encode(self, lines: &[String]) -> Vec<u8> {
+        let end = |line: &str| if is_output(line) { self.line_end } else { self.input_line_end };
+        let text: String = lines.iter().flat_map(|line| [line, end(line)]).collect();
+        let marked = format!("\u{feff}{text}");
+        match self.encoding {
+            "UTF-8" => text.into(),
+            "UTF-16LE" => marked.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+            "UTF-16BE" => marked.encode_utf16().flat_map(u16::to_be_bytes).collect(),
+            _ => marked.into(),
+        }
+    }
+}
+
+fn is_output(line: &str) -> bool {
+    !["#", "$ ", "Command:  "].iter().any(|start| line.starts_with(start))
+}
+
+fn bless(scratch: &Scratch, text: impl AsRef<[u8]>) -> Finished {
+    scratch.write("s.txt", text);
+    scratch.run(&["replay", "--bless", "s.txt"], "")
+}
+
+fn line_number(text: &str, part: &str) -> usize {
+    text.lines().position(|line| line.contains(part)).unwrap() + 1
+}
+
+#[test]
+fn blessing_outdated_output_restores_every_byte_or_leaves_the_file_alone() {
+    let (scratch, mut rng) = (Scratch::new(), Rng::from_environment("REPLAY_SEED", 4));
+    let saved = || std::fs::read(scratch.path("s.txt")).unwrap();
+    for round in 0..repetitions(18) {
+        let commands: Vec<_> = (0..4).map(|_| *rng.pick(&COMMANDS)).collect();
+        let recording = record(&scratch, &[], &commands.join("\n"));
+        let lines: Vec<_> = recording.lines().map(str::to_owned).collect();
+        let style = Style::new(&mut rng);
+        let mut outdated = lines.clone();
+        for line in outdated.iter_mut().filter(|line| is_output(line) && !line.is_empty()) {
+            if rng.one_in(3) {
+                *line = String::from("outdated");
+            }
+        }
+        if round % 2 == 1 {
+            let misplaced = MISPLACED[round as usize / 2 % MISPLACED.len()];
+            let index = 2 + rng.below(lines.len() as u64 - 1) as usize;
+            outdated.splice(index..index, misplaced.lines().map(str::to_owned));
+            let refused = bless(&scratch, style.encode(&outdated));
+            let case = format!("{style:?}: {outdated:#?}\n{}", refused.stderr());
+            assert_eq!(refused.status(), 2, "{case}");
+            assert!(refused.stderr().contains(&format!("line {}: ", index + 1)), "{case}");
+            assert!(saved() == style.encode(&outdated), "{case}");
+            continue;
+        }
+        let case = format!("{style:?}: {outdated:#?}");
+        bless(&scratch, style.encode(&outdated)).succeeded();
+        assert!(saved() == style.encode(&lines), "{case}\n{}", String::from_utf8_lossy(&saved()));
+        assert_eq!(bless(&scratch, saved()).succeeded(), "ok    s.txt\n", "{case}");
+        assert!(saved() == style.encode(&lines), "{case}");
+    }
+}
+
+#[test]
+fn blessing_warns_about_exactly_the_handles_that_mean_another_key() {
+    let (scratch, mut rng) = (Scratch::new(), Rng::from_environment("REPLAY_SEED", 5));
+    let mut retargeted = 0;
+    for round in 0..repetitions(6) {
+        let mut script = String::new();
+        for key in 0..4 {
+            let handle = 6 + rng.below(key + 1);
+            script += &format!("genSymKey -t 31 -s 32 -l k{key}\n");
+            script += &format!("getAttribute -o {handle} -a 3 -out f{key}\n");
+        }
+        let mut recording = record(&scratch, &[], &script);
+        if round % 3 == 2 {
+            recording = recording.replace("# exact: handles", "# role: handles");
+        }
+        let command = format!("Command:  genSymKey -t 31 -s 32 -l k{}", rng.below(3));
+        let inserted = format!("Command:  genSymKey -t 31 -s 32 -l new\n\n{command}");
+        let edited = recording.replace(&command, &inserted);
+        let blessed = bless(&scratch, &edited);
+        blessed.succeeded();
+        for key in 0..4 {
+            let label = |text: &str| {
+                let (_, rest) = text.split_once(&format!("$ cat f{key}\n")).unwrap();
+                rest.lines().nth(1).unwrap().to_owned()
+            };
+            let is_retargeted = label(&recording) != label(&scratch.read("s.txt"));
+            let warning =
+                format!("line {}: handle ", line_number(&edited, &format!("-out f{key}")));
+            let errors = blessed.stderr();
+            assert_eq!(errors.contains(&warning), is_retargeted, "{edited}\n{errors}");
+            assert!(errors.contains("@LABEL") || !is_retargeted, "{errors}");
+            retargeted += usize::from(is_retargeted);
+        }
+    }
+    assert!(retargeted > 0);
+}
+
+#[test]
+fn blessing_warns_about_a_handle_whose_key_is_no_longer_created() {
+    let scratch = Scratch::new();
+    let script = "genSymKey -t 31 -s 32 -l a\ngenSymKey -t 31 -s 32 -l b\ndeleteKey -k 6";
+    let recording = record(&scratch, &[], script);
+    let start =
+        |label: &str| recording.find(&format!("Command:  genSymKey -t 31 -s 32 -l {label}"));
+    let edited = [&recording[..start("a").unwrap()], &recording[start("b").unwrap()..]].concat();
+    let errors = bless(&scratch, &edited).stderr();
+    let expected = format!("handle 6 now means the key from line {}", line_number(&edited, "-l b"));
+    assert!(errors.contains(&expected), "{errors}");
+}
+
+#[test]
+fn blessing_warns_only_about_failures_that_are_new() {
+    let scratch = Scratch::new();
+    let script = "genSymKey -t 31 -s 32 -l k\ndeleteKey -k 99\ngenECCKeyPair -i 2\nlistUsers";
+    let recording = record(&scratch, &[], script);
+    let blessed = bless(&scratch, recording.replace("\n\nCommand:", "\noutdated\n\nCommand:"));
+    assert!(blessed.succeeded().starts_with("new "));
+    assert_eq!(blessed.stderr(), "");
+    for command in ["getKeyInfo -k 99", "genSymKey -t 31", "findKye"] {
+        let edited = recording.replace("genSymKey -t 31 -s 32 -l k", command);
+        let expected = format!("line {}: this command fails", line_number(&edited, command));
+        let errors = bless(&scratch, &edited).stderr();
+        assert!(errors.contains(&expected) && errors.lines().count() == 1, "{errors}");
+    }
+}
+
+#[test]
+fn a_wrong_password_is_sent_only_for_a_refused_login() {
+    let scratch = Scratch::new();
+    let faulty = record(&scratch, &["--fault", "login: code 0xbc"], "findKey");
+    for text in [
+        format!("{MASKED_LOGIN}\nCommand:  findKey\n"),
+        faulty.replace("# fault: login: code 0xbc\n", ""),
+        String::from("aws-cloudhsm>loginHSM CO admin ********\n"),
+    ] {
+        let blessed = bless(&scratch, &text);
+        assert_eq!((blessed.status(), blessed.stderr()), (0, String::new()), "{text}");
+        assert!(!scratch.read("s.txt").contains("LOGIN_FAILURE"), "{text}");
+    }
+    for profile in ["aws-classic", "aws-3", "azure"] {
+        let script = "logoutHSM\nloginHSM -u CU -s alice -p wrong_pwd";
+        let refused = record(&scratch, &["--profile", profile], script);
+        let blessed = bless(&scratch, format!("{refused}outdated\n"));
+        assert_eq!((blessed.status(), blessed.stderr()), (0, String::new()));
+        assert_eq!(scratch.read("s.txt"), refused);
+    }
+}
+
+#[test]
+fn output_that_would_not_replay_is_not_blessed() {
+    let scratch = Scratch::new();
+    let random = record(&scratch, &[], "genSymKey -t 31 -s 32 -l k\nexSymKey -k 6 -w 4 -out k");
+    for (text, reason) in [
+        (format!("{random}$ hex k\n"), "different in every run"),
+        (format!("# hex: f 1b\n{SESSION}$ cat f\n"), "control characters"),
+    ] {
+        let refused = bless(&scratch, &text);
+        assert!(refused.status() == 2 && refused.stderr().contains(reason), "{}", refused.stderr());
+        assert_eq!(scratch.read("s.txt"), text);
+    }
+    bless(&scratch, format!("# kmu: --seed 1\n{random}$ hex k\n")).succeeded();
+}
+
+#[test]
+fn replay_explains_a_misplaced_line_that_differs_and_accepts_one_that_matches() {
+    let scratch = Scratch::new();
+    let (status, printed, _) = replayed(&scratch, format!("{SESSION}$cat f\n"));
+    assert!(status == 1 && printed.contains("hint  line 6: this looks like a $ line"), "{printed}");
+    let markers = "<<<<<<<\n=======\n>>>>>>>\n";
+    let hex: String = markers.bytes().map(|byte| format!("{byte:02x}")).collect();
+    let recording = format!("# hex: f {hex}\n{SESSION}$ cat f\n{markers}");
+    bless(&scratch, recording.replace("violates", "breaks")).succeeded();
+    assert_eq!(scratch.read("s.txt"), recording);
+}
+
+#[test]
+fn a_full_temporary_directory_is_an_error_and_is_never_blessed() {
+    let scratch = Scratch::new();
+    scratch.link("kmu");
+    let (pair, export) = ("genECCKeyPair -i 2 -l k", "exportPubKey -k 6 -out key.pem");
+    let large = "genRSAKeyPair -m 2048 -e 65537 -l k\nexportPrivateKey -k 7 -w 4 -out key.pem";
+    for (blocks, text) in [
+        (0, record(&scratch, &[], &format!("{pair}\n{export}"))),
+        (0, record(&scratch, &[], &format!("{pair}\ngetAttribute -o 6 -a 3 -out f"))),
+        (0, format!("# before: {LOGIN}\n# before: {pair}\n# before: {export}\n{SESSION}")),
+        (1, record(&scratch, &[], large)),
+    ] {
+        scratch.write("s.txt", &text);
+        for option in ["", "--bless"] {
+            let run = Finished(
+                scratch.shell(&format!("ulimit -f {blocks}; ./kmu replay {option} s.txt")),
+            );
+            let cause = "can't write to the temporary directory: File too large";
+            assert!(run.stderr().contains(cause), "{text}\n{}", run.stderr());
+            assert_eq!((run.status(), run.stdout()), (2, "ERROR s.txt\n".into()));
+        }
+    }
+}
