@@ -1,10 +1,14 @@
 //! Notes what happens to output files while a command runs.
 //!
 //! The emulated tools turn every I/O error into a return code, as the real ones do. A replay must
-//! still tell a full disk from a change in a tool's behavior.
+//! still tell a full disk from a change in a tool's behavior, and a recorder must know which files
+//! hold secrets.
 
 use std::cell::RefCell;
 use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+
+use super::temporary::Readers;
 
 thread_local! {
     static JOURNAL: RefCell<Option<Journal>> = const { RefCell::new(None) };
@@ -12,6 +16,8 @@ thread_local! {
 
 #[derive(Default)]
 pub struct Journal {
+    /// The ordinary files that were created or replaced.
+    pub written: Vec<(PathBuf, Readers)>,
     /// The first write that failed because of the machine's state, rather than the file's name.
     pub system_error: Option<String>,
 }
@@ -24,6 +30,14 @@ pub fn start() {
 /// Ends the journal, and returns it.
 pub fn finish() -> Journal {
     JOURNAL.take().unwrap_or_default()
+}
+
+pub(super) fn note_written(file: &Path, readers: Readers) {
+    JOURNAL.with_borrow_mut(|journal| {
+        if let Some(journal) = journal {
+            journal.written.push((file.to_owned(), readers));
+        }
+    });
 }
 
 pub(super) fn note_error(error: &io::Error) {

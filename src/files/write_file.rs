@@ -109,7 +109,12 @@ impl NewFile {
                     Err(error) if target.is_file() && is_irreplaceable(&error) => {
                         Self::InPlace(open_in_place(&target, readers)?, content).commit()
                     }
-                    done => done.map(|()| sync_directory(&target)).inspect_err(journal::note_error),
+                    done => {
+                        done.inspect_err(journal::note_error)?;
+                        journal::note_written(&target, readers);
+                        sync_directory(&target);
+                        Ok(())
+                    }
                 }
             }
             Self::InPlace(mut file, content) => {

@@ -74,6 +74,11 @@ pub fn setting(name: &str, value: &str) -> String {
     format!("# {name}: {value}\n")
 }
 
+/// A `$` line with these words, and with its line end.
+pub fn inspection(words: &str) -> String {
+    format!("$ {words}\n")
+}
+
 /// A comment that can't be mistaken for a setting, with its line end.
 pub fn comment(text: &str) -> String {
     format!("##{text}\n")

@@ -6,9 +6,11 @@ use std::path::{Path, PathBuf};
 use toml::{Table, Value};
 use zeroize::Zeroizing;
 
+use super::tokenize::{created_handles, has_varying_values};
 use crate::recording::line::setting;
 use crate::session_options::{ClockChoice, SessionOptions};
 use crate::shell::messages::warn_of_replay;
+use crate::shell::recorded_inspections::Replay;
 use crate::shell::recorder::Header;
 use crate::shell::secrets::MASK;
 use crate::tools::hexadecimal;
@@ -64,7 +66,9 @@ pub fn header(session: &SessionOptions, cluster: &mut Options, is_new: bool) -> 
     text.extend(faults.iter().map(|fault| setting("fault", fault)));
     let sources = cluster_file.into_iter().chain(session.faults);
     let sources = sources.filter(|file| file.is_file() || !file.exists()).collect();
-    Header { text, sources, is_seeded: session.seed.is_some() }
+    let is_seeded = session.seed.is_some();
+    let replay = Replay { is_new, is_seeded, created_handles, has_varying_values };
+    Header { text, sources, replay }
 }
 
 /// The options of a `# kmu:` line, as words of a command line.

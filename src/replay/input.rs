@@ -5,6 +5,8 @@ use std::path::Path;
 
 use super::roles::Roles;
 use super::step::ReplayStep;
+use crate::recording::prompt;
+use crate::shell::inspect::Inspection;
 use crate::shell::recorded_files::is_plain;
 use crate::shell::secrets::{MASK, SHORT_MASK};
 use crate::shell::words::{self, Word};
@@ -84,6 +86,8 @@ pub fn typed(
     users: &[InitialUser],
     roles: &mut Roles,
 ) -> Result<CommandInput, String> {
+    // The shell drops a prompt that was pasted along with the command.
+    check_paths(prompt::after_key_mgmt_util(line).unwrap_or(line))?;
     // The shell itself reports a line that is no command.
     let Some(parsed) = Parsed::of(line) else { return Ok(CommandInput::unchanged(line)) };
     let mut words = parsed.words.clone();
@@ -94,11 +98,6 @@ pub fn typed(
             let run = handle(&recorded, roles);
             if run != recorded {
                 words[at] = Word::new(run);
-            }
-        } else if declaration.hint == ValueHint::File {
-            check_path(value)?;
-            for file in (declaration.files_in)(Path::new(value.as_str())) {
-                check_path(&file.to_string_lossy())?;
             }
         } else if declaration.secret && value.as_str() == MASK {
             masked = Some(at);
@@ -232,6 +231,22 @@ pub fn handle(recorded: &str, roles: &mut Roles) -> String {
         roles.bind(Item::Handles, recorded, &run);
     }
     run
+}
+
+/// Checks every file that a command or a `$` line names.
+fn check_paths(line: &str) -> Result<(), String> {
+    let words = words::split(line).unwrap_or_default();
+    if let Some(Inspection::Files(inspection)) = Inspection::parse(&words) {
+        return inspection.files().into_iter().try_for_each(check_path);
+    }
+    let Some(parsed) = Parsed::of(line) else { return Ok(()) };
+    for (at, declaration) in parsed.values().filter(|(_, flag)| flag.hint == ValueHint::File) {
+        check_path(&words[at])?;
+        for file in (declaration.files_in)(Path::new(words[at].as_str())) {
+            check_path(&file.to_string_lossy())?;
+        }
+    }
+    Ok(())
 }
 
 /// Checks that a file lies where a replay may read and write.

@@ -18,9 +18,10 @@ use super::system_error;
 use super::tokenize::{handles_in, tokenize};
 use crate::files::journal;
 use crate::session_options::SessionOptions;
+use crate::shell::inspect::Inspection;
 use crate::shell::memory_io::{MAX_OUTPUT_LENGTH, MemoryIo};
 use crate::shell::tool::Outcome;
-use crate::shell::{self, Shell};
+use crate::shell::{self, Shell, words};
 use crate::tools::cloudhsm_mgmt_util::servers::Servers;
 use crate::tools::cloudhsm_mgmt_util::tool::CloudhsmMgmtUtil;
 use crate::tools::cloudhsm_mgmt_util::wording::Wording;
@@ -61,7 +62,7 @@ pub struct StepResult {
     /// The prompt and the command, with the run's handles and the recording's passwords.
     heading: String,
     pub printed: Vec<String>,
-    /// The outcome, if the step is a command.
+    /// The outcome, unless the step is the text before the first prompt.
     pub outcome: Option<Outcome>,
     /// The handles in the command: each as the recording has it, and as it was sent.
     pub handles: Vec<(String, String)>,
@@ -106,9 +107,13 @@ fn run_once(
             StepAction::Begin => run.begin(step)?,
             StepAction::Command(line) => run.command(line, step)?,
             StepAction::Inspect(inspect) => {
-                let printed = directory.inspect(inspect, context.allow_shell);
-                let printed = printed.map_err(|reason| Diagnostic::at(step.line, reason))?;
-                StepResult::new(format!("\n$ {inspect}\n"), &printed, None)
+                let (printed, outcome) = match run.list_keys(step.line, inspect)? {
+                    Some(listed) => listed,
+                    None => directory
+                        .inspect(inspect, context.allow_shell)
+                        .map_err(|reason| Diagnostic::at(step.line, reason))?,
+                };
+                StepResult::new(format!("\n$ {inspect}\n"), &printed, Some(outcome))
             }
         };
         result.hunks = compare_step(step, &result.printed, &step.modes, &mut run.roles);
@@ -288,6 +293,21 @@ impl Run {
             &String::from_utf8_lossy(&self.memory.take_output()),
             None,
         ))
+    }
+
+    /// Runs a `$ keys` line; `None` for other `$` lines, or if the tool doesn't have it.
+    fn list_keys(
+        &mut self,
+        line: usize,
+        inspect: &str,
+    ) -> Result<Option<(String, Outcome)>, Diagnostic> {
+        let typed = format!("$ {inspect}");
+        let words = words::split(&typed).unwrap_or_default();
+        let is_available = self.mgmt_passwords.is_none() && self.output.is_extended();
+        if !is_available || !matches!(Inspection::parse(&words), Some(Inspection::Keys(_))) {
+            return Ok(None);
+        }
+        self.run(line, &CommandInput::unchanged(&typed), "").map(Some)
     }
 
     /// Runs a command of the session.

@@ -11,6 +11,7 @@ use tempfile::TempDir;
 use super::cleanup;
 use super::input::check_path;
 use crate::shell::inspect::{self, Inspection};
+use crate::shell::tool::Outcome;
 use crate::shell::words;
 use crate::tools::hexadecimal;
 
@@ -82,23 +83,31 @@ impl ScratchDir {
         })
     }
 
-    /// The output of a line that begins with `$`.
-    pub fn inspect(&self, inspect: &str, allow_programs: bool) -> Result<String, String> {
+    /// Runs a `$` line that inspects files, and returns its output and outcome.
+    pub fn inspect(
+        &self,
+        inspect: &str,
+        allow_programs: bool,
+    ) -> Result<(String, Outcome), String> {
         let words =
             if inspect.starts_with("openssl") { split_at_spaces(inspect) } else { split(inspect) };
         let words: Vec<&str> = words.iter().map(String::as_str).collect();
         match (words.as_slice(), Inspection::after_prefix(&words)) {
             (_, Some(Inspection::Files(inspection))) => {
                 inspection.files().into_iter().try_for_each(check_path)?;
-                Ok(inspect::output(&inspection.run()).to_string())
+                let result = inspection.run();
+                Ok((inspect::output(&result).to_string(), outcome(result.is_ok())))
             }
+            (_, Some(Inspection::Keys(_))) => Err(String::from(
+                "$ keys works only in a recording of key_mgmt_util without `# kmu: --program`",
+            )),
             (["openssl", words @ ..], _) if allow_programs => self.openssl(words),
             (["openssl", ..], _) => Err(String::from("running programs requires --allow-shell")),
             _ => Err(format!("can't replay {inspect:?}: a $ line must be {}", inspect::usage())),
         }
     }
 
-    fn openssl(&self, words: &[&str]) -> Result<String, String> {
+    fn openssl(&self, words: &[&str]) -> Result<(String, Outcome), String> {
         let output = std::process::Command::new("openssl")
             .args(words)
             .current_dir(self.directory.path())
@@ -110,7 +119,7 @@ impl ScratchDir {
         if !output.status.success() {
             text.push_str("openssl failed\n");
         }
-        Ok(text)
+        Ok((text, outcome(output.status.success())))
     }
 }
 
@@ -140,6 +149,10 @@ fn split(text: &str) -> Vec<String> {
 
 fn split_at_spaces(text: &str) -> Vec<String> {
     text.split(' ').filter(|word| !word.is_empty()).map(str::to_owned).collect()
+}
+
+fn outcome(has_succeeded: bool) -> Outcome {
+    if has_succeeded { Outcome::Nothing } else { Outcome::Failed }
 }
 
 fn named(name: &str, error: &io::Error) -> String {

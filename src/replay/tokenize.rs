@@ -9,6 +9,7 @@ use crate::tools::key_mgmt_util::output::varying::{
     AFTER_HANDLES, BEFORE_HANDLES, KEY_LENGTH, KEY_MATERIAL, LISTS, RESULT_DATA, ROWS,
     SESSION_HANDLE, is_bytes,
 };
+use crate::tools::key_table;
 
 /// A line, or several that are one value, such as the rows of a modulus.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -32,7 +33,14 @@ pub struct VaryingValue {
     pub strict: bool,
 }
 
+/// The character around a placeholder. No text contains it.
+const PLACEHOLDER_MARK: char = '\u{1}';
+
 pub fn tokenize(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
+    if lines.iter().find(|line| !line.trim().is_empty()).is_some_and(|it| key_table::is_header(it))
+    {
+        return key_rows(lines, modes);
+    }
     let mut segments: Vec<Segment> = Vec::new();
     let mut nodes: Vec<Option<u64>> = Vec::new();
     let mut before = "";
@@ -54,7 +62,7 @@ pub fn tokenize(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
         }
         in_list =
             is_list(trimmed) && (in_list || LISTS.iter().any(|list| before.starts_with(list)));
-        segments.push(single(line, at, in_list, modes));
+        segments.push(single(line, at, spans(line, in_list), modes));
         nodes.push(node_of(trimmed));
         if !trimmed.is_empty() {
             before = trimmed;
@@ -77,6 +85,29 @@ pub fn created_handles(lines: &[String]) -> Vec<String> {
         announced(line).into_iter().map(|span| line[span].to_owned()).collect()
     };
     lines.iter().flat_map(handles).collect()
+}
+
+/// Whether lines of output contain a value that may differ between runs.
+pub fn has_varying_values(lines: &[String]) -> bool {
+    tokenize(lines, &MatchModes::default()).iter().any(|it| it.skeleton.contains(PLACEHOLDER_MARK))
+}
+
+/// Splits the table of `$ keys`. Its padding depends on the handles, and so does the order of its
+/// rows.
+fn key_rows(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
+    let row = |(at, line): (usize, &String)| {
+        let handle = Some((Item::Handles, 0..digits(line))).filter(|(_, span)| !span.is_empty());
+        let mut segment = single(line, at, handle.into_iter().collect(), modes);
+        segment.skeleton = key_table::cells(&segment.skeleton).collect::<Vec<_>>().join("  ");
+        segment
+    };
+    let rows = lines.iter().enumerate();
+    let rows = rows.filter(|(_, line)| !(line.trim().is_empty() && modes.frees(Item::Layout)));
+    let mut segments: Vec<_> = rows.map(row).collect();
+    for rows in segments.split_mut(|segment| segment.values.is_empty()) {
+        rows.sort_by(|one, other| one.skeleton.cmp(&other.skeleton));
+    }
+    segments
 }
 
 /// The number of lines that form one value, and its kind, which follow from the line before them.
@@ -135,11 +166,11 @@ fn merged(rows: &[String], range: Range<usize>, item: Item, modes: &MatchModes) 
     segment
 }
 
-fn single(line: &str, at: usize, in_list: bool, modes: &MatchModes) -> Segment {
+fn single(line: &str, at: usize, spans: Vec<(Item, Range<usize>)>, modes: &MatchModes) -> Segment {
     let mut skeleton = String::with_capacity(line.len());
     let mut values = Vec::new();
     let mut end = 0;
-    for (item, span) in spans(line, in_list) {
+    for (item, span) in spans {
         let mode = modes.of(item);
         if mode == MatchMode::Exact {
             continue;
@@ -163,9 +194,8 @@ fn single(line: &str, at: usize, in_list: bool, modes: &MatchModes) -> Segment {
     Segment { skeleton, values, lines: vec![at] }
 }
 
-/// The placeholder of an item. No text has its control characters.
 fn placeholder(item: Item) -> String {
-    format!("\u{1}{item:?}\u{1}")
+    format!("{PLACEHOLDER_MARK}{item:?}{PLACEHOLDER_MARK}")
 }
 
 /// The positions of the values in a line, from left to right.

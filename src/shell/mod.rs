@@ -25,6 +25,7 @@ pub mod presentation;
 pub mod progress;
 mod raw_mode;
 pub mod recorded_files;
+pub mod recorded_inspections;
 pub mod recorder;
 mod recording_file;
 mod relay;

@@ -8,6 +8,8 @@ use std::time::SystemTime;
 
 use super::messages::{warn, warn_of_replay};
 use super::words::{self, Word};
+use crate::files::journal;
+use crate::files::write_file::Readers;
 use crate::recording::line;
 use kmu_cluster_setup::own;
 
@@ -23,6 +25,10 @@ pub struct RecordedFiles {
     used: BTreeMap<PathBuf, (FileUse, Version)>,
     /// The names that the recording has, or for which there was a warning.
     known: BTreeSet<String>,
+    /// The files that the session wrote without secrets, as they were afterward.
+    public: BTreeMap<PathBuf, Version>,
+    /// The names in a replay's directory before its first command.
+    initial: BTreeSet<String>,
 }
 
 /// A file that a command names.
@@ -42,12 +48,37 @@ enum FileUse {
 type Version = ((u64, u64), u64, Option<SystemTime>);
 
 impl RecordedFiles {
-    /// The files of a session that is recorded in this file, whose header embeds other files.
-    pub fn new(recording: &Path, embedded: &[PathBuf]) -> Self {
+    /// The files of a session that is recorded in this file. Its header embeds other files, and
+    /// creates those with the `initial` names.
+    pub fn new(recording: &Path, embedded: &[PathBuf], initial: BTreeSet<String>) -> Self {
         let directory = own::directory(recording).canonicalize().ok();
         let embedded = embedded.iter().map(|file| (file.clone(), version(file))).collect();
-        let (begun, used, known) = Default::default();
-        Self { directory, embedded, begun, used, known }
+        let (begun, used, known, public) = Default::default();
+        Self { directory, embedded, begun, used, known, public, initial }
+    }
+
+    /// Whether a replay can read a file with this name, or find it missing, as the session does.
+    pub fn is_usable(name: &str) -> bool {
+        why_unusable(Path::new(name), true).is_none()
+    }
+
+    /// Whether the session wrote this file under this name, without a secret, and nothing has
+    /// changed it since.
+    pub fn is_public_output(&self, path: &Path) -> bool {
+        let written = std::env::current_dir().ok().and_then(|it| self.public.get(&it.join(path)));
+        is_plain(path) && written.is_some_and(|written| version(path) == Some(*written))
+    }
+
+    pub fn initial_listing(&self) -> &BTreeSet<String> {
+        &self.initial
+    }
+
+    /// The names in a replay's directory at this point of the session.
+    pub fn replay_listing(&self) -> BTreeSet<String> {
+        let current = std::env::current_dir().unwrap_or_default();
+        let written = self.used.iter().filter(|(_, (access, _))| *access == FileUse::Written);
+        let written = written.filter_map(|(path, _)| first_name(path.strip_prefix(&current).ok()?));
+        written.chain(self.initial.iter().cloned()).collect()
     }
 
     /// The name and the content of an output file, if a replay can show it with `$ cat`.
@@ -61,6 +92,7 @@ impl RecordedFiles {
     /// Notes which files a command names before it runs.
     pub fn begin(&mut self, named: Vec<NamedFile>) {
         self.begun = named.into_iter().map(versioned).collect();
+        journal::start();
     }
 
     /// Notes more files that the running command reads.
@@ -78,6 +110,7 @@ impl RecordedFiles {
     /// Forgets the files of a command that is left out of the recording.
     pub fn cancel(&mut self) {
         self.begun.clear();
+        journal::finish();
     }
 
     /// The lines for the recording about the files that the command has used. Warns of files that a
@@ -96,7 +129,19 @@ impl RecordedFiles {
             {
                 lines += &line::setting("copy", &words::quoted(&needed));
                 self.check_beside(Path::new(&needed));
+                self.initial.extend(first_name(Path::new(&needed)));
             }
+        }
+        // These include the files that a command names itself, such as `wrapped_key`.
+        for (path, readers) in journal::finish().written {
+            let Some((path, version)) = path.canonicalize().ok().zip(version(&path)) else {
+                continue;
+            };
+            self.used.insert(path.clone(), (FileUse::Written, version));
+            match readers {
+                Readers::Anybody => self.public.insert(path, version),
+                Readers::Owner => self.public.remove(&path),
+            };
         }
         lines
     }
@@ -175,6 +220,12 @@ fn why_unusable(path: &Path, is_output: bool) -> Option<&'static str> {
     } else {
         None
     }
+}
+
+/// The entry of the current directory that a relative path leads through.
+fn first_name(path: &Path) -> Option<String> {
+    let first = path.components().find(|part| *part != Component::CurDir)?;
+    Some(first.as_os_str().to_string_lossy().into_owned())
 }
 
 /// A directory as `# copy:` names it; `None` for the current one.

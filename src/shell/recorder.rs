@@ -5,27 +5,40 @@ use std::path::{Path, PathBuf};
 
 use zeroize::Zeroizing;
 
+use super::inspect::{FileInspection, Inspection};
 use super::messages::{warn, warn_of_replay};
 use super::outcome::Outcome;
 use super::recorded_files::RecordedFiles;
+use super::recorded_inspections::{RecordedInspections, Replay};
 use super::recording_file::{Ending, RecordingFile};
 use super::secrets::{self, MASK, Secrecy};
 use super::words::{self, Word};
-use crate::recording::{MAX_LENGTH, MAX_LINES, line};
+use crate::recording::{LineKind, MAX_LENGTH, MAX_LINES, line};
 use kmu_cluster_setup::own;
 
 /// The reason for leaving out a line that can't be masked.
 const MAY_BE_SECRET: &str = "it isn't a known command, or may contain a password";
 
 /// How a recorded session was set up.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub struct Header {
     /// The first lines of the recording.
     pub text: String,
     /// The files whose content is embedded in these lines.
     pub sources: Vec<PathBuf>,
-    /// Whether a replay generates the same keys and tokens.
-    pub is_seeded: bool,
+    pub replay: Replay,
+}
+
+impl Header {
+    /// The names of the files that a replay creates from these lines.
+    fn created_files(&self) -> impl Iterator<Item = String> {
+        self.text.lines().filter_map(|line| match LineKind::of(line) {
+            LineKind::Comment(name, value) if name == "hex" => {
+                value.split(' ').next().map(str::to_owned)
+            }
+            _ => None,
+        })
+    }
 }
 
 /// A recording that grows with its session.
@@ -48,12 +61,19 @@ pub struct Recorder {
     /// A text file that the current command wrote.
     text_file: Option<PathBuf>,
     pub files: RecordedFiles,
+    inspections: RecordedInspections,
 }
 
 /// What becomes of a line of input and its output.
 enum LineState {
     Recorded,
     LeftOut,
+    /// A `$ keys`, whose table may list keys that a replay won't have.
+    Keys,
+    /// A `$ ls`, whose output is replaced.
+    Listing,
+    /// A `$ cmp` of these files.
+    Comparison([PathBuf; 2]),
     /// A word of the line may be a password. It isn't one if the command prompts for its password
     /// and succeeds.
     Suspect {
@@ -70,7 +90,7 @@ impl Recorder {
         own::keep_recording(path);
         let mut recorder = Self {
             file,
-            is_seeded: header.is_seeded,
+            is_seeded: header.replay.is_seeded,
             is_typed: io::stdin().is_terminal(),
             spacing: prompt.trim_end_matches(|it| it != '\n').to_owned(),
             is_spaced: false,
@@ -79,7 +99,8 @@ impl Recorder {
             has_commands: false,
             pending_output: Zeroizing::default(),
             text_file: None,
-            files: RecordedFiles::new(path, &header.sources),
+            files: RecordedFiles::new(path, &header.sources, header.created_files().collect()),
+            inspections: RecordedInspections::new(header.replay),
         };
         recorder.file.append(&header.text)?;
         Ok(recorder)
@@ -139,15 +160,19 @@ impl Recorder {
         prompt: &str,
         secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>,
     ) -> io::Result<()> {
-        if line.starts_with("$ ") {
-            return self.leave_out("lines that begin with $ are added to a recording by hand");
-        }
         if line::control_character(line).is_some() {
             return self.leave_out("it has control characters");
         }
         self.flush_output()?;
         if let Some(comment) = line.trim_start().strip_prefix('#') {
             return self.write_comment(&line::comment(comment));
+        }
+        // Only some tools have `$` lines.
+        if let Ok(words) = words::split(line)
+            && let Some(inspection) =
+                Inspection::parse(&words).filter(|_| secrecy(&words).is_some())
+        {
+            return self.write_inspection(inspection, &words);
         }
         if let Some(masked) = secrets::masked(line, &secrecy) {
             return self.write_command(prompt, &masked);
@@ -180,6 +205,14 @@ impl Recorder {
                 self.pending_output.clear();
                 self.leave_out(MAY_BE_SECRET)?;
             }
+            Some(LineState::Keys) => {
+                self.pending_output = self.inspections.own_keys(&self.pending_output);
+            }
+            Some(LineState::Listing) => {
+                self.pending_output.clear();
+                self.inspections.write_listing(&self.files, &mut self.file).map_err(not_written)?;
+            }
+            Some(LineState::Comparison(files)) => self.files.add_inputs(files.into()),
             line_state => self.line_state = line_state,
         }
         let text_file = self.text_file.take();
@@ -192,11 +225,17 @@ impl Recorder {
         }
         let copies = self.files.end();
         self.write(&copies)?;
+        if !copies.is_empty() {
+            self.inspections.update_listings(&self.files, &mut self.file).map_err(not_written)?;
+        }
+        if matches!(outcome, Outcome::Ran(_)) {
+            self.inspections.note_output(&self.pending_output);
+        }
         self.flush_output()?;
         let Some((name, text)) = text_file.and_then(|file| RecordedFiles::text_of(&file)) else {
             return Ok(());
         };
-        self.write(&format!("$ cat {}\n", words::quoted(&name)))?;
+        self.write(&line::inspection(&format!("cat {}", words::quoted(&name))))?;
         self.print(&text);
         self.flush_output()
     }
@@ -243,6 +282,22 @@ impl Recorder {
         Ok(())
     }
 
+    fn write_inspection(&mut self, inspection: Inspection<'_>, words: &[Word]) -> io::Result<()> {
+        if let Some(reason) = self.inspections.obstacle(inspection, &self.files) {
+            return self.leave_out(reason);
+        }
+        self.line_state = Some(match inspection {
+            Inspection::Keys(_) => LineState::Keys,
+            Inspection::Files(FileInspection::Ls) => LineState::Listing,
+            Inspection::Files(FileInspection::Cmp(one, other)) => {
+                LineState::Comparison([one.into(), other.into()])
+            }
+            Inspection::Files(_) => LineState::Recorded,
+        });
+        (self.has_commands, self.is_spaced) = (true, false);
+        self.write(&line::inspection(&words::join(&words[1..])))
+    }
+
     fn write_spaced(&mut self, text: &str) -> io::Result<()> {
         let spacing = if std::mem::replace(&mut self.is_spaced, true) { "" } else { &self.spacing };
         self.write(&format!("{spacing}{text}"))
@@ -283,7 +338,14 @@ mod tests {
     #[test]
     fn an_existing_recording_is_replaced_only_with_force() {
         let directory = tempfile::tempdir().unwrap();
-        let (path, header) = (directory.path().join("s.txt"), Header::default());
+        let path = directory.path().join("s.txt");
+        let replay = Replay {
+            is_new: true,
+            is_seeded: false,
+            created_handles: |_| Vec::new(),
+            has_varying_values: |_| false,
+        };
+        let header = Header { text: String::new(), sources: Vec::new(), replay };
         std::fs::write(&path, "kept").unwrap();
         let refused = Recorder::create(&path, false, &header, "\n> ").err().unwrap();
         assert_eq!(refused.kind(), io::ErrorKind::AlreadyExists);

@@ -110,6 +110,16 @@ impl KeyTable {
     }
 }
 
+/// The cells in a line of a [`Layout::Full`] table, without their padding.
+pub fn cells(line: &str) -> impl Iterator<Item = &str> {
+    line.split("  ").map(str::trim).filter(|cell| !cell.is_empty())
+}
+
+/// Whether a line is the header of a [`Layout::Full`] table.
+pub fn is_header(line: &str) -> bool {
+    cells(line).eq(COLUMNS.map(|(title, _)| title))
+}
+
 fn plain_text(value: &Value) -> String {
     match value {
         Value::Null => String::from("?"),

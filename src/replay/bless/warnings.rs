@@ -54,11 +54,7 @@ fn is_new_failure(step: &ReplayStep, result: &StepResult, is_mgmt_util: bool) ->
             printed.filter(|line| reports(line, code)).collect()
         }
         // key_mgmt_util prints the error first, and then the command's help.
-        Some(Outcome::Refused)
-            if !is_mgmt_util && matches!(step.action, StepAction::Command(_)) =>
-        {
-            printed.take(1).collect()
-        }
+        Some(Outcome::Refused) if !is_mgmt_util => printed.take(1).collect(),
         Some(outcome) if !outcome.is_success() => Vec::new(),
         _ => return false,
     };

@@ -4,6 +4,7 @@ mod bless;
 mod ci_reports;
 mod completeness;
 mod edited;
+mod inspections;
 mod properties;
 mod recorded;
 mod runner;
@@ -373,19 +374,6 @@ fn recordings_name_only_files_that_a_replay_can_read() {
     writer.join().unwrap();
     assert_eq!(names.len(), 0);
     assert!(told.contains("a replay can't use pipe: it isn't a regular file"), "{told}");
-}
-
-#[test]
-fn lines_for_files_are_added_to_a_recording_by_hand() {
-    let scratch = Scratch::new();
-    let lines = format!("{LOGIN}\n$ ls\nfindKey\nexit\n");
-    let told = scratch.run(&["--ephemeral", "record", "s.txt"], lines).stderr();
-    assert!(told.contains("added to a recording by hand"), "{told}");
-    let recording = scratch.read("s.txt") + "$ ls\n";
-    assert!(recording.contains("# A line is left out here: lines that begin with $"));
-    scratch.write("s.txt", format!("# file: f x\n{recording}"));
-    assert_eq!(scratch.run(&["replay", "--bless", "s.txt"], "").status(), 0);
-    assert!(scratch.read("s.txt").ends_with("$ ls\nf\n"), "{}", scratch.read("s.txt"));
 }
 
 #[test]

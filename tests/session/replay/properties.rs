@@ -28,7 +28,7 @@ const FAULTS: [&str; 7] = [
 ];
 
 /// Lines for `key_mgmt_util`. KEY stands for a handle, and PASSWORD for that of the crypto users.
-const KEY_LINES: [&str; 46] = [
+const KEY_LINES: [&str; 52] = [
     "genECCKeyPair -i 2 -l ec",
     "genECCKeyPair -i 1 -l '# fault: x' -sess",
     "genECCKeyPair -i 2 -l quorum -u 4 -m_value 2",
@@ -49,6 +49,12 @@ const KEY_LINES: [&str; 46] = [
     "aesWrapUnwrap -f message -w 6 -m 1 -out wrapped\naesWrapUnwrap -f wrapped -w 6 -m 0",
     "getToken -s 5 -k KEY -u example_user -f token",
     "listTokens",
+    "getKeyInfo -k private@pair",
+    "$ keys",
+    "$ ls",
+    "$ cat out/public",
+    "$ hex label",
+    "$ cmp message signature",
     "findKey",
     "findKey -l tab",
     "getKeyInfo -k KEY",

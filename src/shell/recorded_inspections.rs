@@ -1,0 +1,131 @@
+//! Decides what a recording saves of a `$` line.
+//!
+//! The session may see files and keys that a replay won't have, and files that hold secrets. The
+//! recording gets only the output that a replay will print, too.
+
+use std::collections::{BTreeSet, HashSet};
+use std::io;
+use std::path::Path;
+
+use zeroize::Zeroizing;
+
+use super::inspect::{FileInspection, Inspection};
+use super::recorded_files::RecordedFiles;
+use super::recording_file::RecordingFile;
+use crate::recording::line;
+
+/// What is known about a replay of the session.
+#[derive(Clone, Copy, Debug)]
+pub struct Replay {
+    /// Whether the session's cluster is new, like that of a replay.
+    pub is_new: bool,
+    /// Whether a replay generates the same keys and tokens.
+    pub is_seeded: bool,
+    /// Finds the handles of new keys in a command's output.
+    pub created_handles: fn(&[String]) -> Vec<String>,
+    /// Whether text contains values that differ between runs.
+    pub has_varying_values: fn(&[String]) -> bool,
+}
+
+pub struct RecordedInspections {
+    replay: Replay,
+    created_keys: HashSet<String>,
+    listings: Vec<Listing>,
+}
+
+/// The saved output of a `$ ls`.
+struct Listing {
+    /// Its position in the recording, in bytes.
+    offset: usize,
+    names: BTreeSet<String>,
+}
+
+impl RecordedInspections {
+    pub fn new(replay: Replay) -> Self {
+        Self { replay, created_keys: HashSet::new(), listings: Vec::new() }
+    }
+
+    /// The reason to leave out a `$` line, if there is one.
+    pub fn obstacle(
+        &self,
+        inspection: Inspection<'_>,
+        files: &RecordedFiles,
+    ) -> Option<&'static str> {
+        let (name, is_hex) = match inspection {
+            Inspection::Keys(_) | Inspection::Files(FileInspection::Ls) => return None,
+            Inspection::Files(FileInspection::Cmp(one, other)) => {
+                let is_usable = RecordedFiles::is_usable(one) && RecordedFiles::is_usable(other);
+                return (!is_usable).then_some("a replay can't read one of the files");
+            }
+            Inspection::Files(FileInspection::Cat(name)) => (name, false),
+            Inspection::Files(FileInspection::Hex(name)) => (name, true),
+        };
+        if !files.is_public_output(Path::new(name)) {
+            return Some("only files that the session wrote, and that hold no secret, are saved");
+        }
+        let text = std::fs::read_to_string(name).ok().as_deref().map(lines_of);
+        if is_hex {
+            let is_repeatable = self.replay.is_seeded && self.replay.is_new
+                || text.is_some_and(|text| !(self.replay.has_varying_values)(&text));
+            let reason = "the bytes are the same in a replay only with --seed on a new cluster";
+            return (!is_repeatable).then_some(reason);
+        }
+        let has_controls = text?.iter().any(|it| line::control_character(it).is_some());
+        has_controls.then_some("the file has control characters")
+    }
+
+    /// Notes the keys that a command has created.
+    pub fn note_output(&mut self, output: &str) {
+        if !self.replay.is_new {
+            self.created_keys.extend((self.replay.created_handles)(&lines_of(output)));
+        }
+    }
+
+    /// The output of `$ keys` without the rows of keys that were there before the session.
+    pub fn own_keys(&self, table: &str) -> Zeroizing<String> {
+        let is_foreign = |row: &str| {
+            let handle = row.split(' ').next().filter(|it| it.parse::<u64>().is_ok());
+            !self.replay.is_new && handle.is_some_and(|it| !self.created_keys.contains(it))
+        };
+        Zeroizing::new(table.split_inclusive('\n').filter(|row| !is_foreign(row)).collect())
+    }
+
+    /// Appends the output of `$ ls`.
+    pub fn write_listing(
+        &mut self,
+        files: &RecordedFiles,
+        file: &mut RecordingFile,
+    ) -> io::Result<()> {
+        let listing = Listing { offset: file.text().len(), names: files.replay_listing() };
+        file.append(&listing.names.iter().map(|name| row(name)).collect::<String>())?;
+        self.listings.push(listing);
+        Ok(())
+    }
+
+    /// Adds new input files to the earlier listings, because a replay has them from the start.
+    pub fn update_listings(
+        &mut self,
+        files: &RecordedFiles,
+        file: &mut RecordingFile,
+    ) -> io::Result<()> {
+        let mut inserted = 0;
+        for Listing { offset, names } in &mut self.listings {
+            *offset += inserted;
+            for name in &(files.initial_listing() - &*names) {
+                let before = names.iter().take_while(|other| *other < name);
+                file.insert(*offset + before.map(|it| row(it).len()).sum::<usize>(), &row(name))?;
+                inserted += row(name).len();
+                names.insert(name.clone());
+            }
+        }
+        Ok(())
+    }
+}
+
+fn row(name: &str) -> String {
+    format!("{}\n", line::escaped(name))
+}
+
+fn lines_of(text: &str) -> Vec<String> {
+    text.lines().map(str::to_owned).collect()
+}
