@@ -47,6 +47,7 @@ pages! {
     json: "docs/reference/json.md" => "needs jq";
     performance: "docs/reference/performance.md";
     profiles: "docs/reference/profiles.md";
+    recordings: "docs/reference/recordings.md";
     return_codes: "docs/reference/return-codes.md";
     shell_additions: "docs/reference/shell-additions.md";
 }

@@ -1,5 +1,5 @@
 //! Replays each transcript in this directory as a test with the name of its file. The format is
-//! described in docs/guides/golden-tests.md; `# copy:` reads files from tests/support/keys.
+//! described in docs/reference/recordings.md; `# copy:` reads files from tests/support/keys.
 //!
 //! The top-level files use the classic dialect, and v3/ repeats enough of them to cover the v3
 //! dialect. profiles/ covers other vendors, mgmt_util/ covers `cloudhsm_mgmt_util`, and guide/ holds
