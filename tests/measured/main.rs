@@ -154,8 +154,10 @@ fn check(asked: &str) {
 
 #[test]
 fn child_processes_report_output_and_failures() {
-    child::self_test();
+    child::self_test(&[PROGRAMS]);
 }
+
+child::programs![ask_kmu];
 
 fn ask_kmu() {
     let questions = std::fs::read_to_string(std::env::var("HOME").unwrap() + "/questions");

@@ -1,29 +1,51 @@
 //! Runs a function in a child process, because the library keeps its state per process.
 //!
-//! The child is the same executable, so the function has the same distance from [`ANCHOR`] in both
-//! processes. It starts in the test [`TEST`], which each test program that uses this module defines
-//! as a call to [`self_test`].
+//! The child is the same executable. It starts in the test [`TEST`], which each test program that uses
+//! this module defines as a call to [`self_test`], and looks the function up by name. So list each such
+//! function in [`programs!`](crate::programs).
 
+use std::any::type_name_of_val;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 const TEST: &str = "child_processes_report_output_and_failures";
 
-/// Starts the argument that locates the function. The test harness sees a filter that matches nothing.
-const OFFSET: &str = "offset=";
+/// Starts the argument that names the function. The test harness sees a filter that matches nothing.
+const PREFIX: &str = "program=";
 
-static ANCHOR: u8 = 0;
+/// A function that can run in a child process.
+pub struct Program {
+    pub name: fn() -> &'static str,
+    pub run: fn(),
+}
 
-/// A command that runs `program` and exits.
-pub fn command(program: fn()) -> Command {
-    let offset = (program as usize).wrapping_sub((&raw const ANCHOR).addr());
+/// Defines `PROGRAMS`, the functions of a module that run in child processes.
+#[macro_export]
+macro_rules! programs {
+    ($($function:ident),* $(,)?) => {
+        /// The functions of this module that run in child processes.
+        pub const PROGRAMS: &[$crate::child::Program] = &[$($crate::child::Program {
+            name: || ::std::any::type_name_of_val(&$function),
+            run: $function,
+        }),*];
+    };
+}
+
+pub use programs;
+
+programs![print_process_id, fail];
+
+/// A command that runs `program` and exits. Pass the function itself: a closure or a `fn()` pointer
+/// has no name.
+pub fn command(program: impl Fn()) -> Command {
     let mut command = Command::new(std::env::current_exe().unwrap());
-    command.args(["--exact", "--nocapture", TEST, &format!("{OFFSET}{offset}")]);
+    let name = type_name_of_val(&program);
+    command.args(["--exact", "--nocapture", TEST, &format!("{PREFIX}{name}")]);
     command
 }
 
 /// Like [`command`], for a user with this home directory and this value of `KMU_PKCS11`.
-pub fn command_in(program: fn(), home: &Path, behavior: &str) -> Command {
+pub fn command_in(program: impl Fn(), home: &Path, behavior: &str) -> Command {
     let mut command = command(program);
     command.env_remove("KMU_STATE").env_remove("XDG_DATA_HOME").env_remove("KMU_PKCS11_LOG");
     command.env("HOME", home).env("KMU_PKCS11", behavior);
@@ -41,7 +63,7 @@ pub fn command_in(program: fn(), home: &Path, behavior: &str) -> Command {
 
 /// Runs [`command_in`], which must succeed, and returns the lines that it prints after `host: `.
 #[track_caller]
-pub fn run(program: fn(), home: &Path, behavior: &str) -> String {
+pub fn run(program: impl Fn(), home: &Path, behavior: &str) -> String {
     let output = command_in(program, home, behavior).output().unwrap();
     let text = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "{text}{}", String::from_utf8_lossy(&output.stderr));
@@ -49,16 +71,29 @@ pub fn run(program: fn(), home: &Path, behavior: &str) -> String {
     text.lines().filter_map(|line| line.strip_prefix("host: ")).collect::<Vec<_>>().join("\n")
 }
 
-/// Checks that a child's output and failure reach the parent. In a child, runs its function instead.
-pub fn self_test() {
-    if let Some(offset) = std::env::args().find_map(|it| it.strip_prefix(OFFSET)?.parse().ok()) {
-        let address = (&raw const ANCHOR).addr().wrapping_add(offset);
-        let address = std::ptr::with_exposed_provenance::<()>(address);
-        // SAFETY: `command` computed the offset from a `fn()` in this executable.
-        return unsafe { std::mem::transmute::<*const (), fn()>(address) }();
+/// Checks that a child's output and failure reach the parent. In a child, runs its function instead,
+/// which must be in one of `lists`.
+pub fn self_test(lists: &[&[Program]]) {
+    if let Some(name) = std::env::args().find_map(|it| Some(it.strip_prefix(PREFIX)?.to_owned())) {
+        let mut programs = lists.iter().copied().flatten().chain(PROGRAMS);
+        let program = programs.find(|program| (program.name)() == name);
+        return (program.unwrap_or_else(|| panic!("add {name} to its module's programs!")).run)();
     }
     let home = tempfile::tempdir().unwrap();
-    let child = run(|| println!("\nhost: {}", std::process::id()), home.path(), "");
+    let child = run(print_process_id, home.path(), "");
     assert_ne!(child.parse::<u32>().unwrap(), std::process::id());
-    assert_eq!(command(|| panic!("on purpose")).output().unwrap().status.code(), Some(101));
+    let failures = [(command(fail), "on purpose"), (command(|| ()), "its module's programs!")];
+    for (mut command, message) in failures {
+        let output = command.output().unwrap();
+        assert_eq!(output.status.code(), Some(101));
+        assert!(String::from_utf8_lossy(&output.stderr).contains(message), "{output:?}");
+    }
+}
+
+fn print_process_id() {
+    println!("\nhost: {}", std::process::id());
+}
+
+fn fail() {
+    panic!("on purpose");
 }

@@ -8,6 +8,8 @@ use crate::child::run;
 use crate::library::{self, Library, attributes, call, mechanism};
 use cryptoki_sys::*;
 
+crate::child::programs![prepare, seal, open];
+
 /// Bytes of a chunk. CloudHSM takes up to 16,224 at once.
 const CHUNK: usize = 16_000;
 

@@ -8,6 +8,10 @@ use crate::child::run;
 use crate::library::{CURVE, Library, Template, call, mechanism};
 use crate::plain_attributes::{AES, CERTIFICATE, NO, Token, YES, bare, home};
 
+crate::child::programs![
+    wrap_with_cbc, encrypt_with_key_wrap, use_curves_and_sizes, use_fips_mode, manage_certificates
+];
+
 const USES: Template<'_> =
     &[(CKA_ENCRYPT, YES), (CKA_DECRYPT, YES), (CKA_WRAP, YES), (CKA_UNWRAP, YES)];
 const P_192: &[u8] = b"\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x01";

@@ -15,6 +15,8 @@ use kmu_hsm::names::Label;
 use kmu_hsm::user::LoginType;
 use kmu_hsm::{KeyTemplate, PairKind};
 
+crate::child::programs![ask, let_an_officer_in, list_mechanisms, make_older_keys, find_older_keys];
+
 const YES: &[u8] = &[CK_TRUE];
 const NO: &[u8] = &[CK_FALSE];
 const P_256: (CK_ATTRIBUTE_TYPE, &[u8]) = (CKA_EC_PARAMS, &CURVE);

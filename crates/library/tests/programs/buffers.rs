@@ -6,6 +6,8 @@ use crate::child::run;
 use crate::library::{self, Library, attributes, call, mechanism};
 use cryptoki_sys::*;
 
+crate::child::programs![use_small_buffers, pass_an_endless_attribute, pass_unset_lengths];
+
 const YES: &[u8] = &[CK_TRUE];
 
 /// Calls a function with a buffer that is too small, and again with one that fits.

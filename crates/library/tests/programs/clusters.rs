@@ -7,6 +7,18 @@ use crate::child::run;
 use crate::library::{self, Library, call};
 use cryptoki_sys::*;
 
+crate::child::programs![
+    use_two_clusters,
+    count_keys,
+    initialize,
+    begin_to_sign,
+    wrap_as_the_standard_says,
+    sign_with_weak_hashes,
+    initialize_installed,
+    initialize_link,
+    load_two_copies
+];
+
 /// Writes a configuration file with these clusters.
 fn configure(home: &Path, clusters: &str) {
     let log = home.join("log");
@@ -210,8 +222,8 @@ fn an_installed_library_reads_the_file_of_its_installation() {
     std::fs::copy(original, home.path().join("lib/libcloudhsm_pkcs11.so")).unwrap();
     // Programs may look for it elsewhere.
     std::os::unix::fs::symlink("lib/libcloudhsm_pkcs11.so", home.path().join("link.so")).unwrap();
-    let programs = [|| initialize_file("lib/libcloudhsm_pkcs11.so"), || initialize_file("link.so")];
-    let codes = || programs.map(|program| run(program, home.path(), ""));
+    let codes =
+        || [run(initialize_installed, home.path(), ""), run(initialize_link, home.path(), "")];
     assert_eq!(codes(), ["0x0", "0x0"]);
     configure(home.path(), "");
     std::fs::rename(
@@ -220,6 +232,14 @@ fn an_installed_library_reads_the_file_of_its_installation() {
     )
     .unwrap();
     assert_eq!(codes(), ["0x5", "0x5"]);
+}
+
+fn initialize_installed() {
+    initialize_file("lib/libcloudhsm_pkcs11.so");
+}
+
+fn initialize_link() {
+    initialize_file("link.so");
 }
 
 fn initialize_file(name: &str) {

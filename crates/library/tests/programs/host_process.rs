@@ -14,8 +14,30 @@ use cryptoki_sys::*;
 use kmu_cluster_setup::Options;
 use kmu_hsm::user::LoginType;
 
+crate::child::programs![
+    lose_the_user,
+    leave_results_to_the_next_user,
+    change_a_key_before_its_result_is_fetched,
+    delete_the_user,
+    load_the_other_first,
+    load_the_other_last,
+    write_to_a_pipe_that_nobody_reads,
+    lose_the_reader_of_standard_error,
+    make_a_key_on_a_small_stack,
+    call_before_initialize,
+    sign_in_threads,
+    fork_and_go_on,
+    fork_beside_threads,
+    fork_with_an_empty_environment,
+    close_all_files,
+    unload_while_a_thread_lives,
+    initialize_in_two_threads,
+    make_a_key_and_crash,
+    count_keys
+];
+
 /// Runs a program on a new cluster, and returns the number of keys afterwards.
-fn keys_after(program: fn()) -> String {
+fn keys_after(program: impl Fn()) -> String {
     let directory = tempfile::tempdir().unwrap();
     run(program, directory.path(), "");
     run(count_keys, directory.path(), "")
@@ -235,11 +257,21 @@ fn every_function_leads_to_this_library_beside_softhsm2() {
 }
 
 fn check_beside(other: &Path) {
-    for program in [|| load_beside_another(true), || load_beside_another(false)] {
+    let home = || {
         let directory = tempfile::tempdir().unwrap();
         std::fs::copy(other, directory.path().join("other.so")).unwrap();
-        assert_eq!(run(program, directory.path(), ""), "68 functions");
-    }
+        directory
+    };
+    assert_eq!(run(load_the_other_first, home().path(), ""), "68 functions");
+    assert_eq!(run(load_the_other_last, home().path(), ""), "68 functions");
+}
+
+fn load_the_other_first() {
+    load_beside_another(true);
+}
+
+fn load_the_other_last() {
+    load_beside_another(false);
 }
 
 /// Loads another library, whose functions everybody sees, before or after this one.

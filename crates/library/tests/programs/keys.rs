@@ -9,6 +9,10 @@ use cryptoki_sys::*;
 use kmu_hsm::crypto::asymmetric::PrivateKey;
 use kmu_hsm::crypto::{curve, random};
 
+crate::child::programs![
+    agree_on_keys, derive_in_counter_mode, wrap_with_an_own_vector, wrap_with_the_default_iv
+];
+
 const YES: &[u8] = &[CK_TRUE];
 
 /// The template of an AES key that encrypts.

@@ -7,6 +7,8 @@ use crate::library::call;
 use crate::plain_attributes::{CERTIFICATE, Token, YES, bare};
 use crate::sdk_3::ecdh;
 
+crate::child::programs![make_mistakes];
+
 #[test]
 fn only_sdk_5_recommends_its_tools_and_mechanisms() {
     for behavior in ["aws-5", "aws-3", "azure", "standard"] {

@@ -8,7 +8,17 @@ use crate::child::run;
 use crate::library::{self, Library, attributes, call, mechanism};
 use cryptoki_sys::*;
 
-fn run_with_each_library(program: fn()) {
+crate::child::programs![
+    everything_is_gone,
+    repair_by_initializing,
+    faults_stay_used_up,
+    lose_in_each_function,
+    threads_repair_together,
+    random_numbers_under_faults,
+    create_during_a_loss
+];
+
+fn run_with_each_library(program: impl Fn() + Copy) {
     for behavior in ["aws-5", "aws-3", "azure", "standard"] {
         let home = tempfile::tempdir().unwrap();
         std::fs::write(home.path().join("faults"), "").unwrap();

@@ -30,5 +30,26 @@ use kmu_test_support::{child, library};
 
 #[test]
 fn child_processes_report_output_and_failures() {
-    child::self_test();
+    child::self_test(&[
+        application::PROGRAMS,
+        azure::PROGRAMS,
+        behavior::PROGRAMS,
+        buffers::PROGRAMS,
+        clusters::PROGRAMS,
+        host_process::PROGRAMS,
+        keys::PROGRAMS,
+        log_hints::PROGRAMS,
+        lost_sessions::PROGRAMS,
+        openssl::PROGRAMS,
+        plain::PROGRAMS,
+        plain_access::PROGRAMS,
+        plain_attributes::PROGRAMS,
+        plain_checks::PROGRAMS,
+        plain_operations::PROGRAMS,
+        promises::PROGRAMS,
+        sdk_3::PROGRAMS,
+        sessions::PROGRAMS,
+        threads::PROGRAMS,
+        warnings::PROGRAMS,
+    ]);
 }

@@ -10,8 +10,10 @@ use cryptoki_sys::*;
 use kmu_hsm::crypto::{asymmetric::PublicKey, numbers};
 use kmu_test_support::ghash;
 
+crate::child::programs![encrypt_data, wrap_keys, derive_keys, sign_messages];
+
 /// Runs a program outside FIPS mode, where all mechanisms work.
-fn run_unlimited(program: fn()) {
+fn run_unlimited(program: impl Fn()) {
     let home = tempfile::tempdir().unwrap();
     std::fs::write(home.path().join("cluster.toml"), "fips_mode = false\n").unwrap();
     assert_eq!(run(program, home.path(), "aws-5"), "done");

@@ -8,6 +8,16 @@ use cryptoki_sys::*;
 use kmu_cluster_setup::Options;
 use kmu_hsm::fault::Operation;
 
+crate::child::programs![
+    use_keys_without_login,
+    lose_the_answer_to_a_login,
+    close_the_last_session,
+    edit_in_two_threads,
+    keep_notes,
+    store_as_before,
+    read_as_another_user
+];
+
 const YES: &[u8] = &[CK_TRUE];
 const NO: &[u8] = &[CK_FALSE];
 

@@ -8,6 +8,17 @@ use crate::child::run;
 use crate::library::{Template, call};
 use crate::plain_attributes::{CERTIFICATE, NO, P_256, Token, YES, bare, home};
 
+crate::child::programs![
+    store_objects_of_every_kind,
+    list_labels,
+    guess_handles,
+    use_public_keys,
+    change_public_keys,
+    log_in,
+    store_a_pair,
+    rename_the_public_key
+];
+
 const PIN: &str = "example_user:example_pwd";
 const PUBLIC_KEY: Template<'_> = &[(CKA_CLASS, &CKO_PUBLIC_KEY.to_ne_bytes())];
 

@@ -11,6 +11,12 @@ use kmu_hsm::crypto::curve;
 use crate::child::run;
 use crate::library::{self, CURVE, Library, Template, attributes, call};
 
+crate::child::programs![
+    leave_attributes_out, give_attributes_twice, keep_attributes, read_kept_attributes,
+    change_attributes, copy_certificates, read_numbers, read_hidden_numbers,
+    read_with_an_audit_log
+];
+
 pub const YES: &[u8] = &[CK_TRUE];
 pub const NO: &[u8] = &[CK_FALSE];
 pub const READABLE: Template<'_> = &[(CKA_SENSITIVE, NO), (CKA_EXTRACTABLE, YES)];
@@ -233,9 +239,8 @@ const KEPT: Template<'_> = &[
 #[test]
 fn subjects_dates_and_flags_outlive_the_program() {
     let home = home();
-    for program in [keep_attributes, read_kept_attributes] {
-        assert_eq!(run(program, home.path(), "standard"), "done");
-    }
+    assert_eq!(run(keep_attributes, home.path(), "standard"), "done");
+    assert_eq!(run(read_kept_attributes, home.path(), "standard"), "done");
 }
 
 fn keep_attributes() {

@@ -8,6 +8,8 @@ use crate::child::run;
 use crate::library::{self, Template, mechanism};
 use crate::plain_attributes::{AES, CERTIFICATE, NO, P_256, READABLE, Token, YES, bare, home};
 
+crate::child::programs![specify_lengths, specify_public_keys, set_trust];
+
 const SECRET: (CK_ATTRIBUTE_TYPE, &[u8]) = (CKA_CLASS, &CKO_SECRET_KEY.to_ne_bytes());
 const GENERIC: Template<'_> = &[SECRET, (CKA_KEY_TYPE, &CKK_GENERIC_SECRET.to_ne_bytes())];
 const INCONSISTENT: CK_RV = CKR_TEMPLATE_INCONSISTENT;

@@ -8,6 +8,17 @@ use crate::child::run;
 use crate::library::{self, CURVE, Template, call};
 use crate::plain_attributes::{NO, READABLE, Token, YES, bare, home};
 
+crate::child::programs![
+    use_edwards_keys,
+    make_both_forms,
+    read_as_cloudhsm,
+    ask_for_edwards_keys_in_fips_mode,
+    use_weak_rsa_keys,
+    encrypt_in_parts,
+    log_in_for_each_use,
+    change_an_officers_pin
+];
+
 const IDENTIFIER: Template<'_> = &[(CKA_EC_PARAMS, b"\x06\x03\x2b\x65\x70")];
 const NAME: Template<'_> = &[(CKA_EC_PARAMS, b"\x13\x0cedwards25519")];
 const EDWARDS: Template<'_> = &[(CKA_KEY_TYPE, &CKK_EC_EDWARDS.to_ne_bytes())];

@@ -11,6 +11,8 @@ use crate::child::run;
 use crate::library::{Library, Template, attributes, call};
 use crate::plain_attributes::{NO, Token};
 
+crate::child::programs![migrate_public_keys, list_mechanisms, check_everything];
+
 /// What all signatures and encrypted data are made of.
 const MESSAGE: &[u8] = b"signed by 1cda412, at least 32 b";
 

@@ -9,8 +9,20 @@ use crate::child::{command_in, run};
 use crate::library::{Library, Template, attributes, call, checked, mechanism};
 use crate::plain_attributes::{AES, NO, Token, YES, bare};
 
+crate::child::programs![
+    sign_with_token_key,
+    print_token_label,
+    fail_to_initialize,
+    hash_long_messages,
+    create_long_secrets,
+    use_newer_mechanisms,
+    create_keys_from_templates,
+    wrap_with_ivs,
+    call_a_busy_hsm
+];
+
 /// Runs `program` against both SDKs. It calls [`expect`] to check the one that it has loaded.
-fn run_with_both(program: fn()) {
+fn run_with_both(program: impl Fn() + Copy) {
     for behavior in ["aws-3", "aws-5"] {
         assert_eq!(run(program, tempfile::tempdir().unwrap().path(), behavior), "done");
     }

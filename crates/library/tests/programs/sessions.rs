@@ -9,7 +9,9 @@ use crate::child::run;
 use crate::library::{Library, call};
 use crate::plain_attributes::Token;
 
-fn run_with_each_library(program: fn()) {
+crate::child::programs![open_while_unreachable, open_with_faults, exhaust_sessions];
+
+fn run_with_each_library(program: impl Fn() + Copy) {
     for behavior in ["aws-5", "aws-3", "azure", "standard"] {
         let home = tempfile::tempdir().unwrap();
         std::fs::write(home.path().join("faults"), "").unwrap();

@@ -8,6 +8,12 @@ use crate::child::run;
 use crate::library::{self, Library, attributes, call, mechanism};
 use cryptoki_sys::*;
 
+crate::child::programs![
+    close_beside_a_new_session,
+    log_out_beside_a_new_key,
+    finalize_beside_a_call
+];
+
 const YES: &[u8] = &[CK_TRUE];
 const NO: &[u8] = &[CK_FALSE];
 

@@ -4,11 +4,17 @@ use crate::child;
 use crate::library::Library;
 use cryptoki_sys::*;
 
+crate::child::programs![initialize];
+
+fn initialize() {
+    assert_eq!(Library::load().initialize(), CKR_OK);
+}
+
 /// Initializes the library with a variable that names a file, and returns its standard error.
 fn errors(variable: &str, file: &str, content: &str) -> String {
     let home = tempfile::tempdir().unwrap();
     std::fs::write(home.path().join("file"), content).unwrap();
-    let mut command = child::command(|| assert_eq!(Library::load().initialize(), CKR_OK));
+    let mut command = child::command(initialize);
     command.env_clear().env("HOME", home.path());
     let output = command.env(variable, home.path().join(file)).output().unwrap();
     assert!(output.status.success(), "{output:?}");
