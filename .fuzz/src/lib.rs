@@ -74,7 +74,7 @@ pub fn line(data: &[u8]) {
                 let Ok(words) = words::split(&text) else { continue };
                 let Some((name, rest)) = words.split_first() else { continue };
                 if let Some(command) = commands::find(name) {
-                    let _ = parse(command, rest, true, kmu_hsm::settings::Vendor::Azure);
+                    let _ = parse(command, rest, true, kmu_hsm::settings::Vendor::Azure, None);
                 }
             }
             Ok(Line::Unreadable(_)) => {}
@@ -338,7 +338,7 @@ pub fn approval_template(data: &[u8]) {
         std::fs::write(&file, data).unwrap();
         let words = ["approveToken", "-af", file.to_str().unwrap()];
         let words = words.map(|word| Zeroizing::new(word.to_owned()));
-        let _ = commands::run(&mut masker.hsm, &mut Nobody, &mut Printer::default(), &words);
+        let _ = commands::run(&mut masker.hsm, &mut Nobody, &mut Printer::default(), &words, true);
     });
 }
 

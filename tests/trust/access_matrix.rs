@@ -82,7 +82,7 @@ impl Fixture {
 fn run(hsm: &mut Session, line: &str) -> (u32, Vec<u64>) {
     let words: Vec<Word> = line.split(' ').map(|word| Zeroizing::new(word.to_owned())).collect();
     let mut console = Listener::default();
-    let outcome = commands::run(hsm, &mut console, &mut Printer::default(), &words);
+    let outcome = commands::run(hsm, &mut console, &mut Printer::default(), &words, false);
     let output = console.0.to_lowercase();
     let number = |text: &str| text.split_whitespace().next()?.parse().ok();
     match outcome {
