@@ -26,6 +26,13 @@ impl Flags {
                     .cloned()
                     .ok_or_else(|| format!("{} has no value.", declaration.name))?,
             };
+            if value.value.as_deref().is_some_and(|word| declaration.key_name(word).is_some()) {
+                return Err(format!(
+                    "{} {} names a key by its label, which only kmu supports. In cloudhsm-cli, \
+                     select the key with --filter attr.label=LABEL attr.class=CLASS.",
+                    declaration.name, value.written
+                ));
+            }
             flags.push((declaration.name, value));
         }
         for flag in command.required {

@@ -99,11 +99,15 @@ pub fn password(
     let letters = name.value.as_deref().unwrap_or("USER").chars();
     let letters =
         letters.map(|it| if it.is_ascii_alphanumeric() { it.to_ascii_uppercase() } else { '_' });
-    let first = format!("{}_{purpose}", letters.collect::<String>());
+    let mut first = format!("{}_{purpose}", letters.collect::<String>());
+    if first.starts_with(|it: char| it.is_ascii_digit()) {
+        first.insert_str(0, "HSM_");
+    }
     let owner = (name.written.clone(), password.and_then(|word| word.value.clone()));
     // Each password has a variable of its own, also after a change.
     let known = script.passwords.iter().find(|(_, known)| **known == owner);
-    let is_free = |name: &String| !script.passwords.contains_key(name);
+    let is_free =
+        |name: &String| !script.passwords.contains_key(name) && !script.placeholders.contains(name);
     let others = (2..).map(|number| format!("{first}_{number}"));
     let new = || std::iter::once(first.clone()).chain(others).find(is_free);
     let variable = known.map(|(variable, _)| variable.clone()).or_else(new).unwrap_or_default();

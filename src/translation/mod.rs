@@ -10,7 +10,9 @@ mod login;
 mod login_state;
 mod mgmt_util;
 mod new_keys;
+mod placeholders;
 mod prompts;
+mod prose;
 mod recorded;
 mod script;
 mod shell_scripts;
@@ -67,6 +69,7 @@ pub fn translate(
     if prompts::are_in(&source) {
         recorded::translate(&mut script, &source);
     } else {
+        script.is_handwritten = true;
         table::translate_lines(&mut script, source.lines());
     }
     let (text, needs_attention) = script.finish();

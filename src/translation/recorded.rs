@@ -4,12 +4,13 @@ use std::collections::HashMap;
 use std::iter::repeat;
 
 use super::script::ScriptWriter;
-use super::shell_scripts::{self, STOP, session_tool};
-use super::{prompts, table};
+use super::shell_scripts::{self, KMU_ONLY, STOP, is_complete, is_fence, session_tool};
+use super::{placeholders, prompts, prose, table};
 use crate::recording::{LineKind, Recording};
 use crate::tools::cloudhsm_mgmt_util::wording::QUESTION;
 
-const SHELL_PROMPT: &str = "$ ";
+const PREPARATION: &str =
+    "This setting prepared the replay. Do the same before the commands below.";
 
 /// The old tool's texts before the handles of new keys, and the places of these keys in the new
 /// tool's answer.
@@ -19,57 +20,163 @@ const ANNOUNCEMENTS: [(&str, &str); 3] = [
     ("private key handle: ", ".data.private_key"),
 ];
 
+/// The settings that prepare a replay, and that a script would need too.
+const PREPARATIONS: [&str; 3] = ["before", "file", "hex"];
+
+/// The settings that only configure a replay.
+const REPLAY_SETTINGS: [&str; 4] = ["kmu", "cluster", "exact", "copy"];
+
+/// A part of a transcript.
+enum Step {
+    /// A tool's command, with each handle that it announced and that key's place in the new answer.
+    Command(String, Vec<(String, &'static str)>),
+    Shell(String),
+    /// A line for the new script, including its `#`.
+    Comment(String),
+    /// A TODO, and the comment that it is about.
+    Todo(String, String),
+}
+
 /// Translates the commands. Where a later command uses a new key, a variable holds its reference.
 pub fn translate(script: &mut ScriptWriter<'_>, source: &Recording) {
-    let is_question = |line: &str| line.ends_with(QUESTION);
-    let mut commands: Vec<(String, Vec<(String, &str)>)> = Vec::new();
-    for line in prompts::lines(source) {
-        match line {
-            LineKind::Prompt(line) => commands.push((line, Vec::new())),
-            // The command was cancelled.
-            LineKind::Output(line) if line.strip_suffix('n').is_some_and(is_question) => {
-                commands.pop();
-            }
-            LineKind::Output(line) => {
-                if let Some((_, handles)) = commands.last_mut() {
-                    handles.extend(announced(&line));
-                }
-            }
-            LineKind::Inspect(line) => commands.push((format!("{SHELL_PROMPT}{line}"), Vec::new())),
-            LineKind::Comment(..) => {}
+    let is_recording =
+        source.kinds().any(|line| matches!(line, LineKind::Comment(name, _) if name == "kmu"));
+    script.is_handwritten = !is_recording;
+    let steps = steps(source, is_recording);
+    let mut last_uses = HashMap::new();
+    for (at, step) in steps.iter().enumerate() {
+        if let Step::Command(line, _) | Step::Shell(line) = step {
+            last_uses.extend(line.split(' ').zip(repeat(at)));
         }
     }
-    let words =
-        commands.iter().zip(0..).flat_map(|((line, _), at)| line.split(' ').zip(repeat(at)));
-    let last_uses: HashMap<&str, usize> = words.collect();
-    for (at, (line, handles)) in commands.iter().enumerate() {
-        if let Some(command) = line.strip_prefix(SHELL_PROMPT) {
-            translate_for_shell(script, command);
-            continue;
-        }
-        let is_used = |handle: &str| last_uses.get(handle).is_some_and(|last| *last > at);
-        let used: Vec<_> = handles.iter().filter(|(handle, _)| is_used(handle)).collect();
-        if used.is_empty() {
-            table::translate_line(script, line);
-            continue;
-        }
-        let command = table::new_command(script, line);
-        if command.is_empty() {
-            script.write_command("");
-            continue;
-        }
-        script.write_command(&format!("answer=$({command})"));
-        for (handle, position) in used {
-            let variable = format!("key_{handle}");
-            script.write(&format!(
-                "{variable}=$(printf '%s\\n' \"$answer\" | jq -r '{position}[\"key-reference\"]')"
-            ));
-            script.references.insert(handle.clone(), variable);
+    for (at, step) in steps.iter().enumerate() {
+        match step {
+            Step::Command(line, handles) => {
+                let is_used = |handle: &str| last_uses.get(handle).is_some_and(|last| *last > at);
+                let used: Vec<_> = handles.iter().filter(|(handle, _)| is_used(handle)).collect();
+                translate_command(script, line, &used);
+            }
+            Step::Shell(command) => translate_for_shell(script, command),
+            Step::Comment(comment) => script.write(comment),
+            Step::Todo(todo, comment) => {
+                script.add_todo(todo);
+                script.write(comment);
+            }
         }
     }
 }
 
-/// Translates a command of the session for the shell. Those that open a tool's prompt are over.
+/// Splits a transcript into steps. Only in a recording is every other line known to be output. In
+/// other transcripts it may be prose, so it is kept as a comment.
+fn steps(source: &Recording, is_recording: bool) -> Vec<Step> {
+    let mut steps = Vec::new();
+    // The index of the latest command.
+    let mut latest = None;
+    // Whether a `$` line goes to the system's shell, not to kmu's prompt.
+    let starts_tool = |line| matches!(line, LineKind::Inspect(it) if session_tool(&it).is_some());
+    let shows_shell = source.kinds().any(starts_tool);
+    let mut is_in_shell = shows_shell;
+    for line in prompts::lines(source) {
+        match line {
+            LineKind::Prompt(line) if line.trim() == "n" => decline(&mut steps, latest),
+            LineKind::Prompt(line) => {
+                is_in_shell = shows_shell && ["exit", "quit"].contains(&line.trim());
+                latest = Some(steps.len());
+                steps.push(Step::Command(line, Vec::new()));
+            }
+            LineKind::Inspect(line) => steps.push(dollar_step(&line, is_in_shell)),
+            LineKind::Comment(name, value) if name.is_empty() => {
+                steps.push(Step::Comment(prose::comment(&format!("#{value}"))));
+            }
+            LineKind::Comment(name, _) if REPLAY_SETTINGS.contains(&&*name) => {}
+            LineKind::Comment(name, value) => {
+                let comment = prose::comment(&format!("{name}: {value}"));
+                steps.push(match PREPARATIONS.contains(&&*name) {
+                    true => Step::Todo(PREPARATION.to_owned(), comment),
+                    false => Step::Comment(comment),
+                });
+            }
+            LineKind::Output(line) => {
+                if let Some(Step::Command(_, handles)) = latest.and_then(|at| steps.get_mut(at)) {
+                    handles.extend(announced(&line));
+                }
+                if line.rsplit(QUESTION).next().is_some_and(|answer| answer.trim() == "n") {
+                    decline(&mut steps, latest);
+                }
+                steps.extend(text_step(&line, is_in_shell).filter(|_| !is_recording));
+            }
+        }
+    }
+    steps
+}
+
+/// Cancels the command at `latest`, if it asks for confirmation.
+fn decline(steps: &mut [Step], latest: Option<usize>) {
+    if let Some(step) = latest.and_then(|at| steps.get_mut(at))
+        && let Step::Command(command, _) = step
+        && let Some(name) =
+            command.split_whitespace().next().filter(|it| table::asks_to_confirm(it))
+    {
+        *step = Step::Comment(table::cancelled(name));
+    }
+}
+
+/// The step for the text after a `$`.
+fn dollar_step(command: &str, is_in_shell: bool) -> Step {
+    let program = command.split(' ').next().unwrap_or_default();
+    let todo =
+        if KMU_ONLY.contains(&program) || !is_in_shell && ["cat", "cmp", "ls"].contains(&program) {
+            format!("This line {}", table::INSPECTION)
+        } else if placeholders::are_in(command) {
+            placeholders::UNRESOLVED.to_owned()
+        } else if table::is_known(program) || !is_complete(command) {
+            prose::UNCLEAR.to_owned()
+        } else {
+            return Step::Shell(command.to_owned());
+        };
+    Step::Todo(todo, prose::comment(&format!("$ {command}")))
+}
+
+/// The step for a line without a prompt; `None` if it has no content.
+fn text_step(line: &str, is_in_shell: bool) -> Option<Step> {
+    let text = line.trim();
+    if text.is_empty() || is_fence(text) {
+        return None;
+    }
+    let item = prompts::after_bullet(text).unwrap_or(text);
+    if let Some(command) = item.strip_prefix("$ ") {
+        return Some(dollar_step(command.trim(), is_in_shell));
+    }
+    // The tools indent their usage messages, which quote commands.
+    let is_output = !is_in_shell && line.starts_with([' ', '\t']);
+    let is_command = !is_output && session_tool(text).is_none() && prose::may_be_command(text);
+    let comment = prose::comment(line.trim_end());
+    Some(if is_command {
+        Step::Todo(prose::UNCLEAR.to_owned(), comment)
+    } else {
+        Step::Comment(comment)
+    })
+}
+
+fn translate_command(script: &mut ScriptWriter<'_>, line: &str, used: &[&(String, &str)]) {
+    if used.is_empty() {
+        return table::translate_line(script, line);
+    }
+    let command = table::new_command(script, line);
+    if command.is_empty() {
+        return script.write_command("");
+    }
+    script.write_command(&format!("answer=$({command})"));
+    for (handle, position) in used {
+        let variable = format!("key_{handle}");
+        script.write(&format!(
+            "{variable}=$(printf '%s\\n' \"$answer\" | jq -r '{position}[\"key-reference\"]')"
+        ));
+        script.references.insert(handle.clone(), variable);
+    }
+}
+
+/// Translates a shell command. One that only opens a tool's prompt needs no equivalent.
 fn translate_for_shell(script: &mut ScriptWriter<'_>, command: &str) {
     if session_tool(command).is_none() {
         let mut own = ScriptWriter::new(script.users);

@@ -1,6 +1,6 @@
 //! Accumulates the translated script, along with what is known about the original.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::Path;
 
 use super::login_state::LoginState;
@@ -24,6 +24,11 @@ pub struct ScriptWriter<'a> {
     pub line: Option<String>,
     /// Whether the old script is one for the shell.
     pub is_for_shell: bool,
+    /// Whether the source is a runbook or a list of commands, which may contain placeholders and
+    /// whose comments are kept.
+    pub is_handwritten: bool,
+    /// The variables that stand for a runbook's placeholders.
+    pub placeholders: BTreeSet<String>,
     /// Whether the users come from a cluster file, and not from kmu's default cluster.
     pub are_users_described: bool,
     /// The variables that must hold passwords, with the user and the old password of each.
@@ -59,6 +64,11 @@ impl<'a> ScriptWriter<'a> {
         if self.emitted.insert(text.to_owned()) {
             self.comments.push(text.to_owned());
         }
+    }
+
+    /// Copies a comment, including its `#`, to the place before the next command.
+    pub fn keep_comment(&mut self, comment: &str) {
+        self.comments.push(comment.to_owned());
     }
 
     /// Notes that a file has another format now. In a shell script this needs attention, because
@@ -155,10 +165,13 @@ impl<'a> ScriptWriter<'a> {
     }
 }
 
-/// Breaks a comment into lines.
+/// Breaks a comment into lines. A comment that was copied with its `#` stays on one line.
 pub fn comment_lines(comment: &str, indent: &str) -> String {
     // Text after a line break would be a command.
     let comment = comment.replace(char::is_control, " ");
+    if comment.starts_with('#') {
+        return format!("{indent}{comment}\n");
+    }
     let spaces = comment.match_indices(' ').map(|(at, _)| at);
     let lines = broken(&comment, spaces, WIDTH - 2);
     lines.iter().map(|line| format!("{indent}# {line}\n")).collect()

@@ -4,7 +4,9 @@ use super::flags::Flags;
 use super::script::ScriptWriter;
 use super::syntax::Tree;
 use super::word::ShellWord;
-use super::{key_use, line, login, mgmt_util, new_keys, signatures, wrapped_keys};
+use super::{
+    key_use, line, login, mgmt_util, new_keys, placeholders, prose, signatures, wrapped_keys,
+};
 use crate::tools::cloudhsm_mgmt_util;
 use crate::tools::key_mgmt_util::commands;
 use kmu_cluster_setup::typography;
@@ -34,6 +36,9 @@ const APPROVAL: &str = "Approvals work differently. Generate a token with quorum
     that needs it.";
 const CLONE: &str = "cloudhsm-cli doesn't support masked objects. Use key replicate to copy keys \
     between clusters.";
+/// Follows the words that identify a line.
+pub const INSPECTION: &str = "starts with $, so it is meant for kmu's prompt or for the shell. \
+    Replace it with a shell command, or with cloudhsm-cli key list for $ keys.";
 const INFORMATION: &str = "This command is informational and has no equivalent.";
 
 /// The commands by their first names.
@@ -81,6 +86,12 @@ const COMMANDS: [(&[&str], Rule); 33] = [
 pub const CONFIRMING: [&str; 6] =
     ["changePswd", "createUser", "registerQuorumPubKey", "setAttribute", "setMValue", "shareKey"];
 
+/// Whether this `cloudhsm_mgmt_util` command, which may be abbreviated, asks for confirmation.
+pub fn asks_to_confirm(name: &str) -> bool {
+    use cloudhsm_mgmt_util::commands::{Lookup, find};
+    matches!(find(name), Lookup::Command(command) if CONFIRMING.contains(&command.name))
+}
+
 /// Whether one of the old tools has this command.
 pub fn is_known(name: &str) -> bool {
     commands::find(name).is_some() || cloudhsm_mgmt_util::commands::named(name).is_some()
@@ -95,13 +106,33 @@ pub fn translate_lines(script: &mut ScriptWriter<'_>, lines: &[String]) {
         script.line = Some(format!("Line {number} of the old script"));
         let name = line.split(' ').next().unwrap_or_default();
         if name == "quit" || name == "exit" && is_for_keys {
-            return;
+            return add_lines_after_exit(script, &lines[number..], number);
         }
-        // The answer n cancels the command.
-        if !(CONFIRMING.contains(&name) && next.is_some_and(|answer| answer.trim() == "n")) {
+        if CONFIRMING.contains(&name) && next.is_some_and(|answer| answer.trim() == "n") {
+            script.write(&cancelled(name));
+        } else {
             translate_line(script, line);
         }
     }
+}
+
+/// Keeps the comments after line `number`, where the old tool exited, and marks any other lines.
+fn add_lines_after_exit(script: &mut ScriptWriter<'_>, lines: &[String], number: usize) {
+    let lines = lines.iter().map(|line| line.trim()).filter(|line| !line.is_empty());
+    let (comments, others): (Vec<_>, Vec<_>) = lines.partition(|line| line.starts_with('#'));
+    comments.iter().for_each(|comment| script.write(&prose::comment(comment)));
+    if !others.is_empty() {
+        script.add_todo(&format!(
+            "The lines after line {number} are left out, because the old tool exited there. \
+             Translate them separately if they must run."
+        ));
+        script.write_command("");
+    }
+}
+
+/// The comment that replaces a command whose confirmation was declined.
+pub fn cancelled(name: &str) -> String {
+    format!("# {name}: Skipped, because the confirmation was answered with n.")
 }
 
 /// Translates a line that the old tool read, and writes it.
@@ -145,6 +176,9 @@ pub fn translate_words(
     let Some((name, words)) = words.split_first() else { return Ok(String::new()) };
     let name = name.value.clone().unwrap_or_default();
     match translate(script, &name, words) {
+        Ok(command) if script.is_handwritten && placeholders::remain_in(&command) => {
+            Err(format!("{name}: {}", placeholders::UNRESOLVED))
+        }
         Ok(command) => Ok(with_marked_values(&command)),
         Err(reason) if is_known(&name) => Err(format!("{name}: {reason}")),
         // An unknown word may be a password that was typed in the wrong place.
@@ -184,6 +218,9 @@ fn translate(
         || words.iter().any(|it| it.is("-h"))
     {
         return Ok(String::new());
+    }
+    if name == "$" {
+        return Err(script.about_line(INSPECTION));
     }
     // Both tools have commands of the same names. Only one has flags.
     let has_flags = words.first().is_some_and(|word| word.written.starts_with('-'));

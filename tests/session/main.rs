@@ -47,6 +47,7 @@ mod size_limits;
 mod sudo;
 mod text_encodings;
 mod translate;
+mod translated_runbooks;
 mod translated_scripts;
 mod unwrap_with_size;
 mod user_rights;

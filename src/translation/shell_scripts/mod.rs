@@ -9,11 +9,13 @@ mod encoding;
 mod filters;
 mod input;
 mod invocations;
+mod markdown;
 mod mentions;
 mod outputs;
 mod runbooks;
 mod sessions;
 mod setup;
+mod typed_sessions;
 
 use std::rc::Rc;
 
@@ -22,10 +24,12 @@ use runbooks::Runbook;
 
 use super::script::ScriptWriter;
 use super::syntax::Tree;
-use super::{prompts, table};
+use super::{placeholders, prompts, prose, table};
 use crate::recording::Recording;
 use consumers::DataFlow;
 pub use invocations::session_tool;
+pub use markdown::is_fence;
+pub use runbooks::{KMU_ONLY, is_complete};
 
 /// The first command of a script that needs attention.
 pub const STOP: &str =
@@ -34,6 +38,8 @@ pub const STOP: &str =
 const UNREADABLE: &str = "kmu can't parse the script from here on. Translate the rest by hand.";
 
 const WRONG: &str = "kmu can't parse its own translation here. Check it.";
+
+const PROSE: &str = "This looks like a sentence. If it isn't a command, comment it out.";
 
 const REMAINS: &str = "This still calls an old tool. Translate it by hand.";
 
@@ -63,7 +69,11 @@ pub fn split_data(file: &mut Vec<u8>) -> Vec<u8> {
 /// Translates a shell script. Returns whether it needs attention.
 pub fn translate(script: &mut ScriptWriter<'_>, file: &[u8]) -> (Vec<u8>, bool) {
     script.is_for_shell = true;
-    let Runbook { text: source, variables } = Runbook::read(&encoding::decode(file));
+    let Runbook { text: source, variables, is_converted, has_todo } =
+        Runbook::read(&encoding::decode(file));
+    script.needs_attention |= has_todo;
+    script.is_handwritten |= is_converted;
+    script.placeholders = variables.required;
     let mut tree = Tree::read(&source);
     tree.known = Rc::new(tree.constants());
     let first_line = &source[..tree.gaps[0]];
@@ -76,6 +86,9 @@ pub fn translate(script: &mut ScriptWriter<'_>, file: &[u8]) -> (Vec<u8>, bool) 
     let flow = DataFlow::of(&tree);
     let mut edits = calls::translate(script, &tree, &flow);
     mentions::mark(&tree, &flow, &mut edits);
+    if !is_converted && first_line.is_empty() && invocations::names_tool(&source) {
+        mark_prose(&tree, &mut edits);
+    }
     if tree.parsed_until < source.len() && invocations::names_tool(&source) {
         edits.add_todo(tree.parsed_until, UNREADABLE);
     }
@@ -85,10 +98,23 @@ pub fn translate(script: &mut ScriptWriter<'_>, file: &[u8]) -> (Vec<u8>, bool) 
     let stop = if has_todo { STOP } else { "" };
     // Sessions that weren't translated need no passwords.
     let is_needed = |name: &&String| text.contains(&format!("${{{name}:?}}"));
-    let names = script.passwords.keys().filter(is_needed).chain(&variables);
+    let names = script.passwords.keys().filter(is_needed).chain(&script.placeholders);
     let needed: String = names.map(|name| format!(": \"${{{name}:?Set it first}}\"\n")).collect();
     let text = format!("{first_line}{stop}{needed}{}", &text[first_line.len()..]);
     (encoding::encode(&text), has_todo)
+}
+
+/// Marks sentences and placeholders in a file that could be either a shell script or notes.
+fn mark_prose(tree: &Tree<'_>, edits: &mut Edits<'_>) {
+    for statement in tree.parts(0).filter(|at| tree.kind(*at) != "comment") {
+        let line = tree.text(statement).lines().next().unwrap_or_default();
+        let unquoted = line.split(['"', '\'']).next().unwrap_or_default();
+        if prose::is_prose(line) {
+            edits.add_todo(tree.start(statement), PROSE);
+        } else if placeholders::are_in(unquoted) {
+            edits.add_todo(tree.start(statement), placeholders::UNRESOLVED);
+        }
+    }
 }
 
 /// Reads a finished translation as the shell will. Asks about what is wrong with it, and about

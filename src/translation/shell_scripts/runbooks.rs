@@ -1,237 +1,205 @@
-//! Handles runbooks and notes, where one line starts an SDK 3 tool and the next lines show what to
-//! type at its prompt. Those lines are converted to a here-document.
+//! Converts a runbook to a shell script. In a runbook, one line starts an SDK 3 tool, and the next
+//! lines show what to type at its prompt; they become a here-document. Every other line becomes a
+//! shell command or a comment, with a TODO if it isn't clear which it is.
 
-use std::collections::BTreeSet;
+use super::invocations::{names_tool, session_tool};
+use super::markdown::{self, Line, Place};
+use super::typed_sessions::{self, after_shell_prompt};
+use crate::translation::placeholders::{self, Variables};
+use crate::translation::script::comment_lines;
+use crate::translation::syntax::Tree;
+use crate::translation::{prompts, prose, table};
 
-use regex::{Captures, Regex};
+/// The most lines that one shell command can span.
+const MAX_COMMAND_LINES: usize = 200;
 
-use super::encoding::CARRIAGE_RETURN;
-use super::invocations::{LegacyTool, names_tool, session_tool};
-use crate::translation::heredocs::{Flattened, Heredoc};
-use crate::translation::{prompts, table};
-
-/// What the old tools print after most commands.
-const OUTPUT: [&str; 2] = ["HSM Return:", " on server "];
+/// Commands that kmu's prompt has after a `$`, but the shell doesn't.
+pub const KMU_ONLY: [&str; 2] = ["hex", "keys"];
 
 /// Whether a text has lines for a tool's prompt, and none of its output.
 pub fn are_in(text: &str) -> bool {
-    let mut lines = text.lines().map(after_shell_prompt);
-    lines.any(|line| session_tool(line).is_some()) && !OUTPUT.iter().any(|it| text.contains(it))
+    let mut lines = text.lines().map(|line| after_shell_prompt(line.trim()));
+    lines.any(|line| session_tool(line).is_some()) && !has_tool_output(text)
 }
 
-/// Notes as a shell script.
+/// Whether a text has what the old tools print after most commands.
+fn has_tool_output(text: &str) -> bool {
+    let is_numbered = |rest: &str| rest.starts_with(|it: char| it.is_ascii_digit());
+    text.contains("HSM Return:") || text.split(" on server ").skip(1).any(is_numbered)
+}
+
+/// A runbook as a shell script.
 #[derive(Default)]
 pub struct Runbook {
     pub text: String,
-    /// The variables for what the notes leave open, as in `-p <password>`.
-    pub variables: BTreeSet<String>,
+    pub variables: Variables,
+    /// False if the source was a shell script already, and `text` is unchanged.
+    pub is_converted: bool,
+    pub has_todo: bool,
 }
 
-/// A text that stands for a word.
-const PLACEHOLDER: &str = r"<([A-Za-z][A-Za-z0-9 _-]*)>";
-
-/// The answers to questions of the tools.
-const ANSWERS: [&str; 2] = ["y", "n"];
-
-/// Words of the shell, and programs, that can take any words.
-const SHELL_WORDS: &str = "aws case cat cd cp do docker echo else for git grep if kubectl logger ls mkdir \
-                           mv printf read rm set ssh sudo touch unset until while";
-
-/// Words with which sentences begin, and that name no program.
-const FIRST_WORDS: &str = "add after afterwards before change check create delete finally first generate \
-                           list log next note now open please run start step then use";
-
-const FUNCTION_WORDS: &str =
-    "a an and are as for from in into is of on our that the this to with your";
+/// What the previous line was.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Previous {
+    /// A command after a prompt, or its output.
+    Prompted,
+    /// A line with this TODO.
+    Marked(&'static str),
+    Other,
+}
 
 impl Runbook {
-    /// Reads a text. It stays as it is if it has no lines for a tool's prompt.
     pub fn read(source: &str) -> Self {
         let mut runbook = Self::default();
-        if !names_tool(source) {
-            runbook.text = source.to_owned();
-            return runbook;
-        }
-        let heredocs = Flattened::new(source).heredocs;
-        let code = code_of_markdown(source, &heredocs);
-        let is_text =
-            |position| code.is_none() && heredocs.iter().any(|it| it.text.contains(&position));
-        let (positions, lines): (Vec<_>, Vec<_>) = lines(code.as_deref().unwrap_or(source)).unzip();
-        let (mut at, mut prose, mut has_session) = (0, Vec::new(), false);
-        while let Some(line) = lines.get(at) {
-            let call = after_shell_prompt(line);
-            let tool = session_tool(call).filter(|_| !is_text(positions[at]));
-            let length = tool.map_or(0, |tool| session_length(tool, &lines[at + 1..]));
-            match length {
-                0 if code.is_none() && is_prose(line) && !is_text(positions[at]) => {
-                    prose.push(runbook.text.len());
-                    runbook.text += line;
+        if names_tool(source) && source.starts_with("#!") {
+            runbook.add_script(&markdown::script_lines(source));
+        } else if names_tool(source) {
+            let lines = markdown::lines(source);
+            runbook.is_converted = (0..lines.len()).any(|at| match lines[at].place {
+                Place::Code | Place::Outside => true,
+                Place::Plain => {
+                    is_prompted(&lines[at]) || typed_sessions::find(&lines[at..]).is_some()
                 }
-                0 => runbook.text += line,
-                _ => runbook.add_session(call, &lines[at + 1..=at + length]),
+                Place::Heredoc => false,
+            });
+            if runbook.is_converted {
+                runbook.add_runbook(&lines);
             }
-            has_session |= length > 0;
-            at += 1 + length;
         }
-        if has_session && !source.starts_with("#!") {
-            prose.iter().rev().for_each(|position| runbook.text.insert_str(*position, "# "));
+        if !runbook.is_converted {
+            source.clone_into(&mut runbook.text);
         }
         runbook
     }
 
-    fn add_session(&mut self, call: &str, lines: &[&str]) {
-        // Comments aren't needed, and the shell would read their signs.
-        let typed = lines.iter().map(|line| if is_comment(line) { "" } else { typed(line) });
-        let mut typed = typed.collect::<Vec<_>>().join("\n");
-        if let Ok(placeholder) = Regex::new(PLACEHOLDER) {
-            let replaced = placeholder.replace_all(&typed, |found: &Captures<'_>| {
-                let name = found[1].to_ascii_uppercase().replace([' ', '-'], "_");
-                self.variables.insert(name.clone());
-                format!("${name}")
+    /// Converts only the sessions, because the rest is known to be for the shell.
+    fn add_script(&mut self, mut lines: &[Line]) {
+        while let Some(line) = lines.first() {
+            let length = self.add_session(lines).unwrap_or_else(|| {
+                self.add_command(&line.text);
+                1
             });
-            typed = replaced.into_owned();
+            lines = &lines[length..];
         }
-        let typed: Vec<_> = typed.lines().map(escaped).collect();
-        let mut end = String::from("END");
-        while typed.contains(&end) {
-            end.push('_');
+    }
+
+    fn add_runbook(&mut self, mut lines: &[Line]) {
+        let has_root_prompt = lines.iter().any(|line| {
+            let command = line.trimmed().strip_prefix("# ");
+            line.place != Place::Outside && command.and_then(session_tool).is_some()
+        });
+        let mut previous = Previous::Other;
+        while !lines.is_empty() {
+            let length;
+            (length, previous) = match self.add_session(lines) {
+                Some(length) => (length, Previous::Other),
+                None => self.add_line(lines, previous, has_root_prompt),
+            };
+            lines = &lines[length..];
         }
-        self.text += &format!("{call} <<{end}\n{}\n{end}\n", typed.join("\n"));
+    }
+
+    /// Adds the session that `lines` start with, if any, and returns its number of lines.
+    fn add_session(&mut self, lines: &[Line]) -> Option<usize> {
+        let session = typed_sessions::find(lines)?;
+        self.text += &session.to_heredoc(&mut self.variables);
+        self.is_converted = true;
+        Some(session.length())
+    }
+
+    /// Adds the first line, or the shell command that starts there. Returns the number of lines.
+    fn add_line(
+        &mut self,
+        lines: &[Line],
+        previous: Previous,
+        has_root_prompt: bool,
+    ) -> (usize, Previous) {
+        let (line, text) = (&lines[0], lines[0].trimmed());
+        // Only a code block shows where output with empty lines ends.
+        let is_output = previous == Previous::Prompted
+            && line.place != Place::Outside
+            && (line.place == Place::Code || !text.is_empty());
+        let next = if is_output { Previous::Prompted } else { Previous::Other };
+        if text.is_empty() || text == "$" {
+            self.text.push('\n');
+            return (1, next);
+        }
+        let is_prose = line.place != Place::Code && prose::is_prose(text);
+        let is_comment = match text.strip_prefix('#') {
+            Some(_) if line.place == Place::Outside => true,
+            Some(rest) => !(has_root_prompt && prose::is_shell_command(rest)),
+            None if is_prompted(line) => false,
+            None => is_prose || is_output && !prose::may_be_command(text),
+        };
+        if is_comment {
+            self.text += &(prose::comment(text) + "\n");
+            return (1, next);
+        }
+        let is_command = is_prompted(line) || !is_output && is_bare_command(text);
+        let command = if is_command { shell_command(lines) } else { None };
+        let (length, todo) = match command {
+            Some((length, command)) if placeholders::are_in(&command) => {
+                (length, placeholders::UNRESOLVED)
+            }
+            Some((length, command)) => {
+                self.add_command(&command);
+                return (length, if is_prompted(line) { Previous::Prompted } else { next });
+            }
+            None => (1, prose::UNCLEAR),
+        };
+        if previous != Previous::Marked(todo) {
+            self.text += &comment_lines(&format!("TODO: {todo}"), "");
+        }
+        self.text.extend(lines[..length].iter().map(|it| prose::comment(it.trimmed()) + "\n"));
+        self.has_todo = true;
+        (length, Previous::Marked(todo))
+    }
+
+    fn add_command(&mut self, command: &str) {
+        self.variables.add_shell_command(command);
+        self.text += command;
+        self.text.push('\n');
     }
 }
 
-/// The lines of a text, with their places in it.
-fn lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
-    let mut end = 0;
-    text.split_inclusive('\n').map(move |line| {
-        end += line.len();
-        (end - line.len(), line)
-    })
+/// Whether `command` is valid shell syntax that doesn't continue on another line.
+pub fn is_complete(command: &str) -> bool {
+    let text = format!("{command}\n");
+    !command.ends_with('\\') && Tree::read(&text).parsed_until >= text.len()
 }
 
-fn trimmed(line: &str) -> &str {
-    line.trim_matches(|it: char| it.is_whitespace() || it == CARRIAGE_RETURN)
+fn is_prompted(line: &Line) -> bool {
+    let text = line.trimmed();
+    let item = prompts::after_bullet(text).unwrap_or(text);
+    item.starts_with("$ ")
 }
 
-/// A line for a here-document. Only variables that are whole words are ones.
-fn escaped(line: &str) -> String {
-    let is_variable = |word: &str| {
-        let name = word.strip_prefix('$').unwrap_or_default().trim_matches(['{', '}']);
-        !name.is_empty() && name.chars().all(|it| it.is_ascii_alphanumeric() || it == '_')
-    };
-    let characters = |word: &str| word.replace('\\', r"\\").replace('$', r"\$").replace('`', r"\`");
-    let word = |word: &str| if is_variable(word) { word.to_owned() } else { characters(word) };
-    line.split(' ').map(word).collect::<Vec<_>>().join(" ")
+fn is_bare_command(text: &str) -> bool {
+    let program = text.split(' ').next().unwrap_or_default();
+    prose::is_shell_command(text) || names_tool(program) && !text.starts_with('#')
 }
 
-/// Whether a line is a title or a sentence, and no command.
-fn is_prose(line: &str) -> bool {
-    let text = trimmed(line);
-    let sentence = prompts::after_bullet(text).unwrap_or(text);
-    let is_plain = |letter: char| letter.is_alphabetic() || "'’,:-".contains(letter);
-    let first = sentence.split_once(' ').map(|(first, _)| first);
-    sentence.starts_with(char::is_uppercase) && first.is_some_and(|it| it.chars().all(is_plain))
-        || is_remark(sentence)
-}
-
-/// Whether a text has only plain words, and something that sentences have and commands don't.
-fn is_remark(text: &str) -> bool {
-    let is_plain = |letter: char| letter.is_alphanumeric() || " '’,:".contains(letter);
-    let is_among = |list: &str, word: &str| list.split(' ').any(|it| it.eq_ignore_ascii_case(word));
-    let words: Vec<_> = text.split([' ', ',', ':', '.']).filter(|it| !it.is_empty()).collect();
-    let Some(first) = words.first() else { return false };
-    let is_command = is_among(SHELL_WORDS, first)
-        || table::is_known(first)
-        || *first == "then" && words.get(1).is_some_and(|next| is_among(SHELL_WORDS, next));
-    let is_sentence = text.ends_with(|it: char| ".:".contains(it)) && !text.ends_with(" .")
-        || is_among(FIRST_WORDS, first) && words.len() > 1
-        || words.windows(2).any(|pair| is_among(FUNCTION_WORDS, pair[0]) && pair[1].len() > 1);
-    text.trim_end_matches(['.', '!']).chars().all(is_plain) && !is_command && is_sentence
-}
-
-/// A line for a tool, without its prompt.
-fn typed(line: &str) -> &str {
-    prompts::after_prompt(trimmed(line)).unwrap_or(trimmed(line))
-}
-
-/// Whether a line among those for a tool is meant for people.
-fn is_comment(line: &str) -> bool {
-    let text = typed(line);
-    text.starts_with('#') || is_remark(prompts::after_bullet(text).unwrap_or(text))
-}
-
-/// A command for the shell, without its prompt.
-fn after_shell_prompt(line: &str) -> &str {
-    let line = prompts::after_bullet(trimmed(line)).unwrap_or(trimmed(line));
-    ["$ ", "# "].iter().find_map(|prompt| line.strip_prefix(prompt)).map_or(line, str::trim_start)
-}
-
-/// The number of lines that are typed at the tool's prompt.
-fn session_length(tool: LegacyTool, lines: &[&str]) -> usize {
-    let name = |line: &&str| typed(line).split(' ').next().unwrap_or_default().to_owned();
-    let first =
-        lines.iter().filter(|line| !is_comment(line)).map(name).find(|name| !name.is_empty());
-    // The shell has commands such as `exit` and `sign`, too.
-    let is_clear = |name: &String| name.contains(|it: char| it == '_' || it.is_uppercase());
-    if !first.is_some_and(|name| is_clear(&name) && table::is_known(&name)) {
-        return 0;
-    }
-    let (mut length, mut in_server_mode) = (0, false);
-    for (at, line) in lines.iter().enumerate() {
-        if session_tool(after_shell_prompt(line)).is_some() {
-            break;
-        }
-        if is_comment(line) {
-            continue;
-        }
-        let name = name(line);
-        let is_end = ["exit", "quit"].contains(&&*name);
-        if is_end && !(tool == LegacyTool::Users && in_server_mode) {
-            return at + 1;
-        }
-        in_server_mode = name == "server" || in_server_mode && !is_end;
-        if table::is_known(&name) || ANSWERS.contains(&&*name) {
-            length = at + 1;
-        }
-    }
-    length
-}
-
-/// The code blocks of a text in Markdown, with comments for the lines around them; `None` for other
-/// texts.
-fn code_of_markdown(source: &str, heredocs: &[Heredoc]) -> Option<String> {
-    let mut fences = lines(source).filter(|(_, line)| is_fence(line) || line.contains("<pre>"));
-    let (first, _) = fences.next()?;
-    let is_text = heredocs.iter().any(|it| it.text.contains(&first));
-    if source.starts_with("#!") || is_text || fences.next().is_none() {
+/// The shell command that starts on the first line, without prompts, and its number of lines.
+fn shell_command(lines: &[Line]) -> Option<(usize, String)> {
+    let has_prompt = is_prompted(&lines[0]);
+    let first = if has_prompt { after_shell_prompt(lines[0].trimmed()) } else { &lines[0].text };
+    let program = first.split_whitespace().next().unwrap_or_default();
+    if table::is_known(program) || KMU_ONLY.contains(&program) {
         return None;
     }
-    let mut is_code = false;
-    let line = |line: &str| {
-        let (begins, ends) = (line.contains("<pre>"), line.contains("</pre>"));
-        if is_fence(line) {
-            is_code = !is_code;
-            return String::from("\n");
-        }
-        is_code |= begins;
-        let text = match trimmed(line) {
-            "" => String::new(),
-            _ if begins || ends => unescaped(line),
-            _ if is_code => line.to_owned(),
-            text => format!("# {}", text.trim_start_matches(['#', ' '])),
-        };
-        is_code &= !ends;
-        text + "\n"
-    };
-    Some(source.lines().map(line).collect())
-}
-
-fn is_fence(line: &str) -> bool {
-    line.trim_start().starts_with("```")
-}
-
-/// A line of HTML as a text.
-fn unescaped(line: &str) -> String {
-    let characters = [("<pre>", ""), ("</pre>", ""), ("&lt;", "<"), ("&gt;", ">"), ("&amp;", "&")];
-    characters.iter().fold(line.to_owned(), |line, (html, text)| line.replace(html, text))
+    let has_heredoc = first.contains("<<");
+    let mut rest = lines[1..].iter().take(MAX_COMMAND_LINES).take_while(|line| {
+        let is_break = line.trimmed().is_empty() || is_prompted(line);
+        line.place != Place::Outside && (has_heredoc || !is_break)
+    });
+    let (mut length, mut command) = (1, first.to_owned());
+    while !is_complete(&command) && !placeholders::are_in(&command) {
+        let text = rest.next()?.text.as_str();
+        // The shell's prompt for a continued command.
+        let continued =
+            text.strip_prefix("> ").or(text.strip_prefix('>').filter(|it| it.is_empty()));
+        command = format!("{command}\n{}", continued.filter(|_| has_prompt).unwrap_or(text));
+        length += 1;
+    }
+    Some((length, command))
 }

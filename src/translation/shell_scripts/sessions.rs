@@ -6,10 +6,12 @@ use std::cell::Cell;
 use super::encoding::CARRIAGE_RETURN;
 use super::invocations::LegacyTool;
 use crate::tools::cloudhsm_mgmt_util::commands::{Lookup, find};
+use crate::translation::line::is_literal;
 use crate::translation::login_state::LoginState;
 use crate::translation::script::{ScriptWriter, command_lines, comment_lines};
+use crate::translation::values::unescaped;
 use crate::translation::word::ShellWord;
-use crate::translation::{prompts, table};
+use crate::translation::{prompts, prose, table};
 
 /// Translates a session. `program` starts the new tool, and `variables` are set before it. If a
 /// line can't be translated, the whole session must stay.
@@ -32,9 +34,14 @@ pub fn translate(
     script.login_state = LoginState::default();
     while let Some(line) = lines.next() {
         script.line = Some(format!("Line {} of the session below", number.get()));
-        if line.trim().is_empty()
-            || line.starts_with('#') && !(in_shell && line.contains(['$', '`']))
-        {
+        if line.trim().is_empty() {
+            continue;
+        }
+        if line.starts_with('#') && (!in_shell || is_literal(line)) {
+            if script.is_handwritten {
+                let text = unescaped(line, |it| in_shell && "$`\\".contains(it));
+                script.keep_comment(&prose::comment(&text));
+            }
             continue;
         }
         let words = match parse_line(tool, line, in_shell) {
@@ -56,9 +63,7 @@ pub fn translate(
         let command = answer(tool, &words, &mut lines).and_then(|is_wanted| match is_wanted {
             true => translate_command(script, tool, line, words),
             false => {
-                script.note(&format!(
-                    "{name}: Skipped, because the confirmation was answered with n."
-                ));
+                script.keep_comment(&table::cancelled(&name));
                 Ok(String::new())
             }
         });

@@ -1,0 +1,116 @@
+//! Placeholders such as `<app user>`, which stand for values that a runbook's reader supplies.
+
+use std::collections::BTreeSet;
+use std::sync::LazyLock;
+
+use regex::{Captures, Regex};
+
+use super::prose::is_variable_name;
+
+/// The TODO for a placeholder that can't become a variable.
+pub const UNRESOLVED: &str = "Replace the placeholder with a value or a variable.";
+
+/// Variables that shells, login programs or the tools already set or read.
+const RESERVED: &str = "BASH CDPATH CLOUDHSM_PIN CLOUDHSM_ROLE COLUMNS DISPLAY EDITOR ENV EUID GID GROUP \
+    GROUPS HISTFILE HOME HOST HOSTNAME HOSTTYPE IFS LANG LANGUAGE LINENO LINES LOGNAME MAIL NAME OLDPWD \
+    OPTARG OPTIND OSTYPE PAGER PATH PPID PS1 PS2 PS4 PWD RANDOM REPLY SECONDS SHELL SHELLOPTS SHLVL TEMP \
+    TERM TMOUT TMP TMPDIR TZ UID USER USERNAME VISUAL";
+
+const RESERVED_PREFIXES: [&str; 8] =
+    ["BASH_", "DYLD_", "KMU_", "LC_", "LD_", "SSH_", "SUDO_", "XDG_"];
+
+/// Anything in angle brackets that isn't a pair of redirections.
+static ANY: LazyLock<Option<Regex>> =
+    LazyLock::new(|| Regex::new(r"<[^<>\s(]([^<>]*[^<>\s])?>").ok());
+
+/// A placeholder that has an obvious variable name.
+static NAMED: LazyLock<Option<Regex>> =
+    LazyLock::new(|| Regex::new(r"<([A-Za-z][A-Za-z0-9 _-]*)>").ok());
+
+/// Surrounds a variable's name while a line is escaped. Scripts contain no NUL characters.
+const MARK: &str = "\0";
+
+/// Whether a command contains a placeholder. The text of a here-document doesn't count.
+pub fn are_in(command: &str) -> bool {
+    let before_heredoc = command.split("<<").next().unwrap_or_default();
+    ANY.as_ref().is_some_and(|pattern| pattern.is_match(before_heredoc))
+}
+
+/// Whether a translated command has a placeholder as a literal value, such as `'<user>'` or
+/// `'$USER_NAME'`.
+pub fn remain_in(command: &str) -> bool {
+    let is_variable = |text: &str| {
+        let name = text.strip_prefix('$').unwrap_or_default().trim_matches(['{', '}']);
+        is_variable_name(name) && !name.contains(char::is_lowercase)
+    };
+    are_in(command) || command.split('\'').skip(1).step_by(2).any(is_variable)
+}
+
+/// The variables of a runbook.
+#[derive(Default)]
+pub struct Variables {
+    /// Those that the reader must set.
+    pub required: BTreeSet<String>,
+    /// Those that the runbook's own shell commands may set.
+    assigned: BTreeSet<String>,
+}
+
+impl Variables {
+    pub fn add_shell_command(&mut self, command: &str) {
+        let words = command.split(|it: char| !it.is_alphanumeric() && !"_${".contains(it));
+        self.assigned.extend(words.filter(|word| is_variable_name(word)).map(str::to_owned));
+    }
+
+    /// Escapes a tool's command for a here-document, with a variable for each placeholder. A `$`
+    /// starts a variable only if that variable is a whole word.
+    pub fn heredoc_line(&mut self, line: &str) -> String {
+        let Some(pattern) = NAMED.as_ref() else { return escaped(line) };
+        let marked = pattern.replace_all(line, |found: &Captures<'_>| {
+            format!("{MARK}{}{MARK}", self.for_placeholder(&found[1]))
+        });
+        let quote = if line.contains(['"', '\'']) { "" } else { "\"" };
+        let word = |word: &str| match word.split(MARK).collect::<Vec<_>>()[..] {
+            [_] => self.plain_word(word),
+            ["", name, ""] => format!("{quote}${name}{quote}"),
+            ref parts => {
+                let part = |(at, part): (usize, &&str)| match at % 2 {
+                    0 => escaped(part),
+                    _ => format!("${{{part}}}"),
+                };
+                format!("{quote}{}{quote}", parts.iter().enumerate().map(part).collect::<String>())
+            }
+        };
+        marked.split(' ').map(word).collect::<Vec<_>>().join(" ")
+    }
+
+    fn for_placeholder(&mut self, text: &str) -> String {
+        let mut name = text.to_ascii_uppercase().replace([' ', '-'], "_");
+        while is_reserved(&name) || self.assigned.contains(&name) && !self.required.contains(&name)
+        {
+            name.insert_str(0, "HSM_");
+        }
+        self.required.insert(name.clone());
+        name
+    }
+
+    fn plain_word(&mut self, word: &str) -> String {
+        let name = word.strip_prefix('$').unwrap_or_default().trim_matches(['{', '}']);
+        if name.is_empty() || !name.chars().all(|it| it.is_ascii_alphanumeric() || it == '_') {
+            return escaped(word);
+        }
+        if is_variable_name(name) && !self.assigned.contains(name) {
+            self.required.insert(name.to_owned());
+        }
+        word.to_owned()
+    }
+}
+
+/// Escapes text so that a here-document leaves it unchanged.
+pub fn escaped(text: &str) -> String {
+    text.replace('\\', r"\\").replace('$', r"\$").replace('`', r"\`")
+}
+
+fn is_reserved(name: &str) -> bool {
+    RESERVED.split(' ').any(|reserved| reserved == name)
+        || RESERVED_PREFIXES.iter().any(|prefix| name.starts_with(prefix))
+}

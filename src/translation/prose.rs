@@ -1,0 +1,206 @@
+//! Tells prose from commands in handwritten text. A line that is clearly neither gets a TODO, so
+//! these functions only need to be right when they return true.
+
+use super::{prompts, table};
+use crate::shell::secrets::MASK;
+
+/// The TODO for lines that may or may not be commands.
+pub const UNCLEAR: &str = "kmu can't tell whether the following lines are commands for the shell, \
+    for an old tool, or neither. Translate or uncomment those that must run.";
+
+/// Shell keywords and programs whose arguments can be any words, so that they may read like prose.
+const SHELL_WORDS: &str = "aws case cat cd cp do docker echo else for git grep if kubectl logger ls mkdir \
+                           mv printf read rm set ssh sudo touch unset until while";
+
+/// Other common programs.
+const PROGRAMS: &str = "apt apt-get base64 bash chmod chown cloudhsm-cli cmp curl date diff dnf du env \
+                        export gpg head hostname jq ln make openssl pwd scp sed service sh sha256sum \
+                        shred sleep source sync systemctl tail tar true umask wc whoami xxd yum";
+
+/// Those of the words above that can also begin a sentence.
+const ENGLISH: &str =
+    "case date do else export head if make read set sleep source touch until while";
+
+const PRINTERS: &str = "echo logger printf";
+
+/// Words that begin sentences and aren't the name of a program.
+const FIRST_WORDS: &str = "add after afterwards before change check create delete finally first generate \
+                           list log next note now open please run start step then use";
+
+const FUNCTION_WORDS: &str = "and are for from into is of on our that the this to with your";
+
+/// Function words that are also common in commands.
+const SHORT_WORDS: &str = "a an as in";
+
+/// Whether a line is a title, its underline, or a sentence.
+pub fn is_prose(line: &str) -> bool {
+    let sentence = prompts::after_bullet(line).unwrap_or(line);
+    let is_plain = |letter: char| letter.is_alphabetic() || "'’,:-".contains(letter);
+    let first = sentence.split_once(' ').map(|(first, _)| first);
+    let is_capitalized = sentence.starts_with(char::is_uppercase)
+        && first.is_some_and(|first| first.chars().all(is_plain));
+    let is_rule = line.len() > 2 && line.chars().all(|it| "=-*_".contains(it));
+    (is_capitalized || is_rule || is_remark(sentence)) && !has_tool_prompt(line)
+}
+
+/// Whether a text has only plain words, and something that sentences have and commands don't.
+fn is_remark(text: &str) -> bool {
+    let is_plain = |letter: char| letter.is_alphanumeric() || " '’,:".contains(letter);
+    let words: Vec<_> = text.split([' ', ',', ':', '.']).filter(|it| !it.is_empty()).collect();
+    let Some(first) = words.first() else { return false };
+    let is_command = is_among(SHELL_WORDS, first)
+        || table::is_known(first)
+        || *first == "then" && words.get(1).is_some_and(|next| is_among(SHELL_WORDS, next));
+    let is_function_word = |word| is_among(FUNCTION_WORDS, word) || is_among(SHORT_WORDS, word);
+    let is_sentence = ends_like_sentence(text)
+        || is_among(FIRST_WORDS, first) && words.len() > 1
+        || words.windows(2).any(|pair| is_function_word(pair[0]) && pair[1].len() > 1);
+    text.trim_end_matches(['.', '!']).chars().all(is_plain) && !is_command && is_sentence
+}
+
+/// Whether a line without a prompt starts a shell command: it names a common program or a path, or
+/// has arguments that prose wouldn't have.
+pub fn is_shell_command(line: &str) -> bool {
+    let words: Vec<_> = line.split_whitespace().take_while(|word| *word != "#").collect();
+    let Some((first, arguments)) = words.split_first() else { return false };
+    let is_listed = |list: &str| list.split(' ').any(|word| word == *first);
+    let variable = first.split_once('=').map(|(name, _)| name);
+    if is_listed(PRINTERS) || variable.is_some_and(is_variable_name) {
+        return true;
+    }
+    let mut unquoted = arguments.iter().take_while(|word| !word.contains(['"', '\'']));
+    let reads_like_prose = unquoted.any(|word| is_among(FUNCTION_WORDS, word))
+        || !line.contains('#') && ends_like_sentence(line)
+        || is_listed(ENGLISH)
+            && arguments.len() > 1
+            && arguments.iter().all(|word| word.chars().all(char::is_lowercase));
+    let is_path = |word: &str| ["/", "./", "../", "~/"].iter().any(|it| word.starts_with(it));
+    let is_expansion = |word: &str| {
+        let name = word.trim_start_matches('"').strip_prefix('$');
+        name.is_some_and(|name| {
+            name.starts_with(|it: char| it.is_alphabetic() || "{(".contains(it))
+        })
+    };
+    let is_syntax = ["[", "[[", "."].contains(first) || first.ends_with("()");
+    let is_program_name = first.starts_with(|it: char| it.is_ascii_lowercase())
+        && first.chars().all(|it| it.is_ascii_alphanumeric() || "-_".contains(it))
+        && !table::is_known(first);
+    let has_shell_arguments =
+        arguments.iter().any(|it| is_option(it) || is_path(it) || is_expansion(it))
+            || arguments.len() > 1 && arguments.iter().all(|word| word.len() == 1);
+    !reads_like_prose
+        && (is_listed(SHELL_WORDS)
+            || is_listed(PROGRAMS)
+            || is_path(first)
+            || is_expansion(first)
+            || is_syntax
+            || is_program_name && has_shell_arguments && !is_camel_case(first))
+}
+
+/// Whether a line in the position of output could be a command instead.
+pub fn may_be_command(line: &str) -> bool {
+    is_shell_command(line) || is_tool_command(line) || has_other_shell_prompt(line)
+}
+
+/// Whether a line is clearly meant for an SDK 3 tool, even if its command is misspelled.
+pub fn is_tool_command(line: &str) -> bool {
+    let mut words = prompts::after_prompt(line).unwrap_or(line).split_whitespace();
+    let (name, argument) = (words.next().unwrap_or_default(), words.next());
+    has_tool_prompt(line)
+        || match argument {
+            Some(argument) if is_option(argument) => is_camel_case(name) || table::is_known(name),
+            Some(argument) => is_camel_case(name) && is_user_type(argument),
+            None => is_camel_case(name) && table::is_known(name),
+        }
+}
+
+/// Whether a line has a word such as `-k`.
+pub fn has_option(line: &str) -> bool {
+    line.split(' ').any(is_option)
+}
+
+/// A line as a shell comment. Passwords in commands that the line quotes are masked.
+pub fn comment(line: &str) -> String {
+    let mut words: Vec<_> = line.split(' ').collect();
+    let positions: Vec<_> = (0..words.len()).filter(|at| !words[*at].is_empty()).collect();
+    let visible: Vec<_> = positions.iter().map(|at| words[*at]).collect();
+    for (at, word) in visible.iter().enumerate() {
+        let offset = match visible.get(at + 1) {
+            _ if !["loginHSM", "genPBEKey", "createUser", "changePswd"]
+                .iter()
+                .any(|it| word.ends_with(it)) =>
+            {
+                None
+            }
+            Some(next) if is_user_type(next) => Some(3),
+            Some(next) if is_option(next) => {
+                visible[at..].iter().position(|it| *it == "-p").map(|flag| flag + 1)
+            }
+            _ => None,
+        };
+        if let Some(position) = offset.and_then(|offset| positions.get(at + offset))
+            && !words[*position].starts_with(['<', '$', '-'])
+        {
+            words[*position] = MASK;
+        }
+    }
+    let line = words.join(" ");
+    if line.starts_with('#') { line } else { format!("# {line}") }
+}
+
+pub fn is_variable_name(text: &str) -> bool {
+    text.starts_with(|it: char| it.is_ascii_alphabetic() || it == '_')
+        && text.chars().all(|it| it.is_ascii_alphanumeric() || it == '_')
+}
+
+/// Whether something follows a prompt such as `Command:`. A bullet alone isn't a prompt.
+fn has_tool_prompt(line: &str) -> bool {
+    let line = prompts::after_bullet(line).unwrap_or(line);
+    prompts::after_prompt(line).is_some_and(|typed| !typed.trim().is_empty())
+        && !line.starts_with('>')
+}
+
+/// Whether a line starts with a prompt such as `[ec2-user@host ~]$ `, `root@host:~# ` or `% `.
+fn has_other_shell_prompt(line: &str) -> bool {
+    let end = if line.starts_with('[') { line.find(']').unwrap_or(0) } else { 0 };
+    let prompt = line[end..].split_once(' ').map(|(prompt, _)| prompt);
+    prompt.is_some_and(|it| it == "%" || it.ends_with(['$', '#']) && it.contains(|it| it != '#'))
+}
+
+fn ends_like_sentence(text: &str) -> bool {
+    text.strip_suffix(['.', ':']).is_some_and(|rest| !rest.ends_with([' ', '.', '/']))
+}
+
+fn is_option(word: &str) -> bool {
+    let name = word.strip_prefix("--").or_else(|| word.strip_prefix('-'));
+    name.is_some_and(|name| name.starts_with(|it: char| it.is_ascii_alphabetic()))
+}
+
+fn is_camel_case(word: &str) -> bool {
+    word.starts_with(|it: char| it.is_ascii_lowercase()) && word.contains(char::is_uppercase)
+}
+
+fn is_user_type(word: &str) -> bool {
+    ["AU", "CO", "CU", "PCO", "PRECO"].contains(&word)
+}
+
+fn is_among(list: &str, word: &str) -> bool {
+    list.split(' ').any(|it| it.eq_ignore_ascii_case(word))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn comments_mask_passwords_but_keep_placeholders_and_prose() {
+        for (line, expected) in [
+            ("# loginHSM -u CU -s bob  -p secret", "# loginHSM -u CU -s bob  -p ********"),
+            ("Run createUser CU bob secret next", "# Run createUser CU bob ******** next"),
+            ("changePswd CU bob <password>", "# changePswd CU bob <password>"),
+            ("Run createUser for each team", "# Run createUser for each team"),
+        ] {
+            assert_eq!(comment(line), expected);
+        }
+    }
+}

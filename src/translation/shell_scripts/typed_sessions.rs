@@ -1,0 +1,156 @@
+//! Finds the lines of a runbook that its reader types at an SDK 3 tool's prompt, and converts them
+//! to a here-document.
+
+use super::invocations::{LegacyTool, session_tool};
+use super::markdown::{Line, Place};
+use crate::tools::cloudhsm_mgmt_util::wording::QUESTION;
+use crate::translation::placeholders::{Variables, escaped};
+use crate::translation::{prompts, prose, table};
+
+const ANSWERS: [&str; 2] = ["y", "n"];
+
+pub struct TypedSession<'a> {
+    tool: LegacyTool,
+    /// The shell command that starts the tool.
+    launch: &'a str,
+    entries: Vec<Entry<'a>>,
+}
+
+/// A line of a session.
+#[derive(Clone, Copy)]
+enum Entry<'a> {
+    Blank,
+    /// Text for the reader.
+    Comment(&'a str),
+    /// Input for the tool, without its prompt. A line that isn't a command gets a TODO later.
+    Typed(&'a str),
+}
+
+/// The session that the first of these lines starts, if it starts one.
+pub fn find(lines: &[Line]) -> Option<TypedSession<'_>> {
+    let (first, rest) = lines.split_first().filter(|(first, _)| first.place != Place::Heredoc)?;
+    let launch = after_shell_prompt(first.trimmed());
+    let tool = session_tool(launch)?;
+    let mut entries = Vec::new();
+    let (mut length, mut in_server_mode) = (0, false);
+    for line in rest {
+        if session_tool(after_shell_prompt(line.trimmed())).is_some() {
+            break;
+        }
+        let entry = Entry::of(line);
+        entries.push(entry);
+        let Some(name) = entry.name() else { continue };
+        // The shell also has commands such as `exit` and `sign`.
+        let is_distinctive = name.contains(|it: char| it == '_' || it.is_uppercase());
+        if length == 0 && !(is_distinctive && table::is_known(name)) {
+            return None;
+        }
+        if table::is_known(name) || entry.answer().is_some() {
+            length = entries.len();
+        }
+        let is_end = ["exit", "quit"].contains(&name);
+        if is_end && !(tool == LegacyTool::Users && in_server_mode) {
+            length = entries.len();
+            break;
+        }
+        in_server_mode = name == "server" || in_server_mode && !is_end;
+    }
+    entries.truncate(length);
+    (length > 0).then_some(TypedSession { tool, launch, entries })
+}
+
+/// A trimmed line without its bullet and its shell prompt.
+pub fn after_shell_prompt(line: &str) -> &str {
+    let line = prompts::after_bullet(line).unwrap_or(line);
+    ["$ ", "# "].iter().find_map(|prompt| line.strip_prefix(prompt)).map_or(line, str::trim_start)
+}
+
+impl TypedSession<'_> {
+    /// The number of lines, including the one that starts the tool.
+    pub fn length(&self) -> usize {
+        1 + self.entries.len()
+    }
+
+    pub fn to_heredoc(&self, variables: &mut Variables) -> String {
+        let mut lines = Vec::new();
+        let mut entries = self.entries.clone();
+        for at in 0..entries.len() {
+            match entries[at] {
+                Entry::Blank => lines.push(String::new()),
+                Entry::Comment(text) => lines.push(escaped(&prose::comment(text))),
+                Entry::Typed(text) if has_no_effect(text) => {
+                    lines.push(escaped(&prose::comment(text)))
+                }
+                Entry::Typed(text) => lines.push(variables.heredoc_line(text)),
+            }
+            if self.tool == LegacyTool::Users
+                && entries[at].name().is_some_and(table::asks_to_confirm)
+            {
+                lines.push(take_answer(&mut entries[at + 1..]).to_owned());
+            }
+        }
+        let mut end = String::from("END");
+        while lines.contains(&end) {
+            end.push('_');
+        }
+        format!("{} <<{end}\n{}\n{end}\n", self.launch, lines.join("\n"))
+    }
+}
+
+impl<'a> Entry<'a> {
+    fn of(line: &'a Line) -> Self {
+        let text = line.trimmed();
+        let typed = prompts::after_prompt(text).map_or(text, str::trim);
+        // A mistyped command can look like a sentence.
+        let is_prose = typed == text && prose::is_prose(text) && !prose::has_option(text);
+        match typed {
+            "" => Self::Blank,
+            _ if typed.starts_with('#') || is_prose && !text.contains(QUESTION) => {
+                Self::Comment(typed)
+            }
+            _ => Self::Typed(typed),
+        }
+    }
+
+    fn name(self) -> Option<&'a str> {
+        if let Self::Typed(text) = self { text.split(' ').next() } else { None }
+    }
+
+    /// The `y` or `n` on this line, alone or after the tool's question.
+    fn answer(self) -> Option<&'a str> {
+        let Self::Typed(text) = self else { return None };
+        Some(text.strip_prefix(QUESTION).unwrap_or(text).trim()).filter(|it| ANSWERS.contains(it))
+    }
+}
+
+/// Whether a line only asks for help, or only starts like the end of a session.
+fn has_no_effect(text: &str) -> bool {
+    let words: Vec<_> = text.split(' ').collect();
+    matches!(words[..], ["help", ..] | ["exit" | "quit", _, ..]) || words.contains(&"-h")
+}
+
+/// Removes the answer from the lines after a command, and turns the tool's question into comments.
+/// A runbook may leave out the `y`, because its reader sees the question.
+fn take_answer<'a>(entries: &mut [Entry<'a>]) -> &'a str {
+    let is_command = |entry: &Entry<'_>| entry.name().is_some_and(table::is_known);
+    let end = entries.iter().position(is_command).unwrap_or(entries.len());
+    let entries = &mut entries[..end];
+    let answer = entries.iter().enumerate().find_map(|(at, entry)| Some((at, entry.answer()?)));
+    let is_question =
+        |entry: &Entry<'_>| matches!(entry, Entry::Typed(it) if it.starts_with(QUESTION));
+    let question = entries.iter().position(is_question);
+    for entry in entries.iter_mut().take(question.map_or(0, |at| at + 1)) {
+        // A question with an unexpected answer, such as "no", stays and gets a TODO.
+        if let Entry::Typed(text) = *entry
+            && !prose::may_be_command(text)
+            && (!is_question(entry) || text == QUESTION || entry.answer().is_some())
+        {
+            *entry = Entry::Comment(text);
+        }
+    }
+    let Some((at, answer)) = answer else { return "y" };
+    if let Entry::Typed(_) = entries[at] {
+        entries[at] = Entry::Blank;
+    }
+    answer
+}

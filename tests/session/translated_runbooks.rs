@@ -1,0 +1,366 @@
+//! If `kmu translate` exits with 0, the translated runbook runs once its listed variables are set,
+//! and none of the runbook's lines is lost.
+
+use crate::support::rng::{Rng, env_or, repetitions};
+use crate::support::{Finished, LOGIN, Scratch};
+
+/// In every template, `@` stands for a word that is unique to its line.
+const PROSE: [&str; 7] = [
+    "Two custodians must witness step @.",
+    "Don't run this twice (see @); it costs $5 and `breaks` things \\",
+    "## Step @",
+    "then wait for the key @",
+    "1. Check the ticket @:",
+    "Run this on server @.",
+    "Ask <the owner> about @ && don't continue",
+];
+
+/// Lines that a translator could take for commands, although they would fail.
+const UNCLEAR: [&str; 13] = [
+    "rotate keys quarterly @",
+    "=========== @",
+    "| owner | @ |",
+    "(optional) @",
+    "WARNING!@",
+    "read the policy @ first",
+    "make sure everyone signs\n## @",
+    "[ec2-user ~]$ mkdir @",
+    "$ mkdir <directory>/@",
+    "$ echo 'unclosed @",
+    "$ keys @",
+    "$ genSymKey -t 31 -s 32 -l @",
+    "Command: genSymKy -t 31 -s 32 -l @",
+];
+
+/// Shell commands that create the file `@`, with and without a prompt.
+const PROMPTED: [&str; 6] = [
+    "$ mkdir @",
+    "$ touch \\\n    @",
+    "$ touch @ && ls -l\ntotal @\n-rw-r--r-- 1 root root 0 Jan 1 12:00 @",
+    "$ cat > @ <<EOF\nThis is text.\nEOF",
+    "$ for name in @; do\n> touch $name\n> done",
+    "$ echo done | tee @\ndone",
+];
+const BARE: [&str; 2] = ["mkdir @", "cat > @ <<EOF\nThis is text.\n\nEOF"];
+
+const USER_NAMES: [&str; 5] =
+    ["example_user", "example_user", "<user>", "<user name>", "$CRYPTO_USER"];
+const PASSWORDS: [&str; 4] = ["example_pwd", "<pwd>", "<password>", "********"];
+const LABELS: [&str; 6] = ["@", "@", "@-<path>", "<home>_@", "@-<key.name>", "@-<label>"];
+
+/// A runbook, and what its translation must contain and do.
+struct Runbook {
+    rng: Rng,
+    is_markdown: bool,
+    prompts: [&'static str; 3],
+    shows_output: bool,
+    text: String,
+    count: usize,
+    /// Words that the script must contain.
+    words: Vec<String>,
+    files: Vec<String>,
+    keys: Vec<String>,
+    users: Vec<String>,
+    declined_users: Vec<String>,
+}
+
+impl Runbook {
+    fn generate(seed: u64) -> Self {
+        let mut rng = Rng::new(seed);
+        let prompts =
+            *rng.pick(&[["$ ", "Command:  ", "aws-cloudhsm>"], ["$ ", "> ", "> "], [""; 3]]);
+        let (is_markdown, shows_output) = (rng.one_in(2), prompts[1].len() > 2 && rng.one_in(3));
+        let (text, count, words, files, keys, users, declined_users) = Default::default();
+        let mut runbook = Self {
+            rng,
+            is_markdown,
+            prompts,
+            shows_output,
+            text,
+            count,
+            words,
+            files,
+            keys,
+            users,
+            declined_users,
+        };
+        runbook.add_prose();
+        runbook.add_fence();
+        for _ in 0..=runbook.rng.below(2) {
+            runbook.add_extras();
+            if runbook.rng.one_in(2) {
+                runbook.add_key_session()
+            } else {
+                runbook.add_user_session()
+            }
+        }
+        runbook.add_extras();
+        runbook.add_fence();
+        if runbook.rng.one_in(5) {
+            runbook.text = runbook.text.replace('\n', "\r\n");
+        }
+        runbook
+    }
+
+    /// Adds a template, and returns its unique word.
+    fn add(&mut self, template: &str) -> String {
+        self.count += 1;
+        let word = format!("w{}x", self.count);
+        self.text += &(template.replace('@', &word) + "\n");
+        word
+    }
+
+    fn add_one_of(&mut self, templates: &[&str]) -> String {
+        let template = *self.rng.pick(templates);
+        let word = self.add(template);
+        self.words.push(word.clone());
+        word
+    }
+
+    fn add_fence(&mut self) {
+        self.add(if self.is_markdown { "```" } else { "" });
+    }
+
+    fn add_prose(&mut self) {
+        self.add_one_of(&PROSE);
+        self.add("");
+    }
+
+    fn maybe_interrupt(&mut self) {
+        if self.rng.one_in(3) {
+            self.add_fence();
+            self.add_prose();
+            self.add_fence();
+        }
+        if self.rng.one_in(20) {
+            self.add_one_of(&UNCLEAR);
+        }
+    }
+
+    fn add_extras(&mut self) {
+        for _ in 0..self.rng.below(3) {
+            let file = self.add_one_of(if self.prompts[0].is_empty() { &BARE } else { &PROMPTED });
+            self.files.push(file);
+            self.add_fence();
+            self.add_fence();
+            self.maybe_interrupt();
+        }
+    }
+
+    fn type_line(&mut self, prompt: usize, command: &str) -> String {
+        self.add(&format!("{}{command}", self.prompts[prompt]))
+    }
+
+    fn add_key_session(&mut self) {
+        self.type_line(0, "/opt/cloudhsm/bin/key_mgmt_util");
+        let name = *self.rng.pick(&USER_NAMES);
+        let password = *self.rng.pick(&PASSWORDS);
+        self.type_line(1, &format!("loginHSM -u CU -s {name} -p {password}"));
+        for _ in 0..=self.rng.below(2) {
+            self.maybe_interrupt();
+            let label = *self.rng.pick(&LABELS);
+            let key = self.type_line(1, &format!("genSymKey -t 31 -s 32 -l {label}"));
+            self.keys.push(key);
+            if self.shows_output {
+                self.add(
+                    "\n        Cfm3GenerateSymmetricKey returned: 0x00 : HSM Return: SUCCESS\n",
+                );
+            }
+        }
+        self.type_line(1, "exit");
+    }
+
+    fn add_user_session(&mut self) {
+        self.type_line(0, "cloudhsm_mgmt_util /opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg");
+        let password = *self.rng.pick(&["admin_pwd", "<admin password>"]);
+        self.type_line(2, &format!("loginHSM CO admin {password}"));
+        if self.shows_output {
+            self.add("loginHSM success on server 0(10.0.0.1)");
+        }
+        for _ in 0..=self.rng.below(3) {
+            self.maybe_interrupt();
+            let password = *self.rng.pick(&PASSWORDS);
+            let user = self.type_line(2, &format!("createUser CU @ {password}"));
+            let answer = *self.rng.pick(&["", "", "y", "n"]);
+            if !answer.is_empty() && (self.shows_output || self.rng.one_in(3)) {
+                self.add(&format!("*****CAUTION*****\nDo you want to continue(y/n)?{answer}"));
+            } else if !answer.is_empty() {
+                self.add(answer);
+            }
+            if answer == "n" { self.declined_users.push(user) } else { self.users.push(user) }
+        }
+        self.type_line(2, "quit");
+    }
+}
+
+fn translate(scratch: &Scratch, runbook: &str) -> (i32, String) {
+    scratch.write("runbook", runbook);
+    let translated = scratch.run(&["translate", "runbook"], "");
+    (translated.status(), translated.stdout())
+}
+
+/// The variables that a script tells its reader to set.
+fn listed_variables(script: &str) -> Vec<&str> {
+    let checked = script.split("${").skip(1).filter_map(|rest| rest.split_once(":?"));
+    checked.map(|(name, _)| name).filter(|name| !name.contains('}')).collect()
+}
+
+/// Runs a script with its listed variables, and stops at the first command that fails.
+fn run(scratch: &Scratch, script: &str) -> Finished {
+    std::fs::create_dir(scratch.path("bin")).unwrap();
+    scratch.link("bin/cloudhsm-cli");
+    let mut shell = scratch.program("sh");
+    for name in listed_variables(script) {
+        assert!(!["USER", "PWD", "PATH", "HOME"].contains(&name), "{script}");
+        let value = match name {
+            _ if name.starts_with("ADMIN") => "admin_pwd",
+            _ if name.contains("PASSWORD") || name.contains("PWD") => "example_pwd",
+            _ if name.contains("USER") => "example_user",
+            _ => "two words",
+        };
+        shell.env(name, value);
+    }
+    Finished(shell.arg("-e").arg(scratch.write("script", script)).output().unwrap())
+}
+
+#[test]
+fn a_generated_runbook_either_gets_a_todo_or_runs_completely() {
+    let (first_seed, count) = (env_or("RUNBOOK_SEED", 1), repetitions(80));
+    let mut finished = 0;
+    for seed in first_seed..first_seed + count {
+        let (runbook, scratch) = (Runbook::generate(seed), Scratch::new());
+        let (status, script) = translate(&scratch, &runbook.text);
+        let context = format!("seed {seed}:\n{}\n-----\n{script}", runbook.text);
+        assert_eq!(status, i32::from(script.contains("# TODO: ")), "{context}");
+        if status != 0 {
+            continue;
+        }
+        finished += 1;
+        for word in &runbook.words {
+            assert!(script.contains(word), "{word} is lost; {context}");
+        }
+        let ran = run(&scratch, &script);
+        assert_eq!((ran.status(), ran.stderr()), (0, String::new()), "{}{context}", ran.stdout());
+        for file in &runbook.files {
+            assert!(scratch.path(file).exists(), "{file} wasn't created; {context}");
+        }
+        let keys = scratch.run(&["cluster", "keys"], "").stdout();
+        assert!(runbook.keys.iter().all(|key| keys.contains(key)), "{keys}{context}");
+        assert!(!keys.contains(['<', '$']), "{keys}{context}");
+        let users = scratch.run(&["cloudhsm-cli", "user", "list"], "").succeeded();
+        assert!(runbook.users.iter().all(|user| users.contains(user)), "{users}{context}");
+        assert!(!runbook.declined_users.iter().any(|user| users.contains(user)), "{context}");
+    }
+    assert!(finished > count / 3, "only {finished} of {count} runbooks needed no changes");
+}
+
+#[test]
+fn prompts_output_and_prose_keep_their_order() {
+    let runbook = format!(
+        "Start here.\n```\n$ mkdir out\n$ ls\nout\n$ key_mgmt_util\nCommand: {LOGIN}\n```\n\
+         Two custodians must witness this; it costs $5.\n```\nCommand: listUsers\nCommand: exit\n```\n"
+    );
+    let expected = "# Start here.\n\nmkdir out\nls\n# out\n(\n  \
+        export CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=example_user:example_pwd\n  \
+        # Two custodians must witness this; it costs $5.\n  cloudhsm-cli user list\n) || true\n\n";
+    assert_eq!(translate(&Scratch::new(), &runbook), (0, expected.to_owned()));
+}
+
+#[test]
+fn a_runbook_needs_no_confirmation_but_piped_input_does() {
+    let commands =
+        "loginHSM CO admin admin_pwd\ncreateUser CU a example_pwd\nchangePswd CU a <new>\nquit\n";
+    let (status, script) = translate(&Scratch::new(), &format!("cloudhsm_mgmt_util\n{commands}"));
+    assert_eq!(status, 0, "{script}");
+    assert!(script.contains("user create") && script.contains("user change-password"), "{script}");
+    let piped = format!("cloudhsm_mgmt_util <<'END'\n{commands}END\n");
+    assert_eq!(translate(&Scratch::new(), &piped).0, 1);
+    let unclear = commands.replace("\nchangePswd", "\nDo you want to continue(y/n)?no\nchangePswd");
+    assert_eq!(translate(&Scratch::new(), &format!("cloudhsm_mgmt_util\n{unclear}")).0, 1);
+}
+
+#[test]
+fn placeholders_never_become_variables_that_are_in_use() {
+    let runbook = "$ LABEL=other\n$ key_mgmt_util\nloginHSM -u CU -s <user> -p <pwd>\n\
+        genSymKey -t 31 -s 32 -l <label>\nlogoutHSM\nloginHSM -u CU -s bob -p secret-one\n\
+        findKey -l <bob password>\nexit\n";
+    let (status, script) = translate(&Scratch::new(), runbook);
+    assert_eq!(status, 0, "{script}");
+    let expected = ["BOB_PASSWORD_2", "BOB_PASSWORD", "HSM_LABEL", "HSM_PWD", "HSM_USER"];
+    assert_eq!(listed_variables(&script)[..5], expected, "{script}");
+}
+
+#[test]
+fn unclear_lines_get_a_todo_wherever_they_are() {
+    let session = format!("$ key_mgmt_util\nCommand: {LOGIN}\nCommand: exit\n");
+    let single = format!("key_mgmt_util singlecmd {LOGIN} listUsers\n");
+    let unclear = UNCLEAR.iter().flat_map(|line| {
+        [format!("{line}\n\n{session}"), format!("```\n{session}```\n```\n{line}\n```\n")]
+    });
+    for runbook in unclear.chain([
+        format!("List the users:\n{single}"),
+        single.replace("example_user", "<user>"),
+        format!("{LOGIN}\ngenSymKey -t 31 -s 32 -l <label>\n"),
+        format!("# key_mgmt_util\nCommand: {LOGIN}\nCommand: exit\n# mkdir out\n"),
+        format!("{LOGIN}\nexit\nmkdir out\n"),
+        format!("# kmu: --seed 1\n# before: {LOGIN}\nCommand: findKey\n"),
+    ]) {
+        let (status, script) = translate(&Scratch::new(), &runbook);
+        assert!(status == 1 && script.contains("# TODO: "), "{runbook}\n-----\n{script}");
+    }
+}
+
+#[test]
+fn inspection_lines_get_a_todo() {
+    for line in ["$ cat f", "$ hex f", "$ cmp a b", "$ ls", "$ keys", "$ keys root"] {
+        for source in [
+            format!("{LOGIN}\n{line}\n"),
+            format!("# kmu: --seed 1\nCommand: {LOGIN}\n{line}\n"),
+            format!("Command: {LOGIN}\nCommand: {line}\n"),
+            format!("key_mgmt_util\n{LOGIN}\n{line}\nexit\n"),
+            format!("#!/bin/sh\nkey_mgmt_util <<'END'\n{LOGIN}\n{line}\nEND\n"),
+        ] {
+            let (status, script) = translate(&Scratch::new(), &source);
+            assert!(status == 1 && script.contains("starts with $"), "{source}\n-----\n{script}");
+        }
+    }
+}
+
+#[test]
+fn key_names_get_a_todo_but_other_values_with_an_at_sign_do_not() {
+    let sources = |command: &str| {
+        [
+            format!("{LOGIN}\n{command}\n"),
+            format!("# kmu: --seed 1\nCommand: {LOGIN}\nCommand: {command}\n"),
+            format!("key_mgmt_util\n{LOGIN}\n{command}\nexit\n"),
+            format!("#!/bin/sh\nkey_mgmt_util singlecmd {LOGIN} {command}\n"),
+        ]
+    };
+    for command in [
+        "deleteKey -k @root",
+        "sign -f m -k private@root -m 17 -out s",
+        "exportPubKey -k 'public@my key' -out k",
+        "wrapKey -k 6 -w secret@wrapper -m 5 -noheader -out w",
+    ] {
+        for source in sources(command) {
+            let (status, script) = translate(&Scratch::new(), &source);
+            assert!(status == 1 && script.contains("by its label"), "{source}\n-----\n{script}");
+        }
+    }
+    for source in sources("genSymKey -t 31 -s 32 -l secret@root") {
+        assert_eq!(translate(&Scratch::new(), &source).0, 0, "{source}");
+    }
+}
+
+#[test]
+fn every_declined_command_leaves_a_comment() {
+    for (launch, prompt, answer) in
+        [("cloudhsm_mgmt_util\n", "", "n"), ("", "aws-cloudhsm>", "n"), ("", "> ", "> n")]
+    {
+        let create = format!("{prompt}createUser CU carol example_pwd\n{answer}\n");
+        let source = format!("{launch}{prompt}loginHSM CO admin admin_pwd\n{create}{create}");
+        let (status, script) = translate(&Scratch::new(), &source);
+        assert_eq!((status, script.matches("createUser: Skipped").count()), (0, 2), "{script}");
+        assert!(!script.contains("user create"), "{script}");
+    }
+}
