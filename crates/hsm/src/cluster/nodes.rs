@@ -71,6 +71,12 @@ impl Nodes {
         !settings.unreachable && settings.nodes.iter().any(|node| self.responds(node))
     }
 
+    /// Whether the firmware of the session's node, or of another that responds, was tampered with.
+    pub fn any_is_tampered(&self) -> bool {
+        let mut tampered = self.settings().nodes.iter().filter(|node| node.tampered);
+        tampered.any(|node| node.id == self.session_node() || self.responds(node))
+    }
+
     /// The code that the fault ends the request with, and the moment. An operation that changes
     /// nothing always ends before.
     pub fn fault_refusal(&self, operation: Operation) -> Option<(ReturnCode, Stop)> {

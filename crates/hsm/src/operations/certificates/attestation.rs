@@ -48,17 +48,14 @@ impl Admitted<'_> {
 
     /// Makes the attestation of an answer, and returns whether the check passes.
     pub(crate) fn attest(&mut self, answer: &[u8]) -> Outcome<bool> {
-        let signature = self.attested_by_node(answer)?;
+        let signature = self.attested_by_cluster(answer)?;
         let chain = self.manufacturer_chain()?;
         Ok(passes(&chain, answer, &signature))
     }
 
-    /// The node's part: signs the measurement of its firmware and the answer.
-    fn attested_by_node(&mut self, answer: &[u8]) -> Outcome<Vec<u8>> {
-        let node = self.nodes.session_node();
-        let tampered =
-            self.nodes.settings().nodes.iter().any(|other| other.id == node && other.tampered);
-        let measured = if tampered { TAMPERED } else { MEASUREMENT };
+    /// The cluster's part: signs the answer and one measurement for the firmware of all reachable nodes.
+    fn attested_by_cluster(&mut self, answer: &[u8]) -> Outcome<Vec<u8>> {
+        let measured = if self.nodes.any_is_tampered() { TAMPERED } else { MEASUREMENT };
         let key = self.identity_key(Holder::Cluster)?;
         let hash = HashScheme::Pkcs1.hash(Hash::Sha256, &[measured, answer].concat());
         let key = self.session.engine().open(&key)?;
