@@ -1,5 +1,6 @@
 //! The examples, modes and environment variables that `kmu --help` and the manual page list.
 
+use crate::shell::wrap::{fit, window_width};
 use kmu_cluster_setup::environment;
 
 /// A term or a command line, and what it does.
@@ -48,11 +49,25 @@ pub const VARIABLES: [HelpRow; 12] = [
     ("CLICOLOR_FORCE", "Colors kmu's help and replay's diffs even in a pipe or a file"),
 ];
 
-/// A section of `--help`, without a final line end.
+/// A section of `--help`, without a final line end. In a window that is too narrow for two columns,
+/// each description goes below its term.
 pub fn section(heading: &str, rows: &[HelpRow]) -> String {
     let style = *clap::builder::Styles::default().get_header();
     let width = rows.iter().map(|(term, _)| term.len()).max().unwrap_or_default();
-    let rows: String =
-        rows.iter().map(|(term, text)| format!("\n  {term:width$}  {text}")).collect();
-    format!("{style}{heading}:{style:#}{rows}")
+    let window = window();
+    let fits = rows.iter().all(|(_, text)| width + 4 + text.len() <= window);
+    let row = |(term, text): &HelpRow| match fits {
+        true => format!("\n  {term:width$}  {text}"),
+        false => format!("\n  {term}\n          {text}"),
+    };
+    format!("{style}{heading}:{style:#}{}", rows.iter().map(row).collect::<String>())
+}
+
+/// Help text whose long lines are wrapped to the window. clap would lose the alignment of its columns.
+pub fn fitted(text: &str) -> String {
+    fit(text, window())
+}
+
+fn window() -> usize {
+    window_width(std::io::stdout()).unwrap_or(usize::MAX)
 }

@@ -212,7 +212,8 @@ fn administer(cli: &Cli, action: &ClusterAction) -> io::Result<Exit> {
         Err(administration::Error::Io(error)) if error.kind() == io::ErrorKind::BrokenPipe => {
             if cli.strict { Err(error) } else { Ok(Exit::Succeeded) }
         }
-        done => report(cli, done.map(|done| done.map(text).unwrap_or_default())),
+        Err(error) => report(cli, Err(error.hint())),
+        Ok(done) => print(&done.map(text).unwrap_or_default()).map(|()| Exit::Succeeded),
     }
 }
 

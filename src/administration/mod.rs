@@ -14,7 +14,7 @@ use std::time::Duration;
 use serde_json::Value;
 
 use crate::cli::{ClusterAction, Format};
-use crate::shell::{Presentation, ask_hidden, check_password, messages::warn, words::Word};
+use crate::shell::{Hint, Presentation, ask_hidden, check_password, messages::warn, words::Word};
 use crate::tools::error_hints;
 use crate::tools::key_table::Layout;
 use kmu_cluster_setup::cluster_file::Description;
@@ -32,9 +32,9 @@ use kmu_hsm::{Cluster, HsmType, StartError};
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The place for a new cluster holds one already.
-    #[error("a cluster already exists in {0}; to delete it, run kmu cluster reset")]
+    #[error("a cluster already exists in {0}")]
     Exists(String),
-    #[error("there is no cluster in {0}; to create one, run kmu cluster init")]
+    #[error("there is no cluster in {0}")]
     Missing(String),
     #[error(transparent)]
     Store(#[from] store::Error),
@@ -45,14 +45,14 @@ pub enum Error {
     /// A file holds no public key that can approve tokens.
     #[error("public key {}: {reason}", file.display())]
     PublicKey { file: PathBuf, reason: String },
-    #[error("there is no user {0:?}; to list the users, run kmu cluster show")]
+    #[error("there is no user {0:?}")]
     UnknownUser(String),
     #[error(
         "the cluster has no audit log; to enable it, set `audit_log = true` in the cluster file \
          (--cluster)"
     )]
     NoLog,
-    #[error("there is no HSM {0}; to list the HSMs, run kmu cluster show")]
+    #[error("there is no HSM {0}")]
     UnknownHsm(u8),
     #[error("{0}")]
     Refused(String),
@@ -63,6 +63,20 @@ pub enum Error {
     NotConfirmed,
     #[error(transparent)]
     Io(#[from] io::Error),
+}
+
+impl Error {
+    /// The error's text, with the command that helps if there is one.
+    pub fn hint(&self) -> Hint {
+        let (purpose, action) = match self {
+            Self::Exists(_) => ("delete it", "reset"),
+            Self::Missing(_) => ("create one", "init"),
+            Self::UnknownUser(_) => ("list the users", "show"),
+            Self::UnknownHsm(_) => ("list the HSMs", "show"),
+            _ => return self.to_string().into(),
+        };
+        Hint::with_command(format!("{self}; to {purpose}, run"), format!("kmu cluster {action}"))
+    }
 }
 
 pub struct ActionOutput {

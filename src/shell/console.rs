@@ -1,18 +1,22 @@
 //! The shell's [`Console`]: reads lines from a terminal or a pipe, writes output, and passes both
 //! to the recorder.
 
+use std::fmt::Display;
 use std::io::{self, Read, Write};
 
 use super::color;
 use super::completion::Expected;
+use super::current_line::CurrentLine;
 use super::escape::{escape_controls, escape_output};
+use super::hint::Hint;
 use super::interrupt::Interrupts;
 use super::line::{self, Line};
 use super::memory_io::MemoryIo;
 use super::messages::warn_of_replay;
 use super::password;
 use super::pasted::without_prompt;
-use super::presentation::{Echo, Presentation};
+use super::presentation::{Echo, Input, Presentation};
+use super::progress::LineCounter;
 use super::recorded_files::NamedFile;
 use super::recorder::Recorder;
 use super::secrets;
@@ -21,6 +25,7 @@ use super::terminal::Terminal;
 use super::tool::{Console, NoAnswer, Outcome, Tool};
 use super::typography::password_remark;
 use super::words::{self, Word};
+use super::wrap::window_width;
 use kmu_cluster_setup::text::Utf8;
 use kmu_hsm::user::PASSWORD_LENGTH;
 
@@ -48,6 +53,8 @@ pub struct ShellConsole {
     lines_read: usize,
     /// Whether a prompt was printed that no echo of the input follows.
     is_prompt_line_open: bool,
+    pub line: CurrentLine,
+    counter: LineCounter,
     interrupts: Interrupts,
     /// The first error of the sink. It ends the session.
     write_error: Option<io::Error>,
@@ -70,6 +77,8 @@ impl ShellConsole {
             presentation,
             lines_read: 0,
             is_prompt_line_open: false,
+            line: CurrentLine::default(),
+            counter: LineCounter::begin(presentation.remarks),
             interrupts,
             write_error,
             memory,
@@ -129,9 +138,20 @@ impl ShellConsole {
         &self.interrupts
     }
 
-    /// The number of the line that was read last from a pipe.
-    pub fn line_number(&self) -> usize {
-        self.lines_read
+    /// Begins a line, which has this number in its script.
+    pub fn begin_line(&mut self, number: Option<usize>) {
+        self.line = CurrentLine { number, ..CurrentLine::default() };
+        self.counter.count(number.unwrap_or(0));
+    }
+
+    /// The number of the next line in a piped script.
+    pub fn next_line_number(&self) -> Option<usize> {
+        (self.presentation.input == Input::Script).then_some(self.lines_read + 1)
+    }
+
+    /// Prints a warning without the number of the current line.
+    pub fn warn_of_run(&self, text: &dyn Display) {
+        self.counter.suspend(|| self.presentation.warn(text));
     }
 
     pub fn is_terminal(&self) -> bool {
@@ -295,6 +315,15 @@ impl Console for ShellConsole {
         }
     }
 
+    fn width(&self) -> Option<usize> {
+        self.presentation.is_own_screen().then(|| window_width(io::stdout()))?
+    }
+
+    fn print_wrapped(&mut self, text: &str, original: &str) {
+        self.record_output(original);
+        self.write(text);
+    }
+
     fn recorder(&mut self) -> Option<&mut Recorder> {
         self.recorder.as_mut()
     }
@@ -354,7 +383,22 @@ impl Console for ShellConsole {
     }
 
     fn warn(&self, text: &str) {
-        self.presentation.warn(&text);
+        self.advise(&text.into());
+    }
+
+    fn advise(&self, hint: &Hint) {
+        match self.line.number {
+            Some(number) => self.warn_of_run(&hint.at_line(number)),
+            None => self.warn_of_run(hint),
+        }
+    }
+
+    fn note_error(&mut self, error: &str) {
+        self.line.error = Some(error.trim_end().to_owned());
+    }
+
+    fn note_unmet(&mut self, requirement: &str) {
+        self.line.unmet = Some(requirement.to_owned());
     }
 }
 

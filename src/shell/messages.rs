@@ -5,39 +5,31 @@ use std::io::{self, Write};
 
 use super::escape::escape_controls;
 use super::workflow_commands::defused;
+use super::wrap;
 
-/// Reports why kmu can't start or go on.
+const PREFIX: &str = "kmu: ";
+
+/// Reports why kmu can't start or continue. A terminal gets the alternate form of the reason, which
+/// puts the command of a [`Hint`](super::Hint) on its own line.
 pub fn report_error(reason: &dyn Display) {
-    let reason = format!("kmu: {}", without_passwords(&reason.to_string()));
-    let width = window_width().unwrap_or(usize::MAX);
-    let lines: Vec<_> = reason.lines().map(|line| wrapped(&escape_controls(line), width)).collect();
+    let width = wrap::window_width(io::stderr());
+    let reason = if width.is_some() { format!("{reason:#}") } else { reason.to_string() };
+    let text = layout(&without_passwords(&reason), width);
     // The session doesn't depend on this message, so it may get lost.
-    let _ = writeln!(io::stderr(), "{}", defused(&lines.join("\n")));
+    let _ = writeln!(io::stderr(), "{}", defused(&text));
 }
 
-/// The columns of the terminal that shows standard error; `None` if no terminal does.
-fn window_width() -> Option<usize> {
-    let size = rustix::termios::tcgetwinsize(io::stderr()).ok()?;
-    Some(size.ws_col.into()).filter(|columns| *columns > 0)
-}
-
-/// Breaks a line between words. Unless it is a sentence, it may end with a command to copy, so the
-/// last part gets as many words as fit.
-fn wrapped(line: &str, width: usize) -> String {
-    let mut parts: Vec<String> = Vec::new();
-    let mut add = |word: &str, join: fn(&str, &str) -> String| match parts.last_mut() {
-        Some(part) if part.chars().count() + 1 + word.chars().count() <= width => {
-            *part = join(part, word);
-        }
-        _ => parts.push(word.to_owned()),
+/// A message with kmu's prefix. In a window, its lines are wrapped and line up after the prefix. An
+/// indented line is never wrapped, so that it can be copied.
+fn layout(message: &str, width: Option<usize>) -> String {
+    let message = format!("{PREFIX}{message}");
+    let laid_out = |(index, line): (usize, &str)| {
+        let line = escape_controls(line);
+        let Some(width) = width else { return line };
+        let indented = " ".repeat(if index == 0 { 0 } else { PREFIX.len() }) + &line;
+        if line.starts_with(' ') { indented } else { wrap::fill(&indented, width, PREFIX.len()) }
     };
-    if line.ends_with('.') {
-        line.split(' ').for_each(|word| add(word, |part, word| format!("{part} {word}")));
-    } else {
-        line.rsplit(' ').for_each(|word| add(word, |part, word| format!("{word} {part}")));
-        parts.reverse();
-    }
-    parts.join("\n")
+    message.lines().enumerate().map(laid_out).collect::<Vec<_>>().join("\n")
 }
 
 /// A text without the passwords of the URLs in it.
@@ -83,15 +75,15 @@ pub fn warn_of_replay(reason: &dyn Display) {
 
 #[cfg(test)]
 mod tests {
-    use super::wrapped;
+    use super::layout;
+    use crate::shell::Hint;
 
     #[test]
-    fn a_narrow_window_breaks_no_word() {
-        let line = "kmu: log in with loginHSM -u CU -s example_user -p example_pwd";
-        assert_eq!(wrapped(line, 62), line);
-        let expected = "kmu:\nlog in with loginHSM -u CU -s example_user -p example_pwd";
-        assert_eq!(wrapped(line, 60), expected);
-        assert_eq!(wrapped("a longer-than-that", 4), "a\nlonger-than-that");
-        assert_eq!(wrapped("It is kept in /tmp.", 14), "It is kept in\n/tmp.");
+    fn command_gets_its_own_line_and_is_never_wrapped() {
+        let hint = Hint::with_command("restart kmu or log in first", "loginHSM -u CU -s alice");
+        let expected = "kmu: restart kmu or\n     log in first:\n       loginHSM -u CU -s alice";
+        assert_eq!(layout(&format!("{hint:#}"), Some(20)), expected);
+        let expected = "kmu: restart kmu or log in first: loginHSM -u CU -s alice";
+        assert_eq!(layout(&hint.to_string(), None), expected);
     }
 }

@@ -5,10 +5,12 @@ mod choice;
 pub mod color;
 pub mod completion;
 mod console;
+mod current_line;
 mod default_action;
 pub mod editing;
 mod editor;
 pub mod escape;
+mod hint;
 mod history;
 mod inputrc;
 pub mod inspect;
@@ -46,10 +48,12 @@ mod typed_input;
 pub mod typography;
 pub mod words;
 pub(crate) mod workflow_commands;
+pub mod wrap;
 
 use std::io::{self, BufRead, Write};
 use std::path::Path;
 
+pub use hint::Hint;
 pub use messages::warn;
 pub use presentation::Presentation;
 pub use standard_output::StandardOutput;
@@ -195,6 +199,7 @@ impl Shell {
 
     /// Prompts for one line and runs it. Returns `None` at the end of the input.
     pub fn run_next(&mut self) -> io::Result<Option<Outcome>> {
+        self.console.begin_line(self.console.next_line_number());
         let line = self.console.command_line(&*self.tool)?;
         self.run_line(line)
     }
@@ -228,9 +233,7 @@ impl Shell {
     pub fn run_lines(&mut self) -> io::Result<Ended> {
         self.begin()?;
         let mut failed = false;
-        let mut lines = progress::LineCounter::begin(self.options.presentation.remarks);
-        for number in 0.. {
-            lines.count(number);
+        loop {
             StandardOutput::count_line()?;
             if !self.console.has_waiting_input() {
                 self.tool.sync()?;
@@ -241,12 +244,13 @@ impl Shell {
                 self.console.print(&self.tool.farewell());
                 break;
             };
-            failed |= !outcome.is_success();
+            failed |= self.console.line.has_failed(outcome);
             if self.options.strict && failed && !self.console.is_terminal() {
-                self.warn_of_stop(self.console.line_number());
+                self.warn_of_stop(outcome);
                 self.console.finish_recording(&*self.tool, false)?;
                 break;
             }
+            self.warn_of_unmet(outcome);
             if outcome == Outcome::Exit {
                 break;
             }
@@ -277,6 +281,7 @@ impl Shell {
                 }
             }
         };
+        self.console.note_error(&reason);
         self.tool.refuse(&reason, &mut self.console);
         self.console.record_end(Outcome::Refused)?;
         self.console.check().map(|()| Some(Outcome::Refused))
@@ -291,6 +296,9 @@ impl Shell {
     fn run_split(&mut self, words: &[Word]) -> io::Result<Outcome> {
         if let Some(remark) = typography::remark(words, || self.tool.secrecy(words)) {
             self.console.warn(&remark);
+        }
+        if self.options.strict {
+            self.console.line.command = self.tool.command_name(words);
         }
         let outcome = self.tool.run(words, &mut self.console);
         self.console.record_end(outcome)?;
@@ -320,7 +328,23 @@ impl Shell {
         self.console.print_frame(&self.tool.notice(notice, self.options.presentation.format));
     }
 
-    fn warn_of_stop(&self, line: usize) {
-        self.console.warn(&format!("stopping because line {line} failed (--strict)"));
+    fn warn_of_stop(&self, outcome: Outcome) {
+        let line = &self.console.line;
+        let what = line.number.map_or_else(|| "a command".into(), |it| format!("line {it}"));
+        let failure = line.failure(outcome).map(|it| format!(": {it}")).unwrap_or_default();
+        self.console
+            .warn_of_run(&format_args!("stopping because {what} failed (--strict){failure}"));
+    }
+
+    /// Explains why `--strict` will exit with 1 although the command's output shows a success.
+    fn warn_of_unmet(&self, outcome: Outcome) {
+        let line = &self.console.line;
+        if self.options.strict
+            && outcome.is_success()
+            && line.has_failed(outcome)
+            && let Some(failure) = line.failure(outcome)
+        {
+            self.console.warn(&format!("{failure} (--strict)"));
+        }
     }
 }

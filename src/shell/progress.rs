@@ -79,10 +79,18 @@ impl LineCounter {
         Self(shown.then(|| Spinner::new("{spinner} line {pos}, {elapsed}")))
     }
 
+    /// Hides the count while `print` writes to standard error.
+    pub fn suspend(&self, print: impl FnOnce()) {
+        match self.0.as_ref().and_then(|spinner| spinner.bar.as_ref()) {
+            Some(bar) => bar.suspend(print),
+            None => print(),
+        }
+    }
+
     /// Sets the number of lines that have run.
-    pub fn count(&mut self, done: u64) {
+    pub fn count(&mut self, done: usize) {
         if let Some(line) = self.0.as_mut().and_then(Spinner::line) {
-            line.set_position(done);
+            line.set_position(done as u64);
         }
     }
 }

@@ -30,14 +30,15 @@ impl Shell {
         let mut failed = false;
         for number in 1.. {
             StandardOutput::count_line()?;
+            self.console.begin_line(Some(number));
             let outcome = match line::read(&mut input).map_err(named)? {
                 Line::Text(text) => Some(self.run_script_line(text)?),
                 line => self.run_line(line)?,
             };
             let Some(outcome) = outcome else { break };
-            failed |= !outcome.is_success();
+            failed |= self.console.line.has_failed(outcome);
             if self.options.strict && failed {
-                self.warn_of_stop(number);
+                self.warn_of_stop(outcome);
                 break;
             }
             if outcome == Outcome::Exit {
@@ -67,19 +68,24 @@ impl Shell {
     /// Gives the rest of a script's `shell` line to the system's shell, if that is allowed.
     fn run_program(&mut self, program: &str) -> io::Result<Outcome> {
         self.console.record_nothing("a shell line")?;
+        self.console.line.command = Some(String::from("shell"));
         if !self.options.allow_shell {
+            self.console.note_error("needs --allow-shell");
             self.print_notice(Notice::ShellRefused);
             return self.console.check().map(|()| Outcome::Refused);
         }
         self.console.print_frame(&format!("\n{program}\n"));
         self.console.check()?;
-        Ok(match Command::new("sh").arg("-c").arg(program).status() {
-            Ok(status) if status.success() => Outcome::Nothing,
-            Ok(_) => Outcome::Failed,
+        let error = match Command::new("sh").arg("-c").arg(program).status() {
+            Ok(status) if status.success() => return Ok(Outcome::Nothing),
+            Ok(status) => status.to_string(),
             Err(error) => {
-                self.console.warn(&format!("can't start sh: {error}"));
-                Outcome::Failed
+                let error = format!("can't start sh: {error}");
+                self.console.warn(&error);
+                error
             }
-        })
+        };
+        self.console.note_error(&error);
+        Ok(Outcome::Failed)
     }
 }

@@ -2,9 +2,12 @@
 
 use std::io;
 
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+
+use super::presentation::Stream;
 use super::tool::{Console, Notice, Outcome};
 use super::words::{self, Word};
-use super::{Ended, Shell};
+use super::{Ended, Hint, Shell};
 
 impl Shell {
     /// Runs one command from the process's arguments. If they begin with a login that another
@@ -43,12 +46,38 @@ impl Shell {
             self.tool.sync()?;
             return Ok(self.options.refused());
         }
-        self.ended(!outcome.is_success())
+        self.warn_of_unmet(outcome);
+        if self.tool.is_login(command) && may_have_script() {
+            self.console.advise(&Hint::with_command(
+                "standard input is ignored, because the arguments are a single command; to run a \
+                 script after logging in, use",
+                "kmu --login < SCRIPT",
+            ));
+        }
+        self.ended(self.console.line.has_failed(outcome))
     }
 
     /// Runs words that come from the process's arguments.
     fn run_words(&mut self, words: &[Word]) -> io::Result<Outcome> {
         self.console.record_command(&words::join(words), &*self.tool)?;
         self.run_split(words)
+    }
+}
+
+/// Whether standard input is a file or a pipe that isn't known to be empty. Nothing is read from it,
+/// because it may be the rest of a shell script that runs kmu.
+fn may_have_script() -> bool {
+    /// The time for a parent process to close a pipe that it doesn't use.
+    const GRACE: Timespec = Timespec { tv_sec: 0, tv_nsec: 200_000_000 };
+
+    let input = io::stdin();
+    let has_bytes = || rustix::io::ioctl_fionread(&input).is_ok_and(|count| count > 0);
+    match Stream::of(io::stdin()) {
+        Stream::Terminal => false,
+        Stream::File => has_bytes(),
+        Stream::Pipe => {
+            let is_idle = poll(&mut [PollFd::new(&input, PollFlags::IN)], Some(&GRACE)) == Ok(0);
+            is_idle || has_bytes()
+        }
     }
 }

@@ -4,6 +4,7 @@ use std::io;
 use std::path::Path;
 
 use super::completion::Completer;
+use super::hint::Hint;
 pub use super::outcome::Outcome;
 use super::presentation::{Format, Presentation};
 use super::progress::ProgressHook;
@@ -72,6 +73,14 @@ pub trait Tool {
     fn login_length(&self, _words: &[Word]) -> usize {
         0
     }
+
+    /// Whether the words are a login, which has no lasting effect as a single command.
+    fn is_login(&self, _words: &[Word]) -> bool {
+        false
+    }
+
+    /// The name of the line's command; `None` if it is unknown, and so may be a password.
+    fn command_name(&self, words: &[Word]) -> Option<String>;
 
     /// For a line whose password option has lost its value, as in the history, the words that make
     /// the tool ask for the password.
@@ -142,6 +151,17 @@ pub trait Console {
     /// Moves to a new line if the prompt's line is still open, as it is in a pipe without `--echo`.
     fn end_prompt_line(&mut self) {}
 
+    /// The number of columns for kmu's own help; `None` if it must not be wrapped.
+    fn width(&self) -> Option<usize> {
+        None
+    }
+
+    /// Prints text that was wrapped to [`Console::width`]. A recording gets the `original`, because a
+    /// replay has no window.
+    fn print_wrapped(&mut self, _text: &str, original: &str) {
+        self.print(original);
+    }
+
     /// The recorder, if the session is being recorded.
     fn recorder(&mut self) -> Option<&mut Recorder> {
         None
@@ -160,8 +180,20 @@ pub trait Console {
         self.ask_hidden(question)
     }
 
-    /// Prints a warning on standard error that the client doesn't have.
+    /// Prints a warning on standard error that the client doesn't have. In a script, it names the line.
     fn warn(&self, text: &str);
+
+    /// Like [`Console::warn`], for advice that may end with a command to copy.
+    fn advise(&self, hint: &Hint) {
+        self.warn(&hint.to_string());
+    }
+
+    /// Notes why the command failed without a return code, for the message of `--strict`.
+    fn note_error(&mut self, _error: &str) {}
+
+    /// Notes a requirement that the command didn't meet, although the real tool reports success. Only
+    /// `--strict` treats that as a failure.
+    fn note_unmet(&mut self, _requirement: &str) {}
 
     /// Begins a wait. Until the end of the command, Ctrl-C doesn't end the process: the command
     /// checks [`Console::interrupted`], and leaves nothing unfinished.

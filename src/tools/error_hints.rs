@@ -1,14 +1,18 @@
 //! Explains why a request failed, for the SDK 3 tools and `kmu cluster`.
 
+use crate::shell::Hint;
+use crate::shell::words::quoted;
 use kmu_hsm::names::KEY_ENCRYPTION_KEY;
+use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Reason, Status};
 
 /// Explains why a request was refused, and what to do about it.
-pub fn explanation(status: &Status) -> Option<String> {
+pub fn explanation(status: &Status) -> Option<Hint> {
     Some(match status.reason() {
-        Some(Reason::AccountLocked(user)) => {
-            format!("the account is locked; to unlock it: kmu cluster unlock {user}")
-        }
+        Some(Reason::AccountLocked(user)) => Hint::with_command(
+            "the account is locked; to unlock it",
+            format!("kmu cluster unlock {}", quoted(&user)),
+        ),
         Some(Reason::SecondFactor) => {
             "this user needs a second factor: log in with cloudhsm_mgmt_util and -2fa".into()
         }
@@ -20,17 +24,47 @@ pub fn explanation(status: &Status) -> Option<String> {
                 .into()
         }
         Some(Reason::NotTrusted(key)) => {
-            format!("key {key} is not trusted; an officer must set its attribute 134 first")
+            format!("key {key} is not trusted; an officer must set its attribute 134 first").into()
         }
         Some(reason @ Reason::StateDeleted(_)) => {
-            format!("{reason}; restart kmu to create a new one")
+            format!("{reason}; restart kmu to create a new one").into()
         }
-        Some(Reason::FipsMode(_)) => return kmu_client::fips_mode_hint(status),
-        _ => return status.detail.clone(),
+        Some(reason @ Reason::TooFewApprovals { .. }) => {
+            format!("{reason}; collect the missing signatures of the token, then run approveToken")
+                .into()
+        }
+        Some(reason @ Reason::FipsMode(_)) => fips_mode(&reason.to_string()),
+        _ => return status.detail.clone().map(Hint::from).or_else(|| advice(status.code)),
     })
+}
+
+/// Says how to get past a refusal by FIPS mode.
+pub fn fips_mode(refusal: &str) -> Hint {
+    Hint::with_command(
+        format!(
+            "{refusal}; to turn FIPS mode off, restart kmu with a cluster file such as this one"
+        ),
+        "echo 'fips_mode = false' > no-fips.toml; kmu --cluster no-fips.toml",
+    )
 }
 
 /// The text of the return code, with the explanation in parentheses.
 pub fn text(status: &Status) -> String {
-    Status { detail: explanation(status), ..status.clone() }.to_string()
+    let detail = explanation(status).map(|hint| hint.to_string());
+    Status { detail, ..status.clone() }.to_string()
+}
+
+/// Advice that suits both SDK 3 tools, for a refusal that has only a return code.
+fn advice(code: ReturnCode) -> Option<Hint> {
+    Some(match code {
+        ReturnCode::QUORUM_NOT_MET => {
+            "this command needs a quorum: run getToken, have the approvers \
+            sign the token, then run approveToken"
+                .into()
+        }
+        ReturnCode::TOKEN_TIMED_OUT => {
+            "run getToken for a new token, and have it approved again".into()
+        }
+        _ => return None,
+    })
 }

@@ -1,5 +1,6 @@
 //! The banner shown before the first interactive prompt, including how to log in.
 
+use crate::shell::Hint;
 use kmu_cluster_setup::Opened;
 use kmu_hsm::StartError;
 use kmu_hsm::settings::Settings;
@@ -55,24 +56,27 @@ impl LoginSyntax {
     }
 
     /// Tells a user who isn't logged in what to do first.
-    pub fn first_step(&self, opened: &Opened) -> Result<String, StartError> {
+    pub fn first_step(&self, opened: &Opened) -> Result<Hint, StartError> {
         let mut session = opened.cluster.session()?;
         let users = session.begin_without_fault().list_users().value.unwrap_or_default();
         if users.iter().any(|user| user.user_type == UserType::PrecryptoOfficer) {
-            return Ok(format!("this cluster is new; activate it first: {}", self.activation));
+            return Ok(Hint::with_command(
+                "this cluster is new; activate it first",
+                self.activation,
+            ));
         }
         Ok(match self.example(&users, &DocumentedPasswords::new(&opened.settings)) {
-            Some(command) => format!("log in with {command}"),
-            None => String::from("the cluster has no user who can log in to this tool"),
+            Some(command) => Hint::with_command("log in with", command),
+            None => Hint::from("the cluster has no user who can log in to this tool"),
         })
     }
 }
 
 /// Adds to a first line where the cluster is kept, and how to get help.
-pub fn greeting(opened: &Opened, first_line: &str) -> String {
+pub fn greeting(opened: &Opened, first_line: &Hint) -> String {
     let location = opened.location.as_ref().map_or_else(
         || String::from("The cluster is in memory until you exit."),
         |location| format!("The cluster is stored in {location}."),
     );
-    format!("{first_line}\n{location} Type \"help\" to list the commands.")
+    format!("{first_line:#}\n{location} Type \"help\" to list the commands.")
 }

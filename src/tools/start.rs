@@ -52,7 +52,7 @@ impl Start {
         let connected = connect(&opened)?;
         if let Some(login) = prompt.filter(|_| self.shell.presentation.is_own_prompt()) {
             let first_line = match self.login {
-                true => format!("logged in as {}", *user_name().map_err(Error::Invalid)?),
+                true => format!("logged in as {}", *user_name().map_err(Error::Invalid)?).into(),
                 false => login.first_step(&opened)?,
             };
             self.shell.presentation.warn(&greeting(&opened, &first_line));

@@ -46,7 +46,7 @@ fn init_makes_a_cluster_once() {
     let finished = cluster(&scratch, &["init"], "");
     assert_eq!(
         refused(&finished),
-        "kmu: a cluster already exists in s; to delete it, run kmu cluster reset\n"
+        "kmu: a cluster already exists in s; to delete it, run: kmu cluster reset\n"
     );
     assert_eq!(std::fs::read(scratch.path("s/cluster.sqlite")).unwrap(), before);
     with_keys(&scratch);
@@ -240,7 +240,7 @@ fn nothing_is_made_where_there_is_no_cluster() {
         let finished = cluster(&scratch, arguments, "example_pwd\n");
         assert_eq!(
             refused(&finished),
-            "kmu: there is no cluster in s; to create one, run kmu cluster init\n",
+            "kmu: there is no cluster in s; to create one, run: kmu cluster init\n",
             "{arguments:?}"
         );
         assert!(!scratch.path("s").exists(), "{arguments:?}");

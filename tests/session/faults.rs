@@ -317,7 +317,10 @@ fn a_lost_session_takes_the_login_and_the_session_keys_along() {
     assert_eq!((code(&repl.send(MADE)), code(&repl.send(&format!("{MADE} -sess")))), (0, 0));
     assert_eq!(["findKey", "findKey", LOGIN].map(|line| code(&repl.send(line))), [0x90, 0xa0, 0]);
     assert_eq!(found(&repl.send("findKey")), [6]);
-    assert!(repl.finish().starts_with("kmu: a fault line has ended the session: log in again\n"));
+    assert!(
+        repl.finish()
+            .starts_with("kmu: line 4: a fault line has ended the session: log in again\n")
+    );
 }
 
 #[test]

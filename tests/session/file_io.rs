@@ -63,11 +63,7 @@ fn the_vector_and_the_key_are_written_together_or_not_at_all() {
         );
         assert_eq!(finished.status(), 1);
         assert_eq!(scratch.read("vector"), "old");
-        assert!(
-            finished.stderr().starts_with(&format!("kmu: {failing}: No ")),
-            "{}",
-            finished.stderr()
-        );
+        assert!(finished.stderr().contains(&format!(": {failing}: No ")), "{}", finished.stderr());
         assert!(!finished.stderr().contains(".kmu-"));
     }
     assert_eq!(std::fs::read_dir(scratch.path("")).unwrap().count(), 1);

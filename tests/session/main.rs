@@ -22,6 +22,7 @@ mod installation;
 mod interactive;
 mod json;
 mod key_files;
+mod key_guarantees;
 mod key_names;
 mod line_editor;
 mod login_limits;

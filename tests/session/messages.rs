@@ -2,6 +2,7 @@
 
 use std::fs::File;
 
+use crate::support::pty::Pty;
 use crate::support::{LOGIN, Scratch};
 
 /// Runs lines with both streams in one file, and returns its text.
@@ -20,7 +21,7 @@ fn a_message_follows_the_output_of_its_command() {
     let lines = "loginStatus\ngenEccKeypair\nfindKey -q\nloginStatus\n";
     for format in ["text", "json"] {
         let text = run_into_one_file(&["--ephemeral", "--output", format], lines);
-        let marks = ["kmu: unknown command", "kmu: findKey has no flag"];
+        let marks = ["kmu: line 2: unknown command", "kmu: line 3: findKey has no flag"];
         let [unknown, flag] = marks.map(|mark| text.find(mark).unwrap());
         let answers: Vec<_> = match format {
             "text" => ["logged-in", "listECCCurveIds", "Finds the keys", "logged-in"].to_vec(),
@@ -38,8 +39,9 @@ fn a_message_follows_the_output_of_its_command() {
 fn a_strict_run_says_which_line_stopped_it() {
     // The answer to setAttribute's question is a line, too.
     let lines = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x -sess\nsetAttribute -o 7 -a 1\n1\n\n");
-    let advice = "kmu: there is no such key; findKey lists the handles\n";
-    let message = "kmu: stopping because line 6 failed (--strict)\n";
+    let advice = "kmu: line 6: there is no such key; findKey lists the handles\n";
+    let message = "kmu: stopping because line 6 failed (--strict): deleteKey: 0xa8 (HSM Error: Invalid \
+                   object handle is passed to this operation)\n";
     let finished =
         Scratch::new().run(&["--ephemeral", "--strict"], lines + "deleteKey -k 99\nloginStatus\n");
     assert_eq!((finished.status(), finished.stderr()), (1, advice.to_owned() + message));
@@ -47,7 +49,72 @@ fn a_strict_run_says_which_line_stopped_it() {
     let scratch = Scratch::new();
     scratch.write("script", "# a comment\n\ndeleteKey -k 99\nloginStatus\n");
     let finished = scratch.run(&["--ephemeral", "--strict", "scriptfile", "script"], "");
-    assert!(finished.stderr().ends_with(&message.replace('6', "3")), "{}", finished.stderr());
+    let expected = "kmu: stopping because line 3 failed (--strict): deleteKey: 0x";
+    assert!(finished.stderr().starts_with("kmu: line 3: "), "{}", finished.stderr());
+    assert!(finished.stderr().contains(expected), "{}", finished.stderr());
+}
+
+#[test]
+fn strict_names_the_command_and_its_error_in_every_tool_but_never_an_unknown_word() {
+    let cli = &["cloudhsm-cli", "interactive"][..];
+    let mgmt_util = &["cloudhsm_mgmt_util"][..];
+    for (tool, lines, failure) in [
+        (&[][..], "\nhunter2_pwd", "unknown command"),
+        (&[], "\n$ cat missing", "$ cat: "),
+        (&[], "\nfindKey -q", "findKey: invalid arguments"),
+        // The answer to the question is on line 3.
+        (&["--login"], "\nsetAttribute -o 99 -a 1\n1", "setAttribute: 0xa8 ("),
+        (mgmt_util, "\nhunter2_pwd", "Unknown command"),
+        (mgmt_util, "\ndeleteUser CU", "deleteUser: Syntax: deleteUser"),
+        (cli, "\nlogout", "logout: "),
+        (cli, "key \\\nlist", "key list: Login is required"),
+    ] {
+        let arguments = [&["--ephemeral", "--strict"], tool].concat();
+        let finished = Scratch::new().run(&arguments, format!("{lines}\n"));
+        let (status, errors) = (finished.status(), finished.stderr());
+        let expected = format!("kmu: stopping because line 2 failed (--strict): {failure}");
+        assert!(status == 1 && errors.contains(&expected), "{lines}: {errors}");
+        assert!(!errors.contains("hunter2"), "{errors}");
+    }
+}
+
+#[test]
+fn json_details_have_no_line_numbers_or_line_breaks() {
+    let scratch = Scratch::new();
+    scratch.write("script", "genECCKeyPair -i 1 -l x\n");
+    let mut kmu = scratch.command(&["--ephemeral", "--login", "--output", "json"]);
+    let mut pty = Pty::spawn(&mut kmu, File::open(scratch.path("script")).ok());
+    pty.wait();
+    let output = pty.output();
+    let (json, hint) = output.split_once("\r\n").unwrap();
+    let json: serde_json::Value = serde_json::from_str(json).unwrap();
+    let detail = json["details"][0].as_str().unwrap();
+    assert!(detail.starts_with("FIPS mode forbids") && !detail.contains('\n'), "{detail}");
+    let words = hint.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert_eq!(words, format!("kmu: line 1: {detail}"));
+    assert_eq!(hint.lines().count(), 3, "{hint}");
+}
+
+#[test]
+fn login_as_a_single_command_warns_that_it_ignores_a_script() {
+    let scratch = Scratch::new();
+    scratch.write("script", "deleteKey -k 99\n");
+    scratch.write("empty", "");
+    let errors = |command: &str, input: &str| {
+        let words: Vec<_> =
+            ["--ephemeral", "--strict"].into_iter().chain(command.split(' ')).collect();
+        let input = File::open(scratch.path(input)).unwrap();
+        let output = scratch.command(&words).stdin(input).output().unwrap();
+        assert!(output.status.success());
+        String::from_utf8(output.stderr).unwrap()
+    };
+    assert!(errors(LOGIN, "script").starts_with("kmu: standard input is ignored"));
+    assert_eq!(errors(LOGIN, "empty"), "");
+    assert_eq!(errors(LOGIN, "/dev/null"), "");
+    // A shell loop that reads a file passes it on to every command in its body.
+    assert_eq!(errors(&format!("{LOGIN} findKey"), "script"), "");
+    let piped = scratch.run(&LOGIN.split(' ').collect::<Vec<_>>(), "deleteKey -k 99\n");
+    assert!(piped.stderr().starts_with("kmu: standard input is ignored"));
 }
 
 #[test]
@@ -74,6 +141,7 @@ fn common_errors_get_a_hint() {
     scratch.write("message", "hello");
     scratch.as_user(&[], "genECCKeyPair -i 2 -l ec\ngenSymKey -t 31 -s 32 -l aes");
     scratch.as_user(&[], "genRSAKeyPair -m 2048 -e 65537 -l rsa");
+    scratch.as_user(&[], "genECCKeyPair -i 2 -l guarded -id taken -u 4 -m_value 2");
     let officer = "loginHSM -u CO -s admin -p admin_pwd";
     for (login, line, hint) in [
         ("", "loginHSM -u CU -s admin -p admin_pwd", "no user of this type has this name"),
@@ -89,6 +157,11 @@ fn common_errors_get_a_hint() {
         (LOGIN, "wrapKey -k 8 -w 7 -m 4 -out wrapped", "such as WRAP or SIGN"),
         (LOGIN, "aesWrapUnwrap -w 4 -f message -m 1", "built-in wrapping key"),
         (LOGIN, "unWrapKey -f message -w 8 -m 4", "use -noheader"),
+        (LOGIN, "sign -f message -k 12 -m 17 -out s", "run getToken, have the approvers sign"),
+        (LOGIN, "genSymKey -t 31 -s 16 -l x -id taken", "findKey -id ID"),
+        (LOGIN, "genECCKeyPair -i 1 -l x", "kmu --cluster no-fips.toml"),
+        (LOGIN, "genRSAKeyPair -m 1024 -e 65537 -l x", "kmu --cluster no-fips.toml"),
+        (LOGIN, "genSymKey -t 18 -s 16 -l x", "kmu --cluster no-fips.toml"),
         (LOGIN, "deleteKey -k ec", "$ keys lists your keys"),
     ] {
         for dialect in ["classic", "v3"] {
@@ -103,7 +176,7 @@ fn a_tilde_in_a_file_name_gets_a_warning() {
     let lines =
         format!("{LOGIN}\ngenECCKeyPair -i 2 -l ~/label\nexportPubKey -k 6 -out ~/key.pem\n");
     let hints = Scratch::new().run(&["--ephemeral"], lines).stderr();
-    assert!(hints.starts_with("kmu: -out ~/key.pem: ~ isn't expanded"), "{hints}");
+    assert!(hints.starts_with("kmu: line 3: -out ~/key.pem: ~ isn't expanded"), "{hints}");
 }
 
 #[test]

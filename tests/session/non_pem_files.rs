@@ -26,7 +26,7 @@ fn follow_advice(make: &str, import: &str, description: &str) {
     let said = import("a file").stderr();
     let advice = said.lines().find_map(|line| line.split_once("; this gets its key out: "));
     let (reason, command) = advice.unwrap_or_else(|| panic!("{make}: {said}"));
-    assert_eq!(reason, format!("kmu: a file: {description}"));
+    assert_eq!(reason, format!("kmu: line 2: a file: {description}"));
     // A user would type the password.
     shell(&command.replacen(" -in ", " -passin pass:example_pwd -in ", 1));
     let made = ["public.pem", "private.pem", "key.pem"];
@@ -102,6 +102,6 @@ fn a_file_without_the_key_is_described() {
     ] {
         let lines = format!("{LOGIN}\n{import} -l x -f {file}\n");
         let finished = scratch.run(&["--ephemeral"], lines);
-        assert_eq!(finished.stderr(), format!("kmu: {file}: {reason}\n"));
+        assert_eq!(finished.stderr(), format!("kmu: line 2: {file}: {reason}\n"));
     }
 }

@@ -108,8 +108,12 @@ fn probable_slips_get_a_warning_and_run_all_the_same() {
         ("findKey -l 'x '", "the value of -l has a trailing space, which is taken literally"),
         ("genECCKeyPair -i 2 -l x -min_srv 4", "-min_srv 4 can't be met: the cluster has 3 HSM(s)"),
     ] {
-        let finished = scratch.run(&["--ephemeral", "--login", "--strict"], line);
-        assert_eq!((finished.status(), finished.stderr()), (0, format!("kmu: {warning}\n")));
+        let finished = scratch.run(&["--ephemeral", "--login"], line);
+        assert!(finished.stdout().contains("returned: 0x00"), "{}", finished.stdout());
+        assert_eq!(
+            (finished.status(), finished.stderr()),
+            (0, format!("kmu: line 1: {warning}\n"))
+        );
     }
     let fine = "genECCKeyPair -i 2 -l -x -nex -min_srv 3 \n";
     assert_eq!(scratch.run(&["--ephemeral", "--login", "--strict"], fine).stderr(), "");

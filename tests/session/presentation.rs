@@ -88,3 +88,41 @@ fn shell_line_reports_that_sh_cannot_start() {
     assert_eq!(output.status.code(), Some(1));
     assert!(String::from_utf8_lossy(&output.stderr).contains("can't start sh: No such file"));
 }
+
+#[test]
+fn hint_fills_its_first_line_and_has_the_command_on_its_own() {
+    let scratch = Scratch::new();
+    let mut pty = scratch.on_plain_terminal("xterm", &["--ephemeral"]);
+    pty.prompt().resize(24, 30).idle().send("findKey\r").expect("Cfm3FindKey");
+    pty.expect(&format!(
+        "kmu: start kmu with --login,\r\n     or log in first:\r\n       {LOGIN}\r\n"
+    ));
+    pty.exit();
+}
+
+#[test]
+fn help_fits_a_narrow_window_and_its_recording_replays() {
+    let scratch = Scratch::new();
+    let mut pty = scratch.on_plain_terminal("xterm", &["--ephemeral", "record", "help.txt"]);
+    pty.prompt().resize(24, 40).idle().send("help\r").enter("help sign").expect("Example");
+    let output = pty.exit();
+    let (_, help) = output.split_once("for details.").unwrap();
+    let (help, _) = help.split_once("Example").unwrap();
+    assert!(help.contains(" getHSMInfo") && help.contains("Values:"), "{help}");
+    for line in help.lines().filter(|line| !line.contains("Command:")) {
+        assert!(line.trim_end().chars().count() <= 40, "{line:?}");
+    }
+    scratch.run(&["replay", "help.txt"], "").succeeded();
+}
+
+#[test]
+fn option_tables_in_the_help_keep_their_columns_when_they_wrap() {
+    let scratch = Scratch::new();
+    scratch.link("kmu");
+    let script = "stty cols 60; ./kmu --help; ./kmu record --help";
+    let mut pty = Pty::spawn(scratch.program("sh").args(["-c", script]), None);
+    assert!(pty.wait().success());
+    let help = pty.output().replace('\r', "");
+    assert!(help.contains("  kmu --login\n          Open the key_mgmt_util prompt\n"), "{help}");
+    assert!(help.contains(&format!("in-memory cluster,\n{:23}like the one", "")), "{help}");
+}

@@ -144,7 +144,7 @@ fn what_nobody_typed_is_taken_as_the_real_tools_do_and_named() {
         let finished = scratch.run(&arguments, lines + "\n");
         assert!(finished.stdout().contains(expected), "{}", finished.stdout());
         let said = finished.stderr();
-        assert!(said.contains(&format!("kmu: {remark}\n")), "{said}");
+        assert!(said.contains(&format!(": {remark}\n")), "{said}");
         assert!(!finished.stdout().contains(remark), "{}", finished.stdout());
     }
     let finished = scratch.run(&["--ephemeral", "cloudhsm-cli", "key", "list", "––verbose"], "");

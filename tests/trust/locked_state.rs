@@ -45,9 +45,8 @@ fn a_state_that_is_locked_for_long_is_named_and_the_session_goes_on() {
     assert_eq!(code(&repl.send(&format!("deleteKey -k {first}"))), 0);
     assert_eq!(found(&repl.send("findKey -sess 0")), [session, second]);
     let errors = repl.finish();
-    let line =
-        "kmu: the cluster state is locked by another process: nothing was changed, try again";
-    assert_eq!(errors.lines().filter(|other| *other == line).count(), 4, "{errors}");
+    let line = ": the cluster state is locked by another process: nothing was changed, try again";
+    assert_eq!(errors.lines().filter(|other| other.ends_with(line)).count(), 4, "{errors}");
 }
 
 #[test]

@@ -11,16 +11,25 @@ use crate::typography;
 
 /// The error for a file without a usable key.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{explanation}")]
+#[error("{explanation}{}", command.as_ref().map(|it| format!(": {it}")).unwrap_or_default())]
 pub struct Unusable {
     /// The reason.
     pub error: Error,
     explanation: String,
+    command: Option<String>,
+}
+
+impl Unusable {
+    /// The text of the error, split from the command that converts the file, if it ends with one.
+    #[must_use]
+    pub fn split_command(&self) -> (&str, Option<&str>) {
+        (&self.explanation, self.command.as_deref())
+    }
 }
 
 impl From<Error> for Unusable {
     fn from(error: Error) -> Self {
-        Self { error, explanation: error.to_string() }
+        Self { error, explanation: error.to_string(), command: None }
     }
 }
 
@@ -129,18 +138,19 @@ fn explain(error: Error, file: &Path, content: &[u8], is_private: bool) -> Unusa
         let limit = pem::MAX_LENGTH;
         let explanation =
             format!("it is longer than {limit} bytes: put the key in a file of its own");
-        return Unusable { error, explanation };
+        return Unusable { error, explanation, command: None };
     }
-    let explanation = match error {
+    let (explanation, command) = match error {
         Error::NoKey | Error::Encrypted => describe(file, content, is_private),
-        _ => error.to_string(),
+        _ => (error.to_string(), None),
     };
     let text = std::str::from_utf8(&bytes).unwrap_or_default();
-    Unusable { error, explanation: typography::explain(&explanation, text) }
+    let advice = if command.is_some() { "; this gets its key out" } else { "" };
+    Unusable { error, explanation: typography::explain(&explanation, text) + advice, command }
 }
 
-/// Says what the file is, if it holds no PEM key.
-fn describe(file: &Path, content: &[u8], is_private: bool) -> String {
+/// Says what the file is, if it holds no PEM key, and which command converts it.
+fn describe(file: &Path, content: &[u8], is_private: bool) -> (String, Option<String>) {
     let (wanted, label) = match is_private {
         true => ("private", " PRIVATE KEY-----"),
         false => ("public", "PUBLIC KEY-----"),
@@ -154,7 +164,7 @@ fn describe(file: &Path, content: &[u8], is_private: bool) -> String {
         Some(form) => (Some(form), "-in"),
         None => (FORMATS.iter().find(is_der), "-inform DER -in"),
     };
-    match form {
+    let description = match form {
         None => format!("it has no {wanted} key in PEM form (-----BEGIN {})", label.trim()),
         Some(form) if option == "-in" && form.texts.contains(&label) => {
             format!("the first or last line of its {wanted} key is damaged")
@@ -164,12 +174,13 @@ fn describe(file: &Path, content: &[u8], is_private: bool) -> String {
             let file = quoted(file);
             let command =
                 command.replace("INPUT", &format!("{option} FILE")).replace("FILE", &file);
-            match command.as_str() {
-                "" => format!("{}, and a {wanted} key is needed", form.description),
-                command => format!("{}; this gets its key out: {command}", form.description),
+            if !command.is_empty() {
+                return (form.description.to_owned(), Some(command));
             }
+            format!("{}, and a {wanted} key is needed", form.description)
         }
-    }
+    };
+    (description, None)
 }
 
 /// Whether DER has these bytes after this number of nested SEQUENCE headers.

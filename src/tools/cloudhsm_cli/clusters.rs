@@ -71,7 +71,7 @@ impl ClusterConnections {
         let (connection, destination) = match pair {
             Ok(pair) => pair,
             Err(failure) => {
-                console.print_failure(&failure.text());
+                failure.print(console);
                 return false;
             }
         };

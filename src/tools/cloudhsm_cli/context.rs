@@ -49,12 +49,9 @@ impl Context<'_> {
             ));
         }
         let succeeded = result.is_ok();
-        if let Some(advice) = result.as_ref().err().and_then(Failure::advice) {
-            self.console.warn(advice);
-        }
         match result {
             Ok(text) => self.console.print(&text),
-            Err(failure) => self.console.print_failure(&failure.text()),
+            Err(failure) => failure.print(self.console),
         }
         succeeded
     }

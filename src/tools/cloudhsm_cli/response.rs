@@ -3,6 +3,7 @@
 use serde::Serialize;
 
 use crate::shell::escape::escape_json;
+use crate::shell::tool::Console;
 use kmu_client::Error;
 use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;
@@ -51,9 +52,11 @@ impl Failure {
         Self { reason: reason.into(), advice: Some(advice) }
     }
 
-    /// What to do, if the reason doesn't say it.
-    pub fn advice(&self) -> Option<&'static str> {
-        self.advice
+    /// Prints the response, followed by the advice on standard error.
+    pub fn print(&self, console: &mut dyn Console) {
+        console.note_error(&self.reason);
+        console.print_failure(&self.text());
+        self.advice.inspect(|advice| console.warn(advice));
     }
 
     pub fn reason(self) -> String {
@@ -112,7 +115,12 @@ const REASONS: [(ReturnCode, &str); 24] = [
 ];
 
 /// Advice for reasons that have the real tool's words.
-const ADVICE: [(ReturnCode, &str); 3] = [
+const ADVICE: [(ReturnCode, &str); 5] = [
+    (ReturnCode::POLICY_VIOLATION, FIPS_ADVICE),
+    (
+        ReturnCode::DUPLICATE_KEY_ID,
+        "choose another ID, or look for the key that has it with key list --filter attr.id=ID",
+    ),
     (ReturnCode::ACCESS_DENIED, "only the owner of the key can do this"),
     (ReturnCode::UNKNOWN_USER, "run user list to see the users and their roles"),
     (
@@ -121,6 +129,11 @@ const ADVICE: [(ReturnCode, &str); 3] = [
     ),
 ];
 
+const QUORUM_ADVICE: &str = "this command needs a quorum: run quorum token-sign generate, have the \
+    approvers sign the token, then pass the token file with --approval";
+
+const FIPS_ADVICE: &str = "to use a cluster file, set KMU_CLUSTER to its path";
+
 const WRONG_CREDENTIALS: &str = "Incorrect credentials: no user has this name, role and password.";
 
 impl From<Status> for Failure {
@@ -128,11 +141,12 @@ impl From<Status> for Failure {
         if status.reason() == Some(Reason::SessionLost) {
             return Self::advised("HSM is disconnected", "an injected fault ended the session");
         }
-        if let Some(text) = status.reason().and_then(explain) {
-            return Self::new(text);
+        let quorum_advice = (status.code == ReturnCode::QUORUM_NOT_MET).then_some(QUORUM_ADVICE);
+        if let Some(reason) = status.reason().and_then(explain) {
+            return Self { reason, advice: quorum_advice };
         }
         if let Some(reason) = kmu_client::fips_mode_hint(&status) {
-            return Self::new(sentence(&reason));
+            return Self::advised(sentence(&reason), FIPS_ADVICE);
         }
         let Status { code, detail, .. } = status;
         let reason = REASONS.iter().find(|(known, _)| *known == code).map(|(_, reason)| *reason);
@@ -149,7 +163,7 @@ impl From<Status> for Failure {
             (None, Some(detail)) => format!("{}: {detail}", code.description()),
         };
         let advice = ADVICE.iter().find(|(known, _)| *known == code && !is_explained);
-        Self { reason, advice: advice.map(|(_, advice)| *advice) }
+        Self { reason, advice: advice.map(|(_, advice)| *advice).or(quorum_advice) }
     }
 }
 

@@ -47,7 +47,7 @@ impl CloudhsmCli {
     ) -> bool {
         let before = self.clusters.current;
         if let Err(failure) = id.map_or(Ok(()), |id| self.clusters.choose(id)) {
-            console.print_failure(&failure.text());
+            failure.print(console);
             return false;
         }
         let is_login = matches!(command, Command::Login(_));
@@ -162,7 +162,7 @@ impl Tool for CloudhsmCli {
                 }
             };
         if let Some(failure) = invalid_values {
-            console.print_failure(&failure.text());
+            failure.print(console);
             return Outcome::Refused;
         }
         match self.execute(command, cluster_id.as_deref(), console) {
@@ -187,6 +187,13 @@ impl Tool for CloudhsmCli {
 
     fn refuse(&mut self, reason: &str, console: &mut dyn Console) {
         console.print_failure(&Failure::new(reason).text());
+    }
+
+    fn command_name(&self, words: &[Word]) -> Option<String> {
+        let words = [self.pending.as_slice(), words].concat();
+        let (_, options) = completion::command_of(&prompt_commands(), &words);
+        let name = &words[..words.len() - options.len()];
+        (!name.is_empty()).then(|| words::join(name).to_string())
     }
 
     fn asking_for_password(&self, words: Vec<Word>) -> Option<Vec<Word>> {

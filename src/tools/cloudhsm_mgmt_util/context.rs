@@ -47,6 +47,7 @@ impl Context<'_> {
 
     /// Prints the reason why the command does nothing.
     pub fn reject(&mut self, reason: &str) -> Outcome {
+        self.console.note_error(reason);
         self.console.print_failure(&format!("{reason}\n"));
         Outcome::Refused
     }
@@ -149,7 +150,7 @@ impl Context<'_> {
         }
         self.console.print_failure(&text);
         if let Some(explanation) = error_hints::explanation(status) {
-            self.console.warn(&explanation);
+            self.console.advise(&explanation);
         }
         if self.servers.selected.is_some() {
             return Recovery::Abort;

@@ -147,7 +147,9 @@ impl Tool for CloudhsmMgmtUtil {
                 return Outcome::Helped;
             }
             found => {
-                console.print_failure(&explain(name, &found));
+                let error = explain(name, &found);
+                console.note_error(&error);
+                console.print_failure(&error);
                 if is_comment(name) {
                     console.warn(COMMENT_HINT);
                 }
@@ -163,6 +165,7 @@ impl Tool for CloudhsmMgmtUtil {
                 (command.run)(&mut context, words)
             }
             Err(reason) => {
+                console.note_error(&reason);
                 console.print_failure(&(reason + "\n"));
                 Outcome::Refused
             }
@@ -177,6 +180,13 @@ impl Tool for CloudhsmMgmtUtil {
 
     fn refuse(&mut self, reason: &str, console: &mut dyn Console) {
         console.print_failure(&format!("{reason}\n"));
+    }
+
+    fn command_name(&self, words: &[Word]) -> Option<String> {
+        match commands::find(words.first()?) {
+            Lookup::Command(command) => Some(command.name.to_owned()),
+            _ => None,
+        }
     }
 
     fn secrecy(&self, words: &[Word]) -> Option<Vec<Secrecy>> {

@@ -2,6 +2,7 @@
 
 use super::commands;
 use super::language::ValueHint;
+use crate::shell::Hint;
 use crate::shell::words::Word;
 use crate::tools::greeting::{DocumentedPasswords, LoginSyntax};
 use kmu_hsm::Session;
@@ -25,13 +26,14 @@ pub struct Hints {
 
 impl Hints {
     /// The advice for a command that needs a login. It ends with a command to paste.
-    pub fn login(&self, session: &mut Session) -> String {
+    pub fn login(&self, session: &mut Session) -> Hint {
         let users = session.begin_without_fault().list_users().value.unwrap_or_default();
         match LOGIN.example(&users, &self.documented) {
-            Some(command) => format!("start kmu with --login, or log in first: {command}"),
-            None => {
-                String::from("log in first; to create a crypto user, use kmu cloudhsm_mgmt_util")
-            }
+            Some(command) => Hint::with_command("start kmu with --login, or log in first", command),
+            None => Hint::with_command(
+                "log in first; to create a crypto user, use",
+                "kmu cloudhsm_mgmt_util",
+            ),
         }
     }
 

@@ -59,7 +59,7 @@ impl Inspector<'_> {
                     }
                     _ => error_hints::explanation(&status),
                 };
-                hint.iter().for_each(|hint| self.console.warn(hint));
+                hint.iter().for_each(|hint| self.console.advise(hint));
                 return outcome;
             }
         };
@@ -77,6 +77,7 @@ impl Inspector<'_> {
     }
 
     fn fail(&mut self, command: &str, message: &str) -> Outcome {
+        self.console.note_error(message);
         if self.console.presentation().is_json() {
             self.console.print(&json::inspected(command, Err(message)));
         } else {

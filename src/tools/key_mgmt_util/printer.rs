@@ -4,6 +4,7 @@ use super::context::Presenter;
 use super::output::varying::without_key_material;
 use super::output::{OutputFormat, json};
 use super::reply::Reply;
+use crate::shell::Hint;
 use crate::shell::tool::{Console, Outcome};
 use crate::shell::words::Word;
 use kmu_hsm::AttributeDump;
@@ -13,7 +14,7 @@ pub struct Printer {
     output: OutputFormat,
     record: json::JsonRecord,
     /// The details for standard error, after the object.
-    details: Vec<String>,
+    details: Vec<Hint>,
     /// Whether the hint for a missing login is due. It may have a password, so JSON has a generic one.
     pub(super) needs_login: bool,
 }
@@ -28,12 +29,15 @@ impl Printer {
         if console.presentation().is_json() {
             console.print(&self.record.finish(name, outcome));
         }
-        self.details.iter().for_each(|detail| console.warn(detail));
+        self.details.iter().for_each(|detail| console.advise(detail));
     }
 }
 
 impl Presenter for Printer {
     fn show(&mut self, reply: &Reply, console: &mut dyn Console) {
+        if let Reply::Rejected(reason) = reply {
+            console.note_error(reason);
+        }
         if console.presentation().is_json() {
             self.output.collect(&mut self.record, reply);
             self.details.extend(reply.details());
@@ -46,6 +50,12 @@ impl Presenter for Printer {
         for part in self.output.parts(reply) {
             match reply {
                 Reply::HostWrapped(_) => console.print_secret(&part, &without_key_material(&part)),
+                Reply::HelpTable | Reply::ExtendedHelp(_) => {
+                    match console.width().and_then(|width| self.output.wrapped_help(reply, width)) {
+                        Some(wrapped) => console.print_wrapped(&wrapped, &part),
+                        None => console.print(&part),
+                    }
+                }
                 _ => console.print(&part),
             }
         }
@@ -57,7 +67,7 @@ impl Presenter for Printer {
         if reply.needs_login() {
             self.needs_login = true;
         } else {
-            reply.details().iter().for_each(|detail| console.warn(detail));
+            reply.details().iter().for_each(|detail| console.advise(detail));
         }
         if is_failure {
             console.set_failing(false);

@@ -4,8 +4,9 @@ use std::path::PathBuf;
 
 use zeroize::Zeroizing;
 
+use crate::shell::Hint;
 use crate::tools::error_hints;
-use crate::tools::key_mgmt_util::language::{UnreadableFile, Usage};
+use crate::tools::key_mgmt_util::language::{Message, UnreadableFile, Usage};
 use kmu_cluster_setup::key_file::Unusable;
 use kmu_hsm::crypto::signature::Verdict;
 use kmu_hsm::information::{HsmInformation, PartitionInformation};
@@ -28,6 +29,8 @@ pub enum Reply {
     PartitionQueryFailed(Usage, Status),
     /// The values that are probably the reason why a command has failed.
     Hints(Vec<String>),
+    /// What to do about a failure that the client itself reported.
+    Advice(Hint),
     /// The reason why a line is not run. As text, it follows `Error: `.
     Rejected(String),
     /// An error message, in which `{i}` stands for the indent, and each `{}` for the next value. JSON
@@ -128,6 +131,17 @@ pub struct UnreadableKey {
     pub file: PathBuf,
     /// The reason why the HSM doesn't accept it.
     pub reason: Unusable,
+}
+
+impl UnreadableKey {
+    fn hint(&self) -> Hint {
+        let (reason, command) = self.reason.split_command();
+        let text = format!("{}: {reason}", self.file.display());
+        match command {
+            Some(command) => Hint::with_command(text, command),
+            None => text.into(),
+        }
+    }
 }
 
 pub struct HostWrapped {
@@ -260,11 +274,29 @@ impl Reply {
 
     /// Details that the client doesn't print, such as the reason for a help text, or the cause of a
     /// failure of the emulator itself. They go to standard error.
-    pub fn details(&self) -> Vec<String> {
+    pub fn details(&self) -> Vec<Hint> {
         match self {
-            Self::Usage(_, usage) | Self::PartitionQueryFailed(usage, _) => usage.reasons.clone(),
-            Self::Hints(hints) => hints.clone(),
-            _ => self.detail().into_iter().collect(),
+            Self::Usage(_, usage) | Self::PartitionQueryFailed(usage, _) => {
+                let is_fips = usage.messages.iter().any(|it| matches!(it, Message::FipsRemark(_)));
+                let fips = is_fips.then(|| error_hints::fips_mode("FIPS mode forbids this size"));
+                usage.reasons.iter().map(Hint::from).chain(fips).collect()
+            }
+            Self::Hints(hints) => hints.iter().map(Hint::from).collect(),
+            Self::UnreadablePublicKey(key) | Self::UnreadablePrivateKey(key) => vec![key.hint()],
+            Self::Advice(hint) => vec![hint.clone()],
+            // The v3 dialect uses a different code for an unknown name.
+            Self::LoginReturned(_, status) if status.code == ReturnCode::UNKNOWN_USER => {
+                advice(ReturnCode::UNKNOWN_USER_NAME).into_iter().collect()
+            }
+            _ => {
+                let explained =
+                    |status| error_hints::explanation(status).or_else(|| advice(status.code));
+                self.detail()
+                    .map(Hint::from)
+                    .or_else(|| explained(self.status()?))
+                    .into_iter()
+                    .collect()
+            }
         }
     }
 
@@ -273,9 +305,6 @@ impl Reply {
             Self::UnknownCommand(hint) => Some(hint.clone()),
             Self::TokenFileNotOpened(_, reason)
             | Self::FakePemWritten(FakePem::NotOpened(reason)) => Some(reason.clone()),
-            Self::UnreadablePublicKey(key) | Self::UnreadablePrivateKey(key) => {
-                Some(format!("{}: {}", key.file.display(), key.reason))
-            }
             Self::UnreadableFile(file) => Some(file.detail()),
             Self::Cancelled => Some("canceled; nothing was changed".into()),
             Self::WaitEnded => {
@@ -287,14 +316,7 @@ impl Reply {
                 RETURN_CODES.iter().find(is_invented)?;
                 Some("this code is specific to kmu, because the real one isn't published".into())
             }
-            // The v3 dialect uses a different code for an unknown name.
-            Self::LoginReturned(_, status) if status.code == ReturnCode::UNKNOWN_USER => {
-                advice(ReturnCode::UNKNOWN_USER_NAME).map(str::to_owned)
-            }
-            _ => {
-                let status = self.status()?;
-                error_hints::explanation(status).or_else(|| advice(status.code).map(str::to_owned))
-            }
+            _ => None,
         }
     }
 
@@ -331,14 +353,24 @@ impl Reply {
 }
 
 /// Advice on a refusal whose text gives none.
-fn advice(code: ReturnCode) -> Option<&'static str> {
-    Some(match code {
-        ReturnCode::NOT_LOGGED_IN => "log in first: loginHSM -u CU -s NAME -p PASSWORD",
+fn advice(code: ReturnCode) -> Option<Hint> {
+    let with_command = |text, command| Some(Hint::with_command(text, command));
+    let text = match code {
+        ReturnCode::NOT_LOGGED_IN => {
+            return with_command("log in first", "loginHSM -u CU -s NAME -p PASSWORD");
+        }
         ReturnCode::LOGIN_FAILURE => {
             "incorrect password; five failed logins in a row lock the account"
         }
         ReturnCode::POLICY_VIOLATION => {
-            "FIPS mode forbids this; to disable it, set fips_mode = false in the cluster file"
+            return Some(error_hints::fips_mode("FIPS mode forbids this"));
+        }
+        ReturnCode::DUPLICATE_KEY_ID => {
+            return with_command(
+                "the ID is taken, and a pair keeps its ID until both keys are deleted; choose \
+                 another ID, or look for the key that has it",
+                "findKey -id ID",
+            );
         }
         ReturnCode::INVALID_HANDLE => "there is no such key; findKey lists the handles",
         ReturnCode::UNKNOWN_USER_NAME => {
@@ -347,9 +379,13 @@ fn advice(code: ReturnCode) -> Option<&'static str> {
         ReturnCode::ALREADY_LOGGED_IN => "to switch users, run logoutHSM first",
         ReturnCode::INVALID_USER_TYPE => "only crypto users (CU) can own, share or use keys",
         ReturnCode::USE_NOT_PERMITTED => {
-            "the key lacks an attribute that this command requires, such as WRAP or SIGN; to list \
-             its attributes, run getAttribute -o HANDLE -a 512 -out FILE"
+            return with_command(
+                "the key lacks an attribute that this command requires, such as WRAP or SIGN; to \
+                 list its attributes, run",
+                "getAttribute -o HANDLE -a 512 -out FILE",
+            );
         }
         _ => return None,
-    })
+    };
+    Some(text.into())
 }

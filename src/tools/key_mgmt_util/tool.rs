@@ -85,7 +85,7 @@ impl Tool for KeyMgmtUtil {
         let is_extended = self.output.is_extended();
         let outcome = commands::run(&mut self.session, console, &mut printer, words, is_extended);
         if printer.needs_login {
-            console.warn(&self.hints.login(&mut self.session));
+            console.advise(&self.hints.login(&mut self.session));
         }
         self.session.wipe_traces();
         printer.finish(words.first(), outcome, console);
@@ -108,6 +108,18 @@ impl Tool for KeyMgmtUtil {
         };
         let length = if words.iter().take(6).any(is_switch) { 6 } else { 7 };
         if words.len() > length { length } else { 0 }
+    }
+
+    fn is_login(&self, words: &[Word]) -> bool {
+        let command = words.first().and_then(|name| commands::find(name));
+        command.is_some_and(|command| command.operation == Operation::Login)
+    }
+
+    fn command_name(&self, words: &[Word]) -> Option<String> {
+        match self.inspection(words) {
+            Some(_) => Some(format!("{} {}", words[0].as_str(), words[1].as_str())),
+            None => Some(commands::find(words.first()?)?.name().to_owned()),
+        }
     }
 
     fn asking_for_password(&self, words: Vec<Word>) -> Option<Vec<Word>> {

@@ -43,7 +43,7 @@ fn a_terminal_has_a_prompt_completion_and_a_history_without_passwords() {
     let cluster = Cluster::new();
     let mut pty = cluster.on_terminal();
     pty.expect(
-        "log in with login --role crypto-user --username example_user --password example_pwd",
+        "log in with:\r\n       login --role crypto-user --username example_user --password example_pwd",
     );
     pty.prompt()
         .send("user li\t")

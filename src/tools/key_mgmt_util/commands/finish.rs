@@ -105,6 +105,7 @@ fn wait(
     let wanted = usize::from(minimum_servers);
     if status.code.is_success() && status.successes() < wanted {
         context.show(&Reply::TooFewServers(status.successes()));
+        note_too_few(context, wanted, status.successes());
     }
     if status.code != ReturnCode::INCOMPLETE {
         return status.code;
@@ -149,8 +150,19 @@ fn wait(
         }
         return ReturnCode::INCOMPLETE;
     }
+    // Only the first key decides about the rollback, so a public key can remain on too few nodes.
+    if let Some(count) = counts.iter().find(|count| **count < wanted) {
+        note_too_few(context, wanted, *count);
+    }
     if let Some(again) = again {
         context.show(&again);
     }
     code
+}
+
+/// Makes `--strict` fail because a key was kept on too few nodes, which the real tool accepts.
+fn note_too_few(context: &mut Context<'_>, wanted: usize, count: usize) {
+    context
+        .console
+        .note_unmet(&format!("-min_srv {wanted} wasn't met: the key is on {count} HSM(s)"));
 }

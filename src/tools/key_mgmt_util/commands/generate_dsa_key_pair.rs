@@ -62,10 +62,10 @@ pub static COMMAND: Command = Command {
 
 /// Unlike genRSAKeyPair, this command checks the modulus before the flags about waiting.
 fn modulus_is_allowed(arguments: &Arguments) -> Option<Message> {
-    let fips_mode = arguments.fips_mode();
-    let allowed = arguments.get(&MODULUS).is_some_and(|bits| dsa_modulus_allowed(fips_mode, bits));
-    (!arguments.shows_help() && !allowed)
-        .then(|| Message::Remark(new_key_flags::incorrect_modulus(fips_mode).into()))
+    let bits = arguments.get(&MODULUS);
+    let is_allowed = |fips_mode| bits.is_some_and(|bits| dsa_modulus_allowed(fips_mode, bits));
+    new_key_flags::incorrect_modulus(arguments.fips_mode(), is_allowed)
+        .filter(|_| !arguments.shows_help())
 }
 
 fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {

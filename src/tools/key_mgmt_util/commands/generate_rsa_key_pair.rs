@@ -4,7 +4,7 @@ use super::finish;
 use super::new_key_flags::{self, ATTEST, ID, LABEL, MINIMUM_SERVERS, NON_EXTRACTABLE};
 use super::new_key_flags::{SESSION, TIMEOUT, USERS, WRAP_WITH_TRUSTED};
 use super::prelude::*;
-use crate::tools::key_mgmt_util::language::{Message, PartitionQuery, RSA_PAIR};
+use crate::tools::key_mgmt_util::language::{PartitionQuery, RSA_PAIR};
 use crate::tools::key_mgmt_util::reply::PairAlgorithm;
 use kmu_hsm::names::MAX_USERS_SHARED;
 use kmu_hsm::{GenerateRsaKeyPair, rsa_modulus_allowed};
@@ -81,10 +81,10 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         context.show(&Reply::PartitionQueryFailed(Usage::default(), status));
         return Ok(code);
     }
-    let fips_mode = context.session.fips_mode();
-    if !rsa_modulus_allowed(fips_mode, modulus_bits) {
-        let text = new_key_flags::incorrect_modulus(fips_mode).to_owned();
-        return Err(Usage::with_message(Message::Remark(text)));
+    let is_allowed = |fips_mode| rsa_modulus_allowed(fips_mode, modulus_bits);
+    if let Some(message) = new_key_flags::incorrect_modulus(context.session.fips_mode(), is_allowed)
+    {
+        return Err(Usage::with_message(message));
     }
     let mut options = new_key_flags::options(arguments)?;
     options.m_value = arguments.get(&M_VALUE).unwrap_or(1);

@@ -7,6 +7,7 @@ use super::new_key_flags::{
 };
 use super::new_key_flags::{SESSION, TIMEOUT, USERS, WRAP_WITH_TRUSTED};
 use super::prelude::*;
+use crate::tools::error_hints;
 use kmu_hsm::GenerateSymmetricKey;
 use kmu_hsm::information::FipsState;
 use kmu_hsm::key::KeyType;
@@ -61,6 +62,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
             "\n RC4 is not allowed in FIPS mode\n\n Current FIPS mode: {}\n",
             &[&format_args!("{:08x}", state.number())],
         );
+        context.show(&Reply::Advice(error_hints::fips_mode("FIPS mode forbids RC4")));
         return Ok(ReturnCode::POLICY_VIOLATION);
     }
     let request = GenerateSymmetricKey {

@@ -127,13 +127,14 @@ pub fn session_keys_are_not_shared(arguments: &Arguments) -> Option<Message> {
         .then(|| Message::Error("sharing session keys is not allowed".into()))
 }
 
-/// The message for a modulus length that the HSM doesn't support.
-pub fn incorrect_modulus(fips_mode: bool) -> &'static str {
-    if fips_mode {
-        "Incorrect Modulus Length for FIPS mode"
-    } else {
-        "Incorrect Modulus Length for NON-FIPS mode"
-    }
+/// The message for a modulus length, unless it `is_allowed` in the cluster's FIPS mode.
+pub fn incorrect_modulus(fips_mode: bool, is_allowed: impl Fn(bool) -> bool) -> Option<Message> {
+    let text = format!(
+        "Incorrect Modulus Length for {} mode",
+        if fips_mode { "FIPS" } else { "NON-FIPS" }
+    );
+    let message = if is_allowed(false) { Message::FipsRemark } else { Message::Remark };
+    (!is_allowed(fips_mode)).then(|| message(text))
 }
 
 /// The options of a new key, from the shared flags.

@@ -26,6 +26,8 @@ pub enum Message {
     Open(String),
     /// At the margin, without a prefix or an empty line before it.
     Remark(String),
+    /// A [`Message::Remark`] about a value that only FIPS mode forbids.
+    FipsRemark(String),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

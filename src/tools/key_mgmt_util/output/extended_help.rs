@@ -2,6 +2,7 @@
 
 use super::help;
 use super::templates::Style;
+use crate::shell::wrap::fit;
 use crate::tools::key_mgmt_util::language::{Command, Example};
 use kmu_hsm::settings::Vendor;
 
@@ -13,14 +14,21 @@ const COLUMN: usize = 18;
 
 /// The whole text. TABs of the help are indents.
 pub fn render(s: Style, command: &Command) -> String {
+    wrapped(s, command, usize::MAX)
+}
+
+/// The text for a window of this width. The example's commands stay whole, so that they can be copied.
+pub fn wrapped(s: Style, command: &Command, width: usize) -> String {
     let help = help::render(s, command);
-    format!(
-        "{}\n{}{}{}\n",
+    let description = format!(
+        "{}\n{}{}{}",
         help.trim_end_matches('\n'),
         other_names(command),
         flags(s.vendor, command),
-        example(command)
-    )
+        example_heading(command)
+    );
+    let lines = command.example.lines.iter().map(|line| format!("{MARGIN}{line}\n"));
+    fit(&description, width) + &lines.collect::<String>() + "\n"
 }
 
 fn other_names(command: &Command) -> String {
@@ -48,16 +56,15 @@ fn flags(vendor: Vendor, command: &Command) -> String {
     if rows.is_empty() { rows } else { format!("\nValues:\n{rows}") }
 }
 
-fn example(command: &Command) -> String {
-    let Example { cluster, needs, lines } = &command.example;
+fn example_heading(command: &Command) -> String {
+    let Example { cluster, needs, .. } = &command.example;
     let on = if cluster.is_empty() {
         String::from("on a new cluster")
     } else {
         format!("on a new cluster with `{cluster}` in its cluster file")
     };
     let needs = if needs.is_empty() { String::new() } else { format!("; it needs {needs}") };
-    let lines: String = lines.iter().map(|line| format!("{MARGIN}{line}\n")).collect();
-    format!("\nExample, {on}{needs}:\n{lines}")
+    format!("\nExample, {on}{needs}:\n")
 }
 
 #[cfg(test)]

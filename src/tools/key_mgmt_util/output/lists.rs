@@ -1,6 +1,7 @@
 //! The help table, and the lists of curves and attributes.
 
 use super::templates::Style;
+use crate::shell::wrap::fill;
 use crate::tools::key_mgmt_util::commands::{COMMANDS, unsupported};
 use crate::tools::key_mgmt_util::language::Group;
 use kmu_hsm::attribute::Attribute;
@@ -47,31 +48,28 @@ pub fn help_table(s: Style) -> String {
     text + "\n\n"
 }
 
-/// The names of all commands, as many on a line as fit.
-pub fn brief_help(vendor: Vendor) -> String {
-    let mut text = String::from("\nType \"help COMMAND\" for details. Commands:\n");
+/// The names of all commands, as many on a line as fit in `width` columns.
+pub fn brief_help(vendor: Vendor, width: usize) -> String {
+    let line = |text: &str, indent| fill(text, width.min(MAX_WIDTH), indent) + "\n";
+    let mut text = String::from("\n") + &line("Type \"help COMMAND\" for details. Commands:", 0);
     for (group, headings) in GROUPS {
         let members = COMMANDS.iter().filter(|command| command.group == group);
         let names = members.map(|command| command.name()).collect::<Vec<_>>();
         let heading = headings.last().unwrap_or(&"").trim_end_matches(':');
-        let mut line = format!("  {heading}:");
-        for name in names {
-            if line.len() + 1 + name.len() > WIDTH {
-                text += &(std::mem::replace(&mut line, String::from("   ")) + "\n");
-            }
-            line += &format!(" {name}");
-        }
-        text += &(line + "\n");
+        text += &line(&format!("  {heading}: {}", names.join(" ")), 4);
     }
     let missing = unsupported(vendor).count();
     if missing > 0 {
-        text += &format!("The real tool has {missing} more commands that kmu doesn't support.\n");
+        text += &line(
+            &format!("The real tool has {missing} more commands that kmu doesn't support."),
+            0,
+        );
     }
     text
 }
 
-/// The width of a terminal, in characters.
-const WIDTH: usize = 79;
+/// The width of the brief help in a wide window and in recordings.
+const MAX_WIDTH: usize = 79;
 
 fn row(name: &str, summary: &[&str]) -> String {
     format!("\n   {name:<23}{}", summary.join(&format!("\n{}", " ".repeat(26))))
@@ -110,7 +108,7 @@ mod tests {
 
     #[test]
     fn the_brief_help_has_every_command_and_fits_on_a_screen() {
-        let help = brief_help(Vendor::Azure);
+        let help = brief_help(Vendor::Azure, usize::MAX);
         assert!(COMMANDS.iter().all(|command| help.contains(command.name())), "{help}");
         // One line is left for the next prompt.
         assert!(help.lines().count() < 24 && help.lines().all(|line| line.len() < 80), "{help}");

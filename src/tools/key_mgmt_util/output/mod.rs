@@ -24,6 +24,7 @@ use std::path::Path;
 
 use crate::shell::presentation::Format;
 use crate::shell::tool::Notice;
+use crate::tools::key_mgmt_util::commands;
 use crate::tools::key_mgmt_util::reply::Reply;
 use kmu_hsm::AttributeDump;
 use kmu_hsm::information::FipsState;
@@ -157,13 +158,24 @@ impl OutputFormat {
 
     pub fn render(&self, reply: &Reply) -> String {
         match reply {
-            Reply::HelpTable if self.is_brief => lists::brief_help(self.vendor),
+            Reply::HelpTable if self.is_brief => lists::brief_help(self.vendor, usize::MAX),
             // The hint on standard error is enough.
             Reply::UnknownCommand(_) if self.is_brief => String::new(),
             Reply::Usage(command, usage) if self.is_brief && !usage.help_requested => {
                 replies::brief_usage(self.style(), command, usage)
             }
             reply => replies::render(self.style(), reply),
+        }
+    }
+
+    /// A reply for a window of this width, if the reply is help that the real tool doesn't have.
+    pub fn wrapped_help(&self, reply: &Reply, width: usize) -> Option<String> {
+        match reply {
+            Reply::HelpTable if self.is_brief => Some(lists::brief_help(self.vendor, width)),
+            Reply::ExtendedHelp(name) => {
+                Some(extended_help::wrapped(self.style(), commands::find(name)?, width))
+            }
+            _ => None,
         }
     }
 

@@ -22,7 +22,7 @@ pub fn render(s: Style, reply: &Reply) -> String {
     match reply {
         Reply::HelpTable | Reply::UnknownCommand(_) => lists::help_table(s),
         Reply::ExtendedHelp(name) => on_command(name, |command| extended_help::render(s, command)),
-        Reply::Cancelled | Reply::Hints(_) => String::new(),
+        Reply::Cancelled | Reply::Hints(_) | Reply::Advice(_) => String::new(),
         // On a terminal, the line has ^C already.
         Reply::WaitEnded => String::from("\n"),
         Reply::PartitionQueryFailed(usage, status) => {
@@ -191,7 +191,7 @@ fn usage_text(i: &str, usage: &Usage) -> String {
         Message::Plain(text) => format!("\n{i}{text}\n"),
         Message::AtMargin(text) => format!("\nError: {text}\n"),
         Message::Open(text) => format!("\n{i}Error: {text}"),
-        Message::Remark(text) => format!("{text}\n"),
+        Message::Remark(text) | Message::FipsRemark(text) => format!("{text}\n"),
     };
     let warnings: String =
         usage.unreadable_files.iter().map(|file| unreadable_file(i, file)).collect();

@@ -198,6 +198,7 @@ impl JsonRecord {
             | Reply::UnknownCommand(_)
             | Reply::Cancelled
             | Reply::Hints(_)
+            | Reply::Advice(_)
             | Reply::WaitEnded
             | Reply::LoginStatusFailed(_) => {}
             Reply::Error(..)
@@ -209,7 +210,7 @@ impl JsonRecord {
             | Reply::UnreadableInput
             | Reply::TokenFileNotOpened(..) => self.add_text(style, reply),
         }
-        self.details.extend(reply.details());
+        self.details.extend(reply.details().iter().map(ToString::to_string));
     }
 
     fn set(&mut self, name: &str, value: impl Into<Value>) {
@@ -236,7 +237,8 @@ impl JsonRecord {
             | Message::Plain(text)
             | Message::AtMargin(text)
             | Message::Open(text)
-            | Message::Remark(text)) = message;
+            | Message::Remark(text)
+            | Message::FipsRemark(text)) = message;
             self.add_lines(text);
         }
     }

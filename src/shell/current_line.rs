@@ -1,0 +1,40 @@
+//! What messages say about the running line: its number, its command, and why it failed.
+
+use super::outcome::Outcome;
+
+#[derive(Default)]
+pub struct CurrentLine {
+    /// `None` at a terminal and for a single command.
+    pub number: Option<usize>,
+    /// The name of the command, if the tool knows it. An unknown word may be a password.
+    pub command: Option<String>,
+    /// Why the line failed, if no return code says it.
+    pub error: Option<String>,
+    /// A requirement that the command didn't meet, although it succeeded.
+    pub unmet: Option<String>,
+}
+
+impl CurrentLine {
+    /// Whether `--strict` counts the line as failed.
+    pub fn has_failed(&self, outcome: Outcome) -> bool {
+        !outcome.is_success() || self.unmet.is_some()
+    }
+
+    /// The command's name and error, as far as they are known.
+    pub fn failure(&self, outcome: Outcome) -> Option<String> {
+        let error = match outcome {
+            Outcome::Ran(code) if !code.is_success() => {
+                Some(format!("0x{:02x} ({})", code.0, code.text()))
+            }
+            _ if outcome.is_success() => self.unmet.clone(),
+            _ if self.error.is_some() => self.error.clone(),
+            Outcome::Refused if self.command.is_some() => Some(String::from("invalid arguments")),
+            Outcome::Refused => Some(String::from("unknown command")),
+            _ => None,
+        };
+        match (self.command.clone(), error) {
+            (Some(command), Some(error)) => Some(format!("{command}: {error}")),
+            (command, error) => command.or(error),
+        }
+    }
+}

@@ -1,0 +1,39 @@
+//! Advice for the user, which may end with a command to copy.
+
+use std::fmt;
+
+/// Advice, optionally with a command. It is displayed on one line, as JSON and logs need it. The
+/// alternate form (`{:#}`), which terminals get, has the command on its own, indented line.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Hint {
+    text: String,
+    command: Option<String>,
+}
+
+impl Hint {
+    pub fn with_command(text: impl Into<String>, command: impl Into<String>) -> Self {
+        Self { text: text.into(), command: Some(command.into()) }
+    }
+
+    /// The same hint about a line of a script.
+    pub(super) fn at_line(&self, number: usize) -> Self {
+        Self { text: format!("line {number}: {}", self.text), command: self.command.clone() }
+    }
+}
+
+impl<T: Into<String>> From<T> for Hint {
+    fn from(text: T) -> Self {
+        Self { text: text.into(), command: None }
+    }
+}
+
+impl fmt::Display for Hint {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { text, command } = self;
+        match command {
+            None => formatter.write_str(text),
+            Some(command) if formatter.alternate() => write!(formatter, "{text}:\n  {command}"),
+            Some(command) => write!(formatter, "{text}: {command}"),
+        }
+    }
+}

@@ -1,0 +1,86 @@
+//! Breaks kmu's own text between words, so that it fits the terminal's window.
+
+use std::os::fd::AsFd;
+
+use unicode_width::UnicodeWidthStr;
+
+/// The number of columns of the terminal that shows a stream; `None` if no terminal does.
+pub fn window_width(stream: impl AsFd) -> Option<usize> {
+    let size = rustix::termios::tcgetwinsize(stream).ok()?;
+    Some(size.ws_col.into()).filter(|columns| *columns > 0)
+}
+
+/// Fills each line with as many words as fit, and indents the lines after the first. A word that is
+/// longer than a line stays whole.
+pub fn fill(line: &str, width: usize, indent: usize) -> String {
+    let (mut filled, mut column) = (String::new(), 0);
+    let mut rest = line.trim_end_matches(' ');
+    while !rest.is_empty() {
+        let after_gap = rest.trim_start_matches(' ');
+        let word = after_gap.split(' ').next().unwrap_or_default();
+        let mut gap = rest.len() - after_gap.len();
+        if column > indent && column + gap + word.width() > width {
+            filled.push('\n');
+            (column, gap) = (0, indent);
+        }
+        filled += &" ".repeat(gap);
+        filled += word;
+        column += gap + word.width();
+        rest = &after_gap[word.len()..];
+    }
+    filled
+}
+
+/// Wraps the lines of a help text that are too long. A row of a table continues under its last
+/// column if that leaves half of the window.
+pub fn fit(text: &str, width: usize) -> String {
+    let fitted = |line: &str| {
+        let expanded = line.replace('\t', "        ");
+        if expanded.width() <= width {
+            return line.to_owned();
+        }
+        let words = expanded.trim();
+        let margin = expanded.trim_end().len() - words.len();
+        let column = words.rfind("  ").map_or(0, |gap| words[..gap].width() + 2) + margin;
+        if column <= width / 2 {
+            return fill(&expanded, width, column);
+        }
+        let margin = margin.min(width / 4);
+        let words: Vec<_> = words.split_whitespace().collect();
+        fill(&(" ".repeat(margin) + &words.join(" ")), width, margin + 2)
+    };
+    text.split('\n').map(fitted).collect::<Vec<_>>().join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+    use proptest::test_runner::RngSeed;
+
+    use super::*;
+
+    #[test]
+    fn table_row_continues_under_its_last_column() {
+        assert_eq!(fit("  -l  the label of a key\n", 20), "  -l  the label of a\n      key\n");
+        assert_eq!(fit("  -l          the label of a key", 20), "  -l the label of a\n    key");
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+
+        #[test]
+        fn fill_keeps_every_word_and_breaks_only_full_lines(
+            words in prop::collection::vec("[a-z鍵]{1,7}", 1..30),
+            width in 20..90usize,
+        ) {
+            let filled = fill(&words.join(" "), width, 5);
+            prop_assert_eq!(filled.split_whitespace().collect::<Vec<_>>(), words);
+            let lines: Vec<_> = filled.lines().collect();
+            prop_assert!(lines.iter().all(|line| line.width() <= width));
+            for pair in lines.windows(2) {
+                let next = pair[1].strip_prefix("     ").unwrap().split(' ').next().unwrap();
+                prop_assert!(pair[0].width() + 1 + next.width() > width);
+            }
+        }
+    }
+}
