@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
+use rusqlite::Connection;
 use rusqlite::config::DbConfig;
 use rusqlite::types::{ToSql, ToSqlOutput, ValueRef};
 
@@ -145,8 +146,7 @@ pub struct Sqlite {
 
 impl Sqlite {
     fn run(&self, sql: &str) -> Result<(), Error> {
-        self.connection.check_process()?;
-        self.connection.prepare_cached(sql)?.execute([])?;
+        self.connection.get()?.prepare_cached(sql)?.execute([])?;
         Ok(())
     }
 
@@ -154,12 +154,12 @@ impl Sqlite {
         self.changes.fetch_add(1, Ordering::Release);
     }
 
-    /// Checks that the state's files are still open. The program may have closed all of its file
-    /// descriptors, and opened another file with the same number.
-    fn check_open(&self) -> Result<(), Error> {
-        self.connection.check_process()?;
+    /// Returns the connection if the state's files are still open. The program may have closed all
+    /// of its file descriptors, and opened another file with the same number.
+    fn check_open(&self) -> Result<&Connection, Error> {
+        let connection = self.connection.get()?;
         let is_open = self.wal.as_ref().is_none_or(Wal::is_open);
-        if is_open { Ok(()) } else { Err(Error::Closed) }
+        if is_open { Ok(connection) } else { Err(Error::Closed) }
     }
 
     /// Merges a long log into the database, unless other processes are using the log. An error
@@ -167,23 +167,24 @@ impl Sqlite {
     fn checkpoint_long_wal(&self) {
         let is_long = |wal: &Wal| wal.file.metadata().is_ok_and(|found| found.len() > LONG_WAL);
         if self.wal.as_ref().is_some_and(is_long)
-            && self.connection.busy_timeout(Duration::ZERO).is_ok()
+            && let Ok(connection) = self.connection.get()
+            && connection.busy_timeout(Duration::ZERO).is_ok()
         {
             let merge = "PRAGMA wal_checkpoint(TRUNCATE)";
-            let _ = self.connection.query_row(merge, [], |_| Ok(()));
-            let _ = self.connection.busy_timeout(self.lock_timeout);
+            let _ = connection.query_row(merge, [], |_| Ok(()));
+            let _ = connection.busy_timeout(self.lock_timeout);
         }
     }
 
     /// Waits for the write lock. SQLite itself sleeps longer with each attempt, and so would miss
     /// the short gaps that a busy writer leaves.
     fn lock(&self) -> Result<(), Error> {
-        self.check_open()?;
+        let connection = self.check_open()?;
         self.wal.as_ref().map_or(Ok(()), Wal::prepare_sync)?;
         self.forget();
-        self.connection.busy_timeout(Duration::ZERO)?;
+        connection.busy_timeout(Duration::ZERO)?;
         let outcome = retry_while_locked(self.lock_timeout, || self.run("BEGIN IMMEDIATE"));
-        self.connection.busy_timeout(self.lock_timeout)?;
+        connection.busy_timeout(self.lock_timeout)?;
         outcome?;
         // SQLite would write to deleted files, and the change would be lost at the end of this
         // process.
@@ -197,8 +198,8 @@ impl Sqlite {
 
 impl Backend for Sqlite {
     fn query(&self, sql: &str, values: &[Value]) -> Result<Vec<Row>, Error> {
-        self.check_open()?;
-        let mut statement = self.connection.prepare_cached(sql)?;
+        let connection = self.check_open()?;
+        let mut statement = connection.prepare_cached(sql)?;
         let columns = statement.column_count();
         let mut found = statement.query(rusqlite::params_from_iter(values))?;
         let mut rows = Vec::new();
@@ -210,20 +211,20 @@ impl Backend for Sqlite {
     }
 
     fn execute(&self, sql: &str, values: &[Value]) -> Result<(), Error> {
-        self.connection.check_process()?;
+        let connection = self.connection.get()?;
         self.count_change();
-        self.connection.prepare_cached(sql)?.execute(rusqlite::params_from_iter(values))?;
+        connection.prepare_cached(sql)?.execute(rusqlite::params_from_iter(values))?;
         Ok(())
     }
 
     fn execute_autocommit(&self, sql: &str, values: &[Value]) -> Result<(), Error> {
-        self.check_open()?;
-        self.connection.busy_timeout(Duration::ZERO)?;
+        let connection = self.check_open()?;
+        connection.busy_timeout(Duration::ZERO)?;
         let outcome = retry_while_locked(self.lock_timeout.min(AUTOCOMMIT_TIMEOUT), || {
-            let mut statement = self.connection.prepare_cached(sql)?;
+            let mut statement = connection.prepare_cached(sql)?;
             Ok(statement.execute(rusqlite::params_from_iter(values)).map(drop)?)
         });
-        self.connection.busy_timeout(self.lock_timeout)?;
+        connection.busy_timeout(self.lock_timeout)?;
         self.count_change();
         outcome
     }
@@ -234,11 +235,11 @@ impl Backend for Sqlite {
         }
         // Other processes can't change a state in memory.
         if let (None, Some(wal)) = (self.others.get(), &self.wal) {
-            self.connection.check_process()?;
+            let connection = self.connection.get()?;
             if !wal.was_open() {
                 return Err(Error::Closed);
             }
-            let Some(header) = wal_index::header(&self.connection) else { return Ok(None) };
+            let Some(header) = wal_index::header(connection) else { return Ok(None) };
             let (last, number) = self.last_header.get();
             let number = if last == Some(header) { number } else { number.wrapping_add(1) };
             self.last_header.set((Some(header), number));
@@ -260,7 +261,7 @@ impl Backend for Sqlite {
     }
 
     fn is_upgrading(&self) -> Result<bool, Error> {
-        Ok(format::number(&self.connection)? == schema::UPGRADING)
+        Ok(format::number(self.connection.get()?)? == schema::UPGRADING)
     }
 
     /// Also converts a read-only state, or rather its copy in memory.
@@ -294,8 +295,8 @@ impl Backend for Sqlite {
     }
 
     fn check(&self) -> Result<(), Error> {
-        match self.connection.query_row("PRAGMA quick_check(1)", [], |row| row.get::<_, String>(0))
-        {
+        let connection = self.connection.get()?;
+        match connection.query_row("PRAGMA quick_check(1)", [], |row| row.get::<_, String>(0)) {
             Ok(result) if result == "ok" => Ok(()),
             Ok(_) => Err(Error::damaged("its pages don't fit together")),
             Err(error) => Err(error.into()),
@@ -314,12 +315,11 @@ impl Backend for Sqlite {
         Ok(())
     }
 
-    /// SQLite keeps a list of open files in each process, and the child has inherited a copy. The
-    /// child must not use these files, and only closing the connection removes them from the list.
+    /// Leaves an inherited connection to [`close_inherited`], which may have freed it already.
     fn abandon(self: Box<Self>) {
         // The last connection would merge the log and delete it, but the parent still uses it.
-        let kept = self.connection.set_db_config(DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, true);
-        if kept.is_err() {
+        let keep_log = DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE;
+        if !self.connection.get().is_ok_and(|it| it.set_db_config(keep_log, true).is_ok()) {
             std::mem::forget(self);
         }
     }
@@ -402,7 +402,7 @@ mod tests {
     #[test]
     fn a_checkpoint_waits_for_the_disk_on_macos_too() {
         let directory = tempfile::tempdir().unwrap();
-        let setting = open_in(directory.path()).connection.pragma_query_value(
+        let setting = open_in(directory.path()).connection.get().unwrap().pragma_query_value(
             None,
             "checkpoint_fullfsync",
             |row| row.get::<_, bool>(0),

@@ -4,8 +4,8 @@
 #![allow(unsafe_code)]
 
 use std::mem::ManuallyDrop;
-use std::ops::Deref;
 use std::ptr::null_mut;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use rusqlite::{Connection, ffi};
@@ -15,6 +15,10 @@ use crate::forks;
 
 /// The open connections.
 static OPEN: Mutex<List> = Mutex::new(List { process: 0, connections: Vec::new() });
+
+/// How often [`close_inherited`] has closed all connections. The process ID alone can't tell whether
+/// a connection is still open, because a descendant may be given the ID of an ancestor that exited.
+static GENERATION: AtomicU64 = AtomicU64::new(0);
 
 struct List {
     /// The process that opened them.
@@ -29,10 +33,12 @@ struct RawHandle(*mut ffi::sqlite3);
 // SAFETY: the address is used only to close a connection that no thread uses any more.
 unsafe impl Send for RawHandle {}
 
-/// A connection in the list.
+/// A connection in the list. In a forked child, [`close_inherited`] frees it behind this value's
+/// back, so [`Registered::get`] is the only way to reach it.
 pub struct Registered {
     connection: ManuallyDrop<Connection>,
     process: u32,
+    generation: u64,
 }
 
 impl Registered {
@@ -40,27 +46,20 @@ impl Registered {
     pub fn new(connection: Connection, file: Option<(u64, u64)>) -> Self {
         let mut open = open();
         open.connections.push((handle(&connection), file));
-        Self { connection: ManuallyDrop::new(connection), process: open.process }
+        let generation = GENERATION.load(Ordering::Relaxed);
+        Self { connection: ManuallyDrop::new(connection), process: open.process, generation }
     }
 
-    /// Checks that this process has opened the connection, and didn't inherit it.
-    pub fn check_process(&self) -> Result<(), Error> {
+    /// Returns the connection, or an error if this process inherited it.
+    pub fn get(&self) -> Result<&Connection, Error> {
         if self.is_own() {
-            return Ok(());
+            return Ok(&self.connection);
         }
         Err(Error::Database(String::from("this process has inherited the connection")))
     }
 
     fn is_own(&self) -> bool {
-        self.process == forks::process()
-    }
-}
-
-impl Deref for Registered {
-    type Target = Connection;
-
-    fn deref(&self) -> &Connection {
-        &self.connection
+        self.process == forks::process() && self.generation == GENERATION.load(Ordering::Relaxed)
     }
 }
 
@@ -113,10 +112,11 @@ pub fn close_inherited() -> Result<(), Error> {
         return Ok(());
     }
     open.process = process;
+    GENERATION.fetch_add(1, Ordering::Relaxed);
     for (RawHandle(connection), _) in open.connections.drain(..) {
         // SAFETY: the process has forked while no thread was inside SQLite (`forks`), so the child's
-        // copy of the connection is whole. The child has none of the threads that used it, and never
-        // drops the `Connection` (`Registered::drop`).
+        // copy of the connection is whole. The child has none of the threads that used it, and
+        // `Registered` neither hands out nor drops a `Connection` of an earlier generation.
         unsafe {
             // The last connection would merge the log and delete it, but the parent still uses it.
             let keep = ffi::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE;

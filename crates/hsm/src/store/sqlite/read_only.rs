@@ -47,7 +47,7 @@ fn open(endpoint: &Endpoint) -> Result<(Sqlite, Option<FileStamp>), Error> {
     loop {
         let before = FileStamp::of(&endpoint.database);
         let backend = endpoint.connect()?;
-        let is_in_memory = backend.connection.path().is_none_or(str::is_empty);
+        let is_in_memory = backend.connection.get()?.path().is_none_or(str::is_empty);
         if backend.is_writable || is_in_memory {
             return Ok((backend, None));
         }
