@@ -23,6 +23,9 @@ use kmu::tools::start::RecordingTarget;
 use kmu::tools::{cloudhsm_cli, cloudhsm_mgmt_util, key_mgmt_util};
 use kmu::translation::{self, Translation};
 use kmu_cluster_setup::read_settings;
+// Linking mimalloc replaces musl's `malloc`, which maps and unmaps memory for almost every command.
+#[cfg(target_env = "musl")]
+use libmimalloc_sys as _;
 use zeroizing_alloc::ZeroAlloc;
 
 /// Overwrites memory when it is freed: not all cryptography does that for keys.
