@@ -28,7 +28,7 @@ pub use operations::keys::unwrap_key::{BareKey, Described, UnwrapKey};
 pub use operations::keys::unwrap_with_size::UnwrapWithSize;
 pub use operations::keys::wrap_key::{WrapKey, WrapMechanism, WrappedKey};
 pub use operations::quorum::tokens::{Approval, DeleteTokens, GetToken, IssuedToken, TokenInfo};
-pub use operations::search::find_key::{FindKey, FoundKeys};
+pub use operations::search::find_key::{FindKey, FoundKeys, KeyPage};
 pub use operations::search::get_attribute::AttributeDump;
 pub use operations::search::get_key_info::KeyInfo;
 pub use operations::usage::encrypt::Encryption;

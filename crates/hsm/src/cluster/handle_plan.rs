@@ -4,7 +4,7 @@
 use crate::cluster::record_mac;
 use crate::crypto::mac::MAC_LENGTH;
 use crate::crypto::seal::SealingKey;
-use crate::store::{self, Change, KeyFilter, View};
+use crate::store::{self, Change, View};
 use crate::types::{FIRST_SERIAL, Handle, NodeId, Outcome, ReturnCode};
 
 /// Upper limit for a plan's serial number. No cluster creates that many keys.
@@ -68,13 +68,13 @@ impl HandlePlan {
     }
 
     /// Whether a plan that began with `first` can have become this one, and have assigned the
-    /// handles of these keys.
+    /// handles of `keys`, whose serial numbers aren't above those in `first`.
     fn can_follow(&self, first: &[Handle], keys: &[Handle]) -> bool {
         let start = Self::new(first).next_serial;
         let Some(assigned) = first.strip_suffix(self.planned.as_slice()) else { return false };
         let has_serial =
             self.next_serial == start || self.next_serial > start && self.planned.is_empty();
-        has_serial && keys.iter().all(|key| key.serial() >= start || assigned.contains(key))
+        has_serial && keys.iter().all(|key| assigned.contains(key))
     }
 
     fn to_text(&self) -> String {
@@ -100,7 +100,7 @@ impl HandlePlan {
 #[must_use]
 pub fn contradicts_first_handles(state: &View<'_>, first: &[Handle]) -> bool {
     // A key that another process creates meanwhile must be in the plan if it is in the list.
-    let Ok(keys) = state.find_keys(&KeyFilter::default()) else { return false };
+    let Ok(keys) = state.keys_before(HandlePlan::new(first).next_serial) else { return false };
     let keys: Vec<_> = keys.into_iter().map(Handle).collect();
     let blob = state.blob(NAME).ok().flatten().unwrap_or_default();
     let text = blob.get(MAC_LENGTH..).and_then(|text| std::str::from_utf8(text).ok());

@@ -36,6 +36,15 @@ impl ReadCache {
         }
     }
 
+    /// Forgets the keys and certificates.
+    pub fn forget_secrets(&mut self) {
+        *self = Self {
+            versions: self.versions,
+            nodes: std::mem::take(&mut self.nodes),
+            ..Self::default()
+        };
+    }
+
     /// Whether a node knows the user.
     pub fn has_node(&self, node: NodeId) -> bool {
         self.nodes.contains(&node)

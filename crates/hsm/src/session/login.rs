@@ -88,7 +88,7 @@ impl Login {
     /// Forgets the keys that the session has read.
     pub fn forget_keys(&mut self) {
         self.signing_keys = SigningKeys::default();
-        self.cache = RefCell::default();
+        self.cache.get_mut().forget_secrets();
     }
 
     /// The same login for another session.

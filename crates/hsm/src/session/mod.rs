@@ -269,6 +269,19 @@ impl Session {
         Ok(Some(cache))
     }
 
+    /// Remembers that `node` knew the user in the transaction that was just committed. This saves
+    /// the next request a query, unless the state changes first.
+    pub(crate) fn remember_login_check(&self, node: NodeId) {
+        if let Some(login) = &self.login
+            && let Some(state) = self.state.committed_version()
+            && let Ok(Some(session_keys)) = self.session_keys.version()
+        {
+            let mut cache = login.cache.borrow_mut();
+            cache.invalidate_if_changed((state, session_keys));
+            cache.add_node(node);
+        }
+    }
+
     /// The cryptographic implementation. With a seed, it is the portable one, so that every run
     /// gives the same results.
     pub(crate) fn engine(&self) -> Engine {

@@ -4,7 +4,7 @@
 use crate::cluster::nodes::KeyPlacement;
 use crate::session::Session;
 use crate::session::keys::open_row;
-use crate::store::{KeyFilter, KeyIndex};
+use crate::store::{KeyFilter, KeyIndex, KeySearch};
 use crate::types::{Answer, Handle, Key, Outcome, ReturnCode, UserId, UserType};
 
 /// A key that a user owns, or that is shared with the user.
@@ -40,7 +40,7 @@ impl Session {
         let filter = KeyFilter { label: label.map(str::to_owned), ..owned_or_shared(login.user) };
         let mut keys = Vec::new();
         for (store, token) in [(&self.session_keys, false), (&self.state, true)] {
-            for row in store.read().rows_of_keys(&filter)? {
+            for row in store.read().rows_of_keys(&KeySearch::from(&filter))? {
                 let (handle, created) = (Handle(row.index.handle), row.index.created);
                 // A session key that went down with its node is only deleted by the next request.
                 if token || !nodes.have_lost(KeyPlacement { handle, token, created }) {

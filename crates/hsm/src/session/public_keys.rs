@@ -16,7 +16,7 @@ use crate::cluster::nodes::KeyPlacement;
 use crate::crypto::seal::SealingKey;
 use crate::session::login::cluster_key;
 use crate::session::{Admitted, Session, keys};
-use crate::store::{self, Change, KeyFilter, KeyRow, Store, View};
+use crate::store::{self, Change, KeyRow, KeySearch, Store, View};
 use crate::types::{Answer, Attribute, Class, Handle, Key, OpenKey, Outcome, record};
 
 /// The length of a copy's digest in bytes.
@@ -49,18 +49,20 @@ impl Admitted<'_> {
         Ok(found.and_then(|(row, copy)| self.open_copy(&row, &copy)))
     }
 
-    /// The matching token keys that the session may see if it is a guest's, except for `hidden` types.
+    /// For a guest, the public token keys that match `search` and have this `check_value`. A guest
+    /// lacks the cluster key that hides check values in the index, so they are compared here.
     pub(crate) fn public_keys_of_guest(
         &self,
-        filter: &KeyFilter,
-        hidden: &[u8],
+        search: &KeySearch,
+        check_value: Option<&[u8]>,
     ) -> Outcome<Vec<u64>> {
         let Some(state) = &self.session.public_keys else { return Ok(Vec::new()) };
-        let mut found = state.read().keys_with_copies(filter)?;
-        found.retain(|(row, copy)| {
-            !hidden.contains(&row.index.key_type) && self.open_copy(row, copy).is_some()
-        });
-        Ok(found.into_iter().map(|(row, _)| row.index.handle).collect())
+        let mut search = search.clone();
+        search.filter.check_value = None;
+        let found = state.read().keys_with_copies(&search)?;
+        let keys = found.iter().filter_map(|(row, copy)| Some(self.open_copy(row, copy)?.key));
+        let matching = keys.filter(|key| check_value.is_none_or(|it| it == key.check_value));
+        Ok(matching.map(|key| key.handle.0).collect())
     }
 
     /// The key in a copy, if the copy is valid and a node that is up holds the key.

@@ -29,6 +29,19 @@ pub trait Backend: Send {
         "SELECT count(*) FROM sqlite_schema WHERE name = ?1"
     }
 
+    /// Whether queries can use the [search indexes](super::indexes).
+    fn has_indexes(&self) -> bool;
+
+    /// Whether a subquery in `FROM` can refer to the tables before it.
+    fn has_lateral_joins(&self) -> bool {
+        false
+    }
+
+    /// The statements to run before and after an empty state is filled with keys, if any.
+    fn around_bulk_load(&self) -> Option<[String; 2]> {
+        None
+    }
+
     /// Distinguishes the cluster from an earlier one in the same tables.
     fn identity(&self) -> &str {
         ""
@@ -79,6 +92,11 @@ pub trait Backend: Send {
     /// answer is kept until [`Backend::forget`] or the next change.
     fn version(&self) -> Result<Option<u64>, Error> {
         Ok(None)
+    }
+
+    /// The [`Backend::version`] that this connection's last commit produced, if that is known.
+    fn committed_version(&self) -> Option<u64> {
+        None
     }
 
     /// Checks that the database is whole, if it is on this machine.

@@ -30,6 +30,10 @@ impl Store {
             self.backend.roll_back();
         }
         outcome?;
+        if target.backend.is_upgrading()? {
+            // The table of keys was replaced, and the connection still expects its indexes.
+            target.backend = target.endpoint.connect()?;
+        }
         target.mark_set_up();
         target.sync()
     }
@@ -46,6 +50,10 @@ impl Store {
             true => Some(change.make_old_keys(&self.read())?),
             false => None,
         };
+        let bulk_load = change.backend.around_bulk_load();
+        if let Some([before, _]) = &bulk_load {
+            change.backend.execute(before, &[])?;
+        }
         for (table, columns) in TABLES {
             let columns = old_keys.as_deref().filter(|_| table == "keys").unwrap_or(columns);
             let count = columns.split(',').count();
@@ -54,6 +62,9 @@ impl Store {
             for Row(values) in self.backend.query(&format!("SELECT {columns} FROM {table}"), &[])? {
                 change.backend.execute(&insert, &values)?;
             }
+        }
+        if let Some([_, after]) = &bulk_load {
+            change.backend.execute(after, &[])?;
         }
         change.commit()
     }

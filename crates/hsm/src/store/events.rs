@@ -52,7 +52,9 @@ impl View<'_> {
 
     /// The numbers of the first and of the last row, of any cluster.
     pub(crate) fn range_of_events(&self) -> Result<(i64, i64), Error> {
-        let sql = "SELECT coalesce(min(id), 0), coalesce(max(id), 0) FROM audit_log";
+        // SQLite scans the table for a query that has both aggregates.
+        let sql = "SELECT coalesce((SELECT min(id) FROM audit_log), 0),
+                          coalesce((SELECT max(id) FROM audit_log), 0)";
         let row = self.backend.query(sql, &[])?.into_iter().next();
         let columns = &mut row.ok_or(Error::Record)?.0.into_iter();
         Ok((Row::next(columns)?, Row::next(columns)?))

@@ -1,4 +1,4 @@
-//! The `keys` table and its queries.
+//! The rows of the `keys` table.
 
 use super::value::{Row, Value};
 use super::{Change, Error, View};
@@ -40,27 +40,6 @@ pub struct KeyIndex {
     pub created: u64,
 }
 
-/// The criteria of a search. `None` matches every key.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct KeyFilter {
-    /// A user who must be able to see the key, and the class that is visible to all users.
-    pub visible_to: Option<(u16, u8)>,
-    /// The number of the class.
-    pub class: Option<u32>,
-    /// The number of the key type.
-    pub key_type: Option<u32>,
-    /// The complete label.
-    pub label: Option<String>,
-    /// The complete id.
-    pub id: Option<Vec<u8>>,
-    /// Users that the key must be shared with, all of them.
-    pub shared_with: Vec<u16>,
-    /// The modulus, without leading zero bytes.
-    pub modulus: Option<Vec<u8>>,
-    /// The hidden check value.
-    pub check_value: Option<Vec<u8>>,
-}
-
 pub(super) const COLUMNS: &str = "handle, serial, class, key_type, label, id, owner, shared_with, \
      check_value, modulus, created, sealed";
 
@@ -71,7 +50,7 @@ fn list_of_users(users: &[u16]) -> String {
 
 /// Decodes a list of users. If kmu didn't write it, the result has user 0, who never exists, so
 /// that the change is noticed when the record is unsealed.
-fn users_of_list(list: &str) -> Vec<u16> {
+pub(super) fn users_of_list(list: &str) -> Vec<u16> {
     let mut users = list.split(',').filter_map(|user| user.parse().ok()).collect::<Vec<_>>();
     if list_of_users(&users) != list {
         users.push(0);
@@ -96,47 +75,6 @@ pub(super) fn key_of(columns: &mut impl Iterator<Item = Value>) -> Result<KeyRow
     Ok(KeyRow { index, sealed: Row::next(columns)? })
 }
 
-/// The pattern for lists with this user.
-fn shares(user: u16) -> Value {
-    Value::Text(format!("%,{user},%"))
-}
-
-/// Converts the filter to an SQL condition with its values.
-pub(super) fn condition(filter: &KeyFilter) -> (String, Vec<Value>) {
-    let mut terms = vec![String::from("1 = 1")];
-    let mut values = Vec::new();
-    let mut add = |term: &str, value: Value| {
-        values.push(value);
-        terms.push(term.replace('?', &format!("?{}", values.len())));
-    };
-    if let Some(class) = filter.class {
-        add("class = ?", class.into());
-    }
-    if let Some(key_type) = filter.key_type {
-        add("key_type = ?", key_type.into());
-    }
-    if let Some(label) = &filter.label {
-        add("label = ?", label.as_str().into());
-    }
-    if let Some(id) = &filter.id {
-        add("id = ?", id.as_slice().into());
-    }
-    for user in &filter.shared_with {
-        add("shared_with LIKE ?", shares(*user));
-    }
-    if let Some(modulus) = &filter.modulus {
-        add("modulus = ?", modulus.as_slice().into());
-    }
-    if let Some(check_value) = &filter.check_value {
-        add("check_value = ?", check_value.as_slice().into());
-    }
-    if let Some((user, class)) = filter.visible_to {
-        // Both are numbers, so they can safely be part of the SQL text.
-        add(&format!("(owner = {user} OR class = {class} OR shared_with LIKE ?)"), shares(user));
-    }
-    (terms.join(" AND "), values)
-}
-
 impl View<'_> {
     /// The row of a key.
     ///
@@ -156,27 +94,6 @@ impl View<'_> {
         self.first("SELECT owner FROM keys WHERE handle = ?1", &[handle.into()])
     }
 
-    /// The number of keys.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
-    pub fn count_keys(&self) -> Result<u64, Error> {
-        Ok(self.first("SELECT count(*) FROM keys", &[])?.unwrap_or(0))
-    }
-
-    /// The number of keys in each class, with the number of the class.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
-    pub fn keys_by_class(&self) -> Result<Vec<(u8, u64)>, Error> {
-        let rows = self.backend.query("SELECT class, count(*) FROM keys GROUP BY class", &[])?;
-        let count = |Row(columns)| {
-            let mut columns = columns.into_iter();
-            Ok((Row::next(&mut columns)?, Row::next(&mut columns)?))
-        };
-        rows.into_iter().map(count).collect()
-    }
-
     /// The highest serial number of all keys, or 0 if there are none.
     ///
     /// # Errors
@@ -185,54 +102,10 @@ impl View<'_> {
         Ok(self.first("SELECT coalesce(max(serial), 0) FROM keys", &[])?.unwrap_or(0))
     }
 
-    /// The handles of the matching keys, ascending by serial number.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
-    pub fn find_keys(&self, filter: &KeyFilter) -> Result<Vec<u64>, Error> {
-        self.find_other_keys(filter, &[])
-    }
-
-    /// The rows of the matching keys.
-    pub(crate) fn rows_of_keys(&self, filter: &KeyFilter) -> Result<Vec<KeyRow>, Error> {
-        let (condition, values) = condition(filter);
-        let sql = format!("SELECT {COLUMNS} FROM keys WHERE {condition}");
-        let rows = self.backend.query(&sql, &values)?.into_iter();
-        rows.map(|Row(columns)| key_of(&mut columns.into_iter())).collect()
-    }
-
-    /// As [`View::find_keys`], without the keys of some types.
-    pub(crate) fn find_other_keys(
-        &self,
-        filter: &KeyFilter,
-        hidden: &[u8],
-    ) -> Result<Vec<u64>, Error> {
-        let (mut condition, values) = condition(filter);
-        for hidden in hidden {
-            condition += &format!(" AND key_type <> {hidden}");
-        }
-        let sql = format!("SELECT handle FROM keys WHERE {condition} ORDER BY serial, handle");
-        self.backend.query(&sql, &values)?.into_iter().map(Row::only).collect()
-    }
-
-    /// The handles, classes and labels of the newest matching keys, newest first.
-    ///
-    /// # Errors
-    /// When the state cannot be read.
-    pub fn newest_keys(
-        &self,
-        filter: &KeyFilter,
-        most: usize,
-    ) -> Result<Vec<(u64, u8, String)>, Error> {
-        let (condition, values) = condition(filter);
-        let sql = format!(
-            "SELECT handle, class, label FROM keys WHERE {condition} ORDER BY serial DESC LIMIT {most}"
-        );
-        let key = |Row(columns)| {
-            let mut columns = columns.into_iter();
-            Ok((Row::next(&mut columns)?, Row::next(&mut columns)?, Row::next(&mut columns)?))
-        };
-        self.backend.query(&sql, &values)?.into_iter().map(key).collect()
+    /// The handles of the keys whose serial number is below `serial`.
+    pub(crate) fn keys_before(&self, serial: u64) -> Result<Vec<u64>, Error> {
+        let sql = "SELECT handle FROM keys WHERE serial < ?1";
+        self.backend.query(sql, &[serial.into()])?.into_iter().map(Row::only).collect()
     }
 }
 

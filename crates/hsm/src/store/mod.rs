@@ -9,6 +9,8 @@ mod directory;
 mod error;
 mod events;
 mod format;
+mod indexes;
+mod key_search;
 mod keys;
 mod location;
 mod old_keys;
@@ -33,7 +35,9 @@ use backend::Backend;
 pub use dev::check_outside_dev;
 pub use directory::{CLI_HISTORY_NAME, HISTORY_NAME, MGMT_HISTORY_NAME};
 pub use error::Error;
-pub use keys::{KeyFilter, KeyIndex, KeyRow};
+pub use key_search::KeyFilter;
+pub(crate) use key_search::KeySearch;
+pub use keys::{KeyIndex, KeyRow};
 pub use location::Location;
 pub use permissions::work_for;
 pub use sqlite::{close_inherited, has as is_open};
@@ -219,6 +223,12 @@ impl Store {
     /// A number that changes with the state, if the database can tell without a round trip.
     pub(crate) fn version(&self) -> Result<Option<u64>, Error> {
         self.backend.version()
+    }
+
+    /// The version that this connection's last commit produced, if that is known. The result is
+    /// valid only if that commit changed something.
+    pub(crate) fn committed_version(&self) -> Option<u64> {
+        self.backend.committed_version()
     }
 
     /// The time on the clock that all clients of the state share, if it isn't this machine's clock.

@@ -99,12 +99,6 @@ pub fn identity(file: io::Result<Metadata>) -> Option<(u64, u64)> {
     file.ok().map(|found| (found.dev(), found.ino()))
 }
 
-/// Whether an open file has been deleted.
-pub fn is_deleted(file: &std::fs::File) -> bool {
-    use std::os::unix::fs::MetadataExt;
-    file.metadata().is_ok_and(|found| found.nlink() == 0)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -1,8 +1,9 @@
 //! Unencrypted copies of public keys, stored as blobs that are named after the key's handle.
 
-use super::keys::{COLUMNS, condition, key_of};
+use super::key_search::Take;
+use super::keys::{COLUMNS, key_of};
 use super::value::Row;
-use super::{Change, Error, KeyFilter, KeyRow, View};
+use super::{Change, Error, KeyFilter, KeyRow, KeySearch, View};
 
 /// The name of a copy, up to the handle.
 const PREFIX: &str = "public key ";
@@ -27,20 +28,18 @@ impl View<'_> {
     /// The rows of the matching keys that have a copy, each with its copy.
     pub(crate) fn keys_with_copies(
         &self,
-        filter: &KeyFilter,
+        search: &KeySearch,
     ) -> Result<Vec<(KeyRow, Vec<u8>)>, Error> {
-        let (condition, values) = condition(filter);
-        let sql = format!(
-            "SELECT value, {COLUMNS} FROM keys JOIN blobs ON name = '{PREFIX}' || handle \
-             WHERE {condition}"
-        );
-        Ok(self.backend.query(&sql, &values)?.into_iter().filter_map(row_with_copy).collect())
+        let columns =
+            format!("(SELECT value FROM blobs WHERE name = '{PREFIX}' || handle), {COLUMNS}");
+        let rows = self.select(&columns, search, Take::Unordered)?;
+        Ok(rows.into_iter().filter_map(row_with_copy).collect())
     }
 
     /// The rows of all keys of a class, except for rows that can't be decoded.
     pub(crate) fn readable_keys(&self, class: u8) -> Result<Vec<KeyRow>, Error> {
-        let sql = format!("SELECT {COLUMNS} FROM keys WHERE class = ?1");
-        let rows = self.backend.query(&sql, &[class.into()])?.into_iter();
+        let filter = KeyFilter { class: Some(class.into()), ..KeyFilter::default() };
+        let rows = self.select(COLUMNS, &KeySearch::from(&filter), Take::Unordered)?.into_iter();
         Ok(rows.filter_map(|Row(columns)| key_of(&mut columns.into_iter()).ok()).collect())
     }
 
@@ -77,7 +76,8 @@ fn name(handle: u64) -> String {
     format!("{PREFIX}{handle}")
 }
 
-/// Returns `None` for a damaged row, so that it doesn't hide the other keys.
+/// Returns `None` for a key without a copy, and for a damaged row, so that it doesn't hide the other
+/// keys.
 fn row_with_copy(Row(columns): Row) -> Option<(KeyRow, Vec<u8>)> {
     let mut columns = columns.into_iter();
     let copy = Row::next(&mut columns).ok()?;

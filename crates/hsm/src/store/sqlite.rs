@@ -2,6 +2,7 @@
 
 mod connections;
 mod files;
+mod indexes;
 mod read_only;
 mod wal;
 mod wal_index;
@@ -90,14 +91,17 @@ impl Endpoint {
         connections::close_inherited()?;
         // SQLite fails without waiting if several processes create the database at the same time,
         // or the last one closes it. So try again.
-        let (connection, is_writable) = retry_while_locked(self.lock_timeout, || {
+        let (connection, is_writable, has_indexes) = retry_while_locked(self.lock_timeout, || {
             let mut connection = open(&self.database, self.is_on_disk(), self.lock_timeout)?;
             let is_writable = !connection.is_readonly("main")?;
             if !is_writable && format::is_old(&connection)? {
                 connection = copy_to_memory(&connection)?;
             }
             format::prepare(&mut connection)?;
-            Ok((connection, is_writable))
+            // Sorting must not need a directory for temporary files.
+            connection.pragma_update(None, "temp_store", "MEMORY")?;
+            let has_indexes = indexes::prepare(&mut connection, self.lock_timeout)?;
+            Ok((connection, is_writable, has_indexes))
         })?;
         connection.set_prepared_statement_cache_capacity(STATEMENTS);
         // Without this, SQLite parses some statements again for each value, to plan the search for
@@ -110,17 +114,19 @@ impl Endpoint {
         let lock_timeout = self.lock_timeout;
         let changes = Arc::clone(&self.changes);
         let commits = Arc::clone(&self.commits);
-        let (last_header, others) = Default::default();
+        let (last_header, others, committed_version) = Default::default();
         let file = permissions::identity(self.database.metadata()).filter(|_| self.is_on_disk());
         let opened = Sqlite {
             connection: Registered::new(connection, file),
             lock_timeout,
             is_writable,
+            has_indexes,
             wal,
             commits,
             changes,
             last_header,
             others,
+            committed_version,
         };
         // A program that was killed may have left it.
         opened.checkpoint_long_wal();
@@ -133,6 +139,7 @@ pub struct Sqlite {
     connection: Registered,
     lock_timeout: Duration,
     is_writable: bool,
+    has_indexes: bool,
     /// `None` if the state is in memory or read-only.
     wal: Option<Wal>,
     commits: Arc<Commits>,
@@ -142,6 +149,8 @@ pub struct Sqlite {
     last_header: Cell<(Option<wal_index::Header>, u32)>,
     /// This number for the current request, once it was asked for.
     others: Cell<Option<u32>>,
+    /// See [`Backend::committed_version`].
+    committed_version: Cell<Option<u64>>,
 }
 
 impl Sqlite {
@@ -150,15 +159,30 @@ impl Sqlite {
         Ok(())
     }
 
-    fn count_change(&self) {
-        self.changes.fetch_add(1, Ordering::Release);
+    /// Returns the new number of changes.
+    fn count_change(&self) -> u32 {
+        self.changes.fetch_add(1, Ordering::AcqRel).wrapping_add(1)
+    }
+
+    /// The header of the log's index, if there is a log.
+    fn header(&self) -> Option<wal_index::Header> {
+        self.wal.as_ref().and_then(|_| wal_index::header(self.connection.get().ok()?))
+    }
+
+    /// Numbers the headers that this connection has seen.
+    fn number_of(&self, header: wal_index::Header) -> u32 {
+        let (last, number) = self.last_header.get();
+        let number = if last == Some(header) { number } else { number.wrapping_add(1) };
+        self.last_header.set((Some(header), number));
+        number
     }
 
     /// Returns the connection if the state's files are still open. The program may have closed all
     /// of its file descriptors, and opened another file with the same number.
     fn check_open(&self) -> Result<&Connection, Error> {
         let connection = self.connection.get()?;
-        let is_open = self.wal.as_ref().is_none_or(Wal::is_open);
+        // A transaction was checked when it began, and ends before the program gets control again.
+        let is_open = !connection.is_autocommit() || self.wal.as_ref().is_none_or(Wal::is_open);
         if is_open { Ok(connection) } else { Err(Error::Closed) }
     }
 
@@ -179,20 +203,15 @@ impl Sqlite {
     /// Waits for the write lock. SQLite itself sleeps longer with each attempt, and so would miss
     /// the short gaps that a busy writer leaves.
     fn lock(&self) -> Result<(), Error> {
-        let connection = self.check_open()?;
-        self.wal.as_ref().map_or(Ok(()), Wal::prepare_sync)?;
+        let connection = self.connection.get()?;
         self.forget();
         connection.busy_timeout(Duration::ZERO)?;
-        let outcome = retry_while_locked(self.lock_timeout, || self.run("BEGIN IMMEDIATE"));
+        let outcome = retry_while_locked(self.lock_timeout, || {
+            self.wal.as_ref().map_or(Ok(()), Wal::prepare_write)?;
+            self.run("BEGIN IMMEDIATE")
+        });
         connection.busy_timeout(self.lock_timeout)?;
-        outcome?;
-        // SQLite would write to deleted files, and the change would be lost at the end of this
-        // process.
-        if let Some(wal) = self.wal.as_ref().filter(|wal| permissions::is_deleted(&wal.file)) {
-            self.roll_back();
-            return Err(Error::Deleted(wal.directory.display().to_string()));
-        }
-        Ok(())
+        outcome
     }
 }
 
@@ -240,13 +259,13 @@ impl Backend for Sqlite {
                 return Err(Error::Closed);
             }
             let Some(header) = wal_index::header(connection) else { return Ok(None) };
-            let (last, number) = self.last_header.get();
-            let number = if last == Some(header) { number } else { number.wrapping_add(1) };
-            self.last_header.set((Some(header), number));
-            self.others.set(Some(number));
+            self.others.set(Some(self.number_of(header)));
         }
-        let others = u64::from(self.others.get().unwrap_or(0));
-        Ok(Some(others << 32 | u64::from(self.changes.load(Ordering::Acquire))))
+        Ok(Some(version(self.others.get().unwrap_or(0), self.changes.load(Ordering::Acquire))))
+    }
+
+    fn committed_version(&self) -> Option<u64> {
+        self.committed_version.get()
     }
 
     fn forget(&self) {
@@ -279,12 +298,22 @@ impl Backend for Sqlite {
     }
 
     fn commit(&self, is_durable: bool) -> Result<(), Error> {
+        let (header_before, changes_before) = (self.header(), self.changes.load(Ordering::Acquire));
         let committed = self.run("COMMIT");
         // Count it only now: a sync that began before the commit doesn't cover it.
         self.commits.done.fetch_add(is_durable.into(), Ordering::AcqRel);
         // Count the change only now, because other connections could read the old state until the
         // commit.
-        self.count_change();
+        let changes = self.count_change();
+        // The lock is released, so other threads and processes may have written since.
+        let is_last = committed.is_ok() && changes == changes_before.wrapping_add(1);
+        let others = match header_before.zip(self.header()) {
+            Some((before, after)) => {
+                wal_index::is_next(&before, &after).then(|| self.number_of(after))
+            }
+            None => self.wal.is_none().then_some(0),
+        };
+        self.committed_version.set(others.filter(|_| is_last).map(|it| version(it, changes)));
         committed
     }
 
@@ -324,6 +353,10 @@ impl Backend for Sqlite {
         }
     }
 
+    fn has_indexes(&self) -> bool {
+        self.has_indexes
+    }
+
     fn is_writable(&self) -> bool {
         self.is_writable
     }
@@ -338,6 +371,11 @@ impl ToSql for Value {
             Self::Blob(bytes) => ValueRef::Blob(bytes),
         }))
     }
+}
+
+/// Combines the number of a log header with the number of changes by this process.
+fn version(header: u32, changes: u32) -> u64 {
+    u64::from(header) << 32 | u64::from(changes)
 }
 
 fn value_of(value: ValueRef<'_>) -> Result<Value, Error> {
@@ -422,6 +460,22 @@ mod tests {
         state.wal.as_mut().unwrap().directory = known;
         write(&state, "one", 1);
         state.sync().unwrap();
+    }
+
+    #[test]
+    fn the_committed_version_is_current_until_another_connection_commits() {
+        let directory = tempfile::tempdir().unwrap();
+        let memory = Endpoint::in_memory();
+        let in_memory = [(); 2].map(|()| memory.connect().unwrap());
+        for [state, other] in [in_memory, [(); 2].map(|()| open_in(directory.path()))] {
+            write(&state, "one", 1);
+            let committed = state.committed_version();
+            assert!(committed.is_some());
+            assert_eq!(state.version().unwrap(), committed);
+            write(&other, "two", 1);
+            state.forget();
+            assert_ne!(state.version().unwrap(), committed);
+        }
     }
 
     #[test]

@@ -15,6 +15,17 @@ pub enum Value {
     Blob(Vec<u8>),
 }
 
+impl Value {
+    /// Whether this is a text or blob of length zero.
+    pub fn is_empty(&self) -> bool {
+        match self {
+            Self::Text(text) => text.is_empty(),
+            Self::Blob(bytes) => bytes.is_empty(),
+            Self::Null | Self::Integer(_) => false,
+        }
+    }
+}
+
 /// Declares the conversions between numbers and values.
 macro_rules! integers {
     ($($number:ty),*) => {$(

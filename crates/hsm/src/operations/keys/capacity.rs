@@ -21,26 +21,21 @@ pub(crate) fn check_capacity<'a>(
     if more == 0 {
         return Ok(());
     }
-    // Serial numbers are unique, so there can't be more keys than the highest one, and reading it
-    // is faster than counting.
-    let highest = stored.highest_serial()?;
-    let fits = |more: u64, most: u64, count: &dyn Fn() -> Outcome<u64>| -> Outcome<bool> {
-        Ok(highest.saturating_add(more) <= most || count()?.saturating_add(more) <= most)
-    };
-    let count = || Ok(stored.count_keys()?);
-    let count_asymmetric = || {
-        let classes = stored.keys_by_class()?.into_iter();
-        Ok(classes.filter(|(class, _)| is_asymmetric(*class)).map(|(_, count)| count).sum())
-    };
+    let (mut all, mut asymmetric) = (more, more_asymmetric);
+    for (class, count) in stored.keys_by_class()? {
+        all = count.saturating_add(all);
+        if is_asymmetric(class) {
+            asymmetric = count.saturating_add(asymmetric);
+        }
+    }
     let has_capacity = if max_keys != MAX_KEYS_OF_TYPE {
-        fits(more, max_keys, &count)?
-    } else if highest.saturating_add(more) <= MAX_KEYS {
+        all <= max_keys
+    } else if all <= MAX_KEYS {
         // HSMs of every type have this room.
         true
     } else {
-        let (all, asymmetric) = hsm_type::read(state)?.room_for_keys();
-        fits(more, all, &count)?
-            && (more_asymmetric == 0 || fits(more_asymmetric, asymmetric, &count_asymmetric)?)
+        let (room, asymmetric_room) = hsm_type::read(state)?.room_for_keys();
+        all <= room && (more_asymmetric == 0 || asymmetric <= asymmetric_room)
     };
     if has_capacity { Ok(()) } else { Err(ReturnCode::KEY_STORE_FULL.into()) }
 }

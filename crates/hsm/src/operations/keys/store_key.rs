@@ -254,6 +254,8 @@ impl Admitted<'_> {
     fn store_in_cluster(&mut self, new: &NewKeys, check: StateCheck<'_>) -> Outcome<Vec<Key>> {
         let Session { login, state, session_keys, random, reserve, .. } = &mut *self.session;
         let login = login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
+        // A large cluster's capacity depends on the HSM type.
+        state.prefetch(|view| drop(hsm_type::read(view)));
         state.prefetch(|view| drop(new.plan(view, &session_keys.read(), login, check)));
         let (keys, reserved) = state.transact(|change| {
             let mut plan = new.plan(&change.read(), &session_keys.read(), login, check)?;
@@ -287,6 +289,7 @@ impl Admitted<'_> {
         if let Some(reserved) = reserved {
             reserve.handles = reserved;
         }
+        self.session.remember_login_check(new.node);
         Ok(keys)
     }
 }

@@ -3,15 +3,16 @@
 use crate::cluster::users;
 use crate::session::Admitted;
 use crate::session::keys::{self, hidden_check_value};
-use crate::session::login::CryptoUser;
-use crate::store::{KeyFilter, KeyRow, View};
+use crate::session::login::Login;
+use crate::store::{KeyFilter, KeySearch};
 use crate::types::key::ML_DSA;
 use crate::types::{
-    Answer, Class, ClientSdk, Handle, Key, KeyType, NodeStatus, Outcome, ReturnCode, UserId,
-    UserType,
+    Answer, Class, ClientSdk, Handle, Key, KeyType, LoginType, NodeStatus, Outcome, ReturnCode,
+    UserId, UserType,
 };
 use sha2::{Digest, Sha256};
 use std::collections::{HashMap, HashSet};
+use std::ops::Range;
 
 /// The most keys that a cluster has.
 const ALL: usize = i32::MAX as usize;
@@ -47,67 +48,52 @@ pub struct FoundKeys {
     pub hash: [u8; 32],
 }
 
-/// The filters for the store when this user searches: one for each user who must be able to use the
-/// keys. A key must match all of them.
-fn filters(request: &FindKey, user: &CryptoUser<'_>) -> Vec<KeyFilter> {
-    let check_value = request.check_value.as_ref();
-    let filter = |user_id: UserId| KeyFilter {
-        visible_to: Some((user_id, Class::Public.number())),
-        class: request.class,
-        key_type: request.key_type,
-        label: request.label.clone(),
-        id: request.id.clone(),
-        shared_with: Vec::new(),
-        modulus: request.modulus.clone(),
-        check_value: check_value.map(|value| hidden_check_value(value, user.cluster_key)),
-    };
-    let others = request.shared_with.iter().copied().filter(|other| *other != user.id);
-    std::iter::once(user.id).chain(others).map(filter).collect()
-}
-
-/// The keys that match all filters, ascending by serial number, without those of some types.
-fn find(state: &View<'_>, filters: &[KeyFilter], hidden: &[u8]) -> Outcome<Vec<u64>> {
-    let Some((first, others)) = filters.split_first() else { return Ok(Vec::new()) };
-    let mut handles = state.find_other_keys(first, hidden)?;
-    for filter in others {
-        let found: HashSet<_> = state.find_other_keys(filter, hidden)?.into_iter().collect();
-        handles.retain(|handle| found.contains(handle));
-    }
-    Ok(handles)
+/// One page of a search's results.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct KeyPage {
+    /// The keys on the page, ascending by serial number.
+    pub handles: Vec<Handle>,
+    /// The number of matching keys on all pages.
+    pub total: usize,
 }
 
 impl Admitted<'_> {
     /// The token keys that a user owns or shares, ascending by serial number, if a node that is up
     /// holds them. For user 0, the keys of all users. Only for officers and appliance users.
     ///
+    /// The hash covers every key. If you don't need it, [`Admitted::find_keys_of`] is faster.
+    ///
     /// 0xce if the node doesn't know the user.
     pub fn find_all_keys(&self, user: UserId) -> Answer<FoundKeys> {
         let find_all = || {
-            let login = self.login()?;
-            if login.user_type() == UserType::CryptoUser {
-                return Err(ReturnCode::INVALID_USER_TYPE.into());
-            }
-            let view = self.session.state.read();
-            if user != 0 && !view.knows_user(self.nodes.session_node(), user)? {
-                return Err(ReturnCode::UNKNOWN_USER.into());
-            }
-            let mut found = FoundKeys { keys: Vec::new(), hash: [0; 32] };
+            self.check_listing(user)?;
             let mut hash = Sha256::new();
-            for handle in self.held(view.find_keys(&KeyFilter::default())?)? {
-                // Another process may have deleted it.
-                let Some(KeyRow { index: key, .. }) = view.key(handle)? else { continue };
+            let mut keys = Vec::new();
+            for (handle, owner, shared_with) in self.users_of_held_keys(0)? {
                 hash.update(handle.to_be_bytes());
-                let users = std::iter::once(key.owner).chain(key.shared_with.iter().copied());
-                users.for_each(|user| hash.update(user.to_be_bytes()));
-                let is_owner = user == 0 || key.owner == user;
-                if is_owner || key.shared_with.contains(&user) {
-                    found.keys.push((Handle(handle), is_owner));
+                hash.update(owner.to_be_bytes());
+                shared_with.iter().for_each(|user| hash.update(user.to_be_bytes()));
+                let is_owner = user == 0 || owner == user;
+                if is_owner || shared_with.contains(&user) {
+                    keys.push((Handle(handle), is_owner));
                 }
             }
-            found.hash = hash.finalize().into();
-            Ok(found)
+            Ok(FoundKeys { keys, hash: hash.finalize().into() })
         };
         self.answer_everywhere(find_all())
+    }
+
+    /// Like [`Admitted::find_all_keys`], but returns only [`FoundKeys::keys`].
+    pub fn find_keys_of(&self, user: UserId) -> Answer<Vec<(Handle, bool)>> {
+        let find = || {
+            self.check_listing(user)?;
+            let keys = self.users_of_held_keys(user)?.into_iter();
+            Ok(keys
+                .map(|(handle, owner, _)| (Handle(handle), user == 0 || owner == user))
+                .collect())
+        };
+        self.answer_everywhere(find())
     }
 
     /// Checks that a token key exists and belongs to the user. Officers can check the keys of all
@@ -136,16 +122,29 @@ impl Admitted<'_> {
         self.answer(self.matching_handles(request, hidden))
     }
 
+    /// The keys that [`Admitted::find_key`] finds at the positions in `page`, without reading the
+    /// later ones. Officers may search, too, and find the token keys of all users.
+    #[must_use]
+    pub fn find_key_page(&self, request: &FindKey, page: Range<usize>) -> Answer<KeyPage> {
+        let find_page = || {
+            let mut found = self.first_matches(request, &[], Some(page.end), true)?;
+            found.handles.truncate(page.end);
+            found.handles.drain(..page.start.min(found.handles.len()));
+            Ok(found)
+        };
+        self.answer_everywhere(find_page())
+    }
+
     /// The labels of all keys that [`Admitted::find_key`] finds, in its order. No key is opened.
     #[must_use]
     pub fn find_labels(&self) -> Answer<Vec<String>> {
         let find_labels = || {
             let request = FindKey::default();
             let (handles, nodes) = self.matching_handles(&request, &[])?;
+            let filter = self.search(&request, &[], self.login()?).filter;
             let mut labels = HashMap::new();
-            for filter in filters(&request, &self.user()?) {
-                let mut keys = self.session.state.read().newest_keys(&filter, ALL)?;
-                keys.extend(self.session.session_keys.read().newest_keys(&filter, ALL)?);
+            for store in [&self.session.state, &self.session.session_keys] {
+                let keys = store.read().newest_keys(&filter, ALL)?;
                 labels.extend(keys.into_iter().map(|(handle, _, label)| (handle, label)));
             }
             let found = handles.iter().filter_map(|handle| labels.remove(&handle.0)).collect();
@@ -178,12 +177,11 @@ impl Admitted<'_> {
             let (handles, nodes) = self.matching_handles(request, &[])?;
             let user = self.user()?;
             let mut rows = HashMap::new();
-            // Each key matches all filters.
-            if let Some(filter) = filters(request, &user).first() {
-                for (store, token) in
-                    [(&self.session.session_keys, false), (&self.session.state, true)]
-                {
-                    let found = store.read().rows_of_keys(filter)?.into_iter();
+            let search = self.search(request, &[], self.login()?);
+            for (store, token) in [(&self.session.session_keys, false), (&self.session.state, true)]
+            {
+                if request.session != Some(token) {
+                    let found = store.read().rows_of_keys(&search)?.into_iter();
                     rows.extend(found.map(|row| (row.index.handle, (row, token))));
                 }
             }
@@ -210,35 +208,107 @@ impl Admitted<'_> {
         request: &FindKey,
         hidden: &[KeyType],
     ) -> Outcome<(Vec<Handle>, Vec<NodeStatus>)> {
-        // The SDK 3 tools don't support ML-DSA.
-        let ml_dsa = (self.session.client == ClientSdk::Three).then_some(ML_DSA);
-        let hidden: Vec<u8> = hidden.iter().map(|it| it.number()).chain(ml_dsa).collect();
-        if let Some(login) = &self.session.login {
-            let filters = filters(request, &login.as_crypto_user());
-            self.session.state.prefetch(|view| drop(find(view, &filters, &hidden)));
+        let found = self.first_matches(request, hidden, None, false)?;
+        Ok((found.handles, self.nodes.everywhere(ReturnCode::SUCCESS)))
+    }
+
+    /// Returns all matching keys, or at least the first `limit`.
+    fn first_matches(
+        &self,
+        request: &FindKey,
+        hidden: &[KeyType],
+        limit: Option<usize>,
+        allows_officers: bool,
+    ) -> Outcome<KeyPage> {
+        self.check()?;
+        let login = self.session.login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
+        let search = self.search(request, hidden, login);
+        // The stores can't count keys that are missing on some nodes, or that a guest can't open.
+        let stores_can_count = self.nodes.hold_everything() && self.session.public_keys.is_none();
+        let limit = limit.filter(|_| stores_can_count);
+        let (wants_session_keys, wants_token_keys) =
+            (request.session != Some(false), request.session != Some(true));
+        if wants_token_keys {
+            self.session.state.prefetch(|view| drop(view.find_matches(&search, limit)));
         }
-        let filters = filters(request, &self.user()?);
-        let mut handles = Vec::new();
-        if self.are_crypto_users(&request.shared_with)? {
-            // A session key that becomes permanent meanwhile is in one of the two, or in both.
-            if request.session != Some(false) {
-                handles.extend(find(&self.session.session_keys.read(), &filters, &hidden)?);
+        if !(allows_officers && self.officer().is_ok()) {
+            self.user()?;
+        }
+        if !self.are_crypto_users(&request.shared_with)? {
+            return Ok(KeyPage { handles: Vec::new(), total: 0 });
+        }
+        let (mut handles, mut unread) = (Vec::new(), 0);
+        // A session key that becomes permanent meanwhile is in one of the two, or in both.
+        for (store, is_wanted) in [
+            (&self.session.session_keys, wants_session_keys),
+            (&self.session.state, wants_token_keys),
+        ] {
+            let view = store.read();
+            let found = if is_wanted { view.find_matches(&search, limit)? } else { continue };
+            if Some(found.len()) == limit {
+                let count = usize::try_from(view.count_matches(&search)?).unwrap_or(ALL);
+                unread += count.saturating_sub(found.len());
             }
-            if request.session != Some(true) {
-                handles.extend(find(&self.session.state.read(), &filters, &hidden)?);
-            }
+            handles.extend(found);
         }
         let mut handles = self.held(handles)?;
-        // Further filters name other users, whom a guest doesn't know.
-        if let [filter] = filters.as_slice()
-            && request.session != Some(true)
-        {
-            handles.extend(self.public_keys_of_guest(filter, &hidden)?);
+        // A guest doesn't know other users.
+        if wants_token_keys && search.also_visible_to.is_empty() {
+            handles.extend(self.public_keys_of_guest(&search, request.check_value.as_deref())?);
         }
         let mut handles: Vec<_> = handles.into_iter().map(Handle).collect();
         handles.sort_by_key(|handle| (handle.serial(), handle.0));
         handles.dedup();
-        Ok((handles, self.nodes.everywhere(ReturnCode::SUCCESS)))
+        Ok(KeyPage { total: handles.len() + unread, handles })
+    }
+
+    /// Translates a request into a search of the stores, for the keys that `login` may see.
+    fn search(&self, request: &FindKey, hidden: &[KeyType], login: &Login) -> KeySearch {
+        let visible_to = |user: UserId| (user, Class::Public.number());
+        let is_officer = LoginType::of(login.user_type()) == LoginType::CryptoOfficer;
+        let check_value = request.check_value.as_ref();
+        let others = request.shared_with.iter().copied().filter(|other| *other != login.user);
+        // The SDK 3 tools don't support ML-DSA.
+        let ml_dsa = (self.session.client == ClientSdk::Three).then_some(ML_DSA);
+        KeySearch {
+            filter: KeyFilter {
+                visible_to: (!is_officer).then(|| visible_to(login.user)),
+                class: request.class,
+                key_type: request.key_type,
+                label: request.label.clone(),
+                id: request.id.clone(),
+                shared_with: Vec::new(),
+                modulus: request.modulus.clone(),
+                check_value: check_value.map(|value| hidden_check_value(value, &login.cluster_key)),
+            },
+            also_visible_to: others.map(visible_to).collect(),
+            hidden_types: hidden.iter().map(|it| it.number()).chain(ml_dsa).collect(),
+            owner: None,
+        }
+    }
+
+    /// Checks that the logged-in user may list the keys of `user`, and that the node knows `user`.
+    fn check_listing(&self, user: UserId) -> Outcome<()> {
+        if self.login()?.user_type() == UserType::CryptoUser {
+            return Err(ReturnCode::INVALID_USER_TYPE.into());
+        }
+        if user != 0 && !self.session.state.read().knows_user(self.nodes.session_node(), user)? {
+            return Err(ReturnCode::UNKNOWN_USER.into());
+        }
+        Ok(())
+    }
+
+    /// The handle, owner and other users of each token key that `user` owns or shares, if a node
+    /// that is up holds it. User 0 stands for all users.
+    fn users_of_held_keys(&self, user: UserId) -> Outcome<Vec<(u64, UserId, Vec<UserId>)>> {
+        // No key has class 0, so this leaves out the public keys of other users.
+        let visible_to = (user != 0).then_some((user, 0));
+        let search = KeySearch::from(&KeyFilter { visible_to, ..KeyFilter::default() });
+        let mut keys = self.session.state.read().users_of_keys(&search)?;
+        let held: HashSet<_> =
+            self.held(keys.iter().map(|(handle, ..)| *handle).collect())?.into_iter().collect();
+        keys.retain(|(handle, ..)| held.contains(handle));
+        Ok(keys)
     }
 
     fn are_crypto_users(&self, ids: &[UserId]) -> Outcome<bool> {

@@ -7,7 +7,7 @@ use crate::crypto::seal::SealingKey;
 use crate::operations::certificates::stored as certificates;
 use crate::operations::quorum::officers::{Quorum, USERS, officers_quorum};
 use crate::session::{Admitted, Session, keys, tokens};
-use crate::store::{Change, KeyFilter, UserRow, View, known_to};
+use crate::store::{Change, KeyFilter, KeySearch, UserRow, View, known_to};
 use crate::types::event::Action;
 use crate::types::user::{MAX_NAME_LENGTH, PASSWORD_LENGTH};
 use crate::types::{
@@ -350,14 +350,8 @@ fn user_on(change: &Change<'_>, node: NodeId, user: UserId) -> Outcome<UserRow> 
 fn check_keys(view: &View<'_>, user: UserId, cluster_key: &SealingKey) -> Outcome<()> {
     let mut users = view.users()?;
     users.retain(|row| row.id != user);
-    let mut owns_keys = false;
-    // Class 0 leaves out the public keys of other users.
-    let visible_to = Some((user, 0));
-    for handle in view.find_keys(&KeyFilter { visible_to, ..KeyFilter::default() })? {
-        if view.key_owner(handle)? == Some(user.into()) {
-            owns_keys = true;
-            continue;
-        }
+    let shared = KeyFilter { shared_with: vec![user], ..KeyFilter::default() };
+    for handle in view.find_keys(&shared)? {
         // A damaged key can't be used anyway.
         let Ok(Some(row)) = view.key(handle) else { continue };
         let Ok(OpenKey { key, .. }) = keys::open_row(&row, true, cluster_key) else { continue };
@@ -370,7 +364,8 @@ fn check_keys(view: &View<'_>, user: UserId, cluster_key: &SealingKey) -> Outcom
             return Err(Refusal::explained(ReturnCode::M_VALUE_TOO_LARGE, reason));
         }
     }
-    if owns_keys { Err(ReturnCode::USER_OWNS_KEYS.into()) } else { Ok(()) }
+    let owned = view.count_matches(&KeySearch { owner: Some(user), ..KeySearch::default() })?;
+    if owned > 0 { Err(ReturnCode::USER_OWNS_KEYS.into()) } else { Ok(()) }
 }
 
 /// The number for a new user. Numbers of deleted users aren't reused, because keys may refer to

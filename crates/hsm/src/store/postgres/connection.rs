@@ -120,6 +120,12 @@ impl PgConnection {
         })
     }
 
+    /// Keeps the server from bitmap scans, which read all matches even if a query has a limit, and
+    /// visit deleted rows again and again until the next vacuum.
+    pub fn prefer_index_scans(&mut self) {
+        self.begin.sql += "; SET LOCAL enable_bitmapscan = off";
+    }
+
     /// Whether the last connection is still open.
     pub fn is_open(&self) -> bool {
         self.open.as_ref().is_some_and(|open| !open.client.is_closed())

@@ -30,11 +30,15 @@ pub const LOCK: &str = "SELECT identity, format FROM cluster WHERE id = 1 FOR UP
 /// Upper limit for the attempts to create the tables, in case several machines try at once.
 const ATTEMPTS: usize = 20;
 
+/// Translates a definition from SQLite's dialect to PostgreSQL's.
+pub fn translate(sql: &str) -> String {
+    let sql = sql.replace(" STRICT, WITHOUT ROWID", "").replace(" STRICT", "");
+    sql.replace("INTEGER", "BIGINT").replace("BLOB", "BYTEA")
+}
+
 /// The tables in PostgreSQL's dialect.
 fn tables() -> impl Iterator<Item = String> {
-    let own = [schema::TABLES, schema::KEYS, schema::USERS].concat();
-    let own = own.replace(" STRICT, WITHOUT ROWID", "").replace(" STRICT", "");
-    let all = own.replace("INTEGER", "BIGINT").replace("BLOB", "BYTEA") + SHARED;
+    let all = translate(&[schema::TABLES, schema::KEYS, schema::USERS].concat()) + SHARED;
     schema::statements(&all).map(str::to_owned).collect::<Vec<_>>().into_iter()
 }
 
@@ -110,9 +114,9 @@ pub fn drop_all(connection: &mut PgConnection) -> Result<(), PgError> {
         words.split_whitespace().next().map(str::to_owned)
     });
     let drop_tables = format!("DROP TABLE {}", names.collect::<Vec<_>>().join(", "));
-    // Only some clusters have it.
-    let drop_log = "DROP TABLE IF EXISTS audit_log";
+    let drop_optional =
+        "DROP TABLE IF EXISTS audit_log, key_groups; DROP FUNCTION IF EXISTS count_keys";
     connection
-        .transact(&[LOCK, &drop_tables, drop_log].map(|sql| Statement::new(sql, &[])))
+        .transact(&[LOCK, &drop_tables, drop_optional].map(|sql| Statement::new(sql, &[])))
         .map(drop)
 }

@@ -4,6 +4,7 @@
 //! request. The connection can break at any time, so a transaction records its statements for replay.
 
 mod connection;
+mod indexes;
 mod layout;
 mod options;
 mod password;
@@ -64,7 +65,12 @@ impl Endpoint {
                 .filter(|found| found == first)
                 .ok_or_else(|| Error::Deleted(self.url.to_string()))?,
         };
+        let has_indexes = indexes::prepare(&mut connection, &self.url, self.lock_timeout);
+        if has_indexes {
+            connection.prefer_index_scans();
+        }
         Ok(Postgres {
+            has_indexes,
             endpoint: self.clone(),
             connection: RefCell::new(connection),
             identity,
@@ -112,6 +118,7 @@ fn store_error(failure: PgError) -> Error {
 pub struct Postgres {
     endpoint: Endpoint,
     connection: RefCell<PgConnection>,
+    has_indexes: bool,
     /// Distinguishes the cluster from a later one in the same place.
     identity: String,
     /// Distinguishes this connection's changes from those of others.
@@ -224,6 +231,18 @@ impl Backend for Postgres {
 
     fn count_tables(&self) -> &'static str {
         "SELECT count(*) FROM pg_tables WHERE schemaname = current_schema() AND tablename = ?1"
+    }
+
+    fn has_indexes(&self) -> bool {
+        self.has_indexes
+    }
+
+    fn has_lateral_joins(&self) -> bool {
+        true
+    }
+
+    fn around_bulk_load(&self) -> Option<[String; 2]> {
+        self.has_indexes.then(indexes::around_bulk_load)
     }
 
     fn identity(&self) -> &str {

@@ -94,6 +94,10 @@ impl Backend for ReadOnly {
 
     fn roll_back(&self) {}
 
+    fn has_indexes(&self) -> bool {
+        self.opened.borrow().0.has_indexes
+    }
+
     fn is_writable(&self) -> bool {
         false
     }

@@ -3,6 +3,7 @@
 use std::cell::Cell;
 use std::fs::File;
 use std::io;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -18,7 +19,7 @@ pub struct Wal {
     pub file: File,
     /// The file's identity when it was opened.
     identity: Option<(u64, u64)>,
-    /// The time of the last check by [`Wal::was_open`].
+    /// When the file was last found open.
     checked: Cell<Option<Instant>>,
     pub directory: PathBuf,
     name: Cell<Name>,
@@ -48,19 +49,33 @@ impl Wal {
 
     /// Whether the file is still open.
     pub fn is_open(&self) -> bool {
-        permissions::identity(self.file.metadata()) == self.identity
+        let is_open = permissions::identity(self.file.metadata()) == self.identity;
+        self.checked.set(is_open.then(Instant::now));
+        is_open
     }
 
     /// Whether the file was still open a moment ago.
     pub fn was_open(&self) -> bool {
-        let now = Instant::now();
-        if self.checked.get().is_none_or(|last| now.duration_since(last) > CHECKED) {
-            self.checked.set(self.is_open().then_some(now));
-        }
-        self.checked.get().is_some()
+        self.checked.get().is_some_and(|last| last.elapsed() <= CHECKED) || self.is_open()
     }
 
-    /// Opens all that [`Wal::sync`] needs.
+    /// Checks that a transaction written to the log would last, and prepares to sync it.
+    pub fn prepare_write(&self) -> Result<(), Error> {
+        let metadata = self.file.metadata();
+        let is_deleted = metadata.as_ref().is_ok_and(|found| found.nlink() == 0);
+        if permissions::identity(metadata) != self.identity {
+            self.checked.set(None);
+            return Err(Error::Closed);
+        }
+        self.checked.set(Some(Instant::now()));
+        // SQLite would write to the deleted file, and the data would be lost when this process exits.
+        if is_deleted {
+            return Err(Error::Deleted(self.directory.display().to_string()));
+        }
+        self.prepare_sync()
+    }
+
+    /// Opens the directory if [`Wal::sync`] will have to sync it.
     pub fn prepare_sync(&self) -> Result<(), Error> {
         self.name.set(match self.name.take() {
             Name::New => match File::open(&self.directory) {

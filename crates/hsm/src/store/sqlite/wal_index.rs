@@ -11,6 +11,13 @@ use rusqlite::{Connection, ffi};
 /// The header in words of 32 bits: a counter, the size of the log, and checksums.
 pub type Header = [u32; 12];
 
+/// Whether exactly one commit separates two headers.
+pub fn is_next(before: &Header, after: &Header) -> bool {
+    // SQLite calls this word `iChange`.
+    const COMMITS: usize = 2;
+    after[COMMITS] == before[COMMITS].wrapping_add(1)
+}
+
 /// The size of a region of the index, in bytes. SQLite has the same number in `WALINDEX_PGSZ`.
 const REGION: c_int = 32_768;
 
@@ -56,6 +63,9 @@ mod tests {
             let header = header(&reader);
             assert!(header.is_some() && header != last);
             assert_eq!(super::header(&reader), header);
+            if let Some((before, after)) = last.zip(header) {
+                assert!(is_next(&before, &after) && !is_next(&after, &after));
+            }
             last = header;
             writer.execute("INSERT INTO numbers VALUES (1)", []).unwrap();
             if number == 50 {

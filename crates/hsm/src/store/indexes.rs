@@ -1,0 +1,63 @@
+//! The indexes that keep searches and counts independent of the number of stored keys.
+//!
+//! Class, type, owner and sharing have few distinct values, so keys that agree in all four form a
+//! *group*. Triggers keep the size of each group in the table `key_groups`. A count adds up the
+//! matching groups, and a search reads only their keys, through the index `keys_by_group`.
+//!
+//! None of this is part of the format. Older versions of kmu don't know about it, but their writes
+//! fire the triggers, too. A backend adds the indexes when it opens a state for writing; without
+//! them, queries scan the keys and return the same results.
+
+/// The columns that define a group.
+pub const GROUP: &str = "owner, shared_with, class, key_type";
+
+/// The indexed part of a modulus.
+pub fn modulus_prefix(modulus: &str) -> String {
+    format!("substr({modulus}, 1, 8)")
+}
+
+/// Creates the indexes and the table of groups, without the triggers, whose syntax differs.
+///
+/// The class comes last in `keys_by_group`, so that storing a pair writes one page of it instead of
+/// two. In return, a search for one half of a pair skips the entries of the other half.
+pub fn create() -> String {
+    let prefix = modulus_prefix("modulus");
+    format!(
+        "CREATE INDEX IF NOT EXISTS keys_by_group ON keys (owner, shared_with, key_type, serial, class);
+         CREATE INDEX IF NOT EXISTS keys_by_check_value ON keys (check_value);
+         CREATE INDEX IF NOT EXISTS keys_by_modulus ON keys ({prefix}) WHERE length(modulus) > 0;
+         DROP TABLE IF EXISTS key_groups;
+         CREATE TABLE key_groups (
+             owner       INTEGER NOT NULL,
+             shared_with TEXT    NOT NULL,
+             class       INTEGER NOT NULL,
+             key_type    INTEGER NOT NULL,
+             size        INTEGER NOT NULL,
+             PRIMARY KEY ({GROUP})
+         ) STRICT, WITHOUT ROWID;
+         {};",
+        count_all()
+    )
+}
+
+/// Fills the empty table of groups.
+pub fn count_all() -> String {
+    format!("INSERT INTO key_groups SELECT {GROUP}, count(*) FROM keys GROUP BY {GROUP}")
+}
+
+/// The part of a trigger that adds the row `new` to its group.
+pub fn count_new() -> String {
+    format!(
+        "INSERT INTO key_groups VALUES (new.owner, new.shared_with, new.class, new.key_type, 1)
+         ON CONFLICT ({GROUP}) DO UPDATE SET size = key_groups.size + 1;"
+    )
+}
+
+/// The part of a trigger that removes the row `old` from its group.
+pub fn uncount_old() -> String {
+    let group = format!("({GROUP}) = (old.owner, old.shared_with, old.class, old.key_type)");
+    format!(
+        "UPDATE key_groups SET size = size - 1 WHERE {group};
+         DELETE FROM key_groups WHERE {group} AND size = 0;"
+    )
+}

@@ -1,0 +1,51 @@
+//! Adds the [search indexes](crate::store::indexes) to an SQLite database.
+
+use std::time::Duration;
+
+use rusqlite::{Connection, TransactionBehavior};
+
+use crate::store::backend::AUTOCOMMIT_TIMEOUT;
+use crate::store::{Error, format, indexes, schema};
+
+/// Adds the indexes if they are missing, and returns whether the database has them.
+pub fn prepare(connection: &mut Connection, lock_timeout: Duration) -> Result<bool, Error> {
+    // Migrating the keys replaces their table, which would leave the triggers on the old one.
+    if format::number(connection)? != schema::FORMAT {
+        return Ok(false);
+    }
+    if exist(connection)? {
+        return Ok(true);
+    }
+    if connection.is_readonly("main")? {
+        return Ok(false);
+    }
+    connection.busy_timeout(lock_timeout.min(AUTOCOMMIT_TIMEOUT))?;
+    // A locked state or a full disk must not keep the user from reading. The next connection tries
+    // again.
+    let is_added = add(connection).is_ok();
+    connection.busy_timeout(lock_timeout)?;
+    Ok(is_added)
+}
+
+fn exist(connection: &Connection) -> rusqlite::Result<bool> {
+    let sql = "SELECT count(*) = 7 FROM sqlite_schema WHERE name IN ('key_groups', 'keys_by_group',
+        'keys_by_check_value', 'keys_by_modulus', 'keys_insert', 'keys_delete', 'keys_update')";
+    connection.query_row(sql, [], |row| row.get(0))
+}
+
+fn add(connection: &mut Connection) -> rusqlite::Result<()> {
+    let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
+    // Another process may have been faster.
+    if !exist(&transaction)? {
+        transaction.execute_batch(&indexes::create())?;
+        let (count, uncount) = (indexes::count_new(), indexes::uncount_old());
+        let recount = format!("{uncount} {count}");
+        for (event, body) in [("insert", count), ("delete", uncount), ("update", recount)] {
+            transaction.execute_batch(&format!(
+                "DROP TRIGGER IF EXISTS keys_{event};
+                 CREATE TRIGGER keys_{event} AFTER {event} ON keys BEGIN {body} END"
+            ))?;
+        }
+    }
+    transaction.commit()
+}
