@@ -8,7 +8,7 @@ use crate::tools::hexadecimal;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::curve;
 use kmu_hsm::crypto::ml_dsa::ParameterSet;
-use kmu_hsm::key::{Class, Key, KeyType};
+use kmu_hsm::key::{Class, Key, KeyType, ML_DSA};
 
 /// The boolean attributes, in the order in which they are shown. The SDK 3 tools have no attribute
 /// MODIFIABLE.
@@ -61,14 +61,14 @@ impl Serialize for Attributes {
 impl Attributes {
     pub fn of(key: &Key) -> Self {
         let mut all: Vec<(&str, Value)> = vec![
-            ("key-type", key_type(key).into()),
+            ("key-type", name_of(&KEY_TYPES, key.type_number()).into()),
             ("label", key.label.as_str().into()),
             ("id", hexadecimal(key.id.as_bytes()).into()),
         ];
         if key.key_type != KeyType::GenericSecret {
             all.push(("check-value", hexadecimal(&key.check_value).into()));
         }
-        all.push(("class", class(key.class).into()));
+        all.push(("class", name_of(&CLASSES, key.class.number()).into()));
         all.extend(BOOLEANS.iter().map(|(name, attribute)| {
             let value = match attribute {
                 Some(Attribute::Token) => key.token,
@@ -135,19 +135,50 @@ pub fn check_name(name: &str) -> Result<(), Failure> {
     Err(Failure::new(format!("{name:?} is not a key attribute. The key attributes are {names}.")))
 }
 
-/// The values of attributes that have few.
-const VALUES: [(&str, &[&str]); 2] = [
-    ("class", &["public-key", "private-key", "secret-key"]),
-    ("key-type", &["aes", "des3", "dsa", "ec", "generic-secret", "ml-dsa", "rc4", "rsa"]),
+/// The values of `class`, with their numbers.
+const CLASSES: [(&str, u8); 3] = [
+    ("public-key", Class::Public as u8),
+    ("private-key", Class::Private as u8),
+    ("secret-key", Class::Secret as u8),
 ];
+
+/// The values of `key-type`, with their numbers.
+const KEY_TYPES: [(&str, u8); 8] = [
+    ("aes", KeyType::Aes as u8),
+    ("des3", KeyType::Des3 as u8),
+    ("dsa", KeyType::Dsa as u8),
+    ("ec", KeyType::Ec as u8),
+    ("generic-secret", KeyType::GenericSecret as u8),
+    ("ml-dsa", ML_DSA),
+    ("rc4", KeyType::Rc4 as u8),
+    ("rsa", KeyType::Rsa as u8),
+];
+
+fn name_of(values: &[(&'static str, u8)], number: u8) -> &'static str {
+    values.iter().find(|(_, known)| *known == number).map_or("", |(name, _)| name)
+}
+
+/// The values of an attribute, if it is an enumeration.
+fn values_of(name: &str) -> &'static [(&'static str, u8)] {
+    match name {
+        "class" => &CLASSES,
+        "key-type" => &KEY_TYPES,
+        _ => &[],
+    }
+}
+
+/// The number for a value of `class` or `key-type`.
+pub fn number(name: &str, value: &str) -> Option<u32> {
+    let found = values_of(name).iter().find(|(known, _)| known.eq_ignore_ascii_case(value));
+    found.map(|(_, number)| u32::from(*number))
+}
 
 /// Checks that a key can have this value of an attribute.
 pub fn check_value(name: &str, value: &str) -> Result<(), Failure> {
-    let values = VALUES.iter().find(|(known, _)| *known == name).map(|(_, values)| values);
-    if values.is_none_or(|values| values.iter().any(|known| known.eq_ignore_ascii_case(value))) {
+    if values_of(name).is_empty() || number(name, value).is_some() {
         return Ok(());
     }
-    let values = values.map_or_else(String::new, |values| values.join(", "));
+    let values = values_of(name).iter().map(|(known, _)| *known).collect::<Vec<_>>().join(", ");
     Err(Failure::new(format!("The attribute {name} can't be {value:?}. It is one of {values}.")))
 }
 
@@ -178,12 +209,10 @@ fn octet_string(content: &[u8]) -> Vec<u8> {
     [&header, content].concat()
 }
 
-fn class(class: Class) -> &'static str {
-    match class {
-        Class::Public => "public-key",
-        Class::Private => "private-key",
-        Class::Secret => "secret-key",
-    }
+/// Removes the header that [`octet_string`] adds, without checking it.
+pub fn octet_string_content(encoded: Vec<u8>) -> Vec<u8> {
+    let header = if encoded.get(1) == Some(&0x81) { 3 } else { 2 };
+    encoded.into_iter().skip(header).collect()
 }
 
 /// The length of a key in bytes. For ML-DSA keys, it is that of FIPS 204, table 2.
@@ -194,18 +223,5 @@ fn length(key: &Key) -> u32 {
         (Some(ParameterSet::MlDsa44), _) => 2560,
         (Some(ParameterSet::MlDsa65), _) => 4032,
         (Some(ParameterSet::MlDsa87), _) => 4896,
-    }
-}
-
-fn key_type(key: &Key) -> &'static str {
-    match key.key_type {
-        KeyType::Dsa if key.parameter_set().is_some() => "ml-dsa",
-        KeyType::Rsa => "rsa",
-        KeyType::Dsa => "dsa",
-        KeyType::Ec => "ec",
-        KeyType::GenericSecret => "generic-secret",
-        KeyType::Rc4 => "rc4",
-        KeyType::Des3 => "des3",
-        KeyType::Aes => "aes",
     }
 }

@@ -1,22 +1,37 @@
 //! Key filters, such as `key-reference=0x80007` or `attr.label=mine`. A key must match every
 //! condition.
 
+use std::ops::Range;
+
 use super::attributes::{self, Attributes};
 use super::context::Context;
 use super::response::{Failure, reference};
 use kmu_client::MIN_HSMS;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::fault::Operation;
-use kmu_hsm::key::{Class, Key};
+use kmu_hsm::key::{Key, KeyType, ML_DSA};
 use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;
-use kmu_hsm::{FindKey, FoundKeys, Status};
+use kmu_hsm::{FindKey, Status};
+
+/// How many candidates a command that needs a single key examines. Damaged ones don't count as
+/// matches.
+const SELECTION_LIMIT: usize = 10;
 
 /// The conditions that a key must meet.
 #[derive(Default)]
 pub struct Filter {
     reference: Option<Handle>,
     attributes: Vec<(String, String)>,
+}
+
+/// Some of the keys that match a filter.
+pub struct Matches {
+    pub handles: Vec<Handle>,
+    /// The number of all matching keys.
+    pub total: usize,
+    /// Whether there are more keys after these.
+    pub has_more: bool,
 }
 
 impl Filter {
@@ -46,23 +61,46 @@ impl Filter {
         Ok(filter)
     }
 
-    /// The conditions that the cluster can check itself, which is faster.
-    fn request(&self) -> FindKey {
-        let text = |name: &str| {
-            let found = self.attributes.iter().find(|(actual, _)| actual == name);
-            found.map(|(_, value)| value.clone())
-        };
-        let class = |class: Class| u32::from(class.number());
-        FindKey {
-            label: text("label"),
-            class: match text("class").as_deref() {
-                Some("public-key") => Some(class(Class::Public)),
-                Some("private-key") => Some(class(Class::Private)),
-                Some("secret-key") => Some(class(Class::Secret)),
-                _ => None,
-            },
-            ..FindKey::default()
+    /// Returns a search that finds at least the matching keys, and whether it finds only them. The
+    /// cluster answers it from its indexes, while any other condition takes decrypting the key.
+    fn request(&self) -> (FindKey, bool) {
+        /// Sets a criterion, and returns whether it is the only one of its kind.
+        fn set<T>(criterion: &mut Option<T>, value: T) -> bool {
+            criterion.replace(value).is_none()
         }
+        let mut request = FindKey::default();
+        let mut is_exact = true;
+        let mut implied_type = None;
+        for (name, value) in &self.attributes {
+            let lowercase = value.to_ascii_lowercase();
+            let bytes = attributes::bytes(&lowercase).filter(|_| lowercase.starts_with("0x"));
+            is_exact &= match (name.as_str(), bytes) {
+                ("label", _) => set(&mut request.label, value.clone()),
+                ("token", _) => set(&mut request.session, lowercase == "false"),
+                ("class", _) => attributes::number(name, value)
+                    .is_some_and(|class| set(&mut request.class, class)),
+                ("key-type", _) => attributes::number(name, value)
+                    .is_some_and(|key_type| set(&mut request.key_type, key_type)),
+                ("id", Some(id)) => set(&mut request.id, id),
+                ("id" | "check-value" | "modulus" | "ec-point", None) => return (no_key(), true),
+                (name, bytes) => {
+                    match name {
+                        "check-value" => request.check_value = bytes,
+                        "modulus" => request.modulus = bytes,
+                        "ec-point" => request.modulus = bytes.map(attributes::octet_string_content),
+                        "curve" => implied_type = Some(KeyType::Ec.number()),
+                        "modulus-size-bits" | "public-exponent" => {
+                            implied_type = Some(KeyType::Rsa.number());
+                        }
+                        "mldsa-algorithm" => implied_type = Some(ML_DSA),
+                        _ => {}
+                    }
+                    false
+                }
+            };
+        }
+        request.key_type = request.key_type.or(implied_type.map(u32::from));
+        (request, is_exact)
     }
 
     /// Whether a value begins with a quote, and doesn't end with it.
@@ -78,9 +116,13 @@ impl Filter {
             Some(actual) => actual.eq_ignore_ascii_case(value),
             None => false,
         };
-        self.reference.is_none_or(|reference| key.handle == reference)
-            && self.attributes.iter().all(matches)
+        self.attributes.iter().all(matches)
     }
+}
+
+/// A search without results, which only returns the status of the HSMs.
+fn no_key() -> FindKey {
+    FindKey { session: Some(true), class: Some(u32::MAX), ..FindKey::default() }
 }
 
 /// Parses a key reference, hexadecimal or decimal.
@@ -95,36 +137,45 @@ fn handle(text: &str) -> Result<Handle, Failure> {
 }
 
 impl Context<'_> {
-    /// Finds the keys that match the filter and are visible to the user, oldest first. Officers see
-    /// all keys. Faults apply only if the command `lists` keys.
-    pub fn find(&mut self, filter: &Filter, lists: bool) -> Result<Vec<Handle>, Failure> {
-        let is_admin = self.is_admin();
+    /// Finds the keys that match the filter and are visible to the user, oldest first, and returns
+    /// those at the positions in `page`. Officers see all keys. Faults apply only if the command
+    /// `lists` keys.
+    pub fn find(
+        &mut self,
+        filter: &Filter,
+        page: Range<usize>,
+        lists: bool,
+    ) -> Result<Matches, Failure> {
+        let (search, is_exact) = match filter.reference {
+            Some(_) => (no_key(), false),
+            None => filter.request(),
+        };
         let request = match lists {
             true => self.begin(Operation::Find),
             false => self.connection.session().begin_without_fault(),
         };
-        let (handles, status) = if is_admin {
-            let found = request.find_all_keys(0);
-            let handles = found
-                .value
-                .map(|FoundKeys { keys, .. }| keys.into_iter().map(|(handle, _)| handle).collect());
-            (handles, found.status)
-        } else {
-            let found = request.find_key(&filter.request());
-            (found.value, found.status)
+        let answer =
+            request.find_key_page(&search, if is_exact { page.clone() } else { 0..usize::MAX });
+        let Some(candidates) = answer.value else { return Err(answer.status.into()) };
+        self.check_status(true, &answer.status, unavailable)?;
+        let (handles, total) = match filter.reference {
+            Some(handle) => (vec![handle], 1),
+            None => (candidates.handles, candidates.total),
         };
-        let Some(handles) = handles else { return Err(status.into()) };
-        self.check_status(true, &status, unavailable)?;
-        if filter.reference.is_none() && filter.attributes.is_empty() {
-            return Ok(handles);
+        let mut found = Matches { handles, total, has_more: page.end < total };
+        if filter.reference.is_some() || !filter.attributes.is_empty() {
+            let request = self.connection.session().begin_without_fault();
+            let before = found.handles.len();
+            found.handles.retain(|handle| {
+                request.describe_key(*handle).value.is_some_and(|key| filter.matches(&key))
+            });
+            found.total -= before - found.handles.len();
         }
-        let request = self.connection.session().begin_without_fault();
-        let matches = |handle: &Handle| {
-            filter.reference.is_none_or(|reference| reference == *handle)
-                && request.describe_key(*handle).value.is_some_and(|key| filter.matches(&key))
-        };
-        let found: Vec<_> = handles.into_iter().filter(matches).collect();
-        if found.is_empty() && filter.has_open_quote() {
+        if !is_exact {
+            found.has_more = page.end < found.total;
+            found.handles = found.handles.into_iter().take(page.end).skip(page.start).collect();
+        }
+        if found.total == 0 && filter.has_open_quote() {
             self.console.warn("the filter has an unclosed quote");
         }
         Ok(found)
@@ -132,12 +183,12 @@ impl Context<'_> {
 
     /// Finds the only key that matches a filter.
     pub fn select(&mut self, words: &[String]) -> Result<Key, Failure> {
-        let found = self.find(&Filter::parse(words)?, false)?;
-        let [handle] = found.as_slice() else {
+        let found = self.find(&Filter::parse(words)?, 0..SELECTION_LIMIT, false)?;
+        let ([handle], 1) = (found.handles.as_slice(), found.total) else {
             return Err(Failure::new(format!(
                 "Key selection criteria matched {} keys. Refine selection criteria to select a \
                  single key.",
-                found.len()
+                found.total
             )));
         };
         let answer = self.connection.session().begin_without_fault().describe_key(*handle);
@@ -183,8 +234,7 @@ impl Context<'_> {
 
     /// Checks that a new key can be copied to two HSMs.
     pub fn check_availability(&mut self, is_session_key: bool) -> Result<(), Failure> {
-        let nothing = FindKey { session: Some(true), ..FindKey::default() };
-        let status = self.connection.session().begin_without_fault().find_key(&nothing).status;
+        let status = self.connection.session().begin_without_fault().find_key(&no_key()).status;
         match status.code {
             ReturnCode::SUCCESS => self.check_status(!is_session_key, &status, unavailable),
             _ => Err(status.into()),

@@ -1,6 +1,6 @@
 //! Handlers that find, generate, import, export, modify and delete keys.
 
-use kmu_client::{Client, curve_of, curve_oid};
+use kmu_client::{Client, curve_of, curve_oid, strip_leading_zeros};
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::asymmetric::{Algorithm, PrivateKey, PublicKey};
 use kmu_hsm::crypto::ml_dsa::PARAMETER_SETS;
@@ -11,7 +11,7 @@ use kmu_hsm::{Admitted, FindKey, KeyMaterial, KeyTemplate, PairKind};
 
 use super::clusters::{OpenCluster, client, request};
 use super::error::{Error, ErrorKind, Result};
-use super::template::{AttributeList, EC_PARAMS, PARAMETER_SET, VALUE, size};
+use super::template::{AttributeList, EC_PARAMS, EC_POINT, PARAMETER_SET, VALUE, size};
 use super::wire::{Decoder, Encoder, malformed};
 
 /// The public exponent of a new RSA key, unless the program chooses one.
@@ -76,12 +76,14 @@ pub fn find(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
         _ => None,
     };
     let text = |label: &[u8]| String::from_utf8_lossy(label).into_owned();
+    let modulus = attributes.get(Attribute::Modulus.number()).map(strip_leading_zeros);
     let wanted = FindKey {
         class: byte(Attribute::Class).map(u32::from),
         key_type: byte(Attribute::KeyType).map(u32::from),
         session: byte(Attribute::Token).map(|token| token == 0),
         label: attributes.get(Attribute::Label.number()).map(text),
         id: attributes.get(Attribute::Id.number()).map(<[u8]>::to_vec),
+        modulus: modulus.or(attributes.get(EC_POINT)).map(<[u8]>::to_vec),
         ..FindKey::default()
     };
     search(&client, |admitted| {

@@ -15,7 +15,7 @@ pub const VALUE: AttributeNumber = 17;
 const PRIVATE_EXPONENT: AttributeNumber = 291;
 const PRIMES: [AttributeNumber; 2] = [292, 293];
 pub const EC_PARAMS: AttributeNumber = 384;
-const EC_POINT: AttributeNumber = 385;
+pub const EC_POINT: AttributeNumber = 385;
 
 /// The parameter set of ML-DSA, with a number that only the Java classes use.
 pub const PARAMETER_SET: AttributeNumber = 1 << 30;

@@ -91,6 +91,21 @@ fn find_keys(
                 // No key has such a label.
                 Err(_) => return Ok(Vec::new()),
             },
+            // The cluster's indexes narrow these down, but not every kind of key has them.
+            CKA_MODULUS => {
+                filter.modulus = Some(entry.value.to_vec());
+                others.push(entry);
+            }
+            CKA_CHECK_VALUE => {
+                filter.check_value = Some(entry.value.to_vec());
+                others.push(entry);
+            }
+            CKA_EC_POINT => {
+                if let [0x04, 0x81, _, point @ ..] | [0x04, _, point @ ..] = entry.value {
+                    filter.modulus = Some(point.to_vec());
+                }
+                others.push(entry);
+            }
             _ => others.push(entry),
         }
     }

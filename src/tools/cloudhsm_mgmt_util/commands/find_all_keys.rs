@@ -2,8 +2,8 @@
 
 use super::prelude::*;
 use crate::tools::hexadecimal;
-use kmu_hsm::FoundKeys;
 use kmu_hsm::names::UserId;
+use kmu_hsm::{Admitted, Answer};
 
 pub static COMMAND: Command = Command {
     operation: Operation::Find,
@@ -19,14 +19,14 @@ pub static COMMAND: Command = Command {
             let to_file = words.len() > 2;
             let mut text = String::new();
             let outcome = context.each_with(
-                |request| request.find_all_keys(user),
-                |context, number, found| {
+                |request| find(request, user, with_hash),
+                |context, number, (found, hash)| {
                     let (server_name, success) =
                         (context.server_name(number), context.success(number));
                     text += &format!("Keys on {server_name}:\n{}", keys(&found));
                     // The hash covers all keys. It is left out for a user without keys.
-                    if with_hash && !found.keys.is_empty() {
-                        let hash = hexadecimal::encode(&found.hash);
+                    if let Some(hash) = hash.filter(|_| !found.is_empty()) {
+                        let hash = hexadecimal::encode(&hash);
                         text += &format!("Key Hash:\n{hash}\n\n");
                     }
                     if to_file {
@@ -45,12 +45,26 @@ pub static COMMAND: Command = Command {
     )
 };
 
-fn keys(found: &FoundKeys) -> String {
-    let count = found.keys.len();
+/// The keys, each with whether the user owns it, and the hash.
+type Found = (Vec<(Handle, bool)>, Option<[u8; 32]>);
+
+/// Computes the hash only on request, because it takes reading every key.
+fn find(request: &Admitted<'_>, user: UserId, with_hash: bool) -> Answer<Found> {
+    if with_hash {
+        let Answer { status, value } = request.find_all_keys(user);
+        Answer { status, value: value.map(|found| (found.keys, Some(found.hash))) }
+    } else {
+        let Answer { status, value } = request.find_keys_of(user);
+        Answer { status, value: value.map(|keys| (keys, None)) }
+    }
+}
+
+fn keys(found: &[(Handle, bool)]) -> String {
+    let count = found.len();
     let key = |(handle, is_owner): &(Handle, bool)| {
         format!("{handle}({})", if *is_owner { 'o' } else { 's' })
     };
-    let list: Vec<_> = found.keys.iter().map(key).collect();
+    let list: Vec<_> = found.iter().map(key).collect();
     format!(
         "Number of keys found {count}\nnumber of keys matched from start index 0::{count}\n{}\n",
         list.join(",")

@@ -151,9 +151,14 @@ fn verdict(context: &mut Context<'_>, file: &Path) -> (ReturnCode, ValidHandle) 
         Ok(Examined::Handle(handle)) => {
             // The client compares only the lower 32 bits.
             let handle = handle as u32;
-            let private =
-                FindKey { class: Some(Class::Private.number().into()), ..FindKey::default() };
-            let answer = context.begin().find_key(&private);
+            let request = context.begin();
+            // If a private key has exactly this handle, there is no need to list the others.
+            let exact = request.describe_key(Handle(handle.into())).value;
+            let answer = request.find_key(&FindKey {
+                class: Some(Class::Private.number().into()),
+                modulus: exact.filter(|key| key.class == Class::Private).map(|key| key.modulus),
+                ..FindKey::default()
+            });
             let found = answer.value.unwrap_or_default();
             if !answer.status.code.is_success() {
                 // The client reports this like a handle that it doesn't find.

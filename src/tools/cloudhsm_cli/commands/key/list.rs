@@ -58,10 +58,9 @@ impl ListKeys {
             })?,
             None => 0,
         };
-        let found = context.find(&Filter::parse(&self.filter)?, true)?;
-        let page = found.get(start..).unwrap_or_default();
-        let page = &page[..page.len().min(self.max_items.get())];
-        let end = start + page.len();
+        let end = self.max_items.get().saturating_add(start);
+        let found = context.find(&Filter::parse(&self.filter)?, start..end, true)?;
+        let page = &found.handles;
         // Admins see references and labels only.
         let matched_keys: Vec<_> = if self.verbose && !context.is_admin() {
             let whole = context.describe(page)?.into_iter();
@@ -80,8 +79,8 @@ impl ListKeys {
         success(KeyPage {
             returned_key_count: matched_keys.len(),
             matched_keys,
-            total_key_count: found.len(),
-            next_token: (end < found.len()).then(|| end.to_string()),
+            total_key_count: found.total,
+            next_token: found.has_more.then(|| end.to_string()),
         })
     }
 }
