@@ -1,88 +1,66 @@
-//! The time and the memory of kmu by the number of keys in its state:
-//! `cargo bench --profile dist -p kmu-benches --bench scale`.
+//! Compares the time of each command in a default cluster with 1,500 keys and in one with 15,000,
+//! in which another 20,000 were created and deleted:
+//! `cargo bench --profile dist -p kmu-benches --bench scale [-- postgres]`.
 //!
-//! It fills states with 10^3 to 10^6 keys and prints medians of whole processes,
-//! from which the login alone can be subtracted, and their largest memory.
-//! `KMU_SCALE_KEYS` sets the largest number of keys.
-#![allow(missing_docs, clippy::unwrap_used)]
+//! For SQLite, this is processor time. For PostgreSQL, it is elapsed time, to include the server.
+//! Starting the client and logging in are subtracted.
+#![allow(clippy::unwrap_used)]
 
-use std::fmt::Write;
-use std::path::Path;
-use std::process::{Command, Stdio};
-use std::sync::LazyLock;
+use std::path::PathBuf;
 use std::time::Instant;
 
-static KMU: LazyLock<String> = LazyLock::new(kmu_benches::program);
-const LOGIN: &str = "loginHSM -u CU -s example_user -p example_pwd";
-const RUNS: usize = 9;
+use kmu_test_support::library_name;
+use kmu_test_support::postgres::Server;
+use kmu_test_support::scale::{CASES, Case, FullCluster};
+
+/// The keys that these runs generate must still fit into the larger cluster.
+const RUNS: usize = 3;
+const COMMANDS_PER_RUN: usize = 100;
 
 fn main() {
-    let largest = std::env::var("KMU_SCALE_KEYS").map_or(1_000_000, |keys| keys.parse().unwrap());
-    let columns = ["keys", "filling, s", "start, ms", "login", "by label", "by id", "attribute"];
-    columns.iter().for_each(|column| print!("{column:>12}"));
-    println!("{:>12}{:>14}", "all", "memory, MiB");
-    let mut keys = 1000;
-    while keys <= largest {
-        measure(keys);
-        keys *= 10;
-    }
-}
-
-fn measure(keys: usize) {
-    let scratch = tempfile::tempdir().unwrap();
-    std::fs::write(scratch.path().join("cluster.toml"), "max_keys = 100000000\n").unwrap();
-    let mut script = format!("{LOGIN}\n");
-    for number in 0..keys {
-        writeln!(script, "genSymKey -t 31 -s 32 -l label{number} -id id{number}").unwrap();
-    }
-    let script_path = scratch.path().join("script");
-    std::fs::write(&script_path, script).unwrap();
+    let server = std::env::args().any(|word| word == "postgres").then(|| Server::start(""));
+    let program = PathBuf::from(kmu_benches::program());
+    let library = program.with_file_name(library_name());
+    let clusters = [(1_500, 0), (15_000, 20_000)].map(|(keys, deleted)| {
+        let url = server.as_ref().map(|server| server.url(&format!("keys{keys}"), ""));
+        FullCluster::new(&program, &library, url, keys, deleted)
+    });
     let start = Instant::now();
-    let mut filling = kmu(scratch.path(), "");
-    filling.stdin(std::fs::File::open(script_path).unwrap());
-    assert!(filling.status().unwrap().success());
-    print!("{keys:>12}{:>12.1}", start.elapsed().as_secs_f64());
-    let middle = keys / 2;
-    for command in [
-        "singlecmd loginStatus".to_owned(),
-        format!("singlecmd {LOGIN}"),
-        format!("singlecmd {LOGIN} findKey -l label{middle}"),
-        format!("singlecmd {LOGIN} findKey -id id{middle}"),
-        format!("singlecmd {LOGIN} getAttribute -o {middle} -a 512 -out attribute"),
-        format!("singlecmd {LOGIN} findKey"),
-    ] {
-        let mut times: Vec<f64> = (0..RUNS)
-            .map(|_| {
-                let start = Instant::now();
-                assert!(kmu(scratch.path(), &command).status().unwrap().success());
-                start.elapsed().as_secs_f64() * 1000.0
-            })
-            .collect();
-        times.sort_by(f64::total_cmp);
-        print!("{:>12.1}", times[RUNS / 2]);
+    let clock = || match server {
+        Some(_) => start.elapsed().as_secs_f64(),
+        None => processor_time(),
+    };
+    println!("| Command | 1,500 keys | 15,000 keys | Ratio |\n|---|---|---|---|");
+    for case in CASES {
+        let [small, large] = clusters.each_ref().map(|it| milliseconds(it, *case, &clock));
+        println!("| {} | {small:.3} ms | {large:.3} ms | {:.1} |", case.name(), large / small);
     }
-    println!("{:>14}", memory(scratch.path()));
 }
 
-/// The largest memory of a process that lists all keys, if GNU time is installed.
-fn memory(directory: &Path) -> String {
-    let command =
-        format!("{} --state state --cluster cluster.toml singlecmd {LOGIN} findKey", *KMU);
-    let output = Command::new("/usr/bin/time")
-        .args(["-f", "%M"])
-        .args(command.split(' '))
-        .current_dir(directory)
-        .stdout(Stdio::null())
-        .output();
-    let text = output.map(|output| String::from_utf8_lossy(&output.stderr).into_owned());
-    let kibibytes = text.ok().and_then(|text| text.trim().parse::<f64>().ok());
-    kibibytes.map_or_else(|| "no time(1)".to_owned(), |size| format!("{:.0}", size / 1024.0))
+/// The time of one command, from the fastest runs with and without the commands.
+fn milliseconds(cluster: &FullCluster, case: Case, clock: &dyn Fn() -> f64) -> f64 {
+    let fastest = |commands| {
+        let seconds = |_| {
+            let start = clock();
+            // SAFETY: this program has one thread.
+            unsafe { cluster.run(case, commands) };
+            clock() - start
+        };
+        (0..RUNS).map(seconds).fold(f64::INFINITY, f64::min)
+    };
+    (fastest(COMMANDS_PER_RUN) - fastest(0)) * 1000.0 / COMMANDS_PER_RUN as f64
 }
 
-fn kmu(directory: &Path, words: &str) -> Command {
-    let mut command = Command::new(&*KMU);
-    command.args(["--state", "state", "--cluster", "cluster.toml"]);
-    command.args(words.split(' ').filter(|word| !word.is_empty()));
-    command.current_dir(directory).stdin(Stdio::null()).stdout(Stdio::null());
-    command
+/// The seconds that this process and its finished children have run.
+fn processor_time() -> f64 {
+    let times = [libc::RUSAGE_SELF, libc::RUSAGE_CHILDREN].into_iter().flat_map(|who| {
+        // SAFETY: all zeros are a valid `rusage`, and `getrusage` writes only to that value.
+        let usage = unsafe {
+            let mut usage = std::mem::zeroed();
+            assert_eq!(libc::getrusage(who, &raw mut usage), 0);
+            usage
+        };
+        [usage.ru_utime, usage.ru_stime]
+    });
+    times.map(|time| time.tv_sec as f64 + time.tv_usec as f64 / 1e6).sum()
 }

@@ -11,6 +11,7 @@ pub mod proxy;
 pub mod pty;
 pub mod repl;
 pub mod rng;
+pub mod scale;
 mod scratch;
 pub mod unseal;
 

@@ -1,0 +1,84 @@
+//! Tests that a command reads about as much in a full cluster as in one with a tenth of the keys.
+//! These tests count reads and rows; the benchmark `scale` times the same commands.
+#![cfg(target_os = "linux")]
+#![allow(clippy::unwrap_used)]
+
+use std::sync::{Mutex, PoisonError};
+
+use kmu_test_support::scale::{CASES, Case, FullCluster};
+use kmu_test_support::{kmu, library_path};
+
+/// The larger cluster is above 3,300 keys, where the HSM type starts to decide how many fit.
+const SIZES: [usize; 2] = [600, 6_000];
+
+/// The tests change the environment and read the counters of the whole process.
+static SERIAL: Mutex<()> = Mutex::new(());
+
+fn fill(url: Option<String>, keys: usize) -> FullCluster {
+    FullCluster::new(&kmu(), &library_path(), url, keys, keys / 20)
+}
+
+/// Fails with a list of the cases that cost over 50% more in the larger cluster.
+fn assert_constant_cost(clusters: &[FullCluster; 2], cost: impl Fn(&dyn Fn()) -> u64) {
+    let mut report = String::new();
+    for case in CASES {
+        // SAFETY: `SERIAL` keeps the other test from running.
+        let run = |cluster: &FullCluster, case: Case| unsafe { cluster.run(case, 1) };
+        let [small, large] = clusters.each_ref().map(|it| cost(&|| run(it, *case)));
+        println!("{small:>6} {large:>6}  {}", case.name());
+        // Tab reads up to 200 keys of each group, and the small cluster has fewer pairs than that.
+        let floor = if case.name().starts_with("Tab") { 500 } else { 0 };
+        if large > small.max(floor) * 3 / 2 {
+            report += &format!("{}: {small} and {large}\n", case.name());
+        }
+    }
+    assert_eq!(report, "");
+}
+
+/// Each case starts with an empty cache, so SQLite makes one call for each page that it needs.
+#[test]
+fn commands_read_no_more_pages_in_a_full_cluster() {
+    let _serial = SERIAL.lock().unwrap_or_else(PoisonError::into_inner);
+    // This includes the child processes that have exited.
+    let read_calls = || -> u64 {
+        let counters = std::fs::read_to_string("/proc/self/io").unwrap();
+        counters.lines().find_map(|line| line.strip_prefix("syscr: ")).unwrap().parse().unwrap()
+    };
+    assert_constant_cost(&SIZES.map(|keys| fill(None, keys)), |run| {
+        let before = read_calls();
+        run();
+        read_calls() - before
+    });
+}
+
+#[test]
+#[cfg(feature = "postgres")]
+#[ignore = "needs PostgreSQL"]
+fn commands_read_no_more_rows_in_a_full_postgres_cluster() {
+    use kmu_test_support::postgres::Server;
+    use kmu_test_support::repl::wait_until;
+
+    let _serial = SERIAL.lock().unwrap_or_else(PoisonError::into_inner);
+    let server = Server::start("fsync = off\nautovacuum = off\n");
+    let clusters = SIZES.map(|keys| fill(Some(server.url(&format!("keys{keys}"), "")), keys));
+    let number = |sql| server.sql(sql).trim().parse::<u64>().unwrap();
+    let rows_read = || {
+        // A server process reports its counters when it exits.
+        let clients = "SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend'";
+        wait_until(|| number(clients) == 1);
+        number(
+            "SELECT (SELECT sum(seq_tup_read) FROM pg_stat_user_tables)
+                  + (SELECT sum(idx_tup_read) FROM pg_stat_user_indexes)",
+        )
+    };
+    // The server chooses other plans once it has statistics.
+    for maintenance in ["VACUUM (INDEX_CLEANUP ON)", "ANALYZE"] {
+        server.sql(maintenance);
+        let last = std::cell::Cell::new(rows_read());
+        assert_constant_cost(&clusters, |run| {
+            run();
+            let now = rows_read();
+            now - last.replace(now)
+        });
+    }
+}
