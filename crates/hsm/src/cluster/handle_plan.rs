@@ -1,9 +1,8 @@
 //! Allocates key handles. The allocator is stored with the cluster and advances with every key, so
 //! a handle is never reused.
 
-use crate::cluster::record_mac;
+use crate::cluster::record_mac::MacKey;
 use crate::crypto::mac::MAC_LENGTH;
-use crate::crypto::seal::SealingKey;
 use crate::store::{self, Change, View};
 use crate::types::{FIRST_SERIAL, Handle, NodeId, Outcome, ReturnCode};
 
@@ -29,12 +28,12 @@ impl HandlePlan {
         Self { next_serial: after.unwrap_or(0).max(FIRST_SERIAL), planned: planned.to_vec() }
     }
 
-    /// Reads the plan from the state and checks that it was written with this cluster key and isn't
+    /// Reads the plan from the state and checks that it was written with this key and isn't
     /// older than any key.
-    pub fn load(view: &View<'_>, cluster_key: &SealingKey) -> Outcome<Self> {
+    pub fn load(view: &View<'_>, mac_key: &MacKey) -> Outcome<Self> {
         let blob = view.blob(NAME)?.unwrap_or_default();
         let (tag, text) = blob.split_at_checked(MAC_LENGTH).ok_or(ReturnCode::RECORD_DAMAGED)?;
-        record_mac::verify(&context(text), Some(tag), cluster_key)?;
+        mac_key.verify(&context(text), Some(tag))?;
         let plan = std::str::from_utf8(text).ok().and_then(Self::parse);
         let plan = plan.ok_or(ReturnCode::RECORD_DAMAGED)?;
         if view.highest_serial()? >= plan.next_serial {
@@ -44,9 +43,9 @@ impl HandlePlan {
     }
 
     /// Writes the plan with its MAC, as part of a change.
-    pub fn save(&self, change: &Change<'_>, cluster_key: &SealingKey) -> Result<(), store::Error> {
+    pub fn save(&self, change: &Change<'_>, mac_key: &MacKey) -> Result<(), store::Error> {
         let text = self.to_text();
-        let tag = record_mac::compute(&context(text.as_bytes()), cluster_key);
+        let tag = mac_key.compute(&context(text.as_bytes()));
         change.set_blob(NAME, &[&tag, text.as_bytes()].concat())
     }
 

@@ -6,7 +6,7 @@ pub mod fault;
 pub(crate) mod handle_plan;
 pub(crate) mod hsm_type;
 pub(crate) mod nodes;
-mod record_mac;
+pub(crate) mod record_mac;
 pub(crate) mod set_up;
 pub mod settings;
 pub(crate) mod timeline;

@@ -1,23 +1,33 @@
 //! Authenticates records that anyone may read but only kmu may change, using HMAC-SHA-256 with a
 //! key derived from the cluster key.
 
-use crate::crypto::mac::{self, MAC_LENGTH};
+use aws_lc_rs::hmac;
+
 use crate::crypto::seal::{self, SealingKey};
 use crate::types::{Outcome, ReturnCode};
 
 /// Separates the MAC key from other keys derived from the cluster key.
 const KEY_CONTEXT: &[u8] = b"kmu proof key 1";
 
-/// Computes the MAC of a record.
-pub fn compute(content: &[u8], cluster_key: &SealingKey) -> [u8; MAC_LENGTH] {
-    mac::authenticate(&seal::derived_key(KEY_CONTEXT, cluster_key), content)
-}
+/// The key that authenticates records.
+pub struct MacKey(hmac::Key);
 
-/// Verifies the MAC of a record. A missing one is invalid.
-pub fn verify(content: &[u8], tag: Option<&[u8]>, cluster_key: &SealingKey) -> Outcome<()> {
-    let key = seal::derived_key(KEY_CONTEXT, cluster_key);
-    let valid = tag.is_some_and(|tag| mac::is_authentic(&key, content, tag));
-    if valid { Ok(()) } else { Err(ReturnCode::RECORD_DAMAGED.into()) }
+impl MacKey {
+    pub fn new(cluster_key: &SealingKey) -> Self {
+        let derived = seal::derived_key(KEY_CONTEXT, cluster_key);
+        Self(hmac::Key::new(hmac::HMAC_SHA256, derived.as_ref()))
+    }
+
+    /// Computes the MAC of a record.
+    pub fn compute(&self, content: &[u8]) -> Vec<u8> {
+        hmac::sign(&self.0, content).as_ref().to_vec()
+    }
+
+    /// Verifies the MAC of a record. A missing one is invalid.
+    pub fn verify(&self, content: &[u8], tag: Option<&[u8]>) -> Outcome<()> {
+        let valid = tag.is_some_and(|tag| hmac::verify(&self.0, content, tag).is_ok());
+        if valid { Ok(()) } else { Err(ReturnCode::RECORD_DAMAGED.into()) }
+    }
 }
 
 #[cfg(test)]
@@ -26,13 +36,13 @@ mod tests {
     use zeroize::Zeroizing;
 
     #[test]
-    fn only_the_content_and_the_key_of_a_proof_pass() {
-        let (key, other) = (Zeroizing::new([1; 32]), Zeroizing::new([2; 32]));
-        let tag = compute(b"content", &key);
-        assert!(verify(b"content", Some(&tag), &key).is_ok());
-        assert!(verify(b"Content", Some(&tag), &key).is_err());
-        assert!(verify(b"content", Some(&tag), &other).is_err());
-        assert!(verify(b"content", Some(&tag[..31]), &key).is_err());
-        assert!(verify(b"content", None, &key).is_err());
+    fn a_mac_is_valid_only_for_its_content_and_key() {
+        let [key, other] = [1, 2].map(|byte| MacKey::new(&Zeroizing::new([byte; 32])));
+        let tag = key.compute(b"content");
+        assert!(key.verify(b"content", Some(&tag)).is_ok());
+        assert!(key.verify(b"Content", Some(&tag)).is_err());
+        assert!(other.verify(b"content", Some(&tag)).is_err());
+        assert!(key.verify(b"content", Some(&tag[..31])).is_err());
+        assert!(key.verify(b"content", None).is_err());
     }
 }

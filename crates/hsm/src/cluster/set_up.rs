@@ -4,6 +4,7 @@ use rand_core::Rng;
 use zeroize::Zeroizing;
 
 use crate::cluster::handle_plan::HandlePlan;
+use crate::cluster::record_mac::MacKey;
 use crate::cluster::settings::{InitialUser, Settings, is_published};
 use crate::cluster::users::{self, HashedPassword};
 use crate::cluster::{StartError, hsm_type};
@@ -96,7 +97,7 @@ fn write(
             change.put_user(row)?;
         }
         users::update_mac(&change, &cluster_key)?;
-        HandlePlan::new(&settings.first_handles).save(&change, &cluster_key)?;
+        HandlePlan::new(&settings.first_handles).save(&change, &MacKey::new(&cluster_key))?;
         change.commit()?;
     } else {
         drop(change);

@@ -7,7 +7,7 @@
 use rand_core::Rng;
 use sha2::{Digest, Sha256};
 
-use crate::cluster::record_mac;
+use crate::cluster::record_mac::MacKey;
 use crate::crypto::password::{self, Cost, SALT_LENGTH};
 use crate::crypto::random::Random;
 use crate::crypto::seal::{self, KEY_LENGTH, SealingKey, Unsealable};
@@ -210,7 +210,7 @@ pub fn list(view: &View<'_>) -> Result<UserList, store::Error> {
 pub fn update_mac(change: &Change<'_>, cluster_key: &SealingKey) -> Result<(), store::Error> {
     let content = users_content(&change.read().user_rows()?);
     change.set_blob(USERS_DIGEST, &Sha256::digest(&content))?;
-    change.set_blob(USERS_MAC, &record_mac::compute(&content, cluster_key))
+    change.set_blob(USERS_MAC, &MacKey::new(cluster_key).compute(&content))
 }
 
 /// The users that a node knows, checked before a login, when the cluster key isn't known yet. The
@@ -231,7 +231,7 @@ pub fn intact_rows(list: &UserList, node: NodeId) -> Outcome<Vec<UserRow>> {
 /// type, slot or public key.
 pub fn check(list: &UserList, cluster_key: &SealingKey) -> Outcome<()> {
     let [_, tag] = &list.records;
-    record_mac::verify(&users_content(&list.rows), tag.as_deref(), cluster_key)
+    MacKey::new(cluster_key).verify(&users_content(&list.rows), tag.as_deref())
 }
 
 /// Verifies the users' MAC before a transaction replaces it, which would otherwise hide tampering.

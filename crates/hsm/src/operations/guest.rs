@@ -7,6 +7,7 @@ use rand_core::Rng;
 use zeroize::Zeroizing;
 
 use crate::cluster::handle_plan::HandlePlan;
+use crate::cluster::record_mac::MacKey;
 use crate::cluster::{Cluster, StartError};
 use crate::crypto::seal::{KEY_LENGTH, SealingKey};
 use crate::operations::search::find_key::FindKey;
@@ -50,7 +51,7 @@ impl Cluster {
         })?;
         let mut plan = HandlePlan::new(&[Handle::new(0, LAST_SERIAL)]);
         plan.take(0);
-        plan.save(&change, &key)?;
+        plan.save(&change, &MacKey::new(&key))?;
         change.commit()?;
         session.login = Some(Login::new(GUEST, UserType::CryptoUser, String::new(), key));
         Ok(session)

@@ -27,8 +27,20 @@ pub(crate) fn to_row(
     cluster_key: &SealingKey,
     random: &mut Random,
 ) -> Outcome<KeyRow> {
+    let hidden = hidden_check_value(&key.check_value, cluster_key);
+    to_row_with(hidden, key, material, cluster_key, random)
+}
+
+/// Like [`to_row`], for a caller that already has the key's [`hidden_check_value`].
+pub(crate) fn to_row_with(
+    hidden: Vec<u8>,
+    key: &Key,
+    material: &[u8],
+    cluster_key: &SealingKey,
+    random: &mut Random,
+) -> Outcome<KeyRow> {
     let sealed = seal::seal(cluster_key, &record::encode(key, material), CONTEXT, random)?;
-    Ok(KeyRow { index: index(key, hidden_check_value(&key.check_value, cluster_key)), sealed })
+    Ok(KeyRow { index: index(key, hidden), sealed })
 }
 
 /// The searchable columns of a key with this hidden check value.

@@ -75,6 +75,23 @@ pub(super) fn key_of(columns: &mut impl Iterator<Item = Value>) -> Result<KeyRow
     Ok(KeyRow { index, sealed: Row::next(columns)? })
 }
 
+fn values_of(KeyRow { index, sealed }: &KeyRow) -> [Value; 12] {
+    [
+        index.handle.into(),
+        index.serial.into(),
+        index.class.into(),
+        index.key_type.into(),
+        index.label.as_str().into(),
+        index.id.as_slice().into(),
+        index.owner.into(),
+        Value::Text(list_of_users(&index.shared_with)),
+        index.check_value.as_slice().into(),
+        index.modulus.as_slice().into(),
+        index.created.into(),
+        sealed.as_slice().into(),
+    ]
+}
+
 impl View<'_> {
     /// The row of a key.
     ///
@@ -115,26 +132,21 @@ impl Change<'_> {
     /// # Errors
     /// When the state cannot be written.
     pub fn insert_key(&self, key: &KeyRow) -> Result<(), Error> {
-        self.owes_event.set(true);
-        let sql = format!(
-            "INSERT INTO keys ({COLUMNS}) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)"
-        );
-        let index = &key.index;
-        let values = [
-            index.handle.into(),
-            index.serial.into(),
-            index.class.into(),
-            index.key_type.into(),
-            index.label.as_str().into(),
-            index.id.as_slice().into(),
-            index.owner.into(),
-            Value::Text(list_of_users(&index.shared_with)),
-            index.check_value.as_slice().into(),
-            index.modulus.as_slice().into(),
-            index.created.into(),
-            key.sealed.as_slice().into(),
-        ];
-        self.backend.execute(&sql, &values)
+        self.insert_keys(std::slice::from_ref(key))
+    }
+
+    /// Adds keys, two in each statement, because SQLite saves every page that a statement with a
+    /// trigger is about to change.
+    pub(crate) fn insert_keys(&self, keys: &[KeyRow]) -> Result<(), Error> {
+        const FIRST: &str = "(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)";
+        const SECOND: &str = ", (?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24)";
+        for keys in keys.chunks(2) {
+            self.owes_event.set(true);
+            let second = if keys.len() == 2 { SECOND } else { "" };
+            let sql = ["INSERT INTO keys (", COLUMNS, ") VALUES ", FIRST, second].concat();
+            self.backend.execute(&sql, &keys.iter().flat_map(values_of).collect::<Vec<_>>())?;
+        }
+        Ok(())
     }
 
     /// Deletes a key, if it exists.

@@ -1,6 +1,6 @@
 //! The templates that each dialect provides, and the functions that fill them in.
 
-use std::fmt::Display;
+use std::fmt::{Display, Write};
 use std::path::Path;
 
 use super::attribute_file::AttributeFormat;
@@ -99,14 +99,18 @@ pub struct Style {
 impl Style {
     pub fn fill(self, template: &str, values: &[&dyn Display]) -> String {
         let mut values = values.iter();
-        let mut text = String::new();
+        // Most values are short, so the text rarely has to grow.
+        let mut text = String::with_capacity(template.len() + 64);
         for part in template.split_inclusive('}') {
             if let Some(before) = part.strip_suffix("{i}") {
                 text += before;
                 text += self.indent;
             } else if let Some(before) = part.strip_suffix("{}") {
                 text += before;
-                text.extend(values.next().map(ToString::to_string));
+                if let Some(value) = values.next() {
+                    // Writing to a string can't fail.
+                    let _ = write!(text, "{value}");
+                }
             } else {
                 text += part;
             }
@@ -139,8 +143,7 @@ impl Style {
     fn block(self, status: &Status, highest_first: bool) -> String {
         let Some(nodes) = &status.nodes else { return String::new() };
         let line = |NodeStatus { node, code }: &NodeStatus| {
-            let code_number = format!("{:08x}", code.0);
-            self.fill(self.templates.node, &[node, &code_number, &code.text()])
+            self.fill(self.templates.node, &[node, &format_args!("{:08x}", code.0), &code.text()])
         };
         let mut lines: Vec<_> = nodes.iter().map(line).collect();
         if highest_first {

@@ -2,6 +2,7 @@
 //! reports which nodes hold them.
 
 use crate::cluster::handle_plan::HandlePlan;
+use crate::cluster::record_mac::MacKey;
 use crate::cluster::{hsm_type, users};
 use crate::crypto::random::Random;
 use crate::operations::keys::capacity::check_capacity;
@@ -96,12 +97,13 @@ impl NewKeys {
         state: &View<'_>,
         session_keys: &View<'_>,
         login: &Login,
+        mac_key: &MacKey,
         check: StateCheck<'_>,
     ) -> Outcome<HandlePlan> {
         check_capacity(state, state, self.of(true), self.max_keys)?;
         self.check_ids(state)?;
         self.check_ids(session_keys)?;
-        let plan = HandlePlan::load(state, &login.cluster_key);
+        let plan = HandlePlan::load(state, mac_key);
         // Officers may have deleted users while the keys were generated.
         let user_exists = login.check(state, self.node);
         for OpenKey { key, .. } in &self.keys {
@@ -116,6 +118,7 @@ impl NewKeys {
     /// Gives the keys their handles, and encrypts them under the cluster key.
     fn seal(&self, handles: Vec<Handle>, login: &Login, random: &mut Random) -> Outcome<Sealed> {
         let mut sealed = Sealed::default();
+        let mut hidden = Vec::new();
         for (OpenKey { key, material }, handle) in self.keys.iter().zip(handles) {
             let mut key = Key { handle, created: self.now, ..key.clone() };
             if self.separates_management && key.highest_m_value() > 1 {
@@ -123,7 +126,12 @@ impl NewKeys {
             }
             // Only an officer can mark a key as trusted, and only after it was created.
             key.booleans = key.booleans.with(Attribute::Trusted, false);
-            let row = keys::to_row(&key, material, &login.cluster_key, random)?;
+            // The halves of a pair have the same check value.
+            if sealed.keys.last().is_none_or(|last| last.check_value != key.check_value) {
+                hidden = keys::hidden_check_value(&key.check_value, &login.cluster_key);
+            }
+            let row =
+                keys::to_row_with(hidden.clone(), &key, material, &login.cluster_key, random)?;
             sealed.copies.extend(public_keys::copy(&key, material, &row).map(|it| (handle, it)));
             if key.token { &mut sealed.token_rows } else { &mut sealed.session_rows }.push(row);
             sealed.keys.push(key);
@@ -244,7 +252,7 @@ impl Admitted<'_> {
         if new.max_keys != MAX_KEYS_OF_TYPE {
             check_capacity(&change.read(), &change.read(), new.of(false), new.max_keys)?;
         }
-        sealed.session_rows.iter().try_for_each(|row| change.insert_key(row))?;
+        change.insert_keys(&sealed.session_rows)?;
         change.commit()?;
         Ok(sealed.keys)
     }
@@ -254,18 +262,20 @@ impl Admitted<'_> {
     fn store_in_cluster(&mut self, new: &NewKeys, check: StateCheck<'_>) -> Outcome<Vec<Key>> {
         let Session { login, state, session_keys, random, reserve, .. } = &mut *self.session;
         let login = login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
-        // A large cluster's capacity depends on the HSM type.
-        state.prefetch(|view| drop(hsm_type::read(view)));
-        state.prefetch(|view| drop(new.plan(view, &session_keys.read(), login, check)));
+        let mac_key = MacKey::new(&login.cluster_key);
+        // Without rows, `plan` doesn't get as far as these two queries.
+        state.prefetch(|view| drop((hsm_type::read(view), view.highest_serial())));
+        state.prefetch(|view| drop(new.plan(view, &session_keys.read(), login, &mac_key, check)));
         let (keys, reserved) = state.transact(|change| {
-            let mut plan = new.plan(&change.read(), &session_keys.read(), login, check)?;
+            let mut plan =
+                new.plan(&change.read(), &session_keys.read(), login, &mac_key, check)?;
             let handles = new.keys.iter().map(|_| plan.take(new.node)).collect();
             let Sealed { keys, token_rows, session_rows, copies } =
                 new.seal(handles, login, random)?;
             let reserved = new.can_use_reserve().then(|| plan.reserve(new.node, reserve.size));
-            plan.save(&change, &login.cluster_key)?;
+            plan.save(&change, &mac_key)?;
 
-            token_rows.iter().try_for_each(|row| change.insert_key(row))?;
+            change.insert_keys(&token_rows)?;
             copies.iter().try_for_each(|(handle, copy)| change.set_copy(handle.0, copy))?;
             if let Some(last) = keys.iter().rfind(|key| key.token) {
                 self.announced
@@ -277,7 +287,7 @@ impl Admitted<'_> {
             if let Some(in_session) = &in_session {
                 check_capacity(&in_session.read(), &change.read(), new.of(false), new.max_keys)?;
                 new.check_ids(&in_session.read())?;
-                session_rows.iter().try_for_each(|row| in_session.insert_key(row))?;
+                in_session.insert_keys(&session_rows)?;
             }
 
             let committed =

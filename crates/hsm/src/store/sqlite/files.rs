@@ -9,6 +9,10 @@ use rusqlite::{Connection, OpenFlags};
 use super::wal::wal_path;
 use crate::store::{Error, permissions};
 
+/// The page size of a new database. Storing a key changes a page of each index, and each one is
+/// copied to the log as a whole. Larger pages take longer to write, and smaller ones longer to search.
+const PAGE_SIZE: u32 = 2048;
+
 /// Opens a database that other connections use at the same time.
 pub fn open(database: &Path, on_disk: bool, lock_timeout: Duration) -> Result<Connection, Error> {
     let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
@@ -16,6 +20,7 @@ pub fn open(database: &Path, on_disk: bool, lock_timeout: Duration) -> Result<Co
         let flags = flags | OpenFlags::SQLITE_OPEN_CREATE | OpenFlags::SQLITE_OPEN_URI;
         let connection = Connection::open_with_flags(database, flags)?;
         connection.busy_timeout(lock_timeout)?;
+        connection.pragma_update(None, "page_size", PAGE_SIZE)?;
         return Ok(connection);
     }
     if !permissions::is_writable(database) && !has_wal(database) {
@@ -24,9 +29,7 @@ pub fn open(database: &Path, on_disk: bool, lock_timeout: Duration) -> Result<Co
     // The file was already created with the right permissions, so SQLite must not create it.
     let connection = Connection::open_with_flags(database, flags)?;
     connection.busy_timeout(lock_timeout)?;
-    // The page size of a new database. Storing a key changes five pages, which are written to the
-    // log as a whole. Larger pages take longer to write, and smaller ones longer to search.
-    connection.pragma_update(None, "page_size", 2048)?;
+    connection.pragma_update(None, "page_size", PAGE_SIZE)?;
     connection.pragma_update(None, "journal_mode", "WAL")?;
     // Merge the log into the database when it has this many pages (64 MiB), and at the end. This
     // waits for the disk, so doing it often would slow down long scripts.
