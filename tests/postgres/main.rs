@@ -14,6 +14,7 @@ mod certificates;
 mod concurrency;
 #[path = "../trust/crash.rs"]
 mod crash;
+mod indexes;
 mod library;
 mod machines;
 mod round_trips;
