@@ -28,8 +28,9 @@ const LOGIN: &str = "loginHSM -u CU -s example_user -p example_pwd";
 /// The time in which an operation is repeated for one figure.
 const TIME: Duration = Duration::from_millis(200);
 
-/// The number of lines in a bulk script.
-const BULK: usize = 20_000;
+/// The commands of the scripts, each with a number of repetitions that fits into the default cluster.
+const BULK: [(&str, usize); 2] =
+    [("genECCKeyPair -i 2 -l x", 1_600), ("genSymKey -t 31 -s 32 -l x", 16_000)];
 
 /// The number of keys that SoftHSM2 makes for one figure.
 const PEER_BULK: usize = 200;
@@ -194,14 +195,12 @@ fn single_command(runs: usize) {
 
 fn bulk(runs: usize) {
     println!(
-        "\n{BULK} keys by a piped script into a durable state, and {PEER_BULK} by one process \
+        "\nkeys by a piped script into the default cluster, and {PEER_BULK} by one process \
          through PKCS#11 into a token; keys per second: kmu / SoftHSM2 = ratio"
     );
     let scratch = tempfile::tempdir().unwrap();
-    let cluster = scratch.path().join("cluster.toml");
-    std::fs::write(&cluster, "max_keys = 10000000\n").unwrap();
     let softhsm = softhsm_token(scratch.path());
-    for line in ["genECCKeyPair -i 2 -l x", "genSymKey -t 31 -s 32 -l x"] {
+    for (line, count) in BULK {
         let theirs = softhsm.as_ref().and_then(|configuration| {
             let program = std::env::current_exe().ok()?;
             let kind = if line.starts_with("genECC") { PEER_PAIRS } else { PEER_KEYS };
@@ -212,15 +211,15 @@ fn bulk(runs: usize) {
             median(rates.collect())
         });
         let script = scratch.path().join("script");
-        std::fs::write(&script, format!("{LOGIN}\n{}", format!("{line}\n").repeat(BULK))).unwrap();
+        std::fs::write(&script, format!("{LOGIN}\n{}", format!("{line}\n").repeat(count))).unwrap();
         let state = scratch.path().join("state");
         let rate = |location: &[&str]| {
             let rates = (0..runs).map(|_| {
                 let mut command = Command::new(&*KMU);
-                command.args(location).arg("--strict").arg("--cluster").arg(&cluster);
+                command.args(location).arg("--strict");
                 command.stdin(std::fs::File::open(&script).unwrap()).stdout(Stdio::null());
                 let _ = std::fs::remove_dir_all(&state);
-                BULK as f64 / time(|| assert!(command.status().unwrap().success())).as_secs_f64()
+                count as f64 / time(|| assert!(command.status().unwrap().success())).as_secs_f64()
             });
             median(rates.collect()).unwrap()
         };
