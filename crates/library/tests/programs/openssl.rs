@@ -47,6 +47,10 @@ fn openssl_verifies_ed25519() {
 fn openssl(words: &str, data: &[u8]) -> Vec<u8> {
     let mut command = Command::new("openssl");
     command.args(words.split(' ')).stdin(Stdio::piped()).stdout(Stdio::piped());
+    if words.starts_with("enc ") {
+        // Newer versions of OpenSSL only wrap and unwrap the contents of a named file.
+        command.args(["-in", "/dev/stdin"]);
+    }
     let mut child = command.spawn().unwrap();
     child.stdin.take().unwrap().write_all(data).unwrap();
     let output = child.wait_with_output().unwrap();

@@ -37,7 +37,8 @@ fn opened(
 fn enc(direction: &str, suffix: &str, key: &[u8], vector: &[u8], input: &[u8]) -> Option<Vec<u8>> {
     let cipher = format!("-id-aes{}-{suffix}", key.len() * 8);
     let arguments = ["enc", direction, &cipher, "-K", &digits(key), "-iv", &digits(vector)];
-    openssl(&arguments, input)
+    // Newer versions of OpenSSL only wrap and unwrap the contents of a named file.
+    openssl(&[&arguments[..], &["-in", "/dev/stdin"]].concat(), input)
 }
 
 #[test]
