@@ -39,3 +39,29 @@ pub fn check_outside_dev(path: &Path) -> io::Result<()> {
     }
     Ok(())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn missing_entry_of_dev_is_rejected_under_every_spelling() {
+        let scratch = tempfile::tempdir().unwrap();
+        let link = |name: &str, target: &str| {
+            std::os::unix::fs::symlink(target, scratch.path().join(name)).unwrap();
+        };
+        link("devices", "/dev");
+        link("dangling", "devices/kmu-missing");
+        link("loop", "loop");
+        let is_allowed = |path: &str| check_outside_dev(&scratch.path().join(path)).is_ok();
+        for dev in ["/dev", "/dev/.", "/dev/../dev", "devices", "missing/../devices"] {
+            for name in ["kmu-missing", "kmu-missing/below", "kmu-missing/../../tmp/key"] {
+                assert!(!is_allowed(&format!("{dev}/{name}")), "{dev}/{name}");
+            }
+        }
+        assert!(!is_allowed("dangling") && !is_allowed("dangling/below"));
+        for path in ["/dev/null", "devices/../kmu-missing", "dev/key", "/development", "loop"] {
+            assert!(is_allowed(path), "{path}");
+        }
+    }
+}
