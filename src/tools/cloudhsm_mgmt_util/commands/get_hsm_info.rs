@@ -1,5 +1,6 @@
 //! The `getHSMInfo` command.
 
+use crate::tools::FIRMWARE_ID;
 use crate::tools::cloudhsm_mgmt_util::command::Command;
 use kmu_hsm::HsmInformation;
 use kmu_hsm::information::FipsState;
@@ -34,7 +35,6 @@ fn describe(information: &HsmInformation) -> String {
         ("FreePrivateMemory", information.free_private_memory),
     ]
     .map(|(label, value)| (label, value.to_string()));
-    let version = concat!("kmu-", env!("CARGO_PKG_VERSION"));
     let groups = [
         text(&[("Label", "cavium"), ("Model", "NITROX-III CNN35XX-NFBE")]),
         text(&[
@@ -56,7 +56,7 @@ fn describe(information: &HsmInformation) -> String {
         text(&[("Firmware Major", "2"), ("Firmware Minor", "03")]),
         text(&[("Temperature", "56 C")]),
         text(&[("Build Number", "13")]),
-        text(&[("Firmware ID", version)]),
+        text(&[("Firmware ID", FIRMWARE_ID)]),
     ];
     let row = |(label, value): &(&str, String)| format!("       \t{label:<21}:{value}\n");
     groups.iter().map(|rows| rows.iter().map(row).collect::<String>() + "\n").collect()

@@ -3,10 +3,12 @@
 use kmu_hsm::information::{FipsState, HsmInformation, OFFICER_SERVICES, PartitionInformation};
 use kmu_hsm::names::{MAX_PASSWORD_LENGTH, MIN_PASSWORD_LENGTH};
 
+use crate::tools::FIRMWARE_ID;
+
 /// The label, model and build number of the emulated nodes.
 const LABEL: &str = "kmu";
 const MODEL: &str = "EMULATED-HSM";
-const BUILD: &str = concat!(env!("CARGO_PKG_VERSION_MAJOR"), env!("CARGO_PKG_VERSION_MINOR"));
+const BUILD: &str = "01";
 
 /// The number of a FIPS state, and its description.
 fn fips(state: FipsState) -> String {
@@ -44,13 +46,10 @@ pub fn hsm(i: &str, information: &HsmInformation) -> String {
             number("FreePrivateMemory", information.free_private_memory),
         ],
         vec![row("Hardware Major", "0"), row("Hardware Minor", "0")],
-        vec![
-            row("Firmware Major", env!("CARGO_PKG_VERSION_MAJOR")),
-            row("Firmware Minor", &format!("{:0>2}", env!("CARGO_PKG_VERSION_MINOR"))),
-        ],
+        vec![row("Firmware Major", "0"), row("Firmware Minor", "01")],
         vec![row("Temperature", "0 C")],
         vec![row("Build Number", BUILD)],
-        vec![row("Firmware ID", concat!("kmu-", env!("CARGO_PKG_VERSION")))],
+        vec![row("Firmware ID", FIRMWARE_ID)],
     ];
     String::from("\n") + &groups.map(|rows| rows.concat() + "\n").concat()
 }
