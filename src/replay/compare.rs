@@ -7,7 +7,7 @@ use similar::{Algorithm, DiffTag, capture_diff_slices_deadline};
 use super::corrections;
 use super::match_mode::{MatchMode, MatchModes};
 use super::roles::Roles;
-use super::step::ReplayStep;
+use super::step::{ReplayStep, shorten_empty_runs};
 use super::tokenize::{Segment, tokenize};
 use crate::tools::key_mgmt_util::output::Item;
 
@@ -48,7 +48,9 @@ pub fn compare_step(
 ) -> Vec<Hunk> {
     let is_trimmed = modes.of(Item::Layout) == MatchMode::Trimmed;
     let empty = printed.iter().rev().take_while(|line| line.trim().is_empty()).count();
-    let (lines, texts): (Vec<usize>, Vec<String>) = step.trimmed(empty).iter().cloned().unzip();
+    // A run of empty lines can't match more lines than were printed, so don't compare the rest.
+    let (expected, mut surplus) = shorten_empty_runs(step.trimmed(empty), printed.len() + 1);
+    let (lines, texts): (Vec<usize>, Vec<String>) = expected.into_iter().unzip();
     if is_trimmed && step.is_last() {
         // Editors remove the empty lines at the end of a file.
         let kept = texts.iter().rev().take_while(|line| line.trim().is_empty()).count();
@@ -56,6 +58,7 @@ pub fn compare_step(
     }
     let is_optional = |at: &usize| is_trimmed && step.around_comments.contains(at);
     let numbered = |at: Vec<usize>| -> Vec<usize> { at.into_iter().map(|at| lines[at]).collect() };
+    surplus.retain(|at| !is_optional(at) && !modes.frees(Item::Layout));
     let hunks = compare(&texts, printed, modes, roles).into_iter();
     hunks
         .map(|hunk| match hunk {
@@ -66,6 +69,7 @@ pub fn compare_step(
             },
             added => added,
         })
+        .chain((!surplus.is_empty()).then_some(Hunk::Missing(surplus)))
         .collect()
 }
 

@@ -50,9 +50,10 @@ impl ReplayStep {
         Self { line, action, region, expected, modes, comments, around_comments, next }
     }
 
-    /// The lines of the expected output.
+    /// The lines of the expected output, with one empty line for each run of them.
     pub fn texts(&self) -> Vec<String> {
-        self.expected.iter().map(|(_, line)| line.clone()).collect()
+        let (lines, _) = shorten_empty_runs(&self.expected, 1);
+        lines.into_iter().map(|(_, line)| line).collect()
     }
 
     /// Whether a line of the expected output contains this text.
@@ -94,4 +95,21 @@ impl ReplayStep {
             self.around_comments.extend((comment + 1..end).take_while(is_empty));
         }
     }
+}
+
+/// Keeps at most `limit` lines of each run of empty lines. Also returns the numbers of the others.
+pub fn shorten_empty_runs(
+    lines: &[(usize, String)],
+    limit: usize,
+) -> (Vec<(usize, String)>, Vec<usize>) {
+    let (mut kept, mut dropped, mut run) = (Vec::new(), Vec::new(), 0);
+    for (number, line) in lines {
+        run = if line.trim_matches([' ', '\t']).is_empty() { run + 1 } else { 0 };
+        if run > limit {
+            dropped.push(*number);
+        } else {
+            kept.push((*number, line.clone()));
+        }
+    }
+    (kept, dropped)
 }

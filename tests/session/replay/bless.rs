@@ -196,6 +196,18 @@ fn a_wrong_password_is_sent_only_for_a_refused_login() {
 }
 
 #[test]
+fn a_long_run_of_empty_lines_differs_unless_it_touches_a_comment_or_the_layout_is_free() {
+    let scratch = Scratch::new();
+    let padded = |text: &str| {
+        SESSION.replace("Command:  exit", &format!("{}{text}Command:  exit", "\n".repeat(50)))
+    };
+    assert_eq!(replayed(&scratch, padded("# a comment\n")).0, 0);
+    assert_eq!(replayed(&scratch, format!("# free: layout\n{}", padded(""))).0, 0);
+    assert!(bless(&scratch, padded("")).succeeded().starts_with("new "));
+    assert_eq!(scratch.read("s.txt"), SESSION);
+}
+
+#[test]
 fn output_that_would_not_replay_is_not_blessed() {
     let scratch = Scratch::new();
     let random = record(&scratch, &[], "genSymKey -t 31 -s 32 -l k\nexSymKey -k 6 -w 4 -out k");
