@@ -79,8 +79,10 @@ impl KeySearch {
         .filter_map(|(column, value)| Some((column, value?)))
         .collect();
         // The first term chooses the index, so it should be the most selective one. Many keys have
-        // an empty ID or label.
-        by_value.sort_by_key(|(_, value)| value.is_empty());
+        // empty values, and of those only labels are indexed.
+        by_value.sort_by_key(|(column, value)| {
+            (value.is_empty(), value.is_empty() && *column != "label")
+        });
         for (number, (column, value)) in (1..).zip(&by_value) {
             terms.push(match *column {
                 // Neither database uses an index for this form.
@@ -89,6 +91,7 @@ impl KeySearch {
                     let [stored, wanted] = ["modulus", "?1"].map(modulus_prefix);
                     format!("length(modulus) > 0 AND {stored} = {wanted} AND modulus = ?1")
                 }
+                "id" if !value.is_empty() => String::from("length(id) > 0 AND id = ?1"),
                 _ => format!("{column} = ?1"),
             });
         }

@@ -29,6 +29,9 @@ CREATE TABLE tokens (
 ";
 
 /// The table of keys. Only the columns for searches are readable. `sealed` has the whole key.
+///
+/// Many keys have no ID, and leaving them out of its index saves writing a page for each. In older
+/// states, that index has all keys.
 pub const KEYS: &str = "
 CREATE TABLE keys (
     handle      INTEGER PRIMARY KEY,
@@ -47,7 +50,7 @@ CREATE TABLE keys (
 
 CREATE INDEX keys_by_serial ON keys (serial);
 CREATE INDEX keys_by_label  ON keys (label);
-CREATE INDEX keys_by_id     ON keys (id);
+CREATE INDEX keys_by_id     ON keys (id) WHERE length(id) > 0;
 ";
 
 /// The table of users. Node -1 stands for all nodes without a row of their own.
