@@ -33,6 +33,11 @@ pub enum Expected {
     Values(Vec<Choice>),
     /// A comma-separated list of these values.
     List(Vec<Choice>),
+    /// A key: one of the `handles`, or one of the `names` once the word contains `@`.
+    Key {
+        handles: Vec<Choice>,
+        names: Vec<Choice>,
+    },
 }
 
 /// The completions of the word before the cursor.
@@ -98,6 +103,8 @@ fn complete(line: &str, completer: &Completer) -> Completions {
         }
         Expected::Values(choices) => values(choices, typed, " "),
         Expected::List(choices) => list_item(choices, typed),
+        Expected::Key { names, .. } if word.contains('@') => values(names, typed, " "),
+        Expected::Key { handles, .. } => values(handles, typed, " "),
     };
     Completions { start: start + completions.start, ..completions }
 }

@@ -9,6 +9,7 @@ use super::completion::Expected;
 use super::current_line::CurrentLine;
 use super::escape::{escape_controls, escape_output};
 use super::hint::Hint;
+use super::inspect::Inspection;
 use super::interrupt::Interrupts;
 use super::line::{self, Line};
 use super::memory_io::MemoryIo;
@@ -405,6 +406,10 @@ impl Console for ShellConsole {
 /// The words of a line at places where the tool expects the name of a file.
 fn named_files(line: &str, tool: &dyn Tool) -> Vec<NamedFile> {
     let words = words::split(line).unwrap_or_default();
+    // The recorder has its own rules for the files of a `$` line.
+    if Inspection::parse(&words).is_some() {
+        return Vec::new();
+    }
     let expected = tool.completer();
     let is_file = |at: &usize| expected(&words[..*at]).expected == Expected::File;
     let is_output = |at: usize| tool.is_output_flag(&words[at - 1]);

@@ -9,6 +9,8 @@ use kmu_hsm::{CompletionData, Session};
 pub struct CompletionSource {
     /// The newest keys that the user may see, with their classes and labels.
     pub keys: Vec<(Handle, Class, String)>,
+    /// The newest keys that `@LABEL` can name. Empty unless the tool accepts such names.
+    pub own_keys: Vec<(Handle, Class, String)>,
     pub users: Vec<(UserId, String)>,
     /// The users with whom a key can be shared.
     pub other_crypto_users: Vec<(UserId, String)>,
@@ -18,7 +20,7 @@ impl CompletionSource {
     /// What is known to the user of a session.
     pub fn new(session: &Session) -> Self {
         let CompletionData { keys, users } = session.completion_data();
-        Self { keys, users, other_crypto_users: session.other_crypto_users() }
+        Self { keys, own_keys: Vec::new(), users, other_crypto_users: session.other_crypto_users() }
     }
 
     /// The handles of the keys of these classes, or of all keys.

@@ -77,7 +77,7 @@ fn json_lines(output: &str) -> Vec<Value> {
 }
 
 #[test]
-fn ceremony_runs_from_a_pipe_a_script_file_and_the_prompt() {
+fn ceremony_runs_from_a_pipe_a_script_file_a_recording_and_the_prompt() {
     let scratch = Scratch::new();
     scratch.write("manifest", "release 1.0\n");
     scratch.write("ceremony", CEREMONY);
@@ -89,6 +89,12 @@ fn ceremony_runs_from_a_pipe_a_script_file_and_the_prompt() {
     scratch.run(&["--ephemeral", "--login", "--strict"], CEREMONY).succeeded();
     scratch.run(&["--login", "--strict"], CEREMONY).succeeded();
     scratch.run(&["--login", "--strict", "scriptfile", "ceremony"], "").succeeded();
+    for state in [&["--ephemeral"][..], &[]] {
+        let record = ["--login", "--strict", "record", "--force", "golden.txt"];
+        scratch.run(&[state, &record].concat(), CEREMONY).succeeded();
+        assert!(scratch.read("golden.txt").contains("deleteKey -k private@root"));
+        scratch.run(&["replay", "--deny-warnings", "golden.txt"], "").succeeded();
+    }
     let mut prompt = scratch.on_terminal(&["--login"]);
     for line in CEREMONY.lines() {
         prompt.enter(line);
@@ -257,6 +263,18 @@ fn unresolved_name_stops_the_command_even_if_its_flag_is_repeated() {
     let lines = "genSymKey -t 31 -s 16 -l a\ndeleteKey -k @b -k 6\nwrapKey -k 6 -w 4 -w @b -out w";
     let output = Scratch::new().session(lines);
     assert!(!output.contains("Cfm3DeleteKey") && !output.contains("Cfm3WrapKey"), "{output}");
+}
+
+#[test]
+fn tab_completes_only_the_names_of_usable_keys() {
+    let scratch = Scratch::new();
+    let alice = "loginHSM -u CU -s alice -p example_pwd\ngenECCKeyPair -i 2 -l rose\n";
+    scratch.run(&["--strict"], alice).succeeded();
+    scratch.as_user(&[], "genECCKeyPair -i 2 -l root\ngenSymKey -t 31 -s 16 -l rock");
+    let mut prompt = scratch.on_plain_terminal("xterm", &["--login"]);
+    prompt.prompt().send("exportPubKey -k @ro\t").expect_line("Command:  exportPubKey -k @root ");
+    prompt.send("-out root.pem\r").exit();
+    assert!(scratch.read("root.pem").contains("PUBLIC KEY"));
 }
 
 #[test]

@@ -69,6 +69,7 @@ mod tests {
     #[test]
     fn every_place_of_a_command_is_completed() {
         let data = CompletionSource {
+            own_keys: Vec::new(),
             keys: vec![(Handle(6), Class::Private, String::from("mine"))],
             users: vec![(4, String::from("alice"))],
             other_crypto_users: vec![(5, String::from("bob"))],

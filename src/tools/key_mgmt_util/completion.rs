@@ -1,8 +1,9 @@
 //! Tab completion of commands, flags and values.
 
 use super::commands::{self, COMMANDS, OTHER_NAMES};
-use super::language::{Declaration, ValueHint};
+use super::language::{Declaration, KeyName, ValueHint};
 use crate::shell::completion::{Choice, Expected, NextWord};
+use crate::shell::inspect::{Inspection, PREFIX, SYNTAX};
 use crate::shell::words::Word;
 use crate::tools::completion_source::{CompletionSource, user_ids};
 use kmu_hsm::settings::Vendor;
@@ -12,6 +13,9 @@ pub fn next(words: &[Word], known: &CompletionSource, vendor: Vendor) -> NextWor
     let Some((name, rest)) = words.split_first() else { return names(&OTHER_NAMES) };
     if name.as_str() == "help" && rest.is_empty() {
         return names(&[]);
+    }
+    if name.as_str() == PREFIX {
+        return inspection(rest, known);
     }
     let Some(command) = commands::find(name) else { return NextWord::default() };
     let present = command.flags_in(rest);
@@ -33,12 +37,40 @@ fn value(flag: &Declaration, known: &CompletionSource, vendor: Vendor) -> Expect
     Expected::Values(match flag.hint {
         ValueHint::Nothing | ValueHint::Curve | ValueHint::Attribute => flag.named_values(vendor),
         ValueHint::File => return Expected::File,
-        ValueHint::Handle => known.handles(Some(flag.classes)),
+        ValueHint::Handle => {
+            let (handles, names) = (known.handles(Some(flag.classes)), key_names(flag, known));
+            return Expected::Key { handles, names };
+        }
         ValueHint::Label => known.keys.iter().map(|(.., label)| Choice::new(label, "")).collect(),
         ValueHint::UserId => return Expected::List(user_ids(&known.users)),
         ValueHint::OtherCryptoUser => return Expected::List(user_ids(&known.other_crypto_users)),
         ValueHint::UserName => known.users.iter().map(|(_, name)| Choice::new(name, "")).collect(),
     })
+}
+
+/// `@LABEL` and `CLASS@LABEL` for each key that the flag can use.
+fn key_names(flag: &Declaration, known: &CompletionSource) -> Vec<Choice> {
+    let keys = known.own_keys.iter().filter(|(_, class, _)| flag.classes.contains(class));
+    let keys = keys.filter(|(.., label)| !label.is_empty());
+    keys.flat_map(|(_, class, label)| [None, Some(*class)].map(|class| KeyName { class, label }))
+        .map(|name| Choice::new(name, ""))
+        .collect()
+}
+
+/// Completes a `$` line, given the words after the `$`.
+fn inspection(words: &[Word], known: &CompletionSource) -> NextWord {
+    let mut with_another: Vec<_> = words.iter().map(|word| word.as_str()).collect();
+    with_another.push("");
+    let expected = match (words, Inspection::after_prefix(&with_another)) {
+        ([], _) => Expected::Names(SYNTAX.map(|(name, rest)| Choice::new(name, rest)).into()),
+        (_, Some(Inspection::Keys(_))) => {
+            Expected::Values(known.own_keys.iter().map(|key| Choice::new(&key.2, "")).collect())
+        }
+        (_, Some(Inspection::Files(_))) => Expected::File,
+        ([name], None) if name.as_str() == "cmp" => Expected::File,
+        (_, None) => Expected::Unknown,
+    };
+    NextWord { expected, hint: None }
 }
 
 /// Offers the commands and these other words.
@@ -59,7 +91,12 @@ mod tests {
         let key = |handle, label: &str| (Handle(handle), Class::Private, label.to_owned());
         let users = vec![(3, String::from("example_user")), (4, String::from("alice"))];
         let keys = vec![key(6, "mine"), key(7, "mine"), key(60, "a b")];
-        CompletionSource { keys, other_crypto_users: users[1..].to_vec(), users }
+        CompletionSource {
+            own_keys: keys.clone(),
+            keys,
+            other_crypto_users: users[1..].to_vec(),
+            users,
+        }
     }
 
     fn completer() -> Completer {
@@ -102,6 +139,18 @@ mod tests {
     }
 
     #[test]
+    fn key_names_and_dollar_lines_are_completed() {
+        assert_eq!(replacements("sign -k @mi"), ["sign -k @mine "]);
+        assert_eq!(replacements("deleteKey -k private@a"), ["deleteKey -k 'private@a b' "]);
+        assert_eq!(replacements("$ ke"), ["$ keys "]);
+        assert_eq!(replacements("$ keys m"), ["$ keys mine "]);
+        assert_eq!(replacements("$ cmp Cargo.t"), ["$ cmp Cargo.toml "]);
+        for line in ["exportPubKey -k @mi", "sign -k @ine", "$ ls C", "$ cat a C"] {
+            assert!(replacements(line).is_empty(), "{line}");
+        }
+    }
+
+    #[test]
     fn a_usual_name_becomes_its_number() {
         for (line, name, number) in [
             ("genECCKeyPair -i", "p256", 2),
@@ -134,12 +183,15 @@ mod tests {
         let flag = commands::find(command).unwrap().flag(name).unwrap();
         let known = CompletionSource {
             keys: vec![(Handle(6), Class::Public, String::from("a label"))],
+            own_keys: Vec::new(),
             users: vec![(3, String::from("example_user"))],
             other_crypto_users: vec![(4, String::from("alice"))],
         };
         match value(flag.declaration(), &known, Vendor::Azure) {
             Expected::File => vec![(String::from("file"), String::new())],
-            Expected::Values(choices) | Expected::List(choices) => {
+            Expected::Values(choices)
+            | Expected::List(choices)
+            | Expected::Key { handles: choices, .. } => {
                 choices.into_iter().map(|choice| (choice.value, choice.meaning)).collect()
             }
             other => panic!("{other:?}"),

@@ -144,7 +144,10 @@ impl Tool for KeyMgmtUtil {
     }
 
     fn completer(&self) -> Completer {
-        let (known, vendor) = (CompletionSource::new(&self.session), self.session.vendor());
+        let (mut known, vendor) = (CompletionSource::new(&self.session), self.session.vendor());
+        if self.output.is_extended() {
+            known.own_keys = self.session.newest_own_keys();
+        }
         Box::new(move |words| completion::next(words, &known, vendor))
     }
 
