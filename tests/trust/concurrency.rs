@@ -303,8 +303,10 @@ pub fn mix(scratch: &Scratch, processes: usize, is_enough: impl Fn(usize) -> boo
                 let errors = worker.repl.finish();
                 let mut shared = shared.lock().unwrap();
                 shared.longest = shared.longest.max(longest);
-                // Another process may have deleted the key meanwhile.
-                let errors = errors.lines().filter(|line| !line.contains("there is no such key"));
+                // Another process may have deleted the key, or taken the ID, in the meantime.
+                let races = ["there is no such key", "the ID is taken"];
+                let errors =
+                    errors.lines().filter(|line| !races.iter().any(|it| line.contains(it)));
                 shared.errors.extend(errors.map(str::to_owned));
             });
         }
