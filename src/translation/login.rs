@@ -60,6 +60,7 @@ pub fn variables(
             "CLOUDHSM_PIN doesn't support passwords that contain a colon. Change the password.",
         );
     }
+    script.has_credentials = true;
     let password = self::password(script, name, password, "PASSWORD");
     Ok(format!("CLOUDHSM_ROLE={role} CLOUDHSM_PIN={}:{password}", name.written))
 }

@@ -33,9 +33,7 @@ impl LoginState {
 
     /// Whether a new command has to wait for the activation of the cluster.
     pub fn is_too_early(&self, command: &str) -> bool {
-        self.is_factory
-            && command.contains("cloudhsm-cli ")
-            && !PUBLIC.iter().any(|public| command.contains(public))
+        self.is_factory && needs_login(command)
     }
 
     /// The beginning of a command that runs only if this user is the one who is logged in. It is
@@ -65,4 +63,8 @@ impl LoginState {
         let login = std::mem::replace(&mut self.next_login, self.new_login.take());
         login.filter(|_| !is_replaced)
     }
+}
+
+pub fn needs_login(command: &str) -> bool {
+    command.contains("cloudhsm-cli ") && !PUBLIC.iter().any(|public| command.contains(public))
 }

@@ -32,7 +32,7 @@ const FUNCTION_WORDS: &str = "and are for from into is of on our that the this t
 /// Function words that are also common in commands.
 const SHORT_WORDS: &str = "a an as in";
 
-/// Whether a line is a title, its underline, or a sentence.
+/// Whether a line is a title, its underline, or a sentence that doesn't give a command to run.
 pub fn is_prose(line: &str) -> bool {
     let sentence = prompts::after_bullet(line).unwrap_or(line);
     let is_plain = |letter: char| letter.is_alphabetic() || "'’,:-".contains(letter);
@@ -40,7 +40,14 @@ pub fn is_prose(line: &str) -> bool {
     let is_capitalized = sentence.starts_with(char::is_uppercase)
         && first.is_some_and(|first| first.chars().all(is_plain));
     let is_rule = line.len() > 2 && line.chars().all(|it| "=-*_".contains(it));
-    (is_capitalized || is_rule || is_remark(sentence)) && !has_tool_prompt(line)
+    (is_capitalized || is_rule || is_remark(sentence))
+        && !has_tool_prompt(line)
+        && !quotes_tool_command(line)
+}
+
+/// Whether a line has a code span with a tool's command and its arguments.
+pub fn quotes_tool_command(line: &str) -> bool {
+    line.split('`').skip(1).step_by(2).any(|code| code.contains(' ') && is_tool_command(code))
 }
 
 /// Whether a text has only plain words, and something that sentences have and commands don't.
@@ -50,6 +57,7 @@ fn is_remark(text: &str) -> bool {
     let Some(first) = words.first() else { return false };
     let is_command = is_among(SHELL_WORDS, first)
         || table::is_known(first)
+            && !words.get(1).is_some_and(|next| is_among(FUNCTION_WORDS, next))
         || *first == "then" && words.get(1).is_some_and(|next| is_among(SHELL_WORDS, next));
     let is_function_word = |word| is_among(FUNCTION_WORDS, word) || is_among(SHORT_WORDS, word);
     let is_sentence = ends_like_sentence(text)
@@ -121,6 +129,12 @@ pub fn has_option(line: &str) -> bool {
 
 /// A line as a shell comment. Passwords in commands that the line quotes are masked.
 pub fn comment(line: &str) -> String {
+    let line = masked(line);
+    if line.starts_with('#') { line } else { format!("# {line}") }
+}
+
+/// Masks the passwords in the commands that a line quotes.
+pub fn masked(line: &str) -> String {
     let mut words: Vec<_> = line.split(' ').collect();
     let positions: Vec<_> = (0..words.len()).filter(|at| !words[*at].is_empty()).collect();
     let visible: Vec<_> = positions.iter().map(|at| words[*at]).collect();
@@ -144,8 +158,7 @@ pub fn comment(line: &str) -> String {
             words[*position] = MASK;
         }
     }
-    let line = words.join(" ");
-    if line.starts_with('#') { line } else { format!("# {line}") }
+    words.join(" ")
 }
 
 pub fn is_variable_name(text: &str) -> bool {
@@ -191,6 +204,13 @@ fn is_among(list: &str, word: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn sentence_that_quotes_a_whole_command_is_not_prose() {
+        assert!(is_prose("The `createUser` command asks for confirmation."));
+        assert!(!is_prose("Add the user with `createUser CU carol <password>` and confirm."));
+        assert!(!is_prose("Then run `deleteKey -k 7`."));
+    }
 
     #[test]
     fn comments_mask_passwords_but_keep_placeholders_and_prose() {

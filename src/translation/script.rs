@@ -3,13 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::Path;
 
-use super::login_state::LoginState;
+use super::login_state::{LoginState, needs_login};
 use super::syntax::Tree;
 use super::word::{ShellWord, quoted};
 use kmu_hsm::settings::InitialUser;
 
 /// The beginning of a comment that needs attention.
 const TODO: &str = "TODO: ";
+
+/// Stops a script that has no login of its own unless the environment has one.
+const REQUIRE_LOGIN: &str =
+    ": \"${CLOUDHSM_ROLE:?Set it first}\"\n: \"${CLOUDHSM_PIN:?Set it first}\"\n";
 
 /// The width of lines in the new script that can be broken.
 const WIDTH: usize = 100;
@@ -34,6 +38,8 @@ pub struct ScriptWriter<'a> {
     /// The variables that must hold passwords, with the user and the old password of each.
     pub passwords: BTreeMap<String, (String, Option<String>)>,
     pub login_state: LoginState,
+    /// Whether the new script has set or required the variables for a login.
+    pub has_credentials: bool,
     text: String,
     /// Comments for the next command.
     comments: Vec<String>,
@@ -113,6 +119,10 @@ impl<'a> ScriptWriter<'a> {
     pub fn write_command(&mut self, command: &str) {
         if command.is_empty() {
             return self.write_comments("");
+        }
+        if !self.is_for_shell && !self.has_credentials && needs_login(command) {
+            self.has_credentials = true;
+            self.text += REQUIRE_LOGIN;
         }
         if let Some(login) = self.login_state.login_before(command) {
             self.write(&command_lines(&login, ""));

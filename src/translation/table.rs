@@ -106,6 +106,9 @@ pub fn translate_lines(script: &mut ScriptWriter<'_>, lines: &[String]) {
         script.line = Some(format!("Line {number} of the old script"));
         let name = line.split(' ').next().unwrap_or_default();
         if name == "quit" || name == "exit" && is_for_keys {
+            if line.trim() != name {
+                translate_line(script, line);
+            }
             return add_lines_after_exit(script, &lines[number..], number);
         }
         if CONFIRMING.contains(&name) && next.is_some_and(|answer| answer.trim() == "n") {
@@ -214,9 +217,13 @@ fn translate(
     words: &[ShellWord],
 ) -> Result<String, String> {
     // Some lines only answer a question.
-    if matches!(name, "exit" | "quit" | "help" | "-h" | "y" | "n" | "0" | "1")
-        || words.iter().any(|it| it.is("-h"))
-    {
+    if matches!(name, "exit" | "quit" | "help" | "-h" | "y" | "n" | "0" | "1") {
+        if script.is_handwritten && words.len() > usize::from(name == "help") {
+            return Err(script.about_line("looks like a sentence. Check it."));
+        }
+        return Ok(String::new());
+    }
+    if words.iter().any(|it| it.is("-h")) {
         return Ok(String::new());
     }
     if name == "$" {

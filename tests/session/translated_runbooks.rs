@@ -303,10 +303,34 @@ fn unclear_lines_get_a_todo_wherever_they_are() {
         format!("{LOGIN}\ngenSymKey -t 31 -s 32 -l <label>\n"),
         format!("# key_mgmt_util\nCommand: {LOGIN}\nCommand: exit\n# mkdir out\n"),
         format!("{LOGIN}\nexit\nmkdir out\n"),
+        format!("{LOGIN}\nexit the building\n"),
+        format!("{LOGIN}\nhelp Bob sign the form\nfindKey\n"),
+        format!("{single}verify the list\n"),
+        session.replace("Command: exit", "Now run `deleteKey -k 7`.\nCommand: findKey"),
+        format!("{session}\nAdd the user with `createUser CU carol <password>`.\n"),
         format!("# kmu: --seed 1\n# before: {LOGIN}\nCommand: findKey\n"),
     ]) {
         let (status, script) = translate(&Scratch::new(), &runbook);
         assert!(status == 1 && script.contains("# TODO: "), "{runbook}\n-----\n{script}");
+    }
+}
+
+#[test]
+fn command_list_without_a_login_lists_the_login_variables() {
+    let scratch = Scratch::new();
+    let (status, script) = translate(&scratch, "genSymKey -t 31 -s 16 -l a\nfindKey\n");
+    assert_eq!((status, listed_variables(&script)), (0, vec!["CLOUDHSM_ROLE", "CLOUDHSM_PIN"]));
+    let (_, script) = translate(&scratch, &format!("listUsers\n{LOGIN}\nfindKey\n"));
+    assert!(listed_variables(&script).is_empty(), "{script}");
+}
+
+#[test]
+fn password_in_a_quoted_command_is_not_copied() {
+    let start = "$ cloudhsm_mgmt_util\nloginHSM CO admin admin_pwd\n";
+    let sentence = "Add the user with `createUser CU carol my_secret` and confirm.\n";
+    for runbook in [format!("{start}{sentence}listUsers\n"), format!("{start}quit\n{sentence}")] {
+        let (status, script) = translate(&Scratch::new(), &runbook);
+        assert!(status == 1 && !script.contains("my_secret"), "{script}");
     }
 }
 

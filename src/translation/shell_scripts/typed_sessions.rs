@@ -81,6 +81,9 @@ impl TypedSession<'_> {
                 Entry::Typed(text) if has_no_effect(text) => {
                     lines.push(escaped(&prose::comment(text)))
                 }
+                Entry::Typed(text) if prose::quotes_tool_command(text) => {
+                    lines.push(escaped(&prose::masked(text)));
+                }
                 Entry::Typed(text) => lines.push(variables.heredoc_line(text)),
             }
             if self.tool == LegacyTool::Users
