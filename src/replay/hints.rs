@@ -14,6 +14,8 @@ use crate::recording::{Recording, prompt};
 use crate::shell::secrets::MASK;
 use crate::shell::tool::Outcome;
 use crate::shell::words::quoted;
+use crate::tools::cloudhsm_mgmt_util;
+use crate::tools::key_mgmt_util::commands;
 use crate::tools::key_mgmt_util::output::OutputFormat;
 use kmu_cluster_setup::typography;
 use kmu_hsm::return_code::ReturnCode;
@@ -57,7 +59,9 @@ pub fn misplaced_line(recording: &Recording, ran: &RunResult) -> Option<Diagnost
         if markers.contains(&index) {
             return Some(Diagnostic::at(index + 1, CONFLICT));
         }
-        let (kind, start) = match Lookalike::of(&recording.lines()[index])? {
+        let line = &recording.lines()[index];
+        let bare_command = || is_command_without_prompt(line).then_some(Lookalike::Command);
+        let (kind, start) = match Lookalike::of(line).or_else(bare_command)? {
             Lookalike::SettingOrComment => ("a setting or comment", "\"# \""),
             Lookalike::Inspection => ("a $ line", "\"$ \""),
             Lookalike::Command => ("a command", "the tool's exact prompt"),
@@ -68,6 +72,22 @@ pub fn misplaced_line(recording: &Recording, ran: &RunResult) -> Option<Diagnost
         );
         Some(Diagnostic::at(index + 1, reason))
     })
+}
+
+/// Matches lines such as `deleteKey -k 7` and `Command listUsers`. Output that starts with a command's
+/// name is indented, or continues in prose, as in `createUser failed`.
+fn is_command_without_prompt(line: &str) -> bool {
+    let mut words = line.split_whitespace().peekable();
+    words.next_if(|word| word.eq_ignore_ascii_case("command"));
+    let is_name = |word: &str| {
+        commands::find(word).is_some()
+            || commands::OTHER_NAMES.contains(&word)
+            || cloudhsm_mgmt_util::commands::named(word).is_some()
+    };
+    let is_argument = |word: &str| word.starts_with('-') || !word.contains(char::is_lowercase);
+    !line.starts_with(char::is_whitespace)
+        && words.next().is_some_and(is_name)
+        && words.next().is_none_or(is_argument)
 }
 
 /// Adds to an error that a merge conflict or a pasted character may have caused it.

@@ -18,7 +18,10 @@ const COMMANDS: [&str; 8] = [
 ];
 
 /// Lines that count as output, although a person or Git wrote them.
-const MISPLACED: [&str; 9] = [
+const MISPLACED: [&str; 12] = [
+    "deleteKey -k private@a",
+    "Command  findKey",
+    "deleteUser CU bob",
     "  # fault: node 1 down",
     "\t# a note",
     "fault: node 1 down",
