@@ -10,6 +10,7 @@ use clap::{Arg, Command, CommandFactory, FromArgMatches};
 
 use crate::cli::Cli;
 use crate::mode::{self, MODES, NAME};
+use crate::shell::inspect;
 use crate::shell::messages::exit_with;
 use crate::tools::cloudhsm_cli;
 use crate::tools::key_mgmt_util::commands;
@@ -135,7 +136,7 @@ fn options_of_tool(tool: &OsStr, words: &[OsString]) -> (Vec<OsString>, Vec<OsSt
 
 /// Whether a word is a command of `key_mgmt_util`.
 fn is_command(word: &OsStr) -> bool {
-    word.to_str().and_then(commands::find).is_some()
+    word == inspect::PREFIX || word.to_str().and_then(commands::find).is_some()
 }
 
 /// Whether kmu's own option takes the next word as its value; `None` if kmu has no such option. The

@@ -31,6 +31,12 @@ fn file_lines_print_text_bytes_and_names() {
 }
 
 #[test]
+fn line_runs_as_a_single_command() {
+    let output = with_files().run(&["--ephemeral", "$", "cat", "copy", "--strict"], "").succeeded();
+    assert!(output.ends_with("\none\n\ttwo\n"), "{output}");
+}
+
+#[test]
 fn failed_line_names_the_cause_and_stops_a_strict_script() {
     let scratch = with_files();
     for (line, message) in [
