@@ -163,6 +163,9 @@ impl RecordedFiles {
         if path.is_dir() {
             return directory_entry(path);
         }
+        if file.is_output && path.is_symlink() {
+            warn_of_replay(&format_args!("{} is a link here, but not in a replay", path.display()));
+        }
         let after = version(path)?;
         let has_changed = before != Some(after);
         let may_be_read = before.is_some() && !file.is_output && (!has_changed || is_named_twice);
