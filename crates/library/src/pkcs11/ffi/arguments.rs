@@ -317,7 +317,8 @@ mod tests {
     #[test]
     fn result_longer_than_predicted_is_not_written() {
         for (count, code) in [(4, None), (5, Some(CKR_GENERAL_ERROR))] {
-            let fills: [fn(&Buffer<u8>, Vec<u8>) -> Result<()>; 3] = [
+            type Fill = fn(&Buffer<u8>, Vec<u8>) -> Result<()>;
+            let fills: [Fill; 3] = [
                 |buffer, data| buffer.put(1, || Ok(data)),
                 |buffer, data| buffer.put_output(BufferOutput::Data(data)),
                 |buffer, data| buffer.put_output(BufferOutput::Secret(data.into())),
