@@ -209,7 +209,7 @@ fn octet_string(content: &[u8]) -> Vec<u8> {
     [&header, content].concat()
 }
 
-/// Removes the header that [`octet_string`] adds, without checking it.
+/// Removes the header that `octet_string` adds, without checking it.
 pub fn octet_string_content(encoded: Vec<u8>) -> Vec<u8> {
     let header = if encoded.get(1) == Some(&0x81) { 3 } else { 2 };
     encoded.into_iter().skip(header).collect()
