@@ -132,11 +132,21 @@ impl Change<'_> {
     /// # Errors
     /// When the state cannot be written.
     pub fn insert_key(&self, key: &KeyRow) -> Result<(), Error> {
-        self.owes_event.set(true);
-        let sql = format!(
-            "INSERT INTO keys ({COLUMNS}) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)"
-        );
-        self.backend.execute(&sql, &values_of(key))
+        self.insert_keys(std::slice::from_ref(key))
+    }
+
+    /// Adds keys, two in each statement, because SQLite saves every page that a statement with a
+    /// trigger is about to change.
+    pub(crate) fn insert_keys(&self, keys: &[KeyRow]) -> Result<(), Error> {
+        const FIRST: &str = "(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)";
+        const SECOND: &str = ", (?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22, ?23, ?24)";
+        for keys in keys.chunks(2) {
+            self.owes_event.set(true);
+            let second = if keys.len() == 2 { SECOND } else { "" };
+            let sql = ["INSERT INTO keys (", COLUMNS, ") VALUES ", FIRST, second].concat();
+            self.backend.execute(&sql, &keys.iter().flat_map(values_of).collect::<Vec<_>>())?;
+        }
+        Ok(())
     }
 
     /// Deletes a key, if it exists.

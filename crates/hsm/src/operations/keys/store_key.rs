@@ -252,7 +252,7 @@ impl Admitted<'_> {
         if new.max_keys != MAX_KEYS_OF_TYPE {
             check_capacity(&change.read(), &change.read(), new.of(false), new.max_keys)?;
         }
-        sealed.session_rows.iter().try_for_each(|row| change.insert_key(row))?;
+        change.insert_keys(&sealed.session_rows)?;
         change.commit()?;
         Ok(sealed.keys)
     }
@@ -275,7 +275,7 @@ impl Admitted<'_> {
             let reserved = new.can_use_reserve().then(|| plan.reserve(new.node, reserve.size));
             plan.save(&change, &mac_key)?;
 
-            token_rows.iter().try_for_each(|row| change.insert_key(row))?;
+            change.insert_keys(&token_rows)?;
             copies.iter().try_for_each(|(handle, copy)| change.set_copy(handle.0, copy))?;
             if let Some(last) = keys.iter().rfind(|key| key.token) {
                 self.announced
@@ -287,7 +287,7 @@ impl Admitted<'_> {
             if let Some(in_session) = &in_session {
                 check_capacity(&in_session.read(), &change.read(), new.of(false), new.max_keys)?;
                 new.check_ids(&in_session.read())?;
-                session_rows.iter().try_for_each(|row| in_session.insert_key(row))?;
+                in_session.insert_keys(&session_rows)?;
             }
 
             let committed =
