@@ -9,10 +9,13 @@
 //! | read the line and split it into words | [`src/shell/mod.rs`](shell) |
 //! | find the command | [`src/tools/key_mgmt_util/commands/mod.rs`](tools::key_mgmt_util::commands) |
 //! | parse its flags | [`src/tools/key_mgmt_util/language/parse.rs`](tools::key_mgmt_util::language) |
+//! | look up the curve, check the other values | `src/tools/key_mgmt_util/language/read.rs` |
 //! | build the request | `src/tools/key_mgmt_util/commands/generate_ecc_key_pair.rs` |
-//! | look up the curve, build the key templates | [`crates/hsm/src/operations/keys/requests.rs`](kmu_hsm::GenerateEccKeyPair) |
+//! | apply any fault, choose a node (`Session::begin`) | [`crates/hsm/src/session/admitted.rs`](kmu_hsm::Admitted) |
+//! | build the key templates | [`crates/hsm/src/operations/keys/requests.rs`](kmu_hsm::GenerateEccKeyPair) |
 //! | check the policy, generate the pair (`make_pair`) | [`crates/hsm/src/operations/keys/generate.rs`](kmu_hsm::PairKind) |
-//! | assign handles, seal, store (`create_keys`) | `crates/hsm/src/operations/keys/store_key.rs` |
+//! | assign handles, seal the keys (`create_keys`) | `crates/hsm/src/operations/keys/store_key.rs` |
+//! | insert their rows (`insert_keys`) | [`crates/hsm/src/store/keys.rs`](kmu_hsm::store) |
 //! | build a typed reply | `src/tools/key_mgmt_util/commands/finish.rs` |
 //! | write the `Cfm3…` text (`key_pair`) | [`src/tools/key_mgmt_util/output/keys.rs`](tools::key_mgmt_util::output) |
 //!
