@@ -178,7 +178,7 @@ pub enum ValidHandle {
     /// The file holds a real key.
     RealKey,
     /// The file holds the handle of a private key that the user may see.
-    CompletionSource(u32),
+    Known(u32),
     /// The file holds another handle.
     Unknown(u32),
 }
@@ -248,9 +248,7 @@ impl Reply {
         match self {
             Self::Usage(_, usage) => !usage.help_requested,
             Self::FakePemWritten(result) => !matches!(result, FakePem::Written(_)),
-            Self::HandleFileExamined(_, handle) => {
-                !matches!(handle, ValidHandle::CompletionSource(_))
-            }
+            Self::HandleFileExamined(_, handle) => !matches!(handle, ValidHandle::Known(_)),
             Self::UnknownCommand(_)
             | Self::PartitionQueryFailed(..)
             | Self::Rejected(_)

@@ -164,7 +164,7 @@ fn verdict(context: &mut Context<'_>, file: &Path) -> (ReturnCode, ValidHandle) 
                 // The client reports this like a handle that it doesn't find.
                 (answer.status.code, ValidHandle::Unknown(handle))
             } else if found.iter().any(|key| key.0 as u32 == handle) {
-                (ReturnCode::SUCCESS, ValidHandle::CompletionSource(handle))
+                (ReturnCode::SUCCESS, ValidHandle::Known(handle))
             } else {
                 (ReturnCode::INVALID_HANDLE, ValidHandle::Unknown(handle))
             }

@@ -74,7 +74,7 @@ pub fn handle_file(i: &str, file: &Path, verdict: ValidHandle) -> String {
         ValidHandle::NotOpened => format!("\n\n {i} error in opening file {file} \n\n"),
         ValidHandle::NotRead => format!("\n\n: {i}error in Reading private key file {file} \n\n"),
         ValidHandle::RealKey => format!("\n\n {i}Input key file has real private key \n\n"),
-        ValidHandle::CompletionSource(handle) => {
+        ValidHandle::Known(handle) => {
             format!("\n\n {i}Input file has key handle: {handle} \n\n")
         }
         ValidHandle::Unknown(handle) => {

@@ -100,7 +100,7 @@ impl JsonRecord {
                     ValidHandle::NotOpened => ("not opened", None),
                     ValidHandle::NotRead => ("not read", None),
                     ValidHandle::RealKey => ("real key", None),
-                    ValidHandle::CompletionSource(handle) => ("known handle", Some(*handle)),
+                    ValidHandle::Known(handle) => ("known handle", Some(*handle)),
                     ValidHandle::Unknown(handle) => ("unknown handle", Some(*handle)),
                 };
                 self.set("verdict", words);
