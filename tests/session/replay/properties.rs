@@ -267,7 +267,8 @@ fn every_change_to_a_new_recording_fails_its_replay() {
 /// index of a line, and the line that replaces it.
 fn changes_of(lines: &[&str], is_seeded: bool) -> Vec<(usize, Option<String>)> {
     let is_input = |line: &str| {
-        ["#", "$ ", "Command:", "aws-cloudhsm>", "cloudmgmt>", "server1>"]
+        // The asterisks are a masked answer to a question.
+        ["#", "$ ", "Command:", "aws-cloudhsm>", "cloudmgmt>", "server1>", "********"]
             .iter()
             .any(|it| line.starts_with(it))
     };
