@@ -21,18 +21,18 @@ use crate::types::{
 pub struct Admitted<'s> {
     pub(crate) session: &'s mut Session,
     pub(crate) nodes: Nodes,
-    /// The refusal of the request, if a fault or the nodes caused one.
+    /// Why the request was rejected, if a fault or unreachable nodes caused that.
     refusal: Option<Refusal>,
     /// The code that a fault returns after the request has taken effect.
     lost_answer: Option<ReturnCode>,
-    /// Whether the node has already confirmed that it knows the user.
+    /// True once the node has confirmed that the user still exists.
     is_known: Cell<bool>,
     pub(crate) announced: PendingEvent,
 }
 
 impl Session {
-    /// Begins a request. If there is a fault for it, the fault applies now, and this waits for its
-    /// delay. If the request is refused, so are all of its operations.
+    /// Begins a request, applying any matching fault and waiting out its delay. If the request is
+    /// rejected, all of its operations fail.
     pub fn begin<'r>(&mut self, request: impl Into<RequestInfo<'r>>) -> Admitted<'_> {
         self.begin_with(request.into(), self.recipients(), &mut None)
     }
@@ -48,7 +48,8 @@ impl Session {
     }
 
     /// Sends a request that needs no login and has no effect. Only the faults for `command` apply:
-    /// programs make such requests in passing, and must not use up the fault of a group.
+    /// programs make such requests incidentally, so they must not consume a fault meant for a
+    /// group.
     #[must_use]
     pub fn ping(&mut self, command: &str) -> Answer<()> {
         let request = RequestInfo { command, operation: Operation::Read, user: None };
@@ -72,8 +73,8 @@ impl Session {
         if self.is_pinned { Recipients::Only } else { Recipients::First }
     }
 
-    /// Begins a request with the `common` fault, or else with the one that is set for it. That one
-    /// becomes the common fault, unless it is limited to one node.
+    /// Begins a request with the `common` fault, or else with the next matching one, which is then
+    /// stored in `common` unless it is limited to one node.
     fn begin_with(
         &mut self,
         request: RequestInfo<'_>,
@@ -88,7 +89,7 @@ impl Session {
         let mut delay = fault.as_ref().map_or(0, |fault| fault.delay);
         let refusal = fault.as_ref().and_then(|fault| fault.refusal(node));
         if refusal == Some((ReturnCode::IN_PROGRESS, Stop::Before)) {
-            // The HSM stays busy, however often the client asks.
+            // The HSM stays busy, so the client retries until its limit.
             delay = delay.saturating_add(self.retry_limit);
         }
         // The nodes answer in parallel, so wait only once.
@@ -137,25 +138,25 @@ impl Session {
         self.node = nodes.session_node();
         self.forget_lost_keys(&nodes);
         self.shorten_log();
-        // Other sessions may have changed the data that were read in advance for the last request.
+        // Other sessions may have changed the rows that were prefetched for the last request.
         self.state.forget();
         nodes
     }
 }
 
-/// An officer who is logged in, with the key that opens the cluster's records.
+/// A logged-in crypto officer, with the key that decrypts the cluster's records.
 pub(crate) struct Officer<'a> {
     pub id: UserId,
     pub cluster_key: &'a SealingKey,
 }
 
 impl Admitted<'_> {
-    /// Checks that the request was not refused.
+    /// Fails if the request was rejected on admission.
     pub(crate) fn check(&self) -> Outcome<()> {
         self.refusal.clone().map_or(Ok(()), Err)
     }
 
-    /// The current login, if the node still knows the user.
+    /// The current login, provided that the user still exists on the session's node.
     pub(crate) fn login(&self) -> Outcome<&Login> {
         self.check()?;
         let login = self.session.login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
@@ -195,8 +196,8 @@ impl Admitted<'_> {
         self.nodes.settings().fips_mode
     }
 
-    /// The answer to a request that involves all nodes. On success, it has the given statuses of
-    /// the nodes, and after a refusal those that the client shows for the code.
+    /// Builds the response to a request that involves all nodes. On success, it has the given node
+    /// statuses; on failure, those that the client shows for the error code.
     pub(crate) fn answer<T>(&self, outcome: Outcome<(T, Vec<NodeStatus>)>) -> Answer<T> {
         self.end_event(|| match &outcome {
             Ok((_, nodes)) => nodes.clone(),
@@ -218,7 +219,7 @@ impl Admitted<'_> {
         }
     }
 
-    /// Runs an operation, and answers as [`Admitted::answer`].
+    /// Runs `operation` and passes its result to [`Admitted::answer`].
     pub(crate) fn answering<T>(
         &mut self,
         operation: impl FnOnce(&mut Self) -> Outcome<(T, Vec<NodeStatus>)>,
@@ -227,7 +228,7 @@ impl Admitted<'_> {
         self.answer(outcome)
     }
 
-    /// Runs an operation, and answers as [`Admitted::answer_everywhere`].
+    /// Runs `operation` and passes its result to [`Admitted::answer_everywhere`].
     pub(crate) fn answering_everywhere<T>(
         &mut self,
         operation: impl FnOnce(&mut Self) -> Outcome<T>,

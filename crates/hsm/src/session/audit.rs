@@ -23,12 +23,12 @@ use crate::types::{Answer, Handle, LoginType, NodeStatus, Outcome, ReturnCode};
 /// The number of requests that the log keeps.
 const LIMIT: u32 = 100_000;
 
-/// The number of requests after which a process checks the limit again.
+/// How many requests a process logs between checks of the limit.
 const BLOCK: u32 = 1000;
 
 impl Cluster {
-    /// Keeps an audit log from now on, unless the state is read-only. Call this before the first
-    /// session begins.
+    /// Enables the audit log, unless the state is read-only. Call this before the first session
+    /// begins.
     ///
     /// # Errors
     /// When the state cannot be read or written.
@@ -37,7 +37,7 @@ impl Cluster {
         let Some(state) = first.as_mut().filter(|state| state.is_writable()) else { return Ok(()) };
         if !state.read().has_log()? {
             let change = match state.change() {
-                // The log must not keep anybody from working. The next program creates it.
+                // Don't fail just because the log can't be created. The next process retries.
                 Err(store::Error::Locked) => return Ok(()),
                 change => change?,
             };
@@ -45,21 +45,21 @@ impl Cluster {
             change.commit()?;
         }
         self.log.is_kept.store(true, Ordering::Relaxed);
-        // Another process may be writing. The next one then removes what is too much.
+        // This can fail while another process is writing. A later process then trims the log.
         let _ = shorten(state, LIMIT);
         Ok(())
     }
 }
 
-/// Removes the oldest events if there are many more than `limit`. A single row keeps their number,
-/// because the later ones keep theirs.
+/// Removes the oldest events once the log is well over `limit`. One summary row replaces them, so
+/// that the remaining events keep their sequence numbers.
 fn shorten(state: &mut Store, limit: u32) -> Result<(), store::Error> {
     let is_long = |(first, last): (i64, i64)| last - first > i64::from(limit) + i64::from(BLOCK);
     if !is_long(state.read().range_of_events()?) {
         return Ok(());
     }
     let change = state.change()?;
-    // Another process may have been faster.
+    // Check again under the lock: another process may have trimmed the log already.
     let (first, end) = change.read().range_of_events()?;
     if is_long((first, end)) {
         let last = end - i64::from(limit);
@@ -72,21 +72,21 @@ fn shorten(state: &mut Store, limit: u32) -> Result<(), store::Error> {
     Ok(())
 }
 
-/// A session's part in the log.
+/// A session's audit logging state.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct AuditSession {
-    /// The number of the session in the log. `None` without a log.
+    /// The session's ID in the log, or `None` if logging is disabled.
     pub number: Option<u32>,
-    /// Whether another session has logged the user in, and also logs the end.
+    /// True if the login came from another session, which also logs its end.
     pub is_companion: bool,
 }
 
 impl AuditSession {
-    /// Begins a session in the log, if the cluster has one.
+    /// Assigns a session ID if the cluster has an audit log.
     pub fn new(cluster: &Cluster) -> Self {
         let mut bytes = [0; 4];
         let is_kept = cluster.log.is_kept.load(Ordering::Relaxed);
-        // The numbers aren't secret, and don't follow from a seed.
+        // Session IDs aren't secret, and are independent of any seed.
         let number = is_kept && getrandom::fill(&mut bytes).is_ok();
         let number = number.then(|| u32::from_le_bytes(bytes) >> 4);
         Self { number, is_companion: false }
@@ -94,24 +94,25 @@ impl AuditSession {
 }
 
 impl Admitted<'_> {
-    /// Announces the event of this request about keys.
+    /// Sets the pending audit event for a request on existing keys.
     pub(crate) fn announce(&self, action: Action, keys: [Handle; 2]) {
         self.announce_with(action, keys.map(|key| key.0), "");
     }
 
-    /// Announces the event of a request that makes keys, unless they are session keys.
+    /// Sets the pending audit event for a request that creates token keys. Session keys aren't
+    /// logged.
     pub(crate) fn announce_new(&self, action: Action, token: bool) {
         if token {
             self.announce_with(action, [0; 2], "");
         }
     }
 
-    /// Announces the event of a request about a user.
+    /// Sets the pending audit event for a request on a user.
     pub(crate) fn announce_user(&self, action: Action, login_type: LoginType, name: &str) {
         self.announce_with(action, [type_number(login_type), 0], name);
     }
 
-    /// Announces the event of a request that only the user who is logged in is responsible for.
+    /// Sets the pending audit event, with the logged-in user as its subject.
     pub(crate) fn announce_current_user(&self, action: Action) {
         if let Some(login) = &self.session.login {
             self.announce_user(action, LoginType::of(login.user_type()), login.name());
@@ -132,13 +133,13 @@ impl Admitted<'_> {
         }));
     }
 
-    /// Ends a request that only the session's node answers.
+    /// Logs the event and builds the response for a request that only the session's node handles.
     pub(crate) fn answer_locally<T>(&self, outcome: Outcome<T>) -> Answer<T> {
         self.end_event_locally(&outcome);
         Answer::local(outcome)
     }
 
-    /// Runs an operation, and answers as [`Admitted::answer_locally`].
+    /// Runs `operation` and passes its result to [`Admitted::answer_locally`].
     pub(crate) fn answering_locally<T>(
         &mut self,
         operation: impl FnOnce(&mut Self) -> Outcome<T>,
@@ -147,13 +148,13 @@ impl Admitted<'_> {
         self.answer_locally(outcome)
     }
 
-    /// Writes the event of a request that only the session's node has answered.
+    /// Writes the event of a request that only the session's node handled.
     pub(crate) fn end_event_locally<T>(&self, outcome: &Outcome<T>) {
         let code = outcome.as_ref().map_or_else(|refusal| refusal.code, |_| ReturnCode::SUCCESS);
         self.end_event(|| vec![NodeStatus { node: self.nodes.session_node(), code }]);
     }
 
-    /// Writes the event of this request, unless a change has taken it along.
+    /// Writes the pending event, unless it was already written in the request's transaction.
     pub(super) fn end_event(&self, nodes: impl FnOnce() -> Vec<NodeStatus>) {
         let Some(event) = self.announced.event.take() else { return };
         self.session.cluster.log.written.fetch_add(1, Ordering::Relaxed);
@@ -164,7 +165,7 @@ impl Admitted<'_> {
         let mut codes: Vec<_> = nodes.iter().map(|status| status.code).collect();
         codes.sort_unstable_by_key(|code| code.0);
         codes.dedup();
-        // A request for a new key that has changed nothing found that the key exists already.
+        // If key creation succeeded without a transaction, the key already existed: don't log it.
         let is_event = |code: ReturnCode| !(code.is_success() && event.action.makes_keys());
         for code in codes.into_iter().filter(|code| is_answer(*code) && is_event(*code)) {
             // The log must not make a request fail.
@@ -174,25 +175,25 @@ impl Admitted<'_> {
     }
 }
 
-/// A name without control characters and separators of lines, which could imitate other lines of the
-/// log. Users have names of at most 31 bytes.
+/// Replaces control characters and line separators, which could forge log lines, and truncates
+/// `name` to the maximum length of a user name.
 fn printable(name: &str) -> String {
     let ends_line = |it: char| it.is_control() || ['\u{2028}', '\u{2029}'].contains(&it);
     name.chars().take(MAX_NAME_LENGTH).map(|it| if ends_line(it) { '?' } else { it }).collect()
 }
 
-/// Whether a code comes from an HSM that could write its log.
+/// Whether `code` comes from an HSM that was able to write to its log.
 fn is_answer(code: ReturnCode) -> bool {
     code.is_success() || (0x80..=0xff).contains(&code.0) && code != ReturnCode::STORAGE_FAILURE
 }
 
 impl Session {
-    /// Removes old events now and then.
+    /// Trims the log once every `BLOCK` requests.
     pub(super) fn shorten_log(&mut self) {
         let log = &self.cluster.log;
         if self.audit.number.is_some() && log.written.load(Ordering::Relaxed) >= BLOCK {
             log.written.store(0, Ordering::Relaxed);
-            // An error does no harm: the log is only longer.
+            // A failure is harmless: the log just stays longer.
             let _ = shorten(&mut self.state, LIMIT);
         }
     }
@@ -228,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn the_limit_removes_the_oldest_events_and_the_others_keep_their_numbers() {
+    fn trimming_removes_oldest_events_and_preserves_sequence_numbers() {
         let mut state = Store::in_memory().unwrap();
         let event = Event {
             action: Action::Generate,

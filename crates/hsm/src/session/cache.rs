@@ -8,7 +8,7 @@ use zeroize::Zeroizing;
 
 use crate::types::{Handle, NodeId, OpenKey};
 
-/// The maximum number of remembered keys.
+/// The maximum number of cached keys.
 const LIMIT: usize = 256;
 
 /// The versions of both stores: the cluster's, and the one with session keys.
@@ -18,25 +18,24 @@ pub(crate) type Versions = (u64, u64);
 #[derive(Default)]
 pub(crate) struct ReadCache {
     versions: Versions,
-    /// The nodes that know the user.
+    /// The nodes on which the user is known to exist.
     nodes: Vec<NodeId>,
     keys: HashMap<Handle, OpenKey>,
-    /// The record with certificates that was read last. It may have many megabytes.
+    /// The most recently read certificate record. It can be many megabytes.
     certificates: Option<(Handle, CertificateRecord)>,
 }
 
-/// A record in the clear.
+/// A decrypted certificate record.
 pub(crate) type CertificateRecord = Arc<Zeroizing<Vec<u8>>>;
 
 impl ReadCache {
-    /// Forgets everything if the state has changed.
     pub fn invalidate_if_changed(&mut self, versions: Versions) {
         if self.versions != versions {
             *self = Self { versions, ..Self::default() };
         }
     }
 
-    /// Forgets the keys and certificates.
+    /// Drops the cached keys and certificates, but keeps the login checks.
     pub fn forget_secrets(&mut self) {
         *self = Self {
             versions: self.versions,
@@ -45,22 +44,21 @@ impl ReadCache {
         };
     }
 
-    /// Whether a node knows the user.
+    /// Whether the user is known to exist on `node`.
     pub fn has_node(&self, node: NodeId) -> bool {
         self.nodes.contains(&node)
     }
 
-    /// Remembers that a node knows the user.
+    /// Records that the user exists on `node`.
     pub fn add_node(&mut self, node: NodeId) {
         self.nodes.push(node);
     }
 
-    /// A remembered key.
     pub fn key(&self, handle: Handle) -> Option<&OpenKey> {
         self.keys.get(&handle)
     }
 
-    /// Remembers an opened key.
+    /// Caches a decrypted key, evicting all others if the cache is full.
     pub fn add_key(&mut self, key: OpenKey) {
         if self.keys.len() == LIMIT {
             self.keys.clear();
@@ -68,13 +66,13 @@ impl ReadCache {
         self.keys.insert(key.key.handle, key);
     }
 
-    /// The remembered record with certificates. `start` is the handle before its first one.
+    /// The cached certificate record, if it matches `start`, the handle before its first
+    /// certificate.
     pub fn certificates(&self, start: Handle) -> Option<CertificateRecord> {
         let (known, record) = self.certificates.as_ref()?;
         (*known == start).then(|| Arc::clone(record))
     }
 
-    /// Remembers a record with certificates.
     pub fn set_certificates(&mut self, start: Handle, record: &CertificateRecord) {
         self.certificates = Some((start, Arc::clone(record)));
     }

@@ -8,8 +8,8 @@ use crate::store::Store;
 use crate::types::{Handle, NodeId};
 
 impl Session {
-    /// Begins a session with one node for the same user. It has its own session keys and approvals.
-    /// This is for clients that send the same request to all nodes.
+    /// Opens a session for the same user, pinned to `node`, with its own session keys and
+    /// approvals. This is for clients that send the same request to all nodes.
     ///
     /// # Errors
     /// If the state can't be opened again.
@@ -44,10 +44,10 @@ impl Session {
         Ok(session)
     }
 
-    /// Deletes session keys, regardless of their attributes, when the part of the client that owns
-    /// them ends. Faults don't apply.
+    /// Deletes session keys, regardless of their attributes, when the client-side session that owns
+    /// them closes. Faults don't apply.
     pub fn end_session_keys(&mut self, handles: &[Handle]) {
-        // This store is in memory. Should it fail nevertheless, the keys are deleted at the logout.
+        // This store is in memory, so failure is unlikely. Logout deletes any leftover keys.
         if let Ok(change) = self.session_keys.change()
             && handles.iter().all(|handle| change.delete_key(handle.0).is_ok())
         {

@@ -11,7 +11,7 @@ use crate::store::{self, KeyFilter, KeyIndex, KeyRow, View};
 use crate::types::record;
 use crate::types::{Class, Handle, Key, KeyId, OpenKey, Outcome, ReturnCode, UserId};
 
-/// The context of a key's sealed record.
+/// The encryption context for key records.
 const CONTEXT: &[u8] = b"kmu key 1";
 
 /// The context for deriving the key that hides check values from the cluster key.
@@ -20,7 +20,7 @@ const CHECK_VALUE_CONTEXT: &[u8] = b"kmu check values 1";
 /// The length of a hidden check value in bytes.
 const HIDDEN_LENGTH: usize = 8;
 
-/// The row of a key, with its record sealed under the cluster key.
+/// Builds a key's database row, with its record encrypted under the cluster key.
 pub(crate) fn to_row(
     key: &Key,
     material: &[u8],
@@ -43,7 +43,7 @@ pub(crate) fn to_row_with(
     Ok(KeyRow { index: index(key, hidden), sealed })
 }
 
-/// The searchable columns of a key with this hidden check value.
+/// Builds a key's searchable columns. `check_value` must already be hidden.
 pub(super) fn index(key: &Key, check_value: Vec<u8>) -> KeyIndex {
     KeyIndex {
         handle: key.handle.0,
@@ -60,7 +60,7 @@ pub(super) fn index(key: &Key, check_value: Vec<u8>) -> KeyIndex {
     }
 }
 
-/// Hides a check value for the index, because the value itself would help to guess a short secret.
+/// MACs a check value for the index, because the plain value would help to guess a short secret.
 pub(crate) fn hidden_check_value(value: &[u8], cluster_key: &SealingKey) -> Vec<u8> {
     let key = seal::derived_key(CHECK_VALUE_CONTEXT, cluster_key);
     mac::authenticate(&key, value)[..HIDDEN_LENGTH].to_vec()
@@ -99,7 +99,7 @@ impl Session {
         Ok(row.map(|(row, token)| placement(&row.index, token)))
     }
 
-    /// Deletes the session keys of nodes that have gone down since the keys were made.
+    /// Deletes the session keys whose nodes have gone down since the keys were created.
     pub(super) fn forget_lost_keys(&mut self, nodes: &Nodes) {
         if nodes.has_no_outages() {
             return;
@@ -112,8 +112,8 @@ impl Session {
         if let Some(login) = &mut self.login {
             lost.iter().for_each(|handle| login.signing_keys.forget(Handle(*handle)));
         }
-        // This store is in memory. Should it fail nevertheless, the keys remain in it, but no node
-        // holds them.
+        // This store is in memory, so failure is unlikely. Any leftover keys are inaccessible,
+        // because no node holds them.
         if let Ok(change) = self.session_keys.change()
             && lost.into_iter().all(|handle| change.delete_key(handle).is_ok())
         {
@@ -122,7 +122,7 @@ impl Session {
     }
 }
 
-/// Opens the row of a key.
+/// Decrypts a key's row, and checks that the record matches the unencrypted columns.
 pub(crate) fn open_row(row: &KeyRow, token: bool, cluster_key: &SealingKey) -> Outcome<OpenKey> {
     let opened = record::decode(&seal::unseal(cluster_key, &row.sealed, CONTEXT)?);
     let is_intact = |OpenKey { key, .. }: &OpenKey| {
@@ -137,7 +137,7 @@ fn placement(index: &KeyIndex, token: bool) -> KeyPlacement {
 }
 
 impl Admitted<'_> {
-    /// Opens the key with this handle.
+    /// Decrypts a key that the logged-in crypto user may see.
     pub(crate) fn open_key(&self, handle: Handle) -> Outcome<OpenKey> {
         self.session.state.prefetch(|view| drop(view.key(handle.0)));
         let user = self.user()?;
@@ -146,7 +146,7 @@ impl Admitted<'_> {
         })
     }
 
-    /// Opens the key with this handle for a crypto officer, who may see all keys.
+    /// Decrypts a key for a crypto officer, who may see all keys.
     pub(crate) fn open_key_as_officer(&self, handle: Handle) -> Outcome<OpenKey> {
         self.open_visible(handle, self.officer()?.cluster_key, |_, _, _| true)
     }
@@ -180,7 +180,7 @@ impl Admitted<'_> {
         Ok(open)
     }
 
-    /// Opens the key with this handle if the user owns it.
+    /// Like `open_key`, but fails unless the user owns the key.
     pub(crate) fn open_own_key(&self, handle: Handle) -> Outcome<OpenKey> {
         let open = self.open_key(handle)?;
         match self.user()?.id {
@@ -190,7 +190,7 @@ impl Admitted<'_> {
         }
     }
 
-    /// Filters out the keys that no answering node holds.
+    /// Filters out the keys that no responding node holds.
     pub(crate) fn held(&self, mut handles: Vec<u64>) -> Outcome<Vec<u64>> {
         if self.nodes.hold_everything() {
             return Ok(handles);

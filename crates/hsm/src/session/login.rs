@@ -17,19 +17,19 @@ use crate::types::{
     SessionId, UserId, UserType,
 };
 
-/// The number of the user who owns the session keys that need no login. No cluster has that many users.
+/// The pseudo user ID that owns session keys created without a login. No real ID gets this high.
 pub(crate) const GUEST: UserId = UserId::MAX;
 
 pub(crate) struct Login {
     pub user: UserId,
-    /// The first officer's type changes with the first new password.
+    /// Mutable because the PRECO becomes a CO when its password is first changed.
     user_type: Cell<UserType>,
     name: String,
-    /// On the heap: a moved value would leave copies on the stack.
+    /// Boxed so that moves don't leave copies of the key on the stack.
     pub cluster_key: Box<SealingKey>,
-    /// The session's number in its tokens, set when the first one is requested.
+    /// The session ID in this session's quorum tokens, set when the first one is requested.
     pub session: Option<SessionId>,
-    /// The numbers of all sessions that share this login and have requested tokens.
+    /// The IDs of all sessions that share this login and have requested tokens.
     pub all_sessions: Arc<Mutex<Vec<SessionId>>>,
     pub signing_keys: SigningKeys,
     pub cache: RefCell<ReadCache>,
@@ -49,26 +49,23 @@ impl Login {
         Self { user, user_type, name, cluster_key, session, all_sessions, signing_keys, cache }
     }
 
-    /// The user's type.
     pub fn user_type(&self) -> UserType {
         self.user_type.get()
     }
 
-    /// Sets the type that the user has now.
     pub fn set_user_type(&self, user_type: UserType) {
         self.user_type.set(user_type);
     }
 
-    /// The user's name.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// Checks that a node still knows the user, because officers can delete users at any time. Notices
-    /// if another session has activated the first officer.
+    /// Checks that the user still exists on `node`, because officers can delete users at any time.
+    /// Also detects that another session has promoted the PRECO to a CO.
     pub fn check(&self, view: &View<'_>, node: NodeId) -> Outcome<()> {
         let found = view.type_of_user(node, self.user)?.ok_or(ReturnCode::NOT_LOGGED_IN)?;
-        // No other type ever changes, and here is no proof that kmu has written it.
+        // Accept only this transition: no other is legal, and the row isn't authenticated here.
         if (self.user_type(), UserType::from_number(found))
             == (UserType::PrecryptoOfficer, Some(UserType::CryptoOfficer))
         {
@@ -77,7 +74,8 @@ impl Login {
         Ok(())
     }
 
-    /// Begins a change for the user, who may have been deleted since the request began.
+    /// Begins a transaction and rechecks the user, who may have been deleted since the request
+    /// began.
     pub fn change<'s>(&self, state: &'s mut Store, node: NodeId) -> Outcome<Change<'s>> {
         state.prefetch(|view| drop(self.check(view, node)));
         let change = state.change()?;
@@ -85,13 +83,13 @@ impl Login {
         Ok(change)
     }
 
-    /// Forgets the keys that the session has read.
+    /// Drops all cached keys and certificates.
     pub fn forget_keys(&mut self) {
         self.signing_keys = SigningKeys::default();
         self.cache.get_mut().forget_secrets();
     }
 
-    /// The same login for another session.
+    /// Copies the login for another session, with empty caches.
     pub fn duplicate(&self) -> Self {
         let (name, cluster_key) = (self.name.clone(), self.cluster_key.clone());
         let all_sessions = Arc::clone(&self.all_sessions);
@@ -102,7 +100,7 @@ impl Login {
         CryptoUser { id: self.user, cluster_key: &self.cluster_key }
     }
 
-    /// The number of this session in its tokens, which is generated when it is first needed.
+    /// The session ID for quorum tokens, generated on first use.
     pub fn session_id(&mut self, node: NodeId, random: &mut Random) -> SessionId {
         *self.session.get_or_insert_with(|| {
             let mut session = SessionId::default();
@@ -119,7 +117,7 @@ pub(crate) fn cluster_key(login: &Option<Login>) -> Outcome<&SealingKey> {
     Ok(&login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?.cluster_key)
 }
 
-/// A crypto user who is logged in, with the key that opens the cluster's records.
+/// A logged-in crypto user, with the key that decrypts the cluster's records.
 pub(crate) struct CryptoUser<'a> {
     pub id: UserId,
     pub cluster_key: &'a SealingKey,
@@ -128,7 +126,7 @@ pub(crate) struct CryptoUser<'a> {
 /// Details of a login attempt besides the password.
 #[derive(Clone, Copy, Default)]
 pub struct Attempt<'a> {
-    /// Whether another node has just refused the same password.
+    /// True if another node just rejected the same password, so the failure isn't counted twice.
     pub is_repeated: bool,
     /// The user's second factor: a message and its signature.
     pub factor: Option<(&'a [u8], &'a [u8])>,
@@ -150,7 +148,7 @@ impl Session {
         Ok((login, users))
     }
 
-    /// Checks a password, and counts a wrong one, unless it is no guess.
+    /// Checks a password. A wrong one counts toward lockout, unless it can't be a real guess.
     fn check_password(
         &mut self,
         login_type: LoginType,
@@ -167,13 +165,13 @@ impl Session {
         if user.login_failures >= MAX_LOGIN_FAILURES {
             return Err(Reason::AccountLocked(user.name).into());
         }
-        // No password has any other length, so this is no guess. Often it is an unset variable.
+        // An invalid length doesn't count toward lockout. The cause is often an unset variable.
         if !PASSWORD_LENGTH.contains(&password.len()) {
             return Err(ReturnCode::LOGIN_FAILURE.into());
         }
         let opened = users::open_slot(&user, password)?;
-        // Secrets of CI often come with a line end, and nobody can type one. So this is no guess
-        // either, though an account that has such a password opens with it.
+        // CI secrets often have a trailing newline, which can't be typed, so this doesn't count
+        // toward lockout either. A password that really contains one still works.
         if opened.is_none() && password.contains(['\n', '\r']) {
             let detail = String::from("the password is wrong: it has a line end");
             return Err(Refusal::explained(ReturnCode::LOGIN_FAILURE, detail));

@@ -16,7 +16,7 @@ pub(super) struct LossCount {
 }
 
 impl Session {
-    /// Adds this session to the client of `other`: a fault that ends one session ends both.
+    /// Makes this session part of the same client as `other`, so a fault that ends one ends both.
     pub fn join(&mut self, other: &Self) {
         self.losses = LossCount { all: Arc::clone(&other.losses.all), noticed: other.losses() };
     }
@@ -42,7 +42,7 @@ impl Session {
     pub(super) fn notice_loss(&mut self) {
         let losses = self.losses();
         let is_new = std::mem::replace(&mut self.losses.noticed, losses) != losses;
-        // A guest has no password with which to come back.
+        // A guest has no credentials to log in again with, so keep its login.
         if is_new && self.login.as_ref().is_some_and(|login| login.user != GUEST) {
             self.log_end();
             // The login ends even if there is no memory for a new store of session keys.
@@ -66,7 +66,7 @@ mod tests {
     }
 
     #[test]
-    fn the_sessions_of_one_client_are_lost_together_and_no_others() {
+    fn session_loss_logs_out_all_sessions_of_one_client_only() {
         let (node, user, code, stop) = (None, None, None, None);
         let target = Target::Operation(Operation::Find);
         let fault = Fault { target, node, user, times: Some(1), code, delay: 0, down: false, stop };

@@ -57,26 +57,26 @@ pub struct Session {
     pub(crate) public_keys: Option<Store>,
     pub(crate) random: Random,
     pub(crate) login: Option<Login>,
-    /// The session's node, as long as it answers.
+    /// The node that the session uses until it stops responding.
     node: NodeId,
     /// Whether the session keeps its node even if that is down.
     is_pinned: bool,
-    /// The client software, which decides some rules.
+    /// The client SDK, on which some validation rules depend.
     pub(crate) client: ClientSdk,
     /// Whether a new key may have the same id as another one.
     pub(crate) allows_same_ids: bool,
     pub(crate) reserve: Reserve,
-    /// The time for which the client goes on asking a busy HSM.
+    /// How long the client keeps retrying a busy HSM.
     pub(crate) retry_limit: Milliseconds,
     progress: Option<ProgressHook>,
     pub(crate) audit: AuditSession,
     losses: LossCount,
 }
 
-/// Handles for future session keys.
+/// Preallocated handles for session keys.
 #[derive(Default)]
 pub(crate) struct Reserve {
-    /// The number of handles that are taken together.
+    /// How many handles to allocate at a time.
     pub size: u64,
     pub handles: Vec<Handle>,
 }
@@ -152,7 +152,7 @@ impl Session {
         self.fips_state() != FipsState::Off
     }
 
-    /// The type of the cluster's HSMs. States of versions without types have hsm1.medium.
+    /// The cluster's HSM type. Defaults to hsm1.medium if the state doesn't record one.
     ///
     /// # Errors
     /// When the state cannot be read.
@@ -166,7 +166,7 @@ impl Session {
         self.cluster.snapshot().settings.vendor
     }
 
-    /// The generation of the cluster's firmware, to which a generation of clients belongs.
+    /// The cluster's firmware generation. Each corresponds to a client generation.
     #[must_use]
     pub fn firmware(&self) -> Firmware {
         self.cluster.snapshot().settings.firmware
@@ -197,19 +197,19 @@ impl Session {
         self.allows_same_ids = client == ClientSdk::Five;
     }
 
-    /// Takes this many handles for session keys together, so that making a session key rarely waits
-    /// for the state. The cluster doesn't use those that remain.
+    /// Allocates session key handles in batches of `count`, so that creating a session key rarely
+    /// waits for the state's lock. Leftover handles are never used.
     pub fn reserve_handles(&mut self, count: u64) {
         self.reserve.size = count;
     }
 
-    /// Sets how long the client goes on asking a busy HSM (0xbb) before it gives up. By default, it
-    /// asks once.
+    /// Sets how long the client retries a busy HSM (0xbb) before it gives up. By default, it
+    /// doesn't retry.
     pub fn set_patience(&mut self, retry_limit: Milliseconds) {
         self.retry_limit = retry_limit;
     }
 
-    /// The status that every request would get now, if no node answers.
+    /// The error status that every request would get now, or `None` if any node is responding.
     #[must_use]
     pub fn unreachable(&self) -> Option<Status> {
         let lost = || Answer::<()>::local(Err(ReturnCode::DAEMON_UNREACHABLE.into())).status;
@@ -230,10 +230,9 @@ impl Session {
         self.state.sync()
     }
 
-    /// Removes traces of earlier requests from memory: forgets the keys that it has read, overwrites the
-    /// part of the stack where keys were, and gives the random generator a new key. Call it after each
-    /// request, no deeper in the call stack than the request itself. Heap memory isn't overwritten here,
-    /// but by the allocator.
+    /// Wipes secrets left by earlier requests: drops cached keys, overwrites the stack, and rekeys
+    /// the random generator. Call it after each request, no deeper in the call stack than the
+    /// request itself. Wiping heap memory is left to the allocator.
     pub fn wipe_traces(&mut self) {
         if let Some(login) = &mut self.login {
             login.forget_keys();
@@ -245,8 +244,8 @@ impl Session {
         overwrite_stack();
     }
 
-    /// Opens a private key for signing, whose PKCS#8 was just read. Also returns the random
-    /// generator.
+    /// Parses the PKCS#8 `private_key`, or reuses the cached result. Also returns the random
+    /// generator, so that the caller can borrow both.
     pub(crate) fn signing_key(
         &mut self,
         handle: Handle,
@@ -257,8 +256,8 @@ impl Session {
         Ok((login.signing_keys.open(handle, private_key, engine)?, &mut self.random))
     }
 
-    /// The data that this login has read from the current version of the state. `None` if nobody is
-    /// logged in, or the database doesn't show whether it has changed.
+    /// The read cache, cleared first if the state has changed. `None` if nobody is logged in, or
+    /// the database can't report changes.
     pub(crate) fn cache(&self) -> Result<Option<RefMut<'_, ReadCache>>, store::Error> {
         let Some(login) = &self.login else { return Ok(None) };
         let Some(versions) = self.state.version()?.zip(self.session_keys.version()?) else {
@@ -269,8 +268,8 @@ impl Session {
         Ok(Some(cache))
     }
 
-    /// Remembers that `node` knew the user in the transaction that was just committed. This saves
-    /// the next request a query, unless the state changes first.
+    /// Records that the user existed on `node` in the transaction that was just committed. This
+    /// saves the next request a query, unless the state changes first.
     pub(crate) fn remember_login_check(&self, node: NodeId) {
         if let Some(login) = &self.login
             && let Some(state) = self.state.committed_version()
@@ -405,7 +404,7 @@ mod tests {
     }
 
     #[test]
-    fn a_patient_client_goes_on_asking_a_busy_hsm() {
+    fn client_retries_busy_hsm_until_retry_limit() {
         let busy = |code| Fault {
             target: Target::Any,
             node: None,
@@ -434,7 +433,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fault_meets_one_request_of_any_session() {
+    fn one_shot_fault_applies_to_one_request_across_sessions() {
         let once = Fault {
             target: Target::Operation(Operation::Find),
             node: None,
@@ -450,7 +449,7 @@ mod tests {
         let mut sessions = [logged_in(&cluster, "alice"), logged_in(&cluster, "bob")];
         let codes = [0, 1, 0].map(|at| {
             let request = sessions[at].begin(Operation::Find);
-            // Several operations of one request meet only one fault.
+            // All operations of one request share the same fault.
             let codes = [0; 2].map(|_| request.find_key(&FindKey::default()).status.code);
             assert_eq!(codes[0], codes[1]);
             codes[0]

@@ -6,16 +6,15 @@ use crate::store::Change;
 use crate::types::event::Event;
 use crate::types::{Handle, Milliseconds, NodeStatus, Outcome, ReturnCode};
 
-/// The event of a request.
 #[derive(Default)]
 pub(crate) struct PendingEvent {
     pub(super) event: RefCell<Option<Event>>,
-    /// Whether a change has taken it along.
+    /// True if the event was already written in the request's transaction.
     pub(super) is_written: Cell<bool>,
 }
 
 impl PendingEvent {
-    /// Writes the event together with the request's change. Call this right before the commit.
+    /// Writes the event in the request's transaction. Call this right before the commit.
     pub fn write(
         &self,
         change: &Change<'_>,
@@ -41,7 +40,7 @@ impl PendingEvent {
         }
     }
 
-    /// Takes the event back, because requests about session keys aren't logged.
+    /// Discards the event. Used for requests on session keys, which aren't logged.
     pub fn withdraw(&self) {
         self.event.take();
     }

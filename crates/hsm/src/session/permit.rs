@@ -43,7 +43,7 @@ impl QuorumPermit {
         }
     }
 
-    /// Adds the approvals of `m_value` of these officers.
+    /// Requires approval by `m_value` of the officers in `users`.
     pub(crate) fn require_officers(
         &mut self,
         (service, key): (Service, Handle),
@@ -55,8 +55,8 @@ impl QuorumPermit {
         }
     }
 
-    /// Uses up the tokens for all added approvals, as part of a change. The change must not be
-    /// committed after an error.
+    /// Consumes the tokens for all requirements within `change`, which must not be committed after
+    /// an error.
     pub(crate) fn redeem(
         &mut self,
         change: &Change<'_>,
@@ -109,7 +109,7 @@ impl Admitted<'_> {
         QuorumPermit { client, node, needed: Vec::new(), redeemed: Vec::new() }
     }
 
-    /// Uses up the tokens for all approvals in a permit. After an error, no token is used up.
+    /// Consumes the tokens that `permit` requires, in one transaction. On error, none is consumed.
     pub(crate) fn redeem(&mut self, permit: &mut QuorumPermit) -> Outcome<()> {
         if permit.needed.is_empty() {
             return Ok(());

@@ -7,8 +7,8 @@ use std::time::Duration;
 use crate::session::{Session, overwrite_stack};
 use crate::types::{Milliseconds, Outcome, Refusal, ReturnCode};
 
-/// Called repeatedly during a wait with a description of what it is for, and with `None` at the
-/// end. Returns whether to cancel the wait.
+/// Called repeatedly during a wait with a description of what is being waited for, and with `None`
+/// at the end. Returns `true` to cancel the wait.
 pub type ProgressHook = Box<dyn Fn(Option<&str>) -> bool + Send>;
 
 /// The interval between two calls of the hook.

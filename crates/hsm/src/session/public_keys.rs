@@ -23,16 +23,16 @@ use crate::types::{Answer, Attribute, Class, Handle, Key, OpenKey, Outcome, reco
 const DIGEST_LENGTH: usize = 32;
 
 impl Session {
-    /// Makes the copies of public keys match their records. This adds the keys that older versions
-    /// have created or changed, and repairs copies that were modified. A read-only state stays as
-    /// it is.
+    /// Syncs the unencrypted copies of public keys with their records. This covers keys that older
+    /// versions created or changed, and repairs modified copies. Does nothing if the state is
+    /// read-only.
     ///
-    /// 0xa0 if nobody is logged in.
+    /// Fails with 0xa0 if nobody is logged in.
     pub fn refresh_public_keys(&mut self) -> Answer<()> {
         Answer::local(cluster_key(&self.login).and_then(|key| refresh(&mut self.state, key)))
     }
 
-    /// Copies the public keys of a state that an older version has created, in one change.
+    /// Adds the public key copies, in one transaction, if the state is from a version without them.
     pub(crate) fn migrate_public_keys(&mut self) {
         if let Ok(false) = self.state.read().has_copies() {
             // The login doesn't depend on the copies, and the next one tries again.
@@ -65,7 +65,7 @@ impl Admitted<'_> {
         Ok(matching.map(|key| key.handle.0).collect())
     }
 
-    /// The key in a copy, if the copy is valid and a node that is up holds the key.
+    /// Decodes a copy, if it is valid and a responding node holds the key.
     fn open_copy(&self, row: &KeyRow, copy: &[u8]) -> Option<OpenKey> {
         let (found, record) = copy.split_at_checked(DIGEST_LENGTH)?;
         let open = record::decode(record).filter(|_| found == digest(row, record))?;
@@ -76,7 +76,7 @@ impl Admitted<'_> {
     }
 }
 
-/// The copy of a key that is stored in `row`, if everybody may see the key.
+/// Builds the unencrypted copy of the key in `row`, or `None` if the key requires a login.
 pub(crate) fn copy(key: &Key, material: &[u8], row: &KeyRow) -> Option<Vec<u8>> {
     is_public(key).then(|| {
         let record = record::encode(key, material);
@@ -124,7 +124,7 @@ fn refresh(state: &mut Store, cluster_key: &SealingKey) -> Outcome<()> {
     })
 }
 
-/// The copies that have to be written, and with `None` those that have to be deleted.
+/// The copies to write (`Some`) or delete (`None`), by handle.
 fn corrections(view: &View<'_>, cluster_key: &SealingKey) -> Outcome<Vec<(u64, Option<Vec<u8>>)>> {
     let mut stored: BTreeMap<_, _> = view.copies()?.into_iter().collect();
     let mut corrections = Vec::new();

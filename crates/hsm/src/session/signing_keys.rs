@@ -8,14 +8,15 @@ use crate::crypto::engine::Engine;
 use crate::crypto::signing_key::SigningKey;
 use crate::types::Handle;
 
-/// The maximum number of open keys.
+/// The maximum number of cached keys.
 const LIMIT: usize = 256;
 
 #[derive(Default)]
 pub(crate) struct SigningKeys(HashMap<Handle, SigningKey>);
 
 impl SigningKeys {
-    /// Returns the open key for a handle, whose PKCS#8 was just read.
+    /// Returns the cached key for `handle` if it matches the PKCS#8 `private_key`, or else parses
+    /// it.
     pub fn open(
         &mut self,
         handle: Handle,
@@ -44,7 +45,7 @@ mod tests {
     use crate::crypto::signed_hash::{self, HashScheme};
 
     #[test]
-    fn a_handle_with_another_key_is_opened_anew() {
+    fn cached_key_is_replaced_when_handle_has_different_material() {
         let mut random = random::from_seed(1, 0);
         let mut keys = SigningKeys::default();
         let curve = curve::by_id(2).unwrap();

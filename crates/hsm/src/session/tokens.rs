@@ -7,9 +7,9 @@ use crate::session::Session;
 use crate::store::{self, Change, TokenRow, UserRow, View};
 use crate::types::{ClientSdk, Handle, Key, Outcome, ReturnCode, SessionId, Token, UserId};
 
-/// A token in the state.
+/// A decoded quorum token from the store.
 pub(crate) struct StoredToken {
-    /// The number of its row.
+    /// The database row ID.
     pub row: i64,
     pub token: Token,
     /// The users who have approved it, each once.
@@ -29,7 +29,7 @@ pub(crate) fn count_approvers(key: &Key, users: &[UserRow]) -> usize {
     users_of(key).iter().filter(exists).count()
 }
 
-/// Whether a key has as many users as it needs approvals. Otherwise it would be unusable.
+/// Whether enough of a key's users exist to reach its quorum. If not, the key would be unusable.
 pub(crate) fn has_approvers(view: &View<'_>, key: &Key) -> Outcome<bool> {
     let m_value = usize::from(key.highest_m_value());
     Ok(m_value < 2 || count_approvers(key, &view.users()?) >= m_value)
@@ -55,7 +55,7 @@ fn is_for(row: &TokenRow, cluster_key: &SealingKey, key: Handle) -> bool {
     Token::decode(&row.record, cluster_key).is_some_and(|token| token.key == key)
 }
 
-/// Deletes the tokens for a key, as part of the change that deletes the key.
+/// Deletes a key's tokens, in the transaction that deletes the key.
 pub(crate) fn forget_key(
     change: &Change<'_>,
     cluster_key: &SealingKey,
@@ -80,7 +80,7 @@ pub(crate) fn seal_approvers(
     Ok(seal::seal(cluster_key, &ids, &approvals_context(record), random)?)
 }
 
-/// The context of the sealed list of approvals.
+/// The encryption context for the list of approvers, which binds the list to its token.
 pub(crate) fn approvals_context(record: &[u8]) -> Vec<u8> {
     [b"kmu token approvals 1", record].concat()
 }

@@ -10,7 +10,7 @@ use crate::types::{Outcome, format_1};
 use zeroize::Zeroizing;
 
 impl Session {
-    /// Converts keys, certificates and the handle plan to the current format, all in one change.
+    /// Converts keys, certificates and the handle plan to the current format in one transaction.
     /// After an error, nothing has changed, and the next login tries again. A damaged key doesn't
     /// affect the others.
     pub(super) fn upgrade(&mut self, cluster_key: &SealingKey) -> Outcome<()> {
@@ -41,8 +41,8 @@ fn open_identities(change: &Change<'_>, cluster_key: &SealingKey) -> Result<(), 
     Ok(())
 }
 
-/// Opens the key of a certificate, which is sealed in format 1. If it doesn't open, it isn't
-/// sealed.
+/// Decrypts a certificate's key, which format 1 stores encrypted. If decryption fails, the key is
+/// assumed to be plaintext.
 pub(crate) fn open_identity(
     name: &str,
     stored: Vec<u8>,
