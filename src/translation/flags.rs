@@ -7,7 +7,7 @@ use crate::tools::key_mgmt_util::language::Command;
 pub struct Flags(Vec<(&'static str, ShellWord)>);
 
 impl Flags {
-    /// Reads the words after a command.
+    /// Parses the arguments that follow the name of `command`.
     pub fn read(command: &'static Command, words: &[ShellWord]) -> Result<Self, String> {
         let mut flags = Vec::new();
         let mut words = words.iter();
@@ -46,7 +46,7 @@ impl Flags {
         Ok(Self(flags))
     }
 
-    /// The value of a flag that may be missing. The last one counts.
+    /// The value of an optional flag. If the flag is repeated, the last value wins.
     pub fn get(&self, name: &str) -> Option<&ShellWord> {
         self.0.iter().rev().find(|(flag, _)| *flag == name).map(|(_, value)| value)
     }
@@ -55,14 +55,14 @@ impl Flags {
         self.get(name).is_some()
     }
 
-    /// The value of a required flag, as the shell writes it.
+    /// The value of a required flag, in shell syntax.
     pub fn written(&self, name: &str) -> Result<&str, String> {
         self.get(name)
             .map(|word| word.written.as_str())
             .ok_or_else(|| format!("{name} is missing."))
     }
 
-    /// Translates the old number that a flag has. `default` applies if the flag is missing.
+    /// Looks up a flag's numeric value in `choices`, using `default` if the flag is missing.
     pub fn choice<T: Copy>(
         &self,
         name: &str,
@@ -77,7 +77,8 @@ impl Flags {
             .ok_or_else(|| format!("cloudhsm-cli has no equivalent of {name} {number}. {advice}"))
     }
 
-    /// The value of a flag that determines the new command; empty if the flag is missing.
+    /// The literal value of a flag, or an empty string if the flag is missing. Fails if the value
+    /// is only known at run time.
     pub fn known(&self, name: &str) -> Result<&str, String> {
         let Some(word) = self.get(name) else { return Ok("") };
         word.value.as_deref().ok_or_else(|| {

@@ -5,24 +5,25 @@ use std::ops::Range;
 
 #[derive(Clone, Debug)]
 pub struct Heredoc {
-    /// Its operator and the word after it: `<<END`.
+    /// The operator and the delimiter: `<<END`.
     pub start: Range<usize>,
-    /// Its lines, without the last one.
+    /// The body, without the closing delimiter.
     pub text: Range<usize>,
-    /// The end of its last line.
+    /// The end of the line with the closing delimiter.
     pub end: usize,
-    /// Whether the shell fills in variables.
+    /// Whether the shell expands the body, which it does unless the delimiter is quoted.
     pub is_expanded: bool,
-    /// Whether tabs at the beginnings of lines are left out.
+    /// Whether leading tabs are stripped (`<<-`).
     pub has_tabs: bool,
-    /// The word that ends it, until that has been found.
+    /// The closing delimiter, until it has been found.
     missing: Option<String>,
 }
 
 pub struct Flattened {
     pub text: String,
     pub heredocs: Vec<Heredoc>,
-    /// The beginnings of parts in the text and in the script, with the document that they are from.
+    /// Maps `text` back to the script. Each entry has a segment's offset in `text`, its offset in
+    /// the script, and the index of the here-document it came from, if any.
     parts: Vec<(usize, usize, Option<usize>)>,
 }
 
@@ -41,7 +42,7 @@ impl Flattened {
             let Some(heredoc) = heredoc else { continue };
             parts.push((text.len(), range.start, None));
             text.push('<');
-            // The quotes stand for the ends of the lines before and in the document.
+            // The quotes map to the newlines before and after the body.
             parts.push((text.len(), heredocs[heredoc].text.start - 1, Some(heredoc)));
             text += &heredocs[heredoc].as_string(source);
         }
@@ -50,7 +51,7 @@ impl Flattened {
         Self { text, heredocs, parts }
     }
 
-    /// The place in the script of a range of the text.
+    /// Maps a range of the flattened text to the original script.
     pub fn position(&self, range: Range<usize>) -> Range<usize> {
         let part = |at: usize| {
             let after = self.parts.partition_point(|(begin, ..)| *begin <= at);
@@ -65,7 +66,7 @@ impl Flattened {
         }
     }
 
-    /// The first document whose end is missing.
+    /// The offset of the first unterminated here-document.
     pub fn unfinished(&self) -> Option<usize> {
         let heredoc = self.heredocs.iter().find(|it| it.missing.is_some());
         heredoc.map(|it| it.start.start)
@@ -73,7 +74,8 @@ impl Flattened {
 }
 
 impl Heredoc {
-    /// The document as a string of the shell. Signs that would end it are replaced.
+    /// The body as a quoted shell string. Characters that would close the string early become dots,
+    /// which preserves offsets.
     fn as_string(&self, source: &str) -> String {
         let text = &source[self.text.clone()];
         let text = text.strip_suffix('\n').unwrap_or(text);
@@ -91,10 +93,10 @@ impl Heredoc {
     }
 }
 
-/// What a byte is a part of.
+/// The shell construct that the scanner is inside.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ScanContext {
-    /// Commands, up to the sign `end`, with the number of `case` that still lack their `esac`.
+    /// Commands, terminated by the byte `end`. `cases` counts the open `case` statements.
     Commands {
         cases: usize,
         end: u8,
@@ -110,7 +112,8 @@ enum ScanContext {
     Heredoc,
 }
 
-/// Finds the documents, and the quotes that belong to the text of a document itself.
+/// Finds the here-documents in `source`. If `source` is itself the body of one, also returns the
+/// offsets of its literal double quotes.
 fn scan(source: &str, whole: ScanContext) -> (Vec<Heredoc>, Vec<usize>) {
     use ScanContext::{Arithmetic, Braces, Commands, Group, Heredoc as Text, String as Quoted};
     let bytes = source.as_bytes();
@@ -177,7 +180,7 @@ fn scan(source: &str, whole: ScanContext) -> (Vec<Heredoc>, Vec<usize>) {
         stack.extend(inner);
         at += length;
     }
-    // No line follows the last one.
+    // Here-documents that start on the last line have no body.
     heredocs[complete..].iter_mut().for_each(|heredoc| heredoc.finish(source, source.len()));
     (heredocs, quotes)
 }
@@ -209,7 +212,7 @@ fn open_cases(cases: usize, before: &str, word: &[u8]) -> usize {
     }
 }
 
-/// Reads the operator of a document, and the word that ends it.
+/// Parses the operator and the delimiter of the here-document at `begin`.
 fn start(source: &str, begin: usize) -> Heredoc {
     let has_tabs = source[begin..].starts_with("<<-");
     let operator = begin + if has_tabs { 3 } else { 2 };
@@ -238,7 +241,7 @@ fn start(source: &str, begin: usize) -> Heredoc {
 }
 
 impl Heredoc {
-    /// Finds the lines of the document, which begin here.
+    /// Finds the end of the body, which starts at `begin`.
     fn finish(&mut self, source: &str, begin: usize) {
         let mut end = begin;
         for line in source[begin..].split_inclusive('\n') {

@@ -6,7 +6,7 @@ use super::word::ShellWord;
 use crate::tools::cloudhsm_cli::attributes::{self, BOOLEANS};
 use kmu_hsm::attribute::{ALL_ATTRIBUTES, Attribute};
 
-/// More keys than a cluster holds: `key list` shows 10 by default.
+/// Raises the limit of `key list`, 10 by default, above the number of keys a cluster can hold.
 pub const EVERY_KEY: &str = "--max-items 4000";
 
 const CLASSES: [(&str, &str); 3] = [("2", "public-key"), ("3", "private-key"), ("4", "secret-key")];
@@ -91,7 +91,7 @@ pub fn get_attribute(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<Str
     ))
 }
 
-/// The `jq` expression for an attribute in the answer of `key list --verbose`.
+/// The `jq` expression that selects an attribute from the output of `key list --verbose`.
 pub fn attribute_query(number: &str) -> Result<String, String> {
     let all = ".data.matched_keys[0].attributes";
     if number == ALL_ATTRIBUTES.to_string() {
@@ -146,7 +146,7 @@ fn key_file(
     Ok(format!("cloudhsm-cli key generate-file --encoding {encoding} --path {file} {filter}"))
 }
 
-/// Reads a boolean of the old tools: 0 or 1.
+/// Parses a boolean as the SDK 3 tools write it: 0 or 1.
 pub fn boolean(word: &ShellWord) -> Result<bool, String> {
     match word.value.as_deref() {
         Some("0") => Ok(false),

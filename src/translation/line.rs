@@ -5,9 +5,10 @@ use super::values::unescaped;
 use super::word::ShellWord;
 use crate::shell::words;
 
-/// Splits a line into words. In a here-document, the shell fills in variables.
+/// Splits a line into words. `in_shell` means that the shell expands the line first, as in a
+/// here-document.
 pub fn split(line: &str, in_shell: bool) -> Result<Vec<ShellWord>, String> {
-    // The spaces in a command don't separate words.
+    // Hide substitutions behind markers so that the spaces in them don't split words.
     let inner = if in_shell { substitutions(line) } else { Vec::new() };
     let mark = |at| format!("${{kmu_{at}}}");
     let marked = inner
@@ -35,7 +36,7 @@ pub fn split(line: &str, in_shell: bool) -> Result<Vec<ShellWord>, String> {
     words.iter().map(word).collect()
 }
 
-/// Whether a backslash stands before each sign that the shell would read.
+/// Whether every `$` and backtick in `word` is escaped, so that the shell expands nothing.
 pub fn is_literal(word: &str) -> bool {
     let mut characters = word.chars();
     while let Some(character) = characters.next() {
@@ -48,7 +49,7 @@ pub fn is_literal(word: &str) -> bool {
     true
 }
 
-/// What the shell computes in a line of a here-document: `$(…)` and `$((…))`.
+/// The outermost `$(…)` and `$((…))` substitutions in a line of a here-document.
 fn substitutions(line: &str) -> Vec<String> {
     if !line.contains("$(") {
         return Vec::new();

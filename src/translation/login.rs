@@ -5,13 +5,13 @@ use super::script::ScriptWriter;
 use super::word::ShellWord;
 use crate::tools::key_mgmt_util::commands;
 
-/// A login for all commands after it.
+/// Translates `loginHSM` into an `export` that applies to all later commands.
 pub fn log_in(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     Ok(format!("export {}", of_flags(script, flags)?))
 }
 
-/// The login of a single command, as assignments before the new command, and the number of its
-/// words.
+/// Translates the `loginHSM` prefix of a `singlecmd` call. Returns the variable assignments to put
+/// before the new command, and the number of words consumed.
 pub fn before_command(
     script: &mut ScriptWriter<'_>,
     words: &[ShellWord],
@@ -73,8 +73,8 @@ pub fn role(user_type: &str) -> Result<&'static str, String> {
     }
 }
 
-/// A password for the new script. Only published passwords are copied; others come from a variable,
-/// whose name ends with `purpose`.
+/// The shell word to use for a password in the new script. Only published passwords are copied.
+/// Others are read from a variable whose name ends with `purpose`.
 pub fn password(
     script: &mut ScriptWriter<'_>,
     name: &ShellWord,
@@ -105,7 +105,7 @@ pub fn password(
         first.insert_str(0, "HSM_");
     }
     let owner = (name.written.clone(), password.and_then(|word| word.value.clone()));
-    // Each password has a variable of its own, also after a change.
+    // Each distinct password gets its own variable, even for the same user.
     let known = script.passwords.iter().find(|(_, known)| **known == owner);
     let is_free =
         |name: &String| !script.passwords.contains_key(name) && !script.placeholders.contains(name);

@@ -6,8 +6,8 @@ use super::script::ScriptWriter;
 use super::word::{ShellWord, quoted};
 use crate::tools::cloudhsm_mgmt_util::commands::{Lookup, find};
 
-/// The equivalent of a command of `cloudhsm_mgmt_util`; `None` if the command is left to
-/// `key_mgmt_util`.
+/// Translates a `cloudhsm_mgmt_util` command. Returns `None` if the rules for `key_mgmt_util`
+/// should handle it instead.
 pub fn translate(
     script: &mut ScriptWriter<'_>,
     name: &str,
@@ -16,7 +16,7 @@ pub fn translate(
     let Lookup::Command(command) = find(name) else { return None };
     if !command.words.contains(&words.len()) {
         let usage = format!("The old tool expects {}.", command.usage());
-        // Without words, it may be a command of the other tool.
+        // Without arguments, it may be the `key_mgmt_util` command of the same name.
         return (!words.is_empty()).then_some(Err(usage));
     }
     equivalent(script, command.name, words).transpose()
@@ -84,7 +84,7 @@ fn user_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) 
     }))
 }
 
-/// Translates the commands for keys.
+/// Translates the commands that manage keys.
 fn key_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -> Equivalent {
     Ok(Some(match name {
         "findAllKeys" => {
@@ -174,7 +174,7 @@ fn change_password(
     let is_factory = user_type == "PRECO";
     let role = if is_factory { "admin" } else { role(user_type)? };
     if new.is_none() {
-        // From now on, the tool's question for the password means the new one.
+        // From here on, a password entered at the tool's prompt is the new one.
         let asked = (name.written.clone(), None);
         let old = script.passwords.values_mut().filter(|owner| **owner == asked);
         old.for_each(|owner| owner.1 = Some(String::new()));
@@ -197,7 +197,7 @@ fn user(user_type: &str, name: &str) -> Result<String, String> {
     Ok(format!("--username {name} --role {}", role(user_type)?))
 }
 
-/// The password, unless the old tool asked for it.
+/// The password argument, or `None` if the SDK 3 tool prompted for it.
 fn typed_password(words: &[ShellWord]) -> Option<&ShellWord> {
     words.get(2).filter(|word| !word.is("-hpswd"))
 }

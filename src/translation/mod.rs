@@ -35,18 +35,18 @@ use source::{SourceFile, TrailingData};
 
 #[derive(Debug)]
 pub struct Translation {
-    /// The script for the shell, in the encoding of the old one.
+    /// The translated shell script, in the same encoding as the original.
     pub text: Vec<u8>,
-    /// What follows it in the file.
+    /// Binary data that follows the script in the file.
     pub data: Option<TrailingData>,
-    /// Whether something in it needs attention: a comment that begins with TODO says what.
+    /// Whether the script contains TODO comments.
     pub needs_attention: bool,
     /// A description of the first typographic character in the old script.
     pub typography: Option<String>,
 }
 
-/// Translates a script or a recorded session. The users give names to the ids in it; without a
-/// cluster file that describes them, each id gets a TODO.
+/// Translates a script or a recorded session. `users` maps user IDs to names. Unless they come from
+/// a cluster file (`are_users_described`), each ID gets a TODO.
 pub fn translate(
     file: &Path,
     users: &[InitialUser],

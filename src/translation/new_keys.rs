@@ -13,7 +13,7 @@ use kmu_hsm::crypto::pem;
 use kmu_hsm::initial_uses;
 use kmu_hsm::key::{Class, KeyType};
 
-/// The curves that the new tool has, by their old numbers.
+/// The curves that `cloudhsm-cli` supports, by `key_mgmt_util` curve ID.
 const CURVES: [(&str, &str); 5] = [
     ("2", "prime256v1"),
     ("13", "secp224r1"),
@@ -22,7 +22,7 @@ const CURVES: [(&str, &str); 5] = [
     ("16", "secp256k1"),
 ];
 
-/// The types of symmetric keys that the new tool creates, by their old numbers.
+/// The symmetric key types that `cloudhsm-cli` can generate, by `key_mgmt_util` type number.
 const SYMMETRIC_KEYS: [(&str, (&str, KeyType)); 2] =
     [("31", ("aes", KeyType::Aes)), ("16", ("generic-secret", KeyType::GenericSecret))];
 
@@ -69,7 +69,7 @@ fn pair(
     ))
 }
 
-/// `importPubKey`. The new tool must know the type of the key.
+/// Translates `importPubKey`. Reads the key file, because `cloudhsm-cli` needs the key type.
 pub fn public_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let file = flags.get("-f").and_then(|file| file.value.as_deref()).unwrap_or_default();
     let content = read::key_text(Path::new(file)).unwrap_or_default();
@@ -97,11 +97,11 @@ pub fn public_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String
     ))
 }
 
-/// The attributes that give a new key the uses that the old tool gave it.
+/// The attributes that give a new key the same permitted uses as `key_mgmt_util` would.
 pub fn attributes(flags: &Flags, class: Class, key_type: KeyType) -> Result<String, String> {
     let uses = initial_uses(class, key_type);
     let can = |attribute| match (class, key_type, attribute) {
-        // The old tool wraps with any RSA key that encrypts.
+        // `key_mgmt_util` can wrap with any RSA key that can encrypt.
         (Class::Public, KeyType::Rsa, Attribute::Wrap) => true,
         _ => uses.contains(&attribute),
     };
@@ -126,7 +126,8 @@ pub fn attributes(flags: &Flags, class: Class, key_type: KeyType) -> Result<Stri
     Ok(all.join(" "))
 }
 
-/// The options of all new keys. `half` restricts the names of some to the private key of a pair.
+/// The options shared by all commands that create keys. `half` is `private-` for a key pair, whose
+/// quorum options name the private key, and empty otherwise.
 pub fn options(script: &mut ScriptWriter<'_>, flags: &Flags, half: &str) -> Result<String, String> {
     let mut options = String::new();
     if flags.has("-sess") {
@@ -138,7 +139,7 @@ pub fn options(script: &mut ScriptWriter<'_>, flags: &Flags, half: &str) -> Resu
     if flags.has("-id") {
         let note = "The old tool rejected a duplicate ID, but cloudhsm-cli allows it. Check first \
             that no key has this ID.";
-        // Shell scripts often run several times.
+        // Shell scripts are often rerun, which would create duplicates.
         if script.is_for_shell { script.add_todo(note) } else { script.note(note) }
     }
     if flags.has("-u") {

@@ -49,9 +49,9 @@ pub fn remain_in(command: &str) -> bool {
 /// The variables of a runbook.
 #[derive(Default)]
 pub struct Variables {
-    /// Those that the reader must set.
+    /// Variables that the reader must set.
     pub required: BTreeSet<String>,
-    /// Those that the runbook's own shell commands may set.
+    /// Variables that the runbook's own shell commands may set.
     assigned: BTreeSet<String>,
 }
 

@@ -5,7 +5,7 @@ use super::table;
 use crate::recording::{LineKind, Recording, prompt};
 use kmu_cluster_setup::typography::as_typed;
 
-/// What was typed after a prompt; `None` for a line without one.
+/// The text after the prompt, or `None` if the line has no prompt.
 pub fn after_prompt(line: &str) -> Option<&str> {
     prompt::after_any(line).or_else(|| after_other_prompt(line))
 }
@@ -15,7 +15,7 @@ pub fn lines(source: &Recording) -> impl Iterator<Item = LineKind> {
     source.kinds().map(|line| match &line {
         LineKind::Output(text) => match after_prompt(text) {
             Some(typed) => LineKind::Prompt(typed.to_owned()),
-            // Typographic characters must not make a command pass for output.
+            // Don't mistake a command for output just because it has typographic characters.
             None if after_prompt(&as_typed(text)).is_some() => LineKind::Prompt(text.clone()),
             None => line,
         },
@@ -27,7 +27,7 @@ pub fn are_in(source: &Recording) -> bool {
     lines(source).any(|line| matches!(line, LineKind::Prompt(_)))
 }
 
-/// An item of a list, without the bullet or the number before it.
+/// The text of a list item, without its bullet or number.
 pub fn after_bullet(line: &str) -> Option<&str> {
     let number = line.trim_start_matches(|it: char| it.is_ascii_digit());
     let number = Some(number).filter(|rest| rest.len() < line.len());
@@ -51,7 +51,7 @@ fn after_other_prompt(line: &str) -> Option<&str> {
     let (prompt, typed) = line.split_at(line.find(['>', ':']).map_or(0, |end| end + 1));
     let typed = if is_prompt(prompt) { typed.trim_start() } else { item? };
     let first = typed.split(' ').next().unwrap_or_default();
-    // Output can begin in the same way.
+    // Output can look like a prompt too, so require a known command, `y` or `n`.
     (table::is_known(first) || ["y", "n"].contains(&first)).then_some(typed)
 }
 
@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn prompts_of_all_kinds_are_known() {
+    fn tool_prompts_informal_prompts_and_bullets_are_recognized() {
         for line in [
             "Command:  listUsers", "aws-cloudhsm>listUsers", "server 0>listUsers", "> listUsers",
             "cloudhsm> listUsers", "* Command: listUsers", "- command:  listUsers", "3. listUsers",

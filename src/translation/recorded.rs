@@ -12,8 +12,8 @@ use crate::tools::cloudhsm_mgmt_util::wording::QUESTION;
 const PREPARATION: &str =
     "This setting prepared the replay. Do the same before the commands below.";
 
-/// The old tool's texts before the handles of new keys, and the places of these keys in the new
-/// tool's answer.
+/// The text that precedes a new key's handle in `key_mgmt_util` output, and the JSON path of that
+/// key in `cloudhsm-cli` output.
 const ANNOUNCEMENTS: [(&str, &str); 3] = [
     ("Key Handle: ", ".data.key"),
     ("public key handle: ", ".data.public_key"),
@@ -28,7 +28,7 @@ const REPLAY_SETTINGS: [&str; 4] = ["kmu", "cluster", "exact", "copy"];
 
 /// A part of a transcript.
 enum Step {
-    /// A tool's command, with each handle that it announced and that key's place in the new answer.
+    /// A tool command, with the handle and JSON path of each key that it created.
     Command(String, Vec<(String, &'static str)>),
     Shell(String),
     /// A line for the new script, including its `#`.
@@ -70,7 +70,7 @@ pub fn translate(script: &mut ScriptWriter<'_>, source: &Recording) {
 /// other transcripts it may be prose, so it is kept as a comment.
 fn steps(source: &Recording, is_recording: bool) -> Vec<Step> {
     let mut steps = Vec::new();
-    // The index of the latest command.
+    // The index of the most recent command.
     let mut latest = None;
     // Whether a `$` line goes to the system's shell, not to kmu's prompt.
     let starts_tool = |line| matches!(line, LineKind::Inspect(it) if session_tool(&it).is_some());
@@ -110,7 +110,7 @@ fn steps(source: &Recording, is_recording: bool) -> Vec<Step> {
     steps
 }
 
-/// Cancels the command at `latest`, if it asks for confirmation.
+/// Replaces the command at `latest` with a comment, if it is one that asks for confirmation.
 fn decline(steps: &mut [Step], latest: Option<usize>) {
     if let Some(step) = latest.and_then(|at| steps.get_mut(at))
         && let Step::Command(command, _) = step
@@ -187,7 +187,7 @@ fn translate_for_shell(script: &mut ScriptWriter<'_>, command: &str) {
     }
 }
 
-/// The handles that a line of output announces.
+/// The handle and JSON path of each new key that a line of output reports.
 fn announced(line: &str) -> impl Iterator<Item = (String, &'static str)> {
     ANNOUNCEMENTS.iter().filter_map(|(text, position)| {
         let (_, after) = line.split_once(text)?;

@@ -8,34 +8,33 @@ use super::syntax::Tree;
 use super::word::{ShellWord, quoted};
 use kmu_hsm::settings::InitialUser;
 
-/// The beginning of a comment that needs attention.
 const TODO: &str = "TODO: ";
 
-/// Stops a script that has no login of its own unless the environment has one.
+/// Makes a script without its own login exit unless credentials are set in the environment.
 const REQUIRE_LOGIN: &str =
     ": \"${CLOUDHSM_ROLE:?Set it first}\"\n: \"${CLOUDHSM_PIN:?Set it first}\"\n";
 
-/// The width of lines in the new script that can be broken.
+/// The column at which comments and commands are wrapped.
 const WIDTH: usize = 100;
 
 #[derive(Default)]
 pub struct ScriptWriter<'a> {
-    /// The users of the cluster, whose ids count from 1.
+    /// The cluster's users, in order of ID starting at 1.
     pub users: &'a [InitialUser],
-    /// The variables that hold references of keys, by their old handles.
+    /// Maps old key handles to the shell variables that hold their key references.
     pub references: HashMap<String, String>,
-    /// Which line is translated, in words, if the new script doesn't show it.
+    /// Identifies the current source line in messages, such as "Line 3 of the old script".
     pub line: Option<String>,
-    /// Whether the old script is one for the shell.
+    /// Whether the source is a shell script.
     pub is_for_shell: bool,
     /// Whether the source is a runbook or a list of commands, which may contain placeholders and
     /// whose comments are kept.
     pub is_handwritten: bool,
     /// The variables that stand for a runbook's placeholders.
     pub placeholders: BTreeSet<String>,
-    /// Whether the users come from a cluster file, and not from kmu's default cluster.
+    /// Whether the users come from a cluster file rather than kmu's default cluster.
     pub are_users_described: bool,
-    /// The variables that must hold passwords, with the user and the old password of each.
+    /// Maps each password variable to its user and the password in the source, if any.
     pub passwords: BTreeMap<String, (String, Option<String>)>,
     pub login_state: LoginState,
     /// Whether the new script has set or required the variables for a login.
@@ -60,24 +59,24 @@ impl<'a> ScriptWriter<'a> {
         self.write(&format!("# Translated from {name} for cloudhsm-cli."));
     }
 
-    /// A sentence about the line that is translated.
+    /// A message with the current source line as its subject and `what` as its predicate.
     pub fn about_line(&self, what: &str) -> String {
         format!("{} {what}", self.line.as_deref().unwrap_or("This line of the old script"))
     }
 
-    /// Explains the next command; each explanation is given once.
+    /// Adds a comment above the next command, unless the same note was already added.
     pub fn note(&mut self, text: &str) {
         if self.emitted.insert(text.to_owned()) {
             self.comments.push(text.to_owned());
         }
     }
 
-    /// Copies a comment, including its `#`, to the place before the next command.
+    /// Queues a comment from the source, including its `#`, to be written above the next command.
     pub fn keep_comment(&mut self, comment: &str) {
         self.comments.push(comment.to_owned());
     }
 
-    /// Notes that a file has another format now. In a shell script this needs attention, because
+    /// Notes that an output file's format has changed. In a shell script this is a TODO, because
     /// other commands may read the file.
     pub fn warn_of_file(&mut self, text: &str) {
         if self.is_for_shell { self.add_todo(text) } else { self.note(text) }
@@ -89,19 +88,20 @@ impl<'a> ScriptWriter<'a> {
         self.needs_attention = true;
     }
 
-    /// The comments that wait for the next command.
+    /// Removes and returns the pending comments.
     pub fn take_comments(&mut self) -> Vec<String> {
         std::mem::take(&mut self.comments)
     }
 
-    /// Drops the comments that wait, because there is no new command. Later ones may need them.
+    /// Discards the pending comments of an untranslated command, so that a later command can emit
+    /// them again.
     pub fn forget_comments(&mut self) {
         for comment in self.take_comments() {
             self.emitted.remove(comment.strip_prefix(TODO).unwrap_or(&comment));
         }
     }
 
-    /// Writes a line after the comments that belong to it.
+    /// Writes the pending comments, then `line`.
     pub fn write(&mut self, line: &str) {
         let code = line.trim_start_matches([' ', '\t']);
         self.write_comments(&line[..line.len() - code.len()]);
@@ -155,7 +155,7 @@ impl<'a> ScriptWriter<'a> {
         filter
     }
 
-    /// The name of the user with this id.
+    /// The shell-quoted name of the user with this ID.
     pub fn user(&mut self, id: &str) -> Result<String, String> {
         let index = id.parse::<usize>().ok().and_then(|id| id.checked_sub(1));
         let user = index.and_then(|index| self.users.get(index));
@@ -175,7 +175,7 @@ impl<'a> ScriptWriter<'a> {
     }
 }
 
-/// Breaks a comment into lines. A comment that was copied with its `#` stays on one line.
+/// Wraps a comment. One that was copied from the source with its `#` stays on one line.
 pub fn comment_lines(comment: &str, indent: &str) -> String {
     // Text after a line break would be a command.
     let comment = comment.replace(char::is_control, " ");
@@ -187,7 +187,7 @@ pub fn comment_lines(comment: &str, indent: &str) -> String {
     lines.iter().map(|line| format!("{indent}# {line}\n")).collect()
 }
 
-/// Breaks a command into lines between its options.
+/// Wraps a command before its long options, using backslash continuations.
 pub fn command_lines(command: &str, indent: &str) -> String {
     let tree = Tree::read(command);
     let options = tree.all("word").filter(|at| tree.text(*at).starts_with("--"));
@@ -196,7 +196,7 @@ pub fn command_lines(command: &str, indent: &str) -> String {
         .join(&format!(" \\\n{indent}  "))
 }
 
-/// Breaks a text at some of these spaces, so that its lines are not longer than this.
+/// Wraps `text` to `width`, breaking only at the offsets in `spaces`.
 fn broken(text: &str, spaces: impl Iterator<Item = usize>, width: usize) -> Vec<String> {
     let mut lines = vec![String::new()];
     let mut begin = 0;

@@ -3,7 +3,7 @@
 use super::flags::Flags;
 use super::script::ScriptWriter;
 
-/// The hashes of the mechanisms, from number 0 on for RSA and from 15 on for ECDSA.
+/// Hash functions by mechanism number, starting at 0 for RSA and at 15 for ECDSA.
 const RSA_HASHES: [&str; 5] = ["sha1", "sha256", "sha384", "sha512", "sha224"];
 const ECDSA_HASHES: [&str; 5] = ["sha1", "sha224", "sha256", "sha384", "sha512"];
 
@@ -16,7 +16,7 @@ pub fn sign(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
         );
     }
     let file = flags.written("-out")?;
-    // After a failure, there must be no file, and an older one must stay.
+    // If signing fails, don't create the file or overwrite an existing one.
     Ok(format!(
         "{command} | jq -r '.data.signature?' | {{ read -r line && printf %s \"$line\" | base64 -d > {file}; }}"
     ))

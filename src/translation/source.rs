@@ -6,7 +6,7 @@ use std::path::Path;
 
 use super::shell_scripts::split_data;
 
-/// The longest script, in bytes. Data behind it can be longer.
+/// The maximum size of a script in bytes, not counting trailing data.
 const MAX_LENGTH: u64 = 16 << 20;
 
 pub struct SourceFile {
@@ -14,16 +14,16 @@ pub struct SourceFile {
     pub data: TrailingData,
 }
 
-/// What stands behind a script, and stays as it is.
+/// Binary data after a script, which is copied unchanged.
 #[derive(Debug)]
 pub struct TrailingData {
     begin: Vec<u8>,
-    /// The file, if it goes on.
+    /// The open file, if it has more data than was read into `begin`.
     rest: Option<File>,
 }
 
 impl SourceFile {
-    /// Reads the script of a file, and no more than that.
+    /// Reads the script, without loading all of the trailing data into memory.
     pub fn read(path: &Path) -> io::Result<Self> {
         let file = File::open(path)?;
         let metadata = file.metadata()?;

@@ -8,19 +8,19 @@ use tree_sitter::{Parser, TreeCursor};
 
 use super::heredocs::{Flattened, Heredoc};
 
-/// Deeper nodes are left out: real scripts have none.
+/// Nodes nested deeper than this are treated as a parse error. Real scripts never get there.
 const MAX_DEPTH: usize = 200;
 
-/// Nodes whose parts are commands, so that a comment can stand between them.
+/// Kinds of node whose children are statements, so that comments can go between them.
 pub const BLOCKS: [&str; 9] = [
     "program", "do_group", "compound_statement", "subshell", "if_statement", "elif_clause",
     "else_clause", "case_statement", "case_item",
 ];
 
-/// The limit for reading a script again after the grammar has overlooked the end of a line.
+/// How many times to reparse a script after the grammar has missed a line ending.
 const MAX_TRIES: usize = 20;
 
-/// Nodes that end with the line, except after an operator.
+/// Kinds of node that a newline terminates, unless it follows an operator.
 const ONE_LINE: [&str; 8] = [
     "command", "declaration_command", "unset_command", "variable_assignments",
     "redirected_statement", "file_redirect", "pipeline", "list",
@@ -29,30 +29,30 @@ const ONE_LINE: [&str; 8] = [
 #[derive(Clone, Debug)]
 pub struct SyntaxNode {
     pub kind: &'static str,
-    /// The name of its place in the parent; empty if it has none.
+    /// The node's tree-sitter field name, or empty if it has none.
     pub role: &'static str,
     pub range: Range<usize>,
-    /// The node that it is a part of. The first node is its own parent.
+    /// The index of the parent. The root is its own parent.
     pub parent: usize,
-    /// The node after its last part.
+    /// The index just past the node's last descendant.
     pub end: usize,
 }
 
 pub struct Tree<'a> {
     pub source: &'a str,
     pub nodes: Vec<SyntaxNode>,
-    /// The beginnings of the lines that a comment can precede.
+    /// The offsets of the lines above which a comment can be inserted.
     pub gaps: Vec<usize>,
-    /// The first byte that the grammar doesn't understand. What follows may not be what it seems.
+    /// The offset of the first parse error. The tree is unreliable from there on.
     pub parsed_until: usize,
-    /// The variables that have one value in the whole script.
+    /// The values of the variables that are constant throughout the script.
     pub known: Rc<HashMap<String, String>>,
-    /// The here-documents. Each is a string in a redirection, and its lines are a part of that
-    /// string alone.
+    /// The here-documents. Each appears in the tree as a string in a redirection, and its body lies
+    /// outside the ranges of the enclosing nodes.
     heredocs: Vec<Heredoc>,
-    /// The nodes by their places in the script.
+    /// Node indexes, sorted by start offset.
     order: Vec<usize>,
-    /// The nodes of kind `word`, `command_name` and `variable_name`, by their texts.
+    /// Indexes the `word`, `command_name` and `variable_name` nodes by their text.
     names: HashMap<&'a str, Vec<usize>>,
 }
 
@@ -104,10 +104,10 @@ impl<'a> Tree<'a> {
         tree
     }
 
-    /// Moves the nodes to their places in the script.
+    /// Maps the nodes' ranges from the flattened text back to the source.
     fn return_to_source(&mut self, flat: Flattened) {
         let source = self.source;
-        // A document without an end can end within a character.
+        // An unterminated here-document can leave an offset in the middle of a character.
         let whole = |at: usize| {
             (at..source.len()).find(|at| source.is_char_boundary(*at)).unwrap_or(source.len())
         };
@@ -116,7 +116,7 @@ impl<'a> Tree<'a> {
             whole(range.start)..whole(range.end.max(range.start))
         };
         if self.parsed_until != usize::MAX {
-            // Where a script is cut, something is missing behind its last byte.
+            // In a truncated script the error is past the end, so clamp it to the last byte.
             let last = source.len().saturating_sub(1);
             self.parsed_until = position(self.parsed_until..self.parsed_until).start.min(last);
         }
@@ -154,8 +154,8 @@ impl<'a> Tree<'a> {
         self.nodes[at].end = self.nodes.len();
     }
 
-    /// The first end of a line between two parts of a command, with the comment before it. The
-    /// grammar sometimes takes the next lines for words of a command, but the shell never does.
+    /// Finds the first newline between two parts of a command, along with any comment before it.
+    /// The grammar sometimes parses the following lines as arguments, which the shell never does.
     fn overlooked_line_end(&self, text: &str) -> Option<(usize, Range<usize>)> {
         let is_in_line = |at: &usize| {
             let node = &self.nodes[*at];
@@ -164,7 +164,7 @@ impl<'a> Tree<'a> {
         (1..self.nodes.len()).filter(is_in_line).find_map(|at| {
             let end = self.nodes[at].range.end;
             let between = text.get(end..self.start(self.after(at).next()?))?;
-            // A line can end after an operator, and after a backslash.
+            // A newline is allowed after an operator or a backslash.
             let before = between.split(['|', '&']).next().unwrap_or_default();
             let mut ends = before.match_indices('\n').map(|(position, _)| position);
             let position = ends.find(|position| !before[..*position].ends_with('\\'))?;
@@ -172,8 +172,8 @@ impl<'a> Tree<'a> {
         })
     }
 
-    /// Whether the grammar has misread a redirection: it takes words after the name of a file for
-    /// names of files.
+    /// Whether the grammar has misparsed a redirection, such as by treating the arguments after a
+    /// file name as more file names.
     fn is_misparsed(&self, at: usize) -> bool {
         let node = &self.nodes[at];
         let mut earlier = self.row(node.parent + 1, at);
@@ -182,7 +182,7 @@ impl<'a> Tree<'a> {
     }
 
     fn find_gaps(&mut self) {
-        // No comment stands before the line that names the shell.
+        // Never insert a comment above the shebang.
         let first_line = self.source.find('\n').filter(|_| self.source.starts_with("#!"));
         let first = first_line.map_or(0, |end| end + 1);
         let gap = |at: usize| {
@@ -198,18 +198,16 @@ impl<'a> Tree<'a> {
         self.gaps = std::iter::once(first).chain(gaps).collect();
     }
 
-    /// The beginning of the line above which a comment on this place can stand.
+    /// The offset of the line above which a comment about `position` belongs.
     pub fn gap_before(&self, position: usize) -> usize {
         let after = self.gaps.partition_point(|gap| *gap <= position);
         self.gaps[after.saturating_sub(1)]
     }
 
-    /// The kind of a node in the grammar.
     pub fn kind(&self, at: usize) -> &'static str {
         self.nodes[at].kind
     }
 
-    /// The node that a node is a part of.
     pub fn parent(&self, at: usize) -> usize {
         self.nodes[at].parent
     }
@@ -222,7 +220,7 @@ impl<'a> Tree<'a> {
         &self.source[self.nodes[at].range.clone()]
     }
 
-    /// The parts of a node, without comments.
+    /// The children of a node, excluding comments.
     pub fn parts(&self, at: usize) -> impl Iterator<Item = usize> + '_ {
         self.row(at + 1, self.nodes[at].end)
     }
@@ -248,19 +246,19 @@ impl<'a> Tree<'a> {
         self.heredocs.iter().find(|heredoc| heredoc.start.end == end)
     }
 
-    /// Whether bash runs the script, and no other shell.
+    /// Whether the script is assumed to run in bash: its shebang says so, or it has none.
     pub fn is_bash(&self) -> bool {
         let first_line = self.source.lines().next().unwrap_or_default();
         !first_line.starts_with("#!") || first_line.contains("bash")
     }
 
-    /// The indentation of a comment on this place.
+    /// The indentation for a comment about `position`.
     pub fn indent(&self, position: usize) -> &'a str {
         let line = &self.source[self.gap_before(position)..];
         &line[..line.len() - line.trim_start_matches([' ', '\t']).len()]
     }
 
-    /// The nodes after a node in the same parent, without comments.
+    /// The following siblings of a node, excluding comments.
     pub fn after(&self, at: usize) -> impl Iterator<Item = usize> + '_ {
         self.row(self.nodes[at].end, self.nodes[self.parent(at)].end)
     }
@@ -275,7 +273,7 @@ impl<'a> Tree<'a> {
         (0..self.nodes.len()).filter(move |at| self.kind(*at) == kind)
     }
 
-    /// The nodes of one of these kinds with this text: `word`, `command_name`, `variable_name`.
+    /// Finds nodes by their text. `kind` must be `word`, `command_name` or `variable_name`.
     pub fn named(&self, kind: &'static str, name: &str) -> impl Iterator<Item = usize> {
         let named = self.names.get(name).into_iter().flatten().copied();
         named.filter(move |at| self.kind(*at) == kind)
@@ -293,13 +291,13 @@ impl<'a> Tree<'a> {
         definitions.filter(is_name).map(|(_, parent)| parent)
     }
 
-    /// The nearest node around this one that is of one of these kinds.
+    /// The nearest ancestor whose kind is in `kinds`.
     pub fn around(&self, at: usize, kinds: &[&str]) -> Option<usize> {
         let above = |it: &usize| Some(self.parent(*it)).filter(|parent| parent != it);
         std::iter::successors(above(&at), above).find(|it| kinds.contains(&self.kind(*it)))
     }
 
-    /// The command, comment or other node in which a byte stands.
+    /// The innermost node that contains `byte`.
     pub fn node_at(&self, byte: usize) -> usize {
         let after = self.order.partition_point(|at| self.nodes[*at].range.start <= byte);
         let mut at = self.order.get(after.saturating_sub(1)).copied().unwrap_or_default();
@@ -309,7 +307,7 @@ impl<'a> Tree<'a> {
         at
     }
 
-    /// The block whose statement a node belongs to.
+    /// The nearest enclosing block.
     pub fn block(&self, at: usize) -> usize {
         self.around(at, &BLOCKS).unwrap_or_default()
     }

@@ -12,13 +12,13 @@ use crate::tools::key_mgmt_util::commands;
 use kmu_cluster_setup::typography;
 
 pub enum Rule {
-    /// This equivalent, whatever follows the old name.
+    /// A fixed translation that ignores the arguments.
     Always(&'static str),
-    /// A function of its flags.
+    /// The translation depends on the flags.
     ByFlags(fn(&mut ScriptWriter<'_>, &Flags) -> Result<String, String>),
-    /// Nothing: the new script doesn't need it, for this reason.
+    /// The command is dropped, with this explanation.
     Unnecessary(&'static str),
-    /// There is no equivalent. This says why, and what to do.
+    /// There is no equivalent. The message says why and what to do instead.
     Missing(&'static str),
 }
 
@@ -36,12 +36,12 @@ const APPROVAL: &str = "Approvals work differently. Generate a token with quorum
     that needs it.";
 const CLONE: &str = "cloudhsm-cli doesn't support masked objects. Use key replicate to copy keys \
     between clusters.";
-/// Follows the words that identify a line.
+/// The TODO for a `$` line, without a subject such as "This line".
 pub const INSPECTION: &str = "starts with $, so it is meant for kmu's prompt or for the shell. \
     Replace it with a shell command, or with cloudhsm-cli key list for $ keys.";
 const INFORMATION: &str = "This command is informational and has no equivalent.";
 
-/// The commands by their first names.
+/// The rule for each command, by canonical name.
 const COMMANDS: [(&[&str], Rule); 33] = [
     (&["getHSMInfo"], Always("cloudhsm-cli cluster hsm-info")),
     (&["listUsers"], Always("cloudhsm-cli user list")),
@@ -81,8 +81,8 @@ const COMMANDS: [(&[&str], Rule); 33] = [
     (&["IsValidKeyHandlefile", "listAttributes", "listECCCurveIds"], Unnecessary(INFORMATION)),
 ];
 
-/// The commands of `cloudhsm_mgmt_util` that ask whether to go on. The lines after them are
-/// answers, up to a `y` or an `n`.
+/// The `cloudhsm_mgmt_util` commands that ask for confirmation. They consume input lines until a
+/// `y` or an `n`.
 pub const CONFIRMING: [&str; 6] =
     ["changePswd", "createUser", "registerQuorumPubKey", "setAttribute", "setMValue", "shareKey"];
 
@@ -92,14 +92,14 @@ pub fn asks_to_confirm(name: &str) -> bool {
     matches!(find(name), Lookup::Command(command) if CONFIRMING.contains(&command.name))
 }
 
-/// Whether one of the old tools has this command.
+/// Whether either SDK 3 tool has this command.
 pub fn is_known(name: &str) -> bool {
     commands::find(name).is_some() || cloudhsm_mgmt_util::commands::named(name).is_some()
 }
 
-/// Translates the lines of a file that an old tool read.
+/// Translates a file of commands for an SDK 3 tool.
 pub fn translate_lines(script: &mut ScriptWriter<'_>, lines: &[String]) {
-    // The other tool goes on after `exit`.
+    // `exit` ends only `key_mgmt_util`. `cloudhsm_mgmt_util` continues after it.
     let is_for_keys = lines.iter().any(|line| line.starts_with("loginHSM -"));
     let next_lines = lines.iter().skip(1).map(Some).chain([None]);
     for (number, (line, next)) in (1..).zip(lines.iter().zip(next_lines)) {
@@ -138,7 +138,7 @@ pub fn cancelled(name: &str) -> String {
     format!("# {name}: Skipped, because the confirmation was answered with n.")
 }
 
-/// Translates a line that the old tool read, and writes it.
+/// Translates one line of input for an SDK 3 tool, and writes the result.
 pub fn translate_line(script: &mut ScriptWriter<'_>, line: &str) {
     let line = line.trim();
     if line.is_empty() || line.starts_with('#') {
@@ -148,8 +148,8 @@ pub fn translate_line(script: &mut ScriptWriter<'_>, line: &str) {
     script.write_command(&command);
 }
 
-/// Translates a command of the old tool. If that isn't possible, returns an empty line, and a
-/// comment in the script says why.
+/// Translates one command. If that isn't possible, adds a TODO that says why and returns an empty
+/// string.
 pub fn new_command(script: &mut ScriptWriter<'_>, line: &str) -> String {
     let words = read_line(line, false).map_err(|reason| script.about_line(&reason));
     let command = words.and_then(|words| translate_words(script, &words));
@@ -162,8 +162,8 @@ pub fn new_command(script: &mut ScriptWriter<'_>, line: &str) -> String {
     })
 }
 
-/// The words of a line that the old tool read. In a here-document, the shell fills in variables.
-/// The error says what is the matter with the line, without naming it.
+/// Splits a line of tool input into words. `in_shell` means that the shell expands it first. The
+/// error has no subject, so that the caller can prefix it with the line's location.
 pub fn read_line(line: &str, in_shell: bool) -> Result<Vec<ShellWord>, String> {
     if line.starts_with("shell ") {
         return Err(String::from("runs another program. Translate it by hand."));
@@ -184,13 +184,13 @@ pub fn translate_words(
         }
         Ok(command) => Ok(with_marked_values(&command)),
         Err(reason) if is_known(&name) => Err(format!("{name}: {reason}")),
-        // An unknown word may be a password that was typed in the wrong place.
+        // Don't echo an unknown command: it may be a password typed in the wrong place.
         Err(reason) => Err(reason),
     }
 }
 
-/// Puts `=` before values that begin with a hyphen, or may do so. Otherwise, cloudhsm-cli takes them
-/// for options.
+/// Rewrites `--option value` as `--option=value` if the value may start with a hyphen, because
+/// `cloudhsm-cli` would parse it as an option.
 fn with_marked_values(command: &str) -> String {
     let tree = Tree::read(command);
     let mut marked = command.to_owned();
@@ -209,14 +209,14 @@ fn with_marked_values(command: &str) -> String {
     marked
 }
 
-/// The new command for an old one; empty if none is needed. The error says why there is none, and
-/// what to do instead.
+/// Returns the equivalent command, or an empty string if none is needed. The error says why there
+/// is no equivalent and what to do instead.
 fn translate(
     script: &mut ScriptWriter<'_>,
     name: &str,
     words: &[ShellWord],
 ) -> Result<String, String> {
-    // Some lines only answer a question.
+    // Replies to prompts, requests for help and exit commands need no translation.
     if matches!(name, "exit" | "quit" | "help" | "-h" | "y" | "n" | "0" | "1") {
         if script.is_handwritten && words.len() > usize::from(name == "help") {
             return Err(script.about_line("looks like a sentence. Check it."));
@@ -229,7 +229,7 @@ fn translate(
     if name == "$" {
         return Err(script.about_line(INSPECTION));
     }
-    // Both tools have commands of the same names. Only one has flags.
+    // The two tools share some command names, but only `key_mgmt_util` uses flags.
     let has_flags = words.first().is_some_and(|word| word.written.starts_with('-'));
     if !has_flags && let Some(command) = mgmt_util::translate(script, name, words) {
         return command;
@@ -260,7 +260,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_command_is_considered() {
+    fn every_key_mgmt_util_command_has_a_translation_rule() {
         let missing: Vec<_> = commands::COMMANDS
             .iter()
             .map(|command| command.name())

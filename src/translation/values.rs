@@ -5,11 +5,11 @@ use std::collections::HashMap;
 use super::syntax::Tree;
 use super::word::ShellWord;
 
-/// The limit for the value of a variable. Variables can double each other many times.
+/// Caps the length of a tracked value, because repeated concatenation grows it exponentially.
 const MAX_VALUE_LENGTH: usize = 4096;
 
 impl Tree<'_> {
-    /// The variables that have one value in the whole script.
+    /// The values of the variables that are assigned exactly once, unconditionally.
     pub fn constants(&self) -> HashMap<String, String> {
         let sets_variable = |at: &usize| {
             let holder = self.parent(*at);
@@ -17,7 +17,7 @@ impl Tree<'_> {
             match self.kind(*at) {
                 "variable_name" if self.kind(holder).ends_with("expansion") => false,
                 "variable_name" => !keeps("export") && !keeps("readonly"),
-                // `read` and arithmetic take names without a dollar.
+                // `read` and arithmetic expressions can assign to a bare name.
                 kind => kind == "word",
             }
         };
@@ -55,7 +55,7 @@ impl Tree<'_> {
             known.get(name).cloned()
         };
         match self.kind(at) {
-            // The shell may put names of files in place of these.
+            // These characters may trigger glob, brace or tilde expansion.
             "word" if text.contains(['*', '?', '[', '{', '~']) => None,
             "word" | "number" => Some(unescaped(text, |_| true)),
             "raw_string" => Some(text.trim_matches('\'').to_owned()),
@@ -68,7 +68,8 @@ impl Tree<'_> {
         }
     }
 
-    /// The text of a string in double quotes, from its expansions and the text around them.
+    /// Evaluates a double-quoted string, applying `expansion` to each expansion and `plain` to the
+    /// text between them.
     pub fn string(
         &self,
         at: usize,
@@ -91,7 +92,7 @@ impl Tree<'_> {
     }
 }
 
-/// A text without the backslashes that take the meaning from these characters.
+/// Removes the backslashes that escape special characters. An escaped newline is removed too.
 pub fn unescaped(text: &str, is_special: impl Fn(char) -> bool) -> String {
     let mut value = String::new();
     let mut characters = text.chars().peekable();

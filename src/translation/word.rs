@@ -2,14 +2,14 @@
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShellWord {
-    /// Its value, unless only the shell knows it, as for most variables.
+    /// The value, or `None` if it is only known at run time.
     pub value: Option<String>,
-    /// The word as a shell script writes it.
+    /// The word in shell syntax, including any quotes.
     pub written: String,
 }
 
 impl ShellWord {
-    /// A word that the old tool read itself.
+    /// A word with a known value, quoted for the shell if necessary.
     pub fn literal(value: &str) -> Self {
         Self { value: Some(value.to_owned()), written: quoted(value) }
     }
@@ -33,7 +33,7 @@ impl ShellWord {
     }
 }
 
-/// A text as one word of the shell.
+/// Quotes `text` as a single shell word, if necessary.
 pub fn quoted(text: &str) -> String {
     let is_plain =
         |character: char| character.is_ascii_alphanumeric() || "-_./:=,+@%".contains(character);
@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_becomes_one_word() {
+    fn quoted_adds_shell_quotes_only_when_needed() {
         assert_eq!([quoted("a-b"), quoted("it's"), quoted("")], ["a-b", r"'it'\''s'", "''"]);
     }
 }

@@ -5,7 +5,7 @@ use super::new_keys;
 use super::script::ScriptWriter;
 use kmu_hsm::key::{Class, KeyType};
 
-/// The mechanisms by their old numbers.
+/// Mechanism names by `key_mgmt_util` mechanism number.
 const MECHANISMS: [(&str, &str); 8] = [
     ("4", "aes-pkcs5-pad"),
     ("5", "aes-no-pad"),
@@ -20,7 +20,7 @@ const MECHANISMS: [(&str, &str); 8] = [
 const HASHES: [(&str, &str); 5] =
     [("2", "sha1"), ("3", "sha256"), ("4", "sha384"), ("5", "sha512"), ("6", "sha224")];
 
-/// The types of keys that can be unwrapped, by their old numbers.
+/// The key types that can be unwrapped, by `key_mgmt_util` type number.
 const KEY_TYPES: [(&str, (&str, Class, KeyType)); 5] = [
     ("0", ("rsa-private", Class::Private, KeyType::Rsa)),
     ("3", ("ec-private", Class::Private, KeyType::Ec)),
@@ -50,7 +50,7 @@ pub fn wrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
     ))
 }
 
-/// `unWrapKey`. The new tool needs options for the facts that a header held.
+/// Translates `unWrapKey`. What used to come from the file's header must be passed as options.
 pub fn unwrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let (mechanism, mut options) = mechanism(flags)?;
     if mechanism == "aes-gcm" {

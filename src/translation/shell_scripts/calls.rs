@@ -20,7 +20,7 @@ use crate::translation::word::ShellWord;
 
 const JSON: &str = "The output is now JSON. Update the commands that parse it.";
 
-/// The places of handles in the new answers.
+/// The JSON path of the key references in the output of each command's translation.
 const HANDLES: [(&str, &str); 6] = [
     ("findKey", ".data.matched_keys[]?[\"key-reference\"]"),
     ("genSymKey", ".data.key[\"key-reference\"]"),
@@ -41,7 +41,7 @@ const WINDOWS: &str = "This line has a Windows line ending, which the shell trea
     last argument. Remove the carriage returns with sed -i 's/\\r$//' and translate the script \
     again.";
 
-/// Translates the calls, and the commands that read their answers.
+/// Translates the tool calls and the commands that parse their output.
 pub fn translate<'a>(
     script: &mut ScriptWriter<'_>,
     tree: &'a Tree<'a>,
@@ -71,12 +71,12 @@ struct CallTranslator<'a, 's, 'u> {
     flow: &'a DataFlow<'a>,
     outputs: OutputTracker<'a>,
     edits: Edits<'a>,
-    /// The tools that configure the libraries which the script uses.
+    /// The `configure-*` tools for the libraries that the script uses.
     libraries: Vec<&'static str>,
-    /// The variables and functions that begin calls.
+    /// The variables and functions that expand to the start of a tool call, by name.
     meanings: HashMap<String, InvocationKind>,
     is_done: Vec<bool>,
-    /// Whether a comment says that the script may end earlier.
+    /// Whether the TODO about `set -e` has been added. It is added only once.
     has_warned: bool,
 }
 
@@ -92,7 +92,7 @@ impl CallTranslator<'_, '_, '_> {
             "variable_assignment" => self.translate_variable(at),
             "function_definition" => self.translate_function(at),
             "command" => {
-                // The commands within its words come first.
+                // Translate nested commands, such as those in `$(…)`, first.
                 (at + 1..node.end).for_each(|inner| self.translate_node(inner));
                 self.translate_command(at);
             }
@@ -100,7 +100,7 @@ impl CallTranslator<'_, '_, '_> {
         }
     }
 
-    /// Changes a variable that begins calls, such as `login="loginHSM -u CU …"`.
+    /// Translates a variable that holds the start of a call, such as `login="loginHSM -u CU …"`.
     fn translate_variable(&mut self, at: usize) {
         let tree = self.tree;
         let Some(value) = tree.after(at + 1).next() else { return };
@@ -161,13 +161,13 @@ impl CallTranslator<'_, '_, '_> {
         }
     }
 
-    /// Marks variables that begin calls and get another value elsewhere.
+    /// Adds a TODO where a variable that holds the start of a call is assigned some other value.
     fn mark_variables(&mut self) {
         for at in self.tree.all("variable_assignment") {
             let Some(value) = self.tree.after(at + 1).next() else { continue };
             let position = self.tree.start(value);
             let text = self.tree.text(value).trim_matches(['"', '\'']);
-            // Such a value turns the calls off.
+            // These values disable the calls, as in a dry run.
             let is_off = ["", "echo", ":", "true"].contains(&text);
             let is_used = self.meanings.contains_key(self.tree.name(at));
             if is_used && !is_off && !invocations::names_tool(text) && !self.edits.has(position) {
@@ -176,7 +176,7 @@ impl CallTranslator<'_, '_, '_> {
         }
     }
 
-    /// Changes a function that only begins calls: `hsm() { key_mgmt_util singlecmd … "$@"; }`.
+    /// Translates a wrapper function such as `hsm() { key_mgmt_util singlecmd … "$@"; }`.
     fn translate_function(&mut self, at: usize) {
         let tree = self.tree;
         let Some(body) = tree.after(at + 1).next() else { return };
@@ -258,7 +258,7 @@ impl CallTranslator<'_, '_, '_> {
             Ok(new) => start.login.clone() + &new.replacen("cloudhsm-cli", &start.program, 1),
             Err(reason) => return self.leave(at, &reason),
         };
-        // The new command writes the file in place of the old tool.
+        // If the new command redirects its output to a file, it prints nothing.
         let writes = new.contains(" > ");
         let prints = !writes && new != "true";
         let new = command_lines(&new, self.tree.indent(self.tree.start(at)));
@@ -287,7 +287,7 @@ impl CallTranslator<'_, '_, '_> {
         }
     }
 
-    /// Translates the commands that a script gives to a tool.
+    /// Translates the commands that a script feeds to a tool's standard input.
     fn translate_session(
         &mut self,
         at: usize,
@@ -296,7 +296,7 @@ impl CallTranslator<'_, '_, '_> {
         words: &[ShellWord],
     ) {
         let is_translated = self.try_session(at, tool, start, words);
-        // Where the tool has its own name, `mentions` marks that.
+        // If the call names the tool directly, `mentions` adds the TODO.
         let is_named =
             words[..start.length].iter().any(|word| invocations::names_tool(&word.written));
         if !is_translated && !is_named {
@@ -304,7 +304,7 @@ impl CallTranslator<'_, '_, '_> {
         }
     }
 
-    /// Returns whether the session is translated, or has a comment that says why it isn't.
+    /// Returns true if the session was translated or got a TODO that explains why it wasn't.
     fn try_session(
         &mut self,
         at: usize,
@@ -323,7 +323,7 @@ impl CallTranslator<'_, '_, '_> {
         let (text, in_shell) = input.text();
         let is_variable = |part: &usize| tree.kind(*part) == "variable_assignment";
         let variables: Vec<_> = tree.parts(at).filter(is_variable).collect();
-        // The shell fills in the text first, and sets the variables afterwards.
+        // The shell expands the input before it applies the command's variable assignments.
         if in_shell && variables.iter().any(|it| text.contains(tree.name(*it))) {
             return false;
         }
@@ -339,7 +339,7 @@ impl CallTranslator<'_, '_, '_> {
             }
         };
         let consumers = self.flow.consumers(at);
-        // The old tool returned 0 after each session.
+        // The SDK 3 tools exit with 0 after a session, even if a command failed.
         match (consumers.status, input.is_alone) {
             (StatusConsumer::Nothing, _) => {}
             (_, true) => new += " || true",
@@ -352,8 +352,8 @@ impl CallTranslator<'_, '_, '_> {
         true
     }
 
-    /// Adds a TODO if another command reads the output, which is JSON now, and says where the answer
-    /// to the old `command` has handles.
+    /// Adds a TODO if another command reads the output, which is now JSON. If `command` printed
+    /// handles, the TODO says how to extract them.
     fn explain_output(&mut self, at: usize, consumer: &Consumer, command: &str) {
         if *consumer == Consumer::Nobody {
             return;
@@ -371,19 +371,19 @@ impl CallTranslator<'_, '_, '_> {
         self.edits.add_todo(self.tree.start(at), &format!("{JSON}{more}"));
     }
 
-    /// Leaves an old command as it is, with a TODO above it.
+    /// Leaves a command untranslated, with a TODO above it.
     fn leave(&mut self, at: usize, reason: &str) {
         self.script.forget_comments();
         self.edits.add_todo(self.tree.start(at), reason);
     }
 
-    /// Puts the waiting comments above a command.
+    /// Puts the pending comments above a command.
     fn explain(&mut self, at: usize) {
         self.edits.explain(self.tree.start(at), self.script.take_comments());
     }
 
-    /// Replaces a command. Its variables and redirections stay around the new one, unless that is a
-    /// whole session with `input`.
+    /// Replaces a command, keeping its variable assignments and redirections. For a session, the
+    /// assignments and `input` are removed, because `new` already includes them.
     fn replace_command(&mut self, at: usize, new: &str, input: Option<&SessionInput>) {
         let tree = self.tree;
         let (mut before, mut after) = (String::new(), String::new());

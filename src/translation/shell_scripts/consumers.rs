@@ -9,58 +9,58 @@ use crate::translation::syntax::Tree;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Consumer {
-    /// No command, only a person.
+    /// No command reads the output. It is only displayed, logged or discarded.
     Nobody,
-    /// These commands of a pipeline, one after the other.
+    /// The remaining commands of a pipeline, in order.
     Filters(Vec<usize>),
-    /// A variable: the node of its assignment.
+    /// A variable, identified by its assignment node.
     Variable(usize),
     Other,
 }
 
-/// The dependent on a command's exit status.
+/// What depends on a command's exit status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum StatusConsumer {
     Nothing,
-    /// The caller of the script: the status is also the script's.
+    /// The script's caller, because the status becomes the script's own.
     Caller,
-    /// `set -e`: the script ends if the command fails.
+    /// `set -e`, which exits the script if the command fails.
     Shell,
     Command,
 }
 
-/// The readers of a command's output and exit status.
+/// What consumes a command's output and exit status.
 #[derive(Clone, Debug)]
 pub struct Consumers {
     pub output: Consumer,
     pub status: StatusConsumer,
 }
 
-/// Facts about a whole script.
+/// The results of analyzing a whole script.
 pub struct DataFlow<'a> {
     tree: &'a Tree<'a>,
-    /// The readers of functions, by their names.
+    /// Caches the consumers of each function, by name.
     functions: RefCell<HashMap<&'a str, Consumers>>,
-    /// The number of functions that are being followed.
+    /// The current recursion depth through function calls.
     depth: Cell<usize>,
     /// The files with "log" in their names that the script only writes.
     logs: HashSet<&'a str>,
-    /// Whether a command that fails ends the script.
+    /// Whether a failing command exits the script, as with `set -e`.
     stops: bool,
-    /// Whether a pipeline fails if one of its commands does.
+    /// Whether `pipefail` is set.
     pipelines_fail: bool,
-    /// The reader of the script's own output.
+    /// The consumer of the script's own output.
     of_script: Consumer,
-    /// Whether the script asks for the status of commands in the background.
+    /// Whether the script collects the status of background commands with `wait`.
     waits: bool,
-    /// The dependent on the exit status of the script.
+    /// The consumer of the script's own exit status.
     caller: StatusConsumer,
 }
 
-/// The most functions that are followed from one to the next.
+/// The longest chain of function calls that the analysis follows.
 const MAX_DEPTH: usize = 200;
 
-/// An expansion of the shell.
+/// Matches a variable expansion or a command substitution.
 const EXPANSION: &str = r"\$\{[^}]*\}|\$\([^)]*\)|`[^`]*`|\$\w+|\$.";
 
 /// Commands that print nothing.
@@ -97,13 +97,13 @@ impl<'a> DataFlow<'a> {
             pipelines_fail: options.contains(&"pipefail"),
             of_script: Consumer::Nobody,
             waits: tree.commands("wait").any(|it| tree.words(it).count() > 1),
-            // The trap may be a function.
+            // The trap may call a function, so look for `$?` in the whole script.
             caller: match ends_with_trap && tree.source.contains("$?") {
                 true => StatusConsumer::Command,
                 false => StatusConsumer::Caller,
             },
         };
-        // `exec > FILE` is for all that follows.
+        // `exec > FILE` redirects the rest of the script.
         for command in tree.commands("exec").filter(|it| tree.words(*it).count() == 1) {
             let consumer = flow.redirected(tree.parent(command));
             flow.of_script = consumer.unwrap_or(flow.of_script);
@@ -111,7 +111,7 @@ impl<'a> DataFlow<'a> {
         flow
     }
 
-    /// Whether a function of the script only shows its words, and neither runs nor writes them.
+    /// Whether a shell function only displays its arguments, rather than running or saving them.
     pub fn only_shows(&self, function: &str) -> bool {
         let tree = self.tree;
         let shows = |command: &usize| {
@@ -216,7 +216,7 @@ impl<'a> DataFlow<'a> {
         found.max(self.caller)
     }
 
-    /// Whether a statement runs its part once, and prints nothing else.
+    /// Whether `statement` runs its child `part` exactly once and prints nothing else.
     fn leaves_alone(&self, statement: usize, part: usize) -> bool {
         let tree = self.tree;
         let is_silent = |other: usize| {
@@ -238,7 +238,7 @@ impl<'a> DataFlow<'a> {
             return known.clone();
         }
         let tree = self.tree;
-        // A function can run another one that it is given, such as `retry make_key`.
+        // A function may be passed to another one that runs it, as in `retry make_key`.
         let is_run = |word: usize| {
             let command = tree.name(tree.parent(word));
             tree.kind(tree.parent(word)) == "command"
@@ -249,7 +249,7 @@ impl<'a> DataFlow<'a> {
             return Consumers { output: Consumer::Other, status: StatusConsumer::Command };
         }
         let mut all = Consumers { output: Consumer::Nobody, status: StatusConsumer::Nothing };
-        // A function that calls itself is followed once.
+        // Cache a provisional result so that recursive functions terminate.
         self.functions.borrow_mut().insert(name, all.clone());
         self.depth.update(|depth| depth + 1);
         for call in tree.commands(name) {
@@ -270,7 +270,7 @@ impl<'a> DataFlow<'a> {
         let mut value = substitution;
         if nodes[nodes[value].parent].kind == "string" {
             value = nodes[value].parent;
-            // There are only quotes around it.
+            // The string must contain nothing but the substitution.
             if nodes[value].range.len() != nodes[substitution].range.len() + 2 {
                 return None;
             }
@@ -279,14 +279,14 @@ impl<'a> DataFlow<'a> {
         let is_plain = |parent: &usize| {
             nodes[*parent].kind == "variable_assignment"
                 && nodes[parent + 1].kind == "variable_name"
-                // Other programs may read it.
+                // Other programs may read an exported variable.
                 && !self.tree.text(nodes[*parent].parent).starts_with("export ")
                 && !self.tree.source[..nodes[value].range.start].ends_with("+=")
         };
         Some(nodes[value].parent).filter(is_plain)
     }
 
-    /// The reader behind the redirections of a statement; `None` if they don't redirect its output.
+    /// The consumer of a statement's redirected output, or `None` if the output isn't redirected.
     fn redirected(&self, statement: usize) -> Option<Consumer> {
         let tree = self.tree;
         let mut consumer = None;
@@ -324,16 +324,16 @@ fn logs<'a>(tree: &'a Tree<'a>) -> HashSet<&'a str> {
     written.iter().copied().filter(is_log).collect()
 }
 
-/// Whether a script may read a file, which it writes in this number of places.
+/// Whether the script may read `file`, given that `writes` of its mentions are writes.
 fn is_read(tree: &Tree<'_>, file: &str, writes: usize) -> bool {
     let mentions = |text: &str| tree.source.matches(text).count();
     let name = file.trim_matches(['"', '$', '{', '}']);
     if !file.contains(['$', '`']) {
-        // Other commands may name the directory in another way.
+        // Match only the base name, because other commands may spell the directory differently.
         return mentions(name.rsplit('/').next().unwrap_or(name)) > writes;
     }
     if !name.chars().all(|it| it.is_alphanumeric() || it == '_') {
-        // Other commands may name the file in another way, so look for its fixed part.
+        // Other commands may spell the path differently, so search for its longest literal part.
         let Ok(expansion) = Regex::new(EXPANSION) else { return true };
         let fixed = expansion.replace_all(file, "/");
         let is_separator = |it: char| !it.is_alphanumeric() && !"_-".contains(it);
@@ -343,6 +343,6 @@ fn is_read(tree: &Tree<'_>, file: &str, writes: usize) -> bool {
     }
     let variables = tree.named("variable_name", name);
     let expansions = variables.filter(|at| tree.kind(tree.parent(*at)).ends_with("expansion"));
-    // The value of a variable stands in its assignment.
+    // The variable's value always appears once, in its assignment.
     expansions.count() > writes || tree.known.get(name).is_some_and(|path| mentions(path) > 1)
 }

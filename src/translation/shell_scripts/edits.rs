@@ -7,14 +7,13 @@ use crate::translation::script::comment_lines;
 use crate::translation::syntax::Tree;
 use crate::translation::word::ShellWord;
 
-/// The beginning of a comment that needs attention.
 const TODO: &str = "TODO";
 
 pub struct Edits<'a> {
     tree: &'a Tree<'a>,
-    /// The ends of the replaced places and the new texts, by their beginnings.
+    /// Maps the start of each replaced range to its end and its replacement.
     replaced: BTreeMap<usize, (usize, String)>,
-    /// Comments by the lines that they stand above.
+    /// Maps the offset of a line to the comments to insert above it.
     comments: BTreeMap<usize, Vec<String>>,
     emitted: HashSet<(usize, String)>,
 }
@@ -24,7 +23,7 @@ impl<'a> Edits<'a> {
         Self { tree, replaced: BTreeMap::new(), comments: BTreeMap::new(), emitted: HashSet::new() }
     }
 
-    /// Replaces a place, with all that has been replaced in it.
+    /// Replaces a range, superseding any earlier replacements inside it.
     pub fn replace(&mut self, position: Range<usize>, text: String) {
         let inner: Vec<_> =
             self.replaced.range(position.clone()).map(|(begin, _)| *begin).collect();
@@ -36,7 +35,7 @@ impl<'a> Edits<'a> {
         self.replaced.range(..=byte).next_back().is_some_and(|(_, (end, _))| *end > byte)
     }
 
-    /// Puts comments above the line of a place, each once.
+    /// Adds comments above the line that contains `position`, skipping duplicates.
     pub fn explain(&mut self, position: usize, comments: impl IntoIterator<Item = String>) {
         let gap = self.tree.gap_before(position);
         for comment in comments {
@@ -46,27 +45,27 @@ impl<'a> Edits<'a> {
         }
     }
 
-    /// Puts a TODO above the line of a place.
+    /// Adds a TODO above the line that contains `position`.
     pub fn add_todo(&mut self, position: usize, request: &str) {
         self.explain(position, [format!("{TODO}: {request}")]);
     }
 
-    /// Whether the line of a place has a TODO.
+    /// Whether a TODO has been added above the line that contains `position`.
     pub fn has_todo(&self, position: usize) -> bool {
         let gap = self.tree.gap_before(position);
         self.comments.get(&gap).into_iter().flatten().any(|comment| comment.starts_with(TODO))
     }
 
-    /// A part of the new text.
+    /// A range of the source with the replacements applied.
     pub fn text(&self, position: Range<usize>) -> String {
         let source = self.tree.source;
         let mut text = String::new();
         let mut at = position.start;
         for (begin, (end, new)) in self.replaced.range(position.clone()) {
-            // Changes within a replaced place are obsolete.
+            // Skip replacements inside a range that has already been replaced.
             let Some(kept) = source.get(at..*begin) else { continue };
             text += kept;
-            // Two brackets in a row would begin arithmetic.
+            // `((` would start an arithmetic expression.
             text += if text.ends_with('(') && new.starts_with('(') { " " } else { "" };
             text += new;
             at = *end;
@@ -74,14 +73,14 @@ impl<'a> Edits<'a> {
         text + &source[at..position.end.max(at)]
     }
 
-    /// The words of a command, with what has been replaced in them.
+    /// The words of a command with the replacements applied.
     pub fn words(&self, command: usize) -> Vec<ShellWord> {
         let text = |part: usize| self.text(self.tree.nodes[part].range.clone());
         let words = self.tree.words(command);
         words.map(|part| ShellWord { written: text(part), ..self.tree.word(part) }).collect()
     }
 
-    /// The new text with its comments, and whether it needs attention.
+    /// Returns the edited script and whether any TODO was added.
     pub fn finish(&self) -> (String, bool) {
         let source = self.tree.source;
         let mut text = String::new();

@@ -1,20 +1,20 @@
 //! Lossless decoding of scripts in any encoding. The shell treats invalid UTF-8 and trailing
 //! carriage returns as ordinary characters, so they are mapped to private-use code points and back.
 
-/// The character for the byte 0.
+/// The private-use code point for byte 0. Byte `n` maps to `FIRST + n`.
 const FIRST: u32 = 0xf700;
 
-/// A carriage return before the end of a line.
+/// Stands in for the carriage return of a CRLF line ending.
 pub const CARRIAGE_RETURN: char = '\u{f70d}';
 
-/// A script as a text.
+/// Decodes a script so that `encode` restores the exact bytes.
 pub fn decode(bytes: &[u8]) -> String {
     let mut text = String::new();
     let letter = |byte: &u8| char::from_u32(FIRST + u32::from(*byte));
     for chunk in bytes.utf8_chunks() {
         for character in chunk.valid().chars() {
             match byte_of(character) {
-                // This character is reserved, so its bytes are replaced one by one.
+                // The character is in the reserved range, so escape each of its bytes.
                 Some(_) => text.extend(character.to_string().as_bytes().iter().filter_map(letter)),
                 None => text.push(character),
             }
@@ -24,7 +24,7 @@ pub fn decode(bytes: &[u8]) -> String {
     text.replace("\r\n", "\u{f70d}\n")
 }
 
-/// The bytes of a text that [`decode`] made.
+/// The inverse of [`decode`].
 pub fn encode(text: &str) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(text.len());
     for character in text.chars() {
@@ -47,13 +47,13 @@ mod tests {
 
     proptest! {
         #[test]
-        fn all_bytes_come_back(bytes: Vec<u8>) {
+        fn arbitrary_bytes_round_trip(bytes: Vec<u8>) {
             prop_assert_eq!(encode(&decode(&bytes)), bytes);
         }
     }
 
     #[test]
-    fn taken_characters_come_back() {
+    fn reserved_characters_round_trip() {
         for text in ["\u{f70d}\n", "\u{f7ff}a\r\n", "\r"] {
             assert_eq!(encode(&decode(text.as_bytes())), text.as_bytes());
         }

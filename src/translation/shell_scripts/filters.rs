@@ -3,7 +3,7 @@
 
 use regex::{Captures, Regex, RegexBuilder};
 
-/// The handles of the sample answers, and the places in the new answer that they stand for.
+/// The marker numbers in the sample output, and the JSON paths that they stand for.
 const JSON_PATHS: [(&str, &str); 4] = [
     ("7000001", ".data.key?[\"key-reference\"]"),
     ("7000002", ".data.public_key?[\"key-reference\"]"),
@@ -11,8 +11,8 @@ const JSON_PATHS: [(&str, &str); 4] = [
     ("7000004", ".data.total_key_count?"),
 ];
 
-/// The commands whose answers are known: the name in the result line, and the text before it. An
-/// answer with several forms has several entries.
+/// Sample output: the command, the function named in its result line, and the text before that
+/// line. A command whose output varies has several entries.
 const SAMPLES: [(&str, &str, &str); 11] = [
     ("genSymKey", "Cfm3GenerateSymmetricKey", "\tSymmetric Key Created.  Key Handle: 7000001"),
     ("genRSAKeyPair", "Cfm3GenerateKeyPair", PAIR),
@@ -33,20 +33,21 @@ const PAIR: &str =
 const FOUND: &str = "\tTotal number of keys present: 7000004\n\n\
     \tNumber of matching keys from start index 0::1\n\n\tHandles of matching keys:\n\t6, 7";
 
-/// The first lines of the old tool.
+/// The banner that `key_mgmt_util` prints at startup.
 const START: &str = "\n\tCfm3Initialize() returned app id : 01000000 \n\n\tsession_handle 1000000 \n\n\
     \tCurrent FIPS mode is: 00000002\n";
 
-/// An answer of `key_mgmt_util`.
+/// Identifies the output of a `key_mgmt_util` call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ToolOutput {
     pub command: &'static str,
-    /// Whether it began with a login, which has a result line of its own.
+    /// Whether the call includes a login, which prints its own result line.
     pub logs_in: bool,
 }
 
-/// Translates filters of the old answer into a command for the new one, if the result is certain.
-/// `of_status` says that something depends on the exit status of the filters.
+/// Translates a pipeline that filters `key_mgmt_util` output into one that filters JSON. Returns
+/// `None` unless it is certain to be equivalent. `of_status` means that the pipeline's exit status
+/// is used.
 pub fn translate(output: &ToolOutput, filters: &[Vec<String>], of_status: bool) -> Option<String> {
     let ToolOutput { command, logs_in } = *output;
     let result = |function: &str, code: &str, end: &str, text: &str| {
@@ -76,7 +77,7 @@ pub fn translate(output: &ToolOutput, filters: &[Vec<String>], of_status: bool) 
     }
     if text.is_empty() && failures.iter().all(|(text, found)| text.is_empty() && *found != is_found)
     {
-        // cloudhsm-cli succeeds if it finds no key, and without an answer, it has failed.
+        // `cloudhsm-cli` succeeds even if no key matches. Empty output counts as a failure.
         let test = match (command, is_found) {
             ("findSingleKey", true) => "(.[0].data.total_key_count? // 0) > 0",
             ("findSingleKey", false) => "(.[0].data.total_key_count? // 0) == 0",
@@ -88,7 +89,7 @@ pub fn translate(output: &ToolOutput, filters: &[Vec<String>], of_status: bool) 
     let (number, position) = JSON_PATHS.iter().find(|(number, _)| text.contains(number))?;
     let format = text.replace(number, "%d").replace('\n', "\\n");
     let characters = format.matches(|it: char| it.is_ascii_digit() || "%'\\".contains(it)).count();
-    // One number, and at most one end of a line.
+    // Allow only `%d` and at most one `\n`.
     if characters > 2 || failures.iter().any(|(text, _)| !text.trim().is_empty()) {
         return None;
     }
@@ -97,8 +98,8 @@ pub fn translate(output: &ToolOutput, filters: &[Vec<String>], of_status: bool) 
     Some(format!("jq -r '{position}' | xargs -r printf '{format}'{end}"))
 }
 
-/// Runs filters on a text. Returns their output, and whether the last one succeeds; `None` if that
-/// isn't certain.
+/// Simulates `filters` on `text`. Returns their output and whether the last one succeeded, or
+/// `None` if a filter isn't supported.
 fn run(filters: &[Vec<String>], mut text: String) -> Option<(String, bool)> {
     let mut is_found = true;
     for filter in filters {
@@ -123,7 +124,7 @@ fn run(filters: &[Vec<String>], mut text: String) -> Option<(String, bool)> {
             ["tail", "-1" | "-n1"] | ["tail", "-n", "1"] => first(lines().next_back()),
             ["tr", "-d", set] => {
                 let set = set.replace("[:space:]", " \t\r\n").replace("\\n", "\n");
-                // A range or another class would need more.
+                // Ranges, other character classes and other escapes aren't supported.
                 if set.contains(['-', '[', '\\']) {
                     return None;
                 }
@@ -141,7 +142,7 @@ fn run(filters: &[Vec<String>], mut text: String) -> Option<(String, bool)> {
     Some((text, is_found))
 }
 
-/// The lines that `grep` finds, or with `-o` the parts of lines.
+/// Simulates `grep`, returning the matching lines, or only the matches with `-o`.
 fn grep(options: &[&str], pattern: &str, text: &str) -> Option<Vec<String>> {
     let is_known =
         |it: &&str| it.starts_with('-') && it[1..].chars().all(|it| "EPioq".contains(it));
@@ -149,7 +150,7 @@ fn grep(options: &[&str], pattern: &str, text: &str) -> Option<Vec<String>> {
         return None;
     }
     let has = |letter: char| options.iter().any(|option| option.contains(letter));
-    // Perl's expressions can have a part before the match.
+    // The `regex` crate has no `\K` or lookbehind, so emulate them with a capture group.
     let look_behind = || pattern.strip_prefix("(?<=")?.split_once(')');
     let pattern = match pattern.split_once(r"\K").or_else(look_behind) {
         Some((before, found)) if has('P') => format!("(?:{before})({found})"),
@@ -165,12 +166,12 @@ fn grep(options: &[&str], pattern: &str, text: &str) -> Option<Vec<String>> {
     Some(parts.map(|found| found[1].to_owned()).collect())
 }
 
-/// `awk -F X '/PATTERN/ {print $N}'`.
+/// Simulates `awk -F X '/PATTERN/ {print $N}'`.
 fn awk(separator: &str, program: &str, text: &str) -> Option<Vec<String>> {
     let form = Regex::new(r"^ *(?:/([^/]*)/)? *\{ *print +\$([1-9][0-9]*|NF) *;? *\} *$").ok()?;
     let parts = form.captures(program)?;
     let pattern = Regex::new(parts.get(1).map_or("", |it| it.as_str())).ok()?;
-    // A single character is no expression.
+    // A separator of several characters is a regular expression. Only literals are supported.
     if separator.len() != 1 && regex::escape(separator) != separator {
         return None;
     }
@@ -186,7 +187,7 @@ fn awk(separator: &str, program: &str, text: &str) -> Option<Vec<String>> {
     Some(text.lines().filter(|line| pattern.is_match(line)).map(field).collect())
 }
 
-/// `cut -d X -f N`. A line without the separator stays.
+/// Simulates `cut -d X -f N`, which prints lines without the delimiter unchanged.
 fn cut(options: &str, text: &str) -> Option<Vec<String>> {
     let parts = Regex::new("^-d(.)-f([1-9])$").ok()?.captures(options)?;
     let (separator, number) = (&parts[1], parts[2].parse::<usize>().ok()?);
@@ -197,7 +198,7 @@ fn cut(options: &str, text: &str) -> Option<Vec<String>> {
     Some(text.lines().map(field).collect())
 }
 
-/// `sed 's/PATTERN/TEXT/'`, also with `-n` and `p`.
+/// Simulates `sed 's/PATTERN/TEXT/'` and `sed -n 's/PATTERN/TEXT/p'`.
 fn sed(options: &[&str], program: &str, text: &str) -> Option<Vec<String>> {
     let parts: Vec<&str> = program.split('/').collect();
     let ["s", pattern, new, flag @ ("" | "p")] = parts.as_slice() else { return None };
@@ -209,7 +210,7 @@ fn sed(options: &[&str], program: &str, text: &str) -> Option<Vec<String>> {
         _ => return None,
     };
     let new = new.replace(r"\1", "\0");
-    // In the new text, & stands for the match.
+    // `&` in the replacement stands for the match, which isn't supported.
     if is_quiet != (*flag == "p") || new.contains(['&', '$', '\\']) {
         return None;
     }
@@ -218,8 +219,8 @@ fn sed(options: &[&str], program: &str, text: &str) -> Option<Vec<String>> {
     Some(lines.map(|line| pattern.replace(line, &new).into_owned()).collect())
 }
 
-/// Converts a basic expression to the syntax of the crate, where these signs are special without a
-/// backslash.
+/// Converts a POSIX basic regular expression to `regex` syntax, in which `+?|(){}` are special
+/// unless escaped.
 fn basic(pattern: &str) -> Option<String> {
     let characters = Regex::new(r"(\\?)([+?|(){}])").ok()?;
     let other = |found: &Captures<'_>| match &found[1] {

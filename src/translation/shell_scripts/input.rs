@@ -7,25 +7,24 @@ use crate::translation::line::is_literal;
 use crate::translation::syntax::{BLOCKS, Tree};
 use crate::translation::values::unescaped;
 
-/// The commands for a tool.
+/// The commands that a script feeds to a tool.
 pub struct SessionInput {
-    /// Their text. As in a here-document, the shell fills in variables, unless a backslash precedes
-    /// their dollar.
+    /// The commands in here-document syntax: the shell expands each `$` that isn't escaped.
     text: String,
-    /// The redirection that holds them, if it is one.
+    /// The redirection that supplies the input, or `None` for a pipe.
     pub redirection: Option<usize>,
-    /// The places that the new script doesn't need, because they only make the text.
+    /// The source ranges that only produce the input, and are removed from the new script.
     pub positions: Vec<Range<usize>>,
-    /// Whether the tool has a statement for itself.
+    /// Whether the call is a statement by itself, with no other redirections.
     pub is_alone: bool,
 }
 
 impl SessionInput {
-    /// The input of a command; `None` if it isn't fixed, or if there are several.
+    /// The input of `command`, or `None` if it isn't known statically or has several sources.
     pub fn of(tree: &Tree<'_>, command: usize) -> Option<Self> {
         let mut redirections: Vec<_> = tree.redirections(command).collect();
         let (mut statement, mut feeder, mut is_alone) = (command, None, true);
-        // The grammar gives a redirection of the last command to all of a pipeline or list.
+        // The grammar attaches the last command's redirection to the whole pipeline or list.
         loop {
             let parent = tree.parent(statement);
             let mut before = tree.parts(parent).take_while(|part| *part != statement);
@@ -54,7 +53,7 @@ impl SessionInput {
         let mut positions = Vec::new();
         let text = if let Some(feeder) = feeder {
             let range = tree.start(feeder)..tree.start(command);
-            // A comment between them must stay.
+            // Give up if there is a comment between the two, because it would be lost.
             let between = tree.source.get(tree.nodes[feeder].range.end..range.end)?;
             positions.push(range);
             printed(tree, feeder, &mut positions).filter(|_| !between.contains('#'))?
@@ -66,7 +65,8 @@ impl SessionInput {
         Some(Self { text, redirection, positions, is_alone })
     }
 
-    /// The text, and whether the shell fills in variables. If not, the old tool read it like this.
+    /// Returns the text and whether it has shell expansions. If it has none, it is unescaped,
+    /// exactly as the tool would read it.
     pub fn text(&self) -> (String, bool) {
         if !is_literal(&self.text) {
             return (self.text.clone(), true);
@@ -75,7 +75,7 @@ impl SessionInput {
     }
 }
 
-/// Whether a redirection is the standard input.
+/// Whether a redirection applies to standard input.
 fn reads(tree: &Tree<'_>, redirection: usize) -> bool {
     tree.text(redirection).trim_start_matches('0').starts_with('<')
 }
@@ -148,7 +148,7 @@ fn echo(tree: &Tree<'_>, texts: &[String]) -> Option<String> {
     let texts = &texts[texts.iter().take_while(is_option).count()..];
     let end = if options.contains('n') { "" } else { "\n" };
     let text = texts.join(" ") + end;
-    // Shells disagree about backslashes.
+    // Shells differ in how `echo` treats backslashes.
     let is_bash = tree.is_bash();
     match text.contains("\\\\") || options.contains('e') {
         true if !is_bash => None,
@@ -181,13 +181,13 @@ fn printf(texts: &[String]) -> Option<String> {
     }
 }
 
-/// A text in which `\n` becomes the end of a line, as with `printf` and `echo -e`.
+/// Interprets escape sequences such as `\n`, as `printf` and `echo -e` do.
 fn escapes(text: &str) -> Option<String> {
     let mut new = String::new();
     let mut rest = text;
     while let Some((before, after)) = rest.split_once('\\') {
         new += before;
-        // A backslash of the text itself has another one before it.
+        // `text` is escaped for a here-document, so its literal backslashes are doubled.
         let (length, character) = match after.as_bytes() {
             [b'\\', b'n', ..] => (2, "\n"),
             [b'\\', b't', ..] => (2, "\t"),
@@ -203,13 +203,13 @@ fn escapes(text: &str) -> Option<String> {
     Some(new + rest)
 }
 
-/// A text that the shell leaves as it is, written for a here-document.
+/// Escapes literal text for a here-document.
 fn literal(text: &str) -> String {
     let character = |it: char| if "$`\\".contains(it) { format!("\\{it}") } else { it.to_string() };
     text.chars().map(character).collect()
 }
 
-/// The text of a word, with its variables.
+/// A word in here-document syntax, with its variables unexpanded.
 fn word(tree: &Tree<'_>, at: usize) -> Option<String> {
     let text = tree.text(at);
     match tree.kind(at) {

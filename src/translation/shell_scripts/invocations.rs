@@ -7,7 +7,7 @@ use crate::translation::login;
 use crate::translation::script::ScriptWriter;
 use crate::translation::word::{ShellWord, quoted};
 
-/// The old tools.
+/// One of the SDK 3 tools.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LegacyTool {
     /// `key_mgmt_util`, for keys.
@@ -26,36 +26,37 @@ pub fn names_tool(text: &str) -> bool {
     TOOLS.iter().any(|(name, _)| text.contains(name))
 }
 
-/// Programs that start another one, whose name follows their options.
+/// Programs that run the command that follows their options.
 const WRAPPERS: [&str; 9] =
     ["command", "env", "exec", "nice", "nohup", "stdbuf", "sudo", "time", "timeout"];
 
-/// Words before a program that keep variables from it, or that no variable can precede everywhere.
+/// Wrappers and options that clear the environment, or that can't follow a variable assignment in
+/// every shell.
 const BARRIERS: [&str; 7] = ["-", "-i", "--ignore-environment", "--login", "-l", "exec", "time"];
 
-/// The meaning of a variable or a function of the script.
+/// What the start of a call, or a variable or function that holds one, expands to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum InvocationKind {
     /// The program itself.
     Program(LegacyTool),
-    /// `key_mgmt_util singlecmd`, and whether a login follows.
+    /// `key_mgmt_util singlecmd`. The field is true if a login follows.
     Single(bool),
     Login,
 }
 
-/// The words before a command of an old tool.
+/// The translation of the words that precede an SDK 3 tool's command.
 pub struct Invocation {
-    /// The login: variables before the new command.
+    /// The variable assignments that log in, to put before the new command.
     pub login: String,
-    /// Whether variables reach the program if they are set before all of these words.
+    /// Whether variables assigned before the whole call reach the program.
     pub takes_variables: bool,
-    /// The new program, and what starts it.
+    /// The new program, with any wrappers such as `sudo`.
     pub program: String,
     pub meaning: InvocationKind,
     pub length: usize,
 }
 
-/// Reads the start of an old tool from a command's words; `None` if they start none.
+/// Parses the start of a call to an SDK 3 tool. Returns `None` if `words` aren't such a call.
 pub fn read(
     script: &mut ScriptWriter<'_>,
     words: &[ShellWord],
@@ -80,7 +81,7 @@ pub fn read(
     let takes_variables =
         !words[..at].iter().any(|word| BARRIERS.iter().any(|barrier| word.is(barrier)));
     let before = |word: &ShellWord| match word.is("sudo") && takes_variables {
-        // By default, sudo keeps the login from the program.
+        // Without `-E`, `sudo` would drop the login variables.
         true => String::from("sudo -E "),
         false => word.written.clone() + " ",
     };
@@ -131,8 +132,8 @@ pub fn calls_tool(words: &[ShellWord]) -> bool {
     TOOLS.iter().any(|(name, _)| program == Some(*name))
 }
 
-/// The tool whose prompt this command opens: nothing stands after the tool but its configuration
-/// file.
+/// The tool that `command` starts interactively, that is, with no arguments except its
+/// configuration file.
 pub fn session_tool(command: &str) -> Option<LegacyTool> {
     let words: Vec<_> = command.split_whitespace().map(ShellWord::literal).collect();
     let at = program(&words)?;
@@ -145,12 +146,12 @@ pub fn session_tool(command: &str) -> Option<LegacyTool> {
     is_alone.then_some(*tool)
 }
 
-/// The place of the program among the words of a command, after `sudo` and the like.
+/// The index of the program in `words`, after wrappers such as `sudo`.
 pub fn program(words: &[ShellWord]) -> Option<usize> {
     (0..words.len()).find(|at| !is_wrapper_prefix(&words[..=*at]))
 }
 
-/// Whether these words only start the program after them.
+/// Whether `words` are only wrappers and their options.
 fn is_wrapper_prefix(words: &[ShellWord]) -> bool {
     let is_wrapper = |word: &ShellWord| base_name(word).is_some_and(|it| WRAPPERS.contains(&it));
     let is_option = |(at, word): (usize, &ShellWord)| {
@@ -162,7 +163,7 @@ fn is_wrapper_prefix(words: &[ShellWord]) -> bool {
             || first.is_ascii_digit()
             || word.written.contains('=')
     };
-    // command -v only asks for a program.
+    // `command -v` looks up a program without running it.
     let asks = words.iter().any(|word| word.is("-v") || word.is("-V"));
     words.is_empty() || is_wrapper(&words[0]) && !asks && words.iter().enumerate().all(is_option)
 }
@@ -174,7 +175,7 @@ fn base_name(word: &ShellWord) -> Option<&str> {
     path.rsplit('/').next()
 }
 
-/// The path of a new tool beside an old one.
+/// Replaces the tool name `old` with `new` in a path, keeping the directory.
 pub fn renamed(word: &ShellWord, old: &str, new: &str) -> String {
     match word.written.rsplit_once(old) {
         Some((before, after)) => format!("{before}{new}{after}"),

@@ -7,8 +7,9 @@ use super::edits::Edits;
 use super::invocations::TOOLS;
 use crate::translation::syntax::Tree;
 
-/// Names and words of the old tools, and advice where they remain. Advice on a call comes before
-/// advice on its arguments. None of it may lose what the command does.
+/// Patterns that refer to the SDK 3 tools, and the TODO for each. A line gets only the first TODO
+/// that applies, so calls come before their arguments. Following the advice must not drop anything
+/// that the command does.
 const MENTIONS: [(&str, &str); 6] = [
     (r"(?-u)\b(key_mgmt_util|cloudhsm_mgmt_util|Cfm3Util|singlecmd|loginHSM)\b", OLD_TOOL),
     (
@@ -37,16 +38,16 @@ pub const OLD_TOOL: &str = "This still uses an old tool. Put the tool's commands
 
 const OUTPUT: &str = "This parses an old tool's output, but the output is now JSON.";
 
-/// Commands that only show a text.
+/// Commands that only print text.
 const PRINTERS: [&str; 4] = ["cat", "echo", "logger", "printf"];
 
-/// Commands that look for a program.
+/// Commands that look up a program.
 pub const FINDERS: [&str; 4] = ["command", "which", "type", "hash"];
 
-/// The options of `[` that look for a file.
+/// The operators of `[` that test whether a file exists.
 const FILE_TESTS: [&str; 3] = ["-e ", "-f ", "-x "];
 
-/// The nodes that a text can belong to.
+/// The kinds of node that can enclose a mention.
 const AROUND: [&str; 3] = ["command", "test_command", "redirected_statement"];
 
 const SECRET: &str = "This comment may contain a password. Remove it.";
@@ -58,7 +59,7 @@ pub fn mark(tree: &Tree<'_>, flow: &DataFlow<'_>, edits: &mut Edits<'_>) {
         let Ok(pattern) = Regex::new(pattern) else { continue };
         for mention in pattern.find_iter(tree.source) {
             let position = mention.start();
-            // A tool's name can be the beginning of a file's.
+            // `cloudhsm_mgmt_util.cfg` starts with a tool's name, but has its own TODO.
             if tree.source[mention.end()..].starts_with(".cfg")
                 || edits.has(position)
                 || edits.has_todo(position)
@@ -79,8 +80,8 @@ pub fn mark(tree: &Tree<'_>, flow: &DataFlow<'_>, edits: &mut Edits<'_>) {
     }
 }
 
-/// Whether a place is only shown to people. A comment that may hold a password doesn't count, so
-/// that it is marked.
+/// Whether the text at `position` is only meant for people to read. A comment that may contain a
+/// password doesn't count, so that it gets a TODO.
 fn is_shown(tree: &Tree<'_>, flow: &DataFlow<'_>, position: usize) -> bool {
     let at = tree.node_at(position);
     if tree.kind(at) == "comment" {
@@ -95,7 +96,7 @@ fn is_shown(tree: &Tree<'_>, flow: &DataFlow<'_>, position: usize) -> bool {
         && flow.consumers(command).output == Consumer::Nobody
 }
 
-/// Whether the script itself writes the text, and doesn't look for it.
+/// Whether the script prints the text at `position`, rather than searching for it.
 fn is_written(tree: &Tree<'_>, position: usize) -> bool {
     tree.around(tree.node_at(position), &["command"]).is_some_and(|command| {
         let words: Vec<_> = tree.words(command).map(|word| tree.text(word)).collect();
@@ -103,7 +104,7 @@ fn is_written(tree: &Tree<'_>, position: usize) -> bool {
     })
 }
 
-/// Whether the script checks here if a tool exists.
+/// Whether `position` is inside a check that a program exists.
 fn is_searched(tree: &Tree<'_>, position: usize) -> bool {
     tree.around(tree.node_at(position), &AROUND).is_some_and(|around| {
         let is_test = tree.kind(around) == "test_command";

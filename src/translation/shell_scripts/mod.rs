@@ -31,7 +31,7 @@ pub use invocations::session_tool;
 pub use markdown::is_fence;
 pub use runbooks::{KMU_ONLY, is_complete};
 
-/// The first command of a script that needs attention.
+/// Inserted at the top of a script with TODOs, so that it can't run until they are resolved.
 pub const STOP: &str =
     "echo 'Not finished: resolve the TODO comments, then delete this line.' >&2; exit 1\n";
 
@@ -55,8 +55,8 @@ pub fn is_shell_script(file: &[u8]) -> bool {
     text.starts_with("#!") || !is_for_the_tool && starts_a_tool() && !is_recorded()
 }
 
-/// Takes the data off that stand behind a script, such as an archive: all from the first line with a
-/// NUL byte. Data that name a tool may hold more of the script, so they stay.
+/// Splits off binary data appended to a script, such as an archive, starting at the first line with
+/// a NUL byte. Data that mentions a tool isn't split off, because it may be part of the script.
 pub fn split_data(file: &mut Vec<u8>) -> Vec<u8> {
     let Some(nul) = file.iter().position(|byte| *byte == 0) else { return Vec::new() };
     let end = file[..nul].iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
@@ -66,7 +66,7 @@ pub fn split_data(file: &mut Vec<u8>) -> Vec<u8> {
     }
 }
 
-/// Translates a shell script. Returns whether it needs attention.
+/// Translates a shell script. Returns the new script and whether it has TODOs.
 pub fn translate(script: &mut ScriptWriter<'_>, file: &[u8]) -> (Vec<u8>, bool) {
     script.is_for_shell = true;
     let Runbook { text: source, variables, is_converted, has_todo } =
@@ -80,7 +80,7 @@ pub fn translate(script: &mut ScriptWriter<'_>, file: &[u8]) -> (Vec<u8>, bool) 
     if !first_line.is_empty()
         && !first_line.trim_end().split([' ', '/']).any(|it| it.ends_with("sh"))
     {
-        // This is a program in another language.
+        // The shebang names an interpreter that isn't a shell.
         tree.parsed_until = 0;
     }
     let flow = DataFlow::of(&tree);
@@ -117,8 +117,8 @@ fn mark_prose(tree: &Tree<'_>, edits: &mut Edits<'_>) {
     }
 }
 
-/// Reads a finished translation as the shell will. Asks about what is wrong with it, and about
-/// calls of old tools that remain.
+/// Reparses the finished translation, and adds TODOs for new syntax errors and for remaining calls
+/// to the SDK 3 tools.
 fn check(text: &str, had_syntax_error: bool) -> (String, bool) {
     let tree = Tree::read(text);
     let mut edits = Edits::new(&tree);
@@ -155,7 +155,7 @@ mod tests {
         #![proptest_config(ProptestConfig::with_cases(100))]
 
         #[test]
-        fn no_text_makes_it_panic(parts in proptest::collection::vec((PIECES, 0..9usize), 0..40)) {
+        fn translate_never_panics(parts in proptest::collection::vec((PIECES, 0..9usize), 0..40)) {
             let calls = [
                 CALL, "deleteKey -k $x", "key_mgmt_util", " | grep -o 'Key Handle: [0-9]*'", "echo \"$x\"",
                 "\nloginHSM CO admin admin_pwd\n", "cloudhsm_mgmt_util <<E", "genSymKey -t 31 -s 32 -l a", "",
@@ -164,7 +164,7 @@ mod tests {
         }
 
         #[test]
-        fn other_scripts_stay_as_they_are(parts in proptest::collection::vec(PIECES, 0..40)) {
+        fn scripts_without_tool_calls_are_unchanged(parts in proptest::collection::vec(PIECES, 0..40)) {
             let text = parts.concat();
             prop_assert_eq!(translated(&text), text);
         }

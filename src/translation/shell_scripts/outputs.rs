@@ -9,19 +9,19 @@ use super::edits::Edits;
 use super::filters::{self, ToolOutput};
 use crate::translation::syntax::Tree;
 
-/// The most commands of a pipeline that are tried together.
+/// The maximum number of pipeline stages to translate as one unit.
 const MAX_FILTERS: usize = 8;
 
-/// From this length on, a reader has a line of its own.
+/// A translated filter of at least this length goes on its own line.
 const LONG: usize = 60;
 
-/// The answers in the variables of a script.
+/// Tracks which variables hold a tool's output.
 pub struct OutputTracker<'a> {
     tree: &'a Tree<'a>,
     flow: &'a DataFlow<'a>,
-    /// The answers by their variables, with the nodes of the assignments.
+    /// Maps each variable to its assignment nodes and the output that each one captures.
     held: HashMap<&'a str, Vec<(usize, ToolOutput)>>,
-    /// The commands that read an answer and are translated.
+    /// The commands that read output from a variable and have been translated.
     translated: HashSet<usize>,
 }
 
@@ -30,8 +30,8 @@ impl<'a> OutputTracker<'a> {
         Self { tree, flow, held: HashMap::new(), translated: HashSet::new() }
     }
 
-    /// Translates the commands that read an answer, or remembers the variable that holds it.
-    /// Returns whether all readers are known.
+    /// Translates the filters that read `output`, or records the variable that captures it. Returns
+    /// false if the consumer can't be translated.
     pub fn translate_consumer(
         &mut self,
         edits: &mut Edits<'_>,
@@ -44,7 +44,7 @@ impl<'a> OutputTracker<'a> {
                 let Some((position, new)) = self.translate_filters(edits, &output, filters) else {
                     return false;
                 };
-                // The new command is long, so a long reader gets a line of its own.
+                // The new command is already long, so put a long filter on its own line.
                 let before = self.tree.source[..position.start].trim_end_matches(' ');
                 if new.len() < LONG || before.ends_with('\n') {
                     edits.replace(position, new);
@@ -63,15 +63,15 @@ impl<'a> OutputTracker<'a> {
         }
     }
 
-    /// Translates a command that reads an answer from a variable: `echo "$answer" | grep …` or
-    /// `grep … <<< "$answer"`.
+    /// Translates a command that reads a tool's output from a variable: `echo "$answer" | grep …`
+    /// or `grep … <<< "$answer"`.
     pub fn translate_command(&mut self, edits: &mut Edits<'_>, at: usize) {
         let tree = self.tree;
         let text = tree.parts(at).find(|part| tree.kind(*part) == "herestring_redirect");
         let words = edits.words(at);
         let word = match (text.and_then(|text| tree.parts(text).next()), words.as_slice()) {
             (Some(text), _) => tree.word(text),
-            // Without quotes, the shell makes one line of it.
+            // Without quotes, word splitting would join the lines.
             (None, [echo, word]) if echo.is("echo") && word.written.starts_with('"') => {
                 word.clone()
             }
@@ -94,18 +94,18 @@ impl<'a> OutputTracker<'a> {
         }
     }
 
-    /// The answer that a variable holds at a command, if that is certain.
+    /// The output that a variable holds at node `at`, if that is certain.
     fn find<'h>(&self, at: usize, held: &'h [(usize, ToolOutput)]) -> Option<&'h ToolOutput> {
         let (_, first) = held.first()?;
         if held.iter().all(|(_, output)| output == first) {
             return Some(first);
         }
-        // The statements of one block run one after the other.
+        // Statements in the same block run in order, so the latest assignment applies.
         let (assignment, output) = held.iter().rfind(|(assignment, _)| *assignment < at)?;
         (self.tree.block(*assignment) == self.tree.block(at)).then_some(output)
     }
 
-    /// The place of the filters that read an answer, and the command that replaces them.
+    /// Returns the source range of the filters that can be translated, and their replacement.
     fn translate_filters(
         &self,
         edits: &mut Edits<'_>,
@@ -118,7 +118,7 @@ impl<'a> OutputTracker<'a> {
             words.collect::<Option<Vec<_>>>().filter(|_| tree.kind(*at) == "command")
         };
         let texts: Vec<Vec<String>> = nodes.iter().take(MAX_FILTERS).map_while(values).collect();
-        // Filters that kmu doesn't understand stay, and read the output of those before them.
+        // Translate the longest prefix possible. Later filters stay and get the same input.
         (1..=texts.len()).rev().find_map(|count| {
             let last = nodes[count - 1];
             let of_status = self.flow.consumers(last).status != StatusConsumer::Nothing;
@@ -127,7 +127,7 @@ impl<'a> OutputTracker<'a> {
         })
     }
 
-    /// Adds a TODO where a variable with an answer is read in another way.
+    /// Adds a TODO at each untranslated use of a variable that holds a tool's output.
     pub fn mark(&self, edits: &mut Edits<'_>, request: &str) {
         let tree = self.tree;
         for at in tree.all("variable_name").filter(|at| self.held.contains_key(tree.text(*at))) {

@@ -13,16 +13,16 @@ use crate::translation::{prompts, prose, table};
 /// The most lines that one shell command can span.
 const MAX_COMMAND_LINES: usize = 200;
 
-/// Commands that kmu's prompt has after a `$`, but the shell doesn't.
+/// `$` commands that exist at kmu's prompt but not in the shell.
 pub const KMU_ONLY: [&str; 2] = ["hex", "keys"];
 
-/// Whether a text has lines for a tool's prompt, and none of its output.
+/// Whether `text` is a runbook: it starts a tool interactively, but shows none of its output.
 pub fn are_in(text: &str) -> bool {
     let mut lines = text.lines().map(|line| after_shell_prompt(line.trim()));
     lines.any(|line| session_tool(line).is_some()) && !has_tool_output(text)
 }
 
-/// Whether a text has what the old tools print after most commands.
+/// Whether `text` has the status lines that the SDK 3 tools print after most commands.
 fn has_tool_output(text: &str) -> bool {
     let is_numbered = |rest: &str| rest.starts_with(|it: char| it.is_ascii_digit());
     text.contains("HSM Return:") || text.split(" on server ").skip(1).any(is_numbered)
@@ -115,7 +115,7 @@ impl Runbook {
         has_root_prompt: bool,
     ) -> (usize, Previous) {
         let (line, text) = (&lines[0], lines[0].trimmed());
-        // Only a code block shows where output with empty lines ends.
+        // Outside a code block, an empty line ends the output.
         let is_output = previous == Previous::Prompted
             && line.place != Place::Outside
             && (line.place == Place::Code || !text.is_empty());
@@ -195,7 +195,7 @@ fn shell_command(lines: &[Line]) -> Option<(usize, String)> {
     let (mut length, mut command) = (1, first.to_owned());
     while !is_complete(&command) && !placeholders::are_in(&command) {
         let text = rest.next()?.text.as_str();
-        // The shell's prompt for a continued command.
+        // Strip the shell's continuation prompt.
         let continued =
             text.strip_prefix("> ").or(text.strip_prefix('>').filter(|it| it.is_empty()));
         command = format!("{command}\n{}", continued.filter(|_| has_prompt).unwrap_or(text));

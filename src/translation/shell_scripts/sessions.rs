@@ -13,8 +13,9 @@ use crate::translation::values::unescaped;
 use crate::translation::word::ShellWord;
 use crate::translation::{prompts, prose, table};
 
-/// Translates a session. `program` starts the new tool, and `variables` are set before it. If a
-/// line can't be translated, the whole session must stay.
+/// Translates a session. `program` is the command that runs `cloudhsm-cli`, and `variables` are
+/// assignments to export first. If any line can't be translated, returns the reasons, and the whole
+/// session must be left unchanged.
 pub fn translate(
     script: &mut ScriptWriter<'_>,
     tool: LegacyTool,
@@ -100,7 +101,8 @@ fn parse_line(tool: LegacyTool, line: &str, in_shell: bool) -> Result<Vec<ShellW
     Ok(words)
 }
 
-/// Whether a command is carried out. If it asks a question, the next lines answer it.
+/// Consumes the replies to a command's prompts from `lines`, and returns whether the command was
+/// confirmed or needs no confirmation.
 fn answer<'a>(
     tool: LegacyTool,
     words: &[ShellWord],
@@ -147,7 +149,8 @@ fn translate_command(
 ) -> Result<String, String> {
     let name = words[0].value.clone().unwrap_or_default();
     if tool == LegacyTool::Keys && name != "loginHSM" {
-        // The old tool refused a variable that became several words, unless it stood in quotes.
+        // `key_mgmt_util` rejects an unquoted variable that expands to several words, so keep it
+        // unquoted.
         for word in words.iter_mut().filter(|word| word.value.is_none()) {
             let is_quoted =
                 [r#"""#, "'"].iter().any(|it| line.contains(&word.written.replace('"', it)));
@@ -174,7 +177,7 @@ fn subshell(
     program: &str,
     variables: &[String],
 ) -> String {
-    // The end of a subshell needs no logout.
+    // A final logout is redundant, because the variables end with the subshell.
     if let Some((comments, _)) = commands.pop_if(|(_, command)| command.starts_with("unset ")) {
         last_comments.splice(0..0, comments);
     }
@@ -186,7 +189,7 @@ fn subshell(
         let name = variable.split(['=', '+']).next().unwrap_or_default();
         text += &format!("  {variable}\n  export {name}\n");
     }
-    // The commands look the same, however the old tool was started.
+    // Put the directory on `PATH` so that each command can be a plain `cloudhsm-cli`.
     let program = match program.strip_suffix("/cloudhsm-cli").filter(|it| !it.contains([' ', '"']))
     {
         Some(directory) => {
@@ -200,9 +203,10 @@ fn subshell(
         text += "  ";
         text += &command_lines(&command.replacen("cloudhsm-cli", program, 1), "  ");
         let is_last = at + 1 == commands.len();
-        // After a failure, cloudhsm_mgmt_util read the next lines as answers to a question.
+        // Stop on failure, because `cloudhsm_mgmt_util` would treat the next lines as replies to a
+        // prompt.
         text += if tool == LegacyTool::Users && !is_last { " &&\n" } else { "\n" };
-        // Otherwise, each command would try a wrong password again.
+        // Check the login once, or every command would retry a wrong password.
         if tool == LegacyTool::Keys && command.starts_with("export ") && at + 2 < commands.len() {
             text += &format!("  {program} key list --max-items 1 > /dev/null || exit\n");
         }

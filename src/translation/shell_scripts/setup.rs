@@ -9,10 +9,10 @@ use crate::translation::word::ShellWord;
 
 const CLIENT: &str = "cloudhsm-client";
 
-/// The words that start and stop the client's service.
+/// The service manager's verbs for controlling the client daemon.
 const ACTIONS: [&str; 5] = ["start", "stop", "restart", "enable", "disable"];
 
-/// The tools that configure the libraries for programs, and what scripts say that use them.
+/// Each library's configuration tool, and a pattern that shows that a script uses the library.
 const LIBRARIES: [(&str, &str); 3] = [
     ("configure-pkcs11", r"(?i)pkcs-?11|cryptoki"),
     ("configure-dyn", r"(?i)engine\W+cloudhsm|cloudhsm_openssl|n3fips_password|SSLCryptoDevice"),
@@ -23,10 +23,10 @@ const OTHERS: &str = "configure-cli configures only cloudhsm-cli. For applicatio
     CloudHSM library, also run configure-pkcs11, configure-dyn or configure-jce with the same \
     address.";
 
-/// The new commands for a part of the set-up.
+/// The translation of a setup command.
 #[derive(Debug, PartialEq, Eq)]
 pub struct ClientSetup {
-    /// Each of them runs only if the one before it has succeeded.
+    /// The commands, to be joined with `&&`.
     pub commands: Vec<String>,
     pub note: &'static str,
 }
@@ -37,7 +37,7 @@ impl ClientSetup {
     }
 }
 
-/// The tools that configure the libraries which a script names.
+/// The configuration tools for the libraries that a script mentions outside comments.
 pub fn libraries(tree: &Tree<'_>) -> Vec<&'static str> {
     let is_used = |pattern: &str| {
         let pattern = Regex::new(pattern).ok()?;
@@ -47,7 +47,7 @@ pub fn libraries(tree: &Tree<'_>) -> Vec<&'static str> {
     LIBRARIES.iter().filter(|(_, it)| is_used(it).is_some()).map(|(tool, _)| *tool).collect()
 }
 
-/// Translates a part of the set-up; returns `None` for other commands.
+/// Translates a setup command. Returns `None` for other commands.
 pub fn translate(words: &[ShellWord], libraries: &[&str]) -> Option<ClientSetup> {
     let (before, words) = words.split_at(program(words)?);
     let (program, arguments) = words.split_first()?;
@@ -62,7 +62,7 @@ pub fn translate(words: &[ShellWord], libraries: &[&str]) -> Option<ClientSetup>
         }
         ("configure", [option, ..]) if path != "./configure" => {
             let options = new_options(option, &values, arguments)?;
-            // --cmu was for cloudhsm_mgmt_util alone.
+            // `--cmu` configures only `cloudhsm_mgmt_util`.
             let is_for_all = *option != "--cmu";
             let libraries = libraries.iter().filter(|_| is_for_all);
             let before: String = before.iter().map(|word| word.written.clone() + " ").collect();
@@ -84,7 +84,7 @@ pub fn translate(words: &[ShellWord], libraries: &[&str]) -> Option<ClientSetup>
     }
 }
 
-/// The options of the new tools for those of `configure`.
+/// Translates the options of `configure` for the `configure-*` tools.
 fn new_options(option: &str, values: &[&str], arguments: &[ShellWord]) -> Option<String> {
     let is_option = |value: &&str| value.starts_with('-');
     let after = |name: &str| arguments.get(values.iter().position(|value| *value == name)? + 1);
