@@ -5,26 +5,25 @@ use super::Error;
 use super::value::{Row, Value};
 use std::time::Duration;
 
-/// The time that a statement outside of a change waits for other processes.
+/// The maximum lock wait for a statement outside a transaction.
 pub const AUTOCOMMIT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// A connection to a database. Statements are SQL that all engines understand; `?1` stands for the
-/// first value.
+/// A connection to a database. Statements are SQL that every backend understands, with `?1` as the
+/// first parameter.
 pub trait Backend: Send {
     /// Runs a query and returns its rows.
     fn query(&self, sql: &str, values: &[Value]) -> Result<Vec<Row>, Error>;
 
-    /// Runs a writing statement, as part of a change. Its errors may be reported later, but at the
-    /// latest by the commit.
+    /// Executes a write in the current transaction. Errors may be deferred until the commit.
     fn execute(&self, sql: &str, values: &[Value]) -> Result<(), Error>;
 
-    /// Runs a writing statement by itself. It doesn't wait for the disk, and waits for other
-    /// processes a second at most.
+    /// Executes a write in its own transaction, without syncing to disk. Waits at most a second for
+    /// the lock.
     fn execute_autocommit(&self, _sql: &str, _values: &[Value]) -> Result<(), Error> {
         Err(Error::Locked)
     }
 
-    /// The query for the number of tables with a name.
+    /// SQL that counts the tables named `?1`.
     fn count_tables(&self) -> &'static str {
         "SELECT count(*) FROM sqlite_schema WHERE name = ?1"
     }
@@ -47,28 +46,28 @@ pub trait Backend: Send {
         ""
     }
 
-    /// Begins a change. Until it ends, no other process can make changes. The
-    /// error is [`Error::Locked`] if others lock the state for longer than the lock timeout.
+    /// Begins a transaction and takes the write lock. Fails with [`Error::Locked`] if the lock
+    /// timeout expires.
     fn begin(&self) -> Result<(), Error>;
 
-    /// Ends a change and keeps it. [`Backend::sync`] needn't write it to disk unless it `is_durable`. If
-    /// it can't be written, it is undone.
+    /// Commits the transaction, or rolls it back if that fails. [`Backend::sync`] needn't flush it
+    /// to disk unless `is_durable` is set.
     fn commit(&self, is_durable: bool) -> Result<(), Error>;
 
-    /// Ends a change and undoes it.
+    /// Rolls back the transaction.
     fn roll_back(&self);
 
-    /// Whether the last change failed only because the connection broke and another change came
-    /// first. Then it may succeed when it is made again, based on the new state.
+    /// Whether the last transaction failed only because the connection broke and another
+    /// transaction committed first. If so, a retry may succeed.
     fn had_conflict(&self) -> bool {
         false
     }
 
-    /// Runs queries whose answers are needed soon. A remote engine sends them together with the
-    /// next query, and keeps the answers until the state changes. A local engine does nothing.
+    /// Queues queries whose results will be needed soon. A remote backend sends them with the next
+    /// query and caches the results until the next write. A local backend does nothing.
     fn prefetch(&self, _questions: &dyn Fn()) {}
 
-    /// Drops the answers to the queries made in advance, and the version.
+    /// Discards the prefetched rows and the cached data version.
     fn forget(&self) {}
 
     /// The time on the database's clock in milliseconds since 1970, if that may differ from this
@@ -82,14 +81,13 @@ pub trait Backend: Send {
         Ok(false)
     }
 
-    /// Begins the change that converts keys of format 1. Returns false if there are no such
-    /// keys.
+    /// Begins the transaction that migrates format 1 keys. Returns false if there are none.
     fn begin_upgrade(&self) -> Result<bool, Error> {
         Ok(false)
     }
 
     /// A number that changes with the state, if the database can tell without a round trip. The
-    /// answer is kept until [`Backend::forget`] or the next change.
+    /// result is cached until [`Backend::forget`] or the next transaction.
     fn version(&self) -> Result<Option<u64>, Error> {
         Ok(None)
     }
@@ -99,7 +97,7 @@ pub trait Backend: Send {
         None
     }
 
-    /// Checks that the database is whole, if it is on this machine.
+    /// Checks a local database for corruption.
     fn check(&self) -> Result<(), Error> {
         Ok(())
     }

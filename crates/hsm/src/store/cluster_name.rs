@@ -1,10 +1,10 @@
 //! Validates cluster names, which become directory names and database schema names.
 
-/// The maximum length of a cluster's name. PostgreSQL cuts off longer names of schemas.
+/// The maximum length of a cluster's name. PostgreSQL truncates long schema names.
 const MAX_NAME_LENGTH: usize = 50;
 
-/// Checks the name of a cluster. The error is the end of a message that begins with the name, or
-/// with its place if the name may be a secret.
+/// Validates a cluster name. The caller prefixes the error with the name, or with where it came
+/// from if it may contain a secret.
 pub(super) fn check_name(name: &str) -> Result<(), String> {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
     if name.is_empty() || name.len() > MAX_NAME_LENGTH || !name.bytes().all(is_plain) {

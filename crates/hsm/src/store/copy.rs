@@ -13,7 +13,7 @@ const TABLES: [(&str, &str); 5] = [
 ];
 
 impl Store {
-    /// Copies the state to an empty one, and prevents changes to it meanwhile.
+    /// Copies the state to an empty one, holding the source's write lock throughout.
     ///
     /// # Errors
     /// [`Error::NotEmpty`] if the other state has any content, and the errors of
@@ -76,7 +76,7 @@ mod tests {
     use crate::store::value::Value;
 
     #[test]
-    fn a_copy_holds_the_same_and_replaces_nothing() {
+    fn copy_preserves_rows_and_rejects_nonempty_target() {
         let (mut source, mut target) = (Store::in_memory().unwrap(), Store::in_memory().unwrap());
         let change = source.change().unwrap();
         change.set_setting("name", "value").unwrap();

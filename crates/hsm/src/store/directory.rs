@@ -8,7 +8,7 @@ use rusqlite::{Connection, OpenFlags};
 
 use super::{Contents, Endpoint, Error, Store, permissions, sqlite};
 
-/// The number of attempts to make a directory while other processes delete it.
+/// How many times to try creating the directory if other processes keep deleting it.
 const ATTEMPTS: u32 = 100;
 
 /// The name of the database in the state directory.
@@ -75,7 +75,7 @@ impl Store {
         names.map(|name| directory.join(name)).collect()
     }
 
-    /// The size of the database in a directory in bytes, including changes that aren't merged yet.
+    /// The size of the database in a directory in bytes, including the write-ahead log.
     #[must_use]
     pub fn size(directory: &Path) -> u64 {
         let parts = [FILE_NAME.to_owned(), format!("{FILE_NAME}-wal")];
@@ -141,7 +141,7 @@ fn count(file: &Path) -> Result<Contents, Error> {
 fn claim(file: &Path) -> Result<Connection, Error> {
     let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     let connection = Connection::open_with_flags(file, flags)?;
-    // Other processes keep it open for long, so waiting wouldn't help.
+    // Other processes hold the database open for a long time, so waiting wouldn't help.
     connection.busy_timeout(Duration::ZERO)?;
     let check = |row: &rusqlite::Row<'_>| row.get::<_, String>(0);
     let mode = connection.pragma_update_and_check(None, "journal_mode", "DELETE", check);

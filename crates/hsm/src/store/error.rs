@@ -28,7 +28,7 @@ pub enum Error {
     /// The state was deleted while it was open.
     #[error("{}", Reason::StateDeleted(.0.clone()))]
     Deleted(String),
-    /// The program has closed the state's files, although it didn't open them.
+    /// The host program closed file descriptors that belong to kmu.
     #[error("this program has closed the files of the cluster's state: nothing was changed")]
     Closed,
     /// The database is down, or refuses the user.
@@ -79,8 +79,8 @@ pub enum Error {
 }
 
 impl Error {
-    /// An SQLite database whose pages don't fit together. The usual cause is a backup of one file:
-    /// SQLite then merges the log of the replaced file into it.
+    /// The error for a corrupt SQLite database. The usual cause is restoring only the main file
+    /// from a backup, after which SQLite applies the replaced file's WAL to it.
     pub(super) fn damaged(reason: &str) -> Self {
         Self::Database(format!(
             "{reason}. If you have restored cluster.sqlite from a backup, delete cluster.sqlite-wal \

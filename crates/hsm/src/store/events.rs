@@ -5,7 +5,7 @@
 use super::value::{Row, Value};
 use super::{Change, Error, Store, View};
 
-/// Creates the table, in the SQL of all databases.
+/// Creates the table. The SQL works on every backend.
 const CREATE: &str = "CREATE TABLE IF NOT EXISTS audit_log (
     id      INTEGER PRIMARY KEY,
     cluster TEXT    NOT NULL,
@@ -19,7 +19,7 @@ const ADD: &str = "INSERT INTO audit_log (id, cluster, at, event)
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct EventRow {
-    /// The number, ascending in the order of the events.
+    /// The sequence number.
     pub id: i64,
     /// The time in milliseconds since 1970.
     pub at: u64,
@@ -34,7 +34,7 @@ impl View<'_> {
         Ok(tables.is_some_and(|count| count > 0))
     }
 
-    /// The first rows of this cluster after a number, at most `most`.
+    /// Returns up to `most` of this cluster's events with an ID greater than `after`.
     pub(crate) fn events(&self, after: i64, most: u64) -> Result<Vec<EventRow>, Error> {
         let sql = "SELECT id, at, event FROM audit_log WHERE id > ?1 AND cluster = ?2
                    ORDER BY id LIMIT ?3";
@@ -50,7 +50,7 @@ impl View<'_> {
         self.backend.query(sql, &values)?.into_iter().map(event).collect()
     }
 
-    /// The numbers of the first and of the last row, of any cluster.
+    /// The lowest and highest event IDs, including rows left by other clusters.
     pub(crate) fn range_of_events(&self) -> Result<(i64, i64), Error> {
         // SQLite scans the table for a query that has both aggregates.
         let sql = "SELECT coalesce((SELECT min(id) FROM audit_log), 0),
@@ -67,13 +67,13 @@ impl Change<'_> {
         self.backend.execute(CREATE, &[])
     }
 
-    /// Adds an event, which is stored together with the rest of the change.
+    /// Adds an event as part of this transaction.
     pub(crate) fn add_event(&self, at: u64, event: &str) -> Result<(), Error> {
         self.owes_event.set(false);
         self.backend.execute(ADD, &values(self.backend.identity(), at, event))
     }
 
-    /// Replaces all rows up to a number by a single one.
+    /// Replaces all rows up to and including ID `last` with a single event.
     pub(crate) fn replace_events(&self, last: i64, at: u64, event: &str) -> Result<(), Error> {
         self.backend.execute("DELETE FROM audit_log WHERE id <= ?1", &[last.into()])?;
         let sql = "INSERT INTO audit_log (id, cluster, at, event) VALUES (?4, ?1, ?2, ?3)";
@@ -83,8 +83,8 @@ impl Change<'_> {
 }
 
 impl Store {
-    /// Adds an event without a change. This waits neither for the disk nor for long, so the event
-    /// is lost if another process locks the state.
+    /// Adds an event in its own transaction. This doesn't sync to disk and waits only briefly for
+    /// the lock, so the event is lost if another process keeps the state locked.
     pub(crate) fn add_event_autocommit(&self, at: u64, event: &str) -> Result<(), Error> {
         if !self.is_writable() {
             return Ok(());

@@ -27,7 +27,7 @@ pub const HAS_OLD_KEYS: &str =
 pub fn prepare(connection: &mut Connection) -> Result<(), Error> {
     if !connection.is_readonly("main")? && is_behind(connection)? {
         let change = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
-        // Another process may have been faster.
+        // Another process may have done this while we waited for the lock.
         if let Some((statements, format)) = next_step(&change)? {
             for statement in statements {
                 change.execute_batch(statement)?;
@@ -48,7 +48,8 @@ pub fn is_old(connection: &Connection) -> Result<bool, Error> {
     Ok(format == UPGRADING || format != 0 && is_behind(connection)?)
 }
 
-/// Whether there may be a next step. Another process may be making it, so only a change can tell.
+/// Whether a migration step may be needed. Another process may be running it, so the result is only
+/// certain inside a transaction.
 fn is_behind(connection: &Connection) -> Result<bool, Error> {
     Ok(match number(connection)? {
         UPGRADING => false,
@@ -61,8 +62,8 @@ fn has_old_keys(connection: &Connection) -> Result<bool, Error> {
     Ok(connection.query_row(HAS_OLD_KEYS, [], |row| row.get::<_, i64>(0))? > 0)
 }
 
-/// The statements for the next step of the conversion, and the format after it. Several queries
-/// must match, so this works only within a change.
+/// The statements for the next migration step, and the resulting format. Call this inside a
+/// transaction, because its queries must see a consistent state.
 fn next_step(connection: &Connection) -> Result<Option<(&[&str], i64)>, Error> {
     let count = |sql| connection.query_row(sql, [], |row| row.get::<_, i64>(0));
     let has_keys = || connection.prepare(&format!("SELECT {} FROM keys", keys::COLUMNS)).is_ok();
@@ -70,7 +71,7 @@ fn next_step(connection: &Connection) -> Result<Option<(&[&str], i64)>, Error> {
         0 if count("SELECT count(*) FROM sqlite_schema")? > 0 => return Err(Error::OtherProgram),
         0 => return Ok(Some((&[TABLES, KEYS, USERS], FORMAT))),
         1 if has_keys() => (&CONVERT_USERS, UPGRADING),
-        // An earlier version took these keys for its own format and converted only the users.
+        // An earlier version mistook these keys for its own format and converted only the users.
         2 if has_old_keys(connection)? => (&[], UPGRADING),
         _ => return Ok(None),
     };
@@ -80,7 +81,7 @@ fn next_step(connection: &Connection) -> Result<Option<(&[&str], i64)>, Error> {
     }
 }
 
-/// The number of the format, 0 for an empty database.
+/// The format version, or 0 for an empty database.
 pub fn number(connection: &Connection) -> Result<i64, Error> {
     Ok(connection.prepare_cached("PRAGMA user_version")?.query_row([], |row| row.get(0))?)
 }

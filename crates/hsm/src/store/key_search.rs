@@ -13,19 +13,19 @@ use super::{Error, KeyRow, View};
 pub struct KeyFilter {
     /// A user who must be able to see the key, and the class that is visible to all users.
     pub visible_to: Option<(u16, u8)>,
-    /// The number of the class.
+    /// The key class's numeric code.
     pub class: Option<u32>,
-    /// The number of the key type.
+    /// The key type's numeric code.
     pub key_type: Option<u32>,
-    /// The complete label.
+    /// The exact label.
     pub label: Option<String>,
-    /// The complete id.
+    /// The exact key ID.
     pub id: Option<Vec<u8>>,
-    /// Users that the key must be shared with, all of them.
+    /// The key must be shared with all of these users.
     pub shared_with: Vec<u16>,
     /// The modulus, without leading zero bytes.
     pub modulus: Option<Vec<u8>>,
-    /// The hidden check value.
+    /// The masked key check value, as in `KeyIndex`.
     pub check_value: Option<Vec<u8>>,
 }
 
@@ -33,9 +33,9 @@ pub struct KeyFilter {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct KeySearch {
     pub filter: KeyFilter,
-    /// Like [`KeyFilter::visible_to`], for further users.
+    /// Like [`KeyFilter::visible_to`], for additional users.
     pub also_visible_to: Vec<(u16, u8)>,
-    /// The numbers of the key types to leave out.
+    /// The numeric codes of the key types to exclude.
     pub hidden_types: Vec<u8>,
     pub owner: Option<u16>,
 }
@@ -143,7 +143,7 @@ impl View<'_> {
         self.count_matches(&KeySearch::default())
     }
 
-    /// The number of keys in each class, with the number of the class.
+    /// Returns `(class, count)` for each key class that has keys.
     ///
     /// # Errors
     /// When the state cannot be read.

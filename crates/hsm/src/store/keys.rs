@@ -12,27 +12,26 @@ pub struct KeyRow {
     pub sealed: Vec<u8>,
 }
 
-/// The columns for searches. They repeat parts of the sealed record, so that changes to them are
-/// noticed.
+/// The searchable columns. They duplicate parts of the sealed record, so tampering is detected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyIndex {
     /// The handle.
     pub handle: u64,
     /// The serial number in the handle, by which rows are sorted.
     pub serial: u64,
-    /// The number of the class.
+    /// The key class's numeric code.
     pub class: u8,
-    /// The number of the key type.
+    /// The key type's numeric code.
     pub key_type: u8,
     /// The label.
     pub label: String,
     /// The id, which may be empty.
     pub id: Vec<u8>,
-    /// The owner's number.
+    /// The owner's user ID.
     pub owner: u16,
-    /// The numbers of the users with whom the key is shared.
+    /// The IDs of the users with whom the key is shared.
     pub shared_with: Vec<u16>,
-    /// The hidden check value. It can be computed only with the cluster key.
+    /// The key check value (KCV), masked so that it can only be computed with the cluster key.
     pub check_value: Vec<u8>,
     /// Modulus, prime or point.
     pub modulus: Vec<u8>,
@@ -43,13 +42,13 @@ pub struct KeyIndex {
 pub(super) const COLUMNS: &str = "handle, serial, class, key_type, label, id, owner, shared_with, \
      check_value, modulus, created, sealed";
 
-/// Encodes users for the column: `,4,5,`, so that `,4,` finds a user.
+/// Encodes user IDs as `,4,5,`, so that a substring search for `,4,` finds user 4.
 fn list_of_users(users: &[u16]) -> String {
     users.iter().fold(String::from(","), |list, user| format!("{list}{user},"))
 }
 
-/// Decodes a list of users. If kmu didn't write it, the result has user 0, who never exists, so
-/// that the change is noticed when the record is unsealed.
+/// Decodes a list of user IDs. A malformed list gets the nonexistent user 0 appended, so that the
+/// tampering is detected when the record is unsealed.
 pub(super) fn users_of_list(list: &str) -> Vec<u16> {
     let mut users = list.split(',').filter_map(|user| user.parse().ok()).collect::<Vec<_>>();
     if list_of_users(&users) != list {

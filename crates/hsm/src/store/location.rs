@@ -25,7 +25,7 @@ pub enum Location {
     expect(unused_variables, reason = "a directory needs no limit")
 )]
 impl Location {
-    /// Reads the path of a directory, or the URL of a PostgreSQL database.
+    /// Parses a directory path or a PostgreSQL URL.
     ///
     /// # Errors
     /// A message for the user that says what is wrong with the URL.
@@ -46,11 +46,11 @@ impl Location {
         ));
     }
 
-    /// The location of another cluster in the same place: the folder `clusters/NAME` of the
-    /// directory, or this name in the database.
+    /// The location of the additional cluster `name`: the subdirectory `clusters/NAME`, or the
+    /// cluster with that name in the same database.
     ///
     /// # Errors
-    /// If a cluster can't have this name.
+    /// If `name` isn't a valid cluster name.
     pub fn further(self, name: &str) -> Result<Self, String> {
         check_name(name).map_err(|reason| format!("{name:?} {reason}"))?;
         Ok(match self {
@@ -126,10 +126,10 @@ impl Location {
     }
 }
 
-/// Whether a text is meant to be the URL of a database, however it is misspelled. As a directory, it
-/// would be another cluster than the user wants, and its name would show the password.
+/// Whether `text` looks like a database URL, even a malformed one. Treating it as a directory would
+/// open the wrong cluster and expose the password in the directory's name.
 fn is_url(text: &str) -> bool {
-    // Whoever means a directory can say so. Two slashes may be all that is left of a URL.
+    // A leading `/` or `.` marks a path, but `//` may be a URL without its scheme.
     if text.starts_with(['/', '.']) && !text.starts_with("//") {
         return false;
     }
@@ -139,12 +139,12 @@ fn is_url(text: &str) -> bool {
     let has_password =
         |part: &str| part.split_once(':').is_some_and(|(_, rest)| rest.contains('@'));
     let has_scheme = ["postgres", "jdbc"].iter().any(|scheme| text.starts_with(scheme));
-    // A single letter is a drive of Windows.
+    // A single letter is a Windows drive.
     first.ends_with(':') && first.len() > 2
         || text.contains("://")
         || has_scheme && (first.contains(':') || text.contains("//"))
         || text.split('/').any(has_password)
-        // The other form that PostgreSQL's programs take: `host=h user=ann`.
+        // libpq's keyword/value syntax: `host=h user=ann`.
         || text.contains("password=")
         || ["host=", "dbname=", "user="].iter().any(|option| text.starts_with(option))
 }
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn a_misspelled_url_is_no_directory() {
+    fn malformed_url_is_rejected_without_showing_its_password() {
         for text in [
             "jdbc:postgresql://h/d?user=ann&password=s3cret",
             "jdbc:postgresql:d",
@@ -199,13 +199,13 @@ mod tests {
     }
 
     #[test]
-    fn a_url_in_another_encoding_is_no_directory() {
+    fn non_utf8_url_is_rejected() {
         use std::os::unix::ffi::OsStrExt;
         assert!(Location::parse(OsStr::from_bytes(b"postgresql://ann:\xe4@h/d")).is_err());
     }
 
     #[test]
-    fn other_names_are_directories() {
+    fn paths_that_resemble_urls_parse_as_directories() {
         for text in [
             "state", "a b/c", "C:/state", "C:\\state", "/run/a:b@c//d", "./jdbc:x", "postgres",
             "postgresql/state", "run@host/state", "10:30/state", "../x://y", "a=b",
@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn a_further_cluster_is_in_the_same_place() {
+    fn additional_cluster_uses_same_directory_or_database() {
         assert_eq!(further("state", "b").unwrap(), "state/clusters/b");
         #[cfg(feature = "postgres")]
         assert_eq!(

@@ -44,17 +44,16 @@ pub use sqlite::{close_inherited, has as is_open};
 pub use tokens::TokenRow;
 pub use users::{UserList, UserRow, known_to};
 
-/// Called at the start and at the end of each change to a state on disk.
+/// Called when a transaction on a persistent state begins and when it ends.
 static WATCHER: OnceLock<fn(bool)> = OnceLock::new();
 
-/// Sets the function that is called at the start and at the end of each change to a state. Other
-/// processes have to wait for the change, so the program shouldn't be stopped during it. Only the
-/// first call has an effect.
+/// Registers a callback for the start and end of each transaction. Other processes wait for the
+/// write lock, so the program shouldn't be stopped in between. Only the first call has an effect.
 pub fn watch_changes(watcher: fn(is_changing: bool)) {
     let _ = WATCHER.set(watcher);
 }
 
-/// The size of a state.
+/// How many users and keys a state holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Contents {
     /// The number of users.
@@ -63,7 +62,7 @@ pub struct Contents {
     pub keys: u64,
 }
 
-/// The location of a state, for more connections to it.
+/// Everything needed to open another connection to a state.
 #[derive(Clone)]
 pub(crate) enum Endpoint {
     Sqlite(sqlite::Endpoint),
@@ -86,7 +85,7 @@ pub struct Store {
     backend: Box<dyn Backend>,
     endpoint: Endpoint,
     is_new: bool,
-    /// Whether each change of keys and users needs an event for the log.
+    /// Whether every transaction that modifies keys or users must add an audit event.
     pub(crate) is_logged: bool,
 }
 
@@ -102,7 +101,6 @@ impl Store {
         Self::connect(Endpoint::Sqlite(sqlite::Endpoint::in_memory()))
     }
 
-    /// Connects to a state.
     pub(crate) fn connect(endpoint: Endpoint) -> Result<Self, Error> {
         let backend = endpoint.connect()?;
         #[cfg(feature = "postgres")]
@@ -153,8 +151,8 @@ impl Store {
         self.is_new = false;
     }
 
-    /// Begins a change. No other process can write until it is committed. A change that is dropped
-    /// is undone.
+    /// Begins a write transaction, which blocks other writers until it ends. Dropping it without
+    /// committing rolls it back.
     ///
     /// # Errors
     /// [`Error::Locked`] if other processes lock the state for longer than the lock timeout, and
@@ -167,7 +165,7 @@ impl Store {
         Ok(change)
     }
 
-    /// Tells the watcher that a change begins.
+    /// Notifies the watcher that a transaction is starting, unless the state is in memory.
     fn watch(&self) -> Option<Watched> {
         WATCHER.get().filter(|_| self.is_on_disk()).map(Watched::new)
     }
@@ -177,8 +175,8 @@ impl Store {
         self.backend.abandon();
     }
 
-    /// Makes a change, and repeats it if a connection broke and another change came first. This is
-    /// for changes that are based on shared values, such as the next handle.
+    /// Runs `body` in a transaction, and retries if the connection broke and another transaction
+    /// committed first. Use this when the writes depend on shared values, such as the next handle.
     pub(crate) fn transact<T>(
         &mut self,
         mut body: impl FnMut(Change<'_>) -> Outcome<T>,
@@ -200,7 +198,7 @@ impl Store {
         self.backend.sync()
     }
 
-    /// Reads a state on this machine to its end, to find damage. A server checks its own databases.
+    /// Scans a local database for corruption. Does nothing for PostgreSQL.
     ///
     /// # Errors
     /// [`Error::Database`] if the state is damaged.
@@ -208,14 +206,13 @@ impl Store {
         self.backend.check()
     }
 
-    /// Sends queries in advance, together with the next query or change, if the database is remote.
-    /// The answers are kept until they are needed. The closure itself gets none.
+    /// Batches `queries` with the next query or transaction if the database is remote, and caches
+    /// the results until they are needed. Inside the closure, the queries return no rows.
     pub(crate) fn prefetch(&self, queries: impl Fn(&View<'_>)) {
         self.backend.prefetch(&|| queries(&self.read()));
     }
 
-    /// Drops the unused answers to queries made in advance, so that the next queries get new
-    /// answers.
+    /// Discards prefetched results, so that the next queries read fresh data.
     pub(crate) fn forget(&self) {
         self.backend.forget();
     }
@@ -231,35 +228,35 @@ impl Store {
         self.backend.committed_version()
     }
 
-    /// The time on the clock that all clients of the state share, if it isn't this machine's clock.
+    /// The database server's time, or `None` if the state is local.
     pub(crate) fn time(&self) -> Result<Option<u64>, Error> {
         self.backend.time()
     }
 
-    /// Gives access for reading.
+    /// Returns a read-only view of the state.
     #[must_use]
     pub fn read(&self) -> View<'_> {
         View { backend: &*self.backend }
     }
 }
 
-/// Read access to the state. Each query sees the state at its own time.
+/// Read access to the state. Separate queries don't share a snapshot.
 pub struct View<'a> {
     backend: &'a dyn Backend,
 }
 
-/// A change to the state, which takes effect when it is committed.
+/// A write transaction. It is rolled back unless it is committed.
 pub struct Change<'a> {
     backend: &'a dyn Backend,
     is_open: bool,
     is_logged: bool,
-    /// Whether keys or users were changed, and the log hasn't got the event yet.
+    /// Whether keys or users were modified and the audit event has yet to be added.
     owes_event: Cell<bool>,
-    /// The last field, so that it is dropped after the change has ended.
+    /// Must be the last field, so that it is dropped after the transaction has ended.
     _watched: Option<Watched>,
 }
 
-/// Tells the watcher that a change has begun and, when dropped, that it has ended.
+/// A guard that notifies the watcher when a transaction begins and, on drop, when it ends.
 struct Watched(fn(bool));
 
 impl Watched {
@@ -281,21 +278,21 @@ impl<'a> Change<'a> {
         Self { backend, is_open: true, is_logged: false, owes_event, _watched: watched }
     }
 
-    /// The state as it is within this change.
+    /// Returns a view that includes this transaction's uncommitted writes.
     #[must_use]
     pub fn read(&self) -> View<'_> {
         View { backend: self.backend }
     }
 
-    /// Commits the change.
+    /// Commits the transaction.
     ///
     /// # Errors
-    /// If it can't be written. Then it is undone.
+    /// If the write fails. The transaction is then rolled back.
     pub fn commit(self) -> Result<(), Error> {
         self.end(true)
     }
 
-    /// Commits a change that concerns only sessions, so that a power failure may undo it.
+    /// Commits a transaction that only affects sessions, and so needn't survive a power failure.
     pub(crate) fn commit_for_session(self) -> Result<(), Error> {
         self.end(false)
     }
@@ -326,7 +323,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_state_whose_files_are_gone_takes_no_change() {
+    fn transaction_fails_after_state_directory_is_deleted() {
         let scratch = tempfile::tempdir().unwrap();
         let directory = scratch.path().join("state");
         let mut store = Store::open(&directory, Duration::from_secs(1)).unwrap();
@@ -337,10 +334,10 @@ mod tests {
         );
     }
 
-    /// A process that has the state open keeps it. One that opens it during the deletion gets a new
+    /// A state that is open can't be deleted, and opening one during its deletion creates a new
     /// one.
     #[test]
-    fn nobody_writes_to_a_deleted_state() {
+    fn open_racing_with_delete_never_loses_writes() {
         let scratch = tempfile::tempdir().unwrap();
         let directory = &scratch.path().join("state");
         let open = || Store::open(directory, Duration::from_secs(10)).unwrap();

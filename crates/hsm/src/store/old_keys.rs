@@ -23,7 +23,7 @@ impl Store {
         Ok(())
     }
 
-    /// Begins the change that converts keys of format 1. Returns `None` if there are none.
+    /// Begins the transaction that migrates format 1 keys. Returns `None` if there are none.
     pub(crate) fn begin_upgrade(&mut self) -> Result<Option<Change<'_>>, Error> {
         let watched = self.watch();
         let is_needed = self.backend.begin_upgrade()?;
@@ -32,8 +32,8 @@ impl Store {
 }
 
 impl Change<'_> {
-    /// Creates the table of keys as in another state, whose keys are still in format 1. Returns its
-    /// columns.
+    /// Recreates the `keys` table with the format 1 schema of `source`, and returns its column
+    /// list.
     pub(super) fn make_old_keys(&self, source: &View<'_>) -> Result<String, Error> {
         self.backend.execute("DROP TABLE keys", &[])?;
         let sql = "SELECT sql FROM sqlite_schema WHERE tbl_name = 'keys' AND type IN ('table', 'index') AND sql IS NOT NULL
@@ -63,7 +63,7 @@ impl Change<'_> {
         handles.into_iter().map(Row::only).collect()
     }
 
-    /// A key of format 1, and separately its sealed bytes. `None` if it is damaged.
+    /// Reads a format 1 key and its sealed key material. Returns `None` if the row is damaged.
     pub(crate) fn old_key(&self, handle: i64) -> Result<Option<(Key, Vec<u8>)>, Error> {
         let sql =
             format!("SELECT {}, {OLD_COLUMNS} FROM damaged_keys WHERE handle = ?1", keys::COLUMNS);
@@ -84,7 +84,7 @@ impl Change<'_> {
         self.backend.execute(&sql, &[handle.into()])
     }
 
-    /// The keys of certificates in format 1, with their names.
+    /// The names and values of the blobs that hold the certificates' keys in format 1.
     pub(crate) fn old_identities(&self) -> Result<Vec<(String, Vec<u8>)>, Error> {
         let sql =
             "SELECT name, value FROM blobs WHERE name LIKE '%_key' OR name = 'cluster_key_pair'";

@@ -12,7 +12,7 @@ use super::Error;
 /// The user and group for whom root runs this process.
 static CLIENT: OnceLock<(u32, Option<u32>)> = OnceLock::new();
 
-/// Lets this process create states that belong to this user. Only root can do this.
+/// Makes `user` the owner of any state that this process creates. Requires root.
 pub fn work_for(user: u32, group: Option<u32>) {
     // Only the first call has an effect, because a process runs for one user.
     let _ = CLIENT.set((user, group));
@@ -59,7 +59,8 @@ pub fn sync_directory(directory: &std::fs::File) -> io::Result<()> {
     }
 }
 
-/// Checks that only the owner can write to both, and that the file isn't a link or anything else.
+/// Checks that only the owner can write to `directory` and `file`, and that `file` is a regular
+/// file.
 pub fn check(directory: &Path, file: &Path) -> Result<(), Error> {
     use std::os::unix::fs::MetadataExt;
     let failed = |cause| Error::Directory { path: directory.to_owned(), cause };
@@ -80,7 +81,8 @@ pub fn check(directory: &Path, file: &Path) -> Result<(), Error> {
     Ok(())
 }
 
-/// Whether a user can use a state of this owner: their own and root's. Root can use all.
+/// Whether `user` may use a state owned by `owner`. Users may use their own and root's; root may
+/// use any.
 fn may_use(owner: u32, user: u32) -> bool {
     owner == user || owner == 0 || user == 0
 }
@@ -93,7 +95,7 @@ pub fn is_writable(file: &Path) -> bool {
     paths.iter().all(|path| access(*path, Access::WRITE_OK).is_ok())
 }
 
-/// Identifies a file, whatever its name. `None` if the file doesn't exist.
+/// The device and inode numbers of a file, or `None` if its metadata couldn't be read.
 pub fn identity(file: io::Result<Metadata>) -> Option<(u64, u64)> {
     use std::os::unix::fs::MetadataExt;
     file.ok().map(|found| (found.dev(), found.ino()))
@@ -104,7 +106,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_state_belongs_to_its_user_or_to_root() {
+    fn other_users_state_is_rejected_unless_owner_or_user_is_root() {
         assert!(may_use(1000, 1000));
         assert!(may_use(0, 1000));
         assert!(may_use(1000, 0));
@@ -112,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn a_link_instead_of_the_file_is_refused_and_not_followed() {
+    fn symlinked_database_is_rejected_and_not_followed() {
         let scratch = tempfile::tempdir().unwrap();
         let (state, target) = (scratch.path().join("state"), scratch.path().join("target"));
         let file = state.join("cluster.sqlite");

@@ -5,10 +5,10 @@ use super::keys::{COLUMNS, key_of};
 use super::value::Row;
 use super::{Change, Error, KeyFilter, KeyRow, KeySearch, View};
 
-/// The name of a copy, up to the handle.
+/// A copy's blob name is this prefix followed by the handle.
 const PREFIX: &str = "public key ";
 
-/// The setting that marks a state in which the keys of older versions have copies, too.
+/// The setting that records that keys created by older versions have been copied.
 const MIGRATED: &str = "public keys copied";
 
 impl View<'_> {

@@ -4,12 +4,12 @@ use std::cell::Cell;
 
 use super::watch_changes;
 
-/// The moment of an interruption.
+/// When the hook runs.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Hook {
-    /// Right before a change gets the lock.
+    /// Just before a transaction takes the lock.
     Begin,
-    /// Right after a change has ended.
+    /// Just after a transaction ends.
     End,
 }
 
@@ -19,7 +19,7 @@ thread_local! {
     static NEXT: Cell<Option<(Hook, Interference)>> = const { Cell::new(None) };
 }
 
-/// Interrupts the next change that this thread makes to a state on disk.
+/// Runs `action` at `moment` in this thread's next transaction on a persistent state.
 pub(crate) fn interrupt(moment: Hook, action: impl FnOnce() + 'static) {
     watch_changes(|is_changing| {
         let now = if is_changing { Hook::Begin } else { Hook::End };

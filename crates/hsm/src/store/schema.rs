@@ -9,7 +9,7 @@ pub const UPGRADING: i64 = 3;
 
 const _: () = assert!(FORMAT != UPGRADING);
 
-/// The tables with the data of the cluster itself.
+/// The tables for cluster-wide data.
 pub const TABLES: &str = "
 CREATE TABLE settings (
     name  TEXT PRIMARY KEY,
@@ -28,7 +28,7 @@ CREATE TABLE tokens (
 ) STRICT;
 ";
 
-/// The table of keys. Only the columns for searches are readable. `sealed` has the whole key.
+/// The table of keys. Only the searchable columns are unencrypted; `sealed` holds the whole key.
 ///
 /// Many keys have no ID, and leaving them out of its index saves writing a page for each. In older
 /// states, that index has all keys.
@@ -71,7 +71,7 @@ CREATE TABLE users (
 ) STRICT, WITHOUT ROWID;
 ";
 
-/// Splits a text into its statements.
+/// Splits an SQL script into statements.
 pub fn statements(text: &str) -> impl Iterator<Item = &str> {
     text.split(';').map(str::trim).filter(|statement| !statement.is_empty())
 }

@@ -31,23 +31,23 @@ pub use read_only::connect;
 /// The interval between two attempts to get the write lock.
 const RETRY_INTERVAL: Duration = Duration::from_millis(1);
 
-/// The time that the threads of a process wait for each other if the state is in memory.
+/// The lock timeout for an in-memory state, where only this process's threads compete.
 const MEMORY_LOCK_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The number of prepared statements that a connection keeps, enough for all frequent ones.
 const STATEMENTS: usize = 64;
 
-/// The length in bytes from which the log is merged into the database outside of SQLite's own
-/// schedule. SQLite deletes the log when the last connection is closed, but many programs end
-/// without that. The next program then reads the whole log.
+/// The WAL size in bytes above which kmu forces a checkpoint. SQLite deletes the WAL when the last
+/// connection closes, but many programs exit without closing it, and the next program then has to
+/// read the whole WAL.
 const LONG_WAL: u64 = 2 << 20;
 
-/// The location of a state, and the time that its connections wait for each other.
+/// The location of a state and its lock timeout.
 #[derive(Clone)]
 pub struct Endpoint {
     /// The directory, or `None` for a state in memory.
     directory: Option<PathBuf>,
-    /// The name of the database for SQLite.
+    /// The path or URI that is passed to SQLite.
     database: PathBuf,
     lock_timeout: Duration,
     /// The number of changes by this process.
@@ -55,12 +55,12 @@ pub struct Endpoint {
     commits: Arc<Commits>,
 }
 
-/// The commits of this process that must survive a power failure. All connections count together,
-/// because a client may make a change with one connection, and sync another one.
+/// Counts this process's durable commits. All connections share the counters, because a client may
+/// commit on one connection and sync on another.
 #[derive(Default)]
 struct Commits {
     done: AtomicU64,
-    /// The number of those that are certain to be on the disk.
+    /// How many of those commits are known to be on disk.
     synced: AtomicU64,
 }
 
@@ -74,7 +74,7 @@ impl Endpoint {
         Self { directory: None, database, lock_timeout: MEMORY_LOCK_TIMEOUT, changes, commits }
     }
 
-    /// A file in a directory.
+    /// Creates a location for the database `file` in `directory`.
     pub fn on_disk(directory: &Path, file: PathBuf, lock_timeout: Duration) -> Self {
         let directory = Some(directory.to_owned());
         let (changes, commits) = Default::default();
@@ -104,9 +104,8 @@ impl Endpoint {
             Ok((connection, is_writable, has_indexes))
         })?;
         connection.set_prepared_statement_cache_capacity(STATEMENTS);
-        // Without this, SQLite parses some statements again for each value, to plan the search for
-        // it. That is useless, because kmu doesn't gather statistics, so that the plan is always
-        // the same.
+        // Without the query planner stability guarantee, SQLite prepares some statements again
+        // whenever a bound value changes. kmu gathers no statistics, so the plan would be the same.
         connection.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true)?;
         // A read-only state has no log to sync.
         let directory = self.directory.as_ref().filter(|_| is_writable);
@@ -128,7 +127,7 @@ impl Endpoint {
             others,
             committed_version,
         };
-        // A program that was killed may have left it.
+        // A program that was killed may have left a large WAL behind.
         opened.checkpoint_long_wal();
         Ok(opened)
     }
@@ -145,9 +144,9 @@ pub struct Sqlite {
     commits: Arc<Commits>,
     /// The number of changes by this process.
     changes: Arc<AtomicU32>,
-    /// The header of the log's index when it was last read, and the number of different ones.
+    /// The last WAL index header seen, and a sequence number that increases whenever it differs.
     last_header: Cell<(Option<wal_index::Header>, u32)>,
-    /// This number for the current request, once it was asked for.
+    /// That sequence number, cached for the current request.
     others: Cell<Option<u32>>,
     /// See [`Backend::committed_version`].
     committed_version: Cell<Option<u64>>,
@@ -159,17 +158,17 @@ impl Sqlite {
         Ok(())
     }
 
-    /// Returns the new number of changes.
+    /// Increments the change counter and returns its new value.
     fn count_change(&self) -> u32 {
         self.changes.fetch_add(1, Ordering::AcqRel).wrapping_add(1)
     }
 
-    /// The header of the log's index, if there is a log.
+    /// The WAL index header, if there is a WAL.
     fn header(&self) -> Option<wal_index::Header> {
         self.wal.as_ref().and_then(|_| wal_index::header(self.connection.get().ok()?))
     }
 
-    /// Numbers the headers that this connection has seen.
+    /// Returns the sequence number for `header`, incrementing it if the header has changed.
     fn number_of(&self, header: wal_index::Header) -> u32 {
         let (last, number) = self.last_header.get();
         let number = if last == Some(header) { number } else { number.wrapping_add(1) };
@@ -186,8 +185,8 @@ impl Sqlite {
         if is_open { Ok(connection) } else { Err(Error::Closed) }
     }
 
-    /// Merges a long log into the database, unless other processes are using the log. An error
-    /// does no harm, because all changes are still in the log.
+    /// Checkpoints a large WAL unless other processes are using it. Errors are harmless, because
+    /// the changes remain in the WAL.
     fn checkpoint_long_wal(&self) {
         let is_long = |wal: &Wal| wal.file.metadata().is_ok_and(|found| found.len() > LONG_WAL);
         if self.wal.as_ref().is_some_and(is_long)
@@ -200,8 +199,8 @@ impl Sqlite {
         }
     }
 
-    /// Waits for the write lock. SQLite itself sleeps longer with each attempt, and so would miss
-    /// the short gaps that a busy writer leaves.
+    /// Takes the write lock, polling at a fixed interval. SQLite's own busy handler backs off, so
+    /// it would miss the short gaps between a busy writer's transactions.
     fn lock(&self) -> Result<(), Error> {
         let connection = self.connection.get()?;
         self.forget();
@@ -283,13 +282,13 @@ impl Backend for Sqlite {
         Ok(format::number(self.connection.get()?)? == schema::UPGRADING)
     }
 
-    /// Also converts a read-only state, or rather its copy in memory.
+    /// For a read-only state, this migrates the in-memory copy.
     fn begin_upgrade(&self) -> Result<bool, Error> {
         if !self.is_upgrading()? {
             return Ok(false);
         }
         self.lock()?;
-        // Another process may have been faster.
+        // Another process may have migrated the keys while we waited for the lock.
         let is_first = self.is_upgrading();
         if !matches!(is_first, Ok(true)) {
             self.roll_back();
@@ -346,7 +345,7 @@ impl Backend for Sqlite {
 
     /// Leaves an inherited connection to [`close_inherited`], which may have freed it already.
     fn abandon(self: Box<Self>) {
-        // The last connection would merge the log and delete it, but the parent still uses it.
+        // The last connection would checkpoint and delete the WAL, but the parent still uses it.
         let keep_log = DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE;
         if !self.connection.get().is_ok_and(|it| it.set_db_config(keep_log, true).is_ok()) {
             std::mem::forget(self);
@@ -373,7 +372,7 @@ impl ToSql for Value {
     }
 }
 
-/// Combines the number of a log header with the number of changes by this process.
+/// Packs a WAL header's sequence number and this process's change counter into one version.
 fn version(header: u32, changes: u32) -> u64 {
     u64::from(header) << 32 | u64::from(changes)
 }
@@ -386,17 +385,17 @@ fn value_of(value: ValueRef<'_>) -> Result<Value, Error> {
             Value::Text(String::from_utf8(text.to_vec()).map_err(|_| Error::Record)?)
         }
         ValueRef::Blob(bytes) => Value::Blob(bytes.to_vec()),
-        // None of kmu's columns has such numbers.
+        // kmu never stores floating-point values.
         ValueRef::Real(_) => return Err(Error::Record),
     })
 }
 
-/// The error for a change to a read-only state, with SQLite's text.
+/// The error for writing to a read-only state, worded as SQLite words it.
 fn refused() -> Error {
     Error::Database(String::from("attempt to write a readonly database"))
 }
 
-/// Repeats an attempt until the state isn't locked, or the timeout is over.
+/// Retries `attempt` while it fails with `Error::Locked`, for up to `timeout`.
 fn retry_while_locked<T>(
     timeout: Duration,
     attempt: impl Fn() -> Result<T, Error>,
@@ -438,7 +437,7 @@ mod tests {
     }
 
     #[test]
-    fn a_checkpoint_waits_for_the_disk_on_macos_too() {
+    fn checkpoint_fullfsync_is_enabled() {
         let directory = tempfile::tempdir().unwrap();
         let setting = open_in(directory.path()).connection.get().unwrap().pragma_query_value(
             None,
@@ -451,7 +450,7 @@ mod tests {
     /// A program may have used up its file descriptors. If the change succeeded and the sync failed,
     /// the program would get an error for a key that exists.
     #[test]
-    fn a_change_that_cannot_be_synced_does_not_begin() {
+    fn begin_fails_if_directory_cannot_be_opened_for_sync() {
         let directory = tempfile::tempdir().unwrap();
         let mut state = open_in(directory.path());
         let wal = state.wal.as_mut().unwrap();
@@ -479,7 +478,7 @@ mod tests {
     }
 
     #[test]
-    fn a_connection_syncs_the_changes_of_the_others() {
+    fn sync_covers_commits_from_other_connections() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("database");
         File::create(&file).unwrap();
@@ -495,9 +494,9 @@ mod tests {
         assert_eq!(done.load(Ordering::Relaxed), synced.load(Ordering::Relaxed));
     }
 
-    /// Connections that are never closed stand for programs that end without closing them.
+    /// A leaked connection simulates a program that exits without closing it.
     #[test]
-    fn a_program_that_never_closes_the_state_leaves_a_short_log() {
+    fn wal_stays_small_if_connection_is_never_closed() {
         let directory = tempfile::tempdir().unwrap();
         let state = std::mem::ManuallyDrop::new(open_in(directory.path()));
         for number in 0..40 {
@@ -511,7 +510,7 @@ mod tests {
     }
 
     #[test]
-    fn the_next_program_merges_the_log_of_one_that_was_killed() {
+    fn connect_checkpoints_large_wal_left_by_killed_process() {
         let directory = tempfile::tempdir().unwrap();
         let killed = std::mem::ManuallyDrop::new(open_in(directory.path()));
         write(&killed, "large", 3 << 20);
@@ -523,7 +522,7 @@ mod tests {
     }
 
     #[test]
-    fn a_backup_beside_the_log_of_another_file_is_noticed() {
+    fn check_detects_backup_restored_next_to_stale_wal() {
         let directory = tempfile::tempdir().unwrap();
         let [file, backup] = ["database", "backup"].map(|name| directory.path().join(name));
         drop(open_in(directory.path()));
@@ -532,7 +531,8 @@ mod tests {
         let killed = std::mem::ManuallyDrop::new(open_in(directory.path()));
         killed.check().unwrap();
         write(&killed, "new", 100_000);
-        // The copy of another process's files: the killed one would notice that its own are gone.
+        // Restore into another directory, because the leaked connection still has the originals
+        // open.
         let restored = tempfile::tempdir().unwrap();
         std::fs::copy(&backup, restored.path().join("database")).unwrap();
         std::fs::copy(wal_path(&file), restored.path().join("database-wal")).unwrap();

@@ -9,16 +9,16 @@ use crate::crypto::password::Cost;
 /// The row of a user.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UserRow {
-    /// The user's number.
+    /// The user ID.
     pub id: u16,
     /// The node that missed a change and has this version of the user. `None` for the latest
     /// version, which all other nodes have.
     pub node: Option<u8>,
     /// The user's name.
     pub name: String,
-    /// The number of the user's type.
+    /// The user type's numeric code.
     pub user_type: u8,
-    /// The number of wrong passwords since the last login.
+    /// The number of failed logins since the last successful one.
     pub login_failures: u32,
     /// The Argon2id memory for the password slot, in KiB.
     pub memory: u32,
@@ -27,7 +27,7 @@ pub struct UserRow {
     /// The salt of the password slot.
     pub salt: Vec<u8>,
     /// The cluster key, sealed under a key that Argon2id derives from the password. Empty if the
-    /// user doesn't exist. Such rows remain, so that their numbers aren't used again.
+    /// user doesn't exist. Such rows remain, so that their IDs aren't reused.
     pub sealed: Vec<u8>,
     /// The user's sealed public key for token approvals, if there is one.
     pub quorum_key: Option<Vec<u8>>,
@@ -44,10 +44,10 @@ impl UserRow {
     }
 }
 
-/// All users at one moment, with the records that protect them.
+/// A consistent snapshot of all users and the records that protect them.
 #[derive(Clone, Debug, Default)]
 pub struct UserList {
-    /// All rows of all users, ascending by number.
+    /// All rows of all users, ordered by ID.
     pub rows: Vec<UserRow>,
     /// The two requested records, if they exist.
     pub records: [Option<Vec<u8>>; 2],
@@ -82,7 +82,7 @@ fn user_of(columns: &mut impl Iterator<Item = Value>) -> Result<UserRow, Error> 
     })
 }
 
-/// The users that a node knows, in the node's version. Without a node, the latest versions.
+/// The existing users as `node` sees them, or their latest versions if `node` is `None`.
 #[must_use]
 pub fn known_to(rows: &[UserRow], node: Option<u8>) -> Vec<UserRow> {
     let has_own = |id| rows.iter().any(|row| row.id == id && row.node == node);
@@ -99,7 +99,7 @@ impl View<'_> {
         Ok(known_to(&self.user_rows()?, None))
     }
 
-    /// All users that a node knows, in the node's version, ascending by id.
+    /// All users as `node` sees them, ordered by ID.
     ///
     /// # Errors
     /// When the state cannot be read.
@@ -117,7 +117,8 @@ impl View<'_> {
         rows.map(|Row(columns)| user_of(&mut columns.into_iter())).collect()
     }
 
-    /// All rows of all users, and two of the cluster's records, read at the same moment.
+    /// All rows of all users, and two of the cluster's records, read in a single query for
+    /// consistency.
     ///
     /// # Errors
     /// When the state cannot be read.
@@ -143,7 +144,7 @@ impl View<'_> {
         }
     }
 
-    /// Whether a node knows a user.
+    /// Whether `user` exists on `node`.
     ///
     /// # Errors
     /// When the state cannot be read.
@@ -151,10 +152,10 @@ impl View<'_> {
         Ok(self.type_of_user(node, user)?.is_some())
     }
 
-    /// The number of a user's type, if a node knows the user.
+    /// The numeric type of `user`, if the user exists on `node`.
     pub(crate) fn type_of_user(&self, node: u8, user: u16) -> Result<Option<u8>, Error> {
-        // The plus signs make SQLite read the few rows of the user, instead of searching for each
-        // node.
+        // The unary plus keeps `node` out of the index lookup, so that SQLite scans the user's few
+        // rows instead of searching once per node.
         let sql = "SELECT CASE WHEN length(sealed) > 0 THEN user_type ELSE 0 END FROM users
                    WHERE id = ?1 AND (+node = ?2 OR +node = -1) ORDER BY node DESC LIMIT 1";
         Ok(self.first(sql, &[user.into(), node.into()])?.filter(|number| *number != 0))
@@ -234,7 +235,7 @@ impl Change<'_> {
         self.backend.execute("DELETE FROM blobs WHERE name = ?1", &[name.into()])
     }
 
-    /// Sets the number of wrong passwords that a user has entered.
+    /// Sets a user's count of failed logins.
     ///
     /// # Errors
     /// When the state cannot be written.

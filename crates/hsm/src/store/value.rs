@@ -5,13 +5,13 @@ use super::Error;
 /// The value of a column.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Value {
-    /// No value.
+    /// SQL `NULL`.
     Null,
-    /// A number.
+    /// An integer.
     Integer(i64),
-    /// A text.
+    /// A UTF-8 string.
     Text(String),
-    /// Bytes.
+    /// A byte string.
     Blob(Vec<u8>),
 }
 
@@ -26,7 +26,7 @@ impl Value {
     }
 }
 
-/// Declares the conversions between numbers and values.
+/// Implements conversions between integer types and `Value`.
 macro_rules! integers {
     ($($number:ty),*) => {$(
         impl From<$number> for Value {
@@ -67,7 +67,7 @@ impl From<&[u8]> for Value {
     }
 }
 
-/// A type of column values.
+/// A Rust type that can be read from a column.
 pub trait Column: Sized {
     /// Converts a value, if it has this type.
     fn of(value: Value) -> Option<Self>;
@@ -92,7 +92,7 @@ impl Column for Vec<u8> {
     fn of(value: Value) -> Option<Self> {
         match value {
             Value::Blob(bytes) => Some(bytes),
-            // In format 1, ids were texts.
+            // Format 1 stored IDs as text.
             Value::Text(text) => Some(text.into_bytes()),
             _ => None,
         }

@@ -22,22 +22,22 @@ use crate::forks;
 use crate::store::Error;
 use crate::store::value::{Row, Value};
 
-/// The time limit for the server to log the user in after accepting the connection, and to answer
-/// in addition to the lock timeout.
+/// How long the server may take to authenticate a connection, or to respond beyond the lock
+/// timeout.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The time that a machine may pause in the middle of a change before the server cancels it.
+/// How long a client may be idle in a transaction before the server ends its session.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The time limit for closing a connection.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The characters that stand for NUL, which PostgreSQL's texts can't have. Earlier versions of kmu
+/// The escape sequence for NUL, which PostgreSQL's text type can't store. Earlier versions of kmu
 /// accepted it in labels, and a copy of a cluster must keep them. Unicode uses neither character.
 const NUL: &str = "\u{10fffe}\u{10ffff}";
 
-/// A statement with its values. Several statements can be separated by semicolons, but then have
-/// neither values nor answers.
+/// A statement with its parameters. It may be several statements separated by semicolons, but then
+/// it takes no parameters and returns no rows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Statement {
     sql: String,
@@ -45,7 +45,7 @@ pub struct Statement {
 }
 
 impl Statement {
-    /// Takes a statement in the form for all engines.
+    /// Converts a backend-neutral statement to PostgreSQL's placeholder syntax, and escapes NULs.
     pub fn new(sql: &str, values: &[Value]) -> Self {
         let stored = |value: &Value| match value {
             Value::Text(text) if text.contains('\0') => Value::Text(text.replace('\0', NUL)),
@@ -59,9 +59,9 @@ impl Statement {
 pub enum PgError {
     /// The connection is lost, and it is unknown what the server has done.
     Lost(String),
-    /// The server has undone the change because of a conflict with another one.
+    /// The server rolled back the transaction because of a conflict or a cancellation.
     RolledBack,
-    /// The connection broke, and another change has altered the data that this one is based on.
+    /// The connection broke, and another transaction has since modified data that this one read.
     Conflict,
     /// Repeating the request wouldn't help.
     Fatal(Error),
@@ -82,12 +82,12 @@ struct Socket {
     client: Client,
     running: JoinHandle<()>,
     runtime: Runtime,
-    /// The process that has opened it. A child made by `fork` inherits a copy.
+    /// The process that opened it. A forked child inherits a copy.
     process: u32,
 }
 
 impl PgConnection {
-    /// Prepares connections to a URL.
+    /// Loads the passwords and TLS settings for `url`. The connection is opened on first use.
     pub fn new(url: &Url, lock_timeout: Duration) -> Result<Self, Error> {
         let failed = |reason| Error::Unreachable(format!("{url}: {reason}"));
         let mut hosts = url.hosts.clone();
@@ -98,8 +98,8 @@ impl PgConnection {
                 config.password(password.as_bytes());
             }
         }
-        // The settings apply only to the transaction, because a pooler then gives the connection to
-        // others.
+        // Use `SET LOCAL`, because a pooler may give the connection to another client after the
+        // transaction.
         let begin = format!(
             "BEGIN ISOLATION LEVEL READ COMMITTED;
              SET LOCAL search_path = \"{}\";
@@ -120,8 +120,8 @@ impl PgConnection {
         })
     }
 
-    /// Keeps the server from bitmap scans, which read all matches even if a query has a limit, and
-    /// visit deleted rows again and again until the next vacuum.
+    /// Disables bitmap scans, which read all matches even if a query has a limit, and visit deleted
+    /// rows again and again until the next vacuum.
     pub fn prefer_index_scans(&mut self) {
         self.begin.sql += "; SET LOCAL enable_bitmapscan = off";
     }
@@ -136,18 +136,17 @@ impl PgConnection {
         self.begin.clone()
     }
 
-    /// Sends statements together, as one transaction. After the first failure, the transaction is
-    /// undone.
+    /// Pipelines `statements` as one transaction, which is rolled back if any of them fails.
     pub fn transact(&mut self, statements: &[Statement]) -> Result<Vec<Vec<Row>>, PgError> {
-        // If a statement fails, this commit undoes everything.
+        // If a statement fails, PostgreSQL treats this `COMMIT` as a rollback.
         let commit = Statement::new("COMMIT", &[]);
         let all = [&[self.begin()], statements, &[commit]].concat();
         let results: Result<Vec<_>, _> = self.send(&all).into_iter().collect();
         Ok(results?.into_iter().skip(1).collect())
     }
 
-    /// Sends statements together, and waits for all answers. They are executed in this order. If
-    /// the connection breaks, there are fewer answers, and the last one has the reason.
+    /// Pipelines `statements` in order and waits for all results. If the connection breaks, there
+    /// may be fewer results than statements, and the last one is the error.
     pub fn send(&mut self, statements: &[Statement]) -> Vec<Result<Vec<Row>, PgError>> {
         if !self.is_open()
             && let Err(failure) = self.connect()
@@ -187,7 +186,7 @@ impl PgConnection {
             let connecting = async {
                 match config.get_connect_timeout() {
                     Some(accepting) => timeout(*accepting + RESPONSE_TIMEOUT, connecting).await,
-                    // The user has set it to 0.
+                    // `connect_timeout=0` means no timeout.
                     None => Ok(connecting.await),
                 }
             };
@@ -218,7 +217,7 @@ impl PgConnection {
         match error.code().map(SqlState::code) {
             None => PgError::Lost(describe(error)),
             Some(code) if is_end(code) => PgError::Lost(describe(error)),
-            // Two changes were in conflict, or an administrator has cancelled this one.
+            // A serialization failure, a deadlock, or a canceled query.
             Some("40001" | "40P01" | "57014") => PgError::RolledBack,
             Some("55P03") => PgError::Fatal(Error::Locked),
             Some("42P01" | "3F000") => PgError::Fatal(Error::Deleted(self.shown.clone())),
@@ -227,7 +226,7 @@ impl PgConnection {
     }
 }
 
-/// The hosts in the order in which they are tried: another one each time if the load is balanced.
+/// The hosts in the order to try them, shuffled if `load_balance_hosts=random`.
 fn in_connection_order(hosts: &[Config]) -> Vec<&Config> {
     let mut hosts: Vec<_> = hosts.iter().collect();
     if hosts.iter().any(|config| config.get_load_balance_hosts() == LoadBalanceHosts::Random) {
@@ -262,7 +261,7 @@ impl Drop for PgConnection {
 
 type QueryResult = Result<Vec<Row>, tokio_postgres::Error>;
 
-/// Sends statements without waiting for each answer, and collects the answers.
+/// Sends all statements without waiting for responses, then collects the results in order.
 async fn pipeline(client: &Client, statements: &[Statement]) -> Vec<QueryResult> {
     let run_queries =
         |statement| Box::pin(run_queries(client, statement)) as Pin<Box<dyn Future<Output = _>>>;
@@ -323,7 +322,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn balanced_hosts_are_tried_in_any_order() {
+    fn load_balance_hosts_random_shuffles_hosts() {
         let first = |options: &str| -> BTreeSet<_> {
             let url = Url::parse(&format!("postgresql://kmu@one,two,three/kmu?{options}")).unwrap();
             let first = || url::host_name(in_connection_order(&url.hosts)[0]);
@@ -334,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn a_connection_that_the_server_ends_is_lost() {
+    fn disconnect_sqlstates_are_classified_as_lost_connection() {
         // From the manual's table of error codes: connections, shutdowns, and the timeouts of
         // sessions and transactions.
         for code in ["08006", "08P01", "57P01", "57P02", "57P03", "57P05", "25P03", "25P04"] {

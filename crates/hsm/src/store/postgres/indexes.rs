@@ -27,7 +27,7 @@ pub fn prepare(connection: &mut PgConnection, url: &Url, lock_timeout: Duration)
         Some((false, true)) => {
             let timeout = lock_timeout.min(AUTOCOMMIT_TIMEOUT).as_millis().max(1);
             let add = Statement::new(&add(&url.schema(), timeout), &[]);
-            // This also fails if another machine was faster.
+            // This also fails if another client added them first.
             connection.transact(&[add]).is_ok() || matches!(status(connection), Some((true, _)))
         }
         status => matches!(status, Some((true, _))),

@@ -5,8 +5,9 @@ use super::url::Url;
 use crate::store::value::Row;
 use crate::store::{Error, schema};
 
-/// The additional tables of a shared database: the row that every change locks, with the format and
-/// the identity (a unique random name), and the number of changes by each connection.
+/// The tables that only PostgreSQL needs. `cluster` has the row that every transaction locks, with
+/// the format and a random identity. `writers` has each connection's last committed transaction
+/// number.
 const SHARED: &str = "
 CREATE TABLE cluster (
     id       BIGINT PRIMARY KEY,
@@ -24,7 +25,7 @@ CREATE TABLE writers (
 /// Reads the cluster's identity and format.
 pub const IDENTIFY: &str = "SELECT identity, format FROM cluster WHERE id = 1";
 
-/// As [`IDENTIFY`], and locks the cluster for a change.
+/// Like [`IDENTIFY`], but also takes the cluster's write lock.
 pub const LOCK: &str = "SELECT identity, format FROM cluster WHERE id = 1 FOR UPDATE";
 
 /// Upper limit for the attempts to create the tables, in case several machines try at once.
@@ -53,7 +54,7 @@ pub fn identity(connection: &mut PgConnection, url: &Url) -> Result<Option<Strin
     }
 }
 
-/// Reads the answer to [`IDENTIFY`], and checks that this version of kmu knows the format.
+/// Parses the result of [`IDENTIFY`], and checks that this version of kmu knows the format.
 pub fn read_identity(row: Option<Row>) -> Result<String, PgError> {
     let read = |Row(columns): Row| {
         let columns = &mut columns.into_iter();
@@ -72,7 +73,8 @@ pub fn prepare(connection: &mut PgConnection, url: &Url, new: &str) -> Result<St
         if let Some(identity) = identity(connection, url)? {
             return Ok(identity);
         }
-        // This fails if another machine does the same at once. Then its tables exist.
+        // This fails if another client creates the tables concurrently. The next attempt finds
+        // them.
         match create(connection, &url.schema(), new) {
             Ok(()) => return Ok(new.to_owned()),
             Err(PgError::Lost(reason)) => return Err(PgError::Lost(reason)),
@@ -106,8 +108,8 @@ fn create(connection: &mut PgConnection, schema: &str, identity: &str) -> Result
     connection.transact(&[Statement::new(&statements.join(";"), &[])]).map(drop)
 }
 
-/// Drops the tables, but waits for a running change. The schema stays, because it may belong to
-/// another user.
+/// Drops the tables, after waiting for any running transaction. The schema stays, because it may
+/// belong to another user.
 pub fn drop_all(connection: &mut PgConnection) -> Result<(), PgError> {
     let names = tables().filter_map(|sql| {
         let words = sql.strip_prefix("CREATE TABLE ")?;

@@ -28,10 +28,10 @@ pub use url::{FORM, Url};
 /// The pause before another attempt.
 const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 
-/// The maximum number of steps that a change collects before it sends them.
+/// The maximum number of statements that a transaction buffers before sending them.
 const MAX_STEPS: usize = 500;
 
-/// The location of a cluster, and the time that its clients wait for each other.
+/// The location of a cluster and its lock timeout.
 #[derive(Clone)]
 pub struct Endpoint {
     url: Url,
@@ -41,13 +41,13 @@ pub struct Endpoint {
 }
 
 impl Endpoint {
-    /// The location for a URL.
+    /// Creates an endpoint for `url`.
     pub fn new(url: &Url, lock_timeout: Duration) -> Self {
         Self { url: url.clone(), lock_timeout, identity: None }
     }
 
-    /// The location of a cluster that was opened there. A later cluster in the same place is
-    /// another one.
+    /// Pins the endpoint to the cluster with this identity, so that connecting fails if the cluster
+    /// is deleted and recreated.
     pub fn of(self, cluster: &str) -> Self {
         Self { identity: Some(cluster.to_owned()), ..self }
     }
@@ -119,13 +119,13 @@ pub struct Postgres {
     endpoint: Endpoint,
     connection: RefCell<PgConnection>,
     has_indexes: bool,
-    /// Distinguishes the cluster from a later one in the same place.
+    /// Distinguishes the cluster from one recreated later in the same schema.
     identity: String,
-    /// Distinguishes this connection's changes from those of others.
+    /// This connection's random ID in the `writers` table.
     name: String,
-    /// The number of changes that this connection has begun.
+    /// The number of transactions that this connection has begun.
     changes: Cell<u64>,
-    /// Whether the last error was caused by another change that came first.
+    /// Whether the last error was a conflict with another transaction.
     has_conflict: Cell<bool>,
     transaction: RefCell<Option<Transaction>>,
     prefetched: RefCell<Prefetch>,
@@ -134,7 +134,7 @@ pub struct Postgres {
 /// Queries that are sent before their results are needed.
 #[derive(Default)]
 struct Prefetch {
-    /// Whether queries are only collected.
+    /// While set, queries are queued instead of sent.
     is_collecting: bool,
     pending: Vec<Statement>,
     results: Vec<(Statement, Vec<Row>)>,
@@ -163,7 +163,7 @@ impl Postgres {
         }
     }
 
-    /// Runs queries within the current change, or in their own transaction.
+    /// Runs `queries` in the current transaction, or in one of their own if none is open.
     fn run_queries(&self, queries: Vec<Statement>) -> Result<Vec<(Statement, Vec<Row>)>, Error> {
         let mut transaction = self.transaction.borrow_mut();
         let Some(transaction) = transaction.as_mut() else {
@@ -310,7 +310,7 @@ impl Backend for Postgres {
     }
 }
 
-/// An error's text with its causes, because the package's own text has only the first.
+/// Formats an error with its chain of causes, which tokio-postgres leaves out of its messages.
 fn describe(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();

@@ -104,7 +104,7 @@ pub fn resolve<'a>(name: &'a str, value: &'a str) -> Option<(&'a str, &'a str)> 
     }
 }
 
-/// Whether PostgreSQL takes this for a name of UTF-8. It ignores case and punctuation.
+/// Whether PostgreSQL accepts `encoding` as a name for UTF-8. It ignores case and punctuation.
 fn is_utf8(encoding: &str) -> bool {
     let name = encoding.replace(|it: char| !it.is_ascii_alphanumeric(), "").to_ascii_lowercase();
     name == "utf8" || name == "unicode"

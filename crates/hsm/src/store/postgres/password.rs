@@ -65,7 +65,7 @@ fn password_of(line: &str, wanted: &[Vec<String>; 4]) -> Option<Zeroizing<String
     let fits = |(field, wanted): (&Zeroizing<String>, &Vec<String>)| {
         **field == "*" || wanted.contains(field)
     };
-    // Another colon begins a comment.
+    // Anything after the password field is ignored.
     let is_whole = fields.len() > wanted.len() && fields.iter().zip(wanted).all(fits);
     is_whole.then(|| fields.swap_remove(wanted.len()))
 }
@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_is_for_one_place_or_for_all() {
+    fn pgpass_line_matches_exact_fields_or_wildcards() {
         let password = |line| password(line, "postgresql://ann@db.example:5432/kmu");
         assert_eq!(password("db.example:5432:kmu:ann:a\\:b\\\\c"), Some("a:b\\c".into()));
         assert_eq!(password("*:*:*:ann:x"), Some("x".into()));
@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn a_socket_goes_by_its_directory_and_the_usual_one_by_localhost() {
+    fn pgpass_matches_socket_by_directory_and_default_socket_as_localhost() {
         for (line, directory, is_found) in [
             ("/run/pg:5432:kmu:ann:x", "%2Frun%2Fpg", true),
             ("localhost:5432:kmu:ann:x", "%2Frun%2Fpg", false),

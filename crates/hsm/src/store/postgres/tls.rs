@@ -21,7 +21,7 @@ use super::options::name_of;
 use super::tls_options::{Roots, TlsMode, TlsOptions};
 use super::verifier::{AnyName, SameName, is_authority};
 
-/// The TLS side of the connections to a database.
+/// The TLS configuration for connections to a database.
 pub struct Tls {
     pub connector: MakeRustlsConnect,
     mode: TlsMode,
@@ -97,8 +97,8 @@ impl Tls {
     }
 }
 
-/// The same connection without TLS, if `sslmode=prefer` tries that after this error: the handshake
-/// failed, or `pg_hba.conf` rejected the connection.
+/// Returns `config` with TLS disabled if `sslmode=prefer` falls back after `error`, that is, if the
+/// handshake failed or `pg_hba.conf` rejected the connection.
 pub fn fallback(config: &Config, error: &Error) -> Option<Config> {
     let may_help = handshake_error(error).is_some()
         || error.code() == Some(&SqlState::INVALID_AUTHORIZATION_SPECIFICATION);

@@ -92,7 +92,7 @@ impl TlsOptions {
     }
 }
 
-/// Removes an option that is on by default.
+/// Removes a boolean option from `options` and returns its value, which defaults to true.
 fn take_switch(
     options: &mut ConnectionOptions,
     option: &str,

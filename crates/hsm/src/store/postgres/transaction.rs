@@ -6,13 +6,13 @@ use super::{Postgres, layout};
 use crate::store::Error;
 use crate::store::value::Row;
 
-/// An uncommitted change, with everything that is needed to repeat it.
+/// An uncommitted transaction, with everything needed to replay it.
 #[derive(Default)]
 pub(super) struct Transaction {
     pub steps: Vec<Queued>,
-    /// The number of steps that the server has done.
+    /// The number of steps that the server has executed.
     pub done: usize,
-    /// Whether the change is open on the server.
+    /// Whether the transaction is open on the server.
     pub is_open: bool,
     /// Whether a commit was sent, but its result is unknown.
     pub is_in_doubt: bool,
@@ -22,21 +22,21 @@ pub(super) struct Transaction {
 
 pub(super) struct Queued {
     pub statement: Statement,
-    /// The answer to a query, once it has arrived. Writing statements have none.
+    /// A query's result, once it has arrived. Always `None` for a write.
     pub result: Option<Vec<Row>>,
     pub is_query: bool,
 }
 
 impl Postgres {
-    /// Sends the missing steps to the server, or all of them if the change isn't open there, and
-    /// then the statements that `end` the change.
+    /// Sends the pending steps, followed by `end`. If the transaction isn't open on the server,
+    /// replays it from the start.
     pub(super) fn flush(
         &self,
         transaction: &mut Transaction,
         end: &[Statement],
     ) -> Result<(), PgError> {
         let was_open = std::mem::take(&mut transaction.is_open);
-        // A new connection doesn't have the change.
+        // The transaction was lost with the connection.
         if was_open && !self.connection.borrow().is_open() {
             return Err(PgError::Lost(String::from("the server has closed the connection")));
         }
@@ -59,7 +59,7 @@ impl Postgres {
             statements.push(Statement::new(layout::LOCK, &[]));
             statements.push(Statement::new(last, &[self.name.as_str().into()]));
         }
-        // Don't write a change again that may already be committed.
+        // Don't replay a transaction that may already have committed.
         let is_in_doubt = !was_open && transaction.is_in_doubt;
         if !is_in_doubt {
             statements.extend(
@@ -86,8 +86,8 @@ impl Postgres {
         }
         for step in &mut transaction.steps[transaction.done..] {
             let result = next()?;
-            // Another change has altered the data that this one is based on. Check this before a
-            // write fails for the same reason.
+            // A replayed query returned different rows, so another transaction has modified them.
+            // Check this before a write fails for the same reason.
             if step.result.as_ref().is_some_and(|before| *before != result) {
                 return Err(PgError::Conflict);
             }
@@ -108,15 +108,15 @@ impl Postgres {
     }
 
     pub(super) fn send_rollback(&self) {
-        // Without a connection, the server has already undone the change.
+        // If the connection is gone, the server has already rolled back.
         let mut connection = self.connection.borrow_mut();
         if connection.is_open() {
             drop(connection.send(&[Statement::new("ROLLBACK", &[])]));
         }
     }
 
-    /// The statements that end a change. They store its number, which shows whether it was
-    /// committed if the answer gets lost.
+    /// The statements that commit a transaction. They record its sequence number in `writers`,
+    /// which shows whether it committed if the response is lost.
     pub(super) fn end(&self) -> Vec<Statement> {
         let number = "INSERT INTO writers (id, changes) VALUES (?1, ?2)
                       ON CONFLICT (id) DO UPDATE SET changes = excluded.changes, at = now()";

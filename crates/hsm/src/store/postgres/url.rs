@@ -15,8 +15,8 @@ use crate::store::cluster_name::check_name;
 
 const SCHEMES: [&str; 2] = ["postgresql://", "postgres://"];
 
-/// The message for a URL of another form. Like all messages about a URL, it repeats no part of it
-/// but the names of known options: a misplaced character may turn a password into anything else.
+/// The error for a malformed URL. Like all URL errors, it quotes nothing but known option names,
+/// because one misplaced character can make a password parse as any other component.
 pub const FORM: &str = "a database is written as postgresql://user@host/database (if this is a \
                         directory, write ./ before its name)";
 
@@ -33,7 +33,7 @@ pub struct Url {
     pub(super) hosts: Vec<Config>,
     cluster: String,
     pub(super) tls: TlsOptions,
-    /// The file with passwords, if it isn't the default one.
+    /// The password file, if it isn't the default one.
     pub(super) password_file: Option<PathBuf>,
 }
 
@@ -119,8 +119,8 @@ fn is_socket(host: &str) -> bool {
     host.starts_with('/')
 }
 
-/// The options of a URL, including those in its first half. If an option is given twice, the last
-/// value is used.
+/// Parses a URL into options, including the user, password, hosts, ports and database. If an option
+/// is given twice, the last value wins.
 fn options_of(text: &str) -> Result<ConnectionOptions, String> {
     let rest = SCHEMES.iter().find_map(|scheme| text.strip_prefix(scheme));
     let rest = rest.ok_or(FORM)?;
@@ -164,8 +164,8 @@ fn options_of(text: &str) -> Result<ConnectionOptions, String> {
                 at + 1 - own
             ));
         };
-        // What follows is probably another option, such as a password after a semicolon. These two
-        // are never shown, and often have such values.
+        // An `=` in a value probably starts another option, such as a password after a semicolon.
+        // `password` and `options` are exempt: they are never displayed, and often contain `=`.
         if value.contains('=') && !["password", "options"].contains(&name.as_str()) {
             return Err(format!(
                 "the URL's {name} has an =: write it as %3D, and separate options by &"
@@ -200,7 +200,7 @@ fn part<'a>(option: &str, list: &'a str, at: usize, hosts: usize) -> Result<&'a 
     }
 }
 
-/// An option in the syntax of the PostgreSQL client.
+/// Formats an option in libpq's keyword/value syntax.
 fn quoted(name: &str, value: &str) -> String {
     format!("{name}='{}' ", value.replace('\\', "\\\\").replace('\'', "\\'"))
 }
@@ -271,7 +271,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_url_is_explained() {
+    fn invalid_url_error_explains_the_problem() {
         for (text, reason) in [
             ("postgresql://u:p@ss@h/d", "%40"),
             ("postgresql://h/d?cluster=a%20b", "can't be the name of a cluster"),
@@ -297,10 +297,10 @@ mod tests {
         }
     }
 
-    /// Whatever is missing or not escaped, no part of a password is taken for something else that is
-    /// shown.
+    /// A missing or unescaped delimiter must not move part of a password into a displayed
+    /// component.
     #[test]
-    fn no_message_has_a_part_of_a_password() {
+    fn url_errors_never_leak_the_password() {
         for text in [
             "postgresql://ann:1/s3cret@h/d",
             "postgresql://ann:1/2?s3cret@h/d",
@@ -354,7 +354,7 @@ mod tests {
     }
 
     #[test]
-    fn a_url_that_was_shown_leads_to_the_same_place() {
+    fn url_round_trips_through_display() {
         for text in [
             "postgresql://ann@[::1]:9,[fe80::1]/d?cluster=b",
             "postgresql://ann@h,i:7/d?cluster=b",
@@ -365,7 +365,7 @@ mod tests {
     }
 
     #[test]
-    fn variables_say_what_the_url_does_not() {
+    fn environment_variables_supply_options_missing_from_url() {
         let all =
             [("PGHOST", "h,/run/pg"), ("PGPORT", "7"), ("PGUSER", "ann"), ("PGDATABASE", "d")];
         for (text, expected) in [
@@ -388,7 +388,7 @@ mod tests {
     }
 
     #[test]
-    fn certificates_are_checked_as_variables_demand_and_never_for_a_socket() {
+    fn tls_mode_follows_url_and_environment_but_is_disabled_for_unix_sockets() {
         let full = [("PGSSLMODE", "verify-full"), ("PGSSLROOTCERT", "ca.crt")];
         let url = read("postgresql://h", &full).unwrap();
         assert!(
@@ -416,7 +416,7 @@ mod tests {
     }
 
     #[test]
-    fn a_security_setting_that_kmu_cannot_honor_is_named() {
+    fn unsupported_security_setting_is_rejected_by_name() {
         for (variable, value) in [
             ("PGGSSENCMODE", "require"),
             ("PGMINPROTOCOLVERSION", "3.2"),
@@ -433,7 +433,7 @@ mod tests {
     }
 
     #[test]
-    fn other_names_of_options_work() {
+    fn option_aliases_are_accepted() {
         let config = |options: &str, variables: &[_]| {
             read(&format!("postgresql://h?{options}"), variables).unwrap().hosts.remove(0)
         };

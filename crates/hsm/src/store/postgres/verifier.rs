@@ -18,8 +18,8 @@ use x509_cert::{Certificate, Version};
 
 use crate::crypto::certificate::is_chain;
 
-/// Accepts a server of any name. The server must still have the key of its certificate, because a
-/// password can be bound to that (`channel_binding=require`).
+/// A verifier that skips the host name check. The server must still prove that it holds the
+/// certificate's private key, because channel binding (`channel_binding=require`) relies on that.
 #[derive(Debug)]
 pub struct AnyName {
     pub provider: Arc<CryptoProvider>,
@@ -29,7 +29,7 @@ pub struct AnyName {
 }
 
 impl AnyName {
-    /// Checks that a certificate leads to one of the roots.
+    /// Checks that a certificate chains to one of the roots.
     fn verify_chain(
         &self,
         roots: &[CertificateDer<'static>],
@@ -62,8 +62,8 @@ impl AnyName {
         verify_server_cert_signed_by_trust_anchor(&parsed, &store, intermediates, now, algorithms)
     }
 
-    /// Checks a signature only with the certificate's key, so that the certificate may have any
-    /// form.
+    /// Verifies a handshake signature using only the certificate's public key, so that certificates
+    /// that webpki rejects still work.
     fn verify(
         &self,
         message: &[u8],

@@ -33,8 +33,8 @@ struct RawHandle(*mut ffi::sqlite3);
 // SAFETY: the address is used only to close a connection that no thread uses any more.
 unsafe impl Send for RawHandle {}
 
-/// A connection in the list. In a forked child, [`close_inherited`] frees it behind this value's
-/// back, so [`Registered::get`] is the only way to reach it.
+/// A connection in the registry. In a forked child, [`close_inherited`] frees it behind this
+/// value's back, so [`Registered::get`] is the only way to reach it.
 pub struct Registered {
     connection: ManuallyDrop<Connection>,
     process: u32,
@@ -42,7 +42,7 @@ pub struct Registered {
 }
 
 impl Registered {
-    /// Puts a connection to this file on the list.
+    /// Registers `connection`. `file` is the device and inode of its database, if it is on disk.
     pub fn new(connection: Connection, file: Option<(u64, u64)>) -> Self {
         let mut open = open();
         open.connections.push((handle(&connection), file));
@@ -84,7 +84,7 @@ fn open() -> MutexGuard<'static, List> {
     OPEN.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Whether a connection of this process to a file is open.
+/// Whether this process has a connection open to the file with this device and inode.
 pub fn has(file: (u64, u64)) -> bool {
     open().connections.iter().any(|(_, known)| *known == Some(file))
 }
@@ -97,8 +97,8 @@ fn handle(connection: &Connection) -> RawHandle {
 /// Closes the connections that this process has inherited. Call it before opening a database.
 ///
 /// # Errors
-/// If a signal handler has made the process in the middle of its thread's work: then SQLite may
-/// believe for ever that it is in use.
+/// If this process was forked by a signal handler that interrupted a call into kmu. SQLite might
+/// then consider itself in use forever.
 pub fn close_inherited() -> Result<(), Error> {
     if forks::is_torn() {
         return Err(Error::Database(String::from(
@@ -118,7 +118,8 @@ pub fn close_inherited() -> Result<(), Error> {
         // copy of the connection is whole. The child has none of the threads that used it, and
         // `Registered` neither hands out nor drops a `Connection` of an earlier generation.
         unsafe {
-            // The last connection would merge the log and delete it, but the parent still uses it.
+            // The last connection would checkpoint and delete the WAL, but the parent still uses
+            // it.
             let keep = ffi::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE;
             let nowhere = null_mut::<std::ffi::c_int>();
             if ffi::sqlite3_db_config(connection, keep, 1, nowhere) != ffi::SQLITE_OK {

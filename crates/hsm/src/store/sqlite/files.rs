@@ -31,18 +31,18 @@ pub fn open(database: &Path, on_disk: bool, lock_timeout: Duration) -> Result<Co
     connection.busy_timeout(lock_timeout)?;
     connection.pragma_update(None, "page_size", PAGE_SIZE)?;
     connection.pragma_update(None, "journal_mode", "WAL")?;
-    // Merge the log into the database when it has this many pages (64 MiB), and at the end. This
-    // waits for the disk, so doing it often would slow down long scripts.
+    // Checkpoint when the WAL reaches this many pages (64 MiB), and on close. A checkpoint syncs to
+    // disk, so frequent ones would slow down long scripts.
     connection.pragma_update(None, "wal_autocheckpoint", 32_768)?;
-    // Commits don't wait for the disk. Store::sync does.
+    // Commits don't sync to disk; `Store::sync` does.
     connection.pragma_update(None, "synchronous", "NORMAL")?;
-    // On macOS, synced data are certain to be on the disk only with this setting.
+    // On macOS, only `F_FULLFSYNC` guarantees that data reaches the disk.
     connection.pragma_update(None, "checkpoint_fullfsync", true)?;
     connection.pragma_update(None, "secure_delete", true)?;
     Ok(connection)
 }
 
-/// Whether the write-ahead log has changes that aren't merged yet.
+/// Whether a nonempty WAL exists, which may hold changes that haven't been checkpointed.
 fn has_wal(database: &Path) -> bool {
     wal_path(database).metadata().is_ok_and(|wal| wal.len() > 0)
 }

@@ -9,8 +9,8 @@ use std::time::{Duration, Instant};
 
 use crate::store::{Error, permissions};
 
-/// For this time after a check, remembered data are used without another check of the log. Asking the
-/// system each time would take as long as encrypting a block.
+/// How long a check of the WAL's file descriptor stays valid for cached reads. A system call on
+/// every read would take as long as encrypting a block.
 const CHECKED: Duration = Duration::from_millis(1);
 
 /// SQLite's write-ahead log. SQLite creates the file when it first reads the database, and keeps it
@@ -28,10 +28,10 @@ pub struct Wal {
 /// Whether the log's directory entry is on disk.
 #[derive(Default)]
 enum Name {
-    /// It may be new.
+    /// The entry may not have been synced yet.
     New,
-    /// It may be new, and this is the directory to sync after the first commit. It is opened before
-    /// the commit, because a change that is reported as failed must not have happened.
+    /// Like `New`, but with the directory opened for syncing. It is opened before the commit, so
+    /// that a failure to open it can't report an error for a transaction that took effect.
     Opened(File),
     #[default]
     Synced,
@@ -54,12 +54,12 @@ impl Wal {
         is_open
     }
 
-    /// Whether the file was still open a moment ago.
+    /// Like `is_open`, but reuses a successful check for up to `CHECKED`.
     pub fn was_open(&self) -> bool {
         self.checked.get().is_some_and(|last| last.elapsed() <= CHECKED) || self.is_open()
     }
 
-    /// Checks that a transaction written to the log would last, and prepares to sync it.
+    /// Checks that the WAL is still open and hasn't been deleted, and prepares to sync it.
     pub fn prepare_write(&self) -> Result<(), Error> {
         let metadata = self.file.metadata();
         let is_deleted = metadata.as_ref().is_ok_and(|found| found.nlink() == 0);
@@ -99,7 +99,7 @@ impl Wal {
     }
 }
 
-/// The name of a database's log.
+/// The path of a database's WAL file.
 pub fn wal_path(database: &Path) -> PathBuf {
     let mut name = database.as_os_str().to_owned();
     name.push("-wal");

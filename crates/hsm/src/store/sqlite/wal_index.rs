@@ -37,7 +37,7 @@ pub fn header(connection: &Connection) -> Option<Header> {
             return None;
         }
         let methods = file.as_ref()?.pMethods.as_ref()?;
-        // Only files with a second version of the methods have this one.
+        // `xShmMap` exists only in version 2 and later of `sqlite3_io_methods`.
         let map = methods.xShmMap.filter(|_| methods.iVersion >= 2)?;
         map(file, 0, REGION, 0, &raw mut region);
         let words = region.cast::<[AtomicU32; 12]>().as_ref()?;
@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn a_database_in_memory_has_no_index() {
+    fn in_memory_database_has_no_wal_index() {
         assert_eq!(header(&Connection::open_in_memory().unwrap()), None);
     }
 }
