@@ -78,7 +78,7 @@ fn handle(request: &[u8]) -> Vec<u8> {
             let mut output = Encoder::default();
             output.byte(kind as u8);
             output.bytes(reason.as_bytes());
-            // Client 3 has the HSM's own code and text.
+            // Client SDK 3 reports the HSM's own return code and message.
             output.number(code.map_or(0, |code| code.0));
             output.bytes(code.filter(|_| is_reworded).map_or(reason, ReturnCode::text).as_bytes());
             output.into_bytes()
@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn java_and_rust_have_the_same_numbers() {
+    fn java_and_rust_agree_on_operations_error_kinds_and_size_limit() {
         let operations =
             constants(include_str!("../java/com/amazonaws/cloudhsm/jce/jni/Operation.java"));
         let ours = OPERATIONS.map(|(name, _)| name.replace(" a ", "").replace(' ', ""));

@@ -6,7 +6,7 @@ use std::alloc::System;
 
 use zeroizing_alloc::ZeroAlloc;
 
-/// Overwrites memory when it is freed: not all cryptography does that for keys.
+/// Zeroes memory when it is freed, because not every cryptography crate wipes its keys.
 #[global_allocator]
 static ALLOCATOR: ZeroAlloc<System> = ZeroAlloc(System);
 

@@ -40,14 +40,14 @@ use zeroize::Zeroizing;
 use crate::pkcs11::error::{Error, Result};
 use crate::pkcs11::ffi::library_path;
 
-/// A library of CloudHSM for OpenSSL.
+/// One of the emulated OpenSSL engines or providers.
 struct Product {
     frontend: Frontend,
-    /// The curves of its EC keys, with OpenSSL's numbers.
+    /// The supported curves, as OpenSSL NID and name.
     curves: [(u32, &'static str); 3],
     /// The client whose rules it follows.
     library: Library,
-    /// The variable for the PIN that its manual documents.
+    /// The environment variable that the vendor documents for the PIN.
     pin: &'static str,
 }
 
@@ -79,19 +79,19 @@ static PROVIDER: Product = Product {
     pin: PINS[0],
 };
 
-/// The variables with the name and the password of the user, `user:password`: that of client 5, the
-/// one of older clients, and Azure's.
+/// The environment variables that can hold `user:password`: Client SDK 5's, the older SDKs' and
+/// Azure's.
 const PINS: [&str; 3] = ["CLOUDHSM_PIN", "n3fips_password", "azcloudhsm_password"];
 
-/// What the program has loaded first. Both share their functions.
+/// The product that was loaded first. The engine and the provider share their key methods.
 static LOADED: OnceLock<&Product> = OnceLock::new();
 
-/// The cluster of the program, as it was configured when the library was loaded. Later, and in the
-/// workers of a web server, the environment may be empty.
+/// The cluster configuration, captured at load time because the environment may be cleared later,
+/// as it is in a web server's workers.
 static CLUSTER: Mutex<Option<ClusterConfig>> = Mutex::new(None);
 
-/// The login of a process. Web servers start their workers with other users and no environment, and
-/// only workers sign, so each process opens the cluster when it needs a key.
+/// Per-process login state. A web server's workers run as another user with an empty environment,
+/// and only they sign, so each process opens the cluster when it first needs a key.
 #[derive(Default)]
 struct ProcessLogin {
     client: Option<Arc<Client>>,
@@ -110,20 +110,20 @@ fn load(product: &'static Product) {
     let read = kmu_client::call(|| {
         LOADED.get_or_init(|| {
             product.frontend.log.capture_panics();
-            // The workers of a web server have no environment that names the log.
+            // Resolve the log file now, because a web server clears its workers' environment.
             product.frontend.log.file();
             product
         });
         cluster()
     });
     if let Err(error) = read {
-        // The program gets the reason when it needs a key. If loading failed, some would go on
-        // without the library, and sign with the reference.
+        // Only log the error; it is reported again when a key is used. If loading failed, some
+        // programs would continue without the library and sign with the reference PEM's fake key.
         loaded().frontend.log.write(Level::Error, &error.reason);
     }
 }
 
-/// The cluster of the program.
+/// Returns the cluster configuration, reading it on first use.
 fn cluster() -> Result<ClusterConfig> {
     if let Some(config) = lock_cluster().clone() {
         return Ok(config);
@@ -144,8 +144,8 @@ fn cluster() -> Result<ClusterConfig> {
     Ok(lock_cluster().get_or_insert(first).clone())
 }
 
-/// Locks [`CLUSTER`]. A child made by `fork` needs this lock, too, so no fork may come between waiting
-/// for it and having it, as `lock` would allow.
+/// Locks [`CLUSTER`]. This avoids `lock`, which allows a `fork` while the mutex is being acquired
+/// and could leave it locked forever in the child.
 fn lock_cluster() -> MutexGuard<'static, Option<ClusterConfig>> {
     CLUSTER.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -158,7 +158,8 @@ pub fn reset() {
     loaded().frontend.reset();
 }
 
-/// Runs a function of OpenSSL. If it fails, the text is for OpenSSL's errors, which web servers log.
+/// Runs an operation for OpenSSL, logging in first if necessary. The error message is for OpenSSL's
+/// error queue, which web servers log.
 fn run<T>(name: &'static str, run: impl FnOnce(&Client) -> Result<T>) -> Result<T, String> {
     let result = kmu_client::call(|| {
         let client = log_in()?;
@@ -184,7 +185,7 @@ fn run<T>(name: &'static str, run: impl FnOnce(&Client) -> Result<T>) -> Result<
     }
 }
 
-/// The cluster with the login of this process.
+/// Returns this process's client, logging in if necessary.
 fn log_in() -> Result<Arc<Client>> {
     let mut login = lock(LOGIN.get());
     if let Some(client) = &login.client {
@@ -239,12 +240,12 @@ fn log_in() -> Result<Arc<Client>> {
 /// A private key in the cluster.
 struct KeyReference {
     handle: Handle,
-    /// The modulus, or the uncompressed point, in the file.
+    /// The modulus or uncompressed point from the reference PEM.
     public: Vec<u8>,
 }
 
 impl KeyReference {
-    /// Checks that the key can be used, and belongs to the file.
+    /// Checks that the key is usable and matches the reference PEM's public key.
     fn check(&self, client: &Client, admitted: &Admitted<'_>) -> Result<Key> {
         let answer = admitted.describe_key(self.handle);
         let status = answer.status.clone();
@@ -276,14 +277,14 @@ impl KeyReference {
     }
 }
 
-/// What OpenSSL leaves to the function of an RSA key.
+/// The padding that OpenSSL asks the RSA method to add or remove.
 #[derive(Clone, Copy)]
 enum Padding {
-    /// The padding of PKCS #1 v1.5.
+    /// PKCS #1 v1.5.
     Pkcs1,
-    /// The padding of OAEP with SHA-1.
+    /// OAEP with SHA-1.
     Oaep,
-    /// Nothing: OpenSSL has padded the block by itself.
+    /// None: OpenSSL handles the padding itself.
     Raw,
 }
 
@@ -321,7 +322,7 @@ fn decrypt_rsa(
     })
 }
 
-/// Signs a hash with an EC key. The result is r and s side by side.
+/// Signs a hash with an EC key, and returns r followed by s.
 fn sign_ec(key: &KeyReference, hash: &[u8]) -> Result<Vec<u8>, String> {
     run("C_Sign", |client| {
         client.send(request("C_Sign", Operation::Use), |admitted| {
@@ -340,7 +341,7 @@ fn sign_ec(key: &KeyReference, hash: &[u8]) -> Result<Vec<u8>, String> {
     })
 }
 
-/// Makes an RSA key pair that stays in the cluster.
+/// Generates an RSA key pair in the cluster.
 fn generate_rsa(modulus_bits: u32, exponent: &[u8]) -> Result<KeyReference, String> {
     run("C_GenerateKeyPair", |client| {
         let kind = client.rsa_pair(modulus_bits, exponent)?;

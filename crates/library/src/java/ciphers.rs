@@ -22,7 +22,7 @@ use super::wire::{Decoder, Encoder, malformed};
 /// The length of the IV that the HSM generates for AES-GCM, in bytes.
 const GCM_IV_LENGTH: usize = 12;
 
-/// Reads the hash functions of OAEP and of its mask.
+/// Reads the OAEP hash and the MGF1 hash.
 fn functions(input: &mut Decoder<'_>) -> Result<[Option<Hash>; 2]> {
     Ok([hash(input)?, hash(input)?])
 }
@@ -32,7 +32,8 @@ fn oaep([hash, mask]: [Option<Hash>; 2], label: Vec<u8>) -> Result<CipherScheme>
     Ok(CipherScheme::RsaOaepWithMask { hash: hash.into(), mask: mask.into(), label })
 }
 
-/// Reads a scheme, in the order of the Java class `CipherMode`. With OAEP, the additional data are the label.
+/// Reads a cipher scheme, numbered as in the Java class `CipherMode`. For OAEP, the additional data
+/// field holds the label.
 fn scheme(input: &mut Decoder<'_>, direction: Direction) -> Result<CipherScheme> {
     let (mode, functions, tag_length) = (input.byte()?, functions(input)?, input.length()?);
     let (iv, additional_data) = (input.bytes()?.to_vec(), input.bytes()?.to_vec());
@@ -58,7 +59,7 @@ pub fn cipher(input: &mut Decoder<'_>, output: &mut Encoder, direction: Directio
     let data = input.bytes()?;
     let is_limited =
         matches!(scheme, CipherScheme::Gcm { .. } | CipherScheme::GcmWithVector { .. });
-    // The tag comes on top.
+    // The limit doesn't include the tag.
     if is_limited
         && data.len() > MAX_SINGLE_PART + if direction == Direction::Decrypt { 16 } else { 0 }
     {
@@ -94,8 +95,8 @@ pub fn cipher(input: &mut Decoder<'_>, output: &mut Encoder, direction: Directio
     Ok(())
 }
 
-/// Reads a wrapping mechanism, in the order of the Java class `WrapMode`, or the cipher that takes its
-/// place.
+/// Reads a wrap mechanism, numbered as in the Java class `WrapMode`. If a cipher is also returned,
+/// it is used instead of the mechanism.
 fn wrapping(input: &mut Decoder<'_>) -> Result<(WrapMechanism, Option<CipherScheme>)> {
     use wrap::Mechanism::{
         AesGcm, AesKeyWrapPadPkcs5, CloudHsmAesGcm, NistAesWrapNoPad, NistAesWrapPad, RsaAes,
@@ -113,7 +114,7 @@ fn wrapping(input: &mut Decoder<'_>) -> Result<(WrapMechanism, Option<CipherSche
         4 => (RsaPkcs, None),
         5 => (RsaOaep, Some(oaep(functions, additional_data.clone())?)),
         6 => (RsaAes, None),
-        // It only unwraps.
+        // AES-CBC, which is only for unwrapping.
         7 => (NistAesWrapNoPad, Some(CipherScheme::Cbc(iv.clone()))),
         _ => return Err(malformed()),
     };
@@ -187,9 +188,9 @@ pub fn derive(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let width = input.length()?;
     let (first, second) = (input.bytes()?.to_vec(), input.bytes()?.to_vec());
     let derivation = match hash {
-        // The other party's point, and data that both add.
+        // The peer's public point and the KDF's shared info.
         Some(hash) => Derivation::Ecdh { point: first, hash: Some(hash), shared_info: second },
-        // The data before and after the counter, which has this width in bits.
+        // The fixed input before and after the counter, which is `width` bits wide.
         None => Derivation::Counter {
             function: MacScheme::Cmac,
             input: vec![
@@ -211,7 +212,7 @@ pub fn derive(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     })
 }
 
-/// Computes the shared secret of ECDH, and gives it to the program.
+/// Computes the raw ECDH shared secret and returns it to the program.
 pub fn agree(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let (base, point) = (input.handle()?, input.bytes()?.to_vec());
@@ -226,9 +227,9 @@ pub fn agree(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     template.token = false;
     client.send(request("KeyAgreement", Operation::Use), |admitted| {
         let key = admitted.describe_key(base).into_result()?;
-        // The secret is a coordinate, and the key has both.
+        // The secret is one coordinate, and `modulus` holds both coordinates of the point.
         let length = key.modulus.len() / 2;
-        // The HSM gives out only keys.
+        // The HSM can only export keys, so derive a temporary key and extract it.
         let kind = KeyType::GenericSecret;
         let secret = admitted.derive_key(base, &derivation, kind, length, &template);
         let secret = secret.into_result()?;

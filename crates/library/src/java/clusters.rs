@@ -30,9 +30,9 @@ pub static FRONTEND: Frontend = Frontend::new("jce", Logger::new("cloudhsm_jce",
 pub struct OpenCluster {
     client: Client,
     config: ClusterConfig,
-    /// Whether it is that of the configuration file.
+    /// True if the cluster comes from the configuration file rather than from the program.
     is_default: bool,
-    /// The identity of its database, if that is a file.
+    /// Identifies the database file, if any, to detect that the cluster was deleted.
     file: Option<(u64, u64)>,
     /// Increases whenever a cluster is opened. Keys record it, because a recreated cluster assigns
     /// their handles to other keys.
@@ -40,7 +40,8 @@ pub struct OpenCluster {
     implicit: Mutex<Option<ImplicitLogin>>,
 }
 
-/// The user of `HSM_USER`, whom client 5 logs in again after a lost session.
+/// The credentials from `HSM_USER` and `HSM_PASSWORD`, which Client SDK 5 uses to log in again
+/// after a lost session.
 struct ImplicitLogin {
     name: String,
     password: Zeroizing<String>,
@@ -48,26 +49,26 @@ struct ImplicitLogin {
     losses: u64,
 }
 
-/// The open clusters, by the numbers that requests have.
+/// The open clusters, keyed by the ID that Java sends in each request.
 #[derive(Default)]
 struct OpenClusters {
     open: BTreeMap<u32, Arc<OpenCluster>>,
-    /// The number of openings so far.
+    /// The last generation number assigned.
     count: u32,
 }
 
 static CLUSTERS: PerProcess<Mutex<OpenClusters>> = PerProcess::new();
 
-/// The sessions of the provider. Each operation needs one.
+/// The size of the provider's session pool. Each running operation takes one session.
 const SESSIONS: usize = 1000;
 
 /// The name of logins and logouts in fault lines.
 const LOGIN: &str = "AuthProvider";
 
-/// The most random bytes of a request.
+/// The maximum number of random bytes per request.
 const MAX_RANDOM: usize = 1 << 20;
 
-/// The cluster of a request.
+/// Reads a request's cluster ID and generation, and returns that cluster.
 pub fn client(input: &mut Decoder<'_>) -> Result<Arc<OpenCluster>> {
     let (number, generation) = (input.number()?, input.number()?);
     let open = lock(CLUSTERS.get()).get(number)?;
@@ -96,8 +97,8 @@ pub fn reporting_loss(
     )
 }
 
-/// Opens the cluster that a configuration describes, or that of the configuration file. Each provider with
-/// a configuration has its own login. All others of a client share one.
+/// Opens the cluster that the program's configuration describes, or the default cluster. Each
+/// explicitly configured provider has its own login; the other providers of the same SDK share one.
 pub fn open(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let (sdk, _generation, text) = (input.number()?, input.number()?, input.text()?);
     let sdk = if sdk == 3 { ClientSdk::Three } else { ClientSdk::Five };
@@ -129,7 +130,7 @@ pub fn open(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
 pub fn close(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let number = input.number()?;
     let closed = lock(CLUSTERS.get()).open.remove(&number);
-    // Closing takes time, in which other requests need the lock.
+    // Closing is slow, so do it after the lock is released.
     drop(closed);
     Ok(())
 }
@@ -145,7 +146,8 @@ impl OpenClusters {
         self.open.get(&number).cloned().ok_or_else(|| Error::other("the provider is closed"))
     }
 
-    /// Opens the cluster that has taken the place of a deleted one. Its providers keep their number.
+    /// Opens the cluster that replaced a deleted one. The cluster ID that providers hold stays
+    /// valid.
     fn reopen(&mut self, number: u32) -> Result<()> {
         let old = self.get(number)?;
         let new = self.next(old.config.clone(), old.sdk(), old.is_default)?;
@@ -169,7 +171,7 @@ impl OpenClusters {
         let mut client = Client::open_as(&config, &FRONTEND.configure(), |_| library)
             .map_err(|error| Error::other(error.to_string()))?;
         if sdk == ClientSdk::Three {
-            // It has no settings for this.
+            // Client SDK 3 has no settings for these.
             client.rules.key_availability_check = Some(false);
             client.rules.ecdh_without_kdf = Some(true);
             client.behaviour.extracts_keys = true;
@@ -184,7 +186,7 @@ impl OpenClusters {
 }
 
 impl OpenCluster {
-    /// Repeats an implicit login that a fault has ended.
+    /// Repeats the implicit login if a fault ended the session.
     fn restore_login(&self) -> Result<()> {
         let mut implicit = lock(&self.implicit);
         let Some(user) = implicit.as_mut() else { return Ok(()) };
@@ -199,7 +201,7 @@ impl OpenCluster {
             }
             let answer = login.log_in(LOGIN, LoginType::CryptoUser, &user.name, &user.password);
             if answer.as_ref().is_err_and(|status| status.code == ReturnCode::LOGIN_FAILURE) {
-                // Further tries would lock the user.
+                // Retrying would lock the user out.
                 *implicit = None;
                 return Ok(answer?);
             }
@@ -209,7 +211,8 @@ impl OpenCluster {
         Ok(())
     }
 
-    /// Whether the cluster was deleted, and perhaps made anew. An open file doesn't show that.
+    /// Whether the cluster was deleted, and possibly recreated. An open database file keeps working
+    /// after deletion, so this checks which file is now at its path.
     fn is_deleted(&self) -> bool {
         match self.file {
             Some(_) => database(&self.config) != self.file,
@@ -228,13 +231,13 @@ impl Deref for OpenCluster {
     }
 }
 
-/// The identity of the file that has a cluster now.
+/// Identifies the file that is currently at the cluster's database path.
 fn database(config: &ClusterConfig) -> Option<(u64, u64)> {
     let location = config.options.location().ok()?;
     kmu_cluster_setup::own::identity(Store::files(location.directory()?).first()?)
 }
 
-/// How Java programs open a cluster.
+/// Sends warnings to the provider's log, and ignores faults that target the command-line tools.
 fn for_java(options: Options) -> Options {
     Options { warn: |text| FRONTEND.log.warn(text), find_command: ignore_command, ..options }
 }
@@ -244,8 +247,8 @@ fn default_config() -> Result<ClusterConfig, ConfigurationError> {
     Ok(for_java(kmu_client::options_of(library_path().as_deref())?).into())
 }
 
-/// The cluster that a configuration describes: one of the file, or else a further one with this ID. So it
-/// doesn't depend on what else the program uses.
+/// Resolves a program's configuration to a cluster in the configuration file, or else to a separate
+/// cluster with the given ID. The result doesn't depend on which other clusters the program uses.
 fn resolve_config(text: &str) -> Result<ClusterConfig, ConfigurationError> {
     let installed = FRONTEND.clusters(library_path().as_deref(), for_java);
     if text.is_empty() {
@@ -265,7 +268,7 @@ fn resolve_config(text: &str) -> Result<ClusterConfig, ConfigurationError> {
     let same = known.iter().find(|it| has_id(it)).or(known.iter().find(|it| has_address(it)));
     match (same.cloned(), id) {
         (Some(known), _) if described.servers.is_empty() => return Ok(known),
-        // The same cluster, as this program wants to use it.
+        // Use the known cluster with this program's settings.
         (Some(ClusterConfig { options: Options { cluster_id, is_further, .. }, .. }), _) => {
             described.options = Options { cluster_id, is_further, ..described.options };
         }
@@ -296,12 +299,13 @@ fn first(clusters: Vec<ClusterConfig>) -> Result<ClusterConfig, String> {
     clusters.into_iter().next().ok_or_else(|| String::from("the configuration contains no cluster"))
 }
 
-/// Notes a fault line that names a command of the tools.
+/// Logs that a fault for one of the command-line tools is ignored.
 fn ignore_command(name: &str) -> Option<&'static str> {
     FRONTEND.ignore_command(name, &format!("Java faults can target {}", JAVA_CLASSES.join(", ")))
 }
 
-/// Logs a user in. A provider that does it by itself accepts that another one has done it.
+/// Logs a user in. An implicit login also succeeds if another provider has already logged in the
+/// same user.
 pub fn log_in(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let (number, _generation) = (input.number()?, input.number()?);
     let (is_implicit, name, password) = (input.flag()?, input.text()?, input.text()?);
@@ -313,7 +317,8 @@ pub fn log_in(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let is_same = login.user().is_some_and(|(_, user)| user.eq_ignore_ascii_case(name));
     if is_implicit && is_valid && is_same {
         drop((implicit, login));
-        // The password must be right all the same. The other providers keep their session keys.
+        // Still check the password, but keep the login so that the other providers keep their
+        // session keys.
         return Ok(client.check_password(LOGIN, name, password).map(drop)?);
     }
     let answer = login.log_in(LOGIN, LoginType::CryptoUser, name, password);
@@ -335,14 +340,14 @@ pub fn log_in(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     })
 }
 
-/// The cluster with this number, opened again if it was made anew.
+/// Returns the cluster with this ID, reopening it if it was deleted.
 fn current(number: u32) -> Result<Arc<OpenCluster>> {
     let open = lock(CLUSTERS.get()).get(number)?;
     if !open.is_deleted() {
         return Ok(open);
     }
     let mut clusters = lock(CLUSTERS.get());
-    // Another thread may have been faster.
+    // Another thread may have reopened it already.
     if clusters.get(number)?.generation == open.generation {
         clusters.reopen(number)?;
     }

@@ -4,7 +4,7 @@ use kmu_client::ConfigurationError;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{ClientSdk, Reason, Status};
 
-/// The kinds, with the numbers that the Java class `Request` knows.
+/// Error kinds. The numbers must match the Java enum `Refusal`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ErrorKind {
     /// No user is logged in.
@@ -17,11 +17,11 @@ pub enum ErrorKind {
     LoggedIn = 4,
     /// The HSM is busy or has failed.
     Internal = 5,
-    /// No HSM answers.
+    /// The connection to the HSMs was lost.
     Lost = 6,
     /// Attributes are missing.
     Incomplete = 7,
-    /// Anything else. The Java classes make the exception that suits the call.
+    /// Any other error. The Java classes choose an exception that suits the call.
     Other = 8,
     /// The data can't be encrypted or decrypted.
     Data = 9,
@@ -29,7 +29,7 @@ pub enum ErrorKind {
     Usage = 10,
 }
 
-/// The text of a lost connection.
+/// The real provider's message for a lost connection.
 const LOST: &str = "The underlying Provider connection was lost: Communication with the device was lost \
                     during the execution of the function.";
 
@@ -42,7 +42,8 @@ pub struct Error {
     pub reason: String,
     /// The HSM's return code, if the HSM rejected the request.
     pub code: Option<ReturnCode>,
-    /// Whether the reason is in SDK 5's words, where SDK 3 has the text of the HSM's code.
+    /// True if `reason` uses Client SDK 5's wording, so Client SDK 3 must report the text of the
+    /// HSM's return code instead.
     pub is_reworded: bool,
     /// Whether this request triggered a fault that ends the session, and chose its code.
     pub ends_session: bool,
@@ -79,13 +80,13 @@ impl Error {
 
     /// The error for a template that lacks a required attribute.
     pub fn incomplete(missing: &str) -> Self {
-        // People search for the first part.
+        // Keep this prefix as it is, because users search for it.
         let text = "Attributes being specified are incomplete: Incomplete template";
         Self::new(ErrorKind::Incomplete, format!("{text}: {missing} is missing"))
     }
 }
 
-/// The kinds for the cluster's codes. All others are [`ErrorKind::Other`].
+/// Maps HSM return codes to error kinds. All other codes are [`ErrorKind::Other`].
 const KINDS: [(ReturnCode, ErrorKind); 10] = [
     (ReturnCode::NOT_LOGGED_IN, ErrorKind::Unauthenticated),
     (ReturnCode::LOGIN_FAILURE, ErrorKind::WrongPassword),
@@ -102,13 +103,13 @@ const KINDS: [(ReturnCode, ErrorKind); 10] = [
 impl From<Status> for Error {
     fn from(status: Status) -> Self {
         let ends_session = status.reason() == Some(Reason::SessionLost);
-        // Both clients notice only that their connection has broken.
+        // Both SDKs report this only as a broken connection.
         if ends_session && status.code == ReturnCode::INVALID_SESSION {
             return Self::lost();
         }
         let known = KINDS.iter().find(|(code, _)| *code == status.code);
         let kind = known.map_or(ErrorKind::Other, |(_, kind)| *kind);
-        // Programs and people look for these texts.
+        // Programs match on these messages, and users search for them.
         let known = match status.code {
             ReturnCode::DAEMON_UNREACHABLE => LOST,
             ReturnCode::IN_PROGRESS => {

@@ -16,8 +16,8 @@ unsafe extern "system" fn Java_com_amazonaws_cloudhsm_jce_jni_Core_call(
     _class: jclass,
     request: jbyteArray,
 ) -> jbyteArray {
-    // SAFETY: Java gives its functions, and an array that nobody removes during the call. Each copy
-    // has the length of its array. Every version of Java has the functions of JNI 1.1.
+    // SAFETY: the JVM passes a valid function table and an array that stays alive during the call.
+    // Each copy has the length of its array. Every Java version has the JNI 1.1 functions.
     unsafe {
         let functions = &(**java).v1_1;
         let length = (functions.GetArrayLength)(java, request);

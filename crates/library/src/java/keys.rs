@@ -17,7 +17,7 @@ use super::wire::{Decoder, Encoder, malformed};
 /// The public exponent of a new RSA key, unless the program chooses one.
 const DEFAULT_EXPONENT: &[u8] = &[1, 0, 1];
 
-/// The type of a key by the number that requests have.
+/// Decodes a key type from its number in the wire format.
 fn key_type(number: u8) -> Result<KeyType> {
     let number = if number == ML_DSA { KeyType::Dsa.number() } else { number };
     KeyType::from_number(number).ok_or_else(malformed)
@@ -61,7 +61,7 @@ pub fn write_new(
     write(client, admitted, &key, output)
 }
 
-/// Makes a request of a key store that only reads.
+/// Sends a read-only `KeyStore` request.
 fn search<T>(client: &Client, run: impl FnOnce(&mut Admitted<'_>) -> Result<T>) -> Result<T> {
     let found = client.send(request("KeyStore", Operation::Find), run);
     found.map_err(|error| error.for_search(client.sdk()))
@@ -135,7 +135,7 @@ pub fn check(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     })
 }
 
-/// Makes a key pair.
+/// Generates a key pair.
 pub fn generate_pair(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let number = input.byte()?;
@@ -169,7 +169,7 @@ pub fn generate_pair(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()
     })
 }
 
-/// Makes a secret key.
+/// Generates a secret key.
 pub fn generate(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let key_type = key_type(input.byte()?)?;
@@ -184,7 +184,8 @@ pub fn generate(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     })
 }
 
-/// Checks that the client generates keys of a type and a size in bits. The HSMs aren't asked.
+/// Checks that the client can generate keys of this type and size in bits, without contacting the
+/// HSMs.
 pub fn check_size(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     match (key_type(input.byte()?)?, input.number()?) {
@@ -198,7 +199,7 @@ pub fn check_size(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     }
 }
 
-/// The length of a new secret key in bytes. Java has it in bits.
+/// The length of a new secret key in bytes. Java specifies it in bits.
 pub fn secret_length(
     client: &Client,
     attributes: &AttributeList<'_>,
@@ -212,7 +213,7 @@ pub fn secret_length(
     Ok(client.secret_length(key_type, bits.unwrap_or(0) / 8)?)
 }
 
-/// Imports a key: its encoding, or the numbers among its attributes.
+/// Imports a key from its encoding, or from the components in its attributes.
 pub fn import(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let class = Class::from_number(input.byte()?).ok_or_else(malformed)?;
@@ -259,7 +260,7 @@ fn check_algorithm(client: &Client, key: &PublicKey, key_type: KeyType) -> Resul
     if is_same { Ok(()) } else { Err(Error::other("the key is for a different algorithm")) }
 }
 
-/// The template that leaves a key as it is.
+/// A template with the key's current attributes, as the starting point for an edit.
 fn unchanged(key: &Key) -> KeyTemplate {
     let mut template = KeyTemplate::new(key.booleans);
     template.label = key.label.clone();
@@ -269,7 +270,7 @@ fn unchanged(key: &Key) -> KeyTemplate {
     template
 }
 
-/// Gives a key a label.
+/// Sets a key's label.
 pub fn label(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
@@ -283,7 +284,7 @@ pub fn label(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     })
 }
 
-/// Makes a session key permanent. With client 5, no other one may have its label.
+/// Converts a session key to a token key. Client SDK 5 requires the label to be unique.
 pub fn keep(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let (handle, is_unique) = (input.handle()?, input.flag()?);
@@ -297,8 +298,8 @@ pub fn keep(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     })
 }
 
-/// Gives out a secret or private key in the clear, if the configuration allows it, and the secret number
-/// of an EC key.
+/// Exports a secret or private key in plaintext, if the configuration allows it. For an EC key, the
+/// response also contains the private scalar.
 pub fn extract(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;

@@ -17,24 +17,24 @@ use crate::pkcs11::mechanisms::{MECHANISMS, Mechanism, Signs};
 /// The hash functions in the order of the Java class `Hash`.
 const HASHES: [Hash; 5] = [Hash::Sha1, Hash::Sha224, Hash::Sha256, Hash::Sha384, Hash::Sha512];
 
-/// The function with this number. 0 stands for none.
+/// Reads a hash function by its number, where 0 means none.
 pub fn hash(input: &mut Decoder<'_>) -> Result<Option<Hash>> {
     let Some(index) = input.byte()?.checked_sub(1) else { return Ok(None) };
     HASHES.get(usize::from(index)).copied().map(Some).ok_or_else(malformed)
 }
 
-/// A signature that is asked for.
+/// The arguments of a sign or verify request.
 struct SignatureCall {
     key: Handle,
     scheme: SignatureScheme,
-    /// The function that has hashed the data.
+    /// The hash function that produced the digest, if any.
     hash: Option<Hash>,
     data: Vec<u8>,
 }
 
 const ECDSA: SignatureScheme = SignatureScheme::Hash(HashScheme::Ecdsa);
 
-/// Reads a key, and what it signs. The schemes have the order of the Java class `SignatureScheme`.
+/// Reads the key, scheme and data. Schemes are numbered as in the Java class `SignatureScheme`.
 fn read(input: &mut Decoder<'_>) -> Result<SignatureCall> {
     let key = input.handle()?;
     let (scheme, hash, salt) = (input.byte()?, hash(input)?, input.length()?);
@@ -62,7 +62,7 @@ fn read(input: &mut Decoder<'_>) -> Result<SignatureCall> {
     Ok(SignatureCall { key, scheme, hash, data })
 }
 
-/// Signs.
+/// Signs a digest or a message.
 pub fn sign(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let SignatureCall { key, scheme, hash, data } = read(input)?;
@@ -73,7 +73,7 @@ pub fn sign(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
         Ok::<_, Error>(admitted.sign_with(key, scheme, &data).into_result()?)
     })?;
     if scheme == ECDSA {
-        // Java has r and s in DER.
+        // Java expects r and s to be DER-encoded.
         let (r, s) = signature.split_at(signature.len() / 2);
         output.bytes(&numbers::write(&[r, s])?);
     } else {
@@ -103,7 +103,7 @@ pub fn verify(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     Ok(())
 }
 
-/// The numbers r and s of an ECDSA signature in DER, each with this length in bytes.
+/// Converts a DER ECDSA signature to r followed by s, each padded to `length` bytes.
 fn raw_signature(signature: &[u8], length: usize) -> Option<Vec<u8>> {
     let mut raw = Vec::with_capacity(2 * length);
     for number in numbers::read::<2>(signature).ok()? {
@@ -113,7 +113,7 @@ fn raw_signature(signature: &[u8], length: usize) -> Option<Vec<u8>> {
     Some(raw)
 }
 
-/// Authenticates a message, with CMAC if there is no hash function.
+/// Computes an HMAC, or a CMAC if no hash function is specified.
 pub fn authenticate(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;

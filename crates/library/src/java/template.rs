@@ -10,7 +10,7 @@ use kmu_hsm::{ClientSdk, KeyTemplate};
 use super::error::{Error, Result};
 use super::wire::Decoder;
 
-/// PKCS#11's numbers of attributes that the cluster doesn't have under them.
+/// PKCS#11 attribute types that have no `Attribute` with the same number.
 pub const VALUE: AttributeNumber = 17;
 const PRIVATE_EXPONENT: AttributeNumber = 291;
 const PRIMES: [AttributeNumber; 2] = [292, 293];
@@ -35,21 +35,21 @@ impl<'a> AttributeList<'a> {
         self.0.iter().find(|(known, _)| *known == number).map(|(_, value)| *value)
     }
 
-    /// The value of an attribute that is a number.
+    /// The value of an integer attribute.
     pub fn number(&self, attribute: Attribute) -> Option<u32> {
         let value = self.get(attribute.number())?;
         value.try_into().ok().map(u32::from_be_bytes)
     }
 
-    /// The value of an attribute that a new key needs.
+    /// The value of a required attribute. `name` is for the error message.
     pub fn required(&self, number: AttributeNumber, name: &str) -> Result<&'a [u8]> {
         self.get(number).ok_or_else(|| Error::incomplete(name))
     }
 
-    /// Checks that a key to generate has no value.
+    /// Checks that the template for a generated key contains no key material.
     ///
     /// # Errors
-    /// If the program gives one.
+    /// If it contains any.
     pub fn check_new(&self) -> Result<()> {
         let secrets = [VALUE, PRIVATE_EXPONENT].into_iter().chain(PRIMES);
         if secrets.chain([EC_POINT]).any(|number| self.get(number).is_some()) {
@@ -61,13 +61,13 @@ impl<'a> AttributeList<'a> {
         Ok(())
     }
 
-    /// Checks that the program doesn't want another class or type.
+    /// Checks that any class or key type in the attributes matches the key.
     fn check_kind(&self, class: Class, key_type: KeyType) -> Result<()> {
         let is = |attribute: Attribute, numbers: &[u8]| {
             self.get(attribute.number())
                 .is_none_or(|value| numbers.iter().any(|it| *value == [*it]))
         };
-        // Those for ML-DSA have a number of their own.
+        // ML-DSA keys are stored as DSA keys, but have their own type number.
         let types = if key_type == KeyType::Dsa { &[ML_DSA] } else { &[key_type.number()] };
         if is(Attribute::Class, &[class.number()]) && is(Attribute::KeyType, types) {
             return Ok(());
@@ -109,7 +109,7 @@ impl<'a> AttributeList<'a> {
                     template.label = Label::new(&label).map_err(too_long("LABEL"))?;
                 }
                 Attribute::Id => template.id = KeyId::new(value).map_err(too_long("ID"))?,
-                // Others aren't boolean, and the set ignores them.
+                // `with` ignores attributes that aren't boolean.
                 _ => template.booleans = template.booleans.with(attribute, *value == [1]),
             }
         }
@@ -119,7 +119,7 @@ impl<'a> AttributeList<'a> {
     /// Whether a key has all these attributes.
     ///
     /// # Errors
-    /// If keys can't be found by one of them.
+    /// If one of the attributes isn't searchable.
     pub fn matches(&self, key: &Key) -> Result<bool> {
         for (number, value) in &self.0 {
             let has = match (Attribute::from_number(*number), *number) {
@@ -157,7 +157,7 @@ impl<'a> AttributeList<'a> {
     }
 }
 
-/// The label that client 3 gives a key without one.
+/// Generates the random label that Client SDK 3 assigns to a key without one.
 fn random_label(client: &Client) -> Result<Label> {
     let mut number = [0; 8];
     client.with(|session| {
@@ -168,8 +168,8 @@ fn random_label(client: &Client) -> Result<Label> {
     Label::new(&label).map_err(|_| Error::other("LABEL is too long"))
 }
 
-/// The uses that a new key permits, unless the program says something else. They don't depend on its
-/// type: a private key for ECDSA has `DECRYPT`, too.
+/// The default usage attributes of a new key. They depend only on its class, so even an EC private
+/// key has `DECRYPT`.
 fn uses(class: Class) -> &'static [Attribute] {
     use Attribute::{Decrypt, Encrypt, Sign, Unwrap, Verify, Wrap};
     match class {
@@ -179,7 +179,7 @@ fn uses(class: Class) -> &'static [Attribute] {
     }
 }
 
-/// The number of a parameter set, as the Java class `MldsaAlgorithm` has it.
+/// The index of a parameter set in the Java class `MldsaAlgorithm`.
 fn parameter_set_index(set: ParameterSet) -> Option<u8> {
     PARAMETER_SETS.iter().position(|known| *known == set).and_then(|index| index.try_into().ok())
 }

@@ -4,7 +4,7 @@ use kmu_hsm::names::Handle;
 
 use super::error::{Error, ErrorKind, Result};
 
-/// The rest of a request.
+/// Reads fields from the front of a request.
 #[derive(Clone)]
 pub struct Decoder<'a>(&'a [u8]);
 
@@ -57,7 +57,7 @@ impl<'a> Decoder<'a> {
     }
 }
 
-/// A response that is being written.
+/// Appends fields to a response.
 #[derive(Default)]
 pub struct Encoder(Vec<u8>);
 

@@ -8,7 +8,7 @@ use std::sync::OnceLock;
 
 use super::libcrypto::{BuiltinFunctions, Engine, SharedObject};
 
-/// The digests, with OpenSSL's numbers.
+/// The digests, as OpenSSL NID and name.
 const DIGESTS: [(c_int, &CStr); 5] =
     [(64, c"SHA1"), (675, c"SHA224"), (672, c"SHA256"), (673, c"SHA384"), (674, c"SHA512")];
 
@@ -27,12 +27,12 @@ unsafe impl Sync for Builtin {}
 
 static BUILTIN: OnceLock<Option<Builtin>> = OnceLock::new();
 
-/// Gives an engine these algorithms. Returns whether that succeeded.
+/// Registers the built-in digests and key methods with `engine`. Returns true on success.
 ///
 /// # Safety
-/// The library must be libcrypto, and the engine must be one of its own.
+/// `library` must be libcrypto, and `engine` must be a live `ENGINE` that it created.
 pub unsafe fn offer(library: &SharedObject, engine: *mut Engine) -> bool {
-    // SAFETY: the caller gives libcrypto and its engine.
+    // SAFETY: the caller guarantees that `library` is libcrypto and that `engine` belongs to it.
     unsafe {
         let Some(Builtin { functions, .. }) = BUILTIN.get_or_init(|| load(library)) else {
             return false;
@@ -45,7 +45,8 @@ pub unsafe fn offer(library: &SharedObject, engine: *mut Engine) -> bool {
 /// # Safety
 /// The library must be libcrypto.
 unsafe fn load(library: &SharedObject) -> Option<Builtin> {
-    // SAFETY: the caller gives libcrypto, and each pointer is checked before it is used.
+    // SAFETY: the caller guarantees that `library` is libcrypto, and each pointer is checked before
+    // it is used.
     unsafe {
         let functions = BuiltinFunctions::find(library).ok()?;
         // OpenSSL 3 allocates no state for its own digests if an engine returns them, so use copies.

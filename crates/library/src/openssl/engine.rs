@@ -6,14 +6,14 @@ use super::libcrypto::{Engine, EngineFunctions, SharedObject};
 use super::{builtin, methods};
 use crate::pkcs11::ffi::library_path;
 
-/// The version of OpenSSL's rules for engines.
+/// The version of OpenSSL's dynamic engine interface.
 const VERSION: c_ulong = 0x30000;
 
 /// The IDs of the vendors' engines, and their names.
 const AWS: (&CStr, &CStr) = (c"cloudhsm", c"CloudHSM OpenSSL Engine");
 const AZURE: (&CStr, &CStr) = (c"azcloudhsm_openssl", c"CloudHSM hardware engine support");
 
-/// What OpenSSL gives an engine.
+/// The start of OpenSSL's `dynamic_fns`, which it passes to `bind_engine`.
 #[repr(C)]
 struct LoaderInfo {
     /// An address inside of libcrypto.
@@ -21,13 +21,13 @@ struct LoaderInfo {
     _memory: [*const c_void; 3],
 }
 
-/// Whether the engine follows OpenSSL's rules.
+/// Returns the engine's interface version, or 0 if OpenSSL's is too old.
 #[unsafe(no_mangle)]
 extern "C" fn v_check(version: c_ulong) -> c_ulong {
     if version >= VERSION { VERSION } else { 0 }
 }
 
-/// Gives an engine its functions.
+/// Sets the engine's ID, name and key methods.
 ///
 /// # Safety
 /// `engine` must be a live `ENGINE`, `id` must be NULL or a C string, and `host` must point to the
@@ -38,8 +38,8 @@ unsafe extern "C" fn bind_engine(
     id: *const c_char,
     host: *const LoaderInfo,
 ) -> c_int {
-    // SAFETY: OpenSSL's arguments. The address leads to libcrypto, which stays open as long as the
-    // program uses engines. The ID and the name live for ever.
+    // SAFETY: the arguments come from OpenSSL. `state` points into libcrypto, which stays loaded
+    // while the program uses engines. The ID and the name are static.
     unsafe {
         let known = match id.is_null() {
             true => Some(if kmu_client::is_azure(library_path().as_deref()) { AZURE } else { AWS }),

@@ -5,19 +5,19 @@ use std::ffi::{CStr, CString, c_char, c_int, c_ulong, c_void};
 use std::ptr::null;
 use std::sync::OnceLock;
 
-/// Declares types that only OpenSSL looks into.
+/// Declares opaque OpenSSL types.
 macro_rules! opaque {
     ($($name:ident)*) => { $(pub enum $name {})* };
 }
 
 opaque! { BigNum Rsa RsaMethod EcKey EcMethod EcGroup EcPoint EcdsaSig Engine Callback OsslParam }
 
-/// Signs or decrypts: the length of the data, the data, the place for the result, the key and the
-/// padding. Returns the length of the result, or -1.
+/// An RSA sign or decrypt callback. Takes the input length, input, output buffer, key and padding
+/// mode. Returns the output length, or -1.
 pub type Transform = unsafe extern "C" fn(c_int, *const u8, *mut u8, *mut Rsa, c_int) -> c_int;
-/// Makes a key of this size in bits, with this exponent.
+/// An RSA key generation callback. Takes the key, its size in bits and the public exponent.
 pub type Generate = unsafe extern "C" fn(*mut Rsa, c_int, *mut BigNum, *mut Callback) -> c_int;
-/// Signs a hash. The numbers can come from an earlier call of another function.
+/// An ECDSA signing callback. The two `BIGNUM`s are the optional precomputed `kinv` and `r`.
 pub type SignHash = unsafe extern "C" fn(
     *const u8,
     c_int,
@@ -26,7 +26,7 @@ pub type SignHash = unsafe extern "C" fn(
     *mut EcKey,
 ) -> *mut EcdsaSig;
 
-/// Declares functions, and how to find them. Those with `; ...` take further arguments.
+/// Declares a struct of function pointers and its loader. `; ...` marks a variadic function.
 macro_rules! functions {
     (
         $(#[$about:meta])*
@@ -40,7 +40,7 @@ macro_rules! functions {
         }
 
         impl $group {
-            /// Finds the functions, or the name of one that is missing.
+            /// Resolves the functions. The error is the name of the first missing one.
             ///
             /// # Safety
             /// The library must be libcrypto.
@@ -63,7 +63,7 @@ macro_rules! functions {
 }
 
 functions! {
-    /// What the methods of keys need.
+    /// The functions that the key methods need.
     Functions
     BN_num_bits(*const BigNum) -> c_int;
     BN_bn2bin(*const BigNum, *mut u8) -> c_int;
@@ -99,7 +99,7 @@ functions! {
 }
 
 functions! {
-    /// What only engines need. Later versions than 3 have no engines.
+    /// The functions that only engines need. Versions after OpenSSL 3 have no engines.
     EngineFunctions
     ENGINE_set_id(*mut Engine, *const c_char) -> c_int;
     ENGINE_set_name(*mut Engine, *const c_char) -> c_int;
@@ -124,7 +124,7 @@ functions! {
 }
 
 functions! {
-    /// What only providers need, which version 3 has introduced.
+    /// The functions that only providers need, added in OpenSSL 3.
     ProviderFunctions
     OSSL_PARAM_locate(*mut OsslParam, *const c_char) -> *mut OsslParam;
     OSSL_PARAM_set_utf8_ptr(*mut OsslParam, *const c_char) -> c_int;
@@ -132,7 +132,7 @@ functions! {
 }
 
 functions! {
-    /// Errors from version 3 on.
+    /// The error API of OpenSSL 3 and later.
     NewErrors
     ERR_new();
     ERR_set_debug(*const c_char, c_int, *const c_char);
@@ -140,29 +140,29 @@ functions! {
 }
 
 functions! {
-    /// Errors before version 3.
+    /// The error API before OpenSSL 3.
     OldErrors
     ERR_put_error(c_int, c_int, c_int, *const c_char, c_int);
 }
 
-/// The text of an error, or the name of a library that reports errors.
+/// OpenSSL's `ERR_STRING_DATA`: an error message or a library name.
 #[repr(C)]
 pub struct ErrorText {
     number: c_ulong,
     text: *const c_char,
 }
 
-/// An open library.
+/// A `dlopen` handle.
 pub struct SharedObject(*mut c_void);
 
 impl SharedObject {
-    /// The library that an address belongs to.
+    /// Returns the loaded library that contains `address`.
     ///
     /// # Safety
     /// The address must be in a file that the program has loaded, and won't unload.
     pub unsafe fn of(address: *const c_void) -> Self {
-        // SAFETY: the structure has only pointers and addresses, and the name in it lives as long as
-        // its library. That is open already, so none of its code runs.
+        // SAFETY: all zeros is a valid `Dl_info`, and `dli_fname` lives as long as its library.
+        // That library is already loaded, so `dlopen` runs none of its code.
         unsafe {
             let mut found: libc::Dl_info = std::mem::zeroed();
             if libc::dladdr(address, &mut found) != 0 && !found.dli_fname.is_null() {
@@ -172,11 +172,11 @@ impl SharedObject {
                 }
             }
         }
-        // OpenSSL is a part of the program.
+        // OpenSSL is statically linked into the program.
         Self(libc::RTLD_DEFAULT)
     }
 
-    /// The address of a function. Its name ends with a zero byte.
+    /// Looks up a symbol. `name` must be NUL-terminated.
     fn find(&self, name: &str) -> Option<*mut c_void> {
         let name = CStr::from_bytes_with_nul(name.as_bytes()).ok()?;
         // SAFETY: the library stays open.
@@ -185,32 +185,32 @@ impl SharedObject {
     }
 }
 
-/// How errors come into the queue that the program reads.
+/// The API for adding to OpenSSL's error queue, which depends on the version.
 enum ErrorQueue {
     New(NewErrors),
     Old(OldErrors),
 }
 
-/// libcrypto, as the methods use it.
+/// The resolved libcrypto functions, and the state for reporting errors.
 pub struct Libcrypto {
     pub functions: Functions,
     errors: ErrorQueue,
-    /// The number of this library among those that report errors.
+    /// The library code that OpenSSL assigned to kmu's errors.
     number: c_int,
 }
 
-/// The libcrypto that has loaded the library first.
+/// The first libcrypto that loaded this library.
 static LIBCRYPTO: OnceLock<Result<Libcrypto, &'static str>> = OnceLock::new();
 
 impl Libcrypto {
-    /// Finds the functions.
+    /// Resolves the functions and registers kmu's error strings, once per process.
     ///
     /// # Safety
     /// The library must be libcrypto.
     pub unsafe fn load(library: &SharedObject) -> Result<&'static Self, &'static str> {
         let find = || {
-            // SAFETY: the caller gives libcrypto. It writes to the texts of errors, and keeps them,
-            // so they are never freed.
+            // SAFETY: the caller guarantees that `library` is libcrypto. It modifies and keeps the
+            // error string tables, so they are leaked.
             unsafe {
                 let functions = Functions::find(library)?;
                 // The position of the library number within an error code depends on the version.
@@ -233,17 +233,17 @@ impl Libcrypto {
         LIBCRYPTO.get_or_init(find).as_ref().map_err(|missing| *missing)
     }
 
-    /// The one that was loaded.
+    /// Returns the instance that `load` created, if any.
     pub fn get() -> Option<&'static Self> {
         LIBCRYPTO.get()?.as_ref().ok()
     }
 
-    /// Puts an error into the queue of this thread.
+    /// Adds an error to this thread's OpenSSL error queue.
     pub fn report(&self, text: &str) {
         let name = c"kmu".as_ptr();
         let text = CString::new(text.replace('\0', " ")).unwrap_or_default();
-        // SAFETY: libcrypto keeps the name, which lives for ever, and copies the text, which is the
-        // one further argument.
+        // SAFETY: libcrypto keeps `name`, which is static, and copies `text`, which is the only
+        // variadic argument.
         unsafe {
             match &self.errors {
                 ErrorQueue::New(errors) => {

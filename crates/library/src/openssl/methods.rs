@@ -14,29 +14,31 @@ use super::libcrypto::{
 };
 use super::{KeyReference, Padding};
 
-/// Functions for RSA and EC keys.
+/// kmu's `RSA_METHOD` and `EC_KEY_METHOD`.
 pub struct Methods {
     pub rsa: *const RsaMethod,
     pub ec: *const EcMethod,
-    /// OpenSSL's own functions for other keys than references.
+    /// OpenSSL's built-in functions, for keys that aren't references.
     sign_rsa: Transform,
     decrypt_rsa: Transform,
     sign_ec: SignHash,
 }
 
-// SAFETY: after they are made, nobody changes them.
+// SAFETY: the methods are never modified after they are created.
 unsafe impl Send for Methods {}
 // SAFETY: as above.
 unsafe impl Sync for Methods {}
 
 static METHODS: OnceLock<Option<Methods>> = OnceLock::new();
 
-/// The functions with libcrypto and this library's, or `None` if libcrypto lacks some.
+/// Copies OpenSSL's built-in methods and overrides their private-key operations. Returns `None` if
+/// libcrypto lacks a required function.
 ///
 /// # Safety
 /// The library must be libcrypto.
 pub unsafe fn load(library: &SharedObject, generates_keys: bool) -> Option<&'static Methods> {
-    // SAFETY: the caller gives libcrypto. The types of the functions are in `libcrypto`.
+    // SAFETY: the caller guarantees that `library` is libcrypto, whose signatures the `libcrypto`
+    // module declares.
     let make = || unsafe {
         let functions = &Libcrypto::load(library).ok()?.functions;
         let builtin = (functions.RSA_PKCS1_OpenSSL)();
@@ -65,24 +67,24 @@ pub unsafe fn load(library: &SharedObject, generates_keys: bool) -> Option<&'sta
     METHODS.get_or_init(make).as_ref()
 }
 
-/// What was loaded. OpenSSL calls the functions below only afterwards.
+/// Returns the state that `load` set up. OpenSSL calls the callbacks below only after that.
 fn loaded() -> Option<(&'static Libcrypto, &'static Methods)> {
     Some((Libcrypto::get()?, METHODS.get()?.as_ref()?))
 }
 
-/// The data that OpenSSL gives. Without data, the pointer may be NULL.
+/// Converts an input buffer from OpenSSL to a slice. The pointer may be NULL if it is empty.
 ///
 /// # Safety
 /// `data` must be NULL or valid for reads of `length` bytes, which don't change during `'a`.
 unsafe fn input<'a>(data: *const u8, length: c_int) -> &'a [u8] {
     match usize::try_from(length) {
-        // SAFETY: the caller gives `length` bytes.
+        // SAFETY: the caller guarantees `length` readable bytes at `data`.
         Ok(length) if !data.is_null() => unsafe { std::slice::from_raw_parts(data, length) },
         _ => &[],
     }
 }
 
-/// The bytes of a number.
+/// Converts a `BIGNUM` to big-endian bytes.
 ///
 /// # Safety
 /// `number` must be NULL or a live `BIGNUM` of this libcrypto, which doesn't change during the
@@ -100,20 +102,20 @@ unsafe fn bytes(functions: &Functions, number: *const BigNum) -> Zeroizing<Vec<u
     }
 }
 
-/// A new number of OpenSSL. NULL if there is no memory.
+/// Allocates a `BIGNUM` from big-endian bytes. Returns NULL if out of memory.
 fn number(functions: &Functions, bytes: &[u8]) -> *mut BigNum {
     let length = c_int::try_from(bytes.len()).unwrap_or(0);
-    // SAFETY: the pointer leads to `length` bytes, and OpenSSL allocates the number.
+    // SAFETY: `bytes` is valid for `length` bytes, and OpenSSL allocates the result.
     unsafe { (functions.BN_bin2bn)(bytes.as_ptr(), length, null_mut()) }
 }
 
-/// The reference in an RSA key, if it is one.
+/// Returns the key reference if `key` was loaded from a reference PEM.
 ///
 /// # Safety
 /// `key` must be a live `RSA` of this libcrypto.
 unsafe fn rsa_reference(functions: &Functions, key: *const Rsa) -> Option<KeyReference> {
     let (mut modulus, mut exponent, mut secret) = (null(), null(), null());
-    // SAFETY: OpenSSL writes three pointers to numbers that the key keeps.
+    // SAFETY: OpenSSL writes three pointers to `BIGNUM`s that the key owns.
     unsafe {
         (functions.RSA_get0_key)(key, &mut modulus, &mut exponent, &mut secret);
         let handle = fake_pem::rsa_handle(&bytes(functions, secret))?;
@@ -121,14 +123,15 @@ unsafe fn rsa_reference(functions: &Functions, key: *const Rsa) -> Option<KeyRef
     }
 }
 
-/// The reference in an EC key, if it is one.
+/// Returns the key reference if `key` was loaded from a reference PEM.
 ///
 /// # Safety
 /// `key` must be a live `EC_KEY` of this libcrypto.
 unsafe fn ec_reference(functions: &Functions, key: *const EcKey) -> Option<KeyReference> {
-    /// The number of OpenSSL for points with both coordinates.
+    /// OpenSSL's `POINT_CONVERSION_UNCOMPRESSED`.
     const UNCOMPRESSED: c_int = 4;
-    // SAFETY: the key keeps its numbers, and OpenSSL writes no more than the length of the buffer.
+    // SAFETY: the key owns the values that the getters return, and OpenSSL writes at most
+    // `capacity` bytes.
     unsafe {
         let secret = (functions.EC_KEY_get0_private_key)(key);
         let handle = fake_pem::ec_handle(&bytes(functions, secret))?;
@@ -153,7 +156,8 @@ unsafe fn ec_reference(functions: &Functions, key: *const EcKey) -> Option<KeyRe
     }
 }
 
-/// Does the work of a transformation for a reference, or leaves another key to OpenSSL.
+/// Signs or decrypts in the cluster if `key` is a reference, and otherwise calls OpenSSL's built-in
+/// function.
 ///
 /// # Safety
 /// `key` must be a live `RSA` of the loaded libcrypto, `from` must be NULL or valid for reads of
@@ -165,7 +169,8 @@ unsafe fn transform<T: AsRef<[u8]>>(
     original: fn(&Methods) -> Transform,
 ) -> c_int {
     let Some((libcrypto, methods)) = loaded() else { return -1 };
-    // SAFETY: OpenSSL gives a key, data of this length, and room for a number as long as the modulus.
+    // SAFETY: OpenSSL passes a live key, `length` bytes of input, and an output buffer as long as
+    // the modulus.
     unsafe {
         let Some(reference) = rsa_reference(&libcrypto.functions, key) else {
             return original(methods)(length, from, to, key, padding);
@@ -224,7 +229,7 @@ unsafe extern "C" fn decrypt_rsa(
     }
 }
 
-/// Makes a key in the cluster. The key of the program becomes a reference.
+/// Generates a key in the cluster, and turns `key` into a reference to it.
 ///
 /// # Safety
 /// `key` must be a live `RSA` of the loaded libcrypto that no other thread uses, and `exponent`
@@ -237,14 +242,14 @@ unsafe extern "C" fn generate_rsa(
 ) -> c_int {
     let Some((libcrypto, _)) = loaded() else { return 0 };
     let functions = &libcrypto.functions;
-    // SAFETY: OpenSSL gives an exponent, and a new key, which takes the numbers.
+    // SAFETY: OpenSSL passes a live exponent and a new key, which takes ownership of the `BIGNUM`s.
     unsafe {
         let exponent = bytes(functions, exponent);
         match super::generate_rsa(u32::try_from(bits).unwrap_or(0), &exponent) {
             Ok(KeyReference { handle, public }) => {
                 let secret = fake_pem::rsa_number(public.len(), handle.0).unwrap_or_default();
                 let new = |bytes| number(functions, bytes);
-                // Files need the other numbers, too.
+                // The key can't be written to a file without its primes and CRT parameters.
                 let zero = || new(&[]);
                 c_int::from(
                     (functions.RSA_set0_key)(key, new(&public), new(&exponent), new(&secret)) == 1
@@ -272,7 +277,8 @@ unsafe extern "C" fn sign_ec(
 ) -> *mut EcdsaSig {
     let Some((libcrypto, methods)) = loaded() else { return null_mut() };
     let functions = &libcrypto.functions;
-    // SAFETY: OpenSSL gives a key, and a hash of this length. The signature takes its numbers.
+    // SAFETY: OpenSSL passes a live key and `length` bytes of hash. The signature takes ownership
+    // of `r` and `s`.
     unsafe {
         let Some(reference) = ec_reference(functions, key) else {
             return (methods.sign_ec)(hash, length, inverse, r, key);

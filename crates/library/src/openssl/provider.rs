@@ -9,7 +9,7 @@ use std::sync::OnceLock;
 use super::libcrypto::{Libcrypto, OsslParam, ProviderFunctions, SharedObject};
 use super::methods;
 
-/// A function with the number that says what it does. 0 ends a list.
+/// OpenSSL's `OSSL_DISPATCH`: a function ID and pointer. ID 0 terminates a table.
 #[repr(C)]
 struct Dispatch {
     number: c_int,
@@ -21,7 +21,7 @@ struct DispatchTable([Dispatch; 2]);
 // SAFETY: nobody writes to the list.
 unsafe impl Sync for DispatchTable {}
 
-/// The number of the function that describes a provider.
+/// OpenSSL's `OSSL_FUNC_PROVIDER_GET_PARAMS`.
 const GET_PARAMETERS: c_int = 1026;
 
 static DISPATCH_TABLE: DispatchTable = DispatchTable([
@@ -50,8 +50,8 @@ unsafe extern "C" fn OSSL_provider_init(
     provider_table: *mut *const Dispatch,
     state: *mut *mut c_void,
 ) -> c_int {
-    // SAFETY: OpenSSL's arguments. Its functions are in libcrypto, which has loaded this library. The
-    // methods live for ever.
+    // SAFETY: the arguments come from OpenSSL. The functions in `core_table` are in the libcrypto
+    // that loaded this library. The methods are never freed.
     unsafe {
         let library = SharedObject::of((*core_table).function);
         let functions = FUNCTIONS.get_or_init(|| ProviderFunctions::find(&library).ok());
@@ -69,13 +69,13 @@ unsafe extern "C" fn OSSL_provider_init(
     }
 }
 
-/// Fills in what OpenSSL wants to know about the provider.
+/// The `get_params` callback, which reports the provider's name, version and status.
 ///
 /// # Safety
 /// `wanted` must be NULL or a terminated, writable array of `OSSL_PARAM`.
 unsafe extern "C" fn describe(_: *mut c_void, wanted: *mut OsslParam) -> c_int {
     let Some(Some(functions)) = FUNCTIONS.get() else { return 0 };
-    // SAFETY: the list is OpenSSL's, and so are the functions that read it and write to it.
+    // SAFETY: the array comes from OpenSSL, and only OpenSSL's functions access it.
     unsafe {
         for (name, text) in TEXTS {
             let parameter = (functions.OSSL_PARAM_locate)(wanted, name.as_ptr());

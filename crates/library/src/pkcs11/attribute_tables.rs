@@ -11,18 +11,18 @@ use cryptoki_sys::*;
 
 use super::vendor::PARAMETER_SET;
 
-/// The use of an attribute.
+/// How an attribute is accessed. Selects a column of the tables.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Access {
-    /// It is in the template of `C_GenerateKey` or `C_GenerateKeyPair`.
+    /// In the template of `C_GenerateKey` or `C_GenerateKeyPair`.
     Generate,
-    /// It is in the template of `C_CreateObject`.
+    /// In the template of `C_CreateObject`.
     Create,
-    /// It is in the template of `C_UnwrapKey`.
+    /// In the template of `C_UnwrapKey`.
     Unwrap,
-    /// It is in the template of `C_DeriveKey`.
+    /// In the template of `C_DeriveKey`.
     Derive,
-    /// It is read.
+    /// Read from an existing key.
     Read,
 }
 
@@ -126,7 +126,7 @@ pub const ANY_MODIFIABLE: &[KeyAttributeRow] = rows! {
     CKA_MODIFIABLE     b"iiiiiii++" b"iiiiiii--" b"i-i-iii--" b"----iii--" b"vvvvvvvvv"
 };
 
-/// The attributes that only Azure treats so. It doesn't keep all of them.
+/// The attributes that differ only in Azure's library, which doesn't store all of them.
 #[rustfmt::skip]
 pub const AZURE_ONLY: &[KeyAttributeRow] = rows! {
     //                 generate     create       unwrap       derive       read

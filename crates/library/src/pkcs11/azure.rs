@@ -12,7 +12,7 @@ use super::rules::Rules;
 /// The configuration file that each program needs its own copy of.
 const APPLICATION_FILE: &str = "azcloudhsm_application.cfg";
 
-/// OpenSSL's numbers for P-256 and P-384.
+/// OpenSSL's NIDs for P-256 and P-384.
 const SIGNING_CURVES: [u32; 2] = [415, 715];
 
 /// Whether the program's configuration file, in the current directory or beside the program, specifies
@@ -30,7 +30,7 @@ fn has_storage_url(content: &str) -> bool {
     settings.any(|(name, value)| name.trim() == "CERTSTORAGE_URL" && !value.trim().is_empty())
 }
 
-/// Checks that the library signs and verifies on the curve of a key.
+/// Checks that the library can sign and verify with the key's curve.
 pub fn check_signing_curve(rules: &Rules, key: &Key) -> Result<()> {
     let is_other = curve_of(key).is_some_and(|curve| !SIGNING_CURVES.contains(&curve.nid));
     if rules.is_azure && is_other {

@@ -13,16 +13,16 @@ use super::key_check;
 use super::log::FRONTEND;
 use super::token::Token;
 
-/// A call of a function in a session.
+/// The context of one PKCS#11 call in a session.
 #[derive(Clone, Copy)]
 pub struct Call<'a> {
-    /// The name of the function.
+    /// The function's name, such as `C_Sign`.
     pub function: &'static str,
     /// The token of the session.
     pub token: &'a Token,
-    /// The number of the session.
+    /// The session handle.
     pub session: CK_SESSION_HANDLE,
-    /// Whether the session can make and delete all keys.
+    /// Whether the session was opened with `CKF_RW_SESSION`.
     pub is_writable: bool,
 }
 
@@ -36,8 +36,7 @@ impl Call<'_> {
         self.token.with(|session| run(&mut session.begin(request(self.function, operation))))
     }
 
-    /// Like [`Call::send`], for a request that changes something. The change is on the disk before
-    /// the program gets the result.
+    /// Like [`Call::send`], but syncs the request's changes to disk before returning.
     pub fn update<T>(
         self,
         operation: Operation,
@@ -56,14 +55,14 @@ impl Call<'_> {
         self.token.client.update(request(self.function, operation), run)
     }
 
-    /// The key with this number.
+    /// Resolves a PKCS#11 object handle to the HSM's handle.
     pub fn object(self, number: CK_OBJECT_HANDLE) -> Result<Handle> {
         let found = lock(&self.token.objects).find(number);
         found.ok_or(Error::CKR_KEY_HANDLE_INVALID)
     }
 
-    /// The number of a new key. If it isn't a token key, it belongs to the keys of the session, and
-    /// ends with it.
+    /// Assigns an object handle to a new key. A session key is also added to `keys`, so that it is
+    /// destroyed when the session closes.
     pub fn created(self, keys: &mut Vec<Handle>, handle: Handle, token: bool) -> CK_OBJECT_HANDLE {
         if !token {
             keys.push(handle);
@@ -74,7 +73,7 @@ impl Call<'_> {
         lock(&self.token.objects).number(handle)
     }
 
-    /// Writes a word to the log if another key has the id of a new one.
+    /// Logs a warning if another key of the same class has the new key's `CKA_ID`.
     fn compare_id(self, new: Handle) {
         let found = self.token.with(|session| {
             let request = session.begin_without_fault();
@@ -89,7 +88,8 @@ impl Call<'_> {
         }
     }
 
-    /// Checks that the session can make, change and delete such keys.
+    /// Checks that the session may create, modify or delete token objects (if `token` is true) or
+    /// session objects.
     pub fn check_writable(self, token: bool) -> Result<()> {
         if self.is_writable || !token && self.token.rules.allows_read_only_session_keys {
             return Ok(());
@@ -102,7 +102,7 @@ impl Call<'_> {
         Err(Error::new(CKR_SESSION_READ_ONLY, reason))
     }
 
-    /// Checks that the session can make such a key.
+    /// Checks that the session may create a key from this template.
     pub fn check_new(self, key: &KeyTemplate) -> Result<()> {
         self.check_writable(key.token)?;
         let needs_login = key.token || key.booleans.has(Attribute::Private);
@@ -110,7 +110,7 @@ impl Call<'_> {
     }
 }
 
-/// Begins an operation, unless one of its kind is running.
+/// Starts an operation, unless one of the same type is already active.
 pub fn begin<T>(operation: &mut Option<T>, new: impl FnOnce() -> Result<T>) -> Result<()> {
     if operation.is_some() {
         return Err(Error::CKR_OPERATION_ACTIVE);
@@ -119,18 +119,18 @@ pub fn begin<T>(operation: &mut Option<T>, new: impl FnOnce() -> Result<T>) -> R
     Ok(())
 }
 
-/// The running operation.
+/// Returns the active operation.
 pub fn running<T>(operation: &mut Option<T>) -> Result<&mut T> {
     operation.as_mut().ok_or(Error::CKR_OPERATION_NOT_INITIALIZED)
 }
 
-/// Ends the running operation.
+/// Ends the active operation and returns it.
 pub fn end<T>(operation: &mut Option<T>) -> Result<T> {
     operation.take().ok_or(Error::CKR_OPERATION_NOT_INITIALIZED)
 }
 
-/// Refuses a function for all data at once after a first part. The real library gives a wrong
-/// result here.
+/// Rejects a single-part call during a multi-part operation. The real library returns a wrong
+/// result instead.
 pub fn check_order(is_wrong: bool) -> Result<()> {
     let reason =
         "a multi-part operation is in progress: finish it with the matching Final function";

@@ -15,8 +15,8 @@ use super::template::{self, TemplateAttribute};
 pub type ObjectAttributeRow = (CK_ATTRIBUTE_TYPE, u8, usize);
 
 /// The attributes of a certificate. On a plain token, booleans and the category can have any value;
-/// in Azure's library, all of them except `CKA_PRIVATE` can.
-/// An object that hasn't stored one of them has CloudHSM's.
+/// in Azure's library, all of them except `CKA_PRIVATE` can. An attribute that isn't stored reads
+/// as CloudHSM's value.
 const CERTIFICATE: [ObjectAttributeRow; 19] = [
     (CKA_CLASS, b'!', 8),
     (CKA_CERTIFICATE_TYPE, b'!', 8),
@@ -53,10 +53,10 @@ const DATA: [ObjectAttributeRow; 10] = [
     (CKA_VALUE, b'+', 1 << 20),
 ];
 
-/// Marks the handles of objects that end with their session.
+/// Marks the handles of session objects.
 const SESSION_FLAG: u64 = 0b11 << 48;
 
-/// Certificates and data objects that end with their session.
+/// Certificates and data objects that are destroyed when their session closes.
 #[derive(Default)]
 pub struct SessionObjects {
     last: u64,
@@ -64,22 +64,22 @@ pub struct SessionObjects {
 }
 
 impl SessionObjects {
-    /// Ends the private ones, which belong to the user who logs out.
+    /// Destroys the private objects, for a logout.
     pub fn end_private(&mut self) {
         self.all.retain(|(_, object)| !is_set(object, CKA_PRIVATE));
     }
 
-    /// Ends those of a session.
+    /// Destroys the objects that `session` created.
     pub fn end(&mut self, session: CK_SESSION_HANDLE) {
         self.all.retain(|(owner, _)| *owner != session);
     }
 
-    /// All of them.
+    /// Iterates over the objects of all sessions.
     pub fn all(&self) -> impl Iterator<Item = &StoredCertificate> {
         self.all.iter().map(|(_, object)| object)
     }
 
-    /// Adds one to a session.
+    /// Creates an object that belongs to `session`.
     pub fn add(&mut self, session: CK_SESSION_HANDLE, attributes: &[(u32, &[u8])]) -> Handle {
         self.last += 1;
         let handle = Handle(SESSION_FLAG | self.last);
@@ -89,19 +89,19 @@ impl SessionObjects {
         handle
     }
 
-    /// The one with a handle.
+    /// Looks up an object by handle.
     pub fn find(&self, handle: Handle) -> Result<&StoredCertificate> {
         Ok(&self.all[self.index(handle)?].1)
     }
 
-    /// Changes the attributes of one.
+    /// Changes an object's attributes.
     pub fn edit(&mut self, handle: Handle, attributes: &[(u32, &[u8])]) -> Result<()> {
         let index = self.index(handle)?;
         self.all[index].1.edit(attributes);
         Ok(())
     }
 
-    /// Deletes one.
+    /// Deletes an object.
     pub fn delete(&mut self, handle: Handle) -> Result<()> {
         self.all.remove(self.index(handle)?);
         Ok(())
@@ -114,7 +114,7 @@ impl SessionObjects {
     }
 }
 
-/// Whether an object ends with its session.
+/// Whether `handle` refers to a session object.
 pub fn is_session_object(handle: Handle) -> bool {
     handle.0 & SESSION_FLAG == SESSION_FLAG
 }
@@ -137,7 +137,7 @@ pub fn stored(certificate: &StoredCertificate, attribute: CK_ATTRIBUTE_TYPE) -> 
     certificate.attributes.iter().find(is_match).map(|(_, value)| value.as_slice())
 }
 
-/// Data objects have stored their class, certificates haven't.
+/// The object's class. Only data objects store `CKA_CLASS`.
 pub fn class(certificate: &StoredCertificate) -> CK_OBJECT_CLASS {
     if stored(certificate, CKA_CLASS).is_some() { CKO_DATA } else { CKO_CERTIFICATE }
 }
@@ -171,7 +171,7 @@ pub fn read(
     })
 }
 
-/// The attributes of a template that an object stores.
+/// Validates a template, and returns the attributes to store.
 pub fn attributes_to_store<'a>(
     class: CK_OBJECT_CLASS,
     template: &[TemplateAttribute<'a>],
@@ -241,7 +241,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_one_thread_deletes_an_object() {
+    fn deleting_a_session_object_twice_fails_and_keeps_the_others() {
         let mut objects = SessionObjects::default();
         let [first, second] = [1, 2].map(|session| objects.add(session, &[]));
         assert!(objects.delete(first).is_ok());

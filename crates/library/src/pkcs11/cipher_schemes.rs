@@ -18,7 +18,7 @@ const GCM_IV_LENGTH: usize = 12;
 /// The default IV of AES key wrap (RFC 3394).
 const DEFAULT_IV: [u8; 8] = [0xa6; 8];
 
-/// The scheme of a mechanism, with its parameter.
+/// Converts a mechanism and its parameter to a cipher scheme.
 pub fn cipher_scheme(
     token: &Token,
     mechanism: &RequestedMechanism<'_>,
@@ -58,7 +58,7 @@ pub fn cipher_scheme(
     })
 }
 
-/// The HSM's wrapping mechanism for a row, with the program's parameters.
+/// Converts a mechanism and its parameter to the HSM's wrap mechanism.
 pub fn wrap_mechanism(
     token: &Token,
     mechanism: &RequestedMechanism<'_>,
@@ -175,7 +175,7 @@ fn tag_length(bits: CK_ULONG) -> Result<usize> {
     length.map(|bits| bits / 8).ok_or_else(|| invalid("ulTagBits must be a multiple of 8"))
 }
 
-/// The hash function of OAEP. CloudHSM takes no label.
+/// Returns the OAEP hash function. Rejects a label, except on a plain token.
 fn oaep_hash(rules: &Rules, oaep: &OaepParameters<'_>) -> Result<Hash> {
     if oaep.label.is_some() && !rules.is_standard {
         let reason =

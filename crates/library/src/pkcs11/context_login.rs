@@ -11,19 +11,19 @@ use super::extra_attributes;
 use super::rules::Rules;
 use super::token::Token;
 
-/// Whether an operation still waits for the PIN.
+/// Tracks whether an operation is still waiting for the PIN.
 pub struct ContextLogin {
     is_pending: bool,
 }
 
 impl ContextLogin {
-    /// The state at the beginning of an operation with a key.
+    /// The initial state for an operation that uses `key`.
     pub fn new(rules: &Rules, key: &Key, ability: Attribute) -> Self {
         let is_private = matches!(ability, Attribute::Sign | Attribute::Decrypt);
         Self { is_pending: rules.is_standard && is_private && extra_attributes::needs_pin(key) }
     }
 
-    /// Checks that the operation can use its key.
+    /// Fails if the operation is still waiting for the PIN.
     pub fn check(&self) -> Result<()> {
         let reason = "the key has CKA_ALWAYS_AUTHENTICATE: call C_Login with CKU_CONTEXT_SPECIFIC \
                       after C_SignInit or C_DecryptInit";
@@ -31,7 +31,7 @@ impl ContextLogin {
     }
 }
 
-/// Takes the PIN for the operations of a session.
+/// Verifies the PIN and unblocks the session's operations that are waiting for it.
 pub fn log_in<'a>(
     call: Call<'_>,
     operations: impl Iterator<Item = &'a mut ContextLogin>,
@@ -48,7 +48,7 @@ pub fn log_in<'a>(
     Ok(())
 }
 
-/// Checks the PIN of the user who is logged in. A wrong password counts as at a login.
+/// Verifies the logged-in user's PIN. A wrong password counts as a failed login.
 fn check_pin(token: &Token, function: &'static str, pin: &[u8]) -> Result<()> {
     let is_user = |(name, _): &(&str, &str)| {
         token.client.login().user().is_some_and(|(_, user)| user.eq_ignore_ascii_case(name))

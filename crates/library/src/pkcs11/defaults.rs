@@ -14,7 +14,7 @@ pub struct Defaults(&'static [&'static [DefaultsRow]]);
 
 type DefaultsRow = (CK_ATTRIBUTE_TYPE, &'static [u8; 5]);
 
-/// The classes, in the order of the signs.
+/// The object classes, in the order of the symbols in a row.
 const CLASSES: [CK_OBJECT_CLASS; 5] =
     [CKO_PUBLIC_KEY, CKO_PRIVATE_KEY, CKO_SECRET_KEY, CKO_CERTIFICATE, CKO_DATA];
 

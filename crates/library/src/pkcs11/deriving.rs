@@ -70,8 +70,8 @@ pub fn derive_key(
             check_ecdh_curve(call.token, curve.key_bits)?;
             *point = raw_point(curve, point).to_vec();
         }
-        // Without a length, ECDH gives the whole secret, which is half a point, or the longest AES key
-        // in it.
+        // Without `CKA_VALUE_LEN`, ECDH yields the whole secret (one coordinate of a point), or the
+        // longest AES key that fits in it.
         let whole = base_key.modulus.len() / 2;
         let length =
             length.unwrap_or(if kind == KeyKind::Aes { whole.min(32) / 8 * 8 } else { whole });
@@ -99,7 +99,7 @@ fn check_ecdh_curve(token: &Token, bits: u16) -> Result<()> {
 fn derivation(token: &Token, mechanism: &RequestedMechanism<'_>) -> Result<Derivation> {
     match &mechanism.parameter {
         Parameter::Ecdh { function, shared_info, point } => {
-            // The standard's numbers of X9.63 are 2 for SHA-1, and from 5 on for the others.
+            // CloudHSM's X9.63 KDF constants are the standard ones plus the vendor bit.
             let hash = match function & !vendor::KDF {
                 CKD_NULL if token.reveals_shared_secrets => None,
                 CKD_NULL => {
@@ -129,8 +129,8 @@ fn derivation(token: &Token, mechanism: &RequestedMechanism<'_>) -> Result<Deriv
     }
 }
 
-/// The input of a counter function. In older headers, the parts have other numbers and a fixed
-/// order.
+/// Parses the input of the counter KDF. Older headers use different type constants and imply a
+/// fixed order.
 fn counter_input(parts: &[(CK_ULONG, &[u8])]) -> Result<Vec<CounterInput>> {
     let counter = |value: &[u8]| Ok::<_, Error>(CounterInput::Counter(width(value)?));
     let length = |value: &[u8]| match parameter::split_number(value) {
@@ -168,8 +168,8 @@ fn counter_input(parts: &[(CK_ULONG, &[u8])]) -> Result<Vec<CounterInput>> {
     Ok(input)
 }
 
-/// The width of a number, in bytes. The standard's format has `bLittleEndian` in front of it, which
-/// is one byte in the place of a number.
+/// Parses a counter or length format, and returns the width in bytes. The standard's structure
+/// starts with `bLittleEndian`, one byte padded to a `CK_ULONG`.
 fn width(format: &[u8]) -> Result<usize> {
     let bits = match (parameter::numbers(format), parameter::numbers(format)) {
         (Some([bits]), _) => bits,

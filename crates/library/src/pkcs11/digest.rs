@@ -9,12 +9,11 @@ use super::call::{Call, check_order};
 use super::error::{Error, Result};
 use super::parameter::RequestedMechanism;
 
-/// A digest that is being made.
+/// An active digest operation.
 pub struct DigestOperation {
-    /// The data so far.
     hasher: Hasher,
     hash: Hash,
-    /// Whether a part of the data was given.
+    /// Whether the operation has become multi-part.
     has_parts: bool,
 }
 
@@ -31,7 +30,7 @@ impl DigestOperation {
         self.hasher.update(part);
     }
 
-    /// Adds the value of a key. Only a plain token does that.
+    /// Implements `C_DigestKey`, which only a plain token supports.
     pub fn add_key(&mut self, call: Call<'_>, key: CK_OBJECT_HANDLE) -> Result<()> {
         let handle = call.object(key)?;
         let value = call.send(Operation::Use, |request| {
@@ -45,13 +44,13 @@ impl DigestOperation {
         Ok(())
     }
 
-    /// The length of the digest, in bytes. With `is_all`, all data come at once.
+    /// The digest length in bytes. `is_all` is true for a single-part call.
     pub fn length(&self, is_all: bool) -> Result<usize> {
         check_order(is_all && self.has_parts)?;
         Ok(self.hash.length())
     }
 
-    /// The digest of `all` the data, or else of the parts so far.
+    /// Returns the digest of `all` for a single-part call, or else of the parts so far.
     pub fn finish(mut self, call: Call<'_>, all: Option<&[u8]>) -> Result<Vec<u8>> {
         if let Some(data) = all {
             call.token.rules.check_single_part(self.hash, data)?;

@@ -15,18 +15,18 @@ use super::extra_attributes;
 use super::key_kind::KeyKind;
 use super::template_attribute::{TemplateAttribute, find};
 
-/// The curve's name as a DER PrintableString, which programs may give for its object identifier.
+/// The curve's name as a DER PrintableString, which programs may pass instead of its OID.
 const NAME: &[u8] = b"\x13\x0cedwards25519";
 
 /// The length of a private and of a public key, in bytes.
 const LENGTH: usize = 32;
 
-/// Whether a key was made by the standard's names.
+/// Whether the key was created as `CKK_EC_EDWARDS`.
 pub fn has_standard_form(key: &Key) -> bool {
     key.is_edwards() && extra_attributes::get(key, CKA_EC_PARAMS).is_some()
 }
 
-/// Gives a new key the standard's form, with the curve's name as the template has it.
+/// Marks a new key as `CKK_EC_EDWARDS` by storing the template's `CKA_EC_PARAMS`.
 pub fn set_standard_form(key: &mut KeyTemplate, template: &[TemplateAttribute<'_>]) -> Result<()> {
     let identifier = curve_oid(&ED25519);
     let name = match find(template, CKA_EC_PARAMS) {
@@ -39,7 +39,8 @@ pub fn set_standard_form(key: &mut KeyTemplate, template: &[TemplateAttribute<'_
     Ok(())
 }
 
-/// The key in the template of `C_CreateObject`. A point is bare, or in a DER OCTET STRING.
+/// Reads the key material from a `C_CreateObject` template. A point can be raw or wrapped in a DER
+/// OCTET STRING.
 pub fn key_from(
     client: &Client,
     kind: KeyKind,

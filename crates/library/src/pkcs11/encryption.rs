@@ -17,14 +17,14 @@ use super::key_check;
 use super::mechanisms::{Encrypts, MAX_DATA, Mechanism};
 use super::parameter::RequestedMechanism;
 
-/// The data of a call.
+/// The input of one call.
 #[derive(Clone, Copy)]
 pub enum Chunk<'a> {
-    /// All data at once.
+    /// The whole input of a single-part call.
     All(&'a [u8]),
-    /// A part of them.
+    /// The input of an `Update` call.
     Part(&'a [u8]),
-    /// Nothing more.
+    /// A `Final` call, which has no input.
     End,
 }
 
@@ -39,27 +39,28 @@ impl<'a> Chunk<'a> {
 
 /// The result for a program's buffer.
 pub enum BufferOutput {
-    /// The data, which fit.
+    /// Output that fits the buffer.
     Data(Vec<u8>),
-    /// The same for decrypted data, which are wiped afterwards.
+    /// Like `Data`, but for plaintext, which is wiped on drop.
     Secret(Zeroizing<Vec<u8>>),
     /// The number of bytes that the buffer must have.
     RequiredLength(usize),
 }
 
-/// Data that are being encrypted or decrypted.
+/// An active encryption or decryption.
 pub struct CipherOperation {
     direction: Direction,
-    /// `None` after the end of the data.
+    /// `None` once the last input has been processed.
     cipher: Option<kmu_hsm::Encryption>,
     key: Handle,
     /// The mechanism, and the attribute of the key that allows the operation.
     usage: (&'static Mechanism, Attribute),
-    /// A result that was too long for the program's buffer, and the digest of its data.
+    /// Output that didn't fit the caller's buffer, and a digest of its input to recognize the
+    /// retry.
     pending: Option<(Zeroizing<Vec<u8>>, Vec<u8>)>,
-    /// Whether a part of the data was given.
+    /// Whether the operation has become multi-part.
     has_parts: bool,
-    /// The limit for the data of a call, in bytes.
+    /// The maximum input per call, in bytes.
     limit: usize,
     /// The length of an RSA key's modulus, in bytes.
     modulus: usize,
@@ -136,8 +137,8 @@ pub fn run(
     check_order(running.has_parts && matches!(data, Chunk::All(_)))?;
     let max_output = running.max_output(data);
     let Some(capacity) = capacity else {
-        // Some programs allocate no buffer for 0 bytes. Their next call would be another question,
-        // and they would lose the part.
+        // Some programs allocate no buffer for 0 bytes. Their next call would look like another
+        // length query, and the part would be lost.
         let needs_buffer = call.token.rules.is_standard && matches!(data, Chunk::Part([_, ..]));
         return Ok(BufferOutput::RequiredLength(max_output.max(needs_buffer.into())));
     };
@@ -145,12 +146,12 @@ pub fn run(
     if running.pending.is_none() && is_known && capacity < max_output {
         return Ok(BufferOutput::RequiredLength(max_output));
     }
-    // Other results have a length that is known only after decryption. They wait for a larger
-    // buffer.
+    // Otherwise the length is known only after decryption, so output that doesn't fit is kept until
+    // the caller retries with a larger buffer.
     let digest = || signature::Hash::Sha256.of(data.bytes());
     let mut pending = match running.pending.take() {
         Some((pending, of)) if !matches!(data, Chunk::Part(_)) && of == digest() => {
-            // The user may have lost the key since the result was made.
+            // The user may have lost access to the key since the output was computed.
             call.token.with(|session| {
                 let request = session.begin_without_fault();
                 key_check::check_key(call.token, &request, running.key, running.usage)
@@ -229,7 +230,7 @@ fn convert(
     })
 }
 
-/// Why data can't be decrypted with a mechanism.
+/// The likely causes of a failed decryption with this mechanism.
 fn decryption_hint(mechanism: &Mechanism) -> &'static str {
     match mechanism.encrypts {
         Some(Encrypts::Gcm) => {

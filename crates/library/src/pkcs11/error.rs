@@ -7,13 +7,13 @@ use kmu_cluster_setup::cryptoki;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Reason, Status};
 
-/// A code with its reason.
+/// A PKCS#11 return code and the reason for it.
 #[derive(Clone, Debug)]
 pub struct Error {
     pub code: CK_RV,
     /// The cause and how to fix it, for the log.
     pub reason: Cow<'static, str>,
-    /// Whether a fault line has chosen the code.
+    /// Whether the code comes from an injected fault.
     pub is_injected: bool,
     /// The HSM's own return code, if it rejected the request.
     pub hsm_code: Option<ReturnCode>,
@@ -23,12 +23,11 @@ pub struct Error {
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
 impl Error {
-    /// A code with its reason.
+    /// Creates an error from a return code and a reason for the log.
     pub fn new(code: CK_RV, reason: impl Into<Cow<'static, str>>) -> Self {
         Self { code, reason: reason.into(), is_injected: false, hsm_code: None }
     }
 
-    /// A code that a fault line has chosen.
     fn injected(code: CK_RV, reason: &'static str) -> Self {
         Self { is_injected: true, ..Self::new(code, reason) }
     }
@@ -98,7 +97,7 @@ advice! {
     CKR_USER_NOT_LOGGED_IN: "call C_Login with CKU_USER and the PIN user:password",
 }
 
-/// The library's codes for those of the cluster. All others become `CKR_FUNCTION_FAILED`.
+/// Maps HSM return codes to PKCS#11 codes. All others become `CKR_FUNCTION_FAILED`.
 const CODES: [(ReturnCode, CK_RV); 18] = [
     (ReturnCode::INVALID_HANDLE, CKR_KEY_HANDLE_INVALID),
     (ReturnCode::USE_NOT_PERMITTED, CKR_KEY_FUNCTION_NOT_PERMITTED),

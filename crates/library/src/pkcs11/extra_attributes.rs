@@ -9,33 +9,34 @@ use super::attribute_names;
 use super::error::{Error, Result};
 use super::template_attribute::TemplateAttribute;
 
-/// The attributes that a template can have.
+/// The extra attributes that a template can set.
 pub const ALL: [CK_ATTRIBUTE_TYPE; 9] = [
     CKA_ALLOWED_MECHANISMS, CKA_ALWAYS_AUTHENTICATE, CKA_COPYABLE, CKA_SIGN_RECOVER,
     CKA_VERIFY_RECOVER, CKA_START_DATE, CKA_END_DATE, CKA_SUBJECT, CKA_PUBLIC_KEY_INFO,
 ];
 
-/// The most bytes of a value, as for the subject of a certificate.
+/// The maximum length of a value in bytes, the same as for a certificate's subject.
 const MAX_LENGTH: usize = 32 << 10;
 
-/// The value that a key has stored.
+/// Returns the stored value of an attribute, if any.
 pub fn get(key: &Key, attribute: CK_ATTRIBUTE_TYPE) -> Option<&[u8]> {
     let is_match = |(number, _): &&(u32, _)| CK_ATTRIBUTE_TYPE::from(*number) == attribute;
     key.others.iter().find(is_match).map(|(_, value)| value.as_slice())
 }
 
-/// Gives a key a value to store.
+/// Sets an attribute on a new or modified key, replacing any earlier value.
 pub fn set(key: &mut KeyTemplate, attribute: CK_ATTRIBUTE_TYPE, value: &[u8]) {
     let attribute = u32::try_from(attribute).unwrap_or(u32::MAX);
     key.others.retain(|(number, _)| *number != attribute);
     key.others.push((attribute, value.to_vec()));
 }
 
-/// Checks an attribute of a template, and gives it to a key.
+/// Validates a template attribute and sets it on `key`.
 pub fn apply(key: &mut KeyTemplate, entry: &TemplateAttribute<'_>) -> Result<()> {
     let TemplateAttribute { attribute, value, .. } = *entry;
     match attribute {
-        // A key without these attributes has these values, and no change leads back to them.
+        // These are the defaults, and a key can't be changed back to them, so they needn't be
+        // stored.
         CKA_COPYABLE if entry.boolean()? => {}
         CKA_ALWAYS_AUTHENTICATE if !entry.boolean()? => {}
         CKA_ALWAYS_AUTHENTICATE | CKA_COPYABLE | CKA_SIGN_RECOVER | CKA_VERIFY_RECOVER => {
@@ -44,7 +45,7 @@ pub fn apply(key: &mut KeyTemplate, entry: &TemplateAttribute<'_>) -> Result<()>
         CKA_START_DATE | CKA_END_DATE if !is_date(value) => {
             return Err(entry.invalid("empty, or a CK_DATE such as 20301231"));
         }
-        // An empty list is no limit.
+        // An empty list allows every mechanism.
         CKA_ALLOWED_MECHANISMS if value.is_empty() => {}
         _ if value.len() > MAX_LENGTH => return Err(entry.invalid("no longer than 32 KiB")),
         _ => set(key, attribute, value),
@@ -52,7 +53,7 @@ pub fn apply(key: &mut KeyTemplate, entry: &TemplateAttribute<'_>) -> Result<()>
     Ok(())
 }
 
-/// Checks that a key, or its copy, keeps its protection with a new value.
+/// Rejects a new value that would make a key or its copy less restricted.
 pub fn check_change(key: &Key, entry: &TemplateAttribute<'_>) -> Result<()> {
     let loses = match entry.attribute {
         CKA_COPYABLE => !is_copyable(key) && entry.boolean()?,
@@ -87,7 +88,7 @@ fn mechanisms(list: &[u8]) -> impl Iterator<Item = CK_MECHANISM_TYPE> {
     list.as_chunks().0.iter().copied().map(CK_MECHANISM_TYPE::from_ne_bytes)
 }
 
-/// Some programs say "no date" with zero bytes.
+/// Accepts eight digits, or all zeros, which some programs use for "no date".
 fn is_date(value: &[u8]) -> bool {
     value.iter().all(|byte| *byte == 0) || value.len() == 8 && value.iter().all(u8::is_ascii_digit)
 }

@@ -1,6 +1,6 @@
 //! The advice in the log that depends on the library, because each comes with different tools.
 
-/// How to do what a library has just rejected.
+/// Library-specific advice to include in the reason for an error.
 pub struct Hints {
     pub store_certificates: &'static str,
     pub allow_null_kdf: &'static str,

@@ -26,7 +26,7 @@ pub fn public_key(template: &[TemplateAttribute<'_>]) -> Result<Option<PublicKey
     entry.map(decode).transpose()
 }
 
-/// Checks the template of a key that is imported with this value.
+/// Checks that an import template agrees with the key material.
 pub fn check_import(template: &[TemplateAttribute<'_>], material: &KeyMaterial) -> Result<()> {
     if let (Some(length), KeyMaterial::Secret(_, value)) = (value_length(template)?, material) {
         check(CKA_VALUE_LEN, value.len() == length as usize)?;

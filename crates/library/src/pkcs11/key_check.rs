@@ -13,7 +13,7 @@ use super::template::boolean_type;
 use super::token::Token;
 use super::{attribute_names, extra_attributes};
 
-/// Checks that a program can use keys. A plain token has some for everybody.
+/// Checks that the caller can use keys. A plain token allows some without a login.
 pub fn check_login(token: &Token) -> Result<()> {
     if token.has_guests() { Ok(()) } else { check_user(token) }
 }
@@ -26,7 +26,7 @@ pub fn check_user(token: &Token) -> Result<()> {
     }
 }
 
-/// The key, if it suits the mechanism and its attributes allow this use with it.
+/// Returns the key if it suits the mechanism and its attributes permit the operation.
 pub fn check_key(
     token: &Token,
     request: &Admitted<'_>,

@@ -17,13 +17,13 @@ pub enum KeyKind {
     Generic,
     MlPrivate,
     MlPublic,
-    /// Ed25519 by the standard's names. CloudHSM counts such keys as EC keys.
+    /// Ed25519 as `CKK_EC_EDWARDS`. CloudHSM treats these keys as `CKK_EC`.
     EdPrivate,
     EdPublic,
 }
 
 impl KeyKind {
-    /// The kind of keys with this class and type. Older tools can make others, too.
+    /// Returns `None` for keys that only the SDK 3 tools support, such as DSA and RC4.
     pub fn of(class: Class, key_type: KeyType) -> Option<Self> {
         Some(match (class, key_type) {
             (Class::Private, KeyType::Ec) => Self::EcPrivate,
@@ -46,7 +46,7 @@ impl KeyKind {
         }
     }
 
-    /// The kind that the standard has for the Ed25519 keys of this one.
+    /// Maps an EC kind to its `CKK_EC_EDWARDS` counterpart. Other kinds are unchanged.
     pub fn edwards(self) -> Self {
         match self {
             Self::EcPrivate => Self::EdPrivate,
@@ -60,7 +60,7 @@ impl KeyKind {
         matches!(self, Self::EdPrivate | Self::EdPublic)
     }
 
-    /// Whether CloudHSM's keys can have the type with this number.
+    /// Whether CloudHSM supports this `CKA_KEY_TYPE`.
     pub fn has_type(number: CK_KEY_TYPE) -> bool {
         let types = [CKK_RSA, CKK_EC, CKK_AES, CKK_DES3, CKK_GENERIC_SECRET, vendor::ML_DSA_KEY];
         types.contains(&number)
@@ -75,7 +75,7 @@ impl KeyKind {
         }
     }
 
-    /// The number of the keys' type.
+    /// The value of `CKA_KEY_TYPE`.
     pub fn type_number(self) -> CK_KEY_TYPE {
         match self {
             Self::MlPrivate | Self::MlPublic => vendor::ML_DSA_KEY,
@@ -84,7 +84,7 @@ impl KeyKind {
         }
     }
 
-    /// The class and the type.
+    /// The class and key type that the HSM stores.
     pub fn class_and_type(self) -> (Class, KeyType) {
         match self {
             Self::EcPrivate | Self::EdPrivate => (Class::Private, KeyType::Ec),
@@ -94,7 +94,7 @@ impl KeyKind {
             Self::Aes => (Class::Secret, KeyType::Aes),
             Self::Des3 => (Class::Secret, KeyType::Des3),
             Self::Generic => (Class::Secret, KeyType::GenericSecret),
-            // The HSM has a mark beside the type.
+            // The HSM stores ML-DSA keys as DSA keys with a separate marker.
             Self::MlPrivate => (Class::Private, KeyType::Dsa),
             Self::MlPublic => (Class::Public, KeyType::Dsa),
         }

@@ -13,14 +13,15 @@ pub static FRONTEND: Frontend =
 pub fn write_result(function: &str, code: CK_RV, reason: &str) {
     let level = match code {
         CKR_OK => Level::Debug,
-        // Programs often ask what they can have.
+        // Programs routinely probe for attributes and lengths, so these aren't logged as errors.
         CKR_ATTRIBUTE_TYPE_INVALID | CKR_ATTRIBUTE_SENSITIVE | CKR_BUFFER_TOO_SMALL => Level::Info,
         _ => Level::Error,
     };
     if !FRONTEND.log.is_enabled(level) {
         return;
     }
-    // The real library writes only the number, and people search for it.
+    // Include the real library's message, which has only the numeric code, because users search for
+    // it.
     let failure = match FRONTEND.log.file() {
         None if code != CKR_OK => format!(" failed, returning {code:#010x}"),
         _ => String::new(),

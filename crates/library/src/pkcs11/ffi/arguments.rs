@@ -9,13 +9,13 @@ use crate::pkcs11::encryption::BufferOutput;
 use crate::pkcs11::error::{Error, Result};
 use crate::pkcs11::template::TemplateAttribute;
 
-/// An argument of a function.
+/// Converts one argument of a PKCS#11 function from C to Rust.
 pub trait Argument {
-    /// What C gives.
+    /// The C type of the argument.
     type Raw;
-    /// What C gives beside it, or `()`.
+    /// The C type of the accompanying length argument, or `()` if there is none.
     type Length;
-    /// What the function gets.
+    /// The Rust value that the function body receives.
     type Value<'a>;
 
     /// Checks and reads the argument.
@@ -28,8 +28,8 @@ pub trait Argument {
     unsafe fn read<'a>(raw: Self::Raw, length: Self::Length) -> Result<Self::Value<'a>>;
 }
 
-/// The number of elements that a pointer can lead to, and the code for more. Lengths that a program
-/// forgot to set are mostly far above it, so they are refused before anything is read or copied.
+/// A maximum element count, and the return code for exceeding it. An uninitialized length is
+/// usually far above the limit, so it is rejected before anything is read or copied.
 #[derive(Clone, Copy)]
 pub struct Limit {
     max: usize,
@@ -42,7 +42,7 @@ impl Limit {
     }
 
     fn check(self, length: CK_ULONG) -> Result<usize> {
-        // A refused C_GetAttributeValue leaves this length, and some programs pass it on.
+        // A failed `C_GetAttributeValue` sets this length, and some programs pass it on.
         let code = if length == CK_UNAVAILABLE_INFORMATION { CKR_ARGUMENTS_BAD } else { self.code };
         let known = usize::try_from(length).ok().filter(|length| *length <= self.max);
         known.ok_or_else(|| {
@@ -55,12 +55,12 @@ impl Limit {
     }
 }
 
-/// Attributes of a template in a template.
+/// The limit on attributes in a nested template.
 const INNER_TEMPLATE: Limit = Limit::new(256, CKR_ATTRIBUTE_VALUE_INVALID);
-/// The value of an attribute. That of a data object is the longest.
+/// The limit on an attribute's value, sized for data objects, whose values are the longest.
 const VALUE: Limit = Limit::new(1 << 20, CKR_ATTRIBUTE_VALUE_INVALID);
 
-/// A maximum number of bytes, and the code for more.
+/// An input of at most `MAX` bytes. A longer one fails with `CODE`.
 pub struct Bytes<const MAX: usize, const CODE: CK_RV>;
 
 pub type InputData = Bytes<{ u32::MAX as usize }, CKR_ARGUMENTS_BAD>;
@@ -80,7 +80,7 @@ impl<const MAX: usize, const CODE: CK_RV> Argument for Bytes<MAX, CODE> {
     }
 }
 
-/// A maximum number of elements that the function changes.
+/// A mutable array of at most `MAX` elements.
 pub struct InOut<T, const MAX: usize>(PhantomData<T>);
 
 impl<T: 'static, const MAX: usize> Argument for InOut<T, MAX> {
@@ -94,10 +94,10 @@ impl<T: 'static, const MAX: usize> Argument for InOut<T, MAX> {
     }
 }
 
-/// The most attributes in a template. There are no 200 different ones.
+/// The maximum number of attributes in a template. Fewer than 200 attribute types exist.
 pub const MAX_ATTRIBUTES: usize = 4096;
 
-/// A template.
+/// An input array of `CK_ATTRIBUTE`.
 pub struct TemplateArgument;
 
 impl Argument for TemplateArgument {
@@ -118,7 +118,7 @@ impl Argument for TemplateArgument {
             if !matches!(it.type_, CKA_WRAP_TEMPLATE | CKA_UNWRAP_TEMPLATE) {
                 return flat(it);
             }
-            // Templates in such a template have no meaning.
+            // Only one level of nesting is meaningful, so deeper templates aren't parsed.
             let count = it.ulValueLen / size_of::<CK_ATTRIBUTE>() as CK_ULONG;
             // SAFETY: the value of these two attributes is an array of `ulValueLen` bytes.
             let inner = unsafe { slice(it.pValue.cast::<CK_ATTRIBUTE>(), count, INNER_TEMPLATE) }?;
@@ -269,7 +269,7 @@ macro_rules! plain_arguments {
 
 plain_arguments!(CK_BBOOL CK_ULONG CK_NOTIFY *mut c_void *mut u8);
 
-/// A length for the program. None is longer than a `CK_ULONG` can say.
+/// Converts a length to `CK_ULONG`, saturating on overflow.
 pub fn number(length: usize) -> CK_ULONG {
     CK_ULONG::try_from(length).unwrap_or(CK_ULONG::MAX)
 }
@@ -278,7 +278,7 @@ pub fn required<T>(pointer: *const T) -> Result<()> {
     if pointer.is_null() { Err(Error::CKR_ARGUMENTS_BAD) } else { Ok(()) }
 }
 
-/// The elements behind a pointer.
+/// Converts a pointer and length to a slice, after checking for NULL and against `limit`.
 ///
 /// # Safety
 /// Unless `pointer` is NULL or `length` is 0 or above the limit, `pointer` must be aligned and
@@ -289,7 +289,7 @@ pub unsafe fn slice<'a, T>(pointer: *const T, length: CK_ULONG, limit: Limit) ->
     }
     required(pointer)?;
     let length = limit.check(length)?;
-    // SAFETY: the caller gives a pointer to `length` elements, which live longer than the call.
+    // SAFETY: the caller guarantees `length` elements at `pointer` that stay valid during `'a`.
     Ok(unsafe { std::slice::from_raw_parts(pointer, length) })
 }
 
@@ -304,7 +304,7 @@ unsafe fn slice_mut<'a, T>(pointer: *mut T, length: CK_ULONG, limit: Limit) -> R
     }
     required(pointer)?;
     let length = limit.check(length)?;
-    // SAFETY: as in `slice`; and the caller lets nobody else use the buffer.
+    // SAFETY: as in `slice`, and the caller guarantees exclusive access.
     Ok(unsafe { std::slice::from_raw_parts_mut(pointer, length) })
 }
 

@@ -24,7 +24,7 @@ pub fn with_slots(name: &str, run: impl FnOnce(&Slots) -> Result<()>) -> CK_RV {
     call(name, |()| run(&*slots()?))
 }
 
-/// Runs a function of a slot.
+/// Runs a function that takes a slot ID.
 pub fn with_slot(name: &str, id: CK_SLOT_ID, run: impl FnOnce(&Slot) -> Result<()>) -> CK_RV {
     with_slots(name, |slots| {
         let slot = slots.of_slot(id)?;
@@ -32,7 +32,7 @@ pub fn with_slot(name: &str, id: CK_SLOT_ID, run: impl FnOnce(&Slot) -> Result<(
     })
 }
 
-/// Finds the session of a call.
+/// Looks up the session, runs the call, and translates its error for the emulated library.
 fn find_session(
     name: &'static str,
     number: CK_SESSION_HANDLE,
@@ -55,7 +55,7 @@ pub fn with_all_sessions(
     find_session(name, number, |slot, call, _| run((slot, call)))
 }
 
-/// Runs a function that works with its session, which no other call uses meanwhile.
+/// Runs a function with exclusive access to its session.
 pub fn with_session(
     name: &'static str,
     number: CK_SESSION_HANDLE,

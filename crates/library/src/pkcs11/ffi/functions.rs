@@ -30,7 +30,8 @@ fn padded<const N: usize>(text: &str) -> [u8; N] {
 
 const NO_VERSION: CK_VERSION = CK_VERSION { major: 0, minor: 0 };
 
-/// Declares a function. Its arguments are those of C, and `pointer[length]` is one value.
+/// Defines an exported C function. `pointer[length]` declares two C arguments that the body
+/// receives as one value.
 macro_rules! function {
     (
         $name:ident($($first:ident: $first_type:ty)?; $($raw:ident $([$length:ident])?: $kind:ty),*)
@@ -43,7 +44,8 @@ macro_rules! function {
             $($raw: <$kind as Argument>::Raw $(, $length: <$kind as Argument>::Length)?),*
         ) -> CK_RV {
             $run(stringify!($name), $($context,)* |$of| {
-                // SAFETY: PKCS#11 requires valid pointers and lengths, and the values end with the call.
+                // SAFETY: PKCS#11 requires valid pointers and lengths, and the values don't outlive
+                // the call.
                 $(let $raw = unsafe { <$kind as Argument>::read($raw, ($($length)?)) }?;)*
                 $body
             })
@@ -104,7 +106,7 @@ macro_rules! functions {
             }
         )*
 
-        /// The list of functions for the program.
+        /// The table that `C_GetFunctionList` returns.
         static FUNCTIONS: FunctionList = FunctionList(CK_FUNCTION_LIST {
             version: CK_VERSION { major: 2, minor: 40 },
             C_Initialize: Some(C_Initialize),
@@ -135,14 +137,14 @@ function! {
 }
 function! {
     C_Initialize(; arguments: *mut c_void) call() () => {
-        // SAFETY: the caller gives this structure, or NULL.
+        // SAFETY: PKCS#11 requires NULL or a pointer to `CK_C_INITIALIZE_ARGS`.
         unsafe { check_arguments(arguments) }?;
         initialize()
     }
 }
 function! {
     C_Finalize(; reserved: *mut c_void) call() () => {
-        // An uninitialized library is the first error.
+        // `CKR_CRYPTOKI_NOT_INITIALIZED` takes precedence over a bad argument.
         open_slots()?;
         if reserved.is_null() { finalize() } else { Err(Error::CKR_ARGUMENTS_BAD) }
     }
@@ -297,7 +299,7 @@ functions! {
         C_FindObjects(_, found; objects[max_count]: PartialBuffer<CK_OBJECT_HANDLE>, count: OutPointer<CK_ULONG>) {
             let found = running(found)?;
             if objects.is_missing() {
-                // AWS's samples count this way, and the search continues.
+                // AWS's samples pass NULL to count the results, so don't consume them.
                 return count.put(number(found.len().min(objects.max_count())));
             }
             let next = search::next(found, objects.max_count());

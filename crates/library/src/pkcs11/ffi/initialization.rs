@@ -18,16 +18,16 @@ use crate::pkcs11::slots::Slots;
 enum LibraryState {
     #[default]
     Uninitialized,
-    /// Running calls keep the slots for a while after `C_Finalize`.
+    /// Shared, because calls in progress can outlive `C_Finalize`.
     Open(Arc<Slots>),
-    /// The slots were closed behind the program's back, after this many sessions. The program may
-    /// initialize the library again, or continue without doing so.
+    /// `kmu_reset` closed the slots after `sessions` session handles had been assigned. The program
+    /// may call `C_Initialize` again, or continue without doing so.
     Reset { sessions: CK_ULONG },
 }
 
 static STATE: PerProcess<Mutex<LibraryState>> = PerProcess::new();
 
-/// The slots. After a [`reset`], this opens them.
+/// Returns the slots, reopening them after a [`reset`].
 pub fn slots() -> Result<Arc<Slots>> {
     let mut state = lock(STATE.get());
     match *state {
@@ -54,7 +54,8 @@ fn uninitialized() -> Error {
     Error::CKR_CRYPTOKI_NOT_INITIALIZED
 }
 
-/// Checks the arguments of `C_Initialize`. The library has locks of its own, and always uses them.
+/// Validates the arguments of `C_Initialize`. Mutex callbacks are never called, because the library
+/// always uses its own locks.
 ///
 /// # Safety
 /// `arguments` must be NULL, or aligned and valid for reads of a `CK_C_INITIALIZE_ARGS`.
@@ -62,7 +63,7 @@ pub unsafe fn check_arguments(arguments: *const c_void) -> Result<()> {
     if arguments.is_null() {
         return Ok(());
     }
-    // SAFETY: the caller gives this structure, or NULL.
+    // SAFETY: `arguments` isn't NULL, so the caller guarantees that it is valid for reads.
     let arguments = unsafe { arguments.cast::<CK_C_INITIALIZE_ARGS>().read() };
     let CK_C_INITIALIZE_ARGS { CreateMutex, DestroyMutex, LockMutex, UnlockMutex, .. } = arguments;
     let callbacks =
@@ -85,7 +86,7 @@ pub fn initialize() -> Result<()> {
     }
 }
 
-/// Opens the slots. They don't reuse the handles of this many earlier sessions.
+/// Opens the slots, skipping the first `sessions` handles so that stale ones stay invalid.
 fn open(state: &mut LibraryState, sessions: CK_ULONG) -> Result<Arc<Slots>> {
     let clusters = FRONTEND.clusters(library_path().as_deref(), |options| Options {
         warn: |text| FRONTEND.log.warn(text),
@@ -118,8 +119,9 @@ fn configured_library() -> Option<Library> {
 
 pub fn finalize() -> Result<()> {
     if let Some(slots) = open_slots()? {
-        // A session that can't be closed ends with the slots. A call that is working may never end:
-        // if a signal handler ends the program, it has interrupted that call.
+        // Errors are ignored because the sessions are dropped with the slots anyway. Busy slots are
+        // skipped: if an exiting signal handler interrupted the call, waiting for it would
+        // deadlock.
         let idle = slots.all().iter().filter(|slot| slot.is_idle());
         idle.for_each(|slot| drop(slot.close_all_sessions()));
     }
@@ -136,11 +138,11 @@ pub fn reset() {
     FRONTEND.reset();
 }
 
-/// The file that the program has loaded.
+/// The path that this library was loaded from.
 pub fn library_path() -> Option<PathBuf> {
     let symbol: *const c_void = (library_path as *const ()).cast();
-    // SAFETY: the structure has only pointers and addresses, and the name in it lives as long as the
-    // library, which is never unloaded.
+    // SAFETY: all zeros is a valid `Dl_info`, and `dli_fname` lives as long as the library, which
+    // is never unloaded.
     let name = unsafe {
         let mut found: libc::Dl_info = std::mem::zeroed();
         if libc::dladdr(symbol, &mut found) == 0 || found.dli_fname.is_null() {

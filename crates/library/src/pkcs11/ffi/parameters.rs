@@ -10,13 +10,14 @@ use crate::pkcs11::error::{Error, Result};
 use crate::pkcs11::mechanisms::{self, ParameterType};
 use crate::pkcs11::parameter::{OaepParameters, Parameter, RequestedMechanism, invalid};
 
-/// A parameter, or a field in it. The additional data of AES-GCM are the longest.
+/// The limit on a parameter or one of its fields, sized for AES-GCM's additional data.
 const FIELD: Limit = Limit::new(1 << 20, CKR_MECHANISM_PARAM_INVALID);
 
-/// The parts of a counter function's input.
+/// The limit on the number of data parameters for the counter KDF.
 const PARTS: Limit = Limit::new(64, CKR_MECHANISM_PARAM_INVALID);
 
-/// `CK_SP800_108_KDF_PARAMS` of CloudHSM's header. The standard's has further fields behind them.
+/// `CK_SP800_108_KDF_PARAMS` as CloudHSM's header defines it. The standard's has more fields after
+/// these.
 #[repr(C)]
 struct CounterParameters {
     function: CK_MECHANISM_TYPE,
@@ -74,8 +75,8 @@ impl MechanismArgument<'_> {
 /// mechanism's parameter is a structure, each pointer in it must be NULL, or aligned and valid for
 /// reads of its length. None of that memory may change while `raw` is borrowed.
 unsafe fn requested(raw: &CK_MECHANISM) -> Result<RequestedMechanism<'_>> {
-    // SAFETY: the caller's mechanism, with a parameter of this length. The structures are what the
-    // standard has for the number of the mechanism.
+    // SAFETY: the caller guarantees that the parameter and its pointers are valid. Each structure
+    // is the one that the standard specifies for the mechanism.
     unsafe {
         let (pointer, length) = (raw.pParameter, raw.ulParameterLen);
         let row = mechanisms::find(raw.mechanism);
@@ -111,7 +112,7 @@ unsafe fn requested(raw: &CK_MECHANISM) -> Result<RequestedMechanism<'_>> {
     }
 }
 
-/// The beginning of a parameter.
+/// Reads a `T` from the start of a parameter.
 ///
 /// # Safety
 /// `pointer` must be NULL or valid for reads of `length` bytes, and any bytes must be a valid `T`.
@@ -164,7 +165,7 @@ mod tests {
                 pParameter: (&raw mut gcm).cast(),
                 ulParameterLen: size_of::<CK_GCM_PARAMS>() as CK_ULONG,
             };
-            // SAFETY: all pointers lead to the variables above, which outlive the argument.
+            // SAFETY: all pointers refer to the variables above, which outlive the argument.
             let argument = unsafe { MechanismArgument::read(&raw mut raw, ()) }.unwrap();
             assert_eq!(argument.put_iv(Some(vec![7; 12])).is_ok(), is_written);
             assert_eq!(iv, if is_written { [7; 12] } else { [0; 12] });
