@@ -17,8 +17,8 @@ use crate::session::{Session, keys};
 use crate::store::{Store, UserRow};
 use crate::types::{Answer, Attribute, Handle, OpenKey, UserType};
 
-/// The serial number before that of the first such key. No cluster has that many keys, so the keys
-/// can keep their handles when a user takes them over.
+/// Guest keys get serial numbers above this one. No cluster has that many keys, so they can keep
+/// their handles when a user takes them over.
 const LAST_SERIAL: u64 = 1 << 39;
 
 impl Cluster {
@@ -44,7 +44,8 @@ impl Cluster {
             memory: 0,
             passes: 0,
             salt: Vec::new(),
-            // No password opens it, but the row must look like that of a user who exists.
+            // A placeholder that no password decrypts, so that the row looks like an existing
+            // user's.
             sealed: vec![0],
             quorum_key: None,
             second_factor: false,

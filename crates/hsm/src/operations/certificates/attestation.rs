@@ -14,18 +14,18 @@ use crate::types::{Answer, Handle, KeyPair, Outcome, ReturnCode};
 /// The measurement of genuine firmware.
 const MEASUREMENT: &[u8] = b"kmu firmware 1";
 
-/// The measurement of manipulated firmware.
+/// The measurement of tampered firmware.
 const TAMPERED: &[u8] = b"kmu firmware 1, changed";
 
 impl Admitted<'_> {
-    /// Checks the attestation of a new key pair. Returns `None` if the answer has no pair.
+    /// Verifies the attestation of a new key pair. Returns `None` if the response has no pair.
     pub fn attest_key_pair(&mut self, answer: &Answer<KeyPair>) -> Option<bool> {
         answer.value.as_ref()?;
-        // An attestation that can't be made counts as failed.
+        // Failure to produce an attestation counts as failed verification.
         Some(self.attest(&answer.attested_bytes()).unwrap_or(false))
     }
 
-    /// Checks the attestation of a new key. Returns `None` if the answer has no key.
+    /// Verifies the attestation of a new key. Returns `None` if the response has no key.
     pub fn attest_key(&mut self, answer: &Answer<Handle>) -> Option<bool> {
         let handle = answer.value?;
         Some(self.attest(&handle.0.to_be_bytes()).unwrap_or(false))
@@ -46,14 +46,14 @@ impl Admitted<'_> {
         verdicts
     }
 
-    /// Makes the attestation of an answer, and returns whether the check passes.
+    /// Produces an attestation for a response, and returns whether it verifies.
     pub(crate) fn attest(&mut self, answer: &[u8]) -> Outcome<bool> {
         let signature = self.attested_by_cluster(answer)?;
         let chain = self.manufacturer_chain()?;
         Ok(passes(&chain, answer, &signature))
     }
 
-    /// The cluster's part: signs the answer and one measurement for the firmware of all reachable nodes.
+    /// The cluster side: signs the response with one firmware measurement for all reachable nodes.
     fn attested_by_cluster(&mut self, answer: &[u8]) -> Outcome<Vec<u8>> {
         let measured = if self.nodes.any_is_tampered() { TAMPERED } else { MEASUREMENT };
         let key = self.identity_key(Holder::Cluster)?;
@@ -63,8 +63,8 @@ impl Admitted<'_> {
     }
 }
 
-/// The client's part: checks that the key of the last certificate signed the answer with the
-/// genuine firmware's measurement, and that the chain starts at the manufacturer's root.
+/// The client side: checks that the last certificate's key signed the response with the genuine
+/// firmware's measurement, and that the chain starts at the manufacturer's root.
 fn passes(chain: &[Vec<u8>], answer: &[u8], signature: &[u8]) -> bool {
     let certificates: Vec<&[u8]> = chain.iter().map(Vec::as_slice).collect();
     let key = chain.last().and_then(|last| certificate::public_key(last).ok());
@@ -74,7 +74,7 @@ fn passes(chain: &[Vec<u8>], answer: &[u8], signature: &[u8]) -> bool {
 }
 
 impl Answer<KeyPair> {
-    /// The bytes of the answer that the node signs.
+    /// The bytes of the response that the node signs.
     pub(crate) fn attested_bytes(&self) -> Vec<u8> {
         let handles = self.value.map(|pair| [pair.public, pair.private]);
         handles.iter().flatten().flat_map(|handle| handle.0.to_be_bytes()).collect()

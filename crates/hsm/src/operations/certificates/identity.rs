@@ -14,7 +14,7 @@ use crate::store::UserRow;
 use crate::types::information::serial_number;
 use crate::types::{Answer, NodeId, Outcome, Refusal, ReturnCode, UserType};
 
-/// The length of every key here in bits, as in the real HSM.
+/// The size of all identity keys in bits, as in the real HSM.
 const KEY_BITS: usize = 2048;
 
 /// The holder of a key.
@@ -31,7 +31,7 @@ pub(crate) enum Holder {
 }
 
 impl Holder {
-    /// The key's name among the records of the state.
+    /// The name of the record that stores the key.
     fn record(self) -> String {
         match self {
             Self::Manufacturer => String::from("manufacturer_key"),
@@ -53,7 +53,7 @@ impl Holder {
         }
     }
 
-    /// The number of authorities that may follow below this one, if it is an authority.
+    /// The path length constraint if the holder is a CA, or `None` if it isn't.
     fn authority(self) -> Option<u8> {
         match self {
             Self::Manufacturer | Self::Customer => Some(1),
@@ -63,7 +63,7 @@ impl Holder {
     }
 }
 
-/// The name of a customer's certificate among the records of the state.
+/// The name of the record that stores a customer certificate.
 fn stored_certificate(subject: u32) -> String {
     format!("certificate {subject}")
 }
@@ -72,7 +72,7 @@ fn stored_certificate(subject: u32) -> String {
 type Certified = (Holder, Holder);
 
 impl Admitted<'_> {
-    /// The certificate with this number in `getCert -s`, for the session's node.
+    /// Maps a `getCert -s` subject number to its holder and issuer, for the session's node.
     fn certified(&self, subject: u32) -> Option<Certified> {
         let node = Holder::Node(self.nodes.session_node());
         Some(match subject {
@@ -93,7 +93,8 @@ impl Admitted<'_> {
     pub fn get_certificate(&mut self, subject: u32) -> Answer<Vec<u8>> {
         Answer::of(|| {
             self.check()?;
-            // A session with a single node can set the cluster up, before anyone can log in.
+            // Pinned sessions need no login, because they initialize the cluster before one is
+            // possible.
             if self.session.login.is_none() && !self.session.is_pinned() {
                 return Err(ReturnCode::NOT_LOGGED_IN.into());
             }
@@ -104,7 +105,7 @@ impl Admitted<'_> {
         })
     }
 
-    /// The DER of a certificate request for the cluster's key, which the customer signs.
+    /// A DER certificate signing request for the cluster's key, for the customer to sign.
     pub fn certificate_request(&mut self) -> Answer<Vec<u8>> {
         let outcome = self.check().and_then(|()| {
             let key = self.identity_key(Holder::Cluster)?;
@@ -188,7 +189,8 @@ impl Admitted<'_> {
         let engine = self.session.engine();
         let Session { state, random, login, .. } = &mut *self.session;
         if let Some(stored) = state.read().blob(&record)? {
-            // Format 1 sealed the key. So does an old program that still has the state open.
+            // The key may be encrypted: by format 1, or by an older kmu that still has the state
+            // open.
             return match login {
                 Some(login) => Ok(open_identity(&record, stored, &login.cluster_key)),
                 None if rsa::public_key_of(&stored).is_ok() => Ok(Zeroizing::new(stored)),
@@ -197,7 +199,7 @@ impl Admitted<'_> {
         }
         let generated = engine.generate_rsa(KEY_BITS, 65_537, random)?.der;
         let change = state.change()?;
-        // Another process may have been faster. Then its key is used.
+        // If another process stored a key in the meantime, use that one.
         if let Some(earlier) = change.read().blob(&record)? {
             return Ok(Zeroizing::new(earlier));
         }

@@ -19,22 +19,22 @@ const MAX_LENGTH: usize = 6980;
 /// The record with the trust anchors. They are public, so it isn't sealed.
 const RECORD: &str = "mutual TLS";
 
-/// The number of the entry that says whether mutual TLS is enforced. The other entries have the
-/// references of the anchors as numbers.
+/// The tag of the entry that says whether mutual TLS is enforced. All other entries are tagged with
+/// their anchor's reference.
 const ENFORCED: AttributeNumber = 0;
 
-/// The numbers of an anchor's entries.
+/// The tags of an anchor's fields.
 const CERTIFICATE: AttributeNumber = 0;
 const NODES: AttributeNumber = 1;
 const IS_WANTED: AttributeNumber = 2;
 
-/// The certificate of an authority. The HSMs accept clients whose certificates it has signed.
+/// A CA certificate. The HSMs accept clients whose certificates chain to it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct TrustAnchor {
     /// The anchor's number, from 1.
     pub reference: u8,
-    /// The certificate in PEM, followed by the certificates above it.
+    /// The PEM certificate, followed by its issuer chain.
     pub certificate: String,
     /// The nodes that have it.
     pub nodes: Vec<NodeId>,
@@ -43,7 +43,7 @@ pub struct TrustAnchor {
     is_wanted: bool,
 }
 
-/// The certificate that identifies a client, followed by the certificates above it.
+/// A client certificate, followed by its issuer chain.
 pub struct ClientCertificate(Vec<Vec<u8>>);
 
 #[derive(Default)]
@@ -53,8 +53,7 @@ struct MutualTls {
 }
 
 impl ClientCertificate {
-    /// Reads the PEM texts of a chain, which begins with the client's certificate, and of its
-    /// private key.
+    /// Parses a PEM certificate chain, client certificate first, and its PEM private key.
     ///
     /// # Errors
     /// [`Error::Mismatch`] if the key doesn't belong to the certificate, and the errors of [`pem`].
@@ -96,7 +95,7 @@ fn is_mutual(anchors: &[TrustAnchor], client: Option<&ClientCertificate>) -> boo
 impl Admitted<'_> {
     /// The trust anchors that at least one node has. No login is needed.
     ///
-    /// kmu's code if the HSMs are hsm1.medium, as for all requests about mutual TLS.
+    /// Like all mutual TLS requests, this fails with a kmu-specific code on hsm1.medium.
     #[must_use]
     pub fn trust_anchors(&self) -> Answer<Vec<TrustAnchor>> {
         let anchors = self.check_hsm2m().and_then(|()| load(&self.session.state.read()));
@@ -209,8 +208,8 @@ impl Admitted<'_> {
         }
     }
 
-    /// Makes a change as an officer. `edit` also returns whether this is the first node with the
-    /// change, because the other nodes need no approval for the same change.
+    /// Updates the mutual TLS settings as an officer. `edit` also returns whether this is the first
+    /// node to get the change, because repeating it on other nodes needs no new approval.
     fn change_mutual_tls<T>(
         &mut self,
         edit: impl FnOnce(&mut MutualTls) -> Outcome<(T, bool)>,
@@ -237,7 +236,7 @@ impl Admitted<'_> {
     }
 }
 
-/// Checks the certificates of a new trust anchor.
+/// Validates a new trust anchor's chain, and returns it as normalized PEM.
 fn read_chain(text: &str) -> Outcome<String> {
     if text.len() > MAX_LENGTH {
         return Err(Reason::LongChain.into());
@@ -263,7 +262,7 @@ fn read_chain(text: &str) -> Outcome<String> {
     if !certificate::is_chain(&from_above) {
         return Err(invalid("each certificate of the chain must be signed by the next one"));
     }
-    // Whatever else is in the file may be secret.
+    // Keep only the certificates: anything else in the file may be secret.
     let written = chain.iter().map(|certificate| pem::write("CERTIFICATE", certificate));
     Ok(written.collect::<Result<_, _>>()?)
 }

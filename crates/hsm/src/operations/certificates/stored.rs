@@ -28,16 +28,16 @@ const HANDLE: AttributeNumber = 1 << 31;
 /// The bit that marks the handle of a certificate. Handles of keys don't have it.
 const MARK: u64 = 1 << 48;
 
-/// The bit that also marks the handle of a private object. Its owner's number stands above bit 32.
+/// The additional bit that marks a private object's handle. The owner's ID is in bits 32 to 47.
 const PRIVATE: u64 = 1 << 50;
 
-/// The number of the record's last entry: the last used handle, so that none is used again.
+/// The tag of the entry that stores the last assigned handle, so that handles are never reused.
 const LAST: AttributeNumber = AttributeNumber::MAX;
 
-/// A record with objects.
+/// A group of objects that are stored in one record.
 #[derive(Clone, Copy)]
 enum Collection {
-    /// Certificates, which are readable.
+    /// Certificates, stored unencrypted.
     Public,
     /// The private objects of a user, sealed under the cluster key.
     Private(UserId),
@@ -48,7 +48,7 @@ impl Collection {
     fn of(handle: Handle) -> Self {
         match handle.0 & PRIVATE {
             0 => Self::Public,
-            // The number of a user has 16 bits.
+            // User IDs are 16 bits, so the cast drops the marker bits.
             _ => Self::Private((handle.0 >> 32) as UserId),
         }
     }
@@ -75,7 +75,7 @@ impl Collection {
         }
     }
 
-    /// The record in the clear, if there is one.
+    /// Reads the record, if it exists, and decrypts it if there is a `key`.
     fn read(
         self,
         state: &View<'_>,
@@ -89,7 +89,7 @@ impl Collection {
         }))
     }
 
-    /// The record's new value.
+    /// Serializes the record, and encrypts it if there is a `key`.
     fn encode(
         self,
         certificates: &Certificates,
@@ -114,7 +114,7 @@ struct Certificates {
 pub struct StoredCertificate {
     /// The certificate's handle.
     pub handle: Handle,
-    /// The attributes by PKCS#11's numbers, ascending, each once.
+    /// The attributes by PKCS#11 type, sorted and without duplicates.
     pub attributes: Vec<(AttributeNumber, Vec<u8>)>,
 }
 
@@ -131,13 +131,13 @@ impl StoredCertificate {
         self.handle.0 & PRIVATE == 0
     }
 
-    /// Whether an attribute is 0, which protects the object. Clients check this in advance, but
-    /// another one may have set it since then.
+    /// Whether a permission attribute is false. Clients check this in advance, but another client
+    /// may have changed it since.
     fn forbids(&self, attribute: AttributeNumber) -> bool {
         self.attributes.iter().any(|(number, value)| *number == attribute && *value == [0])
     }
 
-    /// Gives it these attributes, and leaves it the others.
+    /// Sets these attributes, and leaves the others unchanged.
     pub fn edit(&mut self, attributes: &[(AttributeNumber, &[u8])]) {
         let is_kept =
             |(old, _): &(AttributeNumber, _)| attributes.iter().all(|(new, _)| old != new);
@@ -190,7 +190,7 @@ impl Admitted<'_> {
                 },
             };
             let start = Handle(collection.start());
-            // Programs read each attribute by itself.
+            // Cache the record, because programs read attributes one at a time.
             let cache = self.session.cache()?;
             let known = cache.as_ref().and_then(|cache| cache.certificates(start));
             let record = match known {
@@ -386,7 +386,7 @@ mod tests {
     use crate::test_support::{cluster, logged_in};
 
     #[test]
-    fn everybody_sees_certificates_until_they_are_deleted() {
+    fn certificates_are_readable_without_login_until_deleted() {
         let cluster = cluster();
         let (mut session, mut other) = (cluster.session().unwrap(), cluster.session().unwrap());
         let mut request = session.begin(Operation::Create);
@@ -426,7 +426,7 @@ mod tests {
     }
 
     #[test]
-    fn only_their_owner_has_private_objects() {
+    fn private_objects_are_accessible_only_to_their_owner() {
         let cluster = cluster();
         let [mut alice, mut bob] = ["alice", "bob"].map(|name| logged_in(&cluster, name));
         let mut of_alice = alice.begin(Operation::Create);

@@ -4,8 +4,8 @@ use crate::cluster::hsm_type;
 use crate::store::View;
 use crate::types::{Class, Key, MAX_KEYS, MAX_KEYS_OF_TYPE, Outcome, ReturnCode};
 
-/// Checks that more keys fit into a store. If the settings have no limit, the type of the HSMs
-/// decides, which is in the cluster's `state`.
+/// Checks that the `new` keys fit into `stored`. If no limit is configured, it depends on the HSM
+/// type, which is read from the cluster's `state`.
 pub(crate) fn check_capacity<'a>(
     stored: &View<'_>,
     state: &View<'_>,
@@ -31,7 +31,7 @@ pub(crate) fn check_capacity<'a>(
     let has_capacity = if max_keys != MAX_KEYS_OF_TYPE {
         all <= max_keys
     } else if all <= MAX_KEYS {
-        // HSMs of every type have this room.
+        // Every HSM type has at least this capacity, so there is no need to read the type.
         true
     } else {
         let (room, asymmetric_room) = hsm_type::read(state)?.room_for_keys();
@@ -47,7 +47,7 @@ mod tests {
     use crate::store::{KeyIndex, KeyRow, Store};
     use crate::types::{HsmType, KeyTemplate, KeyType};
 
-    /// A state with this number of keys of each kind. They can't be opened.
+    /// Creates a store with this many dummy secret and public keys, which can't be decrypted.
     fn state(hsm_type: HsmType, secret: u64, public: u64) -> Store {
         let mut state = Store::in_memory().unwrap();
         let change = state.change().unwrap();
@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn the_type_of_hsm_decides_how_many_keys_fit() {
+    fn key_capacity_depends_on_hsm_type() {
         let key = |class| {
             let template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
             let secret = new_key::secret(

@@ -104,7 +104,7 @@ impl Admitted<'_> {
 
     /// Sets the ID of a token key, which other keys may have, too.
     ///
-    /// kmu's code if the HSMs are hsm1.medium, 0xaa for a key that can't be changed.
+    /// Fails with a kmu-specific code on hsm1.medium, and with 0xaa if the key isn't modifiable.
     pub fn change_id(&mut self, handle: Handle, id: &KeyId) -> Answer<()> {
         self.announce(Action::Modify, [handle, Handle(0)]);
         let outcome = self.check_chosen_type().and_then(|()| {
@@ -126,13 +126,13 @@ impl Admitted<'_> {
         self.answer(outcome)
     }
 
-    /// Checks that nobody has chosen hsm1.medium for the cluster.
+    /// Fails if the cluster's type was explicitly set to hsm1.medium.
     fn check_chosen_type(&self) -> Outcome<()> {
         let is_first = hsm_type::is_hsm1(&self.session.state.read())?;
         if is_first { Err(Reason::FirstType.into()) } else { Ok(()) }
     }
 
-    /// Changes a token key.
+    /// Edits a token key. Fails for a session key.
     fn change_key(
         &mut self,
         action: Action,

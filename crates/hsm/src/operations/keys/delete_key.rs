@@ -14,7 +14,7 @@ impl Admitted<'_> {
     /// DESTROYABLE is 0.
     pub fn delete_key(&mut self, handle: Handle) -> Answer<()> {
         self.answering(|hsm| {
-            // Deletes the key if it is still the one that was checked. Otherwise, it is checked again.
+            // Retry if the key changes between the check and the deletion.
             loop {
                 hsm.announce(Action::Delete, [handle, Handle(0)]);
                 // The values that this request has already read may be outdated.
@@ -36,7 +36,7 @@ impl Admitted<'_> {
                     login.signing_keys.forget(handle);
                 }
                 let cluster_key = cluster_key(login)?;
-                // The token keys' database holds all tokens, even those for session keys.
+                // The cluster's store holds all quorum tokens, even those for session keys.
                 let has_row = token || tokens::has_token(&state.read(), cluster_key, handle)?;
                 state.prefetch(|view| drop((view.key(handle.0), view.tokens())));
                 let stored = has_row.then(|| state.change()).transpose()?;
@@ -91,7 +91,7 @@ mod tests {
     use crate::types::{Class, KeyTemplate, KeyType};
 
     #[test]
-    fn a_key_that_is_protected_during_its_deletion_remains() {
+    fn delete_fails_if_key_concurrently_becomes_non_destroyable() {
         let (_directory, cluster) = on_disk(None);
         let [mut session, mut other] = ["alice"; 2].map(|name| logged_in(&cluster, name));
         let mut request = session.begin(Operation::Delete);

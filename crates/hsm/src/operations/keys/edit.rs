@@ -20,11 +20,11 @@ struct Edit {
 }
 
 impl Admitted<'_> {
-    /// Edits a key. If others change it at the same time, it is read and edited again. `check` sees
-    /// the state right before a token key is written there.
+    /// Edits a key, retrying if it is modified concurrently. `check` runs on the locked state right
+    /// before a token key is written.
     ///
-    /// A session key becomes a token key if `edit` says so. It keeps its handle, and there is no
-    /// moment at which it is lost.
+    /// If `edit` sets `token`, a session key becomes a token key. It keeps its handle, and is in at
+    /// least one of the two stores at all times.
     pub(super) fn edit(
         &mut self,
         action: Action,
@@ -107,7 +107,8 @@ impl Admitted<'_> {
                     if is_unique && keys::id_is_taken(&state, key)? {
                         return Err(ReturnCode::DUPLICATE_KEY_ID.into());
                     }
-                    // An event that names the key twice says that the other HSMs get it now.
+                    // Listing the handle twice tells the log reader that the key is copied to other
+                    // HSMs.
                     self.announced.name_keys(&[(handle, true); 2]);
                 }
                 if key.shared_with != before.shared_with && !tokens::has_approvers(&state, key)? {

@@ -23,8 +23,8 @@ impl Admitted<'_> {
         self.answer(outcome)
     }
 
-    /// As [`Admitted::edit_key`], with the template that `change` makes from the key. If others
-    /// change the key at the same time, it is called again, so their changes stay.
+    /// Like [`Admitted::edit_key`], but `change` builds the template from the key. If the key is
+    /// modified concurrently, `change` is called again, so that no update is lost.
     ///
     /// # Errors
     /// The error of `change`, and the return codes of [`Admitted::edit_key`].
@@ -110,7 +110,7 @@ mod tests {
     use crate::types::{Class, KeyType, Label};
 
     #[test]
-    fn a_key_and_its_copy_keep_their_protection() {
+    fn edit_and_copy_cannot_weaken_key_protection() {
         let mut session = with_client_5(&cluster());
         let mut request = session.begin(Operation::Create);
         for token in [false, true] {
@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn an_edit_keeps_what_others_have_changed_meanwhile() {
+    fn edit_preserves_concurrent_changes() {
         let mut session = with_client_5(&cluster());
         let own = |key: &Key| KeyTemplate { token: key.token, ..KeyTemplate::new(key.booleans) };
         for token in [false, true] {

@@ -166,7 +166,7 @@ impl Admitted<'_> {
         let pair = match kind {
             PairKind::Ec(curve) => engine.generate_ec(curve, random)?,
             PairKind::Rsa { modulus_bits, exponent } => {
-                // The computation takes the random generator with it, and returns it at the end.
+                // Move the generator to the worker thread, leaving a substitute until it returns.
                 let meanwhile = random::beside(random);
                 let mut random = std::mem::replace(random, meanwhile);
                 let generate = move || {
@@ -242,7 +242,7 @@ mod tests {
     use crate::types::{Attribute, Label, LoginType, Service};
 
     #[test]
-    fn a_long_computation_can_be_given_up() {
+    fn rsa_key_generation_can_be_canceled() {
         let mut session = logged_in(&cluster(), "alice");
         session.on_progress(Box::new(|what| what.is_some()));
         let mut request = session.begin(Operation::Create);

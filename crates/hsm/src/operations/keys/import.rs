@@ -43,7 +43,7 @@ pub struct ImportKey {
     pub incoming: Incoming,
     /// The key that unwraps it in the HSM.
     pub wrapping_key: Handle,
-    /// The bytes of that key, if the client wraps by itself.
+    /// The wrapping key's bytes, if the client does the wrapping itself.
     pub host_key: Option<Zeroizing<Vec<u8>>>,
     /// The options of the new key.
     pub options: KeyOptions,
@@ -178,8 +178,8 @@ impl Admitted<'_> {
         self.create_key(new)
     }
 
-    /// Checks that the HSMs take a key on this curve. AWS has Ed25519 only for client 5, and not in FIPS
-    /// mode.
+    /// Checks that the HSMs support the key's curve. AWS supports Ed25519 only with Client SDK 5,
+    /// and not in FIPS mode.
     fn check_curve(&self, key: &PublicKey) -> Outcome<()> {
         let is_edwards = key.curve().is_some_and(Curve::is_edwards);
         let is_new = self.session.client == ClientSdk::Five && !self.fips_mode();
@@ -232,7 +232,7 @@ impl Admitted<'_> {
         self.create_key(new)
     }
 
-    /// Makes an imported secret key, after checking that its type allows the length.
+    /// Builds an imported secret key, after checking that the length is valid for its type.
     pub(crate) fn new_secret(
         &self,
         key_type: KeyType,
@@ -247,7 +247,7 @@ impl Admitted<'_> {
         Ok(new)
     }
 
-    /// Makes an imported private key, after checking its strength for FIPS mode.
+    /// Builds an imported private key, after checking its curve and its strength for FIPS mode.
     pub(crate) fn new_private(
         &self,
         key: PrivateKey,
@@ -294,7 +294,7 @@ mod tests {
     use crate::types::ReturnCode;
 
     #[test]
-    fn keys_of_each_class_come_in_with_a_template() {
+    fn create_object_imports_public_private_and_secret_keys() {
         let mut session = logged_in(&cluster(), "alice");
         let mut request = session.begin(Operation::Create);
         let mut random = random::from_system().unwrap();

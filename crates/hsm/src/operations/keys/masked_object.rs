@@ -7,7 +7,7 @@ use crate::types::event::Action;
 use crate::types::record;
 use crate::types::{Answer, Class, Handle, ReturnCode, Service};
 
-/// The start of a masked object. It is also the context of the seal.
+/// The prefix of a masked object. It is also the encryption context.
 const FORMAT: &[u8] = b"kmu masked object 1\n";
 
 /// The context in which the masking key is derived from the cluster key.

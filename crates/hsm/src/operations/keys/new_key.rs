@@ -17,8 +17,8 @@ pub enum Origin {
     Imported,
 }
 
-/// Makes a public key. Its VALUE_LEN is the length in the HSM's own format: the bare point of an EC
-/// key, the modulus and exponent of an RSA key, padded to the same length, and the DER of a DSA
+/// Builds a public key. Its VALUE_LEN is the length in the HSM's own format: the bare point of an
+/// EC key, the modulus and exponent of an RSA key, padded to the same length, and the DER of a DSA
 /// key.
 pub fn public(
     template: &KeyTemplate,
@@ -38,7 +38,7 @@ pub fn public(
     OpenKey { key, material: Zeroizing::new(public.der.clone()) }
 }
 
-/// Makes a private key. Its VALUE_LEN is the length of the PKCS#8 DER.
+/// Builds a private key. Its VALUE_LEN is the length of the PKCS#8 DER.
 pub fn private(
     template: &KeyTemplate,
     owner: UserId,
@@ -52,7 +52,7 @@ pub fn private(
     OpenKey { key, material: private.der }
 }
 
-/// Makes a secret key.
+/// Builds a secret key.
 pub fn secret(
     template: &KeyTemplate,
     owner: UserId,
@@ -109,8 +109,8 @@ fn key(
         shared_with,
         m_value,
         token: template.token,
-        // ALWAYS_SENSITIVE and NEVER_EXTRACTABLE describe a key's whole life, and an imported key
-        // was outside the HSM before.
+        // ALWAYS_SENSITIVE and NEVER_EXTRACTABLE cover a key's entire history, and an imported key
+        // has been outside the HSM.
         booleans: booleans
             .with(Attribute::Local, generated)
             .with(Attribute::AlwaysSensitive, generated && booleans.has(Attribute::Sensitive))
@@ -149,13 +149,13 @@ fn length(bytes: usize) -> u32 {
     u32::try_from(bytes).unwrap_or(u32::MAX)
 }
 
-/// The key type with this number, if it is one of secret keys.
+/// Converts a key type number. The caller must still check that the type is symmetric.
 pub(crate) fn secret_type(number: u32) -> Outcome<KeyType> {
     let key_type = u8::try_from(number).ok().and_then(KeyType::from_number);
     key_type.ok_or_else(|| not_symmetric(number))
 }
 
-/// The refusal for a number that isn't the type of a secret key.
+/// The error for a number that isn't a symmetric key type.
 pub(crate) fn not_symmetric(number: u32) -> Refusal {
     Refusal::arguments(format!("{number} is not the type of a symmetric key"))
 }

@@ -29,7 +29,7 @@ impl Admitted<'_> {
         destination.answer_created(copied, 0)
     }
 
-    /// The key for the other cluster, with the numbers that its users have there.
+    /// Reads the key to replicate, with its user IDs mapped to those in the destination cluster.
     fn key_for_copy(&self, key: Handle, destination: &Admitted<'_>) -> Outcome<OpenKey> {
         self.check_relation(destination)?;
         let mut open = self.open_for_copy(key)?;
@@ -93,15 +93,15 @@ impl Admitted<'_> {
                 is_outdated.set(view.find_keys(&filter)? != alike);
                 if is_outdated.get() { Err(ReturnCode::IN_PROGRESS.into()) } else { Ok(()) }
             });
-            // Another process has stored such a key meanwhile.
+            // If another process stored a similar key in the meantime, look for a copy again.
             if !is_outdated.get() {
                 return created;
             }
         }
     }
 
-    /// The key of this cluster that is the same as one of another cluster: it has the same value,
-    /// and the same handle or is one of those with the same label and ID.
+    /// Finds an existing replica of `original`: a key with the same material, and either the same
+    /// handle or one of the handles in `alike`.
     fn copy_of(&self, original: &OpenKey, alike: &[u64]) -> Outcome<Option<Key>> {
         let key = &original.key;
         for handle in std::iter::once(key.handle).chain(alike.iter().copied().map(Handle)) {
@@ -109,8 +109,8 @@ impl Admitted<'_> {
             if open.key.class != key.class || open.material != original.material {
                 continue;
             }
-            // The cluster gives each key a handle and a time, its officers trust keys, and new keys have
-            // a number of approvals for changes.
+            // Ignore what may differ between clusters: the handle, the creation time, TRUSTED, and
+            // whether the management quorum is stored separately.
             let comparable = |key: &Key| {
                 let booleans = key.booleans.with(Attribute::Trusted, false);
                 let mut key = Key { handle, created: 0, booleans, ..key.clone() };
@@ -138,7 +138,7 @@ mod tests {
     use crate::types::{Class, KeyTemplate, KeyType};
 
     #[test]
-    fn a_key_that_two_processes_replicate_is_there_once() {
+    fn concurrent_replication_creates_one_copy() {
         let directory = tempfile::tempdir().unwrap();
         let store = Store::open(&directory.path().join("s"), Duration::from_secs(10)).unwrap();
         let original = cluster();

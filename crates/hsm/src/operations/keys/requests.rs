@@ -152,8 +152,9 @@ impl Admitted<'_> {
         self.check_users(&options.shared_with, options.m_value.max(manage))
     }
 
-    /// The answer for new keys: each node's status, and RET_CLUSTER_OPERATION_INCOMPLETE if the
-    /// cluster has enough nodes, but fewer hold the keys than the request demands.
+    /// Builds the response for new keys, with each node's status. The code is
+    /// RET_CLUSTER_OPERATION_INCOMPLETE if fewer than `minimum_servers` nodes hold the keys,
+    /// although the cluster has that many.
     pub(crate) fn answer_created<T>(
         &self,
         outcome: Outcome<(T, Vec<NodeStatus>)>,
@@ -170,7 +171,7 @@ impl Admitted<'_> {
         answer
     }
 
-    /// Runs an operation that makes keys, and answers as [`Admitted::answer_created`].
+    /// Runs an operation that creates keys, and passes its result to [`Admitted::answer_created`].
     pub(crate) fn creating<T>(
         &mut self,
         minimum_servers: u8,

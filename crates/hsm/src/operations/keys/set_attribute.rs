@@ -14,7 +14,7 @@ impl Admitted<'_> {
         self.set_token_if(handle, token, |_, _| Ok(()))
     }
 
-    /// Makes a session key permanent, unless a permanent key has its label.
+    /// Turns a session key into a token key, unless the owner can see a token key with its label.
     ///
     /// Return codes as for [`Admitted::set_token`], and 0x33 if there is such a key.
     pub fn keep_as_only(&mut self, handle: Handle) -> Answer<()> {
@@ -69,7 +69,7 @@ mod tests {
     }
 
     #[test]
-    fn a_kept_key_survives_its_session_with_its_handle_and_value() {
+    fn persisted_session_key_keeps_handle_and_value_after_session_ends() {
         let cluster = cluster_with(Settings { max_keys: 1, ..Settings::default() });
         let mut session = with_client_5(&cluster);
         let handle = make(&mut session);
@@ -93,10 +93,9 @@ mod tests {
         assert!(request.describe_key(other).value.is_none());
     }
 
-    /// One thread makes keys permanent. Meanwhile, others delete them, give them a label, or make them
-    /// permanent, too.
+    /// One thread persists session keys while another deletes, relabels or also persists them.
     #[test]
-    fn threads_that_change_a_key_at_the_same_time_dont_undo_each_other() {
+    fn concurrent_key_changes_do_not_lose_updates() {
         let cluster = cluster_with(Settings { max_keys: 1_000, ..Settings::default() });
         let mut first = with_client_5(&cluster);
         let mut second = first.another().unwrap();

@@ -14,7 +14,7 @@ use crate::types::{
     NodeId, NodeStatus, OpenKey, Outcome, Reason, Refusal, ReturnCode, UserId, UserType,
 };
 
-/// Whether only HSMs of the type hsm2m.medium can have such a key.
+/// Whether the key's algorithm requires hsm2m.medium.
 fn needs_hsm2m(key: &Key) -> bool {
     key.is_edwards() || key.parameter_set().is_some()
 }
@@ -44,12 +44,12 @@ struct Sealed {
 }
 
 impl NewKeys {
-    /// Makes the checks that need no lock.
+    /// Runs the checks that need no lock.
     fn check(request: &Admitted<'_>, keys: Vec<OpenKey>) -> Outcome<Self> {
         let (session, nodes) = (&*request.session, &request.nodes);
         nodes.check_writable()?;
         let is_first_type = || hsm_type::is_hsm1(&session.state.read());
-        // Only HSMs of the first type deny Client SDK 5 a second key with the same id.
+        // With Client SDK 5, only hsm1.medium rejects duplicate key IDs.
         let has_id = keys.iter().any(|new| new.key.id != KeyId::default());
         let needs_unique_ids = !session.allows_same_ids || has_id && is_first_type()?;
         session.login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
@@ -77,7 +77,7 @@ impl NewKeys {
         self.of(true).next().is_none()
     }
 
-    /// Whether reserved handles can be used. Only the state knows whether an id is unique.
+    /// Whether preallocated handles can be used. Checking ID uniqueness requires locking the state.
     fn can_use_reserve(&self) -> bool {
         self.are_session_keys() && !self.needs_unique_ids
     }
@@ -140,7 +140,7 @@ impl NewKeys {
     }
 }
 
-/// Adds the handles of the new keys to an error that leaves open whether they were stored.
+/// If the commit's outcome is unknown, adds the new handles to the error so the user can check.
 fn mention_handles(error: store::Error, keys: &[Key]) -> Refusal {
     let tokens = keys.iter().filter(|key| key.token);
     let handles: Vec<_> = tokens.map(|key| key.handle.to_string()).collect();
@@ -155,7 +155,7 @@ fn mention_handles(error: store::Error, keys: &[Key]) -> Refusal {
 impl Admitted<'_> {
     /// Checks that a user is logged in who can create keys.
     pub(crate) fn check_crypto_user(&self) -> Outcome<()> {
-        // A template can name users, so read them in advance.
+        // Prefetch the users, because the template may share the key with some.
         self.session.state.prefetch(|view| drop(view.users()));
         self.user().map(|_| ())
     }
@@ -231,7 +231,7 @@ impl Admitted<'_> {
         let Session { state, reserve, cluster, .. } = &mut *self.session;
         reserve.handles.retain(|handle| handle.node() == new.node);
         let reserved = new.can_use_reserve().then(|| reserve.take(new.keys.len())).flatten();
-        // The plan of a read-only state can't advance.
+        // A read-only state can't record that handles were taken from the plan.
         let is_unplanned = reserved.is_none() && new.are_session_keys() && !state.is_writable();
         if is_unplanned {
             Some(cluster.unplanned_handles(new.node, new.keys.len()))
@@ -248,7 +248,8 @@ impl Admitted<'_> {
         // Other threads may be adding keys, so check again under the lock.
         let change = session_keys.change()?;
         new.check_ids(&change.read())?;
-        // A thread that has locked the state may be waiting for this one, so don't read the HSM type.
+        // Don't read the HSM type: a thread that holds the state's lock may be waiting for this
+        // lock.
         if new.max_keys != MAX_KEYS_OF_TYPE {
             check_capacity(&change.read(), &change.read(), new.of(false), new.max_keys)?;
         }
@@ -263,7 +264,7 @@ impl Admitted<'_> {
         let Session { login, state, session_keys, random, reserve, .. } = &mut *self.session;
         let login = login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
         let mac_key = MacKey::new(&login.cluster_key);
-        // Without rows, `plan` doesn't get as far as these two queries.
+        // During a prefetch, `plan` sees no rows and returns before it reaches these two queries.
         state.prefetch(|view| drop((hsm_type::read(view), view.highest_serial())));
         state.prefetch(|view| drop(new.plan(view, &session_keys.read(), login, &mac_key, check)));
         let (keys, reserved) = state.transact(|change| {
@@ -315,9 +316,9 @@ mod tests {
     use crate::test_support::{cluster_with, logged_in};
     use crate::types::{Class, KeyType};
 
-    /// Four threads make session keys with the same id, or more than fit.
+    /// Four threads create session keys with the same ID, or more keys than fit.
     #[test]
-    fn threads_that_make_session_keys_keep_to_the_limits() {
+    fn concurrent_session_key_creation_respects_unique_ids_and_capacity() {
         for (client, id, most) in [(ClientSdk::Three, "same", 1), (ClientSdk::Five, "", 2)] {
             let cluster = cluster_with(Settings { max_keys: 2, ..Settings::default() });
             let mut first = logged_in(&cluster, "alice");

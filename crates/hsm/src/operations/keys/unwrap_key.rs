@@ -23,13 +23,13 @@ use crate::types::{
 /// The length of the header's hash, which precedes the wrapped key, in bytes.
 const DIGEST_LENGTH: usize = 32;
 
-/// The refusal to unwrap a public key, or data that aren't a key.
+/// The error message for a class that can't be unwrapped.
 const NOT_WRAPPED: &str = "only secret and private keys are wrapped";
 
-/// The refusal of an unwrapped key that doesn't match the request.
+/// The error message for an unwrapped key whose type doesn't match the request.
 const OTHER_TYPE: &str = "the key is of another type";
 
-/// A wrapped key without a header, made by other software.
+/// A wrapped key without a header, as other software produces.
 #[derive(Clone, Debug)]
 pub struct BareKey {
     /// The wrapped key.
@@ -61,7 +61,7 @@ pub struct UnwrapKey {
     pub unwrapping_key: Handle,
     /// The mechanism and its parameters. If there is a header, only the additional data are used.
     pub how: WrapMechanism,
-    /// Whether the user gave the mechanism. Then a header must have the same one.
+    /// Whether the user specified the mechanism. If so, it must match the header's.
     pub mechanism_given: bool,
     /// The class and type, if there is no header.
     pub described: Option<Described>,
@@ -102,7 +102,7 @@ impl Admitted<'_> {
     pub fn unwrap_key(&mut self, request: &UnwrapKey) -> (ImportStep, Answer<Handle>) {
         let owner = match self.check_options(&request.options) {
             Ok(owner) => owner,
-            // Without a header, the client itself makes the template, so no node is asked.
+            // Without a header, the client builds the template itself and contacts no node.
             Err(refusal) if request.described.is_some() => {
                 return (ImportStep::Template, Answer::local(Err(refusal)));
             }
@@ -146,7 +146,7 @@ impl Admitted<'_> {
             }
             None => self.unwrap(&request.how, &unwrapping, &request.wrapped)?,
         };
-        // A cipher without padding needs whole blocks, too.
+        // Block ciphers without padding also need zero fill, like unpadded key wrap.
         let is_filled = scheme.map_or(
             request.how.mechanism == Mechanism::NistAesWrapNoPad,
             CipherScheme::takes_parts,
@@ -170,7 +170,7 @@ impl Admitted<'_> {
         self.create_key(new)
     }
 
-    /// Opens a key for unwrapping, and uses up the approvals that it needs.
+    /// Opens an unwrapping key, and consumes the quorum tokens that it requires.
     pub(crate) fn unwrapping_key(&mut self, handle: Handle) -> Outcome<WrappingSecret> {
         let mut permit = self.permit();
         let key = self.wrapping_key(handle, Attribute::Unwrap, &mut permit)?;
@@ -225,7 +225,7 @@ impl Admitted<'_> {
         if template.id == KeyId::default() {
             template.id = header.id;
         }
-        // Restore the key's permitted uses, but not the attributes that describe its whole life.
+        // Restore the key's usage attributes, but not those that describe its history.
         for attribute in USES {
             let value = header.booleans.has(*attribute);
             template.booleans = template.booleans.with(*attribute, value);

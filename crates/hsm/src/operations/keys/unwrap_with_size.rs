@@ -50,7 +50,7 @@ impl Admitted<'_> {
                 hsm.wrapping_key(request.unwrapping_key, Attribute::Unwrap, &mut permit)?;
             let vector = request.vector.as_deref();
             if vector.is_some() && request.mechanism == Mechanism::NistAesWrapPad {
-                // RFC 5649 has no 8-byte vector that could be chosen.
+                // RFC 5649 derives its IV from the length, so the caller can't choose one.
                 return Err(Refusal::arguments("this mechanism takes no initialization vector"));
             }
             hsm.redeem(&mut permit)?;
@@ -83,7 +83,7 @@ impl Admitted<'_> {
     }
 }
 
-/// Removes the zeros that filled the last block.
+/// Truncates the key to `size`. Fails unless the excess is less than one block of zeros.
 pub(super) fn cut(mut bytes: Zeroizing<Vec<u8>>, size: Option<u32>) -> Outcome<Zeroizing<Vec<u8>>> {
     let Some(size) = size else { return Ok(bytes) };
     let size = usize::try_from(size).unwrap_or(usize::MAX);
@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_zeros_of_the_last_block_are_cut_off() {
+    fn cut_removes_only_zero_padding_in_last_block() {
         let cut = |bytes: &[u8], size| {
             super::cut(Zeroizing::new(bytes.to_vec()), Some(size)).map(|key| key.to_vec()).ok()
         };

@@ -44,7 +44,7 @@ impl WrapHeader {
         bytes.extend(self.booleans.to_bits().to_be_bytes());
         let (label, id) = (self.label.as_str().as_bytes(), self.id.as_bytes());
         for part in [&self.initialization_vector[..], label, id] {
-            // Vectors have up to 16 bytes, labels and ids up to 127, so the length fits.
+            // IVs are at most 16 bytes, and labels and IDs at most 127, so the length fits.
             bytes.push(part.len() as u8);
             bytes.extend_from_slice(part);
         }
@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn a_header_comes_back_and_a_cut_one_does_not() {
+    fn header_round_trips_and_truncated_header_is_rejected() {
         let bytes = header().encode();
         let followed = [&bytes[..], b"wrapped"].concat();
         assert_eq!(WrapHeader::decode(&followed), Some((header(), bytes.len())));
@@ -110,7 +110,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_bytes_make_it_panic(bytes: Vec<u8>) {
+        fn decode_never_panics(bytes: Vec<u8>) {
             let _ = WrapHeader::decode(&bytes);
             let _ = WrapHeader::decode(&[MAGIC, &bytes].concat());
         }

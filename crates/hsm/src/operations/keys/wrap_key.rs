@@ -30,8 +30,8 @@ pub struct WrapMechanism {
     pub mechanism: Mechanism,
     /// The hash function of RSA_AES and RSA_OAEP.
     pub hash: Hash,
-    /// The initialization vector, for mechanisms that need one. AES_GCM wraps with a random one,
-    /// unless client 5 gives one.
+    /// The IV, for mechanisms that need one. AES_GCM wraps with a random IV, unless a Client SDK 5
+    /// caller supplies one.
     pub initialization_vector: Option<Vec<u8>>,
     /// The additional authenticated data of the GCM mechanisms.
     pub additional_data: Vec<u8>,
@@ -65,8 +65,8 @@ pub struct WrappedKey {
 impl Admitted<'_> {
     /// Wraps one of the user's keys.
     ///
-    /// kmu's codes if the key isn't extractable or the wrapping key may not wrap; 0x33 if key,
-    /// mechanism and parameters don't suit each other.
+    /// Fails with kmu-specific codes if the key isn't extractable or the wrapping key may not wrap,
+    /// and with 0x33 if the key, mechanism and parameters are incompatible.
     pub fn wrap_key(&mut self, request: &WrapKey) -> Answer<WrappedKey> {
         self.announce(Action::Wrap, [request.key, Handle(0)]);
         self.answering_locally(|hsm| {
@@ -162,7 +162,7 @@ impl Admitted<'_> {
         if mechanism == Mechanism::RsaPkcs { self.check_legacy(PKCS1) } else { Ok(()) }
     }
 
-    /// Opens a key and the one that wraps it, and uses up the approvals that they need.
+    /// Opens a key and its wrapping key, and consumes the quorum tokens that they require.
     fn keys_to_wrap(
         &mut self,
         key: Handle,

@@ -13,8 +13,8 @@ use crate::types::{
     Answer, Handle, LoginType, Outcome, QuorumKey, ReturnCode, Service, UserId, UserType,
 };
 
-/// A kind of change that officers approve: the service, and the value that tokens have instead of a
-/// key.
+/// A kind of change that officers approve: the service, and the placeholder that its tokens have in
+/// place of a key handle.
 pub(crate) type QuorumSubject = (Service, Handle);
 
 /// Changes to users and their keys.
@@ -26,14 +26,14 @@ const QUORUM: QuorumSubject = (Service::ManageQuorum, Handle(0));
 /// Changes to mutual TLS.
 pub(crate) const CLUSTER: QuorumSubject = (Service::ManageQuorum, WHOLE_CLUSTER);
 
-/// All kinds of changes, in the order of the stored numbers. Earlier versions don't store the last
-/// one.
+/// All subjects, in the order in which their M values are stored. Older versions don't store the
+/// last one.
 const SUBJECTS: [QuorumSubject; 3] = [USERS, QUORUM, CLUSTER];
 
-/// The name of the numbers among the sealed records. It is also the context of the seal.
+/// The name of the encrypted record of M values. It is also the encryption context.
 const M_VALUES_RECORD: &str = "m values";
 
-/// The setting with a readable copy of the numbers, for clients without a login.
+/// The setting that holds a plaintext copy of the M values, for clients without a login.
 const PUBLISHED: &str = "m_values";
 
 /// The users who can approve a service, and the number of approvals that it needs.
@@ -67,8 +67,7 @@ impl Admitted<'_> {
         self.answer_everywhere(outcome)
     }
 
-    /// The numbers of officers who must approve changes to users, to these numbers and to mutual TLS.
-    /// Everybody may know them.
+    /// The M values for user management, quorum management and mutual TLS. No login is needed.
     #[must_use]
     pub fn list_m_values(&self) -> Answer<[u8; 3]> {
         let view = self.session.state.read();
@@ -114,7 +113,7 @@ impl Admitted<'_> {
             let mut known = change.read().users_on(node)?.into_iter();
             let user = known.find(|row| users::is_named(row, login_type, name));
             let user = user.ok_or(ReturnCode::UNKNOWN_USER)?;
-            // Another node already got the same request.
+            // The same request was already applied through another node.
             if user.quorum_key.is_some()
                 && users::quorum_key(&user, cluster_key)?.der() == key.der()
             {
@@ -143,7 +142,7 @@ impl Admitted<'_> {
         let login = login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
         let change = login.change(state, node)?;
         let mut values = m_values(&change.read(), &login.cluster_key)?;
-        // The next node gets the same request, and needs no second approval.
+        // The client repeats the request on each node. A repeat needs no second approval.
         let Some(value) = values.iter_mut().find(|(it, _)| *it == subject) else {
             return Err(ReturnCode::INVALID_PARAMETERS.into());
         };
@@ -182,8 +181,8 @@ impl Admitted<'_> {
     }
 }
 
-/// The number of officers who must approve a change, and the officers who can. Changes read this
-/// while they hold the lock, because another officer may be changing it.
+/// The M value for `subject`, and the officers who can approve. Writers must call this under the
+/// lock, because another officer may be changing the quorum.
 pub(crate) fn officers_quorum(
     view: &View<'_>,
     cluster_key: &SealingKey,
@@ -218,7 +217,8 @@ fn m_values(view: &View<'_>, cluster_key: &SealingKey) -> Outcome<[(QuorumSubjec
     Ok(values)
 }
 
-/// Writes the readable copy. It names its sealed record, because earlier versions change only that.
+/// Formats the plaintext copy of the M values. It includes a hash of the encrypted record, because
+/// older versions update only the record, which leaves the copy stale.
 fn published(sealed: &[u8], values: [u8; 3]) -> String {
     let record = Base64::encode_string(&Sha256::digest(sealed));
     values.iter().fold(record, |text, value| format!("{text} {value}"))

@@ -54,10 +54,10 @@ pub struct IssuedToken {
     pub record: Vec<u8>,
 }
 
-/// A user's approval, not checked yet.
+/// A user's approval that hasn't been verified yet.
 #[derive(Clone, Debug)]
 pub struct Approval {
-    /// The user's alleged type.
+    /// The user's claimed type.
     pub user_type: UserType,
     /// The user's name.
     pub name: String,
@@ -68,7 +68,7 @@ pub struct Approval {
 /// The tokens to delete.
 #[derive(Clone, Copy, Debug)]
 pub enum DeleteTokens<'a> {
-    /// The tokens of these records, which follow each other.
+    /// The tokens in these concatenated records.
     These(&'a [u8]),
     /// All tokens that the user has requested, in every session.
     AllOfUser,
@@ -82,7 +82,7 @@ fn tokens_of(records: &[u8], cluster_key: &SealingKey) -> Outcome<Vec<Token>> {
 }
 
 impl Admitted<'_> {
-    /// Makes a token for the use of a key that the user owns or shares. A session can have one
+    /// Creates a token for the use of a key that the user owns or shares. A session can have one
     /// token per key and service at a time.
     ///
     /// 0x9d and 0xc6 if the request names another user, 0xa8 if the user may not see such a key,

@@ -14,7 +14,7 @@ use sha2::{Digest, Sha256};
 use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 
-/// The most keys that a cluster has.
+/// A limit that no cluster's key count reaches.
 const ALL: usize = i32::MAX as usize;
 
 /// The criteria of a search. `None` matches every key.
@@ -116,7 +116,8 @@ impl Admitted<'_> {
         self.find_other_keys(request, &[])
     }
 
-    /// Like [`Admitted::find_key`], without the keys of some types, which a client doesn't know.
+    /// Like [`Admitted::find_key`], but omits the `hidden` key types, which the client doesn't
+    /// support.
     #[must_use]
     pub fn find_other_keys(&self, request: &FindKey, hidden: &[KeyType]) -> Answer<Vec<Handle>> {
         self.answer(self.matching_handles(request, hidden))
@@ -238,7 +239,7 @@ impl Admitted<'_> {
             return Ok(KeyPage { handles: Vec::new(), total: 0 });
         }
         let (mut handles, mut unread) = (Vec::new(), 0);
-        // A session key that becomes permanent meanwhile is in one of the two, or in both.
+        // Read session keys first, so that a key that is persisted meanwhile is seen at least once.
         for (store, is_wanted) in [
             (&self.session.session_keys, wants_session_keys),
             (&self.session.state, wants_token_keys),
@@ -252,7 +253,7 @@ impl Admitted<'_> {
             handles.extend(found);
         }
         let mut handles = self.held(handles)?;
-        // A guest doesn't know other users.
+        // A guest can't see other users, so a filter by user matches nothing.
         if wants_token_keys && search.also_visible_to.is_empty() {
             handles.extend(self.public_keys_of_guest(&search, request.check_value.as_deref())?);
         }

@@ -16,7 +16,7 @@ pub enum AttributeDump {
 }
 
 impl AttributeDump {
-    /// The bytes of the answer that the node signs.
+    /// The bytes of the response that the node signs.
     pub(crate) fn attested_bytes(&self) -> Vec<u8> {
         let part = |(attribute, value): (&Attribute, &AttributeValue)| {
             let value = match value {

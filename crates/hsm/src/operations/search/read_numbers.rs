@@ -10,12 +10,11 @@ use crate::types::{Answer, Attribute, Class, Handle, Key, KeyType, Outcome, Retu
 const VALUE: AttributeNumber = 0x11;
 const SEED: AttributeNumber = 0x637;
 
-/// PRIVATE_EXPONENT. The other numbers of an RSA key follow it in the order of PKCS#1.
+/// PRIVATE_EXPONENT. The other RSA private components follow it in PKCS#1 order.
 const PRIVATE_EXPONENT: AttributeNumber = 0x123;
 
 impl Admitted<'_> {
-    /// The secret numbers of a private key that isn't sensitive. The audit log has this like a
-    /// wrapped key.
+    /// The secret components of a private key that isn't sensitive. Audited as a key wrap.
     ///
     /// 0xb8 if the key is sensitive or not extractable, or if only a trusted key may wrap it.
     pub fn read_numbers(&mut self, handle: Handle) -> Answer<Vec<(AttributeNumber, Number)>> {

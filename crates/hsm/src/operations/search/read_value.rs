@@ -24,7 +24,7 @@ impl Admitted<'_> {
         self.export(handle, |key| key.class != Class::Public)
     }
 
-    /// Gives out a key, which the audit log has like a wrapped one.
+    /// Returns a key's material in plaintext if `is_open` allows it. Audited as a key wrap.
     pub(super) fn export(
         &mut self,
         handle: Handle,

@@ -12,7 +12,7 @@ use crate::types::{
     Answer, Attribute, Class, Handle, KeyType, OpenKey, Outcome, Reason, Refusal, ReturnCode,
 };
 
-/// A running encryption or decryption.
+/// An encryption or decryption in progress.
 pub struct Encryption {
     key: Handle,
     direction: Direction,
@@ -20,11 +20,11 @@ pub struct Encryption {
 }
 
 enum CipherState {
-    /// The data come in parts.
+    /// A multi-part block cipher operation.
     Parts(BlockStream),
-    /// The data of AES-GCM may come in parts.
+    /// Multi-part AES-GCM.
     Gcm(GcmStream),
-    /// The data come all at once.
+    /// A single-part operation.
     Whole(CipherScheme),
 }
 
@@ -38,8 +38,8 @@ impl Direction {
 }
 
 impl Encryption {
-    /// Lets the data of AES-GCM come in parts, which CloudHSM doesn't. Decrypted data come only at
-    /// the end.
+    /// Enables multi-part AES-GCM, which CloudHSM doesn't support. Decryption returns no plaintext
+    /// until the last part.
     pub fn allow_gcm_in_parts(&mut self) {
         if let CipherState::Whole(scheme) = &self.state
             && let Some(stream) = GcmStream::new(scheme, self.direction)
@@ -48,13 +48,13 @@ impl Encryption {
         }
     }
 
-    /// Whether the data can come in parts.
+    /// Whether the operation accepts multi-part input.
     #[must_use]
     pub fn takes_parts(&self) -> bool {
         !matches!(self.state, CipherState::Whole(_))
     }
 
-    /// Upper limit for the length of the output for `more` bytes of data, if it is known.
+    /// An upper bound on the output length for `more` bytes of input, if one is known.
     #[must_use]
     pub fn most(&self, more: usize, is_last: bool) -> Option<usize> {
         match &self.state {
@@ -97,7 +97,7 @@ impl Admitted<'_> {
         direction: Direction,
     ) -> Answer<Encryption> {
         Answer::of(|| {
-            // The scheme is refused only for encryption. Existing data can still be decrypted.
+            // Reject the scheme here only for encryption. `end_encryption` handles decryption.
             if scheme == CipherScheme::RsaPkcs1 && direction == Direction::Encrypt {
                 self.check_legacy(PKCS1)?;
             }
@@ -164,9 +164,9 @@ impl Admitted<'_> {
         })
     }
 
-    /// Opens the key of a running encryption again, because it may have been deleted meanwhile.
+    /// Reopens the operation's key, because it may have been deleted since the operation began.
     fn key_of(&self, encryption: &Encryption) -> Outcome<OpenKey> {
-        // Its approvals were already used up at the start.
+        // The approvals were consumed when the operation began, so the permit is discarded.
         self.key_for(encryption.key, encryption.direction.attribute(), &mut self.permit())
     }
 }

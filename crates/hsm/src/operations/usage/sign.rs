@@ -12,8 +12,8 @@ use crate::types::{
 impl Admitted<'_> {
     /// Signs a message with a private key.
     ///
-    /// 0x32 if the mechanism doesn't suit the key. The client itself checks that, so no node is
-    /// asked.
+    /// 0x32 if the mechanism doesn't match the key. The client checks that itself, so the response
+    /// has no node statuses.
     pub fn sign(
         &mut self,
         handle: Handle,
@@ -40,8 +40,8 @@ impl Admitted<'_> {
 
     /// Verifies a signature with a public key.
     ///
-    /// 0x32 if the mechanism doesn't suit the key, 0x1b if the signature is invalid. Even then, the
-    /// answer has a value.
+    /// 0x32 if the mechanism doesn't match the key, 0x1b if the signature is invalid. In the latter
+    /// case, the response still has a verdict.
     #[must_use]
     pub fn verify(
         &self,

@@ -13,13 +13,13 @@ use crate::types::{Class, Key, KeyType, OpenKey, Outcome, Reason, Refusal};
 /// What a key signs, and how.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SignatureScheme {
-    /// A hash, which [`HashScheme::hash`] makes from a message.
+    /// A message digest, as computed by [`HashScheme::hash`].
     Hash(HashScheme),
-    /// A block below the modulus of an RSA key, which the caller has padded.
+    /// Raw RSA: a block that the caller has padded, which must be less than the modulus.
     Block,
-    /// A message, which isn't hashed before.
+    /// A whole message, without prehashing.
     Message(MessageScheme),
-    /// A message, with a secret key.
+    /// A MAC of a message, with a secret key.
     Mac(MacScheme),
 }
 
@@ -41,8 +41,8 @@ impl MessageScheme {
 }
 
 impl SignatureScheme {
-    /// Checks that a key suits the scheme. `half` is the half of a pair that is needed. Whether a key
-    /// can sign hashes and blocks shows when it does.
+    /// Checks that a key is compatible with the scheme. `half` is the class that an asymmetric key
+    /// must have. For hashes and raw blocks, an incompatible key fails later, when it is used.
     pub(crate) fn check(self, key: &Key, half: Class) -> Outcome<()> {
         let fits = match self {
             Self::Hash(HashScheme::Pss(hash, salt)) => {

@@ -13,7 +13,7 @@ const MINIMUM_ORDER_BITS: u16 = 224;
 /// The minimum length of an RSA or DSA modulus in bits, for a strength of 112 bits.
 const MINIMUM_MODULUS_BITS: u32 = 2048;
 
-/// The padding that FIPS mode forbids.
+/// The error text for PKCS#1 v1.5 padding, which FIPS mode forbids.
 pub const PKCS1: &str = "the padding of PKCS #1 v1.5: use OAEP";
 
 /// Whether a curve is strong enough.
@@ -22,17 +22,17 @@ pub fn curve_is_strong(curve: &Curve) -> bool {
     curve.key_bits >= MINIMUM_ORDER_BITS
 }
 
-/// The reason against a short RSA or DSA key.
+/// The error for an RSA or DSA key that is too short.
 pub fn short_modulus() -> Reason {
     Reason::fips_mode("RSA and DSA keys below 2048 bits")
 }
 
-/// The reason against a short EC key.
+/// The error for an EC key that is too short.
 pub fn short_curve() -> Reason {
     Reason::fips_mode("EC keys below 224 bits")
 }
 
-/// The reason against a key with this material, if it is too weak.
+/// Why the key is too weak for FIPS mode, or `None` if it is strong enough.
 pub fn weakness(key: &Key, material: &[u8]) -> Option<Reason> {
     match key.key_type {
         KeyType::Dsa if key.parameter_set().is_some() => None,
@@ -54,7 +54,7 @@ pub fn weakness(key: &Key, material: &[u8]) -> Option<Reason> {
     }
 }
 
-/// Whether a use protects new data. Only verifying doesn't.
+/// Whether a usage requires a strong key. Only verification doesn't.
 #[must_use]
 pub fn protects(attribute: Attribute) -> bool {
     attribute != Attribute::Verify

@@ -111,7 +111,7 @@ impl Admitted<'_> {
             let key = seal::derived_key(KEY_ENCRYPTION_KEY_CONTEXT, user.cluster_key);
             return Ok(zeroize::Zeroizing::new(key.to_vec()));
         }
-        // The approvals are those for wrapping, whichever attribute allows it.
+        // Require the wrapping service's approvals, whichever attribute permits the use.
         let open = self.key_for(handle, attribute, &mut self.permit())?;
         permit.require(&open.key, self.session.client.wrapping_service(&open.key));
         if open.key.key_type != KeyType::Aes {
@@ -129,7 +129,7 @@ mod tests {
     use crate::types::{Class, KeyTemplate, LoginType};
 
     #[test]
-    fn a_key_that_asks_for_a_trusted_one_leaves_under_no_other() {
+    fn wrap_with_trusted_key_is_exported_only_under_trusted_key() {
         let cluster = cluster();
         let mut session = logged_in(&cluster, "example_user");
         let mut request = session.begin(Operation::Create);

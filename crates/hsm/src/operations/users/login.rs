@@ -23,8 +23,8 @@ impl Admitted<'_> {
         )
     }
 
-    /// As [`Admitted::log_in`], but for several nodes and with a second factor. A wrong password
-    /// counts once, even if several nodes are asked.
+    /// Like [`Admitted::log_in`], but for logins on several nodes and with a second factor. A wrong
+    /// password counts once, even if it is sent to several nodes.
     pub fn log_in_with(
         &mut self,
         login_type: LoginType,

@@ -265,7 +265,7 @@ impl Admitted<'_> {
         })
     }
 
-    /// Announces the event of a request that makes a user.
+    /// Sets the pending audit event for a request that creates a user.
     pub(crate) fn announce_new_user(&self, login_type: LoginType, name: &str) {
         let action = match login_type {
             LoginType::CryptoUser => Action::CreateUser,
@@ -274,8 +274,8 @@ impl Admitted<'_> {
         self.announce_user(action, login_type, name);
     }
 
-    /// Writes a new version of a user on one node, or on all of them. Does nothing if required
-    /// approvals are missing.
+    /// Writes a new version of a user on one node, or on all of them. Fails without changing
+    /// anything if required approvals are missing.
     pub(crate) fn change_users(
         &mut self,
         approval: ApprovalRule,
@@ -339,7 +339,7 @@ fn named(rows: &[UserRow], login_type: LoginType, name: &str) -> Outcome<UserRow
     Ok(user.ok_or(ReturnCode::UNKNOWN_USER)?.clone())
 }
 
-/// A user's row as it is now, because another process may have changed or deleted the user.
+/// Rereads a user's row under the lock, because another process may have changed or deleted it.
 fn user_on(change: &Change<'_>, node: NodeId, user: UserId) -> Outcome<UserRow> {
     let row = change.read().users_on(node)?.into_iter().find(|row| row.id == user);
     row.ok_or_else(|| ReturnCode::UNKNOWN_USER.into())
@@ -368,8 +368,7 @@ fn check_keys(view: &View<'_>, user: UserId, cluster_key: &SealingKey) -> Outcom
     if owned > 0 { Err(ReturnCode::USER_OWNS_KEYS.into()) } else { Ok(()) }
 }
 
-/// The number for a new user. Numbers of deleted users aren't reused, because keys may refer to
-/// them.
+/// The ID for a new user. IDs of deleted users aren't reused, because keys may refer to them.
 fn next_id(change: &Change<'_>) -> Outcome<UserId> {
     let last = change.read().user_rows()?.iter().map(|row| row.id).max().unwrap_or(0);
     last.checked_add(1).ok_or_else(|| ReturnCode::TOO_MANY_USERS.into())

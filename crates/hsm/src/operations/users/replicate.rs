@@ -13,9 +13,9 @@ use crate::types::{
 };
 
 impl Admitted<'_> {
-    /// Copies a user to another cluster, with password, lock and public key. Only for officers. If the
-    /// other cluster has the user already, with the same role and public key, the user gets the password
-    /// and the lock of this cluster.
+    /// Copies a user to another cluster, with password, lockout state and public key. Only for
+    /// officers. If the user already exists there with the same role and public key, only the
+    /// password and lockout state are updated.
     ///
     /// 0xce if there is no such user, 0x9e if the number is taken there, and kmu's code if the user
     /// isn't the same on all HSMs of this cluster, or has another role or key there.
@@ -65,10 +65,9 @@ impl Admitted<'_> {
         }
     }
 
-    /// Whether all nodes have this copy of another cluster's user. Refuses a copy that can't replace the
-    /// user of this name.
+    /// Whether all nodes already have `copy`. Fails if it conflicts with an existing user.
     fn has_copy(&self, rows: &[UserRow], copy: &UserRow) -> Outcome<bool> {
-        // The password opens only a slot with the user's number, so the number can't be changed.
+        // The password's key slot is bound to the user ID, so the copy must keep its ID.
         let taken = |reason: &str| Refusal::explained(ReturnCode::USER_EXISTS, reason.to_owned());
         let latest = known_to(rows, None);
         let Some(known) = latest.iter().find(|row| has_name(row, &copy.name)) else {
@@ -93,13 +92,13 @@ impl Admitted<'_> {
         Ok(versions.all(|row| access_of(row) == access_of(copy)))
     }
 
-    /// Checks that one cluster is a copy of the other, or both are copies of a third one.
+    /// Checks that the two clusters are clones, that is, that they share a cluster key.
     pub(crate) fn check_relation(&self, destination: &Admitted<'_>) -> Outcome<()> {
         let is_same = self.login()?.cluster_key == destination.login()?.cluster_key;
         if is_same { Ok(()) } else { Err(Reason::UnrelatedCluster.into()) }
     }
 
-    /// The user, who must be the same on all nodes that answer.
+    /// Reads the user to replicate, who must be identical on all responding nodes.
     fn user_for_copy(
         &self,
         login_type: LoginType,

@@ -49,7 +49,7 @@ fn rows(session: &Session) -> Vec<(UserId, Option<NodeId>)> {
 }
 
 #[test]
-fn a_node_that_missed_a_change_knows_the_user_as_before() {
+fn node_that_missed_a_user_change_keeps_the_old_version() {
     let (cluster, mut officer) = officer();
     let first = credentials(&mut officer[0], "first_pwd");
     for node in [0, 2] {
@@ -77,7 +77,7 @@ fn a_node_that_missed_a_change_knows_the_user_as_before() {
 }
 
 #[test]
-fn the_first_officer_is_an_officer_in_all_sessions_from_the_new_password_on() {
+fn password_change_promotes_preco_to_co_in_all_sessions() {
     let users = Vendor::default().first_users();
     let cluster = cluster_with(Settings { users, ..Settings::default() });
     let first = || {
@@ -119,7 +119,7 @@ fn private_objects_are_deleted_with_their_user_on_the_last_node() {
 }
 
 #[test]
-fn a_deleted_user_is_gone_and_the_number_is_not_given_again() {
+fn deleted_user_is_logged_out_and_id_is_not_reused() {
     let (cluster, mut officer) = officer();
     let password = credentials(&mut officer[0], "first_pwd");
     for session in &mut officer {
@@ -191,7 +191,7 @@ fn session(cluster: &Arc<Cluster>, login_type: LoginType, name: &str) -> Session
     session
 }
 
-/// Deletes a user when the next change begins.
+/// Arranges for a user to be deleted just as the next transaction begins.
 fn delete_meanwhile(cluster: &Arc<Cluster>, login_type: LoginType, name: &'static str) {
     let mut admin = session(cluster, LoginType::CryptoOfficer, "admin");
     races::interrupt(Hook::Begin, move || {
@@ -201,7 +201,7 @@ fn delete_meanwhile(cluster: &Arc<Cluster>, login_type: LoginType, name: &'stati
 }
 
 #[test]
-fn a_user_who_is_deleted_during_a_request_changes_nothing() {
+fn request_fails_if_its_user_is_deleted_concurrently() {
     type Request = fn(&mut Admitted<'_>) -> ReturnCode;
     let key = QuorumKey::from_checked(vec![1]);
     let of_officers: [Request; 7] = [
@@ -254,7 +254,7 @@ fn a_user_who_is_deleted_during_a_request_changes_nothing() {
 }
 
 #[test]
-fn a_deleted_user_does_not_return_with_a_new_password() {
+fn password_change_does_not_restore_concurrently_deleted_user() {
     let (_directory, cluster) = on_disk(Some(1));
     let mut admin = session(&cluster, LoginType::CryptoOfficer, "admin");
     let password = credentials(&mut admin, "example_pwd");
@@ -266,7 +266,7 @@ fn a_deleted_user_does_not_return_with_a_new_password() {
 }
 
 #[test]
-fn a_key_keeps_enough_users_when_two_are_deleted_at_the_same_time() {
+fn concurrent_user_deletion_cannot_leave_key_below_quorum() {
     let (_directory, cluster) = on_disk(Some(1));
     let mut alice = session(&cluster, LoginType::CryptoUser, "alice");
     let mut template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
@@ -300,7 +300,7 @@ fn a_key_keeps_enough_users_when_two_are_deleted_at_the_same_time() {
 }
 
 #[test]
-fn what_would_lock_everybody_out_is_refused() {
+fn self_deletion_and_unreachable_quorum_are_rejected() {
     let (_, mut officer) = officer();
     let mut request = officer[0].begin(Operation::Delete);
     let own = request.delete_user(LoginType::CryptoOfficer, "admin").status.code;
