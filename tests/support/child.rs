@@ -10,7 +10,8 @@ use std::process::Command;
 
 const TEST: &str = "child_processes_report_output_and_failures";
 
-/// Starts the argument that names the function. The test harness sees a filter that matches nothing.
+/// Prefix of the argument that selects the function. To the test harness, that argument is a filter
+/// that matches nothing.
 const PREFIX: &str = "program=";
 
 /// A function that can run in a child process.

@@ -2,12 +2,12 @@
 
 use super::Scratch;
 
-/// Runs an expect script on a terminal of this name with this command line, and returns its output.
+/// Spawns `command` under an expect script with `TERM` set to `terminal`, and returns the output.
 pub fn run_expect(scratch: &Scratch, terminal: &str, command: &str, script: &str) -> String {
     run_expect_with(scratch, &[("TERM", terminal), ("NO_COLOR", "1")], command, script)
 }
 
-/// The same in this environment.
+/// Like `run_expect`, but sets `environment` instead of `TERM` and `NO_COLOR`.
 pub fn run_expect_with(
     scratch: &Scratch,
     environment: &[(&str, &str)],

@@ -16,7 +16,7 @@ fn multiply(left: u128, right: u128) -> u128 {
     product
 }
 
-/// GHASH of several strings, each filled up to whole blocks with zeros.
+/// GHASH of several strings, each zero-padded to a whole number of blocks.
 pub fn ghash(key: [u8; 16], strings: &[&[u8]]) -> [u8; 16] {
     let key = u128::from_be_bytes(key);
     let blocks = strings.iter().flat_map(|string| string.chunks(16));

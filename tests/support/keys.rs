@@ -5,7 +5,7 @@ use std::path::Path;
 use kmu_hsm::crypto::signature::{self, Mechanism};
 use kmu_hsm::crypto::{pem, random};
 
-/// A file of tests/support/keys.
+/// Reads a file in tests/support/keys.
 pub fn file(name: &str) -> Vec<u8> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("keys").join(name);
     std::fs::read(&path).unwrap_or_else(|error| panic!("{name}: {error}"))

@@ -58,14 +58,14 @@ pub fn with_default_signals(command: &mut Command) -> &mut Command {
     }
 }
 
-/// The program runs in a scratch directory with a clean environment.
+/// Helpers that run programs in the scratch directory.
 impl Scratch {
-    /// A machine that uses a new cluster in PostgreSQL.
+    /// A scratch directory whose commands use a new cluster in PostgreSQL.
     pub fn on_postgres() -> Self {
         Self::on_cluster(&postgres::fresh_cluster())
     }
 
-    /// A machine of its own that uses this cluster.
+    /// A scratch directory whose commands use the cluster at `url`, like a separate client machine.
     pub fn on_cluster(url: &str) -> Self {
         let mut scratch = Self::new();
         scratch.cluster = Some(url.to_owned());
@@ -77,7 +77,7 @@ impl Scratch {
         self.cluster.as_deref()
     }
 
-    /// The program, which finds its home and its state here.
+    /// A command that runs kmu with a clean environment and the scratch directory as its home.
     pub fn command(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new(kmu());
         command.current_dir(self.path("")).env_clear().env("HOME", self.path(""));
@@ -86,7 +86,7 @@ impl Scratch {
             return command;
         };
         command.env("KMU_STATE", cluster);
-        // A directory stands for a cluster of that name.
+        // On PostgreSQL, `--state DIR` selects a cluster that is named after the directory.
         let mut is_state = false;
         for argument in arguments {
             match is_state {
@@ -98,7 +98,8 @@ impl Scratch {
         command
     }
 
-    /// Another program, which runs here with a clean environment. It finds programs in `bin` first.
+    /// A command that runs another program in the scratch directory with a clean environment. The
+    /// `bin` subdirectory comes first in `PATH`.
     pub fn program(&self, name: impl AsRef<OsStr>) -> Command {
         let mut command = Command::new(name);
         command.current_dir(self.path("")).env_clear().env("HOME", self.path(""));
@@ -106,13 +107,13 @@ impl Scratch {
         command
     }
 
-    /// Gives the program this name here, and returns its path.
+    /// Creates a symlink to kmu in the scratch directory, and returns its path.
     pub fn link(&self, name: &str) -> PathBuf {
         std::os::unix::fs::symlink(kmu(), self.path(name)).unwrap();
         self.path(name)
     }
 
-    /// Starts the program with pipes for its input and its output.
+    /// Starts kmu with piped standard input and output.
     pub fn spawn(&self, arguments: &[&str], errors: Stdio) -> Child {
         self.command(arguments)
             .stdin(Stdio::piped())
@@ -122,8 +123,8 @@ impl Scratch {
             .unwrap()
     }
 
-    /// Copies the program here. This process doesn't write the file itself: children of other tests
-    /// would inherit it, and a file that is open for writing can't be run.
+    /// Copies kmu into the scratch directory. This uses `cp` because children forked by other tests
+    /// would inherit our descriptor, and a file that is open for writing can't be executed.
     pub fn copy_program(&self) {
         let copied = Command::new("cp").arg(kmu()).arg(self.path("")).status();
         assert!(copied.unwrap().success());
@@ -137,7 +138,7 @@ impl Scratch {
         assert!(written.unwrap().success());
     }
 
-    /// The program under strace.
+    /// A command that runs kmu under `strace`.
     pub fn traced(&self, strace: &[&str], arguments: &[&str]) -> Command {
         let kmu = self.command(arguments);
         let mut traced = Command::new("strace");
@@ -146,46 +147,47 @@ impl Scratch {
         traced
     }
 
-    /// Runs a script of the system's shell here.
+    /// Runs `script` with `sh` in the scratch directory.
     pub fn shell(&self, script: &str) -> Output {
         let mut shell = Command::new("sh");
         shell.args(["-c", script]).current_dir(self.path("")).env("HOME", self.path(""));
         shell.env_remove("KMU_STATE").env_remove("XDG_DATA_HOME").output().unwrap()
     }
 
-    /// Runs the program to its end with this input.
+    /// Runs kmu to completion with `input` on standard input.
     pub fn run(&self, arguments: &[&str], input: impl AsRef<[u8]>) -> Finished {
         let mut child = self.spawn(arguments, Stdio::piped());
         let mut stdin = child.stdin.take().unwrap();
         let input = input.as_ref().to_vec();
-        // A thread writes, so that a program that does not read to the end cannot block the test.
+        // Write from a thread, so that the test can't block if kmu stops reading its input.
         let writer = std::thread::spawn(move || drop(stdin.write_all(&input)));
         let output = child.wait_with_output().unwrap();
         writer.join().unwrap();
         Finished(output)
     }
 
-    /// Runs lines as example_user, and returns the output. The program must end with status 0.
+    /// Runs `lines` as `example_user`, and returns the output. Asserts that kmu exits with status
+    /// 0.
     #[track_caller]
     pub fn as_user(&self, arguments: &[&str], lines: &str) -> String {
         self.run(arguments, format!("{LOGIN}\n{lines}\nexit\n")).succeeded()
     }
 
-    /// Runs lines on the default cluster in memory, as example_user.
+    /// Runs `lines` as `example_user` on an in-memory default cluster.
     pub fn session(&self, lines: &str) -> String {
         self.as_user(&["--ephemeral"], lines)
     }
 }
 
-/// The login of the default cluster's first crypto user.
+/// The command that logs in the default cluster's first crypto user.
 pub const LOGIN: &str = "loginHSM -u CU -s example_user -p example_pwd";
 
-/// A user in a cluster file, with the default password.
+/// A `[[user]]` table for a cluster file, with the default password.
 pub fn user_entry(name: &str, user_type: &str) -> String {
     format!("[[user]]\nname = '{name}'\ntype = '{user_type}'\npassword = 'example_pwd'\n")
 }
 
-/// The result of a run.
+/// The output and exit status of a finished process.
 pub struct Finished(pub Output);
 
 impl Finished {
@@ -197,7 +199,7 @@ impl Finished {
         String::from_utf8(self.0.stderr.clone()).unwrap()
     }
 
-    /// The output of a run that must end with status 0.
+    /// Asserts that the exit status is 0, and returns standard output.
     #[track_caller]
     pub fn succeeded(&self) -> String {
         assert_eq!(self.status(), 0, "{}{}", self.stdout(), self.stderr());
@@ -212,7 +214,8 @@ impl Finished {
     }
 }
 
-/// The handle after `name: ` in an output, such as `public key handle`.
+/// Parses the handle that follows `name: ` in `output`. An example of `name` is `public key
+/// handle`.
 pub fn handle(output: &str, name: &str) -> u64 {
     let start = output.find(&format!("{name}: ")).unwrap_or_else(|| panic!("{name} in {output}"));
     let digits = &output[start + name.len() + 2..];

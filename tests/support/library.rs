@@ -6,7 +6,7 @@ use std::ptr::null_mut;
 
 use cryptoki_sys::*;
 
-/// The library, loaded as programs do.
+/// The library, loaded with `dlopen` as an application would load it.
 #[derive(Clone, Copy)]
 pub struct Library {
     pub handle: *mut c_void,
@@ -19,7 +19,7 @@ unsafe impl Send for Library {}
 /// Attributes with their values.
 pub type Template<'a> = &'a [(CK_ATTRIBUTE_TYPE, &'a [u8])];
 
-/// A template as the library takes it.
+/// Converts a template to `CK_ATTRIBUTE`s, which point into its values.
 pub fn attributes(template: Template<'_>) -> Vec<CK_ATTRIBUTE> {
     let attribute = |(type_, value): &(CK_ATTRIBUTE_TYPE, &[u8])| CK_ATTRIBUTE {
         type_: *type_,
@@ -40,7 +40,7 @@ macro_rules! call {
 
 pub use call;
 
-/// A mechanism with a parameter that lives as long.
+/// A mechanism that points to `parameter`, which must outlive every use of the mechanism.
 pub fn mechanism<T: ?Sized>(mechanism: CK_MECHANISM_TYPE, parameter: &mut T) -> CK_MECHANISM {
     CK_MECHANISM {
         mechanism,
@@ -49,12 +49,11 @@ pub fn mechanism<T: ?Sized>(mechanism: CK_MECHANISM_TYPE, parameter: &mut T) -> 
     }
 }
 
-/// The code as a result.
 pub fn checked(code: CK_RV) -> Result<(), CK_RV> {
     if code == CKR_OK { Ok(()) } else { Err(code) }
 }
 
-/// The output of the library in a buffer. This asks for the length first, as most programs do.
+/// Calls `write` twice, as most applications do: first for the output length, then for the output.
 fn written(mut write: impl FnMut(*mut u8, &mut CK_ULONG) -> CK_RV) -> Result<Vec<u8>, CK_RV> {
     let mut length = 0;
     checked(write(null_mut(), &mut length))?;
@@ -66,7 +65,7 @@ fn written(mut write: impl FnMut(*mut u8, &mut CK_ULONG) -> CK_RV) -> Result<Vec
 
 pub const PIN: &[u8] = b"example_user:example_pwd";
 
-/// The name of P-256.
+/// The DER-encoded object identifier of P-256.
 pub const CURVE: [u8; 10] = [0x06, 0x08, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x03, 0x01, 0x07];
 
 impl Library {
@@ -111,7 +110,7 @@ impl Library {
         session
     }
 
-    /// A session in which the user is logged in.
+    /// Opens a session in the first slot, and logs in as `example_user`.
     pub fn log_in(self) -> CK_SESSION_HANDLE {
         self.log_in_to(self.slots()[0])
     }
@@ -131,7 +130,7 @@ impl Library {
         (library, library.log_in())
     }
 
-    /// Makes a pair that stays, and returns the private key.
+    /// Generates a P-256 token key pair, and returns the private key.
     pub fn make_pair(self, session: CK_SESSION_HANDLE) -> Result<CK_OBJECT_HANDLE, CK_RV> {
         self.generate_pair(
             session,
@@ -141,7 +140,7 @@ impl Library {
         )
     }
 
-    /// Makes a pair with these templates, and returns the private key.
+    /// Generates a key pair, and returns the private key.
     pub fn generate_pair(
         self,
         session: CK_SESSION_HANDLE,
@@ -152,7 +151,7 @@ impl Library {
         self.generate_both(session, mechanism, public, private).map(|(_, private)| private)
     }
 
-    /// Makes a pair with these templates: the public and the private key.
+    /// Generates a key pair, and returns the public and the private key.
     pub fn generate_both(
         self,
         session: CK_SESSION_HANDLE,
@@ -175,7 +174,7 @@ impl Library {
         checked(code).map(|()| (public_key, private_key))
     }
 
-    /// An ECDSA signature. Its first half depends only on the random number that it was made with.
+    /// Signs a fixed digest with ECDSA. The first half of the signature depends only on the nonce.
     pub fn sign(self, session: CK_SESSION_HANDLE, key: CK_OBJECT_HANDLE) -> [u8; 64] {
         let mut mechanism = CK_MECHANISM { mechanism: CKM_ECDSA, ..CK_MECHANISM::default() };
         assert_eq!(call!(self, C_SignInit(session, &mut mechanism, key)), CKR_OK);
@@ -193,7 +192,7 @@ impl Library {
         assert_eq!(call!(self, C_FindObjectsInit(session, wanted.as_mut_ptr(), 2)), CKR_OK);
         assert_eq!(call!(self, C_FindObjects(session, &mut key, 1, &mut count)), CKR_OK);
         assert_eq!((call!(self, C_FindObjectsFinal(session)), count), (CKR_OK, 1));
-        // A header of two bytes stands before the point.
+        // The point is preceded by a two-byte DER header.
         let mut point = [0; 67];
         let mut asked =
             CK_ATTRIBUTE { type_: CKA_EC_POINT, pValue: point.as_mut_ptr().cast(), ulValueLen: 67 };
@@ -202,7 +201,6 @@ impl Library {
         kmu_hsm::crypto::asymmetric::PublicKey::from_point(curve, &point[2..]).unwrap().der
     }
 
-    /// Creates an object.
     pub fn create(
         self,
         session: CK_SESSION_HANDLE,
@@ -214,7 +212,7 @@ impl Library {
         Ok(key)
     }
 
-    /// Encrypts data at once.
+    /// Single-part encryption.
     pub fn encrypt(
         self,
         session: CK_SESSION_HANDLE,
@@ -227,7 +225,7 @@ impl Library {
         written(|out, size| call!(self, C_Encrypt(session, data, length, out, size)))
     }
 
-    /// Decrypts data at once.
+    /// Single-part decryption.
     pub fn decrypt(
         self,
         session: CK_SESSION_HANDLE,
@@ -240,7 +238,7 @@ impl Library {
         written(|out, size| call!(self, C_Decrypt(session, data, length, out, size)))
     }
 
-    /// Signs data at once.
+    /// Single-part signing.
     pub fn sign_data(
         self,
         session: CK_SESSION_HANDLE,
@@ -253,7 +251,7 @@ impl Library {
         written(|out, size| call!(self, C_Sign(session, data, length, out, size)))
     }
 
-    /// Verifies a signature of data.
+    /// Single-part verification.
     pub fn verify(
         self,
         session: CK_SESSION_HANDLE,
@@ -268,7 +266,6 @@ impl Library {
         call!(self, C_Verify(session, data, length, out, size))
     }
 
-    /// Wraps a key.
     pub fn wrap(
         self,
         session: CK_SESSION_HANDLE,
@@ -281,7 +278,6 @@ impl Library {
         })
     }
 
-    /// Unwraps a key.
     pub fn unwrap(
         self,
         session: CK_SESSION_HANDLE,
@@ -303,7 +299,6 @@ impl Library {
         checked(code).map(|()| key)
     }
 
-    /// Derives a key.
     pub fn derive(
         self,
         session: CK_SESSION_HANDLE,

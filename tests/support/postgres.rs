@@ -8,12 +8,13 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
-/// Makes a directory, and ends the servers in it when the input ends.
+/// Creates a temporary directory. When standard input closes, stops the servers in it and removes
+/// it.
 const WATCHDOG: &str = "umask 022; d=$(mktemp -d) && echo $d && read line
 for file in $d/*/postmaster.pid; do [ -e $file ] && kill -QUIT $(head -1 $file); done
 rm -rf $d";
 
-/// A directory for servers.
+/// The parent of all servers' data directories.
 struct ServerDir {
     programs: PathBuf,
     directory: PathBuf,
@@ -21,17 +22,15 @@ struct ServerDir {
     _watchdog: ChildStdin,
 }
 
-/// A server.
+/// A temporary PostgreSQL server.
 pub struct Server {
     server_dir: &'static ServerDir,
     data: PathBuf,
-    /// Its port.
     pub port: u16,
 }
 
-/// A pooler, which ends when this is dropped.
+/// A pgbouncer process, which is stopped on drop.
 pub struct Pooler {
-    /// Its port.
     pub port: u16,
     _watchdog: ChildStdin,
 }
@@ -45,7 +44,7 @@ pub fn free_port() -> u16 {
     ports.take(1_000).find(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok()).unwrap()
 }
 
-/// A command as a user whom PostgreSQL accepts: it doesn't run for root.
+/// A command that drops root privileges, if any, because PostgreSQL refuses to run as root.
 fn as_user(program: &Path) -> Command {
     if !rustix::process::geteuid().is_root() {
         return Command::new(program);
@@ -82,13 +81,13 @@ fn server_dir() -> &'static ServerDir {
 }
 
 impl Server {
-    /// The server that most tests use, each with clusters of its own.
+    /// The server that most tests share. Each test uses its own clusters on it.
     pub fn common() -> &'static Self {
         static COMMON: OnceLock<Server> = OnceLock::new();
         COMMON.get_or_init(|| Self::start("max_connections = 300\nfsync = off\n"))
     }
 
-    /// A new server with these lines in its configuration.
+    /// Starts a new server with `configuration` appended to `postgresql.conf`.
     pub fn start(configuration: &str) -> Self {
         let server = Self::new();
         let options = ["--username=kmu", "--auth=trust", "--encoding=UTF8", "--locale=C"];
@@ -98,7 +97,7 @@ impl Server {
         server
     }
 
-    /// A server that follows this one, and that this one waits for before it commits.
+    /// Starts a synchronous standby of this server.
     pub fn standby(&self) -> Self {
         let standby = Self::new();
         let url = self.url("", "");
@@ -151,8 +150,8 @@ impl Server {
         self.run("pg_ctl", &[&["-D", self.data(), "-w", action], mode, file].concat());
     }
 
-    /// Makes `server.crt` and `server.key` with a script, and encrypts connections with them.
-    /// Returns the directory with all that the script has made.
+    /// Enables TLS with the `server.crt` and `server.key` that `script` creates. Returns the
+    /// directory in which the script ran.
     pub fn encrypt(&self, script: &str) -> &Path {
         let script = format!("set -e\n{script}\nchmod 600 server.key");
         let mut shell = as_user(Path::new("sh"));
@@ -170,7 +169,8 @@ impl Server {
         &self.data
     }
 
-    /// Starts pgbouncer before this server. It lends its two connections for one transaction each.
+    /// Starts pgbouncer in front of this server, in transaction mode with a pool of two
+    /// connections.
     pub fn pooler(&self) -> Pooler {
         let port = free_port();
         let script = format!(
@@ -200,12 +200,12 @@ PATH=$PATH:/usr/sbin pgbouncer -q pooler.ini & read line; kill $!",
         pooler
     }
 
-    /// A program of PostgreSQL's.
+    /// A command that runs one of PostgreSQL's programs.
     pub fn program(&self, name: &str) -> Command {
         Command::new(self.server_dir.programs.join(name))
     }
 
-    /// The URL of a cluster; `more` is a list of other options, each with an & before it.
+    /// The URL of a cluster. `more` holds further query parameters, each preceded by `&`.
     pub fn url(&self, cluster: &str, more: &str) -> String {
         let cluster =
             if cluster.is_empty() { String::new() } else { format!("?cluster={cluster}") };

@@ -7,30 +7,29 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread;
 use std::time::Duration;
 
-/// The SQL at the end of a change.
+/// The SQL that marks the end of a write transaction.
 const END: &[u8] = b"INSERT INTO writers";
 
-/// A proxy that runs until the program ends.
+/// A proxy that runs until the test process exits.
 pub struct Proxy {
-    /// Its port.
     pub port: u16,
     state: Arc<State>,
 }
 
-/// The place where the connection breaks during a commit.
+/// The point at which the connection breaks during a commit.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Commit {
-    /// On the way to the server.
+    /// Before the server receives the commit.
     NeverArrives,
-    /// On the way back.
+    /// After the commit is forwarded, but before the client receives the response.
     IsNotAnswered,
 }
 
 #[derive(Default)]
 struct State {
-    /// The number of times that a client has spoken after the server.
+    /// Round trips: how often a client has sent data first, or after a response from the server.
     trips: AtomicU64,
-    /// The planned break of the next commit.
+    /// How to break the next commit, if at all.
     commit: Mutex<Option<Commit>>,
     open: Mutex<Vec<TcpStream>>,
     /// New connections wait while this is locked.
@@ -38,8 +37,7 @@ struct State {
 }
 
 impl Proxy {
-    /// A proxy to a port of this machine, which keeps everything back for `delay` in each
-    /// direction.
+    /// Starts a proxy to the local port `target` that adds `delay` in each direction.
     pub fn start(target: u16, delay: Duration) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let port = listener.local_addr().unwrap().port();
@@ -48,7 +46,7 @@ impl Proxy {
         thread::spawn(move || {
             for client in listener.incoming().flatten() {
                 drop(shared.gate.lock().unwrap());
-                // While the server is down, there is no answer.
+                // If the server is down, drop the client's connection.
                 let Ok(server) = TcpStream::connect(("127.0.0.1", target)) else { continue };
                 let _ = (client.set_nodelay(true), server.set_nodelay(true));
                 shared.open.lock().unwrap().push(client.try_clone().unwrap());
@@ -74,12 +72,12 @@ impl Proxy {
         Self { port, state }
     }
 
-    /// The number of trips since the last call.
+    /// The number of round trips since the last call.
     pub fn trips(&self) -> u64 {
         self.state.trips.swap(0, Ordering::SeqCst)
     }
 
-    /// Breaks the next connection that commits a change.
+    /// Breaks the next connection that commits a write transaction.
     pub fn lose(&self, commit: Commit) {
         *self.state.commit.lock().unwrap() = Some(commit);
     }
@@ -89,12 +87,12 @@ impl Proxy {
         self.state.gate.lock().unwrap()
     }
 
-    /// Whether the break that [`Proxy::lose`] plans has happened.
+    /// True once the failure that [`Proxy::lose`] scheduled has been triggered.
     pub fn has_lost(&self) -> bool {
         self.state.commit.lock().unwrap().is_none()
     }
 
-    /// Cuts every connection. What has arrived at the server may still be done.
+    /// Cuts every connection. The server may still execute what it has already received.
     pub fn cut(&self) {
         for client in self.state.open.lock().unwrap().drain(..) {
             let _ = client.shutdown(Shutdown::Both);

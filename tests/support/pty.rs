@@ -115,7 +115,7 @@ impl Pty {
         self
     }
 
-    /// Waits until the process has read all input and, on Linux, has taken all signals and sleeps.
+    /// Waits until the process has read all input and, on Linux, is asleep with no pending signals.
     #[track_caller]
     pub fn idle(&mut self) -> &mut Self {
         self.read_until("an idle process", |pty| {
@@ -232,7 +232,7 @@ impl Pty {
         }
     }
 
-    /// Reads whatever arrives within a moment. Returns false if nothing did.
+    /// Reads whatever arrives within 50 ms. Returns false if nothing did.
     fn read(&mut self) -> bool {
         let moment = Timespec { tv_sec: 0, tv_nsec: 50_000_000 };
         if poll(&mut [PollFd::new(&self.master, PollFlags::IN)], Some(&moment)).unwrap() == 0 {

@@ -28,12 +28,13 @@ pub struct Repl {
 }
 
 impl Repl {
-    /// Starts the program; it waits for its first line. Its standard error is kept to the end.
+    /// Starts kmu and waits for its first prompt. Standard error isn't read until the process
+    /// exits.
     pub fn start(scratch: &Scratch, arguments: &[&str]) -> Self {
         Self::with_prompt(scratch, arguments, PROMPT)
     }
 
-    /// Starts `cloudhsm_mgmt_util`, and logs the officer of the default cluster in.
+    /// Starts `cloudhsm_mgmt_util`, and logs in as the default cluster's crypto officer.
     pub fn officer(scratch: &Scratch, arguments: &[&str]) -> Self {
         let mut repl = Self::mgmt_util(scratch, arguments);
         let reply = repl.send("loginHSM CO admin admin_pwd");
@@ -56,7 +57,7 @@ impl Repl {
         repl
     }
 
-    /// Starts the program and logs a crypto user of the default cluster in.
+    /// Starts kmu, and logs in as one of the default cluster's crypto users.
     pub fn logged_in(scratch: &Scratch, arguments: &[&str], user: &str) -> Self {
         let mut repl = Self::start(scratch, arguments);
         let reply = repl.send(&format!("loginHSM -u CU -s {user} -p example_pwd"));
@@ -64,12 +65,13 @@ impl Repl {
         repl
     }
 
-    /// The number of the process.
+    /// The process ID.
     pub fn id(&self) -> u32 {
         self.child.id()
     }
 
-    /// Sends a line, or several that are one command, and returns the output up to the next prompt.
+    /// Sends one command, which may span several lines, and returns the output up to the next
+    /// prompt.
     pub fn send(&mut self, line: &str) -> String {
         let input = self.input.as_mut().unwrap();
         input.write_all(format!("{line}\n").as_bytes()).unwrap();
@@ -80,7 +82,7 @@ impl Repl {
         reply
     }
 
-    /// As [`Repl::send`], up to a question of the program.
+    /// Like [`Repl::send`], but reads up to `question` instead of the prompt.
     pub fn send_until(&mut self, line: &str, question: &'static str) -> String {
         let prompt = std::mem::replace(&mut self.prompt, question);
         let reply = self.send(line);
@@ -88,7 +90,8 @@ impl Repl {
         reply
     }
 
-    /// Ends the input, and returns the process's messages on standard error.
+    /// Closes standard input, asserts that the process exits with status 0, and returns its
+    /// standard error.
     pub fn finish(mut self) -> String {
         drop(self.input.take());
         let mut rest = String::new();
@@ -99,7 +102,7 @@ impl Repl {
         errors
     }
 
-    /// Kills the process, as SIGKILL does.
+    /// Kills the process with SIGKILL.
     pub fn kill(self) {
         drop(self);
     }
@@ -128,14 +131,14 @@ impl Repl {
 }
 
 impl Drop for Repl {
-    /// A test that fails leaves no process behind.
+    /// Kills the process, so that a failing test doesn't leave it running.
     fn drop(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
 }
 
-/// Waits until something has happened in another process.
+/// Polls until `has_happened` returns true, and panics on timeout.
 pub fn wait_until(has_happened: impl Fn() -> bool) {
     let begin = Instant::now();
     while !has_happened() {
@@ -144,14 +147,14 @@ pub fn wait_until(has_happened: impl Fn() -> bool) {
     }
 }
 
-/// The code after the last `returned: ` of a reply.
+/// Parses the return code after the last `returned: ` in a reply.
 pub fn code(reply: &str) -> u32 {
     let start = reply.rfind("returned: 0x").unwrap_or_else(|| panic!("no code in {reply:?}"));
     let digits = reply[start + "returned: 0x".len()..].split(' ').next().unwrap();
     u32::from_str_radix(digits, 16).unwrap_or_else(|_| panic!("no code in {reply:?}"))
 }
 
-/// The handles of a findKey.
+/// Parses the handles in the output of `findKey`.
 pub fn found(reply: &str) -> Vec<u64> {
     let line = reply.lines().skip_while(|line| !line.contains("matched from start index")).nth(1);
     let numbers = line.unwrap_or_default().split(", ").filter(|number| !number.is_empty());

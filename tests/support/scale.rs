@@ -30,13 +30,14 @@ pub enum Case {
     MgmtUtil(&'static str, &'static str),
     /// `C_FindObjects` by one attribute of the RSA or EC key.
     Pkcs11(&'static str, CK_ATTRIBUTE_TYPE),
-    /// The request that a front end makes for a user.
+    /// A request that a front end makes on behalf of a user.
     Request(&'static str, &'static str, fn(&mut Session, &Keys)),
 }
 
 use Case::*;
 
-/// `example_user` owns nearly all keys. Words in braces stand for the attributes of [`Keys`].
+/// `example_user` owns nearly all keys. Words in braces are placeholders for attributes of
+/// [`Keys`].
 pub const CASES: &[Case] = &[
     KeyMgmtUtil(OWNER, "logoutHSM\nloginHSM -u CU -s example_user -p example_pwd"),
     KeyMgmtUtil(OWNER, "genECCKeyPair -i 2 -l new"),

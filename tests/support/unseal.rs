@@ -10,7 +10,7 @@ use kmu_hsm::record;
 use kmu_hsm::store::{KeyFilter, Store, UserRow};
 use zeroize::Zeroizing;
 
-/// The keys that a password opens.
+/// The keys that can be decrypted with a password.
 pub struct Unsealed {
     pub cluster_key: SealingKey,
     /// The key that the password's own slot is sealed under.
@@ -19,7 +19,7 @@ pub struct Unsealed {
     pub keys: Vec<(Key, Zeroizing<Vec<u8>>)>,
 }
 
-/// Opens the state with the password of this user.
+/// Decrypts the state directory with the password of the user `name`.
 pub fn open(directory: &Path, name: &str, password: &str) -> Unsealed {
     let store = Store::open(directory, Duration::from_secs(10)).unwrap();
     let users = store.read().users().unwrap();
