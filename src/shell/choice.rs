@@ -1,33 +1,33 @@
 //! A completion candidate, with the aliases that users can search for it by.
 
-/// A word that can be typed.
+/// A completion candidate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Choice {
     pub value: String,
-    /// What a list shows beside the value; empty if the value speaks for itself.
+    /// The description shown next to the value; empty if the value needs none.
     pub meaning: String,
-    /// The names that stand for the value, normalized.
+    /// Normalized aliases that the value can be searched by.
     names: Vec<String>,
 }
 
 impl Choice {
-    /// A value whose meaning is also its name.
+    /// Creates a choice whose description is also its only alias.
     pub fn new(value: impl ToString, meaning: &str) -> Self {
         let names = vec![normalized(meaning)];
         Self { value: value.to_string(), meaning: meaning.to_owned(), names }
     }
 
-    /// The same choice, known by these names instead of its meaning.
+    /// Replaces the default alias with `names`.
     pub fn known_as(self, names: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
         Self { names: names.into_iter().map(|name| normalized(name.as_ref())).collect(), ..self }
     }
 
-    /// Whether a word is one of its names in full.
+    /// Whether `word` matches an alias exactly, after normalization.
     pub fn has_name(&self, word: &str) -> bool {
         self.names.contains(&normalized(word))
     }
 
-    /// The choices that have this word as a name, or else as part of one.
+    /// Returns the choices with an alias equal to `word`, falling back to substring matches.
     pub fn named<'c>(choices: &'c [Self], word: &str) -> Vec<&'c Self> {
         let part = normalized(word);
         if part.is_empty() {
@@ -39,7 +39,7 @@ impl Choice {
     }
 }
 
-/// A name in lower case and without hyphens and underscores, so that `P-256` equals `p256`.
+/// Lowercases a name and strips hyphens and underscores, so that `P-256` equals `p256`.
 pub fn normalized(name: &str) -> String {
     name.to_lowercase().replace(['-', '_'], "")
 }

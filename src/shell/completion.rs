@@ -10,10 +10,10 @@ pub use super::choice::Choice;
 use super::escape::escape_controls;
 use super::words::{self, LastWord, Word};
 
-/// Says what a tool expects after the words of a line.
+/// Returns what a tool expects after the given words.
 pub type Completer = Box<dyn Fn(&[Word]) -> NextWord>;
 
-/// The continuation that a tool expects after some words.
+/// What a tool expects as the next word.
 #[derive(Default)]
 pub struct NextWord {
     pub expected: Expected,
@@ -21,13 +21,13 @@ pub struct NextWord {
     pub hint: Option<String>,
 }
 
-/// The possible words at a place.
+/// The kind of word that is valid at the cursor.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub enum Expected {
     #[default]
     Unknown,
     File,
-    /// One of these names, which are completed from their beginning only.
+    /// One of these names, matched by prefix only.
     Names(Vec<Choice>),
     /// One of these values.
     Values(Vec<Choice>),
@@ -48,11 +48,11 @@ pub struct Completions {
     pub pairs: Vec<Pair>,
     /// The text that replaces the word: the only candidate, or the start that all of them share.
     pub inserted: String,
-    /// Lines that explain an inserted number, or list the candidates of a word that stays.
+    /// Lines to print below the input: the meaning of an inserted value, or the candidates if
+    /// nothing was inserted.
     pub meanings: Vec<String>,
 }
 
-/// A word that fits.
 struct Candidate {
     value: String,
     display: String,
@@ -74,7 +74,7 @@ pub fn candidates(line: &str, completer: &Completer) -> Completions {
     completions
 }
 
-/// The hint at the next word, if the last one is complete.
+/// Returns the inline hint for the next word if the line ends with a single space.
 pub fn hint(line: &str, completer: &Completer) -> Option<String> {
     // This runs for every key, and pasted text may be padded with thousands of spaces.
     let follows_word = line.ends_with(' ') && !line.ends_with("  ");
@@ -129,7 +129,7 @@ fn list_item(mut choices: Vec<Choice>, list: &str) -> Completions {
     Completions { start, ..values(choices, item, "") }
 }
 
-/// Completes a value by its first characters, or else by its name.
+/// Completes a value by prefix, falling back to its aliases.
 fn values(mut choices: Vec<Choice>, typed: &str, suffix: &'static str) -> Completions {
     // Several keys may have one label.
     let mut seen = HashSet::new();
@@ -152,7 +152,7 @@ fn values(mut choices: Vec<Choice>, typed: &str, suffix: &'static str) -> Comple
     }
 }
 
-/// Offers candidates for a word as it was `typed`, quotes included.
+/// Builds the completions for `typed`, the raw word including any quotes.
 fn extend(typed: &str, candidates: impl IntoIterator<Item = Candidate>) -> Completions {
     // Control characters in the line would reach the terminal.
     let candidates: Vec<_> =
@@ -169,8 +169,8 @@ fn extend(typed: &str, candidates: impl IntoIterator<Item = Candidate>) -> Compl
     Completions { pairs, inserted, ..Completions::default() }
 }
 
-/// The start that all candidates share, if that extends the word. A quote is left open, so that the
-/// user can type the rest of any candidate.
+/// Returns the candidates' longest common prefix if it extends the word. Any quote is left open, so
+/// that the user can type the rest of any candidate.
 fn common_start(typed: &str, candidates: &[Candidate]) -> Option<String> {
     let mut common = candidates.first()?.value.clone();
     while !candidates.iter().all(|it| it.value.starts_with(&common)) {
@@ -190,7 +190,7 @@ fn common_start(typed: &str, candidates: &[Candidate]) -> Option<String> {
     })
 }
 
-/// Only lists the candidates if inserting them would turn a number into another one.
+/// Lists the candidates instead of inserting one if that would turn the typed number into another.
 fn keep_number(typed: &str, completions: Completions) -> Completions {
     let word = words::last_word(typed).text;
     let inserted = words::last_word(completions.inserted.trim_end()).text;
@@ -244,7 +244,7 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    /// The line after a press of Tab.
+    /// Returns the line after Tab is pressed.
     fn after_tab(line: &str, expected: impl Fn() -> Expected + 'static) -> String {
         let completer: Completer =
             Box::new(move |_| NextWord { expected: expected(), ..NextWord::default() });
@@ -265,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn values_are_completed_by_what_they_are_or_mean_and_names_from_their_beginning() {
+    fn values_complete_by_prefix_or_alias_and_names_only_by_prefix() {
         let choices = || vec![Choice::new(6, "mine"), Choice::new(60, "yours")];
         let values = |line: &str| replacements(line, move || Expected::Values(choices()));
         assert_eq!(values("x 6"), ["x 6 ", "x 60 "]);
@@ -278,7 +278,7 @@ mod tests {
     }
 
     #[test]
-    fn control_characters_do_not_get_to_the_terminal() {
+    fn control_characters_in_candidates_never_reach_the_terminal() {
         let choices = vec![Choice::new(6, "\x1b]0;title\x07"), Choice::new("\x1b[2J", "")];
         let completer: Completer = Box::new(move |_| NextWord {
             expected: Expected::Values(choices.clone()),

@@ -40,7 +40,7 @@ pub enum LineSource {
 }
 
 impl LineSource {
-    /// A pipe or a file with this text.
+    /// Reads lines from a pipe or a file.
     pub fn piped(text: impl Read + 'static) -> Self {
         Self::Piped(WipingReader::new(Box::new(Utf8::new(text))))
     }
@@ -52,14 +52,14 @@ pub struct ShellConsole {
     presentation: Presentation,
     /// The number of lines that were read from a pipe.
     lines_read: usize,
-    /// Whether a prompt was printed that no echo of the input follows.
+    /// Whether the cursor stays on the prompt's line because input isn't echoed.
     is_prompt_line_open: bool,
     pub line: CurrentLine,
     counter: LineCounter,
     interrupts: Interrupts,
-    /// The first error of the sink. It ends the session.
+    /// The first error writing to `sink`. It ends the session.
     write_error: Option<io::Error>,
-    /// The source of passwords in place of a terminal.
+    /// Supplies passwords when the shell runs in memory, without a terminal.
     memory: Option<MemoryIo>,
     recorder: Option<Recorder>,
 }
@@ -112,7 +112,7 @@ impl ShellConsole {
         }
     }
 
-    /// Records that a line is left out, because no recording can hold it.
+    /// Notes in the recording that an unrecordable line was omitted.
     pub fn record_nothing(&mut self, reason: &str) -> io::Result<()> {
         self.recorder.as_mut().map_or(Ok(()), |recorder| recorder.leave_out(reason))
     }
@@ -139,7 +139,7 @@ impl ShellConsole {
         &self.interrupts
     }
 
-    /// Begins a line, which has this number in its script.
+    /// Resets the per-line state. `number` is the line number if the line comes from a script.
     pub fn begin_line(&mut self, number: Option<usize>) {
         self.line = CurrentLine { number, ..CurrentLine::default() };
         self.counter.count(number.unwrap_or(0));
@@ -162,7 +162,7 @@ impl ShellConsole {
     /// Prompts for a command line and reads it.
     pub fn command_line(&mut self, tool: &dyn Tool) -> io::Result<Line> {
         let prompt = tool.prompt();
-        // On a terminal the reader prints the prompt's last line, and echoes.
+        // On a terminal, the line reader prints the prompt's last line and echoes the input.
         let last_line = prompt.rfind('\n').map_or(0, |end| end + 1);
         let printed = if self.is_terminal() { last_line } else { prompt.len() };
         self.print_frame(&prompt[..printed]);
@@ -180,7 +180,7 @@ impl ShellConsole {
         let line =
             terminal.read_command(&prompt[last_line..], tool.completer(), &self.interrupts)?;
         let Line::Text(text) = line else {
-            // Ctrl-D echoes nothing; what comes after the program begins its own line.
+            // Ctrl-D isn't echoed, so print a newline to keep later output off the prompt's line.
             self.print_frame(if line == Line::End { "\n" } else { "" });
             return Ok(line);
         };
@@ -203,7 +203,8 @@ impl ShellConsole {
         }
     }
 
-    /// Writes output, which may repeat a label or a file name that has escape sequences.
+    /// Writes output, escaping it on kmu's own screen because labels and file names may contain
+    /// escape sequences.
     fn write(&mut self, text: &str) {
         match self.presentation.is_own_screen() {
             true => self.write_raw(&Word::new(escape_output(text))),
@@ -226,13 +227,13 @@ impl ShellConsole {
         }
     }
 
-    /// Returns the first error of printing, if there was one.
+    /// Returns and clears the first write error, if any.
     pub fn check(&mut self) -> io::Result<()> {
         self.write_error.take().map_or(Ok(()), Err)
     }
 
-    /// Prints a question; on a terminal without its last line, which is
-    /// returned: the reader of the answer prints it.
+    /// Prints a question. On a terminal, returns its last line unprinted, for the line reader to
+    /// use as its prompt.
     fn print_to_prompt<'q>(&mut self, question: &'q str) -> &'q str {
         let line_start = question.rfind('\n').map_or(0, |end| end + 1);
         let printed = if self.is_terminal() { line_start } else { question.len() };
@@ -241,8 +242,8 @@ impl ShellConsole {
         &question[printed..]
     }
 
-    /// Reads a line from a pipe. `typed` returns its text as somebody would have typed it, and
-    /// `masked` returns that text without passwords.
+    /// Reads a line from a pipe. `typed` strips any pasted prompt from it, and `masked` hides its
+    /// passwords for the echo.
     fn read_piped(
         &mut self,
         typed: impl FnOnce(Word) -> Word,
@@ -293,7 +294,7 @@ impl Console for ShellConsole {
         self.presentation
     }
 
-    /// After an error, which [`ShellConsole::check`] reports, nothing more is printed.
+    /// Output is dropped after a write error, which [`ShellConsole::check`] reports.
     fn print(&mut self, text: &str) {
         self.record_output(text);
         self.write(text);
@@ -403,7 +404,7 @@ impl Console for ShellConsole {
     }
 }
 
-/// The words of a line at places where the tool expects the name of a file.
+/// Returns the words of a line that the tool takes as file names.
 fn named_files(line: &str, tool: &dyn Tool) -> Vec<NamedFile> {
     let words = words::split(line).unwrap_or_default();
     // The recorder has its own rules for the files of a `$` line.
@@ -417,7 +418,7 @@ fn named_files(line: &str, tool: &dyn Tool) -> Vec<NamedFile> {
     (1..words.len()).filter(is_file).map(named).collect()
 }
 
-/// The line without its passwords, if it is a comment.
+/// If the line is a comment, returns it with its passwords masked.
 fn masked_comment(line: &str, tool: &dyn Tool) -> Option<String> {
     Some(format!("#{}", tool.masked_comment(line.trim_start().strip_prefix('#')?)))
 }
@@ -440,7 +441,7 @@ fn asking_for_password(line: Word, tool: &dyn Tool) -> Word {
     asking.map_or(line, |words| words::join(&words))
 }
 
-/// Masks an answer that is long enough to be a password, or a line with one in the wrong place.
+/// Masks an answer that is long enough to be a password, or a misplaced command that contains one.
 fn masked_answer(answer: &str) -> String {
     if answer.len() < *PASSWORD_LENGTH.start() { answer } else { secrets::MASK }.to_owned()
 }

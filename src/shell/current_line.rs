@@ -1,4 +1,4 @@
-//! What messages say about the running line: its number, its command, and why it failed.
+//! State of the running line, for error messages: its number, its command, and why it failed.
 
 use super::outcome::Outcome;
 
@@ -8,7 +8,7 @@ pub struct CurrentLine {
     pub number: Option<usize>,
     /// The name of the command, if the tool knows it. An unknown word may be a password.
     pub command: Option<String>,
-    /// Why the line failed, if no return code says it.
+    /// Why the line failed, if it has no return code.
     pub error: Option<String>,
     /// A requirement that the command didn't meet, although it succeeded.
     pub unmet: Option<String>,
@@ -20,7 +20,7 @@ impl CurrentLine {
         !outcome.is_success() || self.unmet.is_some()
     }
 
-    /// The command's name and error, as far as they are known.
+    /// Describes the failure as `command: error`, omitting whichever part is unknown.
     pub fn failure(&self, outcome: Outcome) -> Option<String> {
         let error = match outcome {
             Outcome::Ran(code) if !code.is_success() => {

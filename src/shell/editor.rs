@@ -33,7 +33,8 @@ pub struct LineEditor {
 }
 
 impl LineEditor {
-    /// The file `history` keeps lines between sessions; `editing` chooses the key bindings.
+    /// `history` is the file that persists lines between sessions; `editing` selects the key
+    /// bindings.
     pub fn new(history: Option<&Path>, editing: Option<Editing>, hints: bool) -> io::Result<Self> {
         let mut config = Config::builder()
             .max_history_size(history::MAX_ENTRIES)
@@ -44,12 +45,14 @@ impl LineEditor {
             .bracketed_paste(false)
             // Without colors, the editor wouldn't let `Screen` draw the prompt.
             .color_mode(ColorMode::Forced);
-        // Like those of bracketed paste, its control sequences would surround the prompt.
+        // Like bracketed paste, synchronized output would surround the prompt with escape
+        // sequences.
         config.enable_synchronized_output(false);
         let mut editor = Editor::with_config(config.build()).map_err(io::Error::other)?;
         let screen = Screen::new()?;
         editor.set_helper(Some(EditorHelper { completer: None, hints, screen: screen.clone() }));
-        // A marker gets this far if it was sent slowly. The editor would wait for its counterpart.
+        // A paste marker only gets here if it arrived slowly. Ignore it, or rustyline would wait
+        // for the end marker.
         editor.bind_sequence(KeyEvent(KeyCode::BracketedPasteStart, Modifiers::NONE), Cmd::Noop);
         let keys = KeyHandler { screen: screen.clone() };
         editor.bind_sequence(Event::Any, EventHandler::Conditional(Box::new(keys)));
@@ -101,11 +104,11 @@ impl LineEditor {
         self.had_editing_keys
     }
 
-    /// Adds a line to the session's history, and to the file if it is to be `saved`.
+    /// Adds a line to the session's history, and also to the history file if `saved` is true.
     pub fn remember(&mut self, line: &str, saved: bool) {
         let _ = self.editor.add_history_entry(line);
         if let Some(file) = self.history_file.as_ref().filter(|_| saved) {
-            // A history that cannot be saved is no reason to stop working.
+            // Failing to save the history shouldn't end the session.
             let _ = history::append(file, line);
         }
     }
@@ -133,10 +136,10 @@ fn print(text: &str) -> io::Result<()> {
     output.flush()
 }
 
-/// Answers the editor's requests while a line is typed.
+/// Provides rustyline with completions, hints and the prompt.
 #[derive(Helper, Validator)]
 struct EditorHelper {
-    /// Missing while the line is the answer to a question.
+    /// `None` while reading the answer to a question.
     completer: Option<Completer>,
     /// Whether hints are shown. Only their color distinguishes them from typed text.
     hints: bool,
@@ -175,7 +178,8 @@ impl rustyline_completion::Completer for EditorHelper {
 impl Hinter for EditorHelper {
     type Hint = String;
 
-    /// The editor itself would show a hint at once, and redraw the line for it.
+    /// Always returns `None` and lets `Screen` draw the hint after a pause, because rustyline would
+    /// show it immediately and redraw the line.
     fn hint(&self, line: &str, position: usize, _context: &Context<'_>) -> Option<String> {
         let completer = self.completer.as_ref().filter(|_| self.hints && position == line.len())?;
         self.screen.show_after_pause(completion::hint(line, completer)?);
@@ -208,7 +212,7 @@ impl ConditionalEventHandler for KeyHandler {
         }
         let accepts_hint = [KeyEvent(KeyCode::Right, Modifiers::NONE), KeyEvent::ctrl('F')];
         let hint = self.screen.key_pressed().filter(|_| accepts_hint.contains(key))?;
-        // Placeholders in the hint, such as `<label>`, are left to type.
+        // Insert the hint only up to its first placeholder, such as `<label>`.
         let text = hint.split(['<', '[']).next().unwrap_or_default();
         (!text.is_empty()).then(|| Cmd::Insert(1, text.to_owned()))
     }

@@ -3,7 +3,7 @@
 pub use kmu_client::escape_controls;
 use kmu_client::needs_escaping;
 
-/// Like [`escape_controls`], but keeps the line ends and tabs that lay out the text.
+/// Like [`escape_controls`], but preserves newlines and tabs.
 pub fn escape_output(text: &str) -> String {
     let lines = text.split('\n').map(|line| {
         let cells: Vec<_> = line.split('\t').map(escape_controls).collect();
@@ -12,7 +12,7 @@ pub fn escape_output(text: &str) -> String {
     lines.collect::<Vec<_>>().join("\n")
 }
 
-/// Equivalent JSON without such characters, except line ends between the values.
+/// Replaces control characters in JSON with `\u` escapes, except for the newlines between values.
 pub fn escape_json(json: &str) -> String {
     let mut shown = String::with_capacity(json.len());
     for character in json.chars() {
@@ -30,7 +30,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn json_keeps_its_meaning() {
+    fn escaped_json_parses_to_the_same_value() {
         let value = serde_json::json!({ "label": "\u{7f}\u{9b}\u{202e}\x1b\n\u{1f511}" });
         let json = escape_json(&serde_json::to_string_pretty(&value).unwrap());
         assert!(json.contains(r#""\u007f\u009b\u202e\u001b\n🔑""#), "{json}");

@@ -15,7 +15,7 @@ impl Hint {
         Self { text: text.into(), command: Some(command.into()) }
     }
 
-    /// The same hint about a line of a script.
+    /// Prefixes the hint with a script's line number.
     pub(super) fn at_line(&self, number: usize) -> Self {
         Self { text: format!("line {number}: {}", self.text), command: self.command.clone() }
     }

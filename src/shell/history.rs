@@ -1,4 +1,4 @@
-//! The history file, which has one command per line. A damaged line costs only that line.
+//! The history file, which has one command per line. Corrupt lines are skipped.
 //!
 //! The format is rustyline's, so that every version of kmu can share the file.
 
@@ -10,7 +10,7 @@ use std::path::Path;
 /// The number of commands that the history keeps.
 pub const MAX_ENTRIES: usize = 1000;
 
-/// The first line of a file in which backslashes are doubled.
+/// The first line of rustyline's version 2 format, in which backslashes are doubled.
 const HEADER: &str = "#V2";
 
 /// Reads the commands, oldest first.
@@ -42,7 +42,7 @@ pub fn append(path: &Path, command: &str) -> io::Result<()> {
         // A link to /dev/null turns the history off.
         return Ok(());
     }
-    // Only the owner may do this, but others may be allowed to write.
+    // Ignore failure: only the owner can change the mode, but others may have write access.
     let _ = file.set_permissions(Permissions::from_mode(0o600));
     if let Some(added) = new.as_bytes().strip_prefix(old.as_slice()) {
         return file.write_all(added);
@@ -93,7 +93,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn damaged_line_costs_only_that_line(
+        fn corrupt_line_is_skipped_and_the_rest_is_kept(
             garbage: Vec<u8>,
             damage in prop::sample::select(vec![0u8, 0x1b, 0xc3, 0xff]),
             position in 0..=3usize,

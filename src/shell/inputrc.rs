@@ -13,7 +13,7 @@ const APPLICATION: &str = "kmu";
 /// The version of readline that `$if version` sees.
 const VERSION: (u32, u32) = (8, 2);
 
-/// Ends a cycle of `$include` directives.
+/// Limits `$include` nesting, so that a cycle terminates.
 const MAX_DEPTH: usize = 8;
 
 /// Reads the file that `INPUTRC` names, or else `~/.inputrc`, or else `/etc/inputrc`.
@@ -21,7 +21,7 @@ pub fn editing_mode() -> EditMode {
     let home = std::env::var_os("HOME").map(PathBuf::from);
     let terminal = std::env::var("TERM").unwrap_or_default();
     let mut parser = Parser { mode: EditMode::Emacs, home, terminal, conditions: Vec::new() };
-    // Like readline, carry on without a file that can't be read.
+    // Like readline, ignore a file that can't be read.
     let _ = match std::env::var_os("INPUTRC").filter(|file| !file.is_empty()) {
         Some(file) => parser.read(file.as_ref(), 0),
         None => parser

@@ -9,14 +9,14 @@ use super::words::Word;
 use kmu_cluster_setup::own;
 use kmu_cluster_setup::read_whole::read_whole;
 
-/// The first word of every such line.
+/// The first word of every `$` line.
 pub const PREFIX: &str = "$";
 
-/// The second word of each line, and the syntax of the rest.
+/// Each subcommand's name and argument syntax.
 pub const SYNTAX: [(&str, &str); 5] =
     [("keys", "[LABEL]"), ("ls", ""), ("cat", "FILE"), ("hex", "FILE"), ("cmp", "FILE FILE")];
 
-/// The size limit of a file, which is the same as for the files that commands read.
+/// The maximum file size, the same as for the files that commands read.
 const MAX_FILE_LENGTH: u64 = 64 * 1024 * 1024;
 
 const BYTES_PER_HEX_LINE: usize = 32;
@@ -29,7 +29,7 @@ pub enum Inspection<'a> {
     Keys(Option<&'a str>),
 }
 
-/// A `$` line that looks at files, relative to the current directory.
+/// A `$` line that inspects files. Paths are relative to the current directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FileInspection<'a> {
     Cat(&'a str),
@@ -111,7 +111,7 @@ impl<'a> FileInspection<'a> {
     }
 }
 
-/// The lines that a result prints.
+/// Formats a result for printing.
 pub fn output(result: &Result<Found, Failure>) -> Zeroizing<String> {
     Zeroizing::new(match result {
         Ok(Found::Text(text)) if text.is_empty() || text.ends_with('\n') => text.to_string(),

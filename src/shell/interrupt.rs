@@ -16,12 +16,12 @@ use super::default_action::{register_default_action, take_default_action};
 #[derive(Clone, Default)]
 pub struct Interrupts {
     pressed: Arc<AtomicBool>,
-    /// Whether Ctrl-C was pressed at a terminal and not checked since. The next one then ends the
-    /// process.
+    /// Whether Ctrl-C was pressed at a terminal and hasn't been polled since. If so, a second
+    /// Ctrl-C terminates the process.
     unchecked: Arc<AtomicBool>,
     /// Whether the command has reacted to Ctrl-C.
     handled: Arc<AtomicBool>,
-    /// Whether Ctrl-C ends the process at once.
+    /// Whether Ctrl-C terminates the process immediately.
     fatal: Arc<AtomicBool>,
     /// The value of `fatal` outside of waits.
     fatal_by_default: bool,
@@ -34,7 +34,8 @@ impl Interrupts {
     pub fn caught() -> io::Result<Self> {
         let interrupts = Self::default();
         if !is_ignored(SIGINT) {
-            // The order matters: the second Ctrl-C must find the flag of the first.
+            // Order matters: the first handler must see the flag only as the previous Ctrl-C left
+            // it.
             register_default_action(SIGINT, Arc::clone(&interrupts.unchecked))?;
             flag::register(SIGINT, Arc::clone(&interrupts.unchecked))?;
         }
@@ -73,7 +74,7 @@ impl Interrupts {
         self.handled.store(true, Ordering::Relaxed);
     }
 
-    /// Acts like Ctrl-C on a running command.
+    /// Simulates Ctrl-C for the running command.
     pub fn press(&self) {
         self.pressed.store(true, Ordering::Relaxed);
     }

@@ -21,7 +21,7 @@ use super::saved_terminal;
 
 pub const ESCAPE: u8 = 0x1b;
 
-/// Stands in the line for input that isn't text. The line is rejected unless the user deletes it.
+/// Replaces input that isn't valid text. The line is rejected unless the user deletes it.
 const PLACEHOLDER: char = char::REPLACEMENT_CHARACTER;
 
 /// The markers of a bracketed paste. kmu doesn't request them, but some terminals and programs send
@@ -32,7 +32,7 @@ const PASTE_END: &[u8] = b"\x1b[201~";
 /// The number of bytes at which a terminal in canonical mode truncates a line.
 const CANONICAL_LIMIT: usize = if cfg!(target_os = "linux") { 4095 } else { 1023 };
 
-/// Nobody types this many bytes at once. Such a paste may arrive in chunks, up to [`CHUNK_GAP`]
+/// A burst of this many bytes must be a paste, which may arrive in chunks up to [`CHUNK_GAP`]
 /// apart.
 const LONG_BURST: usize = 200;
 const CHUNK_GAP: Duration = Duration::from_millis(100);
@@ -43,7 +43,7 @@ const ESCAPE_GAP: Duration = Duration::from_millis(50);
 /// How long to wait for the rest of a character, a marker or a bracketed paste.
 const SEQUENCE_GAP: Duration = Duration::from_secs(1);
 
-/// How often a wait checks for a cancellation that didn't interrupt it.
+/// How often a blocking wait polls for cancellation.
 const TICK: Duration = Duration::from_millis(200);
 
 /// Whether the last byte was a carriage return. It is global because a password prompt may read
@@ -142,7 +142,7 @@ impl Keyboard {
         &self.mode.original
     }
 
-    /// Whether the terminal's settings assign this function to a byte.
+    /// Whether `byte` is the terminal's special character for `function`, such as `VINTR`.
     pub fn is_assigned(&self, byte: u8, function: SpecialCodeIndex) -> bool {
         self.settings().special_codes[function] == byte
     }
@@ -199,7 +199,7 @@ impl Keyboard {
         Ok(self.is_closed.then_some(Key::Hangup))
     }
 
-    /// Ends the current line, which has this text after editing.
+    /// Ends the current line. `text` is its content after editing.
     pub fn finish_line(&mut self, text: String) -> Line {
         match std::mem::take(&mut self.line).defect {
             Some(defect) if text.contains(PLACEHOLDER) => Line::Unreadable(defect),
@@ -287,8 +287,8 @@ impl Keyboard {
 }
 
 impl LineState {
-    /// Returns the character to add to the line. Past the length limit there is none, so that
-    /// memory stays bounded.
+    /// Returns the character to add to the line, or `None` past the length limit, so that memory
+    /// use stays bounded.
     fn add(&mut self, text: Result<char, Unreadable>) -> Option<char> {
         let (limit, excess) = match self.may_be_truncated {
             true => (CANONICAL_LIMIT - 1, Unreadable::Truncated),

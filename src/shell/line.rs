@@ -4,21 +4,21 @@ use std::io::{self, BufRead};
 
 use super::words::Word;
 
-/// The longest line, in bytes. The client's own limit is 1400; long moduli and
-/// file names need more.
+/// The maximum line length in bytes. The real client's limit is 1400, but long moduli and file
+/// names need more.
 pub const MAX_LINE_LENGTH: usize = 64 * 1024;
 
 #[derive(Clone, PartialEq, Eq)]
 pub enum Line {
     Text(Word),
-    /// Bytes that are not text, and the reason.
+    /// The line was rejected for this reason.
     Unreadable(Unreadable),
     /// Ctrl-C was pressed before the end of the line.
     Interrupted,
     End,
 }
 
-/// The reason why a line is not text.
+/// Why a line was rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Unreadable {
     #[error("the line is longer than {MAX_LINE_LENGTH} bytes.")]
@@ -31,8 +31,7 @@ pub enum Unreadable {
     Truncated,
 }
 
-/// Reads to the next newline or the end. Carriage returns are dropped wherever
-/// they are; a last line needs no newline.
+/// Reads up to the next newline or the end of the input, dropping all carriage returns.
 pub fn read(input: &mut impl BufRead) -> io::Result<Line> {
     let mut bytes = Vec::new();
     let mut too_long = false;
@@ -99,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_end_at_newlines_and_at_the_end() {
+    fn lines_end_at_newline_or_eof() {
         let mut input: &[u8] = b"one\r\n\ntwo";
         assert_eq!(text(read(&mut input).unwrap()), Ok("one".into()));
         assert_eq!(text(read(&mut input).unwrap()), Ok(String::new()));
@@ -108,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_text_is_named_and_the_next_line_is_read() {
+    fn unreadable_line_is_reported_and_the_next_line_is_read() {
         let long = [vec![b'x'; MAX_LINE_LENGTH + 1], b"\nnext".to_vec()].concat();
         let cases: [(&[u8], Unreadable); 3] = [
             (b"a\0b\nnext", Unreadable::Nul),
@@ -122,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn the_longest_line_is_read() {
+    fn line_of_maximum_length_is_accepted_and_longer_is_rejected() {
         let longest = "x".repeat(65_536);
         for line in [longest.clone(), longest.clone() + "\r\n"] {
             assert_eq!(text(read(&mut line.as_bytes()).unwrap()), Ok(longest.clone()));
@@ -142,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn reading_goes_on_after_a_signal_and_not_after_an_error() {
+    fn read_retries_after_eintr_but_not_after_other_errors() {
         let read = |kind| read(&mut io::BufReader::new(Failing(Some(kind))));
         assert_eq!(text(read(io::ErrorKind::Interrupted).unwrap()), Ok("x".into()));
         assert_eq!(
@@ -153,7 +152,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_bytes_are_read_to_their_end(bytes: Vec<u8>) {
+        fn arbitrary_bytes_yield_the_expected_number_of_lines(bytes: Vec<u8>) {
             let mut input = bytes.as_slice();
             let newlines = bytes.iter().filter(|byte| **byte == b'\n').count();
             let mut lines = 0;

@@ -9,11 +9,10 @@ use zeroize::Zeroizing;
 use super::interrupt::Interrupts;
 use super::words::Word;
 
-/// The limit for the output of one command, in bytes: far more than any command prints that ends.
+/// The output limit for one command, in bytes. Only a runaway command should reach it.
 pub const MAX_OUTPUT_LENGTH: usize = 16 * 1024 * 1024;
 
-/// Both ends of a shell: its input, its output, and the passwords that it would ask for at a
-/// terminal.
+/// A shell's input and output buffers, and the answers to its password prompts.
 #[derive(Clone, Default)]
 pub struct MemoryIo {
     buffers: Rc<RefCell<Buffers>>,
@@ -29,7 +28,7 @@ struct Buffers {
 }
 
 impl MemoryIo {
-    /// Replaces the unread input by these lines, and sets the passwords that the shell may ask for.
+    /// Replaces any unread input with `lines`, and sets the answers to password prompts.
     pub fn feed(&self, lines: &str, passwords: Vec<Word>) {
         let mut buffers = self.buffers.borrow_mut();
         buffers.input = Zeroizing::new(lines.as_bytes().to_vec());
@@ -91,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_read_gives_one_line_and_new_lines_replace_the_rest() {
+    fn read_returns_one_line_and_feed_replaces_unread_input() {
         let mut memory = MemoryIo::default();
         memory.feed("one\ntwo\n", Vec::new());
         let mut target = [0; 16];
@@ -104,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn output_without_end_interrupts_whoever_prints_it() {
+    fn output_over_the_limit_fails_and_interrupts_the_command() {
         let mut memory = MemoryIo::default();
         memory.write_all(&vec![b'x'; MAX_OUTPUT_LENGTH]).unwrap();
         assert!(!memory.overflowed() && !memory.interrupts().pressed());

@@ -15,12 +15,12 @@ pub fn report_error(reason: &dyn Display) {
     let width = wrap::window_width(io::stderr());
     let reason = if width.is_some() { format!("{reason:#}") } else { reason.to_string() };
     let text = layout(&without_passwords(&reason), width);
-    // The session doesn't depend on this message, so it may get lost.
+    // There is nowhere left to report a failed write to standard error.
     let _ = writeln!(io::stderr(), "{}", defused(&text));
 }
 
-/// A message with kmu's prefix. In a window, its lines are wrapped and line up after the prefix. An
-/// indented line is never wrapped, so that it can be copied.
+/// Adds kmu's prefix to a message. Given a `width`, wraps the lines and aligns them after the
+/// prefix. An indented line is never wrapped, so that it can be copied.
 fn layout(message: &str, width: Option<usize>) -> String {
     let message = format!("{PREFIX}{message}");
     let laid_out = |(index, line): (usize, &str)| {
@@ -32,7 +32,7 @@ fn layout(message: &str, width: Option<usize>) -> String {
     message.lines().enumerate().map(laid_out).collect::<Vec<_>>().join("\n")
 }
 
-/// A text without the passwords of the URLs in it.
+/// Masks the password of every URL in `text`.
 pub fn without_passwords(text: &str) -> String {
     let mut parts = text.split("://");
     let mut shown = parts.next().unwrap_or_default().to_owned();
@@ -48,8 +48,7 @@ pub fn without_passwords(text: &str) -> String {
     shown
 }
 
-/// Prints the help or the error that the command line leads to, and ends the process with its exit
-/// status.
+/// Prints clap's help or usage error, and exits with its status.
 pub fn exit_with(error: &clap::Error) -> ! {
     let text = error.to_string();
     let shown = defused(&without_passwords(&text));
@@ -57,7 +56,7 @@ pub fn exit_with(error: &clap::Error) -> ! {
         true => error.print().and_then(|()| io::stdout().flush()),
         false => io::stderr().write_all(shown.as_bytes()),
     };
-    // Help that nobody could read is a failure. A closed pipe (`kmu --help | head`) is not.
+    // Failing to print the help is an error, unless the pipe was closed (`kmu --help | head`).
     let is_lost = printed.is_err_and(|error| error.kind() != io::ErrorKind::BrokenPipe);
     std::process::exit(if is_lost { error.exit_code().max(1) } else { error.exit_code() })
 }

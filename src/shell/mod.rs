@@ -79,7 +79,7 @@ pub struct Shell {
     silent_command: Option<SilentCommand>,
 }
 
-/// A command that ran before the first prompt. Only a recording shows it.
+/// A command that ran before the first prompt. Its output appears only in a recording.
 pub struct SilentCommand {
     pub line: Word,
     pub output: String,
@@ -95,7 +95,7 @@ pub struct ShellOptions {
 }
 
 impl ShellOptions {
-    /// The end of a run whose command line is wrong. The clients count that as success.
+    /// Returns how a run ends if its command line is invalid. The real tools treat that as success.
     pub fn refused(self) -> Ended {
         match (self.strict, self.presentation.persona) {
             (true, _) => Ended::CommandFailed,
@@ -107,13 +107,13 @@ impl ShellOptions {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ended {
-    /// At its end, or with `exit`.
+    /// At the end of the input, or with `exit`.
     Normally,
     /// In strict mode, after a command that failed.
     CommandFailed,
     /// In singlecmd, because the login failed.
     LoginFailed,
-    /// Without a command: the words of the command line are wrong.
+    /// The command line was invalid.
     Refused,
     /// Before the first command: the tool could not start.
     NotStarted,
@@ -140,8 +140,8 @@ impl Shell {
         Self::for_user(tool, ShellOptions { presentation, ..options }, None)
     }
 
-    /// A shell that reads its commands from standard input. At a terminal, the file `history` keeps
-    /// them.
+    /// A shell that reads its commands from standard input. At a terminal, they are saved to the
+    /// `history` file.
     pub fn for_user(
         mut tool: impl Tool + 'static,
         options: ShellOptions,
@@ -188,7 +188,7 @@ impl Shell {
         Ok(())
     }
 
-    /// The same shell, for a tool that has already run this command.
+    /// Sets a command that the tool has already run, so that a recording includes it.
     pub fn after(self, silent_command: Option<SilentCommand>) -> Self {
         Self { silent_command, ..self }
     }
@@ -228,8 +228,8 @@ impl Shell {
         self.console.check()
     }
 
-    /// Reads and runs lines until `exit` or the end of the input. In strict
-    /// mode a pipe ends at the first command that fails; a terminal goes on.
+    /// Reads and runs lines until `exit` or the end of the input. In strict mode, piped input stops
+    /// at the first failed command, but a terminal session continues.
     pub fn run_lines(&mut self) -> io::Result<Ended> {
         self.begin()?;
         let mut failed = false;
@@ -287,8 +287,8 @@ impl Shell {
         self.console.check().map(|()| Some(Outcome::Refused))
     }
 
-    /// Whether a line is skipped as a comment. The real tools reject such lines, so only strict mode
-    /// has them.
+    /// Whether a line is skipped as a comment. The real tools reject comments, so only strict mode
+    /// allows them.
     fn is_comment(&self, line: &str) -> bool {
         self.options.strict && words::is_comment(line)
     }
@@ -306,13 +306,13 @@ impl Shell {
         self.console.check().map(|()| outcome)
     }
 
-    /// Ends a run after its changes were synced to the disk.
+    /// Syncs the run's changes to disk and returns how it ended.
     fn ended(&mut self, failed: bool) -> io::Result<Ended> {
         self.tool.sync()?;
         Ok(if self.options.strict && failed { Ended::CommandFailed } else { Ended::Normally })
     }
 
-    /// Prints text that has no place among JSON objects.
+    /// Prints text, except in JSON mode.
     fn print_text(&mut self, text: &str) {
         if !self.options.presentation.is_json() {
             self.console.print(text);
@@ -323,7 +323,8 @@ impl Shell {
         self.console.print(&self.tool.notice(notice, self.options.presentation.format));
     }
 
-    /// Prints the text before the output of a line. It may hold a password, so it is not recorded.
+    /// Prints the notice that precedes a line's output. It may contain a password, so it isn't
+    /// recorded.
     fn print_frame(&mut self, notice: Notice<'_>) {
         self.console.print_frame(&self.tool.notice(notice, self.options.presentation.format));
     }

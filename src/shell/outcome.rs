@@ -6,11 +6,11 @@ use kmu_hsm::return_code::ReturnCode;
 pub enum Outcome {
     /// The command ran and ended with this code.
     Ran(ReturnCode),
-    /// Help was shown because it was asked for.
+    /// Help was requested and shown.
     Helped,
     /// Nothing reached the HSM, and nothing failed: an empty line, a comment, a declined question.
     Nothing,
-    /// There is no such command, or its words are wrong.
+    /// The command is unknown, or its arguments are invalid.
     Refused,
     /// The line ran and failed, without a return code.
     Failed,
@@ -18,7 +18,7 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    /// Whether a strict run goes on after it.
+    /// Whether the line counts as a success for `--strict`.
     pub fn is_success(self) -> bool {
         match self {
             Self::Ran(code) => code.is_success(),

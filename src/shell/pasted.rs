@@ -3,7 +3,7 @@
 use super::tool::Tool;
 use super::words::Word;
 
-/// The line as it would have been typed: without a prompt of the tool before it.
+/// Strips the tool's prompt from the start of a line, if present.
 pub fn without_prompt(line: Word, tool: &dyn Tool) -> Word {
     match typed(&line, tool) {
         Some(typed) => Word::new(typed.to_owned()),
@@ -17,11 +17,11 @@ fn typed<'l>(line: &'l str, tool: &dyn Tool) -> Option<&'l str> {
     if let Some(typed) = after_prompt(line) {
         return Some(typed);
     }
-    // Guides put spaces around the > as they like.
+    // Guides are inconsistent about the spaces around `>`.
     let (name, typed) = line.split_once('>')?;
     let name = name.trim_end_matches(' ');
     let is_prompt = |text: &str| after_prompt(text).is_some_and(str::is_empty);
-    // Inside a command of several lines, the prompt is > alone.
+    // The continuation prompt of a multi-line command is a bare `>`.
     let is_known = is_prompt(&format!("{name}>"))
         || is_prompt(&format!("{name} > "))
         || (name.is_empty() && tool.prompt().trim() == ">");

@@ -19,7 +19,7 @@ pub enum Echo {
     Text,
     /// A password, shown as asterisks.
     Asterisks,
-    /// A password, of which not even the length is shown.
+    /// A password, with no echo at all.
     Hidden,
 }
 
@@ -35,7 +35,8 @@ pub fn read_line(
     let mut draft = Draft::new(prompt, echo);
     let mut previous = None;
     let line = loop {
-        // The echo waits for a pause, because the sender may not read until it has written its line.
+        // Delay the echo until input pauses: the sender may not read until it has written its whole
+        // line.
         let mut key = if is_interrupted() { None } else { keyboard.queued_key()? };
         if key.is_none() {
             draft.flush(output)?;
@@ -72,7 +73,7 @@ pub fn read_line(
             Some(Key::Control(byte)) if echo == Echo::Text || byte == b'\t' => {
                 draft.push(byte.into());
             }
-            // In a password, the user couldn't see what a stray key has inserted.
+            // Ignore stray keys in a password, because the user can't see what they insert.
             Some(Key::Control(ESCAPE)) => skip_escape_sequence(keyboard)?,
             Some(Key::Control(_)) => {}
         }
@@ -92,7 +93,7 @@ pub fn push_echo(echo: &mut String, character: char) {
     }
 }
 
-/// Skips what a key such as an arrow sends after its escape byte.
+/// Skips the rest of an escape sequence, such as an arrow key's.
 fn skip_escape_sequence(keyboard: &mut Keyboard) -> io::Result<()> {
     if let Some(Key::Text('[' | 'O')) = keyboard.queued_key()? {
         while let Some(Key::Text(' '..='?')) = keyboard.queued_key()? {}
@@ -100,7 +101,7 @@ fn skip_escape_sequence(keyboard: &mut Keyboard) -> io::Result<()> {
     Ok(())
 }
 
-/// The line so far.
+/// The line being typed, and its pending echo.
 struct Draft {
     text: Word,
     echo: Echo,

@@ -30,7 +30,7 @@ pub enum Format {
     Json,
 }
 
-/// Whose name the program was started under.
+/// Whether the program was invoked as `kmu` or under a real tool's name.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Persona {
     #[default]
@@ -47,7 +47,7 @@ pub enum Input {
     Script,
     /// A terminal, while the output is redirected, as in `kmu | tee log`.
     Keyboard,
-    /// A terminal that only echoes what is typed.
+    /// A terminal without the line editor.
     Terminal,
     /// A terminal with a line editor, and its key bindings if `--editing` chose them.
     Editor(Option<Editing>),
@@ -59,7 +59,7 @@ pub enum Echo {
     #[default]
     Off,
     Verbatim,
-    /// For a person at a terminal: without passwords, and with the last line ended.
+    /// For a user at a terminal: passwords are masked, and the last prompt gets a newline.
     Masked,
 }
 
@@ -82,11 +82,11 @@ pub enum Remarks {
     Warnings,
     /// A spinner while a command takes long.
     Spinner,
-    /// A count of the script's lines, while the output goes to a file.
+    /// A running line count, shown while a script's output goes to a file.
     LineCount,
 }
 
-/// What the command line asks for.
+/// The presentation settings from the command line.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Preferences {
     pub format: Format,
@@ -166,7 +166,7 @@ impl Presentation {
             _ if to.errors != Terminal => Remarks::Warnings,
             _ if !is_kmu => Remarks::Silent,
             _ if !to.can_redraw => Remarks::Warnings,
-            // The pipe's reader may write to the same terminal, across a spinner.
+            // The pipe's reader may write to the same terminal and garble a spinner.
             Pipe => Remarks::Warnings,
             File if input == Input::Script => Remarks::LineCount,
             File | Terminal => Remarks::Spinner,
@@ -191,7 +191,8 @@ impl Presentation {
         matches!(self.input, Input::Terminal | Input::Editor(_))
     }
 
-    /// Whether a person is at kmu's own prompt, which has a banner and shorter help.
+    /// Whether this is an interactive session under the name `kmu`, which has a banner and shorter
+    /// help.
     pub fn is_own_prompt(self) -> bool {
         self.persona == Persona::Kmu && self.is_interactive()
     }

@@ -8,8 +8,8 @@ use indicatif::{ProgressBar, ProgressStyle};
 use super::interrupt::Interrupts;
 use super::presentation::Remarks;
 
-/// Called again and again during long work with its description, and with `None` at its end.
-/// Returns whether to give up.
+/// Called repeatedly during a long operation with its description, and with `None` when it ends.
+/// Returns true to cancel the operation.
 pub type ProgressHook = Box<dyn Fn(Option<&str>) -> bool + Send>;
 
 /// The delay before progress is shown.
@@ -27,7 +27,7 @@ impl Spinner {
         Self { begin: Instant::now(), bar: None, template }
     }
 
-    /// The line, once the delay is over.
+    /// Returns the progress bar, creating it once `DELAY` has passed.
     fn line(&mut self) -> Option<&ProgressBar> {
         if self.bar.is_none() && self.begin.elapsed() > DELAY {
             let bar = ProgressBar::new_spinner().with_elapsed(self.begin.elapsed());
@@ -48,7 +48,7 @@ impl Drop for Spinner {
     }
 }
 
-/// Shows a spinner during long work if `remarks` allow it, and gives the work up after Ctrl-C.
+/// Returns a hook that shows a spinner if `remarks` allows it, and cancels the operation on Ctrl-C.
 pub fn hook(interrupts: Interrupts, remarks: Remarks) -> ProgressHook {
     let shown = remarks >= Remarks::Spinner;
     let spinner: RefCell<Option<Spinner>> = RefCell::default();

@@ -13,28 +13,28 @@ use crate::files::write_file::Readers;
 use crate::recording::line;
 use kmu_cluster_setup::own;
 
-/// The files that the commands of a session have named so far.
+/// The files that a session's commands have referred to so far.
 pub struct RecordedFiles {
     /// The directory of the recording, where a replay looks for files.
     directory: Option<PathBuf>,
-    /// The files that the header embeds, as they were at the start.
+    /// The files that the header embeds, with their versions at the start of the session.
     embedded: Vec<(PathBuf, Option<Version>)>,
-    /// The files of the running command, as they were before it.
+    /// The running command's files, with their versions before it started.
     begun: Vec<(NamedFile, Option<Version>)>,
-    /// The files that commands have used, as they were afterward.
+    /// The files that commands have used, with their versions after the last use.
     used: BTreeMap<PathBuf, (FileUse, Version)>,
-    /// The names that the recording has, or for which there was a warning.
+    /// Names already listed in the recording or warned about.
     known: BTreeSet<String>,
-    /// The files that the session wrote without secrets, as they were afterward.
+    /// The non-secret files that the session wrote, with their versions after the write.
     public: BTreeMap<PathBuf, Version>,
     /// The names in a replay's directory before its first command.
     initial: BTreeSet<String>,
 }
 
-/// A file that a command names.
+/// A file given as an argument to a command.
 pub struct NamedFile {
     pub name: Word,
-    /// Whether the command certainly doesn't read it.
+    /// True if the command only writes this file, so a replay doesn't need its contents.
     pub is_output: bool,
 }
 
@@ -44,12 +44,12 @@ enum FileUse {
     Written,
 }
 
-/// The state of a file. Writing changes it.
+/// A file's identity, size and modification time, used to detect writes.
 type Version = ((u64, u64), u64, Option<SystemTime>);
 
 impl RecordedFiles {
-    /// The files of a session that is recorded in this file. Its header embeds other files, and
-    /// creates those with the `initial` names.
+    /// `embedded` lists the files whose contents are in the recording's header, and `initial` lists
+    /// the files that a replay creates from that header.
     pub fn new(recording: &Path, embedded: &[PathBuf], initial: BTreeSet<String>) -> Self {
         let directory = own::directory(recording).canonicalize().ok();
         let embedded = embedded.iter().map(|file| (file.clone(), version(file))).collect();
@@ -89,7 +89,7 @@ impl RecordedFiles {
         (!is_binary).then(|| (name.to_owned(), text))
     }
 
-    /// Notes which files a command names before it runs.
+    /// Snapshots a command's file arguments before it runs.
     pub fn begin(&mut self, named: Vec<NamedFile>) {
         self.begun = named.into_iter().map(versioned).collect();
         journal::start();
@@ -113,7 +113,7 @@ impl RecordedFiles {
         journal::finish();
     }
 
-    /// The lines for the recording about the files that the command has used. Warns of files that a
+    /// Returns `# copy:` lines for the files that the command used, and warns about those that a
     /// replay won't find.
     pub fn end(&mut self) -> String {
         for (file, _) in self.embedded.extract_if(.., |(file, first)| version(file) != *first) {
@@ -132,7 +132,7 @@ impl RecordedFiles {
                 self.initial.extend(first_name(Path::new(&needed)));
             }
         }
-        // These include the files that a command names itself, such as `wrapped_key`.
+        // The journal also has files whose names the command chose, such as `wrapped_key`.
         for (path, readers) in journal::finish().written {
             let Some((path, version)) = path.canonicalize().ok().zip(version(&path)) else {
                 continue;
@@ -170,7 +170,7 @@ impl RecordedFiles {
         let has_changed = before != Some(after);
         let may_be_read = before.is_some() && !file.is_output && (!has_changed || is_named_twice);
         let access = match may_be_read {
-            // To the command, a file that can't be opened is as good as missing.
+            // To the command, a file that can't be opened is the same as a missing one.
             true => own::open(path).ok().map(|_| FileUse::Read)?,
             false => has_changed.then_some(FileUse::Written)?,
         };
@@ -193,7 +193,7 @@ impl RecordedFiles {
         if is_own { directory_entry(path.parent()?) } else { Some(file.name.to_string()) }
     }
 
-    /// Warns if a replay doesn't find this file beside the recording.
+    /// Warns if a replay won't find this file next to the recording.
     fn check_beside(&self, path: &Path) {
         let directory = self.directory.as_deref().unwrap_or(Path::new("."));
         let found = directory.join(path).canonicalize().ok().filter(|it| it.starts_with(directory));
@@ -212,7 +212,7 @@ fn versioned(file: NamedFile) -> (NamedFile, Option<Version>) {
     (file, version)
 }
 
-/// Why a replay can't do the same with this file as the session.
+/// Returns why a replay can't use this file the way the session did, if it can't.
 fn why_unusable(path: &Path, is_output: bool) -> Option<&'static str> {
     if path.exists() && !path.is_file() && !path.is_dir() {
         Some("it isn't a regular file")
@@ -225,24 +225,24 @@ fn why_unusable(path: &Path, is_output: bool) -> Option<&'static str> {
     }
 }
 
-/// The entry of the current directory that a relative path leads through.
+/// Returns the first component of a relative path, ignoring `.`.
 fn first_name(path: &Path) -> Option<String> {
     let first = path.components().find(|part| *part != Component::CurDir)?;
     Some(first.as_os_str().to_string_lossy().into_owned())
 }
 
-/// A directory as `# copy:` names it; `None` for the current one.
+/// Formats a directory for `# copy:`. Returns `None` for the current directory.
 fn directory_entry(path: &Path) -> Option<String> {
     let is_below = path.components().any(|part| part != Component::CurDir);
     is_below.then(|| format!("{}/", path.to_string_lossy().trim_end_matches('/')))
 }
 
-/// Whether a name leads nowhere but below the current directory.
+/// Whether a path is relative and has no `..` components.
 pub fn is_plain(path: &Path) -> bool {
     path.components().all(|part| matches!(part, Component::Normal(_) | Component::CurDir))
 }
 
-/// The state of a file; `None` if it is missing.
+/// Returns `None` if the file is missing or is a directory.
 fn version(path: &Path) -> Option<Version> {
     let found = path.metadata().ok().filter(|found| !found.is_dir())?;
     Some((own::identity(path)?, found.len(), found.modified().ok()))

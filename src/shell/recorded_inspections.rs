@@ -1,7 +1,7 @@
-//! Decides what a recording saves of a `$` line.
+//! Decides which `$` lines, and how much of their output, go into a recording.
 //!
-//! The session may see files and keys that a replay won't have, and files that hold secrets. The
-//! recording gets only the output that a replay will print, too.
+//! The session may see files and keys that a replay won't have, and files that contain secrets.
+//! Only output that a replay will reproduce is recorded.
 
 use std::collections::{BTreeSet, HashSet};
 use std::io;
@@ -81,7 +81,7 @@ impl RecordedInspections {
         }
     }
 
-    /// The output of `$ keys` without the rows of keys that were there before the session.
+    /// Filters the output of `$ keys` down to the keys that the session created.
     pub fn own_keys(&self, table: &str) -> Zeroizing<String> {
         let is_foreign = |row: &str| {
             let handle = row.split(' ').next().filter(|it| it.parse::<u64>().is_ok());

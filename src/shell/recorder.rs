@@ -41,11 +41,12 @@ impl Header {
     }
 }
 
-/// A recording that grows with its session.
+/// Writes a recording incrementally as the session runs.
 pub struct Recorder {
     file: RecordingFile,
     is_seeded: bool,
-    /// Whether a person types the input, so that the session is complete after every command.
+    /// Whether the input is a terminal, in which case the recording is complete after every
+    /// command.
     is_typed: bool,
     /// The empty line that the tool prints before its prompt, if it does.
     spacing: String,
@@ -64,7 +65,7 @@ pub struct Recorder {
     inspections: RecordedInspections,
 }
 
-/// What becomes of a line of input and its output.
+/// How a line of input and its output are recorded.
 enum LineState {
     Recorded,
     LeftOut,
@@ -74,8 +75,8 @@ enum LineState {
     Listing,
     /// A `$ cmp` of these files.
     Comparison([PathBuf; 2]),
-    /// A word of the line may be a password. It isn't one if the command prompts for its password
-    /// and succeeds.
+    /// A word of the line may be a password. The line is recorded only if the command prompts for
+    /// its password and succeeds, which rules that out.
     Suspect {
         prompt: String,
         line: Word,
@@ -106,8 +107,8 @@ impl Recorder {
         Ok(recorder)
     }
 
-    /// Notes that kmu, not the user, ran the commands so far. They don't make a session worth
-    /// keeping.
+    /// Notes that kmu, not the user, ran the commands so far, so that the recording still counts as
+    /// empty.
     pub fn note_automatic_commands(&mut self) {
         self.has_commands = false;
     }
@@ -144,7 +145,7 @@ impl Recorder {
         self.text_file = Some(path.to_owned());
     }
 
-    /// Notes that the current command reads these files, with signatures of quorum tokens.
+    /// Notes that the current command reads these quorum approval files.
     pub fn note_approvals(&mut self, files: Vec<PathBuf>) {
         if !self.is_seeded && !files.is_empty() {
             warn_of_replay(&"quorum approvals sign a random token, so record with --seed");
@@ -152,8 +153,7 @@ impl Recorder {
         self.files.add_inputs(files);
     }
 
-    /// Records a command or a comment. A command is left out if it may have a password in a wrong
-    /// place.
+    /// Records a command or a comment. A command is omitted if it may contain a misplaced password.
     pub fn command(
         &mut self,
         line: &str,

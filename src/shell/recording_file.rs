@@ -1,7 +1,7 @@
 //! The file that a recording is written to.
 //!
-//! However the process ends, the file holds the whole session, still has its previous content, or
-//! is rejected by `kmu replay`. A fragment would otherwise pass as a test.
+//! No matter how the process exits, the file has the whole session, keeps its previous contents, or
+//! is rejected by `kmu replay`. Otherwise a truncated recording could pass as a test.
 
 use std::fs::{File, Permissions};
 use std::io::{self, Write};
@@ -33,7 +33,7 @@ enum Target {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Ending {
     Complete,
-    /// It ran to its end, but did nothing that is worth replacing another recording with.
+    /// The session finished without running a command, so it doesn't replace an existing recording.
     Empty,
     StoppedEarly,
 }
@@ -87,7 +87,7 @@ impl RecordingFile {
         };
         match &self.target {
             Target::New(file) if !is_stopped => {
-                // Some file systems report a full disk only now.
+                // Some file systems report a full disk only on sync.
                 file.sync_data()?;
                 self.mark_complete()?;
             }
@@ -123,8 +123,8 @@ impl Target {
             }
             let mut file = NewFile::open(path, Readers::Owner)?;
             if let NewFile::Replacement(_, _, readers, _) = &mut file {
-                // The permissions are set. Commit by renaming, which is atomic, rather than by
-                // deleting the old file first, as for a secret.
+                // The permissions are already set. This makes the commit an atomic rename, whereas
+                // for a secret it would delete the old file first.
                 *readers = Readers::Anybody;
             }
             return Ok(Self::Replacement(file));

@@ -66,7 +66,7 @@ pub fn run<T>(
     })
 }
 
-/// Answers the relay if this key is its probe, which the editor must otherwise ignore.
+/// Replies to the relay and returns true if `key` is the probe, which the editor must then ignore.
 pub fn acknowledge(key: &KeyEvent) -> bool {
     let is_probe = *key == KeyEvent::from(char::from(PROBE));
     if is_probe {

@@ -34,7 +34,7 @@ pub fn while_restored(action: impl FnOnce()) {
     let Some((terminal, original)) = SAVED.get().filter(|_| set_raw(false)) else {
         return action();
     };
-    // A background process that changes the settings is stopped.
+    // A background process that changes the terminal's settings is stopped by SIGTTOU.
     let is_background = || tcgetpgrp(terminal).is_ok_and(|group| group != getpgrp());
     let raw = tcgetattr(terminal);
     // These calls fail only if the terminal is gone.

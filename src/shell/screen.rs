@@ -88,7 +88,7 @@ impl Screen {
         prompt.chars().flat_map(|letter| [letter, '\x1b', '[', 'm']).collect()
     }
 
-    /// Reacts to a key before the editor does. Returns the hint that the key has removed.
+    /// Called for each key before the editor handles it. Erases and returns any visible hint.
     pub fn key_pressed(&self) -> Option<String> {
         let mut state = self.shared.state();
         state.keys += 1;
@@ -146,7 +146,7 @@ impl ScreenInner {
     fn draw_hint(&self, keys: u64, hint: &str) {
         let mut state = self.state();
         if state.keys == keys && state.shown == LastLine::Line {
-            // The hint is cut off at the edge of the window, and the cursor returns.
+            // Turn off wrapping to clip the hint at the window's edge, then restore the cursor.
             let shown = escape_controls(hint);
             let _ = self.print(&format!("\x1b7\x1b[?7l{GRAY}{shown}{RESET}\x1b[?7h\x1b8"));
             (state.shown, state.hint) = (LastLine::Hint, hint.to_owned());
@@ -154,13 +154,13 @@ impl ScreenInner {
     }
 }
 
-/// Makes this file standard output.
+/// Redirects standard output to `file`.
 fn redirect(file: &File) -> io::Result<()> {
     Ok(rustix::stdio::dup2_stdout(file)?)
 }
 
-/// Makes the terminal standard output again. The editor may have asked the other file for the
-/// size of the window, so a signal makes it ask again.
+/// Points standard output back at the terminal. The editor may have queried `/dev/null` for the
+/// window size, so SIGWINCH makes it query again.
 fn restore(terminal: &File) -> io::Result<()> {
     redirect(terminal)?;
     signal_hook::low_level::raise(SIGWINCH)

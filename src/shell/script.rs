@@ -65,7 +65,7 @@ impl Shell {
         Ok(self.run_line(Line::Text(text))?.unwrap_or(Outcome::Nothing))
     }
 
-    /// Gives the rest of a script's `shell` line to the system's shell, if that is allowed.
+    /// Runs the rest of a `shell` line with `sh -c` if `--allow-shell` was given.
     fn run_program(&mut self, program: &str) -> io::Result<Outcome> {
         self.console.record_nothing("a shell line")?;
         self.console.line.command = Some(String::from("shell"));

@@ -3,31 +3,31 @@
 use super::words::{self, Word};
 use kmu_hsm::user::PASSWORD_LENGTH;
 
-/// The text in place of a password in a recording.
+/// Replaces a password in recordings and echoed lines.
 pub const MASK: &str = "********";
 
-/// The same for a word that is too short to be a password.
+/// Replaces a password that is shorter than the minimum length.
 pub const SHORT_MASK: &str = "***";
 
-/// Whether a word may be kept.
+/// Whether a word is safe to show or save.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Secrecy {
     Plain,
     Secret,
-    /// It is in a wrong place, and may be a password.
+    /// A misplaced word that may be a password.
     Suspect,
 }
 
-/// The line for the history, without secret and doubtful words. `None` if the line is not a
-/// command, because it may be a password.
+/// Returns the line without its secret and suspect words, for the history. Returns `None` if the
+/// line isn't a command, because it may be a password.
 pub fn kept(line: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> Option<String> {
     let words = words::split(line).ok()?;
     let secrecy = secrecy(&words)?;
     Some(without_secrets(line, &words, &secrecy))
 }
 
-/// A mistyped command, which may also lack a closing quote, without its secret and doubtful words.
-/// `None` if no command is `nearest` to the first word: it may be a password.
+/// Like `kept`, for a misspelled command or a missing closing quote. Returns `None` if `nearest`
+/// finds no command for the first word, because that word may be a password.
 pub fn mistyped(
     line: &str,
     nearest: impl Fn(&str) -> Option<&'static str>,
@@ -61,7 +61,7 @@ fn without_secrets(line: &str, words: &[Word], secrecy: &[Secrecy]) -> String {
 /// The line for a recording, with masked passwords. `None` if another word may be a password.
 pub fn masked(line: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> Option<String> {
     let words = words::split(line).ok()?;
-    // No word of a line has a line end; one of the process's arguments may.
+    // A line that was read never contains a line break, but a process argument can.
     if line.contains(['\n', '\r']) {
         return None;
     }
@@ -79,8 +79,8 @@ pub fn masked(line: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> 
     Some(shown.collect::<Vec<_>>().join(" "))
 }
 
-/// The line as it is echoed from a script, with every word masked that may be a password. `nearest`
-/// finds the command that the first word means.
+/// Returns a script's line for echoing, with every possible password masked. `nearest` corrects a
+/// misspelled command name.
 pub fn echoed(
     line: &str,
     nearest: impl Fn(&str) -> Option<&'static str>,
@@ -100,8 +100,8 @@ pub fn echoed(
     shown.collect::<Vec<_>>().join(" ")
 }
 
-/// The text in place of a password. What is too short or too long to be one stays so: in a replay, it
-/// must neither count as a wrong password nor become a new one.
+/// Returns the mask for a password. A password of invalid length gets a mask of invalid length, so
+/// that in a replay it neither counts as a failed login nor becomes a new password.
 fn mask(password: &str) -> String {
     match password.len() {
         0 => String::new(),

@@ -12,10 +12,10 @@ use signal_hook::{flag, low_level};
 
 use super::default_action::take_default_action;
 
-/// The signals that are sent to end a process, except SIGINT, which a prompt survives.
+/// The usual termination signals, except SIGINT, which doesn't end an interactive session.
 const FATAL: [i32; 6] = [SIGTERM, SIGHUP, SIGQUIT, SIGALRM, SIGUSR1, SIGUSR2];
 
-/// The fatal signals and `others`, without those that the process was started to ignore.
+/// Returns the fatal signals plus `others`, excluding any that were ignored at startup.
 pub fn fatal_and(others: &[i32]) -> Vec<i32> {
     let signals = FATAL.iter().chain(others).copied();
     signals.filter(|signal| !is_ignored(*signal)).collect()

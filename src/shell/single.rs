@@ -67,7 +67,7 @@ impl Shell {
 /// Whether standard input is a file or a pipe that isn't known to be empty. Nothing is read from it,
 /// because it may be the rest of a shell script that runs kmu.
 fn may_have_script() -> bool {
-    /// The time for a parent process to close a pipe that it doesn't use.
+    /// How long to wait for a parent process to close a pipe that it doesn't use.
     const GRACE: Timespec = Timespec { tv_sec: 0, tv_nsec: 200_000_000 };
 
     let input = io::stdin();

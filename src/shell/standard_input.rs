@@ -8,10 +8,9 @@ use zeroize::{Zeroize, Zeroizing};
 
 use super::typed_input::TypedInput;
 
-/// The number of bytes that are read at once.
 const BUFFER_LENGTH: usize = 8 * 1024;
 
-/// Standard input without the buffer of the standard library, if possible.
+/// Opens standard input, bypassing the standard library's buffer (which isn't wiped) if possible.
 pub fn open() -> Box<dyn Read> {
     if let Some(typed) = TypedInput::open() {
         return Box::new(typed);
@@ -30,7 +29,7 @@ pub fn open_for_prompt() -> io::Result<Box<dyn Read>> {
     })
 }
 
-/// Whether standard input can be read without waiting, also at its end.
+/// Whether a read from standard input would return immediately, including at end of file.
 pub fn is_ready() -> bool {
     use rustix::event::{PollFd, PollFlags, Timespec, poll};
     let no_time = Timespec { tv_sec: 0, tv_nsec: 0 };
@@ -89,7 +88,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn what_has_been_read_is_gone() {
+    fn consumed_bytes_are_zeroized() {
         let mut reader = WipingReader::new(&b"first line\nsecond line\n"[..]);
         let mut line = String::new();
         reader.read_line(&mut line).unwrap();
@@ -104,7 +103,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn every_byte_comes_once(
+        fn reader_neither_drops_nor_repeats_bytes(
             length in 0..3 * BUFFER_LENGTH,
             step in 1..BUFFER_LENGTH * 2,
         ) {

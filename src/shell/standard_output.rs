@@ -8,15 +8,15 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 
 use rustix::io::Errno;
 
-/// How many more lines of input run after the pipe was closed. Endless input must end, too.
+/// How many more input lines run after the pipe is closed, so that infinite input still terminates.
 const MAX_UNSEEN_LINES: u32 = 100_000;
 
 static FAILS_WHEN_CLOSED: AtomicBool = AtomicBool::new(false);
 static IS_CLOSED: AtomicBool = AtomicBool::new(false);
 static UNSEEN_LINES: AtomicU32 = AtomicU32::new(0);
 
-/// Unbuffered standard output. The standard library would write a prompt, which has no line end,
-/// separately from the text before it.
+/// Unbuffered standard output. The standard library's line buffering would write a prompt, which
+/// has no trailing newline, separately from the text before it.
 pub struct StandardOutput;
 
 impl StandardOutput {

@@ -11,19 +11,19 @@ use super::typography::password_remark;
 use super::words::Word;
 use super::{StandardOutput, escape, password, standard_input};
 
-/// Prints to standard output at once.
+/// Prints to standard output without buffering.
 pub fn print(text: &str) -> io::Result<()> {
     StandardOutput.write_all(text.as_bytes())
 }
 
-/// Runs one command outside of a shell. It prints to standard output, and asks at the terminal.
+/// Runs one command outside a shell session, with a console on the standard streams.
 pub fn run_standalone(
     presentation: Presentation,
     command: impl FnOnce(&mut dyn Console),
 ) -> io::Result<()> {
     let source = LineSource::piped(standard_input::open());
     let interrupts = Interrupts::fatal()?;
-    // Questions are printed even between JSON objects, and their answers are not.
+    // Print questions even in JSON mode, and never echo their answers.
     let presentation =
         Presentation { format: Format::Text, echo: Echo::Off, ..presentation.without_prompt() };
     let mut console = ShellConsole::new(source, Box::new(StandardOutput), presentation, interrupts);
@@ -44,14 +44,14 @@ pub fn ask_hidden(question: &str, presentation: Presentation) -> io::Result<Word
         .inspect(|password| check_password("the password", password, presentation))
 }
 
-/// Warns if a password has a character that is hard to see. `source` says which password.
+/// Warns if a password has a character that is hard to see. `source` names it in the warning.
 pub fn check_password(source: &str, password: &str, presentation: Presentation) {
     if let Some(remark) = password_remark(source, password) {
         presentation.warn(&remark);
     }
 }
 
-/// Turns the process's arguments into words. The error is the first one that is not UTF-8.
+/// Converts the process's arguments to words, or returns the first one that isn't UTF-8.
 pub fn argument_words(arguments: Vec<OsString>) -> Result<Vec<Word>, OsString> {
     arguments.into_iter().map(|argument| argument.into_string().map(Word::new)).collect()
 }

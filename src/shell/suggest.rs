@@ -2,10 +2,9 @@
 
 use super::choice::normalized;
 
-/// The candidate that a person may have meant: the one with the fewest
-/// characters added, left out, changed or exchanged (Damerau and Levenshtein),
-/// whatever their case, if these are at most a third of the word. Otherwise, the only one that
-/// begins with the word.
+/// Returns the candidate with the smallest case-insensitive Damerau-Levenshtein distance from
+/// `word`, if that is at most a third of the word's length. Otherwise, returns the only candidate
+/// that starts with `word`.
 pub fn nearest<'c>(word: &str, candidates: impl Iterator<Item = &'c str>) -> Option<&'c str> {
     let lower = word.to_lowercase();
     let distance =
@@ -20,7 +19,7 @@ pub fn nearest<'c>(word: &str, candidates: impl Iterator<Item = &'c str>) -> Opt
     longer.next().is_none().then_some(*only)
 }
 
-/// Parts of names that mean the same. People also leave out the parts that are listed with "".
+/// Groups of interchangeable name parts. A group that includes `""` can also be omitted.
 const SYNONYMS: [&[&str]; 17] = [
     &["ex", "export"],
     &["im", "import"],
@@ -54,7 +53,7 @@ pub fn by_meaning<'n>(
     let mut close: Vec<_> = names
         .filter_map(|(name, others)| {
             let own = normalized(name);
-            // Two slips in the name itself, or one in another word for it.
+            // Allow two typos in the name itself, or one in a synonym.
             let direct = Some(edits(&own)).filter(|edits| *edits <= allowed.min(2));
             let others = others.iter().map(|other| normalized(other)).chain(paraphrases(name));
             let other = others.map(|it| edits(&it)).min().filter(|it| *it <= allowed.min(1));
@@ -96,7 +95,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_slip_finds_its_word_and_another_word_does_not() {
+    fn nearest_corrects_typos_and_ignores_unrelated_words() {
         let words = ["genECCKeyPair", "genRSAKeyPair", "findKey", "-min_srv", "-k"];
         let nearest = |word| nearest(word, words.into_iter());
         assert_eq!(nearest("geneccKeypair"), Some("genECCKeyPair"));

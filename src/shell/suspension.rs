@@ -11,17 +11,17 @@ use signal_hook::flag;
 
 use super::default_action::{register_default_action, take_default_action};
 
-/// Whether the process may stop at once.
+/// True outside transactions, when the process can be suspended immediately.
 static IS_IDLE: LazyLock<Arc<AtomicBool>> = LazyLock::new(|| Arc::new(true.into()));
 
 /// Whether Ctrl-Z was pressed.
 static IS_REQUESTED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
 
-/// Makes Ctrl-Z wait for the end of a change.
+/// Installs handlers that defer Ctrl-Z while a transaction is open.
 pub fn defer_during_transactions() -> io::Result<()> {
     if !is_ignored(SIGTSTP) {
-        // A Ctrl-Z that stops the process at once also sets the second flag. The next change resets
-        // it.
+        // A Ctrl-Z that suspends the process immediately also sets `IS_REQUESTED`. The next
+        // transaction clears it.
         register_default_action(SIGTSTP, Arc::clone(&IS_IDLE))?;
         flag::register(SIGTSTP, Arc::clone(&IS_REQUESTED))?;
         kmu_hsm::store::watch_changes(watch);

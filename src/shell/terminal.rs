@@ -13,7 +13,7 @@ use super::plain::{self, Echo};
 use super::raw_mode::SpecialKeys;
 use super::{password, relay};
 
-/// Terminals without line editing. The empty name stands for a missing one.
+/// `TERM` values that don't support line editing. The empty string covers an unset `TERM`.
 const WITHOUT_EDITING: [&str; 4] = ["", "dumb", "cons25", "emacs"];
 
 /// The terminal of an interactive session. It stays in raw mode until this is dropped.
@@ -23,8 +23,8 @@ pub struct Terminal {
 }
 
 impl Terminal {
-    /// Takes a terminal that [can redraw lines](can_redraw). The file `history` keeps lines
-    /// between sessions; `editing` chooses the key bindings.
+    /// Opens a terminal that [can redraw lines](can_redraw), with the line editor. `history` is the
+    /// file that persists lines between sessions; `editing` selects the key bindings.
     pub fn with_editor(
         history: Option<&Path>,
         editing: Option<Editing>,
@@ -37,13 +37,13 @@ impl Terminal {
         Ok(terminal)
     }
 
-    /// Takes a terminal that only echoes the input.
+    /// Opens the terminal without the line editor.
     pub fn plain() -> io::Result<Self> {
         Ok(Self { keyboard: Keyboard::new(io::stdin())?, editor: None })
     }
 
-    /// Adds a line to the session's history, if there is one, and to its file if it is to be
-    /// `saved`.
+    /// Adds a line to the editor's history, if any, and also to the history file if `saved` is
+    /// true.
     pub fn remember(&mut self, line: &str, saved: bool) {
         if let Some(editor) = &mut self.editor {
             editor.remember(line, saved);

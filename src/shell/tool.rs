@@ -20,17 +20,17 @@ pub fn asks_for_help(word: &str) -> bool {
     ["?", "-h", "--help"].contains(&word)
 }
 
-/// The hint for a comment that the tool took for an unknown command.
+/// The hint shown when the tool rejects a comment as an unknown command.
 pub const COMMENT_HINT: &str = "the real tool doesn't accept comments here; with --strict, kmu \
     skips lines that start with #";
 
-/// A client tool: it runs lines and knows their texts. The shell reads the lines, prints,
-/// and keeps the history and the recording.
+/// An emulated client tool, which runs commands and supplies its prompts and messages. The shell
+/// handles input, output, history and recording.
 pub trait Tool {
-    /// The prompt as it is now, with the end of the line before it if there is one.
+    /// The current prompt, including any leading newline.
     fn prompt(&self) -> String;
 
-    /// The function that finds the input after a prompt of this tool.
+    /// Returns the function that strips this tool's prompt from a line.
     fn after_prompt(&self) -> AfterPrompt;
 
     fn greeting(&self) -> String;
@@ -69,7 +69,7 @@ pub trait Tool {
     /// Prints why a line can't be split into words.
     fn refuse(&mut self, reason: &str, console: &mut dyn Console);
 
-    /// The number of words at the start of a single command that log in a user for the rest.
+    /// The number of leading `singlecmd` arguments that form a login for the command after them.
     fn login_length(&self, _words: &[Word]) -> usize {
         0
     }
@@ -82,8 +82,8 @@ pub trait Tool {
     /// The name of the line's command; `None` if it is unknown, and so may be a password.
     fn command_name(&self, words: &[Word]) -> Option<String>;
 
-    /// For a line whose password option has lost its value, as in the history, the words that make
-    /// the tool ask for the password.
+    /// Rewrites a command whose password option has no value, as when it is recalled from the
+    /// history, so that the tool prompts for the password.
     fn asking_for_password(&self, _words: Vec<Word>) -> Option<Vec<Word>> {
         None
     }
@@ -104,10 +104,10 @@ pub trait Tool {
 
     fn completer(&self) -> Completer;
 
-    /// Sets the hook that the tool calls during long work.
+    /// Sets the hook that the tool calls during long operations.
     fn report_progress(&mut self, hook: ProgressHook);
 
-    /// Makes sure that everything reported so far is on the disk.
+    /// Flushes to disk every change that has been reported so far.
     fn sync(&mut self) -> io::Result<()>;
 }
 
@@ -129,11 +129,11 @@ pub trait Console {
         Presentation::default()
     }
 
-    /// Prints at once. On a terminal, control characters are escaped.
+    /// Prints without buffering. On a terminal, control characters are escaped.
     fn print(&mut self, text: &str);
 
-    /// Starts or ends a failure: the whole lines that are printed in between, warnings included, are
-    /// red where the console has colors.
+    /// Starts or ends failure output. The lines printed in between, including warnings, are red if
+    /// the console has colors.
     fn set_failing(&mut self, _is_failing: bool) {}
 
     /// Prints whole lines that report a failure.
@@ -167,11 +167,11 @@ pub trait Console {
         None
     }
 
-    /// Asks a question, whose last line has no end. The answer comes from the source of command
-    /// lines.
+    /// Prints a question, which has no trailing newline, and reads the answer from the same input
+    /// as commands.
     fn ask(&mut self, question: &str) -> Result<Word, NoAnswer>;
 
-    /// Asks for a password at the terminal that the process belongs to, without showing it.
+    /// Prompts for a password on the controlling terminal, without echoing it.
     fn ask_hidden(&mut self, question: &str) -> Result<Word, NoAnswer>;
 
     /// Like [`Console::ask_hidden`], but without a terminal, the next line of the input is the
@@ -180,7 +180,7 @@ pub trait Console {
         self.ask_hidden(question)
     }
 
-    /// Prints a warning on standard error that the client doesn't have. In a script, it names the line.
+    /// Prints a kmu-specific warning on standard error, with the line number if in a script.
     fn warn(&self, text: &str);
 
     /// Like [`Console::warn`], for advice that may end with a command to copy.
@@ -188,7 +188,7 @@ pub trait Console {
         self.warn(&hint.to_string());
     }
 
-    /// Notes why the command failed without a return code, for the message of `--strict`.
+    /// Records why the command failed without a return code, for the `--strict` error message.
     fn note_error(&mut self, _error: &str) {}
 
     /// Notes a requirement that the command didn't meet, although the real tool reports success. Only
@@ -204,7 +204,7 @@ pub trait Console {
     fn interrupted(&self) -> bool;
 }
 
-/// The reason why a question has no answer.
+/// Why a question wasn't answered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NoAnswer {
     Cancelled,

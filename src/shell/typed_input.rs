@@ -15,7 +15,7 @@ use super::raw_mode::SpecialKeys;
 
 /// Delivers typed lines as a pipe would.
 pub struct TypedInput {
-    /// Missing until it is needed, so that `kmu listUsers | less` leaves the terminal alone.
+    /// Created lazily, so that `kmu listUsers | less` leaves the terminal alone.
     keyboard: Option<Keyboard>,
     echo: File,
     line: io::Cursor<Zeroizing<Vec<u8>>>,

@@ -6,8 +6,8 @@ use super::secrets::Secrecy;
 use super::words::Word;
 use kmu_cluster_setup::typography::{in_line, is_dash, is_invisible, is_quote};
 
-/// A remark about the first such character of a line. `secrecy` says which words may be passwords:
-/// the remark doesn't quote them.
+/// Returns a warning about the first typographic character in a line. `secrecy` identifies possible
+/// passwords, which the warning never quotes.
 pub fn remark(words: &[Word], secrecy: impl Fn() -> Option<Vec<Secrecy>>) -> Option<String> {
     let (index, what) =
         words.iter().enumerate().find_map(|(index, word)| Some((index, describe(word)?)))?;
@@ -43,8 +43,8 @@ fn trailing_space(value: &str) -> Option<&'static str> {
     }
 }
 
-/// A remark if a password that isn't on a command line ends with white space, or has a typographic
-/// character. `source` says which password.
+/// Returns a warning if a password from outside a command line has trailing whitespace or a
+/// typographic character. `source` names the password in the warning.
 pub fn password_remark(source: &str, password: &str) -> Option<String> {
     let what = trailing_space(password).map(str::to_owned).or_else(|| in_line(password))?;
     Some(format!("{source} {what}"))
@@ -56,7 +56,7 @@ mod tests {
     use crate::shell::words::split;
 
     #[test]
-    fn the_first_character_that_nobody_typed_is_named() {
+    fn warning_names_the_first_typographic_character() {
         let plain = |words: &[Word]| Some(vec![Secrecy::Plain; words.len()]);
         for (line, expected) in [
             (
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn what_may_be_a_password_is_not_quoted() {
+    fn warning_never_quotes_a_possible_password() {
         let words = split("loginHSM -p -secret “x”").unwrap();
         let expected = "word 4 starts with a curly quote (“) instead of \"";
         for secrecy in [None, Some(vec![Secrecy::Plain, Secrecy::Plain, Secrecy::Secret])] {

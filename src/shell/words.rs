@@ -5,10 +5,10 @@ use zeroize::Zeroizing;
 /// A word of a command line. It may be a password, so its `Debug` output hides it.
 pub type Word = Zeroizing<String>;
 
-/// The most words on a line, as in the client.
+/// The maximum number of words on a line, as in the real client.
 pub const MAX_WORDS: usize = 98;
 
-/// The reason why a line can't be split.
+/// Why a line can't be split.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SplitError {
     #[error("a quote is not closed.")]
@@ -17,9 +17,8 @@ pub enum SplitError {
     TooManyWords,
 }
 
-/// Splits at spaces; a run of spaces counts as one, a TAB is part of a word. A word
-/// that begins with a single or double quote goes on to the next such quote,
-/// spaces included. A quote anywhere else is a character like any other.
+/// Splits a line at runs of spaces; tabs don't separate words. A single or double quote at the
+/// start of a word quotes everything up to the matching quote. Anywhere else, a quote is literal.
 ///
 /// The real tools' rules for quotes are unknown, so kmu follows other shells: between double
 /// quotes, `\"` is a quote.
@@ -82,7 +81,7 @@ pub fn quoted(word: &str) -> String {
     format!("\"{}\"{rest}", inside.replace('"', "\\\""))
 }
 
-/// The line that [`split`] turns into these words.
+/// Joins words into a line, quoting as needed. The inverse of [`split`].
 pub fn join(words: &[Word]) -> Word {
     Word::new(words.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" "))
 }
@@ -108,13 +107,13 @@ mod tests {
     }
 
     #[test]
-    fn blanks_separate_and_tabs_do_not() {
+    fn spaces_separate_words_but_tabs_do_not() {
         assert_eq!(split_plain("  a  b\tc "), Ok(vec!["a".into(), "b\tc".into()]));
         assert_eq!(split_plain("   "), Ok(vec![]));
     }
 
     #[test]
-    fn quotes_hold_blanks_and_each_other() {
+    fn quoted_words_can_contain_spaces_and_other_quotes() {
         assert_eq!(split_plain(r#"-l "my key""#), Ok(vec!["-l".into(), "my key".into()]));
         assert_eq!(split_plain(r#"'b "c' d"#), Ok(vec![r#"b "c"#.into(), "d".into()]));
         assert_eq!(split_plain("'' x"), Ok(vec![String::new(), "x".into()]));
@@ -128,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn a_quoted_word_is_read_back() {
+    fn quoted_word_round_trips_through_split() {
         let words =
             ["x", "", "a b", "it's", "'", "it's a", "say \"x\" now", "\"x", "it's \"a b\"", "'\\"];
         for word in words {
@@ -137,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn ninety_eight_words_are_enough() {
+    fn more_than_98_words_are_rejected() {
         assert_eq!(split_plain(&"x ".repeat(98)).unwrap().len(), 98);
         assert_eq!(split_plain(&"x ".repeat(99)), Err(SplitError::TooManyWords));
     }
@@ -154,13 +153,13 @@ mod tests {
 
     proptest! {
         #[test]
-        fn every_word_can_be_written(words in proptest::collection::vec("[ab '\"\\\\]{0,9}", 1..4)) {
+        fn joined_words_round_trip(words in proptest::collection::vec("[ab '\"\\\\]{0,9}", 1..4)) {
             let line = join(&words.iter().cloned().map(Word::new).collect::<Vec<_>>());
             prop_assert_eq!(split_plain(&line), Ok(words));
         }
 
         #[test]
-        fn words_without_quotes_come_back(words in proptest::collection::vec("[^ '\"]{1,8}", 0..20)) {
+        fn unquoted_words_round_trip(words in proptest::collection::vec("[^ '\"]{1,8}", 0..20)) {
             prop_assert_eq!(split_plain(&words.join(" ")), Ok(words));
         }
     }

@@ -4,7 +4,7 @@ use std::os::fd::AsFd;
 
 use unicode_width::UnicodeWidthStr;
 
-/// The number of columns of the terminal that shows a stream; `None` if no terminal does.
+/// Returns the terminal's width in columns, or `None` if `stream` isn't a terminal or has no size.
 pub fn window_width(stream: impl AsFd) -> Option<usize> {
     let size = rustix::termios::tcgetwinsize(stream).ok()?;
     Some(size.ws_col.into()).filter(|columns| *columns > 0)
@@ -31,8 +31,8 @@ pub fn fill(line: &str, width: usize, indent: usize) -> String {
     filled
 }
 
-/// Wraps the lines of a help text that are too long. A row of a table continues under its last
-/// column if that leaves half of the window.
+/// Wraps the overlong lines of a help text. A table row continues under its last column if that
+/// leaves at least half of the window's width.
 pub fn fit(text: &str, width: usize) -> String {
     let fitted = |line: &str| {
         let expanded = line.replace('\t', "        ");
