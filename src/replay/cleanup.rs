@@ -10,7 +10,7 @@ use signal_hook::low_level;
 use crate::shell::messages::report_error;
 use crate::shell::signals;
 
-/// How often the deletion is tried, because the session may still be creating files.
+/// How many times to try the deletion, because the session may still be creating files.
 const ATTEMPTS: usize = 100;
 
 pub struct Cleanup {
@@ -21,13 +21,13 @@ pub struct Cleanup {
 
 static CLEANUP: Mutex<Cleanup> = Mutex::new(Cleanup { is_watching: false, directory: None });
 
-/// Locks the cleanup. A signal takes effect only after the lock is released.
+/// Locks the cleanup state. A signal takes effect only after the lock is released.
 pub fn lock() -> MutexGuard<'static, Cleanup> {
     CLEANUP.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Cleanup {
-    /// Watches for signals, unless that has begun already.
+    /// Installs the signal handlers on the first call.
     pub fn watch_signals(&mut self) -> io::Result<()> {
         if std::mem::replace(&mut self.is_watching, true) {
             return Ok(());
@@ -44,7 +44,7 @@ fn clean_up(signal: i32) {
     // The lock is never released, so that no other replay begins.
     std::mem::forget(cleanup);
     if signal == SIGINT {
-        // Ctrl-C fails the run like a recording that differs.
+        // Ctrl-C exits with the same status as a failed recording.
         report_error(&"operation interrupted");
         low_level::exit(1);
     }

@@ -11,17 +11,17 @@ use super::step::{ReplayStep, shorten_empty_runs};
 use super::tokenize::{Segment, tokenize};
 use crate::tools::key_mgmt_util::output::Item;
 
-/// The time to look for the shortest difference. After that, any will do.
+/// How long to search for a minimal diff before settling for an approximate one.
 const DIFF_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// A part of the comparison's result.
+/// A run of lines in a diff.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Hunk {
-    /// These expected lines were printed; lines count from 0.
+    /// Indexes of expected lines that were printed.
     Same(Vec<usize>),
-    /// These expected lines were not printed.
+    /// Indexes of expected lines that weren't printed.
     Missing(Vec<usize>),
-    /// These lines were printed in addition. They have the recording's values.
+    /// Unexpected lines, with the run's values mapped to the recording's.
     Added(Vec<String>),
 }
 
@@ -39,7 +39,7 @@ pub fn differ(hunks: &[Hunk]) -> bool {
     hunks.iter().any(|hunk| !matches!(hunk, Hunk::Same(_)))
 }
 
-/// Compares the output of a step. The lines in the result count as in the recording.
+/// Compares a step's output with its expected output. The hunks index into the recording's lines.
 pub fn compare_step(
     step: &ReplayStep,
     mut printed: &[String],
@@ -73,7 +73,7 @@ pub fn compare_step(
         .collect()
 }
 
-/// Compares the output, and matches the run's values with those of the recording.
+/// Diffs the output, and binds the run's values to the recording's in `roles`.
 fn compare(
     expected: &[String],
     printed: &[String],
@@ -95,7 +95,7 @@ fn compare(
             }
             continue;
         }
-        // Lines that replace others probably have the same roles.
+        // A changed line probably refers to the same keys as the line that it replaces.
         bind_loosely(&wanted[old.clone()], &got[new.clone()], roles);
         parts.extend(wanted[old].iter().map(|segment| (Some(segment), None, false)));
         parts.extend(got[new].iter().map(|segment| (None, Some(segment), false)));
@@ -116,7 +116,8 @@ fn skeletons(segments: &[Segment]) -> Vec<&str> {
     segments.iter().map(|segment| segment.skeleton.as_str()).collect()
 }
 
-/// Binds the values of two lines with the same skeleton. Returns whether their roles agree.
+/// Binds the values of two segments with the same skeleton. Returns false if that conflicts with an
+/// earlier binding.
 fn bind(wanted: &Segment, got: &Segment, roles: &mut Roles) -> bool {
     let pairs = || wanted.values.iter().zip(&got.values);
     let text =
@@ -148,7 +149,7 @@ fn bind_loosely(wanted: &[Segment], got: &[Segment], roles: &mut Roles) {
     }
 }
 
-/// Printed lines, with the recording's values instead of the run's.
+/// Returns a segment's printed lines with the run's values replaced by the recording's.
 fn translated(
     segment: &Segment,
     printed: &[String],
@@ -183,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn a_handle_is_the_same_by_its_role() {
+    fn handles_match_if_they_map_consistently() {
         let mut roles = Roles::default();
         assert!(!differ(&compared("Key Handle: 262177", "Key Handle: 6", &mut roles)));
         assert!(!differ(&compared("Key Handle: 262177", "Key Handle: 6", &mut roles)));
@@ -192,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_printed_is_shown_in_the_recordings_words() {
+    fn added_lines_show_the_recorded_handles() {
         let mut roles = Roles::default();
         compared("Key Handle: 7", "Key Handle: 6", &mut roles);
         let expected = [
@@ -204,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_that_differ_still_tell_which_key_is_which() {
+    fn differing_lines_still_bind_their_handles() {
         let mut roles = Roles::default();
         assert!(differ(&compared("Made. Key Handle: 21", "Made!  Key Handle: 6", &mut roles)));
         assert!(!differ(&compared("Key Handle: 21", "Key Handle: 6", &mut roles)));

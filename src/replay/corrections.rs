@@ -9,7 +9,7 @@ const REPLACED: [(&str, &str); 2] = [
 /// A flag that was missing from the help of Azure's key pair commands.
 const ADDED_FLAG: &str = "-wrap_with_trusted";
 
-/// The printed lines, without the corrections that the expected lines predate.
+/// Reverts corrections in the printed lines where the expected lines still have the old text.
 pub fn undo(printed: &[String], expected: &[String]) -> Vec<String> {
     // A recording may ignore the layout.
     let squeezed = |text: &str| text.split_whitespace().collect::<String>();

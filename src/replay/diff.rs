@@ -10,21 +10,21 @@ use crate::recording::Recording;
 
 /// A command whose output differs.
 pub struct Difference {
-    /// The line of the command, from 1.
+    /// The command's 1-based line number.
     pub line: usize,
     /// The text of that line; empty for the output before the first prompt.
     pub title: String,
     pub rows: Vec<DiffLine>,
 }
 
-/// A line of the recording with its number from 1, or a line that the recording lacks.
+/// A recorded line with its 1-based number, or a line that only the run printed.
 pub enum DiffLine {
     Kept(usize, String),
     Missing(usize, String),
     Added(String),
 }
 
-/// Like [`DiffLine`], with the index of a line, from 0, instead of a copy.
+/// Like [`DiffLine`], but with a 0-based line index instead of a copy of the text.
 pub enum Row<'a> {
     Kept(usize),
     Missing(usize),
@@ -65,7 +65,7 @@ pub fn differences(recording: &Recording, plan: &Plan, results: &[StepResult]) -
         .collect()
 }
 
-/// The last line of the recording, from 1, if the file ends in the middle of a line's output.
+/// Returns the number of the last line if the recording appears to be truncated mid-line.
 pub fn cut_off(recording: &Recording, plan: &Plan, results: &[StepResult]) -> Option<usize> {
     let (step, result) = (plan.steps.last()?, &results.last()?.hunks);
     let last = recording.lines().last()?;
@@ -75,10 +75,10 @@ pub fn cut_off(recording: &Recording, plan: &Plan, results: &[StepResult]) -> Op
     (recording.lacks_end() && differ(result) && within).then_some(number)
 }
 
-/// Every line of a step, and every line that it lacks, in order.
+/// Merges a step's recorded lines and the added lines into diff order.
 pub fn rows<'a>(step: &ReplayStep, hunks: &'a [Hunk]) -> Vec<Row<'a>> {
     let mut missing: BTreeSet<usize> = BTreeSet::new();
-    // If the order of nodes is free, changes are not in the order of lines.
+    // With `# free: node-order`, hunks may not be in line order.
     let mut added: Vec<(usize, &str)> = Vec::new();
     let mut next = step.region.start;
     for hunk in hunks {

@@ -81,7 +81,8 @@ fn search(directory: &Path, visited: &mut HashSet<PathBuf>, found: &mut Vec<(Pat
     });
     for entry in entries {
         let path = entry.path();
-        // Without search permission on `directory`, only the entry itself tells its type.
+        // Without search permission on `directory`, `stat` fails, but the entry still has a file
+        // type.
         if path.is_dir() || entry.file_type().is_ok_and(|kind| kind.is_dir()) {
             search(&path, visited, found);
         } else if name_of(&path).to_ascii_lowercase().ends_with(SUFFIX) {

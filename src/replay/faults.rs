@@ -12,7 +12,7 @@ pub struct InjectedFaults {
     lines: Vec<Option<usize>>,
 }
 
-/// What became of the faults in one replay.
+/// Which faults a replay never triggered.
 #[derive(Default)]
 pub struct FaultUse {
     /// One warning for each fault that was never triggered.

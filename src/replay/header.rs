@@ -19,10 +19,10 @@ use kmu_cluster_setup::read_whole::read_text;
 use kmu_cluster_setup::{DIALECTS, Options, PROFILES, Word, own, read_settings};
 use kmu_hsm::crypto::pem;
 
-/// The header for a session with these options, on a cluster that `is_new` or not.
+/// Builds the header for a session with these options. `is_new` says whether its cluster is new.
 ///
-/// If the nodes of a cluster in memory change with time, it gets the virtual clock that a replay
-/// has, unless the options choose a clock.
+/// If an in-memory cluster has time-dependent nodes and no clock was chosen, this switches it to
+/// the virtual clock that a replay uses.
 pub fn header(session: &SessionOptions, cluster: &mut Options, is_new: bool) -> Header {
     let mut session = session.clone();
     if !has_virtual_clock(&session) && depends_on_time(cluster) {
@@ -84,12 +84,12 @@ pub fn option_words(session: &SessionOptions) -> Vec<String> {
     words.flatten().collect()
 }
 
-/// The faults in a file, as a recording has them; `None` if it can't be read more than once.
+/// Returns a file's normalized fault lines, or `None` unless it is a readable regular file.
 pub fn faults_in(file: &Path) -> Option<Vec<String>> {
     Some(read_regular(file)?.lines().filter_map(fault).collect())
 }
 
-/// A fault with single spaces; `None` for an empty line or a comment.
+/// Collapses the whitespace in a fault line. Returns `None` for an empty line or a comment.
 fn fault(line: &str) -> Option<String> {
     let fault = line.split_whitespace().collect::<Vec<_>>().join(" ");
     Some(fault).filter(|fault| !fault.is_empty() && !fault.starts_with('#'))
@@ -100,7 +100,7 @@ fn has_virtual_clock(session: &SessionOptions) -> bool {
 }
 
 fn depends_on_time(cluster: &Options) -> bool {
-    // The content of a pipe must be left to the session.
+    // Don't read pipes here, because the session needs their contents.
     let regular = |file: &Option<PathBuf>| file.clone().filter(|file| file.is_file());
     let (cluster_file, faults_file) =
         (regular(&cluster.cluster_file), regular(&cluster.faults_file));
@@ -130,8 +130,8 @@ fn inherit_profile(session: &mut SessionOptions, table: &Table) {
     }
 }
 
-/// A cluster file without its comments and passwords, and with the public keys that it names in
-/// `directory`.
+/// Converts a cluster file to `# cluster:` lines, dropping comments and masking passwords. The
+/// quorum public keys that it refers to, relative to `directory`, become `# hex:` lines.
 fn cluster_lines(mut table: Table, directory: &Path) -> String {
     let mut keys = String::new();
     let users = table.get_mut("user").and_then(Value::as_array_mut).into_iter().flatten();
@@ -150,18 +150,18 @@ fn cluster_lines(mut table: Table, directory: &Path) -> String {
     lines.map(|line| setting("cluster", line)).chain([keys]).collect()
 }
 
-/// The public key in a file, as PEM. It is encoded again, because the file may hold more.
+/// Reads a public key as PEM. It is re-encoded, so that nothing else in the file is recorded.
 fn public_key(file: &Path) -> Option<String> {
     let key = read_public_key(file, read_regular(file)?.as_bytes()).ok()?;
     pem::write_public_key(&key.der).ok()
 }
 
-/// The text of a file, unless it is a pipe, whose content must be left to the session.
+/// Reads a file only if it is regular. Reading a pipe would consume the session's input.
 fn read_regular(file: &Path) -> Option<Zeroizing<String>> {
     file.is_file().then(|| read_text(file).ok())?
 }
 
-/// Warns of a pipe, which only the session can read, and returns a comment about it.
+/// Returns the comment for a file that can't be embedded, and warns if it isn't a regular file.
 fn not_embedded(file: &Path, option: &str) -> String {
     if file.exists() && !file.is_file() {
         warn_of_replay(&format_args!("{option} isn't a regular file; replay with the same option"));

@@ -22,10 +22,10 @@ use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::settings::InitialUser;
 use kmu_hsm::user::UserType;
 
-/// The number of differing commands that are examined. Later ones mostly follow from these.
+/// How many failing commands to examine. Later failures are usually caused by these.
 const EXAMINED: usize = 5;
 
-/// The items that differ in transcripts of other clusters, in the order in which they are tried.
+/// The `# free:` lists to try, in order, for a transcript from another cluster.
 const FOREIGN_ITEMS: [&str; 5] =
     ["node-order", "node-count", "layout", "layout, node-order", "layout, node-order, node-count"];
 
@@ -90,10 +90,10 @@ fn is_command_without_prompt(line: &str) -> bool {
         && words.next().is_none_or(is_argument)
 }
 
-/// Adds to an error that a merge conflict or a pasted character may have caused it.
+/// Appends likely causes to an error: a pasted character or a merge conflict.
 pub fn with_cause(mut diagnostic: Diagnostic, recording: &Recording) -> Diagnostic {
     let is_suspect = |line: &str, number: usize| match line.strip_prefix('#') {
-        // An error in a cluster or a fault doesn't name its own line.
+        // An error in a `# cluster:` or `# fault:` setting isn't reported at its own line.
         Some(comment) => {
             let setting = comment.trim_start();
             diagnostic.line == Some(number)
@@ -218,7 +218,7 @@ fn other_servers((step, result): Failure<'_>) -> Option<String> {
     Some(add("the recording was made with different servers", &lines))
 }
 
-/// The names in `on server N(NAME)`, each once.
+/// Returns the distinct names in `on server N(NAME)`.
 fn servers_in(lines: &[String]) -> Vec<String> {
     let mut names = Vec::new();
     for line in lines {
@@ -236,13 +236,14 @@ fn foreign_items((step, result): Failure<'_>) -> Option<String> {
         modes.set(items, MatchMode::Free).is_ok()
             && !differ(&compare_step(step, &result.printed, &modes, &mut Roles::default()))
     };
-    // Without the roles of earlier commands, it may pass as it is.
+    // Without the earlier commands' bindings, the step may pass with nothing freed. Give no hint
+    // then.
     let items = FOREIGN_ITEMS.into_iter().find(passes).filter(|_| !passes(&""))?;
     let reason = "only nodes or whitespace differ, as in a transcript from another cluster";
     Some(add(reason, &[format!("free: {items}")]))
 }
 
-/// A hint to add settings.
+/// Formats a hint that suggests adding `settings` to the recording.
 fn add(reason: &str, settings: &[String]) -> String {
     let lines: String = settings.iter().map(|setting| format!("\n# {setting}")).collect();
     format!("{reason}. Add this at the top of the recording:{lines}")

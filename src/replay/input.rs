@@ -20,7 +20,7 @@ use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::settings::InitialUser;
 
-/// The error of a login that can't ask for the password.
+/// The error printed when a login can't prompt for the password.
 const NO_TERMINAL: &str = "-hpswd needs a terminal";
 
 /// The password for a login that was refused in the recording.
@@ -28,7 +28,7 @@ pub const WRONG_PASSWORD: &str = "a wrong password";
 
 pub struct CommandInput {
     pub line: Word,
-    /// The line with the passwords of the recording.
+    /// The line for display, with masked passwords still masked.
     pub shown: String,
     /// The answers to password prompts.
     pub passwords: Vec<Word>,
@@ -47,8 +47,8 @@ impl CommandInput {
         Self { line: word(line), shown: line.to_owned(), passwords: Vec::new() }
     }
 
-    /// A `line` whose `recorded` words have become `words`. The word at the index of `unmasked`
-    /// becomes a password.
+    /// Builds the input for `line`, whose `recorded` words were rewritten to `words`. `unmasked` is
+    /// the index of a masked word and the password to put there.
     pub fn new(
         line: &str,
         recorded: &[Word],
@@ -78,8 +78,8 @@ pub fn word(text: &str) -> Word {
     Word::new(text.to_owned())
 }
 
-/// The input for a recorded line. The output of its `step` tells whether a masked password was
-/// right; without a step, it was.
+/// Converts a recorded line to input for this run. The expected output of `step` shows whether a
+/// masked password was correct; without a step, it is assumed to be.
 pub fn typed(
     line: &str,
     step: Option<&ReplayStep>,
@@ -88,7 +88,7 @@ pub fn typed(
 ) -> Result<CommandInput, String> {
     // The shell drops a prompt that was pasted along with the command.
     check_paths(prompt::after_key_mgmt_util(line).unwrap_or(line))?;
-    // The shell itself reports a line that is no command.
+    // Leave it to the shell to report a line that isn't a command.
     let Some(parsed) = Parsed::of(line) else { return Ok(CommandInput::unchanged(line)) };
     let mut words = parsed.words.clone();
     let mut masked = None;
@@ -133,15 +133,15 @@ pub fn login(line: &str, step: &ReplayStep) -> Option<RecordedLogin> {
     })
 }
 
-/// Whether a line derives a key from a masked password, so that a replay gets another key.
+/// Whether a line derives a key from a masked password, so that a replay gets a different key.
 pub fn derives_key_from_mask(line: &str) -> bool {
     let is_derivation =
         |parsed: Parsed| !parsed.is_login() && parsed.value(|it| it.secret).is_some();
     line.contains(SHORT_MASK) && Parsed::of(line).is_some_and(is_derivation)
 }
 
-/// The answers to a command's questions. Each stands behind its question, or on the lines after it,
-/// because an empty line is no answer.
+/// Extracts the answers to a command's questions from its expected output. An answer follows its
+/// question on the same line, or on a later one because empty lines don't count as answers.
 pub fn answers(step: &ReplayStep, output: OutputFormat) -> String {
     let question = output.render(&Reply::AskBoolean);
     let question = question.lines().last().unwrap_or_default().trim();
@@ -151,7 +151,7 @@ pub fn answers(step: &ReplayStep, output: OutputFormat) -> String {
         let answer = match line.split_once(question) {
             Some((_, answer)) => answer,
             None if asked && line.trim() == output.render(&Reply::UnreadableInput).trim() => {
-                // The last empty line belongs to the question, and was not typed either.
+                // The last empty line is part of the question's output, not typed input.
                 answers.pop();
                 break;
             }
@@ -188,7 +188,7 @@ impl Parsed {
         self.values().find(|(_, flag)| is_wanted(flag)).map(|(at, _)| &self.words[at])
     }
 
-    /// The handle at this index, in decimal. The command decides how a handle can be written.
+    /// Returns the handle at this index in decimal. The accepted notations depend on the command.
     fn handle_at(&self, at: usize) -> Option<String> {
         let flag = self.command.flag(&self.words[at - 1]);
         let flag = flag.filter(|flag| flag.declaration().hint == ValueHint::Handle)?;
@@ -218,7 +218,8 @@ impl Parsed {
     }
 }
 
-/// The run's handle for a recorded one. If the run has no such key, this is a free number.
+/// Maps a recorded handle to the run's. If the run has no such key, returns a handle that isn't
+/// mapped to any other.
 pub fn handle(recorded: &str, roles: &mut Roles) -> String {
     if let Some(run) = roles.run(Item::Handles, recorded) {
         return run.to_owned();
@@ -249,7 +250,7 @@ fn check_paths(line: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// Checks that a file lies where a replay may read and write.
+/// Rejects a path that may lead outside the scratch directory.
 pub fn check_path(name: &str) -> Result<(), String> {
     if is_plain(Path::new(name)) {
         return Ok(());
@@ -275,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn handles_are_the_runs() {
+    fn recorded_handles_are_mapped_to_the_current_run() {
         let mut roles = Roles::default();
         roles.bind(Item::Handles, "262177", "6");
         let mut typed = |recorded: &str| line(recorded, "", &mut roles).unwrap();
@@ -305,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn files_elsewhere_are_refused() {
+    fn paths_outside_the_scratch_directory_are_rejected() {
         for name in ["/tmp/x", "../x", "a/../../x"] {
             let refused =
                 |command: &str| line(&format!("{command} {name}"), "", &mut Roles::default());

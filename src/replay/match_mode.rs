@@ -3,30 +3,30 @@
 use crate::recording::line::MODE_SETTINGS;
 use crate::tools::key_mgmt_util::output::Item;
 
-/// The way to compare an item.
+/// How an item is compared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MatchMode {
     /// Byte by byte.
     Exact,
-    /// The layout, without trailing whitespace and the empty lines around comments.
+    /// For the layout: ignores trailing whitespace and the empty lines around comments.
     Trimmed,
-    /// Consistently: a value of the recording always corresponds to the same value of the run.
+    /// Values may differ, but each recorded value must always map to the same value in the run.
     ByRole,
-    /// Not at all, but the item must be there.
+    /// Any value matches, but the item must be present.
     Free,
 }
 
 use MatchMode::{ByRole, Exact, Free, Trimmed};
 
 impl MatchMode {
-    /// The treatment that a comment of this name asks for.
+    /// Returns the mode that a setting named `exact`, `role` or `free` selects.
     pub fn from_name(name: &str) -> Option<Self> {
         let mut modes = MODE_SETTINGS.into_iter().zip([Exact, ByRole, Free]);
         modes.find(|(known, _)| *known == name).map(|(_, mode)| mode)
     }
 }
 
-/// Every item, its name in comment lines, and its default treatment.
+/// Every item, with its name in settings and its default mode.
 const ITEMS: [(Item, &str, MatchMode); 11] = [
     (Item::Handles, "handles", ByRole),
     (Item::CheckValues, "check-values", ByRole),
@@ -60,7 +60,7 @@ impl MatchModes {
         ITEMS.iter().zip(self.0).find(|((known, ..), _)| *known == item).map_or(Exact, |(_, it)| it)
     }
 
-    /// Compares an item by role if it is compared exactly.
+    /// Downgrades an item from `Exact` to `ByRole`.
     pub fn relax(&mut self, item: Item) {
         for ((known, ..), entry) in ITEMS.iter().zip(&mut self.0) {
             if *known == item && *entry == Exact {
@@ -74,7 +74,7 @@ impl MatchModes {
         self.of(item) == Free
     }
 
-    /// Sets the treatment of the items in a list. With [`Exact`], `all` stands for every item.
+    /// Sets the mode of each item in `list`. With [`Exact`], `all` selects every item.
     pub fn set(&mut self, list: &str, mode: MatchMode) -> Result<(), String> {
         for name in list.split([',', ' ']).filter(|name| !name.is_empty()) {
             let mut found = false;
@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_list_sets_what_it_names() {
+    fn set_changes_only_listed_items_and_rejects_invalid_lists() {
         let mut modes = MatchModes::default();
         modes.set("handles, node-order layout", Free).unwrap();
         assert!(modes.frees(Item::Handles) && modes.frees(Item::Layout));

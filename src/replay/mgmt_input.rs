@@ -17,14 +17,14 @@ use kmu_hsm::settings::InitialUser;
 /// The questions that are repeated after an empty answer.
 const CHOICES: [&str; 2] = [QUESTION, RETRY_PROMPT.trim_ascii_start()];
 
-/// The question that takes an empty answer.
+/// The question that accepts an empty answer.
 const FILE_QUESTION: &str = "Enter filename:";
 
 /// The word in the output of a command that has succeeded on a server.
 const SUCCEEDED: &str = "success";
 
-/// The passwords of a session: those of the cluster's first users are known. A new password was
-/// masked in the recording, so the mask itself becomes the password.
+/// Tracks users' passwords during a replay. The initial users' passwords are known. A new password
+/// is masked in the recording, so the mask itself becomes the password.
 pub struct Passwords {
     users: Vec<InitialUser>,
     changed: Vec<String>,
@@ -85,7 +85,7 @@ impl Passwords {
     }
 }
 
-/// The answers to the password prompts of a command that lead to its expected output.
+/// Returns the answers to a command's password prompts that reproduce its expected output.
 fn prompted(step: &ReplayStep, password: &Word) -> Vec<Word> {
     if step.expects(NO_PASSWORD) {
         // Only the last prompt was left unanswered.
@@ -106,7 +106,7 @@ pub fn handles(line: &str) -> Vec<String> {
     handle_in(&words).map(|(_, handle)| handle).into_iter().collect()
 }
 
-/// The index and the number of the key handle among the words of a line.
+/// Returns the position and value of a command's key handle argument.
 fn handle_in(words: &[Word]) -> Option<(usize, String)> {
     let Lookup::Command(command) = find(words.first()?) else { return None };
     let takes_handle = command.syntax.trim_start_matches("[-k] ").starts_with("<key");
@@ -128,7 +128,8 @@ pub fn login(line: &str, step: &ReplayStep) -> Option<RecordedLogin> {
     })
 }
 
-/// The answers to a command's questions. Each stands behind its question.
+/// Extracts the answers to a command's questions, each of which follows its question on the same
+/// line.
 pub fn answers(step: &ReplayStep) -> String {
     let answer = |line: &str| {
         let mut questions = CHOICES.iter().chain(&[FILE_QUESTION]);

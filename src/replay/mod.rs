@@ -95,7 +95,7 @@ impl ReplayOptions {
 /// An error in a recording, or a warning about it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Diagnostic {
-    /// The line, from 1; `None` if the reason concerns the whole recording.
+    /// The 1-based line number, or `None` if the diagnostic is about the whole recording.
     line: Option<usize>,
     reason: String,
 }
@@ -129,7 +129,7 @@ impl fmt::Display for Diagnostic {
     }
 }
 
-/// The result of one or several replays: the worst one counts.
+/// The result of a replay, ordered from best to worst. The result of several is the worst one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ReplayResult {
     Same,
@@ -180,7 +180,7 @@ pub fn replay(
     reporter.finish()
 }
 
-/// Replays the file of a report, and adds the warnings and the session to the report.
+/// Replays `report.file`, and adds the warnings, hints and transcript to `report`.
 fn replay_one(
     report: &mut ReplayReport,
     start_dir: &Path,

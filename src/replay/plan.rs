@@ -8,7 +8,7 @@ use crate::recording::{LineKind, Recording};
 use crate::tools::cloudhsm_mgmt_util::wording::{self, Wording};
 use crate::tools::key_mgmt_util::output::Item;
 
-/// A comment before the first prompt: its line, from 1, its name and its value.
+/// A setting's 1-based line number, name and value.
 pub type Setting = (usize, String, String);
 
 #[derive(Clone, Debug)]
@@ -96,7 +96,7 @@ pub fn read(recording: &Recording) -> Result<Plan, Diagnostic> {
     Ok(plan)
 }
 
-/// Checks that a text is a session with its commands.
+/// Rejects a file that has no prompts, or that has a session's output but not its commands.
 fn check_commands(plan: &Plan, recording: &Recording) -> Result<(), Diagnostic> {
     let mut commands = plan.steps.iter().filter_map(|step| match &step.action {
         StepAction::Command(typed) => Some((step, typed)),
@@ -117,12 +117,11 @@ fn check_commands(plan: &Plan, recording: &Recording) -> Result<(), Diagnostic> 
     Ok(())
 }
 
-/// The ways to make a recording.
 const ADVICE: &str =
     "To create a recording, run the session with kmu record FILE or kmu --echo > FILE";
 
-/// Whether a text behind a prompt was printed and not typed. `cloudhsm_mgmt_util` ends no line
-/// between its prompt and its output if commands come from a pipe.
+/// Whether the text after a prompt is output rather than input. With piped input,
+/// `cloudhsm_mgmt_util` prints its output on the same line as its prompt.
 fn is_output(text: &str) -> bool {
     text.is_empty() || text.contains(" on server ") || text.starts_with('*')
 }
@@ -136,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn a_session_is_its_steps() {
+    fn recording_is_parsed_into_settings_and_steps() {
         let text = "# kmu: --seed 1\n\nCommand: a\n x\n# A note\n\n\nCommand:  b\n$ cat f\ny\n\n";
         let plan = plan(text).unwrap();
         assert_eq!(plan.settings, [(1, "kmu".into(), "--seed 1".into())]);
@@ -146,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_is_told_with_its_line() {
+    fn invalid_recording_is_rejected_with_its_line_number() {
         let reason = |text: &str| plan(text).unwrap_err().to_string();
         for (text, expected) in [
             ("\n$ ls\nfile\n", "line 2: this isn't a recording"),

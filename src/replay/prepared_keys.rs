@@ -17,7 +17,8 @@ pub struct PreparedKeys {
 struct PreparedKey {
     /// Its handle in the run.
     handle: String,
-    /// The line of the command that first printed it. Keys in one list may be in another order.
+    /// The line of the command that first printed it. Keys that were listed together may be in a
+    /// different order in the recording.
     listed_at: Option<usize>,
 }
 
@@ -60,7 +61,7 @@ impl PreparedKeys {
         };
         let others = self.keys.iter().filter(|key| key.listed_at == listed_at);
         let others = others.map(|key| Some(key.handle.clone())).filter(|it| *it != current);
-        // The first guess changes nothing: a handle without a role stands for no key.
+        // The first guess keeps the current mapping, in which an unmapped handle refers to no key.
         let mut candidates: Vec<_> = [current.clone()].into_iter().chain(others).collect();
         let chosen = candidates.swap_remove(self.guesses.next(line, candidates.len()));
         let Some(chosen) = chosen else { return };

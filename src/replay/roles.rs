@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use crate::tools::key_mgmt_util::output::Item;
 
-/// A one-to-one relation of the recording's values and the run's, for each item.
+/// A one-to-one mapping between recorded values and the run's values, per item.
 #[derive(Clone, Debug, Default)]
 pub struct Roles {
     run: HashMap<(Item, String), String>,
@@ -14,12 +14,12 @@ pub struct Roles {
 }
 
 impl Roles {
-    /// Reserves a value of the recording, so that [`Roles::name`] gives it to no other one.
+    /// Reserves a recorded value, so that [`Roles::name`] never assigns it to an unmapped value.
     pub fn reserve(&mut self, item: Item, recorded: String) {
         self.reserved.insert((item, recorded));
     }
 
-    /// Whether two values have the same role. If neither has one yet, they share one from now on.
+    /// Maps `recorded` to `run` if both are unmapped. Returns whether they now map to each other.
     pub fn bind(&mut self, item: Item, recorded: &str, run: &str) -> bool {
         let keys = ((item, recorded.to_owned()), (item, run.to_owned()));
         match (self.run.get(&keys.0), self.recorded.get(&keys.1)) {
@@ -33,7 +33,7 @@ impl Roles {
         }
     }
 
-    /// Like [`Roles::bind`], for all of these pairs or for none.
+    /// Like [`Roles::bind`] for several pairs, but binds none of them if any conflicts.
     pub fn bind_all<'a>(&mut self, pairs: impl Iterator<Item = (Item, &'a str, &'a str)>) -> bool {
         let mut bound = Vec::new();
         for (item, recorded, run) in pairs {
@@ -52,19 +52,19 @@ impl Roles {
         true
     }
 
-    /// Dissolves the role of one of the recording's values.
+    /// Removes a recorded value's mapping.
     pub fn unbind(&mut self, item: Item, recorded: &str) {
         if let Some(run) = self.run.remove(&(item, recorded.to_owned())) {
             self.recorded.remove(&(item, run));
         }
     }
 
-    /// The run's value for one of the recording.
+    /// Maps a recorded value to the run's.
     pub fn run(&self, item: Item, recorded: &str) -> Option<&str> {
         self.run.get(&(item, recorded.to_owned())).map(String::as_str)
     }
 
-    /// The recording's value for one of the run.
+    /// Maps a value from the run to the recorded one.
     pub fn recorded(&self, item: Item, run: &str) -> Option<&str> {
         self.recorded.get(&(item, run.to_owned())).map(String::as_str)
     }
@@ -96,7 +96,7 @@ mod tests {
     const HANDLES: Item = Item::Handles;
 
     #[test]
-    fn the_relation_is_one_to_one() {
+    fn bind_keeps_the_mapping_one_to_one() {
         let mut roles = Roles::default();
         assert!(roles.bind(HANDLES, "262177", "6") && roles.bind(HANDLES, "262177", "6"));
         assert!(!roles.bind(HANDLES, "262177", "7") && !roles.bind(HANDLES, "262179", "6"));
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn several_are_bound_together_or_not_at_all() {
+    fn bind_all_rolls_back_on_conflict() {
         let mut roles = Roles::default();
         let pairs = [(HANDLES, "1", "11"), (HANDLES, "2", "11")];
         assert!(!roles.bind_all(pairs.into_iter()));
@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_value_gets_a_name_that_is_free() {
+    fn unmapped_value_gets_an_unused_name() {
         let mut roles = Roles::default();
         roles.bind(HANDLES, "7", "6");
         assert_eq!(roles.name(HANDLES, "6"), "7");

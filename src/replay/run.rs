@@ -30,13 +30,13 @@ use crate::tools::key_mgmt_util::output::{Item, OutputFormat};
 use crate::tools::key_mgmt_util::tool::KeyMgmtUtil;
 use kmu_hsm::settings::InitialUser;
 
-/// The beginning of a `# before:` line for `cloudhsm_mgmt_util`.
+/// The prefix of a `# before:` command that runs in `cloudhsm_mgmt_util`.
 pub const MGMT_UTIL: &str = "cloudhsm_mgmt_util ";
 
-/// The most runs with other guesses about the keys of `# before:` lines.
+/// The maximum number of reruns with different guesses about the keys from `# before:` lines.
 const MAX_RETRIES: usize = 50;
 
-/// What a replay takes from the command line.
+/// The command-line settings that a replay uses.
 pub struct RunContext<'a> {
     /// The directory in which kmu was started.
     pub start_dir: &'a Path,
@@ -46,7 +46,6 @@ pub struct RunContext<'a> {
     pub allow_shell: bool,
 }
 
-/// The result of a run.
 pub struct RunResult {
     pub steps: Vec<StepResult>,
     /// The users that the cluster began with.
@@ -64,14 +63,14 @@ pub struct StepResult {
     pub printed: Vec<String>,
     /// The outcome, unless the step is the text before the first prompt.
     pub outcome: Option<Outcome>,
-    /// The handles in the command: each as the recording has it, and as it was sent.
+    /// The command's handles, as (recorded, sent) pairs.
     pub handles: Vec<(String, String)>,
-    /// The comparison. Lines count as in the recording, from 0.
+    /// The diff, with 0-based indexes into the recording's lines.
     pub hunks: Vec<Hunk>,
 }
 
-/// Runs every step, and compares its output with the expected one. If guesses were needed, this
-/// returns the run that came furthest.
+/// Runs every step and compares its output with the recording. If handles had to be guessed,
+/// returns the run that got furthest before its first difference.
 pub fn run(plan: &Plan, context: &RunContext<'_>) -> Result<RunResult, Diagnostic> {
     let mut best = run_once(plan, context, Guesses::default())?;
     let mut guesses = best.next_guesses(plan);
@@ -213,8 +212,8 @@ impl Run {
         })
     }
 
-    /// Runs the `# before:` commands. Their keys keep the handles that the recording mentions, and
-    /// the others can take any handle of the recording.
+    /// Runs the `# before:` commands. A key whose handle the recording mentions keeps that handle;
+    /// the others can be matched to any recorded handle.
     fn prepare(&mut self, plan: &Plan) -> Result<(), Diagnostic> {
         let mut created = Vec::new();
         for (line, command) in plan.values_of("before") {
@@ -282,7 +281,7 @@ impl Run {
         }
     }
 
-    /// Prints the text before the first prompt, if the recording has that.
+    /// Prints the startup banner, if the recording has output before its first prompt.
     fn begin(&mut self, step: &ReplayStep) -> Result<StepResult, Diagnostic> {
         if step.expected.iter().all(|(_, line)| line.trim().is_empty()) {
             return Ok(StepResult::default());

@@ -22,9 +22,8 @@ pub struct ScratchDir {
 }
 
 impl ScratchDir {
-    /// Creates the directory and enters it. Without a writable `TMPDIR`, it is created in
-    /// `start_dir`,
-    /// which is the current directory before and afterward.
+    /// Creates the directory and changes into it. If `TMPDIR` isn't writable, it is created in
+    /// `start_dir`, which becomes the current directory again on drop.
     pub fn enter(start_dir: &Path) -> io::Result<Self> {
         let mut cleanup = cleanup::lock();
         cleanup.watch_signals()?;
@@ -37,8 +36,8 @@ impl ScratchDir {
         Ok(Self { directory, start_dir: start_dir.to_owned() })
     }
 
-    /// Creates files as a comment `copy`, `file` or `hex` of a recording describes them. Files are
-    /// copied from the directory `beside`; a name that ends with `/` is a new directory.
+    /// Creates the files for a `copy`, `file` or `hex` setting. Files are copied from the directory
+    /// `beside`; a name that ends with `/` creates a directory.
     pub fn put(&self, kind: &str, value: &str, beside: &Path) -> Result<(), String> {
         if kind == "copy" {
             return copied_names(value).iter().try_for_each(|name| {
@@ -128,7 +127,7 @@ impl Drop for ScratchDir {
         // After a signal, this waits for the process to end, so that the session's failure in a
         // deleted directory is neither reported nor blessed.
         let mut cleanup = cleanup::lock();
-        // If even that fails, the next replay reports it.
+        // If this fails, the next replay reports it.
         let _ = std::env::set_current_dir(&self.start_dir);
         let _ = std::fs::remove_dir_all(self.directory.path());
         self.directory.disable_cleanup(true);
@@ -141,7 +140,7 @@ pub fn copied_names(value: &str) -> Vec<String> {
     split(value).into_iter().filter(|name| !name.is_empty()).collect()
 }
 
-/// Splits names, which may be quoted. A name may also begin with a quote that is never closed.
+/// Splits names, which may be quoted. If a quote is never closed, it is part of the name.
 fn split(text: &str) -> Vec<String> {
     let words = words::split(text).map(|words| words.iter().map(|it| it.to_string()).collect());
     words.unwrap_or_else(|_| split_at_spaces(text))

@@ -8,7 +8,7 @@ use crate::tools::find_command;
 /// The options that belong in a `# kmu:` line.
 const OPTIONS: [&str; 5] = ["seed", "clock", "profile", "dialect", "indent"];
 
-/// The shortest name that a typo is unlikely to turn into a word of prose.
+/// The minimum name length for typo matching. A misspelled shorter name may be an ordinary word.
 const DISTINCTIVE_LENGTH: usize = 5;
 
 /// The error for `# NAME: …` with an unknown name; `None` if the line is prose, such as a URL.
@@ -22,7 +22,7 @@ pub fn unknown(name: &str) -> Option<String> {
     ))
 }
 
-/// The warning for the text after a `#` that is almost a setting.
+/// Returns a warning if the text after a `#` looks like a malformed setting.
 pub fn near_miss(comment: &str) -> Option<String> {
     let comment = comment.trim_start();
     let (word, rest) = comment.split_at(comment.find(|it: char| !it.is_alphabetic())?);
@@ -47,7 +47,7 @@ fn is_typo(word: &str, name: &str) -> bool {
     strsim::damerau_levenshtein(word, name) == 1
 }
 
-/// Whether a text is clearly a value of this setting, and no prose.
+/// Whether `text` is clearly a value for this setting rather than prose.
 fn is_value(name: &str, text: &str) -> bool {
     let Some(first) = text.split_whitespace().next() else { return false };
     match name {
@@ -66,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn near_misses_are_told_from_prose() {
+    fn malformed_settings_are_detected_but_prose_is_not() {
         for comment in [
             "fault: node 1 down",
             " Fault: x",

@@ -11,24 +11,24 @@ use kmu_hsm::return_code::ReturnCode;
 pub enum StepAction {
     Begin,
     Command(String),
-    /// Look at the files that the session left.
+    /// A `$` line, without its prefix.
     Inspect(String),
 }
 
 /// An action with its expected output.
 #[derive(Clone, Debug)]
 pub struct ReplayStep {
-    /// The line of the action, from 1; 0 for [`StepAction::Begin`].
+    /// The action's 1-based line number, or 0 for [`StepAction::Begin`].
     pub line: usize,
     pub action: StepAction,
-    /// The lines of the recording, from 0, that hold the expected output and comments.
+    /// The 0-based range of lines that contains the expected output and comments.
     pub region: Range<usize>,
-    /// The expected output: the number of each line, from 0, and its text.
+    /// The expected output, as 0-based line indexes with their text.
     pub expected: Vec<(usize, String)>,
     pub modes: MatchModes,
-    /// The comments among and after the output that are no settings.
+    /// The comments in `region` that aren't settings.
     pub comments: Vec<String>,
-    /// The empty lines, from 0, that only other empty lines separate from a comment.
+    /// The indexes of the empty lines in runs directly before or after a comment.
     pub around_comments: BTreeSet<usize>,
     next: Terminator,
 }
@@ -43,14 +43,14 @@ pub enum Terminator {
 }
 
 impl ReplayStep {
-    /// A step without output so far.
+    /// Creates a step with no expected output yet.
     pub fn new(line: usize, action: StepAction, modes: MatchModes) -> Self {
         let (expected, comments, around_comments) = Default::default();
         let (region, next) = (line..line, Terminator::End);
         Self { line, action, region, expected, modes, comments, around_comments, next }
     }
 
-    /// The lines of the expected output, with one empty line for each run of them.
+    /// Returns the expected output with each run of empty lines collapsed to one.
     pub fn texts(&self) -> Vec<String> {
         let (lines, _) = shorten_empty_runs(&self.expected, 1);
         lines.into_iter().map(|(_, line)| line).collect()
@@ -66,7 +66,8 @@ impl ReplayStep {
         self.expected.iter().any(|(_, line)| reports(line, ReturnCode::LOGIN_FAILURE))
     }
 
-    /// Whether the recording has the bytes of a wrapped or unwrapped key, or asks for every byte.
+    /// Whether key bytes are compared unmasked: the recording has no placeholder for them, and
+    /// either contains bytes or compares everything exactly.
     pub fn shows_key_material(&self) -> bool {
         !self.expects(KEY_MATERIAL)
             && (self.modes == MatchModes::exact()
@@ -77,8 +78,8 @@ impl ReplayStep {
         self.next == Terminator::End
     }
 
-    /// The expected output without the empty lines at its end that the run didn't print. Before a
-    /// prompt, at most one is left out.
+    /// Returns the expected output without the trailing empty lines that the run didn't print.
+    /// Before a prompt, at most one is dropped.
     pub fn trimmed(&self, empty_at_end: usize) -> &[(usize, String)] {
         let empty = self.expected.iter().rev().take_while(|(_, line)| line.trim().is_empty());
         let spare = empty.count().saturating_sub(empty_at_end);
@@ -86,7 +87,7 @@ impl ReplayStep {
         &self.expected[..self.expected.len() - spare]
     }
 
-    /// Ends the step before the line `end`, from 0.
+    /// Ends the step just before the line with index `end`.
     pub fn close(&mut self, end: usize, next: Terminator, lines: &[String]) {
         (self.region.end, self.next) = (end, next);
         let is_empty = |at: &usize| lines[*at].trim().is_empty();

@@ -1,11 +1,12 @@
-//! Tells problems of the machine, such as a full disk, from changes in a session's output.
+//! Distinguishes system problems, such as a full disk, from real changes in a session's output.
 
 use std::io::Write;
 
 use super::Diagnostic;
 use crate::files::journal;
 
-/// Fails if the scratch directory can explain the unexpected result of the command on `line`.
+/// Returns an error if a failure to write to the scratch directory may explain the unexpected
+/// result on `line`.
 pub fn check(line: Option<usize>) -> Result<(), Diagnostic> {
     let noted = journal::finish().system_error;
     journal::start();

@@ -18,7 +18,7 @@ pub struct Segment {
     pub skeleton: String,
     /// The values that the skeleton leaves out.
     pub values: Vec<VaryingValue>,
-    /// The numbers of its lines, from 0.
+    /// The 0-based indexes of its lines.
     pub lines: Vec<usize>,
 }
 
@@ -27,13 +27,13 @@ pub struct Segment {
 pub struct VaryingValue {
     pub item: Item,
     pub text: String,
-    /// Its position in the line, if its unit is one line.
+    /// Its byte range in the line, or `None` if it spans several lines.
     pub span: Option<Range<usize>>,
-    /// Whether it must have the same role.
+    /// Whether it must map consistently to the recorded value.
     pub strict: bool,
 }
 
-/// The character around a placeholder. No text contains it.
+/// Delimits a placeholder. Recordings can't contain this control character.
 const PLACEHOLDER_MARK: char = '\u{1}';
 
 pub fn tokenize(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
@@ -110,7 +110,7 @@ fn key_rows(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
     segments
 }
 
-/// The number of lines that form one value, and its kind, which follow from the line before them.
+/// If the line `before` introduces a varying value, returns its kind and how many lines it spans.
 fn rows_after(before: &str, next: &[String], modes: &MatchModes) -> Option<(Item, usize)> {
     let rows = |is_row: fn(&str) -> bool| next.iter().take_while(|row| is_row(row.trim())).count();
     let (item, length) = match before {
@@ -149,7 +149,7 @@ fn is_list(row: &str) -> bool {
         && row.bytes().all(|byte| byte.is_ascii_digit() || b", (os)".contains(&byte))
 }
 
-/// The unit of several lines that are one value.
+/// Builds one segment from the rows of a single value.
 fn merged(rows: &[String], range: Range<usize>, item: Item, modes: &MatchModes) -> Segment {
     let separator = if modes.frees(Item::Layout) { "" } else { "\n" };
     let text = rows.iter().map(|row| row.trim()).collect::<Vec<_>>().join(separator);
@@ -214,7 +214,7 @@ fn spans(line: &str, in_list: bool) -> Vec<(Item, Range<usize>)> {
         // An empty value is in the same place with and without trailing whitespace.
         let from = (line.len() - value.trim_start().len()).min(line.trim_end().len());
         if *item == Item::Handles && digits(value.trim()) != value.trim().len() {
-            // A value from a file may not be a number. Then it is no handle.
+            // A value from a file may not be a number, in which case it isn't a handle.
             return Vec::new();
         }
         return vec![(*item, from..from.max(line.trim_end().len()))];
@@ -316,7 +316,7 @@ mod tests {
     }
 
     #[test]
-    fn values_are_found_where_they_stand() {
+    fn handles_check_values_and_moduli_are_extracted() {
         let handles = |texts: &[&str]| -> Vec<(Item, String)> {
             texts.iter().map(|text| (Item::Handles, (*text).to_owned())).collect()
         };
@@ -342,7 +342,7 @@ mod tests {
     }
 
     #[test]
-    fn a_free_layout_joins_rows_and_drops_empty_lines() {
+    fn free_layout_joins_rows_and_drops_empty_lines() {
         let mut modes = MatchModes::default();
         modes.set("layout", MatchMode::Free).unwrap();
         let lines = ["", "  OBJ_ATTR_MODULUS", "ab", "cd", "", "a   b"].map(str::to_owned);
@@ -356,7 +356,7 @@ mod tests {
     }
 
     #[test]
-    fn nodes_lose_their_order_and_their_number_where_that_is_free() {
+    fn node_order_and_count_are_ignored_when_free() {
         let line = |node: u64| format!("  Node id {node} and err state 0x00000000 : fine");
         let skeletons = |nodes: &[u64], free: &str| -> Vec<String> {
             let mut modes = MatchModes::default();

@@ -15,18 +15,18 @@ use super::{Diagnostic, hints};
 use crate::files::write_file::{Readers, write_file};
 use crate::recording::{EditedLine, Recording, line};
 
-/// How often the output is accepted before giving up. Once may not be enough, because expected
-/// output also steers a replay: it holds the answers to questions, for example.
+/// The maximum number of update-and-rerun passes. One may not be enough, because expected output
+/// also drives a replay: for example, it contains the answers to questions.
 const MAX_PASSES: usize = 3;
 
 /// An updated recording that hasn't been written yet.
 pub struct Blessed {
     recording: Recording,
-    /// The changes that need a person's attention, with the line numbers of the original file.
+    /// Changes that need review, with the line numbers of the original file.
     pub warnings: Vec<Diagnostic>,
 }
 
-/// Updates a recording whose replay `ran` differently.
+/// Returns the recording updated with the output of `ran`, once the update passes its own replay.
 pub fn bless(
     original: &Recording,
     plan: &Plan,

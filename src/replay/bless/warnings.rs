@@ -61,7 +61,7 @@ fn is_new_failure(step: &ReplayStep, result: &StepResult, is_mgmt_util: bool) ->
     report.is_empty() || !report.iter().all(|line| step.expects(line))
 }
 
-/// Warns about each handle in a command that means a different key than in the old recording.
+/// Warns about each handle in a command that refers to a different key than in the old recording.
 fn retargeted_handles(old: &Plan, new: &Plan, new_run: &RunResult) -> Vec<Diagnostic> {
     let mut warnings = Vec::new();
     let mut recorded_origins: HashMap<String, Origin> = HashMap::new();
@@ -79,7 +79,8 @@ fn retargeted_handles(old: &Plan, new: &Plan, new_run: &RunResult) -> Vec<Diagno
                         moved.map(|it| format!(", whose new handle is {it}")).unwrap_or_default()
                     )
                 }
-                // If the creating command had no output, nothing says what the handle meant.
+                // If the recording shows no handle for the creating command, the handle's original
+                // key is unknown.
                 (None, Some(&(creator, _)))
                     if !created_handles(&old.steps[creator].texts()).is_empty() =>
                 {

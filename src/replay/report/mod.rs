@@ -41,7 +41,7 @@ pub struct ReplayReport {
     pub status: ReplayStatus,
     pub warnings: Vec<Diagnostic>,
     pub hints: Vec<String>,
-    /// The session as it ran, if that was asked for.
+    /// The session's transcript, with `--verbose`.
     pub session: String,
     pub duration: Duration,
     /// The indexes of the `--fault` options that weren't triggered; `None` if no session ran.
@@ -82,7 +82,7 @@ impl ReplayReport {
         self.denies_warnings && !self.warnings.is_empty()
     }
 
-    /// The path of the recording. An argument in the wrong place may be a URL with a password.
+    /// The recording's path with URL passwords masked, because a misplaced argument may be a URL.
     fn name(&self) -> String {
         without_passwords(&self.file.to_string_lossy())
     }
@@ -154,7 +154,7 @@ impl<'a> Reporter<'a> {
         let results = self.reports.iter().map(ReplayReport::result);
         let results = results.chain(failures.iter().map(|_| ReplayResult::Different));
         let result = results.max().unwrap_or(ReplayResult::Same);
-        // The report comes last, so that it doesn't pass if printing fails.
+        // Write the JUnit report last, so that it doesn't show a pass if printing fails.
         self.print_end(result, &failures).map_err(ReplayError::Output)?;
         if let Some(file) = &self.options.junit {
             junit_file::write(file, &junit::document(&self.reports, &failures))?;

@@ -14,7 +14,7 @@ use crate::shell::escape::escape_controls;
 /// The number of lines shown around a difference.
 const CONTEXT: usize = 3;
 
-/// The session if it was asked for, the differences, and the line with the result.
+/// Formats one recording's transcript (with `--verbose`), differences and status line.
 pub fn report(report: &ReplayReport, is_colored: bool) -> String {
     let name = escape_controls(&report.name());
     let mut text: String = report.session.lines().map(|line| printable(line) + "\n").collect();
@@ -66,7 +66,7 @@ pub fn count(differences: &[Difference]) -> String {
     }
 }
 
-/// The changed rows in their context, with the numbers of the recording's lines.
+/// Formats the changed rows with their context and line numbers.
 pub fn diff(difference: &Difference, is_colored: bool) -> String {
     let without_whitespace = |text: &str| text.replace(char::is_whitespace, "");
     let missing: HashSet<_> = difference.missing().map(without_whitespace).collect();
@@ -161,7 +161,7 @@ fn repeated_options(options: &ReplayOptions, session: &SessionOptions) -> Vec<St
     words
 }
 
-/// A path that isn't taken for an option.
+/// Formats a path as an argument, prefixing `./` if it starts with a hyphen.
 fn argument(path: &Path) -> String {
     let path = path.to_string_lossy();
     format!("{}{path}", if path.starts_with('-') { "./" } else { "" })
@@ -175,12 +175,12 @@ fn shell_word(word: &str) -> String {
     format!("'{}'", escape_controls(word).replace('\'', "'\\''"))
 }
 
-/// A line with its end, in a color if `is_colored`.
+/// Appends a newline to `text`, and colors it if `is_colored`.
 fn line(text: &str, color: &str, is_colored: bool) -> String {
     if is_colored { format!("{color}{text}{RESET}\n") } else { format!("{text}\n") }
 }
 
-/// A line with its control characters escaped, except TABs.
+/// Escapes control characters other than tabs.
 pub fn printable(line: &str) -> String {
     line.split('\t').map(escape_controls).collect::<Vec<_>>().join("\t")
 }
