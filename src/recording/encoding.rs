@@ -1,4 +1,4 @@
-//! The encoding and line ends of a file, which decoding discards and rewriting must restore.
+//! A file's encoding and line endings, which decoding discards and rewriting must restore.
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Encoding {
@@ -46,8 +46,8 @@ impl Encoding {
         }
     }
 
-    /// Separates a decoded line from its end. The decoder turns a lone CR into LF, so this also
-    /// needs the `encoded` bytes up to the end of the line.
+    /// Splits a decoded line from its line ending. The decoder turns a lone CR into LF, so this
+    /// also needs the `encoded` bytes up to the end of the line.
     pub fn split_line_end<'a>(self, line: &'a str, encoded: &[u8]) -> (&'a str, Option<LineEnd>) {
         if let Some(content) = line.strip_suffix("\r\n") {
             return (content, Some(LineEnd::CrLf));

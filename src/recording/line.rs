@@ -60,8 +60,8 @@ impl LineKind {
     }
 }
 
-/// A line of output as a recording stores it: after a backslash if kmu or a person could take it
-/// for anything but output.
+/// Prefixes a line of output with a backslash if kmu or a reader could mistake it for something
+/// else.
 pub fn escaped(output: &str) -> Cow<'_, str> {
     let is_ambiguous = output.starts_with('\\')
         || Lookalike::of(output).is_some()
@@ -69,17 +69,17 @@ pub fn escaped(output: &str) -> Cow<'_, str> {
     if is_ambiguous { format!("\\{output}").into() } else { output.into() }
 }
 
-/// A setting, with its line end.
+/// Formats a setting, including the newline.
 pub fn setting(name: &str, value: &str) -> String {
     format!("# {name}: {value}\n")
 }
 
-/// A `$` line with these words, and with its line end.
+/// Formats a `$` line, including the newline.
 pub fn inspection(words: &str) -> String {
     format!("$ {words}\n")
 }
 
-/// A comment that can't be mistaken for a setting, with its line end.
+/// Formats a comment that can't be mistaken for a setting, including the newline.
 pub fn comment(text: &str) -> String {
     format!("##{text}\n")
 }
@@ -114,7 +114,7 @@ mod tests {
         #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..Default::default() })]
 
         #[test]
-        fn escaped_output_is_read_back_and_resembles_nothing_else(
+        fn escaped_output_round_trips_and_is_never_a_lookalike(
             output in "[\\\\#$ \t]{0,2}(Command: |server ?[0-9]>|aws-cloudhsm>|cloudmgmt>|fault:)?\\PC*"
         ) {
             let line = escaped(&output);

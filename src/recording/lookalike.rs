@@ -42,7 +42,7 @@ impl Lookalike {
 pub fn conflict_markers(lines: &[String]) -> BTreeSet<usize> {
     let (mut complete, mut open) = (BTreeSet::new(), Vec::new());
     for (index, line) in lines.iter().enumerate() {
-        // Besides Git's separators, these are the ones of jj.
+        // This covers both Git's and jj's separators.
         let is_separator = || "=|%+-".chars().any(|symbol| is_marker(line, symbol));
         if is_marker(line, '<') {
             open = vec![index];
@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lookalikes_are_told_from_ordinary_output() {
+    fn lookalikes_are_detected_but_ordinary_output_is_not() {
         for (lines, expected) in [
             (
                 &["  # fault: x", "\u{a0}# note", "\u{feff}# kmu: x", "fault: x", "// free : x"][..],

@@ -27,7 +27,7 @@ pub const MAX_LINES: usize = 2_000_000;
 /// output of a command, so they are only preserved, and don't count toward [`MAX_LINES`].
 const MAX_TRAILING_LINES: usize = 1000;
 
-/// The reason why a file can't be read as a recording. Lines count from 1.
+/// Why a file can't be read as a recording. Line numbers are 1-based.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     #[error("can't read the file: {0}")]
@@ -63,7 +63,7 @@ impl Error {
 pub struct Recording {
     encoding: Encoding,
     lines: Vec<String>,
-    /// The end of each line. Only the last line can lack one.
+    /// Each line's ending. Only the last line can lack one.
     ends: Vec<Option<LineEnd>>,
     /// The encoded empty lines after the first [`MAX_TRAILING_LINES`].
     tail: Vec<u8>,
@@ -72,7 +72,7 @@ pub struct Recording {
 /// A line of an edited recording.
 #[derive(Clone, Copy, Debug)]
 pub enum EditedLine<'a> {
-    /// The original line with this index, from 0.
+    /// The original line at this 0-based index.
     Kept(usize),
     /// A new line of expected output, not yet escaped.
     Output(&'a str),
@@ -172,7 +172,7 @@ impl Recording {
                 }
             };
             self.encoding.encode(&text, &mut bytes);
-            // An empty line exists only through its line end.
+            // An empty last line needs its line ending, or it would disappear.
             let stays_open = self.lacks_end() && lines.peek().is_none() && !text.is_empty();
             if end.is_some() || !stays_open {
                 self.encoding.encode(end.unwrap_or(last_end).as_str(), &mut bytes);
