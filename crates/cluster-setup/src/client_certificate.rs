@@ -11,25 +11,24 @@ use zeroize::Zeroizing;
 use crate::read_whole::{MAX_TEXT_LENGTH, read_whole};
 use crate::{own, text, typography};
 
-/// The certificate of the HSMs' authority in a new configuration. It isn't required, because an
-/// installation below another root directory has no such path.
+/// The default `hsm_ca_file` in a fresh configuration. It needn't exist, because an installation
+/// under another root directory doesn't have this path.
 const PACKAGED_CA_FILE: &str = "/opt/cloudhsm/etc/customerCA.crt";
 
-/// The files of a client's certificate, of its private key and of the HSMs' certificate authority,
-/// as the configuration names them.
+/// The configured paths of the client certificate, its private key and the HSMs' CA certificate.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct CertificateFiles {
     pub(crate) hsm_ca_file: Option<PathBuf>,
     client_cert_hsm_tls_path: Option<PathBuf>,
     client_key_hsm_tls_path: Option<PathBuf>,
-    /// The names that earlier versions of the client have.
+    /// The field names used by earlier client versions.
     client_cert_path: Option<PathBuf>,
     client_key_path: Option<PathBuf>,
 }
 
 impl CertificateFiles {
-    /// Reads the certificate, if the configuration names one.
+    /// Reads the client certificate, if one is configured.
     ///
     /// # Errors
     /// If a file can't be read, or the certificate is invalid.
@@ -66,7 +65,7 @@ impl CertificateFiles {
     }
 }
 
-/// The content of the first file that is named.
+/// Reads the file of the first field that is set.
 fn content(fields: [(&str, &Option<PathBuf>); 2]) -> Result<Option<Zeroizing<Vec<u8>>>, String> {
     let named = fields.into_iter().find_map(|(field, path)| Some((field, path.as_deref()?)));
     named.map(|(field, path)| read(field, path, pem::MAX_LENGTH as u64)).transpose()
@@ -75,7 +74,7 @@ fn content(fields: [(&str, &Option<PathBuf>); 2]) -> Result<Option<Zeroizing<Vec
 fn read(field: &str, path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>>, String> {
     let content = own::open(path).and_then(|file| read_whole(file, limit));
     content.map(|bytes| text::utf8(&bytes)).map_err(|error| {
-        // The real client's message has no number.
+        // The real client's message has no "(os error N)" suffix.
         let reason = error
             .raw_os_error()
             .map_or(error.to_string(), |number| Errno::from_raw(number).desc().into());

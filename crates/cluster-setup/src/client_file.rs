@@ -17,7 +17,7 @@ use crate::read_whole::read_text;
 use crate::text::without_string;
 use crate::typography;
 
-/// The vendor's placeholder for the address of an HSM.
+/// The placeholder for an HSM's address in the configuration file that AWS ships.
 pub const NO_ADDRESS: &str = "%%HSM_IP_ADDRESS%%";
 
 /// The settings that kmu uses. The rest of the file is for the real client.
@@ -25,7 +25,7 @@ pub const NO_ADDRESS: &str = "%%HSM_IP_ADDRESS%%";
 #[serde(default)]
 pub struct ClientFile {
     clusters: Vec<Entry>,
-    /// The log.
+    /// The logging configuration.
     pub logging: Logging,
 }
 
@@ -50,7 +50,7 @@ struct Cluster {
 pub struct Server {
     #[serde(default)]
     hostname: String,
-    /// Whatever the file has, because only the real client uses it.
+    /// Accepts any JSON value, because kmu never connects to the port.
     #[serde(default = "default_port")]
     port: Value,
 }
@@ -59,15 +59,15 @@ fn default_port() -> Value {
     2223.into()
 }
 
-/// Settings that only the libraries for programs obey.
+/// Settings that apply only to the libraries, not to the command-line tools.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct Behaviour {
-    /// Whether ECDSA signs with a hash that is weaker than the key, also in FIPS mode.
+    /// Whether ECDSA accepts a hash that is weaker than the key, even in FIPS mode.
     pub takes_weak_hashes: bool,
-    /// Whether Java programs get the bytes of extractable keys.
+    /// Whether Java programs can read the key material of extractable keys.
     pub extracts_keys: bool,
-    /// Whether the client asks a busy HSM only once.
+    /// Whether retries are off, so that a request to a busy HSM is sent only once.
     pub asks_once: bool,
 }
 
@@ -90,15 +90,15 @@ struct Switches {
     enable_ecdsa_with_weak_hash: Option<bool>,
     enable_clear_key_extraction_in_software: Option<bool>,
     default_retry_mode: Option<RetryMode>,
-    /// AWS doesn't say which values there are.
+    /// Only its presence matters, because AWS doesn't document the valid values.
     aes_key_wrap_mapping: Option<IgnoredAny>,
-    /// Options of the real client, and misspelled ones.
+    /// Options that kmu doesn't use, including misspelled ones.
     #[serde(flatten)]
     others: BTreeMap<String, IgnoredAny>,
 }
 
 impl Switches {
-    /// The names of the fields.
+    /// The options that kmu knows, for spelling suggestions.
     const NAMES: [&str; 7] = [
         "aes_key_wrap_mapping",
         "default_retry_mode",
@@ -124,15 +124,15 @@ impl Switches {
     }
 }
 
-/// The log of a client.
+/// A client's logging configuration.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct Logging {
-    /// Whether it goes to a file or to standard error.
+    /// Whether to log to a file or to standard error.
     pub log_type: LogType,
-    /// The file.
+    /// The path of the log file.
     pub log_file: Option<PathBuf>,
-    /// The least important messages in it.
+    /// The least severe level that is logged.
     pub log_level: Level,
 }
 
@@ -147,41 +147,41 @@ pub enum LogType {
     Term,
 }
 
-/// The importance of a message.
+/// The severity of a log message.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Level {
-    /// A call has failed.
+    /// Failed calls.
     Error,
-    /// Something should be changed.
+    /// Problems that the user should fix.
     Warn,
-    /// Something has happened.
+    /// Informational messages.
     #[default]
     Info,
-    /// A call has succeeded.
+    /// Successful calls.
     Debug,
     /// Everything else.
     Trace,
 }
 
 impl ClientFile {
-    /// Reads a file.
+    /// Reads and parses a configuration file.
     ///
     /// # Errors
-    /// If the file can't be read, or is invalid. The text names the file.
+    /// If the file can't be read or is invalid. The message includes the path.
     pub fn read(file: &Path) -> Result<Self, String> {
         let failed = |reason: String| format!("{}: {reason}", file.display());
         let text = read_text(file).map_err(|error| failed(error.to_string()))?;
         Self::parse(&text).map_err(failed)
     }
 
-    /// Reads the configuration that a program makes itself, in the form of the file.
+    /// Parses a configuration that a program built at run time, in the same format as the file.
     ///
     /// # Errors
     /// If the text is invalid.
     pub fn from_text(text: &str) -> Result<Self, String> {
         let mut content = Self::parse(text)?;
-        // Tests pass any name to Java's `withHsmCAFilePath`.
+        // Users' tests pass arbitrary paths to Java's `withHsmCAFilePath`, so ignore it.
         content.clusters.iter_mut().for_each(|entry| entry.cluster.certificate.hsm_ca_file = None);
         Ok(content)
     }
@@ -191,15 +191,15 @@ impl ClientFile {
             .map_err(|error| typography::explain(&without_string(&error.to_string()), text))
     }
 
-    /// Checks that no cluster still has the package's placeholder for an address.
+    /// Checks that no cluster still has the placeholder address.
     ///
     /// # Errors
-    /// If a cluster has it. The text says what to do.
+    /// If one does. The message says how to set an address.
     pub fn check_addresses(&self) -> Result<(), String> {
         self.check_addresses_of("configure-pkcs11")
     }
 
-    /// Like [`ClientFile::check_addresses`], for the file that another tool edits.
+    /// Like [`ClientFile::check_addresses`], but the message suggests the tool `configure`.
     ///
     /// # Errors
     /// As [`ClientFile::check_addresses`].
@@ -214,12 +214,12 @@ impl ClientFile {
         Ok(())
     }
 
-    /// The addresses of each cluster of the file.
+    /// The HSM addresses of each configured cluster.
     pub fn servers(&self) -> impl Iterator<Item = &[Server]> {
         self.clusters.iter().map(|entry| &entry.cluster.servers[..])
     }
 
-    /// The settings of the libraries for each cluster of the file.
+    /// The library settings of each configured cluster.
     pub fn behaviours(&self) -> impl Iterator<Item = Behaviour> {
         let options = self.clusters.iter().map(|entry| &entry.cluster.options);
         options.map(|options| Behaviour {
@@ -229,15 +229,15 @@ impl ClientFile {
         })
     }
 
-    /// The options for each cluster of the file, in its order.
+    /// The options for each configured cluster, in file order.
     ///
-    /// A cluster is kept under its ID, below the user's own ([`Options::location`]), if it is there
-    /// already. The first of the others is the user's own, whatever its ID. The rest are created
-    /// under their IDs. So a cluster keeps its keys when another one is added or removed, and it is
-    /// the same for every tool, wherever its file names it.
+    /// A cluster that already exists under its ID (see [`Options::location`]) stays there. Of the
+    /// others, the first maps to the user's default cluster, whatever its ID, and the rest are
+    /// created under their IDs. This way a cluster keeps its keys when another one is added or
+    /// removed, and every tool sees the same cluster regardless of the order in its file.
     ///
     /// # Errors
-    /// If the file names no cluster, or a database can't be reached.
+    /// If the file lists no cluster, or a database can't be reached.
     pub fn clusters(&self, options: &Options) -> Result<Vec<Options>, String> {
         if self.clusters.is_empty() {
             return Err(String::from("the configuration names no cluster"));
@@ -261,7 +261,7 @@ impl ClientFile {
                 certificate: certificate.clone(),
                 ..options.clone()
             };
-            // Only a further cluster needs a valid ID, and then it is refused when it is opened.
+            // Only additional clusters need a valid ID, and opening one reports an invalid ID.
             let is_kept = match further.location() {
                 Ok(place) if !options.ephemeral => place.exists(options.lock_timeout),
                 _ => Ok(false),
@@ -279,7 +279,7 @@ impl ClientFile {
 mod tests {
     use super::*;
 
-    /// The places of clusters with these IDs, in a file that names them in this order.
+    /// The directories, relative to `state`, of clusters that are configured with `ids`.
     fn places(state: &Path, ids: &[&str]) -> Vec<String> {
         let entry = |id: &&str| format!(r#"{{"cluster": {{"cluster_id": "{id}"}}}}"#);
         let entries: Vec<_> = ids.iter().map(entry).collect();
@@ -295,7 +295,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cluster_stays_where_it_is_whatever_the_order_of_the_file() {
+    fn existing_cluster_keeps_its_directory_when_the_file_is_reordered() {
         let directory = tempfile::tempdir().unwrap();
         let state = directory.path();
         assert_eq!(places(state, &["a"]), [""]);
@@ -309,7 +309,7 @@ mod tests {
     }
 
     #[test]
-    fn the_names_of_the_options_are_those_of_the_fields() {
+    fn known_option_names_match_the_struct_fields() {
         for name in Switches::NAMES {
             let switches: Switches = serde_json::from_str(&format!("{{{name:?}: null}}")).unwrap();
             assert!(switches.others.is_empty(), "{name}");
@@ -319,7 +319,7 @@ mod tests {
     }
 
     #[test]
-    fn options_of_the_client_are_read_and_others_ignored() {
+    fn known_client_options_are_parsed_and_unknown_ones_ignored() {
         let text = r#"{"clusters": [{"type": "hsm1", "cluster": {"options": {
             "disable_key_availability_check": true, "ecdh_without_kdf": true,
             "enable_ecdsa_with_weak_hash": true, "default_retry_mode": "off", "other": 7}}}],

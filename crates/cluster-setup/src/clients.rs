@@ -2,24 +2,24 @@
 
 use crate::profile::Library;
 
-/// The behaviour of clients. `None` stands for the default.
+/// Client options. `None` means the default.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Clients {
     /// Whether a token key must be on two HSMs to be used. By default, it must.
     pub key_availability_check: Option<bool>,
     /// Whether programs can store certificates. By default, they can't.
     pub certificate_storage: Option<bool>,
-    /// Whether ECDH gives out the shared secret itself (`CKD_NULL`). By default, it doesn't.
+    /// Whether ECDH can return the raw shared secret (`CKD_NULL`). By default, it can't.
     pub ecdh_without_kdf: Option<bool>,
-    /// Whether `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD` work, as with client 3. By default, they
-    /// don't.
+    /// Whether `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD` work as in Client SDK 3. By default,
+    /// they don't.
     pub key_wrap_mapping: Option<bool>,
-    /// The PKCS#11 library that kmu's imitates.
+    /// The PKCS#11 library to emulate.
     pub library: Option<Library>,
 }
 
 impl Clients {
-    /// This behaviour, with the other one's values where this has none.
+    /// Fills in the unset options from `other`.
     #[must_use]
     pub fn or(self, other: Self) -> Self {
         Self {

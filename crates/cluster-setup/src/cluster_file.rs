@@ -45,7 +45,7 @@ struct ClusterFile {
     #[serde(default)]
     unreachable: bool,
     node: Option<Vec<NodeEntry>>,
-    /// Lines as in the file of `--faults`.
+    /// Fault lines, as in the `--faults` file.
     #[serde(default)]
     faults: Vec<String>,
     user: Option<Vec<UserEntry>>,
@@ -82,7 +82,7 @@ struct UserEntry {
     quorum_public_key: Option<PathBuf>,
 }
 
-/// Reads a password. No error quotes it.
+/// Deserializes a password without echoing it in errors.
 fn secret<'de, D: Deserializer<'de>>(source: D) -> Result<Zeroizing<String>, D::Error> {
     Zeroizing::deserialize(source).map_err(|_| D::Error::custom("a password is a text in quotes"))
 }
@@ -103,7 +103,7 @@ fn library<'de, D: Deserializer<'de>>(source: D) -> Result<Option<Library>, D::E
     one_of(&LIBRARIES, source)
 }
 
-/// The value of a word.
+/// Deserializes one of the names in `words`.
 fn one_of<'de, D: Deserializer<'de>, T: Copy>(
     words: &[Word<T>],
     source: D,
@@ -116,22 +116,22 @@ fn yes() -> bool {
     true
 }
 
-/// An error in a cluster file. The caller puts the name of the file before the text.
+/// An error in a cluster file. The message omits the path, which the caller adds.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// It cannot be read.
+    /// The file can't be read.
     #[error("it cannot be read: {0}")]
     Unreadable(#[from] std::io::Error),
-    /// It is not TOML, or has an unknown setting. The text names the line without quoting it,
-    /// because there may be a password.
+    /// The file isn't valid TOML, or has an unknown setting. The message gives the line number but
+    /// doesn't quote the line, which may contain a password.
     #[error("line {line}: {message}")]
     Syntax {
-        /// The line, from 1.
+        /// The line number, starting at 1.
         line: usize,
-        /// The reason.
+        /// The parser's error message.
         message: String,
     },
-    /// Its settings are invalid.
+    /// The file parses, but its settings are invalid.
     #[error("{0}")]
     Content(String),
 }
@@ -139,20 +139,20 @@ pub enum Error {
 /// A cluster as its file describes it.
 #[derive(Clone)]
 pub struct Description {
-    /// Everything about the HSMs.
+    /// The settings of the HSMs.
     pub settings: Settings,
-    /// The type of the HSMs, if the file names it.
+    /// The HSM type, if the file specifies one.
     pub hsm_type: Option<HsmType>,
-    /// The behaviour of clients.
+    /// The client options.
     pub clients: Clients,
 }
 
-/// What a cluster file says beyond its [`Description`].
+/// The crate-private settings of a cluster file that aren't part of its [`Description`].
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Extras {
     /// Whether the cluster keeps an audit log.
     pub keeps_log: bool,
-    /// Whether the users come from the file, and not from the profile.
+    /// Whether the users come from the file rather than the profile.
     pub has_users: bool,
 }
 
@@ -164,16 +164,16 @@ pub fn read(path: &Path, options: &Options) -> Result<Description, Error> {
     read_all(path, options).map(|(description, _)| description)
 }
 
-/// As [`read`], with the extras.
+/// Like [`read`], but also returns the `Extras`.
 pub(crate) fn read_all(path: &Path, options: &Options) -> Result<(Description, Extras), Error> {
     let text = read_text(path)?;
     parse_all(&text, path.parent().unwrap_or(Path::new("")), options)
 }
 
-/// Reads a public key to approve tokens with: the PEM of an RSA key of 2048 bits.
+/// Reads a public key for quorum approvals: a 2048-bit RSA key in PEM format.
 ///
 /// # Errors
-/// If the file can't be read, or holds no such key. The text does not name the file.
+/// If the file can't be read or contains no such key. The message omits the path.
 pub fn read_quorum_key(path: &Path) -> Result<QuorumKey, String> {
     let content = own::open(path).and_then(|file| read_whole(file, MAX_TEXT_LENGTH));
     let content = content.map_err(|error| error.to_string())?;
@@ -181,7 +181,7 @@ pub fn read_quorum_key(path: &Path) -> Result<QuorumKey, String> {
     QuorumKey::new(&key).map_err(|error| error.to_string())
 }
 
-/// The cluster that a text describes. `directory` holds the files that it names.
+/// Parses the contents of a cluster file. Relative paths in it are resolved against `directory`.
 ///
 /// # Errors
 /// [`Error::Syntax`] and [`Error::Content`].
@@ -244,7 +244,8 @@ fn parse_all(
     Ok((Description { settings, hsm_type: file.hsm_type, clients }, extras))
 }
 
-/// Reads a file, with its `[[fault]]` tables apart, so that no message suggests this older form.
+/// Parses the TOML. The legacy `[[fault]]` tables are split off first, so that errors about unknown
+/// fields don't suggest them.
 fn read_toml(text: &str) -> Result<(ClusterFile, Vec<toml::Table>), toml::de::Error> {
     let mut document = DeTable::parse(text)?;
     let tables = document.get_mut().remove("fault").map(ValueDeserializer::from);
@@ -286,7 +287,7 @@ fn users_of(entries: Vec<UserEntry>, directory: &Path) -> Result<Vec<InitialUser
                 "user name {name:?} does not have 1 to {MAX_NAME_LENGTH} printable bytes"
             ));
         }
-        // The HSM doesn't tell capitals in names from small letters.
+        // The HSM compares user names case-insensitively.
         if users.iter().any(|user| user.name.eq_ignore_ascii_case(&name)) {
             return invalid(format!("there are two users {name}"));
         }
@@ -326,7 +327,7 @@ fn handles_of(numbers: &[u64]) -> Result<Vec<Handle>, Error> {
         if numbers[..index].contains(number) {
             return invalid(format!("first_handles: {number} is there twice"));
         }
-        // So that there are never more keys than the highest serial number.
+        // Unique serial numbers keep the highest one an upper bound on the key count.
         let serial = Handle(*number).serial();
         if let Some(other) = numbers[..index].iter().find(|it| Handle(**it).serial() == serial) {
             return invalid(format!(
@@ -361,14 +362,14 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_file_is_the_default_cluster() {
+    fn empty_file_describes_the_default_cluster() {
         let settings = settings("");
         assert_eq!(settings.nodes, Settings::default().nodes);
         assert!(settings.fips_mode && settings.users.len() == 6);
     }
 
     #[test]
-    fn a_full_file_is_read() {
+    fn nodes_users_faults_and_limits_are_parsed() {
         let settings = settings(
             "fips_mode = false\nsession_node = 1\nfirst_handles = [262179, 262177]\n\
              max_keys = 12\nunreachable = true\n\
@@ -393,7 +394,7 @@ mod tests {
     }
 
     #[test]
-    fn older_tables_of_faults_come_after_the_lines() {
+    fn legacy_fault_tables_apply_after_fault_lines() {
         let read = |text: &str| settings(text).faults;
         let table = "[[fault]]\non = 'sign'\nstop = 'after'\nalways = true";
         let mixed = format!("faults = ['sign: pass']\n{table}\n[[node]]\nid = 0");
@@ -401,7 +402,7 @@ mod tests {
     }
 
     #[test]
-    fn a_profile_is_what_the_rest_of_the_file_starts_from() {
+    fn explicit_settings_override_the_profile() {
         let read = |text: &str| {
             let settings = settings(text);
             (settings.firmware, settings.nodes[0].id, settings.session_node, settings.fips_mode)
@@ -413,7 +414,7 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_no_cluster_is_named() {
+    fn invalid_cluster_file_is_rejected_with_a_reason() {
         for (text, expected) in [
             ("fips_mode = 1", "line 1: "),
             ("\nnode = 3", "line 2: "),
@@ -444,14 +445,14 @@ mod tests {
     }
 
     #[test]
-    fn no_message_shows_a_password() {
+    fn syntax_error_does_not_echo_the_password() {
         let text = "[[user]]\nname = 'u'\ntype = 'CU'\npassword = 'hunter2' hunter2\n";
         assert!(!reason(text).is_empty() && !reason(text).contains("hunter2"), "{}", reason(text));
     }
 
     proptest! {
         #[test]
-        fn no_text_makes_it_panic(text in "\\PC*") {
+        fn parse_never_panics(text in "\\PC*") {
             let _ = parse(&text, Path::new(""), &options()).is_ok();
         }
     }

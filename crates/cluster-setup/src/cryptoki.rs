@@ -2,10 +2,10 @@
 
 use kmu_hsm::return_code::ReturnCode;
 
-/// The first letters of every function's name. No command of a tool begins with them.
+/// The prefix of every PKCS#11 function name. No tool command starts with it.
 const PREFIX: &str = "C_";
 
-/// The functions that ask the cluster.
+/// The functions that send a request to the cluster, and can therefore trigger a fault.
 pub(crate) const FUNCTIONS: [&str; 33] = [
     "C_CloseAllSessions", "C_CloseSession", "C_CopyObject", "C_CreateObject", "C_Decrypt",
     "C_DecryptFinal", "C_DecryptInit", "C_DecryptUpdate", "C_DeriveKey", "C_DestroyObject",
@@ -16,7 +16,8 @@ pub(crate) const FUNCTIONS: [&str; 33] = [
     "C_WrapKey",
 ];
 
-/// Marks the codes of functions among those of the HSM, none of which has this bit.
+/// Tags a PKCS#11 return code so that it can be carried in a `ReturnCode`. No HSM return code has
+/// this bit set.
 const MARK: u32 = 0x0800_0000;
 
 /// Pairs the names of return codes with their numbers.
@@ -55,13 +56,13 @@ const CODES: [(&str, u32); 89] = codes! {
     CKR_MUTEX_NOT_LOCKED, CKR_NEW_PIN_MODE, CKR_NEXT_OTP, CKR_FUNCTION_REJECTED
 };
 
-/// Whether a word is meant to be the name of a function.
+/// Whether `word` looks like the name of a PKCS#11 function.
 #[must_use]
 pub fn is_function(word: &str) -> bool {
     word.starts_with(PREFIX)
 }
 
-/// The name of a function that asks the cluster.
+/// Looks up `word` among the functions that send a request to the cluster.
 #[must_use]
 pub fn function(word: &str) -> Option<&'static str> {
     FUNCTIONS.into_iter().find(|name| *name == word)
@@ -73,13 +74,13 @@ pub fn code_name(number: u32) -> Option<&'static str> {
     CODES.iter().find(|(_, known)| *known == number).map(|(name, _)| *name)
 }
 
-/// The return code of a fault for a function, from the name or the number in its line.
+/// Converts a PKCS#11 error in a fault line, given by name or number, to a tagged `ReturnCode`.
 pub(crate) fn fault_code(word: &str, number: Option<u32>) -> Option<ReturnCode> {
     let named = CODES.iter().find(|(name, _)| *name == word).map(|(_, number)| *number);
     named.or(number).filter(|number| *number != 0).map(|number| ReturnCode(number | MARK))
 }
 
-/// The code that a program gets, if the answer comes from a fault of a function.
+/// The PKCS#11 return code in `answer`, if it came from a fault injected into a PKCS#11 function.
 #[must_use]
 pub fn code_of(answer: ReturnCode) -> Option<u32> {
     (answer.0 & MARK != 0).then_some(answer.0 & !MARK)
@@ -92,7 +93,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_code_of_an_hsm_looks_like_one_of_a_function() {
+    fn hsm_return_codes_never_collide_with_tagged_pkcs11_codes() {
         assert!(RETURN_CODES.iter().all(|(code, ..)| code_of(*code).is_none()));
         let device_error = fault_code("CKR_DEVICE_ERROR", None).unwrap();
         assert_eq!(code_of(device_error).and_then(code_name), Some("CKR_DEVICE_ERROR"));

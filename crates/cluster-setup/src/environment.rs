@@ -5,29 +5,29 @@ use std::ffi::{OsStr, OsString};
 
 /// The cluster file.
 pub const CLUSTER: &str = "KMU_CLUSTER";
-/// The output dialect, a word of [`DIALECTS`](crate::DIALECTS).
+/// The output dialect, one of [`DIALECTS`](crate::DIALECTS).
 pub const DIALECT: &str = "KMU_DIALECT";
 /// A file of fault lines.
 pub const FAULTS: &str = "KMU_FAULTS";
 /// The log file of the Java providers.
 pub const JAVA_LOG: &str = "KMU_JAVA_LOG";
-/// The longest wait for other processes that use the same cluster, in milliseconds.
+/// How long to wait for other processes that use the same cluster, in milliseconds.
 pub const LOCK_TIMEOUT: &str = "KMU_LOCK_TIMEOUT";
-/// The log file of OpenSSL's engine and provider.
+/// The log file of the OpenSSL engine and provider.
 pub const OPENSSL_LOG: &str = "KMU_OPENSSL_LOG";
 /// The password of [`USER`].
 pub const PASSWORD: &str = "KMU_PASSWORD";
 /// A file whose first line is the password of [`USER`].
 pub const PASSWORD_FILE: &str = "KMU_PASSWORD_FILE";
-/// The PKCS#11 library to imitate, a word of [`LIBRARIES`](crate::LIBRARIES).
+/// The PKCS#11 library to emulate, one of [`LIBRARIES`](crate::LIBRARIES).
 pub const PKCS11: &str = "KMU_PKCS11";
 /// The log file of the PKCS#11 library.
 pub const PKCS11_LOG: &str = "KMU_PKCS11_LOG";
-/// The profile, a word of [`PROFILES`](crate::PROFILES).
+/// The profile, one of [`PROFILES`](crate::PROFILES).
 pub const PROFILE: &str = "KMU_PROFILE";
 /// Directory or URL of the cluster.
 pub const STATE: &str = "KMU_STATE";
-/// The crypto user whom tools log in where no command does it.
+/// The crypto user that tools log in as when there is no explicit login.
 pub const USER: &str = "KMU_USER";
 
 /// All of these variables.
@@ -42,8 +42,8 @@ pub fn variable(name: impl AsRef<OsStr>) -> Option<OsString> {
     env::var_os(&name).filter(|_| !counts_as_unset(name))
 }
 
-/// Whether a variable is set, but without a value, as CI systems do. An empty [`STATE`] doesn't count
-/// as unset, and is refused: unset, it means the user's own cluster.
+/// Whether a variable is set but empty, as is common in CI. An empty [`STATE`] is rejected instead,
+/// because treating it as unset would silently select the user's default cluster.
 #[must_use]
 pub fn counts_as_unset(name: impl AsRef<OsStr>) -> bool {
     name.as_ref() != STATE && env::var_os(name).is_some_and(|value| value.is_empty())

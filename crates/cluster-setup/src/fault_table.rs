@@ -30,7 +30,7 @@ pub fn read(table: &Table, find_command: FindCommand) -> Result<Fault, String> {
             ) => {
                 return Err(format!("unexpected {key} = {value}"));
             }
-            // It may belong to another table, such as the password of a user.
+            // Don't echo the value: it may be a password that belongs in another table.
             _ => return Err(format!("unexpected {key}")),
         }
     }
@@ -53,7 +53,7 @@ mod tests {
     }
 
     #[test]
-    fn each_key_is_a_word_of_a_line() {
+    fn fault_table_parses_like_the_equivalent_fault_line() {
         for (table, on, words) in [
             ("on = 'any'", "any", ""),
             ("on = 'login'", "login", ""),
@@ -80,13 +80,13 @@ mod tests {
     }
 
     #[test]
-    fn the_name_of_a_user_may_have_blanks() {
+    fn user_name_may_contain_spaces() {
         let fault = parse("on = 'login'\nuser = 'alice: code 5'\ndown = true").unwrap();
         assert_eq!((fault.user.as_deref(), fault.code), (Some("alice: code 5"), None));
     }
 
     #[test]
-    fn what_is_wrong_is_named() {
+    fn invalid_fault_table_is_rejected_with_a_reason() {
         for (table, expected) in [
             ("down = true", "`on` is missing"),
             ("on = 5", "unexpected on = 5"),

@@ -8,19 +8,19 @@ use kmu_hsm::settings::{Node, Settings};
 use crate::options::FindCommand;
 use crate::{cryptoki, ineffective, typography};
 
-/// The classes of Java whose requests a line can name. Tools and other libraries ignore such lines.
+/// The Java classes that a fault line can target. Tools and other libraries ignore such lines.
 pub const JAVA_CLASSES: [&str; 10] = [
     "AuthProvider", "Cipher", "KeyAgreement", "KeyFactory", "KeyGenerator", "KeyPairGenerator",
     "KeyStore", "Mac", "SecretKeyFactory", "Signature",
 ];
 
-/// The Java class for random numbers. A line can name it, too, but no group includes it.
+/// The Java class for random numbers. A fault line can target it, but no group includes it.
 pub const SECURE_RANDOM: &str = "SecureRandom";
 
 /// Applies a line to the settings. Empty lines, and those that begin with `#`, have no effect.
 ///
 /// # Errors
-/// If the line is invalid. Then the settings are unchanged.
+/// If the line is invalid, in which case `settings` is unchanged.
 pub fn apply(line: &str, settings: &mut Settings, find_command: FindCommand) -> Result<(), String> {
     apply_trimmed(line.trim(), settings, find_command)
         .map_err(|reason| typography::explain_line(&reason, line))
@@ -56,7 +56,7 @@ fn apply_trimmed(
             settings.unreachable = state == "unreachable";
             Ok(())
         }
-        // The line isn't repeated: the file may be another one, with passwords.
+        // Don't echo the line: this may be the wrong file, and contain passwords.
         _ => {
             let expected = "expected a fault with a colon, or a state such as `node 1 down`";
             Err(String::from(expected))
@@ -64,8 +64,8 @@ fn apply_trimmed(
     }
 }
 
-/// The function, class or group of which a word before the colon is probably a misspelling. Libraries
-/// ignore other unknown words, because they may be commands of the tools.
+/// The function, class or group that `word` is probably a misspelling of. Libraries ignore other
+/// unknown targets, because those may be tool commands.
 #[must_use]
 pub fn misspelled_target(word: &str) -> Option<&'static str> {
     let groups = OPERATIONS.map(|(name, _)| name).into_iter().chain(["any"]);
@@ -111,7 +111,7 @@ fn change_node<'a>(
     Ok(())
 }
 
-/// The requests that a word selects.
+/// Parses the part of a fault line before the colon.
 fn target(word: &str, find_command: FindCommand) -> Result<Target, String> {
     if word == "any" {
         return Ok(Target::Any);
@@ -186,7 +186,8 @@ pub(super) fn fault(on: &str, words: &str, find_command: FindCommand) -> Result<
     Ok(if lost { fault.losing_session() } else { fault })
 }
 
-/// The code after the word, which is one of PKCS#11 if the fault is for a function of it.
+/// Parses the value of `code`: a PKCS#11 error if `on` is a PKCS#11 function, and an HSM return
+/// code otherwise.
 fn code_for<'a>(on: &str, words: &mut impl Iterator<Item = &'a str>) -> Result<ReturnCode, String> {
     if !cryptoki::is_function(on) {
         return Ok(ReturnCode(number("code", words)?));
@@ -201,7 +202,8 @@ fn next<'a>(after: &str, words: &mut impl Iterator<Item = &'a str>) -> Result<&'
     words.next().ok_or_else(|| format!("{after}: expected a value"))
 }
 
-/// The number after a word, decimal or hexadecimal with 0x.
+/// Parses the next word as a decimal or `0x` hexadecimal number. `after` is the keyword to show in
+/// errors.
 fn number<'a, N: TryFrom<u64>>(
     after: &str,
     words: &mut impl Iterator<Item = &'a str>,
@@ -238,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn faults_are_read() {
+    fn fault_lines_are_parsed() {
         let pass = read("sign: pass");
         assert_eq!(pass, read("sign:"));
         assert_eq!((pass.target, pass.times), (Target::Command("sign"), Some(1)));
@@ -257,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn states_are_read_and_the_last_word_counts() {
+    fn later_state_lines_override_earlier_ones() {
         let settings = settings(&[
             "node 1 down",
             "node 1 up",
@@ -281,12 +283,12 @@ mod tests {
     }
 
     #[test]
-    fn comments_say_nothing() {
+    fn comments_and_blank_lines_are_ignored() {
         assert_eq!(settings(&[" # node 1 down", "  "]).nodes, Settings::default().nodes);
     }
 
     #[test]
-    fn what_is_wrong_is_named() {
+    fn invalid_fault_line_is_rejected_with_a_reason() {
         for (line, expected) in [
             ("sing: down", "unknown command \"sing\""),
             ("node 1", "node 1: expected a state, such as `down`"),
@@ -334,7 +336,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_text_makes_it_panic(
+        fn apply_never_panics(
             words in proptest::collection::vec(word(), 0..10), text in "\\PC*"
         ) {
             for line in [words.join(" "), text] {

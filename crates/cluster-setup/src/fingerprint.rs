@@ -7,26 +7,27 @@ use std::path::Path;
 
 use crate::read_whole::read_text;
 
-/// A hash of a file's content. `None` if there is no file, or a pipe.
+/// A hash of a file's contents, or `None` if the file is missing or isn't a regular file.
 pub type Fingerprint = Option<u64>;
 
-/// The fingerprint of an unreadable file: its faults end when it is removed, so this is not `None`.
+/// The fingerprint of an unreadable file. It differs from `None` so that deleting the file, which
+/// clears its faults, is detected.
 const UNREADABLE: u64 = 0;
 
-/// The last fingerprint of a file.
+/// Caches a file's fingerprint until its metadata changes.
 #[derive(Default)]
 pub struct Fingerprints {
     last: Fingerprint,
     stamp: Option<Stamp>,
 }
 
-/// A value that changes with each write to a file.
+/// The device, inode, size and timestamps of a file, which together change on every write.
 type Stamp = ([u64; 3], [i64; 4]);
 
 impl Fingerprints {
-    /// The fingerprint of the file as it is now.
+    /// The file's current fingerprint.
     pub fn of(&mut self, file: &Path) -> Fingerprint {
-        // A pipe is empty when it is read again.
+        // Reading a pipe would consume its contents.
         let found = file.metadata().ok().filter(Metadata::is_file)?;
         let stamp = stamp(&found);
         if stamp.is_none() || stamp != self.stamp {
@@ -45,15 +46,15 @@ fn read(file: &Path) -> Fingerprint {
     Some(hasher.finish())
 }
 
-/// The stamp of a file. `None` if another write might not change it: the times of files advance in
-/// steps, so the last write must be longer ago than a step.
+/// Returns `None` if the file changed so recently that, given the granularity of timestamps,
+/// another write might leave the stamp unchanged.
 fn stamp(found: &Metadata) -> Option<Stamp> {
     use std::os::unix::fs::MetadataExt;
     use std::time::{Duration, SystemTime};
-    // No program can set this time to one of its choice.
+    // Unlike mtime, ctime can't be set to an arbitrary value.
     let changed =
         Duration::new(found.ctime().try_into().ok()?, found.ctime_nsec().try_into().ok()?);
-    // Some file systems know only whole seconds, or every other one.
+    // Some file systems have a timestamp granularity of one or two seconds.
     let step = Duration::from_millis(if changed.subsec_nanos() == 0 { 2000 } else { 100 });
     let now = SystemTime::UNIX_EPOCH.elapsed().ok()?;
     let file = [found.dev(), found.ino(), found.size()];
@@ -69,14 +70,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_write_is_noticed_however_soon_it_comes() {
+    fn rapid_successive_writes_are_all_detected() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("faults");
         let mut fingerprints = Fingerprints::default();
         assert_eq!(fingerprints.of(&file), None);
         let mut last = None;
         for round in 100..400 {
-            // Always the same length.
+            // Keep the length constant so that the size doesn't reveal the change.
             std::fs::write(&file, format!("max_keys {round}")).unwrap();
             if round % 100 == 0 {
                 thread::sleep(Duration::from_millis(150));

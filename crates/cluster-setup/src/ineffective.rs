@@ -9,14 +9,14 @@ use kmu_hsm::store::{self, Store};
 
 use crate::{environment, typography};
 
-/// A setting for new clusters that the stored cluster wasn't created with.
+/// A setting that applies only when a cluster is created, and that the stored cluster lacks.
 pub enum Ignored<'a> {
     User(&'a str),
     FirstHandles,
 }
 
 impl Ignored<'_> {
-    /// The warning about this setting of a cluster file.
+    /// The warning for this setting in the cluster file `file`.
     pub fn warning(&self, file: &Path) -> String {
         let file = file.display();
         match self {
@@ -70,7 +70,7 @@ pub fn faults(store: &Store, settings: &Settings) -> Result<Vec<String>, store::
     Ok(warnings)
 }
 
-/// Warnings about environment variables that are probably meant to be one of kmu's.
+/// Warnings about environment variables that look like misspellings of kmu's.
 pub fn variables() -> impl Iterator<Item = String> {
     std::env::vars_os().filter(|(_, value)| !value.is_empty()).filter_map(|(name, _)| {
         let name = name.into_string().ok().filter(|name| !environment::NAMES.contains(&&**name))?;
@@ -82,7 +82,7 @@ pub fn variables() -> impl Iterator<Item = String> {
     })
 }
 
-/// The known name that differs from a word by at most one typo, in any case.
+/// The known name that is within one typo of `word`, ignoring case.
 pub fn closest_match<'k>(word: &str, known: impl IntoIterator<Item = &'k str>) -> Option<&'k str> {
     let word = word.to_ascii_lowercase();
     let distance = |name: &&str| strsim::osa_distance(&word, &name.to_ascii_lowercase());

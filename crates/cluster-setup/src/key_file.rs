@@ -13,14 +13,14 @@ use crate::typography;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{explanation}{}", command.as_ref().map(|it| format!(": {it}")).unwrap_or_default())]
 pub struct Unusable {
-    /// The reason.
+    /// The underlying parse error.
     pub error: Error,
     explanation: String,
     command: Option<String>,
 }
 
 impl Unusable {
-    /// The text of the error, split from the command that converts the file, if it ends with one.
+    /// Splits the message into the explanation and the suggested conversion command, if any.
     #[must_use]
     pub fn split_command(&self) -> (&str, Option<&str>) {
         (&self.explanation, self.command.as_deref())
@@ -33,15 +33,15 @@ impl From<Error> for Unusable {
     }
 }
 
-/// Reads the public key from the content of a file. The name of the file is for the message.
+/// Parses a PEM public key from `content`. `file` is used only in error messages.
 ///
 /// # Errors
-/// If the file holds no valid public key. The text says what it is instead, if that is known.
+/// If there is no valid public key. The message says what the file contains instead, if known.
 pub fn read_public_key(file: &Path, content: &[u8]) -> Result<PublicKey, Unusable> {
     pem::read_public_key(&utf8(content)).map_err(|error| explain(error, file, content, false))
 }
 
-/// Reads the private key from the content of a file. The name of the file is for the message.
+/// Parses a PEM private key from `content`. `file` is used only in error messages.
 ///
 /// # Errors
 /// As [`read_public_key`].
@@ -54,17 +54,17 @@ pub fn read_private_key(file: &Path, content: &[u8]) -> Result<PrivateKey, Unusa
 struct KeyFormat {
     /// The description for the message.
     description: &'static str,
-    /// A text that has one of these is in this form.
+    /// Substrings that identify this format.
     texts: &'static [&'static str],
     /// In DER: the number of nested SEQUENCE headers at the start, and the bytes after them.
     der: Option<(usize, &'static [u8])>,
-    /// Empty if no public key is in it.
+    /// The command that extracts the public key, or empty if the format has none.
     to_public: &'static str,
-    /// Empty if no private key is in it.
+    /// The command that extracts the private key, or empty if the format has none.
     to_private: &'static str,
 }
 
-/// The first form that fits counts.
+/// The first match wins.
 static FORMATS: [KeyFormat; 9] = [
     KeyFormat {
         description: "its lines are indented",
@@ -183,11 +183,11 @@ fn describe(file: &Path, content: &[u8], is_private: bool) -> (String, Option<St
     (description, None)
 }
 
-/// Whether DER has these bytes after this number of nested SEQUENCE headers.
+/// Whether `der` starts with `depth` nested SEQUENCE headers followed by `start`.
 fn begins(der: &[u8], depth: usize, start: &[u8]) -> bool {
     let Some(depth) = depth.checked_sub(1) else { return der.starts_with(start) };
     match der {
-        // A length below 128 has one byte. For others, the first byte says how many follow.
+        // A length below 128 takes one byte. Otherwise, the first byte says how many follow.
         [0x30, length, rest @ ..] => {
             let more = usize::from(length.saturating_sub(0x80));
             rest.get(more..).is_some_and(|content| begins(content, depth, start))
@@ -196,7 +196,7 @@ fn begins(der: &[u8], depth: usize, start: &[u8]) -> bool {
     }
 }
 
-/// The name of a file, quoted for the system's shell.
+/// The path, quoted for the shell if necessary.
 fn quoted(file: &Path) -> String {
     let name = file.display().to_string();
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"/._-".contains(&byte);

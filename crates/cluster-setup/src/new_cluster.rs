@@ -6,8 +6,9 @@ use std::path::Path;
 use kmu_hsm::settings::{InitialUser, Settings};
 use kmu_hsm::store::Location;
 
-/// Warns of users with published passwords if the cluster is in a database: there, not only this
-/// machine's users can try them. Warns of a directory that SQLite can't share between machines.
+/// Warns about published passwords if the cluster is on a database server, where other machines can
+/// reach it. Also warns about a directory on a network file system, because SQLite can't safely
+/// share one between machines.
 pub fn warn_of_risks(location: &Location, published: &[&str], warn: fn(&dyn Display)) {
     let Some(directory) = location.directory() else {
         if !published.is_empty() {
@@ -27,7 +28,7 @@ pub fn warn_of_risks(location: &Location, published: &[&str], warn: fn(&dyn Disp
     }
 }
 
-/// The file systems with which machines share disks, by the numbers of statfs(2).
+/// Network file systems by their statfs(2) magic numbers.
 #[cfg(target_os = "linux")]
 const NETWORK_FILE_SYSTEMS: [(u32, &str); 6] = [
     (0x6969, "NFS"),
@@ -38,7 +39,7 @@ const NETWORK_FILE_SYSTEMS: [(u32, &str); 6] = [
     (0x0bd0_0bd0, "Lustre"),
 ];
 
-/// The name of the file system, if machines can share it.
+/// The name of the directory's file system, if it is a network file system.
 #[cfg(target_os = "linux")]
 fn network_file_system(directory: &Path) -> Option<&'static str> {
     let found = rustix::fs::statfs(directory).ok()?.f_type as u32;
@@ -51,7 +52,7 @@ fn network_file_system(_directory: &Path) -> Option<&'static str> {
     None
 }
 
-/// The first users of a cluster who have published passwords.
+/// The names of the initial users whose passwords are published defaults.
 #[must_use]
 pub fn published_users(settings: &Settings) -> Vec<&str> {
     let is_published = |user: &&InitialUser| user.published_password().is_some();

@@ -17,13 +17,13 @@ use crate::{ineffective, own, sudo};
 
 /// An open cluster.
 pub struct Opened {
-    /// The cluster.
+    /// The running cluster.
     pub cluster: Arc<Cluster>,
-    /// Its settings, with the passwords of its first users.
+    /// The settings it was opened with, including the initial users' passwords.
     pub settings: Settings,
-    /// The place of its state; `None` if it is in memory.
+    /// Where its state is stored, or `None` if it is in memory.
     pub location: Option<Location>,
-    /// The behaviour of clients.
+    /// The client options, with those in the cluster file taking precedence.
     pub clients: Clients,
 }
 
@@ -33,7 +33,7 @@ pub enum Error {
     /// An option or a file is invalid.
     #[error("{0}")]
     Invalid(String),
-    /// No node answers.
+    /// No node is reachable.
     #[error("no node of the cluster is up")]
     Unreachable {
         /// The firmware of the cluster.
@@ -41,17 +41,18 @@ pub enum Error {
         /// Its vendor.
         vendor: Vendor,
     },
-    /// The cluster doesn't start for another reason.
+    /// The cluster failed to start for another reason.
     #[error(transparent)]
     Start(#[from] StartError),
 }
 
-/// The warning to users of a seed.
+/// The warning shown whenever `--seed` is used.
 pub const SEED_WARNING: &str =
     "--seed makes every key predictable: nothing in this cluster is secret";
 
-/// Opens the cluster that these options describe, and creates it if it is new. It follows changes
-/// of its files. [`own::open`] refuses the files of its state from now on.
+/// Opens the cluster that `options` describes, creating it if necessary. The cluster reloads its
+/// cluster file and faults file when they change. From now on, [`own::open`] refuses to open its
+/// state files.
 ///
 /// # Errors
 /// Any [`Error`]; an existing cluster is not changed.
@@ -104,7 +105,7 @@ pub fn open(options: Options) -> Result<Opened, Error> {
                 warn(&setting.warning(file));
             }
         }
-        // An existing cluster has users of its own.
+        // The initial users apply only to a new cluster.
         current.users.clear();
     }
     let cluster = Cluster::open(current, store, options.clock(), seed).map_err(failed)?;
@@ -124,9 +125,8 @@ fn local_directory(location: &Location) -> Option<PathBuf> {
 }
 
 impl Opened {
-    /// The file of this name for the history of a terminal. Its directory is created if it is
-    /// missing. `None` if the cluster is in memory, or if root works for another user, who couldn't
-    /// read the file.
+    /// The path of the history file `name`, creating its directory if necessary. Returns `None` if
+    /// the cluster is in memory, or if root is acting for another user, who couldn't read the file.
     #[must_use]
     pub fn history(&self, name: &str) -> Option<PathBuf> {
         let directory = local_directory(self.location.as_ref()?)?;

@@ -15,53 +15,53 @@ use crate::environment::{self, variable};
 use crate::profile::{DIALECTS, LIBRARIES, Library, PROFILES, Profile, ProfileChoice, Word};
 use crate::sudo;
 
-/// Finds the command that a fault line names, and returns the name that its requests have.
+/// Resolves a command in a fault line to the canonical name that its requests carry.
 pub type FindCommand = fn(&str) -> Option<&'static str>;
 
-/// The place of a cluster, its description and its faults.
+/// Where a cluster is stored, how it is configured and which faults to inject.
 #[derive(Clone)]
 pub struct Options {
     /// Directory or URL of the cluster. Without it, the cluster is in the user's data directory.
     pub state: Option<OsString>,
-    /// The ID of the cluster, if the configuration of a client names it.
+    /// The cluster ID from the client configuration, if any.
     pub cluster_id: Option<String>,
-    /// Whether it is a further cluster, which is kept under its ID.
+    /// Whether this is an additional cluster, stored under its ID, rather than the default one.
     pub is_further: bool,
-    /// Whether the cluster is in memory, and ends with the process.
+    /// Whether the cluster is in memory and is lost when the process exits.
     pub ephemeral: bool,
-    /// The longest wait for other processes that use the same cluster.
+    /// How long to wait for other processes that use the same cluster.
     pub lock_timeout: Duration,
-    /// The cluster file.
+    /// The path of the cluster file.
     pub cluster_file: Option<PathBuf>,
-    /// The profile. It comes before that of the cluster file.
+    /// The profile. It overrides the cluster file.
     pub profile: Option<Profile>,
-    /// The firmware, if it is not the profile's.
+    /// Overrides the profile's firmware.
     pub firmware: Option<Firmware>,
-    /// The profile that belongs to the name of the program. It comes after that of the cluster
-    /// file.
+    /// The profile implied by the program's name. The cluster file overrides it.
     pub program: Option<Profile>,
-    /// The PKCS#11 library to imitate. It comes before that of the cluster file.
+    /// The PKCS#11 library to emulate. It overrides the cluster file.
     pub library: Option<Library>,
-    /// The behaviour of clients. It comes after that of the cluster file.
+    /// The client options. The cluster file overrides them.
     pub clients: Clients,
-    /// The certificate that the client shows to the HSMs.
+    /// The TLS certificate that the client presents to the HSMs.
     pub certificate: CertificateFiles,
-    /// The seed for random numbers. It makes them repeatable, so no key is secret.
+    /// Seeds the random number generator. This makes every key predictable.
     pub seed: Option<u64>,
-    /// Whether waiting takes no time. By default, it takes none only with a seed.
+    /// Whether to simulate time, so that waits return immediately. Defaults to true only with a
+    /// seed.
     pub virtual_clock: Option<bool>,
     /// Fault lines.
     pub faults: Vec<String>,
-    /// A file of fault lines, which is read again when it changes.
+    /// A file of fault lines, which is reloaded when it changes.
     pub faults_file: Option<PathBuf>,
-    /// The commands that fault lines can name.
+    /// Resolves the commands that fault lines can target.
     pub find_command: FindCommand,
-    /// Receives warnings for the user, for example about mistakes in a file that has changed.
+    /// Receives warnings for the user, such as errors in a reloaded file.
     pub warn: fn(&dyn Display),
 }
 
 impl Default for Options {
-    /// The user's own cluster. Fault lines can name no commands, and warnings are lost.
+    /// The user's default cluster. Fault lines can't target commands, and warnings are discarded.
     fn default() -> Self {
         Self {
             state: None,
@@ -90,12 +90,12 @@ impl Options {
     /// The options that [environment variables](environment) set.
     ///
     /// # Errors
-    /// If a variable has an invalid value. The text names the variable.
+    /// If a variable has an invalid value. The message says which one.
     pub fn from_environment() -> Result<Self, String> {
         let lock_timeout = match variable(environment::LOCK_TIMEOUT) {
             None => Self::default().lock_timeout,
             Some(text) => {
-                // SQLite counts in 32 bits with a sign.
+                // SQLite's busy timeout is a signed 32-bit integer.
                 let number = text.to_str().and_then(|text| text.parse::<i32>().ok());
                 let number = number.and_then(|number| u64::try_from(number).ok());
                 let invalid = || format!("{}: expected milliseconds", environment::LOCK_TIMEOUT);
@@ -128,8 +128,9 @@ impl Options {
         Settings { firmware, ..settings }
     }
 
-    /// The place of the cluster, unless it is in memory. A further cluster is in the folder
-    /// `clusters/ID` of the user's own one, or has that name in the same database.
+    /// Where the cluster is stored, unless it is in memory. An additional cluster is in
+    /// `clusters/ID` under the default cluster's directory, or under that name in the same
+    /// database.
     ///
     /// # Errors
     /// If the URL or the ID is invalid, or the user has no home directory.
@@ -143,7 +144,7 @@ impl Options {
             .further(id.ok_or("only the first cluster of the configuration can lack a cluster_id")?)
     }
 
-    /// The place of the user's own cluster.
+    /// Where the default cluster is stored.
     fn default_location(&self) -> Result<Location, String> {
         match &self.state {
             Some(place) => Location::parse(place).map_err(|reason| {
@@ -156,7 +157,8 @@ impl Options {
         }
     }
 
-    /// The same options, but independent of the current directory and the environment.
+    /// Resolves the paths, so that later changes to the current directory or the environment don't
+    /// affect them.
     ///
     /// # Errors
     /// As [`Options::location`], and if the current directory is gone.
@@ -184,7 +186,7 @@ impl Options {
     }
 }
 
-/// The value that a variable has a word for.
+/// Parses the environment variable `name` as one of `words`.
 fn one_of<T: Copy>(name: &str, words: &[Word<T>]) -> Result<Option<T>, String> {
     let Some(text) = variable(name) else { return Ok(None) };
     Word::find(words, &text.to_string_lossy())
@@ -212,7 +214,7 @@ mod tests {
     const V3: ProfileChoice = ProfileChoice { profile: None, firmware: Some(Firmware::Later) };
 
     #[test]
-    fn the_nearest_word_counts() {
+    fn options_override_the_cluster_file_which_overrides_the_program_name() {
         assert_eq!(settled(NOTHING, NOTHING, "kmu"), (Firmware::First, 0, true));
         assert_eq!(settled(V3, NOTHING, "kmu"), (Firmware::Later, 0, true));
         assert_eq!(settled(NOTHING, V3, "kmu"), (Firmware::Later, 0, true));

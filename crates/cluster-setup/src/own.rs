@@ -39,7 +39,7 @@ pub fn make_directory(path: &Path) -> io::Result<()> {
     builder.recursive(true).create(path)
 }
 
-/// Opens a file to read it.
+/// Opens a file for reading.
 ///
 /// # Errors
 /// If the file can't be opened, or is one of kmu's own.
@@ -48,7 +48,7 @@ pub fn open(path: &Path) -> io::Result<File> {
     File::open(path)
 }
 
-/// Checks that a name does not lead to one of kmu's own files.
+/// Checks that `path` doesn't refer to one of kmu's own files.
 ///
 /// # Errors
 /// If it does.
@@ -62,7 +62,7 @@ pub fn check(path: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Whether two names lead to one file, or to the place of one that is missing.
+/// Whether two paths refer to the same file, even if it doesn't exist yet.
 fn is_same(one: &Path, other: &Path) -> bool {
     if let (Some(one), Some(other)) = (identity(one), identity(other)) {
         return one == other;
@@ -72,14 +72,14 @@ fn is_same(one: &Path, other: &Path) -> bool {
     place(one).is_some_and(|one| place(other) == Some(one))
 }
 
-/// The device and the inode of a file, which identify it under any name; `None` if it is missing.
+/// The device and inode numbers, which identify a file under any path, or `None` if it is missing.
 #[must_use]
 pub fn identity(path: &Path) -> Option<(u64, u64)> {
     use std::os::unix::fs::MetadataExt;
     path.metadata().ok().map(|found| (found.dev(), found.ino()))
 }
 
-/// The directory that a file is in.
+/// The parent directory of `path`, or `.` for a bare file name.
 #[must_use]
 pub fn directory(path: &Path) -> &Path {
     path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))

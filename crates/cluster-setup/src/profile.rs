@@ -6,21 +6,21 @@ use std::path::Path;
 use kmu_hsm::HsmType;
 use kmu_hsm::settings::{Firmware, Node, Settings, Vendor};
 
-/// A word for a value, in options and in the cluster file.
+/// A named choice for a setting.
 pub struct Word<T> {
-    /// The word.
+    /// The name used in options and the cluster file.
     pub name: &'static str,
-    /// Its value.
+    /// The value that the name selects.
     pub value: T,
-    /// An explanation of the value.
+    /// A one-line description for users.
     pub description: &'static str,
 }
 
 impl<T: Copy> Word<T> {
-    /// The value of a word.
+    /// Looks up a value by name.
     ///
     /// # Errors
-    /// If the word is unknown. The text lists the known ones.
+    /// If the name is unknown. The message lists the valid names.
     pub(crate) fn find(words: &[Self], text: &str) -> Result<T, String> {
         let known = words.iter().find(|word| word.name == text).map(|word| word.value);
         known.ok_or_else(|| {
@@ -30,13 +30,13 @@ impl<T: Copy> Word<T> {
     }
 }
 
-/// A vendor's cluster with the client that belongs to it.
+/// A combination of a vendor's cluster and client to emulate.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Profile {
-    /// AWS CloudHSM with the client of 2018.
+    /// AWS CloudHSM with the 2018 client.
     #[default]
     AwsClassic,
-    /// AWS CloudHSM with client 3.
+    /// AWS CloudHSM with Client SDK 3.
     Aws3,
     /// Azure Cloud HSM.
     Azure,
@@ -61,7 +61,7 @@ pub const PROFILES: [Word<Profile>; 3] = [
     },
 ];
 
-/// The names of the dialects. Each belongs to a generation of the firmware.
+/// The names of the output dialects, one for each firmware generation.
 pub const DIALECTS: [Word<Firmware>; 2] = [
     Word {
         name: "classic",
@@ -71,7 +71,7 @@ pub const DIALECTS: [Word<Firmware>; 2] = [
     Word { name: "v3", value: Firmware::Later, description: "Output as in later clients" },
 ];
 
-/// The names of the types of HSMs.
+/// The names of the HSM types.
 pub const HSM_TYPES: [Word<HsmType>; 2] = [
     Word {
         name: "hsm1.medium",
@@ -85,17 +85,17 @@ pub const HSM_TYPES: [Word<HsmType>; 2] = [
     },
 ];
 
-/// The PKCS#11 library that kmu's imitates.
+/// The PKCS#11 library to emulate.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Library {
-    /// That of AWS's client 5.
+    /// The AWS Client SDK 5 library.
     #[default]
     Aws5,
-    /// That of AWS's client 3.
+    /// The AWS Client SDK 3 library.
     Aws3,
-    /// That of Azure.
+    /// The Azure Cloud HSM library.
     Azure,
-    /// None: it follows the standard.
+    /// A generic token that follows the standard.
     Standard,
 }
 
@@ -115,7 +115,7 @@ pub const LIBRARIES: [Word<Library>; 4] = [
     },
 ];
 
-/// The vendors' names of the program, and the profile that each one selects.
+/// The vendors' program names, and the profile that each one selects.
 const PROGRAMS: [(&str, Profile); 9] = [
     ("key_mgmt_util", Profile::Aws3),
     ("key_mgmt_tool", Profile::Aws3),
@@ -129,8 +129,8 @@ const PROGRAMS: [(&str, Profile); 9] = [
 ];
 
 impl Profile {
-    /// The profile of a program that is started under this name, with any
-    /// directory before it and with or without an `.exe` after it.
+    /// The profile implied by a program name, ignoring its directory and any extension such as
+    /// `.exe`.
     #[must_use]
     pub fn of_program(name: &OsStr) -> Option<Self> {
         let stem = Path::new(name).file_stem()?;
@@ -150,10 +150,10 @@ impl Profile {
     }
 }
 
-/// The profile and the dialect that one source names, if any.
+/// The profile and dialect that one configuration source specifies, if any.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ProfileChoice {
     pub profile: Option<Profile>,
-    /// The firmware of a dialect that is not the profile's own.
+    /// The firmware of an explicit dialect, which overrides the profile's.
     pub firmware: Option<Firmware>,
 }

@@ -8,8 +8,8 @@ use zeroize::Zeroizing;
 
 use crate::{own, text};
 
-/// Reads all of a file, or fails. It is read in one piece: bytes that never move leave
-/// no copy of a secret.
+/// Reads a whole file. The buffer is allocated up front, because reallocating it would leave copies
+/// of secrets in memory.
 ///
 /// # Errors
 /// If the file can't be read, or is longer than `limit` bytes.
@@ -20,7 +20,7 @@ pub fn read_whole(file: File, limit: u64) -> io::Result<Zeroizing<Vec<u8>>> {
         content.try_reserve_exact(length as usize + 1)?;
         file.take(limit + 1).read_to_end(&mut content)?;
     }
-    // The length of a pipe is known only at its end.
+    // A pipe's length is known only after reading it.
     if length.max(content.len() as u64) > limit {
         let reason = format!("it is longer than {limit} bytes");
         return Err(io::Error::new(io::ErrorKind::FileTooLarge, reason));
@@ -28,10 +28,10 @@ pub fn read_whole(file: File, limit: u64) -> io::Result<Zeroizing<Vec<u8>>> {
     Ok(content)
 }
 
-/// The longest file of text, in bytes.
+/// The maximum size of a text file, in bytes.
 pub const MAX_TEXT_LENGTH: u64 = 1 << 20;
 
-/// Reads a file of [text], which may hold passwords.
+/// Reads a [text] file into a buffer that is zeroized on drop, because it may contain passwords.
 ///
 /// # Errors
 /// If the file can't be read, is too long or isn't text.
@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_is_read_to_its_end_or_not_at_all() {
+    fn file_is_read_whole_or_rejected_if_over_the_limit() {
         let file = |length: usize| {
             let mut file = tempfile::tempfile().unwrap();
             file.write_all(&vec![7; length]).unwrap();
@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pipe_is_read_to_its_end_or_not_at_all() {
+    fn pipe_is_read_whole_or_rejected_if_over_the_limit() {
         let pipe = |length: usize| {
             let (reader, mut writer) = io::pipe().unwrap();
             writer.write_all(&vec![7; length]).unwrap();

@@ -19,7 +19,7 @@ use crate::{cluster_file, fault_words};
 /// Reads the settings of a cluster without opening it.
 ///
 /// # Errors
-/// If an option or a file is invalid. The text names it.
+/// If an option or a file is invalid. The message says which.
 pub fn read_settings(options: &Options) -> Result<Settings, String> {
     SettingsSource::new(options.clone()).read()
 }
@@ -45,13 +45,13 @@ pub fn keeps_audit_log(options: &Options) -> Result<bool, String> {
 pub struct SettingsSource {
     options: Options,
     last: Option<[Fingerprint; 2]>,
-    /// The fingerprints of the cluster file and of the file of faults.
+    /// The fingerprints of the cluster file and the faults file.
     fingerprints: [Fingerprints; 2],
-    /// The content of a cluster file that can be read only once.
+    /// Caches a cluster file that can be read only once, such as a pipe.
     cached_cluster: Option<Description>,
-    /// The content of a file of faults that can be read only once.
+    /// Caches a faults file that can be read only once.
     cached_faults: Option<Zeroizing<String>>,
-    /// The extras of the cluster file, when it was last read.
+    /// The extras from the last read of the cluster file.
     pub(crate) extras: Extras,
 }
 
@@ -87,7 +87,7 @@ impl SettingsSource {
                 let (read, extras) = cluster_file::read_all(file, &self.options)
                     .map_err(|error| format!("cluster file {}: {error}", file.display()))?;
                 self.extras = extras;
-                // Only the first reader needs the users, whose passwords are not kept.
+                // Only the first read needs the users, so don't keep their passwords in memory.
                 if once {
                     let mut cached = read.clone();
                     cached.settings.users.clear();
@@ -121,8 +121,8 @@ impl SettingsSource {
         Ok(description)
     }
 
-    /// The new settings, if a file has changed since the last time. An invalid file causes one
-    /// warning, and the last valid settings stay.
+    /// Returns the new settings if either file has changed since the last read. An invalid file
+    /// causes one warning and leaves the previous settings in effect.
     pub fn changed(&mut self) -> Option<Settings> {
         let now = self.fingerprints();
         if self.last == Some(now) {
@@ -137,9 +137,9 @@ impl SettingsSource {
         }
     }
 
-    /// Warns that opening a named pipe waits for a program that writes to it.
+    /// Warns that opening a named pipe blocks until another program writes to it.
     fn announce_wait(&self, file: &Path) {
-        // Other pipes, such as /dev/fd/3, lead to no name.
+        // Anonymous pipes, such as `/dev/fd/3`, can't be canonicalized, so they get no warning.
         let named = file.canonicalize().and_then(|named| named.metadata());
         if named.is_ok_and(|found| found.file_type().is_fifo()) {
             let file = file.display();
@@ -155,12 +155,13 @@ impl SettingsSource {
     }
 }
 
-/// Whether a file can be read again: a pipe is empty then. A missing file may still be created.
+/// Whether a file can be reread, unlike a pipe. A missing file can, because it may be created
+/// later.
 fn is_readable_again(file: &Path) -> bool {
     file.metadata().map_or(true, |found| found.is_file())
 }
 
-/// The lines of the file of faults; a missing file has none.
+/// Reads the faults file, treating a missing file as empty.
 fn lines(file: &Path) -> Result<Zeroizing<String>, String> {
     match read_text(file) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(Zeroizing::default()),
@@ -182,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_is_told_once_and_damage_changes_nothing() {
+    fn file_change_is_reported_once_and_invalid_contents_are_ignored() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("faults");
         let mut source = source(&file, &["node 1 down", "sign: down"]);
@@ -202,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pipe_is_read_once_and_holds_for_good() {
+    fn settings_from_a_pipe_are_read_once_and_cached() {
         use std::io::Write;
         use std::os::fd::AsRawFd;
         let (cluster, mut to_cluster) = std::io::pipe().unwrap();
@@ -226,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_placed() {
+    fn fault_errors_identify_their_source() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("faults");
         std::fs::write(&file, "\nnode 9 down\n").unwrap();

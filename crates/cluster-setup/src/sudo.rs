@@ -3,13 +3,13 @@
 
 use std::path::{Path, PathBuf};
 
-/// The user who called `sudo`, if that was not root.
+/// The user who invoked `sudo`, unless that was root.
 #[must_use]
 pub fn caller() -> Option<u32> {
     id("SUDO_UID").filter(|user| *user != 0 && rustix::process::geteuid().is_root())
 }
 
-/// Whether root uses the directory of another user, who couldn't read what root creates there.
+/// Whether root is using another user's directory. That user couldn't read what root creates there.
 #[must_use]
 pub fn is_foreign(directory: &Path) -> bool {
     use std::os::unix::fs::MetadataExt;
@@ -17,7 +17,7 @@ pub fn is_foreign(directory: &Path) -> bool {
     rustix::process::geteuid().is_root() && is_others()
 }
 
-/// Creates states for the user who called `sudo` from now on.
+/// Makes the user who invoked `sudo` the owner of any cluster state created from now on.
 pub fn work_for_caller() {
     if let Some(user) = caller() {
         kmu_hsm::store::work_for(user, id("SUDO_GID"));
@@ -35,10 +35,10 @@ pub fn state_directory() -> Option<PathBuf> {
     Some(data.join("kmu"))
 }
 
-/// The home directory in the user database. `HOME` may be root's.
+/// Looks up the home directory in the user database, because `HOME` may be root's.
 fn home(user: u32) -> Option<PathBuf> {
     let user = nix::unistd::User::from_uid(user.into()).ok()??;
-    // Root could create a directory that is missing on purpose.
+    // A home directory may be missing on purpose, so don't let root create it.
     Some(user.dir).filter(|home| home.is_dir())
 }
 

@@ -10,11 +10,10 @@ use std::io::{self, Read};
 
 use zeroize::{Zeroize, Zeroizing};
 
-/// The encoding of a text.
 #[derive(Clone, Copy)]
 enum Encoding {
     Utf8,
-    /// UTF-16, with the order of the bytes in a number.
+    /// UTF-16, with the function that decodes a code unit in the right byte order.
     Utf16(fn([u8; 2]) -> u16),
 }
 
@@ -25,38 +24,39 @@ const MARKS: [(&[u8], Encoding); 3] = [
     (b"\xfe\xff", Encoding::Utf16(u16::from_be_bytes)),
 ];
 
-/// The character that ends the lines of a text.
+/// The line ending that a text uses.
 #[derive(Clone, Copy, PartialEq)]
 enum LineEnd {
-    /// LF, perhaps after CR.
+    /// LF or CRLF.
     LineFeed,
-    /// CR alone. Readers get LF in its place.
+    /// A bare CR, which is converted to LF.
     CarriageReturn,
 }
 
-/// A byte that UTF-8 never has. It marks invalid UTF-16, so that the error names the line.
+/// A byte that never occurs in UTF-8. It replaces invalid UTF-16, so that the later UTF-8 check
+/// reports the line.
 const INVALID: u8 = 0xff;
 
-/// Reads text as UTF-8 without a byte-order mark. Text without a mark is passed on unchanged, unless
-/// its lines end with CR alone.
+/// A reader that converts text to UTF-8 without a byte-order mark. Input without a mark passes
+/// through unchanged, unless its lines end with a bare CR.
 pub struct Utf8<R> {
     source: R,
     /// `None` until the beginning of the text has been read.
     encoding: Option<Encoding>,
     /// `None` until the first line has ended.
     line_end: Option<LineEnd>,
-    /// A few bytes that have not been consumed yet.
+    /// Buffered bytes that haven't been returned yet.
     ready: Vec<u8>,
 }
 
 impl<R: Read> Utf8<R> {
-    /// A reader of this source.
+    /// Wraps `source`, whose encoding is detected on the first read.
     pub fn new(source: R) -> Self {
         Self { source, encoding: None, line_end: None, ready: Vec::new() }
     }
 
-    /// Looks for a mark. It reads no further than a mark can go: a program that has written a short
-    /// line may be waiting for the answer.
+    /// Detects a byte-order mark. Reads no more than necessary, because the writer may have sent a
+    /// short line and be waiting for a response.
     fn find_encoding(&mut self) -> io::Result<Encoding> {
         loop {
             if let Some((_, encoding)) = MARKS.iter().find(|(mark, _)| *mark == self.ready) {
@@ -70,7 +70,7 @@ impl<R: Read> Utf8<R> {
         }
     }
 
-    /// Reads the next character of UTF-16, if there is one.
+    /// Decodes the next UTF-16 character, if any, into `ready`.
     fn read_character(&mut self, number: fn([u8; 2]) -> u16) -> io::Result<()> {
         let Some(first) = self.read_unit(number)? else { return Ok(()) };
         let is_half = (0xd800..0xdc00).contains(&first);
@@ -90,14 +90,14 @@ impl<R: Read> Utf8<R> {
         Ok(match unit[..] {
             [] => None,
             [one, other] => Some(number([one, other])),
-            // Half a number at the end: no character begins with this one.
+            // An odd trailing byte. Return a lone low surrogate, which fails to decode.
             _ => Some(0xdc00),
         })
     }
 }
 
 impl<R: Read> Utf8<R> {
-    /// Reads the next bytes as UTF-8, with the line ends of the source.
+    /// Reads the next bytes as UTF-8, without converting line endings.
     fn decode(&mut self, target: &mut [u8]) -> io::Result<usize> {
         let encoding = self.encoding.map_or_else(|| self.find_encoding(), Ok)?;
         self.encoding = Some(encoding);
@@ -113,8 +113,8 @@ impl<R: Read> Utf8<R> {
         Ok(length)
     }
 
-    /// Looks for the end of the first line in the bytes that were just read. After a CR, it reads on
-    /// to the next other byte.
+    /// Detects the line ending from the first line break in `text`. If `text` ends in CRs, reads
+    /// ahead to the next byte that isn't one.
     fn find_line_end(&mut self, text: &[u8]) -> io::Result<Option<LineEnd>> {
         let Some(start) = text.iter().position(|byte| b"\r\n".contains(byte)) else {
             return Ok(None);
@@ -149,22 +149,22 @@ impl<R: Read> Read for Utf8<R> {
     }
 }
 
-/// The bytes of a text as UTF-8 without a byte-order mark. They may hold something that is no text,
-/// such as remarks around a key.
+/// Converts text to UTF-8 without a byte-order mark. The result isn't validated, so that invalid
+/// bytes around a PEM key, for example, do no harm.
 #[must_use]
 pub fn utf8(bytes: &[u8]) -> Zeroizing<Vec<u8>> {
-    // No character takes more than one and a half times the bytes, so nothing secret is left behind
-    // by growth.
+    // UTF-16 grows by at most half when converted. Reserve that much, because reallocating would
+    // leave copies of secrets in memory.
     let mut text = Zeroizing::new(Vec::with_capacity(bytes.len() / 2 * 3 + 1));
     // Reading from memory doesn't fail.
     let _ = Utf8::new(bytes).read_to_end(&mut text);
     text
 }
 
-/// Turns bytes into text.
+/// Decodes bytes into a string.
 ///
 /// # Errors
-/// If a line is not UTF-8. The text names the first one.
+/// If the input isn't valid text. The message gives the first invalid line.
 pub fn text(bytes: &[u8]) -> io::Result<Zeroizing<String>> {
     let mut bytes = utf8(bytes);
     String::from_utf8(std::mem::take(&mut *bytes)).map(Zeroizing::new).map_err(|error| {
@@ -177,7 +177,7 @@ pub fn text(bytes: &[u8]) -> io::Result<Zeroizing<String>> {
     })
 }
 
-/// The text of an error without the string that it quotes from the file, which may be a password.
+/// Removes the string that a deserialization error quotes, because it may be a password.
 pub(crate) fn without_string(error: &str) -> String {
     let Some((before, quoted)) = error.split_once("string \"") else { return error.to_owned() };
     let mut is_escaped = false;
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_is_the_same_however_it_was_saved() {
+    fn utf8_and_utf16_with_a_byte_order_mark_decode_to_the_same_text() {
         let marked = ["\u{feff}", TEXT].concat();
         let saved = [
             TEXT.as_bytes().to_vec(),
@@ -219,11 +219,11 @@ mod tests {
     }
 
     #[test]
-    fn the_line_that_is_no_text_is_named() {
+    fn decoding_error_reports_the_invalid_line() {
         for bytes in [
             &b"a\nb\xe4\nc"[..],
             b"a\n\xef\xbb",
-            // A half of a pair without the other, and half a number.
+            // Unpaired surrogates, and an odd trailing byte.
             b"\xff\xfea\0\n\0\x3d\xd8b\0",
             b"\xff\xfea\0\n\0\x3d\xd8",
             b"\xff\xfea\0\n\0b",
@@ -240,14 +240,14 @@ mod tests {
             ("# a\r\rb", "# a\n\nb"),
             ("a\r", "a\n"),
             ("\r", "\n"),
-            // Otherwise, a carriage return is a character like any other.
+            // If the first line ends with LF, carriage returns are preserved.
             ("a\r\nb\r\n", "a\r\nb\r\n"),
             ("a\r\r\nb\r", "a\r\r\nb\r"),
             ("a\nb\rc\n", "a\nb\rc\n"),
         ] {
             assert_eq!(text(saved.as_bytes()).unwrap().as_str(), expected, "{saved:?}");
             assert_eq!(text(&utf16(saved, u16::to_be_bytes)).unwrap().as_str(), expected);
-            // Each byte by itself, as from a slow program.
+            // Read one byte at a time, as from a slow writer.
             let (mut reader, mut read) = (Utf8::new(saved.as_bytes()), Vec::new());
             while reader.by_ref().take(1).read_to_end(&mut read).unwrap() > 0 {}
             assert_eq!(read, expected.as_bytes(), "{saved:?}");
@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn an_error_quotes_no_string_of_a_file() {
+    fn without_string_removes_quoted_values_from_errors() {
         for (error, expected) in [
             (
                 r#"invalid type: string "a\"s3cret", expected u8 at line 1"#,
@@ -268,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn a_short_line_is_there_before_the_next_one_is_written() {
+    fn short_line_is_read_without_waiting_for_more_input() {
         use std::io::Write;
         let (reader, mut writer) = io::pipe().unwrap();
         let (mut reader, mut line) = (Utf8::new(reader), [0; 2]);
@@ -279,13 +279,13 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_has_no_mark_is_passed_on(bytes: Vec<u8>) {
+        fn input_without_a_byte_order_mark_passes_through_unchanged(bytes: Vec<u8>) {
             let is_marked = MARKS.iter().any(|(mark, _)| bytes.starts_with(mark));
             prop_assert!(is_marked || bytes.contains(&b'\r') || **utf8(&bytes) == bytes);
         }
 
         #[test]
-        fn every_character_of_utf_16_is_read(characters in "\\PC*") {
+        fn arbitrary_utf16_text_round_trips(characters in "\\PC*") {
             let read = text(&utf16(&characters, u16::to_le_bytes)).unwrap();
             prop_assert_eq!(read.as_str(), characters);
         }

@@ -9,20 +9,20 @@ pub fn is_quote(character: char) -> bool {
     matches!(character, '\u{2018}'..='\u{201f}')
 }
 
-/// Whether a character is a dash, typed or typographic.
+/// Whether a character is an ASCII hyphen or a typographic dash.
 #[must_use]
 pub fn is_dash(character: char) -> bool {
     matches!(character, '-' | '\u{2010}'..='\u{2015}' | '\u{2212}')
 }
 
-/// Whether a character looks like a space or like nothing, but isn't ASCII.
+/// Whether a character is a non-ASCII space or has zero width.
 #[must_use]
 pub fn is_invisible(character: char) -> bool {
     let is_space = character.is_whitespace() && !character.is_ascii();
     is_space || matches!(character, '\u{200b}' | '\u{2060}' | '\u{feff}')
 }
 
-/// The name of a typographic character, and the text that was typed in its place.
+/// The name of a typographic character, and its ASCII equivalent.
 fn identify(character: char) -> Option<(&'static str, &'static str)> {
     Some(match character {
         _ if character.is_ascii() => return None,
@@ -36,7 +36,7 @@ fn identify(character: char) -> Option<(&'static str, &'static str)> {
     })
 }
 
-/// A text as it was probably typed.
+/// Replaces typographic characters with their ASCII equivalents.
 #[must_use]
 pub fn as_typed(text: &str) -> String {
     let mut typed = String::with_capacity(text.len());
@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_first_character_outside_comments_is_named() {
+    fn first_typographic_character_outside_comments_is_reported() {
         for (text, expected) in [
             (
                 "a\u{a0}b",
