@@ -8,7 +8,7 @@ use crate::shell::words::Word;
 use crate::tools::completion_source::{CompletionSource, user_ids};
 use kmu_hsm::settings::Vendor;
 
-/// Completes the next word of a line, in a cluster of this vendor with these keys and users.
+/// Completes the word that follows `words`. `known` supplies the cluster's keys and users.
 pub fn next(words: &[Word], known: &CompletionSource, vendor: Vendor) -> NextWord {
     let Some((name, rest)) = words.split_first() else { return names(&OTHER_NAMES) };
     if name.as_str() == "help" && rest.is_empty() {
@@ -73,7 +73,7 @@ fn inspection(words: &[Word], known: &CompletionSource) -> NextWord {
     NextWord { expected, hint: None }
 }
 
-/// Offers the commands and these other words.
+/// Offers every command name, plus `others`.
 fn names(others: &[&str]) -> NextWord {
     let names = COMMANDS.iter().flat_map(|command| command.names).chain(others);
     let names = names.map(|name| Choice::new(name, "")).collect();
@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn values_are_completed_by_what_they_are_and_what_they_mean() {
+    fn values_are_completed_by_prefix_or_description() {
         assert_eq!(replacements("loginHSM -u A"), ["loginHSM -u AU "]);
         assert_eq!(replacements("loginHSM -u CU -s ex"), ["loginHSM -u CU -s example_user "]);
         assert_eq!(replacements("genECCKeyPair -i 571k"), ["genECCKeyPair -i 11 "]);
@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn a_usual_name_becomes_its_number() {
+    fn symbolic_name_completes_to_its_number() {
         for (line, name, number) in [
             ("genECCKeyPair -i", "p256", 2),
             ("genSymKey -t", "3des", 21),
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn what_comes_next_is_the_first_thing_missing() {
+    fn hint_shows_first_missing_flag_or_value() {
         assert_eq!(hint("genECCKeyPair ", &completer()).as_deref(), Some("-i <EC curve id>"));
         assert_eq!(hint("genECCKeyPair -i ", &completer()).as_deref(), Some("<EC curve id>"));
         assert_eq!(hint("genECCKeyPair -i 2 ", &completer()).as_deref(), Some("-l <label>"));
@@ -199,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn flags_and_the_cluster_say_what_there_is() {
+    fn value_candidates_come_from_flag_declaration_and_cluster() {
         let pair = |value: &str, meaning: &str| (value.to_owned(), meaning.to_owned());
         assert_eq!(offers("sign", "-m")[5], pair("5", "SHA1_RSA_PKCS_PSS"));
         assert_eq!(offers("sign", "-m").len(), 15);

@@ -14,7 +14,7 @@ use kmu_hsm::{Admitted, AttributeDump, Session};
 pub trait Presenter {
     fn show(&mut self, reply: &Reply, console: &mut dyn Console);
 
-    /// The text of a reply that asks a question.
+    /// Renders a reply that prompts for input.
     fn question(&self, reply: &Reply) -> String;
 
     fn attribute_file(&self, dump: &AttributeDump) -> Vec<u8>;
@@ -22,7 +22,7 @@ pub trait Presenter {
 
 pub struct Context<'a> {
     pub session: &'a mut Session,
-    /// The command's request, as faults see it.
+    /// Describes the command's request for fault matching.
     pub request: RequestInfo<'static>,
     pub console: &'a mut dyn Console,
     pub presenter: &'a mut dyn Presenter,
@@ -38,7 +38,7 @@ impl Context<'_> {
         self.session.begin(RequestInfo { operation, ..self.request })
     }
 
-    /// Asks a question, and reads a decimal number from the same place as command lines.
+    /// Prompts for a decimal number, and reads it from the same input as the commands.
     pub fn ask_number(&mut self, question: &Reply) -> Result<i64, NoAnswer> {
         self.sync();
         let mut answer = self.console.ask(&self.presenter.question(question))?;
@@ -49,7 +49,7 @@ impl Context<'_> {
         answer.trim().parse().map_err(|_| NoAnswer::Unusable)
     }
 
-    /// Reads a password from the terminal, without showing it.
+    /// Reads a password from the terminal with echo off.
     pub fn ask_password(&mut self) -> Result<Word, NoAnswer> {
         self.sync();
         self.console.ask_hidden(&self.presenter.question(&Reply::AskPassword))
@@ -65,12 +65,12 @@ impl Context<'_> {
         self.presenter.show(reply, self.console);
     }
 
-    /// Shows a text, as [`Reply::Error`] describes it.
+    /// Shows a [`Reply::Error`], with `values` substituted into `template`.
     pub fn error(&mut self, template: &'static str, values: &[&dyn Display]) {
         self.show(&Reply::Error(template, values.iter().map(ToString::to_string).collect()));
     }
 
-    /// Shows a text, as [`Reply::Warn`] describes it.
+    /// Shows a [`Reply::Warn`], with `values` substituted into `template`.
     pub fn warn(&mut self, template: &'static str, values: &[&dyn Display]) {
         self.show(&Reply::Warn(template, values.iter().map(ToString::to_string).collect()));
     }

@@ -37,7 +37,7 @@ impl Hints {
         }
     }
 
-    /// Warnings about values that the command accepts, but that are probably slips.
+    /// Warns about values that the command accepts but that are probably mistakes.
     pub fn warnings(&self, words: &[Word]) -> Vec<String> {
         let Some(command) = words.first().and_then(|name| commands::find(name)) else {
             return Vec::new();

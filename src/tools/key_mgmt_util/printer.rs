@@ -13,9 +13,10 @@ use kmu_hsm::AttributeDump;
 pub struct Printer {
     output: OutputFormat,
     record: json::JsonRecord,
-    /// The details for standard error, after the object.
+    /// Hints to print on standard error after the JSON object.
     details: Vec<Hint>,
-    /// Whether the hint for a missing login is due. It may have a password, so JSON has a generic one.
+    /// True if the caller should print the login hint. That hint may contain a password, so JSON
+    /// output gets a generic one instead.
     pub(super) needs_login: bool,
 }
 
@@ -24,7 +25,8 @@ impl Printer {
         Self { output, ..Self::default() }
     }
 
-    /// Ends the command. `name` is its first word.
+    /// In JSON mode, prints the command's object and the deferred hints. `name` is the first word
+    /// of the command line.
     pub fn finish(self, name: Option<&Word>, outcome: Outcome, console: &mut dyn Console) {
         if console.presentation().is_json() {
             console.print(&self.record.finish(name, outcome));

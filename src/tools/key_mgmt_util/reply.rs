@@ -19,33 +19,33 @@ use kmu_hsm::{ExportStep, HostWrap, ImportStep};
 
 pub enum Reply {
     HelpTable,
-    /// The help of the command with this name, the values of its flags, and an example.
+    /// The named command's help, plus its flags' valid values and an example.
     ExtendedHelp(&'static str),
-    /// The table of commands, because a command is unknown, and a hint for the person.
+    /// An unknown command: prints the help table, with this hint on standard error.
     UnknownCommand(String),
-    /// The errors in a line, and the help of the command with this name.
+    /// Usage errors, followed by the named command's help.
     Usage(&'static str, Usage),
-    /// The errors in a line, for a command that asks the partition first, if no node answers.
+    /// Usage errors of a command whose initial partition query failed.
     PartitionQueryFailed(Usage, Status),
-    /// The values that are probably the reason why a command has failed.
+    /// Hints about the values that probably caused the command to fail.
     Hints(Vec<String>),
     /// What to do about a failure that the client itself reported.
     Advice(Hint),
-    /// The reason why a line is not run. As text, it follows `Error: `.
+    /// Why a line was rejected without running. In text output, it follows `Error: `.
     Rejected(String),
-    /// An error message, in which `{i}` stands for the indent, and each `{}` for the next value. JSON
-    /// has it as a message.
+    /// An error message template and its values: `{i}` is the indent, and each `{}` is the next
+    /// value. In JSON, it appears in `messages`.
     Error(&'static str, Vec<String>),
-    /// A message of the same form, after which the command continues.
+    /// Like `Error`, but the command continues.
     Warn(&'static str, Vec<String>),
-    /// The result of the call with this name.
+    /// The name of an API call, and its status.
     Returned(&'static str, Status),
-    /// A question was cancelled, and with it the command.
+    /// The user canceled a prompt, which cancels the command.
     Cancelled,
-    /// The wait for nodes was ended with Ctrl-C.
+    /// Ctrl-C interrupted the wait for a key to replicate.
     WaitEnded,
 
-    /// The result of the call with this name, which logs in or out.
+    /// The name of a login or logout call, and its status.
     LoginReturned(&'static str, Status),
     /// The type of the user who is logged in.
     LoginStatus(Option<UserType>),
@@ -54,12 +54,12 @@ pub enum Reply {
 
     /// The result of generating a pair, with the verdict of its attestation if one was requested.
     KeyPairGenerated(Answer<KeyPair>, Option<bool>, PairAlgorithm),
-    /// The handles of a pair once more, after it was found on enough nodes.
+    /// Repeats a key pair's handles after it has replicated to enough nodes.
     KeyPairHandles(KeyPair),
     KeyCreated(KeyCreated),
     /// The result of an import, its last step, and whether the client itself wrapped the key.
     KeyImported(KeyCreated, ImportStep, bool),
-    /// The result of unWrapKey without a header, and its last step.
+    /// The result of `unWrapKey` for a key without a header, and the last step reached.
     BareKeyUnwrapped(KeyCreated, ImportStep),
     /// The length of an imported private key in PKCS#8, in bytes.
     BerLength(usize),
@@ -67,9 +67,9 @@ pub enum Reply {
     /// The result of exporting a public key, and its file.
     PublicKeyExported(Status, PathBuf),
     UnreadablePublicKey(UnreadableKey),
-    /// A file holds the handle of a key that is on the HSM already.
+    /// The file contains the handle of a key that is already on the HSM.
     AlreadyImported(Handle),
-    /// A private key file can't be opened, for this reason.
+    /// A private key file that can't be opened, and the reason.
     KeyFileNotOpened(PathBuf, String),
     UnreadablePrivateKey(UnreadableKey),
     /// The result of wrapKey, its file, and the length of the wrapped key without its header.
@@ -82,9 +82,9 @@ pub enum Reply {
     /// The result of sign, and the file of the signature.
     Signed(Status, PathBuf),
     Verified(Answer<Verdict>),
-    /// The handle of a key once more, after it was found on enough nodes.
+    /// Repeats a key's handle after it has replicated to enough nodes.
     KeyHandle(KeyOrigin, Handle),
-    /// The cluster has fewer nodes than asked for. This many hold the key.
+    /// The cluster has fewer nodes than `-min_srv`. Holds the number of nodes that have the key.
     TooFewServers(usize),
     Polled(Polled),
     /// A key did not reach this many nodes in time, and is being deleted.
@@ -102,14 +102,14 @@ pub enum Reply {
     KeyInfo(Answer<KeyInfo>),
 
     AttributesRead(AttributesRead),
-    /// The question that setAttribute asks.
+    /// The `setAttribute` prompt for a Boolean value.
     AskBoolean,
     AskPassword,
-    /// The answer to that question is missing or not a number.
+    /// The input at the `setAttribute` prompt is missing or not a number.
     UnreadableInput,
 
     TokenIssued(Answer<IssuedToken>),
-    /// The file of a token can't be written, for this reason.
+    /// A token file that can't be written, and the reason.
     TokenFileNotOpened(PathBuf, String),
     TokensListed(Answer<Vec<TokenInfo>>),
 
@@ -126,10 +126,9 @@ pub struct KeyCreated {
     pub attested: Option<bool>,
 }
 
-/// A file without a key that the HSM accepts.
+/// A file that doesn't contain a key that the HSM accepts.
 pub struct UnreadableKey {
     pub file: PathBuf,
-    /// The reason why the HSM doesn't accept it.
     pub reason: Unusable,
 }
 
@@ -146,9 +145,9 @@ impl UnreadableKey {
 
 pub struct HostWrapped {
     pub direction: HostWrap,
-    /// Whether it was aesUnwrapPkcs8Buffer.
+    /// True for `aesUnwrapPkcs8Buffer`.
     pub pkcs8: bool,
-    /// The status, which includes the writing of the file.
+    /// Also reflects a failure to write the output file.
     pub status: Status,
     /// The wrapped or unwrapped bytes.
     pub result: Option<Zeroizing<Vec<u8>>>,
@@ -157,13 +156,13 @@ pub struct HostWrapped {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FakePem {
-    /// The handle is in this file.
+    /// The key handle was written to this file.
     Written(PathBuf),
-    /// The file cannot be written, for this reason.
+    /// The file can't be written. Holds the reason.
     NotOpened(String),
     /// An attribute of the key cannot be read.
     NoAttribute,
-    /// The key is no RSA or EC private key.
+    /// The key isn't an RSA or EC private key.
     WrongKey,
     /// The key is on a binary curve, which fake PEM doesn't support.
     BinaryCurve,
@@ -177,13 +176,13 @@ pub enum ValidHandle {
     NotRead,
     /// The file holds a real key.
     RealKey,
-    /// The file holds the handle of a private key that the user may see.
+    /// The file holds the handle of a private key that is visible to the user.
     Known(u32),
-    /// The file holds another handle.
+    /// The file holds a handle that isn't a private key visible to the user.
     Unknown(u32),
 }
 
-/// The commands that make a pair.
+/// Identifies the command that generated a key pair.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PairAlgorithm {
     Ecc,
@@ -191,7 +190,7 @@ pub enum PairAlgorithm {
     Dsa,
 }
 
-/// The commands that make one key.
+/// Identifies the command that created a single key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeyOrigin {
     GenerateSymmetric,
@@ -210,7 +209,7 @@ pub struct Exported {
     pub step: ExportStep,
     /// Whether the client itself unwrapped the key.
     pub on_host: bool,
-    /// The status, which includes the writing of the file.
+    /// Also reflects a failure to write the output file.
     pub status: Status,
     pub file: PathBuf,
     pub opened: bool,
@@ -218,9 +217,8 @@ pub struct Exported {
 }
 
 pub struct Polled {
-    /// The key that is polled for.
     pub key: PolledKey,
-    /// The second since polling began.
+    /// Seconds since polling began.
     pub second: u64,
     pub status: Status,
 }
@@ -233,10 +231,10 @@ pub enum PolledKey {
 }
 
 pub struct AttributesRead {
-    /// The status, which includes the writing of the file.
+    /// Also reflects a failure to write the output file.
     pub status: Status,
     pub dump: Option<AttributeDump>,
-    /// The verdicts of the attestations of size and value, if they were asked for.
+    /// Whether the size and value attestations passed. Empty if they weren't requested.
     pub attestations: Vec<bool>,
     pub file: PathBuf,
     pub written: bool,
@@ -265,13 +263,13 @@ impl Reply {
         }
     }
 
-    /// Whether the request failed for no other reason than that nobody is logged in.
+    /// Whether the request failed only because no user is logged in.
     pub fn needs_login(&self) -> bool {
         self.status().is_some_and(|it| it.code == ReturnCode::NOT_LOGGED_IN && it.detail.is_none())
     }
 
-    /// Details that the client doesn't print, such as the reason for a help text, or the cause of a
-    /// failure of the emulator itself. They go to standard error.
+    /// Diagnostics for standard error that the real client doesn't print, such as why the help was
+    /// shown or what caused an internal failure.
     pub fn details(&self) -> Vec<Hint> {
         match self {
             Self::Usage(_, usage) | Self::PartitionQueryFailed(usage, _) => {
@@ -350,7 +348,7 @@ impl Reply {
     }
 }
 
-/// Advice on a refusal whose text gives none.
+/// Suggests a fix for return codes whose own message doesn't.
 fn advice(code: ReturnCode) -> Option<Hint> {
     let with_command = |text, command| Some(Hint::with_command(text, command));
     let text = match code {

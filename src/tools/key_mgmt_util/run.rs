@@ -32,7 +32,7 @@ pub enum InputMode {
 }
 
 impl InputMode {
-    /// Whether this is a single command that does not begin with a login of its own.
+    /// Whether this is `singlecmd` without a leading `loginHSM`.
     fn runs_without_login(&self) -> bool {
         let Self::Single(RawArguments(words)) = self else { return false };
         words.first().is_some_and(|word| {
@@ -63,7 +63,7 @@ pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Resul
         Ok(opened) => opened,
         Err(Error::Unreachable { firmware, vendor }) => {
             let output = OutputFormat::new(firmware, vendor, indent);
-            // An error of standard output doesn't matter: the start has failed anyway.
+            // Ignore write errors: startup has already failed.
             let _ = print(&output.daemon_unreachable(presentation.format));
             return Ok(Ended::NotStarted);
         }
@@ -82,7 +82,7 @@ pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Resul
                 .as_deref(),
         );
     let tool = KeyMgmtUtil::new(session, output).with_hints(hints);
-    // Only a recording needs the password any longer.
+    // From here on, the password is needed only for a recording.
     let login = login.filter(|_| start.recording.is_some()).map(|it| as_typed(it, output));
     let ended = match input {
         InputMode::Lines => {
@@ -105,8 +105,8 @@ pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Resul
     Ok(start.end(ended, &opened.cluster))
 }
 
-/// Logs in before the first command if `--login` or the environment asks for it. Returns the login
-/// of `--login`.
+/// Logs in before the first command if `--login` or the environment requests it. Returns the login
+/// only for `--login`.
 fn log_in(
     start: &Start,
     input: &InputMode,
@@ -123,7 +123,7 @@ fn log_in(
     Ok(None)
 }
 
-/// The `loginHSM` command that stands for `--login` in a recording.
+/// Builds the `loginHSM` command that represents `--login` in a recording.
 fn as_typed(
     CompletedLogin { name, password, status }: CompletedLogin,
     output: OutputFormat,
@@ -134,8 +134,8 @@ fn as_typed(
     SilentCommand { line: line.into(), output }
 }
 
-/// Reports that the arguments select no mode, as the real tool does, and then the `reason`. Returns
-/// false if the settings can't be read.
+/// Prints the real tool's error for unknown arguments, followed by `reason`. Returns false if the
+/// settings can't be read.
 pub fn reject_arguments(start: &Start, indent: Option<Indent>, reason: &str) -> io::Result<bool> {
     let format = start.shell.presentation.format;
     let settings = match read_settings(&start.cluster) {
@@ -151,10 +151,10 @@ pub fn reject_arguments(start: &Start, indent: Option<Indent>, reason: &str) -> 
     Ok(true)
 }
 
-/// Reports why kmu can't start or go on. If the output is JSON, prints an object, too.
+/// Reports a fatal error on standard error. In JSON mode, also prints a failure object.
 pub fn fail(format: Format, reason: &dyn Display) {
     if format == Format::Json {
-        // An error of standard output doesn't matter: kmu has failed anyway.
+        // Ignore write errors: kmu is already failing.
         let _ = print(&defused_json(&json::failure(None, &reason.to_string())));
     }
     report_error(reason);

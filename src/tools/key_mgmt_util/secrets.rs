@@ -6,7 +6,7 @@ use crate::shell::secrets::Secrecy;
 use crate::shell::words::Word;
 use kmu_hsm::user::PASSWORD_LENGTH;
 
-/// The secrecy of each word; `None` if the line is not a command.
+/// Classifies each word as plain, secret or suspect. Returns `None` if the line isn't a command.
 pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     let (name, rest) = words.split_first()?;
     let mut found = vec![Secrecy::Plain];
@@ -17,7 +17,7 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
         return Some(found);
     }
     let command = commands::find(name)?;
-    // After a command that takes no words, any word is as doubtful as an unknown command.
+    // If a command takes no arguments, any word after it could be a stray password.
     if !command.takes_secret()
         && !command.flags.is_empty()
         && !rest.iter().any(|word| command.flag(word).is_none() && is_like_secret_flag(word))
@@ -35,7 +35,7 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
                 let secrecy = if is_value { Secrecy::Plain } else { Secrecy::Suspect };
                 found.extend([Secrecy::Plain, secrecy]);
             }
-            // The word may be a password, or the flag of one.
+            // An unknown word could be a password, or a mistyped flag followed by one.
             None => found.extend([Secrecy::Suspect; 2]),
         }
     }
@@ -57,8 +57,8 @@ pub fn asking_for_password(mut words: Vec<Word>) -> Option<Vec<Word>> {
     Some(words)
 }
 
-/// Whether a word can be the value of a flag, and no password. No name has a colon, but `user:password`
-/// does.
+/// Whether `word` is a plausible value for `flag` rather than a misplaced password. A user name
+/// can't contain a colon, so one that does is probably `user:password`.
 fn is_value(flag: &Declaration, word: &str) -> bool {
     let is_choice = flag.choices.is_empty()
         || flag.choices.iter().any(|(value, _)| *value == word)
@@ -66,7 +66,7 @@ fn is_value(flag: &Declaration, word: &str) -> bool {
     is_choice && !(matches!(flag.hint, ValueHint::UserName) && word.contains(':'))
 }
 
-/// Whether a word begins like the flag of a password that some command takes.
+/// Whether `word` starts with any command's password flag, as in `-psecret`.
 fn is_like_secret_flag(word: &str) -> bool {
     let mut flags =
         COMMANDS.iter().flat_map(|command| command.flags).map(|flag| flag.declaration());
@@ -79,7 +79,7 @@ mod tests {
     use crate::shell::secrets::{kept, masked, mistyped};
 
     #[test]
-    fn a_password_is_masked_and_the_rest_of_the_line_stays() {
+    fn masking_replaces_only_the_password() {
         for (line, expected) in [
             ("loginHSM -u CU -p my_secret -s 'a b'", "loginHSM -u CU -p ******** -s 'a b'"),
             ("loginHSM -p 'two words' -s x", "loginHSM -p ******** -s x"),
@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn a_password_is_cut_out() {
+    fn password_is_removed_from_history_line() {
         for (line, expected) in [
             ("loginHSM -u CU -p secret -s 'a b'", "loginHSM -u CU -p -s 'a b'"),
             ("loginHSM -p 'two words' -s x", "loginHSM -p -s x"),
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn a_password_in_the_wrong_place_is_not_kept() {
+    fn misplaced_password_is_not_kept_in_history() {
         let lines = [
             "loginHSM -u CU -s x -psecret",
             "loginHSM -u CU -s x -pw secret",

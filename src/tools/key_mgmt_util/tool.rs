@@ -98,11 +98,11 @@ impl Tool for KeyMgmtUtil {
         printer.finish(None, Outcome::Refused, console);
     }
 
-    /// Counts the login command, and exactly the words that its flags need.
+    /// Returns the number of words in a leading `loginHSM`, or 0 unless another command follows it.
     fn login_length(&self, words: &[Word]) -> usize {
         let command = words.first().and_then(|name| commands::find(name));
         let Some(login) = command.filter(|it| it.operation == Operation::Login) else { return 0 };
-        // -u TYPE -s NAME -p PASSWORD, or -u TYPE -s NAME and the flag that asks for the password
+        // Either `-u TYPE -s NAME -p PASSWORD` or `-u TYPE -s NAME -hpswd`.
         let is_switch = |word: &Word| {
             login.flag(word).is_some_and(|flag| flag.declaration().placeholder.is_empty())
         };
@@ -160,7 +160,7 @@ impl Tool for KeyMgmtUtil {
     }
 }
 
-/// The files that the approval template of a command line names.
+/// Lists the files referenced by the command's approval template.
 fn approval_files(words: &[Word]) -> Vec<PathBuf> {
     let command = words.first().and_then(|name| commands::find(name));
     let flags = command.into_iter().flat_map(|command| command.flags_in(&words[1..]));
@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn a_login_takes_its_words_and_leaves_the_command() {
+    fn login_length_counts_only_a_leading_login_before_a_command() {
         let tool = tool();
         let length = |line: &str| tool.login_length(&words::split(line).unwrap());
         assert_eq!(length("loginHSM -u CU -s a -p b findKey -l x"), 7);
@@ -206,7 +206,8 @@ mod tests {
         assert_eq!(length("findKey -l loginHSM -u CU -s a -p b c"), 0);
     }
 
-    /// Words that occur in command lines, so that random lines get further than the help.
+    /// Generates mostly real command names, flags and values, so that random lines get past
+    /// parsing.
     fn word() -> impl Strategy<Value = String> {
         let names = commands::COMMANDS.iter().flat_map(|command| command.names.to_vec());
         let flags = commands::COMMANDS
@@ -217,7 +218,7 @@ mod tests {
             .chain([
                 "0", "1", "2", "6", "7", "512", "-1", "99999999999999999999", "CU", "/dev/null",
             ])
-            // -min_srv could wait without end, and -out would write files.
+            // `-min_srv` could wait forever, and `-out` would write files.
             .filter(|word| !["-min_srv", "-out"].contains(word))
             .collect();
         prop_oneof![4 => proptest::sample::select(known).prop_map(str::to_owned), 1 => "\\PC{0,12}"]
@@ -227,12 +228,12 @@ mod tests {
         #![proptest_config(ProptestConfig::with_cases(64))]
 
         #[test]
-        fn any_bytes_end_normally(bytes: Vec<u8>) {
+        fn shell_exits_normally_on_arbitrary_bytes(bytes: Vec<u8>) {
             prop_assert_eq!(run(&bytes), Ended::Normally);
         }
 
         #[test]
-        fn any_lines_of_words_end_normally(
+        fn shell_exits_normally_on_random_commands(
             lines in proptest::collection::vec(proptest::collection::vec(word(), 0..8), 0..12)
         ) {
             let login = String::from("loginHSM -u CU -s example_user -p example_pwd\n\

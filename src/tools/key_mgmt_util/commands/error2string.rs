@@ -32,7 +32,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
 
 /// Parses a 32-bit number in C's notation.
 fn read_code(word: &str) -> Result<ReturnCode, Rejection> {
-    // Only hexadecimal numbers have letters, so those need no 0x.
+    // A number that contains letters can only be hex, so `0x` is optional.
     let without_prefix = || u32::from_str_radix(word, 16).ok().filter(|_| !word.starts_with('+'));
     let number = read::c_number(word).and_then(|number| u32::try_from(number).ok());
     let number = number.or_else(without_prefix);
@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn codes_have_32_bits() {
+    fn read_code_accepts_only_32_bit_numbers() {
         assert_eq!(read_code("0xdb"), Ok(ReturnCode(0xdb)));
         assert_eq!(read_code("0xffffffff"), Ok(ReturnCode(u32::MAX)));
         assert_eq!((read_code("a5"), read_code("10")), (Ok(ReturnCode(0xa5)), Ok(ReturnCode(10))));

@@ -73,7 +73,7 @@ fn get(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     let unwritten = |error: std::io::Error| {
         (ReturnCode::OPEN_FILE, FakePem::NotOpened(format!("{}: {error}", file.display())))
     };
-    // Like the client, opens the file before the key is requested.
+    // Like the real client, open the file before requesting the key.
     let (code, outcome) = NewFile::open(&file, Readers::Anybody)
         .map_err(unwritten)
         .and_then(|new| Ok((new, fake(context, key)?)))
@@ -110,7 +110,7 @@ fn fake(context: &mut Context<'_>, key: Handle) -> Result<String, (ReturnCode, F
             return Err((ReturnCode::INVALID_INPUT, FakePem::NoAttribute));
         };
         match curve::by_nid(nid) {
-            // The client fails, too: its library has no prime field for binary curves.
+            // The real client fails too, because it assumes a curve over a prime field.
             Some(curve) if curve.is_binary() || curve.is_edwards() => {
                 return Err((ReturnCode::INVALID_INPUT, FakePem::BinaryCurve));
             }
@@ -136,7 +136,7 @@ fn is_valid(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCo
 }
 
 fn verdict(context: &mut Context<'_>, file: &Path) -> (ReturnCode, ValidHandle) {
-    // A file that can be opened but not read has no text, and so no key.
+    // A file that opens but can't be read yields empty text, so no key is found in it.
     let Ok(text) = read::key_text(file) else {
         return (ReturnCode::OPEN_FILE, ValidHandle::NotOpened);
     };
@@ -152,7 +152,8 @@ fn verdict(context: &mut Context<'_>, file: &Path) -> (ReturnCode, ValidHandle) 
             // The client compares only the lower 32 bits.
             let handle = handle as u32;
             let request = context.begin();
-            // If a private key has exactly this handle, there is no need to list the others.
+            // If a private key has exactly this handle, filter by its modulus to avoid listing
+            // every key.
             let exact = request.describe_key(Handle(handle.into())).value;
             let answer = request.find_key(&FindKey {
                 class: Some(Class::Private.number().into()),
@@ -161,7 +162,7 @@ fn verdict(context: &mut Context<'_>, file: &Path) -> (ReturnCode, ValidHandle) 
             });
             let found = answer.value.unwrap_or_default();
             if !answer.status.code.is_success() {
-                // The client reports this like a handle that it doesn't find.
+                // The real client reports a failed search as an invalid handle.
                 (answer.status.code, ValidHandle::Unknown(handle))
             } else if found.iter().any(|key| key.0 as u32 == handle) {
                 (ReturnCode::SUCCESS, ValidHandle::Known(handle))

@@ -146,7 +146,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_modulus_file_may_have_a_prefix_and_lines() {
+    fn modulus_file_accepts_0x_prefix_and_line_breaks() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("m");
         let read = |text: &str| {
@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn a_check_value_has_three_bytes() {
+    fn short_check_value_is_padded_to_three_bytes() {
         assert_eq!(pad_check_value(&[0xab]), [0, 0, 0xab]);
         assert_eq!(pad_check_value(&[1, 2, 3]), [1, 2, 3]);
         assert_eq!(pad_check_value(&[1, 2, 3, 4]), [1, 2, 3, 4]);

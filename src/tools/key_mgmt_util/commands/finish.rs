@@ -6,8 +6,8 @@ use super::prelude::*;
 use crate::tools::key_mgmt_util::reply::{KeyCreated, PairAlgorithm, Polled, PolledKey};
 use kmu_hsm::{Answer, KeyPair, Status};
 
-/// Shows a new pair with its attestation, and waits until enough nodes have it. Returns the code of
-/// the command.
+/// Shows a new key pair and its attestation, then waits for `-min_srv` nodes to have it. Returns
+/// the command's return code.
 pub fn pair(
     context: &mut Context<'_>,
     arguments: &Arguments,
@@ -23,12 +23,12 @@ pub fn pair(
     let Some(pair) = pair else { return status.code };
     let again = Some(Reply::KeyPairHandles(pair));
     let code = wait(context, arguments, &status, &Created::Pair(pair), again);
-    // The client only shows the verdict. The code makes a strict run fail.
+    // The real client only prints the attestation result. Return an error so that `--strict` fails.
     if code.is_success() && attested == Some(false) { ReturnCode::ATTESTATION_CHECK } else { code }
 }
 
-/// Shows a new key with its attestation in this reply, and waits until enough nodes have it.
-/// Returns the code of the command.
+/// Shows a new key and its attestation using `reply`, then waits for `-min_srv` nodes to have it.
+/// Returns the command's return code.
 pub fn key(
     context: &mut Context<'_>,
     arguments: &Arguments,
@@ -43,8 +43,8 @@ pub fn key(
     let (mut status, handle) = (answer.status.clone(), answer.value);
     context.show(&reply(KeyCreated { origin, answer, attested }));
     let Some(handle) = handle else { return status.code };
-    // The verdict replaces the code: a key that doesn't pass is a failure. A generated key that
-    // passes counts as complete, so the command doesn't wait for other nodes.
+    // The attestation result overrides the return code. A failed attestation fails the command, and
+    // a generated key that passes counts as complete without waiting for other nodes.
     let generated =
         matches!(origin, KeyOrigin::GenerateSymmetric | KeyOrigin::GeneratePasswordBased);
     match attested {
@@ -58,8 +58,8 @@ pub fn key(
     wait(context, arguments, &status, &Created::Key(handle), again)
 }
 
-/// The seconds after which a wait on a virtual clock ends, if the cluster has settled by then. Only
-/// waiting moves such a clock, so nothing else can happen.
+/// Caps a wait in simulated time, in seconds, unless the cluster needs longer to settle. Once it
+/// has settled, further waiting can't change the result.
 const LONGEST_VIRTUAL_WAIT: u64 = 3600;
 
 enum Created {
@@ -68,8 +68,7 @@ enum Created {
 }
 
 impl Created {
-    /// The keys to look for in each round, in order. The first one decides whether all are deleted
-    /// again.
+    /// The keys to poll in each round, in order. Only the first determines whether to roll back.
     fn polled(&self) -> Vec<(PolledKey, Handle)> {
         match self {
             Self::Key(handle) => vec![(PolledKey::Only, *handle)],
@@ -80,7 +79,7 @@ impl Created {
     }
 }
 
-/// The last second in which to look for the keys, if there is a limit.
+/// The polling timeout in seconds, or `None` to wait indefinitely.
 fn timeout(context: &Context<'_>, arguments: &Arguments) -> Option<u64> {
     let wanted = arguments.get(&TIMEOUT).filter(|timeout| *timeout > 0).map(u64::from);
     if !context.session.clock().is_virtual() {
@@ -90,9 +89,9 @@ fn timeout(context: &Context<'_>, arguments: &Arguments) -> Option<u64> {
     Some(wanted.map_or(longest, |wanted| wanted.min(longest)))
 }
 
-/// Waits until enough nodes have the new keys, then shows `again`. `status` is that of the request
-/// which made them. Ctrl-C ends the wait like the timeout. If too few nodes have the keys then,
-/// deletes them, which is a failure. Returns the code of the whole command.
+/// Waits until `-min_srv` nodes have the new keys, then shows `again`. `status` comes from the
+/// request that created them. If too few nodes have them on timeout or Ctrl-C, deletes the keys and
+/// fails. Returns the command's return code.
 fn wait(
     context: &mut Context<'_>,
     arguments: &Arguments,
@@ -111,7 +110,7 @@ fn wait(
         return status.code;
     }
     let polled = created.polled();
-    // The first key's count is known already; the others begin at zero.
+    // The create request reported the first key's node count. The others start at zero.
     let mut counts = vec![0; polled.len()];
     counts[0] = status.successes();
     let mut code = status.code;
@@ -127,7 +126,7 @@ fn wait(
         }
         for (count, (key, handle)) in counts.iter_mut().zip(&polled) {
             let status = context.begin_another(Operation::Find).find_single_key(*handle).status;
-            // Without an answer, the count stays.
+            // Keep the previous count if there are no per-node results.
             if status.nodes.is_some() {
                 *count = status.successes();
             }
@@ -135,7 +134,7 @@ fn wait(
             let lost = status.reason().filter(|reason| *reason == kmu_hsm::Reason::SessionLost);
             context.show(&Reply::Polled(Polled { key: *key, second, status }));
             if let Some(reason) = lost {
-                // Without a login, the key can be neither found nor deleted.
+                // With the session lost, the key can't be polled or deleted.
                 context.show(&Reply::Hints(vec![format!("{reason}; the key was not deleted")]));
                 return code;
             }
@@ -150,7 +149,7 @@ fn wait(
         }
         return ReturnCode::INCOMPLETE;
     }
-    // Only the first key decides about the rollback, so a public key can remain on too few nodes.
+    // Only the first key triggers a rollback, so a public key can remain on too few nodes.
     if let Some(count) = counts.iter().find(|count| **count < wanted) {
         note_too_few(context, wanted, *count);
     }

@@ -20,7 +20,7 @@ static MODULUS: Flag<u32> = Flag::required(
 .numbers(&[2048..=2048, 3072..=3072, 1024..=1024])
 .takes("{} or {}; outside FIPS mode {}, too");
 
-/// This command names the errors for which the others show their help.
+/// Unlike other commands, this one prints an error for an out-of-range value, not just the help.
 static MINIMUM_SERVERS: Flag<u8> =
     new_key_flags::MINIMUM_SERVERS.read_by(|word| match read::integer(word) {
         Ok(value) if value <= u32::from(MAX_CLUSTER_SIZE) => Ok(value as u8),
@@ -60,7 +60,7 @@ pub static COMMAND: Command = Command {
     ..Command::new(run)
 };
 
-/// Unlike genRSAKeyPair, this command checks the modulus before the flags about waiting.
+/// Unlike `genRSAKeyPair`, this command checks the modulus before `-min_srv` and `-timeout`.
 fn modulus_is_allowed(arguments: &Arguments) -> Option<Message> {
     let bits = arguments.get(&MODULUS);
     let is_allowed = |fips_mode| bits.is_some_and(|bits| dsa_modulus_allowed(fips_mode, bits));

@@ -34,7 +34,7 @@ static EXPONENT: Flag<u32> = Flag::required(
 .numbers(&[65_537..=i32::MAX as u64])
 .takes("{}, odd");
 
-/// Unlike other commands, this one refuses 0.
+/// Unlike other commands, this one rejects 0.
 static M_VALUE: Flag<u8> = new_key_flags::M_VALUE
     .read_by(|word| match read::m_value(word) {
         Ok(value) if value > 0 => Ok(value),
@@ -75,7 +75,7 @@ pub static COMMAND: Command = Command {
 
 fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, Usage> {
     let modulus_bits = arguments.required(&MODULUS)?;
-    // The client asks for the mode before it checks the modulus.
+    // The real client queries the FIPS mode before it checks the modulus.
     if let Some(status) = context.session.unreachable() {
         let code = status.code;
         context.show(&Reply::PartitionQueryFailed(Usage::default(), status));
@@ -94,7 +94,8 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     Ok(finish::pair(context, arguments, PairAlgorithm::Rsa, answer))
 }
 
-/// Parses a decimal number. The client names an error in it, and then counts the flag as missing.
+/// Parses a decimal exponent. If it's invalid, the real client prints an error and then also
+/// reports the flag as missing.
 fn read_exponent(word: &str) -> Result<u32, Rejection> {
     let reject = |message| Err(Rejection::ErrorAndMissing(message));
     if word.len() > MAX_EXPONENT_DIGITS {
@@ -119,7 +120,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn exponents_are_named_when_wrong() {
+    fn invalid_exponent_gets_a_specific_error() {
         let message = |word| match read_exponent(word) {
             Err(Rejection::ErrorAndMissing(message)) => message,
             other => format!("{other:?}"),

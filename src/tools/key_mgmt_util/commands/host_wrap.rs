@@ -8,10 +8,10 @@ use crate::tools::key_mgmt_util::reply::HostWrapped;
 use kmu_hsm::HostWrap;
 use kmu_hsm::key::Class;
 
-/// The longest file that is wrapped, in bytes.
+/// The maximum size in bytes of a file to wrap.
 const MAX_LENGTH: usize = 4096;
 
-/// The longest file that is unwrapped, in bytes: wrapping adds padding and an integrity check.
+/// The maximum size in bytes of a file to unwrap. Wrapping adds padding and an integrity check.
 const MAX_WRAPPED_LENGTH: usize = MAX_LENGTH + 16;
 
 static FILE: Flag<FileContent> = Flag::required(
@@ -91,7 +91,7 @@ pub static WRAP_UNWRAP: Command = Command {
     summary: &["Does NIST AES Wrap/Unwrap"],
     purpose: &["Wraps or unwraps a file with an AES key of the HSM."],
     flags: &[&KEY, &FILE, &MODE, &IV, &OUTPUT],
-    // The mode is checked in the command, after the warning about the vector.
+    // The handler checks for `-m`, so that the error follows the IV warning.
     required: &[&FILE, &KEY],
     syntax: &[
         "Syntax: aesWrapUnwrap -h -f <file to wrap/unwrap> -w <wrapping/unwrapping key handle> -m <wrap/unwrap mode> ",
@@ -130,7 +130,7 @@ pub static UNWRAP_PKCS8: Command = Command {
     ..Command::new(unwrap_pkcs8)
 };
 
-/// The input file, unless it is too long for this direction.
+/// Returns the input file, or an error if it exceeds the size limit for `direction`.
 fn input(
     arguments: &Arguments,
     flag: &Flag<FileContent>,

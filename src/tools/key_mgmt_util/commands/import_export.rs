@@ -10,11 +10,11 @@ use kmu_hsm::attribute::{Attribute, AttributeValue};
 use kmu_hsm::key::Class;
 use kmu_hsm::{AttributeDump, ImportKey, Incoming};
 
-/// Advice for a user who left the AES key out, where the HSM's own key can't be used.
+/// Advice for a missing `-w`, in commands that can't use the HSM's built-in wrapping key.
 pub const AES_KEY_ADVICE: &str =
     "to generate an AES key, run genSymKey -t 31 -s 32 -l wrapping -sess";
 
-/// `-wk`: the bytes of the wrapping key, with which the client itself wraps the imported key.
+/// `-wk`: a file with the raw wrapping key, so that the client can wrap the imported key locally.
 pub static HOST_KEY: Flag<FileContent> = Flag::optional(
     "-wk",
     "<wrapping key file>",
@@ -37,7 +37,7 @@ pub static KEY_FILE: Flag<PathBuf> = Flag::required(
     read::path,
 );
 
-/// `-m` of the exports: every value is accepted, any number of times, and has no effect.
+/// `-m` for export commands. It's repeatable, accepts any value, and has no effect.
 pub static MECHANISM: Flag<String> = Flag::optional(
     "-m",
     "<wrapping mechanism>",
@@ -87,8 +87,8 @@ pub fn import(
 
 pub type Encode = fn(Zeroizing<Vec<u8>>) -> Option<Zeroizing<Vec<u8>>>;
 
-/// Exports a key of a class to a file, encoded by `encode`, and shows the result. Returns the code
-/// of the command.
+/// Exports `key`, which must be of `class`, to a file encoded by `encode`, and shows the result.
+/// Returns the command's return code.
 pub fn export(
     context: &mut Context<'_>,
     arguments: &Arguments,

@@ -64,7 +64,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     let mut content = arguments.required(&FILE)?.content;
     let is_des = key_type == u32::from(KeyType::Des3.number()) && content.len() == DES_KEY_LENGTH;
     if is_des && context.session.fips_state() == FipsState::Off {
-        // A DES key equals a Triple DES key whose three parts are the same.
+        // Single DES is equivalent to Triple DES with three identical keys.
         content = Zeroizing::new(content.repeat(3));
     }
     let incoming = Incoming::Symmetric(key_type, content);

@@ -3,7 +3,7 @@
 use super::prelude::*;
 use kmu_hsm::key::Class;
 
-/// Advice for a user who left the wrapping key out.
+/// Advice for a missing `-w`.
 const WRAPPING_KEY_ADVICE: &str =
     "use -w 4, the built-in wrapping key, or generate one: genSymKey -t 31 -s 32 -l wrapping -sess";
 
@@ -23,7 +23,7 @@ pub static OBJECT: Flag<Handle> = Flag::required(
     read::handle,
 );
 
-/// `-w` of the commands by which a key leaves the HSM.
+/// `-w` for commands that export a key.
 pub static EXPORT_KEY: Flag<Handle> = Flag::required(
     "-w",
     "<wrapping key handle>",
@@ -34,7 +34,7 @@ pub static EXPORT_KEY: Flag<Handle> = Flag::required(
 .classes(&[Class::Secret])
 .advice(WRAPPING_KEY_ADVICE);
 
-/// `-w` of the commands by which a key enters the HSM.
+/// `-w` for commands that import a key.
 pub static IMPORT_KEY: Flag<Handle> = Flag::required(
     "-w",
     "<wrapper key handle>",

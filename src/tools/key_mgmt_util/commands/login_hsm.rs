@@ -51,7 +51,8 @@ pub static COMMAND: Command = Command {
     summary: &["Login to the HSM"],
     purpose: &["Begins a user's session on every HSM of the cluster."],
     flags: &[&USER_TYPE, &NAME, &PASSWORD, &HIDDEN],
-    // The others are checked in the command: a wrong type is reported before a missing name.
+    // The handler checks the other flags, so that an invalid type is reported before a missing
+    // name.
     required: &[&USER_TYPE],
     syntax: &["Syntax: loginHSM -h -u <user type> -p <password> -s <username> [-hpswd]"],
     column: 11,
@@ -82,7 +83,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     } else {
         arguments.required(&PASSWORD)?
     };
-    // A fault for a single user applies to the user who logs in.
+    // Match per-user faults against the user who is logging in.
     let request = RequestInfo { user: Some(&name), ..context.request };
     let status = context.session.begin(request).log_in(login_type, &name, &password).status;
     context.end(&Reply::LoginReturned("Cfm3LoginHSM", status))

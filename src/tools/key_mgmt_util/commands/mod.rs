@@ -115,17 +115,17 @@ pub fn find(name: &str) -> Option<&'static Command> {
     COMMANDS.iter().find(|command| command.names.contains(&name)).copied()
 }
 
-/// The words that run something without being commands.
+/// Built-ins that aren't in `COMMANDS`.
 pub const OTHER_NAMES: [&str; 3] = ["exit", "help", "quit"];
 
-/// Whether a line that begins with this word runs something, though the word names no command.
+/// Whether `word` is one of `OTHER_NAMES` or another way to ask for help.
 pub fn is_other_name(word: &str) -> bool {
-    // `?` and its like need not be offered.
+    // Help aliases such as `?` aren't in `OTHER_NAMES`, so that completion doesn't offer them.
     OTHER_NAMES.contains(&word) || asks_for_help(word)
 }
 
-/// Runs a line that has been split into words. Without any word, shows the help. `is_extended` allows
-/// kmu's own syntax, which the real tool rejects.
+/// Runs a tokenized line. An empty line shows the help. `is_extended` enables kmu's own syntax,
+/// which the real tool rejects.
 pub fn run(
     session: &mut Session,
     console: &mut dyn Console,
@@ -159,7 +159,7 @@ pub fn run(
     }
 }
 
-/// Runs a command with the flags in `words`. If it fails, names the values that are the likely cause.
+/// Parses `words` and runs the command. On failure, shows hints about the values likely at fault.
 fn parse_and_run(
     command: &'static Command,
     words: &[Word],
@@ -180,7 +180,7 @@ fn parse_and_run(
         usage.reasons.extend_from_slice(arguments.hints());
         usage
     })?;
-    // A search for what can't exist succeeds, and finds nothing.
+    // A search with an invalid filter succeeds with no results, so it needs the hints too.
     if !code.is_success() || command.operation == Operation::Find {
         let hints =
             [arguments.hints(), &unknown_values(context.session, &arguments, code)].concat();
@@ -191,7 +191,7 @@ fn parse_and_run(
     Ok(code)
 }
 
-/// Shows why a command doesn't run, or its help.
+/// Shows a command's usage errors or help instead of running it.
 fn reject(command: &Command, mut usage: Usage, context: &mut Context<'_>) -> Outcome {
     if command.partition_query != PartitionQuery::Never
         && let Some(status) = context.session.unreachable()
@@ -208,15 +208,15 @@ fn reject(command: &Command, mut usage: Usage, context: &mut Context<'_>) -> Out
     outcome
 }
 
-/// Names the keys and users that a failed command needs and that don't exist, unless its `code` says it
-/// all.
+/// Returns hints about the keys and users in a failed command that don't exist, unless `code`
+/// already makes that clear.
 fn unknown_values(session: &mut Session, arguments: &Arguments, code: ReturnCode) -> Vec<String> {
     let mut unknown = Vec::new();
     let is_clear = code == ReturnCode::INVALID_HANDLE && arguments.all::<Handle>().count() == 1;
     if is_clear || code.is_success() {
         return unknown;
     }
-    // Other users can't use any key, so it doesn't matter which ones exist.
+    // Only crypto users can use keys, so don't check handles for anyone else.
     let is_crypto_user = session.user().is_some_and(|(kind, _)| kind == UserType::CryptoUser);
     for (flag, key) in arguments.all::<Handle>().filter(|_| is_crypto_user) {
         if is_unknown_key(session, *key) {
@@ -250,7 +250,7 @@ fn help_on(word: Option<&str>, vendor: Vendor) -> Reply {
     }
 }
 
-/// The reply to a name that runs nothing in kmu.
+/// The reply to an unknown or unsupported command.
 fn not_run(name: &str, vendor: Vendor) -> Reply {
     if unsupported(vendor).any(|(_, unsupported)| unsupported == name) {
         return Reply::Rejected(format!("kmu doesn't support {name}"));
@@ -258,8 +258,8 @@ fn not_run(name: &str, vendor: Vendor) -> Reply {
     Reply::UnknownCommand(unknown_command(name))
 }
 
-/// The hint for an unknown name. It repeats the name only if it resembles that of a command:
-/// another word may be a password that was typed in the wrong place.
+/// The hint for an unknown command. It echoes `name` only if that resembles a command, because
+/// anything else could be a misplaced password.
 fn unknown_command(name: &str) -> String {
     if is_comment(name) {
         return COMMENT_HINT.to_owned();
@@ -276,7 +276,7 @@ fn unknown_command(name: &str) -> String {
     )
 }
 
-/// The hint for an unknown name that suggests a `$` line.
+/// Suggests the equivalent `$` line for an unknown command such as `ls` or `cat`.
 fn inspection_hint(name: &str) -> Option<String> {
     let name = name.to_lowercase();
     let advice = match name.strip_prefix(inspect::PREFIX).unwrap_or(&name) {
@@ -299,7 +299,7 @@ pub fn advice_for(name: &str) -> Option<&'static str> {
     COMMON_GUESSES.iter().find(|(words, _)| words.iter().any(is_name)).map(|guess| guess.1)
 }
 
-/// Words that people know from other tools, and advice for them.
+/// Command names that users commonly guess, and what to use instead.
 const COMMON_GUESSES: [(&[&str], &str); 7] = [
     (&["listKeys"], "use findKey to list keys"),
     (&["list", "ls"], "use findKey to list keys, or listUsers to list users"),

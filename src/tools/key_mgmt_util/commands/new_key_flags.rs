@@ -16,7 +16,7 @@ pub const KEY_TYPES: Choices = &[
     ("31", "AES"),
 ];
 
-/// `-t` of the commands that make a symmetric key.
+/// `-t` for commands that create a symmetric key.
 pub static SYMMETRIC_KEY_TYPE: Flag<u32> = Flag::required(
     "-t",
     "<key type>",
@@ -26,7 +26,7 @@ pub static SYMMETRIC_KEY_TYPE: Flag<u32> = Flag::required(
 )
 .choices(KEY_TYPES.split_at(3).1, |value, name| listed(value, name, &["16"], "\n"));
 
-/// Formats a choice in a list with commas. The values in `breaks` begin a new line.
+/// Formats a choice in a comma-separated list. Values in `breaks` start a new line.
 pub fn listed(value: &str, name: &str, breaks: &[&str], line: &str) -> String {
     format!("{}{value} = {name},", if breaks.contains(&value) { line } else { " " })
 }
@@ -87,7 +87,7 @@ pub static ATTEST: Flag<()> =
 /// `-attest` of the commands that accept it only once.
 pub static ATTEST_ONCE: Flag<()> = ATTEST.once();
 
-/// `-m_value` of the commands whose help doesn't explain it.
+/// `-m_value` for commands whose help doesn't describe it.
 pub static M_VALUE_UNEXPLAINED: Flag<u8> = M_VALUE.hidden();
 
 pub static MINIMUM_SERVERS: Flag<u8> = Flag::optional(
@@ -103,7 +103,7 @@ pub static MINIMUM_SERVERS: Flag<u8> = Flag::optional(
 .numbers(&[0..=32])
 .default("0");
 
-/// The help has an empty line after its explanation.
+/// The last, empty string adds the blank line that follows this flag in the help.
 pub static TIMEOUT: Flag<u32> = Flag::optional(
     "-timeout",
     "<number of seconds>",
@@ -113,7 +113,7 @@ pub static TIMEOUT: Flag<u32> = Flag::optional(
 .numbers(&[0..=u32::MAX as u64])
 .default("0");
 
-/// The checks of most commands that have these flags.
+/// The checks shared by most commands that create keys.
 pub const CHECKS: &[Check] = &[timeout_needs_minimum_servers, session_keys_are_not_shared];
 
 pub fn timeout_needs_minimum_servers(arguments: &Arguments) -> Option<Message> {
@@ -121,13 +121,13 @@ pub fn timeout_needs_minimum_servers(arguments: &Arguments) -> Option<Message> {
         .then(|| Message::Error("Minimum servers (-min_srv) option is missing".into()))
 }
 
-/// Checks that a session key is not shared: it belongs to its session.
+/// Rejects `-sess` with `-u`, because a session key can't be shared.
 pub fn session_keys_are_not_shared(arguments: &Arguments) -> Option<Message> {
     (arguments.has(&SESSION) && arguments.has(&USERS))
         .then(|| Message::Error("sharing session keys is not allowed".into()))
 }
 
-/// The message for a modulus length, unless it `is_allowed` in the cluster's FIPS mode.
+/// Returns an error unless `is_allowed(fips_mode)` accepts the modulus length.
 pub fn incorrect_modulus(fips_mode: bool, is_allowed: impl Fn(bool) -> bool) -> Option<Message> {
     let text = format!(
         "Incorrect Modulus Length for {} mode",
@@ -149,7 +149,7 @@ pub fn options_with_label(arguments: &Arguments, label: Label) -> KeyOptions {
         id: arguments.get(&ID).unwrap_or_default(),
         session: arguments.has(&SESSION),
         extractable: !arguments.has(&NON_EXTRACTABLE),
-        // In Azure, the default is true: an officer marks the keys that may wrap others.
+        // Azure defaults to true, so only keys that an officer marked as trusted can wrap.
         wrap_with_trusted: arguments
             .get(&WRAP_WITH_TRUSTED)
             .unwrap_or(arguments.vendor() == Vendor::Azure),

@@ -7,7 +7,7 @@ use crate::files::write_file::{Readers, write_file};
 use kmu_hsm::Status;
 use kmu_hsm::return_code::ReturnCode;
 
-/// Writes a result, if the request has one. If that fails, so does the request.
+/// Writes `result`, if any, to `file`. A write error is recorded in `status`.
 pub fn write(status: &mut Status, file: &Path, result: Option<impl AsRef<[u8]>>, readers: Readers) {
     if let Some(Err(error)) = result.map(|content| write_file(file, content.as_ref(), readers)) {
         fail(status, file, &error);

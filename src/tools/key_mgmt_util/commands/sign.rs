@@ -54,7 +54,7 @@ const MECHANISMS: Choices = &[
     ("19", "ECDSA_SHA512"),
 ];
 
-/// The line of a mechanism, indented by one column more than the explanation.
+/// Formats a mechanism for the help, indented one column past the description.
 fn mechanism_line(value: &str, name: &str) -> String {
     format!("\n {name:<20}- {value}")
 }
@@ -155,7 +155,7 @@ fn run_verify(context: &mut Context<'_>, arguments: &Arguments) -> Result<Return
     context.end(&Reply::Verified(answer))
 }
 
-/// Reads the type of the key, as the client does first. Reports a failure.
+/// Reads the key type first, as the real client does, and reports any failure.
 fn read_key_type(context: &mut Context<'_>, key: Handle) -> Result<(), Status> {
     let request = context.session.begin_without_fault();
     let status = request.get_attribute(key, Attribute::KeyType.number()).status;
@@ -166,7 +166,8 @@ fn read_key_type(context: &mut Context<'_>, key: Handle) -> Result<(), Status> {
     Err(status)
 }
 
-/// Reports the key's type as unreadable if the cluster is unreachable: the client reads it first.
+/// If the cluster is unreachable, reports a failure to read the key type, because that is the real
+/// client's first request.
 fn report_if_unreachable(context: &mut Context<'_>, code: ReturnCode) {
     if code == ReturnCode::DAEMON_UNREACHABLE {
         report_unreadable_key_type(context, code);
@@ -184,7 +185,7 @@ mod tests {
     use kmu_hsm::crypto::signature;
 
     #[test]
-    fn every_mechanism_is_a_choice() {
+    fn mechanism_choices_match_supported_signature_mechanisms() {
         let all = signature::MECHANISMS.iter().map(|it| (it.number.to_string(), it.name));
         let choices = MECHANISMS.iter().map(|(value, name)| ((*value).to_owned(), *name));
         assert!(all.eq(choices));

@@ -11,8 +11,8 @@ use kmu_hsm::token::{Service, TOKEN_LENGTH};
 use kmu_hsm::user::MAX_NAME_LENGTH;
 use kmu_hsm::{DeleteTokens, GetToken};
 
-/// The only valid value of the flags `-F` and `-f`: RECREATE_IF_TOKEN_TIMED_OUT for getToken, all
-/// tokens of a user for delToken.
+/// The only valid value for `getToken -F` (`RECREATE_IF_TOKEN_TIMED_OUT`) and for `delToken -f`
+/// (delete all of the user's tokens).
 const ONLY_FLAG: u32 = 4;
 
 static SERVICE: Flag<u32> =
@@ -116,12 +116,12 @@ fn only_flag(word: &str) -> Result<(), Rejection> {
     if read::integer(word)? == ONLY_FLAG { Ok(()) } else { Err(Rejection::ShowHelp) }
 }
 
-/// Finds a service that the users of a key approve. The others are for officers.
+/// Looks up a key quorum service by number, excluding the crypto officers' services.
 fn key_service(number: u32) -> Option<Service> {
     Service::from_number(number).filter(|service| !service.is_officers())
 }
 
-/// The client checks the number whatever else is wrong. A missing one counts as 0.
+/// The real client checks the service number even after other errors. A missing `-n` is invalid.
 fn service_is_known(arguments: &Arguments) -> Option<Message> {
     let service = arguments.get(&SERVICE).and_then(key_service);
     service.is_none().then(|| Message::Remark("Invalid service number".into()))
@@ -136,7 +136,7 @@ fn get(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         recreate: arguments.has(&RECREATE),
     };
     let file = arguments.required(&FILE)?;
-    // Like the client, opens the file before the token is requested.
+    // Like the real client, open the file before requesting the token.
     let mut new = match NewFile::open(&file, Readers::Anybody) {
         Ok(new) => new,
         Err(error) => return Ok(file_not_opened(context, file, &error)),
@@ -146,7 +146,7 @@ fn get(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     if let Some(issued) = &answer.value
         && let Err(error) = new.write(&issued.record).and_then(|()| new.commit())
     {
-        // Without its file, the token can't be approved.
+        // The token can't be approved without its file, so delete it.
         hsm.delete_tokens(DeleteTokens::These(&issued.record));
         return Ok(file_not_opened(context, file, &error));
     }
@@ -188,7 +188,7 @@ mod tests {
     use kmu_hsm::token::SERVICES;
 
     #[test]
-    fn every_service_is_a_choice() {
+    fn service_choices_match_key_quorum_services() {
         let all = SERVICES
             .iter()
             .filter(|row| !row.2.is_officers())

@@ -19,7 +19,7 @@ const AZURE: [(Group, &str); 13] = [
     (Group::Crypto, "aesUnwrapPkcs5Buffer"),
 ];
 
-/// The commands of a vendor's client that kmu lists and doesn't support, each with its group.
+/// The vendor's commands that kmu lists in its help but doesn't implement, with their groups.
 pub fn unsupported(vendor: Vendor) -> impl Iterator<Item = (Group, &'static str)> {
     AZURE.into_iter().filter(move |_| vendor == Vendor::Azure)
 }

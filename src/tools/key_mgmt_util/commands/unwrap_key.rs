@@ -42,7 +42,7 @@ static IV_FILE: Flag<FileContent> = Flag::optional(
 )
 .default("none");
 
-/// Stored files may have a tag of 4 bytes, although `wrapKey` doesn't write one.
+/// Accepts 4-byte tags, which existing files may have even though `wrapKey` doesn't write them.
 static TAG_LENGTH: Flag<u8> = wrap_key::TAG_LENGTH
     .explained(&["Bytes of the tag of the GCM mechanisms: 4, 8 or 12 to 16, the default"])
     .read_by(|word| wrap_key::read_tag_length(word, 4))

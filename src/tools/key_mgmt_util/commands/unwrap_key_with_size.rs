@@ -9,7 +9,7 @@ use crate::tools::key_mgmt_util::reply::KeyCreated;
 use kmu_hsm::crypto::wrap::Mechanism;
 use kmu_hsm::{KeyOptions, UnwrapWithSize};
 
-/// The length of an initialization vector, in a flag or at the beginning of a file, in bytes.
+/// The IV length in bytes, whether it's passed with `-i` or prepended to the file.
 const IV_LENGTH: usize = 8;
 
 static KEY: Flag<Handle> =
@@ -141,11 +141,11 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     warn_of_defaults(context, arguments);
     let (vector, wrapped) = match file.content.split_at_checked(IV_LENGTH) {
         Some((vector, wrapped)) if template => (Some(vector.to_vec()), wrapped),
-        // A file that is too short for the vector holds no key either.
+        // A file too short for the IV can't contain a key either.
         None if template => (None, &[][..]),
         _ => (arguments.get(&IV), file.content.as_slice()),
     };
-    // Zeros mean that the mechanism's own vector was used.
+    // An all-zero IV means that the mechanism's default IV was used.
     let vector = vector.filter(|vector| vector.iter().any(|byte| *byte != 0));
     let answer = context.begin().unwrap_with_size(&UnwrapWithSize {
         wrapped: wrapped.to_vec(),

@@ -102,7 +102,7 @@ pub static IV: Flag<Vec<u8>> = Flag::optional(
 .takes("16 hexadecimal digits")
 .default("a6a6a6a6a6a6a6a6");
 
-/// The file for the initialization vector that the HSM has drawn.
+/// The output file for the IV that the HSM generates.
 static IV_OUTPUT: Flag<PathBuf> = Flag::optional(
     "-iv_file",
     "<IV file>",
@@ -121,7 +121,8 @@ pub static TAG_LENGTH: Flag<u8> = Flag::optional(
 .takes("{}, or {}")
 .default("16");
 
-/// Reads a tag length that GCM allows (SP 800-38D, section 5.2.1.2), from `minimum` bytes.
+/// Parses a tag length that GCM allows (SP 800-38D, section 5.2.1.2) and that is at least `minimum`
+/// bytes.
 pub fn read_tag_length(word: &str, minimum: u32) -> Result<u8, Rejection> {
     match read::integer(word) {
         Ok(length @ (4 | 8 | 12..=16)) if length >= minimum => Ok(length as u8),
@@ -156,7 +157,7 @@ pub static COMMAND: Command = Command {
     ..Command::new(wrap)
 };
 
-/// Builds the mechanism from the flags. A `vector` that is passed in replaces that of `-i`.
+/// Builds the mechanism from the flags. `iv` overrides `-i`.
 pub fn wrap_mechanism(arguments: &Arguments, iv: Option<Vec<u8>>) -> WrapMechanism {
     WrapMechanism {
         mechanism: arguments.get(&MECHANISM).unwrap_or(Mechanism::AesKeyWrapPadPkcs5),
@@ -170,7 +171,7 @@ pub fn wrap_mechanism(arguments: &Arguments, iv: Option<Vec<u8>>) -> WrapMechani
     }
 }
 
-/// Checks that the mechanism is given, if the client has no default one: AWS's client 3.
+/// Requires `-m` with AWS's version 3 client, which has no default mechanism.
 pub fn check_mechanism(context: &Context<'_>, is_given: bool) -> Result<(), Usage> {
     let has_default =
         context.session.firmware() == Firmware::First || context.session.vendor() != Vendor::Aws;
@@ -180,7 +181,7 @@ pub fn check_mechanism(context: &Context<'_>, is_given: bool) -> Result<(), Usag
     Err(Usage::error("Wrapping mechanism (-m) is missing."))
 }
 
-/// Names the given flags that have no effect. The client doesn't mention them.
+/// Warns about flags that have no effect with `mechanism`. The real client ignores them silently.
 pub fn ignored_flags(arguments: &Arguments, mechanism: Mechanism) -> Option<String> {
     let data = ADDITIONAL_DATA.declaration.name;
     let iv = IV_OUTPUT.declaration.name;
@@ -231,8 +232,8 @@ fn wrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, 
     context.end(&Reply::KeyWrapped(status, file, length))
 }
 
-/// Writes the wrapped key, and its vector if that has a file of its own. Writes both or none, as
-/// one is of no use without the other. The error has the path of the file that can't be written.
+/// Writes the wrapped key and, if it has a separate file, the IV. Writes both or neither, because
+/// each is useless without the other. The error includes the path that failed.
 fn write_wrapped<'path>(
     file: &'path Path,
     wrapped: &[u8],

@@ -5,46 +5,47 @@ use std::any::Any;
 use super::flag::{Flag, Message, UnreadableFile};
 use kmu_hsm::settings::Vendor;
 
-/// The arguments of a command: the value of each given flag, read as soon as its word was reached.
-/// No value is read twice, so that a file may be a pipe.
+/// A command's parsed flag values. Each value is read exactly once, during parsing, so a file
+/// argument can be a pipe.
 #[derive(Default)]
 pub struct Arguments {
     values: Vec<(&'static str, Box<dyn Any>)>,
-    /// The flags whose files can't be read, and the files.
+    /// Files that couldn't be read, each with its flag.
     pub(super) unreadable: Vec<(&'static str, UnreadableFile)>,
-    /// The properties of the cluster that the checks need.
+    /// Cluster settings that the cross-flag checks depend on.
     pub(super) fips_mode: bool,
     pub(super) vendor: Vendor,
-    /// Whether the help is shown in any case, so that some checks add no message.
+    /// True if the help will be shown regardless, in which case some checks add no message.
     pub(super) shows_help: bool,
-    /// Explanations of values that are probably the reason if the command fails.
+    /// Hints about suspicious values, to show if the command fails.
     pub(super) hints: Vec<String>,
 }
 
-/// The reasons why a command doesn't run.
+/// A usage error or help request: what to print instead of running the command.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Usage {
     /// The files that can't be read. They are reported first.
     pub unreadable_files: Vec<UnreadableFile>,
     pub messages: Vec<Message>,
-    /// The number of messages that precede those of the command's checks.
+    /// How many of `messages` were added before the command's checks ran.
     pub unchecked: usize,
-    /// Whether the message about an unknown curve comes last, in place of the help.
+    /// True to print the unknown curve error instead of the help.
     pub unknown_curve: bool,
-    /// Whether the user asked for the help and made no mistake.
+    /// True if the user asked for help and the line has no errors.
     pub help_requested: bool,
-    /// The mistakes in the line, with the values that are right. The client doesn't print them, so
-    /// they go to standard error.
+    /// Explanations of each error, including the valid values. The real client doesn't print these,
+    /// so they go to standard error.
     pub reasons: Vec<String>,
 }
 
 impl Usage {
-    /// A refusal with one message, after `Error: `.
+    /// A usage error with one message, prefixed with `Error: `.
     pub fn error(message: impl Into<String>) -> Self {
         Self::with_message(Message::Error(message.into()))
     }
 
-    /// A refusal for this reason. The client only shows its help.
+    /// A usage error for which the real client prints only the help. `reason` goes to standard
+    /// error.
     pub fn with_reason(reason: String) -> Self {
         Self { reasons: vec![reason], ..Self::default() }
     }
@@ -73,12 +74,12 @@ impl Arguments {
         self.unreadable.iter().any(|(name, _)| *name == flag.declaration.name)
     }
 
-    /// The values that the client leaves to the HSM, although the help does not list them.
+    /// Hints about values outside the documented range, which the client passes on to the HSM.
     pub fn hints(&self) -> &[String] {
         &self.hints
     }
 
-    /// The files that can't be read, though the command runs.
+    /// Unreadable files that didn't prevent the command from running.
     pub fn unreadable_files(&self) -> impl Iterator<Item = &UnreadableFile> {
         self.unreadable.iter().map(|(_, file)| file)
     }
@@ -91,7 +92,7 @@ impl Arguments {
         self.vendor
     }
 
-    /// Whether the help is shown whatever the checks find.
+    /// Whether the help will be shown regardless of the checks.
     pub fn shows_help(&self) -> bool {
         self.shows_help
     }

@@ -13,7 +13,7 @@ use kmu_hsm::settings::Vendor;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Group {
     Administration,
-    /// Approvals by m of the n users of a key.
+    /// M of N quorum authentication.
     Quorum,
     AsymmetricGeneration,
     SymmetricGeneration,
@@ -25,15 +25,15 @@ pub enum Group {
     Helper,
 }
 
-/// The words that a command takes after its name.
+/// Which arguments a command accepts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Words {
     Flags,
     /// The declared flags. Words after `-h` are ignored.
     FlagsUntilHelp,
-    /// None. Any word shows the help.
+    /// No arguments. Passing any shows the help.
     None,
-    /// Any words, which are ignored.
+    /// Any arguments are accepted and ignored.
     Ignored,
 }
 
@@ -41,7 +41,7 @@ pub enum Words {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ending {
     Line,
-    /// The end of the line and an empty line.
+    /// A newline followed by a blank line.
     EmptyLine,
     Curves,
     TokenFlags,
@@ -50,27 +50,26 @@ pub enum Ending {
     AttributesNote,
 }
 
-/// Checks several arguments together. Returns the error, if there is one.
+/// Validates a combination of arguments. Returns the error message, if any.
 pub type Check = fn(&Arguments) -> Option<Message>;
 
-/// Whether a command asks the partition for its FIPS state even if its words are wrong.
+/// Whether a command queries the partition's FIPS state even when its arguments are invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PartitionQuery {
     Never,
     AfterChecks,
-    /// Yes, before the checks. They are made only if the partition answers.
+    /// Queries before the checks, which run only if the query succeeds.
     BeforeChecks,
 }
 
 pub type Handler = fn(&mut Context<'_>, &Arguments) -> Result<ReturnCode, Usage>;
 
 pub struct Command {
-    /// Its name, and other spellings that run it.
+    /// The canonical name, followed by any aliases.
     pub names: &'static [&'static str],
     pub group: Group,
-    /// The kind of its requests, as faults distinguish them.
+    /// The request type, for fault matching.
     pub operation: Operation,
-    /// Whether it asks the partition for its FIPS state even if its words are wrong.
     pub partition_query: PartitionQuery,
     /// Its description in the help table, line by line.
     pub summary: &'static [&'static str],
@@ -81,25 +80,25 @@ pub struct Command {
     pub flags: &'static [&'static dyn AnyFlag],
     /// The required flags, in the order in which missing ones are reported.
     pub required: &'static [&'static dyn AnyFlag],
-    /// The lines of its help that show the syntax. TABs are indents. A command without these lines has a
-    /// short help.
+    /// The syntax lines of the help, with tabs for indentation. If empty, the command has the short
+    /// form of help.
     pub syntax: &'static [&'static str],
     /// The number of empty lines between the syntax and the flags.
     pub gap: usize,
-    /// The column of its help at which explanations start, from 0.
+    /// The zero-based column where flag descriptions start in the help.
     pub column: usize,
     /// The text after the last flag in its help.
     pub ending: Ending,
-    /// The end of a sentence in a short help: the condition under which the command runs.
+    /// Text appended to the first sentence of the short help, stating when the command can run.
     pub condition: &'static str,
-    /// Checks of several arguments together.
+    /// Validations that involve more than one flag.
     pub checks: &'static [Check],
     pub example: Example,
     pub run: Handler,
 }
 
 impl Command {
-    /// The defaults of a declaration: the command only reads, and has no flags yet.
+    /// Default field values: a read-only command with no flags.
     pub const fn new(run: Handler) -> Self {
         Self {
             names: &[],
@@ -122,23 +121,23 @@ impl Command {
         }
     }
 
-    /// The name that the help and every message use.
+    /// The canonical name, used in the help and in messages.
     pub fn name(&self) -> &'static str {
         self.names.first().copied().unwrap_or_default()
     }
 
-    /// Its flags in the client of this vendor.
+    /// The flags that `vendor`'s client supports.
     pub fn flags_of(&self, vendor: Vendor) -> impl Iterator<Item = &'static dyn AnyFlag> {
         let flags = self.flags.iter().copied();
         flags.filter(move |flag| flag.declaration().only_for.is_none_or(|only| only == vendor))
     }
 
-    /// Finds its flag of this name, in the client of any vendor.
+    /// Looks up a flag by name, regardless of vendor.
     pub fn flag(&self, name: &str) -> Option<&'static dyn AnyFlag> {
         self.flags.iter().find(|flag| flag.declaration().name == name).copied()
     }
 
-    /// Its flags among these words, each with its value. Other words are skipped.
+    /// Extracts this command's flags and their values from `words`, skipping anything else.
     pub fn flags_in<'w>(&self, words: &'w [Word]) -> Vec<(&'static Declaration, Option<&'w Word>)> {
         let (mut words, mut found) = (words.iter(), Vec::new());
         while let Some(word) = words.next() {

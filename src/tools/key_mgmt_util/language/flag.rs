@@ -13,18 +13,18 @@ use kmu_hsm::key::Class;
 use kmu_hsm::names::Handle;
 use kmu_hsm::settings::Vendor;
 
-/// A message about a line that is not run. The variants differ in how it begins.
+/// A usage error message. The variants differ in indentation, prefix and line breaks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
-    /// Indented, after `Error: `.
+    /// Indented, prefixed with `Error: `.
     Error(String),
     /// Indented, without a prefix.
     Plain(String),
-    /// At the margin, after `Error: `.
+    /// Unindented, prefixed with `Error: `.
     AtMargin(String),
-    /// As [`Message::Error`], but without the end of the line.
+    /// Like [`Message::Error`], but without a trailing newline.
     Open(String),
-    /// At the margin, without a prefix or an empty line before it.
+    /// Unindented, with no prefix and no leading blank line.
     Remark(String),
     /// A [`Message::Remark`] about a value that only FIPS mode forbids.
     FipsRemark(String),
@@ -33,34 +33,34 @@ pub enum Message {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnreadableFile {
     pub path: PathBuf,
-    /// Whether it can be read, but is empty.
+    /// True if the file is readable but empty.
     pub empty: bool,
-    /// The reason, for the person at the terminal. The client doesn't print it.
+    /// The cause, which kmu reports but the real client doesn't.
     pub reason: String,
 }
 
 impl UnreadableFile {
-    /// The file and the reason, for the person at the terminal.
+    /// Formats the path and the cause as a diagnostic.
     pub fn detail(&self) -> String {
         format!("{}: {}", self.path.display(), self.reason)
     }
 }
 
-/// The consequence of an unreadable file.
+/// What happens when a flag's file can't be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum IfUnreadable {
     /// The flag counts as missing if it is required; otherwise the help is shown.
     CountAsMissing,
     ShowHelp,
-    /// The command runs, and refuses the request itself ([`super::Arguments::is_unreadable`]).
+    /// The command runs and must handle the failure itself ([`super::Arguments::is_unreadable`]).
     Continue,
 }
 
-/// The reason why a reader refuses a value, and the consequence.
+/// Why a flag's parser rejected a value, which determines what is printed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Rejection {
-    /// The flag counts as missing. For a required flag, only its absence is reported; the
-    /// value of an optional one is called invalid.
+    /// A required flag is reported as missing. An optional flag is reported as having an invalid
+    /// value.
     CountsAsMissing,
     /// This message is shown (after `Error: `), and the flag counts as missing.
     ErrorAndMissing(String),
@@ -86,11 +86,11 @@ impl Rejection {
 pub struct Flag<T: 'static> {
     /// The part of the declaration that doesn't depend on the type.
     pub declaration: Declaration,
-    /// Reads the value, once for each time that the flag is given.
+    /// Parses the value. Called once per occurrence of the flag.
     pub read: fn(&str) -> Result<T, Rejection>,
 }
 
-// Deriving these would demand them of the value, too.
+// Implemented by hand because deriving would require `T: Copy` and `T: Clone`.
 impl<T> Copy for Flag<T> {}
 
 impl<T> Clone for Flag<T> {
@@ -111,9 +111,10 @@ pub struct Declaration {
     /// The message if the flag is required and missing. If it is empty, the help is shown without a
     /// message.
     pub missing: &'static str,
-    /// Whether that message lacks the prefix `Error: `.
+    /// True to print `missing` without the `Error: ` prefix.
     pub missing_plainly: bool,
-    /// For a flag that is only sometimes required, the whole rule in words. The command enforces it.
+    /// Describes when a conditionally required flag is needed. The command itself enforces the
+    /// rule.
     pub requirement: Option<&'static str>,
     /// The lines of the explanation in the help, without the choices.
     pub description: &'static [&'static str],
@@ -121,35 +122,34 @@ pub struct Declaration {
     hidden: bool,
     /// The only valid values, each with its name.
     pub choices: Choices,
-    /// Formats a choice at the end of the explanation, beginning with the separator from the one
-    /// before.
+    /// Formats one choice for the help text, including its leading separator.
     choice_text: fn(&str, &str) -> String,
-    /// The values that the help names. The client leaves it to the HSM to reject some others.
+    /// The documented values. The client passes some others through for the HSM to reject.
     pub valid: Valid,
-    /// The template that describes them.
+    /// The template that describes the valid values.
     takes: &'static str,
-    /// The default value, in words; empty for a flag that is required or takes no value.
+    /// Describes the default value. Empty if the flag is required or takes no value.
     pub default: &'static str,
-    /// Whether the flag may be given again: the last one counts.
+    /// Whether the flag can be repeated. The last value wins.
     pub repeats: bool,
     /// Whether the value is a password, which must not be stored or shown.
     pub secret: bool,
-    /// Lists the files that the flag's own file names. The command reads them as well.
+    /// Lists the files referenced by this flag's file, which the command also reads.
     pub files_in: fn(&Path) -> Vec<PathBuf>,
-    /// The kind of values that completion offers beside the choices.
+    /// What completion offers in addition to `choices`.
     pub hint: ValueHint,
     /// The classes of keys that can work with this flag. `@LABEL` and completion ignore the others.
     pub classes: &'static [Class],
     /// The only vendor whose client has the flag; `None` if all have it.
     pub only_for: Option<Vendor>,
-    /// Advice on how to get a value, if the flag was left out; may be empty.
+    /// Advice on how to find a value, shown if the flag is omitted. May be empty.
     pub advice: &'static str,
 }
 
 pub type Choices = &'static [(&'static str, &'static str)];
 
 impl Declaration {
-    /// The lines of the explanation; none if the help leaves the flag out.
+    /// The flag's help text, line by line. Empty for a hidden flag.
     pub fn explanation(&self) -> Vec<String> {
         if self.hidden {
             return Vec::new();
@@ -162,12 +162,12 @@ impl Declaration {
         text.split('\n').map(str::to_owned).collect()
     }
 
-    /// The valid values in words; empty for a flag without a value.
+    /// Describes the valid values. Empty for a flag that takes no value.
     pub fn takes(&self) -> String {
         self.valid.describe(self.takes)
     }
 
-    /// The values that have names, in the client of this vendor.
+    /// The values that have symbolic names in `vendor`'s client.
     pub fn named_values(&self, vendor: Vendor) -> Vec<Choice> {
         match self.hint {
             ValueHint::Curve => value_names::curves(vendor),
@@ -181,8 +181,8 @@ impl Declaration {
         KeyName::parse(word).filter(|_| self.hint == ValueHint::Handle)
     }
 
-    /// Explains a refusal: names the valid values, and the refused word unless it may be a
-    /// password.
+    /// Explains why `word` was rejected and lists the valid values. Omits `word` if the flag is
+    /// secret.
     pub(super) fn explain_rejection(&self, word: &str, vendor: Vendor) -> String {
         let (name, takes) = (self.name, self.takes());
         if self.secret {
@@ -200,7 +200,7 @@ impl Declaration {
     }
 }
 
-/// A flag of any type, for tables.
+/// A type-erased flag, so that flags with different value types can share a list.
 pub trait AnyFlag: Sync {
     /// The part of the declaration that doesn't depend on the type.
     fn declaration(&self) -> &Declaration;
@@ -274,37 +274,37 @@ impl Flag<Handle> {
 }
 
 impl<T: FlagValue> Flag<T> {
-    /// The same flag, with this placeholder in the syntax.
+    /// Sets the placeholder shown in the syntax line.
     pub const fn shown_as(mut self, placeholder: &'static str) -> Self {
         self.declaration.placeholder = placeholder;
         self
     }
 
-    /// The same flag, with this message for when it is missing.
+    /// Sets the error message for when the flag is missing.
     pub const fn if_missing(mut self, message: &'static str) -> Self {
         self.declaration.missing = message;
         self
     }
 
-    /// The same flag, with these lines in the help.
+    /// Sets the flag's help text.
     pub const fn explained(mut self, lines: &'static [&'static str]) -> Self {
         self.declaration.description = lines;
         self
     }
 
-    /// The same flag, which the help omits.
+    /// Omits the flag from the help.
     pub const fn hidden(mut self) -> Self {
         self.declaration.hidden = true;
         self
     }
 
-    /// The same flag, with this reader of its value.
+    /// Replaces the value parser.
     pub const fn read_by(self, read: fn(&str) -> Result<T, Rejection>) -> Self {
         Self { read, ..self }
     }
 
-    /// The same flag, limited to these values. `text` formats each of them for the end of the
-    /// explanation, beginning with the separator from the one before.
+    /// Restricts the flag to `choices`. `text` formats each choice for the help text, including its
+    /// leading separator.
     pub const fn choices(mut self, choices: Choices, text: fn(&str, &str) -> String) -> Self {
         self.declaration.choices = choices;
         self.declaration.choice_text = text;
@@ -316,66 +316,66 @@ impl<T: FlagValue> Flag<T> {
         self
     }
 
-    /// The same flag, for the numbers in these ranges.
+    /// Declares the numbers in `ranges` as the valid values.
     pub const fn numbers(self, ranges: &'static [RangeInclusive<u64>]) -> Self {
         self.valid(Valid::Numbers(ranges))
     }
 
-    /// The same flag, with a template for [`Valid::describe`].
+    /// Sets the template for [`Valid::describe`].
     pub const fn takes(mut self, values: &'static str) -> Self {
         self.declaration.takes = values;
         self
     }
 
-    /// The same flag, with this default.
+    /// Sets the default value shown in the help.
     pub const fn default(mut self, value: &'static str) -> Self {
         self.declaration.default = value;
         self
     }
 
-    /// The same flag, whose absence is reported without `Error: `.
+    /// Reports a missing flag without the `Error: ` prefix.
     pub const fn plain_if_missing(mut self) -> Self {
         self.declaration.missing_plainly = true;
         self
     }
 
-    /// The same flag, which is required only as this rule says.
+    /// Documents when the flag is required.
     pub const fn requirement(mut self, rule: &'static str) -> Self {
         self.declaration.requirement = Some(rule);
         self
     }
 
-    /// The same flag, with advice on how to get a value.
+    /// Sets the advice shown if the flag is omitted.
     pub const fn advice(mut self, advice: &'static str) -> Self {
         self.declaration.advice = advice;
         self
     }
 
-    /// The same flag, for which completion offers these values.
+    /// Sets the kind of value that completion offers.
     pub const fn hint(mut self, hint: ValueHint) -> Self {
         self.declaration.hint = hint;
         self
     }
 
-    /// The same flag, which only this vendor's client has.
+    /// Restricts the flag to one vendor's client.
     pub const fn only_for(mut self, vendor: Vendor) -> Self {
         self.declaration.only_for = Some(vendor);
         self
     }
 
-    /// The same flag, whose value is a password.
+    /// Marks the value as a password.
     pub const fn secret(mut self) -> Self {
         self.declaration.secret = true;
         self
     }
 
-    /// The same flag, whose file names other files, listed by `files_in`.
+    /// Sets the function that lists the files referenced by this flag's file.
     pub const fn lists_files(mut self, files_in: fn(&Path) -> Vec<PathBuf>) -> Self {
         self.declaration.files_in = files_in;
         self
     }
 
-    /// The same flag, which may be given again: the last one counts.
+    /// Allows the flag to be repeated. The last value wins.
     pub const fn repeatable(mut self) -> Self {
         self.declaration.repeats = true;
         self
@@ -383,7 +383,7 @@ impl<T: FlagValue> Flag<T> {
 }
 
 impl Flag<()> {
-    /// The same flag, which may be given once only.
+    /// Disallows repeating the flag.
     pub const fn once(mut self) -> Self {
         self.declaration.repeats = false;
         self

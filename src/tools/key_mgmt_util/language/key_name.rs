@@ -1,5 +1,5 @@
-//! `@LABEL`, which names a key wherever a flag takes a handle. A name means exactly one key, or the
-//! command doesn't run.
+//! `@LABEL`, which selects a key wherever a flag takes a handle. It must match exactly one key, or
+//! the command doesn't run.
 
 use std::fmt;
 
@@ -10,11 +10,11 @@ use kmu_hsm::names::Handle;
 
 pub const ALL_CLASSES: [Class; 3] = [Class::Public, Class::Private, Class::Secret];
 
-/// The most keys that an error message lists.
+/// The maximum number of keys listed in an error message.
 const MAX_CANDIDATES: usize = 10;
 
-/// Finds the user's keys that have a label. It fails if a request would fail too, such as without a
-/// login.
+/// Looks up the user's keys by label. Fails whenever a request would, for example if no user is
+/// logged in.
 pub type KeyLookup<'a> = &'a dyn Fn(&str) -> Result<Vec<(Handle, Class)>, Status>;
 
 /// `@LABEL` or `CLASS@LABEL`.
@@ -34,8 +34,8 @@ impl<'a> KeyName<'a> {
         is_name.then_some(Self { class: named, label })
     }
 
-    /// Picks the one key that this name means among those with its label, for a flag that works with
-    /// keys of these `classes`. The error says what to write instead.
+    /// Selects the single key in `labeled` that matches this name's class, or else one of the
+    /// flag's `classes`. The error suggests what to write instead.
     pub fn select(self, classes: &[Class], labeled: &[(Handle, Class)]) -> Result<Handle, String> {
         let classes = self.class.as_ref().map_or(classes, std::slice::from_ref);
         let mut matches = labeled.to_vec();

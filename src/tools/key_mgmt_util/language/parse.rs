@@ -17,8 +17,8 @@ use kmu_hsm::settings::Vendor;
 /// No key has this handle.
 const NO_KEY: Handle = Handle(0);
 
-/// Reads the words after a command. The [`Usage`] says what to print if the command must not run.
-/// Without `keys`, a key name is an invalid value, as it is for the real tool.
+/// Parses a command's arguments. On failure, the [`Usage`] says what to print instead of running
+/// it. Without `keys`, `@LABEL` is an invalid value, as it is for the real tool.
 pub fn parse(
     command: &'static Command,
     words: &[Word],
@@ -43,7 +43,7 @@ pub fn parse(
     parser.arguments.vendor = vendor;
     let rest = parser.read(command, words, vendor);
     if parser.usage.unknown_curve {
-        // The client looks at no further word. People want to know about all.
+        // The real client stops parsing here. Parse the rest to report every error at once.
         let mut further = Parser::default();
         further.read(command, rest, vendor);
         parser.usage.reasons.append(&mut further.usage.reasons);
@@ -53,27 +53,26 @@ pub fn parse(
     parser.finish(command)
 }
 
-/// The state of parsing after some of the words.
 #[derive(Default)]
 struct Parser<'k> {
     keys: Option<KeyLookup<'k>>,
     arguments: Arguments,
     usage: Usage,
     help_requested: bool,
-    /// Whether a mistake was made that shows the help.
+    /// Whether an error occurred that causes the help to be shown.
     has_error: bool,
-    /// Whether the last word was unknown. Then the next one may be a part of the same mistake.
+    /// Whether the previous word was unknown, in which case the next may be part of the same error.
     follows_unknown: bool,
-    /// Whether any word was unknown. Then it may have been meant for a flag that is missing.
+    /// Whether any word was unknown. It may be a typo for a flag that appears to be missing.
     saw_unknown: bool,
-    /// The flags whose values were refused.
+    /// The flags whose values were rejected.
     rejected: Vec<&'static str>,
-    /// Whether a key name matched no key or several. Repeating its flag doesn't make up for that.
+    /// Whether a key name matched no key or several. Repeating the flag doesn't clear this error.
     has_unresolved_name: bool,
 }
 
 impl Parser<'_> {
-    /// Reads words up to the end, or up to an unknown curve. Returns those that are left.
+    /// Parses `words`, stopping early at an unknown curve. Returns the unparsed words.
     fn read<'w>(
         &mut self,
         command: &'static Command,
@@ -130,13 +129,13 @@ impl Parser<'_> {
         !declaration.repeats && self.arguments.value(declaration.name).is_some()
     }
 
-    /// Records a mistake that shows the help, and its reason.
+    /// Records an error that causes the help to be shown.
     fn reject(&mut self, reason: String) {
         self.has_error = true;
         self.usage.reasons.push(reason);
     }
 
-    /// Records an unknown word.
+    /// Records an unknown word. Consecutive ones are reported once, unless they look like flags.
     fn reject_unknown(&mut self, word: &str, reason: impl FnOnce() -> String) {
         self.has_error = true;
         if !self.follows_unknown || word.starts_with(is_dash) {
@@ -224,7 +223,7 @@ impl Parser<'_> {
         )
     }
 
-    /// Finds a missing flag, and runs the checks.
+    /// Reports missing required flags and runs the command's checks.
     fn finish(mut self, command: &Command) -> Result<Arguments, Usage> {
         let missing =
             |flag: &&&dyn AnyFlag| self.arguments.value(flag.declaration().name).is_none();
@@ -259,7 +258,7 @@ impl Parser<'_> {
         if help_requested || has_error || !usage.messages.is_empty() {
             usage.help_requested = help_requested && !has_error && usage.messages.is_empty();
             usage.reasons.append(&mut arguments.hints);
-            // Only a command that runs reports these files itself.
+            // The command won't run, so it can't report these files itself.
             usage.reasons.extend(arguments.unreadable.iter().map(|(_, file)| file.detail()));
             return Err(usage);
         }
@@ -267,8 +266,8 @@ impl Parser<'_> {
     }
 }
 
-/// The reason why one of the words is refused. The first word may be a value whose flag was
-/// forgotten.
+/// Explains why `word` wasn't recognized. If it's the first argument, it may be a value whose flag
+/// was omitted.
 fn unknown_word(command: &Command, word: &Word, words: &[Word], vendor: Vendor) -> String {
     if command.takes_secret() {
         return unknown_secret(command, word, words, vendor);
@@ -295,8 +294,8 @@ fn unknown_word(command: &Command, word: &Word, words: &[Word], vendor: Vendor) 
     format!("{} has no flag {:?}{hint}", command.name(), word.as_str())
 }
 
-/// The same for a command that takes a password, which may be any word. So the message has the word
-/// itself only if a flag has this value, and otherwise its place.
+/// Like `unknown_word`, for a command that takes a password. Any word could be the password, so the
+/// message gives its position instead, unless the word is one of a flag's choices.
 fn unknown_secret(command: &Command, word: &Word, words: &[Word], vendor: Vendor) -> String {
     let flags = || command.flags.iter().map(|flag| flag.declaration());
     let is_value =
@@ -314,8 +313,8 @@ fn unknown_secret(command: &Command, word: &Word, words: &[Word], vendor: Vendor
     format!("{name}: {what} is not a flag; usage: {name}{expected}")
 }
 
-/// The flag that an unknown word probably stands for. A flag is also known by what it takes, as
-/// `-l` is by `-label`.
+/// Suggests the flag that `word` was meant to be. Placeholders also match, so `-label` suggests
+/// `-l`.
 fn flag_meant(command: &Command, word: &str, vendor: Vendor) -> Option<&'static str> {
     let flags = command.flags_of(vendor).map(|flag| {
         let Declaration { name, placeholder, .. } = *flag.declaration();

@@ -34,7 +34,7 @@ pub fn text(word: &str) -> Result<String, Rejection> {
     Ok(word.to_owned())
 }
 
-/// A text that is wiped when dropped.
+/// Copies the value into a string that is zeroized on drop.
 pub fn password(word: &str) -> Result<Word, Rejection> {
     Ok(Zeroizing::new(word.to_owned()))
 }
@@ -58,7 +58,7 @@ pub fn curve(word: &str) -> Result<&'static Curve, Rejection> {
     digits(word).and_then(curve::by_id).ok_or(Rejection::UnknownCurve)
 }
 
-/// The number of a curve that Azure's HSMs have.
+/// Parses the ID of a curve that Azure's HSMs support.
 pub fn azure_curve(word: &str) -> Result<&'static Curve, Rejection> {
     let id: Option<u8> = digits(word);
     let curve = Vendor::Azure.curves().find(|curve| Some(curve.id) == id);
@@ -107,15 +107,14 @@ pub fn timeout(word: &str) -> Result<u32, Rejection> {
     digits(word).ok_or_else(|| Rejection::error("Invalid value for -timeout."))
 }
 
-/// Bytes as hexadecimal digits, with or without `0x`. If their number is odd, the first one is a
-/// byte.
+/// Parses hex bytes, with an optional `0x` prefix. An odd number of digits implies a leading zero.
 pub fn hexadecimal(word: &str) -> Result<Vec<u8>, Rejection> {
     let digits = word.strip_prefix("0x").or_else(|| word.strip_prefix("0X")).unwrap_or(word);
     hexadecimal::decode(digits)
         .ok_or_else(|| Rejection::error(format!("{word} is not a hexadecimal value.")))
 }
 
-/// An initialization vector of 8 bytes: hexadecimal digits without `0x`.
+/// Parses an 8-byte IV in hex, without a `0x` prefix.
 pub fn iv(word: &str) -> Result<Vec<u8>, Rejection> {
     match hexadecimal::decode(word) {
         Some(iv) if iv.len() == 8 => Ok(iv),
@@ -133,8 +132,8 @@ pub fn path(word: &str) -> Result<PathBuf, Rejection> {
 /// The maximum length of a file that a command reads, in bytes.
 const MAX_FILE_LENGTH: u64 = 64 * 1024 * 1024;
 
-/// The content of a file, read as soon as the word is reached. An empty file, or one longer than 64
-/// MiB, counts as unreadable.
+/// Reads a file during argument parsing. A file that is empty or larger than 64 MiB counts as
+/// unreadable.
 pub fn file(word: &str) -> Result<FileContent, Rejection> {
     read_file_or(word, IfUnreadable::CountAsMissing)
 }
@@ -166,11 +165,11 @@ pub fn read_file(path: &Path) -> Result<FileContent, UnreadableFile> {
     Ok(FileContent { path: path.to_owned(), content })
 }
 
-/// Reads the text of a PEM file when the command runs. If the file can be opened but not read, such
-/// as a directory, the text is empty. If it is too long, the text ends one byte beyond the limit.
+/// Reads a PEM file when the command runs. Returns empty text if the file opens but can't be read,
+/// such as a directory. An oversized file is truncated to one byte over the limit.
 pub fn key_text(path: &Path) -> Result<Zeroizing<Vec<u8>>, String> {
     let reason = |error: io::Error| {
-        // Rust adds the number of the error to the system's message.
+        // Strip the "(os error N)" suffix that Rust appends to the system's message.
         let text = error.to_string();
         text.split(" (os error").next().unwrap_or_default().to_owned()
     };
@@ -206,7 +205,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn numbers_are_digits_and_nothing_else() {
+    fn integer_accepts_only_decimal_digits() {
         assert_eq!(integer("0012"), Ok(12));
         for word in ["", "-1", "+1", "0x10", "1 ", "abc", "4294967296", "١"] {
             assert_eq!(integer(word), Err(Rejection::CountsAsMissing), "{word}");
@@ -215,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn users_are_a_comma_list() {
+    fn users_parses_comma_separated_ids() {
         assert_eq!(users("5,6"), Ok(vec![5, 6]));
         assert_eq!(users(",6,,5,6,"), Ok(vec![5, 6]));
         assert!(users("5,abc").is_err());
@@ -224,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn hexadecimal_takes_a_prefix_and_an_odd_digit() {
+    fn hexadecimal_accepts_0x_prefix_and_odd_length() {
         assert_eq!(hexadecimal("0xab01"), Ok(vec![0xab, 1]));
         assert_eq!(hexadecimal("f01"), Ok(vec![0xf, 1]));
         assert_eq!(hexadecimal("a"), Ok(vec![0xa]));
@@ -236,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_may_be_written_as_in_c() {
+    fn c_number_parses_decimal_hex_and_octal() {
         for (word, number) in
             [("0xdb", 219), ("0XDB", 219), ("219", 219), ("0333", 219), ("0", 0), ("012", 10)]
         {
@@ -248,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn small_numbers_have_bounds() {
+    fn out_of_range_numbers_are_rejected() {
         assert_eq!((m_value("0"), m_value("8")), (Ok(0), Ok(8)));
         assert_eq!((minimum_servers("0"), minimum_servers("32")), (Ok(0), Ok(32)));
         assert_eq!(m_value("9"), Err(Rejection::ShowHelp));
@@ -263,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn a_vector_has_eight_bytes() {
+    fn iv_must_be_eight_bytes() {
         assert_eq!(iv("0102030405060708"), Ok(vec![1, 2, 3, 4, 5, 6, 7, 8]));
         let message = |text: &str| Err(Rejection::Message(Message::AtMargin(text.to_owned())));
         assert_eq!(iv("010203"), message("Invalid IV length 3"));
@@ -271,7 +270,7 @@ mod tests {
     }
 
     #[test]
-    fn files_are_read_whole_up_to_their_limit() {
+    fn file_is_read_unless_missing_empty_oversized_or_a_directory() {
         let directory = tempfile::tempdir().unwrap();
         let name = |name: &str| directory.path().join(name).to_str().unwrap().to_owned();
         let sized = |file: &str, length| {
@@ -302,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_file_that_cannot_be_opened_has_the_systems_reason() {
+    fn key_text_reports_os_error_if_open_fails() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("key");
         assert_eq!(key_text(&file).err().as_deref(), Some("No such file or directory"));
@@ -313,7 +312,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_word_makes_a_reader_panic(word in "\\PC*") {
+        fn value_parsers_never_panic(word in "\\PC*") {
             let _ = (integer(&word), handle(&word), label(&word), key_id(&word), users(&word));
             let _ = (m_value(&word), minimum_servers(&word), timeout(&word), hexadecimal(&word));
             let _ = (curve(&word).is_ok(), c_number(&word));

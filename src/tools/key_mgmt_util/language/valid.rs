@@ -12,7 +12,7 @@ pub enum Valid {
     Words(&'static [&'static str]),
     /// The first word of each pair.
     Choices(&'static [(&'static str, &'static str)]),
-    /// Text with this length in bytes.
+    /// Text whose length in bytes is in this range.
     Length(&'static RangeInclusive<usize>),
     Attribute,
 }
@@ -33,8 +33,8 @@ impl Valid {
         }
     }
 
-    /// Describes the values by putting one range or word in the place of each `{}`. An empty
-    /// `template` lists them all.
+    /// Describes the valid values by replacing each `{}` in `template` with the next range or word.
+    /// If `template` is empty, lists them all.
     pub fn describe(self, template: &str) -> String {
         let items = match self {
             Self::Any | Self::Attribute => Vec::new(),

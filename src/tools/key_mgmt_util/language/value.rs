@@ -12,7 +12,7 @@ use kmu_hsm::crypto::wrap::{Hash, Mechanism};
 use kmu_hsm::names::{Handle, KeyId, Label, UserId};
 use kmu_hsm::return_code::ReturnCode;
 
-/// The kind of values that completion offers, beside the choices that the flag declares.
+/// What completion offers for a flag, in addition to its declared choices.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ValueHint {
     Nothing,
@@ -33,7 +33,7 @@ pub struct FileContent {
     pub content: Zeroizing<Vec<u8>>,
 }
 
-/// A type that the value of a flag can have.
+/// A type that can be a flag's value.
 pub trait FlagValue: 'static {
     const VALID: Valid = Valid::Any;
     /// The template that describes the valid values.

@@ -4,21 +4,21 @@ use crate::tools::hexadecimal;
 use kmu_hsm::AttributeDump;
 use kmu_hsm::attribute::{Attribute, AttributeValue};
 
-/// The form of the attribute files in a dialect.
+/// The parts of the attribute file format that vary by dialect.
 #[derive(Debug)]
 pub struct AttributeFormat {
     /// The text before a dump of all attributes (512).
     pub dump_begins: &'static str,
-    /// Whether the files have the attributes that only later clients know.
+    /// Whether to include the attributes that only newer clients support.
     pub later_attributes: bool,
-    /// The length that the HSM counts for label and id together, in bytes. It doesn't depend on the
+    /// The fixed number of bytes that the HSM reports for the label and ID together, whatever their
     /// values.
     pub label_and_id: usize,
     /// The prefix of moduli and points.
     pub bytes_begin: &'static str,
 }
 
-/// The attributes that only later clients know.
+/// Attributes that only newer clients support.
 const LATER: [Attribute; 6] = [
     Attribute::Trusted,
     Attribute::WrapWithTrusted,
@@ -28,7 +28,7 @@ const LATER: [Attribute; 6] = [
     Attribute::NeverExtractable,
 ];
 
-/// The attributes of a 512 dump in the file's order.
+/// The attributes in a full dump (`-a 512`), in file order.
 const DUMPED: [Attribute; 26] = [
     Attribute::Class,
     Attribute::KeyType,
@@ -58,7 +58,7 @@ const DUMPED: [Attribute; 26] = [
     Attribute::NeverExtractable,
 ];
 
-/// The attributes that listAttributes names, in its order.
+/// The attributes that `listAttributes` prints, in order.
 const LISTED: [Attribute; 25] = [
     Attribute::Class,
     Attribute::Token,
@@ -92,13 +92,13 @@ impl AttributeFormat {
         self.later_attributes || !LATER.contains(&attribute)
     }
 
-    /// The attributes that listAttributes names, in its order.
+    /// The attributes that `listAttributes` prints in this dialect, in order.
     pub fn listed(&self) -> impl Iterator<Item = Attribute> {
         LISTED.into_iter().filter(|attribute| self.has(*attribute))
     }
 }
 
-/// The length that the HSM counts for the header of each value: its type and length, in bytes.
+/// The size in bytes of each attribute's type and length header, which the reported size includes.
 const HEADER: usize = 8;
 
 pub fn render(form: &AttributeFormat, dump: &AttributeDump) -> String {
@@ -140,7 +140,7 @@ fn dumped<'a>(
     })
 }
 
-/// A value in a dump of all attributes: numbers in their own width.
+/// Formats a value for a full dump, where a byte isn't padded to 32 bits.
 fn in_dump(form: &AttributeFormat, value: &AttributeValue) -> String {
     match value {
         AttributeValue::Byte(byte) => format!("0x{byte:02x}"),
@@ -148,7 +148,7 @@ fn in_dump(form: &AttributeFormat, value: &AttributeValue) -> String {
     }
 }
 
-/// A value on its own: numbers in 32 bits.
+/// Formats a single attribute's value, padding numbers to 32 bits.
 fn standalone(form: &AttributeFormat, value: &AttributeValue) -> String {
     match value {
         AttributeValue::Byte(byte) => format!("0x{byte:08x}"),
@@ -168,7 +168,8 @@ mod tests {
     const CLASSIC: &AttributeFormat = &classic::TEMPLATES.attribute_file;
     const V3: &AttributeFormat = &v3::TEMPLATES.attribute_file;
 
-    /// A key with every boolean, and a modulus and exponent of these lengths.
+    /// Builds the attributes of a key. Takes the modulus and exponent lengths; 0 omits the
+    /// attribute.
     fn key(modulus: usize, exponent: usize) -> Vec<(Attribute, AttributeValue)> {
         let value = |attribute| match attribute {
             Attribute::Label => Text(String::from("a label of any length")),
@@ -189,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn sizes_are_those_of_the_documented_keys() {
+    fn dump_size_and_count_match_documented_examples() {
         assert_eq!(size_and_count(CLASSIC, &key(0, 0)), (444, 17));
         assert_eq!(size_and_count(CLASSIC, &key(65, 0)), (529, 19));
         assert_eq!(size_and_count(CLASSIC, &key(256, 3)), (731, 20));

@@ -41,7 +41,7 @@ pub const TEMPLATES: Templates = Templates {
     secret_imported: "\n{i}Symmetric Key Unwrapped.  Key Handle: {}\n",
     private_imported: "\n{i}Private Key Unwrapped.  Key Handle: {}\n",
     secret_exported: "\n\nWrapped Symmetric Key written to file \"{}\"\n",
-    // The client lacks this quotation mark, too.
+    // The closing quote is missing in the real client too.
     wrapped: "\n{i}Wrapped Key written to file \"{} length {}\n",
     wrap_result_first: false,
     signed,
@@ -66,7 +66,7 @@ pub const TEMPLATES: Templates = Templates {
 fn signed(s: Style, status: &Status, file: &Path) -> String {
     let i = s.indent;
     let message = match status.code {
-        // The client names the file even if it could not be written.
+        // The real client prints this even if the write failed.
         ReturnCode::SUCCESS | ReturnCode::WRITE_OUTPUT_FILE => {
             format!("\n{i}signature is written to file {}\n", file.display())
         }

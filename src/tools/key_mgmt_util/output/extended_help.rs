@@ -6,18 +6,19 @@ use crate::shell::wrap::fit;
 use crate::tools::key_mgmt_util::language::{Command, Example};
 use kmu_hsm::settings::Vendor;
 
-/// The indent of flags, as in the helps, and of the lines to type.
+/// The indent for flags and example commands, matching the `-h` help.
 const MARGIN: &str = "       ";
 
-/// The column at which the descriptions of the values begin, from 0.
+/// The zero-based column where value descriptions start.
 const COLUMN: usize = 18;
 
-/// The whole text. TABs of the help are indents.
+/// Renders the extended help without wrapping.
 pub fn render(s: Style, command: &Command) -> String {
     wrapped(s, command, usize::MAX)
 }
 
-/// The text for a window of this width. The example's commands stay whole, so that they can be copied.
+/// Renders the extended help wrapped to `width`. Example commands aren't wrapped, so that they can
+/// be copied.
 pub fn wrapped(s: Style, command: &Command, width: usize) -> String {
     let help = help::render(s, command);
     let description = format!(
@@ -74,12 +75,12 @@ mod tests {
     use crate::tools::key_mgmt_util::output::OutputFormat;
 
     #[test]
-    fn what_is_added_fits_a_terminal() {
+    fn extended_help_sections_fit_in_100_columns() {
         for command in COMMANDS {
             let style = OutputFormat::default().style();
             let text = render(style, command);
             let (_, added) = text.split_at(help::render(style, command).trim_end().len());
-            // The line with the modulus of a key can't be shorter.
+            // The `createPublicKey` example contains a full modulus, so it can't fit.
             for line in added.lines().filter(|line| !line.contains("createPublicKey")) {
                 assert!(line.chars().count() <= 100, "{line}");
             }
@@ -87,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn every_flag_with_a_value_is_there_once() {
+    fn values_section_lists_each_value_flag_once() {
         let command = crate::tools::key_mgmt_util::commands::find("genECCKeyPair").unwrap();
         let rows = flags(Vendor::Azure, command);
         for flag in command.flags_of(Vendor::Azure) {

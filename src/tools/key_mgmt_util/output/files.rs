@@ -11,11 +11,10 @@ use kmu_hsm::crypto::signature::Verdict;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{HostWrap, Status};
 
-/// The message about a key whose algorithm the HSM doesn't support. The client has no number for
-/// its type.
+/// The error for an unsupported key algorithm. The client has no type number for it, hence -1.
 pub const INVALID_KEY_TYPE: &str = "Invalid Key Type -1";
 
-/// The beginnings of the messages about a file that a command can't read.
+/// Prefixes of the messages that report an unreadable file.
 const UNREADABLE: &str = "WARNING: Failed to read from the file";
 const NOT_OPENED: &str = "failed to open file ";
 
@@ -24,12 +23,11 @@ pub fn names_unreadable_file(line: &str) -> bool {
     [UNREADABLE, NOT_OPENED].iter().any(|start| line.trim_start().starts_with(start))
 }
 
-/// The message about a private key file that can't be opened, with the reason.
 pub fn key_file_not_opened(file: &Path, reason: &str) -> String {
     format!("{NOT_OPENED} {} : {reason}\n", file.display())
 }
 
-/// aesWrapUnwrap and aesUnwrapPkcs8Buffer.
+/// Renders the result of `aesWrapUnwrap` or `aesUnwrapPkcs8Buffer`.
 pub fn host_wrapped(s: Style, wrapped: &HostWrapped) -> String {
     let name = match wrapped.direction {
         _ if wrapped.pkcs8 => "aesUnwrapPkcs8Buffer",
@@ -50,7 +48,7 @@ pub fn host_wrapped(s: Style, wrapped: &HostWrapped) -> String {
     format!("{RESULT_DATA}{data}{written}{result}")
 }
 
-/// getCaviumPrivKey.
+/// Renders the result of `getCaviumPrivKey`.
 pub fn fake_pem(s: Style, outcome: &FakePem) -> String {
     let i = s.indent;
     let reason = match outcome {
@@ -67,7 +65,7 @@ pub fn fake_pem(s: Style, outcome: &FakePem) -> String {
     format!("\n{i}{reason}\n\n{i}Error in writing private key file\n")
 }
 
-/// IsValidKeyHandlefile.
+/// Renders the result of `IsValidKeyHandlefile`.
 pub fn handle_file(i: &str, file: &Path, verdict: ValidHandle) -> String {
     let file = file.display();
     match verdict {
@@ -83,7 +81,7 @@ pub fn handle_file(i: &str, file: &Path, verdict: ValidHandle) -> String {
     }
 }
 
-/// The message about a mechanism that doesn't fit the key; empty if it fits.
+/// The error for a mechanism that doesn't match the key. Empty for any other status.
 pub fn unsupported_mechanism(i: &str, status: &Status, what: &str) -> String {
     if status.code != ReturnCode::INVALID_USER_INPUT {
         return String::new();
@@ -91,8 +89,8 @@ pub fn unsupported_mechanism(i: &str, status: &Status, what: &str) -> String {
     format!("\n{i}Unsupported hash type/provided key not valid for {what} mechanism\n")
 }
 
-/// The message of later clients about a signature that they refuse without asking the HSM, or
-/// because of what they compute from its answer.
+/// The error that newer clients print when they reject a signature themselves, either before
+/// calling the HSM or after checking its response.
 pub fn signature_error(verdict: Verdict) -> Option<&'static str> {
     match verdict {
         Verdict::WrongLength => Some("Invalid signature length"),
@@ -102,7 +100,7 @@ pub fn signature_error(verdict: Verdict) -> Option<&'static str> {
     }
 }
 
-/// The message of importPubKey about a file without a public key.
+/// The `importPubKey` error for a file that contains no usable public key.
 pub fn unreadable_public_key(i: &str, key: &UnreadableKey) -> String {
     match key.reason.error {
         crypto::Error::UnknownAlgorithm => format!("Error: {INVALID_KEY_TYPE}\n"),
@@ -110,7 +108,7 @@ pub fn unreadable_public_key(i: &str, key: &UnreadableKey) -> String {
     }
 }
 
-/// getCert.
+/// Renders the result of `getCert`.
 pub fn certificate_read(i: &str, status: &Status, file: &Path) -> String {
     let got =
         |code: ReturnCode| format!("\n{i}Cfm3GetCert() returned {} :{}\n", code.0, code.text());

@@ -4,7 +4,7 @@ use super::lists;
 use super::templates::Style;
 use crate::tools::key_mgmt_util::language::{Command, Ending, Group};
 
-/// The whole help, with the flags of the vendor's client. TABs of the syntax are indents.
+/// Renders the help with the vendor's flags, replacing tabs in the syntax with the indent.
 pub fn render(s: Style, command: &Command) -> String {
     let i = s.indent;
     if command.syntax.is_empty() {
@@ -17,7 +17,7 @@ pub fn render(s: Style, command: &Command) -> String {
     let declarations = || command.flags_of(s.vendor).map(|flag| flag.declaration());
     let (purpose, syntax) = (command.purpose.join("\n"), command.syntax.join("\n"));
     let syntax = syntax + &"\n".repeat(command.gap);
-    // The syntax shows the flags that every client has; those of one vendor follow it.
+    // The declared syntax covers only the common flags, so append the vendor-specific ones.
     let (syntax, end) = syntax.split_at(syntax.trim_end().len());
     let vendor_flags: String = declarations()
         .filter(|flag| flag.only_for.is_some() && flag.optional)
@@ -25,7 +25,7 @@ pub fn render(s: Style, command: &Command) -> String {
         .collect();
     let syntax = [syntax, &vendor_flags, end].concat().replace('\t', i);
     let mut text = format!("\n\nDescription\n===========\n{purpose}\n\n{syntax}\n");
-    // The client has spaces here.
+    // The real client prints trailing spaces here.
     let spaces = if command.group == Group::Quorum { "   " } else { "" };
     let help_flag = format!("Shows this text{spaces}");
     text += &explained(i, "Where: -h", &[help_flag], command.column);
@@ -40,8 +40,9 @@ pub fn render(s: Style, command: &Command) -> String {
     text + &ending(s, command)
 }
 
-/// A flag with its explanation. Each line starts at `column`, unless it has TABs of its own, which
-/// become `i`. A first line that begins with a TAB follows its flag after two spaces.
+/// Formats a flag and its description. Lines start at `column`, except that a line starting with a
+/// tab has its tabs replaced by `i`. If the first line starts with a tab, it follows the flag after
+/// two spaces.
 fn explained(i: &str, flag: &str, explanation: &[String], column: usize) -> String {
     let line = |line: &String| match line.chars().next() {
         None => String::new(),
@@ -50,7 +51,7 @@ fn explained(i: &str, flag: &str, explanation: &[String], column: usize) -> Stri
     };
     let others = explanation.iter().skip(1).map(|other| String::from("\n") + &line(other));
     let text = explanation.iter().take(1).cloned().chain(others).collect::<String>();
-    // A flag that reaches the column keeps a space before its explanation.
+    // Leave at least one space after a flag that extends to `column`.
     let length = flag.trim_start_matches('\n').len();
     let spaces = " ".repeat(column.saturating_sub(length).max(1));
     match text.strip_prefix('\t') {

@@ -54,7 +54,7 @@ pub fn hsm(i: &str, information: &HsmInformation) -> String {
     String::from("\n") + &groups.map(|rows| rows.concat() + "\n").concat()
 }
 
-/// The text that getPartitionInfo prints before its request.
+/// The heading that `getPartitionInfo` prints before sending its request.
 pub fn partition_heading(i: &str) -> String {
     format!("\n{i}Getting Partition Info")
 }

@@ -6,7 +6,7 @@ use super::templates::{Style, Templates};
 use kmu_hsm::Answer;
 use kmu_hsm::names::Handle;
 
-/// The number of handles in a part, which fill whole lines in every dialect.
+/// Handles per chunk. A multiple of the handles per line in the v3 dialect.
 const PART: usize = 1500;
 
 pub fn parts(s: Style, answer: &Answer<Vec<Handle>>) -> impl Iterator<Item = String> {
@@ -21,7 +21,7 @@ pub fn parts(s: Style, answer: &Answer<Vec<Handle>>) -> impl Iterator<Item = Str
     counted.into_iter().chain(heading).chain(lines).chain([end])
 }
 
-/// The lines of the part that begins with the handle of this index.
+/// Renders the chunk that starts at `handles[first]`.
 fn lines(s: Style, handles: &[Handle], first: usize) -> String {
     let Templates { handles_on_a_line: on_a_line, handles_indented: indented, .. } = *s.templates;
     let mut text = String::new();
@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_are_full_and_parts_join_without_a_seam() {
+    fn chunk_boundaries_do_not_affect_line_wrapping() {
         let classic = Style {
             indent: "  ",
             templates: &classic::TEMPLATES,

@@ -17,7 +17,7 @@ pub fn key_pair(
     let i = s.indent;
     let lost = answer.status.code == ReturnCode::DAEMON_UNREACHABLE;
     let name = match algorithm {
-        // These two ask the partition for its FIPS state first.
+        // RSA and DSA generation query the FIPS state first, so that is the call that fails.
         PairAlgorithm::Rsa | PairAlgorithm::Dsa if lost => "Cfm3GetPartitionInfo",
         PairAlgorithm::Dsa => "Cfm3GenerateKeyPair:",
         PairAlgorithm::Rsa | PairAlgorithm::Ecc => "Cfm3GenerateKeyPair",
@@ -35,7 +35,7 @@ pub fn key_pair_handles(i: &str, pair: KeyPair) -> String {
     )
 }
 
-/// imSymKey and importPrivateKey.
+/// Renders the result of `imSymKey` or `importPrivateKey`.
 pub fn key_imported(s: Style, created: &KeyCreated, reached: ImportStep, on_host: bool) -> String {
     let calls = match created.origin {
         KeyOrigin::ImportPrivate => s.templates.calls.import_private,
@@ -51,7 +51,7 @@ pub fn key_imported(s: Style, created: &KeyCreated, reached: ImportStep, on_host
     host.to_owned() + &import_steps(s, shown, created, reached) + &handle_and_rest(s, created)
 }
 
-/// unWrapKey without a header.
+/// Renders the result of `unWrapKey` for a key without a header.
 pub fn bare_key_unwrapped(s: Style, created: &KeyCreated, reached: ImportStep) -> String {
     let steps = [
         (ImportStep::Template, "Cfm3CreateUnwrapTemplate2 returned"),
@@ -60,7 +60,7 @@ pub fn bare_key_unwrapped(s: Style, created: &KeyCreated, reached: ImportStep) -
     import_steps(s, &steps, created, reached) + &handle_and_rest(s, created)
 }
 
-/// The result lines of an import up to the step that it reached.
+/// Renders a result line for each import step up to and including `reached`.
 fn import_steps(
     s: Style,
     steps: &[(ImportStep, &str)],
@@ -74,11 +74,11 @@ fn import_steps(
     steps.iter().filter(|(step, _)| *step <= reached).map(line).collect()
 }
 
-/// exSymKey and exportPrivateKey.
+/// Renders the result of `exSymKey` or `exportPrivateKey`.
 pub fn key_exported(s: Style, exported: &Exported) -> String {
     let code =
         |step| if step == exported.step { exported.status.code } else { ReturnCode::SUCCESS };
-    // The file is written last: if only that failed, the steps with the key have succeeded.
+    // The file is written last, so a write failure means that wrapping and unwrapping succeeded.
     let code = |step| match code(step) {
         ReturnCode::WRITE_OUTPUT_FILE => ReturnCode::SUCCESS,
         code => code,
@@ -110,7 +110,7 @@ pub fn key_exported(s: Style, exported: &Exported) -> String {
     }
 }
 
-/// wrapKey.
+/// Renders the result of `wrapKey`.
 pub fn key_wrapped(s: Style, status: &Status, file: &Path, length: usize) -> String {
     let i = s.indent;
     let written = match status.code {
@@ -153,12 +153,11 @@ pub fn key_created(s: Style, created: &KeyCreated) -> String {
     }
 }
 
-/// The line with the handle, if enough nodes have the key. Otherwise it follows after the wait.
+/// Renders the handle line on success. Otherwise it's printed after waiting for replication.
 fn handle_when_complete(s: Style, created: &KeyCreated) -> String {
     if created.answer.status.code.is_success() { handle_line(s, created) } else { String::new() }
 }
 
-/// The line with the handle, if there is one.
 fn handle_line(s: Style, created: &KeyCreated) -> String {
     created.answer.value.map_or_else(String::new, |key| s.new_handle(created.origin, key))
 }

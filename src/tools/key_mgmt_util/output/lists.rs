@@ -7,8 +7,7 @@ use crate::tools::key_mgmt_util::language::Group;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::settings::Vendor;
 
-/// The headings of the help table, in its order. A heading may stand over the
-/// first of several groups.
+/// The help table's groups and their headings, in order. One heading can span several groups.
 const GROUPS: [(Group, &[&str]); 10] = [
     (Group::Administration, &["Configuration and Admin Commands"]),
     (Group::Quorum, &["M of N commands"]),
@@ -48,7 +47,7 @@ pub fn help_table(s: Style) -> String {
     text + "\n\n"
 }
 
-/// The names of all commands, as many on a line as fit in `width` columns.
+/// Lists the command names by group, wrapped to `width` columns.
 pub fn brief_help(vendor: Vendor, width: usize) -> String {
     let line = |text: &str, indent| fill(text, width.min(MAX_WIDTH), indent) + "\n";
     let mut text = String::from("\n") + &line("Type \"help COMMAND\" for details. Commands:", 0);

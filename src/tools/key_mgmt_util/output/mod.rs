@@ -62,9 +62,9 @@ pub struct OutputFormat {
     firmware: Firmware,
     vendor: Vendor,
     indent: Indent,
-    /// Whether the list of commands fits on a screen, and is printed only on request.
+    /// True to use a one-screen command list, printed only on request.
     is_brief: bool,
-    /// Whether the client is Alibaba's, which spells a word correctly.
+    /// True for Alibaba's client, which doesn't have the "verifition" typo.
     is_alibaba: bool,
     /// Whether `@LABEL` and `$` lines are accepted. Under a real tool's name, they aren't.
     is_extended: bool,
@@ -80,8 +80,7 @@ impl OutputFormat {
     /// The prompt, which is the same everywhere.
     pub const PROMPT: &'static str = "\nCommand:  ";
 
-    /// The output of the client that belongs to a cluster. Without an `indent`, it has the client's
-    /// own.
+    /// Selects the output format of the cluster's client. `indent` overrides that client's default.
     pub fn new(firmware: Firmware, vendor: Vendor, indent: Option<Indent>) -> Self {
         let indent = indent.unwrap_or(match firmware {
             Firmware::First => Indent::Blanks,
@@ -90,7 +89,7 @@ impl OutputFormat {
         Self { firmware, vendor, indent, is_brief: false, is_alibaba: false, is_extended: true }
     }
 
-    /// The same output, for a person at kmu's own prompt or not.
+    /// Enables or disables the brief help used at kmu's own interactive prompt.
     pub fn with_brief_help(self, is_brief: bool) -> Self {
         Self { is_brief, ..self }
     }
@@ -102,7 +101,7 @@ impl OutputFormat {
         Self { is_alibaba, is_extended: name.is_none(), ..self }
     }
 
-    /// The options with which a replay prints the same, apart from those of the session.
+    /// The options that a replay needs to reproduce this output, excluding the session's options.
     pub fn recorded_options(self) -> impl Iterator<Item = String> {
         let brief = self.is_brief.then(|| String::from("--brief-help"));
         let program = if self.is_alibaba { ALIBABA_NAME } else { "key_mgmt_util" };
@@ -144,13 +143,13 @@ impl OutputFormat {
         version.to_owned() + &self.style().fill(self.templates().start, &[])
     }
 
-    /// The first text of the program if its cluster answers.
+    /// The startup output when the cluster is reachable.
     pub fn start(self, state: FipsState) -> String {
         let (s, state) = (self.style(), format!("{:08x}", state.number()));
         self.first_lines() + &s.fill(s.templates.started, &[&state])
     }
 
-    /// The text between the start and the first prompt.
+    /// The text printed between the startup output and the first prompt.
     pub fn before_first_prompt(self) -> String {
         let help = self.templates().help_at_start;
         if help { self.render(&Reply::HelpTable) } else { String::new() }
@@ -168,7 +167,7 @@ impl OutputFormat {
         }
     }
 
-    /// A reply for a window of this width, if the reply is help that the real tool doesn't have.
+    /// Renders kmu's own help wrapped to `width`. Returns `None` for any other reply.
     pub fn wrapped_help(&self, reply: &Reply, width: usize) -> Option<String> {
         match reply {
             Reply::HelpTable if self.is_brief => Some(lists::brief_help(self.vendor, width)),
@@ -179,7 +178,7 @@ impl OutputFormat {
         }
     }
 
-    /// The text of a reply in parts. Each can be printed before the next one is made.
+    /// Renders a reply lazily in chunks, so that long output can be streamed.
     pub fn parts<'r>(&self, reply: &'r Reply) -> Box<dyn Iterator<Item = String> + 'r> {
         match reply {
             Reply::KeysFound(answer) => Box::new(key_list::parts(self.style(), answer)),
@@ -191,7 +190,7 @@ impl OutputFormat {
         attribute_file::render(&self.templates().attribute_file, dump).into_bytes()
     }
 
-    /// The text about an event outside of commands.
+    /// Renders a notice from the shell, as opposed to a command's reply.
     pub fn notice(&self, notice: Notice<'_>, format: Format) -> String {
         let i = self.indent.text();
         let reason = match notice {
@@ -222,7 +221,7 @@ impl OutputFormat {
         files::names_unreadable_file(line)
     }
 
-    /// The message about arguments that select no mode.
+    /// The real tool's error for unrecognized command-line arguments.
     pub fn unknown_mode(&self, state: FipsState, format: Format) -> String {
         if format == Format::Json {
             return json::failure(None, "Unknown commandline arguments.");
@@ -241,8 +240,7 @@ impl OutputFormat {
             )
     }
 
-    /// The output of `-v`. kmu's version stands for those of the utility, the interface and the
-    /// client.
+    /// The output of `-v`, which reports kmu's version as the utility, API and client versions.
     pub fn versions(major: u32, minor: u32) -> String {
         format!(
             "Util Version\t\t\t:\t{major}.{minor:02}\n\
@@ -251,7 +249,7 @@ impl OutputFormat {
         )
     }
 
-    /// The message if no node of the cluster answers at the start.
+    /// The error printed if no node is reachable at startup.
     pub fn daemon_unreachable(&self, format: Format) -> String {
         let i = self.indent.text();
         let code = kmu_hsm::return_code::ReturnCode::DAEMON_UNREACHABLE;

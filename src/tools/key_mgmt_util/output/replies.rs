@@ -23,7 +23,7 @@ pub fn render(s: Style, reply: &Reply) -> String {
         Reply::HelpTable | Reply::UnknownCommand(_) => lists::help_table(s),
         Reply::ExtendedHelp(name) => on_command(name, |command| extended_help::render(s, command)),
         Reply::Cancelled | Reply::Hints(_) | Reply::Advice(_) => String::new(),
-        // On a terminal, the line has ^C already.
+        // The terminal has echoed `^C`, so just end the line.
         Reply::WaitEnded => String::from("\n"),
         Reply::PartitionQueryFailed(usage, status) => {
             usage_text(i, usage) + &s.returned("Cfm3GetPartitionInfo", status.code)
@@ -198,7 +198,7 @@ fn usage_text(i: &str, usage: &Usage) -> String {
     warnings + &usage.messages.iter().map(message).collect::<String>()
 }
 
-/// The errors in a line, without the whole help below them.
+/// Renders usage errors with a pointer to `-h` instead of the full help.
 pub fn brief_usage(s: Style, name: &str, usage: &Usage) -> String {
     let help = match usage.unknown_curve {
         true => usage_help(s, name, usage),
@@ -215,7 +215,7 @@ fn usage_help(s: Style, name: &str, usage: &Usage) -> String {
     on_command(name, |command| help::render(s, command))
 }
 
-/// The text about the command with this name.
+/// Applies `text` to the named command. Returns an empty string if there is no such command.
 fn on_command(name: &str, text: impl FnOnce(&'static Command) -> String) -> String {
     find(name).map_or_else(String::new, text)
 }

@@ -12,22 +12,23 @@ use kmu_hsm::settings::Vendor;
 use kmu_hsm::user::User;
 use kmu_hsm::{Answer, NodeStatus, Status};
 
-/// The texts of a dialect. `{i}` is the indent of a line; each `{}` is a value.
+/// A dialect's output templates. `{i}` is the indent, and each `{}` is a value.
 #[derive(Debug)]
 pub struct Templates {
-    /// The text at the start of the program.
+    /// Printed at startup.
     pub start: &'static str,
-    /// The text after the cluster has answered, with the FIPS state.
+    /// Printed after connecting to the cluster. Takes the FIPS state.
     pub started: &'static str,
     /// Whether the prompt loop begins with the table of commands.
     pub help_at_start: bool,
-    /// A result line: the words before its colon, the code in hexadecimal, its text.
+    /// The result line of a successful call. Takes the label, the code in hex, and the code's
+    /// message.
     pub success: &'static str,
-    /// The same for the code of a failure.
+    /// Like `success`, for a failed call.
     pub failure: &'static str,
-    /// The first line of a cluster block.
+    /// The heading of the cluster status block.
     pub cluster: &'static str,
-    /// A line of a cluster block: the node, its code in hexadecimal, the text of the code.
+    /// One node's status line. Takes the node ID, the code in hex, and the code's message.
     pub node: &'static str,
     /// Whether the highest node comes first, except after loginHSM and logoutHSM.
     pub highest_node_first: bool,
@@ -45,9 +46,9 @@ pub struct Templates {
     pub wrapped: &'static str,
     /// Whether the result line of wrapKey comes before that text.
     pub wrap_result_first: bool,
-    /// sign.
+    /// Renders the result of `sign`.
     pub signed: fn(Style, &Status, &Path) -> String,
-    /// verify.
+    /// Renders the result of `verify`.
     pub verified: fn(Style, &Answer<Verdict>) -> String,
     pub users: fn(&str, &[User]) -> String,
     /// findKey: the number of keys.
@@ -67,8 +68,7 @@ pub struct Templates {
     pub attribute_file: AttributeFormat,
 }
 
-/// The names that a dialect's result lines have for the steps of a command, with the word that
-/// follows the name.
+/// The labels of a dialect's result lines: an API call's name, usually followed by "returned".
 #[derive(Debug)]
 pub struct Calls {
     /// imSymKey: wrapping, template, unwrapping.
@@ -86,7 +86,7 @@ pub struct Calls {
     pub delete_unknown_key: &'static str,
 }
 
-/// The style of a text: a dialect's templates, its indent, and the vendor.
+/// Everything that affects rendering: the dialect's templates, the indent and the vendor.
 #[derive(Clone, Copy)]
 pub struct Style {
     /// The indent of a line, which also replaces TABs elsewhere.
@@ -118,24 +118,24 @@ impl Style {
         text
     }
 
-    /// A result line, with `words` before its colon.
+    /// Renders a result line labeled with `words`.
     pub fn result(self, words: &str, code: ReturnCode) -> String {
         let Templates { success, failure, .. } = self.templates;
         let template = if code.is_success() { success } else { failure };
         self.fill(template, &[&words, &format_args!("{:02x}", code.0), &code.text()])
     }
 
-    /// The result line of a call.
+    /// Renders the "`name` returned" result line.
     pub fn returned(self, name: &str, code: ReturnCode) -> String {
         self.result(&format!("{name} returned"), code)
     }
 
-    /// The cluster block, if there is one.
+    /// Renders the per-node status block. Empty if `status` has no node results.
     pub fn cluster(self, status: &Status) -> String {
         self.block(status, self.templates.highest_node_first)
     }
 
-    /// The cluster block of loginHSM and logoutHSM, if there is one.
+    /// Like `cluster`, but never reverses the nodes. Used for `loginHSM` and `logoutHSM`.
     pub fn login_cluster(self, status: &Status) -> String {
         self.block(status, false)
     }

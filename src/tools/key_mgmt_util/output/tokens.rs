@@ -3,7 +3,7 @@
 use crate::tools::hexadecimal;
 use kmu_hsm::TokenInfo;
 
-/// The properties of a token, one on a line.
+/// Renders a token's properties, one per line.
 pub fn token(i: &str, info: &TokenInfo) -> String {
     let token = &info.token;
     let nonce = hexadecimal::encode(&token.nonce).to_uppercase();

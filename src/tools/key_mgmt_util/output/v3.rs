@@ -26,7 +26,7 @@ pub const TEMPLATES: Templates = Templates {
             "Cfm3CreateUnwrapTemplate returned",
             "Cfm3ImportUnWrapKey returned",
         ],
-        // The client lacks the word "returned" after the last name, too.
+        // The real client also omits "returned" after the last name.
         import_private: [
             "Cfm3ImportWrapKey returned",
             "Cfm3CreateUnwrapTemplate2 returned",
@@ -66,7 +66,7 @@ pub const TEMPLATES: Templates = Templates {
 fn signed(s: Style, status: &Status, file: &Path) -> String {
     let i = s.indent;
     let message = match status.code {
-        // The client names the file even if it could not be written.
+        // The real client prints this even if the write failed.
         ReturnCode::SUCCESS | ReturnCode::WRITE_OUTPUT_FILE => {
             let file = file.display();
             format!(
@@ -87,7 +87,7 @@ fn verified(s: Style, answer: &Answer<Verdict>) -> String {
             let word = if s.is_alibaba { "verification" } else { "verifition" };
             (line(&format!("Signature {word} successful")), status.code)
         }
-        // Errors that the client finds by itself have a code of their own.
+        // Errors that the client detects itself use a different return code.
         Some(verdict) => match signature_error(verdict) {
             Some(words) => (line(words), ReturnCode::INVALID_INPUT),
             None => (String::new(), status.code),

@@ -10,15 +10,15 @@ pub enum Item {
     CheckValues,
     /// Moduli and points.
     Moduli,
-    /// The numbers of quorum tokens.
+    /// Quorum token nonces.
     Tokens,
-    /// The remaining times of tokens.
+    /// The time left before a token expires.
     Times,
     /// Bytes: the output of aesWrapUnwrap and the bodies of PEM files; and the lengths of encoded keys.
     Data,
     /// Properties of a machine: serial number, memory, firmware.
     Machine,
-    /// The numbers of the client's own session.
+    /// The client's application ID and session handle.
     Sessions,
     /// The order of the nodes in a cluster block.
     NodeOrder,
@@ -28,13 +28,13 @@ pub enum Item {
     Layout,
 }
 
-/// The texts before a handle; spaces may follow.
+/// Strings that precede a handle, possibly with spaces in between.
 pub const BEFORE_HANDLES: [&str; 3] = ["Key Handle:", "key handle:", "imported with handle "];
 
-/// The texts after a handle at the beginning of a line.
+/// Strings that follow a handle at the start of a line.
 pub const AFTER_HANDLES: [&str; 2] = [" is not a symmetric key", " is not a private key"];
 
-/// Rows of a name, a colon and a value.
+/// The names of `name: value` rows whose values vary.
 pub const ROWS: [(&str, Item); 16] = [
     ("Key handle", Item::Handles),
     ("Token", Item::Tokens),
@@ -54,23 +54,23 @@ pub const ROWS: [(&str, Item); 16] = [
     ("Cfm3Initialize() returned app id", Item::Sessions),
 ];
 
-/// The text before a number of the client's session that has no colon.
+/// Precedes the session handle, which is printed without a colon.
 pub const SESSION_HANDLE: &str = "session_handle ";
 
-/// The texts before the list of findKey, in classic and in v3.
+/// The headings of `findKey`'s handle list in the classic and v3 dialects.
 pub const LISTS: [&str; 2] =
     ["number of keys matched from start index", "Handles of matching keys:"];
 
-/// The text before the length of an imported private key, which depends on the key's numbers.
+/// Precedes the encoded length of an imported private key, which varies from key to key.
 pub const KEY_LENGTH: &str = "BER encoded key length is ";
 
-/// The text in the result line of a command that has succeeded.
+/// Identifies the result line of a successful call.
 pub const SUCCEEDED: &str = "returned: 0x00 ";
 
 /// The line before the bytes that aesWrapUnwrap and aesUnwrapPkcs8Buffer print.
 pub const RESULT_DATA: &str = "result data:";
 
-/// The line in place of these bytes in a recording.
+/// Replaces the bytes after `RESULT_DATA` in a recording.
 pub const KEY_MATERIAL: &str = "(key material is not recorded)";
 
 /// Whether a line reports this return code. Some dialects print only its number, or only its text.

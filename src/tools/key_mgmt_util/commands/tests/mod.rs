@@ -1,4 +1,4 @@
-//! Tests that every declaration of a command must pass.
+//! Consistency checks for all command declarations.
 
 mod parse;
 
@@ -15,7 +15,7 @@ fn every_declared_flag_is_explained_and_every_used_flag_is_declared() {
         }
         let syntax = command.syntax.join(" ");
         let words: Vec<_> = syntax.split([' ', '[', ']', '\t']).collect();
-        // The help itself adds the flags of a single vendor to the syntax.
+        // Vendor-specific flags are appended to the syntax when the help is rendered.
         let of_all = command.flags.iter().filter(|flag| flag.declaration().only_for.is_none());
         for flag in of_all.map(name) {
             assert!(words.contains(&flag), "{} {flag}", command.name());
@@ -24,7 +24,7 @@ fn every_declared_flag_is_explained_and_every_used_flag_is_declared() {
             assert!(flags.contains(word), "{} {word}", command.name());
         }
         for flag in command.flags {
-            // The only flag that the client's help leaves out for some commands.
+            // The real client's help omits `-m_value` for these two commands.
             let left_out =
                 ["genPBEKey", "imSymKey"].contains(&command.name()) && name(flag) == "-m_value";
             let explained = !flag.declaration().explanation().is_empty();
@@ -42,7 +42,7 @@ fn names_are_unique() {
     }
 }
 
-/// Ranges that the HSM checks, not the reader. The tests with sessions cover them.
+/// Flags whose range is enforced after parsing. Tests that use a session cover them.
 const LIMITED_BY_THE_HSM: [(&str, &str); 9] = [
     ("genDSAKeyPair", "-m"),
     ("genRSAKeyPair", "-m"),
@@ -60,7 +60,7 @@ fn every_flag() -> impl Iterator<Item = (&'static Command, &'static dyn AnyFlag)
 }
 
 #[test]
-fn every_value_is_described_and_every_default_is_told() {
+fn every_value_flag_documents_its_values_and_default() {
     for (command, flag) in every_flag() {
         let declaration = flag.declaration();
         let name = format!("{} {}", command.name(), declaration.name);
@@ -72,7 +72,7 @@ fn every_value_is_described_and_every_default_is_told() {
 }
 
 #[test]
-fn ranges_are_those_of_the_readers() {
+fn declared_ranges_match_value_parsers() {
     let mut ranges = 0;
     for (command, flag) in every_flag() {
         let Valid::Numbers(valid) = flag.declaration().valid else { continue };
@@ -94,7 +94,7 @@ fn ranges_are_those_of_the_readers() {
 }
 
 #[test]
-fn defaults_that_are_values_are_taken() {
+fn numeric_defaults_parse_as_valid_values() {
     for (command, flag) in every_flag() {
         let default = flag.declaration().default;
         if default.starts_with(|first: char| first.is_ascii_digit()) {
@@ -105,7 +105,7 @@ fn defaults_that_are_values_are_taken() {
 }
 
 #[test]
-fn every_choice_is_a_value_that_the_flag_takes() {
+fn every_choice_parses_as_a_valid_value() {
     let mut flags = 0;
     for (command, flag) in every_flag() {
         let declaration = flag.declaration();
@@ -117,11 +117,11 @@ fn every_choice_is_a_value_that_the_flag_takes() {
     assert!(flags >= 16, "{flags}");
 }
 
-/// A word that no flag with few values takes, and no file.
+/// A value that is invalid for every restricted flag and isn't an existing file.
 const WRONG: &str = "zz,/";
 
 #[test]
-fn all_wrong_values_are_named_with_the_right_ones() {
+fn every_invalid_value_is_reported_with_the_valid_values() {
     let mut pairs = 0;
     for command in COMMANDS {
         let is_strict = |flag: &&dyn AnyFlag| {

@@ -1,4 +1,4 @@
-//! Tests of reading the words after a command.
+//! Tests for argument parsing.
 
 use crate::shell::words::Word;
 use crate::tools::key_mgmt_util::commands::find;
@@ -17,7 +17,7 @@ fn messages(line: &str) -> Vec<Message> {
 }
 
 #[test]
-fn the_value_of_an_optional_flag_is_never_dropped() {
+fn invalid_value_for_optional_flag_is_an_error() {
     for (line, flag) in [
         ("findKey -c abc", "-c"),
         ("findKey -t 4294967296", "-t"),
@@ -29,7 +29,7 @@ fn the_value_of_an_optional_flag_is_never_dropped() {
 }
 
 #[test]
-fn a_required_flag_with_a_bad_value_is_missing() {
+fn required_flag_with_invalid_value_is_reported_as_missing() {
     let missing = Message::Error("Key handle (-k) is missing.".into());
     assert_eq!(messages("deleteKey -k abc"), [missing]);
     assert!(parsed("deleteKey -k abc -k 7").is_ok());
@@ -37,17 +37,17 @@ fn a_required_flag_with_a_bad_value_is_missing() {
 }
 
 #[test]
-fn what_is_missing_is_named_or_comes_with_advice() {
+fn missing_flag_is_reported_by_name_or_with_advice() {
     let reasons = |line: &str| parsed(line).err().unwrap().reasons;
     assert!(reasons("exSymKey -k 7 -out x")[0].contains("genSymKey"));
     assert_eq!(reasons("deleteKey"), ["-k is missing"]);
     assert_eq!(reasons("genSymKey -t 31"), ["-s is missing", "-l is missing"]);
-    // A flag with a typographic dash is no value whose flag was forgotten.
+    // A flag typed with an en dash isn't mistaken for a value whose flag was omitted.
     assert!(!reasons("genECCKeyPair \u{2013}i 2 -l x")[0].contains("write -l"));
 }
 
 #[test]
-fn one_command_looks_at_nothing_after_the_question_for_help() {
+fn import_pub_key_ignores_arguments_after_help_flag() {
     let usage = parsed("importPubKey -h -f /no/such -l x").err().unwrap();
     assert!(usage.help_requested && usage.unreadable_files.is_empty());
     let usage = parsed("insertMaskedObject -h x -f /no/such").err().unwrap();
@@ -55,7 +55,7 @@ fn one_command_looks_at_nothing_after_the_question_for_help() {
 }
 
 #[test]
-fn a_file_is_read_when_its_word_is_met() {
+fn file_argument_is_read_during_parsing() {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("masked");
     std::fs::write(&file, "content").unwrap();
@@ -66,14 +66,14 @@ fn a_file_is_read_when_its_word_is_met() {
 }
 
 #[test]
-fn an_optional_file_that_cannot_be_read_is_named_and_shows_the_help() {
+fn unreadable_optional_file_is_reported_and_shows_help() {
     let usage = parsed("wrapKey -k 6 -w 7 -out w -aad /no/such").err().unwrap();
     assert_eq!(usage.unreadable_files.len(), 1);
     assert_eq!(usage.messages, []);
 }
 
 #[test]
-fn what_was_given_is_known_and_nothing_else() {
+fn arguments_contain_only_the_given_flags() {
     let arguments = parsed("genSymKey -sess -l x -t 31 -s 32").ok().unwrap();
     assert!(arguments.has(&SESSION) && !arguments.has(&NON_EXTRACTABLE));
     assert!(arguments.fips_mode() && !arguments.shows_help());
@@ -87,7 +87,7 @@ fn what_was_given_is_known_and_nothing_else() {
 }
 
 #[test]
-fn a_file_that_cannot_be_read_stays_so_until_its_flag_comes_again() {
+fn repeating_a_flag_clears_its_unreadable_file() {
     let arguments = parsed("importPrivateKey -wk /no/such -w 4 -l x -f x").ok().unwrap();
     assert!(arguments.is_unreadable(&HOST_KEY) && !arguments.is_unreadable(&LABEL));
     assert_eq!(arguments.unreadable_files().count(), 1);
@@ -96,7 +96,7 @@ fn a_file_that_cannot_be_read_stays_so_until_its_flag_comes_again() {
 }
 
 #[test]
-fn commands_without_words_take_none() {
+fn commands_without_flags_reject_or_ignore_arguments() {
     assert!(parsed("listUsers").is_ok() && parsed("listAttributes x -h").is_ok());
     for (line, asked, reason) in [
         ("listUsers -h", true, None),
@@ -114,7 +114,7 @@ fn commands_without_words_take_none() {
 }
 
 #[test]
-fn the_reasons_for_a_help_are_told() {
+fn usage_errors_explain_their_cause() {
     for (line, reason) in [
         (
             "deleteKey -k abc",
@@ -155,7 +155,7 @@ fn the_reasons_for_a_help_are_told() {
 }
 
 #[test]
-fn help_is_asked_for_only_without_a_mistake() {
+fn help_requested_is_false_if_the_line_has_errors() {
     for (line, asked) in [
         ("deleteKey -h", true),
         ("deleteKey -h x -k 7", true),
@@ -168,7 +168,7 @@ fn help_is_asked_for_only_without_a_mistake() {
 }
 
 #[test]
-fn some_checks_say_nothing_when_the_help_is_due() {
+fn dsa_modulus_check_is_skipped_when_help_is_shown() {
     let remarks = |line: &str| {
         let is_remark = |message: &Message| matches!(message, Message::Remark(_));
         messages(line).into_iter().filter(is_remark).count()

@@ -13,10 +13,10 @@ use crate::tools::key_mgmt_util::commands;
 use kmu_hsm::return_code::ReturnCode;
 use values::NodeResult;
 
-/// The version of the objects' schema. New fields don't change it; every other change does.
+/// The JSON schema version. Bump it for any change other than adding a field.
 pub const SCHEMA: u32 = 1;
 
-/// The replies of a command so far.
+/// Accumulates a command's replies.
 #[derive(Default, Serialize)]
 pub struct JsonRecord {
     #[serde(skip_serializing_if = "Map::is_empty")]
@@ -27,7 +27,7 @@ pub struct JsonRecord {
     steps: Vec<JsonStep>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     polls: Vec<Poll>,
-    /// Present as soon as new keys are being deleted again.
+    /// Set once a rollback starts deleting the new keys.
     #[serde(skip_serializing_if = "Option::is_none")]
     rollback: Option<Vec<RequestResult>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -44,7 +44,7 @@ struct JsonStep {
     code: Code,
 }
 
-/// One check whether enough nodes have a key.
+/// One poll of a key's replication status.
 #[derive(Serialize)]
 struct Poll {
     key: &'static str,
@@ -53,7 +53,7 @@ struct Poll {
     ended: RequestResult,
 }
 
-/// The result of a request, with its nodes.
+/// A request's overall and per-node results.
 #[derive(Serialize)]
 struct RequestResult {
     #[serde(flatten)]
@@ -87,8 +87,8 @@ struct Object<'a> {
 }
 
 impl JsonRecord {
-    /// Returns the object of a command with this outcome, with the end of its line. `name` is
-    /// `None` for an unreadable line. Unknown names are left out: they may be passwords.
+    /// Serializes the command's object as a newline-terminated line. `name` is `None` if the input
+    /// line couldn't be parsed. Unknown names are omitted because they could be passwords.
     pub fn finish(self, name: Option<&Word>, outcome: Outcome) -> String {
         let name = name.map(|word| word.as_str());
         let command = name.and_then(|name| {
@@ -105,7 +105,7 @@ impl JsonRecord {
     }
 }
 
-/// The object of a failure outside of a command, with the end of its line.
+/// Serializes a failure that occurred outside any command, as a newline-terminated line.
 pub fn failure(code: Option<ReturnCode>, message: &str) -> String {
     let messages = vec![message.trim().to_owned()];
     let record = JsonRecord { messages, ..JsonRecord::default() };
@@ -113,7 +113,8 @@ pub fn failure(code: Option<ReturnCode>, message: &str) -> String {
     line(&Object { schema: SCHEMA, command: None, ok: false, code, record })
 }
 
-/// The object of a successful `kmu cluster`: its result, or else its text as a message.
+/// Serializes a successful `kmu cluster` action: `result` if there is one, or else `text` as a
+/// message.
 pub fn administered(action: &str, text: &str, result: Option<Value>) -> String {
     let found = result.is_some();
     let result = match result {
@@ -126,7 +127,7 @@ pub fn administered(action: &str, text: &str, result: Option<Value>) -> String {
     line(&Object { schema: SCHEMA, command: Some(&command), ok: true, code: None, record })
 }
 
-/// The object of a `$` line: its result, or why it failed.
+/// Serializes the result or error of a `$` line.
 pub fn inspected(command: &str, result: Result<Value, &str>) -> String {
     let mut record = JsonRecord::default();
     let ok = result.is_ok();
@@ -139,6 +140,6 @@ pub fn inspected(command: &str, result: Result<Value, &str>) -> String {
 }
 
 fn line(object: &Object<'_>) -> String {
-    // Texts, numbers and lists of them can always be serialized.
+    // Serialization can't fail for strings, numbers and collections of them.
     escape_json(&serde_json::to_string(object).unwrap_or_default()) + "\n"
 }

@@ -28,7 +28,7 @@ const EXPORT_STEPS: [(ExportStep, &str); 2] =
     [(ExportStep::Wrap, "wrap"), (ExportStep::Unwrap, "unwrap")];
 
 impl JsonRecord {
-    /// Adds a reply. Without data, it becomes a message in the wording of `style`.
+    /// Adds a reply. One that has no structured data becomes a message, rendered with `style`.
     pub fn add(&mut self, style: Style, reply: &Reply) {
         match reply {
             Reply::ExtendedHelp(name) => {
@@ -120,7 +120,7 @@ impl JsonRecord {
             {
                 self.add_lines(files::INVALID_KEY_TYPE)
             }
-            // Only the message is added: the result line has the code of the command.
+            // Add only the message, because the command's `code` already covers the result line.
             Reply::UnreadablePublicKey(key) => {
                 self.add_lines(&files::unreadable_public_key("", key));
             }
@@ -190,7 +190,8 @@ impl JsonRecord {
             }
             Reply::CurveList => self.set("curves", values::curves(style.vendor)),
 
-            // These replies repeat something, ask a question, or are in the code or the details.
+            // These are prompts, repeat earlier data, or are already covered by `code` or
+            // `details`.
             Reply::KeyPairHandles(_)
             | Reply::KeyHandle(..)
             | Reply::AskBoolean
@@ -217,7 +218,7 @@ impl JsonRecord {
         self.result.insert(name.to_owned(), value.into());
     }
 
-    /// Adds a reply as messages, in the client's words.
+    /// Adds a reply's text output as messages.
     fn add_text(&mut self, style: Style, reply: &Reply) {
         self.add_lines(&replies::render(style, reply));
     }
@@ -297,7 +298,8 @@ impl JsonRecord {
 
     fn add_export(&mut self, exported: &Exported) {
         let steps = &EXPORT_STEPS[..EXPORT_STEPS.len() - usize::from(exported.on_host)];
-        // The file is written last: if only that failed, the steps with the key have succeeded.
+        // The file is written last, so a write failure means that wrapping and unwrapping
+        // succeeded.
         let written = Status::local(ReturnCode::SUCCESS);
         let unwritten = exported.status.code == ReturnCode::WRITE_OUTPUT_FILE;
         let status = if unwritten { &written } else { &exported.status };
@@ -307,7 +309,7 @@ impl JsonRecord {
         }
     }
 
-    /// Adds the steps up to the one that was reached, which has the code of the status.
+    /// Adds each step up to and including `reached`, which gets the code from `status`.
     fn add_steps<S: PartialOrd>(
         &mut self,
         steps: &[(S, &'static str)],

@@ -22,7 +22,7 @@ pub(super) struct NodeResult {
     code: Code,
 }
 
-/// The nodes of a status, ascending.
+/// The per-node results of `status`, in ascending node order.
 pub(super) fn nodes(status: &Status) -> Option<Vec<NodeResult>> {
     let node = |NodeStatus { node, code }: &NodeStatus| NodeResult {
         node: (*node).into(),
@@ -35,7 +35,7 @@ pub(super) fn ended(status: &Status) -> RequestResult {
     RequestResult { code: status.code.into(), nodes: nodes(status) }
 }
 
-/// A file's name. Invalid UTF-8 in it is replaced.
+/// Converts a path to a JSON string, replacing invalid UTF-8.
 pub(super) fn file(path: &Path) -> Value {
     path.to_string_lossy().into()
 }
