@@ -4,13 +4,13 @@ use std::path::PathBuf;
 
 use kmu_cluster_setup::typography;
 
-/// The most approvals that a template can name.
+/// The maximum number of approvals in a template.
 pub const MAX_APPROVALS: usize = 20;
 
-/// The longest name of a file, in bytes.
+/// The maximum path length, in bytes.
 const MAX_PATH: usize = 255;
 
-/// A field of a template: the name that begins its line, and the limit of its value.
+/// A template field: the name that starts its line, and the limit on its value.
 #[derive(Debug)]
 struct TemplateField {
     name: &'static str,
@@ -44,13 +44,14 @@ pub struct ApprovalTemplate {
     pub token_file: PathBuf,
     /// The path of a file with one or several tokens, or empty.
     pub multi_token_file: PathBuf,
-    /// The number of approvals that the header claims.
+    /// The header's `Number of Approvals`.
     pub claimed: usize,
     /// The approvals that were found, up to the claimed number.
     pub approvals: Vec<ApproverEntry>,
     /// The fields with invalid values: their names, and the lengths of the values in bytes.
     pub incompatible: Vec<(&'static str, usize)>,
-    /// A description of its first typographic character, which may explain a failure.
+    /// Describes the first typographic character, such as a curly quote, as a possible cause of
+    /// errors.
     pub typography: Option<String>,
 }
 
@@ -85,8 +86,8 @@ impl ApprovalTemplate {
     }
 }
 
-/// Reads lines until three of them held valid values of these fields. Returns the values, and false
-/// if the text ended first.
+/// Consumes lines until three valid field values have been read. Returns the values, and false if
+/// the input ended first.
 fn read_fields<'a>(
     fields: &'static [TemplateField; 3],
     lines: &mut impl Iterator<Item = &'a str>,
@@ -135,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn a_template_is_read_in_any_spelling() {
+    fn template_accepts_any_separator_field_order_and_line_ending() {
         let template = ApprovalTemplate::parse(
             "# two of three\r\nToken File Path = token;\nMulti Token File Path:\n\
              Number of Approvals := 0x2;  (hexadecimal)\n\n\
@@ -153,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_fit_is_named_and_not_counted() {
+    fn invalid_fields_are_reported_and_skipped() {
         let long = "x".repeat(300);
         let template = ApprovalTemplate::parse(&format!(
             "Token File Path: {long}\nToken File Path: token\nMulti Token File Path: m\n\
@@ -164,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn a_great_claim_is_kept_but_not_followed() {
+    fn huge_approval_count_is_kept_but_parsing_stops_at_the_limit() {
         let header =
             "Token File Path:\nMulti Token File Path: m\nNumber of Approvals: 4000000000\n";
         let approval = "Approver Type: 1\nApprover Name: a\nApproval File: f\n";
@@ -174,7 +175,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_text_makes_it_panic(text in "(Token File Path|Number of Approvals|[:=; 0x\\n]|\\PC){0,40}") {
+        fn parse_never_panics(text in "(Token File Path|Number of Approvals|[:=; 0x\\n]|\\PC){0,40}") {
             let _ = ApprovalTemplate::parse(&text);
         }
     }

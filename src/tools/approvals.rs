@@ -14,29 +14,29 @@ use kmu_hsm::user::UserType;
 /// The most tokens that can be approved at once.
 const MAX_TOKENS: usize = 32;
 
-/// The longest file that is read, in bytes; more than any template or token file has.
+/// The maximum file size in bytes, well above any real template or token file.
 const MAX_FILE_LENGTH: u64 = 1 << 20;
 
-/// The types of approvers by the numbers of the template.
+/// Maps the template's `Approver Type` numbers to user types.
 const APPROVER_TYPES: [(u32, UserType); 2] =
     [(1, UserType::CryptoUser), (2, UserType::CryptoOfficer)];
 
-/// An error in a template, or in a file that it names.
+/// An error in a template or in a file that it references.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ApprovalError {
-    /// The template cannot be read, for this reason.
+    /// The template can't be read. Holds its path and the cause.
     #[error("Failed to open file: {}", .0.display())]
     TemplateNotOpened(PathBuf, String),
-    /// The template is not text, for this reason.
+    /// The template isn't valid text. Holds its path and the cause.
     #[error("{}: {}", .0.display(), .1)]
     NotText(PathBuf, String),
-    /// A file named by the template cannot be read, for this reason.
+    /// A file that the template references can't be read. Holds its path and the cause.
     #[error("failed to open {}", .0.display())]
     NotOpened(PathBuf, String),
     /// The token file does not hold one token.
     #[error("failed to read token from {}", .0.display())]
     TokenNotRead(PathBuf),
-    /// The length of the multi token file, in bytes, is zero or no multiple of a token's.
+    /// The multi-token file's size in bytes is zero or not a multiple of the token length.
     #[error("approveToken(): Invalid Token Size: {0}")]
     TokenSize(usize),
     /// The template claims more than 20 approvals.
@@ -53,10 +53,10 @@ pub enum ApprovalError {
         /// The number it claims.
         expected: usize,
     },
-    /// Users of the type with this number can't approve; with the approver's name.
+    /// The approver type is invalid. Holds the type number and the approver's name.
     #[error("Invalid User Type {0} for {1}")]
     UserType(u32, String),
-    /// The file does not have the length of a signature.
+    /// The approval file is the wrong size for a signature.
     #[error("failed to read approval from {}", .0.display())]
     ApprovalNotRead(PathBuf),
 }
@@ -84,13 +84,13 @@ pub struct Approvals {
 }
 
 impl Approvals {
-    /// Reads the files that a template names.
+    /// Reads the files that `template` references.
     pub fn load(template: &ApprovalTemplate) -> Result<Self, ApprovalError> {
         Ok(Self { tokens: load_tokens(template)?, approvals: load_approvals(template)? })
     }
 }
 
-/// Lists the files that a template names; none if the template can't be read.
+/// Lists the files that `template` references. Empty if the template can't be read.
 pub fn files_in(template: &Path) -> Vec<PathBuf> {
     let Ok(template) = read_template(template) else { return Vec::new() };
     let approvals = template.approvals.into_iter().map(|approval| approval.file);
@@ -105,8 +105,8 @@ pub fn read_template(file: &Path) -> Result<ApprovalTemplate, ApprovalError> {
     Ok(ApprovalTemplate::parse(&text))
 }
 
-/// Reads the signed tokens. One of the two files is enough. If both hold one token, the token file
-/// counts.
+/// Reads the signed tokens from the token file or the multi-token file. If both contain a single
+/// token, the token file takes precedence.
 fn load_tokens(template: &ApprovalTemplate) -> Result<Vec<u8>, ApprovalError> {
     let (token_file, multi_file) = (&template.token_file, &template.multi_token_file);
     let is_set = |file: &Path| !file.as_os_str().is_empty();

@@ -13,7 +13,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lines_mean_nothing() {
+    fn decode_ignores_whitespace_and_line_breaks() {
         for text in ["a211", "a211\n", "a2\r\n11\r\n", " a2 11"] {
             assert_eq!(decode(text).as_deref(), Some(&b"kmu"[..]), "{text:?}");
         }

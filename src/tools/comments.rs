@@ -3,14 +3,14 @@
 use crate::shell::secrets::{MASK, Secrecy};
 use crate::shell::words::Word;
 
-/// A comment without the passwords of the commands in it, such as a login that is commented out.
+/// Masks any passwords in a comment, such as a commented-out login.
 pub fn masked(text: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> String {
     let bare = |word: &str| Word::new(word.trim_start_matches(['#', '`']).to_owned());
     let words: Vec<Word> = text.split_whitespace().map(bare).collect();
     let mut is_hidden: Vec<_> = (0..words.len()).map(|at| looks_secret(&words, at)).collect();
     for start in 0..words.len().saturating_sub(1) {
         let Some(found) = secrecy(&words[start..]) else { continue };
-        // Prose can name a command, too, but continues with other words than its arguments.
+        // Prose can mention a command too, so mask only if the next word looks like an argument.
         if found.get(1) == Some(&Secrecy::Plain) || words[start + 1].starts_with('-') {
             for (is_hidden, found) in is_hidden[start..].iter_mut().zip(found) {
                 *is_hidden |= found != Secrecy::Plain;
@@ -24,8 +24,8 @@ pub fn masked(text: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> 
     words.flat_map(|(word, is_hidden)| [" ", if is_hidden { MASK } else { word }]).collect()
 }
 
-/// Whether a word is a password in the syntax of any tool, or in an assignment to a variable. A comment
-/// can quote another tool than the one that runs.
+/// Whether `words[at]` is a password in any tool's syntax or in a variable assignment. A comment
+/// may quote a tool other than the running one.
 fn looks_secret(words: &[Word], at: usize) -> bool {
     let before = |count: usize| at.checked_sub(count).map_or("", |at| words[at].as_str());
     let is_secret_variable = |name: &str| name.ends_with("PASSWORD") || name.ends_with("_PIN");

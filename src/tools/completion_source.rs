@@ -17,13 +17,13 @@ pub struct CompletionSource {
 }
 
 impl CompletionSource {
-    /// What is known to the user of a session.
+    /// Collects the keys and users visible to the session's user.
     pub fn new(session: &Session) -> Self {
         let CompletionData { keys, users } = session.completion_data();
         Self { keys, own_keys: Vec::new(), users, other_crypto_users: session.other_crypto_users() }
     }
 
-    /// The handles of the keys of these classes, or of all keys.
+    /// Completions for the handles of keys in the `wanted` classes, or of all keys if `None`.
     pub fn handles(&self, wanted: Option<&[Class]>) -> Vec<Choice> {
         let keys = self.keys.iter().filter(|key| wanted.is_none_or(|it| it.contains(&key.1)));
         keys.map(|(handle, class, label)| Choice::new(handle, &format!("{class} {label}")))
@@ -31,7 +31,7 @@ impl CompletionSource {
     }
 }
 
-/// The ids of these users.
+/// Completions for user IDs, each described by the user's name.
 pub fn user_ids(users: &[(UserId, String)]) -> Vec<Choice> {
     users.iter().map(|(id, name)| Choice::new(id, name)).collect()
 }

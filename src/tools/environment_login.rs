@@ -18,7 +18,7 @@ use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::user::LoginType;
 use kmu_hsm::{Session, Status};
 
-/// The user of `--login` if `KMU_USER` is not set.
+/// The user that `--login` logs in as if `KMU_USER` isn't set.
 const DEFAULT_USER: &str = "example_user";
 
 /// A login that succeeded.
@@ -38,13 +38,13 @@ pub fn log_in(session: &mut Session, presentation: Presentation) -> Result<bool,
     })
 }
 
-/// The user of `--login`.
+/// The user that `--login` logs in as.
 pub fn user_name() -> Result<Word, String> {
     Ok(variable(environment::USER)?.unwrap_or_else(|| Word::new(DEFAULT_USER.to_owned())))
 }
 
-/// Logs in for `--login`. The password comes from the environment, is the user's documented one, or
-/// is asked for at the terminal.
+/// Logs in for `--login`. Takes the password from the environment, or else tries the user's
+/// documented default, or else prompts for it.
 pub fn log_in_by_option(
     session: &mut Session,
     documented: &DocumentedPasswords,
@@ -58,7 +58,7 @@ pub fn log_in_by_option(
             return Err(advice());
         }
         match ask_hidden(&format!("Enter password for {}: ", *name), presentation) {
-            // As a wrong password, an empty one would count toward locking the account.
+            // Don't submit an empty password: it would count toward locking the account.
             Ok(password) if password.is_empty() => Err(failure("no password was entered")),
             Err(error) if error.kind() == io::ErrorKind::Interrupted => Err(failure("canceled")),
             answer => answer.map_err(|_| advice()),
@@ -98,7 +98,7 @@ fn password(presentation: Presentation) -> Result<Option<Word>, String> {
     let text = read_private(Path::new(&*file))
         .map_err(|reason| format!("KMU_PASSWORD_FILE {}: {reason}", *file))?;
     let password = Zeroizing::new(text.lines().next().unwrap_or_default().to_owned());
-    // A login with it would count as a wrong password, and lock the account in the end.
+    // Don't submit an empty password: it would count toward locking the account.
     if password.is_empty() {
         return Err(format!("KMU_PASSWORD_FILE {}: its first line is empty", *file));
     }
@@ -111,7 +111,7 @@ fn variable(name: &str) -> Result<Option<Zeroizing<String>>, String> {
     text.map(|text| text.map(Zeroizing::new)).map_err(|_| format!("{name} is not valid UTF-8"))
 }
 
-/// Reads a file, but refuses it if other users can read it.
+/// Reads a file, failing if its group or others have any permissions on it.
 fn read_private(path: &Path) -> io::Result<Zeroizing<String>> {
     let file = own::open(path)?;
     if file.metadata()?.permissions().mode() & 0o077 != 0 {

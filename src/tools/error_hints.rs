@@ -38,7 +38,7 @@ pub fn explanation(status: &Status) -> Option<Hint> {
     })
 }
 
-/// Says how to get past a refusal by FIPS mode.
+/// Appends instructions for turning off FIPS mode to `refusal`.
 pub fn fips_mode(refusal: &str) -> Hint {
     Hint::with_command(
         format!(
@@ -54,7 +54,7 @@ pub fn text(status: &Status) -> String {
     Status { detail, ..status.clone() }.to_string()
 }
 
-/// Advice that suits both SDK 3 tools, for a refusal that has only a return code.
+/// Advice common to both SDK 3 tools, for failures that have only a return code.
 fn advice(code: ReturnCode) -> Option<Hint> {
     Some(match code {
         ReturnCode::QUORUM_NOT_MET => {

@@ -8,7 +8,7 @@ use kmu_hsm::user::{LoginType, User, UserType};
 
 /// A tool's command for logging in.
 pub struct LoginSyntax {
-    /// The users who can log in.
+    /// The type of user that this tool logs in.
     pub login_type: LoginType,
     /// The command, up to the user's name.
     pub command: &'static str,
@@ -20,7 +20,7 @@ pub struct LoginSyntax {
     pub activation: &'static str,
 }
 
-/// The cluster's initial passwords that the documentation prints, and that may therefore be shown.
+/// Initial passwords that appear in the documentation, and so are safe to display.
 #[derive(Default)]
 pub struct DocumentedPasswords(Vec<(String, String)>);
 
@@ -72,7 +72,7 @@ impl LoginSyntax {
     }
 }
 
-/// Adds to a first line where the cluster is kept, and how to get help.
+/// Builds the banner: `first_line`, followed by where the cluster is stored and how to get help.
 pub fn greeting(opened: &Opened, first_line: &Hint) -> String {
     let location = opened.location.as_ref().map_or_else(
         || String::from("The cluster is in memory until you exit."),

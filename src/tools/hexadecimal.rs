@@ -4,8 +4,8 @@ pub fn encode(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// If the number of digits is odd, the first one is a byte. `None` without any digit, or with any
-/// other character.
+/// Decodes hex. An odd number of digits implies a leading zero. Returns `None` if `digits` is empty
+/// or contains any other character.
 pub fn decode(digits: &str) -> Option<Vec<u8>> {
     if digits.is_empty() || !digits.bytes().all(|byte| byte.is_ascii_hexdigit()) {
         return None;

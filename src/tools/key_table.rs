@@ -43,7 +43,7 @@ pub struct KeyTable {
 }
 
 impl KeyTable {
-    /// An empty table that shows these users by name.
+    /// Creates an empty table. `users` maps user IDs to the names to display.
     pub fn new(layout: Layout, users: Vec<(UserId, String)>) -> Self {
         Self { layout, users, rows: Vec::new() }
     }
@@ -69,7 +69,7 @@ impl KeyTable {
         ]);
     }
 
-    /// A list with an object for each key.
+    /// Returns a JSON array with one object per key.
     pub fn to_json(&self) -> Value {
         let object = |row: &[Value]| -> Value {
             self.columns()
@@ -149,7 +149,8 @@ fn type_name(number: u8) -> &'static str {
 fn size(index: &KeyIndex, key: Option<&Key>) -> Option<Value> {
     let public = &index.modulus;
     if KeyType::from_number(index.key_type) == Some(KeyType::Ec) {
-        // Only the encrypted record names the curve. Without it, find one that the point is on.
+        // The curve is stored only in the encrypted record. Without it, infer the curve from the
+        // point.
         let curve = CURVES.iter().chain([&ED25519]).find(|curve| match key {
             Some(key) => curve.nid == key.modulus_bits,
             None => curve.check_public(public).is_ok(),

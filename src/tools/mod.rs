@@ -20,7 +20,7 @@ mod value_names;
 
 pub use start::configuration_directory;
 
-/// Finds the command that a fault line names. Returns the name that its requests carry.
+/// Resolves the command name in a fault line to the canonical name that its requests carry.
 pub fn find_command(name: &str) -> Option<&'static str> {
     let command = key_mgmt_util::commands::find(name).map(|command| command.name());
     command

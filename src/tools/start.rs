@@ -20,7 +20,7 @@ pub struct Start {
     pub shell: shell::ShellOptions,
     /// Whether `--login` was given.
     pub login: bool,
-    /// The recording of the session, if one is wanted.
+    /// Where to record the session, if requested.
     pub recording: Option<RecordingTarget>,
 }
 
@@ -30,7 +30,7 @@ pub struct RecordingTarget {
     pub header: Header,
 }
 
-/// Words of the command line. One of them may be a password, so they are not shown.
+/// Command-line arguments. `Debug` prints only their count, because one may be a password.
 #[derive(PartialEq, Eq)]
 pub struct RawArguments(pub Vec<OsString>);
 
@@ -41,8 +41,8 @@ impl fmt::Debug for RawArguments {
 }
 
 impl Start {
-    /// Opens the cluster, and connects the tool to it. If a prompt follows, `prompt` is the tool's login
-    /// command, for the greeting.
+    /// Opens the cluster and calls `connect`. If the tool will show a prompt, `prompt` is its login
+    /// syntax, for the banner.
     pub fn open<T>(
         &self,
         prompt: Option<&LoginSyntax>,
@@ -62,9 +62,9 @@ impl Start {
         Ok((connected, opened))
     }
 
-    /// Warns of faults on the command line that no request has met: they may name the wrong
-    /// command. Files of faults may serve many runs, so their unused faults are not reported.
-    /// Returns how the run ends: in strict mode, an unused fault is a failure.
+    /// Warns about each `--fault` that was never triggered, since it may name the wrong command.
+    /// Unused faults in files aren't reported, because many runs can share a file. Returns the
+    /// final outcome: with `--strict`, an unused fault is a failure.
     pub fn end(&self, ended: Ended, cluster: &Cluster) -> Ended {
         let unused = unused_faults(&self.cluster.faults, cluster);
         for index in &unused {
@@ -76,7 +76,7 @@ impl Start {
         }
     }
 
-    /// Runs lines from a terminal or a pipe, and records them if a recording is wanted.
+    /// Runs commands from a terminal or a pipe, recording them if requested.
     pub fn run_lines(&self, mut shell: Shell) -> io::Result<Ended> {
         if let Some(RecordingTarget { file, force, header }) = &self.recording
             && let Err(error) = shell.record(file, *force, header)
@@ -94,7 +94,7 @@ pub fn unused_faults(lines: &[String], cluster: &Cluster) -> Vec<usize> {
     let is_unused = |index: &usize| {
         let nodes = cluster.nodes().into_iter().map(Node::new).collect();
         let mut described = Settings { nodes, ..Settings::default() };
-        // Lines about nodes add no faults of requests, so their errors don't matter here.
+        // Node faults add no request faults, so errors in those lines don't matter here.
         let _ = fault_words::apply(&lines[*index], &mut described, super::find_command);
         let position = unused.iter().position(|fault| described.faults.contains(fault));
         position.map(|position| unused.remove(position)).is_some()
@@ -110,10 +110,10 @@ pub fn unused_fault_warning(line: &str) -> String {
     format!("--fault {line:?} was never triggered")
 }
 
-/// Begins a session for a tool of client 3, which knows no mutual TLS.
+/// Opens a session for a Client SDK 3 tool. These tools don't support mutual TLS.
 ///
 /// # Errors
-/// If the HSMs demand mutual TLS, and those of [`Cluster::session`].
+/// Fails if the HSMs require mutual TLS, or if [`Cluster::session`] fails.
 pub fn sdk3_session(cluster: &Arc<Cluster>) -> Result<Session, Error> {
     let session = cluster.session()?;
     let is_admitted = session.admits(None).into_result();
@@ -126,8 +126,8 @@ pub fn sdk3_session(cluster: &Arc<Cluster>) -> Result<Session, Error> {
     )))
 }
 
-/// The directory of the configuration files. As in the vendors' packages, it is beside the
-/// directory of the program.
+/// The configuration directory: `../etc` relative to the executable's directory, as in the vendors'
+/// packages.
 pub fn configuration_directory() -> Option<PathBuf> {
     let program = std::env::current_exe().ok()?;
     Some(program.parent().and_then(Path::parent)?.join("etc"))

@@ -5,7 +5,7 @@ use crate::shell::completion::Choice;
 use kmu_hsm::attribute::{ALL_ATTRIBUTES, ATTRIBUTES};
 use kmu_hsm::settings::Vendor;
 
-/// By curve id: the curve's name in FIPS 186, and its names besides those of the client and OpenSSL.
+/// Each curve's ID, its FIPS 186 name, and any aliases other than the client's and OpenSSL's names.
 const CURVES: [(u8, Option<&str>, &[&str]); 16] = [
     (1, Some("P-192"), &["secp192r1"]),
     (2, Some("P-256"), &["secp256r1"]),
@@ -25,7 +25,8 @@ const CURVES: [(u8, Option<&str>, &[&str]); 16] = [
     (16, None, &["k256", "P-256K"]),
 ];
 
-/// Key types, classes and mechanisms: the client's name, and those of PKCS#11, Java and JOSE.
+/// Maps the client's names for key types, classes and mechanisms to their PKCS#11, Java and JOSE
+/// equivalents.
 const SYNONYMS: [(&str, &[&str]); 25] = [
     ("EC", &["ECC", "ECDSA"]),
     ("DES3", &["3DES", "TDES", "TDEA", "DESede"]),
@@ -74,8 +75,8 @@ pub fn attributes() -> Vec<Choice> {
     attributes.chain([named(ALL_ATTRIBUTES, "OBJ_ATTR_ALL")]).collect()
 }
 
-/// A value with the client's name for it. It is also known by that name's synonyms, and with the
-/// prefixes of PKCS#11.
+/// A choice for `value` that matches the client's `name`, its synonyms, and its PKCS#11-prefixed
+/// forms.
 pub fn named(value: impl ToString, name: &str) -> Choice {
     let mut names = vec![name.to_owned()];
     if let Some(attribute) = name.strip_prefix("OBJ_ATTR_") {
@@ -88,8 +89,8 @@ pub fn named(value: impl ToString, name: &str) -> Choice {
     Choice::new(value, name).known_as(names)
 }
 
-/// A question for the end of a message about a rejected word: which of these values did it mean?
-/// Empty if the word names none of them, or too many.
+/// A "did you mean" suffix for an error about `word`. Empty if `word` matches no choice, or too
+/// many.
 pub fn suggestion(choices: &[Choice], word: &str) -> String {
     let described = |it: &&Choice| format!("{} for {}", it.value, it.meaning);
     let meant = match &Choice::named(choices, word)[..] {
@@ -107,7 +108,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_usual_name_of_a_curve_means_that_curve_alone() {
+    fn each_curve_alias_suggests_exactly_that_curve() {
         let curves = curves(Vendor::Azure);
         let usual = "p256=2 P-256=2 secp256r1=2 prime256v1=2 nistp256=2 X9_62_prime256v1=2 \
                      p192=1 P-224=13 p384=14 nistp521=15 K-163=3 B-163=4 k233=5 b233=6 K-283=7 \
@@ -123,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn a_word_with_two_meanings_gets_both() {
+    fn ambiguous_curve_name_suggests_both_curves() {
         let curves = curves(Vendor::Aws);
         let both = "; did you mean 2 for NID_X9_62_prime256v1 (P-256), or 16 for NID_secp256k1?";
         for word in ["256", "secp256"] {
