@@ -13,7 +13,7 @@ use kmu_hsm::attribute::{ALL_ATTRIBUTES, Attribute};
 use kmu_hsm::names::{Handle, UserId};
 use kmu_hsm::user::PASSWORD_LENGTH;
 
-/// A place in the syntax, whether a word fits there, and the words that do.
+/// A parameter's name, its validator, and a description of its valid values.
 type ArgumentRule = (&'static str, fn(&Word) -> bool, &'static str);
 
 const RULES: [ArgumentRule; 17] = [
@@ -61,7 +61,7 @@ fn is_file(word: &Word) -> bool {
     Path::new(word.as_str()).is_file()
 }
 
-/// The places of the arguments in a command's syntax. Those of optional flags are left out.
+/// The positional parameters in a command's syntax, excluding optional flags.
 pub fn parameters(command: &Command) -> Vec<&'static str> {
     let (mut parameters, mut rest) = (Vec::new(), command.syntax);
     while !rest.is_empty() && !rest.starts_with("[-2fa") {
@@ -73,7 +73,7 @@ pub fn parameters(command: &Command) -> Vec<&'static str> {
     parameters
 }
 
-/// Explains each word that doesn't fit in its place.
+/// Returns an error message for each invalid argument.
 pub fn invalid_values(command: &Command, words: &[Word], servers: usize) -> Vec<String> {
     let name = Word::new(command.name.to_owned());
     let line: Vec<_> = std::iter::once(name).chain(words.iter().cloned()).collect();
@@ -88,7 +88,7 @@ pub fn invalid_values(command: &Command, words: &[Word], servers: usize) -> Vec<
             }
             None => return None,
         };
-        // The word may be a password in the wrong place.
+        // Don't echo a word that could be a misplaced password.
         let word = if *secrecy == Secrecy::Plain { word.as_str() } else { "" };
         let parameter = parameter.split(['(', ':', '|']).next().unwrap_or_default().trim();
         let what = [parameter, word].into_iter().filter(|it| !it.is_empty()).collect::<Vec<_>>();
@@ -97,7 +97,7 @@ pub fn invalid_values(command: &Command, words: &[Word], servers: usize) -> Vec<
     parameters(command).into_iter().zip(words).filter_map(error).collect()
 }
 
-/// Names each key and user in these words that doesn't exist.
+/// Returns a message for each key or user in `words` that doesn't exist.
 pub fn unknown(command: &Command, words: &[Word], session: &mut Session) -> Vec<String> {
     let unknown = |(parameter, word): (&str, &Word)| match parameter {
         // 0 stands for all users.
@@ -119,14 +119,14 @@ mod tests {
     use crate::shell::words::split;
     use crate::tools::cloudhsm_mgmt_util::commands::{COMMANDS, Lookup, find};
 
-    /// Places where any text fits, or none is checked.
+    /// Parameters that accept any text or aren't validated by `RULES`.
     const FREE: [&str; 9] = [
         "user-name", "CO name", "file", "filename", "output file", "value", "server", "server ID",
         "approval file",
     ];
 
     #[test]
-    fn every_place_is_known() {
+    fn every_parameter_has_a_rule_or_is_exempt() {
         for command in COMMANDS {
             for parameter in parameters(command) {
                 let is_known = RULES.iter().any(|(known, ..)| *known == parameter);
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn all_wrong_words_are_named_but_no_password() {
+    fn invalid_arguments_are_reported_without_echoing_passwords() {
         let invalid_values = |line: &str| {
             let words = split(line).unwrap();
             let Lookup::Command(command) = find(&words[0]) else { panic!("{line}") };

@@ -23,11 +23,10 @@ pub struct Command {
     pub syntax: &'static str,
     /// The allowed number of arguments.
     pub words: RangeInclusive<usize>,
-    /// The modes in which it can be used.
     pub mode: CommandMode,
-    /// Whether it can be used while the certificate of the cluster's owner is missing.
+    /// Whether the command works without the cluster owner's certificate.
     pub needs_no_certificate: bool,
-    /// The kind of its requests, as faults distinguish them.
+    /// The request type, for fault matching.
     pub operation: Operation,
     /// The index of the password among the arguments.
     pub password: Option<usize>,
@@ -35,7 +34,7 @@ pub struct Command {
 }
 
 impl Command {
-    /// A command for both modes, which changes nothing and takes no password.
+    /// Declares a read-only command that works in both modes and takes no password.
     pub const fn new(
         name: &'static str,
         syntax: &'static str,

@@ -34,8 +34,8 @@ pub fn next(words: &[Word], known: &CompletionContext<'_>) -> NextWord {
     }
 }
 
-/// The values for an argument in a command's syntax, such as `user-name>`. `shares` says whether the
-/// command shares a key.
+/// The completions for `parameter`, a fragment of the syntax such as `user-name>`. `shares` is true
+/// for `shareKey`.
 fn expected(parameter: &str, shares: bool, known: &CompletionContext<'_>) -> Expected {
     let plain = |words: &[&str]| words.iter().map(|word| Choice::new(word, "")).collect();
     let CompletionSource { users, other_crypto_users, .. } = known.data;
@@ -67,7 +67,7 @@ mod tests {
     use kmu_hsm::names::Handle;
 
     #[test]
-    fn every_place_of_a_command_is_completed() {
+    fn positional_arguments_are_completed_by_type() {
         let data = CompletionSource {
             own_keys: Vec::new(),
             keys: vec![(Handle(6), Class::Private, String::from("mine"))],

@@ -8,14 +8,14 @@ use serde_json::Value;
 use kmu_cluster_setup::read_whole::read_text;
 use kmu_cluster_setup::typography;
 
-/// Its name in AWS's package.
+/// The configuration file's name in AWS's package.
 pub const NAME: &str = "cloudhsm_mgmt_util.cfg";
 
 /// The maximum number of opening brackets in a file. The parser recurses at each, and too many
 /// would overflow the stack.
 const MAX_BRACKETS: usize = 1000;
 
-/// The port of a server for which the file names none.
+/// The default server port.
 pub const PORT: u16 = 2225;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn files_of_every_vendor_are_read() {
+    fn aws_alibaba_and_azure_config_files_are_parsed() {
         let aws = r#"{"scard": {"port": 2225}, "servers": [
             {"hostname": "10.10.4.20", "name": "server1", "port": 2225}]}"#;
         assert_eq!(names(aws), ["server1"]);
@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_without_servers_says_so() {
+    fn config_without_servers_is_an_error() {
         assert!(parse("{}").unwrap_err().contains("no servers are listed"));
         assert!(parse("servers").is_err());
     }

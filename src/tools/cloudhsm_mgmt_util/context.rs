@@ -21,7 +21,7 @@ pub struct Context<'a> {
     pub operation: Operation,
     /// The name and the syntax of the command's arguments.
     pub usage: String,
-    /// The name of the user who logs in, so that faults for this user apply.
+    /// The user who is logging in, for matching per-user faults.
     pub user: Option<String>,
     pub console: &'a mut dyn Console,
 }
@@ -45,7 +45,7 @@ impl Context<'_> {
         }
     }
 
-    /// Prints the reason why the command does nothing.
+    /// Rejects the command, printing `reason` as its error.
     pub fn reject(&mut self, reason: &str) -> Outcome {
         self.console.note_error(reason);
         self.console.print_failure(&format!("{reason}\n"));
@@ -68,13 +68,13 @@ impl Context<'_> {
         }
     }
 
-    /// Asks for a line. Returns an empty one if there is no answer.
+    /// Prompts for a line. Returns an empty string if there is no input.
     pub fn ask(&mut self, question: &str) -> Word {
         self.console.ask(question).unwrap_or_default()
     }
 
-    /// Returns the password in `word`. If it is missing or `-hpswd`, asks for it once for each
-    /// question; the answers must be equal.
+    /// Returns the password in `word`. If that is absent or `-hpswd`, prompts once for each of
+    /// `questions`, and the entries must match.
     pub fn password(&mut self, word: Option<&Word>, questions: &[&str]) -> Option<Word> {
         if let Some(word) = word.filter(|word| word.as_str() != "-hpswd") {
             return Some(word.clone());
@@ -102,8 +102,8 @@ impl Context<'_> {
         })
     }
 
-    /// Sends a request to each server in turn, and shows the answers. After a failure in global
-    /// mode, the user chooses to retry, ignore or abort.
+    /// Sends a request to each server in turn, and passes each result to `show`. After a failure in
+    /// global mode, the user chooses to retry, ignore or abort.
     pub fn each_with<T>(
         &mut self,
         mut send: impl FnMut(&mut Admitted<'_>) -> Answer<T>,
@@ -128,7 +128,7 @@ impl Context<'_> {
                 code = answer.status.code;
                 let is_lost = answer.status.reason() == Some(Reason::SessionLost);
                 match self.fail(number, &answer.status) {
-                    // The servers before this one have lost the new login, too.
+                    // The earlier servers lost the new login too, so start over.
                     Recovery::Retry if is_lost && operation == Operation::Login => {
                         return self.each_with(send, show);
                     }
@@ -179,7 +179,7 @@ impl Context<'_> {
         format!("server {number}({})", self.servers.list[number].entry.name)
     }
 
-    /// Writes the servers' answers to a file, or prints them if no file is named.
+    /// Writes `text` to `file`, or prints it if there is no file.
     pub fn write_or_print(&mut self, outcome: Outcome, text: &str, file: Option<&Word>) -> Outcome {
         if let Some((file, recorder)) = file.zip(self.console.recorder()) {
             recorder.files.add_output(file);
@@ -201,11 +201,12 @@ impl Context<'_> {
         self.print(FAREWELL);
     }
 
-    /// The text of a failure. Scripts wait for these words.
+    /// The error message for `code`. Scripts match on this exact wording.
     fn failure(&self, code: ReturnCode) -> String {
         let is_login = self.operation == Operation::Login;
         match code {
-            // The real tool doesn't tell a wrong name from a wrong password or a locked account.
+            // The real tool doesn't distinguish an unknown user, a wrong password and a locked
+            // account.
             ReturnCode::UNKNOWN_USER_NAME | ReturnCode::UNKNOWN_USER | ReturnCode::USER_LOCKED
                 if is_login =>
             {

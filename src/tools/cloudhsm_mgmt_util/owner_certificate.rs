@@ -11,8 +11,8 @@ use crate::tools::start::configuration_directory;
 /// The path of the certificate in AWS's package.
 const PACKAGED: &str = "/opt/cloudhsm/etc/customerCA.crt";
 
-/// Returns the certificate that a configuration file names, if it is missing. Without an
-/// installation, there are no certificates, and none is needed.
+/// Returns the path of the configured owner certificate if that file is missing. No certificate is
+/// required unless kmu has been installed with a configuration file.
 pub fn missing(configuration: &Path) -> Option<PathBuf> {
     let installed = configuration_directory()?;
     if !installed.join(config_file::NAME).exists() {
@@ -22,7 +22,7 @@ pub fn missing(configuration: &Path) -> Option<PathBuf> {
     let is_packaged = certificate == Path::new(PACKAGED);
     let mut candidates = vec![certificate];
     if is_packaged {
-        // `kmu install --root DIR` puts it below that directory.
+        // `kmu install --root DIR` puts the certificate under `DIR` instead.
         let beside = configuration.parent().map(Path::to_owned);
         candidates
             .extend(beside.into_iter().chain([installed]).map(|it| it.join("customerCA.crt")));

@@ -6,7 +6,7 @@ use crate::shell::words::Word;
 use kmu_cluster_setup::own;
 use kmu_cluster_setup::read_whole::read_whole;
 
-/// The longest file that a command reads, in bytes.
+/// The maximum size of an input file, in bytes.
 const MAX_FILE_LENGTH: u64 = 1 << 16;
 
 pub fn read_file(file: &Word) -> Result<Vec<u8>, String> {

@@ -16,7 +16,7 @@ use kmu_cluster_setup::typography;
 use kmu_hsm::QuorumKey;
 use kmu_hsm::crypto::pem;
 
-/// The text before the question for the file. The missing spaces are the real tool's.
+/// The prompt for the signed file. The real tool has the same missing spaces.
 const EXPLANATION: &str = "Generate Base64-encoded signatures for SHA256 digests in the \
     authentication datafile. To generate the signatures, use the RSA private key, which is the \
     second factor ofauthentication for this user. Paste the signatures and the corresponding \
@@ -69,7 +69,7 @@ fn read(file: &Word, message: [u8; 32]) -> Result<SignedChallenge, String> {
 }
 
 impl SignedChallenge {
-    /// Returns the public key, after checking the signature with it.
+    /// Verifies the signature and returns the public key.
     pub fn checked(self) -> Result<QuorumKey, String> {
         let key = pem::read_public_key(self.public_key.as_bytes())
             .map_err(|error| format!("\"PublicKey\": {error}"))?;

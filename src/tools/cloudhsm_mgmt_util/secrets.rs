@@ -5,12 +5,12 @@ use super::commands::{Lookup, find, login_type};
 use crate::shell::secrets::Secrecy;
 use crate::shell::words::Word;
 
-/// The secrecy of each word; `None` if the line is not a command.
+/// Classifies each word as plain, secret or suspect. Returns `None` if the line isn't a command.
 pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     let found = find(words.first()?);
     let of = |at: usize| match &found {
         Lookup::Command(command) if at > 0 => of_argument(command, &words[1..], at - 1),
-        // The help explains one command. A whole line after it may have a password.
+        // `help` takes one command name. Any further words could include a password.
         Lookup::Help if at > 1 => Secrecy::Suspect,
         _ => Secrecy::Plain,
     };
@@ -19,17 +19,17 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
 
 fn of_argument(command: &Command, words: &[Word], at: usize) -> Secrecy {
     let doubtful = match command.password {
-        // No name has a colon, but `user:password` does.
+        // A user name can't contain a colon, so this is probably `user:password`.
         _ if words[at].contains(':') => true,
         Some(index) if at == index && words[at].as_str() != "-hpswd" => return Secrecy::Secret,
-        // The password may stand in the place of the type or the name.
+        // The password may have been typed in place of the user type or name.
         Some(index) if at == 0 || words.len() <= index => {
             login_type(&words[at].to_ascii_uppercase()).is_none()
         }
         Some(index) if at > index => words[index + 1].as_str() != "-2fa",
         _ => false,
     };
-    // A surplus word may be a password in the wrong place.
+    // An extra argument could be a misplaced password.
     if doubtful || at >= *command.words.end() { Secrecy::Suspect } else { Secrecy::Plain }
 }
 
@@ -52,7 +52,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_that_may_have_a_password_in_the_wrong_place_is_not_kept() {
+    fn possibly_misplaced_password_is_removed_from_history_line() {
         for (line, expected) in [
             ("help loginHSM CO admin secret", Some("help loginHSM")),
             ("changePswd CU secret", Some("changePswd CU")),

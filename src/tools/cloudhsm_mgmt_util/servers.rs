@@ -15,15 +15,16 @@ pub struct Server {
     /// Its entry in the configuration file, or the default one.
     pub entry: ServerEntry,
     pub node: NodeId,
-    /// Whether it is shown as connected. Requests to all servers go to the others, too.
+    /// Whether the server is shown as connected. In global mode, unlisted servers still get
+    /// requests.
     pub is_listed: bool,
     pub session: Session,
 }
 
-/// The tool's text when a server doesn't answer.
+/// Printed when a required server is unreachable.
 const GIVING_UP: &str = "Connection to one of servers failed, exiting...\n";
 
-/// Reads the servers of a configuration file. If that fails, warns that all nodes are used.
+/// Reads the server list from a configuration file. On failure, warns and falls back to all nodes.
 fn entries(file: Option<&Path>, presentation: Presentation) -> Vec<ServerEntry> {
     let read = |file: &Path| {
         config_file::read(file).unwrap_or_else(|reason| {
@@ -51,7 +52,7 @@ pub struct Servers {
     pub start: String,
     /// Whether the tool has reached the servers that it needs.
     pub is_connected: bool,
-    /// The missing certificate of the cluster's owner. Without it, only few commands can be used.
+    /// The path of the cluster owner's certificate, if it's missing. Most commands need it.
     pub missing_certificate: Option<PathBuf>,
 }
 
@@ -67,14 +68,14 @@ impl Servers {
         Self::connect_to(cluster, wording, entries(file, presentation), missing_certificate)
     }
 
-    /// Like [`Servers::connect`], with the content of the configuration file.
+    /// Like [`Servers::connect`], but takes the already parsed configuration.
     pub fn connect_to(
         cluster: &Arc<Cluster>,
         wording: Wording,
         entries: Vec<ServerEntry>,
         missing_certificate: Option<PathBuf>,
     ) -> Result<Self, StartError> {
-        // Azure's tool finds the other servers by itself.
+        // Azure's tool discovers the other servers automatically.
         let all = entries.is_empty() || wording == Wording::Azure;
         let mut list = Vec::new();
         let mut is_new = false;
@@ -103,7 +104,7 @@ impl Servers {
             .filter(|server| server.is_listed || is_new)
             .map(|server| (&server.entry, connection(server)))
             .collect();
-        // A server without a node in the cluster never answers.
+        // A configured server with no corresponding node is unreachable.
         let beyond = entries.iter().skip(list.len());
         connections.extend(beyond.map(|entry| (entry, ConnectionState::Failed)));
         let up = connections.iter().filter(|(_, it)| *it != ConnectionState::Failed).count();
@@ -126,7 +127,7 @@ impl Servers {
         })
     }
 
-    /// The tool's first text if no node of the cluster answers.
+    /// The startup output if no node is reachable.
     pub fn unreachable(
         wording: Wording,
         file: Option<&Path>,
@@ -139,7 +140,7 @@ impl Servers {
         wording.start(&[(&first, ConnectionState::Failed)], None) + GIVING_UP
     }
 
-    /// The numbers of the servers to which a command is sent.
+    /// The indexes of the servers that a command is sent to.
     pub fn numbers(&self) -> Vec<usize> {
         self.selected.map_or_else(|| (0..self.list.len()).collect(), |selected| vec![selected])
     }

@@ -77,7 +77,7 @@ impl CloudhsmMgmtUtil {
     }
 }
 
-/// The message for a word that names no command of kmu.
+/// The error for an unknown, unsupported or ambiguous command.
 fn explain(word: &Word, found: &Lookup) -> String {
     match found {
         Lookup::Unsupported(name) => format!("kmu doesn't support {name}\n"),
@@ -131,7 +131,7 @@ impl Tool for CloudhsmMgmtUtil {
     fn run(&mut self, words: &[Word], console: &mut dyn Console) -> Outcome {
         let Some((name, words)) = words.split_first() else { return Outcome::Nothing };
         let command = match commands::find(name) {
-            // People want out, whatever they type.
+            // In global mode, treat `exit` as `quit`, since the user clearly wants to leave.
             Lookup::Command(command)
                 if command.name == "exit" && self.servers.selected.is_none() =>
             {
@@ -220,7 +220,7 @@ impl Tool for CloudhsmMgmtUtil {
     fn report_progress(&mut self, _hook: ProgressHook) {}
 
     fn sync(&mut self) -> io::Result<()> {
-        // All sessions write to one state.
+        // All sessions share one store, so syncing one is enough.
         let first = self.servers.list.iter_mut().next();
         first.map_or(Ok(()), |server| server.session.sync().map_err(io::Error::other))
     }

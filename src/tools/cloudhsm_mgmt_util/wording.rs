@@ -24,16 +24,16 @@ pub enum ConnectionState {
     Failed,
 }
 
-/// The question after the warning.
+/// The confirmation prompt that follows the CAUTION banner.
 pub const QUESTION: &str = "Do you want to continue(y/n)?";
 
 /// The reply to an answer other than y and n.
 pub const INVALID_CHOICE: &str = "Invalid option, please type 'y' or 'n'\n\n";
 
-/// The question after a failure.
+/// The prompt after a command fails on a server.
 pub const RETRY_PROMPT: &str = "\nRetry/Ignore/Abort?(R/I/A):";
 
-/// The replies to password prompts that get no answer, or two different ones.
+/// The errors for a missing password and for mismatched passwords.
 pub const NO_PASSWORD: &str = "No password was typed";
 pub const PASSWORDS_DIFFER: &str = "The passwords differ";
 
@@ -57,9 +57,9 @@ impl Wording {
         }
     }
 
-    /// The warning before a change, with the question after it.
+    /// The CAUTION banner and confirmation prompt shown before a change.
     pub fn caution(self) -> String {
-        // The later edition has spaces at the ends of its lines.
+        // The newer AWS wording has trailing spaces.
         let [synchronizes, please, cluster] = match self {
             Self::Aws => [
                 "cluster. AWS does NOT synchronize these changes automatically with the \n",
@@ -127,7 +127,7 @@ impl Wording {
     }
 }
 
-/// The text of AWS's tool for a server if the certificate of the cluster's owner is missing.
+/// What AWS's tool prints for each server if the cluster owner's certificate is missing.
 pub fn without_certificate(number: usize, entry: &ServerEntry, file: &Path) -> String {
     format!(
         "{},\npartition owner certificate not exist at given path\n\
@@ -189,7 +189,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_frame_of_the_warning_is_64_stars_wide() {
+    fn caution_banner_is_64_columns_wide() {
         for wording in [Wording::FirstAws, Wording::Aws, Wording::Azure] {
             let caution = wording.caution();
             let widths: Vec<_> = caution.lines().map(str::len).collect();

@@ -31,7 +31,7 @@ pub static STORE: Command = Command {
     ..Command::new("storeCert", "<file> <type: 4 or 8>", 2..=2, store)
 };
 
-/// Writes a server's answer to a PEM file.
+/// Sends a request and writes the DER response to `file` as PEM.
 fn write(
     context: &mut Context<'_>,
     label: &'static str,
@@ -72,7 +72,7 @@ fn store(context: &mut Context<'_>, words: &[Word]) -> Outcome {
         }
     };
     let outcome = context.each(|request| request.store_certificate(subject, &certificate));
-    // The last certificate starts the connection again, without a login.
+    // Storing the partition certificate restarts the connection, which logs the user out.
     if subject == 8 && outcome.is_success() {
         let number = context.servers.selected.unwrap_or(0);
         context.servers.list[number].session.begin_without_fault().log_out();

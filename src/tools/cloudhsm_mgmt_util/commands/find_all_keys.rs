@@ -48,7 +48,7 @@ pub static COMMAND: Command = Command {
 /// The keys, each with whether the user owns it, and the hash.
 type Found = (Vec<(Handle, bool)>, Option<[u8; 32]>);
 
-/// Computes the hash only on request, because it takes reading every key.
+/// Computes the hash only if requested, because that requires reading every key.
 fn find(request: &Admitted<'_>, user: UserId, with_hash: bool) -> Answer<Found> {
     if with_hash {
         let Answer { status, value } = request.find_all_keys(user);

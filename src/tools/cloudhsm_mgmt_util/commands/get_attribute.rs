@@ -38,7 +38,7 @@ pub static GET: Command = Command::new(
 );
 
 pub static LIST: Command = Command::new("listAttributes", "", 0..=0, |context, _| {
-    // The first edition lists the attributes that key_mgmt_util had then.
+    // The original AWS tool lists only the attributes that `key_mgmt_util` had at the time.
     let first = [0, 1, 2, 3, 256, 260, 261, 262, 263, 264, 266, 355, 288, 289, 290, 353, 354, 371];
     let later = [
         0, 1, 2, 3, 134, 256, 258, 259, 260, 261, 262, 263, 264, 266, 268, 355, 288, 289, 290, 353,

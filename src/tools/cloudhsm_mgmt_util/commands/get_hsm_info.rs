@@ -18,7 +18,7 @@ pub static COMMAND: Command = Command::new("getHSMInfo", "", 0..=0, |context, _|
     )
 });
 
-/// The rows of a group.
+/// Converts the rows' values to owned strings.
 fn text(rows: &[(&'static str, &str)]) -> Vec<(&'static str, String)> {
     rows.iter().map(|(label, value)| (*label, (*value).to_owned())).collect()
 }
@@ -49,7 +49,7 @@ fn describe(information: &HsmInformation) -> String {
             ("System vendor ID", "177D"),
             ("SubSystem ID", "10"),
         ]),
-        // Two empty lines stand before the memory.
+        // An empty group adds a second blank line before the memory rows.
         Vec::new(),
         memory.to_vec(),
         text(&[("Hardware Major", "3"), ("Hardware Minor", "0")]),

@@ -37,9 +37,9 @@ mod tests {
     use super::*;
     use kmu_hsm::user::UserType;
 
-    /// The row is from Alibaba's documentation, with real TABs.
+    /// The expected row comes from Alibaba's documentation, which preserves the tabs.
     #[test]
-    fn a_row_has_blanks_and_tabs_where_the_real_one_has_them() {
+    fn row_whitespace_matches_the_real_tool() {
         let user = User {
             id: 1,
             name: String::from("admin"),

@@ -22,8 +22,8 @@ pub static LOG_OUT: Command = Command {
     ..Command::new("logoutHSM", "", 0..=0, |context, _| context.each(|request| request.log_out()))
 };
 
-/// The connection is already encrypted, unless a certificate was missing. Older scripts call this
-/// command all the same.
+/// A no-op unless a certificate was missing, because the connection is already encrypted. Older
+/// scripts still call it.
 pub static ENABLE_E2E: Command = Command {
     needs_no_certificate: true,
     ..Command::new("enable_e2e", "", 0..=0, |context, _| {
@@ -44,7 +44,7 @@ pub static ENABLE_E2E: Command = Command {
     })
 };
 
-/// Parses the type of a user who logs in. Older firmware calls the first CO PCO.
+/// Parses a user type for login. `PCO` is older firmware's name for the first CO.
 pub fn login_type(word: &str) -> Option<LoginType> {
     if word == "PCO" { Some(LoginType::CryptoOfficer) } else { LoginType::from_word(word) }
 }

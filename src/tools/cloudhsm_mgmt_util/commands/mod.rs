@@ -61,7 +61,7 @@ pub static COMMANDS: &[&Command] = &[
     &users::UNLOCK,
 ];
 
-/// The commands of the real tools that kmu lacks. Only their names are known.
+/// Commands of the real tools that kmu doesn't implement. Only their names are known.
 const UNSUPPORTED: [&str; 42] = [
     "backupPartition",
     "clone",
@@ -116,8 +116,8 @@ pub enum Lookup {
     Nothing,
 }
 
-/// Finds a command by its name, or by the beginning of only one name. Commands that kmu lacks count
-/// only if no other fits.
+/// Looks up a command by name or unique prefix. Unsupported commands are considered only if no
+/// supported command matches.
 pub fn find(word: &str) -> Lookup {
     if asks_for_help(word) {
         return Lookup::Help;
@@ -132,7 +132,7 @@ pub fn find(word: &str) -> Lookup {
         _ if word.is_empty() => return Lookup::Nothing,
         [] => return Lookup::Nothing,
         [name] => *name,
-        // A whole name wins over longer ones.
+        // An exact match wins over prefix matches.
         several => match several.iter().find(|name| **name == word) {
             Some(name) => *name,
             None => return Lookup::Ambiguous(matching),
@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn a_beginning_is_enough_if_only_one_name_has_it() {
+    fn command_is_found_by_unique_prefix() {
         for (word, expected) in [
             ("listU", "listUsers"),
             ("get", "ambiguous"),

@@ -9,7 +9,7 @@ use kmu_cluster_setup::key_file::read_public_key;
 use kmu_hsm::QuorumKey;
 use kmu_hsm::token::Service;
 
-/// The longest token that a user signs to register a key, in bytes.
+/// The maximum size of a registration token, in bytes.
 const MAX_TOKEN: usize = 245;
 
 pub static REGISTER: Command = Command {
@@ -67,7 +67,7 @@ fn register(context: &mut Context<'_>, words: &[Word]) -> Outcome {
     context.each(|request| request.register_key_of(user_type, &words[1], &key))
 }
 
-/// Reads the public key. The token must be signed with its private key.
+/// Reads the public key, and uses it to verify the registration token's signature.
 fn signed_key(token: &Word, signature: &Word, key: &Word) -> Result<QuorumKey, String> {
     let [token_content, signature_content, key_content] = [token, signature, key].map(read_file);
     let token_content = token_content?;

@@ -94,8 +94,8 @@ fn change_password(context: &mut Context<'_>, words: &[Word]) -> Outcome {
     context.each(|request| request.change_password(user_type, name, &credentials))
 }
 
-/// Asks for the password if it is missing, then for a confirmation, then for the second factor.
-/// Returns the credentials that the user is to have.
+/// Prompts for the password if it's missing, then for confirmation, then for the second factor.
+/// Returns the user's new credentials.
 fn credentials(
     context: &mut Context<'_>,
     words: &[Word],
