@@ -15,13 +15,14 @@ use crate::types::names::MAX_CLUSTER_SIZE;
 use crate::types::{NodeId, ReturnCode};
 use messages::{certificate, message, steps};
 
-/// The number of requests that are read together.
+/// How many rows are read per query.
 const BLOCK: u64 = 1000;
 
-/// The longest time that a request waits for others, in milliseconds.
+/// The longest that a request plausibly waits for the lock, in milliseconds. A timestamp that is
+/// further out of order is attributed to a wrong clock.
 const LONGEST_WAIT: u64 = 60_000;
 
-/// The place of the cluster's own stream among the streams.
+/// The index of the cluster's own stream, after those of the HSMs.
 const CLUSTER: usize = MAX_CLUSTER_SIZE as usize;
 
 /// The source of an event.
@@ -65,7 +66,7 @@ pub(crate) struct AuditStatus {
     pub written: AtomicU32,
 }
 
-/// Whether a cluster keeps an audit log, or has kept one.
+/// Whether audit logging was ever enabled for a cluster.
 ///
 /// # Errors
 /// When the state cannot be read.
@@ -73,13 +74,13 @@ pub fn is_kept(state: &Store) -> Result<bool, store::Error> {
     state.read().has_log()
 }
 
-/// Reads the audit log of a cluster, and remembers how far.
+/// A cursor over a cluster's audit log.
 #[derive(Clone, Debug)]
 pub struct Reader {
-    /// The last row.
+    /// The ID of the last row that was read.
     last: i64,
-    /// The time of the last row, and that of the last event. Events of the same millisecond follow
-    /// each other by a microsecond.
+    /// The time of the last row in milliseconds, and of the last event in microseconds. Events in
+    /// the same millisecond are spaced one microsecond apart.
     times: [u64; 2],
     /// The number of events in each stream.
     counts: [u64; CLUSTER + 1],
@@ -117,7 +118,7 @@ impl Reader {
         }
     }
 
-    /// Counts the events up to a row.
+    /// Advances the cursor and the sequence numbers through row `end`, discarding the events.
     pub(crate) fn count(&mut self, view: &View<'_>, end: i64) -> Result<(), store::Error> {
         loop {
             let rows = view.events(self.last, BLOCK)?;
@@ -136,7 +137,7 @@ impl Reader {
         }
     }
 
-    /// The row that stands for all events so far, with its time.
+    /// The summary row that replaces all events read so far, with its time.
     pub(crate) fn summary(&self) -> (u64, Event) {
         let counts: Vec<_> = self.counts.iter().map(u64::to_string).collect();
         let event = Event {
@@ -151,7 +152,7 @@ impl Reader {
         (self.times[0], event)
     }
 
-    /// Makes the events of a row.
+    /// Expands a row into its events, and passes each to `emit`.
     fn take(&mut self, at: u64, event: &Event, mut emit: impl FnMut(LogEvent)) {
         if event.action == Action::Removed {
             let counts = event.name.split(' ').map(|count| count.parse().unwrap_or(0));
@@ -160,8 +161,8 @@ impl Reader {
             return;
         }
         let [last, previous] = self.times;
-        // A request that waited for others has an earlier time than theirs. If it is much earlier, one
-        // of the clocks was wrong, and each event keeps its own time.
+        // A request that waited for the lock can have an earlier timestamp than the row before it,
+        // so clamp it. If it is much earlier, a clock was wrong: keep the timestamp.
         let at = if last.saturating_sub(at) <= LONGEST_WAIT { at.max(last) } else { at };
         let first = if at == last { previous + 1 } else { at * 1000 };
         for (time, (stream, step)) in (first..).zip(steps(event)) {
@@ -189,7 +190,7 @@ mod tests {
     use crate::types::Handle;
 
     #[test]
-    fn a_clock_that_was_wrong_dates_only_its_own_events() {
+    fn wrong_clock_does_not_shift_timestamps_of_later_events() {
         const YEAR: u64 = 31_536_000_000;
         let event = Event {
             action: Action::LogOut,
@@ -203,7 +204,7 @@ mod tests {
         let now = 1_800_000_000_000;
         let mut reader = Reader::default();
         let mut times = Vec::new();
-        // The fourth request waited for the third one. Before 1970, there is no time.
+        // The fourth request waited for the third. The 0 is from a clock set before 1970.
         for at in [now, now + YEAR, now + 5, now + 2, now + 5, 0, now + 6] {
             reader.take(at, &event, |event| times.push(event.time));
         }
@@ -215,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn certificates_have_a_stream_of_their_own() {
+    fn certificate_events_go_to_the_cluster_stream() {
         let cluster = cluster();
         cluster.keep_audit_log().unwrap();
         let mut session = cluster.session().unwrap();

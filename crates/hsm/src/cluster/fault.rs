@@ -10,13 +10,13 @@ use crate::types::{Milliseconds, NodeId, ReturnCode};
 /// The kinds of requests that a fault can be limited to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Operation {
-    /// Makes or imports keys.
+    /// Creates or imports keys.
     Create,
     /// Deletes a key.
     Delete,
     /// Changes a key.
     Set,
-    /// Looks for keys.
+    /// Searches for keys.
     Find,
     /// Uses or exports a key.
     Use,
@@ -44,13 +44,13 @@ pub const OPERATIONS: [(&str, Operation); 9] = [
 ];
 
 impl Operation {
-    /// Whether every node is asked. Otherwise, only the session's node answers.
+    /// Whether the request goes to every node, rather than only to the session's.
     fn reaches_every_node(self) -> bool {
         !matches!(self, Self::Use | Self::Read)
     }
 
-    /// Whether the operation changes the cluster. Only then does a stop after it differ from a stop
-    /// before it.
+    /// Whether the operation modifies the cluster. If not, `Stop::After` is the same as
+    /// `Stop::Before`.
     pub(crate) fn changes_something(self) -> bool {
         !matches!(self, Self::Find | Self::Use | Self::Read)
     }
@@ -67,33 +67,33 @@ pub enum Target {
     Command(&'static str),
 }
 
-/// The moment at which a request is broken off.
+/// The point at which a request is aborted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stop {
     /// Before the request has any effect.
     Before,
-    /// After the request has taken effect: only the answer is lost.
+    /// After the request has taken effect: only the response is lost.
     After,
 }
 
-/// A fault. One without any effect lets its request pass.
+/// An injected fault. One with no effect set lets its request succeed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fault {
     /// The requests that it applies to.
     pub target: Target,
     /// The faulty node; `None` for the request as a whole.
     pub node: Option<NodeId>,
-    /// The name of the user whose requests fail, in any case; `None` for all users.
+    /// The name of the user whose requests fail, case-insensitive; `None` for all users.
     pub user: Option<String>,
     /// The number of requests that it applies to; `None` for all.
     pub times: Option<u32>,
     /// The return code.
     pub code: Option<ReturnCode>,
-    /// The delay of the answer.
+    /// How long the response is delayed.
     pub delay: Milliseconds,
-    /// Whether the answer never comes.
+    /// Whether the response never arrives.
     pub down: bool,
-    /// The moment at which the request is broken off.
+    /// The point at which the request is aborted.
     pub stop: Option<Stop>,
 }
 
@@ -101,8 +101,8 @@ impl Fault {
     /// The same fault, which also ends the session: its login and its session keys are gone.
     #[must_use]
     pub fn losing_session(self) -> Self {
-        // Other programs construct this struct, so it can't get a new field. These two values mean
-        // nothing else together.
+        // Adding a field would break programs that construct this struct, so session loss is
+        // encoded as this otherwise invalid combination.
         Self { down: true, stop: Some(Stop::Before), ..self }
     }
 
@@ -191,7 +191,7 @@ pub(crate) enum Recipients {
     First(NodeId),
     /// Only this node.
     Only(NodeId),
-    /// Only this node, for a request that belongs to no group: a fault must name its command.
+    /// Only this node, for a request outside any operation group: a fault must target its command.
     ByName(NodeId),
 }
 
@@ -298,19 +298,19 @@ mod tests {
     }
 
     #[test]
-    fn a_fault_without_an_end_hides_what_follows() {
+    fn unlimited_fault_shadows_later_faults() {
         let queue = queue(vec![Fault { times: None, ..fault(5) }, fault(6)]);
         assert_eq!(codes(&queue, seen(Operation::Use, "sign", None), 3), [5, 5, 5]);
     }
 
     #[test]
-    fn only_what_matches_takes_a_fault() {
+    fn only_matching_requests_trigger_a_fault() {
         let find = Fault { target: Target::Operation(Operation::Find), ..fault(1) };
         let sign = Fault { target: Target::Command("sign"), ..fault(2) };
         let alice = Fault { user: Some(String::from("alice")), ..fault(3) };
         let other_node = Fault { node: Some(2), ..fault(4) };
         let queue = queue(vec![find, sign, alice, other_node]);
-        // Only the session's node is asked to verify.
+        // A verify request goes only to the session's node.
         assert_eq!(codes(&queue, seen(Operation::Use, "verify", None), 1), [0]);
         assert_eq!(codes(&queue, seen(Operation::Use, "verify", Some("alice")), 2), [3, 0]);
         assert_eq!(codes(&queue, seen(Operation::Use, "sign", Some("bob")), 2), [2, 0]);
@@ -318,7 +318,7 @@ mod tests {
     }
 
     #[test]
-    fn a_longer_list_keeps_what_was_used() {
+    fn replacing_the_list_keeps_counts_of_remaining_faults() {
         let sign = seen(Operation::Use, "sign", None);
         let mut queue = queue(vec![fault(1), fault(2)]);
         assert_eq!(codes(&queue, sign, 1), [1]);
@@ -330,7 +330,7 @@ mod tests {
     }
 
     #[test]
-    fn queues_of_one_cluster_use_up_a_fault_together() {
+    fn queues_of_one_cluster_share_fault_counts() {
         let (sign, shared) = (seen(Operation::Use, "sign", None), LostSessions::default());
         let open = || {
             let mut queue = queue(vec![Fault { times: Some(3), ..fault(1) }]);
@@ -345,7 +345,7 @@ mod tests {
     }
 
     #[test]
-    fn nonsense_is_refused() {
+    fn check_rejects_contradictory_fault_settings() {
         let node = Fault { node: Some(1), ..fault(5) };
         assert!(node.check().is_ok() && fault(5).check().is_ok());
         for wrong in [
@@ -360,7 +360,7 @@ mod tests {
     }
 
     #[test]
-    fn a_request_ends_with_the_code_or_without_an_answer() {
+    fn fault_fails_request_with_its_code_or_as_unreachable() {
         let nobody = ReturnCode::DAEMON_UNREACHABLE;
         let silent = Fault { code: None, ..fault(0) };
         assert_eq!(silent.refusal(0), None);

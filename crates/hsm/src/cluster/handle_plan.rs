@@ -9,15 +9,15 @@ use crate::types::{FIRST_SERIAL, Handle, NodeId, Outcome, ReturnCode};
 /// Upper limit for a plan's serial number. No cluster creates that many keys.
 const MAX_SERIAL: u64 = 1 << 40;
 
-/// The plan's name among the records of the state.
+/// The name of the record that stores the plan.
 const NAME: &str = "handles";
 
-/// The handles of future keys.
+/// The handle allocator: preset handles first, then consecutive serial numbers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HandlePlan {
     /// The serial number to continue with after the planned handles.
     next_serial: u64,
-    /// The remaining handles that the cluster file asks for.
+    /// The handles specified in the cluster file that haven't been assigned yet.
     planned: Vec<Handle>,
 }
 
@@ -28,8 +28,8 @@ impl HandlePlan {
         Self { next_serial: after.unwrap_or(0).max(FIRST_SERIAL), planned: planned.to_vec() }
     }
 
-    /// Reads the plan from the state and checks that it was written with this key and isn't
-    /// older than any key.
+    /// Loads the plan, verifies its MAC, and checks that it wasn't rolled back behind an existing
+    /// key.
     pub fn load(view: &View<'_>, mac_key: &MacKey) -> Outcome<Self> {
         let blob = view.blob(NAME)?.unwrap_or_default();
         let (tag, text) = blob.split_at_checked(MAC_LENGTH).ok_or(ReturnCode::RECORD_DAMAGED)?;
@@ -42,7 +42,7 @@ impl HandlePlan {
         Ok(plan)
     }
 
-    /// Writes the plan with its MAC, as part of a change.
+    /// Writes the plan with its MAC in the given transaction.
     pub fn save(&self, change: &Change<'_>, mac_key: &MacKey) -> Result<(), store::Error> {
         let text = self.to_text();
         let tag = mac_key.compute(&context(text.as_bytes()));
@@ -59,15 +59,15 @@ impl HandlePlan {
         }
     }
 
-    /// Takes the next handles for session keys that this node will create. There are none while the
-    /// cluster file asks for certain handles.
+    /// Preallocates handles for session keys on `node`. Returns none while handles from the cluster
+    /// file remain.
     pub fn reserve(&mut self, node: NodeId, count: u64) -> Vec<Handle> {
         let count = if self.planned.is_empty() { count } else { 0 };
         (0..count).map(|_| self.take(node)).collect()
     }
 
-    /// Whether a plan that began with `first` can have become this one, and have assigned the
-    /// handles of `keys`, whose serial numbers aren't above those in `first`.
+    /// Whether this plan could have evolved from one that began with `first`, assigning `keys` on
+    /// the way. The serial numbers in `keys` must not exceed those in `first`.
     fn can_follow(&self, first: &[Handle], keys: &[Handle]) -> bool {
         let start = Self::new(first).next_serial;
         let Some(assigned) = first.strip_suffix(self.planned.as_slice()) else { return false };
@@ -98,7 +98,7 @@ impl HandlePlan {
 /// this is inferred from its plan and its keys. Nothing is authenticated: use it only for warnings.
 #[must_use]
 pub fn contradicts_first_handles(state: &View<'_>, first: &[Handle]) -> bool {
-    // A key that another process creates meanwhile must be in the plan if it is in the list.
+    // Read the keys before the plan, so that the plan covers any key created concurrently.
     let Ok(keys) = state.keys_before(HandlePlan::new(first).next_serial) else { return false };
     let keys: Vec<_> = keys.into_iter().map(Handle).collect();
     let blob = state.blob(NAME).ok().flatten().unwrap_or_default();
@@ -106,7 +106,8 @@ pub fn contradicts_first_handles(state: &View<'_>, first: &[Handle]) -> bool {
     text.and_then(HandlePlan::parse).is_some_and(|plan| !plan.can_follow(first, &keys))
 }
 
-/// Moves the plan of format 1, which was a setting and had only its MAC among the records.
+/// Migrates the plan from format 1, which stored it as a setting, with its MAC in a separate
+/// record.
 pub fn upgrade(change: &Change<'_>) -> Result<(), store::Error> {
     let view = change.read();
     // Without a complete plan, existing keys can be used, but none can be created.
@@ -128,7 +129,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn planned_handles_come_first_and_serials_go_on_after_them() {
+    fn planned_handles_are_assigned_first_then_serials_continue() {
         let mut plan = HandlePlan::new(&[Handle(262_179), Handle(262_177)]);
         assert_eq!(plan.take(0), Handle(262_179));
         let mut plan = HandlePlan::parse(&plan.to_text()).unwrap();

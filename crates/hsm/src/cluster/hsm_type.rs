@@ -7,19 +7,20 @@ use crate::types::HsmType;
 /// The setting's name. States of earlier versions don't have it.
 const SETTING: &str = "hsm_type";
 
-/// Reads the HSM type of a state. States of earlier versions have hsm1.medium.
+/// Reads the HSM type. Defaults to hsm1.medium for states from versions that didn't record it.
 pub fn read(state: &View<'_>) -> Result<HsmType, store::Error> {
     Ok(stored(state)?.unwrap_or(HsmType::Hsm1))
 }
 
-/// The HSM type that somebody has chosen for a state.
+/// The recorded HSM type, if there is one.
 fn stored(state: &View<'_>) -> Result<Option<HsmType>, store::Error> {
     let name = state.setting(SETTING)?;
     let types = [HsmType::Hsm1, HsmType::Hsm2m];
     Ok(types.into_iter().find(|hsm_type| name.as_deref() == Some(hsm_type.name())))
 }
 
-/// Whether somebody has chosen hsm1.medium. States of earlier versions keep what they could do.
+/// Whether hsm1.medium is recorded explicitly. States without a type return false, so that they
+/// keep the features that they had.
 pub fn is_hsm1(state: &View<'_>) -> Result<bool, store::Error> {
     Ok(stored(state)? == Some(HsmType::Hsm1))
 }

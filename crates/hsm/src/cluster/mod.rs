@@ -41,7 +41,7 @@ pub enum StartError {
     /// The settings name a user who is missing in the existing state.
     #[error("the state was set up without user {0}: users are created with the state")]
     UnknownUser(String),
-    /// A seed is given for a state whose keys weren't made from one.
+    /// A seed was given for a state that was created without one.
     #[error("the state was set up without a seed, and a seed would endanger its keys")]
     NotSeeded,
     /// A password cannot be hashed, for example because memory is short.
@@ -55,8 +55,8 @@ pub enum StartError {
 /// Returns the new settings if they have changed since the last call.
 pub type Watch = Box<dyn FnMut() -> Option<Settings> + Send>;
 
-/// The first serial number of keys that get their handles without the plan. No plan reaches it, because
-/// no cluster makes that many keys.
+/// The first serial number for handles assigned outside the plan. No cluster creates enough keys
+/// for a plan to reach it.
 const FIRST_UNPLANNED: u64 = 1 << 38;
 
 /// A cluster: opened once, and shared by its sessions, which may run on several threads.
@@ -71,7 +71,7 @@ pub struct Cluster {
     pub(crate) initial_store: Mutex<Option<Store>>,
     live: Mutex<LiveState>,
     pub(crate) log: AuditStatus,
-    /// The number of handles that were given without the plan.
+    /// The number of handles assigned outside the plan.
     unplanned: AtomicU64,
 }
 
@@ -89,7 +89,7 @@ pub(crate) struct Snapshot {
     pub timelines: Vec<Timeline>,
 }
 
-/// Locks a mutex, even after a panic: no code leaves the value half changed.
+/// Locks a mutex, ignoring poisoning: no code leaves the value in an inconsistent state.
 pub(crate) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -97,8 +97,8 @@ pub(crate) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 impl Cluster {
     /// Opens a cluster, and sets it up if its state is new.
     ///
-    /// With a `seed`, all random bytes follow from the seed and the number of earlier runs on the
-    /// state, so that no two runs create the same keys.
+    /// With a `seed`, all random bytes are derived from the seed and the number of earlier runs on
+    /// the state, so that no two runs create the same keys.
     ///
     /// # Errors
     /// Any [`StartError`]. An existing state is not changed.
@@ -158,12 +158,12 @@ impl Cluster {
         &self.clock
     }
 
-    /// Whether all random bytes follow from a seed.
+    /// Whether all random bytes are derived from a seed.
     pub(crate) fn is_seeded(&self) -> bool {
         self.seeded
     }
 
-    /// The numbers of the nodes, ascending.
+    /// The node IDs in ascending order.
     #[must_use]
     pub fn nodes(&self) -> Vec<NodeId> {
         self.snapshot().settings.nodes.iter().map(|node| node.id).collect()
@@ -175,12 +175,12 @@ impl Cluster {
         self.snapshot().settings.fips_state()
     }
 
-    /// The cluster as last read, without looking for changes.
+    /// The last snapshot, without polling for changed settings.
     pub(crate) fn snapshot(&self) -> Arc<Snapshot> {
         Arc::clone(&locked(&self.live).snapshot)
     }
 
-    /// The cluster as it is now, after looking for changes.
+    /// Polls for changed settings, and returns an up-to-date snapshot.
     pub(crate) fn current_snapshot(&self) -> Arc<Snapshot> {
         let mut live = locked(&self.live);
         if let Some(settings) = live.watch.as_mut().and_then(|watch| watch()) {
@@ -212,7 +212,7 @@ impl Cluster {
         locked(&self.live).faults.share_counts(counts.clone());
     }
 
-    /// The faults that haven't met any request.
+    /// The faults that no request has triggered.
     #[must_use]
     pub fn unused_faults(&self) -> Vec<Fault> {
         locked(&self.live).faults.unused()
@@ -224,7 +224,8 @@ impl Cluster {
         first.map_or_else(|| Store::connect(self.endpoint.clone()), Ok)
     }
 
-    /// Handles for session keys, if the state can't be written. The plan never gives them.
+    /// Assigns session key handles when the state is read-only, from a range that the plan never
+    /// uses.
     pub(crate) fn unplanned_handles(&self, node: NodeId, count: usize) -> Vec<Handle> {
         let next = || FIRST_UNPLANNED + self.unplanned.fetch_add(1, Ordering::Relaxed);
         (0..count).map(|_| Handle::new(node, next())).collect()

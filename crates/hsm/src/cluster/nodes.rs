@@ -46,17 +46,15 @@ impl Nodes {
         Self { fault, ..self }
     }
 
-    /// The current settings.
     pub fn settings(&self) -> &Settings {
         &self.snapshot.settings
     }
 
-    /// The time on the cluster's clock.
     pub fn now(&self) -> Milliseconds {
         self.cluster.clock().now()
     }
 
-    /// The session's node: the last one, or the next that answers.
+    /// The session's node: the one used last if it responds, or else the next one that does.
     pub fn session_node(&self) -> NodeId {
         let nodes = &self.settings().nodes;
         let from = nodes.iter().position(|node| node.id == self.last).unwrap_or(0);
@@ -65,7 +63,6 @@ impl Nodes {
         next.map_or(self.last, |node| node.id)
     }
 
-    /// Whether any node answers.
     pub fn any_responds(&self) -> bool {
         let settings = self.settings();
         !settings.unreachable && settings.nodes.iter().any(|node| self.responds(node))
@@ -77,8 +74,8 @@ impl Nodes {
         tampered.any(|node| node.id == self.session_node() || self.responds(node))
     }
 
-    /// The code that the fault ends the request with, and the moment. An operation that changes
-    /// nothing always ends before.
+    /// The fault's return code and the point at which it aborts the request. Read-only operations
+    /// always use `Stop::Before`.
     pub fn fault_refusal(&self, operation: Operation) -> Option<(ReturnCode, Stop)> {
         let (code, stop) = self.fault.as_ref()?.refusal(self.session_node())?;
         Some((code, if operation.changes_something() { stop } else { Stop::Before }))
@@ -89,9 +86,9 @@ impl Nodes {
         self.statuses(|_| code)
     }
 
-    /// The nodes that a refusal with this code lists: none if access is denied, because no node was
-    /// asked; the first node, as unavailable, after a policy violation; only the session's node if
-    /// it refuses by itself.
+    /// The node statuses to report for an error: none if access is denied, because no node was
+    /// contacted; the first node, as unavailable, after a policy violation; only the session's node
+    /// if it alone rejected the request; otherwise all nodes.
     pub fn refused_on(&self, code: ReturnCode) -> Vec<NodeStatus> {
         let node = self.session_node();
         match code {
@@ -143,12 +140,12 @@ impl Nodes {
         Ok(())
     }
 
-    /// Whether any node that answers holds the key.
+    /// Whether any responding node holds the key.
     pub fn hold(&self, key: KeyPlacement) -> bool {
         self.settings().nodes.iter().any(|node| self.holds(node, key))
     }
 
-    /// Whether every node certainly holds every key, so that single keys needn't be checked.
+    /// Whether every node is known to hold every key, so that per-key checks can be skipped.
     pub fn hold_everything(&self) -> bool {
         let everywhere = |node: &Node| self.responds(node) && node.synchronization_delay == 0;
         self.has_no_outages() && self.settings().nodes.iter().all(everywhere)
@@ -159,7 +156,7 @@ impl Nodes {
         self.snapshot.timelines.iter().all(Timeline::is_empty)
     }
 
-    /// Whether a session key is lost because its node has gone down since it was made.
+    /// Whether a session key is lost because its node has gone down since the key was created.
     pub fn have_lost(&self, key: KeyPlacement) -> bool {
         let home = self.home(key.handle);
         let node = self.settings().nodes.iter().find(|node| node.id == home);
@@ -176,8 +173,8 @@ impl Nodes {
         (changes.max().unwrap_or(now) - now).saturating_add(delays.max().unwrap_or(0))
     }
 
-    /// The node that made a key: the one in its handle or, if the cluster file planned a handle of
-    /// a node that doesn't exist, the session's node.
+    /// The node that created a key: the one in its handle or, if the cluster file specified a
+    /// handle for a nonexistent node, the session's node.
     fn home(&self, handle: Handle) -> NodeId {
         let known = self.settings().nodes.iter().any(|node| node.id == handle.node());
         if known { handle.node() } else { self.session_node() }
@@ -186,21 +183,21 @@ impl Nodes {
     fn responds(&self, node: &Node) -> bool {
         let unresponsive =
             self.fault.as_ref().filter(|fault| fault.down).and_then(|fault| fault.node);
-        // Reading the clock takes longer than the other checks.
+        // Check for an empty timeline first, because reading the clock is comparatively slow.
         let is_up = |timeline: &Timeline| timeline.is_empty() || timeline.is_up(self.now());
         self.timeline(node).is_none_or(is_up)
             && unresponsive != Some(node.id)
             && (!self.is_pinned || node.id == self.last)
     }
 
-    /// The node that answers this request with an injected code, and the code.
+    /// The node that returns an injected code for this request, and that code.
     fn faulty_node(&self) -> Option<(NodeId, ReturnCode)> {
         let fault = self.fault.as_ref()?;
         Some((fault.node?, fault.code?))
     }
 
-    /// Whether a node answers and holds the key. The node that made it has it at once, the others
-    /// have it later. A session key is lost when its node goes down.
+    /// Whether a node responds and holds the key. The key's home node has it immediately, the
+    /// others after synchronization. A session key is lost when its node goes down.
     fn holds(&self, node: &Node, key: KeyPlacement) -> bool {
         let Some(timeline) = self.timeline(node).filter(|_| self.responds(node)) else {
             return false;

@@ -18,7 +18,7 @@ use crate::types::{HsmType, UserId, UserType};
 /// whether this process did the setup. If several processes try at once, the first one wins, and
 /// the others use its state.
 ///
-/// With a `seed`, all random bytes follow from the seed and the number of earlier runs on the
+/// With a `seed`, all random bytes are derived from the seed and the number of earlier runs on the
 /// state.
 ///
 /// # Errors
@@ -43,15 +43,15 @@ pub fn set_up(
     Ok((random, first))
 }
 
-/// The name of a setting: the cluster was set up as a new one is delivered. Its users are created
-/// later, so they may differ from those of the cluster file.
+/// The setting that marks a cluster as created unactivated, with a PRECO. Its users are created
+/// later, so they may differ from those in the cluster file.
 pub const DELIVERED: &str = "delivered";
 
 fn from_system() -> Result<Random, StartError> {
     Ok(random::from_system()?)
 }
 
-/// The name of a setting: the number of runs on a seeded state.
+/// The setting that counts the runs on a seeded state.
 const SEEDED_RUNS: &str = "seeded_runs";
 
 /// The generator for another run on a seeded state. No two runs share random bytes, but the same
@@ -66,8 +66,8 @@ fn next_run(state: &mut Store, seed: u64) -> Result<Random, StartError> {
     Ok(random::from_seed(seed, run))
 }
 
-/// Writes the users and the first handles, unless another process was faster. Returns whether it
-/// did.
+/// Writes the users and the handle plan, unless another process already has. Returns whether this
+/// call wrote them.
 fn write(
     settings: &Settings,
     state: &mut Store,
@@ -126,7 +126,8 @@ fn new_row(
     Ok(row)
 }
 
-/// The hashing cost for a password: the lowest if the hash protects nothing.
+/// The hashing cost for a password. It is minimal for in-memory states and published passwords,
+/// where the hash protects nothing.
 pub fn cost(password: &str, on_disk: bool) -> Cost {
     if on_disk && !is_published(password) { Cost::AT_REST } else { Cost::LOWEST }
 }

@@ -10,7 +10,7 @@ use crate::types::{
     FipsState, Handle, MAX_KEYS_OF_TYPE, Milliseconds, NodeId, QuorumKey, ReturnCode, UserType,
 };
 
-/// Upper limit for times in a description: a year.
+/// The upper limit for durations in a node's settings: one year.
 const LONGEST_TIME: Milliseconds = 365 * 24 * 60 * 60 * 1000;
 
 /// One node of the cluster.
@@ -25,9 +25,9 @@ pub struct Node {
     /// The time until the node comes up by itself. Until then it is down, or, with `down_after`,
     /// from that moment on.
     pub up_after: Option<Milliseconds>,
-    /// Whether the node answers, but refuses to create, change and delete keys.
+    /// Whether the node responds, but refuses to create, change and delete keys.
     pub read_only: bool,
-    /// The time until a key made on another node arrives here.
+    /// How long a key created on another node takes to arrive here.
     pub synchronization_delay: Milliseconds,
     /// Whether the firmware was tampered with, so that attestations fail.
     pub tampered: bool,
@@ -174,7 +174,7 @@ fn user(name: &str, user_type: UserType, password: &str) -> InitialUser {
 }
 
 impl Vendor {
-    /// The users of a new cluster as delivered. The first officer activates it with a new password.
+    /// The users of a new, unactivated cluster. Changing the first officer's password activates it.
     #[must_use]
     pub fn first_users(self) -> Vec<InitialUser> {
         let [_, appliance_user, _, aws, azure] = PUBLISHED_PASSWORDS;

@@ -26,7 +26,8 @@ impl Periods {
         self.0.iter().any(|period| period.covers(time))
     }
 
-    /// Applies a new description: extends or ends the current period, and drops future ones.
+    /// Replaces the schedule from `now` on: extends or ends the current period, and drops future
+    /// ones.
     fn apply(&mut self, wanted: Option<Period>, now: Milliseconds) {
         self.0.retain(|period| period.from <= now);
         let current = self.0.last_mut().filter(|period| period.covers(now));
@@ -50,14 +51,14 @@ pub(crate) struct Timeline {
 }
 
 impl Timeline {
-    /// The history of a node that begins with this description.
+    /// Starts a timeline from the node's initial settings.
     pub fn new(node: &Node, now: Milliseconds) -> Self {
         let mut timeline = Self::default();
         timeline.apply(node, now);
         timeline
     }
 
-    /// Applies a new description of the node from now on.
+    /// Applies new node settings from `now` on.
     pub fn apply(&mut self, node: &Node, now: Milliseconds) {
         let later = |wait: Milliseconds| now.saturating_add(wait);
         let from = match (node.up, node.down_after, node.up_after) {
@@ -71,12 +72,10 @@ impl Timeline {
         self.read_only.apply(read_only, now);
     }
 
-    /// Whether the node is up.
     pub fn is_up(&self, now: Milliseconds) -> bool {
         !self.down.cover(now)
     }
 
-    /// Whether the node refuses writes.
     pub fn is_read_only(&self, now: Milliseconds) -> bool {
         self.read_only.cover(now)
     }
@@ -86,8 +85,8 @@ impl Timeline {
         self.down.0.is_empty() && self.read_only.0.is_empty()
     }
 
-    /// Whether a key from another node has arrived. It takes `delay`, counted from the end of the
-    /// period if the node was down or read-only and missed the key.
+    /// Whether a key from another node has arrived. Synchronization takes `delay`, counted from the
+    /// end of the outage if the node was down or read-only and missed the key.
     pub fn has_received(
         &self,
         created: Milliseconds,
@@ -146,12 +145,12 @@ mod tests {
     }
 
     #[test]
-    fn a_missed_key_arrives_after_the_delay_from_the_return() {
+    fn missed_key_arrives_one_sync_delay_after_node_recovers() {
         let history = timeline(&[(100, down()), (200, Node::new(1))]);
         assert!(history.is_up(99) && !history.is_up(100) && history.is_up(200));
         let arrival = |created| history.arrival(created, 10);
         assert_eq!(arrival(50), Some(60));
-        // Under way when the node went down, or made while it was down.
+        // In transit when the node went down, or created while it was down.
         assert_eq!(arrival(95), Some(210));
         assert_eq!(arrival(150), Some(210));
         assert_eq!(arrival(200), Some(210));
@@ -161,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_refuses_writes_answers_but_misses_keys() {
+    fn read_only_node_stays_up_but_misses_keys() {
         let mut history = timeline(&[(100, node(|node| node.read_only = true))]);
         assert!(history.is_up(150) && history.is_read_only(150));
         assert!(history.has_received(99, 0, 150) && !history.has_received(100, 0, 150));
@@ -171,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn down_and_refusing_at_once_lasts_until_both_are_over() {
+    fn key_arrives_only_after_node_is_both_up_and_writable() {
         let both = node(|node| (node.up, node.read_only) = (false, true));
         let refusing = node(|node| node.read_only = true);
         let mut history = timeline(&[(100, both), (200, refusing)]);
@@ -181,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn a_schedule_goes_by_the_clock() {
+    fn scheduled_outage_starts_and_ends_on_time() {
         let schedule = node(|node| (node.down_after, node.up_after) = (Some(10), Some(30)));
         let history = timeline(&[(100, schedule)]);
         assert!(history.is_up(109) && !history.is_up(110) && !history.is_up(129));
@@ -195,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_description_replaces_what_was_still_to_come() {
+    fn new_settings_replace_scheduled_changes() {
         let later = node(|node| node.down_after = Some(50));
         let history = timeline(&[(100, later), (120, Node::new(1))]);
         assert!(history.is_up(150) && history.is_empty());

@@ -36,7 +36,7 @@ impl HashedPassword {
         Ok(Self { cost, salt, key: password::derive_key(password, &salt, cost)? })
     }
 
-    /// Whether this is the password of a user's row.
+    /// Whether the user's row already has this password, judging by the salt.
     pub fn is_of(&self, user: &UserRow) -> bool {
         user.salt == self.salt
     }
@@ -97,7 +97,7 @@ pub fn is_latest(view: &View<'_>, new: &UserRow) -> Result<bool, store::Error> {
     Ok(latest.is_some_and(|latest| latest.salt == new.salt))
 }
 
-/// The row that remains of a deleted user.
+/// The tombstone row for a deleted user.
 pub fn deleted(user: &UserRow) -> UserRow {
     UserRow {
         salt: Vec::new(),
@@ -126,7 +126,7 @@ pub fn open_slot(user: &UserRow, password: &str) -> Outcome<Option<Box<SealingKe
     Ok(Some(cluster_key))
 }
 
-/// The refusal for a password that can't be hashed.
+/// The error for a password that can't be hashed.
 pub fn unhashable(error: argon2::Error) -> Refusal {
     let code = match error {
         argon2::Error::OutOfMemory => ReturnCode::STORAGE_FAILURE,
@@ -195,10 +195,10 @@ fn quorum_key_context(user: UserId, name: &str) -> Vec<u8> {
     [&b"kmu quorum key 1"[..], &user.to_be_bytes(), name.as_bytes()].concat()
 }
 
-/// The name of the users' MAC among the records.
+/// The name of the record that stores the MAC of the user list.
 const USERS_MAC: &str = "users";
 
-/// The name of the users' digest among the records.
+/// The name of the record that stores the digest of the user list.
 const USERS_DIGEST: &str = "users digest";
 
 /// The users with their digest and MAC.
@@ -206,7 +206,7 @@ pub fn list(view: &View<'_>) -> Result<UserList, store::Error> {
     view.users_with([USERS_DIGEST, USERS_MAC])
 }
 
-/// Renews the digest and the MAC of the users after a change.
+/// Recomputes the digest and the MAC of the user list after a change.
 pub fn update_mac(change: &Change<'_>, cluster_key: &SealingKey) -> Result<(), store::Error> {
     let content = users_content(&change.read().user_rows()?);
     change.set_blob(USERS_DIGEST, &Sha256::digest(&content))?;

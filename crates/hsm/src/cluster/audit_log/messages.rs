@@ -9,7 +9,7 @@ use crate::types::event::{Action, Event};
 use crate::types::names::MAX_CLUSTER_SIZE;
 use crate::types::{NodeId, ReturnCode, UserType};
 
-/// The reboot counter of all HSMs. Theirs never restart.
+/// The reboot counter. It is constant, because emulated HSMs never restart.
 const REBOOTS: u32 = 0x107;
 
 /// One event of a request: an operation and its details.
@@ -21,7 +21,6 @@ pub struct LoggedOperation {
 
 #[derive(Clone, Copy)]
 enum Details {
-    /// None.
     Bare,
     User,
     /// The private or secret key, and the public key.
@@ -32,14 +31,14 @@ enum Details {
 enum LoggedOn {
     /// The session's HSM.
     Here,
-    /// All that answered.
+    /// All HSMs that responded.
     Everywhere,
     /// The session's HSM, which then sends these keys to the others.
     Copied([u64; 2]),
 }
 
-/// The events of a request, each with its node, or without one for the cluster. The operations have
-/// their numbers if these are published.
+/// Expands a request into its events, each with its node, or `None` for the cluster's stream.
+/// Operation names include the opcode if it is publicly known.
 pub fn steps(event: &Event) -> Vec<(Option<NodeId>, LoggedOperation)> {
     let [first, second] = event.numbers;
     let on = |operation, keys| LoggedOperation { operation, details: Details::Keys(keys) };
@@ -78,7 +77,7 @@ pub fn steps(event: &Event) -> Vec<(Option<NodeId>, LoggedOperation)> {
         }
         Action::WrapBytes => (vec![wrapping(first)], LoggedOn::Here),
         Action::Extract => (vec![on(EXTRACT, [first, 0])], LoggedOn::Here),
-        // The other HSMs don't have a session key yet.
+        // A session key became a token key, so the other HSMs don't have it yet.
         Action::Modify if first == second => (vec![on("CN_MODIFY_OBJECT", [first, 0])], copied),
         Action::Modify => (vec![on("CN_MODIFY_OBJECT", [first, 0])], LoggedOn::Everywhere),
         Action::Share => {
@@ -115,7 +114,7 @@ pub fn steps(event: &Event) -> Vec<(Option<NodeId>, LoggedOperation)> {
 const EXTRACT: &str = "CN_EXTRACT_MASKED_OBJECT_USER (0xf0)";
 const INSERT: &str = "CN_INSERT_MASKED_OBJECT_USER (0xf1)";
 
-/// An event of an HSM.
+/// Formats an event in an HSM's stream.
 pub fn message(time: u64, sequence: u64, event: &Event, step: &LoggedOperation) -> String {
     let seconds = DateTime::from_unix_duration(Duration::from_secs(time / 1_000_000));
     let date = seconds.map_or_else(
@@ -183,7 +182,7 @@ const ATTRIBUTES: [(u32, &str); 18] = [
     (0x172, "Destroyable"),
 ];
 
-/// An event of the cluster.
+/// Formats a certificate event in the cluster's stream as JSON.
 pub fn certificate(at: u64, event: &Event, operation: &str) -> String {
     let response = match event.code {
         ReturnCode::SUCCESS => "OK",
@@ -199,7 +198,7 @@ pub fn certificate(at: u64, event: &Event, operation: &str) -> String {
     for number in event.name.split(' ').filter_map(|number| number.parse::<u32>().ok()) {
         let name = ATTRIBUTES.iter().find(|(known, _)| *known == number);
         let comma = if names.is_empty() { "" } else { "," };
-        // Writing to a text can't fail.
+        // Writing to a `String` can't fail.
         let _ = match name {
             Some((_, name)) => write!(names, "{comma}\"{name}\""),
             None => write!(names, "{comma}\"{number:#x}\""),
