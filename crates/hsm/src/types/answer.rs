@@ -21,13 +21,13 @@ pub struct Status {
     /// The code of the whole request.
     pub code: ReturnCode,
     /// Each node's code, ascending by node. `None` if the request has no cluster status, and empty
-    /// if no node was asked.
+    /// if no node was contacted.
     pub nodes: Option<Vec<NodeStatus>>,
-    /// A text with details about a failure. [`Status::reason`] has them as a value.
+    /// Details about a failure. [`Status::reason`] parses them into a typed value.
     pub detail: Option<String>,
 }
 
-/// The answer to a request.
+/// The response to a request.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Answer<T> {
     /// The status of the request.
@@ -70,7 +70,7 @@ impl fmt::Display for Status {
     }
 }
 
-/// The refusal of a request, with its reason.
+/// The error that rejects a request: a return code and optional details.
 #[derive(Clone, Debug)]
 pub struct Refusal {
     pub(crate) code: ReturnCode,
@@ -78,17 +78,15 @@ pub struct Refusal {
 }
 
 impl Refusal {
-    /// Whether the refusal has this code.
     pub(crate) fn is(&self, code: ReturnCode) -> bool {
         self.code == code
     }
 
-    /// A refusal with details.
     pub(crate) fn explained(code: ReturnCode, detail: String) -> Self {
         Self { code, detail: Some(detail) }
     }
 
-    /// A refusal because of invalid arguments.
+    /// An `ARGUMENTS_BAD` error with an explanation.
     pub(crate) fn arguments(reason: impl Into<String>) -> Self {
         Self::explained(ReturnCode::ARGUMENTS_BAD, reason.into())
     }
@@ -130,12 +128,12 @@ impl<T> Answer<T> {
         self.value.ok_or(self.status)
     }
 
-    /// Runs an operation, and answers as [`Answer::local`].
+    /// Runs `operation` and passes its result to [`Answer::local`].
     pub(crate) fn of(operation: impl FnOnce() -> Outcome<T>) -> Self {
         Self::local(operation())
     }
 
-    /// The answer to a request without a cluster status.
+    /// Builds a response without node statuses.
     pub(crate) fn local(outcome: Outcome<T>) -> Self {
         match outcome {
             Ok(value) => Self { status: Status::local(ReturnCode::SUCCESS), value: Some(value) },

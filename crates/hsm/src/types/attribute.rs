@@ -188,7 +188,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_table_ascends_and_answers_both_ways() {
+    fn attribute_table_is_sorted_and_lookups_round_trip() {
         assert!(ATTRIBUTES.windows(2).all(|pair| pair[0].0.number() < pair[1].0.number()));
         for (attribute, name) in ATTRIBUTES {
             assert_eq!(Attribute::from_number(attribute.number()), Some(*attribute));
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn a_set_changes_one_attribute_at_a_time() {
+    fn booleans_with_changes_only_the_given_attribute() {
         let set = Booleans::of(&[Attribute::Sign, Attribute::Local]);
         assert!(set.has(Attribute::Sign) && !set.has(Attribute::Verify));
         let changed = set.with(Attribute::Sign, false).with(Attribute::Verify, true);

@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_template_says_something_of_the_attributes_that_it_names() {
+    fn template_matches_and_applies_only_its_own_attributes() {
         let template = AttributeTemplate::default()
             .with(Attribute::Encrypt, true)
             .with(Attribute::Extractable, false);

@@ -36,7 +36,7 @@ impl ClientSdk {
         }
     }
 
-    /// The allowed numbers of officers who must approve. 1 turns approvals off.
+    /// The valid range for the officers' M value. 1 disables quorum authentication.
     pub(crate) fn officers_m_values(self) -> RangeInclusive<u8> {
         match self {
             Self::Three => 2..=20,

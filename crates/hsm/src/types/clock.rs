@@ -15,19 +15,19 @@ pub type Milliseconds = u64;
 /// from.
 const VIRTUAL_START: Milliseconds = 1_519_862_400_000;
 
-/// The clock that goes on while the machine sleeps.
+/// The clock that keeps running while the machine is suspended.
 #[cfg(any(target_os = "linux", target_os = "android"))]
 const ALWAYS_ON: ClockId = ClockId::CLOCK_BOOTTIME;
 #[cfg(not(any(target_os = "linux", target_os = "android")))]
 const ALWAYS_ON: ClockId = ClockId::CLOCK_MONOTONIC;
 
-/// The current moment. Unlike [`Instant::now`], it goes on while the machine sleeps.
+/// The current instant. Unlike [`Instant::now`], it includes time spent suspended.
 pub(crate) fn instant() -> Instant {
     static START: LazyLock<(Instant, Option<Duration>)> =
         LazyLock::new(|| (Instant::now(), uptime()));
     match (START.1, uptime()) {
         (Some(then), Some(now)) => START.0 + now.saturating_sub(then),
-        // The system doesn't let everybody ask for this clock.
+        // Fall back if the system denies access to that clock.
         _ => Instant::now(),
     }
 }
@@ -39,13 +39,13 @@ fn uptime() -> Option<Duration> {
 /// The cluster's clock.
 #[derive(Debug)]
 pub enum Clock {
-    /// The system's time at the first request, plus the time since then. So changing the system's
-    /// clock neither ends a wait nor brings a node up. Sleeping takes real time.
+    /// The system time at first use, plus the monotonic time since then, so that changing the
+    /// system clock neither ends a wait nor brings a node up. Sleeping takes real time.
     System,
-    /// The common clock of the clients of a shared cluster: the time that it showed at some moment,
-    /// plus the time since then.
+    /// The clock that all clients of a shared cluster use: its reading at some instant, plus the
+    /// time elapsed since then.
     Shared(Milliseconds, Instant),
-    /// A clock that stands still, except that sleeping advances it at once.
+    /// Simulated time: only sleeping advances it, and sleeps return immediately.
     Virtual(AtomicU64),
 }
 

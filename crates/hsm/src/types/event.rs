@@ -2,7 +2,7 @@
 
 use crate::types::{LoginType, NodeId, NodeStatus, ReturnCode, UserType};
 
-/// Declares the actions with the words that stand for them in the state.
+/// Declares the actions with their names in the stored log.
 macro_rules! actions {
     ($($(#[$doc:meta])* $name:ident = $word:literal;)*) => {
         /// What a request does.
@@ -60,13 +60,14 @@ actions! {
     Export = "export";
     /// Wraps a key.
     Wrap = "wrap";
-    /// Wraps or unwraps bytes of the client.
+    /// Wraps or unwraps data that the client supplies.
     WrapBytes = "wrap-bytes";
     /// Exports a masked object.
     Extract = "extract";
     /// Imports a masked object.
     Insert = "insert";
-    /// Changes an attribute of a key. If a session key becomes a token key, the second number is the key, too.
+    /// Changes an attribute of a key. If a session key becomes a token key, both numbers are its
+    /// handle.
     Modify = "modify";
     /// Shares a key, or stops sharing it.
     Share = "share";
@@ -74,17 +75,17 @@ actions! {
     Delete = "delete";
     /// Stores a certificate.
     AddCertificate = "add-certificate";
-    /// Changes a certificate. The name has the numbers of the attributes.
+    /// Changes a certificate. The name lists the numbers of the changed attributes.
     ChangeCertificate = "change-certificate";
     /// Deletes a certificate.
     DeleteCertificate = "delete-certificate";
-    /// Stands for old events that were removed. The first number is the time of the last one. The
-    /// name has a count for each node, and at last one for the cluster's own events.
+    /// Summarizes old events that were trimmed. The first number is the time of the last one. The
+    /// name lists an event count for each node, followed by one for the cluster's stream.
     Removed = "removed";
 }
 
 impl Action {
-    /// Whether it makes new keys.
+    /// Whether the action creates keys.
     pub fn makes_keys(self) -> bool {
         use Action::{Create, Derive, Generate, GeneratePair, Import, Insert, Unwrap};
         matches!(self, Create | Derive | Generate | GeneratePair | Import | Insert | Unwrap)
@@ -96,22 +97,22 @@ impl Action {
 pub struct Event {
     /// What it does.
     pub action: Action,
-    /// The HSMs' answer.
+    /// The HSMs' return code.
     pub code: ReturnCode,
     /// The number of the session.
     pub session: u32,
     /// The session's node.
     pub node: NodeId,
-    /// The nodes that gave this answer, one bit each.
+    /// A bitmask of the nodes that returned this code.
     pub nodes: u32,
-    /// The keys, or the number of the user's type.
+    /// Key handles, or the user type's number, depending on the action.
     pub numbers: [u64; 2],
     /// The name of the user.
     pub name: String,
 }
 
 impl Event {
-    /// The same event with the answer of these nodes. Other answers are ignored.
+    /// A copy of the event with `code`, attributed to those `nodes` that returned it.
     pub fn answered(&self, code: ReturnCode, nodes: &[NodeStatus]) -> Self {
         let answered = nodes.iter().filter(|status| status.code == code);
         let nodes = answered.fold(0, |nodes, status| nodes | 1 << status.node);
@@ -125,7 +126,8 @@ impl Event {
         format!("{action} {code:x} {session:x} {node} {nodes:x} {first} {second} {name}")
     }
 
-    /// The event that a text stands for. `None` for an event of a later version.
+    /// Parses a stored event. Returns `None` if it is unrecognized, such as one from a later
+    /// version.
     pub fn decode(text: &str) -> Option<Self> {
         let mut parts = text.splitn(8, ' ');
         let mut next = || parts.next();
@@ -142,7 +144,7 @@ impl Event {
     }
 }
 
-/// The number that stands for a type of users in a login.
+/// The user type number that the log records for a login type.
 pub fn type_number(login_type: LoginType) -> u64 {
     let user_type = match login_type {
         LoginType::CryptoUser => UserType::CryptoUser,
@@ -158,7 +160,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_event_is_read_as_it_was_written() {
+    fn event_encoding_round_trips() {
         let event = Event {
             action: Action::LogIn,
             code: ReturnCode::LOGIN_FAILURE,

@@ -12,8 +12,8 @@ use crate::types::names::{Handle, KeyId, Label, UserId};
 /// differently.
 pub const BEGINNING: &[u8] = &[0, 0, 0, 4];
 
-/// Reads the key in a masked object, which consists of parts, each after its length (4 bytes, big
-/// endian).
+/// Decodes a masked object, which is a sequence of fields, each prefixed with its length (4 bytes,
+/// big-endian).
 pub fn decode(mut content: &[u8]) -> Option<OpenKey> {
     let mut next = || -> Option<&[u8]> {
         let (length, rest) = content.split_first_chunk()?;

@@ -22,8 +22,7 @@ impl HsmType {
         }
     }
 
-    /// How many keys fit in a cluster of this type, and how many of them can be public or private:
-    /// quotas of AWS CloudHSM.
+    /// AWS CloudHSM's key quotas for this type: the total, and how many may be asymmetric.
     #[must_use]
     pub fn room_for_keys(self) -> (u64, u64) {
         match self {
@@ -32,7 +31,7 @@ impl HsmType {
         }
     }
 
-    /// How many users fit in a cluster of this type: a quota of AWS CloudHSM.
+    /// AWS CloudHSM's user quota for this type.
     #[must_use]
     pub fn room_for_users(self) -> usize {
         match self {

@@ -8,7 +8,7 @@ pub const MAX_USERS: u32 = 1024;
 /// The key limit of a cluster of hsm1.medium, a quota of AWS CloudHSM.
 pub const MAX_KEYS: u64 = 3300;
 
-/// The key limit in settings without one: the type of the HSMs decides.
+/// A sentinel key limit that means: use the HSM type's quota.
 pub const MAX_KEYS_OF_TYPE: u64 = u64::MAX;
 
 /// The memory for one object, in the unit of [`HsmInformation`].

@@ -167,7 +167,8 @@ impl Key {
         is_dsa.then(|| ParameterSet::from_number(self.modulus_bits)).flatten()
     }
 
-    /// Whether the HSM may give out the key without wrapping it with a trusted one.
+    /// Whether the key may be exported in plaintext: it is extractable, and needs no trusted
+    /// wrapping key.
     #[must_use]
     pub fn can_leave_in_clear(&self) -> bool {
         self.booleans.has(Attribute::Extractable) && !self.booleans.has(Attribute::WrapWithTrusted)
@@ -268,7 +269,6 @@ pub struct OpenKey {
 }
 
 impl OpenKey {
-    /// A copy of the key.
     pub(crate) fn duplicate(&self) -> Self {
         Self { key: self.key.clone(), material: self.material.clone() }
     }

@@ -79,7 +79,7 @@ pub struct TooLong;
 pub struct Label(String);
 
 impl Label {
-    /// Makes a label from a text of up to [`MAX_TEXT_LENGTH`] bytes.
+    /// Creates a label of up to [`MAX_TEXT_LENGTH`] bytes.
     ///
     /// # Errors
     /// [`TooLong`] if the text is longer.
@@ -100,7 +100,7 @@ impl Label {
 pub struct KeyId(Vec<u8>);
 
 impl KeyId {
-    /// Makes an id of up to [`MAX_TEXT_LENGTH`] bytes.
+    /// Creates an ID of up to [`MAX_TEXT_LENGTH`] bytes.
     ///
     /// # Errors
     /// [`TooLong`] if there are more.
@@ -122,7 +122,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn documented_handles_come_apart_and_together() {
+    fn documented_handles_split_into_node_and_serial() {
         let handle = Handle(262_177);
         assert_eq!((handle.node(), handle.serial()), (1, 33));
         assert_eq!(Handle::new(1, 35), Handle(262_179));
@@ -131,14 +131,14 @@ mod tests {
     }
 
     #[test]
-    fn a_label_ends_at_127_bytes() {
+    fn label_longer_than_127_bytes_is_rejected() {
         assert!(Label::new(&"x".repeat(127)).is_ok());
         assert_eq!(Label::new(&"x".repeat(128)), Err(TooLong));
     }
 
     proptest! {
         #[test]
-        fn a_handle_holds_its_node_and_serial(node in 0..MAX_CLUSTER_SIZE, serial in 0u64..1 << 40) {
+        fn handle_round_trips_node_and_serial(node in 0..MAX_CLUSTER_SIZE, serial in 0u64..1 << 40) {
             let handle = Handle::new(node, serial);
             prop_assert_eq!((handle.node(), handle.serial()), (node, serial));
         }

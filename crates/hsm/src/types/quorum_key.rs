@@ -34,7 +34,7 @@ impl QuorumKey {
         rsa::verify_sha256(&self.0, message, signature)
     }
 
-    /// A key that was already checked.
+    /// Wraps DER that was already validated.
     pub(crate) fn from_checked(der: Vec<u8>) -> Self {
         Self(der)
     }
@@ -57,7 +57,7 @@ mod tests {
     }
 
     #[test]
-    fn only_rsa_keys_of_2048_bits_approve() {
+    fn only_rsa_2048_keys_are_valid_quorum_keys() {
         assert!(QuorumKey::new(&key_of(2048)).is_ok());
         assert_eq!(QuorumKey::new(&key_of(1024)), Err(Unsuitable));
         let curve = crate::crypto::curve::by_id(2).unwrap();

@@ -6,8 +6,8 @@ use crate::types::answer::{Refusal, Status};
 use crate::types::names::Handle;
 use crate::types::return_code::ReturnCode;
 
-/// Declares [`Reason`] from a table of variants, return codes and texts. Each `{}` in a text stands
-/// for a field, so the same row writes the text and reads it back.
+/// Declares [`Reason`] from a table of variants, return codes and messages. Each `{}` in a message
+/// is a placeholder for a field, so one row both formats and parses the message.
 macro_rules! reasons {
     ($(
         $(#[$doc:meta])*
@@ -106,7 +106,7 @@ reasons! {
 impl std::error::Error for Reason {}
 
 impl Reason {
-    /// FIPS mode forbids this. Say what to use instead.
+    /// A FIPS mode violation. `what` should name what is forbidden, and what to use instead.
     pub(crate) fn fips_mode(what: &str) -> Self {
         Self::FipsMode(what.to_owned())
     }
@@ -116,7 +116,7 @@ impl Status {
     /// The reason for the refusal, if the return code alone doesn't show it.
     #[must_use]
     pub fn reason(&self) -> Option<Reason> {
-        // Other programs construct this struct, so it can't get a field for the reason.
+        // Parsed from the text, because a new field would break programs that construct `Status`.
         Reason::parse(self.detail.as_deref()?)
     }
 }
@@ -127,7 +127,7 @@ impl From<Reason> for Refusal {
     }
 }
 
-/// The parts of a text that stand where its template has `{}`, if the rest is the same.
+/// Extracts the values of the `{}` placeholders in `template` from `text`, if the rest matches.
 fn fields<'a, const COUNT: usize>(template: &str, text: &'a str) -> Option<[&'a str; COUNT]> {
     let Some((prefix, rest)) = template.split_once("{}") else {
         return (template == text).then_some([""; COUNT]);
@@ -164,7 +164,7 @@ mod tests {
     use crate::types::Answer;
 
     #[test]
-    fn a_status_has_the_reason_of_its_refusal() {
+    fn reason_round_trips_through_status() {
         for reason in [
             Reason::AccountLocked("alice".into()),
             Reason::SecondFactor,

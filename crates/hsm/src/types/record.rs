@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_comes_back_with_attributes_that_no_command_knows() {
+    fn key_round_trips_with_unknown_attributes() {
         let record = encode(&certified(), b"secret");
         assert_eq!(record.capacity(), record.len());
         let OpenKey { key, material } = decode(&record).unwrap();
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_cut_short_or_comes_twice_is_no_record() {
+    fn truncated_record_or_duplicate_attribute_is_rejected() {
         let record = encode(&Key { others: Vec::new(), ..certified() }, b"secret");
         for length in 0..record.len() {
             assert!(decode(&record[..length]).is_none(), "{length}");

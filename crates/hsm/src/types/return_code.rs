@@ -1,6 +1,6 @@
 //! The table of return codes and their messages.
 
-/// The 32-bit code with which an HSM, the cluster or the client itself answers.
+/// A 32-bit return code from an HSM, the cluster or the client itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct ReturnCode(pub u32);
 
@@ -50,7 +50,7 @@ return_codes! {
     INVALID_USER_INPUT = 0x32, "CSP Error: " "ERR_INVALID_USER_INPUT", Kmu;
     /// An argument is invalid, or asks for something impossible.
     ARGUMENTS_BAD = 0x33, "CSP Error: " "ERR_ARGUMENTS_BAD", Kmu;
-    /// A node's answer has no valid attestation.
+    /// A node's response has no valid attestation.
     ATTESTATION_CHECK = 0x34, "CSP Error: " "ERR_ATTESTATION_CHECK", Kmu;
     /// The user cancelled the request.
     CANCELLED = 0x36, "CSP Error: " "ERR_CANCELLED", Kmu;
@@ -114,7 +114,7 @@ return_codes! {
     UNWRAP_FAILED = 0xbe, "HSM Error: " "The wrapped key can't be unwrapped with this key", Kmu;
     /// The state can't be read or written. Nothing was changed.
     STORAGE_FAILURE = 0xbc, "HSM Error: " "Key storage is not available, nothing was changed", Kmu;
-    /// A stored record was changed by anything but the HSM.
+    /// A stored record was modified outside the HSM.
     RECORD_DAMAGED = 0xbd, "HSM Error: " "Stored object fails its integrity check", Kmu;
     /// Changes would need more approvals than officers can give.
     TOO_FEW_OFFICERS = 0xbf, "HSM Error: " "M value is more than the number of officers with a registered key", Kmu;
@@ -136,13 +136,13 @@ return_codes! {
     UNKNOWN_USER = 0xce, "HSM Error: " "This user doesn't exist", Public;
     /// Users of this type may not do this.
     INVALID_USER_TYPE = 0xdb, "HSM Error: " "Invalid User Type.", Public;
-    /// The node doesn't answer, or nothing was sent to it.
+    /// The node doesn't respond, or nothing was sent to it.
     SERVER_UNAVAILABLE = 0x3000_0085, "HSM CLUSTER ERROR: " "Server in cluster is unavailable", Public;
     /// The key hasn't reached this node yet.
     NOT_SYNCHRONIZED = 0x3000_0086, "HSM CLUSTER ERROR: " "Key is not synchronized to this server yet", Kmu;
     /// Fewer nodes hold the key than the request demands (RET_CLUSTER_OPERATION_INCOMPLETE).
     INCOMPLETE = 0x3000_0087, "HSM CLUSTER ERROR: " "Operation is not complete on all the servers", Kmu;
-    /// No node answers.
+    /// No node responds.
     DAEMON_UNREACHABLE = 0x4000_0040, "LIQUIDSECURITY: " "Daemon socket connection error", Public;
 }
 
@@ -153,7 +153,7 @@ impl ReturnCode {
         self == Self::SUCCESS
     }
 
-    /// Whether the client itself made the code, because no HSM answered.
+    /// Whether the client generated the code itself, because no HSM responded.
     #[must_use]
     pub fn is_without_answer(self) -> bool {
         matches!(self.0, 0x4000_0000..=0x4000_ffff) || self == Self::CANCELLED
@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_number_says_so() {
+    fn unknown_code_has_generic_text_with_range_prefix() {
         assert_eq!(ReturnCode(0xff).text(), "HSM Error: Unknown error code");
         assert_eq!(ReturnCode(0x4000_0001).text(), "LIQUIDSECURITY: Unknown error code");
     }

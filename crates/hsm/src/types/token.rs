@@ -84,11 +84,11 @@ impl Service {
     }
 }
 
-/// Stands in the place of the key in tokens for changes to the cluster itself, such as mutual TLS.
-/// Their service is [`Service::ManageQuorum`], because the SDK 3 tools have no closer match.
+/// The placeholder for the key handle in tokens for changes to the cluster itself, such as mutual
+/// TLS. Their service is [`Service::ManageQuorum`], because the SDK 3 tools have no closer match.
 pub const WHOLE_CLUSTER: Handle = Handle(u64::MAX);
 
-/// The random number of a session in its tokens. Its last byte is the session's node.
+/// A random ID for the session that requested a token. Its last byte is the session's node.
 pub type SessionId = [u8; 16];
 
 /// A token.
@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_is_read_as_it_was_written_and_by_its_own_cluster_only() {
+    fn token_round_trips_only_with_its_own_cluster_key() {
         let key = Zeroizing::new([5; 32]);
         let record = token().encode(&key);
         assert_eq!(record.len(), TOKEN_LENGTH);
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn no_byte_can_be_changed_or_be_missing() {
+    fn modified_truncated_or_extended_token_is_rejected() {
         let key = Zeroizing::new([5; 32]);
         let record = token().encode(&key);
         for at in 0..TOKEN_LENGTH {
@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_ends_after_ten_minutes_whichever_way_the_clock_goes() {
+    fn token_expires_after_ten_minutes_and_tolerates_clock_skew() {
         let (token, made) = (token(), 1_519_862_400_000);
         assert_eq!(token.time_left(made), 600_000);
         assert_eq!(token.time_left(made + 599_999), 1);
@@ -227,7 +227,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_bytes_make_it_panic(bytes: Vec<u8>) {
+        fn decode_never_panics(bytes: Vec<u8>) {
             prop_assert_eq!(Token::decode(&bytes, &Zeroizing::new([5; 32])), None);
         }
     }
