@@ -40,7 +40,7 @@ impl Admitted<'_> {
         self.sign_with(key, SignatureScheme::Message(scheme), message)
     }
 
-    /// Makes the authentication code of a message with a secret key.
+    /// Computes the MAC of a message with a secret key.
     #[deprecated(note = "use `sign_with`")]
     pub fn authenticate(
         &mut self,
@@ -84,7 +84,7 @@ impl Admitted<'_> {
         self.verify_with_public_key(key, SignatureScheme::Message(scheme), message, signature)
     }
 
-    /// Verifies the authentication code of a message with a secret key.
+    /// Verifies the MAC of a message with a secret key.
     #[deprecated(note = "use `verify_with`")]
     pub fn is_authentic(
         &mut self,

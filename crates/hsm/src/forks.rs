@@ -12,22 +12,22 @@ use std::sync::{LockResult, Mutex, MutexGuard, PoisonError, TryLockError, TryLoc
 use std::thread;
 use std::time::Duration;
 
-/// The number of threads that work.
+/// The number of threads that hold a `Work` guard and aren't waiting.
 static WORKING: AtomicUsize = AtomicUsize::new(0);
 
 /// The number of threads that are about to fork.
 static FORKING: AtomicUsize = AtomicUsize::new(0);
 
-/// The process, or 0 as long as nobody has asked for it. The system needs longer to answer.
+/// The cached process ID, which saves a system call, or 0 until it is first needed.
 static PROCESS: AtomicU32 = AtomicU32::new(0);
 
 /// Whether [`in_child`] is called in each child.
 static IS_WATCHED: AtomicBool = AtomicBool::new(false);
 
-/// Whether this process was forked in the middle of its own thread's work.
+/// Whether this process was forked by a thread that was using a cluster.
 static IS_TORN: AtomicBool = AtomicBool::new(false);
 
-/// The interval between two checks whether a thread can go on.
+/// The polling interval while a thread waits for a fork, or a fork for a thread.
 const PAUSE: Duration = Duration::from_micros(100);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -41,14 +41,14 @@ thread_local! {
     static THREAD: Cell<ThreadState> = const { Cell::new(ThreadState::Idle) };
 }
 
-/// Work with a cluster, until it is dropped.
+/// A guard that marks this thread as using a cluster. Forks wait until it is dropped.
 pub struct Work {
-    /// The thread's state before. Work within work counts once.
+    /// The thread's previous state, so that nested guards count once.
     before: ThreadState,
 }
 
 impl Work {
-    /// Begins to work, after the forks that are under way.
+    /// Acquires the guard, after waiting for any forks in progress.
     #[must_use]
     pub fn begin() -> Self {
         let before = THREAD.get();
@@ -67,8 +67,8 @@ impl Drop for Work {
     }
 }
 
-/// Counts this thread, once no fork is under way. A signal handler may fork at any moment, so the
-/// thread is marked first, and [`leave`] unmarks it last.
+/// Adds this thread to `WORKING` once no fork is in progress. A signal handler may fork at any
+/// moment, so the thread is marked first, and [`leave`] unmarks it last.
 fn enter() {
     THREAD.set(ThreadState::Working);
     loop {
@@ -86,10 +86,10 @@ fn leave(state: ThreadState) {
     THREAD.set(state);
 }
 
-/// Waits for something while other threads may fork. The thread must not be inside a database or
-/// hold a lock that a child needs.
+/// Runs the blocking call `wait`, and lets other threads fork meanwhile. The thread must not be
+/// inside a database call or hold a lock that a child needs.
 pub fn waiting<T>(wait: impl FnOnce() -> T) -> T {
-    /// Goes back to work, also after a panic.
+    /// Marks the thread as working again, even after a panic.
     struct Resume;
     impl Drop for Resume {
         fn drop(&mut self) {
@@ -104,13 +104,13 @@ pub fn waiting<T>(wait: impl FnOnce() -> T) -> T {
     wait()
 }
 
-/// Locks a mutex that other threads may hold while they wait. No code leaves its value half
-/// changed, so it is usable after a panic, too.
+/// Locks a mutex without delaying forks while blocked, because its holder may itself be waiting.
+/// Ignores poisoning: no code leaves the value in an inconsistent state.
 pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     guard(mutex.try_lock(), || mutex.lock())
 }
 
-/// The guard of a lock, in the way of [`lock`]: the first attempt to take it, or else a wait for it.
+/// Like [`lock`], for any kind of lock: uses `attempt` if it succeeded, or else blocks in `wait`.
 pub fn guard<G>(attempt: TryLockResult<G>, wait: impl FnOnce() -> LockResult<G>) -> G {
     match attempt {
         Ok(guard) => guard,
@@ -119,8 +119,9 @@ pub fn guard<G>(attempt: TryLockResult<G>, wait: impl FnOnce() -> LockResult<G>)
     }
 }
 
-/// Before a fork: waits until no other thread works. A signal handler that forks during the work of
-/// its own thread can't wait for it, and [`is_torn`] is true in its child.
+/// The handler to run before a fork: waits until no other thread is using a cluster. If a signal
+/// handler forks while its own thread is using one, this can't wait, and [`is_torn`] is true in the
+/// child.
 pub fn prepare() {
     if THREAD.get() != ThreadState::Working {
         FORKING.fetch_add(1, Ordering::SeqCst);
@@ -130,14 +131,14 @@ pub fn prepare() {
     }
 }
 
-/// After a fork, in the parent.
+/// The handler to run in the parent after a fork.
 pub fn in_parent() {
     if THREAD.get() != ThreadState::Working {
         FORKING.fetch_sub(1, Ordering::SeqCst);
     }
 }
 
-/// After a fork, in the child, which has only this thread.
+/// The handler to run in the child after a fork, where only this thread exists.
 pub fn in_child() {
     let is_torn = THREAD.get() == ThreadState::Working;
     FORKING.store(0, Ordering::SeqCst);
@@ -146,8 +147,8 @@ pub fn in_child() {
     IS_TORN.fetch_or(is_torn, Ordering::SeqCst);
 }
 
-/// Whether a signal handler has made this process in the middle of its thread's work. Then locks may
-/// be held for ever, and no cluster can be opened.
+/// Whether a signal handler forked this process while its thread was using a cluster. If so, locks
+/// may be held forever, and no cluster can be opened.
 #[must_use]
 pub fn is_torn() -> bool {
     IS_TORN.load(Ordering::Relaxed)
@@ -159,7 +160,7 @@ pub fn watch() {
     IS_WATCHED.store(true, Ordering::Relaxed);
 }
 
-/// The number of this process.
+/// The process ID.
 #[must_use]
 pub fn process() -> u32 {
     match PROCESS.load(Ordering::Relaxed) {
@@ -179,9 +180,9 @@ mod tests {
 
     use super::*;
 
-    /// One test, because forks concern the whole process.
+    /// A single test, because the fork state is global to the process.
     #[test]
-    fn a_fork_waits_for_work_but_not_for_threads_that_wait() {
+    fn fork_excludes_working_threads_but_not_waiting_ones() {
         let (wake, sleeper) = mpsc::channel::<()>();
         let (ready, is_waiting) = mpsc::channel();
         let waiter = thread::spawn(move || {

@@ -19,7 +19,7 @@ pub fn cluster_with(settings: Settings) -> Arc<Cluster> {
     Cluster::open(settings, Store::in_memory().unwrap(), Clock::new_virtual(), None).unwrap()
 }
 
-/// The default cluster on disk. Its directory disappears with the first value.
+/// The default cluster on disk. Dropping the returned `TempDir` deletes it.
 pub fn on_disk(seed: Option<u64>) -> (tempfile::TempDir, Arc<Cluster>) {
     let directory = tempfile::tempdir().unwrap();
     let store = Store::open(&directory.path().join("s"), Duration::from_secs(10)).unwrap();
@@ -37,7 +37,7 @@ pub fn logged_in(cluster: &Arc<Cluster>, name: &str) -> Session {
     session
 }
 
-/// A session of alice with client 5.
+/// A Client SDK 5 session, logged in as alice.
 pub fn with_client_5(cluster: &Arc<Cluster>) -> Session {
     let mut session = logged_in(cluster, "alice");
     session.set_client(ClientSdk::Five);
@@ -50,7 +50,7 @@ pub fn copy_of(original: &Arc<Cluster>, mut store: Store) -> Arc<Cluster> {
     Cluster::open(Settings::default(), store, Clock::new_virtual(), None).unwrap()
 }
 
-/// The bytes of a hexadecimal text. Whitespace is ignored.
+/// Decodes hexadecimal text, ignoring whitespace.
 pub fn hex(text: &str) -> Vec<u8> {
     let digits: Vec<char> = text.chars().filter(|character| !character.is_whitespace()).collect();
     digits
