@@ -29,6 +29,7 @@ pub(crate) struct ReadCache {
 pub(crate) type CertificateRecord = Arc<Zeroizing<Vec<u8>>>;
 
 impl ReadCache {
+    /// Clears the cache if either store has changed.
     pub fn invalidate_if_changed(&mut self, versions: Versions) {
         if self.versions != versions {
             *self = Self { versions, ..Self::default() };
@@ -54,6 +55,7 @@ impl ReadCache {
         self.nodes.push(node);
     }
 
+    /// The decrypted key for `handle`, if it is cached.
     pub fn key(&self, handle: Handle) -> Option<&OpenKey> {
         self.keys.get(&handle)
     }
@@ -73,6 +75,7 @@ impl ReadCache {
         (*known == start).then(|| Arc::clone(record))
     }
 
+    /// Caches a certificate record, replacing the previous one.
     pub fn set_certificates(&mut self, start: Handle, record: &CertificateRecord) {
         self.certificates = Some((start, Arc::clone(record)));
     }

@@ -49,14 +49,17 @@ impl Login {
         Self { user, user_type, name, cluster_key, session, all_sessions, signing_keys, cache }
     }
 
+    /// The user's type.
     pub fn user_type(&self) -> UserType {
         self.user_type.get()
     }
 
+    /// Updates the user's type, as when the PRECO becomes a CO.
     pub fn set_user_type(&self, user_type: UserType) {
         self.user_type.set(user_type);
     }
 
+    /// The user's name.
     pub fn name(&self) -> &str {
         &self.name
     }
