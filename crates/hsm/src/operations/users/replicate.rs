@@ -147,7 +147,7 @@ fn account_of(user: &UserRow, cluster_key: &SealingKey) -> Outcome<(u8, Option<Q
     Ok((user.user_type, quorum_key.transpose()?, user.second_factor))
 }
 
-/// What decides whether a login succeeds: the password, which has a salt of its own, and the lock.
+/// The password, identified by its unique salt, and the lockout state.
 fn access_of(user: &UserRow) -> (&[u8], bool) {
     (&user.salt, is_locked(user))
 }
@@ -198,11 +198,11 @@ mod tests {
     }
 
     #[test]
-    fn a_replicated_user_has_the_password_and_the_lock_of_the_original() {
+    fn replication_copies_password_and_lockout_state() {
         let clusters = clusters();
         let [here, there] = &clusters;
         change_password(here, 0, "new_password");
-        // Node 0 has another password than the others.
+        // Node 0 now has a different password from the others.
         let refused = replicate(&clusters, "alice").unwrap_err();
         assert_eq!(refused.reason(), Some(Reason::NotEverywhere));
         assert_eq!(log_in(there, "example_pwd"), ReturnCode::SUCCESS);
@@ -214,7 +214,7 @@ mod tests {
             let mut request = officer.begin(Operation::Set);
             request.change_password(LoginType::CryptoUser, "alice", &new).into_result().unwrap();
         }
-        // What single nodes of the destination have is replaced, too.
+        // Replication also overwrites per-node versions in the destination.
         change_password(there, 1, "other_password");
         for _ in 0..2 {
             replicate(&clusters, "alice").unwrap();
@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn a_user_with_another_number_keeps_the_password_and_is_refused() {
+    fn replicating_user_with_different_id_is_rejected() {
         let clusters = clusters();
         let create = |cluster, name: &str| {
             let mut officer = officer(cluster);
@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn a_user_with_another_key_for_approvals_is_another_version() {
+    fn replicating_user_with_different_quorum_key_is_rejected() {
         let clusters = clusters();
         let register = |cluster: usize, key: u8| {
             let mut session = clusters[cluster].session().unwrap();
@@ -274,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn a_user_who_is_there_already_leaves_no_event() {
+    fn replicating_unchanged_user_logs_no_audit_event() {
         let clusters = clusters();
         clusters[1].keep_audit_log().unwrap();
         let [mut here, mut there] = clusters.each_ref().map(officer);
