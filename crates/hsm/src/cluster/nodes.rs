@@ -46,10 +46,12 @@ impl Nodes {
         Self { fault, ..self }
     }
 
+    /// The settings as of the start of the request.
     pub fn settings(&self) -> &Settings {
         &self.snapshot.settings
     }
 
+    /// The time on the cluster's clock.
     pub fn now(&self) -> Milliseconds {
         self.cluster.clock().now()
     }
@@ -63,6 +65,7 @@ impl Nodes {
         next.map_or(self.last, |node| node.id)
     }
 
+    /// Whether the cluster is reachable and at least one node responds.
     pub fn any_responds(&self) -> bool {
         let settings = self.settings();
         !settings.unreachable && settings.nodes.iter().any(|node| self.responds(node))

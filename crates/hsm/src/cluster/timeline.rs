@@ -72,10 +72,12 @@ impl Timeline {
         self.read_only.apply(read_only, now);
     }
 
+    /// Whether the node is up at `now`.
     pub fn is_up(&self, now: Milliseconds) -> bool {
         !self.down.cover(now)
     }
 
+    /// Whether the node rejects writes at `now`.
     pub fn is_read_only(&self, now: Milliseconds) -> bool {
         self.read_only.cover(now)
     }
