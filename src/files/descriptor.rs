@@ -1,4 +1,4 @@
-//! Recognizes the paths that stand for this process's open descriptors, such as `/dev/stdout`.
+//! Recognizes paths that refer to this process's open file descriptors, such as `/dev/stdout`.
 //!
 //! As in bash, these paths work even if they don't exist, so the result doesn't depend on how the
 //! system implements `/dev/fd`.

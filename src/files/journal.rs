@@ -1,4 +1,4 @@
-//! Notes what happens to output files while a command runs.
+//! Tracks which output files a command writes, and which writes fail.
 //!
 //! The emulated tools turn every I/O error into a return code, as the real ones do. A replay must
 //! still tell a full disk from a change in a tool's behavior, and a recorder must know which files
@@ -16,9 +16,9 @@ thread_local! {
 
 #[derive(Default)]
 pub struct Journal {
-    /// The ordinary files that were created or replaced.
+    /// The regular files that were created or replaced.
     pub written: Vec<(PathBuf, Readers)>,
-    /// The first write that failed because of the machine's state, rather than the file's name.
+    /// The first write error caused by the system, such as a full disk, rather than by the path.
     pub system_error: Option<String>,
 }
 
@@ -27,7 +27,7 @@ pub fn start() {
     JOURNAL.set(Some(Journal::default()));
 }
 
-/// Ends the journal, and returns it.
+/// Stops this thread's journal and returns it.
 pub fn finish() -> Journal {
     JOURNAL.take().unwrap_or_default()
 }

@@ -10,27 +10,27 @@ use tempfile::{Builder, NamedTempFile};
 
 use kmu_cluster_setup::own;
 
-/// The prefix of temporary files, where they need a name.
+/// The name prefix for temporary files that need a name.
 const PREFIX: &str = ".kmu-";
 
-/// The users who may read a file.
+/// Who may read a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Readers {
-    /// Those whom the umask allows, or who could read the file that is replaced.
+    /// Whoever the umask allows, or whoever could read the file being replaced.
     Anybody,
-    /// Its owner only: it holds a secret.
+    /// Only the owner, because the file contains a secret.
     Owner,
 }
 
-/// A file that has not been moved to its place yet.
+/// A file that hasn't been moved to its destination yet.
 pub enum TempFile {
     Unnamed(File),
-    /// A named file, for file systems that have no others.
+    /// The fallback for file systems without `O_TMPFILE`.
     Named(NamedTempFile),
 }
 
 impl TempFile {
-    /// Creates a file in a directory, with these permissions less the umask.
+    /// Creates a file in `directory` with `mode`, masked by the umask.
     pub fn create(directory: &Path, mode: u32) -> io::Result<Self> {
         #[cfg(target_os = "linux")]
         if let Some(file) = unnamed(directory, mode) {
@@ -48,12 +48,12 @@ impl TempFile {
         }
     }
 
-    /// Puts the file in its place, over an earlier one.
+    /// Moves the file to `target`, replacing any existing file.
     pub fn persist(self, target: &Path, readers: Readers) -> io::Result<()> {
         match self {
             Self::Unnamed(file) => match link(&file, target) {
-                // A secret never gets a second name, which a process that is killed would leave
-                // behind. Its target is gone for a moment instead.
+                // Never link a secret under a temporary name, which a killed process would leave
+                // behind. The cost is that the target is briefly missing.
                 Err(error) if is_taken(&error) && readers == Readers::Owner => {
                     std::fs::remove_file(target)?;
                     Self::Unnamed(file).persist(target, readers)
@@ -77,7 +77,7 @@ fn is_taken(error: &io::Error) -> bool {
     error.kind() == io::ErrorKind::AlreadyExists
 }
 
-/// Creates a file without a name, if the file system supports that and it can get a name later.
+/// Creates a file with `O_TMPFILE`, if that is supported and `/proc` is available to link it later.
 #[cfg(target_os = "linux")]
 fn unnamed(directory: &Path, mode: u32) -> Option<File> {
     use rustix::fs::{Mode, OFlags};
@@ -86,7 +86,7 @@ fn unnamed(directory: &Path, mode: u32) -> Option<File> {
     Path::new("/proc/self/fd").exists().then(|| file.into())
 }
 
-/// Gives a name to a file without one.
+/// Links an `O_TMPFILE` file into the file system as `name`.
 #[cfg(target_os = "linux")]
 fn link(file: &File, name: &Path) -> io::Result<()> {
     use std::os::fd::AsRawFd;
@@ -108,7 +108,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_is_in_the_directory_until_the_file_is_whole() {
+    fn unnamed_file_is_invisible_until_persisted() {
         let directory = tempfile::tempdir().unwrap();
         let target = directory.path().join("out");
         let contents =

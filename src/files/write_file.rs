@@ -32,25 +32,24 @@ pub(crate) fn is_stream(path: &Path) -> bool {
         || path.metadata().is_ok_and(|it| !it.is_file() && !it.is_dir())
 }
 
-/// A file that is being written. Dropped before [`NewFile::commit`], it leaves an
-/// ordinary file as it was.
+/// An output file that is being written. Dropping it before [`NewFile::commit`] leaves a regular
+/// file unchanged.
 pub enum NewFile {
-    /// An ordinary file, new or replaced: the temporary file, its target, and a copy of the
-    /// content.
+    /// A new or replaced regular file: the temporary file, its target, and a copy of the content in
+    /// case it must be written in place after all.
     Replacement(TempFile, PathBuf, Readers, Zeroizing<Vec<u8>>),
-    /// An ordinary file that can't be replaced, and its new content.
+    /// A regular file that can't be replaced, and its new content.
     InPlace(File, Zeroizing<Vec<u8>>),
     /// A device, a pipe or an open descriptor.
     Stream(File),
 }
 
 impl NewFile {
-    /// Opens the file; its content has not changed yet.
+    /// Opens the file without changing its content.
     ///
     /// # Errors
-    /// If the file can't be opened; if kmu itself works with it; or if it is a pipe that another
-    /// user has put into a shared directory. A secret isn't written to another user's ordinary file
-    /// there either.
+    /// If the file can't be opened, is in use by kmu itself, or is another user's pipe in a shared
+    /// directory. A secret isn't written to another user's regular file there either.
     pub fn open(path: &Path, readers: Readers) -> io::Result<Self> {
         own::check(path)?;
         if let Some(stream) = open_stream(path, readers)? {
@@ -100,8 +99,8 @@ impl NewFile {
         }
     }
 
-    /// Puts the file in its place, or writes it there if it can't be replaced. The error says if
-    /// the file may be incomplete.
+    /// Moves the file into place, or overwrites the target if it can't be replaced. The error
+    /// message says if the file may be incomplete.
     pub fn commit(self) -> io::Result<()> {
         match self {
             Self::Replacement(file, target, readers, content) => {
@@ -127,25 +126,25 @@ impl NewFile {
     }
 }
 
-/// Syncs a file's directory, where the file system can, so that the name survives a crash.
+/// Syncs a file's directory, if supported, so that the directory entry survives a crash.
 fn sync_directory(file: &Path) {
     let _ = File::open(directory(file)).and_then(|directory| directory.sync_all());
 }
 
-/// Whether both names lead to one ordinary file, so that one result would replace the other.
+/// Whether both paths resolve to the same regular file, so that one output would replace the other.
 pub fn is_same_file(one: &Path, other: &Path) -> bool {
     let ordinary = |path: &Path| path.metadata().map_or(true, |found| found.is_file());
     matches!((resolved(one), resolved(other)), (Ok(one), Ok(other)) if one == other && ordinary(&one))
 }
 
-/// Whether an error means that a file can't be replaced, though it may be writable: its
-/// directory is closed to this user or read-only, or something is mounted on it.
+/// Whether an error means that a file can't be replaced, although it may be writable: its directory
+/// isn't writable, or the file is a mount point.
 fn is_irreplaceable(error: &io::Error) -> bool {
     use io::ErrorKind::{PermissionDenied, ReadOnlyFilesystem, ResourceBusy};
     matches!(error.kind(), PermissionDenied | ReadOnlyFilesystem | ResourceBusy)
 }
 
-/// Opens an ordinary file to overwrite it. A file for a secret becomes readable by its owner only.
+/// Opens a regular file for overwriting. For a secret, restricts it to its owner first.
 fn open_in_place(path: &Path, readers: Readers) -> io::Result<File> {
     let file = File::options().write(true).open(path)?;
     if readers == Readers::Owner {
@@ -159,7 +158,7 @@ fn make_private(file: &File) -> io::Result<()> {
     file.set_permissions(Permissions::from_mode(0o600)).map_err(|_| foreign_owner_error())
 }
 
-/// Writes to an open file. An ordinary file is synced, so that it survives a crash.
+/// Writes to an open file. A regular file is synced, so that it survives a crash.
 fn write_directly(file: &mut File, content: &[u8]) -> io::Result<()> {
     if file.is_terminal() {
         return file.write_all(escaped(content).as_bytes());
@@ -170,7 +169,7 @@ fn write_directly(file: &mut File, content: &[u8]) -> io::Result<()> {
     file.write_all(content).and_then(|()| file.sync_all()).map_err(incomplete)
 }
 
-/// Content as it is safe to show on a terminal, which another user's label could otherwise control.
+/// Escapes content for a terminal, because another user's label could contain escape sequences.
 fn escaped(content: &[u8]) -> String {
     let escape = |chunk: std::str::Utf8Chunk<'_>| {
         let lines: Vec<_> = chunk.valid().split('\n').map(kmu_client::escape_controls).collect();
@@ -218,7 +217,7 @@ fn resolved(path: &Path) -> io::Result<PathBuf> {
     }
 }
 
-/// Refuses a pipe or an ordinary file of another user in a directory where others can create files:
+/// Refuses another user's pipe or regular file in a directory that others can write to, because
 /// that user could read a secret written to it.
 fn check_owner(path: &Path) -> io::Result<()> {
     let (found, parent) = (path.metadata()?, directory(&resolved(path)?).metadata()?);
@@ -240,15 +239,15 @@ fn is_trap(owner: u32, user: u32, directory_mode: u32) -> bool {
     owner != user && directory_mode & 0o022 != 0
 }
 
-/// The permissions that a new file takes over from the one it replaces. The setuid and setgid bits
-/// are dropped, because the owner may differ.
+/// The permissions that a replacement file inherits. The setuid and setgid bits are dropped,
+/// because the owner may differ.
 fn kept(permissions: Permissions) -> Permissions {
     Permissions::from_mode(permissions.mode() & 0o777)
 }
 
-/// The system's error without the name of the temporary file, which means nothing to the user.
+/// Strips the temporary file's path from an error, because it means nothing to the user.
 fn without_path(error: io::Error) -> io::Error {
-    // The library wraps the system's error with a path; its kind says enough.
+    // `tempfile` wraps the OS error to add the path, so keep only its kind.
     if error.get_ref().is_some() { error.kind().into() } else { error }
 }
 
@@ -257,7 +256,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_is_replaced_whole_and_nothing_else_is_left() {
+    fn file_is_replaced_atomically_and_no_temporary_file_remains() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("out");
         for content in [&b"long content"[..], b"short"] {
@@ -272,7 +271,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_file_is_refused_with_the_systems_reason() {
+    fn invalid_path_is_rejected_without_naming_the_temporary_file() {
         let directory = tempfile::tempdir().unwrap();
         std::fs::write(directory.path().join("plain"), "kept").unwrap();
         for name in ["", "no/such", "plain/", "new/"] {
@@ -284,7 +283,7 @@ mod tests {
     }
 
     #[test]
-    fn a_secret_is_its_owners_only_and_other_rights_stay() {
+    fn secret_gets_mode_600_and_other_files_keep_their_permissions() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("out");
         write_file(&path, b"secret", Readers::Owner).unwrap();
@@ -323,7 +322,7 @@ mod tests {
 
     #[test]
     #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-    fn devices_are_written_to_and_what_kmu_has_opened_is_not() {
+    fn devices_are_writable_but_stdin_and_own_descriptors_are_not() {
         use std::os::fd::AsRawFd;
         write_file(Path::new("/dev/null"), b"x", Readers::Anybody).unwrap();
         assert!(write_file(Path::new("/dev/full"), b"x", Readers::Anybody).is_err());
