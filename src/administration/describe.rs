@@ -8,7 +8,7 @@ use kmu_hsm::settings::{Node, Settings};
 use kmu_hsm::store::{Location, Store, UserRow};
 use kmu_hsm::user::{MAX_LOGIN_FAILURES, UserType};
 
-/// Describes a cluster by its state and its settings.
+/// Builds the text and JSON summary of a cluster from its store and settings.
 pub fn describe(
     state: &Store,
     location: &Location,

@@ -12,7 +12,8 @@ use kmu_cluster_setup::Options;
 use kmu_hsm::names::Handle;
 use kmu_hsm::store::{KeyFilter, Store};
 
-/// Lists the keys. `login` is the option `--login`; without it, `KMU_USER` logs in if it is set.
+/// Lists the keys. `login` is the `--login` flag; without it, kmu logs in only if `KMU_USER` is
+/// set.
 pub fn list(
     state: &Store,
     options: Options,

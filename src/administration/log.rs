@@ -14,11 +14,11 @@ use kmu_hsm::audit_log::{LogEvent, Reader, Stream, is_kept};
 use kmu_hsm::names::NodeId;
 use kmu_hsm::store::Store;
 
-/// The interval in which `--follow` looks for new events.
+/// How often `--follow` polls for new events.
 const INTERVAL: Duration = Duration::from_millis(200);
 
-/// Prints the events of one HSM, or of all. With `follows`, this ends when nobody reads the output
-/// any more.
+/// Prints the events of one HSM, or of all. With `follows`, keeps printing until the output is
+/// closed.
 pub fn print(
     state: &Store,
     options: &Options,
@@ -47,7 +47,7 @@ pub fn print(
             events.iter().filter(|event| is_wanted(event)).try_for_each(|event| page.add(event))?;
         }
         let is_empty = page.events == 0;
-        // HSMs that the cluster has no more can still have events.
+        // An HSM that was removed from the cluster may still have events.
         if let Some(unknown) = hsm.filter(|_| is_empty && !follows)
             && !settings.nodes.iter().any(|node| node.id == unknown)
         {
@@ -109,7 +109,7 @@ impl<W: Write> EventPage<W> {
         write!(self.output, "{before}{}", escape_json(&object.to_string()))
     }
 
-    /// Ends the page. An empty one is printed unless there will be others.
+    /// Ends the page. In JSON, an empty page is printed unless `follows` is set.
     fn end(mut self, follows: bool) -> io::Result<()> {
         if self.format == Format::Json {
             match self.events {

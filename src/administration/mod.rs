@@ -31,7 +31,7 @@ use kmu_hsm::{Cluster, HsmType, StartError};
 /// An error of `kmu cluster`. Its text is shown to the user.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// The place for a new cluster holds one already.
+    /// The destination already contains a cluster.
     #[error("a cluster already exists in {0}")]
     Exists(String),
     #[error("there is no cluster in {0}")]
@@ -42,7 +42,7 @@ pub enum Error {
     Open(#[from] kmu_cluster_setup::Error),
     #[error(transparent)]
     Start(#[from] StartError),
-    /// A file holds no public key that can approve tokens.
+    /// The file doesn't contain a valid quorum public key.
     #[error("public key {}: {reason}", file.display())]
     PublicKey { file: PathBuf, reason: String },
     #[error("there is no user {0:?}")]
@@ -66,7 +66,7 @@ pub enum Error {
 }
 
 impl Error {
-    /// The error's text, with the command that helps if there is one.
+    /// Returns the error message, with a suggested command if there is one.
     pub fn hint(&self) -> Hint {
         let (purpose, action) = match self {
             Self::Exists(_) => ("delete it", "reset"),
@@ -80,9 +80,9 @@ impl Error {
 }
 
 pub struct ActionOutput {
-    /// The text for people.
+    /// The human-readable output.
     pub text: String,
-    /// The JSON value for programs, if the action is a query.
+    /// The JSON result, if the action is a query.
     pub result: Option<Value>,
 }
 
@@ -92,8 +92,8 @@ impl From<String> for ActionOutput {
     }
 }
 
-/// Runs an action of `kmu cluster` on the cluster that the options name. The log is printed at once,
-/// in the format, because it may be long or have no end. All other actions return a report.
+/// Runs a `kmu cluster` action. The log is streamed directly in `format`, because it may be long or
+/// endless. All other actions return their output.
 pub fn run(
     action: &ClusterAction,
     options: Options,
@@ -144,8 +144,8 @@ pub fn run(
     report.map(Some)
 }
 
-/// Warns if a stored cluster has what a new one hasn't: a replay of a session on it may differ.
-/// Returns whether the cluster exists.
+/// Warns if a stored cluster differs from a new one, because a session recorded on it may not
+/// replay. Returns whether the cluster exists.
 pub fn warn_if_used(options: &Options) -> bool {
     kmu_cluster_setup::work_for_caller();
     // Other errors are reported when the session opens the cluster.
@@ -189,11 +189,12 @@ fn initialize(
     let (_, first) = kmu_hsm::set_up(settings, &mut state, seed)?;
     state.sync()?;
     if !first {
-        // Another process was faster.
+        // Another process created the cluster first.
         return Err(Error::Exists(location.to_string()));
     }
     if let Some(hsm_type) = hsm_type {
-        // The described cluster may be unreachable, and a seed would count this as a run.
+        // Use default settings and no seed: the described cluster may be unreachable, and a seed
+        // would count this as a run.
         let reachable = Settings { users: Vec::new(), ..Settings::default() };
         let cluster = Cluster::open(reachable, state, Clock::System, None)?;
         cluster.set_hsm_type(hsm_type)?;
@@ -207,10 +208,10 @@ fn initialize(
     ))
 }
 
-/// Opens the state of an existing cluster.
+/// Opens an existing cluster's store.
 fn open(location: &Location, lock_timeout: Duration) -> Result<Store, Error> {
     let missing = || Error::Missing(location.to_string());
-    // Opening a state creates it if it is missing.
+    // Check first, because opening a missing store would create it.
     if !location.exists(lock_timeout)? {
         return Err(missing());
     }
@@ -241,7 +242,7 @@ fn copy(from: &OsStr, to: &OsStr, lock_timeout: Duration) -> Result<String, Erro
     Ok(format!("The cluster in {from} was copied to {to}\n"))
 }
 
-/// Resets the failed logins of a user. This needs write access to the state, but no password.
+/// Resets a user's failed login count. This needs write access to the store, but no password.
 fn unlock(mut state: Store, name: &str) -> Result<String, Error> {
     let change = state.change()?;
     let users = change.read().users()?;
@@ -266,7 +267,7 @@ fn register_key(options: Options, name: &str, file: &Path) -> Result<String, Err
     Ok(format!("The public key of {name} was registered\n"))
 }
 
-/// Asks for a password: hidden at a terminal, otherwise one line of standard input.
+/// Reads a password: without echo at a terminal, otherwise as one line of standard input.
 fn ask_password(name: &str) -> io::Result<Word> {
     if io::stdin().is_terminal() {
         return ask_hidden(&format!("Password for {name}: "), Presentation::default());
@@ -277,7 +278,7 @@ fn ask_password(name: &str) -> io::Result<Word> {
     }
     let password = line.trim_end_matches(['\r', '\n']);
     if password.is_empty() {
-        // As a wrong password, it would count toward the lock of the account.
+        // Trying it would count as a failed login toward the account lockout.
         return Err(io::Error::other("the password is empty"));
     }
     check_password("the password", password, Presentation::default());

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::{Error, confirm};
 use kmu_hsm::store::Location;
 
-/// Deletes the state in a directory or a database, after asking unless `yes`.
+/// Deletes the cluster from its directory or database, after confirmation unless `yes` is set.
 pub fn reset(location: &Location, lock_timeout: Duration, yes: bool) -> Result<String, Error> {
     if !location.exists(lock_timeout)? {
         return Err(Error::Missing(location.to_string()));
@@ -18,7 +18,7 @@ pub fn reset(location: &Location, lock_timeout: Duration, yes: bool) -> Result<S
         ))?;
     }
     location.delete(lock_timeout)?;
-    // A directory with other files in it stays.
+    // Keep the directory if it contains other files.
     let emptied = location.directory().is_none_or(|path| std::fs::remove_dir(path).is_ok());
     let rest = if emptied { "" } else { "; other files there were left alone" };
     Ok(format!("The cluster in {location} was deleted{rest}\n"))
