@@ -22,7 +22,7 @@ pub fn template(client: &str) -> Value {
     })
 }
 
-/// A cluster that has no address yet.
+/// Returns a cluster entry with a placeholder address.
 fn new_cluster() -> Value {
     json!({
         "type": "hsm1",
@@ -37,7 +37,7 @@ fn server(address: &str) -> Value {
     json!({ "hostname": address, "port": 2223, "enable": true })
 }
 
-/// Sets the values of options.
+/// Applies the command-line options to the configuration.
 pub fn change(content: &mut Value, arguments: &ArgMatches) -> Result<(), String> {
     set(content, LOGGING, arguments)?;
     let addresses = arguments.get_many::<String>("addresses");
@@ -58,13 +58,13 @@ pub fn change(content: &mut Value, arguments: &ArgMatches) -> Result<(), String>
     if let Some(addresses) = addresses {
         let cluster = object(cluster, CLUSTER)?;
         cluster.insert(String::from("servers"), addresses.map(|it| server(it)).collect());
-        // The ID may belong to another cluster.
+        // The old ID may not match the new addresses.
         cluster.remove("cluster_id");
     }
     Ok(())
 }
 
-/// Gives an address to each server that has none yet.
+/// Replaces each placeholder server address with `address`.
 pub fn fill_address(content: &mut Value, address: &str) {
     let clusters = content.get_mut("clusters").and_then(Value::as_array_mut);
     let servers = |cluster| Value::pointer_mut(cluster, "/cluster/servers")?.as_array_mut();
@@ -74,7 +74,7 @@ pub fn fill_address(content: &mut Value, address: &str) {
     }
 }
 
-/// Adds a cluster. It takes the place of one that has no address yet.
+/// Adds a cluster, replacing an entry that still has the placeholder address.
 pub fn add(content: &mut Value, arguments: &ArgMatches) -> Result<(), String> {
     let clusters = clusters(content)?;
     if clusters.iter().any(|cluster| has_id(cluster, arguments)) {
@@ -87,7 +87,7 @@ pub fn add(content: &mut Value, arguments: &ArgMatches) -> Result<(), String> {
     Ok(())
 }
 
-/// Removes a cluster.
+/// Removes the cluster that `--cluster-id` specifies.
 pub fn remove(content: &mut Value, arguments: &ArgMatches) -> Result<(), String> {
     let clusters = clusters(content)?;
     let count = clusters.len();
@@ -104,7 +104,7 @@ fn has_id(cluster: &Value, arguments: &ArgMatches) -> bool {
     id == arguments.get_one::<String>(CLUSTER_ID).map(String::as_str)
 }
 
-/// Gives a cluster the values of the options.
+/// Applies the command-line options to a cluster entry.
 fn configure(cluster: &mut Value, arguments: &ArgMatches) -> Result<(), String> {
     if arguments.contains_id(CLUSTER_ID) {
         // The real tool asks AWS for the addresses.
@@ -115,7 +115,7 @@ fn configure(cluster: &mut Value, arguments: &ArgMatches) -> Result<(), String> 
     set(cluster, BEHAVIOR, arguments)
 }
 
-/// Sets the values of the options that belong to an object.
+/// Applies the options whose fields belong to the object at `path`.
 fn set(parent: &mut Value, path: &[&str], arguments: &ArgMatches) -> Result<(), String> {
     for option in OPTIONS.iter().filter(|option| option.object == path) {
         if let Some(value) = option.value(arguments) {
@@ -130,7 +130,7 @@ fn clusters(content: &mut Value) -> Result<&mut Vec<Value>, String> {
     clusters.ok_or_else(|| String::from("the \"clusters\" array is missing"))
 }
 
-/// The object at a path, which is created if the file lacks it.
+/// Returns the object at `path`, creating it if it is missing.
 fn object<'v>(
     mut value: &'v mut Value,
     path: &[&str],

@@ -9,44 +9,42 @@ use serde_json::Value;
 
 pub struct ClientOption {
     pub name: &'static str,
-    /// The path of the object that holds its value.
+    /// The path of the JSON object that contains `field`.
     pub object: &'static [&'static str],
-    /// The name of its value there.
+    /// The JSON field that the option sets.
     pub field: &'static str,
     kind: OptionValue,
-    /// Whether only libraries for programs have it.
+    /// Whether only the tools that configure libraries accept it.
     is_for_libraries: bool,
     help: &'static str,
 }
 
-/// The paths of objects in the file. [`LOGGING`] begins at the top, the others at a cluster.
+/// Paths of JSON objects. [`LOGGING`] is relative to the root, the others to a cluster entry.
 pub const LOGGING: &[&str] = &["logging"];
 pub const CLUSTER: &[&str] = &["cluster"];
 pub const BEHAVIOR: &[&str] = &["cluster", "options"];
 
-/// The value that lets programs store certificates.
+/// The field that lets applications store certificates.
 pub const CERTIFICATE_STORAGE: &str = "enable_certificate_storage";
 
-/// The value that gives Java programs the bytes of keys.
+/// The field that lets Java applications read keys in plaintext.
 pub const CLEAR_EXTRACTION: &str = "enable_clear_key_extraction_in_software";
 
-/// The value that gives programs the shared secret of ECDH.
+/// The field that lets applications get the raw ECDH shared secret.
 pub const RAW_ECDH: &str = "ecdh_without_kdf";
 
-/// The option that names a cluster.
+/// The option that identifies a cluster.
 pub const CLUSTER_ID: &str = "cluster-id";
 
 /// The value that an option takes.
 enum OptionValue {
     /// Any text, with its placeholder in the help.
     Any(&'static str),
-    /// The path of a file.
     File,
-    /// The ID of a cluster.
     Id,
-    /// One of these words, with their placeholder in the help.
+    /// One of a fixed set of words, with its placeholder in the help.
     OneOf(&'static str, &'static [&'static str]),
-    /// No value: the option itself stands for this one.
+    /// A flag that takes no value and sets the field to this Boolean.
     Is(bool),
 }
 
@@ -95,18 +93,18 @@ pub const OPTIONS: [ClientOption; 24] = [
     option("log-rotation", LOGGING, "log_interval", OneOf("INTERVAL", &["never", "hourly", "daily", "weekly"]), "Log rotation interval (ignored)"),
 ];
 
-/// Checks the ID of a cluster, which becomes the name of its directory.
+/// Validates a cluster ID, which becomes the name of the cluster's directory.
 fn cluster_id(text: &str) -> Result<String, String> {
     Location::Directory(PathBuf::new()).further(text).map(|_| text.to_owned())
 }
 
 impl ClientOption {
-    /// Whether a tool has the option.
+    /// Whether a tool accepts this option.
     pub fn is_known(&self, is_library: bool) -> bool {
         is_library || !self.is_for_libraries
     }
 
-    /// The option as clap reads it.
+    /// Returns the option's clap definition.
     pub fn argument(&self) -> Arg {
         let argument = Arg::new(self.name).long(self.name).help(self.help);
         match self.kind {
@@ -124,11 +122,11 @@ impl ClientOption {
         }
     }
 
-    /// The value that the arguments give the option.
+    /// Returns the JSON value to store, or `None` if the option wasn't given.
     pub fn value(&self, arguments: &ArgMatches) -> Option<Value> {
         let text = || arguments.try_get_one::<String>(self.name).ok()?.cloned();
         match self.kind {
-            // The clients read the file from any directory.
+            // Store an absolute path, because clients may run in any directory.
             File => text().map(|file| match std::path::absolute(&file) {
                 Ok(path) => path.to_string_lossy().into(),
                 Err(_) => file.into(),

@@ -20,12 +20,11 @@ use kmu_hsm::crypto::pem;
 const USAGE: &str =
     "usage: configure [-i 1] (-a IP | -m | --cmu IP | --ssl --pkey FILE --cert FILE)";
 
-/// What `configure` is to write.
 #[derive(Default)]
 struct ConfigureArgs {
-    /// An address of the cluster.
+    /// The IP address from `-a` or `--cmu`.
     address: Option<String>,
-    /// Whether the servers of `cloudhsm_mgmt_util` follow the cluster.
+    /// Whether to rebuild the server list of `cloudhsm_mgmt_util` from the cluster (`-m`, `--cmu`).
     servers: bool,
     /// Whether `cloudhsm_client.cfg` gets the address, too.
     client: bool,
@@ -36,7 +35,6 @@ struct ConfigureArgs {
 }
 
 impl ConfigureArgs {
-    /// Reads the arguments.
     fn parse(words: &[OsString]) -> Result<Self, String> {
         let mut arguments = Self::default();
         let mut words = words.iter();
@@ -76,7 +74,7 @@ impl ConfigureArgs {
     }
 }
 
-/// Runs `configure` with these words.
+/// Runs `configure` with these arguments.
 pub fn run(words: &[OsString]) -> Result<(), String> {
     if let [word] = words
         && (word == "-h" || word == "--help")
@@ -114,8 +112,7 @@ pub fn run(words: &[OsString]) -> Result<(), String> {
     print(&report).map_err(|error| error.to_string())
 }
 
-/// Writes the certificate that the client shows to the servers, and its private key, into both
-/// files.
+/// Writes the paths of the TLS client certificate and its private key to both configuration files.
 fn set_client_certificate(
     client: &Path,
     management: &Path,
@@ -143,7 +140,7 @@ fn set_client_certificate(
     change(management, "", "servers", servers)
 }
 
-/// A server as the file describes it.
+/// Returns a server entry for `cloudhsm_mgmt_util.cfg`.
 pub fn server(address: &str) -> Value {
     json!({
         "CAfile": "",
@@ -163,7 +160,7 @@ pub fn server(address: &str) -> Value {
     })
 }
 
-/// A server for each node of the cluster; the first one has this address.
+/// Returns a server entry for each node of the cluster. `first` overrides the first one's address.
 fn servers(first: Option<&str>) -> Result<Value, String> {
     let cluster_file = variable(environment::CLUSTER).map(PathBuf::from);
     let settings =
@@ -179,7 +176,7 @@ fn read(file: &Path) -> Result<Value, String> {
     config_file::read_value(file).map_err(|error| format!("{}: {error}", file.display()))
 }
 
-/// Sets a value in an object of a file. The `pointer` leads to the object, as in RFC 6901.
+/// Sets the field `name` of the object at the JSON Pointer (RFC 6901) `pointer` in a file.
 fn change(file: &Path, pointer: &str, name: &str, value: Value) -> Result<(), String> {
     let mut content = read(file)?;
     let object = content.pointer_mut(pointer).and_then(Value::as_object_mut);

@@ -18,14 +18,14 @@ use kmu_cluster_setup::client_file::NO_ADDRESS;
 use kmu_cluster_setup::read_whole::read_text;
 use kmu_cluster_setup::typography;
 
-/// A tool, and the client whose file it changes.
+/// A `configure-*` tool, and the client whose configuration file it edits.
 pub struct ConfigureTool {
     /// The name of the tool.
     pub name: &'static str,
     client: &'static str,
     about: &'static str,
     is_for_libraries: bool,
-    /// The values in the file that this client has beyond those of its kind.
+    /// Extra JSON fields that this tool can set, beyond the common ones.
     own_values: &'static [&'static str],
 }
 
@@ -57,7 +57,7 @@ const JCE: ConfigureTool = ConfigureTool {
 pub const TOOLS: [ConfigureTool; 5] = [CLI, PKCS11, DYN, OPENSSL_PROVIDER, JCE];
 
 impl ConfigureTool {
-    /// The name of the configuration file below the directory of the package.
+    /// The configuration file's path, relative to the package directory.
     pub fn file(&self) -> String {
         format!("etc/{}", self.file_name())
     }
@@ -123,7 +123,7 @@ impl ConfigureTool {
         })
     }
 
-    /// Changes the configuration file in this directory, which is locked.
+    /// Edits the configuration file in `directory`. The caller must hold the directory's lock.
     fn change(
         &self,
         directory: &Path,
@@ -141,8 +141,8 @@ impl ConfigureTool {
     }
 }
 
-/// Gives this address to each library that client 3 has, too, and that has none yet. There,
-/// `configure` serves all of them.
+/// Sets `address` for each unconfigured library that also exists in Client SDK 3, where `configure`
+/// covers all of them.
 pub fn share_address(directory: &Path, address: &str) -> Result<(), String> {
     let lacks_address = |tool: &ConfigureTool| {
         let text = read_text(&directory.join(tool.file_name()));

@@ -6,7 +6,7 @@ use std::io::{self, Write};
 use std::path::Path;
 use std::thread;
 
-/// Runs the daemon with the name of its configuration file.
+/// Runs the daemon. Its only argument is the path of its configuration file.
 pub fn run(words: &[OsString]) -> Result<(), String> {
     let [file] = words else {
         return Err(String::from("expected one argument: the client's configuration file"));

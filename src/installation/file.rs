@@ -10,14 +10,14 @@ use serde_json::Value;
 use sha2::{Digest, Sha256};
 use tempfile::NamedTempFile;
 
-/// The name of the program, which most links lead to.
+/// The name of the binary, which most links point to.
 pub const PROGRAM: &str = "kmu";
 
 /// A file to install.
 pub enum File {
     /// A link, whose target is relative to its own directory.
     Link(String),
-    /// A program, or other content.
+    /// A regular file.
     Plain { content: Vec<u8>, mode: u32 },
 }
 
@@ -30,12 +30,12 @@ impl File {
         Self::data(content.as_bytes())
     }
 
-    /// A file that isn't a program.
+    /// A non-executable file.
     pub fn data(content: &[u8]) -> Self {
         Self::Plain { content: content.to_vec(), mode: 0o644 }
     }
 
-    /// Creates the file, or replaces the one that is there.
+    /// Creates the file, replacing any existing one.
     pub fn create(&self, path: &Path) -> io::Result<()> {
         match self {
             Self::Link(target) => {
@@ -46,7 +46,7 @@ impl File {
         }
     }
 
-    /// The fingerprint, which only equal files share.
+    /// Returns the SHA-256 hash of the content, or the target of a link.
     pub fn fingerprint(&self) -> String {
         match self {
             Self::Link(target) => fingerprint_of_link(Path::new(target)),
@@ -55,7 +55,7 @@ impl File {
     }
 }
 
-/// The fingerprint of a file on disk. Only links and plain files have one.
+/// Returns the fingerprint of a file on disk. Only symbolic links and regular files have one.
 pub fn fingerprint(path: &Path) -> Option<String> {
     let found = path.symlink_metadata().ok()?;
     if found.is_symlink() {
@@ -73,10 +73,10 @@ fn fingerprint_of_content(content: &[u8]) -> String {
     Sha256::digest(content).iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// Writes a file whole or not at all: half a file would count as changed by the user.
+/// Writes a file atomically, because a partial file would look like a user's modification.
 fn write(path: &Path, content: &[u8], mode: u32) -> io::Result<()> {
     let directory = path.parent().unwrap_or(Path::new("."));
-    // The kind of the error says enough; its text names the temporary file.
+    // Keep only the error's kind, because its message names the temporary file.
     let mut file = NamedTempFile::new_in(directory).map_err(|error| error.kind())?;
     file.write_all(content)?;
     file.as_file().set_permissions(PermissionsExt::from_mode(mode))?;
@@ -84,8 +84,8 @@ fn write(path: &Path, content: &[u8], mode: u32) -> io::Result<()> {
     Ok(())
 }
 
-/// Creates a directory, and its missing parents, for all users. Root's umask may close new directories, so
-/// it doesn't count here.
+/// Creates a directory and its missing parents with mode 755, ignoring the umask, because root's
+/// umask could lock other users out.
 pub fn create_directory(path: &Path) -> io::Result<()> {
     if path.is_dir() {
         return Ok(());
@@ -102,7 +102,7 @@ pub fn share(directory: &Path) -> io::Result<()> {
     fs::set_permissions(directory, PermissionsExt::from_mode(0o1777))
 }
 
-/// Formats JSON like the real program: names in order, four spaces for each level.
+/// Formats JSON like the real tools: sorted keys and four-space indentation.
 pub fn pretty(content: &Value) -> String {
     let mut text = Vec::new();
     let formatter = serde_json::ser::PrettyFormatter::with_indent(b"    ");

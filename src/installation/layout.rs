@@ -14,19 +14,19 @@ use kmu_hsm::{Clock, Cluster};
 /// The directory for logs, where all users can create files.
 pub const LOGS: &str = "run";
 
-/// The header for C programs that use what PKCS #11 doesn't have.
+/// The C header with the vendor-defined PKCS#11 extensions.
 const VENDOR_HEADER: &str = include_str!("cloudhsm_pkcs11_vendor_defs.h");
 
-/// The programs that collect the logs of a client. It is one script, which reads its own name.
-/// AWS's guide has two spellings for that of Java.
+/// The tools that collect a client's logs. They are all one script, which checks its own name.
+/// AWS's guide spells the Java one in two ways.
 const INFO_TOOLS: [&str; 5] = ["cli_info", "pkcs11_info", "dyn_info", "jce_info", "jce-info"];
 const INFO: &str = include_str!("info.sh");
 
-/// The classes for Java programs that use client 3, which Azure's do, too.
+/// The jar for Java applications that use Client SDK 3, which Azure's package also needs.
 #[cfg(feature = "java")]
 const CLIENT_3: &[u8] = include_bytes!("cloudhsm-3.jar");
 
-/// A jar without classes.
+/// An empty jar.
 #[cfg(feature = "java")]
 const NO_CLASSES: &[u8] = b"PK\x05\x06\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0";
 
@@ -36,7 +36,7 @@ const AWS_JARS: &[(&str, &[u8])] = &[
     ("java/cloudhsm-jce-5.18.1.jar", include_bytes!("cloudhsm-jce.jar")),
     #[cfg(feature = "java")]
     ("java/cloudhsm-3.4.4.jar", CLIENT_3),
-    // AWS's samples for client 3 don't use these two, but their build copies them.
+    // AWS's Client SDK 3 samples don't use these two, but their build copies them.
     #[cfg(feature = "java")]
     ("java/log4j-api-2.17.1.jar", NO_CLASSES),
     #[cfg(feature = "java")]
@@ -76,10 +76,10 @@ const AZURE_JARS: &[(&str, &[u8])] = &[
     ("jce/jce-1.8.0/azcloudhsm_jca-1.8.0-jar-with-dependencies.jar", CLIENT_3),
 ];
 
-/// The library that programs load, and its other names. All must lead to one file: a process can't
-/// use two copies.
+/// The library that applications load, and the links to it. All names must resolve to one file,
+/// because a process can't use two copies.
 pub struct LibraryNames {
-    /// Its name below the directory of the package.
+    /// Its path, relative to the package directory.
     pub name: &'static str,
     links: &'static [&'static str],
     /// The name under which OpenSSL looks for the engine and the provider.
@@ -96,7 +96,7 @@ const AWS_LIBRARY: LibraryNames = LibraryNames {
         "lib/libcloudhsm_pkcs11_standard.so",
         // For `openssl list -providers -provider-path /opt/cloudhsm/lib -provider cloudhsm`.
         if cfg!(target_os = "macos") { "lib/cloudhsm.dylib" } else { "lib/cloudhsm.so" },
-        // The Java library of client 3.
+        // Client SDK 3's native library for Java.
         "lib/libcaviumjca.so",
     ],
     module: if cfg!(target_os = "macos") { "cloudhsm.dylib" } else { "cloudhsm.so" },
@@ -116,14 +116,13 @@ const AZURE_LIBRARY: LibraryNames = LibraryNames {
 /// The files of a package.
 pub struct Layout {
     package: Package,
-    /// Their directory, below the root directory.
+    /// The package directory, relative to the root.
     pub prefix: &'static str,
     /// Its subdirectories, parents first.
     pub directories: &'static [&'static str],
 }
 
 impl Layout {
-    /// The layout of a package.
     pub fn of(package: Package) -> Self {
         match package {
             Package::Aws => {
@@ -141,7 +140,6 @@ impl Layout {
         }
     }
 
-    /// The library of the package.
     pub fn library(&self) -> &'static LibraryNames {
         match self.package {
             Package::Aws => &AWS_LIBRARY,
@@ -149,7 +147,7 @@ impl Layout {
         }
     }
 
-    /// The files of the library, which has this content.
+    /// Returns the library file with this `content`, and the links to it.
     pub fn library_files(&self, content: &[u8]) -> Vec<(String, File)> {
         let library = self.library();
         let link = |name: &&str| ((*name).to_owned(), File::Link(target(name, library.name)));
@@ -157,7 +155,7 @@ impl Layout {
         [library_file].into_iter().chain(library.links.iter().map(link)).collect()
     }
 
-    /// The other files with their names. `kmu` is the content of this program.
+    /// Returns all files except the library, with their paths. `kmu` is the content of this binary.
     pub fn files(&self, kmu: &[u8]) -> Vec<(String, File)> {
         let (programs, texts) = match self.package {
             Package::Aws => (
@@ -205,7 +203,8 @@ impl Layout {
     }
 }
 
-/// The target of a link to a file. Both names are below the directory of the package.
+/// Returns the relative target for a link to `file`. Both paths are relative to the package
+/// directory.
 fn target(link: &str, file: &str) -> String {
     match (link.rsplit_once('/'), file.rsplit_once('/')) {
         (Some((directory, _)), Some((same, name))) if directory == same => name.to_owned(),
@@ -228,7 +227,7 @@ fn management() -> Value {
     json!({ "scard": scard, "servers": [server("10.0.0.1")] })
 }
 
-/// The certificate of a customer, as `getCert` gives it.
+/// Returns the customer root certificate in PEM format, as `getCert` would.
 fn customer_root() -> String {
     let certificate = || {
         let store = Store::in_memory().ok()?;

@@ -7,17 +7,19 @@ use std::path::{Path, PathBuf};
 const NAME: &str =
     if cfg!(target_os = "macos") { "libkmu_pkcs11.dylib" } else { "libkmu_pkcs11.so" };
 
-/// Its directories, relative to the program: in an archive, after `cargo build` and `cargo test`,
-/// and after `packaging/install` or from the Debian package.
+/// Where to look, relative to the binary: next to it (an archive or `cargo build`), in `deps`
+/// (`cargo test`), and where `packaging/install` and the Debian package put it.
 const SEARCH_DIRECTORIES: [&str; 3] = ["", "deps", "../lib/kmu"];
 
-/// The library beside an installed program.
+/// Where `kmu install` puts the library, relative to the installed binary.
 const INSTALLED: [&str; 2] = ["../lib/libcloudhsm_pkcs11.so", "../lib64/libazcloudhsm_pkcs11.so"];
 
-/// The directories of Python's versions, beside the one that has the programs of Python packages.
+/// The parents of the `pythonX.Y` directories, relative to the `bin` directory that pip installs
+/// to.
 const PYTHON: [&str; 2] = ["../lib", "../lib64"];
 
-/// Finds the newest library of this program. If it is missing, the error says how to install it.
+/// Finds the newest library that belongs to `program`. If there is none, the error says how to
+/// install it.
 pub fn find(program: &Path) -> Result<PathBuf, String> {
     // The program may be a link.
     let program = program.canonicalize().map_err(|error| error.to_string())?;
@@ -36,7 +38,7 @@ pub fn find(program: &Path) -> Result<PathBuf, String> {
     })
 }
 
-/// The places of the library of a Python wheel, below the directory of Python's versions.
+/// Returns the paths where a Python wheel may have put the library under `libraries`.
 fn in_wheel(libraries: &Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(libraries).into_iter().flatten().flatten();
     let versions =

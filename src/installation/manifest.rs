@@ -9,19 +9,18 @@ use std::path::{Component, Path};
 use super::file::{File, fingerprint};
 use crate::files::write_file::{Readers, write_file};
 
-/// The file name of the record.
+/// The manifest's file name.
 pub const NAME: &str = ".installed-by-kmu";
 
-/// The fingerprints of each file, by its name below the directory. A file that kmu has replaced has
-/// several.
+/// The known fingerprints of each file, by relative path. A file that kmu has replaced has several.
 #[derive(Default)]
 pub struct Manifest(BTreeMap<String, BTreeSet<String>>);
 
-/// The beginning of a fingerprint in the record if one of kmu's tools has configured the file.
+/// The prefix of a fingerprint that was taken after a `configure` tool edited the file.
 const CONFIGURED: &str = "configured:";
 
-/// Locks the directory of the configuration files, until the result is dropped. Two tools at the same time
-/// would each write what they have read.
+/// Locks the configuration directory until the result is dropped, so that concurrent tools don't
+/// overwrite each other's changes.
 ///
 /// # Errors
 /// If the directory can't be opened.
@@ -31,8 +30,8 @@ pub fn lock(directory: &Path) -> Result<std::fs::File, String> {
         .map_err(|error| format!("{}: {error}", directory.display()))
 }
 
-/// Writes a configuration file that kmu may have installed, `FILE` in `HOME/etc`. Only if nobody else
-/// has changed it, kmu may remove it later.
+/// Writes a configuration file in a package's `etc` directory. If kmu installed the file and the
+/// user hasn't modified it, the manifest is updated so that kmu can still remove it.
 pub fn configure(file: &Path, content: &[u8]) -> io::Result<()> {
     let installed = file.ancestors().nth(2).and_then(|prefix| {
         let (name, manifest) = (file.strip_prefix(prefix).ok()?.to_str()?, Manifest::read(prefix)?);
@@ -52,9 +51,9 @@ pub fn configure(file: &Path, content: &[u8]) -> io::Result<()> {
 /// The state of a file that kmu wants to create or remove.
 #[derive(Debug, PartialEq, Eq)]
 pub enum FileState {
-    /// It is not there.
+    /// It doesn't exist.
     Missing,
-    /// It is as kmu created it.
+    /// It is unchanged since kmu created it.
     Unchanged,
     /// kmu created it, and only kmu's own tools have changed it since.
     Configured,
@@ -65,7 +64,7 @@ pub enum FileState {
 }
 
 impl Manifest {
-    /// The record in a directory, if there is one.
+    /// Reads the manifest in `prefix`, if there is one.
     pub fn read(prefix: &Path) -> Option<Self> {
         let file = prefix.join(NAME);
         // Reading a pipe would wait for its writer.
@@ -83,12 +82,11 @@ impl Manifest {
         self.0.entry(name.to_owned()).or_default().insert(fingerprint);
     }
 
-    /// The names of the files.
     pub fn names(&self) -> impl Iterator<Item = &str> {
         self.0.keys().map(String::as_str)
     }
 
-    /// Compares a file on disk with the record.
+    /// Compares a file on disk with the manifest.
     pub fn state(&self, prefix: &Path, name: &str) -> FileState {
         let path = prefix.join(name);
         if path.symlink_metadata().is_err() {
@@ -102,7 +100,7 @@ impl Manifest {
         }
     }
 
-    /// The record as a file.
+    /// Serializes the manifest.
     pub fn to_file(&self) -> File {
         let lines = self.0.iter().flat_map(|(name, fingerprints)| {
             fingerprints.iter().map(move |fingerprint| format!("{fingerprint} {name}\n"))
@@ -111,7 +109,7 @@ impl Manifest {
     }
 }
 
-/// Reads a line. Names that lead out of the directory are refused.
+/// Parses a manifest line, rejecting paths that lead outside the directory.
 fn parse(line: &str) -> Option<(&str, &str)> {
     let (fingerprint, name) = line.split_once(' ')?;
     let is_below = Path::new(name).components().all(|part| matches!(part, Component::Normal(_)));

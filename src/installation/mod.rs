@@ -44,7 +44,7 @@ pub enum Sdk {
     Five,
 }
 
-/// An error of installing or removing.
+/// An error from installing or removing a package.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// There is a file that kmu did not create.
@@ -71,7 +71,7 @@ pub enum Error {
     },
 }
 
-/// Advice for a place where only root may write.
+/// Returns advice to append to a permission error.
 fn advice(cause: &io::Error) -> &'static str {
     match cause.kind() {
         io::ErrorKind::PermissionDenied => {
@@ -81,7 +81,7 @@ fn advice(cause: &io::Error) -> &'static str {
     }
 }
 
-/// Runs another program of the packages, if the process was started under its name.
+/// Runs `configure`, a `configure-*` tool or the daemon if kmu was invoked under its name.
 pub fn run_as_named(arguments: &[OsString]) -> Option<ExitCode> {
     let (name, words) = arguments.split_first()?;
     let done = match Path::new(name).file_name()?.to_str()? {
@@ -98,8 +98,8 @@ pub fn run_as_named(arguments: &[OsString]) -> Option<ExitCode> {
     ))
 }
 
-/// Creates the files of a package below a directory, and lists them. Files that were changed since
-/// an earlier installation stay as they are. With `only`, the files of other SDKs are removed.
+/// Installs a package under `root`, and returns a report. Files that were modified since an earlier
+/// installation are kept. With `only`, the files of other SDKs are removed.
 ///
 /// # Errors
 /// [`Error::File`], and the others before anything is changed.
@@ -149,7 +149,7 @@ pub fn install(package: Package, only: Option<Sdk>, root: &Path) -> Result<Strin
             file::share(&path).map_err(failed(&path))?;
         }
     }
-    // The record comes first, so that everything can be removed after a failure.
+    // Write the manifest first, so that a failed installation can still be removed.
     manifest.to_file().create(&list).map_err(failed(&list))?;
     for (path, file) in created {
         file.create(&path).map_err(failed(&path))?;
@@ -186,8 +186,8 @@ pub fn library_path() -> Result<PathBuf, String> {
     library::find(&program)
 }
 
-/// Deletes the files that [`install`] has created, and directories that are empty then. Files that
-/// the user has changed stay, and so does the record of them.
+/// Deletes the files that [`install`] created, and any directories that become empty. If the user
+/// modified any files, they and the manifest are kept.
 ///
 /// # Errors
 /// [`Error::NotInstalled`] and [`Error::Link`] before anything is changed, and [`Error::File`].
@@ -213,7 +213,7 @@ pub fn remove(package: Package, root: &Path) -> Result<String, Error> {
             writeln!(report, "Delete what was kept, and {}, if you don't need it.", list.display());
     }
     for directory in layout.directories.iter().rev() {
-        // A directory with other files in it stays.
+        // Keep the directory if it contains other files.
         let _ = fs::remove_dir(prefix.join(directory));
     }
     let _ = fs::remove_dir(&prefix);
@@ -246,7 +246,8 @@ fn remove_files<'a>(
     Ok(are_gone)
 }
 
-/// Refuses files in a directory that is a link, or is below one. The root itself may be a link.
+/// Rejects files with a symbolic link among their parent directories. The root itself may be a
+/// link.
 fn refuse_links<'a>(
     root: &Path,
     layout: &Layout,
@@ -260,7 +261,7 @@ fn refuse_links<'a>(
     link.map_or(Ok(()), |link| Err(Error::Link(link)))
 }
 
-/// The line about a file that stays as it is.
+/// Returns the report line for a modified file that is kept.
 fn kept(path: &Path) -> String {
     format!("kept {}: it was changed\n", path.display())
 }

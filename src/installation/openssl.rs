@@ -19,16 +19,16 @@ const LIBRARIES: [&str; 7] = [
     "home/linuxbrew/.linuxbrew/opt/openssl@3/lib",
 ];
 
-/// The directories for engines and providers of the same OpenSSL.
+/// Module directories, grouped by OpenSSL version. If one exists, all in its group get a link.
 const MODULES: [&[&str]; 2] = [&["engines-3", "ossl-modules"], &["engines-1.1"]];
 
-/// A link, and where it leads.
+/// A symbolic link in one of OpenSSL's module directories.
 pub struct ModuleLink {
     pub path: PathBuf,
     target: PathBuf,
 }
 
-/// The links that a library needs. A root directory without OpenSSL gets those of this machine.
+/// Returns the links that a library needs. If `root` has no OpenSSL, the host's layout is used.
 pub fn links(root: &Path, prefix: &str, library: &LibraryNames) -> Vec<ModuleLink> {
     let mut directories = directories(root);
     if directories.is_empty() {
@@ -36,7 +36,7 @@ pub fn links(root: &Path, prefix: &str, library: &LibraryNames) -> Vec<ModuleLin
     }
     let link = |directory: PathBuf| {
         let path = root.join(&directory).join(library.module);
-        // The target is relative, so that it stays right if the root moves into an image.
+        // Use a relative target, so that the link still works if the root is copied into an image.
         let relative = match (resolve(&root.join(&directory)), root.canonicalize()) {
             (Some(real), Ok(root)) => real.strip_prefix(root).ok()?.to_owned(),
             _ => directory,
@@ -53,7 +53,7 @@ fn resolve(directory: &Path) -> Option<PathBuf> {
     directory.canonicalize().ok().or_else(in_parent)
 }
 
-/// OpenSSL's directories below a root.
+/// Returns OpenSSL's module directories, relative to `root`.
 fn directories(root: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for libraries in LIBRARIES.map(PathBuf::from) {
@@ -72,12 +72,12 @@ fn directories(root: &Path) -> Vec<PathBuf> {
 }
 
 impl ModuleLink {
-    /// Whether the link is there and leads to kmu's library.
+    /// Whether the link exists and points to kmu's library.
     pub fn exists(&self) -> bool {
         self.path.read_link().is_ok_and(|target| target == self.target)
     }
 
-    /// Creates the link.
+    /// Creates the link and any missing parent directories.
     pub fn create(&self) -> io::Result<()> {
         if let Some(directory) = self.path.parent() {
             create_directory(directory)?;
@@ -85,7 +85,7 @@ impl ModuleLink {
         symlink(&self.target, &self.path)
     }
 
-    /// Deletes the link, and directories below the root that are empty then.
+    /// Deletes the link, and any parent directories below `root` that become empty.
     pub fn remove(&self, root: &Path) -> io::Result<()> {
         std::fs::remove_file(&self.path)?;
         for directory in self.path.ancestors().skip(1).take_while(|directory| *directory != root) {
