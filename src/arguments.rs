@@ -17,12 +17,11 @@ use crate::tools::key_mgmt_util::commands;
 use kmu_cluster_setup::{Profile, environment};
 
 impl Cli {
-    /// The options of a process that was started with these arguments; does not
-    /// return when they do not parse.
+    /// Parses the process's arguments, or exits with a usage error.
     pub fn from_process(arguments: Vec<OsString>) -> Self {
         let name = arguments.first().and_then(|name| Profile::of_program(name));
         let mut arguments = arguments;
-        // Other tools than key_mgmt_util are modes, which their names stand for.
+        // Every tool except `key_mgmt_util` is a mode, so turn its program name into that mode.
         let stem = arguments.first().and_then(|name| Path::new(name).file_stem());
         let is_mode =
             |stem: &&OsStr| *stem == cloudhsm_cli::NAME || mode::mgmt_util_wording(stem).is_some();
@@ -30,23 +29,25 @@ impl Cli {
             let (program, words) = arguments.split_at(1);
             let (options, words) = options_of_tool(stem, words);
             if !options.is_empty() {
-                // First alone, so that an option without its value doesn't take the mode for it.
+                // Parse the options alone first, so that one with a missing value can't consume the
+                // mode.
                 let _ = Self::parse_or_exit(&[program, &options].concat());
             }
             arguments = [program, &options, &[stem.to_owned()], &words].concat();
         }
         let arguments = without_name(arguments);
         let mut cli = Self::parse_or_exit(&arguments);
-        // Under a client's name, every word after the mode belongs to the client. cloudhsm-cli has
-        // options of the same form as kmu.
+        // Under a real tool's name, every word after the mode belongs to that tool. The same goes
+        // for `cloudhsm-cli`, whose options look like kmu's.
         if name.is_none() && cli.mode.first().is_none_or(|mode| mode != cloudhsm_cli::NAME) {
-            // An unknown option is taken, too, so that it is refused.
+            // Extract unknown options too, so that clap rejects them.
             let (options, words) =
                 split_options(&cli.mode, |name| takes_value(name).or(Some(false)));
             if !options.is_empty() {
                 let (first, rest) = arguments.split_at(1);
                 let rest = &rest[..rest.len() - cli.mode.len()];
-                // First alone, so that an option without its value doesn't take the mode for it.
+                // Parse the options alone first, so that one with a missing value can't consume the
+                // mode.
                 let _ = Self::parse_or_exit(&[first, &options].concat());
                 cli = Self::parse_or_exit(&[first, &options, rest, &words].concat());
             }
@@ -65,9 +66,10 @@ impl Cli {
         cli
     }
 
-    /// Does not return when the arguments do not parse. The message may repeat one with a password.
+    /// Parses the arguments, or exits through `exit_with`, which masks URL passwords in the
+    /// message.
     fn parse_or_exit(arguments: &[OsString]) -> Self {
-        // clap would take an empty variable for an empty value.
+        // Treat an empty environment variable as unset; clap would use it as an empty value.
         let without_empty = |option: Arg| match option.get_env() {
             Some(name) if environment::counts_as_unset(name) => option.env(Resettable::Reset),
             _ => option,
@@ -78,7 +80,7 @@ impl Cli {
         let (mut matches, mut arguments) = (parse(arguments), arguments);
         let reordered;
         if matches.as_ref().is_err_and(|error| error.kind() == ErrorKind::UnknownArgument) {
-            // Options can also stand behind a command, such as `record`.
+            // Options may also follow a subcommand, such as `record`.
             let (first, rest) = arguments.split_at(1);
             let (options, words) = split_options(rest, takes_value);
             reordered = [first, &options, &words].concat();
@@ -86,13 +88,13 @@ impl Cli {
         }
         let parsed = matches.and_then(|mut matches| Self::from_arg_matches_mut(&mut matches));
         parsed.unwrap_or_else(|error| {
-            // The usage in a message would list options that come from the environment, as if they
-            // were required.
+            // Reparse without the environment. Otherwise the usage line would list options from
+            // environment variables as if they were required.
             let command = Self::command().mut_args(|option| option.env(Resettable::Reset));
             let command = without_unused_options(command);
             let mut error = command.try_get_matches_from(arguments).err().unwrap_or(error);
             if error.kind() == ErrorKind::UnknownArgument {
-                // clap advises putting `--` first, which would make a file name of the option.
+                // clap suggests inserting `--`, which would turn the option into a file name.
                 error.remove(ContextKind::Suggested);
             }
             exit_with(&error)
@@ -116,10 +118,10 @@ fn without_unused_options(kmu: Command) -> Command {
     })
 }
 
-/// Separates kmu's own options from the arguments of the tool whose name the program has.
+/// Separates kmu's own options from the arguments of the tool that it was invoked as.
 fn options_of_tool(tool: &OsStr, words: &[OsString]) -> (Vec<OsString>, Vec<OsString>) {
     if tool != cloudhsm_cli::NAME {
-        // The tool has no options of its own, so none may be taken for its configuration file.
+        // The tool has no options of its own, so none may be mistaken for its configuration file.
         return split_options(words, |name| takes_value(name).or(Some(false)));
     }
     let option_at = |at: usize| {
@@ -139,8 +141,8 @@ fn is_command(word: &OsStr) -> bool {
     word == inspect::PREFIX || word.to_str().and_then(commands::find).is_some()
 }
 
-/// Whether kmu's own option takes the next word as its value; `None` if kmu has no such option. The
-/// name may have a value behind `=`.
+/// Whether a kmu option takes the next word as its value, or `None` if there is no such option.
+/// `name` may include `=VALUE`.
 fn takes_value(name: &str) -> Option<bool> {
     let (name, value) = name.split_once('=').map_or((name, None), |(name, it)| (name, Some(it)));
     let kmu = Cli::command();
@@ -148,8 +150,7 @@ fn takes_value(name: &str) -> Option<bool> {
     Some(value.is_none() && option.get_action().takes_values())
 }
 
-/// Removes a `Cfm3Util` before or among the options, so that options can follow it. It has no
-/// meaning.
+/// Removes a `Cfm3Util` that precedes the mode, so that options can follow it. It has no effect.
 fn without_name(mut arguments: Vec<OsString>) -> Vec<OsString> {
     let mode = |word: &OsString| {
         word == cloudhsm_cli::NAME || MODES.iter().any(|mode| word == mode) || is_command(word)
@@ -161,10 +162,9 @@ fn without_name(mut arguments: Vec<OsString>) -> Vec<OsString> {
     arguments
 }
 
-/// Takes kmu's own options out of the words after the first one of a mode. An option can stand
-/// wherever a command expects a flag; the word after a flag that takes a value is that value.
-/// `option_takes_value` knows kmu's options by their names; it returns `None` for an option that
-/// stays where it is. Returns the options and the other words.
+/// Splits `words` into kmu's own options and the remaining words. An option may appear wherever a
+/// command expects a flag, but not as a flag's value. `option_takes_value` looks up an option by
+/// name, and returns `None` to leave it in place.
 fn split_options(
     words: &[OsString],
     option_takes_value: impl Fn(&str) -> Option<bool>,
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn options_stand_where_flags_do_and_values_stay_with_their_flags() {
+    fn split_options_extracts_options_but_not_flag_values() {
         for (line, options, others) in [
             ("singlecmd findKey --strict -l x", "--strict", "singlecmd findKey -l x"),
             ("singlecmd --seed 1 findKey --state=s", "--seed 1 --state=s", "singlecmd findKey"),

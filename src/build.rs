@@ -29,15 +29,15 @@ fn commit_of_environment() -> Option<String> {
     short.map(str::to_owned)
 }
 
-/// The commit of the working copy, if this is one and git is there.
+/// Returns the current commit, if this is a Git checkout and `git` is installed.
 fn commit_of_git() -> Option<String> {
     let home = env::var("CARGO_MANIFEST_DIR").ok()?;
-    // The package may lie in a repository that is not its own.
+    // The package may be inside an unrelated repository.
     let top = git(&["rev-parse", "--show-toplevel"])?;
     if fs::canonicalize(top).ok()? != fs::canonicalize(home).ok()? {
         return None;
     }
-    // These change with every commit and checkout. A file that is not there would count as changed.
+    // These change with every commit and checkout. Cargo treats a missing file as always changed.
     for file in ["HEAD", "logs/HEAD"] {
         if let Some(path) = git(&["rev-parse", "--git-path", file])
             && Path::new(&path).exists()
@@ -54,7 +54,7 @@ fn git(arguments: &[&str]) -> Option<String> {
     (output.status.success() && !text.trim().is_empty()).then(|| text.trim().to_owned())
 }
 
-/// The commit that cargo noted when it packed the sources.
+/// Returns the commit that `cargo package` recorded.
 fn commit_of_package() -> Option<String> {
     let noted = fs::read_to_string(".cargo_vcs_info.json").ok()?;
     let (_, rest) = noted.split_once("\"sha1\": \"")?;

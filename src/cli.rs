@@ -25,7 +25,7 @@ const VERSION: &str = env!("KMU_VERSION");
 const HELP_TEMPLATE: &str =
     "{about}\n\n{before-help}{usage-heading} {usage}\n\n{all-args}{after-help}";
 
-/// The end of the help of `record`: those of kmu's own options that matter there.
+/// The end of `kmu record --help`: the top-level options that apply to recording.
 const RECORD_OPTIONS: &str = "\
 Session options:
       --ephemeral      Record on a new in-memory cluster, like the one a replay uses (recommended)
@@ -40,7 +40,7 @@ The cluster file, profile, seed and faults are saved in the recording.
 Example:
   kmu record --ephemeral session.txt < script.txt";
 
-/// The same for `replay`.
+/// The end of `kmu replay --help`: the top-level options that apply to replays.
 const REPLAY_OPTIONS: &str = "\
 Session options:
       --allow-shell    Run `$ openssl` lines in recordings
@@ -320,12 +320,12 @@ impl Cli {
         })
     }
 
-    /// The mode that the words after the options ask for.
+    /// Returns the mode that the positional arguments select.
     pub fn mode(&self) -> RunMode {
         RunMode::from_words(self.words())
     }
 
-    /// The words of the mode.
+    /// Returns the arguments that select the mode, and those after it.
     pub(crate) fn words(&self) -> &[OsString] {
         match &self.command {
             Some(TopCommand::Record { tool, .. }) => tool,
@@ -333,8 +333,8 @@ impl Cli {
         }
     }
 
-    /// The configuration file with which Oracle's manual starts `key_mgmt_util`, before the mode.
-    /// kmu needs nothing that it says.
+    /// Returns the configuration file that Oracle's manual passes to `key_mgmt_util` before the
+    /// mode. kmu ignores its contents.
     pub fn configuration(&self) -> Option<&Path> {
         self.session.name?;
         let file = Path::new(self.mode.first()?);
@@ -349,7 +349,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_declaration_is_sound() {
+    fn cli_definition_passes_clap_debug_assert() {
         Cli::command().debug_assert();
     }
 
@@ -368,7 +368,7 @@ mod tests {
     }
 
     #[test]
-    fn cluster_is_a_command_only_where_the_mode_stands() {
+    fn cluster_is_a_subcommand_only_as_the_first_positional_argument() {
         let parse = |words: &[&str]| Cli::parse_from([&["kmu"], words].concat());
         let cluster = |action| Some(TopCommand::Cluster { action });
         assert_eq!(

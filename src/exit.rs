@@ -8,7 +8,7 @@ use crate::shell::Ended;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exit {
     Shell(Ended),
-    /// Input or output failed on the way.
+    /// An I/O error ended the run.
     IoError,
     /// `kmu cluster` succeeded.
     Succeeded,
@@ -16,16 +16,16 @@ pub enum Exit {
     Failed,
     Replayed(ReplayResult),
     Translated {
-        /// Whether a person must look at it.
+        /// Whether the translation needs manual changes.
         needs_attention: bool,
     },
     NotTranslated,
 }
 
 impl Exit {
-    /// As in the reference client, the exit status is 0 whatever a command returned, and 255 if the
-    /// start or the login of singlecmd failed. kmu adds two: with 1, something was done and failed,
-    /// or differs. With 2, the command line is wrong, or a file can't be replayed or translated.
+    /// As in the real client, the exit status is 0 regardless of what commands returned, and 255 if
+    /// startup or the `singlecmd` login failed. kmu adds 1 for a failed operation or a difference,
+    /// and 2 for an invalid command line or a file that can't be replayed or translated.
     pub fn status(self) -> u8 {
         match self {
             Self::Shell(Ended::Normally)

@@ -6,7 +6,7 @@ use kmu_cluster_setup::environment;
 /// A term or a command line, and what it does.
 pub type HelpRow = (&'static str, &'static str);
 
-/// `kmu -h` has room for the first [`SHORT_EXAMPLES`] of them.
+/// The examples for `--help`. `kmu -h` shows only the first [`SHORT_EXAMPLES`].
 pub const EXAMPLES: [HelpRow; 7] = [
     ("kmu --login", "Open the key_mgmt_util prompt"),
     ("kmu --login genECCKeyPair -i 2 -l my-key", "Run one command"),
@@ -49,8 +49,8 @@ pub const VARIABLES: [HelpRow; 12] = [
     ("CLICOLOR_FORCE", "Colors kmu's help and replay's diffs even in a pipe or a file"),
 ];
 
-/// A section of `--help`, without a final line end. In a window that is too narrow for two columns,
-/// each description goes below its term.
+/// Formats a section of `--help`, without a trailing newline. If the window is too narrow for two
+/// columns, each description goes below its term.
 pub fn section(heading: &str, rows: &[HelpRow]) -> String {
     let style = *clap::builder::Styles::default().get_header();
     let width = rows.iter().map(|(term, _)| term.len()).max().unwrap_or_default();
@@ -63,7 +63,7 @@ pub fn section(heading: &str, rows: &[HelpRow]) -> String {
     format!("{style}{heading}:{style:#}{}", rows.iter().map(row).collect::<String>())
 }
 
-/// Help text whose long lines are wrapped to the window. clap would lose the alignment of its columns.
+/// Wraps help text to the window. clap's own wrapping would break the column alignment.
 pub fn fitted(text: &str) -> String {
     fit(text, window())
 }

@@ -13,7 +13,7 @@ use crate::tools::key_mgmt_util::commands::nearest_name;
 use crate::tools::{cloudhsm_cli, cloudhsm_mgmt_util, find_command};
 
 impl Cli {
-    /// A mistake in `--fault` or `--faults` that would leave the faults without effect.
+    /// Returns an error if `--fault` or `--faults` is used in a way that would have no effect.
     pub fn fault_option_error(&self) -> Option<String> {
         for line in &self.session.fault {
             let Some((command, _)) = line.split_once(':') else { continue };
@@ -55,7 +55,8 @@ impl Cli {
     /// The mode or command that was probably meant by an unknown word.
     pub fn suggestion(&self) -> Option<String> {
         let word = self.mode.first()?.to_str()?;
-        // No mode has a dot or a slash in its name, so that is a file, even if it isn't there.
+        // No mode contains a dot or a slash, so such a word is a file name, even if it doesn't
+        // exist.
         if word.contains(['.', '/']) || Path::new(word).is_file() {
             let word = words::quoted(word);
             return Some(format!("kmu < {word} or kmu scriptfile {word}"));

@@ -28,12 +28,12 @@ use kmu_cluster_setup::read_settings;
 use libmimalloc_sys as _;
 use zeroizing_alloc::ZeroAlloc;
 
-/// Overwrites memory when it is freed: not all cryptography does that for keys.
+/// Zeroes memory when it is freed, because not every cryptography crate does that for keys.
 #[global_allocator]
 static ALLOCATOR: ZeroAlloc<System> = ZeroAlloc(System);
 
 fn main() -> ExitCode {
-    // Exceeding the file size limit is an error to report, and should not end the process.
+    // Catch SIGXFSZ, so that exceeding the file size limit is a write error instead of a crash.
     let _ = signal_hook::flag::register(signal_hook::consts::SIGXFSZ, Arc::default());
     let _ = suspension::defer_during_transactions();
     // This program never forks without exec, so its process ID can be cached.
@@ -109,7 +109,7 @@ fn run(cli: &Cli) -> io::Result<Exit> {
     }
 }
 
-/// Runs the client tool that the arguments name.
+/// Runs the client tool that the arguments select.
 fn run_tool(cli: &Cli) -> io::Result<Exit> {
     let (mut start, indent) = (cli.start(), cli.session.indent);
     let presentation = start.shell.presentation;
@@ -130,7 +130,7 @@ fn run_tool(cli: &Cli) -> io::Result<Exit> {
             cloudhsm_mgmt_util::run::run(&start, wording, file.as_deref())
         }
         RunMode::CloudhsmCli(arguments) => cloudhsm_cli::run::run(&start, arguments),
-        // Without a client to imitate, the error takes one line.
+        // Under the name `kmu` there is no real tool to imitate, so print a one-line error.
         RunMode::Unknown(reason) if presentation.persona == Persona::Kmu => {
             let meant = cli.suggestion().map_or_else(
                 || String::from("see kmu --help"),
@@ -149,7 +149,7 @@ fn run_tool(cli: &Cli) -> io::Result<Exit> {
     ended.map(Exit::Shell)
 }
 
-/// Reports why kmu stops, in the format of the tool that runs.
+/// Reports a fatal error in the running tool's format.
 fn fail(cli: &Cli, reason: &dyn Display) {
     match cli.mode() {
         RunMode::CloudhsmCli(_) => cloudhsm_cli::run::fail(reason),
@@ -167,7 +167,7 @@ fn replay_failed(cli: &Cli, error: replay::ReplayError) -> io::Result<Exit> {
     }
 }
 
-/// Prints a script for `cloudhsm-cli`.
+/// Translates `file` and prints the resulting `cloudhsm-cli` script.
 fn translate(cli: &Cli, file: &Path) -> io::Result<Exit> {
     let settings = read_settings(&cli.cluster());
     let are_users_described = cli.session.cluster.is_some();
@@ -211,7 +211,7 @@ fn administer(cli: &Cli, action: &ClusterAction) -> io::Result<Exit> {
         Format::Text => done.text,
     };
     match administration::run(action, cli.cluster(), cli.login, cli.output) {
-        // The audit log ends with its reader, as in `kmu cluster log --follow | head`.
+        // A closed pipe is a normal end for the audit log, as in `kmu cluster log --follow | head`.
         Err(administration::Error::Io(error)) if error.kind() == io::ErrorKind::BrokenPipe => {
             if cli.strict { Err(error) } else { Ok(Exit::Succeeded) }
         }
@@ -220,7 +220,7 @@ fn administer(cli: &Cli, action: &ClusterAction) -> io::Result<Exit> {
     }
 }
 
-/// Prints what a command of kmu itself has done, or why it has failed.
+/// Prints the output or the error of one of kmu's own subcommands.
 fn report(cli: &Cli, done: Result<String, impl Display>) -> io::Result<Exit> {
     match done {
         Ok(text) => print(&text).map(|()| Exit::Succeeded),

@@ -37,7 +37,7 @@ pub fn page(sink: &mut dyn Write) -> io::Result<()> {
     sink.write_all(&text)
 }
 
-/// The subcommands of kmu, also nested ones.
+/// Renders the SUBCOMMANDS section, including nested subcommands.
 fn subcommands(command: &clap::Command) -> Roff {
     let mut roff = Roff::new();
     roff.control("SH", ["SUBCOMMANDS"]);
@@ -104,20 +104,20 @@ fn table(heading: &str, rows: &[HelpRow]) -> Roff {
     roff
 }
 
-/// Writes the script with which a system shell completes kmu's command line.
+/// Writes the completion script for `shell`.
 pub fn completions(shell: Shell, sink: &mut dyn Write) -> io::Result<()> {
     let mut text = Vec::new();
     clap_complete::generate(shell, &mut with_modes(Cli::command()), "kmu", &mut text);
     sink.write_all(&text)
 }
 
-/// The command line with its modes as subcommands, and their arguments.
+/// Returns the command definition with the modes added as subcommands, so that they are completed.
 fn with_modes(kmu: clap::Command) -> clap::Command {
     let commands = COMMANDS
         .iter()
         .map(|command| clap::Command::new(command.name()).about(command.summary.join(" ")));
     let file = clap::Arg::new("file").value_hint(clap::ValueHint::FilePath);
-    // The positional arguments are left out: zsh would complete them only, not the subcommands.
+    // Omit positional arguments, or zsh would complete only those and not the subcommands.
     let is_option = |argument: &&clap::Arg| {
         !argument.is_positional() && !matches!(argument.get_action(), clap::ArgAction::Version)
     };

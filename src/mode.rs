@@ -11,7 +11,7 @@ use crate::tools::key_mgmt_util::commands;
 use crate::tools::key_mgmt_util::run::InputMode;
 use crate::tools::start::RawArguments;
 
-/// The reference client's name for itself, which may stand before the mode.
+/// The real client's internal name, which may precede the mode.
 pub const NAME: &str = "Cfm3Util";
 
 /// The name of the client in AWS's package.
@@ -22,21 +22,21 @@ pub const AZURE_NAME: &str = "azcloudhsm_util";
 
 pub const SINGLE_COMMAND: &str = "singlecmd";
 
-/// The words that choose a mode of `key_mgmt_util`. Without another word, its name opens the prompt.
+/// The words that select a mode of `key_mgmt_util`. Its name alone opens the prompt.
 pub const MODES: [&str; 3] = [SINGLE_COMMAND, "scriptfile", AWS_NAME];
 
 #[derive(Debug, PartialEq, Eq)]
 pub enum RunMode {
     KeyMgmtUtil(InputMode),
-    /// Run `cloudhsm_mgmt_util`, with the texts of a vendor and a configuration file.
+    /// Run `cloudhsm_mgmt_util` with a vendor's wording and an optional configuration file.
     CloudhsmMgmtUtil(Wording, Option<PathBuf>),
     CloudhsmCli(RawArguments),
-    /// The words name no mode, for this reason.
+    /// The arguments select no mode. Holds the error message.
     Unknown(String),
 }
 
 impl RunMode {
-    /// The mode that these words ask for. A name of `key_mgmt_util` may stand before it.
+    /// Parses the mode, skipping any leading name of `key_mgmt_util`.
     pub fn from_words(words: &[OsString]) -> Self {
         match words {
             [first, rest @ ..] if [NAME, AWS_NAME, AZURE_NAME].iter().any(|it| first == it) => {

@@ -65,7 +65,8 @@ pub struct SessionOptions {
     pub name: Option<Profile>,
 }
 
-/// Reads a word of a table, and explains each in the help.
+/// Returns a clap parser that accepts the names in `words` and lists their descriptions in the
+/// help.
 fn one_of<T: Copy + Send + Sync>(words: &'static [Word<T>]) -> impl TypedValueParser<Value = T> {
     let possible = |word: &Word<T>| PossibleValue::new(word.name).help(word.description);
     PossibleValuesParser::new(words.iter().map(possible)).try_map(|name| {
@@ -83,7 +84,7 @@ pub enum ClockChoice {
 }
 
 impl SessionOptions {
-    /// The options for the cluster, without the place of its state.
+    /// Returns the cluster options, leaving the state location at its default.
     pub fn cluster(&self) -> Options {
         Options {
             cluster_file: self.cluster.clone(),
