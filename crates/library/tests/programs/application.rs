@@ -10,13 +10,13 @@ use cryptoki_sys::*;
 
 crate::child::programs![prepare, seal, open];
 
-/// Bytes of a chunk. CloudHSM takes up to 16,224 at once.
+/// The chunk size in bytes. CloudHSM accepts up to 16,224 bytes per call.
 const CHUNK: usize = 16_000;
 
-/// Bytes that AES-GCM adds: a vector in front, and a tag.
+/// The bytes that AES-GCM adds: the prepended IV and the tag.
 const OVERHEAD: usize = 12 + 16;
 
-/// Runs `count` processes that seal a file each, and one that opens all files.
+/// Runs `count` concurrent processes that each encrypt a file, then one that decrypts all files.
 fn keep_files(home: &Path, count: usize) {
     let sealed = std::thread::scope(|scope| {
         let processes: Vec<_> =
@@ -28,14 +28,14 @@ fn keep_files(home: &Path, count: usize) {
 }
 
 #[test]
-fn eight_applications_seal_files_at_once() {
+fn eight_applications_encrypt_files_concurrently() {
     let home = tempfile::tempdir().unwrap();
     run(prepare, home.path(), "aws-5");
     keep_files(home.path(), 8);
 }
 
 #[test]
-fn an_application_goes_on_without_an_hsm_and_after_a_failed_call() {
+fn application_survives_an_hsm_outage_and_a_failed_call() {
     let home = tempfile::tempdir().unwrap();
     run(prepare, home.path(), "aws-5");
     let faults = "node 1 down\nC_Encrypt: pass\nC_Encrypt: code CKR_DEVICE_ERROR\n";
@@ -48,7 +48,7 @@ fn an_application_goes_on_without_an_hsm_and_after_a_failed_call() {
 
 const YES: &[u8] = &[CK_TRUE];
 
-/// Makes the key that wraps the others.
+/// Generates the key that wraps the data keys.
 fn prepare() {
     let (library, session) = Library::begin();
     let length = CK_ULONG::to_ne_bytes(32);
@@ -80,7 +80,8 @@ fn wrapping_key(library: Library, session: CK_SESSION_HANDLE) -> CK_OBJECT_HANDL
     key
 }
 
-/// RFC 5649, and CloudHSM's AES-GCM, which puts the vector in front.
+/// AES key wrap with padding (RFC 5649), and parameters for CloudHSM's AES-GCM, which prepends the
+/// IV.
 fn mechanisms() -> (CK_MECHANISM, CK_GCM_PARAMS) {
     let gcm = CK_GCM_PARAMS { ulTagBits: 128, ..CK_GCM_PARAMS::default() };
     (CK_MECHANISM { mechanism: 0x8000_216f, ..CK_MECHANISM::default() }, gcm)
@@ -127,7 +128,7 @@ fn open() {
         let Some(process) = path.to_str().unwrap().strip_suffix(".sealed") else { continue };
         let process = process.rsplit('/').next().unwrap().parse().unwrap();
         let sealed = std::fs::read(&path).unwrap();
-        // A wrapped key of 32 bytes has 40.
+        // A 32-byte key is 40 bytes long when wrapped.
         let (wrapped, chunks) = sealed.split_at(40);
         let template = &[(CKA_CLASS, &class[..]), (CKA_KEY_TYPE, &key_type), (CKA_DECRYPT, YES)];
         let key = library.unwrap(session, wrap, wrapping_key, wrapped, template).unwrap();

@@ -112,7 +112,7 @@ fn encrypt_with_key_wrap() {
 }
 
 #[test]
-fn curves_and_key_sizes_are_those_of_the_guide() {
+fn curves_and_key_sizes_match_the_azure_guide() {
     assert_eq!(run(use_curves_and_sizes, home().path(), "azure"), "done");
 }
 
@@ -138,7 +138,7 @@ fn use_curves_and_sizes() {
 }
 
 #[test]
-fn fips_mode_forbids_what_the_guide_says() {
+fn fips_mode_restrictions_match_the_azure_guide() {
     assert_eq!(run(use_fips_mode, tempfile::tempdir().unwrap().path(), "azure"), "done");
 }
 
@@ -157,7 +157,7 @@ fn use_fips_mode() {
 }
 
 #[test]
-fn certificates_are_stored_changed_and_copied_once_the_program_has_a_url() {
+fn certificates_can_be_stored_modified_and_copied_with_a_storage_url() {
     let home = home();
     let content = "CERTSTORAGE_URL=https://example.invalid/certificates\n";
     std::fs::write(home.path().join("azcloudhsm_application.cfg"), content).unwrap();

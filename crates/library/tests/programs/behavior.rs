@@ -21,7 +21,7 @@ const YES: &[u8] = &[CK_TRUE];
 const NO: &[u8] = &[CK_FALSE];
 const P_256: (CK_ATTRIBUTE_TYPE, &[u8]) = (CKA_EC_PARAMS, &CURVE);
 
-/// A request, and its codes: of AWS's clients 5 and 3, of Azure's client, and of a plain token.
+/// A request and its expected return codes for Client SDK 5, Client SDK 3, Azure and standard mode.
 type Case = (&'static str, fn(Library, CK_SESSION_HANDLE) -> CK_RV, [CK_RV; 4]);
 
 const BEHAVIOURS: [&str; 4] = ["aws-5", "aws-3", "azure", "standard"];
@@ -91,7 +91,7 @@ const CASES: [Case; 35] = [
 ];
 
 #[test]
-fn requests_are_refused_as_the_tables_say() {
+fn each_behavior_returns_the_expected_code_for_each_request() {
     for (at, behavior) in BEHAVIOURS.into_iter().enumerate() {
         let home = tempfile::tempdir().unwrap();
         let answers = run(ask, home.path(), behavior);
@@ -118,7 +118,7 @@ fn not_private(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     pair(library, session, &[P_256, (CKA_PRIVATE, NO)])
 }
 
-/// The code for a new generic secret with an attribute.
+/// Generates a generic secret with `attribute`, and returns the return code.
 fn generic(
     library: Library,
     session: CK_SESSION_HANDLE,
@@ -147,7 +147,7 @@ fn no_wrapping(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     let imported = [secret_key, &[(CKA_VALUE, &[7; 32]), (CKA_EXTRACTABLE, YES)]].concat();
     let key = library.create(session, &imported).unwrap();
     let wrapping_key = secret(library, session, &[(CKA_WRAP, YES), (CKA_UNWRAP, YES)]).unwrap();
-    // CloudHSM's own number for RFC 3394.
+    // CloudHSM's vendor-defined mechanism for RFC 3394.
     let how = library::mechanism(0x8000_2109, &mut [0_u8; 0]);
     let wrapped = library.wrap(session, how, wrapping_key, key).unwrap();
     library.unwrap(session, how, wrapping_key, &wrapped, secret_key).err().unwrap_or(OK)
@@ -172,7 +172,7 @@ fn no_verification(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     made.err().unwrap_or(OK)
 }
 
-/// The code for a new key with a type and a mechanism.
+/// Generates a key of `key_type` with `mechanism`, and returns the return code.
 fn make(
     library: Library,
     session: CK_SESSION_HANDLE,
@@ -227,7 +227,8 @@ fn local(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
 }
 
 fn mechanisms(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
-    // Three numbers are as long as an attribute, and none of them is a pointer.
+    // Three mechanisms have the size of a `CK_ATTRIBUTE`, but must not be read as a nested
+    // template.
     let allowed = [CKM_ECDSA, CKM_ECDSA_SHA256, CKM_ECDSA_SHA384];
     let allowed: Vec<u8> = allowed.iter().flat_map(|number| number.to_ne_bytes()).collect();
     let template: Template<'_> = &[(CKA_ALLOWED_MECHANISMS, &allowed), (CKA_SIGN, YES)];
@@ -459,7 +460,7 @@ fn log_in(library: Library, session: CK_SESSION_HANDLE, user: CK_USER_TYPE, pin:
 }
 
 #[test]
-fn an_officer_of_a_plain_token_makes_users() {
+fn security_officer_creates_users_with_init_pin_in_standard_mode() {
     let home = tempfile::tempdir().unwrap();
     assert_eq!(run(let_an_officer_in, home.path(), "standard"), "done");
 }
@@ -486,8 +487,8 @@ fn let_an_officer_in() {
     println!("\nhost: done");
 }
 
-/// The mechanisms with the libraries that have them: AWS's clients 5 and 3, Azure's, and a plain
-/// token. Behind them is the word for the mechanism in the docs, if it is there.
+/// Each line has a mechanism, the libraries that list it (`5` and `3` for the Client SDKs, `a` for
+/// Azure, `p` for standard mode), and its name in the docs or `-`.
 const LISTED: &str = "
 0x0 53ap RSA_PKCS_KEY_PAIR_GEN
 0x1 53ap RSA_PKCS
@@ -570,7 +571,7 @@ fn the_docs_have_a_word_for_each_mechanism() {
 fn each_library_lists_its_own_mechanisms() {
     for (behavior, sign) in BEHAVIOURS.into_iter().zip(['5', '3', 'a', 'p']) {
         let home = tempfile::tempdir().unwrap();
-        // In FIPS mode, client 5 lists fewer.
+        // Client SDK 5 lists fewer mechanisms in FIPS mode.
         std::fs::write(home.path().join("cluster.toml"), "fips_mode = false").unwrap();
         let listed = run(list_mechanisms, home.path(), behavior);
         let expected = mechanisms_and_words().filter(|[_, libraries, _]| libraries.contains(sign));
@@ -594,7 +595,7 @@ fn list_mechanisms() {
 fn keys_that_pkcs11_cannot_describe_are_not_found() {
     for behavior in BEHAVIOURS {
         let home = tempfile::tempdir().unwrap();
-        // RC4 works outside FIPS mode.
+        // RC4 only works outside FIPS mode.
         std::fs::write(home.path().join("cluster.toml"), "fips_mode = false\n").unwrap();
         assert_eq!(run(make_older_keys, home.path(), behavior), "done");
         assert_eq!(run(find_older_keys, home.path(), behavior), "done", "{behavior}");
@@ -658,11 +659,12 @@ fn make_older_keys() {
 
 fn find_older_keys() {
     let (library, session) = Library::begin();
-    // The first handle of a cluster, here of an RC4 key. Some libraries use it as the number.
+    // 6 is a cluster's first key handle, here the RC4 key. Some libraries use key handles as object
+    // handles.
     let mut class = attributes(&[(CKA_CLASS, &[0; 8])]);
     let read = call!(library, C_GetAttributeValue(session, 6, class.as_mut_ptr(), 1));
     assert_eq!(read, CKR_OBJECT_HANDLE_INVALID);
-    // Only client 5 and a plain token have ML-DSA.
+    // Only Client SDK 5 and standard mode support ML-DSA.
     assert!([8, 10].contains(&library.count(session)));
     for (wanted, expected) in
         [(Some(CKK_EC), 6), (Some(CKK_AES), 1), (Some(CKK_DSA), 0), (Some(CKK_RC4), 0)]

@@ -31,7 +31,7 @@ fn make_key(library: Library, session: CK_SESSION_HANDLE) -> CK_OBJECT_HANDLE {
 }
 
 #[test]
-fn a_buffer_that_is_too_small_costs_nothing() {
+fn retry_after_buffer_too_small_does_not_repeat_the_operation() {
     let home = tempfile::tempdir().unwrap();
     // A second request to wrap would fail.
     let faults = "C_WrapKey: pass\nC_WrapKey: code CKR_DEVICE_ERROR\n";
@@ -55,7 +55,7 @@ fn use_small_buffers() {
     let plain = written(|to, room| call!(library, C_Decrypt(session, sealed, length, to, room)));
     assert_eq!(plain, data);
 
-    // A result that waits for a larger buffer is given out only for the same data.
+    // After `CKR_BUFFER_TOO_SMALL`, the cached result is only returned for the same input.
     assert_eq!(call!(library, C_DecryptInit(session, &mut how, key)), CKR_OK);
     let (mut buffer, mut room) = ([0; 64], 1);
     let to = buffer.as_mut_ptr();
@@ -77,7 +77,7 @@ fn use_small_buffers() {
 }
 
 #[test]
-fn endless_templates_and_attributes_are_refused() {
+fn huge_template_and_attribute_lengths_are_rejected() {
     let home = tempfile::tempdir().unwrap();
     assert_eq!(run(pass_an_endless_attribute, home.path(), ""), "done");
 }
@@ -87,7 +87,7 @@ fn pass_an_endless_attribute() {
     let mut template = attributes(&[(CKA_LABEL, b"key")]);
     let begun = call!(library, C_FindObjectsInit(session, template.as_mut_ptr(), 1 << 32));
     assert_eq!(begun, CKR_ARGUMENTS_BAD);
-    // A refused C_GetAttributeValue leaves this length.
+    // A failed `C_GetAttributeValue` leaves this length behind.
     template[0].ulValueLen = CK_UNAVAILABLE_INFORMATION;
     let begun = call!(library, C_FindObjectsInit(session, template.as_mut_ptr(), 1));
     assert_eq!(begun, CKR_ARGUMENTS_BAD);
@@ -95,14 +95,14 @@ fn pass_an_endless_attribute() {
 }
 
 #[test]
-fn a_length_that_was_never_set_is_refused_wherever_it_stands() {
+fn uninitialized_lengths_are_rejected_in_every_position() {
     for behavior in ["aws-5", "standard"] {
         let home = tempfile::tempdir().unwrap();
         assert_eq!(run(pass_unset_lengths, home.path(), behavior), "done", "{behavior}");
     }
 }
 
-/// What a variable may contain that nobody has set. Half of it may be right.
+/// Values that an uninitialized length might have. The lower half may look valid.
 const UNSET: [CK_ULONG; 5] = [1 << 32, 1 << 40, 1 << 62, CK_ULONG::MAX - 7, CK_ULONG::MAX];
 
 fn pass_unset_lengths() {
@@ -142,7 +142,7 @@ fn pass_unset_lengths() {
     println!("\nhost: done");
 }
 
-/// Each attribute in turn has the wrong length, also in a template in a template.
+/// Gives each attribute in turn an invalid length, including one in a nested template.
 fn pass_unset_lengths_of_attributes(
     library: Library,
     session: CK_SESSION_HANDLE,
@@ -188,7 +188,7 @@ fn pass_unset_lengths_of_attributes(
     }
 }
 
-/// Each length in the parameters of mechanisms is wrong in turn.
+/// Makes each length field of the mechanism parameters invalid in turn.
 fn pass_unset_fields(library: Library, session: CK_SESSION_HANDLE, key: CK_OBJECT_HANDLE) {
     let mut memory = [0_u8; 64];
     let place = memory.as_mut_ptr();
@@ -215,7 +215,7 @@ fn pass_unset_fields(library: Library, session: CK_SESSION_HANDLE, key: CK_OBJEC
             refuse(name, call!(library, C_EncryptInit(session, &mut how, key)));
             refuse(name, library.wrap(session, how, key, key).err().unwrap_or(CKR_OK));
         }
-        // CK_AES_CTR_PARAMS, a vector, CK_RSA_PKCS_OAEP_PARAMS and CK_RSA_PKCS_PSS_PARAMS.
+        // `CK_AES_CTR_PARAMS`, an IV, `CK_RSA_PKCS_OAEP_PARAMS` and `CK_RSA_PKCS_PSS_PARAMS`.
         let mut how = mechanism(CKM_AES_CTR, &mut [unset, 0, 0]);
         refuse("ulCounterBits", call!(library, C_EncryptInit(session, &mut how, key)));
         let mut how = CK_MECHANISM {

@@ -29,19 +29,20 @@ fn configure(home: &Path, clusters: &str) {
     std::fs::write(home.join("cloudhsm-pkcs11.cfg"), text).unwrap();
 }
 
-/// A cluster as the file describes it.
+/// A cluster's entry in the configuration file.
 fn cluster(id: &str) -> String {
     format!(r#"{{ "type": "hsm1", "cluster": {{ "cluster_id": "{id}" }} }}"#)
 }
 
 #[test]
-fn each_cluster_is_a_slot_with_keys_and_users_of_its_own() {
+fn each_cluster_is_a_slot_with_its_own_keys_and_users() {
     let home = tempfile::tempdir().unwrap();
     let (one, two) = (cluster("cluster-1"), cluster("cluster-2"));
     configure(home.path(), &format!("{one}, {two}"));
     assert_eq!(run(use_two_clusters, home.path(), ""), "done");
     assert!(home.path().join(".local/share/kmu/clusters/cluster-2/cluster.sqlite").exists());
-    // The first cluster is the user's own. The second one keeps its keys without the first.
+    // The first cluster is the user's default cluster. The second keeps its keys when it is
+    // configured alone.
     for (clusters, keys) in [(&one, "2"), (&two, "4")] {
         configure(home.path(), clusters);
         assert_eq!(run(count_keys, home.path(), ""), keys, "{clusters}");
@@ -69,7 +70,7 @@ fn use_two_clusters() {
     let keys = [second, other].map(|session| library.make_pair(session).unwrap());
     library.sign(first, key);
     library.sign(second, keys[1]);
-    // No handle of one slot is one of the other.
+    // A handle from one slot is invalid in the other.
     let mut mechanism = CK_MECHANISM { mechanism: CKM_ECDSA, ..CK_MECHANISM::default() };
     for (session, key) in [(first, keys[0]), (second, key)] {
         let code = call!(library, C_SignInit(session, &mut mechanism, key));
@@ -97,7 +98,7 @@ fn initialize() {
 }
 
 #[test]
-fn the_file_says_whether_one_hsm_is_enough() {
+fn config_file_can_disable_the_key_availability_check() {
     let home = tempfile::tempdir().unwrap();
     std::fs::write(home.path().join("cluster.toml"), "[[node]]\nid = 0\n").unwrap();
     for (is_disabled, code) in [(false, CKR_FUNCTION_FAILED), (true, CKR_OK)] {
@@ -115,7 +116,7 @@ fn begin_to_sign() {
 }
 
 #[test]
-fn the_file_brings_back_the_key_wrapping_of_client_3() {
+fn aes_key_wrap_mapping_option_restores_sdk_3_key_wrapping() {
     let home = tempfile::tempdir().unwrap();
     for (options, length) in [("", "0x70"), (r#""aes_key_wrap_mapping": "PKCS5""#, "48")] {
         configure(home.path(), &format!(r#"{{ "cluster": {{ "options": {{ {options} }} }} }}"#));
@@ -123,7 +124,7 @@ fn the_file_brings_back_the_key_wrapping_of_client_3() {
     }
 }
 
-/// Wraps a key of 32 bytes, which get 8 bytes of padding and a check of 8.
+/// Wraps a 32-byte key, which grows by 8 bytes of padding and an 8-byte integrity check.
 fn wrap_as_the_standard_says() {
     let (library, session) = Library::begin();
     let length = CK_ULONG::to_ne_bytes(32);
@@ -146,7 +147,7 @@ fn wrap_as_the_standard_says() {
 }
 
 #[test]
-fn fips_mode_refuses_ecdsa_with_a_hash_weaker_than_the_key_unless_the_file_allows_it() {
+fn fips_mode_rejects_ecdsa_with_a_weak_hash_unless_the_config_allows_it() {
     let home = tempfile::tempdir().unwrap();
     for (options, behavior, refused) in [
         ("", "aws-5", "P-256 with SHA-1\nP-384 with SHA-1\nP-384 with SHA-256"),
@@ -188,7 +189,7 @@ fn sign_with_weak_hashes() {
 }
 
 #[test]
-fn a_file_without_an_address_or_with_a_mistake_is_refused_and_the_log_says_why() {
+fn invalid_config_file_fails_initialization_and_logs_the_reason() {
     let address =
         |address| format!(r#"{{ "cluster": {{ "servers": [{{ "hostname": "{address}" }}] }} }}"#);
     let own = address("10.0.0.1");
@@ -213,14 +214,14 @@ fn a_file_without_an_address_or_with_a_mistake_is_refused_and_the_log_says_why()
 }
 
 #[test]
-fn an_installed_library_reads_the_file_of_its_installation() {
+fn installed_library_reads_the_config_file_of_its_installation() {
     let home = tempfile::tempdir().unwrap();
     for directory in ["lib", "etc"] {
         std::fs::create_dir(home.path().join(directory)).unwrap();
     }
     let original = kmu_test_support::library_path();
     std::fs::copy(original, home.path().join("lib/libcloudhsm_pkcs11.so")).unwrap();
-    // Programs may look for it elsewhere.
+    // Applications may load the library through a symlink in another directory.
     std::os::unix::fs::symlink("lib/libcloudhsm_pkcs11.so", home.path().join("link.so")).unwrap();
     let codes =
         || [run(initialize_installed, home.path(), ""), run(initialize_link, home.path(), "")];
@@ -248,7 +249,7 @@ fn initialize_file(name: &str) {
 }
 
 #[test]
-fn only_one_of_two_copies_opens_the_cluster() {
+fn only_one_of_two_library_copies_can_be_initialized_at_a_time() {
     let home = tempfile::tempdir().unwrap();
     assert_eq!(run(load_two_copies, home.path(), ""), "done");
 }

@@ -44,14 +44,14 @@ fn keys_after(program: impl Fn()) -> String {
 }
 
 #[test]
-fn parent_and_child_both_go_on_after_a_fork() {
-    // A pair of the parent before the fork, one of the child, one after the parent has ended, and
-    // one of the parent.
+fn parent_and_child_can_both_use_the_library_after_fork() {
+    // Four pairs: the parent's before and after the fork, and the child's before and after the
+    // parent's `C_Finalize`.
     assert_eq!(keys_after(fork_and_go_on), "8");
 }
 
 #[test]
-fn no_child_hangs_because_a_thread_was_busy() {
+fn fork_while_other_threads_sign_does_not_hang_the_child() {
     assert_eq!(keys_after(fork_beside_threads), "2");
 }
 
@@ -61,18 +61,18 @@ fn a_child_whose_environment_is_empty_uses_the_same_cluster() {
 }
 
 #[test]
-fn a_program_that_closes_all_files_loses_no_key_and_no_file() {
+fn closing_all_descriptors_loses_no_keys_and_corrupts_no_files() {
     assert_eq!(keys_after(close_all_files), "2");
 }
 
 #[test]
-fn threads_share_the_keys_of_a_session() {
-    // Each of four threads has made ten pairs that stay.
+fn threads_share_session_keys() {
+    // Four threads have each generated ten token key pairs.
     assert_eq!(keys_after(sign_in_threads), "80");
 }
 
 #[test]
-fn a_program_whose_user_was_deleted_logs_another_one_in() {
+fn another_user_can_log_in_after_the_current_user_is_deleted() {
     let directory = tempfile::tempdir().unwrap();
     assert_eq!(run(lose_the_user, directory.path(), ""), "done");
 }
@@ -108,14 +108,14 @@ fn lose_the_user() {
 }
 
 #[test]
-fn nothing_of_a_user_reaches_the_next_one() {
+fn pending_results_do_not_leak_to_the_next_user() {
     let directory = tempfile::tempdir().unwrap();
     assert_eq!(run(leave_results_to_the_next_user, directory.path(), ""), "done");
 }
 
 const YES: &[u8] = &[CK_TRUE];
 
-/// Operations of a user, with results that wait for a larger buffer.
+/// A user's active operations, whose results are pending after `CKR_BUFFER_TOO_SMALL`.
 struct Waiting {
     library: Library,
     session: CK_SESSION_HANDLE,
@@ -190,7 +190,7 @@ fn leave_results_to_the_next_user() {
 }
 
 #[test]
-fn a_result_that_waits_is_refused_if_its_key_was_changed_or_deleted() {
+fn pending_result_is_withheld_if_its_key_was_changed_or_deleted() {
     let directory = tempfile::tempdir().unwrap();
     assert_eq!(
         run(change_a_key_before_its_result_is_fetched, directory.path(), "standard"),
@@ -212,7 +212,7 @@ fn change_a_key_before_its_result_is_fetched() {
     println!("\nhost: done");
 }
 
-/// Deletes the user whose name is in a file, as a tool does while the program runs.
+/// Deletes the user named in the file `deleted`, as an admin tool might while the application runs.
 fn delete_the_user() {
     let home = std::env::var_os("HOME").unwrap();
     let name = std::fs::read_to_string(Path::new(&home).join("deleted")).unwrap();
@@ -233,7 +233,7 @@ fn a_thread_may_outlive_the_library() {
     assert_eq!(keys_after(unload_while_a_thread_lives), "2");
 }
 
-/// The functions of PKCS #11 2.40, in the order of their list.
+/// The functions of PKCS #11 2.40, in the order of `CK_FUNCTION_LIST`.
 const FUNCTIONS: &str = "Initialize Finalize GetInfo GetFunctionList GetSlotList GetSlotInfo \
     GetTokenInfo GetMechanismList GetMechanismInfo InitToken InitPIN SetPIN OpenSession CloseSession \
     CloseAllSessions GetSessionInfo GetOperationState SetOperationState Login Logout CreateObject \
@@ -246,13 +246,13 @@ const FUNCTIONS: &str = "Initialize Finalize GetInfo GetFunctionList GetSlotList
     GenerateRandom GetFunctionStatus CancelFunction WaitForSlotEvent";
 
 #[test]
-fn every_function_has_a_name_and_leads_to_this_library_beside_another_one() {
+fn function_list_matches_exported_symbols_with_a_second_library_loaded() {
     check_beside(&kmu_test_support::library_path());
 }
 
 #[test]
 #[ignore = "needs softhsm2"]
-fn every_function_leads_to_this_library_beside_softhsm2() {
+fn function_list_matches_exported_symbols_with_softhsm2_loaded() {
     check_beside(Path::new("/usr/lib/softhsm/libsofthsm2.so"));
 }
 
@@ -274,12 +274,13 @@ fn load_the_other_last() {
     load_beside_another(false);
 }
 
-/// Loads another library, whose functions everybody sees, before or after this one.
+/// Loads a second library with `RTLD_GLOBAL`, before or after kmu's.
 fn load_beside_another(is_first: bool) {
     let other = Path::new(&std::env::var_os("HOME").unwrap()).join("other.so");
     let other = std::ffi::CString::new(other.to_str().unwrap()).unwrap();
     let load_other = || {
-        // SAFETY: nothing runs when the library is loaded that the test doesn't know.
+        // SAFETY: the path is a C string, and names a known library whose initializers are
+        // harmless.
         let handle = unsafe { libc::dlopen(other.as_ptr(), libc::RTLD_NOW | libc::RTLD_GLOBAL) };
         assert!(!handle.is_null());
     };
@@ -292,7 +293,7 @@ fn load_beside_another(is_first: bool) {
     }
     let (own, session) = (library.initialize(), library.log_in());
     assert_eq!((own, library.count(session)), (CKR_OK, 0));
-    // The version stands before the functions.
+    // The first field of the list is the version, so the functions start at index 1.
     let list = std::ptr::from_ref(library.functions).cast::<*const std::ffi::c_void>();
     let mut count = 0;
     for (at, name) in (1..).zip(FUNCTIONS.split(' ')) {
@@ -307,7 +308,7 @@ fn load_beside_another(is_first: bool) {
 }
 
 #[test]
-fn a_log_that_nobody_reads_stops_no_program() {
+fn logging_to_an_unread_pipe_does_not_block_or_kill_the_host() {
     let directory = tempfile::tempdir().unwrap();
     assert_eq!(run(write_to_a_pipe_that_nobody_reads, directory.path(), ""), "done");
     let file = r#"{ "clusters": [{}], "logging": { "log_type": "term", "log_level": "debug" } }"#;
@@ -318,7 +319,7 @@ fn a_log_that_nobody_reads_stops_no_program() {
 fn write_to_a_pipe_that_nobody_reads() {
     let pipe = Path::new(&std::env::var_os("HOME").unwrap()).join("log");
     let name = std::ffi::CString::new(pipe.to_str().unwrap()).unwrap();
-    // SAFETY: the name is a string, and this process has one thread that reads its environment.
+    // SAFETY: `name` is a C string, and no other thread reads the environment.
     unsafe {
         assert_eq!(libc::mkfifo(name.as_ptr(), 0o600), 0);
         std::env::set_var("KMU_PKCS11_LOG", &pipe);
@@ -330,14 +331,14 @@ fn write_to_a_pipe_that_nobody_reads() {
 
 fn lose_the_reader_of_standard_error() {
     let (reader, writer) = std::io::pipe().unwrap();
-    // SAFETY: the descriptors are this process's. As in most programs, a write to a pipe without a
-    // reader ends it.
+    // SAFETY: this process owns both descriptors. `SIG_DFL` installs no handler: as in most
+    // programs, a write to a closed pipe then kills the process.
     unsafe {
         assert_eq!(libc::dup2(writer.as_raw_fd(), 2), 2);
         libc::signal(libc::SIGPIPE, libc::SIG_DFL);
     }
     let (library, session) = Library::begin();
-    // The pipe has room for 64 KiB.
+    // Log more than the pipe's capacity of 64 KiB.
     for _ in 0..1000 {
         assert_eq!(library.count(session), 0);
     }
@@ -347,13 +348,13 @@ fn lose_the_reader_of_standard_error() {
 }
 
 #[test]
-fn ml_dsa_keys_are_made_by_threads_with_a_small_stack() {
+fn ml_dsa_key_generation_works_on_a_small_stack() {
     assert_eq!(keys_after(make_a_key_on_a_small_stack), "2");
 }
 
 fn make_a_key_on_a_small_stack() {
     let (library, session) = Library::begin();
-    // Threads have this stack on systems with musl.
+    // This is musl's default stack size for threads.
     let thread = thread::Builder::new().stack_size(128 << 10).spawn(move || {
         // CKA_CLOUDHSM_PARAMETER_SET and CKM_CLOUDHSM_ML_DSA_KEY_PAIR_GEN.
         let set = CK_ULONG::to_ne_bytes(3);
@@ -365,7 +366,7 @@ fn make_a_key_on_a_small_stack() {
 }
 
 #[test]
-fn functions_that_cloudhsm_lacks_ask_for_c_initialize_as_well() {
+fn unsupported_functions_also_require_c_initialize() {
     let directory = tempfile::tempdir().unwrap();
     assert_eq!(run(call_before_initialize, directory.path(), ""), "0x120");
     assert_eq!(run(call_before_initialize, directory.path(), "standard"), "0x7");
@@ -391,19 +392,19 @@ fn call_before_initialize() {
 }
 
 #[test]
-fn one_of_two_threads_initializes_the_library() {
+fn only_one_of_two_concurrent_c_initialize_calls_succeeds() {
     assert_eq!(keys_after(initialize_in_two_threads), "0");
 }
 
 #[test]
-fn a_key_that_was_reported_survives_a_crash() {
+fn generated_key_survives_a_host_crash() {
     let home = tempfile::tempdir().unwrap();
     let crashed = command_in(make_a_key_and_crash, home.path(), "").output().unwrap();
     assert_eq!(crashed.status.signal(), Some(libc::SIGKILL), "{crashed:?}");
     assert_eq!(run(count_keys, home.path(), ""), "2");
 }
 
-/// A pair that ends with its session.
+/// Generates a session key pair, and returns the private key.
 fn make_session_pair(library: Library, session: CK_SESSION_HANDLE) -> CK_OBJECT_HANDLE {
     let private = [(CKA_SIGN, [CK_TRUE].as_slice())];
     let public = [(CKA_EC_PARAMS, CURVE.as_slice())];
@@ -430,9 +431,9 @@ fn sign_in_threads() {
     }
 }
 
-/// Runs something in a child, and returns its process.
+/// Runs `child` in a forked process, and returns its process ID.
 fn fork(child: impl FnOnce()) -> libc::pid_t {
-    // SAFETY: the child only does what the test wants, and ends at once.
+    // SAFETY: the child only runs the closure, and then calls `_exit` without returning.
     unsafe {
         let process = libc::fork();
         if process == 0 {
@@ -443,10 +444,10 @@ fn fork(child: impl FnOnce()) -> libc::pid_t {
     }
 }
 
-/// Waits for a child, which must end well.
+/// Waits for a child, and asserts that it exits with status 0.
 fn wait(process: libc::pid_t) {
     let mut status = -1;
-    // SAFETY: the status is this function's.
+    // SAFETY: `status` is a local variable, valid for writes.
     assert_eq!(unsafe { libc::waitpid(process, &mut status, 0) }, process);
     assert_eq!(status, 0, "the child has failed");
 }
@@ -457,7 +458,7 @@ fn fork_and_go_on() {
     let (reader, writer) = std::io::pipe().unwrap();
     let (from_child, to_parent) = std::io::pipe().unwrap();
     let child = fork(|| {
-        // SAFETY: the child ends without dropping it.
+        // SAFETY: the child exits without dropping `writer`, so the descriptor is only closed once.
         unsafe { libc::close(writer.as_raw_fd()) };
         assert_eq!(call!(library, C_Logout(session)), CKR_CRYPTOKI_NOT_INITIALIZED);
         assert_eq!(library.initialize(), CKR_OK);
@@ -484,7 +485,7 @@ fn fork_beside_threads() {
     let flags = CKF_SERIAL_SESSION;
     for _ in 0..3 {
         thread::spawn(move || {
-            // The whole struct, not only its fields, can move to another thread.
+            // Capture the whole struct, which is `Send`, rather than its fields.
             let library = library;
             let mut own = 0;
             let slot = 0x2000_0000_0000_0001;
@@ -517,12 +518,12 @@ fn close_all_files() {
     library.make_pair(session).unwrap();
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("own");
-    // SAFETY: that is what daemons do.
+    // SAFETY: this deliberately closes descriptors that the library owns, as daemons do.
     (3..=100).for_each(|file| _ = unsafe { libc::close(file) });
     let own: Vec<_> = (3..20).map(|_| File::create(&path).unwrap()).collect();
     assert!(library.make_pair(session).is_err());
     assert_eq!(path.metadata().unwrap().len(), 0);
-    // Nothing closes them a second time.
+    // Leak the files, so that their descriptors can't be closed twice.
     own.into_iter().for_each(std::mem::forget);
     let _ = call!(library, C_Finalize(null_mut()));
     // SAFETY: standard output is open.

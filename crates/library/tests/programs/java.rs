@@ -8,16 +8,14 @@ use std::process::{Command, Output};
 
 use tempfile::TempDir;
 
-/// The directory of this package.
 const PACKAGE: &str = env!("CARGO_MANIFEST_DIR");
 
-/// The jar for client 5.
+/// The jar for Client SDK 5.
 const CLIENT_5: &str = "cloudhsm-jce.jar";
 
-/// The jar for client 3, which has all classes.
+/// The jar for Client SDK 3, which also contains the classes of Client SDK 5.
 const CLIENT_3: &str = "cloudhsm-3.jar";
 
-/// The provider.
 const PROVIDER: &str = "com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider";
 
 /// A user's home, with the jar and the library as `kmu install` places them.
@@ -41,7 +39,7 @@ impl Home {
         self.0.path().join(name)
     }
 
-    /// A program of Java, run by a user who logs in with environment variables.
+    /// A command for a JDK tool, with the HSM credentials in its environment.
     fn command(&self, program: impl AsRef<OsStr>) -> Command {
         let mut command = Command::new(program);
         command.current_dir(self.path("")).env("HOME", self.path(""));
@@ -53,33 +51,33 @@ impl Home {
         command
     }
 
-    /// Runs a program of the folder `java` that may see the bytes of extractable keys.
+    /// Runs a program in tests/java with clear key extraction enabled.
     fn run_with_bytes(&self, name: &str) -> String {
         let options = r#"{"options": {"enable_clear_key_extraction_in_software": true}}"#;
         succeed(self.configure(&mut self.java(name), options))
     }
 
-    /// Gives a program a configuration file with this cluster.
+    /// Writes a client configuration file for `cluster`, and points `java` at it.
     fn configure<'c>(&self, java: &'c mut Command, cluster: &str) -> &'c mut Command {
         let content = format!(r#"{{"clusters": [{{"cluster": {cluster}}}]}}"#);
         std::fs::write(self.path("client.cfg"), content).unwrap();
         java.env("CLOUDHSM_CONFIG_FILENAME", self.path("client.cfg"))
     }
 
-    /// A command that runs a program of the folder `java`.
+    /// A command that runs a program in tests/java.
     fn java(&self, name: &str) -> Command {
         self.java_with(CLIENT_5, name)
     }
 
-    /// The same with this jar.
+    /// Like `java`, but with the given jar.
     fn java_with(&self, jar: &str, name: &str) -> Command {
         self.java_of(Path::new("java"), jar, name)
     }
 
-    /// The same with this virtual machine.
+    /// Like `java_with`, but on the given JVM.
     fn java_of(&self, machine: &Path, jar: &str, name: &str) -> Command {
         let jar = self.path("java").join(jar).display().to_string();
-        // Debian's packages have Bouncy Castle there.
+        // Debian installs Bouncy Castle in /usr/share/java.
         let classes = format!("{jar}:/usr/share/java/*:programs");
         if !self.path("programs").join(name).with_extension("class").exists() {
             let sources = Path::new(PACKAGE).join("tests/java");
@@ -88,12 +86,12 @@ impl Home {
             succeed(javac.args([name, "Checks"].map(|it| sources.join(it).with_extension("java"))));
         }
         let mut java = self.command(machine);
-        // The virtual machine checks what the library does.
+        // `-Xcheck:jni` makes the JVM validate the library's JNI calls.
         java.args(["-Xcheck:jni", "-ea", "-cp", &classes, &format!("-Djar={jar}"), name]);
         java
     }
 
-    /// Runs a program of the folder `java`, which must succeed.
+    /// Runs a program in tests/java, which must succeed.
     fn run(&self, name: &str, arguments: &[&str]) -> String {
         succeed(self.java(name).args(arguments))
     }
@@ -126,7 +124,7 @@ fn jar(name: &str) -> PathBuf {
     Path::new(PACKAGE).join("../../src/installation").join(name).canonicalize().unwrap()
 }
 
-/// The default virtual machine, and all others from Java 11 on that are installed where Linux has them.
+/// The default JVM, and every JVM in /usr/lib/jvm that is newer than Java 8.
 fn machines() -> BTreeSet<PathBuf> {
     let folders = std::fs::read_dir("/usr/lib/jvm").into_iter().flatten();
     let folders = folders.filter_map(|entry| entry.ok()?.path().canonicalize().ok());
@@ -135,7 +133,7 @@ fn machines() -> BTreeSet<PathBuf> {
     found.map(|folder| folder.join("bin/java")).chain(["java".into()]).collect()
 }
 
-/// The output of a program that succeeds, and prints no trace of an exception.
+/// Runs `command`, asserts that it succeeds without a stack trace, and returns its output.
 fn succeed(command: &mut Command) -> String {
     let Output { status, stdout, stderr } = command.output().unwrap();
     let (output, errors) = (String::from_utf8(stdout).unwrap(), String::from_utf8_lossy(&stderr));
@@ -145,7 +143,7 @@ fn succeed(command: &mut Command) -> String {
 
 #[test]
 #[ignore = "needs java"]
-fn java_accepts_the_signatures_of_the_hsm() {
+fn java_verifies_hsm_signatures() {
     assert_eq!(Home::new().run("Signatures", &[]), "done\n");
 }
 
@@ -157,25 +155,25 @@ fn java_finds_the_provider_that_has_the_key() {
 
 #[test]
 #[ignore = "needs java, and Bouncy Castle in /usr/share/java"]
-fn data_in_parts_are_encrypted_as_java_does_it() {
+fn multipart_encryption_matches_other_java_providers() {
     assert_eq!(Home::new().run("Ciphers", &[]), "done\n");
 }
 
 #[test]
 #[ignore = "needs java"]
-fn empty_and_missing_values_get_the_exceptions_that_java_declares() {
+fn empty_and_null_arguments_throw_the_declared_exceptions() {
     assert_eq!(Home::new().run("Mistakes", &[]), "done\n");
 }
 
 #[test]
 #[ignore = "needs java, and Bouncy Castle in /usr/share/java"]
-fn bouncy_castle_makes_certificates_with_keys_of_the_hsm() {
+fn bouncy_castle_creates_certificates_with_hsm_keys() {
     assert_eq!(Home::new().run("Certificates", &[]), "done\n");
 }
 
 #[test]
 #[ignore = "needs java"]
-fn a_lost_session_needs_a_new_login_unless_the_provider_logs_in_by_itself() {
+fn lost_session_needs_a_new_login_unless_login_is_implicit() {
     let home = Home::new();
     std::fs::write(home.path("faults"), "KeyGenerator: pass\nKeyGenerator: session lost").unwrap();
     for login in ["implicit", "explicit", "old"] {
@@ -190,7 +188,7 @@ fn a_lost_session_needs_a_new_login_unless_the_provider_logs_in_by_itself() {
 
 #[test]
 #[ignore = "needs java"]
-fn a_program_configures_two_clusters_which_obey_faults() {
+fn faults_apply_to_programmatically_configured_clusters() {
     let home = Home::new();
     std::fs::write(
         home.path("faults"),
@@ -209,7 +207,7 @@ fn a_program_configures_two_clusters_which_obey_faults() {
 
 #[test]
 #[ignore = "needs java"]
-fn an_id_or_an_address_is_the_same_cluster_in_whatever_order_providers_come() {
+fn cluster_id_or_address_selects_the_same_cluster_in_any_provider_order() {
     let home = Home::new();
     let first = r#"{"cluster": {"cluster_id": "one", "servers": [{"hostname": "10.0.0.1"}]}}"#;
     let content = format!(r#"{{"clusters": [{first}, {{"cluster": {{"cluster_id": "two"}}}}]}}"#);
@@ -220,7 +218,7 @@ fn an_id_or_an_address_is_the_same_cluster_in_whatever_order_providers_come() {
         java.output().unwrap()
     };
     let keys = |arguments: &[&str]| String::from_utf8(run(arguments).stdout).unwrap();
-    // The third one isn't in the file.
+    // Cluster `three` isn't in the configuration file.
     assert_eq!(keys(&["three@10.0.0.3", "two"]), "[three@10.0.0.3]\n[two]\n");
     assert_eq!(keys(&["file", "one"]), "[file]\n[file, one]\n");
     assert_eq!(
@@ -240,7 +238,7 @@ fn java_and_the_hsm_derive_and_wrap_the_same_keys() {
 
 #[test]
 #[ignore = "needs java, and Bouncy Castle in /usr/share/java"]
-fn ecdh_gives_out_its_secret_where_the_configuration_allows_it() {
+fn ecdh_returns_the_raw_secret_only_if_configured() {
     let home = Home::new();
     assert_eq!(home.run("Agreement", &[]), "done\n");
     for machine in machines() {
@@ -262,7 +260,7 @@ fn unwrapped_keys_get_their_attributes() {
 
 #[test]
 #[ignore = "needs java, and Bouncy Castle in /usr/share/java"]
-fn each_java_leaves_private_keys_to_the_hsm_and_other_providers_keys_come_in() {
+fn every_jvm_routes_private_keys_to_the_hsm_and_imports_foreign_keys() {
     for machine in machines() {
         let home = Home::new();
         let output = succeed(&mut home.java_of(&machine, CLIENT_5, "Pairs"));
@@ -272,7 +270,7 @@ fn each_java_leaves_private_keys_to_the_hsm_and_other_providers_keys_come_in() {
 
 #[test]
 #[ignore = "needs java"]
-fn exceptions_and_the_version_are_the_published_ones() {
+fn exceptions_and_version_match_published_output() {
     let home = Home::new();
     let mut java = home.java("Published");
     assert_eq!(succeed(java.env_remove("HSM_USER").env_remove("HSM_PASSWORD")), "done\n");
@@ -282,7 +280,7 @@ fn exceptions_and_the_version_are_the_published_ones() {
 
 #[test]
 #[ignore = "needs java"]
-fn a_call_that_got_no_answer_can_be_repeated() {
+fn call_can_be_retried_after_a_busy_hsm() {
     let home = Home::new();
     let busy = |service: &str| format!("{service}: code 0xbb\n{service}: pass\n");
     let cipher = busy("Cipher").repeat(2) + "Cipher: pass\n";
@@ -294,7 +292,7 @@ fn a_call_that_got_no_answer_can_be_repeated() {
 
 #[test]
 #[ignore = "needs java"]
-fn each_failed_login_has_its_exception() {
+fn each_login_failure_throws_its_own_exception() {
     let home = Home::new();
     let mut java = home.java("Login");
     assert_eq!(succeed(java.env_remove("HSM_USER").env_remove("HSM_PASSWORD")), "done\n");
@@ -303,11 +301,11 @@ fn each_failed_login_has_its_exception() {
 
 #[test]
 #[ignore = "needs java"]
-fn dropped_providers_long_messages_and_passwords_leave_nothing_behind() {
+fn dropped_providers_long_messages_and_passwords_do_not_stay_on_the_heap() {
     let home = Home::new();
     assert_eq!(succeed(home.java("Lasting").env("JAVA_TOOL_OPTIONS", "-Xmx80m")), "done\n");
     let heap = std::fs::read(home.path("heap.hprof")).unwrap();
-    // A part of the password, as bytes and as characters.
+    // Part of the password, as UTF-8 and as UTF-16.
     for part in [&b"\xa4ZZZZ"[..], b"\0\xe4\0Z\0Z\0Z\0Z"] {
         assert!(!heap.windows(part.len()).any(|found| found == part), "{part:?}");
     }
@@ -315,7 +313,7 @@ fn dropped_providers_long_messages_and_passwords_leave_nothing_behind() {
 
 #[test]
 #[ignore = "needs java"]
-fn a_key_store_keeps_what_was_stored_and_refuses_labels_used_twice() {
+fn key_store_persists_entries_and_rejects_duplicate_labels() {
     let home = Home::new();
     let mut keytool = home.command("keytool");
     keytool.args(["-genkeypair", "-alias", "other", "-keyalg", "RSA", "-dname", "CN=other"]);
@@ -327,7 +325,7 @@ fn a_key_store_keeps_what_was_stored_and_refuses_labels_used_twice() {
 
 #[test]
 #[ignore = "needs java"]
-fn a_key_on_one_hsm_is_refused() {
+fn key_on_a_single_hsm_fails_the_availability_check() {
     let home = Home::new();
     std::fs::write(home.path("faults"), "node 1 down\nnode 2 down\n").unwrap();
     let refused = succeed(home.java("Alone").env("KMU_FAULTS", home.path("faults")));
@@ -339,7 +337,7 @@ fn a_key_on_one_hsm_is_refused() {
 
 #[test]
 #[ignore = "needs java"]
-fn the_hsm_gives_out_extractable_keys_where_the_configuration_allows_it() {
+fn extractable_keys_are_readable_with_clear_key_extraction_enabled() {
     assert_eq!(Home::new().run_with_bytes("Extracted"), "done\n");
 }
 
@@ -364,13 +362,13 @@ fn class_loaders_and_pkcs11_share_one_library_and_a_copy_is_refused() {
 
 #[test]
 #[ignore = "needs java"]
-fn keytool_makes_keys_for_a_tls_server_and_for_jarsigner() {
+fn keytool_generates_keys_for_a_tls_server_and_for_jarsigner() {
     let home = Home::new();
     let generate = "-genkeypair -keypass secret1 -dname CN=x -alias";
     for key in ["rsa -keyalg RSA", "ed -keyalg Ed25519"] {
         home.tool("keytool", &format!("{generate} {key}"));
     }
-    // A key of the HSM can't get another label: neither a new EC pair, nor a key that has one.
+    // A key in the HSM can't be relabeled, whether it is a new EC pair or already has an alias.
     let in_hsm = format!("{generate} ec -keyalg EC -providerName CloudHSM");
     for line in [&in_hsm, "-changealias -keypass secret1 -alias rsa -destalias renamed"] {
         let output = home.tool_command("keytool", line).output().unwrap();
@@ -396,16 +394,16 @@ fn keytool_makes_keys_for_a_tls_server_and_for_jarsigner() {
 
 #[test]
 #[ignore = "needs java"]
-fn programs_for_client_3_make_and_use_keys() {
+fn sdk_3_programs_generate_and_use_keys() {
     let home = Home::new();
-    // Triple DES needs no other setting.
+    // With Client SDK 3, Triple DES works with the default settings.
     std::fs::write(home.path("cluster.toml"), "").unwrap();
     assert_eq!(succeed(&mut home.java_with(CLIENT_3, "Client3")), "done\n");
 }
 
 #[test]
 #[ignore = "needs java"]
-fn client_3_logs_in_by_itself_and_imports_keys_until_the_hsm_is_full() {
+fn sdk_3_logs_in_implicitly_and_imports_keys_until_the_hsm_is_full() {
     let home = Home::new();
     std::fs::write(home.path("cluster.toml"), "max_keys = 20").unwrap();
     let mut java = home.java_with(CLIENT_3, "Implicit");
@@ -415,7 +413,7 @@ fn client_3_logs_in_by_itself_and_imports_keys_until_the_hsm_is_full() {
 
 #[test]
 #[ignore = "needs java"]
-fn client_3_and_client_5_find_each_others_keys_in_one_program() {
+fn sdk_3_and_sdk_5_find_each_others_keys_in_one_program() {
     let home = Home::new();
     for first in ["old", "new"] {
         let mut java = home.java_with(CLIENT_3, "Both");
@@ -440,12 +438,12 @@ fn random_numbers_and_other_threads_notice_an_outage() {
 
 #[test]
 #[ignore = "needs java"]
-fn generators_reject_invalid_sizes_at_once() {
+fn key_generators_reject_invalid_sizes_immediately() {
     let home = Home::new();
     assert_eq!(succeed(&mut home.java_with(CLIENT_3, "Sizes")), "done\n");
 }
 
-/// The files below a folder, by their names there.
+/// The contents of all files under `folder`, by relative path.
 fn files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let (mut files, mut folders) = (BTreeMap::new(), vec![folder.to_owned()]);
     while let Some(next) = folders.pop() {
@@ -461,10 +459,11 @@ fn files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     files
 }
 
-/// `crates/library/java/make` writes the jars. Other versions of Java compile some classes to other bytes.
+/// `crates/library/java/make` builds the jars. Other JDK versions produce different bytecode for
+/// some classes.
 #[test]
 #[ignore = "needs JDK 17"]
-fn the_jars_have_the_classes_of_their_sources() {
+fn committed_jars_match_their_sources() {
     let home = Home::new();
     let is_17 = |javac: &PathBuf| {
         let version = Command::new(javac).arg("-version").output();
@@ -485,7 +484,7 @@ fn the_jars_have_the_classes_of_their_sources() {
         std::fs::create_dir_all(&folder).unwrap();
         let mut extract = Command::new("jar");
         succeed(extract.args(["--extract", "--file"]).arg(jar(name)).current_dir(&folder));
-        // Without the jar of client 3, its programs must not compile.
+        // Client SDK 3 programs must not compile against the Client SDK 5 jar.
         let is_missing = |class: &Path| {
             let old = ["com/cavium/", "com/amazonaws/cloudhsm/CloudHsm"];
             name == CLIENT_5 && old.iter().any(|it| class.to_str().unwrap().starts_with(it))

@@ -25,7 +25,7 @@ fn aes() -> [(CK_ATTRIBUTE_TYPE, Vec<u8>); 4] {
     ]
 }
 
-/// Derives an AES key. Returns a block that it has encrypted: equal keys give equal blocks.
+/// Derives an AES key, and returns a fixed block encrypted with it, so that keys can be compared.
 fn derive<T>(
     library: Library,
     session: CK_SESSION_HANDLE,
@@ -40,12 +40,13 @@ fn derive<T>(
 }
 
 #[test]
-fn a_raw_point_that_begins_like_der_is_a_point() {
+fn ecdh_accepts_a_raw_point_that_looks_like_der() {
     let home = tempfile::tempdir().unwrap();
     assert_eq!(run(agree_on_keys, home.path(), ""), "done");
 }
 
-/// Agrees on keys with others whose points have the length of their rest in the second byte.
+/// Runs ECDH with peer points whose second byte happens to be the DER length of the remaining
+/// bytes.
 fn agree_on_keys() {
     let (library, session) = Library::begin();
     let mut random = random::from_seed(7, 0);
@@ -81,7 +82,7 @@ fn agree_on_keys() {
     println!("\nhost: done");
 }
 
-/// The parameter of CloudHSM's counter function.
+/// The parameter of CloudHSM's SP 800-108 counter KDF.
 #[repr(C)]
 struct Counter {
     function: CK_MECHANISM_TYPE,
@@ -90,7 +91,7 @@ struct Counter {
 }
 
 #[test]
-fn a_counter_function_takes_every_input_that_aws_documents() {
+fn counter_kdf_accepts_every_input_that_aws_documents() {
     for (behavior, cmac) in [("aws-5", CKR_OK), ("azure", CKR_MECHANISM_INVALID)] {
         let home = tempfile::tempdir().unwrap();
         assert_eq!(
@@ -120,15 +121,15 @@ fn derive_in_counter_mode() {
         numbers.iter().flat_map(|number| number.to_ne_bytes()).collect()
     };
     let (counter, length) = (&bytes(&[32])[..], &bytes(&[1, 32])[..]);
-    // The numbers of the older header, in any order.
+    // The constants from the older header file, in any order.
     let older: library::Template<'_> = &[(4, counter), (7, length), (5, b"label"), (6, b"context")];
     let expected = count(CKM_SHA512_HMAC, key, older).unwrap();
-    // The function sees only the bytes of the key.
+    // The KDF depends only on the key's bytes, not on its type.
     assert_eq!(count(CKM_SHA512_HMAC, secret, older).as_ref(), Ok(&expected));
     let fixed: &[u8] = b"label\0context";
     let array: library::Template<'_> = &[(4, counter), (7, length), (8, fixed)];
     assert_eq!(count(CKM_SHA512_HMAC, key, array).as_ref(), Ok(&expected));
-    // The standard's numbers and formats.
+    // The constants and formats of the PKCS#11 standard.
     let (counter, length) = (&bytes(&[0, 32])[..], &bytes(&[1, 0, 32])[..]);
     let newer: library::Template<'_> = &[(1, counter), (4, fixed), (3, length)];
     assert_eq!(count(CKM_SHA512_HMAC, key, newer).as_ref(), Ok(&expected));
@@ -147,12 +148,12 @@ fn derive_in_counter_mode() {
 }
 
 #[test]
-fn a_plain_token_wraps_with_the_vector_of_the_program() {
+fn aes_gcm_wrap_uses_the_callers_iv_in_standard_mode() {
     let home = tempfile::tempdir().unwrap();
     assert_eq!(run(wrap_with_an_own_vector, home.path(), "standard"), "done");
 }
 
-/// In memory that nobody can write to.
+/// An IV in read-only memory, so that the test crashes if the library writes to it.
 static VECTOR: [u8; 16] = *b"a constant value";
 
 fn wrap_with_an_own_vector() {

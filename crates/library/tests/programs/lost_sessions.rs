@@ -66,7 +66,7 @@ fn find_and_sign(library: Library, session: CK_SESSION_HANDLE) -> Result<(), CK_
 }
 
 #[test]
-fn sessions_handles_session_keys_and_the_login_are_gone_and_a_new_login_works() {
+fn session_loss_drops_sessions_keys_and_login_but_a_new_login_works() {
     run_with_each_library(everything_is_gone);
 }
 
@@ -84,7 +84,7 @@ fn everything_is_gone() {
     }
     let new = library.open_session();
     assert_eq!((state(library, new), log_in(library, new)), (Ok(CKS_RW_PUBLIC_SESSION), CKR_OK));
-    // Client 3 gives programs the handles of the HSM, which last.
+    // Client SDK 3 and Azure expose the HSM's own key handles, which stay valid.
     let lasts = behavior == "aws-3" || behavior == "azure";
     assert_eq!(sign(library, new, key), if lasts { Ok(()) } else { Err(CKR_KEY_HANDLE_INVALID) });
     assert_eq!((find_and_sign(library, new), library.count(new)), (Ok(()), 2));
@@ -110,7 +110,7 @@ fn everything_is_gone() {
 }
 
 #[test]
-fn a_program_that_initializes_the_library_again_does_not_meet_the_fault_again() {
+fn reinitializing_the_library_does_not_rearm_a_fault() {
     run_with_each_library(repair_by_initializing);
 }
 
@@ -133,7 +133,7 @@ fn repair_by_initializing() {
 }
 
 #[test]
-fn a_fault_stays_used_up_until_another_cluster_takes_the_place() {
+fn fault_stays_used_up_until_the_cluster_is_recreated() {
     run_with_each_library(faults_stay_used_up);
 }
 
@@ -184,7 +184,7 @@ fn lose_in_each_function() {
 }
 
 #[test]
-fn threads_that_repair_at_the_same_time_all_go_on() {
+fn threads_recover_from_lost_sessions_concurrently() {
     run_with_each_library(threads_repair_together);
 }
 

@@ -43,7 +43,7 @@ fn openssl_verifies_ed25519() {
     run_unlimited(sign_messages);
 }
 
-/// Runs `openssl` on data, and returns its output.
+/// Runs `openssl` with `data` on standard input, and returns its output.
 fn openssl(words: &str, data: &[u8]) -> Vec<u8> {
     let mut command = Command::new("openssl");
     command.args(words.split(' ')).stdin(Stdio::piped()).stdout(Stdio::piped());
@@ -72,7 +72,7 @@ fn number(number: CK_ULONG) -> [u8; size_of::<CK_ULONG>()] {
     number.to_ne_bytes()
 }
 
-/// Imports a secret key that can do everything.
+/// Imports a secret key that can encrypt, decrypt, wrap and unwrap.
 fn secret(
     library: Library,
     session: CK_SESSION_HANDLE,
@@ -86,7 +86,8 @@ fn secret(
     library.create(session, &[common, &uses].concat()).unwrap()
 }
 
-/// An RSA key that OpenSSL has made, in a file and in the HSM: public and private key.
+/// Generates an RSA key with OpenSSL and imports it. Returns its PEM file, and the handles of the
+/// public and the private key.
 fn rsa_pair(
     library: Library,
     session: CK_SESSION_HANDLE,
@@ -115,7 +116,7 @@ fn rsa_pair(
     (directory, file, keys)
 }
 
-/// AES-GCM by the `openssl` command, which computes everything but the tag.
+/// Computes the AES-GCM ciphertext and tag, using `openssl` for everything except GHASH.
 fn gcm(key: &[u8], vector: &[u8], additional_data: &[u8], data: &[u8]) -> (Vec<u8>, Vec<u8>) {
     let counter = |number: u32| digits(&[vector, &number.to_be_bytes()].concat());
     let key = digits(key);
@@ -142,7 +143,7 @@ fn gcm_parameters(vector: &mut [u8], additional_data: &[u8]) -> CK_GCM_PARAMS {
     }
 }
 
-/// RSA-OAEP as AWS's samples give it: `source` is 0.
+/// RSA-OAEP parameters as AWS's samples pass them, with `source` set to 0.
 fn oaep(hash: CK_MECHANISM_TYPE, mgf: CK_RSA_PKCS_MGF_TYPE) -> CK_RSA_PKCS_OAEP_PARAMS {
     CK_RSA_PKCS_OAEP_PARAMS {
         hashAlg: hash,
@@ -188,7 +189,7 @@ fn encrypt_data() {
         assert_eq!(library.decrypt(session, mechanism, key, &theirs), Ok(TEXT.to_vec()), "{words}");
     }
 
-    // The HSM draws the initialization vector, and writes it into the program's buffer.
+    // The HSM generates the IV, and writes it to the caller's buffer.
     let (mut drawn, data) = ([0; 12], b"not encrypted");
     let mut parameters = gcm_parameters(&mut drawn, data);
     let encrypted =
@@ -227,7 +228,7 @@ fn encrypt_data() {
     println!("\nhost: done");
 }
 
-/// Checks an imported key: it must encrypt like the known one.
+/// Asserts that `key` encrypts like the AES key `value`.
 fn check_aes(library: Library, session: CK_SESSION_HANDLE, key: CK_OBJECT_HANDLE, value: &[u8]) {
     let encrypted =
         library.encrypt(session, mechanism(CKM_AES_ECB, &mut [] as &mut [u8; 0]), key, TEXT);
@@ -248,7 +249,7 @@ fn wrap_keys() {
     };
     let key = digits(&AES);
     let mut nothing = [0_u8; 0];
-    // With the padding of PKCS#5, a whole block comes behind the key.
+    // PKCS#5 padding appends a whole block to the key.
     let padded = [&AES[..16], &[8; 8]].concat();
     for (number, words, plaintext) in [
         (0x8000_2109, "id-aes256-wrap -iv a6a6a6a6a6a6a6a6", &AES[..16]),
@@ -290,7 +291,7 @@ fn wrap_keys() {
         back(mechanism, private, &wrapped);
     }
 
-    // A private key, which OpenSSL reads although its last block was filled up.
+    // OpenSSL must be able to parse a wrapped private key despite the padding.
     for number in [0x8000_2109, 0x8000_210a, 0x8000_216f] {
         let mechanism = mechanism(number, &mut nothing);
         let wrapped = library.wrap(session, mechanism, wrapping, private).unwrap();
@@ -338,7 +339,7 @@ fn derive_keys() {
     std::fs::write(&ours, library.public_key(session, b"pair")).unwrap();
     let words = format!("pkeyutl -derive -inkey {theirs} -peerkey {ours} -peerform DER");
     let shared = digits(&openssl(&words, &[]));
-    // A program passes the point as `CKA_EC_POINT` has it, or bare.
+    // The point may be DER-encoded, as in `CKA_EC_POINT`, or raw.
     let wrapped = [&[0x04, 65], point.as_slice()].concat();
     for (function, name, point) in [
         (0x8000_0002, "SHA1", &point),
@@ -374,7 +375,7 @@ fn derive_keys() {
         vec![part(7, &method), part(4, &counter), part(5, b"label"), part(6, b"context")],
         vec![part(1, &counter), part(4, fixed), part(3, &method)],
     ] {
-        // The function, the number of parts, and their address.
+        // The PRF, the number of data parameters, and a pointer to them.
         let mut parameters: [usize; 3] =
             [CKM_SHA256_HMAC.try_into().unwrap(), parts.len(), parts.as_mut_ptr() as usize];
         let mechanism = mechanism(0x8000_0001, &mut parameters);
@@ -405,7 +406,7 @@ fn sign_messages() {
     let ed25519 = [0x06, 0x03, 0x2b, 0x65, 0x70];
     let keys = pair(CKM_EC_KEY_PAIR_GEN, &[(CKA_EC_PARAMS, &ed25519)], &[]);
     let signature = check(mechanism(0x8000_1057, &mut nothing), keys, TEXT);
-    // Such a key is read as a whole SubjectPublicKeyInfo.
+    // For Ed25519, `CKA_EC_POINT` holds a whole SubjectPublicKeyInfo.
     let mut info = [0; 44];
     let mut asked =
         CK_ATTRIBUTE { type_: CKA_EC_POINT, pValue: info.as_mut_ptr().cast(), ulValueLen: 44 };

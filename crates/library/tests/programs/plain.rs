@@ -26,7 +26,7 @@ fn log_in(library: Library, session: CK_SESSION_HANDLE, pin: &[u8]) {
     assert_eq!(call!(library, C_Login(session, CKU_USER, pin, length)), CKR_OK);
 }
 
-/// The code for reading the label of an object.
+/// Reads an object's label, and returns the return code.
 fn read(library: Library, session: CK_SESSION_HANDLE, object: CK_OBJECT_HANDLE) -> CK_RV {
     let mut label = attributes(&[(CKA_LABEL, &[0; 32])]);
     call!(library, C_GetAttributeValue(session, object, label.as_mut_ptr(), 1))
@@ -98,7 +98,7 @@ fn use_keys_without_login() {
 }
 
 #[test]
-fn a_login_whose_answer_is_lost_is_complete() {
+fn login_takes_effect_even_if_its_response_is_lost() {
     for behavior in ["standard", "aws-5"] {
         let home = tempfile::tempdir().unwrap();
         std::fs::write(home.path().join("faults"), "C_Login: stop after\n").unwrap();
@@ -110,7 +110,7 @@ fn lose_the_answer_to_a_login() {
     let library = Library::load();
     assert_eq!(library.initialize(), CKR_OK);
     let session = library.open_session();
-    // Only a plain token has public keys.
+    // Only standard mode allows a key without a login.
     let public = make_key(library, session, NO, NO);
     // This leaves a connection without a login.
     assert_eq!(call!(library, C_GenerateRandom(session, [0; 8].as_mut_ptr(), 8)), CKR_OK);
@@ -127,7 +127,7 @@ fn lose_the_answer_to_a_login() {
 }
 
 #[test]
-fn a_login_ends_with_the_last_session_even_if_no_hsm_answers() {
+fn closing_the_last_session_logs_out_even_if_no_hsm_responds() {
     let home = tempfile::tempdir().unwrap();
     for fault in ["C_CloseSession: down", "C_CloseSession: stop after", "node 0 down"] {
         for behavior in ["standard", "aws-5"] {
@@ -190,7 +190,7 @@ fn edit_in_two_threads() {
 }
 
 #[test]
-fn private_objects_are_only_for_their_owner() {
+fn private_objects_are_only_visible_to_their_owner() {
     let home = tempfile::tempdir().unwrap();
     assert_eq!(run(keep_notes, home.path(), "standard"), "done");
 }
@@ -223,13 +223,13 @@ fn keep_notes() {
 }
 
 #[test]
-fn private_objects_that_were_stored_openly_stay_readable() {
+fn private_objects_in_the_old_shared_storage_stay_readable() {
     let home = tempfile::tempdir().unwrap();
     assert_eq!(run(store_as_before, home.path(), "standard"), "done");
     assert_eq!(run(read_as_another_user, home.path(), "standard"), "done");
 }
 
-/// Stores a private object beside the certificates, where earlier versions had all of them.
+/// Stores a private object among the certificates, as earlier versions of kmu did.
 fn store_as_before() {
     let opened = kmu_cluster_setup::open(Options::from_environment().unwrap()).unwrap();
     let mut session = opened.cluster.session().unwrap();

@@ -70,7 +70,8 @@ fn only_public_objects_are_visible_without_a_login() {
     }
 }
 
-/// Neither a search nor a handle from an earlier login leads to anything else, even for an officer.
+/// Neither a search nor a handle from an earlier login reveals a private object, even to an
+/// officer.
 fn guess_handles() {
     let token = Token::begin();
     let all = token.find(&[]);
@@ -136,7 +137,7 @@ fn use_public_keys() {
 }
 
 #[test]
-fn only_the_owner_changes_a_public_key_and_everybody_sees_it() {
+fn public_key_changes_need_a_login_and_are_visible_without_one() {
     assert_eq!(run(change_public_keys, home().path(), "standard"), "done");
 }
 
@@ -194,9 +195,9 @@ fn count_copies(database: &rusqlite::Connection) -> i64 {
     database.query_row(count, [], |row| row.get(0)).unwrap()
 }
 
-/// Older versions change and delete keys without touching the copies.
+/// Older versions of kmu change and delete keys without updating their unencrypted copies.
 #[test]
-fn a_copy_is_never_shown_after_an_older_version_has_changed_or_deleted_its_key() {
+fn stale_public_key_copy_is_hidden() {
     let (home, database) = cluster_with_a_pair();
     database.execute_batch("CREATE TEMP TABLE before AS SELECT * FROM blobs").unwrap();
     assert_eq!(run(rename_the_public_key, home.path(), "standard"), "done");
@@ -213,7 +214,7 @@ fn a_copy_is_never_shown_after_an_older_version_has_changed_or_deleted_its_key()
 }
 
 #[test]
-fn a_damaged_copy_is_hidden_until_a_login_repairs_it() {
+fn damaged_public_key_copy_is_hidden_until_a_login_repairs_it() {
     let (home, database) = cluster_with_a_pair();
     let other_end = "unhex(hex(substr(value, 1, length(value) - 8)) || hex('damaged!'))";
     for value in ["x''", "substr(value, 1, 40)", other_end] {

@@ -41,7 +41,7 @@ pub fn home() -> tempfile::TempDir {
     home
 }
 
-/// A session with a login. It says "done" when the program ends without a panic.
+/// A session for a child process. Prints "done" when dropped, unless the thread is panicking.
 pub struct Token {
     pub library: Library,
     pub session: CK_SESSION_HANDLE,
@@ -83,7 +83,7 @@ impl Token {
         call!(self.library, C_DestroyObject(self.session, object))
     }
 
-    /// The value of an attribute. The length that the library announces must be exact.
+    /// Reads an attribute, and asserts that the length query returns the exact length.
     pub fn get(
         &self,
         object: CK_OBJECT_HANDLE,
@@ -167,7 +167,7 @@ pub fn bare(mechanism: CK_MECHANISM_TYPE) -> CK_MECHANISM {
 }
 
 #[test]
-fn defaults_are_those_of_the_standard() {
+fn attribute_defaults_follow_the_standard() {
     assert_eq!(run(leave_attributes_out, home().path(), "standard"), "done");
 }
 
@@ -211,7 +211,7 @@ fn leave_attributes_out() {
 }
 
 #[test]
-fn an_attribute_can_come_twice_with_one_value() {
+fn duplicate_attribute_is_accepted_only_with_the_same_value() {
     assert_eq!(run(give_attributes_twice, home().path(), "standard"), "done");
 }
 
@@ -237,7 +237,7 @@ const KEPT: Template<'_> = &[
 ];
 
 #[test]
-fn subjects_dates_and_flags_outlive_the_program() {
+fn subjects_dates_and_flags_persist_across_processes() {
     let home = home();
     assert_eq!(run(keep_attributes, home.path(), "standard"), "done");
     assert_eq!(run(read_kept_attributes, home.path(), "standard"), "done");
@@ -267,7 +267,7 @@ fn read_kept_attributes() {
 }
 
 #[test]
-fn a_change_takes_effect_or_is_refused() {
+fn attribute_change_is_either_applied_or_rejected() {
     assert_eq!(run(change_attributes, home().path(), "standard"), "done");
 }
 
@@ -304,7 +304,7 @@ fn change_attributes() {
 }
 
 #[test]
-fn a_certificate_is_stored_by_copying_it() {
+fn session_certificate_becomes_a_token_object_only_by_copying() {
     assert_eq!(run(copy_certificates, home().path(), "standard"), "done");
 }
 
@@ -322,7 +322,7 @@ fn copy_certificates() {
 }
 
 #[test]
-fn private_keys_that_are_not_sensitive_show_their_numbers() {
+fn components_of_non_sensitive_private_keys_are_readable() {
     assert_eq!(run(read_numbers, home().path(), "standard"), "done");
 }
 
@@ -339,7 +339,7 @@ fn read_numbers() {
     PrivateKey::from_rsa_numbers(&n, &e, &d, &[&p, &q], [Some(&dp), Some(&dq), Some(&inverse)])
         .unwrap();
 
-    // CloudHSM's numbers for the mechanism and for the parameter set.
+    // CloudHSM's vendor-defined constants for the mechanism and the parameter set.
     let ml_dsa_44: Template<'_> = &[(0x8000_061d, &CK_ULONG::to_ne_bytes(1))];
     let (public, private) =
         token.pair(0x8000_001c, ml_dsa_44, &[ml_dsa_44, READABLE].concat()).unwrap();
@@ -350,7 +350,7 @@ fn read_numbers() {
 }
 
 #[test]
-fn other_private_keys_show_no_number() {
+fn components_of_protected_private_keys_are_not_readable() {
     assert_eq!(run(read_hidden_numbers, home().path(), "standard"), "done");
     assert_eq!(run(read_hidden_numbers, home().path(), "aws-5"), "done");
 }
@@ -376,7 +376,7 @@ fn read_hidden_numbers() {
 }
 
 #[test]
-fn the_audit_log_has_one_event_for_each_call_that_reads_numbers() {
+fn reading_private_key_components_logs_one_audit_event_per_call() {
     assert_eq!(run(read_with_an_audit_log, home().path(), "standard"), "done");
 }
 

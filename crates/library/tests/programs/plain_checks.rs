@@ -15,7 +15,7 @@ const GENERIC: Template<'_> = &[SECRET, (CKA_KEY_TYPE, &CKK_GENERIC_SECRET.to_ne
 const INCONSISTENT: CK_RV = CKR_TEMPLATE_INCONSISTENT;
 
 #[test]
-fn the_length_of_a_value_is_honored_or_rejected() {
+fn cka_value_len_is_honored_or_rejected() {
     assert_eq!(run(specify_lengths, home().path(), "standard"), "done");
 }
 
@@ -113,7 +113,7 @@ fn specify_public_keys() {
 }
 
 #[test]
-fn only_an_officer_sets_trust() {
+fn only_an_officer_can_set_cka_trusted() {
     assert_eq!(run(set_trust, home().path(), "standard"), "done");
 }
 

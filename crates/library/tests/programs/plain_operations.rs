@@ -40,7 +40,7 @@ fn bytes(digits: &str) -> Vec<u8> {
 }
 
 #[test]
-fn ed25519_has_the_names_of_the_standard() {
+fn ed25519_works_with_the_standard_key_type_and_mechanisms() {
     assert_eq!(run(use_edwards_keys, home().path(), "standard"), "done");
 }
 
@@ -89,7 +89,7 @@ fn use_edwards_keys() {
 }
 
 #[test]
-fn an_ed25519_key_keeps_its_form_and_cloudhsm_has_only_its_own() {
+fn ed25519_key_keeps_its_key_type_and_sdk_5_only_sees_ckk_ec() {
     let home = home();
     assert_eq!(run(make_both_forms, home.path(), "standard"), "done");
     assert_eq!(run(read_as_cloudhsm, home.path(), "aws-5"), "done");
@@ -172,15 +172,15 @@ fn use_weak_rsa_keys() {
 }
 
 #[test]
-fn aes_gcm_takes_parts_and_decrypts_only_after_the_tag() {
+fn multipart_aes_gcm_releases_plaintext_only_after_checking_the_tag() {
     assert_eq!(run(encrypt_in_parts, home().path(), "standard"), "done");
 }
 
 fn encrypt_in_parts() {
     let token = Token::begin();
     let (library, session, key) = (token.library, token.session, token.aes(&[]).unwrap());
-    // The output of each part of 7 bytes, and of the end. As some programs do, this passes NULL for
-    // an empty buffer.
+    // Returns the output of each 7-byte update and of the final call. Like some applications, this
+    // passes NULL for an empty buffer.
     let in_parts = |mut how: CK_MECHANISM, data: &[u8], is_encrypting| {
         let all = library.functions;
         let (begin, update, end) = match is_encrypting {
@@ -190,7 +190,8 @@ fn encrypt_in_parts() {
         // SAFETY: the mechanism lives as long as the call.
         assert_eq!(unsafe { begin.unwrap()(session, &mut how, key) }, CKR_OK);
         let output = |part: Option<&[u8]>| {
-            // SAFETY: the part and the buffer have these lengths.
+            // SAFETY: `part` is valid for `length` bytes, and `place` is null or valid for `*room`
+            // bytes.
             let call = |place, room: &mut CK_ULONG| unsafe {
                 match part.map(|part| (part.as_ptr().cast_mut(), part.len() as CK_ULONG)) {
                     Some((part, length)) => update.unwrap()(session, part, length, place, room),

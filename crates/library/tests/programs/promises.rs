@@ -13,10 +13,10 @@ use crate::plain_attributes::{NO, Token};
 
 crate::child::programs![migrate_public_keys, list_mechanisms, check_everything];
 
-/// What all signatures and encrypted data are made of.
+/// The message that the fixtures sign and encrypt.
 const MESSAGE: &[u8] = b"signed by 1cda412, at least 32 b";
 
-/// The frozen clusters that have objects of programs.
+/// The frozen clusters that contain objects created through PKCS#11.
 const CLUSTERS: [&str; 3] = ["by-1cda412", "by-7c10a27", "by-a7d4a53"];
 
 /// A home directory with a copy of a frozen cluster.
@@ -35,7 +35,7 @@ fn restore(name: &str) -> tempfile::TempDir {
 }
 
 #[test]
-fn a_program_finds_and_uses_everything_that_was_stored() {
+fn objects_stored_by_earlier_versions_are_found_and_usable() {
     for name in CLUSTERS {
         let home = restore(name);
         let text = std::fs::read_to_string(home.path().join("library")).unwrap();
@@ -56,7 +56,7 @@ fn migrate_public_keys() {
     let public_key = (CKA_CLASS, &CKO_PUBLIC_KEY.to_ne_bytes()[..]);
     assert!(token.find(&[public_key]).is_empty());
     let others = token.find(&[]).len();
-    // Another program, which isn't a plain token.
+    // Log in from another process, which isn't in standard mode.
     assert_eq!(
         run(list_mechanisms, Path::new(&std::env::var_os("HOME").unwrap()), "aws-5").get(..2),
         Some("0x")
@@ -74,7 +74,7 @@ fn migrate_public_keys() {
     assert_eq!(visible.into_iter().map(describe).collect::<Vec<_>>(), descriptions);
 }
 
-/// The names of what a mechanism can do.
+/// Mechanism flags and their names in `mechanisms.txt`.
 const USES: [(CK_FLAGS, &str); 9] = [
     (CKF_ENCRYPT, "encrypt"),
     (CKF_DECRYPT, "decrypt"),
@@ -87,7 +87,7 @@ const USES: [(CK_FLAGS, &str); 9] = [
     (CKF_DERIVE, "derive"),
 ];
 
-/// `UPDATE_PROMISES=1` adds new ones to the list.
+/// Run with `UPDATE_PROMISES=1` to add new mechanisms to the list.
 #[test]
 fn every_promised_mechanism_is_still_there() {
     let list = "../../tests/promises/interface/mechanisms.txt";
@@ -168,7 +168,6 @@ fn mechanism(digits: &str) -> CK_MECHANISM {
     CK_MECHANISM { mechanism: number(digits), ..CK_MECHANISM::default() }
 }
 
-/// The code of a refusal.
 fn refused(code: CK_RV) -> String {
     format!("refused with {code:#x}")
 }
@@ -222,7 +221,8 @@ impl Program {
         Ok(())
     }
 
-    /// A secret key signs as before. The public key verifies the old signature and a new one.
+    /// A secret key must reproduce the old signature. A public key must verify both the old
+    /// signature and a new one.
     fn sign(&self, how: &str, key: &str, signature: &str) -> Result<(), String> {
         let sign = |key| self.library.sign_data(self.session, mechanism(how), key, MESSAGE);
         let signature = bytes(signature);

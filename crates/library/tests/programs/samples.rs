@@ -11,7 +11,7 @@ fn programs_written_for_cloudhsm_run() {
     let mut count = 0;
     for name in ["sessions", "objects", "data", "wrapping", "derivation"] {
         let home = tempfile::tempdir().unwrap();
-        // Triple DES works outside FIPS mode.
+        // Triple DES only works outside FIPS mode.
         let cluster = home.path().join("cluster.toml");
         std::fs::write(&cluster, "fips_mode = false\n").unwrap();
         let program = home.path().join(name);

@@ -11,7 +11,7 @@ fn pkcs11_tool(home: &Path, words: &str) -> String {
     run(home, &["pkcs11-tool", "--pin", "example_user:example_pwd", "--module"], words)
 }
 
-/// Runs a tool with the library and these words, and returns its output.
+/// Runs the command `before`, followed by the library's path and `words`, and returns its output.
 fn run(home: &Path, before: &[&str], words: &str) -> String {
     let library = kmu_test_support::library_path();
     let mut tool = Command::new("timeout");
@@ -25,12 +25,12 @@ fn run(home: &Path, before: &[&str], words: &str) -> String {
 
 #[test]
 #[ignore = "needs opensc"]
-fn the_tests_of_pkcs11_tool_find_no_error() {
+fn pkcs11_tool_self_test_passes() {
     let home = tempfile::tempdir().unwrap();
     pkcs11_tool(home.path(), RSA_PAIR);
     let report = pkcs11_tool(home.path(), "--login --test");
     assert!(report.contains("SHA256-RSA-PKCS: OK") && report.contains("No errors"), "{report}");
-    // Two threads: one initializes the library and waits, the other lists what there is.
+    // Both threads initialize the library, and the second also lists the slots and the token.
     pkcs11_tool(home.path(), "--test-threads IN --test-threads ILGISLT0");
 }
 

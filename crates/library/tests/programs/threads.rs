@@ -24,7 +24,7 @@ fn log_in(library: Library, session: CK_SESSION_HANDLE) {
     assert!([CKR_OK, CKR_USER_ALREADY_LOGGED_IN].contains(&code), "{code:#x}");
 }
 
-/// The code for a new key, and its number.
+/// Generates an AES key, and returns the return code and the handle.
 fn make_key(
     library: Library,
     session: CK_SESSION_HANDLE,
@@ -38,14 +38,14 @@ fn make_key(
     (call!(library, C_GenerateKey(session, &mut how, template, 3, &mut key)), key)
 }
 
-/// Whether the key with this number can be read.
+/// True if `key` is a valid handle whose label can be read.
 fn is_there(library: Library, session: CK_SESSION_HANDLE, key: CK_OBJECT_HANDLE) -> bool {
     let mut label = attributes(&[(CKA_LABEL, &[])]);
     call!(library, C_GetAttributeValue(session, key, label.as_mut_ptr(), 1)) == CKR_OK
 }
 
 #[test]
-fn a_session_that_closes_leaves_the_login_to_a_new_one() {
+fn closing_a_session_does_not_log_out_a_concurrently_opened_one() {
     for behavior in ["standard", "aws-5"] {
         let home = tempfile::tempdir().unwrap();
         assert_eq!(run(close_beside_a_new_session, home.path(), behavior), "done", "{behavior}");
@@ -74,7 +74,7 @@ fn close_beside_a_new_session() {
 }
 
 #[test]
-fn a_key_that_is_made_during_a_logout_stays_or_is_refused() {
+fn key_generation_racing_with_logout_succeeds_or_creates_nothing() {
     let home = tempfile::tempdir().unwrap();
     assert_eq!(run(log_out_beside_a_new_key, home.path(), "standard"), "done");
 }
@@ -114,9 +114,9 @@ fn log_out_beside_a_new_key() {
     println!("\nhost: done");
 }
 
-/// A signal handler may end the program, and the call that it has interrupted never ends.
+/// A signal handler may finalize the library, and the call that it interrupted then never returns.
 #[test]
-fn the_end_of_a_program_waits_for_no_call() {
+fn c_finalize_does_not_wait_for_calls_in_progress() {
     let home = tempfile::tempdir().unwrap();
     std::fs::write(home.path().join("faults"), "C_GenerateKey: delay 3600000\n").unwrap();
     assert_eq!(run(finalize_beside_a_call, home.path(), ""), "done");
@@ -128,7 +128,7 @@ fn finalize_beside_a_call() {
         let library = library;
         make_key(library, session, NO, YES)
     });
-    // Should the other thread be slower, the test passes, too.
+    // Give the other thread time to start its call. The test also passes if it starts later.
     thread::sleep(Duration::from_millis(100));
     assert_eq!(call!(library, C_Finalize(null_mut())), CKR_OK);
     println!("\nhost: done");

@@ -10,7 +10,7 @@ fn initialize() {
     assert_eq!(Library::load().initialize(), CKR_OK);
 }
 
-/// Initializes the library with a variable that names a file, and returns its standard error.
+/// Initializes the library with `variable` set to the path of `file`, and returns standard error.
 fn errors(variable: &str, file: &str, content: &str) -> String {
     let home = tempfile::tempdir().unwrap();
     std::fs::write(home.path().join("file"), content).unwrap();
@@ -22,7 +22,7 @@ fn errors(variable: &str, file: &str, content: &str) -> String {
 }
 
 #[test]
-fn what_has_no_effect_is_named_on_standard_error() {
+fn ignored_settings_cause_a_warning_on_standard_error() {
     let options = |text| format!(r#"{{"clusters": [{{"cluster": {{"options": {{{text}}}}}}}]}}"#);
     let (config, faults) = ("CLOUDHSM_CONFIG_FILENAME", "KMU_FAULTS");
     for (variable, file, content, expected) in [
