@@ -63,7 +63,7 @@ struct Fixture {
 }
 
 impl Fixture {
-    /// A session of a user; every command is allowed by the policy.
+    /// Opens a session with the given login. FIPS mode is off, so the policy allows every command.
     fn session(&self, login: Option<(LoginType, &str, &str)>) -> Session {
         let store = Store::open(&self.state, Duration::from_secs(10)).unwrap();
         let mut settings = Settings { fips_mode: false, ..Settings::default() };
@@ -78,7 +78,7 @@ impl Fixture {
     }
 }
 
-/// Runs a line; returns its code and the handles of the keys that it made.
+/// Runs a line, and returns its return code and the handles of the keys that it created.
 fn run(hsm: &mut Session, line: &str) -> (u32, Vec<u64>) {
     let words: Vec<Word> = line.split(' ').map(|word| Zeroizing::new(word.to_owned())).collect();
     let mut console = Listener::default();
@@ -100,13 +100,13 @@ fn must(hsm: &mut Session, line: &str) -> Vec<u64> {
     handles
 }
 
-/// The keys and files that the table's lines name. They are put into a line.
+/// Values for the placeholders in the table's command lines.
 struct Subjects {
     names: Vec<(&'static str, String)>,
 }
 
 impl Subjects {
-    /// Keys and files that do not change.
+    /// Creates the keys and files that all cells share.
     fn lasting(owner: &mut Session, directory: &Path) -> Self {
         for (name, content) in [
             ("private.pem", keys::file("ec.pem")),
@@ -122,7 +122,7 @@ impl Subjects {
         Self { names: vec![("MODULUS", modulus)] }
     }
 
-    /// Keys of the owner for one cell, and files that belong to them.
+    /// Creates fresh keys for one cell, and the files that are derived from them.
     fn fresh(&self, owner: &mut Session, line: &str, user: &str) -> Self {
         let pair = must(owner, "genECCKeyPair -i 2 -l pair -u 4");
         let secret = must(owner, "genSymKey -t 31 -s 32 -l secret -u 4")[0];
@@ -164,12 +164,13 @@ impl Subjects {
     }
 }
 
-/// The rows of the table with these columns: a line and a cell for each of them.
+/// Parses the table that has these columns. Each row is a command line and one return code per
+/// column.
 pub fn table(text: &str, columns: &[&str]) -> Vec<(String, Vec<u32>)> {
     let cells = |row: &str| -> Vec<String> {
         row.trim_matches('|').split('|').map(|cell| cell.trim().to_owned()).collect()
     };
-    // Below the heading is a line of dashes, and then the rows up to an empty line.
+    // Skip the heading and its separator line.
     let heading = |line: &&str| line.starts_with('|') && cells(line)[1..] == *columns;
     let rows = text.lines().skip_while(|line| !heading(line)).skip(2);
     rows.take_while(|line| line.starts_with('|'))
@@ -183,7 +184,7 @@ pub fn table(text: &str, columns: &[&str]) -> Vec<(String, Vec<u32>)> {
 }
 
 #[test]
-fn every_command_allows_and_refuses_as_the_table_says() {
+fn key_mgmt_util_permissions_match_the_access_table() {
     let columns = COLUMNS.map(|(name, _)| name);
     let table = table(include_str!("access.md"), &columns);
     let mentioned: BTreeSet<&str> =
@@ -195,7 +196,8 @@ fn every_command_allows_and_refuses_as_the_table_says() {
     );
 
     let scratch = Scratch::new();
-    // The lines name files without a directory, and no other test of this program does.
+    // The table uses relative paths. No other test in this program depends on the working
+    // directory.
     std::env::set_current_dir(scratch.path("")).unwrap();
     std::fs::write("alice.pem", keys::file("alice.pub")).unwrap();
     let template = "Token File Path = token;\nMulti Token File Path = token;\n\

@@ -11,10 +11,10 @@ use crate::support::{LOGIN, Scratch, keys};
 use kmu_hsm::key::Class;
 use sha2::{Digest, Sha256};
 
-/// The number of bytes of a secret that are searched for together; fewer could occur by chance.
+/// The length of the substrings to search for. Shorter ones could match by chance.
 const WINDOW: usize = 16;
 
-/// More bytes than any of the forms that are searched for has.
+/// An upper bound on the length of any search pattern.
 const LONGEST: usize = 64;
 
 /// Passwords of the default cluster and of genPBEKey, which the sessions below use.
@@ -52,7 +52,7 @@ fn base64(bytes: &[u8]) -> String {
 }
 
 impl Secrets {
-    /// Adds secret bytes, except for parts that are also in public ones.
+    /// Adds a secret, except for the parts that also appear in `public`.
     fn add(&mut self, secret: &[u8], public: &[&[u8]]) {
         self.count += 1;
         let known: HashSet<[u8; WINDOW]> = public.iter().flat_map(|part| windows(part)).collect();
@@ -110,7 +110,8 @@ fn common_start(one: &[u8], other: &[u8]) -> usize {
     one.iter().zip(other).take_while(|(one, other)| one == other).count()
 }
 
-/// The files of a directory with their content. A journal file may disappear meanwhile.
+/// Reads every file in `directory`, and asserts that its mode is 0600. Journal files may vanish at
+/// any time.
 fn content(directory: &Path) -> Vec<(String, Vec<u8>)> {
     let entries = std::fs::read_dir(directory).unwrap().map(|entry| entry.unwrap());
     let file = |entry: std::fs::DirEntry| {
@@ -122,7 +123,7 @@ fn content(directory: &Path) -> Vec<(String, Vec<u8>)> {
     entries.filter_map(file).collect()
 }
 
-/// Puts keys of every kind into files, and returns their bytes with those of their public halves.
+/// Writes key files of every kind, and returns each secret with its public key, if it has one.
 fn make_files(scratch: &Scratch) -> Vec<(Vec<u8>, Vec<u8>)> {
     let [ec, rsa, binary] = ["ec", "rsa", "sect571r1"].map(|name| {
         scratch.write(&format!("{name}.pem"), keys::file(&format!("{name}.pem")));
@@ -232,8 +233,8 @@ fn no_secret_is_found_in_the_state_during_or_after_a_session() {
     let mut before = HashMap::new();
     for (line, files) in &seen {
         for (name, content) in files {
-            // The unchanged beginning of a file has been searched before, but a secret may cross
-            // its end.
+            // Skip the prefix that was already searched, with an overlap for secrets that span the
+            // boundary.
             let old = before.insert(name, content).map_or(0, |old| common_start(old, content));
             let new = &content[old.saturating_sub(LONGEST)..];
             searched += new.len();
@@ -251,7 +252,7 @@ fn no_secret_is_found_in_the_state_during_or_after_a_session() {
     );
     assert!(opened.keys.len() >= 12 && secrets.count > 20);
 
-    // The search does find secrets: a piece of any secret, in any form.
+    // Positive control: the search finds a planted secret in each encoding.
     let piece = &opened.keys[1].1[40..70];
     for planted in [
         piece.to_vec(),
@@ -278,14 +279,14 @@ fn no_secret_is_found_in_the_state_after_a_session_at_a_terminal() {
     let after = content(&scratch.path("s"));
     assert!(!after.is_empty() && opened.keys.len() == 1);
     for (name, content) in after {
-        // A terminal without editing keeps no history at all.
+        // A dumb terminal has no line editing, so no history is saved.
         assert_ne!(name, "history");
         assert_eq!(secrets.find_in(&content), [0; 0], "{name}");
     }
 }
 
 #[test]
-fn the_directory_is_its_owners_only_and_a_link_is_not_followed() {
+fn state_is_owner_only_and_a_symlinked_database_is_rejected() {
     let scratch = Scratch::new();
     assert_eq!(scratch.run(&["--state", "a/b/s"], "").status(), 0);
     let mode = |name: &str| scratch.path(name).metadata().unwrap().permissions().mode() & 0o777;
@@ -309,7 +310,7 @@ fn the_directory_is_its_owners_only_and_a_link_is_not_followed() {
     assert!(finished.stderr().contains("is not a plain file"), "{}", finished.stderr());
     assert!(!scratch.path("target").exists());
 
-    // The directory may be a link: users choose its place.
+    // The directory itself may be a symlink, because the user chooses its location.
     std::os::unix::fs::symlink(scratch.path("real"), scratch.path("shortcut")).unwrap();
     std::fs::create_dir(scratch.path("real")).unwrap();
     assert_eq!(scratch.run(&["--state", "shortcut"], "").status(), 0);

@@ -12,7 +12,7 @@ use crate::support::{LOGIN, Scratch, handle};
 const PROCESSES: usize = 8;
 const COMMANDS: usize = 200;
 
-/// The users of the processes: three, each with several processes.
+/// The name and ID of each process's user. Each of the three users has several processes.
 const USERS: [(&str, u16); PROCESSES] = [
     ("example_user", 3),
     ("alice", 4),
@@ -33,11 +33,11 @@ const DUPLICATE_KEY_ID: u32 = 0xb4;
 /// The store is not available: the state was locked for too long.
 pub const STORAGE_FAILURE: u32 = 0xbc;
 
-/// A key that was reported.
+/// A key whose creation was acknowledged.
 #[derive(Clone)]
 struct Key {
     handle: u64,
-    /// Both halves of a pair have the same.
+    /// Shared by both halves of a pair.
     label: String,
     id: Option<String>,
     public: bool,
@@ -51,14 +51,14 @@ impl Key {
     }
 }
 
-/// The common knowledge of all processes.
+/// The expected state and the statistics, shared by all workers.
 #[derive(Default)]
 struct Shared {
-    /// Every token key that must be there.
+    /// Every token key that must exist.
     keys: BTreeMap<u64, Key>,
     /// Handles whose deletion was acknowledged.
     deleted: Vec<u64>,
-    /// Handles that were given, session keys included.
+    /// Every handle that was assigned, including those of session keys.
     given: BTreeSet<u64>,
     duplicates: u64,
     lost: u64,
@@ -99,7 +99,7 @@ impl Worker<'_> {
         self.shared.lock().unwrap()
     }
 
-    /// Runs a command and counts it. A documented busy has no code.
+    /// Runs a command and counts it. The code is `None` if the state was locked, which is allowed.
     fn run(&mut self, kind: &'static str, line: &str) -> (Option<u32>, String) {
         let reply = self.repl.send(line);
         self.commands += 1;
@@ -134,7 +134,7 @@ impl Worker<'_> {
         let session = self.rng.one_in(4);
         let others: Vec<u16> = [3, 4, 5, 6].into_iter().filter(|user| *user != self.user).collect();
         let shared_with = (!session && self.rng.one_in(3)).then(|| *self.rng.pick(&others));
-        // Few ids for many processes, so that they want the same ones.
+        // Use few IDs, so that the processes compete for them.
         let id = self.rng.one_in(3).then(|| format!("id{}", self.rng.below(60)));
         let pair = self.rng.one_in(2);
         let mut line = if pair { "genECCKeyPair -i 2" } else { "genSymKey -t 31 -s 16" }.to_owned();
@@ -192,7 +192,8 @@ impl Worker<'_> {
         shared.lost += missed as u64;
     }
 
-    /// Takes a key of this user off the list, whichever process made it, and then deletes it.
+    /// Deletes one of this user's keys, whichever process created it. The key is removed from the
+    /// expected state first.
     fn delete(&mut self) {
         let candidates: Vec<u64> = {
             let shared = self.shared();
@@ -213,7 +214,7 @@ impl Worker<'_> {
         }
     }
 
-    /// Looks at any key: only its owner and users who share it see it.
+    /// Checks that a random key is visible to exactly the users who may see it.
     fn look_at_one(&mut self) {
         let keys: Vec<Key> = self.shared().keys.values().cloned().collect();
         if keys.is_empty() {
@@ -227,7 +228,8 @@ impl Worker<'_> {
             None => {}
             Some(0) if may_see => {}
             Some(INVALID_HANDLE) if !may_see => {}
-            // Another process may have deleted it meanwhile, and has taken it off the list first.
+            // Another process may have deleted the key, but would have removed it from `keys`
+            // first.
             Some(INVALID_HANDLE) => {
                 let mut shared = self.shared();
                 shared.lost += u64::from(shared.keys.contains_key(&key.handle));
@@ -254,15 +256,15 @@ impl Worker<'_> {
         let (code, reply) = self.run("keep", &line);
         match code {
             Some(0) => self.shared().keep(key),
-            // Another process may have given the id away meanwhile.
+            // Another process may have taken the ID in the meantime.
             None | Some(DUPLICATE_KEY_ID) => self.session_keys.insert(0, key),
             _ => self.error(&line, &reply),
         }
     }
 }
 
-/// Runs this once for each process, side by side. One that panics ends the
-/// test, and leaves none of the others waiting.
+/// Runs `action` concurrently, once for each process. A panic fails the test without leaving the
+/// other threads waiting.
 fn all_at_once<T: Send>(action: impl Fn(usize) -> T + Sync) -> Vec<T> {
     std::thread::scope(|scope| {
         let action = &action;
@@ -273,17 +275,17 @@ fn all_at_once<T: Send>(action: impl Fn(usize) -> T + Sync) -> Vec<T> {
 }
 
 #[test]
-fn eight_processes_lose_nothing_and_make_nothing_twice() {
+fn eight_concurrent_processes_lose_and_duplicate_no_keys() {
     let commands = mix(&crate::new_scratch(), PROCESSES, |commands| commands == COMMANDS);
     assert_eq!(commands, PROCESSES * COMMANDS);
 }
 
-/// Runs mixed commands in several processes until each has done enough, and checks that no key was
-/// lost or made twice. Returns the number of commands.
+/// Runs random commands in several processes until `is_enough` returns true for each, and checks
+/// that no key was lost or duplicated. Returns the number of commands.
 pub fn mix(scratch: &Scratch, processes: usize, is_enough: impl Fn(usize) -> bool + Sync) -> usize {
     scratch.write("cluster.toml", "max_keys = 1000000\n");
     let options = ["--cluster", "cluster.toml"];
-    // The process that sets the cluster up may have to warn of something.
+    // Create the cluster first, because that may print warnings.
     scratch.run(&options, "");
     let seed = env_or("KMU_CONCURRENCY_SEED", 1);
     let shared = Mutex::new(Shared::default());
@@ -312,7 +314,7 @@ pub fn mix(scratch: &Scratch, processes: usize, is_enough: impl Fn(usize) -> boo
         }
     });
     let mut shared = shared.into_inner().unwrap();
-    // New sessions check the final state, and open every record.
+    // Check the final state in new sessions, and decrypt every key record.
     for (name, user) in &USERS[..3] {
         let mut repl = Repl::logged_in(scratch, &[], name);
         let there: BTreeSet<u64> = found(&repl.send("findKey")).into_iter().collect();
@@ -360,7 +362,7 @@ fn eight_processes_that_start_at_once_set_up_one_cluster() {
 }
 
 #[test]
-fn an_id_that_eight_processes_want_is_given_once() {
+fn only_one_of_eight_racing_processes_gets_a_key_id() {
     let scratch = crate::new_scratch();
     drop(Repl::start(&scratch, &[]));
     let repl = all_at_once(|number| Mutex::new(Repl::logged_in(&scratch, &[], USERS[number].0)));
@@ -373,7 +375,7 @@ fn an_id_that_eight_processes_want_is_given_once() {
 }
 
 #[test]
-fn sessions_are_separate_and_what_one_deletes_is_gone_in_the_other() {
+fn sessions_are_isolated_but_see_each_others_deletions() {
     let scratch = crate::new_scratch();
     let mut one = Repl::logged_in(&scratch, &[], "example_user");
     let mut other = Repl::logged_in(&scratch, &[], "example_user");
@@ -399,7 +401,7 @@ fn sessions_are_separate_and_what_one_deletes_is_gone_in_the_other() {
     assert_eq!(code(&other.send(&look)), INVALID_HANDLE);
     assert_eq!(code(&other.send(&format!("deleteKey -k {token}"))), INVALID_HANDLE);
 
-    // A login counts for its own session only.
+    // A login only applies to its own session.
     let mut third = Repl::start(&scratch, &[]);
     assert_eq!(code(&third.send("findKey")), 0xa0);
     assert_eq!(code(&one.send("logoutHSM")), 0);
@@ -408,7 +410,7 @@ fn sessions_are_separate_and_what_one_deletes_is_gone_in_the_other() {
 }
 
 #[test]
-fn wrong_passwords_in_several_processes_share_one_count() {
+fn failed_login_count_is_shared_between_processes() {
     let scratch = crate::new_scratch();
     drop(Repl::start(&scratch, &[]));
     let codes = all_at_once(|_| {

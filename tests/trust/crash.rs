@@ -15,21 +15,21 @@ use crate::support::repl::{PROMPT, TIMEOUT, code, found, wait_until};
 use crate::support::rng::{Rng, env_or, repetitions};
 use crate::support::{LOGIN, Scratch, handle};
 
-/// The number of states that are used at the same time.
+/// The number of state directories that are tested in parallel.
 const STATES: u64 = 2;
 
-/// The number of commands for a child, which never reaches their end.
+/// The number of commands for each child: more than it can run before it is killed.
 const COMMANDS: usize = 3_000;
 
 /// The cluster file raises the limit of keys.
 const OPTIONS: [&str; 4] = ["--state", "s", "--cluster", "cluster.toml"];
 
-/// The test's knowledge of a state.
+/// What the test expects a state directory to contain.
 #[derive(Default)]
 struct Ledger {
-    /// The label of every key that must be there.
+    /// The label of every key that must exist, by handle.
     kept: BTreeMap<u64, String>,
-    /// Every handle that any process ever gave.
+    /// Every handle that any process has assigned.
     given: BTreeSet<u64>,
     stats: Stats,
 }
@@ -38,11 +38,11 @@ struct Ledger {
 #[derive(Default, Debug)]
 struct Stats {
     kills: u64,
-    /// Kills before the login was answered.
+    /// Kills before the login was acknowledged.
     early: u64,
     acknowledged_keys: u64,
     acknowledged_deletions: u64,
-    /// Commands that were done, but not reported.
+    /// Commands that took effect but weren't acknowledged.
     done_unheard: u64,
     lost: u64,
     resurrected: u64,
@@ -74,12 +74,12 @@ impl Heard {
         self.line.split(" -l ").nth(1).unwrap_or_default()
     }
 
-    /// The handle of a deleteKey.
+    /// The handle to delete, if this is a `deleteKey` command.
     fn deletes(&self) -> Option<u64> {
         self.line.strip_prefix("deleteKey -k ").map(|handle| handle.parse().unwrap())
     }
 
-    /// Whether the line that reports the outcome came out whole.
+    /// True if the line that reports the result was received in full.
     fn is_acknowledged(&self) -> bool {
         let last = if self.deletes().is_some() { "returned: 0x00" } else { "andle: " };
         let start = if self.is_pair() {
@@ -99,7 +99,7 @@ impl Heard {
     }
 }
 
-/// The commands that a child gets: pairs, secret keys, and deletions of keys that it finds.
+/// Generates a child's script, which creates key pairs and secret keys, and deletes existing keys.
 fn commands(round: u64, ledger: &Ledger, rng: &mut Rng) -> String {
     let mut old: Vec<u64> = ledger.kept.keys().copied().collect();
     let mut lines = format!("{LOGIN}\n");
@@ -120,7 +120,7 @@ fn commands(round: u64, ledger: &Ledger, rng: &mut Rng) -> String {
 fn run_and_kill(scratch: &Scratch, lines: String, rng: &mut Rng) -> Vec<Heard> {
     let mut child = scratch.spawn(&[&OPTIONS[..], &["--echo"]].concat(), Stdio::null());
     let mut input = child.stdin.take().unwrap();
-    // The writer fails when the child is killed, as it should.
+    // The write is expected to fail when the child is killed.
     let writer = std::thread::spawn(move || drop(input.write_all(lines.as_bytes())));
     let mut output = BufReader::new(child.stdout.take().unwrap());
     let (report, reports) = mpsc::channel();
@@ -136,7 +136,8 @@ fn run_and_kill(scratch: &Scratch, lines: String, rng: &mut Rng) -> Vec<Heard> {
         }
         text
     });
-    // A quarter is killed at any time after the start, the others after some reports.
+    // Kill a quarter of the children at a random time after startup, and the rest after a random
+    // number of replies.
     if rng.one_in(4) {
         std::thread::sleep(Duration::from_micros(rng.below(80_000)));
     } else {
@@ -156,9 +157,9 @@ fn run_and_kill(scratch: &Scratch, lines: String, rng: &mut Rng) -> Vec<Heard> {
         .collect()
 }
 
-/// The commands that a child may have done without a report: the one after the last that was
-/// reported and, if it makes keys, the following ones that do so, too. Keys of several commands
-/// become durable together, before any is reported.
+/// The commands that may have taken effect without being acknowledged: the first unacknowledged one
+/// and, if it creates keys, the creations that directly follow it. Those are committed as a group,
+/// before any of them is acknowledged.
 fn unheard(lines: &str, heard: &[Heard]) -> Vec<Heard> {
     if heard.len() < 2 {
         return Vec::new();
@@ -178,8 +179,8 @@ fn unheard(lines: &str, heard: &[Heard]) -> Vec<Heard> {
 }
 
 impl Ledger {
-    /// Records the reports of a child. [`unheard`] finds the commands that it may have done beyond
-    /// that.
+    /// Records a child's acknowledged commands, and returns the new handles. See [`unheard`] for
+    /// the unacknowledged ones.
     fn take_down(&mut self, heard: &[Heard]) -> Vec<u64> {
         let mut new = Vec::new();
         if heard.get(1).is_none() {
@@ -210,7 +211,7 @@ impl Ledger {
         self.kept.insert(handle, label.to_owned());
     }
 
-    /// Compares the state with what must be there.
+    /// Compares the state with the ledger.
     fn check(&mut self, scratch: &Scratch, unheard: &[Heard], new: &[u64]) {
         let mut lines = format!("{LOGIN}\nfindKey\n");
         for command in unheard {
@@ -232,7 +233,7 @@ impl Ledger {
         for command in unheard {
             let labelled = found(replies.next().unwrap());
             let done = self.resolve(command, &there, &labelled);
-            // A group that was not stored whole would have holes.
+            // A partially stored group would show up as a gap.
             self.stats.lost += u64::from(done && !all_done);
             all_done &= done;
         }
@@ -245,7 +246,7 @@ impl Ledger {
         }
     }
 
-    /// Whether a command without a report was done. It must be done whole or not at all.
+    /// Returns whether an unacknowledged command took effect, and checks that it did so atomically.
     fn resolve(&mut self, last: &Heard, there: &BTreeSet<u64>, labelled: &[u64]) -> bool {
         if let Some(deleted) = last.deletes() {
             let done = !there.contains(&deleted);
@@ -266,7 +267,7 @@ impl Ledger {
         !labelled.is_empty()
     }
 
-    /// Opens the record of every key.
+    /// Checks that every key's record can be decrypted.
     fn open_all(&self, scratch: &Scratch) {
         let mut lines = format!("{LOGIN}\n");
         for handle in self.kept.keys() {
@@ -295,7 +296,7 @@ fn kill_often(seed: u64, kills: u64) -> Stats {
 }
 
 #[test]
-fn killed_processes_lose_nothing_and_leave_nothing_halfway() {
+fn killed_processes_lose_nothing_and_leave_no_partial_changes() {
     let kills = env_or("KMU_CRASH_KILLS", repetitions(40)).div_ceil(STATES);
     let seed = env_or("KMU_CRASH_SEED", 20_261_125);
     let workers: Vec<_> = (0..STATES)
@@ -306,7 +307,7 @@ fn killed_processes_lose_nothing_and_leave_nothing_halfway() {
         println!("crash test, seed {seed}: {stats:?}");
         assert_eq!(stats.kills, kills);
         stats.assert_no_damage();
-        // Otherwise nothing was put to the test.
+        // Make sure that the children did enough work for the test to be meaningful.
         assert!(stats.acknowledged_keys > 10 * kills, "{stats:?}");
         assert!(stats.acknowledged_deletions > kills, "{stats:?}");
     }
@@ -355,7 +356,7 @@ fn a_change_that_is_committed_but_never_reported_is_complete() {
 }
 
 #[test]
-fn a_cluster_whose_set_up_is_killed_is_set_up_by_the_next_process() {
+fn next_process_recovers_from_a_kill_during_cluster_setup() {
     let kills = env_or("KMU_CRASH_KILLS", 200).div_ceil(10);
     let mut rng = Rng::from_environment("KMU_CRASH_SEED", 20_261_125);
     // The longest delay before a kill, in microseconds. It adapts to the speed of the machine.

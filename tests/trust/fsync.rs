@@ -5,12 +5,12 @@ use std::process::Stdio;
 
 use crate::support::{LOGIN, Scratch};
 
-/// A log of system calls, with the names of the files.
+/// `strace` options that log system calls, with file names, to the file `calls`.
 const STRACE: [&str; 7] =
     ["-f", "-y", "-o", "calls", "-e", "trace=read,pwrite64,fdatasync,fsync,exit_group", "--"];
 
-/// The number of syncs of the log. Fails if a call that waits for input, or the end of the process,
-/// comes after a write that was not synced.
+/// Counts the syncs of the write-ahead log. Panics if kmu waits for input or exits with unsynced
+/// writes.
 fn syncs(calls: &str) -> usize {
     let (mut writes, mut syncs, mut waits) = (0, 0, 0);
     let mut unsynced = false;
@@ -32,7 +32,7 @@ fn syncs(calls: &str) -> usize {
 
 #[test]
 #[ignore = "needs strace"]
-fn every_key_is_on_the_disk_when_the_prompt_waits() {
+fn keys_are_synced_before_the_prompt_waits_for_input() {
     let scratch = Scratch::new();
     let mut kmu = scratch
         .traced(&STRACE, &["--state", "s"])
@@ -83,7 +83,7 @@ fn a_single_command_syncs_before_it_exits() {
 
 #[test]
 #[ignore = "needs strace"]
-fn the_name_of_an_exported_file_is_on_the_disk() {
+fn directory_of_an_exported_file_is_synced() {
     let scratch = Scratch::new();
     std::fs::create_dir(scratch.path("out")).unwrap();
     let lines = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x\nexportPubKey -k 6 -out out/key\n");

@@ -40,19 +40,19 @@ fn files(directory: &str) -> Vec<Vec<u8>> {
     let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join(directory);
     let mut paths: Vec<_> =
         std::fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path()).collect();
-    // The order of a directory is not the same everywhere.
+    // Directory order varies between file systems.
     paths.sort();
     paths.iter().map(|path| std::fs::read(path).unwrap()).collect()
 }
 
-/// Numbers and texts that often cause errors in readers.
+/// Byte strings that often trip up parsers.
 const TOKENS: [&[u8]; 16] = [
     b"\0", b"\xff", b"\x80", b"\xff\xff\xff\xff", b"\x30\x82\xff\xff", b"\x30\x80",
     b"\x02\x01\x00", b"-1", b"99999999999999999999", b"'", b"\"", b" -h ", b"\n", b"-----BEGIN ",
     b"=", b"[[",
 ];
 
-/// The seed with a few places changed, or parts of two seeds.
+/// Applies a few random mutations to a random seed, which may include splicing in another seed.
 fn mutate(seeds: &[Vec<u8>], rng: &mut Rng) -> Vec<u8> {
     let mut input = rng.pick(seeds).clone();
     for _ in 0..=rng.below(4) {

@@ -10,7 +10,7 @@ use crate::support::repl::{Repl, code, found};
 use crate::support::{LOGIN, Scratch, handle, with_default_signals};
 
 #[test]
-fn a_state_that_is_locked_for_long_is_named_and_the_session_goes_on() {
+fn lock_timeout_is_reported_and_the_session_continues() {
     let scratch = Scratch::new();
     let mut repl = Repl::logged_in(&scratch, &["--lock-timeout", "50"], "example_user");
     let first = handle(&repl.send("genSymKey -t 31 -s 16 -l first"), "Key Handle");
@@ -29,8 +29,7 @@ fn a_state_that_is_locked_for_long_is_named_and_the_session_goes_on() {
         assert_eq!(code(&reply), STORAGE_FAILURE, "{line}: {reply}");
         assert!(reply.contains("Key storage is not available, nothing was changed"), "{reply}");
     }
-    // Reading needs no lock, nor does logging in; a wrong password that cannot be counted is
-    // refused.
+    // Reads and successful logins need no lock. A failed login does, because it must be counted.
     assert_eq!(found(&repl.send("findKey")), [first, session]);
     assert_eq!(code(&repl.send(&format!("getKeyInfo -k {first}"))), 0);
     let mut late = Repl::start(&scratch, &["--lock-timeout", "50"]);
@@ -38,7 +37,7 @@ fn a_state_that_is_locked_for_long_is_named_and_the_session_goes_on() {
     assert_eq!(code(&late.send("loginHSM -u CU -s bob -p example_pwd")), 0);
     connection.execute_batch("COMMIT").unwrap();
 
-    // A failed attempt took no handle.
+    // The failed attempts didn't use up a handle.
     let second = handle(&repl.send("genSymKey -t 31 -s 16 -l second"), "Key Handle");
     assert_eq!(second, session + 1);
     assert_eq!(code(&repl.send(&format!("setAttribute -o {session} -a 1\n1"))), 0);
@@ -50,7 +49,7 @@ fn a_state_that_is_locked_for_long_is_named_and_the_session_goes_on() {
 }
 
 #[test]
-fn a_new_state_that_is_locked_for_long_is_not_set_up() {
+fn lock_timeout_on_a_new_state_fails_startup() {
     let scratch = Scratch::new();
     std::fs::create_dir(scratch.path("s")).unwrap();
     let connection = rusqlite::Connection::open(scratch.path("s/cluster.sqlite")).unwrap();
@@ -65,7 +64,7 @@ fn a_new_state_that_is_locked_for_long_is_not_set_up() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn a_process_that_is_stopped_locks_nobody_out() {
+fn suspended_process_does_not_hold_the_state_lock() {
     let scratch = Scratch::new();
     let lines = format!("{LOGIN}\n") + &"genSymKey -t 31 -s 16 -l x\n".repeat(100_000);
     scratch.write("lines", lines);
@@ -80,7 +79,7 @@ fn a_process_that_is_stopped_locks_nobody_out() {
         status.rsplit(')').next().unwrap().trim_start().starts_with('T')
     };
     for round in 0..20 {
-        // At another moment of a change each time.
+        // Vary the delay, so that the signal arrives at different points in a transaction.
         std::thread::sleep(Duration::from_micros(20_000 + 137 * round));
         kill_process(pid, Signal::TSTP).unwrap();
         let begin = Instant::now();

@@ -18,7 +18,7 @@ mod tampering;
 
 use kmu_test_support as support;
 
-/// The machine for the tests that `postgres` runs, too.
+/// Creates the scratch directory for the tests that the `postgres` test program also runs.
 fn new_scratch() -> support::Scratch {
     support::Scratch::new()
 }

@@ -31,7 +31,7 @@ fn memory(process: u32) -> Vec<u8> {
         let (start, end) = range.split_once('-').unwrap();
         let address = |digits| u64::from_str_radix(digits, 16).unwrap();
         let mut region = vec![0; (address(end) - address(start)) as usize];
-        // Parts of the stack's region may not be there.
+        // Parts of the stack region may be unreadable.
         if file.read_exact_at(&mut region, address(start)).is_ok() {
             content.extend(region);
         }
@@ -67,7 +67,7 @@ fn after_logout_no_secret_is_left_in_memory() {
     let mut repl = Repl::start(&scratch, &arguments);
     let wrong = format!("loginHSM -u CU -s user -p {WRONG_PASSWORD}");
     assert_eq!(code(&repl.send(&wrong)), 0xa3);
-    // Only shorter lines follow the login, so that none takes its place in memory.
+    // Only shorter lines follow the login, so that none of them overwrites it in memory.
     for line in [
         login.as_str(),
         "importPrivateKey -f ec.pem -l x -w 4",
@@ -90,7 +90,7 @@ fn after_logout_no_secret_is_left_in_memory() {
         let reply = repl.send(line);
         assert_eq!(code(&reply), 0, "{line}: {reply}");
     }
-    // During a login the cluster key must be in memory, which proves that the search works.
+    // Positive control: the cluster key must be in memory while a user is logged in.
     let opened = unseal::open(&scratch.path("s"), "user", PASSWORD);
     let cluster_key = &opened.cluster_key;
     assert_ne!(count(&memory(repl.id()), &cluster_key[..]), 0);
@@ -157,14 +157,14 @@ fn between_two_commands_no_key_is_in_memory() {
     assert_eq!(found, 0, "{text}");
 }
 
-/// The numbers and bytes that only a key's owner may know, as memory can hold them.
+/// A key's secret components, in the forms in which they could appear in memory.
 fn secrets(key: &Key, material: &[u8]) -> Vec<Vec<u8>> {
     match (key.class, key.key_type) {
         (Class::Public, _) => Vec::new(),
         (Class::Private, KeyType::Rsa) => {
-            // In PKCS#8, the key's own structure comes after 26 bytes.
+            // The `RSAPrivateKey` structure starts at byte 26 of the PKCS#8 encoding.
             let numbers = numbers::read::<9>(&material[26..]).unwrap();
-            // Exponent and primes, in both orders of their bytes.
+            // The private exponent and the primes, in both byte orders.
             let both =
                 |at: usize| [numbers[at].to_vec(), numbers[at].iter().rev().copied().collect()];
             [3, 4, 5].into_iter().flat_map(both).collect()
@@ -178,7 +178,7 @@ fn secrets(key: &Key, material: &[u8]) -> Vec<Vec<u8>> {
 }
 
 #[test]
-fn after_logout_no_key_is_left_that_the_process_has_made() {
+fn generated_keys_are_wiped_from_memory_after_logout() {
     let scratch = Scratch::new();
     let arguments = ["--state", "s"];
     let mut repl = Repl::start(&scratch, &arguments);

@@ -31,7 +31,7 @@ const COLUMNS: [(&str, &str); 5] = [
     ("nobody", "enable_e2e"),
 ];
 
-/// Confirms changes, and stops after a failure.
+/// A console that confirms changes, and aborts after a failure.
 struct Yes;
 
 impl Console for Yes {
@@ -55,7 +55,7 @@ impl Console for Yes {
     }
 }
 
-/// A cluster on which example_user has the key 6.
+/// A cluster in which `example_user` owns key 6.
 fn cluster() -> Arc<Cluster> {
     let store = Store::in_memory().unwrap();
     let cluster = Cluster::open(Settings::default(), store, Clock::new_virtual(), Some(1)).unwrap();
@@ -76,7 +76,7 @@ fn run(tool: &mut CloudhsmMgmtUtil, line: &str) -> u32 {
 }
 
 #[test]
-fn every_command_of_the_officers_allows_and_refuses_as_the_table_says() {
+fn cloudhsm_mgmt_util_permissions_match_the_access_table() {
     let columns: Vec<&str> = COLUMNS.iter().map(|column| column.0).collect();
     let table = table(include_str!("access.md"), &columns);
     let mentioned: BTreeSet<&str> =
@@ -129,7 +129,7 @@ fn every_command_of_the_officers_allows_and_refuses_as_the_table_says() {
     assert!(differences.is_empty(), "{differences:#?}");
 }
 
-/// The code for an approval of a token that is not the cluster's.
+/// Tries to approve a token that the cluster didn't issue, and returns the return code.
 fn approve(tool: &mut CloudhsmMgmtUtil, scratch: &Scratch) -> u32 {
     let (token, signature) = (scratch.path("no_token"), scratch.path("signature"));
     std::fs::write(&token, [0; 96]).unwrap();

@@ -3,7 +3,7 @@
 use crate::support::{LOGIN, Scratch};
 
 #[test]
-fn whatever_name_leads_to_the_state_commands_leave_it_alone() {
+fn commands_cannot_access_state_files_under_any_path() {
     let scratch = Scratch::new();
     let run =
         |lines: &str| scratch.run(&["--state", "s", "--strict"], format!("{LOGIN}\n{lines}\n"));

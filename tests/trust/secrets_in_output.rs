@@ -12,7 +12,7 @@ use kmu_hsm::{Cluster, GenerateSymmetricKey, KeyOptions};
 const SECRET: &str = "Quiet-Harbour-7";
 
 #[test]
-fn no_message_about_a_cluster_file_quotes_a_password() {
+fn cluster_file_errors_never_quote_a_password() {
     let scratch = Scratch::new();
     let number = "77665544332211";
     for (password, secret) in [
@@ -41,7 +41,7 @@ fn no_message_about_a_cluster_file_quotes_a_password() {
 }
 
 #[test]
-fn no_message_about_a_line_quotes_a_password() {
+fn command_errors_never_quote_a_password() {
     let scratch = Scratch::new();
     for line in [
         format!("loginHSM -u CU -s example_user -p {SECRET}"),
@@ -67,7 +67,7 @@ fn no_message_about_a_line_quotes_a_password() {
 }
 
 #[test]
-fn what_can_be_printed_for_debugging_holds_no_secret() {
+fn debug_output_contains_no_secrets() {
     let mode = RunMode::from_words(&["singlecmd", "loginHSM", "-p", SECRET].map(Into::into));
     assert!(!format!("{mode:?}").contains(SECRET));
 

@@ -7,7 +7,7 @@ pub fn run(scratch: &Scratch, lines: &str) -> String {
 }
 
 #[test]
-fn a_key_is_found_by_the_next_process_and_handles_go_on() {
+fn keys_and_the_handle_sequence_persist_across_processes() {
     let scratch = crate::new_scratch();
     let first = run(&scratch, "genECCKeyPair -i 14 -l kept -id k1");
     assert_eq!(handle(&first, "private key handle"), 7);
@@ -23,7 +23,7 @@ fn a_key_is_found_by_the_next_process_and_handles_go_on() {
 }
 
 #[test]
-fn a_deleted_handle_is_not_given_again() {
+fn deleted_handle_is_not_reused() {
     let scratch = crate::new_scratch();
     run(&scratch, "genECCKeyPair -i 2 -l x\ndeleteKey -k 6\ndeleteKey -k 7");
     let output = run(&scratch, "findSingleKey -k 7\ngenECCKeyPair -i 2 -l y");
@@ -32,7 +32,7 @@ fn a_deleted_handle_is_not_given_again() {
 }
 
 #[test]
-fn session_keys_are_invisible_elsewhere_and_gone_later() {
+fn session_keys_do_not_outlive_the_process() {
     let scratch = crate::new_scratch();
     let output = run(&scratch, "genECCKeyPair -i 2 -l x -sess\nfindKey -sess 1");
     assert!(output.contains("\n6, 7\n"));
@@ -43,7 +43,7 @@ fn session_keys_are_invisible_elsewhere_and_gone_later() {
 }
 
 #[test]
-fn a_lock_outlives_the_process() {
+fn user_lockout_persists_across_processes() {
     let scratch = crate::new_scratch();
     for _ in 0..5 {
         scratch.run(&[], "loginHSM -u CU -s bob -p wrong_pwd\n");
@@ -68,7 +68,7 @@ fn a_seed_does_not_repeat_keys_on_one_state() {
 }
 
 #[test]
-fn users_come_with_the_cluster_and_not_later() {
+fn cluster_file_users_are_only_created_with_a_new_cluster() {
     let scratch = crate::new_scratch();
     run(&scratch, "findKey");
     scratch
@@ -96,7 +96,7 @@ fn a_node_that_was_down_has_the_key_when_it_is_back() {
 }
 
 #[test]
-fn a_planned_handle_of_a_node_that_is_not_there_works_for_session_keys_too() {
+fn first_handles_of_a_nonexistent_node_work_for_session_keys() {
     let scratch = crate::new_scratch();
     scratch.write("cluster.toml", "first_handles = [2100177, 2100426]\n");
     let lines = format!(

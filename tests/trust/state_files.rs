@@ -6,7 +6,7 @@ use crate::state::run;
 use crate::support::{LOGIN, Scratch};
 
 #[test]
-fn the_state_is_its_owners_only_and_holds_no_secret_in_the_clear() {
+fn state_is_owner_only_and_has_no_plaintext_secrets() {
     let scratch = Scratch::new();
     scratch.run(&["--state", "s", "--seed", "1"], format!("{LOGIN}\ngenECCKeyPair -i 2 -l mark\n"));
     let mode = |name: &str| scratch.path(name).metadata().unwrap().permissions().mode() & 0o777;
@@ -36,7 +36,7 @@ fn a_state_that_others_can_write_is_refused() {
 }
 
 #[test]
-fn a_damaged_state_is_named_and_left_alone() {
+fn damaged_state_is_reported_and_not_modified() {
     let scratch = Scratch::new();
     run(&scratch, "genECCKeyPair -i 2 -l x");
     let file = ".local/share/kmu/cluster.sqlite";
@@ -65,7 +65,7 @@ fn a_state_of_a_later_format_is_refused() {
 }
 
 #[test]
-fn a_changed_record_is_noticed() {
+fn modified_key_record_is_detected() {
     let scratch = Scratch::new();
     run(&scratch, "genECCKeyPair -i 2 -l mine\ngenECCKeyPair -i 2 -l other");
     let file = scratch.path(".local/share/kmu/cluster.sqlite");
@@ -96,8 +96,8 @@ fn a_changed_record_is_noticed() {
 fn a_full_disk_changes_nothing() {
     let scratch = Scratch::new();
     run(&scratch, "genECCKeyPair -i 2 -l first");
-    // The file-size limit of the shell stands for a disk that is full; the signal that
-    // comes with it is ignored, so that the write fails as it does on a full disk.
+    // `ulimit -f` simulates a full disk. SIGXFSZ is ignored, so that the write fails with an error
+    // instead of killing the process.
     let script = format!(
         "trap '' XFSZ; ulimit -f 1; printf '{LOGIN}\\ngenECCKeyPair -i 2 -l second\\nfindKey\\n' | {} 2>&1",
         env!("CARGO_BIN_EXE_kmu")

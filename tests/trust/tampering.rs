@@ -7,7 +7,7 @@ use rusqlite::Connection;
 /// The code for a stored record that differs from the one that kmu wrote.
 const RECORD_DAMAGED: u32 = 0xbd;
 
-/// Two clusters: the one that is tampered with, and another whose rows are foreign.
+/// Two clusters: one to tamper with, and one to copy foreign rows from.
 struct Clusters {
     scratch: Scratch,
     /// The database file of the first, as kmu left it.
@@ -16,7 +16,7 @@ struct Clusters {
 
 const FILE: &str = "s/cluster.sqlite";
 
-/// Makes keys 6 to 10: two pairs and a secret key.
+/// Generates keys 6 to 10: two pairs and a secret key.
 const KEYS: &str = "genECCKeyPair -i 2 -l mine -id one\ngenECCKeyPair -i 2 -l other -u 4\n\
      genSymKey -t 31 -s 32 -l secret -u 4,5\n";
 
@@ -38,7 +38,7 @@ impl Clusters {
         std::fs::write(self.scratch.path(FILE), &self.untouched).unwrap();
     }
 
-    /// Changes the state with SQL, in which the other cluster is `foreign`.
+    /// Runs `sql` on the state, with the foreign cluster attached as `other`.
     fn tamper(&self, sql: &str) {
         let connection = Connection::open(self.scratch.path(FILE)).unwrap();
         let foreign = self.scratch.path("foreign/cluster.sqlite");
@@ -46,7 +46,7 @@ impl Clusters {
         connection.execute_batch(sql).unwrap_or_else(|error| panic!("{sql}: {error}"));
     }
 
-    /// The codes of these lines, run on the state after such a change.
+    /// Restores the state, tampers with it, runs `lines`, and returns their return codes.
     fn codes_after(&self, sql: &str, lines: &str) -> Vec<u32> {
         self.restore();
         self.tamper(sql);
@@ -67,7 +67,7 @@ impl Clusters {
 }
 
 #[test]
-fn every_changed_column_of_a_key_is_noticed() {
+fn tampering_with_any_key_column_is_detected() {
     let clusters = Clusters::new();
     let columns: Vec<String> = {
         let connection = Connection::open(clusters.scratch.path(FILE)).unwrap();
@@ -76,7 +76,7 @@ fn every_changed_column_of_a_key_is_noticed() {
         let names = statement.query_map([], |row| row.get(0)).unwrap();
         names.collect::<Result<_, _>>().unwrap()
     };
-    // The new values for a column, besides those of other rows.
+    // The values to write to each column.
     let changes = |column: &str| -> Vec<&str> {
         match column {
             "handle" => vec!["70"],
@@ -111,7 +111,7 @@ fn every_changed_column_of_a_key_is_noticed() {
             let codes = clusters.codes_after(&sql, &lines);
             // A key with another owner isn't found.
             let expected = if sql.contains("owner = 4 ") { 0xa8 } else { RECORD_DAMAGED };
-            // A damaged key can still be deleted by the owner that it names.
+            // A damaged key can still be deleted, unless its owner was changed.
             let deleted = if column == "owner" { expected } else { 0 };
             assert_eq!(codes, [0, expected, deleted], "{sql}");
             assert!(!clusters.scratch.path("never").exists(), "{sql}");
@@ -122,17 +122,17 @@ fn every_changed_column_of_a_key_is_noticed() {
 }
 
 #[test]
-fn moved_and_foreign_records_are_noticed() {
+fn swapped_and_foreign_key_records_are_detected() {
     let clusters = Clusters::new();
     let look = format!("{LOGIN}\ngetKeyInfo -k 7");
     for sql in [
-        // Two rows exchanged whole.
+        // Two whole rows swapped.
         "UPDATE keys SET handle = 70, serial = 70 WHERE handle = 7;
          UPDATE keys SET handle = 7, serial = 7 WHERE handle = 9;
          UPDATE keys SET handle = 9, serial = 9 WHERE handle = 70",
-        // The secret of one key under the name of another.
+        // One key's sealed material in another key's row.
         "UPDATE keys SET sealed = (SELECT sealed FROM keys WHERE handle = 9) WHERE handle = 7",
-        // The same key of another cluster.
+        // The row with the same handle from another cluster.
         "DELETE FROM keys WHERE handle = 7; INSERT INTO keys SELECT * FROM other.keys WHERE handle = 7",
         // A key shared with the attacker, and one given to the attacker.
         "UPDATE keys SET shared_with = ',3,4,' WHERE handle = 7",
@@ -150,11 +150,11 @@ fn moved_and_foreign_records_are_noticed() {
     }
 }
 
-/// An attacker removes the digest, which reveals only accidents.
+/// The digest only detects accidental damage, because an attacker can remove it.
 const WITHOUT_DIGEST: &str = "DELETE FROM blobs WHERE name = 'users digest'";
 
 #[test]
-fn changed_users_are_noticed_by_everybody_who_logs_in() {
+fn tampering_with_users_is_detected_at_any_login() {
     let clusters = Clusters::new();
     for sql in [
         "UPDATE users SET name = 'mallory' WHERE id = 6; DELETE FROM users WHERE id = 99",
@@ -174,7 +174,8 @@ fn changed_users_are_noticed_by_everybody_who_logs_in() {
         clusters.restore();
         clusters.tamper(sql);
         clusters.tamper(WITHOUT_DIGEST);
-        // The default cluster's users must be there by name, so the state is opened with fewer.
+        // Tampering may rename one of the default users, so the cluster file lists only two of
+        // them.
         let names = [("admin", "PCO", "admin_pwd"), ("example_user", "CU", "example_pwd")];
         let users = names.map(|(name, user_type, password)| {
             format!("[[user]]\nname = '{name}'\ntype = '{user_type}'\npassword = '{password}'\n")
@@ -186,7 +187,7 @@ fn changed_users_are_noticed_by_everybody_who_logs_in() {
             assert_eq!(code(&output), RECORD_DAMAGED, "{sql}: {output}");
         }
     }
-    // The user's own slot no longer opens if the slot, the name or the type is changed.
+    // The user can't log in if their own key slot or type was changed.
     for (sql, expected) in [
         ("UPDATE users SET user_type = 2 WHERE id = 3", 0x9d),
         ("UPDATE users SET salt = zeroblob(16) WHERE id = 3", 0xa3),
@@ -203,7 +204,7 @@ fn changed_users_are_noticed_by_everybody_who_logs_in() {
 }
 
 #[test]
-fn changed_records_of_the_cluster_are_noticed() {
+fn tampering_with_cluster_records_is_detected() {
     let clusters = Clusters::new();
     let create = format!("{LOGIN}\ngenSymKey -t 31 -s 16 -l new\ngenECCKeyPair -i 2 -l new -sess");
     for sql in [
@@ -229,7 +230,7 @@ fn changed_records_of_the_cluster_are_noticed() {
 }
 
 #[test]
-fn a_rolled_back_plan_is_noticed_while_a_later_key_is_there() {
+fn handle_allocation_rollback_is_detected_while_a_newer_key_exists() {
     let clusters = Clusters::new();
     let plan: Vec<u8> = {
         let connection = Connection::open(clusters.scratch.path(FILE)).unwrap();
@@ -247,7 +248,7 @@ fn a_rolled_back_plan_is_noticed_while_a_later_key_is_there() {
 }
 
 #[test]
-fn a_damaged_slot_opens_for_nobody_and_says_so() {
+fn damaged_key_slot_fails_login_as_a_damaged_record() {
     let clusters = Clusters::new();
     let other_user = "loginHSM -u CU -s alice -p example_pwd";
     for (sql, code) in [
@@ -261,7 +262,7 @@ fn a_damaged_slot_opens_for_nobody_and_says_so() {
     // Without the digest, a damaged slot looks like a wrong password.
     let sql = format!("UPDATE users SET sealed = x'00' WHERE id = 3; {WITHOUT_DIGEST}");
     assert_eq!(clusters.codes_after(&sql, LOGIN), [0xa3]);
-    // With a user who can't be read, the program doesn't start.
+    // kmu doesn't start if a user's row can't be parsed.
     let sql = "UPDATE users SET memory = -1 WHERE id = 3";
     assert_eq!(clusters.codes_after(sql, other_user), [0; 0]);
     // A user with a valid slot notices that another one is damaged.
@@ -270,7 +271,7 @@ fn a_damaged_slot_opens_for_nobody_and_says_so() {
 }
 
 #[test]
-fn a_right_password_never_counts_as_wrong_because_a_slot_is_damaged() {
+fn damaged_key_slot_does_not_count_as_a_failed_login() {
     let clusters = Clusters::new();
     let logins = [LOGIN; 7].join("\n");
     for change in [
@@ -291,7 +292,7 @@ fn a_right_password_never_counts_as_wrong_because_a_slot_is_damaged() {
 }
 
 #[test]
-fn a_state_without_its_users_is_not_set_up_anew() {
+fn state_without_users_is_rejected_instead_of_reinitialized() {
     let clusters = Clusters::new();
     clusters.tamper("DELETE FROM users");
     let before = std::fs::read(clusters.scratch.path(FILE)).unwrap();
@@ -301,10 +302,10 @@ fn a_state_without_its_users_is_not_set_up_anew() {
     assert_eq!(std::fs::read(clusters.scratch.path(FILE)).unwrap(), before);
 }
 
-/// docs/reference/security.md names these: anyone who can write the file can restore an earlier state of it,
-/// whole or by rows.
+/// docs/reference/security.md documents these limits: anyone who can write to the file can roll it
+/// back, as a whole or row by row.
 #[test]
-fn what_cannot_be_noticed_is_known() {
+fn row_deletion_and_rollback_go_undetected_as_documented() {
     let clusters = Clusters::new();
     let look = format!("{LOGIN}\ngetKeyInfo -k 7\ngetKeyInfo -k 10");
     // A deleted row.
@@ -316,11 +317,11 @@ fn what_cannot_be_noticed_is_known() {
     assert_eq!(clusters.codes(&look), [0, 0xa8, 0]);
     clusters.tamper("INSERT INTO keys SELECT * FROM other.kept");
     assert_eq!(clusters.codes(&look), [0, 0, 0]);
-    // The whole file of an earlier day.
+    // An older copy of the whole file.
     assert_eq!(clusters.codes(&format!("{LOGIN}\ndeleteKey -k 10")), [0, 0]);
     clusters.restore();
     assert_eq!(clusters.codes(&look), [0, 0, 0]);
-    // The count of wrong passwords: it is kept while the cluster key is not known.
+    // The failed login count isn't authenticated, because it is updated without the cluster key.
     let sql = "UPDATE users SET login_failures = 5 WHERE id = 3";
     assert_eq!(clusters.codes_after(sql, LOGIN), [0xa5]);
     clusters.tamper("UPDATE users SET login_failures = 0");
