@@ -45,7 +45,7 @@ fn openssl_checks_every_pair_and_derives_the_same_public_key() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn openssl_refuses_a_pair_whose_halves_do_not_belong_together() {
+fn openssl_rejects_a_mismatched_key_pair() {
     let scratch = Scratch::new();
     let mut random = random::from_seed(5, 0);
     for curve in &CURVES {

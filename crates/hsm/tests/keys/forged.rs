@@ -29,7 +29,7 @@ pub fn integer(number: &[u8]) -> Vec<u8> {
     numbers::write_one(number).unwrap().to_vec()
 }
 
-/// Makes PKCS#8 of version 1, or of version 2 with a public key (RFC 5958).
+/// Encodes PKCS#8 version 1, or version 2 if there is a public key (RFC 5958).
 pub fn pkcs8(
     algorithm: ObjectIdentifier,
     parameters: Option<&[u8]>,
@@ -44,7 +44,7 @@ pub fn pkcs8(
     info.to_der().unwrap()
 }
 
-/// Makes a SubjectPublicKeyInfo.
+/// Encodes a SubjectPublicKeyInfo.
 pub fn spki(algorithm: ObjectIdentifier, parameters: Option<&[u8]>, public_key: &[u8]) -> Vec<u8> {
     let parameters = parameters.map(|parameters| AnyRef::from_der(parameters).unwrap());
     let algorithm = AlgorithmIdentifierRef { oid: algorithm, parameters };
@@ -52,12 +52,12 @@ pub fn spki(algorithm: ObjectIdentifier, parameters: Option<&[u8]>, public_key: 
     SubjectPublicKeyInfoRef { algorithm, subject_public_key }.to_der().unwrap()
 }
 
-/// The private key in PKCS#8.
+/// Extracts the inner private key from PKCS#8.
 pub fn inner(pkcs8: &[u8]) -> Vec<u8> {
     PrivateKeyInfoRef::from_der(pkcs8).unwrap().private_key.as_bytes().to_vec()
 }
 
-/// The public key in SubjectPublicKeyInfo.
+/// Extracts the inner public key from a SubjectPublicKeyInfo.
 pub fn inner_public(spki: &[u8]) -> Vec<u8> {
     let info = SubjectPublicKeyInfoRef::from_der(spki).unwrap();
     info.subject_public_key.as_bytes().unwrap().to_vec()

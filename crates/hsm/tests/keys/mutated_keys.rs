@@ -10,8 +10,7 @@ use kmu_test_support::rng::stride;
 use pkcs8::der::Encode;
 
 /// Truncates a file at every length, and changes every byte in several ways. Without `thorough`,
-/// there is only one change for each byte, because reading an EC key computes a multiple of a
-/// point.
+/// each byte is only changed once, because parsing an EC key needs a slow scalar multiplication.
 fn mutations(file: &[u8], thorough: bool) -> impl Iterator<Item = Vec<u8>> {
     let cuts = (0..file.len()).map(|length| file[..length].to_vec());
     let changes = (0..file.len()).flat_map(move |at| {
@@ -103,7 +102,7 @@ fn run(key: &PrivateKey) -> Tally {
 }
 
 #[test]
-fn rsa_keys() {
+fn mutated_rsa_keys_are_rejected_or_valid() {
     let key = PrivateKey::generate_rsa(1024, 65_537, &mut random::from_seed(61, 0)).unwrap();
     let tally = run(&key);
     println!("RSA: {} mutations, {} accepted", tally.tried, tally.accepted);
@@ -113,7 +112,7 @@ fn rsa_keys() {
 }
 
 #[test]
-fn dsa_keys() {
+fn mutated_dsa_keys_are_rejected_or_valid() {
     let key = PrivateKey::generate_dsa(1024, &mut random::from_seed(62, 0)).unwrap();
     let mut tally = run(&key);
 
@@ -133,14 +132,14 @@ fn dsa_keys() {
 }
 
 #[test]
-fn ec_keys_of_every_curve() {
+fn mutated_ec_keys_are_rejected_or_valid_on_every_curve() {
     let mut random = random::from_seed(64, 0);
     for curve in &CURVES {
         let key = PrivateKey::generate_ec(curve, &mut random).unwrap();
         let tally = run(&key);
         println!("{}: {} mutations, {} accepted", curve.name, tally.tried, tally.accepted);
         assert!(tally.tried > 400 / stride(), "{}", tally.tried);
-        // Each half protects the other against changes.
+        // The private and the public key must match, so few mutations are accepted.
         assert!(tally.accepted < 40, "{} {}", curve.name, tally.accepted);
         let compressed = compressed(&key.public);
         let mut tally = Tally::new(false);
@@ -156,7 +155,7 @@ fn compressed(key: &PublicKey) -> Vec<u8> {
 }
 
 #[test]
-fn pem_files() {
+fn mutated_pem_files_are_rejected_or_valid() {
     let mut tally = Tally::new(true);
     let read = |text: &[u8]| pem::read_private_key(text).ok();
     run_private(include_bytes!("../../../../tests/support/keys/ec.pem"), &mut tally, read);
@@ -164,7 +163,7 @@ fn pem_files() {
     run_public(include_bytes!("../../../../tests/support/keys/ec.pub"), &mut tally, read);
     println!("PEM: {} mutations, {} accepted", tally.tried, tally.accepted);
     assert!(tally.tried > 2_000 / stride(), "{}", tally.tried);
-    // Fake keys have their own reader.
+    // Fake PEM keys have their own parser.
     let fake = fake_pem::rsa(&[0xc5; 128], &[1, 0, 1], 77).unwrap();
     assert_eq!(fake_pem::examine(fake.as_bytes()), Ok(fake_pem::Examined::Handle(77)));
     for mutation in mutations(fake.as_bytes(), true) {
@@ -174,7 +173,7 @@ fn pem_files() {
 
 /// Length fields of several gigabytes must not allocate memory.
 #[test]
-fn lengths_beyond_the_file() {
+fn der_lengths_beyond_the_input_are_rejected() {
     for length in [&[0x84, 0x7f, 0xff, 0xff, 0xff][..], &[0x88, 0xff, 0xff, 0xff, 0xff], &[0x80]] {
         for tag in [0x30, 0x02, 0x03, 0x04, 0x06] {
             let bytes = [&[tag], length, &[0; 40]].concat();

@@ -28,7 +28,7 @@ fn read(scratch: &Scratch, name: &str) -> kmu_hsm::crypto::asymmetric::PrivateKe
 
 #[test]
 #[ignore = "needs openssl"]
-fn ec_keys_of_every_curve_in_every_form() {
+fn ec_keys_are_read_in_every_format_on_every_curve() {
     let scratch = Scratch::new();
     let directory = scratch.path("");
     for curve in &CURVES {
@@ -70,7 +70,7 @@ fn ec_keys_of_every_curve_in_every_form() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn rsa_keys_in_every_form() {
+fn rsa_keys_are_read_in_every_format() {
     let scratch = Scratch::new();
     let directory = scratch.path("");
     openssl(&directory, &["genrsa", "-out", "pkcs8.pem", "2048"]);
@@ -85,7 +85,7 @@ fn rsa_keys_in_every_form() {
     assert_eq!(read_public_key(&text(&scratch, "public.pem")).as_ref(), Ok(&keys[0].public));
 }
 
-/// Formats a key's block with lines of `width` digits and this line ending.
+/// Rewraps a PEM block to lines of `width` characters that end in `line_end`.
 fn laid_out(pem: &str, width: usize, line_end: &str) -> String {
     let lines: Vec<_> = pem.lines().collect();
     let (first, last) = (lines[0], lines[lines.len() - 1]);
@@ -101,7 +101,7 @@ fn laid_out(pem: &str, width: usize, line_end: &str) -> String {
 /// Layouts that OpenSSL accepts must be accepted here, too. The test checks both.
 #[test]
 #[ignore = "needs openssl"]
-fn blocks_may_be_laid_out_in_any_way_that_openssl_reads() {
+fn pem_layouts_that_openssl_accepts_are_accepted() {
     let scratch = Scratch::new();
     let directory = scratch.path("");
     openssl(&directory, &["ecparam", "-name", "prime256v1", "-genkey", "-noout", "-out", "sec1"]);
@@ -147,10 +147,10 @@ fn blocks_may_be_laid_out_in_any_way_that_openssl_reads() {
     assert_eq!(read, 3 * (12 * 5 + 6 + 1));
 }
 
-/// Broken blocks, which OpenSSL refuses, too.
+/// Also checks that OpenSSL rejects each of them.
 #[test]
 #[ignore = "needs openssl"]
-fn blocks_that_are_broken_are_refused() {
+fn malformed_pem_blocks_are_rejected() {
     let scratch = Scratch::new();
     let directory = scratch.path("");
     openssl(&directory, &["ecparam", "-name", "prime256v1", "-genkey", "-noout", "-out", "sec1"]);
@@ -185,7 +185,7 @@ fn blocks_that_are_broken_are_refused() {
 /// Other blocks before and after the key, as in the output of `ecparam -genkey` and in bundles.
 #[test]
 #[ignore = "needs openssl"]
-fn other_blocks_are_skipped() {
+fn unrelated_pem_blocks_are_skipped() {
     let scratch = Scratch::new();
     let directory = scratch.path("");
     openssl(&directory, &["ecparam", "-name", "secp384r1", "-genkey", "-out", "whole.pem"]);
@@ -210,7 +210,7 @@ fn other_blocks_are_skipped() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn dsa_keys_in_every_form() {
+fn dsa_keys_are_read_in_every_format() {
     let scratch = Scratch::new();
     let directory = scratch.path("");
     openssl(&directory, &["dsaparam", "-out", "parameters.pem", "2048"]);
@@ -230,7 +230,7 @@ fn dsa_keys_in_every_form() {
 }
 
 #[test]
-fn what_is_not_one_plain_key_is_refused() {
+fn file_without_exactly_one_unencrypted_key_is_rejected() {
     let private = |bytes: &[u8]| read_private_key(bytes).err();
     let rsa = include_bytes!("../../../../tests/support/keys/rsa.pem").to_vec();
     let traditional = "-----BEGIN RSA PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\n\
@@ -259,7 +259,7 @@ fn what_is_not_one_plain_key_is_refused() {
 }
 
 #[test]
-fn halves_that_do_not_belong_together_are_refused() {
+fn mismatched_ec_pairs_and_off_curve_points_are_rejected() {
     let mut random = kmu_hsm::crypto::random::from_seed(3, 0);
     for curve in &CURVES {
         let secret = curve.generate_secret(&mut random);
@@ -289,7 +289,7 @@ fn halves_that_do_not_belong_together_are_refused() {
 
 proptest! {
     #[test]
-    fn no_bytes_make_it_panic(bytes: Vec<u8>) {
+    fn pem_parsing_never_panics(bytes: Vec<u8>) {
         let _ = read_private_key(&bytes).is_ok();
         let _ = read_public_key(&bytes).is_ok();
         for label in ["PRIVATE KEY", "RSA PRIVATE KEY", "EC PRIVATE KEY", "DSA PRIVATE KEY", "PUBLIC KEY"] {
@@ -313,6 +313,6 @@ AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAECAQIDBAACAQQ=\n\
 -----END PUBLIC KEY-----\n";
 
 #[test]
-fn a_dsa_key_with_a_short_generator_is_refused_and_not_a_panic() {
+fn dsa_key_with_a_short_generator_is_rejected_without_a_panic() {
     assert_eq!(read_public_key(SHORT_GENERATOR.as_bytes()).err(), Some(Error::InvalidKey));
 }

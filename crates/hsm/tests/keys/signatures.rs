@@ -138,10 +138,10 @@ fn rsa_agrees_with_openssl() {
     assert!(sign(&key.der, &MECHANISMS[8], b"x", &mut random).is_err());
 }
 
-/// Blocks with right and wrong padding, signed by OpenSSL.
+/// OpenSSL signs raw blocks with valid and invalid padding.
 #[test]
 #[ignore = "needs openssl"]
-fn only_what_is_padded_as_a_signature_has_another_digest() {
+fn other_digest_verdict_requires_valid_pkcs1_padding() {
     let scratch = Scratch::new();
     let directory = scratch.path("");
     let mut random = random::from_seed(7, 0);
@@ -182,7 +182,7 @@ fn only_what_is_padded_as_a_signature_has_another_digest() {
 }
 
 #[test]
-fn numbers_longer_than_the_order_are_no_signature() {
+fn ecdsa_signature_with_r_longer_than_the_order_is_malformed() {
     let key = PrivateKey::generate_ec(&CURVES[1], &mut random::from_seed(8, 0)).unwrap();
     let length = usize::from(CURVES[1].key_bits).div_ceil(8);
     for (r, expected) in [(length, Mismatch), (length + 1, Malformed)] {
@@ -193,7 +193,7 @@ fn numbers_longer_than_the_order_are_no_signature() {
 }
 
 #[test]
-fn a_mechanism_of_another_algorithm_is_refused() {
+fn mechanism_for_another_key_type_is_rejected() {
     let mut random = random::from_seed(1, 0);
     let ec = PrivateKey::generate_ec(&CURVES[1], &mut random).unwrap();
     let rsa = PrivateKey::generate_rsa(1024, 65_537, &mut random).unwrap();

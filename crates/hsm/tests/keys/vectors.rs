@@ -15,7 +15,7 @@ use pkcs8::der::Encode;
 enum Verdict {
     Valid,
     Invalid,
-    /// Both results are right.
+    /// The case may be accepted or rejected.
     Acceptable,
 }
 
@@ -53,7 +53,7 @@ fn hexadecimal(field: &str) -> Vec<u8> {
     (0..digits.len()).step_by(2).map(byte).collect()
 }
 
-/// Runs all cases of a file. `expected` has their number, and the number of valid ones.
+/// Runs all cases in a file. `expected` is the total number of cases and the number of valid ones.
 fn run(file: &str, name: &str, expected: (usize, usize), mut check: impl FnMut(&Case<'_>)) {
     let mut group = Vec::new();
     let (mut count, mut valid) = (0, 0);
@@ -92,7 +92,7 @@ fn verify(key: &[u8], mechanism: u32, message: &[u8], signature: &[u8]) -> bool 
 }
 
 #[test]
-fn ecdsa_of_wycheproof() {
+fn ecdsa_passes_wycheproof_vectors() {
     let file = include_str!("../vectors/ecdsa-wycheproof.txt");
     run(file, "ECDSA, Wycheproof", (1240, 586), |case| {
         let [message, signature] = &case.fields[..] else { panic!("{}", case.name) };
@@ -102,7 +102,7 @@ fn ecdsa_of_wycheproof() {
 }
 
 #[test]
-fn ecdsa_of_cavp() {
+fn ecdsa_passes_cavp_vectors() {
     let file = include_str!("../vectors/ecdsa-cavp.txt");
     run(file, "ECDSA, CAVP", (350, 125), |case| {
         let [message, x, y, r, s] = &case.fields[..] else { panic!("{}", case.name) };
@@ -114,7 +114,7 @@ fn ecdsa_of_cavp() {
 }
 
 #[test]
-fn ec_keys_of_cavp() {
+fn ec_keys_pass_cavp_vectors() {
     let file = include_str!("../vectors/ec-keys-cavp.txt");
     run(file, "EC keys, CAVP", (330, 210), |case| {
         let [scalar, x, y] = &case.fields[..] else { panic!("{}", case.name) };
@@ -135,7 +135,7 @@ fn ec_keys_of_cavp() {
 }
 
 #[test]
-fn dsa_keys_of_cavp() {
+fn dsa_keys_pass_cavp_vectors() {
     let file = include_str!("../vectors/dsa-keys-cavp.txt");
     let mut last = None;
     run(file, "DSA keys, CAVP", (20, 20), |case| {
@@ -157,7 +157,7 @@ fn dsa_keys_of_cavp() {
 }
 
 #[test]
-fn rsa_signatures() {
+fn rsa_signatures_pass_published_vectors() {
     let file = include_str!("../vectors/rsa-signatures.txt");
     let mut by_mechanism = [0; 10];
     run(file, "RSA signatures", (456, 95), |case| {
@@ -171,8 +171,8 @@ fn rsa_signatures() {
     assert!(by_mechanism.iter().all(|count| *count > 0), "{by_mechanism:?}");
 }
 
-/// Whether a blob can be unwrapped. An empty key must be refused. If the result isn't the
-/// plaintext, the test fails.
+/// Returns true if `blob` unwraps to `plaintext`, or is rejected because `plaintext` is empty.
+/// Panics if it unwraps to anything else.
 fn opens(
     mechanism: u32,
     parameters: &Parameters<'_>,
@@ -195,7 +195,8 @@ fn opens(
     }
 }
 
-/// Checks the result for a case. A valid but empty one is refused, as [`opens`] has checked.
+/// Checks that unwrapping matches the case's verdict. [`opens`] expects a valid case with an empty
+/// key to be rejected.
 fn check_opening(
     case: &Case<'_>,
     mechanism: u32,
@@ -214,7 +215,7 @@ fn check_opening(
 }
 
 #[test]
-fn rsa_decryption() {
+fn rsa_decryption_passes_published_vectors() {
     let file = include_str!("../vectors/rsa-decryption.txt");
     run(file, "RSA decryption", (355, 97), |case| {
         let [plaintext, blob] = &case.fields[..] else { panic!("{}", case.name) };
@@ -227,7 +228,7 @@ fn rsa_decryption() {
 }
 
 #[test]
-fn key_wrap() {
+fn key_wrap_passes_published_vectors() {
     let file = include_str!("../vectors/key-wrap.txt");
     run(file, "key wrap", (519, 203), |case| {
         let [key, plaintext, blob] = &case.fields[..] else { panic!("{}", case.name) };
@@ -245,7 +246,7 @@ fn key_wrap() {
 }
 
 #[test]
-fn aes_gcm() {
+fn aes_gcm_passes_published_vectors() {
     let file = include_str!("../vectors/aes-gcm.txt");
     run(file, "AES-GCM", (255, 174), |case| {
         let [key, vector, additional_data, plaintext, blob] = &case.fields[..] else {
@@ -258,7 +259,7 @@ fn aes_gcm() {
         };
         let key = WrappingKey::Aes(key);
         check_opening(case, 10, &parameters, key, (blob, plaintext));
-        // Mechanism 11 is the same, with the vector in front.
+        // Mechanism 11 is the same, with the IV prepended.
         if vector.len() == 12 {
             let whole = [&vector[..], blob].concat();
             check_opening(case, 11, &parameters, key, (&whole, plaintext));

@@ -37,7 +37,7 @@ struct ClusterConfig {
     is_shared: bool,
 }
 
-/// A step: the number of the session, and its operation.
+/// A session index and the operation to run in that session.
 type Step = (usize, Operation);
 
 /// Sessions on one state, with the masked objects that they have made.
@@ -207,7 +207,8 @@ fn run(kind: ClusterConfig, seed: u64, steps: &[Step], codes: &mut Codes) -> Res
         if matches!(operation, Operation::InsertMasked(_)) && model.masked() == 0 {
             continue;
         }
-        // The cluster comes first, because the model's numbers refer to handles that already exist.
+        // Run the real cluster first, because the model must resolve handles as they were before
+        // this step.
         let answered = real.apply(*session, operation, &model);
         let expected = model.apply(*session, operation);
         if answered != expected {
@@ -241,14 +242,14 @@ fn shrink(kind: ClusterConfig, seed: u64, mut steps: Vec<Step>) -> Vec<Step> {
 }
 
 #[test]
-fn the_cluster_does_what_the_model_says() {
+fn cluster_matches_the_reference_model() {
     compare(env_or("KMU_MODEL_SEQUENCES", SEQUENCES), false);
 }
 
-/// Without a database server, this uses a directory again.
+/// Runs a fifth as many sequences as the SQLite test.
 #[test]
 #[ignore = "needs postgresql"]
-fn a_cluster_in_a_database_does_the_same() {
+fn postgres_cluster_matches_the_reference_model() {
     compare(env_or("KMU_MODEL_SEQUENCES", SEQUENCES) / 5, true);
 }
 

@@ -69,13 +69,13 @@ pub struct Filter {
     pub shared_with: Option<u16>,
 }
 
-/// A login of a crypto user with the right password.
+/// Generates a crypto user's login with the correct password.
 pub fn draw_login(rng: &mut Rng) -> Operation {
     let (name, user_type, password) = *rng.pick(&USERS[2..]);
     Operation::LogIn { user_type, name, password }
 }
 
-/// Any operation. With `guesses`, one user's password is often guessed.
+/// Generates a random operation. With `guesses`, many are logins as one user with a wrong password.
 pub fn draw(rng: &mut Rng, guesses: bool) -> Operation {
     let handle = rng.next() >> 16;
     if guesses && rng.one_in(4) {

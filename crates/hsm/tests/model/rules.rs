@@ -74,7 +74,7 @@ impl Expected {
 pub struct Model {
     fips_mode: bool,
     failures: [u64; 6],
-    /// The number of the user who is logged in to each session.
+    /// The ID of the user who is logged in to each session.
     sessions: Vec<Option<u16>>,
     keys: BTreeMap<u64, Key>,
     next: u64,

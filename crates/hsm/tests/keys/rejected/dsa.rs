@@ -30,7 +30,7 @@ fn refuse_domain(domain: &Numbers<3>, x: &[u8], y: &[u8], what: &str) {
 }
 
 #[test]
-fn invalid_dsa_domain_parameters() {
+fn invalid_dsa_domain_parameters_are_rejected() {
     let (key, parameters) = (key(), parameters());
     let x = numbers::read_one(&inner(&key.der)).unwrap();
     let y = numbers::read_one(&inner_public(&key.public.der)).unwrap();
@@ -85,9 +85,9 @@ fn of_order(q: &BoxedUint, group: &BoxedUint, modulus: &BoxedUint) -> BoxedUint 
     BoxedMontyForm::new(base, &parameters).pow(&cofactor).retrieve()
 }
 
-/// Domain parameters that are right except that one number isn't prime.
+/// The parameters are valid except that `p` or `q` isn't prime.
 #[test]
-fn dsa_domain_parameters_of_composite_numbers() {
+fn dsa_parameters_with_composite_p_or_q_are_rejected() {
     let mut random = random::from_seed(47, 0);
     let one = BoxedUint::one();
     let prime = |bits: u32, random: &mut random::Random| -> BoxedUint {
@@ -125,7 +125,7 @@ fn dsa_domain_parameters_of_composite_numbers() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn dsa_sizes_that_do_not_belong_together() {
+fn unsupported_dsa_size_combinations_are_rejected() {
     let scratch = Scratch::new();
     let directory = scratch.path("");
     for (bits, order, expected) in [
@@ -149,7 +149,7 @@ fn dsa_sizes_that_do_not_belong_together() {
 }
 
 #[test]
-fn dsa_numbers_out_of_range() {
+fn out_of_range_dsa_components_are_rejected() {
     let (key, parameters) = (key(), parameters());
     let [p, q, _]: Numbers<3> = read(&parameters);
     let y = numbers::read_one(&inner_public(&key.public.der)).unwrap();

@@ -26,7 +26,7 @@ fn order(scratch: &Scratch, name: &str) -> Vec<u8> {
 
 #[test]
 #[ignore = "needs openssl"]
-fn ec_scalars_out_of_range() {
+fn out_of_range_ec_scalars_are_rejected() {
     let scratch = Scratch::new();
     let mut random = random::from_seed(50, 0);
     for curve in &CURVES {
@@ -58,7 +58,7 @@ fn ec_scalars_out_of_range() {
 }
 
 #[test]
-fn invalid_ec_points() {
+fn invalid_ec_points_are_rejected() {
     let mut random = random::from_seed(51, 0);
     for curve in &CURVES {
         let name = curve.openssl_name;
@@ -97,7 +97,7 @@ fn invalid_ec_points() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn curves_that_are_unknown_or_spelt_out() {
+fn unknown_curves_and_explicit_parameters_are_rejected() {
     let scratch = Scratch::new();
     let directory = scratch.path("");
     for name in ["brainpoolP256r1", "secp160r1", "secp112r1", "sect113r1"] {

@@ -11,7 +11,7 @@ use kmu_hsm::crypto::pem::{read_private_key, read_public_key};
 use kmu_hsm::crypto::{Error, numbers, random};
 use kmu_test_support::{Scratch, openssl};
 
-/// Numbers of a SEQUENCE, big endian.
+/// The big-endian INTEGERs of a SEQUENCE.
 pub type Numbers<const COUNT: usize> = [Vec<u8>; COUNT];
 
 /// Reads the numbers of a SEQUENCE.
@@ -19,7 +19,7 @@ pub fn read<const COUNT: usize>(der: &[u8]) -> Numbers<COUNT> {
     numbers::read(der).unwrap().map(|number| number.to_vec())
 }
 
-/// Converts bytes to a number for calculations.
+/// Converts big-endian bytes to a big integer.
 pub fn large(number: &[u8]) -> BoxedUint {
     BoxedUint::from_be_slice_vartime(number)
 }
@@ -37,7 +37,7 @@ pub fn plus(number: &[u8], addend: i64) -> Vec<u8> {
 }
 
 #[test]
-fn parameters_of_another_algorithm() {
+fn mismatched_algorithm_parameters_are_rejected() {
     let mut random = random::from_seed(43, 0);
     let key = PrivateKey::generate_rsa(1024, 65_537, &mut random).unwrap();
     let (private, public) = (inner(&key.der), inner_public(&key.public.der));
@@ -65,7 +65,7 @@ fn parameters_of_another_algorithm() {
 }
 
 #[test]
-fn a_second_version_of_pkcs8_with_another_public_half() {
+fn pkcs8_v2_with_a_mismatched_public_key_is_rejected() {
     let mut random = random::from_seed(44, 0);
     let mut make = |kind: usize| match kind {
         0 => PrivateKey::generate_rsa(1024, 65_537, &mut random).unwrap(),
@@ -91,7 +91,7 @@ fn a_second_version_of_pkcs8_with_another_public_half() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn unknown_algorithms() {
+fn unknown_algorithms_are_rejected() {
     let scratch = Scratch::new();
     let directory = scratch.path("");
     for algorithm in ["ED448", "X25519", "RSA-PSS"] {

@@ -20,7 +20,7 @@ fn refuse_rsa(numbers: &Numbers<9>, what: &str) {
 }
 
 #[test]
-fn rsa_private_keys_whose_numbers_disagree() {
+fn rsa_private_key_with_inconsistent_components_is_rejected() {
     let mut random = random::from_seed(40, 0);
     let key = PrivateKey::generate_rsa(1024, 65_537, &mut random).unwrap();
     let good: Numbers<9> = read(&inner(&key.der));
@@ -60,7 +60,7 @@ fn rsa_private_keys_whose_numbers_disagree() {
 
 /// The rsa crate doesn't check that the factors are prime. All other relations are right here.
 #[test]
-fn rsa_private_keys_with_a_factor_that_is_not_prime() {
+fn rsa_private_key_with_a_composite_factor_is_rejected() {
     let mut random = random::from_seed(41, 0);
     let mut prime = |bits| -> BoxedUint {
         let flavor = crypto_primes::Flavor::Any;
@@ -83,7 +83,7 @@ fn rsa_private_keys_with_a_factor_that_is_not_prime() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn rsa_keys_of_openssl_that_are_too_short_or_too_long_or_have_three_primes() {
+fn rsa_key_with_an_unsupported_size_or_three_primes_is_rejected() {
     let scratch = Scratch::new();
     let directory = scratch.path("");
     for (arguments, expected) in [
@@ -109,7 +109,7 @@ fn rsa_keys_of_openssl_that_are_too_short_or_too_long_or_have_three_primes() {
 }
 
 #[test]
-fn rsa_public_keys_that_cannot_be() {
+fn invalid_rsa_public_keys_are_rejected() {
     let mut random = random::from_seed(42, 0);
     let key = PrivateKey::generate_rsa(1024, 65_537, &mut random).unwrap().public;
     let (n, e) = (key.modulus.clone(), key.public_exponent.clone());
