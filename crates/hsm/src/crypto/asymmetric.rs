@@ -36,7 +36,7 @@ pub struct PublicKey {
     /// RSA modulus, DSA prime (both big endian without leading zeros), or uncompressed EC point
     /// (of Ed25519, the public key).
     pub modulus: Vec<u8>,
-    /// Bits of the modulus or prime; the OpenSSL number of the curve.
+    /// The bit length of the RSA modulus or DSA prime, or an EC curve's OpenSSL NID.
     pub modulus_bits: u32,
     /// RSA public exponent, big endian; empty for the others.
     pub public_exponent: Vec<u8>,
@@ -53,9 +53,9 @@ pub struct PrivateKey {
 }
 
 impl PublicKey {
-    /// Reads and checks a SubjectPublicKeyInfo. Points that are not on their curve, moduli of
-    /// impossible size and DSA parameters that are not prime are refused. The point may have any
-    /// form of SEC 1.
+    /// Parses and validates a SubjectPublicKeyInfo. Rejects points that aren't on their curve,
+    /// unsupported modulus sizes, and DSA parameters that aren't prime. A point may use any SEC 1
+    /// encoding.
     ///
     /// # Errors
     /// [`Error::UnknownAlgorithm`] for anything but an RSA, DSA or EC key,
@@ -91,7 +91,7 @@ impl PublicKey {
         Self::from_rsa(&modulus, &exponent)
     }
 
-    /// Makes an RSA public key from a modulus and an exponent, both big endian.
+    /// Builds an RSA public key from a modulus and an exponent, both big endian.
     ///
     /// # Errors
     /// [`Error::InvalidKey`] if the result isn't an RSA key of 1024 to 4096 bits.
@@ -103,7 +103,7 @@ impl PublicKey {
         Ok(Self { algorithm: Algorithm::Rsa, modulus, modulus_bits, public_exponent, der })
     }
 
-    /// Makes an EC public key from a point in any form of SEC 1 section 2.3.3.
+    /// Builds an EC public key from a point in any encoding of SEC 1 section 2.3.3.
     ///
     /// # Errors
     /// [`Error::InvalidPoint`] if it isn't a point of the curve with the right order.
@@ -151,7 +151,7 @@ impl PublicKey {
 }
 
 impl PrivateKey {
-    /// Reads a PKCS#8 key and brings it into canonical form. The public half is computed. If the
+    /// Reads a PKCS#8 key and converts it to canonical form. The public half is computed. If the
     /// input includes one, it must match.
     ///
     /// # Errors
@@ -198,7 +198,7 @@ impl PrivateKey {
         Self::from_rsa(rsa::from_pkcs1(bytes)?)
     }
 
-    /// Makes an RSA key from its numbers, as [`rsa::private_key_from`] takes them.
+    /// Builds an RSA key from its components. See [`rsa::private_key_from`].
     ///
     /// # Errors
     /// As [`rsa::private_key_from`].
@@ -213,7 +213,7 @@ impl PrivateKey {
         Self::from_rsa(rsa::private_key_from(modulus, public, private, primes, others)?)
     }
 
-    /// Makes an EC key from its secret scalar, big endian.
+    /// Builds an EC key from its secret scalar, big endian.
     ///
     /// # Errors
     /// [`Error::InvalidSecret`] if the scalar is out of the curve's range.
@@ -226,8 +226,8 @@ impl PrivateKey {
         Ok(Self { public: PublicKey::from_der(&rsa::public_key_of(&der)?)?, der })
     }
 
-    /// Reads SEC 1's ECPrivateKey. The curve is given inside, outside, or in both places. The
-    /// scalar may have too many or too few leading zero bytes.
+    /// Reads SEC 1's ECPrivateKey. The curve may be specified in the structure, by `outer`, or
+    /// both. The scalar may have too many or too few leading zero bytes.
     ///
     /// # Errors
     /// As [`PrivateKey::from_der`]; a key without a curve is [`Error::InvalidKey`].
@@ -247,7 +247,7 @@ impl PrivateKey {
         Self::from_pair(curve, &secret, point)
     }
 
-    /// Makes a key from a scalar and the matching public point.
+    /// Builds a key from a scalar and the matching public point.
     fn from_pair(curve: &Curve, secret: &[u8], point: Vec<u8>) -> Result<Self, Error> {
         Ok(Self {
             der: ec_key::private_key_info(curve, secret, &point)?,

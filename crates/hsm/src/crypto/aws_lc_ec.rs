@@ -16,7 +16,7 @@ use aws_lc_sys::{
 };
 use zeroize::Zeroizing;
 
-/// A curve of AWS-LC.
+/// A curve that AWS-LC implements.
 #[derive(Clone, Copy)]
 pub(super) struct AwsLcCurve {
     group: unsafe extern "C" fn() -> *const EC_GROUP,
@@ -29,7 +29,7 @@ pub(super) const P256: AwsLcCurve = AwsLcCurve { group: EC_group_p256, length: 3
 pub(super) const P384: AwsLcCurve = AwsLcCurve { group: EC_group_p384, length: 48 };
 pub(super) const P521: AwsLcCurve = AwsLcCurve { group: EC_group_p521, length: 66 };
 
-/// A value of AWS-LC, and the function that frees it.
+/// An owned pointer to an AWS-LC object, with the function that frees it.
 struct OwnedPtr<T>(NonNull<T>, unsafe extern "C" fn(*mut T));
 
 impl<T> OwnedPtr<T> {
@@ -49,29 +49,29 @@ impl<T> Drop for OwnedPtr<T> {
     }
 }
 
-/// Whether a function of AWS-LC has succeeded.
+/// Converts an AWS-LC return code to an `Option`, clearing the error queue on failure.
 fn succeeded(returned: c_int) -> Option<()> {
     if returned != 1 {
-        // SAFETY: this only forgets the errors of this thread.
+        // SAFETY: this only clears the calling thread's error queue.
         unsafe { ERR_clear_error() };
     }
     (returned == 1).then_some(())
 }
 
 fn number(bytes: &[u8]) -> Option<OwnedPtr<BIGNUM>> {
-    // SAFETY: AWS-LC reads the bytes up to their length, and makes a new number.
+    // SAFETY: the pointer and length come from the same slice, and AWS-LC allocates the result.
     OwnedPtr::new(unsafe { BN_bin2bn(bytes.as_ptr(), bytes.len(), ptr::null_mut()) }, BN_free)
 }
 
 impl AwsLcCurve {
     fn group(self) -> *const EC_GROUP {
-        // SAFETY: the function returns a constant.
+        // SAFETY: the function takes no arguments and returns a pointer to a static group.
         unsafe { (self.group)() }
     }
 
-    /// A key without its halves.
+    /// Allocates an empty key on this curve.
     fn key(self) -> Option<OwnedPtr<EC_KEY>> {
-        // SAFETY: the key is new, and a group is a constant.
+        // SAFETY: the key is newly allocated and non-null, and the group is static.
         unsafe {
             let key = OwnedPtr::new(EC_KEY_new(), EC_KEY_free)?;
             succeeded(EC_KEY_set_group(key.get(), self.group()))?;
@@ -82,7 +82,7 @@ impl AwsLcCurve {
     /// Reads an uncompressed point, and checks that it is on the curve.
     fn point(self, bytes: &[u8]) -> Option<OwnedPtr<EC_POINT>> {
         let (start, length) = (bytes.as_ptr(), bytes.len());
-        // SAFETY: the point is new. AWS-LC reads the bytes up to their length.
+        // SAFETY: the point is newly allocated, and `start` is valid for `length` bytes.
         unsafe {
             let point = OwnedPtr::new(EC_POINT_new(self.group()), EC_POINT_free)?;
             let read =
@@ -99,7 +99,8 @@ impl AwsLcCurve {
         let mut point = vec![0; 1 + 2 * self.length];
         let form = point_conversion_form_t::POINT_CONVERSION_UNCOMPRESSED;
         let (output, length) = (point.as_mut_ptr(), point.len());
-        // SAFETY: both halves are parts of the key. AWS-LC writes no more than the lengths.
+        // SAFETY: `number` and `public` point into `key`, which outlives them. Each output buffer
+        // is passed with its own length.
         let written = unsafe {
             succeeded(EC_KEY_generate_key(key.get()))?;
             let number = EC_KEY_get0_private_key(key.get());
@@ -110,10 +111,10 @@ impl AwsLcCurve {
         (written == length).then_some((secret, point))
     }
 
-    /// Opens a private key, which is as long as the order.
+    /// Loads a private scalar, which is as long as the order.
     pub fn open(self, secret: &[u8]) -> Option<EcKey> {
         let (key, secret) = (self.key()?, number(secret)?);
-        // SAFETY: both values are whole, and the key gets a copy of the number.
+        // SAFETY: both pointers are valid, and the key copies the scalar.
         succeeded(unsafe { EC_KEY_set_private_key(key.get(), secret.get()) })?;
         Some(EcKey { curve: self, key })
     }
@@ -124,7 +125,8 @@ impl AwsLcCurve {
         let (group, no_context) = (self.group(), ptr::null_mut());
         let mut bytes = vec![0; 1 + 2 * self.length];
         let form = point_conversion_form_t::POINT_CONVERSION_UNCOMPRESSED;
-        // SAFETY: all values are whole. AWS-LC writes no more than the length of the buffer.
+        // SAFETY: the group, point and scalar are valid, and the buffer is passed with its own
+        // length.
         let written = unsafe {
             let point = OwnedPtr::new(EC_POINT_new(group), EC_POINT_free)?;
             let (whole, none) = (point.get(), ptr::null());
@@ -134,12 +136,12 @@ impl AwsLcCurve {
         (written == bytes.len()).then_some(bytes)
     }
 
-    /// Verifies a signature, r and s, of a hash with an uncompressed public point.
+    /// Verifies the ECDSA signature (r, s) of `hash` against an uncompressed public point.
     pub fn verify(self, point: &[u8], hash: &[u8], r: &[u8], s: &[u8]) -> Option<()> {
         let (key, point) = (self.key()?, self.point(point)?);
         let (r, s) = (number(r)?, number(s)?);
-        // SAFETY: all values are whole. The key gets a copy of the point, and the signature takes the
-        // numbers over. AWS-LC reads the hash up to its length.
+        // SAFETY: all pointers are valid, and `hash` is passed with its own length. The key copies
+        // the point. The signature takes ownership of `r` and `s`, which are then forgotten.
         unsafe {
             succeeded(EC_KEY_set_public_key(key.get(), point.get()))?;
             let signature = OwnedPtr::new(ECDSA_SIG_new(), ECDSA_SIG_free)?;
@@ -150,7 +152,7 @@ impl AwsLcCurve {
     }
 }
 
-/// An open private key.
+/// A private key loaded into AWS-LC.
 pub(super) struct EcKey {
     curve: AwsLcCurve,
     key: OwnedPtr<EC_KEY>,
@@ -160,16 +162,17 @@ pub(super) struct EcKey {
 unsafe impl Send for EcKey {}
 
 impl EcKey {
-    /// Signs a hash: r and s, each as long as the order.
+    /// Signs a hash. Returns r and s, each as long as the order.
     pub fn sign(&self, hash: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
         let (mut r, mut s) = (ptr::null(), ptr::null());
         let number = |number| {
             let mut bytes = vec![0; self.curve.length];
-            // SAFETY: the number is part of the signature. AWS-LC writes no more than the length.
+            // SAFETY: `number` points into the live signature, and the buffer is passed with its
+            // own length.
             succeeded(unsafe { BN_bn2bin_padded(bytes.as_mut_ptr(), bytes.len(), number) })?;
             Some(bytes)
         };
-        // SAFETY: the key is whole. AWS-LC reads the hash up to its length.
+        // SAFETY: the key is valid, and `hash` is passed with its own length.
         unsafe {
             let signature = ECDSA_do_sign(hash.as_ptr(), hash.len(), self.key.get());
             let signature = OwnedPtr::new(signature, ECDSA_SIG_free)?;
@@ -178,12 +181,12 @@ impl EcKey {
         }
     }
 
-    /// The ECDH secret with an uncompressed point: the coordinate x of their product.
+    /// Computes the ECDH shared secret (the x-coordinate) with a peer's uncompressed point.
     pub fn shared_secret(&self, point: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
         let point = self.curve.point(point)?;
         let mut shared = Zeroizing::new(vec![0; self.curve.length]);
         let (output, length) = (shared.as_mut_ptr().cast(), shared.len());
-        // SAFETY: both values are whole. AWS-LC writes no more than the length of the buffer.
+        // SAFETY: the point and the key are valid, and `output` is valid for `length` bytes.
         let written =
             unsafe { ECDH_compute_key(output, length, point.get(), self.key.get(), None) };
         usize::try_from(written).is_ok_and(|written| written == length).then_some(shared)

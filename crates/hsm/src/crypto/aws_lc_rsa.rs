@@ -8,18 +8,18 @@ use aws_lc_sys::{
     RSA_NO_PADDING, RSA_free, RSA_sign_raw, RSA_size,
 };
 
-/// An open private key.
+/// A private key loaded into AWS-LC.
 pub(super) struct RsaKey(NonNull<RSA>);
 
 // SAFETY: nothing else has a pointer to the key, and AWS-LC doesn't bind keys to threads.
 unsafe impl Send for RsaKey {}
 
 impl RsaKey {
-    /// Opens a key (PKCS#8). `None` if AWS-LC doesn't support it.
+    /// Parses a PKCS#8 key. Returns `None` if AWS-LC doesn't support it.
     pub fn open(private_key: &[u8]) -> Option<Self> {
         let mut rest = CBS { data: private_key.as_ptr(), len: private_key.len() };
-        // SAFETY: AWS-LC reads the bytes up to their length and copies them. The second function adds
-        // an owner to the RSA key, so it outlives the general one.
+        // SAFETY: `rest` covers exactly `private_key`, which AWS-LC copies. `EVP_PKEY_get1_RSA`
+        // increments the RSA key's reference count, so the key outlives the `EVP_PKEY`.
         unsafe {
             let key = NonNull::new(EVP_parse_private_key(&mut rest));
             let rsa = key.and_then(|key| {
@@ -35,11 +35,11 @@ impl RsaKey {
     /// Signs a block. `None` if it isn't below the modulus.
     pub fn sign(&self, block: &[u8]) -> Option<Vec<u8>> {
         let key = self.0.as_ptr();
-        // SAFETY: the key is open. AWS-LC reads the block up to its length, and writes no more than the
-        // length of the buffer.
+        // SAFETY: the key is valid, and both the input and the output buffer are `length` bytes
+        // long.
         unsafe {
             let length = usize::try_from(RSA_size(key)).ok()?;
-            // AWS-LC wants leading zero bytes.
+            // AWS-LC requires the input to be as long as the modulus, so left-pad it with zeros.
             let mut whole = vec![0; length.checked_sub(block.len())?];
             whole.extend_from_slice(block);
             let (mut signature, mut written) = (vec![0; length], 0);

@@ -10,7 +10,7 @@ use zeroize::Zeroizing;
 
 use super::Error;
 
-/// Signs a block.
+/// Applies the raw RSA private-key operation to `block`.
 pub(super) fn sign(
     key: &PrivateKey,
     block: &[u8],
@@ -65,7 +65,7 @@ mod tests {
     use crate::crypto::{engine::Engine, random, rsa, signature::Hash};
 
     #[test]
-    fn both_engines_sign_a_block_alike() {
+    fn both_engines_produce_the_same_raw_rsa_signature() {
         let mut random = random::from_system().unwrap();
         let private = rsa::generate(2048, 65_537, &mut random).unwrap();
         let [fast, portable] =
@@ -78,7 +78,7 @@ mod tests {
     }
 
     #[test]
-    fn a_block_that_the_caller_has_padded_gives_the_usual_signature() {
+    fn raw_signature_of_pkcs1_padded_block_verifies_as_pkcs1() {
         let mut random = random::from_system().unwrap();
         let private = rsa::generate(1024, 65_537, &mut random).unwrap();
         let public = rsa::public_key_of(&private).unwrap();

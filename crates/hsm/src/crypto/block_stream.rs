@@ -28,15 +28,15 @@ pub(crate) struct BlockStream {
     is_padded: bool,
     /// The length of a block in bytes; 1 if data may have any length.
     block: usize,
-    /// Data that don't fill a block yet. When padded data are decrypted, the last block waits here,
-    /// too.
+    /// Buffered input that doesn't fill a block yet. When decrypting with padding, the last full
+    /// block is held back here too.
     rest: Zeroizing<Vec<u8>>,
     /// The number of bytes that can follow before the counter repeats.
     left: u128,
 }
 
 impl BlockStream {
-    /// Starts with a key.
+    /// Starts a multi-part operation with `key`.
     pub fn new(
         scheme: &CipherScheme,
         key: WrappingKey<'_>,
@@ -63,14 +63,14 @@ impl BlockStream {
         Ok(Self { run, direction, is_padded, block, rest: Zeroizing::default(), left })
     }
 
-    /// The length of the output for `more` bytes of data. Only at the end of padded data that are
-    /// decrypted, it is an upper limit.
+    /// The output length for `more` bytes of input. It is exact, except for the last part of a
+    /// padded decryption, where it is an upper bound.
     pub fn max_output(&self, more: usize, is_last: bool) -> usize {
         let all = self.rest.len() + more;
         let whole = all - all % self.block;
         match (self.is_padded, self.direction, is_last) {
             (true, Direction::Encrypt, true) => whole + self.block,
-            // Only the end of the data shows whether the last block has the padding, so it waits.
+            // Hold back the last block, because it contains the padding if no more data follows.
             (true, Direction::Decrypt, false) if whole == all => whole.saturating_sub(self.block),
             _ => whole,
         }
@@ -88,7 +88,7 @@ impl BlockStream {
         Ok(ready)
     }
 
-    /// Ends the data, and returns the remaining output.
+    /// Finishes the operation, and returns the remaining output.
     pub fn finish(mut self) -> Result<Zeroizing<Vec<u8>>, Error> {
         let mut last = std::mem::take(&mut self.rest);
         if self.is_padded && self.direction == Direction::Encrypt {
@@ -160,7 +160,7 @@ fn whole<C: BlockCipherEncrypt>(data: &mut [u8]) -> &mut [Block<C>] {
     Array::slice_as_chunks_mut(data).0
 }
 
-/// Like [`convert`], but also for schemes that take their data in parts.
+/// Like [`convert`], but also for multi-part schemes.
 pub(crate) fn convert_all(
     scheme: &CipherScheme,
     key: WrappingKey<'_>,
@@ -210,7 +210,7 @@ mod tests {
 
     #[test]
     #[ignore = "needs openssl"]
-    fn openssl_encrypts_the_same() {
+    fn multi_part_encryption_matches_openssl() {
         let data: Vec<u8> = (0..=255).cycle().take(480).collect();
         let (aes, des) = ([7; 32], *b"0123456789abcdefghijklmn");
         for (scheme, key, name, iv) in [
@@ -250,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn data_that_dont_fit_are_refused() {
+    fn bad_length_padding_or_iv_and_counter_overflow_are_rejected() {
         let key = WrappingKey::Aes(&[7; 16]);
         let stream = |scheme: &CipherScheme, direction| BlockStream::new(scheme, key, direction);
         for scheme in [CipherScheme::Ecb, CipherScheme::Cbc(BLOCK.into())] {
@@ -269,7 +269,7 @@ mod tests {
         assert!(stream(&CipherScheme::Cbc(vec![1; 12]), Direction::Encrypt).is_err());
         assert!(stream(&CipherScheme::RsaPkcs1, Direction::Encrypt).is_err());
 
-        // Only the last byte of the block is counted, so there is room for one more block.
+        // The counter is only 8 bits wide and at its maximum, so only one block fits.
         let mut end = BLOCK;
         end[15] = 0xff;
         let counter = CipherScheme::Counter { block: end.into(), bits: 8 };

@@ -30,7 +30,7 @@ use super::signature::{Hash, Mechanism, Scheme, Verdict};
 const SERIAL_LENGTH: usize = 16;
 
 /// The start and the end of every certificate's validity, in seconds since 1970: 2018-01-01 and
-/// 2048-01-01. They are fixed, so that a certificate has the same bytes whenever it is made.
+/// 2048-01-01. They are fixed, so that a certificate has the same bytes whenever it is issued.
 const VALIDITY: [u64; 2] = [1_514_764_800, 2_461_449_600];
 
 /// The accepted signature algorithms of certificates (RFC 8017, appendix C; RFC 5758, section 3.2).
@@ -45,11 +45,11 @@ const SIGNATURES: [(&str, Hash, Scheme); 6] = [
 
 /// The contents of a certificate.
 pub struct Statement<'a> {
-    /// The holder's name (RFC 4514), such as `CN=root,O=kmu`.
+    /// The subject's distinguished name (RFC 4514), such as `CN=root,O=kmu`.
     pub subject: &'a str,
-    /// The holder's key: DER of SubjectPublicKeyInfo.
+    /// The subject's public key, as a DER SubjectPublicKeyInfo.
     pub public_key: &'a [u8],
-    /// If the holder is an authority: the number of authorities that may follow below it.
+    /// For a CA certificate, its path length constraint. `None` for an end-entity certificate.
     pub authority: Option<u8>,
 }
 
@@ -57,7 +57,7 @@ pub struct Statement<'a> {
 pub struct Issuer<'a> {
     /// The issuer's name (RFC 4514).
     pub name: &'a str,
-    /// The issuer's key: DER of PKCS#8.
+    /// The issuer's private key, as DER PKCS#8.
     pub private_key: &'a [u8],
 }
 
@@ -82,7 +82,7 @@ pub fn issue(statement: &Statement<'_>, issuer: &Issuer<'_>) -> Result<Vec<u8>, 
         .map_err(|_| Error::Encoding)
 }
 
-/// Makes a certificate request (PKCS#10, DER) for a name (RFC 4514) and a key (DER of PKCS#8).
+/// Creates a DER PKCS#10 certificate signing request for an RFC 4514 name and a DER PKCS#8 key.
 ///
 /// # Errors
 /// As [`issue`].
@@ -96,7 +96,7 @@ pub fn request(subject: &str, key: &[u8]) -> Result<Vec<u8>, Error> {
         .map_err(|_| Error::Encoding)
 }
 
-/// The public key of a certificate's holder: DER of SubjectPublicKeyInfo.
+/// Returns a certificate's public key as a DER SubjectPublicKeyInfo.
 ///
 /// # Errors
 /// [`Error::InvalidKey`] if the DER isn't a certificate.
@@ -106,8 +106,8 @@ pub fn public_key(certificate: &[u8]) -> Result<Vec<u8>, Error> {
     key.to_der().map_err(|_| Error::InvalidKey)
 }
 
-/// Whether each certificate of a chain is signed by the one before it, which must be an authority
-/// with the name that the certificate gives as its issuer. The first one is trusted.
+/// Whether each certificate in `chain` is signed by the previous one, which must be a CA whose
+/// subject matches the certificate's issuer. The first certificate is trusted.
 #[must_use]
 pub fn is_chain(chain: &[&[u8]]) -> bool {
     !chain.is_empty()
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn a_chain_holds_and_a_broken_one_does_not() {
+    fn valid_chain_is_accepted_and_broken_chains_are_rejected() {
         let (root, middle) = (holder("CN=root,O=test", 1), holder("CN=middle", 2));
         let leaf = holder("CN=leaf", 3);
         let first = certificate(&root, &root, Some(1));

@@ -21,7 +21,7 @@ mod tests {
 
     /// The P-256 key of the specification's attribute file.
     #[test]
-    fn the_documented_point_has_the_documented_check_value() {
+    fn ec_check_value_matches_documented_example() {
         let point = "044a0f9d01d10f7437d9fa20995f0cc742552e5ba16d3d7e9a65a33e20ad3e569e\
                      68eb62477a9960a87911e6121d112b698e469a0329a665eba74ee5ac55eae9f5";
         let point = hex(point);

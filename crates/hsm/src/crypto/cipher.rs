@@ -11,17 +11,17 @@ use super::{Error, bare_rsa};
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum CipherScheme {
-    /// Each block on its own.
+    /// Electronic codebook (ECB) mode.
     Ecb,
     /// Cipher block chaining, with this initialization vector.
     Cbc(Vec<u8>),
     /// As [`CipherScheme::Cbc`], with PKCS#7 padding.
     CbcPadded(Vec<u8>),
-    /// Counter mode. Only the last bits of the block are counted.
+    /// Counter (CTR) mode. Only the low `bits` bits of the block are incremented.
     Counter {
         /// The first counter block.
         block: Vec<u8>,
-        /// The number of bits that are counted.
+        /// The width of the counter in bits.
         bits: u32,
     },
     /// AES-GCM: the encrypted data, then the tag.
@@ -33,8 +33,8 @@ pub enum CipherScheme {
         /// The length of the tag in bytes.
         tag_length: usize,
     },
-    /// As [`CipherScheme::Gcm`], but the HSM generates the initialization vector and puts it in
-    /// front.
+    /// As [`CipherScheme::Gcm`], but the HSM generates the initialization vector and prepends it to
+    /// the ciphertext.
     GcmWithVector {
         /// Data that are authenticated, but not encrypted.
         additional_data: Vec<u8>,
@@ -50,7 +50,7 @@ pub enum CipherScheme {
         /// The label.
         label: Vec<u8>,
     },
-    /// RSA-OAEP with a hash function of its own for the mask.
+    /// RSA-OAEP with a separate hash function for MGF1.
     RsaOaepWithMask {
         /// The hash function of the label.
         hash: Hash,
@@ -106,7 +106,7 @@ pub enum Direction {
     Decrypt,
 }
 
-/// Encrypts or decrypts data in one step, for schemes that don't take parts.
+/// Encrypts or decrypts data in one step, for single-part schemes.
 pub(crate) fn convert(
     scheme: &CipherScheme,
     key: WrappingKey<'_>,

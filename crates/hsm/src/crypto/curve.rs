@@ -107,7 +107,7 @@ impl Curve {
         matches!(self.arithmetic, Binary(_))
     }
 
-    /// Whether the curve has its own kind of signatures instead of ECDSA.
+    /// Whether this is an Edwards curve, which signs with EdDSA instead of ECDSA.
     #[must_use]
     pub fn is_edwards(&self) -> bool {
         self.arithmetic == Edwards
@@ -131,7 +131,8 @@ impl Curve {
         }
     }
 
-    /// Brings a private key to the length of the order, by adding or removing leading zero bytes.
+    /// Resizes a private scalar to the length of the order, by adding or removing leading zero
+    /// bytes.
     ///
     /// # Errors
     /// [`Error::InvalidSecret`] if the number is too long.
@@ -181,8 +182,8 @@ impl Curve {
         }
     }
 
-    /// The ECDH secret of a private key and another party's uncompressed point: the coordinate x of
-    /// their product (SP 800-56A section 5.7.1.2).
+    /// Computes the ECDH shared secret (the x-coordinate) from a private key and a peer's
+    /// uncompressed point (SP 800-56A section 5.7.1.2).
     ///
     /// # Errors
     /// [`Error::InvalidPoint`], [`Error::InvalidSecret`], and [`Error::UnknownCurve`] for a curve
@@ -214,7 +215,8 @@ impl Curve {
         }
     }
 
-    /// Verifies a signature, r and s, big endian of any length, of a hash with a public point.
+    /// Verifies the ECDSA signature (r, s) of `hash` against a public point. Both integers are
+    /// big-endian and may have any number of leading zeros.
     #[must_use]
     pub fn verify_prehash(&self, point: &[u8], hash: &[u8], r: &[u8], s: &[u8]) -> bool {
         self.verify(Engine::AwsLc, point, hash, r, s)
@@ -257,7 +259,8 @@ impl Curve {
     }
 }
 
-/// Brings a number to exactly `length` bytes, if it fits.
+/// Adds or strips leading zeros so that `number` is `length` bytes long. Returns `None` if it is
+/// too large.
 fn fixed_length(number: &[u8], length: usize) -> Option<Vec<u8>> {
     let leading = number.len().saturating_sub(length);
     let (zeros, rest) = number.split_at(leading);
@@ -284,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn a_generated_point_is_valid_and_a_changed_one_is_not() {
+    fn generated_point_is_valid_and_corrupted_point_is_rejected() {
         let mut random = random::from_seed(1, 0);
         for curve in &CURVES {
             let secret = curve.generate_secret(&mut random);
@@ -298,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn a_secret_out_of_range_is_refused() {
+    fn out_of_range_private_scalar_is_rejected() {
         for curve in &CURVES {
             let length = usize::from(curve.key_bits).div_ceil(8);
             for secret in [vec![0; length], vec![0xff; length], vec![1; length + 1], vec![]] {

@@ -18,7 +18,7 @@ pub enum Derivation {
         point: Vec<u8>,
         /// The hash function of ANSI X9.63. Without one, the shared secret itself is the key.
         hash: Option<Hash>,
-        /// Data that both parties add.
+        /// The X9.63 SharedInfo, which both parties pass to the KDF.
         shared_info: Vec<u8>,
     },
     /// From a secret key, in counter mode.
@@ -69,7 +69,7 @@ fn last_bytes(shared: &[u8], length: usize) -> Result<Zeroizing<Vec<u8>>, Error>
     Ok(Zeroizing::new(shared[start..].to_vec()))
 }
 
-/// The function of ANSI X9.63 (SEC 1, section 3.6.1).
+/// The ANSI X9.63 KDF (SEC 1, section 3.6.1).
 fn expand(hash: Hash, shared: &[u8], info: &[u8], length: usize) -> Zeroizing<Vec<u8>> {
     let mut bytes = Zeroizing::new(Vec::with_capacity(length + hash.length()));
     for counter in 1_u32.. {
@@ -108,7 +108,7 @@ fn count(
     Ok(bytes)
 }
 
-/// A number with a length of `width` bytes.
+/// Encodes `value` as a big-endian integer of `width` bytes.
 fn number(value: usize, width: usize) -> Result<Vec<u8>, Error> {
     let bytes = (value as u64).to_be_bytes();
     let start = bytes.len().checked_sub(width).ok_or(Error::InvalidParameters)?;
@@ -124,7 +124,7 @@ mod tests {
     use crate::crypto::{curve, random};
 
     #[test]
-    fn both_sides_get_the_same_key() {
+    fn ecdh_derives_the_same_key_for_both_parties() {
         let mut random = random::from_seed(3, 0);
         for id in [1, 2, 13, 14, 15, 16] {
             let curve = curve::by_id(id).unwrap();
@@ -158,7 +158,7 @@ mod tests {
 
     #[test]
     #[ignore = "needs openssl"]
-    fn openssl_derives_the_same_bytes() {
+    fn x963_and_counter_kdfs_match_openssl() {
         let (secret, info) = ([7; 32], [1, 2, 3]);
         for (hash, name) in [(Hash::Sha1, "SHA1"), (Hash::Sha384, "SHA384")] {
             let options = [
@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_that_dont_fit_are_refused() {
+    fn kdf_field_with_invalid_width_or_oversized_value_is_rejected() {
         assert_eq!(number(300, 2), Ok(vec![1, 44]));
         assert_eq!(number(300, 1), Err(Error::KeyLength));
         assert_eq!(number(1, 0), Err(Error::KeyLength));

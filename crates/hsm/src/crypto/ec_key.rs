@@ -15,11 +15,11 @@ pub const EC_PUBLIC_KEY: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.2.84
 
 /// The parts of an ECPrivateKey, unchecked.
 pub struct EcPrivateKey<'a> {
-    /// The private number, big endian.
+    /// The private scalar, big-endian.
     pub scalar: &'a [u8],
     /// The curve, which may be given outside the structure instead.
     pub curve: Option<&'static Curve>,
-    /// The public key, in any form of SEC 1.
+    /// The public point, in any SEC 1 encoding.
     pub point: Option<&'a [u8]>,
 }
 
@@ -106,7 +106,8 @@ pub fn subject_public_key_info(curve: &Curve, point: &[u8]) -> Result<Vec<u8>, E
     SubjectPublicKeyInfo { algorithm, subject_public_key }.to_der().map_err(|_| Error::Encoding)
 }
 
-/// The identifier of a curve: a parameter of id-ecPublicKey, or an algorithm of its own.
+/// The AlgorithmIdentifier for keys on `curve`: id-ecPublicKey with the curve as its parameter, or
+/// Ed25519's own OID.
 fn algorithm(curve: &Curve) -> AlgorithmIdentifier<Any> {
     let name = curve.object_identifier;
     if curve.is_edwards() {

@@ -22,8 +22,8 @@ pub fn public_key(secret: &[u8]) -> Result<Vec<u8>, Error> {
     Ok(key_pair(secret)?.public_key().as_ref().to_vec())
 }
 
-/// Checks that this is a valid public key, and not one of the few weak ones for which anyone can
-/// sign.
+/// Checks that `public` is a valid public key and not a weak (low-order) one, for which anyone can
+/// forge signatures.
 pub fn check_public(public: &[u8]) -> Result<(), Error> {
     let key = verifying_key(public).filter(|key| !key.is_weak());
     key.map(|_| ()).ok_or(Error::InvalidPoint)
@@ -56,7 +56,7 @@ pub fn verify_hash(public: &[u8], hash: &[u8], signature: &[u8]) -> bool {
     key.verify_prehashed_strict(hashed, None, &signature).is_ok()
 }
 
-/// A finished hash that poses as a hash function, because the library expects one.
+/// Wraps a precomputed digest as a hasher, which is what ed25519-dalek's prehashed API takes.
 #[derive(Default)]
 struct Hashed(Output<Sha512>);
 

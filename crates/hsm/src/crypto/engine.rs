@@ -7,7 +7,7 @@
 pub enum Engine {
     /// Fast. It generates its own random numbers, so keys and signatures can't be reproduced.
     AwsLc,
-    /// Draws all random numbers from the caller's generator, so that a seed reproduces all keys and
+    /// Takes all randomness from the caller's generator, so that a seed reproduces all keys and
     /// signatures.
     Portable,
 }

@@ -7,10 +7,10 @@ use pkcs8::PrivateKeyInfoRef;
 use super::curve::Curve;
 use super::{Error, numbers, pem};
 
-/// The filling of a fake number, as a 32-bit word in host order.
+/// The 32-bit pattern that fills a fake private value. It is stored little-endian.
 const FILL: u32 = 0xeefc_fcea;
 
-/// The mark in files of imported keys. It is recognized, but never written.
+/// The marker in the fake PEM files of imported keys. It is recognized, but never written.
 const IMPORTED: u32 = 0xcafe_feed;
 
 /// The position of the handle in an RSA key's private exponent and in an EC key's scalar.
@@ -91,8 +91,8 @@ pub fn ec_handle(scalar: &[u8]) -> Option<u64> {
     read(scalar, EC_OFFSET)
 }
 
-/// The handle in a secret number. It has marks before and behind the handle. If only one of them is
-/// there, the file is damaged, and yet no real key, with which OpenSSL could sign.
+/// Extracts the handle from a fake private value. The handle has a marker on each side, and either
+/// one is enough: a damaged fake must not be mistaken for a real key that OpenSSL could sign with.
 fn read(number: &[u8], offset: usize) -> Option<u64> {
     let (first, behind) = (number.first_chunk()?, number.get(offset..)?);
     let (handle, behind) = behind.split_first_chunk()?;
@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_reference_is_no_real_key() {
+    fn fake_key_with_one_damaged_marker_is_still_recognized() {
         let number = filled(256, RSA_OFFSET, 0x40019).unwrap();
         for at in [0, 3, 16, 19] {
             let mut damaged = number.clone();
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn the_scalar_has_the_documented_length_and_place() {
+    fn fake_ec_scalar_has_documented_length_and_handle_offset() {
         for (id, length) in [(1, 24), (2, 32), (16, 32), (14, 48), (13, 32), (15, 72)] {
             let curve = curve::by_id(id).unwrap();
             let secret = curve.generate_secret(&mut crate::crypto::random::from_seed(1, 0));
@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fake_is_told_from_a_real_key() {
+    fn examine_distinguishes_fake_and_real_keys() {
         let modulus = [0xc1; 256];
         let text = rsa(&modulus, &[1, 0, 1], 262_169).unwrap();
         assert_eq!(examine(text.as_bytes()), Ok(Examined::Handle(262_169)));

@@ -18,8 +18,8 @@ pub(super) fn sign(key: &RsaKeyPair, scheme: HashScheme, hash: &[u8]) -> Option<
     Some(signature)
 }
 
-/// Verifies the signature of a hash with a SubjectPublicKeyInfo. Also returns false if AWS-LC can't
-/// tell: it supports neither SHA-1, nor short keys, nor salts of another length than the hash.
+/// Verifies the signature of a hash with a SubjectPublicKeyInfo. Also returns false for what AWS-LC
+/// doesn't support: SHA-1, short keys, and PSS salts that differ in length from the hash.
 pub(super) fn verify(public_key: &[u8], scheme: HashScheme, hash: &[u8], signature: &[u8]) -> bool {
     let Some((padding, RsaPssSaltLength::Digest, digest)) = rsa_padding(scheme, hash) else {
         return false;

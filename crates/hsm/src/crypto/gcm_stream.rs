@@ -7,23 +7,23 @@ use super::Error;
 use super::cipher::{CipherScheme, Direction, convert};
 use super::wrap::WrappingKey;
 
-/// The most bytes of a message. All of them are in memory until its end.
+/// The maximum message length in bytes. The whole message is buffered in memory.
 const MAX_LENGTH: usize = 1 << 30;
 
-/// Encrypts or decrypts a message in parts. Each part is encrypted at once. Decrypted data come
-/// only at the end, after the tag was checked.
+/// A multi-part AES-GCM operation. Encryption returns each part's ciphertext immediately.
+/// Decryption returns no plaintext until the tag has been verified.
 pub struct GcmStream {
     scheme: CipherScheme,
     direction: Direction,
     tag_length: usize,
-    /// The data so far.
+    /// All input received so far.
     data: Zeroizing<Vec<u8>>,
-    /// Encrypted zeros, which are the key stream.
+    /// The keystream, obtained by encrypting zeros.
     stream: Zeroizing<Vec<u8>>,
 }
 
 impl GcmStream {
-    /// Starts a message, if the scheme is AES-GCM with a given vector.
+    /// Returns `None` unless `scheme` is AES-GCM with a caller-supplied IV.
     pub fn new(scheme: &CipherScheme, direction: Direction) -> Option<Self> {
         let CipherScheme::Gcm { tag_length, .. } = *scheme else { return None };
         let (data, stream) = Default::default();
@@ -40,7 +40,7 @@ impl GcmStream {
         }
     }
 
-    /// Takes a part, and returns the finished output.
+    /// Processes the next part, and returns any output that is ready.
     pub fn update(
         &mut self,
         key: WrappingKey<'_>,
@@ -56,17 +56,17 @@ impl GcmStream {
             return Ok(Zeroizing::default());
         }
         if self.stream.len() < end {
-            // The stream doubles, so the work is linear in the length of the message.
+            // Doubling the keystream keeps the total work linear in the message length.
             let zeros = vec![0; end.next_power_of_two()];
             self.stream = convert(&self.scheme, key, Direction::Encrypt, &zeros, random)?;
-            // A second tag for the same vector must never leave.
+            // Drop the tag: revealing two tags for the same IV would allow forgeries.
             self.stream.truncate(zeros.len());
         }
         let encrypted = part.iter().zip(&self.stream[start..]).map(|(byte, mask)| byte ^ mask);
         Ok(Zeroizing::new(encrypted.collect()))
     }
 
-    /// Takes the last part, and returns the remaining output.
+    /// Processes the last part, and returns the remaining output.
     pub fn finish(
         mut self,
         key: WrappingKey<'_>,

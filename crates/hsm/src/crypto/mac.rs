@@ -16,7 +16,7 @@ pub enum MacScheme {
 }
 
 impl MacScheme {
-    /// The authentication code of a message.
+    /// Computes the MAC of `message`.
     ///
     /// # Errors
     /// [`Error::KeyLength`] if the key doesn't have the length of an AES key.
@@ -46,7 +46,7 @@ impl MacScheme {
         }
     }
 
-    /// The length of a code in bytes.
+    /// The length of the MAC in bytes.
     #[must_use]
     pub fn length(self) -> usize {
         match self {
@@ -56,10 +56,10 @@ impl MacScheme {
     }
 }
 
-/// The length of kmu's own authentication codes in bytes.
+/// The length in bytes of the MACs that kmu uses internally.
 pub const MAC_LENGTH: usize = 32;
 
-/// The authentication code of a message (HMAC-SHA-256).
+/// Computes the HMAC-SHA-256 of `message`.
 #[must_use]
 pub fn authenticate(key: &[u8; 32], message: &[u8]) -> [u8; MAC_LENGTH] {
     let mut code = [0; MAC_LENGTH];
@@ -80,7 +80,7 @@ mod tests {
 
     /// RFC 4231 section 4.3, and SP 800-38B appendix D.1 (the empty message).
     #[test]
-    fn published_codes_are_reproduced() {
+    fn hmac_and_cmac_match_published_test_vectors() {
         let code = |scheme: MacScheme, key: &[u8], message: &[u8]| {
             let code = scheme.code(key, message).unwrap();
             assert_eq!(code.len(), scheme.length());
@@ -102,7 +102,7 @@ mod tests {
 
     #[test]
     #[ignore = "needs openssl"]
-    fn openssl_computes_the_same_code() {
+    fn hmac_sha256_matches_openssl() {
         let key = [0xab; 32];
         let option = format!("hexkey:{}", digits(&key));
         let arguments = ["dgst", "-sha256", "-binary", "-mac", "HMAC", "-macopt", option.as_str()];
@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn a_changed_bit_anywhere_is_noticed() {
+    fn modified_message_key_or_mac_fails_verification() {
         let key = [7; 32];
         let code = authenticate(&key, b"message");
         assert!(is_authentic(&key, b"message", &code));

@@ -11,7 +11,7 @@ use zeroize::Zeroizing;
 use super::Error;
 use super::asymmetric::{Algorithm, PrivateKey, PublicKey};
 
-/// A parameter set, which decides the lengths of keys and signatures.
+/// A parameter set, which determines the lengths of keys and signatures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ParameterSet {
     /// ML-DSA-44.
@@ -85,7 +85,7 @@ impl ParameterSet {
         Ok(PrivateKey { public, der })
     }
 
-    /// The seed of a PKCS#8 key, and the private key of FIPS 204 that follows from it.
+    /// The seed of a PKCS#8 key, and the private key of FIPS 204 expanded from it.
     pub(crate) fn seed_and_key(self, private_key: &[u8]) -> Result<[Zeroizing<Vec<u8>>; 2], Error> {
         for_set!(self, seed_and_key(private_key))
     }
@@ -140,7 +140,7 @@ where
     P: MlDsaParams + AssociatedAlgorithmIdentifier<Params = AnyRef<'static>>,
 {
     let key = SigningKey::<P>::from_pkcs8_der(private_key).map_err(|_| Error::InvalidKey)?;
-    // The crate prefers seeds, but PKCS#11 has both forms.
+    // The crate deprecates expanded keys, but PKCS#11 exposes both the seed and the expanded key.
     #[allow(deprecated)]
     let expanded = Zeroizing::new(key.expanded_key().to_expanded());
     Ok([key.as_seed().to_vec(), expanded.to_vec()].map(Zeroizing::new))

@@ -48,7 +48,7 @@ pub enum Error {
     /// A public point is malformed, not on its curve, or not of the right order.
     #[error("the public key is not a point of the curve with the right order")]
     InvalidPoint,
-    /// No key can have these parameters.
+    /// The parameters are invalid for the algorithm.
     #[error("no key can have these parameters")]
     InvalidParameters,
     /// The DER isn't a key of the expected kind.
@@ -66,13 +66,13 @@ pub enum Error {
     /// An RSA key with more than two primes.
     #[error("the key has more than two primes")]
     SeveralPrimes,
-    /// The two halves of a pair, or two statements about a key, contradict each other.
+    /// The private and public keys don't match, or a key's fields contradict each other.
     #[error("the private key and the public key do not belong together")]
     Mismatch,
-    /// A text without a key of the expected kind.
+    /// The PEM input has no key of the expected kind.
     #[error("it contains no PEM key of the kind that is needed")]
     NoKey,
-    /// A text with more than one key.
+    /// The PEM input has more than one key.
     #[error("there is more than one key in it")]
     SeveralKeys,
     /// A key that is protected with a password.
@@ -95,8 +95,8 @@ pub enum Error {
     /// The key is too short or too long for the mechanism and the wrapping key.
     #[error("the mechanism cannot wrap a key of this length")]
     PlaintextLength,
-    /// A wrapped key is changed, cut short, or made with another key, mechanism or parameters. The
-    /// error doesn't say which, so that it can't serve as an oracle.
+    /// A wrapped key was modified, truncated, or created with a different key, mechanism or
+    /// parameters. The error doesn't say which, so that it can't serve as an oracle.
     #[error("the wrapped key does not open with this wrapping key")]
     Unwrap,
     /// A structure is too long for DER.

@@ -7,7 +7,7 @@ use zeroize::Zeroizing;
 
 use super::Error;
 
-/// A number, which may be secret.
+/// A big-endian unsigned integer. It may be secret, so it is zeroized on drop.
 pub type Number = Zeroizing<Vec<u8>>;
 
 /// Reads a SEQUENCE of exactly `COUNT` numbers, with no data after it.
@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_written_is_read() {
+    fn integer_sequence_round_trips() {
         let der = write(&[&[0, 0, 5], &[0x80], &[]]).unwrap();
         assert_eq!(*der, [0x30, 10, 2, 1, 5, 2, 2, 0, 0x80, 2, 1, 0]);
         let [first, second, third] = read(&der).unwrap();
@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn more_fewer_and_other_things_are_refused() {
+    fn wrong_count_trailing_bytes_and_malformed_der_are_rejected() {
         let der = write(&[&[1], &[2]]).unwrap();
         assert!(read::<1>(&der).is_err());
         assert!(read::<3>(&der).is_err());
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn bits_are_counted_from_the_highest() {
+    fn bit_length_ignores_leading_zero_bits() {
         assert_eq!([&[][..], &[0], &[1], &[0xff], &[1, 0]].map(bits), [0, 0, 1, 8, 9]);
     }
 }

@@ -6,7 +6,7 @@ use zeroize::Zeroizing;
 /// The length of a salt in bytes.
 pub const SALT_LENGTH: usize = 16;
 
-/// The cost of one guess.
+/// The Argon2id cost parameters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cost {
     /// Memory in KiB, at least 8.
@@ -21,7 +21,7 @@ impl Cost {
     /// single command waits least.
     pub const AT_REST: Self = Self { memory: 7168, passes: 5 };
 
-    /// For states in memory, which no attacker can guess against.
+    /// For in-memory states, which aren't exposed to offline guessing.
     pub const LOWEST: Self = Self { memory: 8, passes: 1 };
 }
 
@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_key_follows_from_password_salt_and_cost() {
+    fn derived_key_depends_on_password_salt_and_cost() {
         let key = |password, salt: &[u8], cost| derive_key(password, salt, cost).unwrap();
         let base = key("secret", b"0123456789abcdef", Cost::LOWEST);
         assert_eq!(base, key("secret", b"0123456789abcdef", Cost::LOWEST));

@@ -13,7 +13,7 @@ pub const ITERATIONS: RangeInclusive<u32> = 1..=10_000;
 pub const KEY_LENGTH: usize = 24;
 
 /// Derives a DES3 key from a password: 24 bytes of PBKDF2-HMAC-SHA1, adjusted to odd parity. The
-/// function is kmu's choice, because the original's isn't published.
+/// function is kmu's choice, because the real HSM's isn't published.
 ///
 /// # Errors
 /// [`Error::Iterations`] if `iterations` is outside [`ITERATIONS`].
@@ -40,7 +40,7 @@ mod tests {
 
     /// RFC 6070: PBKDF2-HMAC-SHA1. The key must begin with these bytes, except for the parity bits.
     #[test]
-    fn keys_are_those_of_rfc_6070() {
+    fn pbkdf2_keys_match_rfc_6070_test_vectors() {
         for (iterations, expected) in [
             (1, [0x0c, 0x60, 0xc8, 0x0f, 0x96, 0x1f, 0x0e, 0x71, 0xf3, 0xa9]),
             (2, [0xea, 0x6c, 0x01, 0x4d, 0xc7, 0x2d, 0x6f, 0x8c, 0xcd, 0x1e]),
@@ -75,7 +75,7 @@ mod tests {
 
     #[test]
     #[ignore = "needs openssl"]
-    fn keys_are_those_of_openssl_but_for_parity() {
+    fn pbkdf2_keys_match_openssl_except_for_parity_bits() {
         for (password, salt, iterations) in
             [("password", "salt", 1), ("a longer password", "NaCl", 1000), ("p", "s", 10_000)]
         {

@@ -12,7 +12,7 @@ use zeroize::Zeroizing;
 use super::asymmetric::{DSA, PrivateKey, PublicKey};
 use super::{Error, numbers};
 
-/// Upper limit for the length of a text. Files with keys are much shorter.
+/// The maximum size of PEM input in bytes. Real key files are much smaller.
 pub const MAX_LENGTH: usize = 64 * 1024;
 
 const PRIVATE_LABELS: [&str; 5] = [
@@ -22,8 +22,8 @@ const PRIVATE_LABELS: [&str; 5] = [
 /// The label of a block, and its content.
 type Block = (String, Zeroizing<Vec<u8>>);
 
-/// Reads the private key in a text: PKCS#8, PKCS#1 (RSA), SEC 1 (EC), or OpenSSL's own form (DSA).
-/// Other blocks, such as EC PARAMETERS, are skipped.
+/// Reads the private key in PEM input: PKCS#8, PKCS#1 (RSA), SEC 1 (EC), or OpenSSL's own form
+/// (DSA). Other blocks, such as EC PARAMETERS, are skipped.
 ///
 /// # Errors
 /// [`Error::NoKey`] without a private key, [`Error::SeveralKeys`] with more than one,
@@ -39,7 +39,7 @@ pub fn read_private_key(text: &[u8]) -> Result<PrivateKey, Error> {
     }
 }
 
-/// Reads the public key in a text: SubjectPublicKeyInfo, or PKCS#1 (RSA).
+/// Reads the public key in PEM input: SubjectPublicKeyInfo, or PKCS#1 (RSA).
 ///
 /// # Errors
 /// As [`read_private_key`].
@@ -51,7 +51,7 @@ pub fn read_public_key(text: &[u8]) -> Result<PublicKey, Error> {
     }
 }
 
-/// Reads the certificate in a text, and returns its DER.
+/// Reads the certificate in PEM input, and returns its DER.
 ///
 /// # Errors
 /// As [`read_private_key`].
@@ -59,7 +59,7 @@ pub fn read_certificate(text: &[u8]) -> Result<Vec<u8>, Error> {
     block(text, &["CERTIFICATE"]).map(|(_, der)| der.to_vec())
 }
 
-/// Reads all certificates in a text, at least one, and returns their DER in the same order.
+/// Reads all certificates in PEM input, at least one, and returns their DER in the same order.
 ///
 /// # Errors
 /// [`Error::NoKey`] without a certificate, and [`Error::InvalidKey`] for a damaged one.
@@ -120,17 +120,17 @@ fn blocks(text: &[u8], labels: &[&str]) -> Result<Vec<Block>, Error> {
     Ok(found)
 }
 
-/// The label in the first or last line of a block.
+/// The label of a `BEGIN` or `END` line.
 fn boundary<'text>(line: &'text str, start: &str) -> Option<&'text str> {
     line.strip_prefix(start)?.strip_suffix("-----")
 }
 
-/// The text of a block, up to its last line.
+/// Collects a block's body, up to its `END` line.
 fn body<'text>(
     lines: &mut impl Iterator<Item = &'text str>,
     label: &str,
 ) -> Result<Zeroizing<String>, Error> {
-    // Large enough for every text, because growing would leave secret data behind in memory.
+    // Allocate the maximum up front, because reallocating would leave secrets behind in memory.
     let mut body = Zeroizing::new(String::with_capacity(MAX_LENGTH));
     for line in lines {
         match boundary(line, "-----END ") {
@@ -142,7 +142,7 @@ fn body<'text>(
     Err(Error::NoKey)
 }
 
-/// Decodes the text of a block.
+/// Decodes a block's Base64 body.
 fn decode(body: &str) -> Result<Zeroizing<Vec<u8>>, Error> {
     if body.starts_with("Proc-Type:") && body.contains("ENCRYPTED") {
         return Err(Error::Encrypted);

@@ -30,7 +30,7 @@ pub enum PrimeCurve {
     K256,
 }
 
-/// What the crates offer for each curve.
+/// Shorthand for the trait bounds that every supported curve satisfies.
 trait PrimeOrder:
     EcdsaCurve<FieldBytesSize: ModulusSize>
     + CurveArithmetic<AffinePoint: FromSec1Point<Self> + ToSec1Point<Self>>
@@ -91,8 +91,8 @@ impl PrimeCurve {
         for_curve!(self, decompress(point))
     }
 
-    /// The ECDH secret of a private key and an uncompressed point: the coordinate x of their
-    /// product.
+    /// Computes the ECDH shared secret (the x-coordinate) from a private key and a peer's
+    /// uncompressed point.
     ///
     /// # Errors
     /// As [`PrimeCurve::public_point`] and [`PrimeCurve::check_public`].
@@ -114,7 +114,8 @@ impl PrimeCurve {
         for_curve!(self, sign_prehash(secret, hash, random, self.aws_lc()))
     }
 
-    /// Verifies a signature, r and s as long as the order, of a hash with a public point.
+    /// Verifies the ECDSA signature (r, s) of `hash` against a public point. Both integers must be
+    /// as long as the order.
     #[must_use]
     pub fn verify_prehash(self, point: &[u8], hash: &[u8], r: &[u8], s: &[u8]) -> bool {
         for_curve!(self, verify_prehash(point, hash, r, s))
@@ -204,7 +205,7 @@ fn public_point<C: PrimeOrder>(
     Ok(generator_multiple(&secret, fast))
 }
 
-/// The multiple of the base point, in uncompressed form.
+/// Multiplies the base point by `scalar`, and returns the uncompressed result.
 fn generator_multiple<C: PrimeOrder>(
     scalar: &NonZeroScalar<C>,
     fast: Option<aws_lc_ec::AwsLcCurve>,
@@ -248,7 +249,7 @@ mod tests {
     use crate::test_support::hex;
 
     #[test]
-    fn the_fast_path_gives_the_results_of_the_portable_one() {
+    fn aws_lc_and_portable_code_produce_the_same_points_and_signatures() {
         for curve in [PrimeCurve::P224, PrimeCurve::P256, PrimeCurve::P384, PrimeCurve::P521] {
             let fast = curve.aws_lc();
             for seed in 0..50 {
@@ -297,7 +298,7 @@ mod tests {
 
     /// RFC 6979 appendix A.2.5: P-256, SHA-256, message "sample".
     #[test]
-    fn a_known_nonce_makes_the_known_signature() {
+    fn ecdsa_with_fixed_nonce_matches_rfc_6979_test_vector() {
         let secret = hex("c9afa9d845ba75166b5c215767b1d6934e50c3db36e89b127b8a622b120f6721");
         let nonce = hex("a6e3c57dd01abe90086538398355dd4c3b17aa873382b0f24d6129493d8aad60");
         let hash = hex("af2bdbe1aa9b6ec1e2ade1d694f41fc71a831d0268e9891562113d8a62add1bf");

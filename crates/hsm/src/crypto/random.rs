@@ -27,7 +27,7 @@ pub fn from_seed(seed: u64, position: u64) -> Random {
     random
 }
 
-/// Gives a generator a new key, so that its earlier output can't be computed from its state.
+/// Rekeys a generator, so that its earlier output can't be recovered from its state.
 pub fn erase_past(random: &mut Random) {
     let mut key = Zeroizing::new([0; 32]);
     random.fill_bytes(key.as_mut());
@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_erased_past_cannot_be_computed_again() {
+    fn erase_past_replaces_the_seed() {
         let mut random = from_seed(7, 3);
         let before = random.get_seed();
         random.next_u64();
@@ -57,7 +57,7 @@ mod tests {
     }
 
     #[test]
-    fn generators_beside_each_other_differ_and_repeat() {
+    fn sibling_generators_are_distinct_and_deterministic() {
         let first = || from_seed(7, 3);
         let second = || beside(&first());
         assert_eq!(second().next_u64(), second().next_u64());
@@ -68,7 +68,7 @@ mod tests {
     }
 
     #[test]
-    fn a_seed_repeats_and_the_system_does_not() {
+    fn seeded_generator_is_deterministic_and_system_generator_is_not() {
         assert_eq!(from_seed(7, 0).next_u64(), from_seed(7, 0).next_u64());
         assert_ne!(from_seed(7, 0).next_u64(), from_seed(8, 0).next_u64());
         assert_ne!(from_system().unwrap().next_u64(), from_system().unwrap().next_u64());

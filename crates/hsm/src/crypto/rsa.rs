@@ -24,7 +24,7 @@ pub(super) const RSA: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.2.840.1
 /// The maximum length of a modulus in bits.
 pub const MAX_MODULUS_BITS: usize = 4096;
 
-/// The minimum length in bits of a modulus that [`generate_weak`] makes.
+/// The minimum length in bits of a modulus that [`generate_weak`] can generate.
 pub(crate) const MIN_WEAK_MODULUS_BITS: usize = 512;
 
 /// Generates a key with two primes, a modulus of `bits` bits and this public exponent, as PKCS#8
@@ -44,7 +44,8 @@ pub fn generate(
     generate_weak(bits, exponent, random)
 }
 
-/// Like [`generate`], from 512 bits on. Keys below 1024 bits only sign and verify.
+/// Like [`generate`], but allows moduli as short as 512 bits. Keys below 1024 bits can only sign
+/// and verify.
 pub(super) fn generate_weak(
     bits: usize,
     exponent: u64,
@@ -60,8 +61,8 @@ pub(super) fn generate_weak(
     Ok(Zeroizing::new(document.as_bytes().to_vec()))
 }
 
-/// Converts a PKCS#1 key (RSAPrivateKey) to PKCS#8. All of its numbers are checked: the factors
-/// must be prime, and the exponents and the coefficient must follow from them.
+/// Converts a PKCS#1 key (RSAPrivateKey) to PKCS#8. Every component is validated: the factors must
+/// be prime, and the exponents and the CRT coefficient must be consistent with them.
 ///
 /// # Errors
 /// [`Error::SeveralPrimes`] for a key with more than two primes, [`Error::InvalidKey`] if it isn't
@@ -85,12 +86,12 @@ pub fn from_pkcs1(private_key: &[u8]) -> Result<Zeroizing<Vec<u8>>, Error> {
     Ok(Zeroizing::new(document.as_bytes().to_vec()))
 }
 
-/// Makes a PKCS#8 key from its numbers, all big endian. Missing primes are computed. `others` are
-/// the optional exponents for both primes and the coefficient.
+/// Builds a PKCS#8 key from its big-endian components, recovering the primes if they are missing.
+/// `others` holds the optional CRT exponents and coefficient.
 ///
 /// # Errors
 /// [`Error::InvalidKey`] if the result isn't an RSA key of 1024 to 4096 bits, and
-/// [`Error::Mismatch`] if the other numbers don't follow from them.
+/// [`Error::Mismatch`] if `others` is inconsistent with the key.
 pub fn private_key_from(
     modulus: &[u8],
     public_exponent: &[u8],
@@ -118,8 +119,8 @@ pub fn private_key_from(
     from_pkcs1(key.as_bytes())
 }
 
-/// The secret numbers of a PKCS#8 key, in the order of PKCS#1: the private exponent, both primes,
-/// their exponents, and the coefficient.
+/// The private components of a PKCS#8 key in PKCS#1 order: the private exponent, both primes, both
+/// CRT exponents, and the CRT coefficient.
 pub(crate) fn secret_numbers(private_key: &[u8]) -> Result<[numbers::Number; 6], Error> {
     let info = PrivateKeyInfoRef::from_der(private_key).map_err(|_| Error::InvalidKey)?;
     let all = numbers::read::<9>(info.private_key.as_bytes()).map_err(|_| Error::InvalidKey)?;
@@ -127,7 +128,7 @@ pub(crate) fn secret_numbers(private_key: &[u8]) -> Result<[numbers::Number; 6],
     Ok(secret)
 }
 
-/// Opens a SubjectPublicKeyInfo for verification. It may be as short as [`generate_weak`] makes it.
+/// Parses a SubjectPublicKeyInfo for verification, accepting the short keys of [`generate_weak`].
 pub(super) fn verifying_key(public_key: &[u8]) -> Result<PublicKey, Error> {
     let weak = || {
         let info = SubjectPublicKeyInfoRef::from_der(public_key).ok()?;
@@ -170,7 +171,7 @@ pub fn public_key_of(private_key: &[u8]) -> Result<Vec<u8>, Error> {
     Ok(public.to_public_key_der().map_err(|_| Error::Encoding)?.into_vec())
 }
 
-/// Makes SubjectPublicKeyInfo DER from a modulus and an exponent, both big endian.
+/// Builds a DER SubjectPublicKeyInfo from a modulus and an exponent, both big endian.
 ///
 /// # Errors
 /// [`Error::InvalidKey`] if the result isn't an RSA key of 1024 to 4096 bits.
@@ -244,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn the_documented_moduli_have_the_documented_check_values() {
+    fn rsa_check_values_match_documented_examples() {
         for (modulus, exponent, expected) in [
             (
                 "9162b8d5d01d7b5b1179686d15e74d1dd38eaa5b6e64673195aaf951df8828deeca002c215d4209a\
@@ -289,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_that_cannot_be_are_refused() {
+    fn invalid_rsa_sizes_exponents_and_encodings_are_rejected() {
         let mut random = random::from_seed(9, 0);
         for (bits, exponent) in [(512, 65_537), (8192, 65_537), (2048, 65_536), (2048, 1)] {
             assert!(generate(bits, exponent, &mut random).is_err(), "{bits} {exponent}");

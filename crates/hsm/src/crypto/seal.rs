@@ -15,7 +15,7 @@ const NONCE_LENGTH: usize = 24;
 /// A sealing key, wiped when dropped.
 pub type SealingKey = Zeroizing<[u8; KEY_LENGTH]>;
 
-/// A sealed record can't be opened: it was changed, moved, or sealed with another key.
+/// A sealed record failed authentication: it was modified, or the key or context is wrong.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the record does not open with this key")]
 pub struct Unsealable;
@@ -71,7 +71,7 @@ mod tests {
     use crate::crypto::random;
 
     #[test]
-    fn what_is_sealed_opens_and_what_is_changed_does_not() {
+    fn unseal_round_trips_and_rejects_tampering_or_wrong_key() {
         let key = Zeroizing::new([7; KEY_LENGTH]);
         let sealed = seal(&key, b"secret", b"row 1", &mut random::from_seed(1, 0)).unwrap();
         assert_eq!(unseal(&key, &sealed, b"row 1").unwrap().as_slice(), b"secret");

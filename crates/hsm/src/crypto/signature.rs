@@ -35,7 +35,7 @@ impl Hash {
         }
     }
 
-    /// Starts to hash a message in parts.
+    /// Starts an incremental hash.
     #[must_use]
     pub fn begin(self) -> Hasher {
         Hasher(digest::Context::new(self.function()))
@@ -85,7 +85,7 @@ impl Hasher {
         self.0.update(part);
     }
 
-    /// Ends the message and returns its hash.
+    /// Returns the digest.
     #[must_use]
     pub fn finish(self) -> Vec<u8> {
         self.0.finish().as_ref().to_vec()
@@ -186,7 +186,7 @@ macro_rules! with_hash {
 
 pub(super) use with_hash;
 
-/// The number of the curve sect233k1.
+/// The `genECCKeyPair -i` ID of sect233k1.
 const SECT233K1: u8 = 5;
 
 /// Signs a message with a PKCS#8 key, as [`SigningKey::sign`](super::signing_key::SigningKey::sign)

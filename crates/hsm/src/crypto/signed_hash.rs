@@ -38,7 +38,7 @@ impl HashScheme {
         self.signed(hash, &hash.of(message))
     }
 
-    /// The bytes to sign for a finished hash.
+    /// The bytes to sign for a precomputed digest.
     #[must_use]
     pub fn signed(self, hash: Hash, digest: &[u8]) -> Vec<u8> {
         let mut signed = match self {
@@ -98,7 +98,7 @@ mod tests {
     use crate::test_support::hex;
 
     #[test]
-    fn ed25519ph_makes_the_signature_of_rfc_8032() {
+    fn ed25519ph_matches_rfc_8032_test_vector() {
         // Section 7.3.
         let secret = hex("833fe62409237b9d62ec77587520911e9a759cec1d19755b7da901b96dca3d42");
         let public = hex("ec172b93ad5e563bf4932c70e1245034c35467ef2efd4d64ebf819683467e2bf");

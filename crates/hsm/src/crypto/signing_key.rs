@@ -21,7 +21,7 @@ use super::{Error, aws_lc_ec, aws_lc_rsa, bare_rsa, ed25519, fast_rsa, numbers};
 /// has the full length.
 const ATTEMPTS: usize = 256;
 
-/// A private key that is opened for signing.
+/// A private key that has been parsed for signing.
 pub struct SigningKey {
     /// PKCS#8.
     der: Zeroizing<Vec<u8>>,
@@ -42,14 +42,14 @@ struct EcSigner {
 
 struct RsaSigner {
     fast: Option<RsaKeyPair>,
-    /// Opened only for schemes that AWS-LC doesn't support.
+    /// Parsed lazily, for keys and schemes that AWS-LC doesn't support.
     portable: OnceCell<rsa::PrivateKey>,
-    /// Opened only for blocks that the caller has padded.
+    /// Parsed lazily, for raw RSA.
     bare: OnceCell<Option<aws_lc_rsa::RsaKey>>,
 }
 
 impl Engine {
-    /// Opens a private key (PKCS#8) for signing.
+    /// Parses a PKCS#8 private key for signing.
     ///
     /// # Errors
     /// [`Error::InvalidKey`] if it is neither an RSA nor an EC key.
@@ -74,7 +74,7 @@ impl Engine {
 }
 
 impl SigningKey {
-    /// Whether the key was opened from this PKCS#8.
+    /// Whether this key was parsed from `private_key`.
     #[must_use]
     pub fn is(&self, private_key: &[u8]) -> bool {
         **self.der == *private_key
@@ -116,7 +116,7 @@ impl SigningKey {
         }
     }
 
-    /// Signs a hash. An ECDSA signature is r and s side by side.
+    /// Signs a hash. An ECDSA signature is the concatenation of r and s.
     ///
     /// # Errors
     /// [`Error::InvalidKey`] if the key doesn't suit the scheme, or the hash doesn't suit the key.
@@ -170,9 +170,9 @@ impl EcSigner {
         Ok(numbers::write(&[&r, &s])?.to_vec())
     }
 
-    /// After a signature of `length` bytes, discards further ones until one has the full length.
-    /// The keys that follow from a seed are stable across versions, and they depend on `sign`
-    /// consuming exactly this much randomness.
+    /// Given a signature of `length` bytes, generates and discards more until one has the maximum
+    /// length. Keys generated from a seed must stay the same across versions, and they depend on
+    /// `sign` consuming exactly this much randomness.
     fn advance_generator(
         &self,
         mut length: usize,
@@ -209,7 +209,7 @@ impl RsaSigner {
         signature.map_err(|_| Error::InvalidKey)
     }
 
-    /// The key in AWS-LC, if it is used at all.
+    /// The AWS-LC key for raw RSA, or `None` if this signer doesn't use AWS-LC.
     fn bare(&self, der: &[u8]) -> Option<&aws_lc_rsa::RsaKey> {
         self.fast.as_ref()?;
         self.bare.get_or_init(|| aws_lc_rsa::RsaKey::open(der)).as_ref()

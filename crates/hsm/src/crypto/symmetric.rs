@@ -9,14 +9,14 @@ use rand_core::CryptoRng;
 use sha1::{Digest, Sha1};
 use zeroize::Zeroizing;
 
-/// The type of a secret key, which decides its possible lengths.
+/// The type of a secret key, which determines its valid lengths.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Kind {
     /// A generic secret, 1 to 3584 bytes.
     GenericSecret,
     /// An RC4 key, 1 to 256 bytes.
     Rc4,
-    /// A triple DES key of three parts (SP 800-67), 24 bytes with parity.
+    /// A three-key Triple DES key (SP 800-67), 24 bytes with parity.
     Des3,
     /// An AES key (FIPS 197), 16, 24 or 32 bytes.
     Aes,
@@ -56,7 +56,7 @@ impl Kind {
         }
     }
 
-    /// The type with this PKCS#11 key type number (CKK), if it is one of secret keys.
+    /// The type with this PKCS#11 key type number (CKK), if it is a secret key type.
     #[must_use]
     pub fn from_number(number: u32) -> Option<Self> {
         TABLE.iter().find(|row| row.number == number).map(|row| row.kind)
@@ -163,7 +163,7 @@ mod tests {
     use std::convert::Infallible;
 
     #[test]
-    fn lengths_are_those_of_the_table() {
+    fn each_key_type_allows_only_its_valid_lengths() {
         let allowed = |kind: Kind| (0..5000).filter(|&n| kind.allows(n)).collect::<Vec<_>>();
         assert_eq!(allowed(Kind::Aes), [16, 24, 32]);
         assert_eq!(allowed(Kind::Des3), [24]);
@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_and_names_lead_back_to_the_kind() {
+    fn key_types_have_expected_numbers_and_names() {
         let rows: Vec<_> = Kind::ALL.iter().map(|kind| (kind.number(), kind.name())).collect();
         assert_eq!(rows, [(16, "GENERIC_SECRET"), (18, "RC4"), (21, "DES3"), (31, "AES")]);
         for kind in Kind::ALL {
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_length_is_neither_generated_nor_checked() {
+    fn generate_and_check_value_reject_invalid_key_lengths() {
         for (kind, length) in [
             (Kind::Aes, 0),
             (Kind::Aes, 8),
@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn generated_keys_have_their_length_and_differ() {
+    fn generated_keys_have_requested_length_and_are_distinct() {
         let mut random = random::from_seed(1, 0);
         for (kind, length) in
             [(Kind::Aes, 16), (Kind::Aes, 24), (Kind::Rc4, 256), (Kind::GenericSecret, 3584)]
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn triple_des_keys_have_odd_parity_and_three_parts() {
+    fn triple_des_keys_have_odd_parity_and_three_distinct_subkeys() {
         let mut random = random::from_seed(1, 0);
         for _ in 0..50 {
             let key = generate(Kind::Des3, 24, &mut random).unwrap();
@@ -242,7 +242,7 @@ mod tests {
         }
         fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), Infallible> {
             self.0 += 1;
-            // First all parts equal, then first and last, then all weak, then a good key.
+            // First all parts equal, then first and last, then two weak parts, then a good key.
             let parts: [u8; 3] = match self.0 {
                 1 => [0x10; 3],
                 2 => [0x10, 0x20, 0x10],
@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn parts_of_another_length_are_not_strong() {
+    fn has_strong_parts_requires_24_bytes() {
         for length in [0, 7, 8, 16, 23, 25, 32] {
             let key: Vec<u8> = (1..=length).collect();
             assert!(!has_strong_parts(&key), "{length}");
@@ -275,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn check_values_are_those_of_published_vectors() {
+    fn check_values_match_published_test_vectors() {
         // GCM's hash key for the zero AES-128 key (McGrew and Viega, test case 1).
         assert_eq!(check_value(Kind::Aes, &[0; 16]), Ok([0x66, 0xe9, 0x4b]));
         // The same test for AES-192 and AES-256 (test cases 7 and 13).
@@ -290,7 +290,7 @@ mod tests {
 
     #[test]
     #[ignore = "needs openssl"]
-    fn check_values_are_those_of_openssl() {
+    fn check_values_match_openssl() {
         let mut random = random::from_seed(2, 0);
         for (kind, length, cipher) in [
             (Kind::Aes, 16, "-aes-128-ecb"),

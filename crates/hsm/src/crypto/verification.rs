@@ -108,8 +108,8 @@ fn verify_pss<D: Digest + FixedOutputReset>(
     key.verify(Pss::<D>::new_with_salt(salt_length), hash, signature)
 }
 
-/// Whether a signature, decrypted with the key, has the padding of RFC 8017 section 9.2: 0, 1, at
-/// least eight bytes 255, 0, and any digest.
+/// Whether a signature, decrypted with the key, has the padding of RFC 8017 section 9.2: `00 01`,
+/// at least eight `ff` bytes, `00`, and any digest.
 fn has_signature_padding(key: &rsa::PublicKey, signature: &[u8]) -> bool {
     let Ok(number) = BoxedUint::from_be_slice(signature, key.n_bits_precision()) else {
         return false;
@@ -119,15 +119,15 @@ fn has_signature_padding(key: &rsa::PublicKey, signature: &[u8]) -> bool {
     }
     let Ok(message) = rsa::hazmat::rsa_encrypt(key, &number) else { return false };
     let message = message.to_be_bytes();
-    // The number is a multiple of whole words, so it may be longer than the modulus.
+    // The integer is padded to whole limbs, so it may be longer than the modulus.
     let message = &message[message.len().saturating_sub(key.size())..];
     let Some(padded) = message.strip_prefix(&[0, 1]) else { return false };
     let padding = padded.iter().take_while(|byte| **byte == 255).count();
     padding >= 8 && padded.get(padding) == Some(&0)
 }
 
-/// The two numbers of an Ecdsa-Sig-Value (RFC 3279 section 2.2.3). They may not be longer than the
-/// order. Zero bytes may follow up to the maximum length of the curve's signatures.
+/// Parses r and s from an Ecdsa-Sig-Value (RFC 3279 section 2.2.3). Neither may be longer than the
+/// order. Trailing zero padding is allowed up to the curve's maximum signature length.
 fn from_der(curve: &Curve, signature: &[u8]) -> Option<[Number; 2]> {
     let (pair, length) = numbers::read_prefix(signature).ok()?;
     let padding = signature.get(length..)?;

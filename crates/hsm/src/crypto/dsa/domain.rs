@@ -16,7 +16,7 @@ pub struct DomainParameters {
     pub prime_bits: u32,
     /// The seed, in ASCII.
     pub seed: &'static str,
-    /// The number of candidates for the prime that were not prime.
+    /// The FIPS 186-4 counter: how many candidates for p were rejected.
     pub counter: u64,
     /// The prime p.
     pub prime: &'static str,
@@ -34,7 +34,7 @@ pub fn domain_parameters(prime_bits: u32) -> Option<&'static DomainParameters> {
 }
 
 impl DomainParameters {
-    /// The numbers p, q and g. A test validates them, so this doesn't.
+    /// Parses p, q and g without validating them, which a test does instead.
     pub(super) fn components(&self) -> Result<Components, Error> {
         let number = |digits, bits| {
             BoxedUint::from_str_radix_with_precision_vartime(digits, 16, bits)
@@ -143,7 +143,7 @@ mod tests {
 
     /// FIPS 186-4 appendices A.1.1.3 and A.2.4.
     #[test]
-    fn domain_parameters_follow_from_their_seeds() {
+    fn domain_parameters_can_be_regenerated_from_their_seeds() {
         for parameters in &DOMAIN_PARAMETERS {
             let DomainParameters { prime_bits, seed, .. } = *parameters;
             let components = parameters.components().unwrap();

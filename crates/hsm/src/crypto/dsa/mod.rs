@@ -20,7 +20,7 @@ mod domain;
 pub use domain::{DomainParameters, domain_parameters};
 
 /// The accepted bit lengths of p and q: the pairs of FIPS 186-4 section 4.2, and other combinations
-/// of its lengths that OpenSSL makes. `openssl dsaparam` uses a q of 224 bits for every p.
+/// of its lengths that OpenSSL generates. `openssl dsaparam` uses a q of 224 bits for every p.
 const SIZES: [(u32, u32); 7] =
     [(1024, 160), (1024, 224), (1024, 256), (2048, 224), (2048, 256), (3072, 224), (3072, 256)];
 
@@ -51,11 +51,11 @@ pub fn generate(prime_bits: u32, random: &mut dyn CryptoRng) -> Result<Private, 
     private(&key)
 }
 
-/// Reads a PKCS#8 key and writes it in this module's form. The public half is computed.
+/// Validates a PKCS#8 key, re-encodes it in canonical form, and computes its public key.
 ///
 /// # Errors
 /// [`Error::InvalidKey`] if it isn't a DSA key, or its domain parameters are invalid;
-/// [`Error::InvalidSecret`] if the private number is not from 1 to q − 1.
+/// [`Error::InvalidSecret`] if the private value x is outside the range 1 to q − 1.
 pub fn read_private(info: &PrivateKeyInfoRef<'_>) -> Result<Private, Error> {
     let components = parameters_of(info.algorithm.parameters)?;
     let x = numbers::read_one(info.private_key.as_bytes()).map_err(|_| Error::InvalidKey)?;
@@ -70,11 +70,11 @@ pub fn read_private(info: &PrivateKeyInfoRef<'_>) -> Result<Private, Error> {
     private(&key)
 }
 
-/// Reads a SubjectPublicKeyInfo and writes it in this module's form.
+/// Validates a SubjectPublicKeyInfo and re-encodes it in canonical form.
 ///
 /// # Errors
-/// [`Error::InvalidKey`] if it isn't a DSA key, its domain parameters are invalid, or its number
-/// doesn't have the order q.
+/// [`Error::InvalidKey`] if it isn't a DSA key, its domain parameters are invalid, or its public
+/// value y doesn't have order q.
 pub fn read_public(info: &SubjectPublicKeyInfoRef<'_>) -> Result<Public, Error> {
     let components = parameters_of(info.algorithm.parameters)?;
     let y = info.subject_public_key.as_bytes().ok_or(Error::InvalidKey)?;
@@ -120,12 +120,12 @@ fn components(parameters: &[u8]) -> Result<Components, Error> {
     Components::from_components_unchecked(p, q, g).map_err(|_| Error::InvalidKey)
 }
 
-/// Brings a number to the precision of another one, if it fits.
+/// Parses `number` with the same precision as `wide`, or returns `None` if it doesn't fit.
 fn as_wide_as(wide: &BoxedUint, number: &[u8]) -> Option<BoxedUint> {
     BoxedUint::from_be_slice(number, wide.bits_precision()).ok()
 }
 
-/// A power modulo p in constant time. All numbers must have the same precision.
+/// Constant-time modular exponentiation. All operands must have the same precision.
 fn power(base: &BoxedUint, exponent: &BoxedUint, p: &Odd<BoxedUint>) -> BoxedUint {
     let parameters = BoxedMontyParams::new_vartime(p.clone());
     BoxedMontyForm::new(base.clone(), &parameters).pow(exponent).retrieve()

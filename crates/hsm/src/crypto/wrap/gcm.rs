@@ -99,7 +99,7 @@ fn tag_length(parameters: &Parameters<'_>) -> Result<usize, Error> {
     }
 }
 
-/// The key and vector for AWS-LC, which supports only the usual lengths.
+/// The key and nonce for AWS-LC, or `None` unless the IV is 12 bytes and the tag is full-length.
 fn fast(key: &[u8], iv: &[u8], tag_length: usize) -> Option<(LessSafeKey, Nonce12)> {
     let algorithm = match (key.len(), tag_length) {
         (16, FULL_TAG_LENGTH) => &AES_128_GCM,

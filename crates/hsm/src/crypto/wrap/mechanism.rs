@@ -23,7 +23,7 @@ pub enum Mechanism {
     /// AES-GCM (SP 800-38D) with the caller's initialization vector, which is not part of the blob:
     /// ciphertext, then tag. For keys of any length.
     AesGcm,
-    /// AES-GCM with a random initialization vector of 12 bytes at the start of the blob: vector,
+    /// AES-GCM with a random initialization vector of 12 bytes at the start of the blob: IV,
     /// ciphertext, tag.
     CloudHsmAesGcm,
     /// RSA with PKCS#1 v1.5 padding (RFC 8017, section 7.2). For keys that are shorter than the
@@ -139,7 +139,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn mechanisms_are_where_their_table_says() {
+    fn mechanism_table_matches_enum_order() {
         assert!(Mechanism::all().map(Mechanism::number).eq(4..=12));
         for (mechanism, number, name) in MECHANISMS {
             assert_eq!(Mechanism::from_number(number), Some(mechanism));
@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn hashes_are_where_their_table_says() {
+    fn hash_table_matches_enum_order() {
         assert!(Hash::all().map(Hash::number).eq(2..=6));
         for (hash, number, name) in HASHES {
             assert_eq!(Hash::from_number(number), Some(hash));

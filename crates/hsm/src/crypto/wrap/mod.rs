@@ -118,8 +118,8 @@ pub fn wrap(
 /// Decrypts a blob from [`wrap`] with the same mechanism, parameters and key (for RSA: the private
 /// key of the pair). `random` is only used to hide the timing of RSA.
 ///
-/// [`Mechanism::RsaPkcs`] has no integrity check: about one in 100 000 changed blobs is decrypted
-/// to garbage.
+/// [`Mechanism::RsaPkcs`] has no integrity check: about one in 100 000 modified blobs decrypts to
+/// garbage.
 ///
 /// # Errors
 /// - [`Error::WrappingKey`], [`Error::WrapParameters`]: as in [`wrap`];
@@ -157,7 +157,7 @@ pub fn unwrap(
         }
         _ => Err(Error::WrappingKey),
     }?;
-    // `wrap` never makes a blob of such a key.
+    // `wrap` rejects these lengths, so it can't have produced this blob.
     if plaintext.is_empty() || plaintext.len() > MAXIMUM_LENGTH {
         return Err(Error::Unwrap);
     }

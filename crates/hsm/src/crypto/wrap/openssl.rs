@@ -32,8 +32,8 @@ fn opened(
 }
 
 /// Runs `openssl enc` with a key wrap cipher. `direction` is `-e` or `-d`, `suffix` is `wrap` or
-/// `wrap-pad`. It needs an explicit vector: 8 bytes for RFC 3394, the 4 bytes of the constant for
-/// RFC 5649.
+/// `wrap-pad`. It needs an explicit IV: 8 bytes for RFC 3394, the 4 bytes of the constant for RFC
+/// 5649.
 fn enc(direction: &str, suffix: &str, key: &[u8], vector: &[u8], input: &[u8]) -> Option<Vec<u8>> {
     let cipher = format!("-id-aes{}-{suffix}", key.len() * 8);
     let arguments = ["enc", direction, &cipher, "-K", &digits(key), "-iv", &digits(vector)];
@@ -43,7 +43,7 @@ fn enc(direction: &str, suffix: &str, key: &[u8], vector: &[u8], input: &[u8]) -
 
 #[test]
 #[ignore = "needs openssl"]
-fn rfc_3394_crosses_over() {
+fn aes_key_wrap_interoperates_with_openssl() {
     for key in [&KEY[..16], &KEY[..24], &KEY[..]] {
         for vector in [[0xa6; 8], [0; 8], *b"a vector"] {
             for length in [16, 24, 32, 64, 3584] {
@@ -59,10 +59,10 @@ fn rfc_3394_crosses_over() {
     }
 }
 
-/// Pads by itself, because `openssl` supports RFC 3394 only without PKCS#5.
+/// The test adds the PKCS#5 padding, because `openssl` only supports unpadded RFC 3394.
 #[test]
 #[ignore = "needs openssl"]
-fn pkcs5_padded_blobs_cross_over() {
+fn pkcs5_padded_key_wrap_interoperates_with_openssl() {
     let vector = [0xa6; 8];
     let defaults = Parameters::default();
     let (mechanism, key) = (Mechanism::AesKeyWrapPadPkcs5, WrappingKey::Aes(KEY));
@@ -93,7 +93,7 @@ fn one_padded_block_is_encrypted_together_with_the_iv() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn rfc_5649_crosses_over() {
+fn rfc_5649_key_wrap_interoperates_with_openssl() {
     let vector = [0xa6, 0x59, 0x59, 0xa6];
     let defaults = Parameters::default();
     let mechanism = Mechanism::NistAesWrapPad;
@@ -109,10 +109,9 @@ fn rfc_5649_crosses_over() {
     }
 }
 
-/// Input that one side refuses is refused by the other, too.
 #[test]
 #[ignore = "needs openssl"]
-fn both_refuse_the_same() {
+fn kmu_and_openssl_both_reject_bad_lengths_and_corrupted_blobs() {
     let vector = [0xa6; 8];
     let defaults = Parameters::default();
     let (mechanism, key) = (Mechanism::NistAesWrapNoPad, WrappingKey::Aes(KEY));
@@ -165,7 +164,7 @@ fn oaep(hash: Hash) -> [String; 3] {
 
 #[test]
 #[ignore = "needs openssl"]
-fn oaep_crosses_over_with_every_hash() {
+fn oaep_interoperates_with_openssl_for_every_hash() {
     let (public, private) = rsa_keys();
     for (hash, longest) in Hash::all().zip([214, 190, 158, 126, 198]) {
         let with = Parameters { hash, ..Parameters::default() };
@@ -184,10 +183,10 @@ fn oaep_crosses_over_with_every_hash() {
     }
 }
 
-/// Data can have another hash function for the mask, and a label.
+/// Unlike key wrapping, data encryption allows a separate MGF1 hash and a label.
 #[test]
 #[ignore = "needs openssl"]
-fn data_with_two_hashes_and_a_label_cross_over() {
+fn oaep_with_separate_mgf1_hash_and_label_interoperates_with_openssl() {
     let (public, private) = rsa_keys();
     let mut random = random::from_seed(1, 0);
     for (hash, mask) in Hash::all().zip(Hash::all().skip(1)) {
@@ -203,10 +202,10 @@ fn data_with_two_hashes_and_a_label_cross_over() {
     }
 }
 
-/// The mask needs the same hash function: blobs that OpenSSL made with another one are refused.
+/// Key wrapping uses the same hash for OAEP and MGF1.
 #[test]
 #[ignore = "needs openssl"]
-fn oaep_with_two_hashes_is_refused() {
+fn oaep_unwrap_rejects_mismatched_mgf1_hash() {
     let (_, private) = rsa_keys();
     let [mode, hash, _] = oaep(Hash::Sha256);
     let theirs = pkeyutl("-encrypt", &[mode, hash, "rsa_mgf1_md:SHA1".into()], b"key").unwrap();
@@ -242,7 +241,7 @@ fn oaep_with_a_first_octet_that_is_not_zero_is_refused() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn pkcs1_crosses_over() {
+fn pkcs1_wrap_interoperates_with_openssl() {
     let (public, private) = rsa_keys();
     let mode = ["rsa_padding_mode:pkcs1".to_owned()];
     let defaults = Parameters::default();
@@ -290,7 +289,7 @@ fn bad_pkcs1_padding_is_refused() {
 /// The two parts of PKCS#11's format, separated and joined with `openssl`.
 #[test]
 #[ignore = "needs openssl"]
-fn rsa_aes_crosses_over() {
+fn rsa_aes_wrap_interoperates_with_openssl() {
     let (public, private) = rsa_keys();
     let vector = [0xa6, 0x59, 0x59, 0xa6];
     for hash in Hash::all() {
@@ -327,7 +326,7 @@ fn generated(options: &[&str]) -> (Vec<u8>, Vec<u8>) {
 /// Moduli whose length isn't a multiple of 8 bits, and the smallest exponent.
 #[test]
 #[ignore = "needs openssl"]
-fn keys_of_openssl_wrap_and_unwrap() {
+fn rsa_keys_generated_by_openssl_can_wrap_and_unwrap() {
     for (bits, exponent) in [("1024", "65537"), ("1031", "65537"), ("1100", "3")] {
         let bits = format!("rsa_keygen_bits:{bits}");
         let exponent = format!("rsa_keygen_pubexp:{exponent}");
@@ -346,7 +345,7 @@ fn keys_of_openssl_wrap_and_unwrap() {
 /// Well-formed DER of keys that are not RSA keys, or too short.
 #[test]
 #[ignore = "needs openssl"]
-fn other_keys_are_refused() {
+fn ec_and_short_rsa_wrapping_keys_are_rejected() {
     let curve = ["-algorithm", "EC", "-pkeyopt", "ec_paramgen_curve:P-256"];
     let short = ["-algorithm", "RSA", "-pkeyopt", "rsa_keygen_bits:512"];
     for options in [curve, short] {
@@ -367,7 +366,7 @@ fn other_keys_are_refused() {
 /// with one call of `openssl` per block.
 #[test]
 #[ignore = "needs openssl"]
-fn tkw_is_what_its_definition_computes_with_openssl() {
+fn tkw_matches_reference_built_on_openssl_triple_des() {
     let key = b"first 8 second 8third 8.";
     let plaintext = b"twelve bytes";
     let mut registers: Vec<Vec<u8>> =

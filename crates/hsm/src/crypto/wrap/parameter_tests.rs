@@ -7,7 +7,7 @@ use super::*;
 use crate::crypto::random;
 
 #[test]
-fn vectors_of_another_length_are_refused() {
+fn iv_of_wrong_length_is_rejected() {
     let bytes = [0u8; 300];
     for (mechanism, allowed) in [
         (Mechanism::AesKeyWrapPadPkcs5, &[8][..]),
@@ -37,7 +37,7 @@ fn vectors_of_another_length_are_refused() {
 }
 
 #[test]
-fn another_vector_does_not_open_a_blob() {
+fn unwrap_with_wrong_iv_fails() {
     for (mechanism, vector) in [
         (Mechanism::AesKeyWrapPadPkcs5, &[0; 8][..]),
         (Mechanism::NistAesWrapNoPad, &[0; 8]),
@@ -55,7 +55,7 @@ fn another_vector_does_not_open_a_blob() {
 }
 
 #[test]
-fn tag_lengths_are_those_of_sp_800_38d() {
+fn gcm_accepts_only_sp_800_38d_tag_lengths() {
     for mechanism in [Mechanism::AesGcm, Mechanism::CloudHsmAesGcm] {
         let key = wrapping_key(mechanism);
         for tag_length in 0..=40 {
@@ -107,7 +107,7 @@ fn a_generated_iv_never_repeats() {
 }
 
 #[test]
-fn another_hash_does_not_open_a_blob() {
+fn unwrap_with_wrong_oaep_hash_fails() {
     let pair = large_pair();
     for mechanism in [Mechanism::RsaAes, Mechanism::RsaOaep] {
         for from in Hash::all() {

@@ -30,13 +30,13 @@ pub(in crate::crypto) struct OaepParameters<'a> {
 }
 
 impl From<Hash> for OaepParameters<'_> {
-    /// One hash function for both, and an empty label, as wrapped keys have it.
+    /// Key wrapping uses the same hash for the label and for MGF1, and an empty label.
     fn from(hash: Hash) -> Self {
         Self { hash, mask: hash, label: &[] }
     }
 }
 
-/// Runs `$use` with a type for a hash function.
+/// Evaluates `$use` with `$function` as an alias for the digest type of `$hash`.
 macro_rules! with_hash {
     ($hash:expr, $function:ident => $use:expr) => {
         match $hash {
@@ -163,7 +163,7 @@ fn decrypt(
     let message = rsa::hazmat::rsa_decrypt_and_check(key, Some(random), &ciphertext)
         .map(|message| Zeroizing::new(message.to_be_bytes()))
         .map_err(|_| Error::Unwrap)?;
-    // The number is a multiple of whole words, so skip the bytes before the length of the modulus.
+    // The integer is padded to whole limbs, so strip it to the length of the modulus.
     let start = message.len().checked_sub(key.size()).ok_or(Error::Unwrap)?;
     Ok(Zeroizing::new(message[start..].to_vec()))
 }

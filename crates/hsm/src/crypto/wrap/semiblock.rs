@@ -101,7 +101,7 @@ fn half_block<C: BlockSizeUser>(iv: &[u8]) -> Result<usize, Error> {
     if iv.len() == half { Ok(half) } else { Err(Error::WrapParameters) }
 }
 
-/// The exclusive-or of a semiblock and a big-endian number.
+/// XORs the big-endian step counter into `semiblock`.
 fn add_step(semiblock: &mut [u8], step: u64) {
     for (byte, addend) in semiblock.iter_mut().rev().zip(step.to_le_bytes()) {
         *byte ^= addend;

@@ -9,13 +9,13 @@ use crate::crypto::random;
 use aes_kw::{KeyInit, KwAes256};
 use proptest::prelude::*;
 
-/// The mechanisms whose blobs are protected against changes: all but PKCS#1 v1.5.
+/// The mechanisms with integrity protection: all but PKCS#1 v1.5.
 fn authenticated() -> impl Iterator<Item = Mechanism> {
     Mechanism::all().filter(|mechanism| *mechanism != Mechanism::RsaPkcs)
 }
 
 #[test]
-fn every_mechanism_opens_what_it_wraps() {
+fn wrap_and_unwrap_round_trip_for_every_mechanism() {
     for mechanism in Mechanism::all() {
         let blob = simple_wrap(mechanism, SECRET).unwrap();
         assert_eq!(simple_unwrap(mechanism, &blob).unwrap().as_slice(), SECRET);
@@ -25,7 +25,7 @@ fn every_mechanism_opens_what_it_wraps() {
 }
 
 #[test]
-fn blobs_have_the_length_their_format_gives() {
+fn wrapped_length_matches_each_mechanisms_format() {
     let lengths: Vec<_> =
         Mechanism::all().map(|mechanism| simple_wrap(mechanism, SECRET).unwrap().len()).collect();
     assert_eq!(lengths, [48, 40, 40, 128 + 40, 128, 36, 32 + 16, 12 + 32 + 16, 128]);
@@ -39,7 +39,7 @@ fn an_empty_plaintext_is_refused() {
 }
 
 #[test]
-fn a_plaintext_beyond_the_bound_is_refused() {
+fn plaintext_over_maximum_length_is_rejected() {
     let long = vec![1; MAXIMUM_LENGTH + 8];
     for mechanism in Mechanism::all() {
         assert_eq!(simple_wrap(mechanism, &long), Err(Error::PlaintextLength), "{mechanism:?}");
@@ -47,7 +47,7 @@ fn a_plaintext_beyond_the_bound_is_refused() {
 }
 
 #[test]
-fn lengths_that_the_format_lacks_are_refused() {
+fn plaintext_lengths_unsupported_by_mechanism_are_rejected() {
     for (mechanism, lengths) in [
         (Mechanism::NistAesWrapNoPad, &[1, 7, 8, 9, 15, 17, 20, 31, 33][..]),
         (Mechanism::NistTdeaWrap, &[1, 3, 4, 5, 7, 9, 10, 23, 25]),
@@ -62,7 +62,7 @@ fn lengths_that_the_format_lacks_are_refused() {
 }
 
 #[test]
-fn the_shortest_and_longest_of_each_format_pass() {
+fn shortest_and_longest_plaintexts_round_trip() {
     for (mechanism, lengths) in [
         (Mechanism::AesKeyWrapPadPkcs5, [1, 3584]),
         (Mechanism::NistAesWrapNoPad, [16, 3584]),
@@ -83,7 +83,7 @@ fn the_shortest_and_longest_of_each_format_pass() {
 }
 
 #[test]
-fn every_cut_of_a_blob_is_refused() {
+fn truncated_blob_is_rejected() {
     for mechanism in Mechanism::all() {
         let blob = simple_wrap(mechanism, SECRET).unwrap();
         for length in 0..blob.len() {
@@ -94,7 +94,7 @@ fn every_cut_of_a_blob_is_refused() {
 }
 
 #[test]
-fn a_blob_with_more_behind_it_is_refused() {
+fn blob_with_trailing_bytes_is_rejected() {
     for mechanism in Mechanism::all() {
         for extra in 1..=24 {
             let mut blob = simple_wrap(mechanism, SECRET).unwrap();
@@ -121,7 +121,7 @@ fn rsa_blobs_keep_their_leading_zeros() {
 }
 
 #[test]
-fn every_changed_byte_is_noticed() {
+fn authenticated_mechanisms_detect_a_bit_flip_in_any_byte() {
     for mechanism in authenticated() {
         let blob = simple_wrap(mechanism, SECRET).unwrap();
         for index in 0..blob.len() {
@@ -146,7 +146,7 @@ fn a_changed_byte_breaks_pkcs1_padding() {
 }
 
 #[test]
-fn another_key_does_not_open_a_blob() {
+fn unwrap_with_wrong_key_fails() {
     for mechanism in Mechanism::all() {
         let key = match wrapping_key(mechanism) {
             WrappingKey::Aes(_) => WrappingKey::Aes(b"0123456789abcdef0123456789ABCDEG"),
@@ -161,7 +161,7 @@ fn another_key_does_not_open_a_blob() {
 }
 
 #[test]
-fn a_key_of_another_kind_is_refused() {
+fn wrapping_key_of_wrong_type_is_rejected() {
     let pair = small_pair();
     let keys = [
         WrappingKey::Aes(&[1; 32]),
@@ -216,7 +216,7 @@ fn a_malformed_key_is_refused() {
 }
 
 #[test]
-fn blobs_of_one_mechanism_do_not_open_by_another() {
+fn unwrap_with_wrong_mechanism_fails() {
     let aes = [
         Mechanism::AesKeyWrapPadPkcs5,
         Mechanism::NistAesWrapPad,
@@ -232,7 +232,7 @@ fn blobs_of_one_mechanism_do_not_open_by_another() {
             }
         }
     }
-    // Both mechanisms use the same format. Without padding, RFC 3394 opens a padded blob and
+    // Both mechanisms use the same format. Without padding, RFC 3394 unwraps a padded blob and
     // returns the padding, too. In the other direction, the padding is missing.
     let blob = simple_wrap(Mechanism::NistAesWrapNoPad, SECRET).unwrap();
     assert_eq!(simple_unwrap(Mechanism::AesKeyWrapPadPkcs5, &blob), Err(Error::Unwrap));
@@ -267,9 +267,9 @@ fn numbers_not_below_the_modulus_are_refused() {
     }
 }
 
-/// Blobs that `wrap` never makes, but others might.
+/// Blobs that `wrap` never produces, but other implementations might.
 #[test]
-fn a_blob_of_too_few_or_too_many_bytes_is_refused() {
+fn blob_with_undersized_or_oversized_plaintext_is_rejected() {
     let key = b"0123456789abcdef0123456789ABCDEF";
     let mechanism = Mechanism::AesGcm;
     let blob = gcm::wrap(key, &parameters(mechanism), &[]).unwrap();
@@ -278,17 +278,17 @@ fn a_blob_of_too_few_or_too_many_bytes_is_refused() {
     assert_eq!(simple_unwrap(mechanism, &blob), Err(Error::Unwrap));
     let blob = aes_key_wrap::wrap(key, None, &vec![1; MAXIMUM_LENGTH + 8]).unwrap();
     assert_eq!(simple_unwrap(Mechanism::NistAesWrapNoPad, &blob), Err(Error::Unwrap));
-    // RFC 3394 with a single semiblock, which the standard doesn't allow, but aes-kw makes.
+    // RFC 3394 with a single semiblock, which the standard doesn't allow, but aes-kw produces.
     let mut blob = [0; 16];
     KwAes256::new(key.into()).wrap_key(b"8 bytes.", &mut blob).unwrap();
     assert_eq!(simple_unwrap(Mechanism::NistAesWrapNoPad, &blob), Err(Error::Unwrap));
-    // RFC 5649 without a block: the vector stays unchanged.
+    // RFC 5649 with no data blocks, so the blob is just the IV.
     let blob = [0xa6, 0x59, 0x59, 0xa6, 0, 0, 0, 0];
     assert_eq!(simple_unwrap(Mechanism::NistAesWrapPad, &blob), Err(Error::Unwrap));
 }
 
 #[test]
-fn an_rsa_key_with_more_behind_it_is_refused() {
+fn rsa_key_with_trailing_bytes_is_rejected() {
     let pair = small_pair();
     let longer = [&pair.public[..], &[0]].concat();
     let mut random = random::from_seed(22, 0);
@@ -306,7 +306,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
     #[test]
-    fn any_secret_comes_back(
+    fn arbitrary_plaintext_of_valid_length_round_trips(
         number in 4u32..=12,
         plaintext in prop::collection::vec(any::<u8>(), 1..86),
     ) {
@@ -330,7 +330,7 @@ proptest! {
     }
 
     #[test]
-    fn no_blob_of_chance_opens(
+    fn random_bytes_fail_to_unwrap(
         number in 4u32..=11,
         blob in prop::collection::vec(any::<u8>(), 0..300),
     ) {
@@ -338,7 +338,7 @@ proptest! {
         prop_assert_eq!(simple_unwrap(mechanism, &blob), Err(Error::Unwrap));
     }
 
-    /// A changed key file may be readable or not. It must neither panic nor open the blob.
+    /// A corrupted key may or may not parse, but it must never cause a panic or a wrong plaintext.
     #[test]
     fn a_changed_rsa_key_does_not_panic(index in any::<prop::sample::Index>(), flip in 1u8..) {
         let pair = small_pair();

@@ -19,7 +19,7 @@ fn check(
 }
 
 #[test]
-fn rfc_3394() {
+fn aes_key_wrap_matches_rfc_3394_test_vectors() {
     let longest = "000102030405060708090A0B0C0D0E0F101112131415161718191A1B1C1D1E1F";
     let data = "00112233445566778899AABBCCDDEEFF0001020304050607";
     let all = "00112233445566778899AABBCCDDEEFF000102030405060708090A0B0C0D0E0F";
@@ -42,7 +42,7 @@ fn rfc_3394() {
 }
 
 #[test]
-fn rfc_5649() {
+fn aes_key_wrap_with_padding_matches_rfc_5649_test_vectors() {
     let key = hex("5840df6e29b02af1 ab493b705bf16ea1 ae8338f4dcc176a8");
     for (plaintext, blob) in [
         (
@@ -87,7 +87,7 @@ fn a_bad_length_field_is_refused() {
 /// Test cases 3, 4, 9, 10, 15 and 16 of McGrew and Viega, "The Galois/Counter
 /// Mode of Operation (GCM)", appendix B.
 #[test]
-fn gcm() {
+fn aes_gcm_matches_published_test_vectors() {
     let key = hex("feffe9928665731c6d6a8f9467308308 feffe9928665731c6d6a8f9467308308");
     let vector = hex("cafebabefacedbaddecaf888");
     let additional_data = hex("feedfacedeadbeeffeedfacedeadbeefabaddad2");
@@ -134,10 +134,10 @@ fn gcm() {
     }
 }
 
-/// A 16-byte vector, which is hashed with GHASH. The values were computed with AESGCM of Python's
+/// A 16-byte IV, which is hashed with GHASH. The values were computed with AESGCM of Python's
 /// `cryptography` 48.
 #[test]
-fn gcm_with_a_longer_vector() {
+fn aes_gcm_with_16_byte_iv_matches_python_cryptography() {
     let parameters = Parameters {
         initialization_vector: Some(b"sixteen bytes iv"),
         additional_data: b"label",
