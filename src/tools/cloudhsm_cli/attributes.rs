@@ -10,8 +10,8 @@ use kmu_hsm::crypto::curve;
 use kmu_hsm::crypto::ml_dsa::ParameterSet;
 use kmu_hsm::key::{Class, Key, KeyType, ML_DSA};
 
-/// The boolean attributes, in the order in which they are shown. The SDK 3 tools have no attribute
-/// MODIFIABLE.
+/// The boolean attributes, in display order. `modifiable` has no `Attribute`, because the SDK 3
+/// tools lack it.
 pub const BOOLEANS: [(&str, Option<Attribute>); 18] = [
     ("encrypt", Some(Attribute::Encrypt)),
     ("decrypt", Some(Attribute::Decrypt)),
@@ -38,14 +38,14 @@ const OTHERS: [&str; 12] = [
     "modulus", "modulus-size-bits", "ec-point", "curve", "mldsa-algorithm",
 ];
 
-/// The error for a value that an attribute can't have, in the words of the real tool.
+/// The real tool's error for an attribute that can't be set to `value`.
 pub fn unsettable(name: &str, value: &str) -> Failure {
     Failure::new(format!(
         "Attribute {name} cannot be set to the value {value} by the user for this operation"
     ))
 }
 
-/// Every attribute of a key with its value, in the order in which they are shown.
+/// A key's attributes and their values, in display order.
 pub struct Attributes(Vec<(&'static str, Value)>);
 
 impl Serialize for Attributes {
@@ -98,7 +98,7 @@ impl Attributes {
         Self(all)
     }
 
-    /// An attribute's value, as filters write it; `None` if the key doesn't have the attribute.
+    /// An attribute's value in filter syntax, or `None` if the key doesn't have the attribute.
     pub fn text(&self, name: &str) -> Option<String> {
         let (_, value) = self.0.iter().find(|(actual, _)| *actual == name)?;
         Some(value.as_str().map_or_else(|| value.to_string(), str::to_owned))
@@ -173,7 +173,7 @@ pub fn number(name: &str, value: &str) -> Option<u32> {
     found.map(|(_, number)| u32::from(*number))
 }
 
-/// Checks that a key can have this value of an attribute.
+/// If the attribute is an enumeration, checks that `value` is one of its values.
 pub fn check_value(name: &str, value: &str) -> Result<(), Failure> {
     if values_of(name).is_empty() || number(name, value).is_some() {
         return Ok(());
@@ -193,7 +193,7 @@ pub fn hexadecimal(bytes: &[u8]) -> String {
     String::from("0x") + &hexadecimal::encode(bytes)
 }
 
-/// Parses pairs of hexadecimal digits, which `0x` may precede.
+/// Parses hexadecimal bytes, with an optional `0x` prefix.
 pub fn bytes(text: &str) -> Option<Vec<u8>> {
     match text.strip_prefix("0x").unwrap_or(text) {
         "" => Some(Vec::new()),
@@ -201,7 +201,7 @@ pub fn bytes(text: &str) -> Option<Vec<u8>> {
     }
 }
 
-/// Encodes a DER OCTET STRING, in which hsm2m.medium puts the point of an EC key.
+/// Encodes a DER OCTET STRING, which is how hsm2m.medium reports an EC point.
 fn octet_string(content: &[u8]) -> Vec<u8> {
     // No point is longer than 255 bytes.
     let length = content.len() as u8;
@@ -215,7 +215,7 @@ pub fn octet_string_content(encoded: Vec<u8>) -> Vec<u8> {
     encoded.into_iter().skip(header).collect()
 }
 
-/// The length of a key in bytes. For ML-DSA keys, it is that of FIPS 204, table 2.
+/// The length of a key in bytes. The ML-DSA private key sizes are from FIPS 204, table 2.
 fn length(key: &Key) -> u32 {
     match (key.parameter_set(), key.class) {
         (None, _) => key.value_length,

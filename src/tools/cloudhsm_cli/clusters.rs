@@ -12,23 +12,22 @@ use super::context::Context;
 use super::response::Failure;
 use crate::shell::tool::Console;
 
-/// Connections with clusters, each made when it is first needed.
+/// The connections to the clusters, each opened on first use.
 pub struct ClusterConnections {
-    /// The options of the process, before the configuration chooses a cluster.
+    /// The process's options, before the configuration file selects a cluster.
     options: Options,
-    /// The connections, at least one.
+    /// Never empty.
     all: Vec<Connection>,
     /// The index of the cluster for the next command.
     pub current: usize,
 }
 
 impl ClusterConnections {
-    /// Begins with the connection to one cluster.
     pub fn new(options: Options, first: Connection) -> Self {
         Self { options, all: vec![first], current: 0 }
     }
 
-    /// The connection of the last login, or the first one.
+    /// The connection that the next command uses.
     pub fn current(&self) -> &Connection {
         &self.all[self.current]
     }
@@ -55,8 +54,8 @@ impl ClusterConnections {
         }
     }
 
-    /// Runs a command and prints its answer. Calls `log_in` first, and tells it whether the command
-    /// is public. Returns whether both have succeeded.
+    /// Runs a command and prints its response. Calls `log_in` first, passing true if the command
+    /// needs no login. Returns true if both succeeded.
     pub fn execute(
         &mut self,
         console: &mut dyn Console,
@@ -81,20 +80,21 @@ impl ClusterConnections {
         })
     }
 
-    /// Ensures that all reported changes are on the disk.
+    /// Flushes all acknowledged changes to disk.
     pub fn sync(&mut self) -> io::Result<()> {
-        // All sessions with a cluster write to one state.
+        // A cluster's sessions share one store, so syncing one of them is enough.
         let mut all = self.all.iter_mut();
         all.try_for_each(|connection| connection.session().sync()).map_err(io::Error::other)
     }
 
-    /// The index of the cluster with this ID. If it isn't open yet, `find` says where it is.
+    /// The index of the cluster with this ID. If it isn't open yet, locates it with `find` and
+    /// opens it.
     fn index(
         &mut self,
         id: &str,
         find: fn(Options, &str) -> Result<ClusterConfig, String>,
     ) -> Result<usize, Failure> {
-        // A cluster that was configured by address has an unknown ID, so every ID fits it.
+        // A cluster configured by address has no known ID, so it matches any ID.
         let is_match =
             |known: &Connection| known.client.cluster_id.as_deref().is_none_or(|known| known == id);
         if let Some(index) = self.all.iter().position(is_match) {

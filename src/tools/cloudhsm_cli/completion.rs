@@ -35,7 +35,7 @@ pub fn next(words: &[Word], known: &CompletionSource) -> NextWord {
     NextWord { expected: Expected::Names(choices), hint: None }
 }
 
-/// Finds the command that the first words name. Returns it with the words after it.
+/// Returns the deepest subcommand that `words` start with, and the remaining words.
 pub fn command_of<'c, 'w>(root: &'c Command, words: &'w [Word]) -> (&'c Command, &'w [Word]) {
     let mut command = root;
     for (at, word) in words.iter().enumerate() {
@@ -96,7 +96,7 @@ mod tests {
     use kmu_hsm::names::Handle;
 
     #[test]
-    fn the_declarations_are_sound() {
+    fn clap_definitions_are_valid() {
         prompt_commands().debug_assert();
     }
 

@@ -13,7 +13,7 @@ pub const NAME: &str = "cloudhsm-cli.cfg";
 /// The tool that edits the file.
 pub const TOOL: &str = "configure-cli";
 
-/// The real tool's text for a command, or a prompt, that names none of several clusters.
+/// The real tool's error when several clusters are configured and none is selected.
 const SEVERAL: &str =
     "multiple clusters provided in configuration file. Please specify `cluster-id`";
 
@@ -22,8 +22,8 @@ pub fn file() -> Option<PathBuf> {
     configuration_directory().map(|directory| directory.join(NAME))
 }
 
-/// Returns the cluster with this ID, or the only one. Without a configuration file, it is the one of the
-/// options.
+/// Returns the cluster with this ID, or the only configured one. Without a configuration file,
+/// returns the cluster that `options` describes.
 pub fn cluster(options: Options, id: Option<&str>) -> Result<ClusterConfig, String> {
     let Some(file) = file().filter(|file| file.exists()) else { return Ok(options.into()) };
     let failed = |reason: String| format!("{}: {reason}", file.display());
@@ -31,8 +31,7 @@ pub fn cluster(options: Options, id: Option<&str>) -> Result<ClusterConfig, Stri
         kmu_client::clusters_in(&ClientFile::read(&file)?, &options).map_err(failed)?;
     let has_id = |cluster: &ClusterConfig| match (&cluster.options.cluster_id, id) {
         (Some(known), Some(id)) => known == id,
-        // A cluster that was configured by address has an ID that the file doesn't say, so every ID
-        // fits it.
+        // A cluster configured by address has no ID in the file, so it matches any ID.
         _ => true,
     };
     match (clusters.iter().position(has_id), id) {
@@ -45,8 +44,8 @@ pub fn cluster(options: Options, id: Option<&str>) -> Result<ClusterConfig, Stri
     }
 }
 
-/// Like [`cluster`], for a command that replicates. A new cluster is no copy of the other one, and would
-/// be in the way of the copy, so none is created.
+/// Like [`cluster`], but fails if the cluster doesn't exist yet. Replication needs a clone of the
+/// other cluster, and a newly created one would get in the way of cloning it.
 pub fn related_cluster(options: Options, id: &str) -> Result<ClusterConfig, String> {
     let found = cluster(options, Some(id))?;
     let Options { cluster_id, ephemeral, lock_timeout, .. } = &found.options;

@@ -11,23 +11,24 @@ use kmu_hsm::user::LoginType;
 use kmu_hsm::{Admitted, Answer, Attempt, Session, Status};
 
 pub struct Connection {
-    /// The cluster, with the session for requests about keys.
+    /// The client, whose session handles key requests.
     pub client: Client,
-    /// A session with each node, for requests about users, which nodes don't copy. They are opened
-    /// when they are first needed.
+    /// One session per node, opened on first use. User requests go to every node, because nodes
+    /// don't synchronize users.
     nodes: Vec<Session>,
-    /// The name of the running command's requests in fault lines.
+    /// The name that fault lines use for the running command's requests.
     pub command: &'static str,
-    /// The nodes that missed a change which others have made.
+    /// The nodes that missed a change that succeeded on others.
     pub missed: Vec<NodeId>,
 }
 
-/// The codes of a node with nothing to change: the new user exists already, or the old one doesn't.
+/// Return codes that mean a node is already up to date: the user to create exists, or the user to
+/// delete doesn't.
 const DONE: [ReturnCode; 2] = [ReturnCode::USER_EXISTS, ReturnCode::UNKNOWN_USER];
 
 impl Connection {
-    /// Takes the result of opening a cluster. The real tool doesn't say why HSMs refuse a client, so
-    /// standard error does.
+    /// Wraps the result of opening a cluster. The real tool doesn't say why mutual TLS failed, so
+    /// the cause is reported as a warning.
     pub fn new(opened: Result<Client, Error>, options: &Options) -> Result<Self, Failure> {
         if let Err(Error::MutualTls(cause)) = &opened {
             (options.warn)(cause);
@@ -58,7 +59,7 @@ impl Connection {
         self.log_in_with(role, name, password, &[])
     }
 
-    /// Logs a user in. The second factor is a message with its signature for each HSM.
+    /// Logs a user in. For MFA, `factors` has one message and its signature per HSM.
     pub fn log_in_with(
         &mut self,
         role: LoginType,
@@ -92,7 +93,7 @@ impl Connection {
         Ok(self.session().begin(request).log_out().into_result()?)
     }
 
-    /// Returns a session with each node.
+    /// Returns one session per node, opening them if necessary.
     pub fn nodes(&mut self) -> Result<&mut [Session], Failure> {
         if self.nodes.is_empty() {
             let (ids, session) = (self.node_ids(), self.session());
@@ -113,8 +114,8 @@ impl Connection {
         self.on_nodes(Some(request(self.command, operation)), send)
     }
 
-    /// Like [`Connection::on_each_node`], for another request than the command's. Without a `request`,
-    /// no fault applies.
+    /// Like [`Connection::on_each_node`], but sends `request` instead of the running command's.
+    /// With `None`, no fault is triggered.
     pub fn on_nodes<T>(
         &mut self,
         request: Option<RequestInfo<'_>>,
@@ -136,7 +137,7 @@ impl Connection {
             if !code.is_success() && !DONE.contains(&code) {
                 missed.push(node);
             }
-            // Another admin has deleted the user meanwhile, and still tells the other nodes.
+            // Another admin deleted the logged-in user, and will also update the other nodes.
             let is_deleted = code == ReturnCode::NOT_LOGGED_IN
                 && client.session().begin_without_fault().login_status().value == Some(None);
             match answer.into_result() {

@@ -16,22 +16,22 @@ use kmu_hsm::fault::Operation;
 use kmu_hsm::names::UserId;
 use kmu_hsm::user::{LoginType, User, UserType};
 
-/// The longest file with a key or a token, in bytes.
+/// The maximum size of a key or token file, in bytes.
 const MAX_FILE_LENGTH: u64 = 1 << 24;
 
-/// The longest file with data, in bytes. Users sign whole disk images.
+/// The maximum size of a data file, in bytes. It is large because users sign whole disk images.
 const MAX_DATA_LENGTH: u64 = 1 << 30;
 
 pub struct Context<'a> {
     pub connection: &'a mut Connection,
-    /// The connection with the cluster to which a command replicates.
+    /// The connection to the destination cluster of a replication.
     pub destination: Option<&'a mut Connection>,
     pub console: &'a mut dyn Console,
 }
 
 impl Context<'_> {
-    /// Runs a command and prints its answer. `name` is the name of its requests in fault lines.
-    /// Returns whether it has succeeded.
+    /// Runs a command, prints its response and returns whether it succeeded. `name` is what fault
+    /// lines call its requests.
     pub fn execute(
         &mut self,
         name: &'static str,
@@ -56,8 +56,8 @@ impl Context<'_> {
         succeeded
     }
 
-    /// The values of two options. If both are wrong, the answer has the first reason, as that of the real
-    /// tool, and standard error has the reason for the `second` option.
+    /// Combines the results for two options. If both are invalid, the response reports only the
+    /// first, as the real tool does, and the second goes to standard error.
     pub fn both<A, B>(
         &mut self,
         first: Result<A, Failure>,
@@ -76,8 +76,8 @@ impl Context<'_> {
         self.connection.client.role() == Some(LoginType::CryptoOfficer)
     }
 
-    /// Returns the password of an option, or else asks for it. A new one is typed twice, and has no
-    /// colon, which ends the name in `CLOUDHSM_PIN` and in the PINs of PKCS#11.
+    /// Returns the password from `option`, or prompts for it. A new password is prompted for twice,
+    /// and can't contain a colon, which is the separator in `CLOUDHSM_PIN` and PKCS#11 PINs.
     pub fn password(&mut self, option: Option<String>, is_new: bool) -> Result<Word, Failure> {
         let password = match option {
             Some(password) => Word::new(password),
@@ -158,7 +158,7 @@ impl Context<'_> {
             .map_err(|error| Failure::new(format!("{} can't be written: {error}", path.display())))
     }
 
-    /// Begins the command's request about keys.
+    /// Begins the running command's request on the session for keys.
     pub fn begin(&mut self, operation: Operation) -> kmu_hsm::Admitted<'_> {
         let request = request(self.connection.command, operation);
         self.connection.session().begin(request)

@@ -44,7 +44,7 @@ struct KeyQuorumValues {
     use_key_quorum_value: u8,
 }
 
-/// The data of an answer with one key.
+/// The data of a response that contains a single key.
 #[derive(Serialize)]
 pub struct OneKey {
     pub key: DescribedKey,
@@ -71,7 +71,7 @@ impl Context<'_> {
     }
 }
 
-/// The key of an answer. `None` if another program has deleted it since it was found.
+/// Extracts the key, or returns `None` if another process deleted it after it was found.
 pub fn unless_deleted(answer: Answer<Key>) -> Option<Result<Key, Failure>> {
     let is_deleted = answer.status.code == ReturnCode::INVALID_HANDLE;
     (!is_deleted).then(|| answer.into_result().map_err(Failure::from))

@@ -3,9 +3,9 @@
 use clap::ArgMatches;
 use kmu_hsm::fault::{Operation, RequestInfo};
 
-/// The commands that send requests to the cluster, and the names of their requests. These are the
-/// names of the SDK 3 tools' commands for the same purpose, so that one fault line works for all
-/// tools. Commands that the SDK 3 tools lack have their own name.
+/// The commands that send requests to the cluster, and the name of each one's requests. The names
+/// are those of the equivalent SDK 3 commands, so that one fault line works for all tools. Commands
+/// without an equivalent keep their own name.
 pub const NAMES: [(&str, &str); 32] = [
     ("cluster activate", "changePswd"),
     ("cluster hsm-info", "getHSMInfo"),
@@ -41,17 +41,17 @@ pub const NAMES: [(&str, &str); 32] = [
     ("user replicate", "user replicate"),
 ];
 
-/// The name of logins, also of those before another command.
+/// The request name for logins, including the implicit login before a single command.
 pub const LOGIN: &str = "loginHSM";
 
-/// The name of logouts.
+/// The request name for logouts.
 pub const LOGOUT: &str = "logoutHSM";
 
-/// The request for an approval, which precedes another request.
+/// The request that submits quorum approvals before the command's own request.
 pub const APPROVAL: RequestInfo<'static> =
     RequestInfo { command: "approveToken", operation: Operation::Token, user: None };
 
-/// Finds the name of a command's requests.
+/// The request name of a parsed command, or an empty string if it has none.
 pub fn of(mut matches: &ArgMatches) -> &'static str {
     let mut words = Vec::new();
     while let Some((word, rest)) = matches.subcommand() {
@@ -62,7 +62,7 @@ pub fn of(mut matches: &ArgMatches) -> &'static str {
     NAMES.iter().find(|(command, _)| begins(command)).map_or("", |(_, name)| name)
 }
 
-/// Finds the name of a command's requests, given the command of a fault line, as in `crypto sign`.
+/// The request name of a command as written in a fault line, such as `crypto sign`.
 pub fn find(text: &str) -> Option<&'static str> {
     let words = || text.split_whitespace();
     NAMES.iter().find(|(command, _)| command.split(' ').eq(words())).map(|(_, name)| *name)
@@ -89,12 +89,12 @@ mod tests {
     }
 
     #[test]
-    fn every_command_that_asks_has_a_name() {
+    fn every_command_that_sends_requests_has_a_fault_name() {
         check("", &prompt_commands());
     }
 
     #[test]
-    fn the_names_are_those_of_the_older_tools() {
+    fn cli_commands_and_sdk_3_names_resolve_to_the_same_fault_name() {
         for (command, name) in NAMES {
             assert_eq!((find_command(name), find_command(command)), (Some(name), Some(name)));
         }

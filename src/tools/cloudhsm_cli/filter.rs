@@ -25,10 +25,10 @@ pub struct Filter {
     attributes: Vec<(String, String)>,
 }
 
-/// Some of the keys that match a filter.
+/// One page of the keys that match a filter.
 pub struct Matches {
     pub handles: Vec<Handle>,
-    /// The number of all matching keys.
+    /// The number of matching keys across all pages.
     pub total: usize,
     /// Whether there are more keys after these.
     pub has_more: bool,
@@ -61,10 +61,10 @@ impl Filter {
         Ok(filter)
     }
 
-    /// Returns a search that finds at least the matching keys, and whether it finds only them. The
-    /// cluster answers it from its indexes, while any other condition takes decrypting the key.
+    /// Returns a search for a superset of the matching keys, and whether it is exact. The cluster
+    /// serves it from its indexes, whereas checking any other condition means decrypting the key.
     fn request(&self) -> (FindKey, bool) {
-        /// Sets a criterion, and returns whether it is the only one of its kind.
+        /// Sets a criterion, and returns false if it was already set.
         fn set<T>(criterion: &mut Option<T>, value: T) -> bool {
             criterion.replace(value).is_none()
         }
@@ -103,7 +103,7 @@ impl Filter {
         (request, is_exact)
     }
 
-    /// Whether a value begins with a quote, and doesn't end with it.
+    /// Whether a value has an unclosed quote. Matching quotes were removed during parsing.
     fn has_open_quote(&self) -> bool {
         self.attributes.iter().any(|(_, value)| value.starts_with(['"', '\'']))
     }
@@ -112,7 +112,7 @@ impl Filter {
         let attributes = Attributes::of(key);
         let matches = |(name, value): &(String, String)| match attributes.text(name) {
             Some(actual) if name == "label" => actual == *value,
-            // Hexadecimal numbers can have capital letters.
+            // Hexadecimal digits may be uppercase.
             Some(actual) => actual.eq_ignore_ascii_case(value),
             None => false,
         };
@@ -120,7 +120,7 @@ impl Filter {
     }
 }
 
-/// A search without results, which only returns the status of the HSMs.
+/// A search that matches nothing, used to get the status of the HSMs.
 fn no_key() -> FindKey {
     FindKey { session: Some(true), class: Some(u32::MAX), ..FindKey::default() }
 }
@@ -138,8 +138,8 @@ fn handle(text: &str) -> Result<Handle, Failure> {
 
 impl Context<'_> {
     /// Finds the keys that match the filter and are visible to the user, oldest first, and returns
-    /// those at the positions in `page`. Officers see all keys. Faults apply only if the command
-    /// `lists` keys.
+    /// those at the positions in `page`. Admins see all keys. Faults are triggered only if `lists`
+    /// is true, as it is for `key list`.
     pub fn find(
         &mut self,
         filter: &Filter,
@@ -203,7 +203,7 @@ impl Context<'_> {
         Ok(key)
     }
 
-    /// Finds the only key that matches a filter. Its attribute `ability` must be true.
+    /// Like `select`, but also requires the key's `usage` attribute to be true.
     pub fn select_for(&mut self, filter: &[String], usage: Attribute) -> Result<Key, Failure> {
         let key = self.select(filter)?;
         if key.booleans.has(usage) {
@@ -218,8 +218,8 @@ impl Context<'_> {
         )))
     }
 
-    /// Checks the status of a request for a key, which must be on two HSMs if it stays. `reason` is the
-    /// refusal in the real tool's words, to which this adds how to turn the check off.
+    /// Applies the key availability check: a token key must be on two HSMs. `reason` supplies the
+    /// real tool's error message, to which this adds how to disable the check.
     fn check_status(
         &self,
         is_token_key: bool,
@@ -242,7 +242,7 @@ impl Context<'_> {
     }
 }
 
-/// The first error that users of a cluster with one HSM see.
+/// The real tool's error when the availability check fails, as it does with a single HSM.
 fn unavailable() -> String {
     format!(
         "Cannot perform the requested key operation as the key must be available on at least {MIN_HSMS} \

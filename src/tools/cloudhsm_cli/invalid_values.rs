@@ -12,7 +12,7 @@ use kmu_hsm::key::KeyType;
 const FILTERS: [&str; 4] = ["filter", "key_filter", "payload_filter", "wrapping_filter"];
 const ATTRIBUTES: [&str; 3] = ["attributes", "public_attributes", "private_attributes"];
 
-/// One failure for all wrong values of a command, if there are several.
+/// A single failure that lists all invalid values, or `None` if there are fewer than two.
 pub fn combined_failure(mut matches: &ArgMatches, client: &Client) -> Option<Failure> {
     let mut command = "";
     while let Some((name, inner)) = matches.subcommand() {
@@ -28,7 +28,7 @@ pub fn combined_failure(mut matches: &ArgMatches, client: &Client) -> Option<Fai
     let key_type = if command == "aes" { KeyType::Aes } else { KeyType::GenericSecret };
     let length = number("key_length_bytes");
     let length = length.map(|it| client.secret_length(key_type, it).map(|_| ()));
-    // The other number of the pair is a valid one.
+    // Check each RSA parameter separately, by pairing it with a valid value for the other.
     let rsa = |bits, exponent: u32| client.rsa_pair(bits, &exponent.to_be_bytes()).map(|_| ());
     let modulus = number("modulus_size_bits").map(|bits| rsa(bits, 65537));
     let exponent = number("public_exponent").map(|exponent| rsa(2048, exponent));
@@ -39,7 +39,7 @@ pub fn combined_failure(mut matches: &ArgMatches, client: &Client) -> Option<Fai
     (reasons.len() > 1).then(|| Failure::new(joined(&reasons)))
 }
 
-/// The reasons as one text. A sentence that several have stands there once.
+/// Joins the messages, dropping duplicate sentences.
 fn joined(reasons: &[String]) -> String {
     let mut sentences: Vec<&str> = Vec::new();
     for sentence in reasons.iter().flat_map(|reason| reason.trim_end_matches('.').split(". ")) {

@@ -8,7 +8,7 @@ use kmu_hsm::attribute::{Attribute, Booleans};
 use kmu_hsm::key::Class;
 use kmu_hsm::names::{KeyId, Label};
 
-/// The attributes that can be chosen for new keys. Each class excludes some of them.
+/// The attributes that can be set on a new key. Each key class excludes some of them.
 const SETTABLE: [&str; 14] = [
     "private", "sensitive", "encrypt", "decrypt", "wrap", "unwrap", "sign", "verify", "derive",
     "extractable", "destroyable", "wrap-with-trusted", "modifiable", "id",

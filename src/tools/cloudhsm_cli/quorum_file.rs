@@ -23,7 +23,7 @@ const VERSION: &str = "2.0";
 #[derive(Serialize, Deserialize)]
 pub struct QuorumFile {
     version: String,
-    /// The service that the token is for. The token itself names it, too.
+    /// The service that the token is for. Informational, because the token also encodes it.
     #[serde(default)]
     service: String,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -37,17 +37,17 @@ pub struct QuorumFile {
 #[derive(Serialize, Deserialize)]
 struct ApproverSignature {
     username: String,
-    /// Without it, those approve who can: crypto users for a key, and otherwise admins.
+    /// Defaults to `crypto-user` for a key's token, and to `admin` otherwise.
     role: Option<String>,
     signature: String,
 }
 
-/// A token with which users prove that they have the private key of a public one.
+/// Challenges that a user signs to prove possession of a private key.
 #[derive(Serialize, Deserialize)]
 pub struct RegistrationFile {
     version: String,
     tokens: Vec<RegistrationToken>,
-    /// The real tool writes this list, too, but leaves it empty.
+    /// Unused, but the real tool writes it as an empty list.
     #[serde(default)]
     signatures: Vec<ApproverSignature>,
 }
@@ -91,7 +91,7 @@ impl QuorumFile {
 }
 
 impl RegistrationFile {
-    /// A file with messages to sign.
+    /// Creates a file with one unsigned token per message.
     pub fn new(messages: &[Vec<u8>]) -> Self {
         let token = |message: &Vec<u8>| RegistrationToken {
             approval_data: Base64::encode_string(message),
@@ -127,7 +127,7 @@ impl Context<'_> {
         self.write(path, text.as_bytes())
     }
 
-    /// Sends the approvals of a file to the cluster, for the next operation with a key.
+    /// Submits the approvals in `file`, if any, for the next key operation.
     pub fn approve(&mut self, file: Option<&Path>) -> Result<(), Failure> {
         let Some(file) = file else { return Ok(()) };
         let (token, approvals) = self.approvals(file)?;
@@ -135,7 +135,7 @@ impl Context<'_> {
         Ok(approve_once(&mut request, &token, &approvals).into_result()?)
     }
 
-    /// Like [`Context::approve`], for the next operation of an admin, which changes every node.
+    /// Like [`Context::approve`], but for an admin operation, so the approvals go to every node.
     pub fn approve_admins(&mut self, file: Option<&Path>) -> Result<(), Failure> {
         let Some(file) = file else { return Ok(()) };
         let (token, approvals) = self.approvals(file)?;
@@ -157,7 +157,7 @@ impl Context<'_> {
     }
 }
 
-/// Approves a token. Approvals from an earlier attempt still count.
+/// Submits each approval, ignoring those that an earlier attempt already submitted.
 fn approve_once(request: &mut Admitted<'_>, token: &[u8], approvals: &[Approval]) -> Answer<()> {
     let mut last = Answer { value: Some(()), status: Status::local(ReturnCode::SUCCESS) };
     for approval in approvals.chunks(1) {

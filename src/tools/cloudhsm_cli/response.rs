@@ -9,13 +9,13 @@ use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Reason, Status};
 
-/// The result of a command: the text of its answer, or a failure.
+/// The result of a command: its JSON response, or a failure.
 pub type CommandResult = Result<String, Failure>;
 
 #[derive(Debug)]
 pub struct Failure {
     reason: String,
-    /// What kmu adds on standard error, where the reason has the real tool's words.
+    /// A hint printed on standard error, so that `reason` can keep the real tool's wording.
     advice: Option<&'static str>,
 }
 
@@ -27,17 +27,17 @@ struct Envelope<T> {
 
 impl<T: Serialize> Envelope<T> {
     fn text(&self) -> String {
-        // Answers can always be serialized.
+        // Serializing a response can't fail.
         escape_json(&serde_json::to_string_pretty(self).unwrap_or_default()) + "\n"
     }
 }
 
-/// The answer of a command that has succeeded.
+/// A successful response with `data`.
 pub fn success(data: impl Serialize) -> CommandResult {
     Ok(Envelope { error_code: 0, data }.text())
 }
 
-/// The answer of a command that only reports its success.
+/// A successful response that contains only a message.
 pub fn done(message: &str) -> CommandResult {
     success(serde_json::json!({ "message": message }))
 }
@@ -47,7 +47,7 @@ impl Failure {
         Self { reason: reason.into(), advice: None }
     }
 
-    /// A failure with its reason in the real tool's words, and what to do.
+    /// A failure with a separate hint for standard error.
     pub fn advised(reason: impl Into<String>, advice: &'static str) -> Self {
         Self { reason: reason.into(), advice: Some(advice) }
     }
@@ -68,7 +68,7 @@ impl Failure {
     }
 }
 
-/// The return codes in the words of this tool, with advice.
+/// This tool's error message for each return code.
 const REASONS: [(ReturnCode, &str); 24] = [
     (
         ReturnCode::NOT_LOGGED_IN,
@@ -114,7 +114,7 @@ const REASONS: [(ReturnCode, &str); 24] = [
     (ReturnCode::DAEMON_UNREACHABLE, "No HSM of the cluster can be reached."),
 ];
 
-/// Advice for reasons that have the real tool's words.
+/// Hints that accompany the error messages for these return codes.
 const ADVICE: [(ReturnCode, &str); 5] = [
     (ReturnCode::POLICY_VIOLATION, FIPS_ADVICE),
     (
@@ -152,7 +152,7 @@ impl From<Status> for Failure {
         let reason = REASONS.iter().find(|(known, _)| *known == code).map(|(_, reason)| *reason);
         let is_explained = detail.is_some();
         let reason = match (reason, detail) {
-            // Only the signatures of approvals are refused with a reason.
+            // This code has a detail only when an approval's signature is invalid.
             (_, Some(detail)) if code == ReturnCode::BAD_PKCS_DATA => {
                 format!("InvalidQuorumSignature: {detail}")
             }
@@ -183,7 +183,7 @@ pub fn reference(handle: Handle) -> String {
     format!("{:#018x}", handle.0)
 }
 
-/// Explains a reason in the words of this tool, with advice.
+/// This tool's error message for `reason`, or `None` to fall back to the return code's.
 fn explain(reason: Reason) -> Option<String> {
     Some(match reason {
         Reason::AccountLocked(user) => format!(
@@ -233,7 +233,7 @@ fn explain(reason: Reason) -> Option<String> {
     })
 }
 
-/// Makes a detail a sentence of its own.
+/// Capitalizes `detail` and adds a period.
 fn sentence(detail: &str) -> String {
     let mut letters = detail.chars();
     let first = letters.next().map(|letter| letter.to_uppercase().to_string());

@@ -31,7 +31,7 @@ const LOGIN: LoginSyntax = LoginSyntax {
     activation: "cluster activate",
 };
 
-/// Runs the tool with these arguments. If they are invalid, ends the process with exit status 2.
+/// Runs the tool. Exits the process with status 2 if the arguments are invalid.
 pub fn run(start: &Start, arguments: RawArguments) -> io::Result<Ended> {
     if start.recording.is_some() {
         report_error(&"record doesn't support cloudhsm-cli, whose output is already JSON");
@@ -89,7 +89,7 @@ pub fn run(start: &Start, arguments: RawArguments) -> io::Result<Ended> {
     Ok(start.end(ended, &opened.cluster))
 }
 
-/// Runs a command, after the login from the environment if it needs one.
+/// Runs a single command, first logging in from the environment if it needs a login.
 fn run_command(
     mut clusters: ClusterConnections,
     command: Command,
@@ -106,9 +106,9 @@ fn run_command(
     Ok(if succeeded { Ended::Normally } else { Ended::CommandFailed })
 }
 
-/// Reports why the tool can't start or go on, also as an answer in JSON.
+/// Reports a fatal error, both as a JSON response and on standard error.
 pub fn fail(reason: &dyn Display) {
-    // An error of standard output doesn't matter: the tool has failed anyway.
+    // Ignore write errors, because the tool is failing anyway.
     let _ = print(&Failure::new(reason.to_string()).text());
     report_error(reason);
 }

@@ -9,10 +9,10 @@ use crate::shell::words::Word;
 
 const SECRET: [&str; 2] = ["password", "change-password"];
 
-/// The options that take names of users.
+/// The options that take user names.
 const NAMES: [&str; 2] = ["username", "share-crypto-users"];
 
-/// The secrecy of each word; `None` if the line is not a command.
+/// Classifies each word, or returns `None` if the line isn't a command.
 pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     let mut root = prompt_commands();
     root.build();
@@ -31,7 +31,7 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
             (Some(_), _) => Secrecy::Plain,
             (None, Some(option)) if is_secret(option) => Secrecy::Secret,
             (None, Some(option)) if is_value(option, word) => Secrecy::Plain,
-            // A backslash means that the command goes on in the next line.
+            // A backslash is a line continuation.
             _ if word.as_str() == "\\" => Secrecy::Plain,
             _ => Secrecy::Suspect,
         });
@@ -43,7 +43,7 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     Some(found)
 }
 
-/// Removes a `--password` that has no value, so that the command asks for it.
+/// Removes a `--password` that has no value, so that the command prompts for it.
 pub fn asking_for_password(mut words: Vec<Word>) -> Option<Vec<Word>> {
     let at = words.iter().position(|word| word.as_str() == "--password")?;
     words.remove(at);
@@ -51,7 +51,8 @@ pub fn asking_for_password(mut words: Vec<Word>) -> Option<Vec<Word>> {
     words.get(at).is_none_or(ends_option).then_some(words)
 }
 
-/// Whether a word can be a value of an option. No name has a colon, but `user:password` does.
+/// Whether `word` is a plausible value for `option`. A user name with a colon isn't, because it may
+/// be `user:password`.
 fn is_value(option: &Arg, word: &str) -> bool {
     let values = option.get_possible_values();
     let is_name = option.get_long().is_some_and(|name| NAMES.contains(&name));
@@ -65,7 +66,7 @@ mod tests {
     use crate::shell::secrets::{kept, masked};
 
     #[test]
-    fn passwords_are_not_kept() {
+    fn passwords_are_removed_or_masked() {
         for (line, expected) in [
             (
                 "login --username a --password secret --role admin",

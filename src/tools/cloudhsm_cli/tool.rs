@@ -19,26 +19,25 @@ use crate::tools::completion_source::CompletionSource;
 use kmu_client::Client;
 use kmu_hsm::return_code::ReturnCode;
 
-/// The prompt, unless it shows a user and a cluster.
+/// The default prompt.
 const PROMPT: &str = "aws-cloudhsm > ";
 
-/// The prompt of `cloudhsm-cli`, connected to a cluster.
+/// The interactive mode of `cloudhsm-cli`.
 pub struct CloudhsmCli {
     clusters: ClusterConnections,
-    /// Whether the prompt shows the user and the cluster: the last login has named a cluster.
+    /// Whether the prompt shows the user and cluster, as it does after a login with `--cluster-id`.
     shows_cluster: bool,
-    /// The words so far of a command that goes on in the next line, after a backslash.
+    /// The words read so far of a command that is continued with a backslash.
     pending: Vec<Word>,
 }
 
 impl CloudhsmCli {
-    /// Creates the prompt with connections to these clusters.
     pub fn new(clusters: ClusterConnections) -> Self {
         Self { clusters, shows_cluster: false, pending: Vec::new() }
     }
 
-    /// Runs a command on the cluster with this ID, or on that of the last login. Returns whether it
-    /// has succeeded.
+    /// Runs a command on the cluster `id`, or by default on that of the last login. Returns whether
+    /// it succeeded.
     fn execute(
         &mut self,
         (command, name): (Command, &'static str),
@@ -64,9 +63,9 @@ impl CloudhsmCli {
 /// A command that was typed at the prompt.
 struct ParsedLine {
     command: (Command, &'static str),
-    /// The ID of its cluster.
+    /// The value of `--cluster-id`.
     cluster_id: Option<String>,
-    /// The failure if several of its values are wrong.
+    /// The combined failure, if several values are invalid.
     invalid_values: Option<Failure>,
 }
 
@@ -74,7 +73,7 @@ struct ParsedLine {
 fn parse(words: &[Word], client: &Client) -> Result<ParsedLine, clap::Error> {
     let mut words = joined(words);
     if words.pop_if(|word| word == "?").is_some() {
-        // Alone, it means the list of commands.
+        // A lone `?` lists the commands.
         words.push(String::from(if words.is_empty() { "help" } else { "--help" }));
     }
     let matches =
@@ -91,14 +90,14 @@ fn is_continuation(word: &Word) -> bool {
     word.as_str() == "\\"
 }
 
-/// Returns the input after a prompt that shows a user and a cluster.
+/// Strips a `user@cluster > ` prompt from `line`.
 fn after_cluster(line: &str) -> Option<&str> {
     let (prompt, rest) = line.split_once(" > ")?;
     (prompt.contains('@') && !prompt.contains(char::is_whitespace)).then_some(rest)
 }
 
-/// Joins the words of a filter with quotes, as in `attr.label="my key"`: the shell of the older
-/// tools knows only quotes around whole words.
+/// Rejoins a filter with a quoted value, such as `attr.label="my key"`. The shared tokenizer
+/// follows the SDK 3 tools, which only recognize quotes around whole words.
 fn joined(words: &[Word]) -> Vec<String> {
     let mut joined: Vec<String> = Vec::new();
     let mut is_open = false;
@@ -141,7 +140,7 @@ impl Tool for CloudhsmCli {
 
     fn run(&mut self, words: &[Word], console: &mut dyn Console) -> Outcome {
         if self.pending.is_empty() && words[0].starts_with('#') {
-            // Comments are pasted together with the commands below them.
+            // Ignore comments, which are often pasted along with commands.
             return Outcome::Nothing;
         }
         self.pending.extend_from_slice(words);
@@ -156,7 +155,7 @@ impl Tool for CloudhsmCli {
                 Err(error) => {
                     let is_help =
                         matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion);
-                    // Help goes to standard output, and errors to standard error: only JSON is data.
+                    // clap prints help to standard output and errors to standard error.
                     let _ = error.print();
                     return if is_help { Outcome::Helped } else { Outcome::Refused };
                 }

@@ -8,10 +8,10 @@ use clap::builder::OsStringValueParser;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgMatches, Command, Error};
 
-/// The most mistakes that are named.
+/// The maximum number of errors to report.
 const MAX_ERRORS: usize = 8;
 
-/// Parses a command line. One error has all mistakes.
+/// Parses a command line, combining all usage errors into one.
 pub fn parse(mut command: Command, mut words: Vec<OsString>) -> Result<ArgMatches, Error> {
     let mut errors: Vec<Error> = Vec::new();
     loop {
@@ -28,7 +28,7 @@ pub fn parse(mut command: Command, mut words: Vec<OsString>) -> Result<ArgMatche
         };
         let kind = error.kind();
         let text = error.to_string();
-        // An option that was misspelt isn't missing, and nothing is said twice.
+        // Don't report a misspelled option as missing too, and don't repeat an error.
         let follows = kind == ErrorKind::MissingRequiredArgument
             && errors.iter().any(|it| it.kind() == ErrorKind::UnknownArgument);
         if follows || errors.iter().any(|known| known.to_string() == text) {
@@ -36,7 +36,7 @@ pub fn parse(mut command: Command, mut words: Vec<OsString>) -> Result<ArgMatche
         }
         suggest(&mut error);
         errors.push(error);
-        // Go on as if this mistake weren't there.
+        // Work around this error and parse again to find the next one.
         match kind {
             _ if errors.len() == MAX_ERRORS || argument.is_empty() => break,
             ErrorKind::InvalidValue | ErrorKind::ValueValidation => {
@@ -57,7 +57,7 @@ pub fn parse(mut command: Command, mut words: Vec<OsString>) -> Result<ArgMatche
     Err(joined(errors))
 }
 
-/// The same command, which takes any value of the option with this name.
+/// Makes `option` accept any value, in `command` and all its subcommands.
 fn accepting_any_value(command: Command, option: &str) -> Command {
     let command = command.mut_args(|argument| match argument.get_long() == Some(option) {
         true => argument.value_parser(OsStringValueParser::new()),
@@ -66,8 +66,8 @@ fn accepting_any_value(command: Command, option: &str) -> Command {
     command.mut_subcommands(|command| accepting_any_value(command, option))
 }
 
-/// Adds what was probably meant: roles have other names in the SDK 3 tools. For numbers, clap
-/// doesn't say that they are ones.
+/// Adds a suggestion for an SDK 3 role name such as `CU`, or for an invalid number, where clap
+/// doesn't say that a number is expected.
 fn suggest(error: &mut Error) {
     let cause = std::error::Error::source(error).and_then(|it| it.downcast_ref::<ParseIntError>());
     if cause.is_some_and(|cause| *cause.kind() == IntErrorKind::InvalidDigit) {
@@ -95,7 +95,7 @@ fn joined(mut errors: Vec<Error>) -> Error {
     let kind = errors[0].kind();
     let texts: Vec<_> = errors.iter().map(ToString::to_string).collect();
     let (last, others) = texts.split_last().unwrap_or((&texts[0], &[]));
-    // The usage and the way to the help stand once, at the end.
+    // Keep the usage and the `--help` hint only on the last error.
     let others = others.iter().map(|text| {
         let end = ["\n\nUsage: ", "\n\nFor more "].iter().filter_map(|end| text.find(end)).min();
         text[..end.unwrap_or(text.len())].trim_end().to_owned() + "\n"
@@ -114,7 +114,7 @@ mod tests {
         parse(prompt_commands(), words).err().map(|error| error.to_string()).unwrap_or_default()
     }
 
-    /// The commands without subcommands, as they are typed, with their options.
+    /// Collects the path and the options of every subcommand, at any depth.
     fn leaves(command: &Command, path: &[String], found: &mut Vec<(Vec<String>, Vec<String>)>) {
         for inner in command.get_subcommands().filter(|it| it.get_name() != "help") {
             let path = [path, &[inner.get_name().to_owned()]].concat();
@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn all_wrong_values_are_named_with_the_right_ones() {
+    fn every_invalid_value_is_reported_with_a_suggestion() {
         let (mut commands, mut pairs) = (Vec::new(), 0);
         leaves(&prompt_commands(), &[], &mut commands);
         for (path, options) in commands {
@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_said_twice() {
+    fn each_usage_error_is_reported_once() {
         for (line, count) in [
             ("login --rol x --usernam y", 2),
             ("user create --username x --role foo --approval", 2),

@@ -71,7 +71,8 @@ impl TokenSignArgs {
         success(NamedUser::new(&self.username, self.role))
     }
 
-    /// Checks that no key for quorum approvals is lost. A user has one key for both purposes.
+    /// Refuses to replace the user's quorum key without `--change-quorum`. MFA and quorum approvals
+    /// share one key.
     fn check_quorum_key(&self, context: &mut Context<'_>) -> Result<(), Failure> {
         let is_lost = |user: &User| {
             user.name.eq_ignore_ascii_case(&self.username)

@@ -35,9 +35,9 @@ impl ClusterCommand {
     }
 }
 
-/// Makes the first officer of a new cluster its admin, with a new password.
+/// Sets the PRECO's password, which makes it the new cluster's admin.
 fn activate(context: &mut Context<'_>, password: Option<String>) -> CommandResult {
-    // Refusals come after the question: a password that is typed ahead must not become the next command.
+    // Prompt before any check can fail, or a password typed ahead would run as the next command.
     let password = context.password(password, true)?;
     let mut users = context.users()?.into_iter();
     let first = users.find(|user| user.user_type == UserType::PrecryptoOfficer);
@@ -94,7 +94,7 @@ impl Hsm {
                 let firmware_id = "CNN35XX-NFBE-FW-2.06-16";
                 ("NITROX-III CNN35XX-NFBE", ["5", "3"], ["2", "6", "16"], firmware_id)
             } else {
-                // Nobody has published the version of the hardware and the build of the firmware.
+                // The hardware version and the firmware build number haven't been published.
                 ("LS2", ["0", "0"], ["10", "23", "0"], "MARVELL-LS2-FW-10.23-0")
             };
         Self {

@@ -204,7 +204,7 @@ impl SignArgs {
         })
     }
 
-    /// Returns the hash to sign. If the data is a digest already, that is the data itself.
+    /// Returns the digest to sign. With `--data-type digest`, that is the data itself.
     fn hash(&self, context: &Context<'_>, scheme: HashScheme) -> Result<Vec<u8>, Failure> {
         if scheme == HashScheme::Ed25519ph && self.hash_function != HashFunction::Sha512 {
             return Err(Failure::new("Ed25519ph needs --hash-function sha512."));

@@ -30,7 +30,7 @@ pub enum Mgf {
 }
 
 impl Mgf {
-    /// Checks that the mask generation uses the same hash function.
+    /// Checks that the MGF uses `hash`.
     pub fn check(self, hash: HashFunction) -> Result<(), Failure> {
         let actual = match self {
             Self::Sha1 => HashFunction::Sha1,

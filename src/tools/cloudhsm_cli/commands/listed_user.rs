@@ -8,7 +8,7 @@ use serde::Serialize;
 pub struct ListedUser {
     username: String,
     role: &'static str,
-    /// The real answers have a text here, too.
+    /// A string rather than a boolean, as in the real tool's responses.
     locked: &'static str,
     mfa: Vec<Strategy>,
     quorum: Vec<Strategy>,
@@ -21,7 +21,7 @@ struct Strategy {
     status: &'static str,
 }
 
-/// The value of a member that differs between the HSMs.
+/// Shown for a field whose value differs between HSMs.
 const INCONSISTENT: &str = "inconsistent";
 
 impl ListedUser {
@@ -30,7 +30,7 @@ impl ListedUser {
         Self::of_versions(user, &[], true)
     }
 
-    /// A user with the versions that other HSMs have.
+    /// Merges `user` with its copies on the other HSMs, marking the fields that differ.
     pub fn of_versions(user: &User, others: &[&User], is_everywhere: bool) -> Self {
         let common = |value: fn(&User) -> &'static str| {
             let is_same = others.iter().all(|other| value(other) == value(user));

@@ -40,16 +40,16 @@ pub struct CommandLine {
     pub command: Command,
 }
 
-/// The version of the imitated tool, and kmu's own.
+/// The version of the emulated tool, followed by kmu's own.
 const VERSION: &str = concat!("5.18.1 (kmu ", env!("CARGO_PKG_VERSION"), ")");
 
-/// Returns the command, and the name of its requests in fault lines.
+/// Returns the command, and the name that fault lines use for its requests.
 pub fn command_of(matches: &ArgMatches) -> Result<(Command, &'static str), clap::Error> {
     let line = CommandLine::from_arg_matches(matches)?;
     Ok((line.command, fault_names::of(matches)))
 }
 
-/// The commands as they are typed at the prompt.
+/// The parser for the interactive prompt, where lines don't start with the program name.
 pub fn prompt_commands() -> clap::Command {
     CommandLine::command().no_binary_name(true).name("")
 }
@@ -148,7 +148,7 @@ struct NamedUser {
 }
 
 impl NamedUser {
-    /// Names are shown in lower case.
+    /// Lowercases the name, as all responses do.
     fn new(name: &str, role: Role) -> Self {
         Self { username: name.to_lowercase(), role: role.name() }
     }

@@ -97,7 +97,7 @@ struct TokenPath {
 struct QuorumValues {
     user: u8,
     quorum: u8,
-    /// Only HSMs of the type hsm2m.medium have it.
+    /// Present only on hsm2m.medium.
     #[serde(skip_serializing_if = "Option::is_none")]
     cluster: Option<u8>,
 }
@@ -152,8 +152,8 @@ impl QuorumCommand {
     }
 }
 
-/// The services of tokens, with their names in files and answers, and their services and keys in
-/// the cluster. The cluster has no service for registrations.
+/// Maps each `--service` value to its name in token files and responses, and to the HSM's service
+/// and key handle. Registration has no HSM service.
 const SERVICES: [(TokenService, &str, Service, Handle); 5] = [
     (TokenService::User, "user", Service::ManageUsers, Handle(0)),
     (TokenService::Cluster, "cluster", Service::ManageQuorum, WHOLE_CLUSTER),
@@ -162,7 +162,7 @@ const SERVICES: [(TokenService, &str, Service, Handle); 5] = [
     (TokenService::KeyManagement, "key-management", Service::ManageKey, Handle(0)),
 ];
 
-/// The name of a token's service in answers.
+/// The name of a token's service in responses.
 fn name(token: &Token) -> &'static str {
     let is_match = |service: Service, key: Handle| {
         service == token.service && (key != WHOLE_CLUSTER || key == token.key)
@@ -173,7 +173,7 @@ fn name(token: &Token) -> &'static str {
 fn list_values(context: &mut Context<'_>) -> CommandResult {
     let hsm_type = context.connection.session().hsm_type();
     let hsm_type = hsm_type.map_err(|error| Failure::new(error.to_string()))?;
-    // The state keeps the values for all nodes.
+    // The values are stored cluster-wide, so the first node's response is enough.
     let values =
         context.connection.on_each_node(Operation::Read, |request| request.list_m_values())?;
     let [user, quorum, cluster] = values.first().copied().unwrap_or([1; 3]);
@@ -193,12 +193,12 @@ impl GenerateToken {
         let user_name = user.unwrap_or_default();
         let request = |key| GetToken { service, key, user_name, recreate: true };
         let file = if service.is_officers() {
-            // Each node has a token of its own, and one signature approves them all.
+            // Each node issues its own token, and one signature approves them all.
             let request = request(subject);
             let send = |node: &mut kmu_hsm::Admitted<'_>| node.get_token(&request);
             let issued = context.connection.on_each_node(Operation::Token, send)?;
             let records: Vec<_> = issued.into_iter().flat_map(|token| token.record).collect();
-            // Files name this service in another way than answers do.
+            // This service has a different name in token files than in responses.
             let name = if name == "user" { "user-management" } else { name };
             QuorumFile::new(name, None, &records)
         } else {

@@ -56,12 +56,12 @@ struct CopiedUser {
     message: &'static str,
 }
 
-/// The connection with the destination of the copy.
+/// Takes the connection to the destination cluster out of `context`.
 fn destination<'a>(context: &mut Context<'a>) -> Result<&'a mut Connection, Failure> {
     context.destination.take().ok_or_else(|| Failure::new("There is no destination."))
 }
 
-/// Words a refusal as the real tool does.
+/// Converts a failed replication to the real tool's error message.
 fn replication_failure(status: Status, what: &str, inconsistent: &str) -> Failure {
     let advice = match status.reason() {
         Some(Reason::NotEverywhere) => return Failure::new(inconsistent),

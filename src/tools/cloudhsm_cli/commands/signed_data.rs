@@ -32,7 +32,7 @@ pub struct SignatureArgs {
     signature: Option<String>,
 }
 
-/// The answer to a request for a signature.
+/// The response of `crypto sign`.
 #[derive(Serialize)]
 #[serde(rename_all = "kebab-case")]
 struct NewSignature {
@@ -40,7 +40,7 @@ struct NewSignature {
     signature: String,
 }
 
-/// What is signed, how, and with which key.
+/// The inputs for signing or verifying, common to all schemes.
 pub struct SignatureRequest {
     pub key_filter: Vec<String>,
     pub scheme: SignatureScheme,

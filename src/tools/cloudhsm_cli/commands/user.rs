@@ -92,9 +92,9 @@ impl UserCommand {
 impl CredentialArgs {
     fn create(self, context: &mut Context<'_>) -> CommandResult {
         let Self { account: Account { username, role, approval }, password } = self;
-        // Another admin may create the user while this one types the password.
+        // List the users first, to detect another admin creating this one during the prompt.
         let known = context.connection.on_nodes(None, |request| request.list_users());
-        // Refusals come after the question: a password that is typed ahead must not become the next
+        // Prompt before any check can fail, or a password typed ahead would run as the next
         // command.
         let password = context.password(password, true)?;
         let name = username.to_lowercase();
@@ -115,7 +115,7 @@ impl CredentialArgs {
                 return Answer { status: Status::local(ReturnCode::USER_EXISTS), value: None };
             }
             let answer = request.create_user(user_type, &name, &credentials);
-            // Another admin has created the user meanwhile, and still tells the other nodes.
+            // Another admin created the user concurrently, and will also update the other nodes.
             is_late = lacked_user && answer.status.code == ReturnCode::USER_EXISTS;
             answer
         })?;
@@ -123,8 +123,8 @@ impl CredentialArgs {
     }
 }
 
-/// The role that a new user has on each node already, if any. Nodes that lack the user get the same one
-/// now, but the role can't differ.
+/// The role that the user already has on each node, if any. Fails unless the user is missing from
+/// at least one node and has the requested role on all the others.
 fn known_roles(
     known: Result<Vec<Vec<User>>, Failure>,
     name: &str,

@@ -52,7 +52,7 @@ impl GenerateFile {
     }
 }
 
-/// The text of a file in the form of a private key, with the reference in place of the secret.
+/// Builds a fake PEM private key that contains the key reference instead of the secret.
 fn reference_pem(key: &Key) -> Result<String, Failure> {
     let curve = curve::by_nid(key.modulus_bits).filter(|curve| !curve.is_edwards());
     let text = match (key.class, key.key_type, curve) {

@@ -110,7 +110,7 @@ pub struct NewSecretKey {
     use_key_quorum_value: Option<u8>,
 }
 
-/// Sets the numbers of users who must approve managing and using a new key.
+/// Sets a new key's quorum values for key management and key usage.
 fn require_approvals(
     template: &mut KeyTemplate,
     (manage, use_key): (Option<u8>, Option<u8>),
@@ -126,7 +126,6 @@ fn require_approvals(
 }
 
 impl NewSecretKey {
-    /// The template of a key of this class.
     fn template(&self, context: &mut Context<'_>, class: Class) -> Result<KeyTemplate, Failure> {
         let mut template = template(class, &self.label, &self.attributes)?;
         context.check_availability(self.session)?;

@@ -73,7 +73,7 @@ pub struct WrapArgs {
     payload_approval: Option<PathBuf>,
 }
 
-/// The answer for most mechanisms.
+/// The response for most mechanisms.
 #[derive(Serialize)]
 struct WrapResponse {
     payload_key_reference: String,
@@ -84,7 +84,7 @@ struct WrapResponse {
     wrapped_key_data: Option<String>,
 }
 
-/// The answer for RSA-OAEP and RSA-AES, whose names the real tool writes with hyphens.
+/// The response for RSA-OAEP and RSA-AES, for which the real tool hyphenates the field names.
 #[derive(Serialize)]
 #[serde(rename_all = "kebab-case")]
 struct OaepWrapResponse {
