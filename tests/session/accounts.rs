@@ -3,7 +3,7 @@
 use crate::support::repl::{Repl, code};
 use crate::support::{Finished, LOGIN, Scratch};
 
-/// A cluster as delivered, and its first officer in two prompts.
+/// Creates a factory-fresh cluster, and logs its PRECO in to two sessions.
 fn new_cluster() -> (Scratch, [Repl; 2]) {
     let scratch = crate::new_scratch();
     scratch.run(&["cluster", "init", "--factory"], "").succeeded();
@@ -17,13 +17,13 @@ fn new_cluster() -> (Scratch, [Repl; 2]) {
 }
 
 #[test]
-fn the_first_officer_manages_the_cluster_from_the_new_password_on() {
+fn preco_can_manage_users_only_after_changing_the_password() {
     let (scratch, [mut first, mut second]) = new_cluster();
     let refused = first.send("createUser CU carol carol_pwd\ny\nA");
     assert!(refused.contains("createUser failed"), "{refused}");
     let changed = first.send("changePswd PRECO admin officer_pwd\ny");
     assert!(changed.contains("changePswd success on server 2"), "{changed}");
-    // The other prompt has the same user.
+    // The second session is logged in as the same user, so it is promoted too.
     for (officer, user) in [(&mut first, "carol"), (&mut second, "dave")] {
         for line in [
             &format!("createUser CU {user} {user}_pwd\ny"),
@@ -47,7 +47,7 @@ fn the_first_officer_manages_the_cluster_from_the_new_password_on() {
 }
 
 #[test]
-fn what_can_not_be_a_password_locks_no_account() {
+fn malformed_passwords_do_not_count_toward_lockout() {
     let scratch = crate::new_scratch();
     assert_eq!(code(&scratch.run(&[], LOGIN).stdout()), 0);
     let too_long = "x".repeat(33);
@@ -71,7 +71,7 @@ fn what_can_not_be_a_password_locks_no_account() {
 }
 
 #[test]
-fn a_line_end_is_named_and_opens_an_account_that_has_it() {
+fn password_with_newline_gets_a_hint_but_logs_in_if_it_matches() {
     let scratch = crate::new_scratch();
     let run = |role, pin, words: &[&str]| {
         let mut command = scratch.command(&[&["cloudhsm-cli"], words].concat());

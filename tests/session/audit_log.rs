@@ -11,7 +11,7 @@ use crate::support::{Finished, Scratch};
 const ALICE: &str = "loginHSM -u CU -s alice -p example_pwd";
 const SUCCESS: &str = "0:HSM Return: SUCCESS";
 
-/// A machine whose cluster file turns the log on, for two HSMs.
+/// Creates a scratch directory whose cluster file has two HSMs and enables the audit log.
 fn machine() -> Scratch {
     let scratch = crate::new_scratch();
     scratch.write("cluster.toml", "audit_log = true\n[[node]]\nid = 0\n[[node]]\nid = 1\n");
@@ -36,8 +36,8 @@ fn field<'a>(message: &'a str, name: &str) -> Option<&'a str> {
     message.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(" : "))
 }
 
-/// The events of an HSM after the first `seen`: the operation with the key or the user, and the
-/// response if it isn't success.
+/// Returns an HSM's events after the first `seen`, and advances `seen`. Each event is summarized as
+/// its opcode, its key or user, and its response unless that is success.
 fn events(scratch: &Scratch, hsm: u8, seen: &mut usize) -> Vec<String> {
     let text = log(scratch, &["--hsm", &hsm.to_string()]);
     let messages: Vec<_> = text.split("\n\n").filter(|message| !message.is_empty()).collect();
@@ -57,7 +57,7 @@ fn events(scratch: &Scratch, hsm: u8, seen: &mut usize) -> Vec<String> {
 }
 
 #[test]
-fn the_examples_of_the_guide_leave_the_same_events() {
+fn user_guide_examples_log_the_documented_events() {
     let scratch = machine();
     let mut seen = [0; 2];
     let mut expect = |here: &[&str], other: &[&str]| {
@@ -112,7 +112,7 @@ fn the_examples_of_the_guide_leave_the_same_events() {
     let share = "CN_SHARE_OBJECT (0x12)";
     let both = ["CN_LOGIN (0xd) alice", share, share, "CN_APP_FINALIZE alice"];
     expect(&both, &both);
-    // Create and delete a key pair. Token keys have an operation of their own for this.
+    // Create and delete a key pair. Deleting a token key has its own opcode.
     let lines = [ALICE, "genECCKeyPair -i 2 -l d", "deleteKey -k 9", "deleteKey -k 10"];
     run(&scratch, &[], &[&lines[..], &["logoutHSM"]].concat());
     let here = [
@@ -135,7 +135,7 @@ fn the_examples_of_the_guide_leave_the_same_events() {
 }
 
 #[test]
-fn a_session_key_that_is_kept_reaches_the_other_hsms() {
+fn persisting_a_session_key_logs_its_sync_to_other_hsms() {
     let scratch = machine();
     let make = "genSymKey -t 31 -s 32 -l a -sess";
     run(&scratch, &[], &[ALICE, make, "setAttribute -o 6 -a 1", "1", "logoutHSM"]);
@@ -145,7 +145,7 @@ fn a_session_key_that_is_kept_reaches_the_other_hsms() {
 }
 
 #[test]
-fn filters_for_cloudwatch_find_their_events() {
+fn cloudwatch_filter_patterns_match_the_json_events() {
     let scratch = machine();
     let wrong = "loginHSM -u CU -s alice -p wrong_pwd";
     run(&scratch, &[], &[wrong, ALICE, "genSymKey -t 31 -s 32 -l a", "deleteKey -k 6"]);
@@ -153,7 +153,7 @@ fn filters_for_cloudwatch_find_their_events() {
     let answer: Value = serde_json::from_str(&text).unwrap();
     let events = answer["events"].as_array().unwrap();
     assert!(events.iter().all(|event| event["timestamp"].is_u64()));
-    // A filter finds the events that have all of its words.
+    // A filter pattern matches the events that contain all of its terms.
     let found = |pattern: &str| {
         let has_all = |event: &&Value| {
             let message = event["message"].as_str().unwrap();
@@ -166,7 +166,7 @@ fn filters_for_cloudwatch_find_their_events() {
     assert_eq!(found("Opcode CN_LOGIN User Type CN_CRYPTO_USER Response SUCCESS"), both);
     assert_eq!(found("Opcode CN_LOGIN User Type CN_CRYPTO_USER RET_USER_LOGIN_FAILURE"), both);
     assert_eq!(found("Opcode CN_TOMBSTONE_OBJECT Response SUCCESS"), both);
-    // Nothing in the log tells a password.
+    // Passwords must not appear in the log.
     assert!(!text.contains("wrong_pwd") && !text.contains("example_pwd"));
 }
 
@@ -188,7 +188,7 @@ fn there_is_no_log_unless_the_cluster_file_asks_for_it() {
 }
 
 #[test]
-fn a_reader_follows_the_log_until_nobody_reads_its_output() {
+fn follow_prints_new_events_and_exits_when_stdout_closes() {
     let scratch = machine();
     run(&scratch, &[], &[ALICE]);
     let mut child = scratch.spawn(&["cluster", "log", "--follow", "--hsm", "1"], Stdio::inherit());
@@ -209,7 +209,7 @@ fn a_reader_follows_the_log_until_nobody_reads_its_output() {
 }
 
 #[test]
-fn a_killed_program_leaves_the_events_of_what_it_did() {
+fn events_are_kept_when_the_process_is_killed() {
     let scratch = machine();
     let mut session = Repl::start(&scratch, &["--cluster", "cluster.toml"]);
     session.send(ALICE);
@@ -220,7 +220,7 @@ fn a_killed_program_leaves_the_events_of_what_it_did() {
 }
 
 #[test]
-fn a_name_can_not_imitate_a_line_of_the_log() {
+fn control_characters_in_a_user_name_cannot_forge_log_lines() {
     let scratch = machine();
     let name = "x\tUser\u{2028}\u{202e}Type";
     run(&scratch, &[], &[&format!("loginHSM -u CU -s \"{name}\" -p example_pwd")]);
@@ -228,7 +228,7 @@ fn a_name_can_not_imitate_a_line_of_the_log() {
     assert!(text.contains("User Name : x?User?\\u{202e}Type\n"), "{text}");
 }
 
-/// Operations announce their events. In tests, the commit of a change without one panics.
+/// Each operation must declare its event. In tests, committing a change without one panics.
 #[test]
 fn every_change_of_a_key_or_a_user_has_an_event() {
     let scratch = machine();

@@ -2,7 +2,7 @@
 
 use crate::support::{LOGIN, Scratch};
 
-/// Feeds bytes after a login and checks that the shell still answers afterwards.
+/// Sends `bytes` after a login, and checks that the shell still responds and has created no key.
 fn feed(bytes: &[u8]) -> String {
     let scratch = Scratch::new();
     let input = [LOGIN.as_bytes(), b"\n", bytes, b"\nfindKey\nloginStatus\nexit\n"].concat();
@@ -13,7 +13,7 @@ fn feed(bytes: &[u8]) -> String {
 }
 
 #[test]
-fn bytes_that_are_not_text() {
+fn invalid_utf8_and_nul_bytes_are_rejected() {
     assert!(
         feed(b"genECCKeyPair -i 2 -l \xff\xfe").contains("Error: the line is not valid UTF-8.")
     );
@@ -21,13 +21,13 @@ fn bytes_that_are_not_text() {
 }
 
 #[test]
-fn a_line_of_ten_megabytes() {
+fn ten_megabyte_line_is_rejected() {
     let line = [b"genECCKeyPair -i 2 -l ".to_vec(), vec![b'x'; 10_000_000]].concat();
     assert!(feed(&line).contains("Error: the line is longer than 65536 bytes."));
 }
 
 #[test]
-fn a_label_of_ten_thousand_bytes() {
+fn overlong_label_and_id_are_rejected() {
     let line = format!("genECCKeyPair -i 2 -l {}", "x".repeat(10_000));
     assert!(feed(line.as_bytes()).contains("Error: Key label (-l) is longer than 127 bytes."));
     let line = format!("genECCKeyPair -i 2 -l x -id {}", "x".repeat(128));
@@ -35,13 +35,13 @@ fn a_label_of_ten_thousand_bytes() {
 }
 
 #[test]
-fn too_many_words() {
+fn line_with_too_many_words_is_rejected() {
     let line = format!("genECCKeyPair -i 2 -l x {}", "-sess ".repeat(200));
     assert!(feed(line.as_bytes()).contains("Error: the line has more than 98 words."));
 }
 
 #[test]
-fn numbers_out_of_range() {
+fn out_of_range_numbers_are_rejected() {
     let cases = [
         ("genECCKeyPair -i 18446744073709551616 -l x", "Invalid EC Curve ID."),
         ("genECCKeyPair -i -2 -l x", "Invalid EC Curve ID."),
@@ -52,12 +52,12 @@ fn numbers_out_of_range() {
         ("getAttribute -o 6 -a 4294967808 -out x", "Attribute ID (-a) is missing."),
     ];
     let output = feed(cases.map(|(line, _)| line).join("\n").as_bytes());
-    // The texts before the first prompt and after the login belong to no case.
+    // Skip the output before the first prompt and the response to the login.
     let replies = output.split("\nCommand:  ").skip(2);
     for ((line, error), reply) in cases.iter().zip(replies) {
         assert!(reply.starts_with(&format!("\n        Error: {error}\n")), "{line}: {reply}");
     }
-    // The client shows its help without a reason.
+    // The real client prints its help here, without an error message.
     let output = feed(b"genECCKeyPair -i 2 -l x -m_value 256");
     assert!(output.contains("\nCommand:  \n\nDescription\n"), "{output}");
     let output = feed(b"deleteKey -k 18446744073709551615");
@@ -66,7 +66,7 @@ fn numbers_out_of_range() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn a_file_that_cannot_be_written() {
+fn unwritable_output_file_fails_and_leaves_nothing_behind() {
     let scratch = Scratch::new();
     scratch.write("keep", "precious");
     std::fs::create_dir(scratch.path("folder")).unwrap();
@@ -85,7 +85,7 @@ fn a_file_that_cannot_be_written() {
 }
 
 #[test]
-fn an_argument_that_is_not_text() {
+fn non_utf8_argument_is_rejected() {
     use std::os::unix::ffi::OsStrExt;
     let scratch = Scratch::new();
     let mut command = scratch.command(&["--ephemeral", "singlecmd", "findKey", "-l"]);
@@ -95,7 +95,7 @@ fn an_argument_that_is_not_text() {
 }
 
 #[test]
-fn a_cluster_file_that_is_wrong() {
+fn invalid_cluster_file_exits_with_255() {
     let scratch = Scratch::new();
     for (content, expected) in [
         ("fips = true", "line 1: "),

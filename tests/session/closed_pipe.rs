@@ -17,7 +17,7 @@ fn run_unread(scratch: &Scratch, line: &str, input: &str) -> Finished {
 }
 
 #[test]
-fn a_script_runs_to_its_end() {
+fn script_runs_to_completion_with_stdout_closed() {
     let script = format!("{LOGIN}\nlistUsers\ngenSymKey -t 31 -s 32 -l wanted\n");
     for line in ["", "--output json", "scriptfile input", "record session.txt"] {
         let scratch = Scratch::new();
@@ -28,7 +28,7 @@ fn a_script_runs_to_its_end() {
 }
 
 #[test]
-fn the_exit_status_is_that_of_the_work() {
+fn closed_stdout_does_not_change_the_exit_status() {
     let scratch = Scratch::new();
     scratch.run(&["--ephemeral", "record", "good.txt"], LOGIN).succeeded();
     scratch.write("bad.txt", scratch.read("good.txt").replace("0x00 :", "0xa3 :"));
@@ -62,7 +62,7 @@ fn endless_input_fails_at_the_limit() {
 }
 
 #[test]
-fn a_strict_run_stops_at_once() {
+fn strict_run_stops_on_a_broken_pipe() {
     let scratch = Scratch::new();
     let script = format!("{LOGIN}\ngenSymKey -t 31 -s 32 -l unwanted\n");
     let finished = run_unread(&scratch, "--strict", &script);

@@ -33,12 +33,12 @@ const OWNER: User = ("crypto-user", "example_user:example_pwd");
 const ALICE: User = ("crypto-user", "alice:example_pwd");
 const ADMIN: User = ("admin", "admin:admin_pwd");
 
-/// The directory of a cluster, where single commands are run.
+/// A test cluster in a scratch directory, for running single commands.
 struct Cluster {
     scratch: Scratch,
 }
 
-/// An answer.
+/// A command's JSON response, both as printed and parsed.
 struct Answer {
     text: String,
     json: Value,
@@ -49,20 +49,20 @@ impl Cluster {
         Self { scratch: Scratch::new() }
     }
 
-    /// The interactive mode on a terminal.
+    /// Starts interactive mode on a pseudo-terminal.
     fn on_terminal(&self) -> Pty {
         let pty = self.scratch.on_plain_terminal("xterm", &["cloudhsm-cli", "interactive"]);
         pty.with_prompt("aws-cloudhsm > ")
     }
 
-    /// A cluster that its file describes.
+    /// Creates a cluster whose cluster file has the contents `file`.
     fn described(file: &str) -> Self {
         let cluster = Self::new();
         cluster.scratch.write("cluster.toml", file);
         cluster
     }
 
-    /// A cluster on a machine where the whole package is installed.
+    /// Creates a cluster and runs `kmu install` in its scratch directory.
     fn installed() -> Self {
         let cluster = Self::new();
         cluster.scratch.run(&["install", "--root", "."], "").succeeded();
@@ -75,12 +75,12 @@ impl Cluster {
         assert!(output.status.success() && output.stdout.is_empty(), "{line}: {output:?}");
     }
 
-    /// An installed program.
+    /// Returns a command that runs the installed program `name`.
     fn program(&self, name: &str) -> Command {
         self.scratch.program(self.scratch.path("opt/cloudhsm/bin").join(name))
     }
 
-    /// Runs a command without checking its exit status. Its words have no blanks.
+    /// Runs a command without checking its exit status. `line` is split at whitespace.
     fn run(&self, user: Option<User>, line: &str) -> Finished {
         let words = line.split_whitespace();
         let mut command = match self.scratch.path("opt").exists() {
@@ -94,14 +94,14 @@ impl Cluster {
         }
         if let Some((role, pin)) = user {
             command.envs([("CLOUDHSM_ROLE", role), ("CLOUDHSM_PIN", pin)]);
-            // The same user in the cluster to which a command replicates.
+            // Replication logs in to the destination cluster as the same user.
             let there = [("DESTINATION_CLOUDHSM_ROLE", role), ("DESTINATION_CLOUDHSM_PIN", pin)];
             command.envs(there);
         }
         Finished(command.output().unwrap())
     }
 
-    /// The answer to a command that succeeds.
+    /// Runs a command that must succeed, and returns its response.
     fn succeed(&self, user: User, line: &str) -> Answer {
         let finished = self.run(Some(user), line);
         assert_eq!(finished.status(), 0, "{line}: {}{}", finished.stdout(), finished.stderr());
@@ -110,7 +110,7 @@ impl Cluster {
         answer
     }
 
-    /// The reason that a command gives for its failure.
+    /// Runs a command that must fail, and returns its error message.
     fn fail(&self, user: Option<User>, line: &str) -> String {
         let finished = self.run(user, line);
         assert_eq!(finished.status(), 1, "{line}: {}{}", finished.stdout(), finished.stderr());
@@ -119,7 +119,7 @@ impl Cluster {
         answer.json["data"].as_str().unwrap().to_owned()
     }
 
-    /// The reference of a new AES key.
+    /// Generates an AES key and returns its key reference.
     fn aes_key(&self, label: &str, attributes: &str) -> String {
         let line = format!("key generate-symmetric aes --key-length-bytes 32 --label {label}");
         let attributes = format!("--attributes {attributes}");
@@ -133,15 +133,15 @@ impl Answer {
         Self { text, json }
     }
 
-    /// A text, as `jq -r` finds it.
+    /// Returns the string at the JSON pointer `pointer`.
     fn text_at(&self, pointer: &str) -> String {
         let value =
             self.json.pointer(pointer).unwrap_or_else(|| panic!("{pointer}: {}", self.text));
         value.as_str().unwrap_or_else(|| panic!("{pointer}: {}", self.text)).to_owned()
     }
 
-    /// Checks that the answer has the form of a published one, and the same content except for the
-    /// values of these members.
+    /// Asserts that the response matches `published` line by line, ignoring the values of the
+    /// members listed in `own`.
     fn is_like(&self, published: &str, own: &[&str]) {
         let lines = |text: &str| -> Vec<String> {
             let line = |line: &str| match line.split_once("\": ") {

@@ -31,13 +31,13 @@ fn with_keys(scratch: &Scratch) {
     assert!(output.contains("Key Handle: 8"), "{output}");
 }
 
-/// Writes a public key of tests/support/keys to key.pem.
+/// Copies a public key from tests/support/keys to key.pem.
 fn public_key(scratch: &Scratch, name: &str) {
     scratch.write("key.pem", keys::file(name));
 }
 
 #[test]
-fn init_makes_a_cluster_once() {
+fn init_creates_a_cluster_and_refuses_to_overwrite_it() {
     let scratch = Scratch::new();
     scratch.write("two.toml", "[[node]]\nid = 3\nup = false\n[[node]]\nid = 4\nup = false\n");
     let finished = cluster(&scratch, &["init", "--cluster", "two.toml"], "");
@@ -53,7 +53,7 @@ fn init_makes_a_cluster_once() {
 }
 
 #[test]
-fn an_empty_state_is_not_the_current_directory() {
+fn empty_state_option_is_rejected() {
     let scratch = Scratch::new();
     scratch.run(&["--state", "."], "");
     let before = std::fs::read(scratch.path("cluster.sqlite")).unwrap();
@@ -66,7 +66,7 @@ fn an_empty_state_is_not_the_current_directory() {
 }
 
 #[test]
-fn an_empty_variable_counts_as_unset_but_not_for_the_state() {
+fn empty_variables_count_as_unset_except_kmu_state() {
     let scratch = Scratch::new();
     let run = |variables: &[&str], arguments: &[&str]| {
         let empty = variables.iter().map(|name| (name, ""));
@@ -149,7 +149,7 @@ fn keys_are_listed_with_size_and_curve() {
         let words = |line: &str| line.split_whitespace().map(str::to_owned).collect::<Vec<_>>();
         assert_eq!(words(line), words(row), "{text}");
     }
-    // The size of a secret key is sealed with the key.
+    // A secret key's size is encrypted along with the key, so showing it requires a login.
     let mut command = scratch.command(&["--state", "s", "--output", "json", "cluster", "keys"]);
     command.envs([("KMU_USER", "example_user"), ("KMU_PASSWORD", "example_pwd")]);
     let output: Value = serde_json::from_slice(&command.output().unwrap().stdout).unwrap();
@@ -162,7 +162,7 @@ fn keys_are_listed_with_size_and_curve() {
 }
 
 #[test]
-fn keys_names_the_newer_kinds_of_keys() {
+fn keys_lists_ed25519_and_ml_dsa_keys() {
     let scratch = Scratch::new();
     scratch.write("cluster.toml", "fips_mode = false");
     let kinds = [
@@ -192,7 +192,7 @@ fn keys_names_the_newer_kinds_of_keys() {
 }
 
 #[test]
-fn show_prints_json_where_json_is_read() {
+fn show_and_init_support_json_output() {
     let scratch = Scratch::new();
     with_keys(&scratch);
     for arguments in
@@ -233,7 +233,7 @@ fn a_locked_account_can_be_unlocked() {
 }
 
 #[test]
-fn nothing_is_made_where_there_is_no_cluster() {
+fn show_reset_and_register_key_do_not_create_a_cluster() {
     let scratch = Scratch::new();
     public_key(&scratch, "rsa.pub");
     for arguments in [&["show"][..], &["reset", "--yes"], &["register-key", "alice", "key.pem"]] {
@@ -250,7 +250,7 @@ fn nothing_is_made_where_there_is_no_cluster() {
 }
 
 #[test]
-fn reset_deletes_exactly_what_kmu_made() {
+fn reset_deletes_only_files_that_kmu_created() {
     let scratch = Scratch::new();
     with_keys(&scratch);
     scratch.write("s/history", "#V2\n");
@@ -280,7 +280,7 @@ fn reset_deletes_exactly_what_kmu_made() {
 }
 
 #[test]
-fn reset_refuses_what_is_no_state() {
+fn reset_refuses_a_directory_that_is_not_a_cluster() {
     let scratch = Scratch::new();
     std::fs::create_dir(scratch.path("s")).unwrap();
     scratch.write("s/cluster.sqlite", "my own notes, under an unlucky name");
@@ -324,7 +324,7 @@ fn a_public_key_is_registered_with_the_users_password() {
     let finished = cluster(&scratch, &register, "example_pwd\n");
     assert_eq!(finished.succeeded(), "The public key of alice was registered\n");
     assert!(users().contains("alice                     YES              0"), "{}", users());
-    // Once more in place of the first, and for an officer, who needs another one.
+    // Registering again replaces the key. Another user can't register the same key.
     cluster(&scratch, &register, "example_pwd").succeeded();
     let register = ["register-key", "admin", "key.pem"];
     let finished = cluster(&scratch, &register, "admin_pwd\r\n");
@@ -336,7 +336,7 @@ fn a_public_key_is_registered_with_the_users_password() {
 }
 
 #[test]
-fn guessing_by_registering_locks_the_account_too() {
+fn wrong_passwords_for_register_key_lock_the_account() {
     let scratch = Scratch::new();
     with_keys(&scratch);
     public_key(&scratch, "rsa.pub");
@@ -364,7 +364,7 @@ fn only_rsa_public_keys_of_2048_bits_are_registered() {
 }
 
 #[test]
-fn a_cluster_file_names_public_keys_beside_it() {
+fn public_key_paths_are_relative_to_the_cluster_file() {
     let scratch = Scratch::new();
     public_key(&scratch, "rsa.pub");
     std::fs::create_dir(scratch.path("d")).unwrap();
@@ -400,7 +400,7 @@ fn a_cluster_opens_without_the_file_that_described_it() {
 }
 
 #[test]
-fn of_processes_that_make_a_cluster_at_once_one_does() {
+fn exactly_one_concurrent_init_succeeds() {
     for _ in 0..3 {
         let scratch = Scratch::new();
         let children: Vec<_> = (0..4)
@@ -418,7 +418,7 @@ fn of_processes_that_make_a_cluster_at_once_one_does() {
 }
 
 #[test]
-fn a_cluster_behind_a_link_is_not_called_deleted() {
+fn reset_refuses_a_symlinked_database() {
     let scratch = Scratch::new();
     assert_eq!(scratch.run(&["--state", "real", "cluster", "init"], "").status(), 0);
     std::fs::create_dir(scratch.path("s")).unwrap();
@@ -431,7 +431,7 @@ fn a_cluster_behind_a_link_is_not_called_deleted() {
 }
 
 #[test]
-fn no_password_is_no_wrong_password() {
+fn missing_password_does_not_count_as_a_failed_login() {
     let scratch = Scratch::new();
     scratch.run(&["cluster", "init"], "");
     scratch.write("alice.pub", keys::file("alice.pub"));
@@ -442,10 +442,10 @@ fn no_password_is_no_wrong_password() {
     assert!(alice.ends_with(" 0"), "{alice}");
 }
 
-/// strace writes the number of NFS (0x6969) into the answer about the disk.
+/// Uses strace to inject the NFS magic number (0x6969) into the result of `statfs`.
 #[test]
 #[ignore = "needs strace"]
-fn a_new_cluster_on_a_network_disk_points_to_databases() {
+fn init_on_nfs_warns_and_suggests_postgresql() {
     let scratch = Scratch::new();
     let inject = "inject=statfs:poke_exit=@arg2=6969000000000000";
     let strace = ["-f", "-o", "/dev/null", "-e", "trace=statfs", "-e", inject, "--"];
@@ -460,7 +460,7 @@ fn a_new_cluster_on_a_network_disk_points_to_databases() {
 }
 
 #[test]
-fn an_empty_password_is_no_attempt_to_log_in() {
+fn empty_password_does_not_count_as_a_failed_login() {
     let scratch = Scratch::new();
     assert_eq!(scratch.run(&["cluster", "init"], "").status(), 0);
     scratch.write("key.pem", crate::support::keys::file("rsa.pub"));

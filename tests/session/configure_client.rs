@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::support::Scratch;
 
-/// An installation with its programs.
+/// A scratch directory in which `kmu install` has been run.
 struct Machine(Scratch);
 
 impl Machine {
@@ -50,10 +50,10 @@ impl Machine {
 }
 
 #[test]
-fn each_option_has_its_place_in_the_file() {
+fn each_option_is_written_to_its_config_field() {
     let machine = Machine::new();
     let cluster = "/clusters/0/cluster";
-    // Programs read the file from directories of their own.
+    // Relative paths are made absolute, because clients run in other working directories.
     let here = machine.0.path("");
     for (options, place, value) in [
         ("-a 10.0.0.7 10.0.0.8", "/servers/1/hostname", json!("10.0.0.8")),
@@ -86,7 +86,7 @@ fn each_option_has_its_place_in_the_file() {
             assert_eq!(found, Some(value.clone()), "{tool} {options}");
         }
     }
-    // Other settings stay.
+    // Other settings are preserved.
     assert_eq!(
         machine.file("cloudhsm-cli").pointer("/clusters/0/cluster/region"),
         Some(&json!("eu-west-1"))
@@ -124,7 +124,7 @@ fn openssl_logs_to_standard_error_and_the_other_clients_to_files() {
 }
 
 #[test]
-fn the_tools_for_support_collect_the_configuration_and_the_log() {
+fn info_tools_archive_the_config_and_the_log() {
     let machine = Machine::new();
     let log = machine.0.write("client.log", "C_Login: CKR_PIN_INCORRECT");
     machine.run(&format!("configure-pkcs11 --log-file {}", log.display()));
@@ -141,7 +141,7 @@ fn the_tools_for_support_collect_the_configuration_and_the_log() {
 }
 
 #[test]
-fn what_the_real_tools_refuse_changes_nothing() {
+fn invalid_arguments_leave_the_config_unchanged() {
     let machine = Machine::new();
     let before = machine.file("cloudhsm-cli");
     for (line, status, reason) in [
@@ -160,9 +160,9 @@ fn what_the_real_tools_refuse_changes_nothing() {
 }
 
 #[test]
-fn clusters_that_are_added_have_keys_of_their_own() {
+fn added_clusters_have_separate_keys() {
     let machine = Machine::new();
-    // The first one takes the place of the one that the package leaves open.
+    // The first cluster added replaces the placeholder in the installed config.
     machine.run("configure-cli add-cluster --cluster-id cluster-1");
     machine.run("cloudhsm-cli key generate-symmetric aes --label x --key-length-bytes 16");
     let state = ".local/share/kmu";

@@ -7,7 +7,7 @@ const START: &str = "\n\tCfm3Initialize() returned app id : 01000000 \n\n\tsessi
 
 const V3: [&str; 3] = ["--ephemeral", "--dialect", "v3"];
 
-/// The output of the program when it is started under this name, through a link.
+/// Runs kmu through a link called `name`, and returns its output.
 fn run_as(name: &str, arguments: &[&str], input: &str) -> String {
     let scratch = Scratch::new();
     scratch.write("input", input);
@@ -21,7 +21,7 @@ fn run_as(name: &str, arguments: &[&str], input: &str) -> String {
 }
 
 #[test]
-fn a_loop_of_prompts_begins_with_the_start_up_lines_and_the_help_table() {
+fn v3_prompt_starts_with_the_banner_and_the_help_table() {
     let scratch = Scratch::new();
     let output = scratch.run(&V3, "help\nexit\n").stdout();
     let rest = output.strip_prefix(START).unwrap_or_else(|| panic!("{output}"));
@@ -31,13 +31,13 @@ fn a_loop_of_prompts_begins_with_the_start_up_lines_and_the_help_table() {
     assert!(first.ends_with("List HSM supported ECC CurveIds\n\n"), "{first}");
     assert_eq!(first, second);
     assert_eq!(end, "");
-    // Indented with blanks, everything is.
+    // `--indent blanks` replaces every tab with spaces.
     let blanks = scratch.run(&[&V3[..], &["--indent", "blanks"]].concat(), "exit\n").stdout();
     assert!(blanks.starts_with(&START.replace('\t', "        ")) && !blanks.contains('\t'));
 }
 
 #[test]
-fn singlecmd_and_scriptfile_begin_with_the_start_up_lines_alone() {
+fn v3_singlecmd_and_scriptfile_print_the_banner_without_help() {
     let scratch = Scratch::new();
     let login: Vec<_> = LOGIN.split(' ').collect();
     let nodes: String = (0..3)
@@ -72,7 +72,7 @@ fn singlecmd_and_scriptfile_begin_with_the_start_up_lines_alone() {
 }
 
 #[test]
-fn a_cluster_that_does_not_answer_has_no_mode() {
+fn unreachable_cluster_prints_an_error_instead_of_the_fips_mode() {
     let scratch = Scratch::new();
     scratch.write("cluster.toml", "dialect = 'v3'\nunreachable = true\n");
     let finished = scratch.run(&["--ephemeral", "--cluster", "cluster.toml"], "exit\n");
@@ -83,7 +83,7 @@ fn a_cluster_that_does_not_answer_has_no_mode() {
 }
 
 #[test]
-fn an_unknown_mode_is_told_after_the_start() {
+fn unknown_mode_is_reported_after_the_banner() {
     let output = run_as("key_mgmt_util", &["--ephemeral", "findKey"], "");
     let begin = format!("{START}\n\tError: Unknown commandline arguments. \n");
     assert!(output.starts_with(&begin) && output.contains("singlecmd"), "{output}");
@@ -95,7 +95,7 @@ fn the_name_of_the_program_chooses_the_profile() {
     let input = format!("{LOGIN}\ngenECCKeyPair -i 1 -l x\nlistECCCurveIds\n");
     let azure = run_as("azcloudhsm_util", &arguments, &input);
     assert!(azure.contains("\tCurrent FIPS mode is: 00000000\n"), "{azure}");
-    // Node 1 makes the keys, outside FIPS mode on any curve.
+    // Node 1 generates the keys. Every curve is allowed outside FIPS mode.
     assert!(azure.contains("public key handle: 262150    private key handle: 262151"), "{azure}");
     assert!(azure.contains("Node id 3 status: 0x00000000") && !azure.contains("Node id 0"));
     for name in ["key_mgmt_util", "key_mgmt_tool", "Cfm3Util"] {
@@ -130,7 +130,7 @@ fn alibabas_client_has_its_own_spelling() {
 }
 
 #[test]
-fn a_session_in_v3_is_recorded_with_its_start_and_replays() {
+fn v3_recording_includes_the_banner_and_replays() {
     let scratch = Scratch::new();
     let input = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x\nfindKey\nexit\n");
     let options = ["--ephemeral", "--profile", "azure", "--seed", "4", "record", "session"];

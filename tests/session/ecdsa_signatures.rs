@@ -2,7 +2,8 @@
 
 use crate::support::Scratch;
 
-/// Generates a pair on a curve, and signs into the files `0`, `1` and so on.
+/// Returns commands that generate a key pair on `curve` and write `count` signatures to the files
+/// `0`, `1` and so on.
 fn signing(scratch: &Scratch, curve: u8, count: usize) -> String {
     scratch.write("message", "message");
     let signatures = (0..count).map(|file| format!("sign -f message -k 7 -m 17 -out {file}\n"));
@@ -19,7 +20,7 @@ fn signatures_are_plain_der_with_a_low_or_a_high_s() {
             let is_high = |file: &usize| {
                 let der = std::fs::read(scratch.path(&file.to_string())).unwrap();
                 assert_eq!(der.len(), 2 + usize::from(der[1]));
-                // A number in the upper half needs a leading zero.
+                // DER adds a leading zero byte if the top bit of `s` is set.
                 der[5 + usize::from(der[3])] > order_length
             };
             let high = (0..40).filter(is_high).count();
@@ -41,7 +42,7 @@ fn verify_accepts_a_signature_that_is_padded_with_zeros() {
 }
 
 #[test]
-fn seeded_keys_that_follow_signatures_are_those_of_earlier_versions() {
+fn seeded_keys_generated_after_signing_match_earlier_versions() {
     for (curve, expected) in [(2, "aec0d9"), (5, "9b9a2d"), (14, "f690f9"), (16, "ca1b5b")] {
         let scratch = Scratch::new();
         scratch.write("cluster.toml", "fips_mode = false");

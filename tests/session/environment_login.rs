@@ -5,7 +5,7 @@ use std::os::unix::fs::PermissionsExt;
 use crate::support::pty::Pty;
 use crate::support::{Finished, LOGIN, Scratch};
 
-/// Runs a line of arguments on a cluster in memory with these variables.
+/// Runs kmu on an in-memory cluster, with the arguments in `line` and these environment variables.
 fn run(scratch: &Scratch, variables: &[(&str, &str)], line: &str) -> Finished {
     let arguments: Vec<_> = ["--ephemeral"].into_iter().chain(line.split(' ')).collect();
     let mut command = scratch.command(&arguments);
@@ -49,7 +49,7 @@ fn a_failed_login_from_the_environment_ends_singlecmd_with_255() {
 }
 
 #[test]
-fn a_password_file_is_for_its_owner_only() {
+fn password_file_readable_by_others_is_rejected() {
     let scratch = Scratch::new();
     let file = scratch.write("password", "example_pwd\n");
     let variables = [USER, ("KMU_PASSWORD_FILE", "password")];
@@ -62,7 +62,7 @@ fn a_password_file_is_for_its_owner_only() {
 }
 
 #[test]
-fn the_option_logs_in_silently_in_every_mode() {
+fn login_option_logs_in_silently_in_every_mode() {
     let scratch = Scratch::new();
     let command = "genSymKey -t 31 -s 16 -l x";
     scratch.write("script", command);
@@ -88,7 +88,7 @@ fn the_option_logs_in_silently_in_every_mode() {
 }
 
 #[test]
-fn the_option_takes_the_user_from_the_environment() {
+fn login_option_takes_the_user_from_the_environment() {
     let scratch = Scratch::new();
     for variables in [&[USER][..], &[USER, PASSWORD], &[("KMU_USER", "Alice")]] {
         // A key can't be shared with its owner, who has the id 4.
@@ -99,7 +99,7 @@ fn the_option_takes_the_user_from_the_environment() {
 }
 
 #[test]
-fn a_failed_login_by_the_option_exits_with_255_and_runs_nothing() {
+fn failed_login_option_exits_with_255_and_runs_nothing() {
     let scratch = Scratch::new();
     scratch.write("session.txt", "kept");
     for (variables, reason) in [
@@ -117,7 +117,7 @@ fn a_failed_login_by_the_option_exits_with_255_and_runs_nothing() {
 }
 
 #[test]
-fn the_option_asks_for_a_password_that_it_cannot_know() {
+fn login_option_prompts_for_a_non_default_password() {
     let scratch = Scratch::new();
     let changes = "loginHSM CO admin admin_pwd\ncreateUser CU carol carol_pwd\ny\n\
                    changePswd CU example_user changed_pwd\ny\n";
@@ -134,7 +134,7 @@ fn the_option_asks_for_a_password_that_it_cannot_know() {
 }
 
 #[test]
-fn the_option_is_rejected_where_it_has_no_effect() {
+fn login_option_is_rejected_where_it_has_no_effect() {
     let scratch = Scratch::new();
     for mode in ["cloudhsm_mgmt_util", "cloudhsm-cli key list", "replay x.txt", "cluster show"] {
         let finished = run(&scratch, &[], &format!("--login {mode}"));

@@ -13,7 +13,7 @@ use kmu_hsm::settings::Settings;
 const DAEMON_LOST: u32 = 0x4000_0040;
 const MADE: &str = "genSymKey -t 31 -s 32 -l x";
 
-/// The code of a node in the last cluster block of a reply.
+/// Returns a node's status code from the last cluster status block in `reply`.
 fn node(reply: &str, node: u8) -> u32 {
     let start = format!("Node id {node} and err state 0x");
     let at = reply.rfind(&start).unwrap_or_else(|| panic!("no node {node} in {reply}"));
@@ -26,7 +26,7 @@ fn append(file: &Path, line: &str) {
 }
 
 #[test]
-fn a_node_goes_and_comes_back_while_two_sessions_run() {
+fn running_sessions_see_a_node_go_down_and_come_back() {
     let scratch = Scratch::new();
     let faults = scratch.path("faults");
     let options = ["--state", "state", "--faults", "faults"];
@@ -62,7 +62,7 @@ fn each_session_uses_up_its_own_faults_and_a_new_line_is_a_new_fault() {
 }
 
 #[test]
-fn a_damaged_file_is_reported_once_and_the_last_good_one_holds() {
+fn invalid_faults_file_is_reported_once_and_keeps_the_previous_faults() {
     let scratch = Scratch::new();
     let faults = scratch.write("faults", "# one node is down\n\nnode 1 down\n");
     let mut session =
@@ -82,7 +82,7 @@ fn a_damaged_file_is_reported_once_and_the_last_good_one_holds() {
 }
 
 #[test]
-fn the_cluster_file_is_followed_too() {
+fn cluster_file_is_reloaded_during_a_session() {
     let scratch = Scratch::new();
     let cluster = |node: &str| {
         let text = format!("faults = []\n[[node]]\nid = 0\n[[node]]\nid = 1\n{node}");
@@ -107,14 +107,14 @@ fn the_cluster_file_is_followed_too() {
 }
 
 #[test]
-fn older_tables_of_faults_are_followed_while_a_session_runs() {
+fn legacy_fault_tables_are_reloaded_during_a_session() {
     let scratch = Scratch::new();
     let table = "[[fault]]\non = \"genSymKey\"\ncode = 0xbc\ntimes = 2\n";
     scratch.write("cluster.toml", table);
     let mut session =
         Repl::logged_in(&scratch, &["--ephemeral", "--cluster", "cluster.toml"], "example_user");
     assert_eq!(code(&session.send(MADE)), 0xbc);
-    // The same fault in its new form is the same fault: one of two is left.
+    // Rewriting the fault in the new syntax keeps its count, so it triggers once more.
     scratch.write("cluster.toml", "faults = ['genSymKey: code 0xbc times 2']\n");
     assert_eq!((code(&session.send(MADE)), code(&session.send(MADE))), (0xbc, 0));
     let table = table.replace("0xbc", "0xbd");
@@ -134,13 +134,13 @@ fn on_a_virtual_clock_a_wait_ends_once_nothing_can_change() {
         scratch.run(&arguments, lines).stdout()
     };
     let polls = |output: &str| output.matches("Checking private key status").count();
-    // Without a limit, and with one of a century, the key arrives.
+    // The key arrives both without a timeout and with a timeout of over a century.
     for words in ["", " -timeout 4000000000"] {
         let output = run("5000000", words);
         assert_eq!(polls(&output), 5000, "{words}");
         assert!(!output.contains("Cfm3DeleteKey"), "{words}");
     }
-    // The limit that was asked for holds.
+    // A short timeout is honored.
     let output = run("5000000", " -timeout 9");
     assert_eq!((polls(&output), output.matches("Cfm3DeleteKey returned: 0x00").count()), (10, 2));
     // The wait for a node that never gets the key ends, too.
@@ -154,7 +154,7 @@ fn on_a_virtual_clock_a_wait_ends_once_nothing_can_change() {
 }
 
 #[test]
-fn two_generators_ask_the_partition_before_they_show_their_help() {
+fn rsa_and_dsa_generation_query_the_partition_before_showing_help() {
     let scratch = Scratch::new();
     let lines = "genRSAKeyPair -h\ngenRSAKeyPair -m 2048\ngenDSAKeyPair -h\ngenECCKeyPair -h\n\
                  loginStatus\n";
@@ -169,7 +169,8 @@ fn two_generators_ask_the_partition_before_they_show_their_help() {
     let replies: Vec<_> = lines.lines().map(|line| repl.send(line)).collect();
     assert_eq!(replies[..3], [lost, &missing, lost]);
     assert!(replies[3].contains("Syntax: genECCKeyPair"));
-    // The modulus is checked after that, and by genDSAKeyPair the other flags, too.
+    // The modulus is validated after the partition query. `genDSAKeyPair` validates its optional
+    // flags after it, too.
     let servers = "\n        Error: Minimum servers (-min_srv) option is missing\n";
     for (line, said) in [
         ("genRSAKeyPair -m 1 -e 65537 -l x", ""),
@@ -182,7 +183,7 @@ fn two_generators_ask_the_partition_before_they_show_their_help() {
     let status = "\n        Cfm3GetLoginStatus Failure: 0x40000040 : \
                   LIQUIDSECURITY: Daemon socket connection error\n";
     assert_eq!(replies[4], status);
-    // A fault of signatures doesn't affect the request for the key's type before it.
+    // A `sign` fault with a code doesn't affect the preceding request for the key type.
     scratch.write("faults", "sign: code 0xbc\nsign: down\n");
     repl.send(LOGIN);
     repl.send("genECCKeyPair -i 2 -l x");
@@ -194,7 +195,7 @@ fn two_generators_ask_the_partition_before_they_show_their_help() {
     assert!(reply.starts_with("Cfm3GetAttribute to get key type failed 1073741888 : "), "{reply}");
     assert!(repl.send(sign).contains("Cfm3Sign returned: 0x00 : "));
     repl.send("logoutHSM");
-    // Faults affect these, too.
+    // Faults also apply to `loginStatus`.
     scratch.write("faults", "loginStatus: code 0x82\n");
     let faulty = "\n        Cfm3GetLoginStatus Failure: 0x82 : \
                   HSM Error: Invalid command in the current state/configuration\n";
@@ -203,7 +204,7 @@ fn two_generators_ask_the_partition_before_they_show_their_help() {
 }
 
 #[test]
-fn with_a_virtual_clock_what_was_made_before_a_change_is_told_from_what_was_made_after() {
+fn virtual_clock_orders_key_creation_and_fault_changes() {
     let scratch = Scratch::new();
     let options = ["--ephemeral", "--faults", "faults", "--clock", "virtual"];
     let mut session = Repl::logged_in(&scratch, &options, "example_user");
@@ -221,7 +222,7 @@ fn with_a_virtual_clock_what_was_made_before_a_change_is_told_from_what_was_made
 }
 
 #[test]
-fn the_daemon_is_lost_and_back_while_a_session_runs() {
+fn session_recovers_after_the_daemon_was_unreachable() {
     let scratch = Scratch::new();
     let mut session =
         Repl::logged_in(&scratch, &["--ephemeral", "--faults", "faults"], "example_user");
@@ -238,7 +239,7 @@ fn the_daemon_is_lost_and_back_while_a_session_runs() {
 }
 
 #[test]
-fn an_unreachable_cluster_does_not_start() {
+fn startup_fails_if_the_cluster_is_unreachable() {
     let scratch = Scratch::new();
     scratch.write("cluster.toml", "unreachable = true\n");
     let all_down = ["--fault", "node 0 down", "--fault", "node 1 down", "--fault", "node 2 down"];
@@ -254,7 +255,7 @@ fn an_unreachable_cluster_does_not_start() {
 }
 
 #[test]
-fn what_is_no_fault_ends_the_start() {
+fn invalid_fault_fails_at_startup() {
     let scratch = Scratch::new();
     scratch.write("faults", "node 1 down\nsing: down\n");
     for (options, expected) in [
@@ -282,13 +283,13 @@ fn what_is_no_fault_ends_the_start() {
 }
 
 #[test]
-fn a_fault_that_no_request_has_met_fails_a_strict_run() {
+fn untriggered_fault_fails_a_strict_run() {
     let scratch = Scratch::new();
     for (fault, tool, input, strict) in [
         ("sign: down", "key_mgmt_util", "findKey -h\n", 1),
         ("sign: down", "cloudhsm_mgmt_util", "quit\n", 1),
         ("sign: down", "cloudhsm-cli cluster hsm-info", "", 1),
-        // A node has a state even if no request notices it.
+        // A node state doesn't need to be triggered.
         ("node 1 read_only", "key_mgmt_util", "exit\n", 0),
     ] {
         for (option, status) in [("--ephemeral", 0), ("--strict", strict)] {
@@ -303,14 +304,14 @@ fn a_fault_that_no_request_has_met_fails_a_strict_run() {
 }
 
 #[test]
-fn tools_ignore_the_lines_for_programs() {
+fn shell_ignores_pkcs11_and_jce_faults() {
     let scratch = Scratch::new();
     scratch.write("faults", "C_GenerateKey: down\nKeyGenerator: session lost\n");
     scratch.run(&["--strict", "--faults", "faults"], format!("{LOGIN}\n{MADE}\n")).succeeded();
 }
 
 #[test]
-fn a_lost_session_takes_the_login_and_the_session_keys_along() {
+fn lost_session_logs_out_and_deletes_session_keys() {
     let scratch = Scratch::new();
     let options = ["--ephemeral", "--fault", "findKey: session lost"];
     let mut repl = Repl::logged_in(&scratch, &options, "example_user");
@@ -362,7 +363,7 @@ fn cloudhsm_mgmt_util_loses_its_sessions_with_all_servers() {
 }
 
 #[test]
-fn a_fault_of_the_login_meets_singlecmd() {
+fn login_fault_applies_to_singlecmd() {
     let finished = Scratch::new().run(
         &[&["--ephemeral", "--fault", "login: down", "singlecmd"][..], &words(LOGIN), &["findKey"]]
             .concat(),
@@ -375,10 +376,10 @@ fn words(line: &str) -> Vec<&str> {
     line.split(' ').collect()
 }
 
-/// The fenced blocks of a text: the word after the fence, and the content.
+/// Returns the language and contents of each fenced code block in `text`.
 fn blocks(text: &str) -> Vec<(&str, &str)> {
     let parts: Vec<_> = text.split("\n```").collect();
-    // Every second part is outside.
+    // The parts alternate between prose and code blocks.
     parts.iter().skip(1).step_by(2).filter_map(|block| block.split_once('\n')).collect()
 }
 
@@ -387,7 +388,7 @@ fn document(name: &str) -> String {
 }
 
 #[test]
-fn the_lines_of_the_reference_are_understood() {
+fn fault_examples_in_the_guide_parse() {
     let reference = document("docs/guides/faults.md");
     let mut lines = 0;
     for (_, content) in blocks(&reference).into_iter().filter(|(kind, _)| *kind == "faults") {
@@ -400,7 +401,7 @@ fn the_lines_of_the_reference_are_understood() {
 }
 
 #[test]
-fn a_pipe_without_a_writer_is_waited_for_with_a_word() {
+fn faults_fifo_without_a_writer_prints_a_notice_and_waits() {
     use std::io::{BufRead, BufReader};
     let scratch = Scratch::new();
     scratch.shell("mkfifo faults");

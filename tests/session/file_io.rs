@@ -2,7 +2,7 @@
 
 use crate::support::{LOGIN, Scratch};
 
-/// An AES key 6 that wraps, and an AES key 7 that is wrapped.
+/// Generates the AES wrapping key 6 and the AES key 7 to be wrapped.
 const KEYS: &str = "genSymKey -t 31 -s 32 -l wrapping\ngenSymKey -t 31 -s 16 -l wrapped\n";
 
 #[test]
@@ -44,7 +44,7 @@ fn a_file_is_read_once_so_that_it_can_be_a_pipe() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn the_vector_and_the_key_are_written_together_or_not_at_all() {
+fn iv_and_wrapped_key_are_written_together_or_not_at_all() {
     let scratch = Scratch::new();
     let wrap = "wrapKey -w 6 -k 7 -m 10 -noheader";
     for same in ["-out both -iv_file both", "-out both -iv_file ./both"] {
@@ -70,7 +70,7 @@ fn the_vector_and_the_key_are_written_together_or_not_at_all() {
 }
 
 #[test]
-fn a_secret_that_replaces_a_file_is_its_owners_only() {
+fn secret_that_overwrites_a_file_gets_mode_600() {
     use std::fs::Permissions;
     use std::os::unix::fs::PermissionsExt;
     let scratch = Scratch::new();
@@ -82,7 +82,7 @@ fn a_secret_that_replaces_a_file_is_its_owners_only() {
 }
 
 #[test]
-fn why_a_file_is_no_key_is_said_on_standard_error_only() {
+fn reason_for_an_invalid_key_file_goes_only_to_stderr() {
     let scratch = Scratch::new();
     let keys = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/support/keys");
     for name in ["encrypted.pem", "ed25519.pem", "ed25519.pub"] {
@@ -113,7 +113,7 @@ fn why_a_file_is_no_key_is_said_on_standard_error_only() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn a_wrapped_key_stays_when_the_vector_of_the_next_one_cannot_be_written() {
+fn existing_wrapped_key_is_kept_if_the_iv_cannot_be_written() {
     let scratch = Scratch::new();
     let wrap = |vector: &str| {
         format!("wrapKey -k 7 -w 6 -m 10 -noheader -out wrapped -iv_file {vector}\n")
@@ -130,7 +130,7 @@ fn a_wrapped_key_stays_when_the_vector_of_the_next_one_cannot_be_written() {
 }
 
 #[test]
-fn a_file_written_to_standard_output_stands_among_what_is_printed() {
+fn file_written_to_stdout_stays_in_order_with_other_output() {
     let scratch = Scratch::new();
     let line = format!(
         "printf '{LOGIN}\\ngenECCKeyPair -i 2 -l x\\nexportPubKey -k 6 -out /dev/stdout\\nlistUsers\\n' \
@@ -148,7 +148,7 @@ fn a_file_written_to_standard_output_stands_among_what_is_printed() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn files_without_an_end_are_not_read_to_it() {
+fn endless_input_files_are_rejected() {
     let scratch = Scratch::new();
     for option in ["--faults", "--cluster"] {
         let finished = scratch.run(&["--ephemeral", option, "/dev/zero"], "exit\n");
@@ -164,13 +164,13 @@ fn files_without_an_end_are_not_read_to_it() {
 }
 
 #[test]
-fn long_files_are_signed_to_their_end() {
+fn large_files_are_signed_in_full_or_rejected() {
     let scratch = Scratch::new();
     let mut image = vec![7; (1 << 24) + 2];
     scratch.write("image", &image);
     image[(1 << 24) + 1] ^= 1;
     scratch.write("other", &image);
-    // A sparse file takes no room.
+    // A sparse file uses no disk space.
     let long = std::fs::File::create(scratch.path("long")).unwrap();
     long.set_len((64 << 20) + 1).unwrap();
     let lines = "genECCKeyPair -i 2 -l x\nsign -f image -k 7 -m 17 -out signature\n\
@@ -186,7 +186,7 @@ fn long_files_are_signed_to_their_end() {
 }
 
 #[test]
-fn officers_files_are_read_to_their_end_or_not_at_all() {
+fn mgmt_util_rejects_oversized_files() {
     let scratch = Scratch::new();
     for (name, length) in [("certificate", 1 << 16), ("configuration", 1 << 20)] {
         let file = std::fs::File::create(scratch.path(name)).unwrap();
@@ -200,7 +200,7 @@ fn officers_files_are_read_to_their_end_or_not_at_all() {
 }
 
 #[test]
-fn what_wrap_key_has_no_use_for_is_told() {
+fn wrap_key_warns_about_flags_that_the_mechanism_ignores() {
     let scratch = Scratch::new();
     scratch.write("context", "context");
     for (words, told) in [
@@ -222,7 +222,7 @@ fn what_wrap_key_has_no_use_for_is_told() {
     }
 }
 
-/// Commands that bring a known key to the handle 6 and write it to `out`.
+/// Returns commands that import `KNOWN_KEY` as handle 6 and export it to `out`.
 fn export_a_known_key(scratch: &Scratch, out: &str) -> String {
     scratch.write("key.bin", KNOWN_KEY);
     format!("{LOGIN}\\nimSymKey -f key.bin -t 31 -l x -w 4\\nexSymKey -k 6 -w 4 -out {out}\\n")
@@ -235,7 +235,7 @@ fn has_known_key(bytes: &[u8]) -> bool {
 }
 
 #[test]
-fn streams_that_were_opened_for_kmu_are_written_to() {
+fn inherited_descriptors_can_be_output_files() {
     use std::os::unix::fs::PermissionsExt;
     let scratch = Scratch::new();
     let kmu = env!("CARGO_BIN_EXE_kmu");
@@ -274,7 +274,7 @@ fn later_output_to_a_descriptor_follows_the_exported_key() {
 }
 
 #[test]
-fn what_kmu_has_open_for_itself_is_not_written_to() {
+fn stdin_and_internal_descriptors_cannot_be_output_files() {
     let scratch = Scratch::new();
     let kmu = env!("CARGO_BIN_EXE_kmu");
     // Closes the descriptors that the test has inherited.
@@ -297,7 +297,7 @@ fn what_kmu_has_open_for_itself_is_not_written_to() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn the_stream_of_another_process_is_not_kmus_own() {
+fn stdout_of_another_process_is_not_mistaken_for_kmus_stdout() {
     let scratch = Scratch::new();
     let kmu = env!("CARGO_BIN_EXE_kmu");
     let lines = export_a_known_key(&scratch, "/proc/OTHER/fd/1");
@@ -310,8 +310,9 @@ fn the_stream_of_another_process_is_not_kmus_own() {
     assert_eq!(std::fs::read(scratch.path("other")).unwrap(), KNOWN_KEY);
 }
 
-/// Runs a line after a pair of keys, 6 and 7, and a secret key 8 were made, with a limit of the
-/// system's shell. Root can write to every directory, so another user runs it.
+/// Generates the key pair 6/7 and the secret key 8, then runs `line`, all under the `ulimit`
+/// command in `limit`. Switches to `nobody` when run as root, because root can write to any
+/// directory.
 fn run_as_nobody(scratch: &Scratch, limit: &str, line: &str) -> String {
     // Other users may have no access to the original program, so they run a copy.
     scratch.copy_program();
@@ -333,7 +334,7 @@ fn is_root() -> bool {
     rustix::process::geteuid().is_root()
 }
 
-/// Makes a directory with these permissions, and a file in it that all users can write.
+/// Creates a directory with the permissions `mode`, containing a world-writable file `out`.
 fn put(scratch: &Scratch, directory: &str, mode: u32) {
     use std::os::unix::fs::PermissionsExt;
     let rights = |name: &str, mode| {
@@ -348,7 +349,7 @@ fn put(scratch: &Scratch, directory: &str, mode: u32) {
     rights(directory, mode);
 }
 
-/// Removes a directory that may be closed.
+/// Removes a directory even if it is read-only.
 fn remove(scratch: &Scratch, directory: &str) {
     use std::os::unix::fs::PermissionsExt;
     let directory = scratch.path(directory);
@@ -361,7 +362,7 @@ const EXPORT: &str = "exportPubKey -k 6 -out closed/out";
 #[test]
 fn a_file_that_cannot_be_replaced_is_written_in_place() {
     let scratch = Scratch::new();
-    // In a directory that takes no files; and another user's file in a directory such as /tmp.
+    // A read-only directory, then another user's file in a sticky directory like /tmp.
     for mode in [0o555, 0o1777] {
         put(&scratch, "closed", mode);
         scratch.write("closed/out", "a longer old content\n".repeat(100));
@@ -415,7 +416,7 @@ fn a_secret_is_not_written_into_a_file_created_as_root() {
 }
 
 #[test]
-fn files_are_looked_at_before_keys_where_the_client_does_so() {
+fn output_file_is_checked_before_the_key_as_in_the_real_client() {
     let scratch = Scratch::new();
     std::fs::create_dir(scratch.path("directory")).unwrap();
     for (line, said) in [

@@ -8,7 +8,7 @@ fn run(scratch: &Scratch, fips_mode: bool, lines: &str) -> String {
 }
 
 #[test]
-fn weak_keys_verify_and_leave_but_protect_nothing_new() {
+fn weak_keys_can_verify_and_be_exported_but_cannot_sign_or_wrap() {
     let scratch = Scratch::new();
     scratch.write("message", "message");
     // Pairs 6/7 to 10/11, then the RC4 key 12.

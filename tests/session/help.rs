@@ -6,24 +6,23 @@ use kmu::tools::key_mgmt_util::commands::COMMANDS;
 /// Commands in the table that the shell itself runs.
 const OF_THE_SHELL: [&str; 2] = ["exit", "help"];
 
-/// A text that only the table of commands has.
+/// A heading that appears only in the command table.
 const TABLE: &str = "Help Commands Available:";
 
 /// The output of each of these lines, without a login.
 fn shown(lines: &[String]) -> Vec<String> {
     let output = Scratch::new().run(&["--ephemeral"], lines.join("\n") + "\nexit\n").succeeded();
     let replies: Vec<_> = output.split("\nCommand:  ").map(str::to_owned).collect();
-    // Nothing stands before the first prompt, and nothing after the last.
+    // There is no output before the first prompt or after the last.
     assert_eq!(replies.len(), lines.len() + 2, "{output}");
     replies[1..=lines.len()].to_vec()
 }
 
-/// The output of a line.
 fn shown_by(line: &str) -> String {
     shown(&[line.to_owned()]).remove(0)
 }
 
-/// The names of the table: they begin at column 3, under the heading.
+/// Returns the command names in the help table, which are indented by three spaces.
 fn listed() -> Vec<String> {
     let table = shown_by("help");
     let (_, rows) = table.split_once("=======               ===========\n").unwrap();
@@ -41,7 +40,7 @@ fn the_table_lists_what_the_shell_runs_and_nothing_else() {
 }
 
 #[test]
-fn every_name_has_a_page() {
+fn every_command_and_alias_has_a_help_page() {
     let names = COMMANDS
         .iter()
         .flat_map(|command| command.names.iter().map(|name| (*name, command.name())));
@@ -50,7 +49,7 @@ fn every_name_has_a_page() {
     for ((name, command), page) in names.iter().zip(shown(&lines)) {
         assert!(page.contains("Description"), "{name}: {page}");
         assert!(!page.contains(TABLE), "{name}: {page}");
-        // The two lists are their own pages, and short pages have no syntax.
+        // The two list commands print their list as help, and short pages have no syntax section.
         if let Some((_, syntax)) = page.split_once("Syntax:") {
             assert_eq!(syntax.split_ascii_whitespace().next(), Some(*command));
         }
@@ -58,14 +57,14 @@ fn every_name_has_a_page() {
 }
 
 #[test]
-fn what_is_no_command_shows_the_table() {
+fn unknown_command_prints_the_help_table() {
     for word in ["shareKey", "registerMofnPubKey", "HELP", "findkey", "findKe"] {
         assert!(shown_by(word).contains(TABLE), "{word}");
     }
 }
 
 #[test]
-fn help_on_a_command_is_its_page_and_more() {
+fn help_for_a_command_includes_its_flags_and_an_example() {
     let lines = |begin: &str, end: &str| -> Vec<String> {
         COMMANDS.iter().map(|command| format!("{begin}{}{end}", command.name())).collect()
     };
@@ -91,7 +90,7 @@ fn help_on_a_command_is_its_page_and_more() {
 }
 
 #[test]
-fn help_on_anything_else_is_the_table() {
+fn help_without_a_known_command_prints_the_table() {
     for line in ["help", "help help", "help exit", "help quit", "-h", "help findkey", "help -h"] {
         assert_eq!(shown_by(line), shown_by("help"), "{line}");
     }
@@ -100,7 +99,7 @@ fn help_on_anything_else_is_the_table() {
     assert!(finished.stderr().contains("unknown command \"findkey\""));
 }
 
-/// The hints for these lines, each of which gets one.
+/// Runs `lines` and returns their hints. Each line must produce exactly one.
 fn hints(lines: &[&str]) -> Vec<String> {
     let hints = Scratch::new().run(&["--ephemeral"], lines.join("\n")).stderr();
     assert_eq!(hints.lines().count(), lines.len(), "{hints}");
@@ -108,7 +107,7 @@ fn hints(lines: &[&str]) -> Vec<String> {
 }
 
 #[test]
-fn suggestions_go_by_meaning() {
+fn suggestions_cover_synonyms_and_typos() {
     let (lines, meant): (Vec<_>, Vec<_>) = [
         ("exportPrivKey", "exportPrivateKey"),
         ("exportPrivKy", "exportPrivateKey"),
@@ -142,7 +141,7 @@ fn suggestions_go_by_meaning() {
 }
 
 #[test]
-fn nothing_is_suggested_that_means_something_else() {
+fn ambiguous_or_unrelated_commands_get_no_suggestion() {
     let lines = ["deleteUser", "exportKey", "exportRSAKey", "genKeyPair", "genSAKeyPair"];
     for hint in hints(&lines) {
         assert!(!hint.contains("did you mean"), "{hint}");
@@ -150,7 +149,7 @@ fn nothing_is_suggested_that_means_something_else() {
 }
 
 #[test]
-fn a_name_without_its_flag_gets_the_flag_and_the_number() {
+fn bare_curve_name_suggests_the_flag_and_curve_id() {
     let hints = Scratch::new().run(&["--ephemeral"], "genECCKeyPair p256 -l x").stderr();
     assert!(hints.contains("; did you mean -i 2?\n"), "{hints}");
 }

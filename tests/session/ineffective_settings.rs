@@ -23,7 +23,7 @@ fn first_handles_that_the_cluster_was_created_with_get_no_warning() {
 }
 
 #[test]
-fn first_handles_that_come_too_late_get_a_warning() {
+fn first_handles_changed_after_cluster_creation_get_a_warning() {
     let many_keys = [PAIR; 20].join("\n");
     for (created_with, lines) in [
         ("", ""),
@@ -42,7 +42,7 @@ fn first_handles_that_come_too_late_get_a_warning() {
 }
 
 #[test]
-fn only_a_missing_user_whom_the_file_names_gets_a_warning() {
+fn missing_user_gets_a_warning_only_if_listed_in_the_cluster_file() {
     let scratch = Scratch::new();
     scratch.write("cluster.toml", "fips_mode = false");
     scratch.run(&["cluster", "init", "--factory"], "").succeeded();

@@ -23,7 +23,7 @@ fn outputs(scratch: &Scratch, options: &[&str], lines: &str) -> Vec<String> {
 }
 
 #[test]
-fn file_lines_print_text_bytes_and_names() {
+fn cat_hex_cmp_and_ls_print_the_expected_output() {
     let lines = "$ cat 'a note'\n$ hex binary\n$ cmp 'a note' copy\n$ ls\n";
     let hex = format!("{}\nff\n", "ff".repeat(32));
     let expected = ["one\n\ttwo\n", &hex, "", "a note\nbinary\ncopy\n"];
@@ -31,7 +31,7 @@ fn file_lines_print_text_bytes_and_names() {
 }
 
 #[test]
-fn line_runs_as_a_single_command() {
+fn dollar_line_runs_as_a_single_command() {
     let output = with_files().run(&["--ephemeral", "$", "cat", "copy", "--strict"], "").succeeded();
     assert!(output.ends_with("\none\n\ttwo\n"), "{output}");
 }

@@ -10,7 +10,7 @@ fn install(scratch: &Scratch, words: &[&str]) -> Finished {
 }
 
 #[test]
-fn what_is_installed_is_removed_and_nothing_else() {
+fn remove_deletes_only_installed_files() {
     let scratch = Scratch::new();
     for (vendor, home, tool) in [
         ("aws", "root/opt/cloudhsm", "key_mgmt_util"),
@@ -20,7 +20,7 @@ fn what_is_installed_is_removed_and_nothing_else() {
         let program = scratch.path(home).join("bin").join(tool);
         let output = Command::new(program).args(["--ephemeral", "singlecmd", "listUsers"]).output();
         assert!(String::from_utf8(output.unwrap().stdout).unwrap().contains("example_user"));
-        // Once more, as for a newer version.
+        // Install again, as an upgrade would.
         assert_eq!(install(&scratch, &["--vendor", vendor]).status(), 0);
         scratch.write(&format!("{home}/bin/mine"), "");
         assert_eq!(install(&scratch, &["--vendor", vendor, "--remove"]).status(), 0);
@@ -59,7 +59,7 @@ fn client_5_has_no_file_of_sdk_3_even_after_a_full_installation() {
 }
 
 #[test]
-fn everybody_can_use_what_root_installs_whatever_the_umask() {
+fn installed_files_are_world_readable_regardless_of_umask() {
     let scratch = Scratch::new();
     std::fs::create_dir_all(scratch.path("root/usr/lib64/engines-3")).unwrap();
     let install = format!("umask 077; {} install --root root", env!("CARGO_BIN_EXE_kmu"));
@@ -75,12 +75,12 @@ fn everybody_can_use_what_root_installs_whatever_the_umask() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn openssl_finds_the_library_under_the_names_of_the_packages() {
+fn install_links_the_library_into_openssls_module_directories() {
     let scratch = Scratch::new();
     std::fs::create_dir_all(scratch.path("root/usr/lib64/engines-3")).unwrap();
     std::fs::create_dir_all(scratch.path("root/usr/lib64/engines-1.1")).unwrap();
     scratch.write("root/usr/lib64/engines-3/afalg.so", "");
-    // A file of somebody else stays.
+    // A file that kmu didn't install must be left alone.
     scratch.write("root/usr/lib64/engines-1.1/cloudhsm.so", "mine");
     for (vendor, library, module, links) in [
         ("aws", "opt/cloudhsm/lib/libcloudhsm_pkcs11.so", "cloudhsm.so", 2),
@@ -123,7 +123,7 @@ fn install_links_the_library_into_homebrews_openssl() {
 }
 
 #[test]
-fn a_program_without_its_library_installs_the_rest_and_says_so() {
+fn install_without_the_library_warns_and_installs_the_rest() {
     let scratch = Scratch::new();
     scratch.copy_program();
     let output = scratch.shell("./kmu install --root root");
@@ -134,7 +134,7 @@ fn a_program_without_its_library_installs_the_rest_and_says_so() {
         [installed("bin/key_mgmt_util"), installed("lib/libcloudhsm_pkcs11.so")],
         [true, false]
     );
-    // With the library beside the program, the next installation has it.
+    // Once the library is next to the executable, it gets installed too.
     scratch.write(&library_name(), "library");
     assert!(scratch.shell("./kmu install --root root").status.success());
     assert_eq!(scratch.read("root/opt/cloudhsm/lib/libcloudhsm_pkcs11.so"), "library");
@@ -168,7 +168,7 @@ fn the_library_is_found_wherever_kmu_was_installed() {
 }
 
 #[test]
-fn what_only_the_configuring_tools_changed_is_removed_but_not_replaced() {
+fn configured_files_survive_reinstall_and_are_removed_unless_hand_edited() {
     let scratch = Scratch::new();
     let home = "root/opt/cloudhsm";
     for is_edited in [false, true] {
@@ -178,7 +178,7 @@ fn what_only_the_configuring_tools_changed_is_removed_but_not_replaced() {
         {
             assert!(scratch.shell(&format!("{home}/bin/{line}")).status.success(), "{line}");
         }
-        // A newer version keeps the configuration.
+        // Reinstalling keeps the configuration.
         assert_eq!(install(&scratch, &[]).status(), 0);
         let file = format!("{home}/etc/cloudhsm-cli.cfg");
         assert!(scratch.read(&file).contains("10.0.0.9"));
@@ -195,9 +195,10 @@ fn what_only_the_configuring_tools_changed_is_removed_but_not_replaced() {
     }
 }
 
-/// Client 3 has one tool for all its programs. It has no `cloudhsm-cli`, and no provider.
+/// Client SDK 3 has one `configure` tool for all its components, which don't include `cloudhsm-cli`
+/// or the OpenSSL provider.
 #[test]
-fn configure_serves_the_libraries_of_client_3() {
+fn configure_sets_the_address_for_sdk_3_libraries() {
     let scratch = Scratch::new();
     install(&scratch, &[]);
     let home = "root/opt/cloudhsm";
@@ -217,7 +218,7 @@ fn configure_serves_the_libraries_of_client_3() {
 }
 
 #[test]
-fn tools_that_configure_at_the_same_time_dont_hide_each_others_changes() {
+fn concurrent_configure_tools_do_not_lose_updates() {
     let scratch = Scratch::new();
     for _ in 0..3 {
         assert_eq!(install(&scratch, &[]).status(), 0);
@@ -235,7 +236,7 @@ fn tools_that_configure_at_the_same_time_dont_hide_each_others_changes() {
 }
 
 #[test]
-fn nothing_is_overwritten_that_was_there_before() {
+fn install_refuses_to_overwrite_existing_files() {
     let scratch = Scratch::new();
     std::fs::create_dir_all(scratch.path("root/opt/cloudhsm/etc")).unwrap();
     scratch.write("root/opt/cloudhsm/etc/customerCA.crt", "mine");
@@ -271,7 +272,7 @@ fn files_that_the_user_changed_are_kept() {
 }
 
 #[test]
-fn a_forged_record_gives_no_right_to_a_file() {
+fn forged_install_record_cannot_delete_user_files() {
     let scratch = Scratch::new();
     let home = scratch.path("root/opt/cloudhsm");
     std::fs::create_dir_all(home.join("etc/customerCA.crt")).unwrap();
@@ -292,7 +293,7 @@ fn a_forged_record_gives_no_right_to_a_file() {
 }
 
 #[test]
-fn links_out_of_the_root_are_refused_by_name() {
+fn symlink_below_the_install_root_is_rejected_with_its_path() {
     let scratch = Scratch::new();
     std::fs::create_dir(scratch.path("real")).unwrap();
     std::os::unix::fs::symlink("real", scratch.path("root")).unwrap();
@@ -405,7 +406,7 @@ fn configure_refuses_files_that_it_cannot_change() {
 }
 
 #[test]
-fn a_configuration_without_messages_is_complete() {
+fn config_without_a_logging_section_is_accepted() {
     let scratch = Scratch::new();
     assert_eq!(install(&scratch, &[]).status(), 0);
     let home = scratch.path("root/opt/cloudhsm");
@@ -421,7 +422,7 @@ fn a_configuration_without_messages_is_complete() {
 }
 
 #[test]
-fn without_the_certificate_of_the_owner_few_commands_work() {
+fn missing_customer_ca_puts_mgmt_util_in_limited_commands_mode() {
     let scratch = Scratch::new();
     assert_eq!(install(&scratch, &[]).status(), 0);
     let home = scratch.path("root/opt/cloudhsm");

@@ -20,7 +20,7 @@ fn on_both_terminals(arguments: &[&str], session: impl Fn(&mut Pty)) {
     }
 }
 
-/// The output of a session from its first prompt on. The greeting before it shows a published
+/// Returns the output from the first prompt on, skipping the greeting because it shows a default
 /// password.
 fn after_greeting(text: &str) -> &str {
     text.split_once("Command:").map_or(text, |(_, session)| session)
@@ -130,11 +130,11 @@ fn pasted_lines_are_run_one_by_one() {
     pty.prompt().send(format!("\x1b[200~loginStatus\r{LOGIN}\rfindKey -l x\r\x1b[201~"));
     pty.expect("No user has logged-in").expect("Cfm3LoginHSM returned: 0x00");
     let text = pty.expect("Total number of keys present 0").exit();
-    // The terminal is not asked to bracket what is pasted.
+    // Bracketed paste must not be enabled.
     assert!(!text.contains("[?2004h"), "{text}");
 }
 
-/// After a login: Ctrl-C ends the wait for nodes that never get a key, and nothing of it stays.
+/// Checks that Ctrl-C interrupts a `-min_srv` wait and rolls back the key. Requires a login.
 fn interrupt_a_wait(pty: &mut Pty) {
     pty.enter("genECCKeyPair -i 2 -l two -min_srv 3");
     pty.expect("Checking private key status (0 seconds)").send("\x03");
@@ -143,7 +143,7 @@ fn interrupt_a_wait(pty: &mut Pty) {
 }
 
 #[test]
-fn control_c_cancels_a_question_and_ends_a_wait_and_never_the_shell() {
+fn ctrl_c_cancels_prompts_and_waits_without_exiting() {
     on_both_terminals(&["--cluster", "slow.toml"], |pty| {
         let canceled = "kmu: canceled; nothing was changed";
         pty.enter(LOGIN).enter("genECCKeyPair -i 2 -l one -sess").enter("setAttribute -o 7 -a 1");
@@ -156,7 +156,7 @@ fn control_c_cancels_a_question_and_ends_a_wait_and_never_the_shell() {
 }
 
 #[test]
-fn control_c_in_a_wait_does_not_give_up_what_takes_the_key_back() {
+fn ctrl_c_during_a_wait_does_not_cancel_the_rollback() {
     let arguments = ["--cluster", "slow.toml", "--fault", "delete: delay 400 always"];
     on_both_terminals(&arguments, |pty| interrupt_a_wait(pty.enter(LOGIN)));
 }
@@ -186,7 +186,7 @@ fn a_password_is_never_shown_and_the_terminal_echoes_after_it() {
 }
 
 #[test]
-fn keys_of_the_line_editor_bring_no_line_into_a_password_and_no_password_out() {
+fn editing_keys_at_the_password_prompt_do_not_leak_the_password() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_plain_terminal("xterm", &["--ephemeral"]);
     pty.enter(HIDDEN_LOGIN).expect("Enter password: ").send("sec\tret\x17\x0b\x1b[A\x12\x01\x15\r");
@@ -196,7 +196,7 @@ fn keys_of_the_line_editor_bring_no_line_into_a_password_and_no_password_out() {
 }
 
 #[test]
-fn bytes_that_are_no_text_do_not_end_the_shell() {
+fn invalid_utf8_does_not_exit_the_shell() {
     on_both_terminals(&[], |pty| {
         pty.prompt().send(b"\xff\r").expect("Error: the line is not valid UTF-8.");
         pty.enter("loginStatus").expect("No user has logged-in").exit();

@@ -2,7 +2,7 @@
 
 use crate::support::{Scratch, keys, openssl};
 
-/// A cluster without FIPS mode, so that every curve works.
+/// Generates the wrapping key 6 and runs `lines`, with FIPS mode off so that every curve works.
 fn run(scratch: &Scratch, lines: &str) -> String {
     scratch.write("cluster.toml", "fips_mode = false\n");
     let lines = format!("genSymKey -t 31 -s 32 -l wrapping\n{lines}");
@@ -10,14 +10,14 @@ fn run(scratch: &Scratch, lines: &str) -> String {
 }
 
 #[test]
-fn the_check_value_is_the_begin_of_an_encrypted_block() {
+fn kcv_is_the_prefix_of_an_encrypted_zero_block() {
     let scratch = Scratch::new();
     scratch.write("in.key", [0x42; 32]);
     run(
         &scratch,
         "imSymKey -f in.key -t 31 -l x -w 6\ngetAttribute -o 7 -a 371 -out kcv\ngetAttribute -o 7 -a 355 -out local",
     );
-    // A block of zeros, encrypted by `openssl enc -aes-256-ecb`, begins so.
+    // The first three bytes of a zero block encrypted with `openssl enc -aes-256-ecb`.
     assert_eq!(scratch.read("kcv"), "OBJ_ATTR_KCV\n0xbfb6d8\n");
     assert_eq!(scratch.read("local"), "OBJ_ATTR_LOCAL\n0x00000000\n");
 }
@@ -47,7 +47,7 @@ fn a_wrapping_key_file_must_be_the_wrapping_key() {
 }
 
 #[test]
-fn keys_are_used_for_what_they_allow_only() {
+fn operations_that_a_key_does_not_permit_are_rejected() {
     let scratch = Scratch::new();
     scratch.write("x", "message");
     let output = run(
@@ -86,7 +86,7 @@ fn keys_are_used_for_what_they_allow_only() {
 }
 
 #[test]
-fn files_that_are_no_keys_are_refused_and_nothing_is_made() {
+fn invalid_imports_are_rejected_and_create_no_key() {
     let scratch = Scratch::new();
     scratch.write("text", "not a key");
     scratch.write("empty", "");
@@ -118,7 +118,7 @@ fn files_that_are_no_keys_are_refused_and_nothing_is_made() {
 }
 
 #[test]
-fn fake_pem_files_hold_a_handle_and_are_recognised() {
+fn fake_pem_files_contain_a_handle_and_are_recognized() {
     let scratch = Scratch::new();
     scratch.write("real.pem", keys::file("rsa.pem"));
     let output = run(
@@ -158,7 +158,7 @@ fn fake_pem_files_hold_a_handle_and_are_recognised() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn openssl_finds_the_public_halves_in_fake_pem_files() {
+fn openssl_reads_the_public_key_from_fake_pem_files() {
     let scratch = Scratch::new();
     let directory = scratch.path("");
     run(

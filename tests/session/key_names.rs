@@ -107,7 +107,7 @@ fn ceremony_runs_from_a_pipe_a_script_file_a_recording_and_the_prompt() {
 }
 
 #[test]
-fn uses_cover_every_flag_that_takes_a_handle() {
+fn test_script_covers_every_flag_that_takes_a_handle() {
     for command in COMMANDS {
         let flags = command.flags.iter().map(|flag| flag.declaration());
         for flag in flags.filter(|flag| flag.hint == ValueHint::Handle) {
@@ -162,7 +162,7 @@ fn name_gives_the_same_output_as_its_handle_without_a_crypto_user() {
 }
 
 #[test]
-fn every_use_succeeds_with_a_name() {
+fn every_handle_flag_accepts_a_name() {
     let scratch = Scratch::new();
     scratch.write("message", "hello");
     scratch.as_user(&["--ephemeral", "--strict"], &with_names(&format!("{KEYS}{USES}")));

@@ -70,7 +70,7 @@ fn only_kmus_own_prompt_has_colors() {
 }
 
 #[test]
-fn a_signal_leaves_the_terminal_as_it_was() {
+fn terminal_mode_is_restored_after_a_signal() {
     let scratch = Scratch::new();
     let hidden = "loginHSM -u CU -s alice -hpswd";
     for signal in [Signal::TERM, Signal::HUP, Signal::USR1] {
@@ -129,7 +129,7 @@ fn a_recalled_login_asks_for_its_password() {
 }
 
 #[test]
-fn a_name_becomes_a_number_and_stays_on_the_screen() {
+fn tab_replaces_a_name_with_its_number_and_shows_both() {
     let scratch = Scratch::new();
     let mut pty =
         Pty::spawn(scratch.command(&["--login"]).env("TERM", "xterm").env("NO_COLOR", "1"), None);
@@ -152,7 +152,7 @@ fn a_name_becomes_a_number_and_stays_on_the_screen() {
 }
 
 #[test]
-fn an_ambiguous_word_stays_and_its_meanings_are_listed() {
+fn tab_keeps_an_ambiguous_word_and_lists_the_candidates() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_terminal(&["--login"]);
     pty.prompt().send("genECCKeyPair -i secp256\t").expect("2  NID_X9_62_prime256v1");

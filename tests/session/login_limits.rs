@@ -4,7 +4,7 @@ use std::process::{Command, Stdio};
 
 use crate::support::{LOGIN, Scratch};
 
-/// Logs in under a limit of memory, in KiB.
+/// Logs in with virtual memory limited to `memory` KiB.
 fn limited(scratch: &Scratch, memory: u32) -> String {
     let program = env!("CARGO_BIN_EXE_kmu");
     let line = format!(
@@ -22,7 +22,7 @@ fn limited(scratch: &Scratch, memory: u32) -> String {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn short_memory_is_no_wrong_password() {
+fn out_of_memory_does_not_count_as_a_failed_login() {
     let scratch = Scratch::new();
     assert_eq!(scratch.run(&["--state", "state"], LOGIN).status(), 0);
     let mut refused = 0;
@@ -38,7 +38,7 @@ fn short_memory_is_no_wrong_password() {
 }
 
 #[test]
-fn a_locked_account_is_not_opened_by_a_password_that_was_being_checked() {
+fn concurrent_logins_cannot_bypass_the_lockout() {
     let scratch = Scratch::new();
     for round in 0..4 {
         let state = format!("state{round}");

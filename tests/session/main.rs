@@ -58,7 +58,7 @@ mod wrapped_keys;
 
 use kmu_test_support as support;
 
-/// The machine for the tests that `postgres` runs, too.
+/// Creates the scratch directory for the modules that the `postgres` suite also runs.
 fn new_scratch() -> support::Scratch {
     support::Scratch::new()
 }

@@ -8,7 +8,7 @@ fn run(scratch: &Scratch, state: &str, lines: &str) -> String {
 }
 
 #[test]
-fn a_key_comes_back_with_all_that_belongs_to_it() {
+fn masked_object_round_trip_keeps_attributes_and_sharing() {
     let scratch = Scratch::new();
     let output = run(
         &scratch,
@@ -34,7 +34,7 @@ fn a_key_comes_back_with_all_that_belongs_to_it() {
 }
 
 #[test]
-fn another_cluster_and_a_changed_byte_are_refused() {
+fn foreign_or_corrupted_masked_object_is_rejected() {
     let scratch = Scratch::new();
     run(&scratch, "one", "genSymKey -t 31 -s 16 -l x\nextractMaskedObject -o 6 -out object");
     let refused = "Cfm3InsertMaskedObject returned: 0xbe";
@@ -64,7 +64,7 @@ fn only_the_owner_masks_and_inserts() {
 }
 
 #[test]
-fn a_trust_that_an_officer_withdrew_does_not_come_back() {
+fn masked_object_does_not_restore_a_revoked_trusted_attribute() {
     let scratch = Scratch::new();
     run(&scratch, "one", "genSymKey -t 31 -s 32 -l x");
     let mut officer = Repl::officer(&scratch, &["--state", "one"]);

@@ -5,7 +5,7 @@ use std::fs::File;
 use crate::support::pty::Pty;
 use crate::support::{LOGIN, Scratch};
 
-/// Runs lines with both streams in one file, and returns its text.
+/// Runs `lines` with stdout and stderr redirected to the same file, and returns its contents.
 fn run_into_one_file(arguments: &[&str], lines: &str) -> String {
     let scratch = Scratch::new();
     scratch.write("lines", lines);
@@ -180,7 +180,7 @@ fn a_tilde_in_a_file_name_gets_a_warning() {
 }
 
 #[test]
-fn every_tool_knows_the_words_for_help_and_the_way_out() {
+fn every_tool_accepts_help_question_mark_exit_and_quit() {
     let scratch = Scratch::new();
     let tools = [&[][..], &["cloudhsm_mgmt_util"], &["cloudhsm-cli", "interactive"]];
     for tool in tools {
@@ -196,15 +196,15 @@ fn every_tool_knows_the_words_for_help_and_the_way_out() {
             assert_eq!(text(&format!("{leave}\nhelp\n")), text("quit\n"), "{tool:?} {leave}");
         }
     }
-    // There, exit only leaves the mode for one server.
+    // In server mode, `exit` only returns to global mode.
     let lines = "server 1\nexit\nlistUsers\nexit\nlistUsers\n";
     let shown = scratch.run(&["cloudhsm_mgmt_util"], lines).stdout();
     assert_eq!(shown.matches("Number of users").count(), 3, "{shown}");
 }
 
-/// The first mistake isn't the only one that people want to know.
+/// Users shouldn't have to rerun a command to discover its second error.
 #[test]
-fn both_wrong_values_are_named_with_the_right_ones() {
+fn all_invalid_values_are_reported_with_the_valid_choices() {
     let scratch = Scratch::new();
     let cli = "login --role crypto-user --username example_user --password example_pwd\n";
     for (tool, line, expected) in [

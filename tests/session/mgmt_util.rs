@@ -14,7 +14,7 @@ fn change(officer: &mut Repl, line: &str) -> String {
 }
 
 #[test]
-fn each_tool_sees_at_once_what_the_other_does() {
+fn each_tool_sees_the_others_changes_immediately() {
     let scratch = Scratch::new();
     let mut officer = Repl::officer(&scratch, &STATE);
     change(&mut officer, "createUser CU carol carol_pwd");
@@ -45,7 +45,7 @@ fn each_tool_sees_at_once_what_the_other_does() {
 }
 
 #[test]
-fn a_user_made_while_a_node_is_down_is_missing_there_until_somebody_copies_it() {
+fn user_created_while_a_node_is_down_is_missing_there_until_synced() {
     let scratch = Scratch::new();
     scratch.write("faults", "");
     let options = ["--state", "s", "--faults", "faults"];
@@ -76,7 +76,7 @@ fn a_user_made_while_a_node_is_down_is_missing_there_until_somebody_copies_it() 
 }
 
 #[test]
-fn eight_processes_of_both_kinds_lose_nothing() {
+fn concurrent_user_and_key_creation_loses_no_writes() {
     const EACH: usize = 12;
     let scratch = Scratch::new();
     drop(Repl::officer(&scratch, &STATE));
@@ -110,7 +110,7 @@ fn eight_processes_of_both_kinds_lose_nothing() {
     assert!(keys.contains(&format!("Number of keys found {}\n", 4 * EACH)), "{keys}");
 }
 
-/// As Azure's guides have it: a crypto user makes a wrapping key, an officer marks it as trusted.
+/// Follows Azure's guides: a crypto user generates a wrapping key, and an officer marks it trusted.
 #[test]
 fn a_wrapping_key_wraps_once_an_officer_trusts_it() {
     let scratch = Scratch::new();
@@ -130,7 +130,7 @@ fn a_wrapping_key_wraps_once_an_officer_trusts_it() {
     assert!(user.finish().contains("an officer must set its attribute 134"));
 }
 
-/// Signs the digests of a file as AWS's guide says, and puts the public key beside them.
+/// Signs the digests in a 2FA file as AWS's guide describes, and adds the public key to the file.
 fn sign_digests(scratch: &Scratch, file: &str, name: &str) {
     let mut data: serde_json::Value = serde_json::from_str(&scratch.read(file)).unwrap();
     scratch.write("factor.pem", keys::file(&format!("{name}.pem")));
@@ -146,7 +146,7 @@ fn sign_digests(scratch: &Scratch, file: &str, name: &str) {
 
 #[test]
 #[ignore = "needs openssl"]
-fn a_second_factor_is_a_signature_of_the_digest_in_a_file() {
+fn two_factor_login_requires_a_signed_digest_file() {
     let scratch = Scratch::new();
     let mut officer = Repl::officer(&scratch, &STATE);
     let create = "createUser CO carol carol_pwd -2fa authdata\ny";
@@ -169,10 +169,10 @@ fn a_second_factor_is_a_signature_of_the_digest_in_a_file() {
     }
 }
 
-/// Scripts that drive the tool wait for the prompt, the question and the words of a failure.
+/// Expect scripts depend on the exact prompts, confirmations and error messages.
 #[test]
 #[ignore = "needs expect"]
-fn expect_drives_it_through_a_clusters_first_day() {
+fn expect_script_activates_a_cluster_and_creates_a_user() {
     let scratch = Scratch::new();
     scratch.run(&["cluster", "init", "--factory"], "");
     scratch.link("cloudhsm_mgmt_util");
@@ -239,9 +239,9 @@ fn only_an_officer_replaces_the_customers_certificate() {
     assert!(printed.contains("storeCert success"), "{printed}");
 }
 
-/// As Alibaba's documentation has it.
+/// Matches the output in Alibaba's documentation.
 #[test]
-fn alibabas_tool_has_blanks_before_the_port() {
+fn alibabas_tool_prints_spaces_before_the_port() {
     let scratch = Scratch::new();
     scratch.link("hsm_mgmt_tool");
     let printed =

@@ -5,10 +5,10 @@ use crate::support::{Scratch, keys};
 
 const STATE: [&str; 2] = ["--state", "s"];
 
-/// The officers, with the key of tests/support/keys that each of them has.
+/// Each officer's name, and the name of their key in tests/support/keys.
 const OFFICERS: [(&str, &str); 3] = [("admin", "rsa"), ("alice", "alice"), ("bob", "bob")];
 
-/// The end of a change without enough approvals.
+/// The error for a change that lacks enough approvals.
 const NOT_APPROVED: &str = "failed: RET_MXN_AUTH_FAILED\n";
 
 /// Three officers with registered keys. The first one is logged in.
@@ -34,7 +34,7 @@ impl Quorum {
         quorum
     }
 
-    /// The line that registers a key of tests/support/keys for an officer.
+    /// Writes the files needed to register a test key for an officer, and returns the command.
     fn register(&self, name: &str, key: &str) -> String {
         self.scratch.write("token", name);
         self.scratch.write("token.sig", keys::sign(key, name.as_bytes()));
@@ -60,7 +60,7 @@ impl Quorum {
         self.admin.send(&format!("server {number}\n{lines}\nexit"))
     }
 
-    /// Gets a token that these officers approve.
+    /// Gets a token for `service` and has `officers` approve it.
     fn approve(&mut self, service: u8, officers: &[(&str, &str)]) {
         self.admin.send(&format!("getToken {service} admin admin.token"));
         self.sign("admin.token", officers);
@@ -68,7 +68,7 @@ impl Quorum {
         assert!(reply.contains("approveToken success on server 2"), "{reply}");
     }
 
-    /// Writes the approvals of a file with tokens.
+    /// Signs the token file as each of `officers`, and writes the template approval.txt.
     fn sign(&self, file: &str, officers: &[(&str, &str)]) {
         let token = std::fs::read(self.scratch.path(file)).unwrap();
         let count = officers.len();
@@ -86,18 +86,18 @@ impl Quorum {
 }
 
 #[test]
-fn a_number_that_the_officers_cannot_reach_is_refused() {
+fn m_value_cannot_exceed_the_number_of_officers() {
     let mut quorum = Quorum::new();
     assert!(quorum.fail("setMValue 3 4").contains("M value is more than the number of officers"));
     quorum.change("setMValue 3 3");
     assert!(quorum.admin.send("getMValue 3").contains("service 3[USER_MGMT] on server 0 : [3]\n"));
     quorum.approve(3, &OFFICERS);
-    // Too few officers could no longer manage users.
+    // Deleting an officer would leave too few to reach the quorum.
     assert!(quorum.admin.send("deleteUser CO bob\nA").contains("number of officers"));
 }
 
 #[test]
-fn an_officer_cannot_choose_the_key_of_another_one() {
+fn replacing_another_officers_quorum_key_needs_approval() {
     let mut quorum = Quorum::new();
     let bobs_key_for_alice = quorum.register("alice", "bob");
     quorum.fail(&bobs_key_for_alice);
@@ -114,7 +114,7 @@ fn an_officer_cannot_choose_the_key_of_another_one() {
 }
 
 #[test]
-fn an_approved_token_serves_one_change() {
+fn approved_token_is_single_use() {
     let mut quorum = Quorum::new();
     quorum.change("setMValue 3 2");
     assert!(quorum.fail("createUser CU carol carol_pwd").contains(NOT_APPROVED));
@@ -138,7 +138,7 @@ fn an_approved_token_serves_one_change() {
 }
 
 #[test]
-fn a_signature_is_for_one_change() {
+fn one_signature_cannot_approve_two_tokens() {
     let mut quorum = Quorum::new();
     quorum.change("setMValue 3 2");
     quorum.change("setMValue 4 2");
@@ -154,7 +154,7 @@ fn a_signature_is_for_one_change() {
 }
 
 #[test]
-fn a_lower_number_needs_as_many_approvals_as_the_old_one() {
+fn lowering_the_m_value_needs_the_current_quorum() {
     let mut quorum = Quorum::new();
     quorum.change("setMValue 3 3");
     assert!(quorum.fail("setMValue 3 2").contains(NOT_APPROVED));
@@ -167,7 +167,7 @@ fn a_lower_number_needs_as_many_approvals_as_the_old_one() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn a_token_without_a_file_is_not_made() {
+fn no_token_is_created_if_its_file_cannot_be_written() {
     let mut quorum = Quorum::new();
     quorum.change("setMValue 3 2");
     for file in ["no/such/directory", "/dev/full"] {
@@ -178,7 +178,7 @@ fn a_token_without_a_file_is_not_made() {
 }
 
 #[test]
-fn a_user_whom_a_key_needs_stays() {
+fn user_needed_for_a_key_quorum_cannot_be_deleted_or_unshared() {
     let scratch = Scratch::new();
     let mut owner = Repl::logged_in(&scratch, &STATE, "example_user");
     assert_eq!(code(&owner.send("genSymKey -t 31 -s 32 -l guarded -u 4,5 -m_value 2")), 0);

@@ -7,8 +7,8 @@ use crate::text_encodings::saved;
 const PUBLIC: &str = "importPubKey";
 const PRIVATE: &str = "importPrivateKey -w 4";
 
-/// Makes `a file` of the keys `rsa.pem` and `rsa.pub`, and imports it. Follows the advice of the
-/// message, and imports the resulting file.
+/// Runs the script `make` to create `a file`, which must fail to import. Then runs the conversion
+/// command that the error suggests, and imports the result.
 fn follow_advice(make: &str, import: &str, description: &str) {
     let scratch = Scratch::new();
     for name in ["rsa.pem", "rsa.pub", "encrypted.pem"] {
@@ -36,7 +36,7 @@ fn follow_advice(make: &str, import: &str, description: &str) {
 }
 
 #[test]
-fn the_advised_commands_make_key_files() {
+fn suggested_conversions_produce_importable_keys() {
     const CERTIFY: &str = "openssl req -x509 -key rsa.pem -subj /CN=x -out";
     let certificate = format!("{CERTIFY} 'a file'");
     let bundle = format!(
@@ -69,7 +69,7 @@ fn the_advised_commands_make_key_files() {
 
 #[test]
 #[ignore = "needs ssh-keygen"]
-fn the_advised_commands_make_key_files_of_ssh_keys() {
+fn suggested_conversions_of_ssh_keys_produce_importable_keys() {
     let make = "ssh-keygen -q -t rsa -b 2048 -N '' -f 'a file'";
     follow_advice(make, PUBLIC, "it is an SSH key");
     follow_advice(make, PRIVATE, "it is an SSH key");
@@ -77,7 +77,7 @@ fn the_advised_commands_make_key_files_of_ssh_keys() {
 }
 
 #[test]
-fn a_key_is_read_however_it_was_saved() {
+fn pem_key_is_read_in_every_text_encoding() {
     saved(|save| {
         let scratch = Scratch::new();
         for name in ["rsa.pub", "rsa.pem"] {
@@ -90,7 +90,7 @@ fn a_key_is_read_however_it_was_saved() {
 }
 
 #[test]
-fn a_file_without_the_key_is_described() {
+fn error_explains_why_a_file_has_no_usable_key() {
     let scratch = Scratch::new();
     scratch.write("public.pem", keys::file("rsa.pub"));
     scratch.write("cut.pem", &keys::file("rsa.pub")[..300]);

@@ -45,14 +45,14 @@ fn options_are_accepted_after_record_and_replay() {
     assert_eq!(run("replay --bless s.txt --allow-shell", "").status(), 0);
     assert_eq!(run("replay s.txt", "").status(), 2);
     assert_eq!(run("replay --allow-shell s.txt", "").status(), 0);
-    // Each of several faults counts, wherever it stands.
+    // Every `--fault` applies, whether it comes before or after the mode.
     let faults = ["--fault", "sign: down", "record", "t.txt", "--fault", "max_keys 9"];
     scratch.run(&[&faults[..], &["--ephemeral"]].concat(), "exit\n");
     assert!(scratch.read("t.txt").contains("# fault: sign: down\n# fault: max_keys 9\n"));
 }
 
 #[test]
-fn under_a_clients_name_every_word_after_the_mode_is_the_clients() {
+fn real_tool_name_does_not_parse_options_after_the_mode() {
     let scratch = Scratch::new();
     let mut command = scratch.command(&["--ephemeral", "singlecmd", "findKey", "--strict"]);
     let output = command.arg0("azcloudhsm_util").output().unwrap();

@@ -1,4 +1,4 @@
-//! Typed, pasted and piped text do the same.
+//! Typed, pasted and piped input must all have the same effect.
 
 use std::collections::BTreeMap;
 
@@ -114,7 +114,7 @@ fn check_generated_scripts(tool: &Tool) {
             let mut shell = scratch.program("sh");
             shell.args(["-c", command]).env("TERM", "xterm");
             let mut pty = Pty::spawn(&mut shell, None);
-            // A question may consume the first Ctrl-D.
+            // A confirmation prompt may consume the first Ctrl-D.
             pty.wait_until_raw().paste([keys(&lines, delivery), vec![0x04; 4]].concat());
             let context = format!("seed {seed}, {delivery:?} into {command}");
             assert!(pty.wait().success() && pty.is_cooked(), "{context}");
@@ -146,7 +146,7 @@ fn generate(tool: &Tool, rng: &mut Rng) -> Vec<Vec<u8>> {
     lines
 }
 
-/// Inserts something at the end of a word.
+/// Inserts a tab, an invalid byte or thousands of spaces at the end of a word.
 fn add_noise(line: &mut Vec<u8>, rng: &mut Rng) {
     let word_ends: Vec<_> =
         (0..=line.len()).filter(|at| line.get(*at).is_none_or(|it| *it == b' ')).collect();

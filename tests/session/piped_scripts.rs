@@ -73,7 +73,7 @@ fn a_terminal_shows_piped_commands_without_their_passwords() {
 }
 
 #[test]
-fn a_terminal_shows_what_a_pipe_gets_with_echo_json_or_a_real_name() {
+fn terminal_output_matches_piped_output_with_echo_json_or_a_real_name() {
     let scratch = Scratch::new();
     let real = scratch.link("key_mgmt_util");
     for (program, option) in [
@@ -93,7 +93,7 @@ fn a_terminal_shows_what_a_pipe_gets_with_echo_json_or_a_real_name() {
 }
 
 #[test]
-fn probable_slips_get_a_warning_and_run_all_the_same() {
+fn likely_typos_get_a_warning_but_still_run() {
     let scratch = Scratch::new();
     for (line, warning) in [
         ("genECCKeyPair -i 2 -l -nex", "-nex is taken as the value of -l; is a value missing?"),

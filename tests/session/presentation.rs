@@ -90,7 +90,7 @@ fn shell_line_reports_that_sh_cannot_start() {
 }
 
 #[test]
-fn hint_fills_its_first_line_and_has_the_command_on_its_own() {
+fn hint_wraps_to_the_window_and_puts_the_command_on_its_own_line() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_plain_terminal("xterm", &["--ephemeral"]);
     pty.prompt().resize(24, 30).idle().send("findKey\r").expect("Cfm3FindKey");

@@ -31,14 +31,14 @@ fn commands_flags_values_and_files_are_completed() {
         .expect("-l <label>")
         .expect("genECCKeyPair -i 2 -");
     pty.send("\x15exit\r").wait();
-    // The flag that is given is not offered.
+    // A flag that is already on the line is not offered again.
     let text = pty.output();
     let offered = text.split("PRECO").nth(1).unwrap();
     assert!(!offered.contains("-i <EC curve id>") && offered.contains("-timeout"), "{offered}");
 }
 
 #[test]
-fn what_comes_next_is_shown_in_grey_where_there_are_colours() {
+fn inline_hint_is_gray_and_only_shown_with_colors() {
     let scratch = Scratch::new();
     let mut ptys = [
         scratch.on_plain_terminal("xterm", &["--ephemeral"]),
@@ -48,7 +48,7 @@ fn what_comes_next_is_shown_in_grey_where_there_are_colours() {
     for pty in &mut ptys {
         pty.prompt().send("genECCKeyPair ").expect("genECCKeyPair ").idle();
     }
-    // The others were typed at first, so they have had as much time for a hint.
+    // The other two got their input earlier, so they have had at least as long to show a hint.
     ptys[2].expect("\x1b[90m-i <EC curve id>\x1b[0m");
     let [plain, dumb, _] = ptys.map(|mut pty| pty.send("\x03").exit());
     for text in [&plain, &dumb] {
@@ -58,7 +58,7 @@ fn what_comes_next_is_shown_in_grey_where_there_are_colours() {
 }
 
 #[test]
-fn earlier_lines_are_searched_and_lines_are_edited() {
+fn history_search_and_emacs_editing_keys_work() {
     let scratch = Scratch::new();
     let mut pty = with_a_key(&scratch);
     pty.prompt().send("\x12label").expect("genECCKeyPair -i 2 -l 'my label'");
@@ -72,11 +72,11 @@ fn earlier_lines_are_searched_and_lines_are_edited() {
 }
 
 #[test]
-fn the_editing_mode_is_that_of_readline_or_of_the_option() {
+fn editing_mode_comes_from_the_option_or_inputrc() {
     let scratch = Scratch::new();
     let edit = |arguments: &[&str]| {
         let mut pty = scratch.on_plain_terminal("xterm", arguments);
-        // In vi's mode, escape, 0 and C replace the whole line.
+        // In vi mode, Esc, `0` and `C` replace the whole line.
         pty.prompt().send("nothing of use\x1b").idle().send("0ClistECCCurveIds\r");
         pty.expect("NID_secp256k1").exit();
     };
@@ -86,21 +86,21 @@ fn the_editing_mode_is_that_of_readline_or_of_the_option() {
 }
 
 #[test]
-fn slips_are_answered_with_what_may_be_meant() {
+fn typos_get_a_suggestion() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_plain_terminal("xterm", &["--ephemeral"]);
     pty.enter("genEccKeypair -i 2").expect("did you mean genECCKeyPair?");
     pty.enter("genECCKeyPair -i 2 -l x -min_serv 2").expect("did you mean -min_srv?");
     pty.enter("exSymKey -k 6 -out x").expect("Handle of wrapping Key (-w) is missing");
     pty.expect("use -w 4, the built-in wrapping key").exit();
-    // On a pipe, the suggestion goes to standard error, and standard output is exact.
+    // When piped, the suggestion goes to stderr so that stdout still matches the real tool.
     let finished = scratch.run(&["--ephemeral"], "genEccKeypair\n");
     assert!(finished.stderr().contains("did you mean genECCKeyPair?"));
     assert!(!finished.stdout().contains("meant"));
 }
 
 #[test]
-fn a_window_that_changes_its_size_changes_nothing() {
+fn resizing_the_window_keeps_the_current_line() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_plain_terminal("xterm", &["--ephemeral"]);
     pty.prompt().send("listECCC").resize(10, 20).idle().send("urveIds\r").expect("NID_secp256k1");
@@ -117,7 +117,7 @@ fn a_pipe_gets_no_escape_bytes_whatever_the_terminal() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn control_c_gives_long_work_up_and_nothing_has_happened() {
+fn ctrl_c_cancels_slow_key_generation_without_creating_a_key() {
     for terminal in ["xterm", "dumb"] {
         let scratch = Scratch::new();
         let arguments = ["--ephemeral", "--fault", "create: delay 60000 always"];
@@ -139,11 +139,11 @@ fn control_c_gives_long_work_up_and_nothing_has_happened() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn a_second_control_c_ends_what_does_not_hear_the_first() {
+fn second_ctrl_c_exits_when_a_command_is_blocked() {
     use std::os::unix::process::ExitStatusExt;
     for terminal in ["xterm", "dumb"] {
         let scratch = Scratch::new();
-        // The pipe has no writer.
+        // Opening a FIFO that has no writer blocks.
         assert!(scratch.shell("mkfifo pipe").status.success());
         let mut pty = scratch.on_plain_terminal(terminal, &["--ephemeral"]);
         pty.enter(LOGIN).expect("Cfm3LoginHSM returned: 0x00");
@@ -154,7 +154,7 @@ fn a_second_control_c_ends_what_does_not_hear_the_first() {
 }
 
 #[test]
-fn long_work_shows_that_it_lives_where_that_can_be_seen() {
+fn slow_command_shows_progress_only_on_a_capable_terminal() {
     let scratch = Scratch::new();
     scratch.link("kmu");
     let scripts = ["TERM=xterm", "TERM=xterm NO_COLOR=1", "TERM=dumb", "TERM=xterm 2>/dev/null"];
@@ -183,7 +183,7 @@ fn a_label_with_escape_sequences_does_not_reach_the_terminal_by_completion() {
 }
 
 #[test]
-fn a_mistyped_command_comes_back_without_its_password_and_is_not_saved() {
+fn mistyped_command_is_recalled_without_its_password_and_not_saved() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_plain_terminal("xterm", &["--state", "state"]);
     pty.enter("LoginHSM -u CU -s example_user -p example_pwd").expect("did you mean loginHSM?");
@@ -194,7 +194,7 @@ fn a_mistyped_command_comes_back_without_its_password_and_is_not_saved() {
 }
 
 #[test]
-fn a_person_is_greeted_and_a_client_is_silent() {
+fn greeting_is_shown_except_under_a_real_tool_name() {
     let scratch = Scratch::new();
     let text = scratch.on_plain_terminal("xterm", &["--state", "s"]).prompt().output();
     for fact in [LOGIN, "stored in s.", "\"help\""] {

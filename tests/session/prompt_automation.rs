@@ -7,10 +7,10 @@ use crate::support::Scratch;
 use crate::support::expect::{run_expect, run_expect_with};
 use crate::support::pty::Pty;
 
-/// The names of terminals; the last one has none.
+/// The values of `TERM` to test. `None` leaves it unset.
 const TERMINALS: [Option<&str>; 4] = [Some("xterm"), Some("xterm-256color"), Some("dumb"), None];
 
-/// The program under another name.
+/// Returns the path of a link to kmu called `name`, creating it if necessary.
 fn named(scratch: &Scratch, name: &str) -> String {
     let program = scratch.path(name);
     if !program.exists() {
@@ -21,7 +21,7 @@ fn named(scratch: &Scratch, name: &str) -> String {
 
 #[test]
 #[ignore = "needs pexpect"]
-fn pexpect_reads_lines_answers_and_one_prompt_each() {
+fn pexpect_sees_one_echo_response_and_prompt_per_command() {
     let script =
         Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/session/scripts/drive_prompt.py");
     let scratch = Scratch::new();
@@ -37,7 +37,7 @@ fn pexpect_reads_lines_answers_and_one_prompt_each() {
             runs.push((name, terminal, command.spawn().unwrap()));
         }
     }
-    // They mostly wait, so they do it at the same time.
+    // The runs are mostly idle, so they were all started in parallel.
     for (name, terminal, run) in runs {
         let output = run.wait_with_output().unwrap();
         let errors = String::from_utf8_lossy(&output.stderr);
@@ -126,7 +126,7 @@ fn a_command_that_is_longer_than_the_window_is_shown_once() {
 }
 
 #[test]
-fn under_a_clients_name_a_terminal_gets_only_what_the_client_prints() {
+fn real_tool_name_prints_no_hints_or_escapes_on_a_terminal() {
     let scratch = Scratch::new();
     let start = |name: &str, options: [&str; 2]| {
         let mut command = scratch.program(named(&scratch, name));
@@ -134,7 +134,8 @@ fn under_a_clients_name_a_terminal_gets_only_what_the_client_prints() {
     };
     let mut client = start("key_mgmt_util", ["--seed", "1"]);
     client.prompt().send("genECCKeyPair ").idle();
-    // The editor, if it is asked for, shows hints. Meanwhile, the client has had time for one.
+    // With `--editing`, hints are shown. Waiting for this one also gives `client` time to show one,
+    // which it must not do.
     start("key_mgmt_util", ["--editing", "emacs"])
         .prompt()
         .send("genECCKeyPair ")
@@ -145,7 +146,7 @@ fn under_a_clients_name_a_terminal_gets_only_what_the_client_prints() {
         .enter("genEccKeypair")
         .expect("did you mean genECCKeyPair?")
         .exit();
-    // The reason why it can't start is printed in any case.
+    // Startup errors are printed under any name.
     start("key_mgmt_util", ["--cluster", "missing.toml"])
         .expect("kmu: cluster file missing.toml")
         .wait();

@@ -3,8 +3,7 @@
 use crate::support::repl::Repl;
 use crate::support::{LOGIN, Scratch, keys, user_entry};
 
-/// Users 1 to 7. The keys of the tests are not shared with trent and dave, and carol has no public
-/// key.
+/// Defines the users. The test keys aren't shared with trent, and carol has no public key.
 fn cluster_file() -> String {
     let nodes = "[[node]]\nid = 0\n[[node]]\nid = 1\nsynchronization_delay = 601000\n";
     let key = |name| format!("quorum_public_key = '{name}.pem'\n");
@@ -17,7 +16,7 @@ fn cluster_file() -> String {
 
 const QUORUM_NOT_MET: &str = ": 0xb9 : HSM Error";
 
-/// The keys of tests/support/keys with which users approve.
+/// Each approver's name, and the name of their key in tests/support/keys.
 const KEYS: [(&str, &str); 4] =
     [("example_user", "rsa"), ("alice", "alice"), ("bob", "bob"), ("trent", "trent")];
 
@@ -36,13 +35,13 @@ impl Quorum {
         Self { scratch }
     }
 
-    /// A session of a user in a process of its own.
+    /// Starts a new process, logged in as `user`.
     fn session(&self, user: &str) -> Repl {
         let arguments = ["--cluster", "cluster.toml", "--clock", "virtual"];
         Repl::logged_in(&self.scratch, &arguments, user)
     }
 
-    /// A session of example_user with a key that several users share: handles 6 and 7.
+    /// Logs in as `example_user` and generates the key pair 6/7, shared with alice, bob and carol.
     fn with_key(&self, m_value: u8) -> Repl {
         let mut session = self.session("example_user");
         let output =
@@ -51,7 +50,7 @@ impl Quorum {
         session
     }
 
-    /// Writes a user's signature of a file, and returns its name.
+    /// Signs `file` as `user`, and returns the name of the signature file.
     fn sign(&self, user: &str, file: &str) -> String {
         let (_, key) = KEYS.iter().find(|(name, _)| *name == user).unwrap();
         let message = std::fs::read(self.scratch.path(file)).unwrap();
@@ -60,7 +59,8 @@ impl Quorum {
         signature
     }
 
-    /// Writes a template that brings these users' signatures of a token file, and its command.
+    /// Signs a token file as each of `users`, writes the approval template, and returns the
+    /// `approveToken` command.
     fn approval(&self, file: &str, users: &[&str]) -> String {
         let approvals: Vec<_> = users.iter().map(|user| (*user, self.sign(user, file))).collect();
         self.template(file, &approvals)
@@ -123,7 +123,7 @@ fn two_of_four_users_approve_one_signature_and_no_second_one() {
 }
 
 #[test]
-fn three_approvals_gather_over_several_processes() {
+fn approvals_accumulate_across_processes() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(3);
     assert!(succeeded(&session.send(&get(7, 5, "token"))));
@@ -140,7 +140,7 @@ fn three_approvals_gather_over_several_processes() {
 }
 
 #[test]
-fn a_sharer_gets_his_own_token() {
+fn shared_user_can_request_and_use_a_token() {
     let quorum = Quorum::new();
     quorum.with_key(2).finish();
     let mut alice = quorum.session("alice");
@@ -150,13 +150,12 @@ fn a_sharer_gets_his_own_token() {
 }
 
 #[test]
-fn approvals_that_do_not_count_change_nothing() {
+fn invalid_approvals_are_rejected_and_not_counted() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
     assert!(succeeded(&session.send(&get(7, 5, "token"))));
     let cases: [(&[(&str, &str)], &str); 8] = [
-        // A user without access to the key, whose signature is valid; and the same beside a valid
-        // approval.
+        // A valid signature from a user without access to the key, alone and with a valid approval.
         (&[("trent", "trent")], "0xc6"),
         (&[("alice", "alice"), ("trent", "trent")], "0xc6"),
         // One user's signature under another's name.
@@ -179,7 +178,7 @@ fn approvals_that_do_not_count_change_nothing() {
     let wrong = quorum.sign("alice", "message");
     let output = session.send(&quorum.template("token", &[("alice", wrong)]));
     assert!(output.contains("Cfm3ApproveToken returned: 0x1b"), "{output}");
-    // An officer, whose type the template can name.
+    // An officer can't approve, although the template allows that approver type.
     let signature = quorum.sign("alice", "token");
     quorum.scratch.write(
         "template",
@@ -222,7 +221,7 @@ fn a_changed_token_is_refused() {
 }
 
 #[test]
-fn a_token_ends_after_ten_minutes_and_can_be_replaced() {
+fn token_expires_after_ten_minutes_and_can_be_replaced() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
     assert!(succeeded(&session.send(&get(7, 5, "token"))));
@@ -275,11 +274,11 @@ fn a_token_belongs_to_its_user_and_outlives_the_session() {
 }
 
 #[test]
-fn a_token_ends_with_its_session_key() {
+fn token_is_deleted_with_its_session_key() {
     let quorum = Quorum::new();
     let mut session = quorum.session("example_user");
     quorum.scratch.write("secret", [7; 16]);
-    // The only command that makes a session key that others share.
+    // `imSymKey` is the only command that can create a shared session key.
     let made = session.send("imSymKey -f secret -l x -t 31 -w 4 -sess -u 2,3 -m_value 2");
     assert!(made.contains("Key Handle: 6"), "{made}");
     assert!(succeeded(&session.send(&get(6, 5, "token"))));
@@ -295,7 +294,7 @@ fn a_token_ends_with_its_session_key() {
 }
 
 #[test]
-fn a_service_approves_itself_only() {
+fn token_is_valid_only_for_its_service() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
     let masked = "extractMaskedObject -o 7 -out masked";
@@ -305,7 +304,7 @@ fn a_service_approves_itself_only() {
     assert!(session.send(SIGN).contains(QUORUM_NOT_MET));
     assert!(succeeded(&session.send(masked)));
     assert!(session.send(masked).contains(QUORUM_NOT_MET));
-    // The copy is guarded as the original is.
+    // The copy has the same quorum requirement as the original.
     let output = session.send("insertMaskedObject -f masked");
     assert!(output.contains("New Key Handle: 8"), "{output}");
     assert!(session.send("getKeyInfo -k 8").contains("2 Users need to approve"));
@@ -313,7 +312,7 @@ fn a_service_approves_itself_only() {
 }
 
 #[test]
-fn every_use_of_a_guarded_key_needs_a_token_and_takes_one() {
+fn every_use_of_a_quorum_key_needs_and_consumes_a_token() {
     let quorum = Quorum::new();
     let mut session = quorum.session("example_user");
     let output = session.send("genSymKey -t 31 -s 32 -l guarded -u 2 -m_value 2");
@@ -345,7 +344,7 @@ fn every_use_of_a_guarded_key_needs_a_token_and_takes_one() {
 }
 
 #[test]
-fn two_guarded_keys_need_a_token_each_and_none_is_taken_alone() {
+fn two_quorum_keys_consume_both_tokens_or_neither() {
     let quorum = Quorum::new();
     let mut session = quorum.session("example_user");
     session.send("genSymKey -t 31 -s 32 -l one -u 2 -m_value 2");
@@ -375,7 +374,7 @@ fn several_tokens_are_approved_with_one_signature() {
     let output = session.send(&quorum.approval("both", &["example_user"]));
     assert!(output.contains("Cfm3ApproveToken returned: 0xc2"), "one is used up: {output}");
     assert!(session.send("listTokens").contains("Approvals       : 2 of 2\n"), "all or nothing");
-    // The same token twice in one file is one user's second approval of it.
+    // Listing a token twice counts as a duplicate approval by the same user.
     quorum.scratch.write("twice", [read("manage"), read("manage")].concat());
     let output = session.send(&quorum.approval("twice", &["example_user"]));
     assert!(output.contains("Cfm3ApproveToken returned: 0xc4"), "{output}");
@@ -383,7 +382,7 @@ fn several_tokens_are_approved_with_one_signature() {
 }
 
 #[test]
-fn tokens_are_deleted_by_the_one_who_asked_for_them() {
+fn only_the_requester_can_delete_a_token() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
     assert!(succeeded(&session.send(&get(7, 5, "use"))));
@@ -401,7 +400,7 @@ fn tokens_are_deleted_by_the_one_who_asked_for_them() {
 }
 
 #[test]
-fn changed_rows_are_noticed_and_give_nothing() {
+fn tampered_database_rows_are_detected() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
     assert!(succeeded(&session.send(&get(7, 5, "one"))));
@@ -411,7 +410,7 @@ fn changed_rows_are_noticed_and_give_nothing() {
     let database = rusqlite::Connection::open(database).unwrap();
     database.execute_batch("CREATE TABLE saved AS SELECT * FROM tokens").unwrap();
     for change in [
-        // The approvals of one token for another.
+        // Copy or forge a token's approvals or record.
         "UPDATE tokens SET approvals = (SELECT approvals FROM tokens WHERE id = 1) WHERE id = 2",
         "UPDATE tokens SET record = (SELECT record FROM tokens WHERE id = 1) WHERE id = 2",
         "UPDATE tokens SET record = zeroblob(96) WHERE id = 2",
@@ -424,7 +423,7 @@ fn changed_rows_are_noticed_and_give_nothing() {
         let restore = "DELETE FROM tokens; INSERT INTO tokens SELECT * FROM saved";
         database.execute_batch(restore).unwrap();
     }
-    // Another user's public key, and one that was moved.
+    // Replace a user's public key with another user's, and then with garbage.
     for change in [
         "UPDATE users SET quorum_key = (SELECT quorum_key FROM users WHERE id = 3) WHERE id = 1",
         "UPDATE users SET quorum_key = x'00' WHERE id = 1",
@@ -439,7 +438,7 @@ fn changed_rows_are_noticed_and_give_nothing() {
 }
 
 #[test]
-fn what_cannot_be_asked_for_is_refused() {
+fn invalid_token_requests_are_rejected() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
     session.send("genECCKeyPair -i 2 -l free");

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use crate::support::{Finished, LOGIN, Scratch};
 
-/// A user who is bound by permissions, unlike root.
+/// An unprivileged user, because root ignores file permissions.
 const NOBODY: u32 = 65_534;
 
 fn protect(path: &Path, mode: u32) {
@@ -20,7 +20,8 @@ fn protect(path: &Path, mode: u32) {
 fn run(scratch: &Scratch, arguments: &[&str]) -> Finished {
     let program = scratch.path("kmu");
     if !program.exists() {
-        // Another test's process could inherit a file that this one is writing, and keep it busy.
+        // Copy in a subprocess. Otherwise another test's child could inherit the open file, and
+        // running it would fail with `ETXTBSY`.
         scratch.shell(concat!("cp '", env!("CARGO_BIN_EXE_kmu"), "' kmu"));
     }
     let mut command = scratch.program(program);
@@ -68,7 +69,7 @@ fn a_state_that_cannot_be_written_can_be_read() {
     protect(&state, 0o700);
 }
 
-/// Its keys open with the first login, which can't convert them here.
+/// The first login normally migrates a format 1 cluster's keys, which it can't do here.
 #[test]
 fn an_old_state_that_cannot_be_written_can_be_read() {
     let scratch = Scratch::new();
@@ -102,11 +103,11 @@ fn an_old_state_that_cannot_be_written_can_be_read() {
 }
 
 #[test]
-fn what_the_owner_writes_meanwhile_is_read() {
+fn read_only_session_sees_concurrent_writes() {
     let scratch = Scratch::new();
     let lines = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x\n");
     assert_eq!(scratch.run(&["--strict", "--state", "s"], lines).status(), 0);
-    // The owner opens the directory for each change.
+    // The writer makes the directory writable only for the duration of each change.
     let write = format!(
         "shell chmod 700 s; ./kmu --state s singlecmd {LOGIN} genSymKey -t 31 -s 16 -l y; chmod 500 s"
     );

@@ -74,7 +74,7 @@ fn singlecmd_logs_in_with_flags_in_any_order() {
 }
 
 #[test]
-fn singlecmd_without_login_runs_unlogged() {
+fn singlecmd_runs_without_a_login() {
     let scratch = Scratch::new();
     let finished = scratch.run(&["--ephemeral", "singlecmd", "Error2String", "-r", "0xa0"], "");
     assert_eq!(
@@ -99,7 +99,7 @@ fn a_failed_login_ends_singlecmd_with_255() {
 }
 
 #[test]
-fn a_login_with_a_mistake_is_no_success_of_singlecmd() {
+fn invalid_login_arguments_fail_singlecmd_except_as_the_real_tool() {
     let scratch = Scratch::new();
     scratch.link("key_mgmt_util");
     let words = "singlecmd loginHSM -u cu -s example_user -p example_pwd listECCCurveIds";
@@ -108,7 +108,7 @@ fn a_login_with_a_mistake_is_no_success_of_singlecmd() {
         let finished = scratch.run(&line.split(' ').collect::<Vec<_>>(), "");
         assert_eq!(finished.status(), status, "{options}");
         assert!(finished.stdout().contains("Invalid user type"));
-        // As in the client, the command runs.
+        // Without `--strict`, the command still runs, as it does in the real client.
         let is_strict = status == 1;
         assert_eq!(finished.stdout().contains("prime256v1"), !is_strict);
         assert_eq!(finished.stderr().contains("runs without a login"), !is_strict);
@@ -118,7 +118,7 @@ fn a_login_with_a_mistake_is_no_success_of_singlecmd() {
 }
 
 #[test]
-fn the_name_of_a_client_is_a_mode() {
+fn tool_names_are_accepted_as_modes() {
     let scratch = Scratch::new();
     let run = |line: &str| {
         let words: Vec<_> = ["--ephemeral"].into_iter().chain(line.split_whitespace()).collect();
@@ -163,7 +163,7 @@ fn a_script_without_a_last_newline_ends_with_its_last_line() {
 }
 
 #[test]
-fn a_missing_script_is_named() {
+fn missing_script_is_reported_by_name() {
     let finished = Scratch::new().run(&["--ephemeral", "scriptfile", "none"], "");
     assert_eq!(finished.stdout(), "\n        Error: Failed to open script file none. \n");
     assert_eq!(finished.status(), 2);
@@ -204,7 +204,7 @@ fn strict_runs_end_at_the_first_failure_with_1() {
 }
 
 #[test]
-fn a_word_that_names_no_mode_gets_one_line() {
+fn unknown_mode_prints_a_one_line_error() {
     let scratch = Scratch::new();
     scratch.write("s.txt", "listUsers\n");
     for (line, expected) in [
@@ -231,7 +231,7 @@ fn a_word_that_names_no_mode_gets_one_line() {
 }
 
 #[test]
-fn versions_are_three_lines() {
+fn v_flag_prints_three_version_lines() {
     let finished = Scratch::new().run(&["-v"], "");
     let version =
         format!("{}.{:0>2}", env!("CARGO_PKG_VERSION_MAJOR"), env!("CARGO_PKG_VERSION_MINOR"));
@@ -253,7 +253,7 @@ fn a_cluster_without_a_node_is_unreachable() {
 }
 
 #[test]
-fn the_same_seed_gives_the_same_output_and_says_that_nothing_is_secret() {
+fn seed_makes_output_reproducible_and_prints_a_warning() {
     let scratch = Scratch::new();
     let run = |seed: &str| {
         let input =
@@ -289,7 +289,7 @@ fn a_wrong_command_line_fails_except_under_the_name_of_a_client() {
             assert_eq!(finished.status.code(), Some(as_client), "{words:?}");
         }
     }
-    // What the HSM refuses is no mistake of the command line.
+    // An error from the HSM is not a usage error.
     assert_eq!(scratch.run(&["--ephemeral", "singlecmd", "deleteKey", "-k", "7"], "").status(), 0);
     let finished =
         scratch.run(&["Cfm3Util", "--ephemeral", "--strict", "singlecmd", "findKey"], "");
@@ -354,7 +354,7 @@ fn the_reason_for_a_usage_text_is_on_standard_error() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn nobody_has_to_listen() {
+fn unwritable_stdout_and_stderr_are_handled_without_a_panic() {
     use std::fs::OpenOptions;
     let scratch = Scratch::new();
     let full = || OpenOptions::new().write(true).open("/dev/full").unwrap();
@@ -373,7 +373,7 @@ fn nobody_has_to_listen() {
         let output = scratch.command(arguments).stdout(writer).output().unwrap();
         assert_eq!(output.status.code(), Some(0), "{arguments:?}");
     }
-    // The session goes on if standard error can't be written.
+    // The session continues if standard error can't be written.
     let mut command = scratch.command(&["--ephemeral", "--seed", "1", "scriptfile", "script"]);
     scratch.write("script", format!("nonsense\n{LOGIN}\ngenSymKey -t 31 -s 5 -l x\nloginStatus\n"));
     let output = command.stderr(full()).output().unwrap();
@@ -445,7 +445,7 @@ fn a_configuration_file_before_the_mode_opens_the_prompt_of_a_client() {
     assert_eq!(scratch.run(&["--ephemeral", "key_mgmt_util.cfg"], "").status(), 2);
 }
 
-/// Starts a run that waits for a node that never gets the key, and waits until it does.
+/// Starts a `-min_srv` key generation that can never finish, and returns once it is polling.
 fn waiting_run(scratch: &Scratch) -> std::process::Child {
     use std::io::{BufRead, BufReader};
     scratch.write("cluster.toml", "[[node]]\nid = 0\n[[node]]\nid = 1\nup = false\n");
@@ -460,13 +460,13 @@ fn waiting_run(scratch: &Scratch) -> std::process::Child {
         line.clear();
         assert_ne!(output.read_line(&mut line).unwrap(), 0);
     }
-    // The rest is read elsewhere, so that the run is not stopped by a full pipe.
+    // Drain the remaining output so that the child doesn't block on a full pipe.
     std::thread::spawn(move || output.lines().for_each(drop));
     child
 }
 
 #[test]
-fn control_c_during_a_wait_takes_the_keys_back_before_it_ends_the_run() {
+fn ctrl_c_during_a_wait_rolls_back_the_keys_before_exiting() {
     use std::os::unix::process::ExitStatusExt;
     let scratch = Scratch::new();
     let mut child = waiting_run(&scratch);
@@ -478,7 +478,7 @@ fn control_c_during_a_wait_takes_the_keys_back_before_it_ends_the_run() {
 }
 
 #[test]
-fn a_run_in_the_background_goes_on_ignoring_control_c() {
+fn sigint_stays_ignored_if_the_parent_ignored_it() {
     let program = env!("CARGO_BIN_EXE_kmu");
     let script = format!(
         "trap '' INT; (echo loginStatus; read line; echo listECCCurveIds) | {{ {program} --ephemeral; }}"

@@ -7,7 +7,7 @@ fn run(scratch: &Scratch, state: &str, seed: &str, lines: &str) -> String {
 }
 
 #[test]
-fn a_seed_is_refused_for_keys_that_did_not_come_from_one() {
+fn seed_is_rejected_for_an_unseeded_cluster() {
     let scratch = Scratch::new();
     let keep = format!("{LOGIN}\ngenECCKeyPair -i 2 -l real\n");
     assert_eq!(scratch.run(&["--state", "state"], &keep).status(), 0);
@@ -20,10 +20,10 @@ fn a_seed_is_refused_for_keys_that_did_not_come_from_one() {
     assert!(found.stdout().contains("keys present 2\n"), "{}", found.stdout());
 }
 
-/// Two signatures of one key with the same nonce give the key away: their first
-/// numbers, which follow from the nonce, are the same.
+/// Reusing an ECDSA nonce reveals the private key. The nonce determines `r`, so reuse would show as
+/// two signatures with the same `r`.
 #[test]
-fn no_two_runs_draw_the_same_nonce_though_a_fresh_state_repeats_them_all() {
+fn seeded_nonces_differ_between_runs_but_repeat_on_a_fresh_cluster() {
     let r_of =
         |scratch: &Scratch, file: &str| std::fs::read(scratch.path(file)).unwrap()[4..36].to_vec();
     let runs = |scratch: &Scratch, state: &str| {
@@ -52,6 +52,6 @@ fn masked_objects_of_two_runs_share_no_key_stream() {
     let read = |name| std::fs::read(scratch.path(name)).unwrap();
     let (one, two) = (read("one"), read("two"));
     let same = one.iter().zip(&two).take_while(|(a, b)| a == b).count();
-    // Only the name of the format is the same; then comes the nonce.
+    // Only the format header matches. The nonce follows it.
     assert_eq!(same, b"kmu masked object 1\n".len());
 }

@@ -6,12 +6,12 @@ use std::process::Output;
 
 use crate::support::Scratch;
 
-/// Programs of the guides that have nothing to do here.
+/// Programs that the guides call, replaced with no-op stubs.
 const STUBS: [&str; 4] = ["service", "start", "systemctl", "yum"];
 
 const SUDO: &str = "#!/bin/sh\n[ \"$1\" = -E ] && shift\nexec \"$@\"\n";
 
-/// A machine with a new cluster, and with the files of CloudHSM's packages.
+/// Creates a scratch directory with a factory-fresh cluster and the installed CloudHSM files.
 fn new_machine() -> Scratch {
     let scratch = crate::new_scratch();
     for words in [&["cluster", "init", "--factory"][..], &["install", "--root", "root"]] {
@@ -59,11 +59,11 @@ fn guides_lead_from_a_new_cluster_to_a_signature() {
 
 #[test]
 #[ignore = "needs openssl and jq"]
-fn a_guide_for_client_3_leads_there_after_its_translation() {
+fn translated_sdk_3_guide_leads_to_a_signature() {
     let machine = new_machine();
     let guide = guides().into_iter().find(|guide| guide.ends_with("aws_2018.sh")).unwrap();
     let text = fs::read_to_string(guide).unwrap();
-    // The packages have other names now, which is left to the reader.
+    // The package names have changed, and `translate` leaves that edit to the user.
     let lines = text.lines().filter(|line| !line.contains("yum install"));
     let old = lines.map(|line| format!("{line}\n")).collect::<String>();
     machine.write("old.sh", old);

@@ -30,7 +30,7 @@ fn a_wrapped_file_can_be_unwrapped() {
 }
 
 #[test]
-fn a_single_wrapped_block_is_checked() {
+fn single_wrapped_block_is_rejected_with_the_wrong_iv() {
     let scratch = Scratch::new();
     scratch.write("plain", "pin=42");
     let output = scratch.session(&format!(
@@ -44,7 +44,7 @@ fn a_single_wrapped_block_is_checked() {
 }
 
 #[test]
-fn the_shortest_and_the_longest_secret_come_back_by_every_route() {
+fn shortest_and_longest_secrets_round_trip_with_every_mechanism() {
     let bare = "-noheader -l copy -kc 4 -kt 16";
     // The wrapping and unwrapping keys, the mechanism, and the limits without and with a header.
     let mechanisms = [

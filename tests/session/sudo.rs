@@ -30,7 +30,7 @@ fn with_sudo(scratch: &Scratch, arguments: &str) -> Output {
 
 #[test]
 #[ignore = "needs root"]
-fn files_are_written_as_root_and_the_cluster_is_the_users() {
+fn output_files_are_written_as_root_but_the_cluster_belongs_to_the_user() {
     let scratch = scratch();
     scratch
         .write("lines", "loginHSM CO admin admin_pwd\nserver 0\ngetCertReq P1.csr\nexit\nquit\n");
@@ -62,7 +62,7 @@ fn files_are_written_as_root_and_the_cluster_is_the_users() {
 
 #[test]
 #[ignore = "needs root"]
-fn the_cluster_of_root_is_not_used_instead() {
+fn sudo_does_not_fall_back_to_roots_cluster() {
     let scratch = scratch();
     // This user has no home directory.
     let refused = with_sudo(&scratch, "cluster init");
@@ -77,7 +77,7 @@ fn root_uses_the_state_of_another_user_and_its_files_stay_theirs() {
     assert!(with_sudo(&scratch, "--state s cluster init").status.success());
     let line = "--state s singlecmd loginHSM -u CU -s example_user -p example_pwd listUsers";
     assert!(command(&scratch, line).output().unwrap().status.success());
-    // A directory of the user without a state gets one that is the user's.
+    // A cluster that root creates in the user's directory belongs to the user.
     std::fs::create_dir(scratch.path("t")).unwrap();
     std::os::unix::fs::chown(scratch.path("t"), Some(USER), None).unwrap();
     assert!(command(&scratch, "--state t cluster init").output().unwrap().status.success());

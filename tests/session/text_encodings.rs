@@ -8,17 +8,17 @@ fn marked(text: &str) -> Vec<u8> {
     ["\u{feff}", text].concat().into_bytes()
 }
 
-/// As PowerShell's `>` writes it.
+/// Encodes `text` as UTF-16LE with a BOM, like PowerShell's `>`.
 fn utf16(text: &str) -> Vec<u8> {
     ["\u{feff}", text].concat().encode_utf16().flat_map(u16::to_le_bytes).collect()
 }
 
-/// As old programs on a Mac write it.
+/// Replaces CRLF with the bare CR line endings of classic Mac OS.
 fn with_returns(text: &str) -> Vec<u8> {
     text.replace("\r\n", "\r").into_bytes()
 }
 
-/// Runs `test` with each way to save a text; the plain one comes first.
+/// Calls `test` with each encoder, starting with plain UTF-8.
 pub fn saved(mut test: impl FnMut(fn(&str) -> Vec<u8>)) {
     let plain = |text: &str| text.as_bytes().to_vec();
     for save in [plain, marked as fn(&str) -> _, utf16, with_returns] {
@@ -27,7 +27,7 @@ pub fn saved(mut test: impl FnMut(fn(&str) -> Vec<u8>)) {
 }
 
 #[test]
-fn a_script_runs_however_it_was_saved() {
+fn script_runs_in_every_text_encoding() {
     let officer = "loginHSM CO admin admin_pwd\r\nlistUsers\r\nquit\r\n";
     let user = "login --role crypto-user --username alice --password example_pwd\r\nkey list\r\n";
     let lines = format!("{LOGIN}\r\ngenSymKey -t 31 -s 32 -l schl\u{fc}ssel\r\nfindKey\r\n");
@@ -52,7 +52,7 @@ fn a_script_runs_however_it_was_saved() {
 }
 
 #[test]
-fn files_say_the_same_however_they_were_saved() {
+fn config_files_are_read_in_every_text_encoding() {
     saved(|save| {
         let scratch = Scratch::new();
         let run = |options: &[&str], lines: &str| {
@@ -75,7 +75,7 @@ fn files_say_the_same_however_they_were_saved() {
 }
 
 #[test]
-fn a_password_is_the_same_however_it_was_saved() {
+fn password_is_read_in_every_text_encoding() {
     saved(|save| {
         let scratch = Scratch::new();
         let file = scratch.write("password", save("example_pwd\r\n"));
@@ -91,7 +91,7 @@ fn a_password_is_the_same_however_it_was_saved() {
 }
 
 #[test]
-fn the_line_that_is_no_text_is_named() {
+fn invalid_utf8_is_reported_with_its_line_number() {
     let scratch = Scratch::new();
     let text = b"# node 1\n# schl\xfcssel\n";
     scratch.write("faults", text);
@@ -103,7 +103,7 @@ fn the_line_that_is_no_text_is_named() {
 }
 
 #[test]
-fn what_nobody_typed_is_taken_as_the_real_tools_do_and_named() {
+fn typographic_characters_are_taken_literally_with_a_warning() {
     let scratch = Scratch::new();
     let cli = "login --role crypto-user --username alice --password";
     for (tool, lines, expected, remark) in [
@@ -152,7 +152,7 @@ fn what_nobody_typed_is_taken_as_the_real_tools_do_and_named() {
 }
 
 #[test]
-fn a_quote_between_double_quotes_has_a_backslash() {
+fn backslash_escapes_a_quote_inside_double_quotes() {
     let scratch = Scratch::new();
     let named = r#""the \"new\" key""#;
     let login = "login --role crypto-user --username example_user --password example_pwd";
@@ -173,7 +173,7 @@ fn a_quote_between_double_quotes_has_a_backslash() {
 }
 
 #[test]
-fn typographic_characters_are_named_in_every_file() {
+fn typographic_characters_are_reported_in_every_file_type() {
     let space = "has a non-breaking space (U+00A0)";
     let quote = "has a curly quote (U+201C)";
     let pem = |name| String::from_utf8(keys::file(name)).unwrap().replace(' ', "\u{a0}");
@@ -231,7 +231,7 @@ fn translate_drops_no_command_that_was_pasted_from_a_web_page() {
 }
 
 #[test]
-fn a_typographic_character_in_a_password_file_is_named() {
+fn typographic_character_in_a_password_file_is_reported() {
     let scratch = Scratch::new();
     let file = scratch.write("password", "example_pwd\u{a0}\n");
     std::fs::set_permissions(file, PermissionsExt::from_mode(0o600)).unwrap();

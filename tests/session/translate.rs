@@ -33,13 +33,14 @@ impl Clusters {
         clusters
     }
 
-    /// A file for both scripts.
+    /// Writes the same file for both scripts.
     fn write(&self, name: &str, content: &str) {
         self.old.write(name, content);
         self.new.write(name, content);
     }
 
-    /// Runs lines of an old tool and the translation of the session.
+    /// Runs `lines` in an SDK 3 tool, runs the translated session on the other cluster, and
+    /// compares the keys. Returns the translation.
     fn compare_session(&self, tool: &[&str], lines: &str) -> String {
         let session =
             self.old.run(&[&["--echo"], tool].concat(), format!("{lines}\nexit\n")).stdout();
@@ -51,14 +52,14 @@ impl Clusters {
 
     fn translate(&self, script: &str) -> Finished {
         self.new.write("old", script);
-        // The scripts mean the users of the default cluster.
+        // User IDs in the scripts refer to the default cluster's users.
         self.new.write("cluster.toml", "");
         let finished = self.new.run(&["--cluster", "cluster.toml", "translate", "old"], "");
         assert!(finished.status() < 2, "{}", finished.stderr());
         finished
     }
 
-    /// Runs a translation, of which every command must succeed.
+    /// Runs a translation with `set -e`, so every command must succeed.
     fn run(&self, translation: &str) -> String {
         shell(&self.new, &format!("set -e\n{translation}"))
     }
@@ -86,12 +87,12 @@ fn shell(cluster: &Scratch, script: &str) -> String {
     finished.stdout()
 }
 
-/// The description by `cloudhsm-cli` of all keys that a user sees.
+/// Describes every key that `user` can see, as reported by `cloudhsm-cli`.
 fn keys(cluster: &Scratch, user: &str) -> Vec<String> {
     keys_in(cluster, OWN_STATE, user)
 }
 
-/// The keys in one of several clusters.
+/// Like `keys`, but for the cluster in the directory `state`.
 pub fn keys_in(cluster: &Scratch, state: &str, user: &str) -> Vec<String> {
     let list = ["cloudhsm-cli", "key", "list", "--verbose", "--max-items", "4000"];
     let mut command = cluster.command(&[&["--state", state], &list[..]].concat());
@@ -126,7 +127,7 @@ pub fn keys_in(cluster: &Scratch, state: &str, user: &str) -> Vec<String> {
 }
 
 #[test]
-fn new_keys_have_the_same_abilities() {
+fn translation_generates_keys_with_the_same_attributes() {
     let clusters = Clusters::new();
     for (name, algorithm) in [("rsa.pem", "RSA"), ("ec.pem", "EC")] {
         let options =
@@ -218,7 +219,7 @@ verify -f message -s s17 -k 10 -m 17"
 
 #[test]
 #[ignore = "needs jq"]
-fn shell_scripts_keep_their_shape() {
+fn shell_script_with_loops_and_variables_creates_the_same_keys() {
     let clusters = Clusters::new();
     let script = r#"#!/bin/sh
 user=example_user
@@ -321,7 +322,7 @@ fn the_first_session_of_a_cluster_creates_its_users() {
     }
 }
 
-/// Notes name the tool on one line, and its commands on the next ones.
+/// In runbook notes, one line starts the tool and the following lines are its commands.
 #[test]
 fn notes_are_translated_however_they_are_written() {
     let clusters = Clusters::new();
@@ -376,7 +377,7 @@ fn sentences_of_notes_become_comments_and_commands_stay() {
     }
 }
 
-/// Who does what a comment says must not lose what the command did.
+/// A user who followed such advice would lose the command's effect.
 #[test]
 fn no_comment_advises_to_remove_a_call() {
     let clusters = Clusters::new();
@@ -401,7 +402,7 @@ fn no_comment_advises_to_remove_a_call() {
 
 /// A translation does nothing that the old session didn't do.
 #[test]
-fn refused_commands_and_those_after_the_end_are_left_out() {
+fn declined_commands_and_commands_after_quit_are_omitted() {
     let clusters = Clusters::new();
     let lines = "loginHSM CO admin admin_pwd\ncreateUser CU carol example_pwd\nn\n\
         createUser CU dave example_pwd\ny\nquit\ndeleteUser CU bob\n";
@@ -448,7 +449,7 @@ fn filters_find_the_same_keys() {
 }
 
 #[test]
-fn texts_of_the_old_script_never_become_commands() {
+fn translation_does_not_allow_shell_injection() {
     let clusters = Clusters::new();
     for script in [
         "key_mgmt_util <<'END'\ngenSymKey -t 31 -s 32 -l $(touch${IFS}pwned)\nEND\n",
@@ -470,7 +471,7 @@ fn texts_of_the_old_script_never_become_commands() {
     }
 }
 
-/// One command for the shell stays one.
+/// A single shell command must still be a single command after translation.
 #[test]
 fn results_are_valid_scripts() {
     let clusters = Clusters::new();
@@ -492,7 +493,7 @@ fn results_are_valid_scripts() {
 }
 
 #[test]
-fn unusual_scripts_are_read() {
+fn malformed_and_pathological_scripts_do_not_crash_translate() {
     let clusters = Clusters::new();
     let call =
         "keys=$(key_mgmt_util singlecmd loginHSM -u CU -s bob -p example_pwd findKey -l $v40)";
@@ -506,7 +507,7 @@ fn unusual_scripts_are_read() {
 }
 
 #[test]
-fn an_archive_behind_a_script_stays() {
+fn archive_appended_to_a_script_is_preserved() {
     let scratch = Scratch::new();
     let archive = b"\x1f\x8b\x08\0\xff\nkey\0";
     let script = b"#!/bin/sh\nkey_mgmt_util singlecmd listUsers\nexit\n";
@@ -514,8 +515,7 @@ fn an_archive_behind_a_script_stays() {
     let translation = scratch.run(&["translate", "old"], "").0.stdout;
     let text = String::from_utf8_lossy(&translation);
     assert!(text.contains("cloudhsm-cli user list") && translation.ends_with(archive), "{text}");
-    // A program is no script.
-    // The archive can be longer than a script.
+    // The archive may exceed the size limit for scripts. A binary executable is still rejected.
     scratch.write("long", [script, &vec![0; 17 << 20][..], archive].concat());
     let translation = scratch.run(&["translate", "long"], "").0.stdout;
     assert!(translation.len() > 17 << 20 && translation.ends_with(archive));
@@ -524,7 +524,7 @@ fn an_archive_behind_a_script_stays() {
 }
 
 #[test]
-fn addresses_of_the_hsms_stay() {
+fn configure_keeps_its_hsm_address_when_translated() {
     let clusters = Clusters::new();
     for option in ["-a", "--cmu"] {
         let old = format!("#!/bin/sh\nsudo -E /opt/cloudhsm/bin/configure {option} 10.0.0.9\n");
@@ -534,7 +534,7 @@ fn addresses_of_the_hsms_stay() {
     }
 }
 
-/// The old `configure` served the libraries, too.
+/// SDK 3's `configure` also configured the libraries.
 #[test]
 fn libraries_get_the_address_like_the_tools() {
     let clusters = Clusters::new();
@@ -561,9 +561,9 @@ fn libraries_get_the_address_like_the_tools() {
     }
 }
 
-/// Commands that kmu can't judge stay, and get a TODO.
+/// Commands that can't be translated safely get a TODO.
 #[test]
-fn what_reads_the_old_output_is_not_guessed() {
+fn parsing_of_sdk_3_output_gets_a_todo() {
     let clusters = Clusters::new();
     for line in [
         "key_mgmt_util singlecmd findKey -l a | grep -q 'Total number of keys present 0' && echo x",
@@ -585,7 +585,7 @@ fn what_reads_the_old_output_is_not_guessed() {
 }
 
 #[test]
-fn what_has_no_equivalent_is_explained() {
+fn command_without_an_equivalent_gets_a_todo_with_advice() {
     let clusters = Clusters::new();
     for (line, advice) in [
         ("genDSAKeyPair -m 2048 -l x", "support DSA keys"),
@@ -616,7 +616,7 @@ fn what_has_no_equivalent_is_explained() {
         ("loginHSM -u CU -s x -p se:cret", "colon"),
     ] {
         let translation = clusters.translate(line);
-        // The lines of a comment are as long as they fit.
+        // Comments are wrapped, so join their lines before searching.
         let text = translation.stdout().replace("\n# ", " ");
         assert!(text.contains("TODO") && text.contains(advice), "{line}: {text}");
         assert!(!text.contains("se:cret") && !text.contains("# secret"), "{text}");
@@ -626,7 +626,7 @@ fn what_has_no_equivalent_is_explained() {
 }
 
 #[test]
-fn every_key_is_listed() {
+fn translated_find_key_lists_more_than_ten_keys() {
     let clusters = Clusters::new();
     let keys: String = (0..12).map(|at| format!("genSymKey -t 31 -s 16 -l {at}\n")).collect();
     let translation = clusters.translate(&format!("{LOGIN}\n{keys}findKey\n"));

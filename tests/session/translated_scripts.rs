@@ -13,13 +13,14 @@ use std::thread;
 use crate::support::{Finished, Scratch};
 use crate::translate::{OWN_STATE, keys_in};
 
-/// A tool. Output for a person is thrown away, because its format may differ.
+/// A wrapper for the tools. It discards output that the script doesn't capture, because the format
+/// of that output may differ.
 const TOOL: &str = "#!/bin/sh
 [ \"$(readlink /proc/$$/fd/1)\" = \"$SHOWN\" ] && exec > /dev/null
 exec \"$TOOLS/${0##*/}\" \"$@\"
 ";
 
-/// Programs that the scripts start, and that a small system lacks.
+/// Stubs for programs that the scripts call but a minimal system lacks.
 const PROGRAMS: [(&str, &str); 4] = [
     ("service", "#!/bin/sh\n"),
     ("systemctl", "#!/bin/sh\n"),
@@ -47,7 +48,7 @@ fn scripts(directory: &str) -> Vec<PathBuf> {
     files
 }
 
-/// Checks all scripts, on all processors, and fails with the reasons.
+/// Runs `check` on every script in parallel, and reports all failures together.
 fn check(directory: &str, check: impl Fn(&Path) -> Result<(), String> + Sync) {
     check_all(scripts(directory), |file| {
         check(file).map_err(|reason| format!("{}: {reason}", file.display()))
@@ -77,7 +78,7 @@ fn translate(file: &Path) -> Finished {
 fn translate_text(script: &[u8]) -> Finished {
     let scratch = Scratch::new();
     let file = scratch.write("script", script);
-    // The scripts mean the users of the default cluster.
+    // User IDs in the scripts refer to the default cluster's users.
     let cluster = scratch.write("cluster.toml", "");
     let cluster = cluster.to_str().unwrap();
     scratch.run(&["--cluster", cluster, "translate", file.to_str().unwrap()], "")
@@ -104,10 +105,10 @@ fn run(script: &[u8]) -> Effects {
     PROGRAMS.iter().for_each(|(name, text)| program("bin", name, text));
     for directory in ["bin", "opt/cloudhsm/bin"] {
         tools[..4].iter().for_each(|name| program(directory, name, TOOL));
-        // They would look for the files of the package beside kmu itself.
+        // Stub the configure tools, which would look for the package's files next to kmu itself.
         tools[4..].iter().for_each(|name| program(directory, name, "#!/bin/sh\n"));
     }
-    // The package is installed here.
+    // Redirect /opt/cloudhsm into the scratch directory.
     let place = path("opt/cloudhsm").into_os_string().into_encoded_bytes();
     let parts: Vec<_> = split(script, b"/opt/cloudhsm").collect();
     scratch.write("script", parts.join(&place[..]));
@@ -133,7 +134,8 @@ fn run(script: &[u8]) -> Effects {
     while let Some(directory) = directories.pop() {
         for entry in fs::read_dir(directory).unwrap() {
             let file = entry.unwrap().path();
-            // Keys are new each time, and logs have another format.
+            // Keys are random and log formats differ, so compare only a file's first line, or
+            // whether a log is empty.
             let lines = match file.extension().is_some_and(|it| it == "log") {
                 true => text(&file).is_empty().to_string(),
                 false => text(&file).lines().take(1).collect(),
@@ -171,7 +173,7 @@ fn split<'a>(text: &'a [u8], separator: &'a [u8]) -> impl Iterator<Item = &'a [u
 
 #[test]
 #[ignore = "needs Linux and jq"]
-fn translated_scripts_do_the_same() {
+fn translated_scripts_have_the_same_effects() {
     check("same", |file| {
         let translation = translate(file);
         let new = &translation.0.stdout;

@@ -5,11 +5,11 @@ use crate::support::{Scratch, keys};
 /// The bytes of a secret key of 20 bytes, which RFC 3394 alone cannot wrap.
 const SECRET: &[u8] = b"a secret of 20 bytes";
 
-/// The vector that RFC 3394 has by default, and another one.
+/// RFC 3394's default IV. `OTHER` is a non-default one.
 const DEFAULT: &str = "A6A6A6A6A6A6A6A6";
 const OTHER: &str = "0001020304050607";
 
-/// The output of `openssl enc CIPHER -K 00010203..1f -iv VECTOR`, each with its cipher, vector and
+/// The output of `openssl enc CIPHER -K 00010203..1f -iv IV`. Each comment gives the cipher, IV and
 /// input.
 const WRAPPED: [(&str, &str); 5] = [
     // -id-aes256-wrap, DEFAULT, the secret and four zeros
@@ -18,9 +18,9 @@ const WRAPPED: [(&str, &str); 5] = [
     ("other", "1bbe1f858cccdfa06e4fa8931b1b0acb6d8693373efed6054bc6fa252c8ce52f"),
     // -id-aes256-wrap-pad, A65959A6, the secret
     ("with-length", "cf0be4ef72e26cf8ba5c72fd843018e70a8e48dd0d2de2b4f09f36893eeb5aa4"),
-    // -id-aes256-wrap, DEFAULT, the secret and four bytes 4
+    // -id-aes256-wrap, DEFAULT, the secret and four 0x04 bytes
     ("padded", "5d74db59ca3ded00dcce48cb7abe0b3ea5a98a8f879a98c4afb11a95703fe8c8"),
-    // -id-aes256-wrap, DEFAULT, 32 bytes 7
+    // -id-aes256-wrap, DEFAULT, 32 bytes of 0x07
     ("sevens", "e41d3429e7503fde29e9ddf523ddf43be5b991a9cbd52d2be9f075779e754fcc43f4d9b6363c107f"),
 ];
 
@@ -41,7 +41,7 @@ fn run(scratch: &Scratch, lines: &str) -> String {
 }
 
 #[test]
-fn every_mechanism_opens_what_openssl_wrapped() {
+fn every_mechanism_unwraps_keys_wrapped_by_openssl() {
     let scratch = prepared();
     for (vector, wrapped, name) in
         [([0; 8], "bare", "template"), ([0, 1, 2, 3, 4, 5, 6, 7], "other", "other-template")]
@@ -74,7 +74,7 @@ fn every_mechanism_opens_what_openssl_wrapped() {
 }
 
 #[test]
-fn private_keys_come_in_and_stay_unless_they_are_made_extractable() {
+fn unwrapped_private_keys_are_not_extractable_by_default() {
     let scratch = prepared();
     let size = keys::der("rsa").0.len();
     scratch.write("rsa.pem", keys::file("rsa.pem"));
@@ -107,7 +107,7 @@ fn private_keys_come_in_and_stay_unless_they_are_made_extractable() {
 }
 
 #[test]
-fn what_does_not_fit_is_refused_and_makes_no_key() {
+fn mismatched_arguments_are_rejected_and_create_no_key() {
     let scratch = prepared();
     scratch.write("short", "seven b");
     let common = "-w 6 -l in";

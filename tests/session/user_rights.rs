@@ -2,8 +2,8 @@
 
 use crate::support::{LOGIN, Scratch, keys, user_entry};
 
-/// A line for every command that has to do with keys and shows a return code.
-/// Their files are there, so that nothing but the user's type stands in the way.
+/// One line for each key command that prints a return code. The input files exist, so that the user
+/// type is the only reason for a rejection.
 const KEY_COMMANDS: [&str; 30] = [
     "genRSAKeyPair -m 2048 -e 65537 -l x",
     "genDSAKeyPair -m 2048 -l x",
@@ -80,7 +80,7 @@ fn outputs(
 }
 
 #[test]
-fn only_crypto_users_have_to_do_with_keys() {
+fn only_crypto_users_can_run_key_commands() {
     let scratch = prepared();
     for (login, code) in [
         ("loginHSM -u CO -s admin -p example_pwd", "0xdb"),
@@ -106,7 +106,7 @@ fn only_crypto_users_have_to_do_with_keys() {
 }
 
 #[test]
-fn each_type_of_user_logs_in_as_what_he_is() {
+fn login_requires_the_matching_user_type() {
     let scratch = prepared();
     let types = ["CO", "CU", "AU", "PO", "PRECO"];
     for (name, allowed, status) in [
@@ -131,7 +131,7 @@ fn each_type_of_user_logs_in_as_what_he_is() {
 }
 
 #[test]
-fn wrong_passwords_count_until_a_login_unless_none_can_be_so_short_or_long() {
+fn only_valid_length_passwords_count_as_failures_and_login_resets_them() {
     let scratch = prepared();
     for (length, failures) in [(6, 0), (33, 0), (7, 1), (32, 2)] {
         let password = "x".repeat(length);

@@ -32,12 +32,12 @@ fn run(scratch: &Scratch, script: &str) -> String {
 }
 
 #[test]
-fn a_shell_loop_cuts_handles_out_of_the_output() {
+fn shell_script_parses_handles_from_the_output() {
     assert_eq!(run(&Scratch::new(), "replace_keys.sh"), "17\n17\n17  HSM Return\n0\n");
 }
 
 #[test]
-fn a_shell_loop_for_the_client_of_2018_does_too() {
+fn shell_script_parses_handles_from_classic_output() {
     let expected = "6 7\n8 9\n10 11\n6 Cfm3DeleteKey returned: 0x00\n0\n";
     assert_eq!(run(&Scratch::new(), "replace_keys_classic.sh"), expected);
 }
@@ -64,7 +64,7 @@ fn a_pexpect_script_signs_a_file() {
 
 #[test]
 #[ignore = "needs python3"]
-fn a_driver_of_terminals_finds_its_keys() {
+fn python_terminal_driver_finds_its_keys() {
     let expected = "4\n7\n9\n['7,', '9']\n0\n";
     assert_eq!(run(&Scratch::new(), "drive_terminal.py"), expected);
 }

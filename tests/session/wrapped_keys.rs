@@ -35,7 +35,7 @@ fn run(scratch: &Scratch, lines: &str) -> String {
 }
 
 #[test]
-fn an_unwrapped_key_has_the_label_of_the_wrapped_one_and_comes_from_elsewhere() {
+fn unwrapped_key_keeps_its_label_and_is_not_local() {
     let scratch = Scratch::new();
     let mut lines = String::from("genSymKey -t 31 -s 32 -l original\n");
     for (handle, (mechanism, wrapping, unwrapping)) in (11..).zip(MECHANISMS) {
@@ -74,12 +74,12 @@ fn private_keys_are_wrapped_too() {
 }
 
 #[test]
-fn what_does_not_fit_or_was_changed_is_refused() {
+fn corrupted_blobs_and_mismatched_arguments_are_rejected() {
     let scratch = Scratch::new();
     run(&scratch, "genSymKey -t 31 -s 16 -l x\nwrapKey -k 10 -w 6 -out w");
     let wrapped = std::fs::read(scratch.path("w")).unwrap();
     let mut lines = String::new();
-    // The same AES key again, so everything but the changed byte fits.
+    // `run` imports the same AES key again, so the flipped bit is the only thing wrong.
     for at in 0..wrapped.len() {
         let mut changed = wrapped.clone();
         changed[at] ^= 1;
@@ -159,7 +159,7 @@ fn bytes_are_wrapped_and_unwrapped_on_the_client_side() {
 }
 
 #[test]
-fn why_arguments_do_not_fit_is_told() {
+fn arguments_bad_error_is_explained_on_stderr() {
     let scratch = Scratch::new();
     let lines = format!(
         "{LOGIN}\ngenSymKey -t 31 -s 32 -l x\n\
@@ -224,7 +224,7 @@ fn private_keys_need_a_wrapping_key_that_encrypts_and_decrypts() {
 }
 
 #[test]
-fn a_tag_of_four_bytes_is_read_but_not_written() {
+fn four_byte_gcm_tag_is_accepted_only_for_unwrapping() {
     let scratch = Scratch::new();
     let gcm = "-w 6 -m 10 -noheader -iv_file iv";
     let output = run(
@@ -239,7 +239,7 @@ fn a_tag_of_four_bytes_is_read_but_not_written() {
 }
 
 #[test]
-fn azure_generates_pairs_that_any_key_can_wrap_on_request() {
+fn azure_key_pairs_default_to_wrap_with_trusted_unless_disabled() {
     for generate in
         ["genECCKeyPair -i 2", "genRSAKeyPair -m 2048 -e 65537", "genDSAKeyPair -m 2048"]
     {

@@ -37,7 +37,7 @@ fn one_hsm_is_not_enough_until_the_check_is_disabled() {
 }
 
 #[test]
-fn whoever_meets_the_check_reads_how_to_turn_it_off() {
+fn failed_availability_check_explains_how_to_disable_it() {
     let cluster = Cluster::described("[[node]]\nid = 0\n");
     let refused = cluster.run(Some(super::OWNER), "key list");
     assert!(refused.stderr().contains("key_availability_check = false"), "{}", refused.stderr());

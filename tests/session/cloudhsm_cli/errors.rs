@@ -96,12 +96,12 @@ fn invalid_options_end_with_2_and_without_json() {
 }
 
 #[test]
-fn a_cluster_that_does_not_start_is_an_answer_too() {
+fn startup_failure_is_reported_as_json() {
     let cluster = Cluster::new();
     let output = cluster.scratch.run(&["--cluster", "none", "cloudhsm-cli", "key", "list"], "");
     assert_eq!(output.status(), 1);
     assert!(output.stdout().contains("\"data\": \"cluster file none: "), "{}", output.stdout());
-    // One answer, also where the older tools would print JSON of their own.
+    // `--output json` must not add a second JSON object, as it would for the SDK 3 tools.
     let json = ["--output", "json", "--cluster", "none", "cloudhsm-cli", "key", "list"];
     assert_eq!(cluster.scratch.run(&json, "").stdout(), output.stdout());
 }

@@ -13,7 +13,7 @@ fn run(cluster: &Cluster, faults: &[&str], (role, pin): User, line: &str) -> Fin
 }
 
 #[test]
-fn a_command_is_one_request_whatever_it_is_called() {
+fn command_triggers_a_fault_once_under_any_of_its_names() {
     let cluster = Cluster::new();
     let pair = "key generate-asymmetric-pair ec --curve secp256r1 --public-label a --private-label b \
                 --private-attributes sign=true";
@@ -54,7 +54,7 @@ fn a_session_that_is_lost_in_any_command_needs_a_new_login() {
 }
 
 #[test]
-fn a_request_to_all_nodes_fails_on_all_or_on_one() {
+fn user_create_fault_fails_all_nodes_or_only_the_given_one() {
     let cluster = Cluster::new();
     let create = "user create --role crypto-user --password long_enough --username";
     for (number, fault) in
@@ -62,7 +62,7 @@ fn a_request_to_all_nodes_fails_on_all_or_on_one() {
     {
         let line = format!("{create} user{number}");
         assert_eq!(run(&cluster, &[fault], ADMIN, &line).status(), 1, "{fault}");
-        // Nothing was done.
+        // The failed command had no effect, so a retry succeeds.
         cluster.succeed(ADMIN, &line);
     }
     run(&cluster, &["user create: node 1 code 5"], ADMIN, &format!("{create} dan")).succeeded();
@@ -72,7 +72,7 @@ fn a_request_to_all_nodes_fails_on_all_or_on_one() {
 }
 
 #[test]
-fn a_lost_answer_means_that_all_is_done() {
+fn command_takes_effect_even_if_its_response_is_lost() {
     let cluster = Cluster::new();
     cluster.aes_key("x", "extractable=true");
     let delete = "key delete --filter attr.label=x";
@@ -81,7 +81,7 @@ fn a_lost_answer_means_that_all_is_done() {
 }
 
 #[test]
-fn a_fault_that_breaks_nothing_is_reported() {
+fn untriggered_fault_is_reported() {
     let cluster = Cluster::new();
     let told = |finished: &Finished| finished.stderr();
     let faults = ["key list: delay 1", "node 1 up", "sign: down"];
@@ -96,7 +96,7 @@ fn a_fault_that_breaks_nothing_is_reported() {
     let options = ["--fault", "listUsers: down", "cloudhsm_mgmt_util"];
     let finished = cluster.scratch.run(&options, "quit\n");
     assert!(told(&finished).ends_with("kmu: --fault \"listUsers: down\" was never triggered\n"));
-    // A file may be for many runs.
+    // A faults file may be shared by many runs, so its untriggered faults aren't reported.
     cluster.scratch.write("faults", "sign: down\n");
     let options = ["--faults", "faults", "cloudhsm-cli", "user", "list"];
     assert_eq!(told(&cluster.scratch.run(&options, "")), "");

@@ -64,7 +64,7 @@ fn a_cluster_gets_through_its_first_week() {
     with_approval("user", create, "");
     assert_eq!(coverage(), "full");
 
-    // Friday: the first keys, and a second authority, which needs approvals, too.
+    // Friday: the first keys, and a second trust anchor, which also needs approval.
     let pair = "key generate-asymmetric-pair ec --curve prime256v1 --public-label p \
                 --private-label q --private-attributes sign=true --public-attributes verify=true";
     cluster.succeed(SIGNER, pair);

@@ -28,7 +28,7 @@ fn new_keys_are_described_as_published() {
 }
 
 #[test]
-fn a_list_has_ten_keys_unless_more_are_asked_for() {
+fn key_list_returns_ten_keys_per_page_by_default() {
     let cluster = Cluster::new();
     for number in 1..=12 {
         cluster.aes_key(&format!("test_label_{number}"), "encrypt=true");
@@ -115,7 +115,7 @@ fn attributes_change_and_keys_are_shared_and_deleted() {
 }
 
 #[test]
-fn several_processes_lose_nothing() {
+fn concurrent_key_generation_loses_no_keys() {
     let cluster = Cluster::new();
     cluster.aes_key("first", "sign=true");
     std::thread::scope(|scope| {
@@ -133,7 +133,7 @@ fn several_processes_lose_nothing() {
 }
 
 #[test]
-fn refusals_name_keys_by_their_references() {
+fn errors_identify_keys_by_reference() {
     let cluster = Cluster::new();
     cluster.aes_key("wrapping", "wrap=true");
     let pair = "key generate-asymmetric-pair ec --curve prime256v1 --public-label public \
@@ -145,7 +145,7 @@ fn refusals_name_keys_by_their_references() {
 }
 
 #[test]
-fn admins_say_which_keys_wrap_guarded_ones() {
+fn wrap_with_trusted_needs_a_key_that_an_admin_marked_trusted() {
     let cluster = Cluster::new();
     cluster.aes_key("guarded", "wrap-with-trusted=true");
     cluster.aes_key("wrapping", "wrap=true");
@@ -164,7 +164,7 @@ fn admins_say_which_keys_wrap_guarded_ones() {
 }
 
 #[test]
-fn the_first_type_of_hsm_lacks_later_kinds_of_keys() {
+fn hsm1_rejects_newer_key_types_and_attribute_changes() {
     let pair = |kind: &str| {
         format!(
             "key generate-asymmetric-pair {kind} --public-label p --private-label {}",

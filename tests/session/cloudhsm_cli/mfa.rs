@@ -67,7 +67,7 @@ fn a_user_with_a_second_factor_signs_each_login() {
 }
 
 #[test]
-fn a_key_for_approvals_is_replaced_only_on_demand() {
+fn change_mfa_needs_change_quorum_to_replace_a_quorum_key() {
     let cluster = Cluster::new();
     cluster.scratch.write("public.pem", keys::file("rsa.pub"));
     cluster.run(None, "user list");

@@ -10,7 +10,7 @@ const ENFORCE: &str = "cluster mtls set-enforcement --level";
 const NOT_MUTUAL: &str =
     "Failed to set the mtls enforcement. Current connection must be mtls to set this enforcement.";
 
-/// The PEM of a certificate for a key of tests/support/keys, signed with another one.
+/// Returns a PEM certificate for the test key `holder`, signed with the test key `issuer`.
 pub fn certificate(holder: &str, issuer: &str) -> String {
     let [subject, name] = [holder, issuer].map(|key| format!("CN={key}"));
     let authority = (holder == issuer).then_some(1);
@@ -20,11 +20,11 @@ pub fn certificate(holder: &str, issuer: &str) -> String {
 }
 
 #[test]
-fn two_trust_anchors_are_known_by_all_hsms() {
+fn at_most_two_trust_anchors_can_be_registered() {
     let cluster = Cluster::new();
     let list = || Answer::new(cluster.run(None, "cluster mtls list-trust-anchors").stdout());
     for (number, name) in [(1, "rsa"), (2, "alice")] {
-        // Only the certificate is kept, and shown to everybody.
+        // Anyone can list trust anchors, so a private key in the same file must not be stored.
         let key = String::from_utf8(keys::file("rsa.pem")).unwrap();
         cluster.scratch.write("ca.crt", certificate(name, name) + &key);
         let registered = cluster.succeed(ADMIN, &format!("{REGISTER} ca.crt"));
@@ -73,7 +73,7 @@ fn unsuitable_certificates_are_refused() {
 }
 
 #[test]
-fn an_hsm_that_missed_an_anchor_gets_it_with_the_same_command() {
+fn registering_again_repairs_an_hsm_that_missed_the_trust_anchor() {
     let cluster = Cluster::new();
     cluster.scratch.write("ca.crt", certificate("rsa", "rsa"));
     let mut command = cluster.scratch.command(&["--fault", "node 1 down", "cloudhsm-cli"]);
@@ -98,7 +98,7 @@ fn once_mutual_tls_is_enforced_clients_need_a_certificate() {
     assert_eq!(cluster.succeed(OWNER, &level).text_at("/data/mtls-enforcement-level"), "none");
     scratch.write("ca.crt", certificate("rsa", "rsa"));
     cluster.succeed(ADMIN, &format!("{REGISTER} ca.crt"));
-    // A certificate of another authority is as good as none.
+    // A certificate from an untrusted CA counts as no certificate.
     scratch.write("client.key", keys::file("alice.pem"));
     cluster.configure("--client-cert-hsm-tls-file client.crt --client-key-hsm-tls-file client.key");
     for issuer in ["bob", "rsa"] {
@@ -108,7 +108,7 @@ fn once_mutual_tls_is_enforced_clients_need_a_certificate() {
             _ => drop(cluster.succeed(ADMIN, &enforce)),
         }
     }
-    // The older tools have no certificate.
+    // The SDK 3 tools have no mTLS client certificate.
     for (tool, words) in [
         ("key_mgmt_util", &[][..]),
         ("key_mgmt_util", &["singlecmd", "listUsers"]),
@@ -144,7 +144,7 @@ fn once_mutual_tls_is_enforced_clients_need_a_certificate() {
 
 #[test]
 #[ignore = "needs opensc"]
-fn programs_need_a_certificate_too() {
+fn enforced_mtls_also_applies_to_the_pkcs11_library() {
     let cluster = Cluster::installed();
     let scratch = &cluster.scratch;
     scratch.write("ca.crt", certificate("rsa", "rsa"));
@@ -181,7 +181,7 @@ fn hsm1_has_no_mutual_tls() {
     }
     let values = cluster.succeed(ADMIN, "quorum token-sign list-quorum-values");
     assert_eq!(values.json["data"], serde_json::json!({ "user": 1, "quorum": 1 }));
-    // The state remembers the type until the file says another one.
+    // The cluster keeps its HSM type until a cluster file specifies another one.
     std::fs::remove_file(cluster.scratch.path("cluster.toml")).unwrap();
     cluster.fail(Some(ADMIN), "cluster mtls get-enforcement");
     cluster.scratch.write("cluster.toml", "hsm_type = 'hsm2m.medium'");
@@ -200,7 +200,7 @@ fn a_client_certificate_and_its_key_may_have_a_byte_order_mark() {
 }
 
 #[test]
-fn a_missing_ca_certificate_is_named() {
+fn missing_ca_certificate_is_reported_by_name() {
     let cluster = Cluster::installed();
     cluster.configure("--hsm-ca-cert company.crt");
     let errors = cluster.run(Some(OWNER), "key list").stderr();

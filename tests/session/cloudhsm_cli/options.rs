@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use super::Cluster;
 
-/// Commands, and their options apart from `--cluster-id` and `--help`. `+` stands
-/// before the names of lists that several commands share. `crypto verify` also accepts `--approval`,
-/// which isn't in the guide.
+/// Each command with its options, apart from `--cluster-id` and `--help`. A name that starts with
+/// `+` refers to a list in `SHARED`. `crypto verify` also accepts `--approval`, which isn't in the
+/// guide.
 const DOCUMENTED: [(&str, &str); 64] = [
     ("cluster activate", "password"),
     ("cluster hsm-info", ""),
@@ -92,7 +92,7 @@ const SHARED: [(&str, &str); 7] = [
 ];
 
 #[test]
-fn every_documented_option_is_there_and_no_other() {
+fn help_lists_exactly_the_documented_options() {
     let cluster = Cluster::new();
     for (command, documented) in DOCUMENTED {
         let help = cluster.run(None, &format!("help {command}")).stdout();

@@ -14,7 +14,7 @@ fn keys_are_the_same_in_all_tools() {
     );
     let reference = key.text_at("/data/key/key-reference");
     let handle = u64::from_str_radix(&reference[2..], 16).unwrap();
-    // The id is taken for key_mgmt_util only.
+    // `cloudhsm-cli` allows a duplicate ID, but `key_mgmt_util` rejects one.
     cluster.aes_key("same", "id=0x6162");
     let lines = format!(
         "{LOGIN}\ngetAttribute -o {handle} -a 512 -out attributes\ngetKeyInfo -k {handle}\n\
@@ -29,7 +29,7 @@ fn keys_are_the_same_in_all_tools() {
     assert!(attributes.contains(&check_value), "{check_value}: {attributes}");
     let old = cluster.succeed(OWNER, "key list -v --filter attr.label=old");
     let old = &old.json["data"]["matched_keys"][0];
-    // The older tool permits other uses.
+    // `key_mgmt_util` has different default usage attributes.
     assert_eq!(
         (&old["attributes"]["encrypt"], &old["attributes"]["sign"]),
         (&true.into(), &false.into())
@@ -40,11 +40,11 @@ fn keys_are_the_same_in_all_tools() {
     assert!(output.contains(&handle.to_string()), "{output}");
 }
 
-/// The number of keys or users that each of eight processes makes.
+/// The number of key pairs or users that each of the eight processes creates.
 const EACH: usize = 25;
 
 #[test]
-fn eight_processes_of_three_tools_lose_nothing() {
+fn concurrent_writes_from_all_three_tools_are_not_lost() {
     let cluster = Cluster::new();
     let lines = |begin: &str, line: &dyn Fn(usize) -> String, end: &str| {
         begin.to_owned() + &(0..EACH).map(line).collect::<String>() + end

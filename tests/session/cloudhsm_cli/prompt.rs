@@ -20,9 +20,10 @@ fn a_pipe_gets_json_only() {
     assert!(answers[4].text_at("/data").starts_with("Login is required"));
 }
 
-/// Expect scripts and people type ahead. What they type must not run as a command.
+/// Expect scripts and users type ahead. If the command failed before prompting, the password would
+/// run as the next command.
 #[test]
-fn every_command_for_a_password_asks_for_it_before_it_refuses() {
+fn commands_prompt_for_the_password_before_failing() {
     let cluster = Cluster::new();
     let mut pty = cluster.on_terminal();
     pty.enter("login --username admin --role admin --password admin_pwd");

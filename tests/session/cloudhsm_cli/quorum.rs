@@ -10,8 +10,8 @@ fn read(cluster: &Cluster, file: &str) -> Value {
     serde_json::from_str(&cluster.scratch.read(file)).unwrap()
 }
 
-/// The signature of a field of a token file, as `openssl pkeyutl` makes it of the digest, in the
-/// lines that `base64 FILE` prints.
+/// Signs a token's `approval_data`, with the same result as `openssl pkeyutl` on its digest.
+/// Returns Base64 wrapped at 76 columns, as `base64` prints it.
 fn sign(key: &str, approval_data: &Value) -> String {
     let message = Base64::decode_vec(approval_data.as_str().unwrap()).unwrap();
     let digits = Base64::encode_string(&keys::sign(key, &message));
@@ -46,7 +46,7 @@ pub fn approve(cluster: &Cluster, file: &str, approvals: &[(&str, &str, &str)]) 
 }
 
 #[test]
-fn admins_approve_each_others_work() {
+fn user_management_needs_the_admin_quorum() {
     let cluster = Cluster::new();
     cluster.succeed(ADMIN, "user create --username admin2 --role admin --password admin_pwd");
     register(&cluster, ADMIN, "rsa");
@@ -73,16 +73,16 @@ fn admins_approve_each_others_work() {
     token["signatures"][1].as_object_mut().unwrap().remove("role");
     cluster.scratch.write("token", token.to_string());
     cluster.succeed(ADMIN, &create);
-    // A token serves once.
+    // A token is single-use.
     let again = "user delete --username new --role crypto-user --approval token";
     assert!(cluster.fail(Some(ADMIN), again).contains("Invalid username-signature pair"));
 }
 
-/// The users of a guarded key, with the keys with which they approve.
+/// The name, role and test key of each user who approves operations on the quorum key.
 const USERS: [(&str, &str, &str); 2] =
     [("example_user", "crypto-user", "rsa"), ("alice", "crypto-user", "alice")];
 
-/// A cluster with a key `q`, which two users must approve.
+/// Creates a cluster with a private key `q` that needs two approvals to use or manage.
 fn guarded_key() -> Cluster {
     let cluster = Cluster::new();
     register(&cluster, OWNER, "rsa");
@@ -98,14 +98,14 @@ fn guarded_key() -> Cluster {
     cluster
 }
 
-/// Asks for a token for the guarded key, in a process of its own.
+/// Generates a token for the key `q`, in a separate process.
 fn generate(cluster: &Cluster, service: &str) {
     let filter = "--token token --filter attr.label=q";
     cluster.succeed(OWNER, &format!("quorum token-sign generate --service {service} {filter}"));
 }
 
 #[test]
-fn users_of_a_key_approve_its_use() {
+fn signing_with_a_quorum_key_needs_enough_valid_approvals() {
     let cluster = guarded_key();
     let sign = "crypto sign ecdsa --key-filter attr.label=q --hash-function sha256 --data AAAA";
     assert_eq!(cluster.fail(Some(OWNER), sign), "Quorum Failed");
@@ -130,7 +130,7 @@ fn users_of_a_key_approve_its_use() {
 }
 
 #[test]
-fn a_guarded_key_leaves_the_hsm_only_with_approvals_for_that() {
+fn wrapping_a_quorum_key_needs_a_key_management_token() {
     let cluster = guarded_key();
     cluster.aes_key("w", "wrap=true");
     let wrap = "key wrap aes-zero-pad --payload-filter attr.label=q --wrapping-filter attr.label=w";
@@ -148,7 +148,7 @@ fn a_guarded_key_leaves_the_hsm_only_with_approvals_for_that() {
 }
 
 #[test]
-fn quorum_values_come_together_and_ask_for_somebody_else() {
+fn both_quorum_values_are_required_and_must_exceed_one() {
     let cluster = Cluster::new();
     let create = "key generate-symmetric aes --label x --key-length-bytes 32 \
                   --share-crypto-users alice";

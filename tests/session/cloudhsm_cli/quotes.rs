@@ -2,7 +2,7 @@
 
 use super::{ADMIN, Answer, Cluster, OWNER};
 
-/// Values that a shell passes on as they are here.
+/// Values that contain quotes or backslashes, exactly as the program receives them.
 const VALUES: [&str; 5] = ["a=\"b\"", "'a=b'", "a='b c'", "\\", "attr.label=\"x\""];
 
 #[test]

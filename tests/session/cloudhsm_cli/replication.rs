@@ -9,7 +9,7 @@ use super::{ADMIN, Cluster, OWNER, User};
 const BETWEEN: &str = "--source-cluster-id cluster-1 --destination-cluster-id";
 const CAROL: User = ("crypto-user", "carol:carols_new_pwd");
 
-/// A cluster, its copy `cluster-2`, and `cluster-3`, which is no copy.
+/// Sets up `cluster-1`, its clone `cluster-2`, and the unrelated `cluster-3`.
 fn clusters() -> Cluster {
     let cluster = Cluster::installed();
     cluster.run(None, "user list");
@@ -26,7 +26,7 @@ fn clusters() -> Cluster {
 }
 
 #[test]
-fn users_and_keys_go_to_a_copy_of_the_cluster() {
+fn users_and_keys_replicate_only_to_a_cloned_cluster() {
     let cluster = clusters();
     cluster.succeed(
         ADMIN,
@@ -42,7 +42,7 @@ fn users_and_keys_go_to_a_copy_of_the_cluster() {
     let copied = cluster.succeed(ADMIN, &format!("{user} cluster-2"));
     assert_eq!(copied.text_at("/data/message"), "Successfully replicated user");
     assert_eq!(copied.text_at("/data/user/username"), "carol");
-    // Once more, the user is the same there.
+    // Replicating an identical user again succeeds.
     cluster.succeed(ADMIN, &format!("{user} cluster-2"));
     // A new password is copied, too.
     let account = "--username carol --role crypto-user --password carols_new_pwd";
@@ -52,7 +52,7 @@ fn users_and_keys_go_to_a_copy_of_the_cluster() {
     assert!(cluster.fail(Some(("crypto-user", "carol:carol_pwd")), list).contains("Incorrect"));
     cluster.succeed(CAROL, list);
 
-    // Sharing a key doesn't suffice.
+    // A user with whom the key is only shared can't replicate it.
     assert!(cluster.fail(Some(CAROL), &format!("{key} cluster-2")).contains("permissions"));
     let copied = cluster.succeed(OWNER, &format!("{key} cluster-2"));
     assert_eq!(copied.text_at("/data/message"), "Successfully replicated key");
@@ -74,7 +74,7 @@ fn users_and_keys_go_to_a_copy_of_the_cluster() {
 }
 
 #[test]
-fn a_try_before_the_copy_leaves_no_cluster_in_its_way() {
+fn failed_replication_does_not_create_the_missing_cluster() {
     let cluster = clusters();
     cluster.configure("add-cluster --cluster-id cluster-4");
     let (state, copy) = (".local/share/kmu", ".local/share/kmu/clusters/cluster-4");
@@ -92,7 +92,7 @@ fn a_try_before_the_copy_leaves_no_cluster_in_its_way() {
 }
 
 #[test]
-fn whoever_replicates_a_user_at_the_same_time_succeeds() {
+fn concurrent_user_replications_all_succeed() {
     let cluster = clusters();
     let account = "--username carol --role crypto-user";
     let create = format!("user create {account} --password carols_new_pwd --cluster-id cluster-1");
@@ -107,7 +107,7 @@ fn whoever_replicates_a_user_at_the_same_time_succeeds() {
 }
 
 #[test]
-fn with_several_clusters_nothing_begins_without_an_id() {
+fn cluster_id_is_required_with_several_clusters() {
     let cluster = clusters();
     for line in ["user list", "interactive"] {
         let several =
@@ -136,7 +136,7 @@ fn admins_replicate_keys_of_others_and_log_in_to_both_clusters() {
 }
 
 #[test]
-fn nothing_is_replicated_over_another_version() {
+fn replication_does_not_overwrite_a_conflicting_user_or_key() {
     let cluster = clusters();
     for (id, role) in [("cluster-1", "crypto-user"), ("cluster-2", "admin")] {
         let account = format!("--username carol --role {role} --password carol_pwd");
@@ -159,7 +159,7 @@ fn nothing_is_replicated_over_another_version() {
 }
 
 #[test]
-fn what_an_hsm_of_the_source_lacks_is_not_replicated() {
+fn unsynchronized_users_and_keys_are_not_replicated() {
     let cluster = clusters();
     cluster.scratch.write(
         "cluster.toml",
@@ -179,9 +179,9 @@ fn what_an_hsm_of_the_source_lacks_is_not_replicated() {
     assert_eq!(reason, "The selected key is not synchronized throughout the cluster");
 }
 
-/// The clusters were made by the `cloudhsm-cli` of 1cda412.
+/// The fixtures were created by `cloudhsm-cli` at commit 1cda412.
 #[test]
-fn clusters_of_a_configuration_stay_where_they_were() {
+fn multi_cluster_state_from_an_earlier_version_still_opens() {
     let cluster = Cluster::installed();
     let state = cluster.scratch.path(".local/share/kmu");
     let frozen = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/promises/clusters");

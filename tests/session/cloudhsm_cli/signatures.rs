@@ -3,7 +3,7 @@
 use super::{Cluster, OWNER};
 use crate::support::openssl;
 
-/// Makes a pair labelled `public` and `private`.
+/// Generates a key pair labeled `public` and `private`.
 fn make_pair(cluster: &Cluster, kind: &str) {
     cluster.succeed(
         OWNER,
@@ -43,7 +43,7 @@ fn signatures_are_verified() {
 }
 
 #[test]
-fn base64_may_have_the_lines_that_its_program_prints() {
+fn base64_arguments_may_contain_line_breaks() {
     let cluster = Cluster::new();
     make_pair(&cluster, RSA);
     let data = format!("{}\n{}\n", "YWJj".repeat(19), "YWJj");
@@ -64,7 +64,7 @@ fn base64_may_have_the_lines_that_its_program_prints() {
 }
 
 #[test]
-fn long_files_are_signed_to_their_end() {
+fn large_files_are_signed_in_full_or_rejected() {
     let cluster = Cluster::new();
     make_pair(&cluster, "ec --curve prime256v1");
     let mut image = vec![7; (1 << 24) + 2];
@@ -77,7 +77,7 @@ fn long_files_are_signed_to_their_end() {
     image[(1 << 24) + 1] ^= 1;
     cluster.scratch.write("image", &image);
     assert_eq!(cluster.fail(Some(OWNER), &verify), "Signature verification failed");
-    // A sparse file takes no room.
+    // A sparse file uses no disk space.
     let image = std::fs::File::create(cluster.scratch.path("image")).unwrap();
     image.set_len((1 << 30) + 1).unwrap();
     for line in [&sign, &verify, &format!("{sign} --data-type digest")] {
@@ -87,7 +87,7 @@ fn long_files_are_signed_to_their_end() {
 }
 
 #[test]
-fn keys_sign_only_what_suits_them() {
+fn sign_rejects_unsuitable_keys_and_invalid_data() {
     let cluster = Cluster::new();
     make_pair(&cluster, "ec --curve prime256v1");
     cluster.aes_key("secret", "sign=true");
@@ -106,7 +106,7 @@ fn keys_sign_only_what_suits_them() {
 }
 
 #[test]
-fn in_fips_mode_a_hash_is_as_strong_as_the_key() {
+fn fips_mode_rejects_ecdsa_with_a_weak_hash_unless_enabled() {
     let cluster = Cluster::installed();
     let curves = [("secp256r1", "sha1", "sha256"), ("secp384r1", "sha256", "sha384")];
     for (curve, _, _) in curves {
@@ -173,7 +173,7 @@ fn openssl_verifies_the_signatures() {
 
 #[test]
 #[ignore = "needs the openssl command"]
-fn openssl_verifies_ecdsa_once_it_is_der() {
+fn openssl_verifies_ecdsa_signature_after_conversion_to_der() {
     let cluster = Cluster::new();
     let scratch = &cluster.scratch;
     let directory = scratch.path("");

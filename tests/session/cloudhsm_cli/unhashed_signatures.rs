@@ -7,7 +7,7 @@ const PAIR: &str = "--public-label p --private-label q --public-attributes verif
                     --private-attributes sign=true";
 
 #[test]
-fn ml_dsa_signs_messages_and_what_was_hashed_before() {
+fn ml_dsa_signs_raw_messages_and_external_mu() {
     let cluster = Cluster::new();
     let generate = "key generate-asymmetric-pair ml-dsa --mldsa-algorithm ML-DSA-44";
     let pair = cluster.succeed(OWNER, &format!("{generate} {PAIR}"));

@@ -26,7 +26,7 @@ fn admins_manage_users() {
     assert!(!cluster.run(None, "user list").stdout().contains("new_user"));
 }
 
-/// Each of two nodes got the user in a way of its own.
+/// The user is created separately on each node, with different passwords and roles.
 #[test]
 fn a_user_who_differs_between_nodes_can_be_deleted() {
     let cluster = Cluster::new();
@@ -52,7 +52,8 @@ fn a_user_who_differs_between_nodes_can_be_deleted() {
     assert!(!cluster.run(None, "user list").stdout().contains("part"));
 }
 
-/// The first node decides which of two admins was first, while the slower one still asks the others.
+/// When two admins delete each other, the first node decides who wins, even if the deletion hasn't
+/// reached the other nodes yet.
 #[test]
 fn an_admin_who_is_being_deleted_changes_no_node() {
     let cluster = Cluster::new();
@@ -93,7 +94,7 @@ fn the_second_of_two_admins_who_create_a_user_is_refused() {
 }
 
 #[test]
-fn a_node_that_missed_a_change_is_named_and_gets_it_with_the_same_command() {
+fn node_that_missed_a_change_is_reported_and_repaired_by_a_retry() {
     let cluster = Cluster::new();
     let run = |fault: &str, line: &str| {
         let mut command = cluster.scratch.command(&["--fault", fault, "cloudhsm-cli"]);
@@ -129,20 +130,20 @@ fn a_node_that_missed_a_change_is_named_and_gets_it_with_the_same_command() {
 }
 
 #[test]
-fn a_new_password_has_8_characters() {
+fn new_password_needs_at_least_8_characters() {
     let cluster = Cluster::new();
     let create = "user create --username eve --role crypto-user --password";
     let refused = cluster.fail(Some(ADMIN), &format!("{create} short_1"));
     assert_eq!(refused, "A password has 8 to 32 characters.");
-    // A user with a shorter password keeps it.
+    // A shorter password set with `cloudhsm_mgmt_util` still works.
     let line = "loginHSM CO admin admin_pwd\ncreateUser CU eve short_1\ny\nquit\n";
     cluster.scratch.run(&["cloudhsm_mgmt_util"], line);
     cluster.succeed(("crypto-user", "eve:short_1"), "key list");
 }
 
-/// In `CLOUDHSM_PIN`, the password begins after the first colon, so an older one still works.
+/// `CLOUDHSM_PIN` is split at its first colon, so an existing password with a colon still works.
 #[test]
-fn a_new_password_has_no_colon() {
+fn new_password_with_a_colon_is_rejected() {
     let cluster = Cluster::new();
     for line in ["user create --username eve", "user change-password --username alice"] {
         let line = format!("{line} --role crypto-user --password with:colon");
@@ -154,7 +155,7 @@ fn a_new_password_has_no_colon() {
 }
 
 #[test]
-fn all_tools_list_names_in_lower_case_and_take_any() {
+fn user_names_are_case_insensitive_and_listed_in_lowercase() {
     let cluster =
         Cluster::described("[[user]]\ntype = \"CO\"\nname = \"Admin\"\npassword = \"admin_pwd\"\n");
     let line =
@@ -183,7 +184,7 @@ fn a_new_cluster_is_activated_once() {
 }
 
 #[test]
-fn lists_look_as_published() {
+fn user_list_and_hsm_info_match_the_published_output() {
     // The published cluster has HSMs of the older type.
     let cluster = Cluster::described("hsm_type = \"hsm1.medium\"\n");
     let users = Answer::new(cluster.run(None, "user list").stdout());
@@ -192,7 +193,7 @@ fn lists_look_as_published() {
     assert_eq!(user(&users), user(&published));
     let hsms = Answer::new(cluster.run(None, "cluster hsm-info").stdout());
     assert_eq!(hsms.json["data"]["hsms"].as_array().unwrap().len(), 3);
-    // The published cluster has one.
+    // The published cluster has only one HSM, so compare just the first.
     let (mut lines, end) =
         (hsms.text.lines().take(15).collect::<Vec<_>>(), ["      }", "    ]", "  }", "}"]);
     lines.extend(end);

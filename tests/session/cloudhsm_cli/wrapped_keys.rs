@@ -8,7 +8,7 @@ const RSA: &str = "key generate-asymmetric-pair rsa --modulus-size-bits 2048 --p
     --private-attributes unwrap=true";
 
 #[test]
-fn every_mechanism_brings_a_key_back() {
+fn wrap_and_unwrap_round_trip_with_every_mechanism() {
     // FIPS mode refuses the last mechanism.
     let cluster = Cluster::described("fips_mode = false");
     cluster.succeed(OWNER, RSA);
@@ -17,7 +17,7 @@ fn every_mechanism_brings_a_key_back() {
         cluster.succeed(OWNER, "key generate-symmetric aes --label payload --key-length-bytes 16");
     let check_value = payload.text_at("/data/key/attributes/check-value");
     let oaep = "--hash-function sha256 --mgf mgf1-sha256";
-    // The lengths are those of the published answers.
+    // The expected lengths come from published responses.
     for (mechanism, options, length) in [
         ("aes-gcm", "--tag-length-bits 64 --aad 0xab", 24),
         ("cloudhsm-aes-gcm", "--tag-length-bits 64", 36),
@@ -35,7 +35,7 @@ fn every_mechanism_brings_a_key_back() {
         let keys =
             format!("--payload-filter attr.label=payload --wrapping-filter attr.label={wrapping}");
         let wrapped = cluster.succeed(OWNER, &format!("key wrap {mechanism} {keys} {options}"));
-        // AWS writes these two with hyphens.
+        // For these two mechanisms, AWS's JSON member names use hyphens instead of underscores.
         let has_oaep = ["rsa-aes", "rsa-oaep"].contains(&mechanism);
         let name = |name: &str| if has_oaep { name.replace('_', "-") } else { name.to_owned() };
         let data = wrapped.text_at(&format!("/data/{}", name("wrapped_key_data")));
@@ -65,7 +65,7 @@ fn every_mechanism_brings_a_key_back() {
 }
 
 #[test]
-fn public_keys_come_in_and_go_out_as_files() {
+fn pem_import_and_generate_file_round_trip() {
     let cluster = Cluster::new();
     cluster.scratch.write("in.pem", keys::file("rsa.pub"));
     let import = "key import pem --path in.pem --label imported --key-type-class";
@@ -87,10 +87,10 @@ fn public_keys_come_in_and_go_out_as_files() {
     assert!(output.stdout().contains(&format!("{handle:x}")), "{}", output.stdout());
 }
 
-/// Imports a private key. There is no import in plain text, so openssl wraps it.
+/// Private keys can't be imported as plaintext, so OpenSSL wraps the key first.
 #[test]
 #[ignore = "needs the openssl command"]
-fn a_private_key_that_openssl_wrapped_comes_in() {
+fn private_key_wrapped_by_openssl_can_be_unwrapped() {
     let cluster = Cluster::new();
     cluster.succeed(OWNER, RSA);
     cluster.succeed(

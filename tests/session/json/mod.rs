@@ -14,11 +14,11 @@ use serde_json::{Value, json};
 /// A cluster outside FIPS mode, so that every command can succeed.
 const CLUSTER: &str = "fips_mode = false\n";
 
-/// The wrapping key, whose bytes must be in no object; and a wrong password.
+/// The wrapping key. Neither it nor `WRONG_PASSWORD` may appear in any JSON output.
 const SECRET_KEY: &[u8; 32] = b"wrapping key that nobody may see";
 const WRONG_PASSWORD: &str = "wr0ng_pwd";
 
-/// Every command, with success if it can succeed.
+/// A script that runs every command, successfully where possible.
 const SUCCESSES: &str = "
 loginStatus
 listUsers
@@ -73,7 +73,7 @@ logoutHSM
 exit
 ";
 
-/// Every command, with a failure if it can fail.
+/// A script in which every command that can fail does so.
 const FAILURES: &str = "
 loginHSM -u CU -s example_user -p wr0ng_pwd
 loginHSM -u CU -s example_user
@@ -167,7 +167,7 @@ fn scratch() -> Scratch {
     scratch
 }
 
-/// The objects of a run, each of which the schema allows.
+/// Parses each line of `output` as JSON, and validates it against the schema.
 fn objects(output: &str) -> Vec<Value> {
     let schema = schema();
     let object = |line: &str| {
@@ -179,8 +179,8 @@ fn objects(output: &str) -> Vec<Value> {
     output.lines().map(object).collect()
 }
 
-/// Checks that a message is one line of the client, without the result line, and that failures have
-/// one.
+/// Checks that each message is a single trimmed line other than the `returned` line, and that a
+/// failure with no code or result has a message.
 fn check_words(object: &Value) {
     let told = |name: &str| object[name].as_array().cloned().unwrap_or_default();
     for message in told("messages").iter().chain(&told("details")) {
@@ -228,8 +228,8 @@ fn every_command_succeeds_and_fails_as_the_schema_says() {
             seen[1] |= object["ok"] == false;
         }
     }
-    // These need neither words nor a login, so they never fail. approveToken needs an approver to
-    // succeed.
+    // These take no arguments and need no login, so they never fail. `approveToken` can't succeed
+    // without an approver.
     let never_fail = ["listAttributes", "listECCCurveIds"];
     for command in COMMANDS {
         let [succeeds, fails] = seen.get(command.name()).copied().unwrap_or_default();
@@ -242,7 +242,7 @@ fn every_command_succeeds_and_fails_as_the_schema_says() {
     assert_eq!(named("help")["result"]["commands"].as_array().unwrap().len(), COMMANDS.len());
     let unknown = json!(["unknown command; type help to list the commands"]);
     let unknown: Vec<_> = failed.iter().filter(|object| object["details"] == unknown).collect();
-    // It may be a password, typed in the wrong place.
+    // An unknown command isn't echoed, because it may be a password typed in the wrong place.
     assert_eq!(unknown.len(), 1);
     assert_eq!(unknown[0]["command"], Value::Null);
     assert!(!unknown[0].to_string().contains("nothing"));
@@ -251,7 +251,7 @@ fn every_command_succeeds_and_fails_as_the_schema_says() {
 }
 
 #[test]
-fn what_the_client_says_is_told_line_by_line() {
+fn json_messages_have_one_entry_per_line_in_both_dialects() {
     let lines = format!(
         "{LOGIN}\ngenECCKeyPair -i 2 -l x\ngenRSAKeyPair -m 2048 -e 65537 -l x\n\
          sign -f message -k 9 -m 3 -out signature\nsign -f message -k 9 -m 17 -out x\n\
@@ -345,7 +345,7 @@ fn what_the_client_says_is_told_line_by_line() {
 }
 
 #[test]
-fn values_are_those_of_the_text() {
+fn json_values_match_the_text_output() {
     let (scratch, objects) = run(SUCCESSES);
     let result = |command: &str| {
         let object = objects.iter().find(|object| object["command"] == command).unwrap();
@@ -368,7 +368,7 @@ fn values_are_those_of_the_text() {
 }
 
 #[test]
-fn no_object_has_a_secret() {
+fn json_output_contains_no_keys_or_passwords() {
     let scratch = scratch();
     let mut printed = String::new();
     for lines in [SUCCESSES, FAILURES] {
@@ -390,7 +390,7 @@ fn no_object_has_a_secret() {
 }
 
 #[test]
-fn polling_and_rolling_back_are_lists() {
+fn polls_and_rollback_are_reported_as_arrays() {
     let scratch = Scratch::new();
     let options = ["--ephemeral", "--clock", "virtual", "--output", "json"];
     let fault = ["--fault", "node 2 synchronization_delay 5000"];
@@ -408,7 +408,7 @@ fn polling_and_rolling_back_are_lists() {
 }
 
 #[test]
-fn every_way_to_run_prints_objects_alone() {
+fn every_mode_prints_only_json_objects() {
     let scratch = Scratch::new();
     let json = ["--ephemeral", "--dialect", "v3", "--echo", "--output", "json"];
     let run = |more: &[&str]| scratch.run(&[&json[..], more].concat(), "");
@@ -449,7 +449,7 @@ fn every_way_to_run_prints_objects_alone() {
 }
 
 #[test]
-fn groups_print_their_objects_in_order() {
+fn batched_commands_print_their_objects_in_order() {
     let scratch = Scratch::new();
     let lines: String =
         (0..500).map(|number| format!("genECCKeyPair -i 2 -l k{number}\n")).collect();
@@ -464,7 +464,7 @@ fn groups_print_their_objects_in_order() {
 }
 
 #[test]
-fn the_documentation_has_objects_of_the_schema_and_names_every_command() {
+fn json_reference_matches_the_output_and_lists_every_command() {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/json.md");
     let text = std::fs::read_to_string(file).unwrap();
     let examples: Vec<_> = text.lines().filter(|line| line.starts_with("{\"schema")).collect();
@@ -477,7 +477,7 @@ fn the_documentation_has_objects_of_the_schema_and_names_every_command() {
 }
 
 #[test]
-fn the_schema_refuses_what_is_wrong() {
+fn schema_rejects_invalid_objects() {
     let schema = schema();
     let good = json!({ "schema": 1, "command": "verify", "ok": true, "code": 0, "text": "x", "result": { "valid": true } });
     assert_eq!(schema.check(&good), Ok(()));

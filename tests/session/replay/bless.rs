@@ -177,7 +177,7 @@ fn blessing_warns_only_about_failures_that_are_new() {
 }
 
 #[test]
-fn a_wrong_password_is_sent_only_for_a_refused_login() {
+fn masked_password_replays_as_wrong_only_if_recorded_as_rejected() {
     let scratch = Scratch::new();
     let faulty = record(&scratch, &["--fault", "login: code 0xbc"], "findKey");
     for text in [

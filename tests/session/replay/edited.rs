@@ -27,7 +27,7 @@ fn trimmed_lines_and_empty_lines_around_comments_pass_unless_the_layout_is_exact
 }
 
 #[test]
-fn a_near_miss_of_a_setting_is_reported_and_prose_is_not() {
+fn misspelled_setting_is_reported_but_a_comment_is_not() {
     let scratch = Scratch::new();
     for line in ["#fault: node 1 down", "# Fault : node 1 down", "# fault node 1 down"] {
         let (status, _, told) = replayed(&scratch, format!("# A title\n{line}\n{SESSION}"));
@@ -125,7 +125,7 @@ fn a_prepared_key_keeps_its_own_handle_if_the_recording_has_it() {
 }
 
 #[test]
-fn prepared_keys_take_the_handles_of_a_transcript_of_the_user_tool() {
+fn prepared_keys_take_the_handles_of_a_mgmt_util_transcript() {
     let scratch = Scratch::new();
     let before = "genSymKey -t 31 -s 32 -l x";
     scratch.as_user(&[], before);

@@ -52,7 +52,7 @@ fn a_difference_is_shown_with_its_lines_and_can_be_blessed() {
 }
 
 #[test]
-fn what_cannot_be_replayed_is_told_with_its_line() {
+fn invalid_recording_is_reported_with_its_line_number() {
     let scratch = Scratch::new();
     scratch.write("kept", "kept");
     let cut = &SESSION[..SESSION.find("violates").unwrap()];
@@ -97,7 +97,7 @@ fn what_cannot_be_replayed_is_told_with_its_line() {
         assert_eq!(status, 2, "{text}: {printed}{told}");
         assert!(told.contains(reason), "{text}: {told}");
     }
-    // A word with both kinds of quotes, on a line that must be changed for its handle.
+    // An argument with both kinds of quotes must survive when replay rewrites the line's handles.
     let lines = "# before: loginHSM -u CU -s example_user -p example_pwd\n\
                  Command: genSymKey -t 31 -s 32 -l x -sess\n\n\
                  \tSymmetric Key Created.  Key Handle: 77\n\n\
@@ -106,7 +106,7 @@ fn what_cannot_be_replayed_is_told_with_its_line() {
     assert_eq!(status, 1);
     assert!(printed.contains("x\" -out /tmp/kmu-xy'"), "{printed}");
     assert!(!std::path::Path::new("/tmp/kmu-xy'\"").exists());
-    // A value in a file is a handle only if it is a number; a line may end early.
+    // A value in a file counts as a handle only if it is a number. A line may end before its value.
     let lines = "# file: f Key handle : 1' -out ../kept \"\n# role: sessions\n\
                  Command: Error2String -r 0\n\nsession_handle \n$ cat f\nKey handle : 7\n\
                  Command: getKeyInfo -k 7\nCommand: exit\n";
@@ -127,7 +127,7 @@ fn what_cannot_be_replayed_is_told_with_its_line() {
 }
 
 #[test]
-fn the_environment_is_no_part_of_a_recording() {
+fn dialect_option_overrides_the_environment_in_a_replay() {
     let scratch = Scratch::new();
     scratch.write("s.txt", format!("# kmu: --seed 1\n{SESSION}"));
     let program = env!("CARGO_BIN_EXE_kmu");
@@ -136,7 +136,7 @@ fn the_environment_is_no_part_of_a_recording() {
 }
 
 #[test]
-fn a_question_that_was_answered_on_a_later_line_is_answered_so() {
+fn prompt_answered_after_an_empty_line_replays() {
     let scratch = Scratch::new();
     let lines = format!("{LOGIN}\ngenSymKey -t 31 -s 32 -l x -sess\nsetAttribute -o 7 -a 1\n\n1\n");
     scratch.run(&["--ephemeral", "record", "s.txt"], &lines).succeeded();
@@ -144,7 +144,7 @@ fn a_question_that_was_answered_on_a_later_line_is_answered_so() {
 }
 
 #[test]
-fn handles_of_v3_are_matched_by_role_and_lengths_of_keys_are_free() {
+fn replay_matches_handles_by_role_and_ignores_encoded_key_lengths() {
     let scratch = Scratch::new();
     let lines = format!(
         "{LOGIN}\ngenRSAKeyPair -m 2048 -e 65537 -l x\nexportPrivateKey -k 10 -w 4 -out key.pem\n\
@@ -167,7 +167,7 @@ fn handles_of_v3_are_matched_by_role_and_lengths_of_keys_are_free() {
 }
 
 #[test]
-fn a_key_that_a_changed_line_makes_takes_no_handle_of_the_recording() {
+fn key_from_an_edited_line_does_not_take_a_recorded_handle() {
     let scratch = Scratch::new();
     let secret = |label: &str| format!("genSymKey -t 31 -s 32 -l {label}");
     let lines = format!(
@@ -197,7 +197,7 @@ fn a_key_that_a_changed_line_makes_takes_no_handle_of_the_recording() {
 }
 
 #[test]
-fn an_answer_that_is_no_number_is_not_recorded() {
+fn invalid_answer_to_a_prompt_is_masked_in_the_recording() {
     let scratch = Scratch::new();
     let lines = format!(
         "{LOGIN}\ngenECCKeyPair -i 2 -l x -sess\nsetAttribute -o 7 -a 1\n\
@@ -211,7 +211,7 @@ fn an_answer_that_is_no_number_is_not_recorded() {
     assert!(recording.contains("# A line is left out here: it has control characters\n"));
     let recording_of_default = recording.clone();
     assert_eq!(replayed(&scratch, recording).1, "ok    s.txt\n");
-    // It is the same under another name and in another environment.
+    // `KMU_PROFILE` doesn't affect the replay.
     scratch.write("s.txt", &recording_of_default);
     let mut elsewhere = scratch.command(&["replay", "s.txt"]);
     let finished = elsewhere.env("KMU_PROFILE", "azure").output().unwrap();
@@ -225,7 +225,7 @@ fn an_answer_that_is_no_number_is_not_recorded() {
 }
 
 #[test]
-fn nothing_is_read_elsewhere() {
+fn replay_cannot_read_files_outside_its_directory() {
     let scratch = Scratch::new();
     scratch.write("outside", "not for the replay");
     std::fs::create_dir(scratch.path("inside")).unwrap();
@@ -242,7 +242,7 @@ fn nothing_is_read_elsewhere() {
     assert!(printed.contains("line 1: link: links to a file outside"), "{printed}");
     let (status, printed) = inside(format!("# copy: good\n\n$ cat good\nplain\n{SESSION}"));
     assert_eq!(status, 0, "{printed}");
-    // The command reads no template that is longer than 1 MiB.
+    // `approveToken` doesn't read a template larger than 1 MiB.
     let template = format!("Token File Path = {};\n", scratch.path("outside").display());
     for (length, expected) in [(1 << 20, 2), ((1 << 20) + 1, 1), (65 << 20, 1)] {
         let rest = "#".repeat(length - template.len());
@@ -309,7 +309,7 @@ fn a_recording_names_the_files_that_its_session_reads() {
 }
 
 #[test]
-fn recording_warns_of_what_a_replay_lacks() {
+fn record_warns_about_files_and_keys_that_a_replay_will_lack() {
     let scratch = Scratch::new();
     scratch.write("message", "a message");
     std::fs::create_dir(scratch.path("golden")).unwrap();
@@ -329,7 +329,7 @@ fn recording_warns_of_what_a_replay_lacks() {
     assert_eq!(scratch.run(&["replay", "--files", ".", "golden/s.txt"], "").status(), 0);
     let told = record(&["--ephemeral"], &sign(&path));
     assert!(told.contains(&format!("a replay can't use {path}")), "{told}");
-    // A new cluster is like that of the replay; a used one isn't.
+    // A replay starts with an empty cluster, so only a cluster that has keys gets a warning.
     assert_eq!(record(&["--state", "state"], "findKey").matches("replay").count(), 0);
     scratch.run(&["--state", "state"], format!("{LOGIN}\n{pair}\n"));
     let told = record(&["--state", "state"], "findKey");
@@ -350,7 +350,7 @@ fn recordings_name_only_files_that_a_replay_can_read() {
         (names, told, replayed.status())
     };
     scratch.write("message", "a message");
-    // A command that fails leaves the file that it would have written.
+    // A failed command leaves its output file untouched.
     scratch.write("old", "old");
     let (names, told, status) = record(&format!("{pair}\nsign -f message -k 99 -m 17 -out old"));
     assert_eq!((names, told.contains("replay"), status), (vec!["message".into()], false, 0));
@@ -361,7 +361,7 @@ fn recordings_name_only_files_that_a_replay_can_read() {
     let (names, _, _) = record(&format!("{pair}\nexportPubKey -k 6 -out s.txt"));
     assert_eq!(names.len(), 0);
     assert!(scratch.read("s.txt").contains("Command:  exportPubKey -k 6 -out s.txt\n"));
-    // What is read first and then overwritten isn't there any more.
+    // An input file that is later overwritten won't be there for the replay.
     let overwritten =
         format!("{pair}\nsign -f message -k 7 -m 17 -out s\nexportPubKey -k 6 -out message");
     let (names, told, _) = record(&overwritten);
@@ -377,7 +377,7 @@ fn recordings_name_only_files_that_a_replay_can_read() {
 }
 
 #[test]
-fn a_login_that_had_no_terminal_has_none_in_the_replay() {
+fn hpswd_error_without_a_terminal_replays() {
     let scratch = Scratch::new();
     let recording = "Command:  loginHSM -u CU -s example_user -hpswd\n\n        Enter password: \n        \
                      Error: -hpswd needs a terminal to read the password from.\n\nCommand:  exit\n";
@@ -386,7 +386,7 @@ fn a_login_that_had_no_terminal_has_none_in_the_replay() {
 }
 
 #[test]
-fn output_without_commands_is_no_recording() {
+fn output_without_echoed_commands_is_rejected() {
     let scratch = Scratch::new();
     for (tool, lines) in [
         (&[][..], format!("{LOGIN}\ngenECCKeyPair -i 2 -l x\nexit\n")),
@@ -420,7 +420,7 @@ fn a_recording_has_no_password_and_replays() {
 }
 
 #[test]
-fn what_can_not_be_a_password_is_none_in_the_replay() {
+fn passwords_of_invalid_length_are_masked_and_still_replay() {
     let scratch = Scratch::new();
     for password in ["\"\"", "tiny", &"long".repeat(9)] {
         let keys = format!("loginHSM -u CU -s example_user -p {password}\n").repeat(5);
@@ -439,7 +439,7 @@ fn what_can_not_be_a_password_is_none_in_the_replay() {
 }
 
 #[test]
-fn a_recording_takes_no_mode() {
+fn record_rejects_singlecmd() {
     let scratch = Scratch::new();
     let finished =
         scratch.run(&["--ephemeral", "record", "s.txt", "singlecmd", "listECCCurveIds"], "");

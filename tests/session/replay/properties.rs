@@ -27,7 +27,8 @@ const FAULTS: [&str; 7] = [
     "# a comment",
 ];
 
-/// Lines for `key_mgmt_util`. KEY stands for a handle, and PASSWORD for that of the crypto users.
+/// Lines for `key_mgmt_util`. `KEY` stands for a handle, and `PASSWORD` for the crypto users'
+/// password.
 const KEY_LINES: [&str; 52] = [
     "genECCKeyPair -i 2 -l ec",
     "genECCKeyPair -i 1 -l '# fault: x' -sess",
@@ -83,7 +84,7 @@ const KEY_LINES: [&str; 52] = [
     "",
 ];
 
-/// The same for `cloudhsm_mgmt_util`. A line that is no answer makes a question repeat.
+/// Lines for `cloudhsm_mgmt_util`. A prompt repeats until it gets a valid answer.
 const USER_LINES: [&str; 19] = [
     "listUsers",
     "createUser CU carol hunter2_carol\ny",
@@ -146,7 +147,7 @@ impl Session {
             let line = rng.pick(if is_for_users { &USER_LINES[..] } else { &KEY_LINES });
             lines += &(line.replace("KEY", &(6 + rng.below(5)).to_string()) + "\n");
         }
-        // The input may end at a question.
+        // The input may end while a command is prompting.
         lines += *rng.pick(&["", "exit\n", "setAttribute -o 6 -a 1\n", "deleteUser CU nobody\n"]);
         let lines =
             lines.replace("PASSWORD", if has_cluster { "hunter2_pwd" } else { "example_pwd" });
@@ -175,7 +176,7 @@ impl Session {
         }
         if is_typed {
             let mut terminal = crate::support::pty::Pty::spawn(command.env("TERM", "dumb"), None);
-            // Ctrl-D ends a question, and then the session.
+            // The first Ctrl-D ends any pending prompt, and the second ends the session.
             terminal.send(format!("{}\x04\x04", self.lines)).wait();
         } else {
             let input = std::fs::File::open(scratch.write("input", &self.lines)).unwrap();
@@ -263,8 +264,8 @@ fn every_change_to_a_new_recording_fails_its_replay() {
     assert!(unnoticed.is_empty(), "{unnoticed:#?}");
 }
 
-/// Each line of output removed, and each number in it changed unless it is random. A change is the
-/// index of a line, and the line that replaces it.
+/// Returns the mutations to try: deleting each output line, and changing its numbers unless they
+/// are random. Each is a line index and the replacement line, or `None` to delete it.
 fn changes_of(lines: &[&str], is_seeded: bool) -> Vec<(usize, Option<String>)> {
     let is_input = |line: &str| {
         // The asterisks are a masked answer to a question.

@@ -5,7 +5,7 @@ use crate::support::repl::{Repl, wait_until};
 use crate::support::{Finished, LOGIN, Scratch};
 
 #[test]
-fn swapped_handles_fail() {
+fn recording_with_swapped_handles_fails_to_replay() {
     let scratch = Scratch::new();
     let recording = record(&scratch, &[], "genECCKeyPair -i 2 -l x");
     let swapped = recording.replace("6    private key handle: 7", "7    private key handle: 6");
@@ -160,7 +160,7 @@ fn record_says_why_a_session_may_not_replay() {
 }
 
 #[test]
-fn a_comment_keeps_no_password_of_another_tool() {
+fn passwords_for_any_tool_are_masked_in_comments() {
     let scratch = Scratch::new();
     let comments = "#createUser CU carol hunter2_pwd\n# loginHSM CO admin hunter2_pwd\n\
                     # login --username bob --password hunter2_pwd\n\
@@ -267,7 +267,7 @@ fn replay_warns_of_options_that_the_recording_overrides() {
 }
 
 #[test]
-fn a_command_that_uses_the_recording_gets_the_right_reason() {
+fn command_cannot_read_or_write_the_active_recording() {
     for line in ["exportPubKey -k 6 -out s.txt", "sign -f ./s.txt -k 7 -m 17 -out s"] {
         let script = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x\n{line}\n");
         let errors = Scratch::new().run(&["--ephemeral", "record", "s.txt"], script).stderr();

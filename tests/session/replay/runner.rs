@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::{SESSION, record};
 use crate::support::{Finished, LOGIN, Scratch};
 
-/// A directory `golden` with a recording that passes, one that differs, and files that are none.
+/// Creates a directory `golden` with a passing recording, a failing one, and some other files.
 fn suite() -> Scratch {
     let scratch = Scratch::new();
     std::fs::create_dir_all(scratch.path("golden/a")).unwrap();
@@ -22,7 +22,7 @@ fn suite() -> Scratch {
 }
 
 #[test]
-fn a_directory_is_searched_and_the_run_ends_with_what_to_do() {
+fn directory_replay_ends_with_a_summary_and_a_bless_command() {
     let scratch = suite();
     let bless = r"kmu replay --bless --allow-shell 'golden/a/it'\''s.txt'";
     let failure = "FAIL  golden/a/it's.txt: 1 command differs\n";
@@ -85,7 +85,7 @@ fn a_diff_shows_whitespace_and_has_colors_only_on_a_terminal() {
 }
 
 #[test]
-fn labels_stay_text_in_every_report() {
+fn labels_are_escaped_in_every_report_format() {
     let scratch = Scratch::new();
     let label = "::error::<a>&\"100%\"]]>##[group]";
     let recording = record(
@@ -143,7 +143,7 @@ fn labels_stay_text_in_every_report() {
 }
 
 #[test]
-fn files_are_in_the_temporary_directory_and_a_signal_removes_them() {
+fn replay_files_go_in_tmpdir_and_are_removed_on_a_signal() {
     let scratch = Scratch::new();
     let recording = format!(
         "# kmu: --clock system\n# fault: findKey: delay 600000\n# before: {LOGIN}\n\

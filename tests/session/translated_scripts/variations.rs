@@ -6,7 +6,7 @@ use crate::support::rng::stride;
 
 const LOGIN: &str = "loginHSM -u CU -s example_user -p example_pwd";
 
-/// What can stand before a tool, for one command and for a session.
+/// Prefixes for a tool call that work for both single commands and sessions.
 const BEFORE: [&str; 10] = [
     "KMU_STATE=$HOME/other ",
     "NOTE='a b' KMU_STATE=\"$HOME/other\" ",
@@ -20,7 +20,7 @@ const BEFORE: [&str; 10] = [
     "cd .. && ",
 ];
 
-/// What can stand before a single command only.
+/// Prefixes that are used only with single commands.
 const BEFORE_ONE: [&str; 5] = [
     "time ",
     "time -p timeout 60 ",
@@ -29,15 +29,15 @@ const BEFORE_ONE: [&str; 5] = [
     "env -i HOME=$HOME PATH=$PATH TOOLS=$TOOLS SHOWN=$SHOWN KMU_STATE=$HOME/other ",
 ];
 
-/// What can stand after a tool, on the same line or later.
+/// Suffixes for any tool call.
 const AFTER: [&str; 5] =
     [" > /dev/null 2>&1", " 2> errors", " # one key", " & wait", "; echo over"];
 
-/// What can stand after a session only, because kmu knows its exit status.
+/// Suffixes that use the exit status, which `translate` can predict only for sessions.
 const AFTER_SESSION: [&str; 4] =
     [" && echo yes", " || echo no", " > /dev/null && echo yes", "; echo $?"];
 
-/// The ways to give commands to a tool. `TOOL` is the tool with all that stands around it.
+/// Ways to feed commands to a tool. `TOOL` stands for the tool and its prefix.
 const INPUTS: [&str; 11] = [
     "TOOL <<END{AFTER}\n{LINES}\nEND\n",
     "TOOL <<'END OF LIST'{AFTER}\n{LINES}\nEND OF LIST\n",
@@ -53,7 +53,7 @@ const INPUTS: [&str; 11] = [
     "echo -e \"${LINES_WITH_SIGNS}\" | TOOL{AFTER}\n",
 ];
 
-/// The inputs that every shell understands.
+/// The number of leading `INPUTS` that work in any POSIX shell.
 const PORTABLE: usize = 8;
 
 fn single(before: &str, after: &str) -> String {
@@ -77,7 +77,7 @@ fn scripts() -> Vec<String> {
         add("sh", single(before, ""));
     }
     AFTER.iter().for_each(|after| add("sh", single("", after)));
-    // Each input meets some of the others, and all others meet an input.
+    // Cycle through the inputs so that each prefix and suffix is tested once.
     let around = BEFORE.iter().map(|before| (*before, ""));
     let around = around.chain(AFTER.iter().chain(&AFTER_SESSION).map(|after| ("", *after)));
     for ((before, after), input) in around.zip(INPUTS[..PORTABLE].iter().cycle()) {
@@ -96,7 +96,7 @@ fn scripts() -> Vec<String> {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn nothing_around_a_call_is_lost() {
+fn translation_preserves_the_shell_context_of_a_call() {
     check_all(scripts().into_iter().step_by(stride()).collect(), |script| {
         let translation = translate_text(script.as_bytes());
         let new = translation.stdout();
@@ -112,7 +112,7 @@ fn nothing_around_a_call_is_lost() {
     });
 }
 
-/// These depend on what the new tool does differently.
+/// These scripts depend on output or exit statuses that differ in `cloudhsm-cli`.
 #[test]
 fn unfinished_translations_are_valid_scripts() {
     let single_after = ["> file", "| grep -c Node", "&& echo yes", "|| exit 1", "; echo $?"];
