@@ -15,17 +15,17 @@ use kmu_hsm::{MessageScheme, SignatureScheme};
 use super::key_kind::KeyKind;
 use super::vendor;
 
-/// The limit for the data of a call, in bytes. No real program needs more.
+/// The default limit on the input of one call, in bytes. No real program needs more.
 pub const MAX_DATA: usize = 1 << 30;
 
-/// The keys of a mechanism.
+/// The kinds and sizes of keys that a mechanism works with.
 #[derive(Clone, Copy)]
 pub struct MechanismKeys {
     /// The kind of the private or secret key.
     pub private: KeyKind,
-    /// The kind of the public key, or again of the secret key.
+    /// The kind of the public key. Equal to `private` for a symmetric mechanism.
     pub public: KeyKind,
-    /// The smallest and the largest size, in bits for RSA and EC and in bytes otherwise.
+    /// The minimum and maximum key size, in bits for RSA and EC and in bytes otherwise.
     pub sizes: (CK_ULONG, CK_ULONG),
 }
 
@@ -52,14 +52,14 @@ const DES3: MechanismKeys = secret(KeyKind::Des3, 24, 24);
 pub const GENERIC: MechanismKeys = secret(KeyKind::Generic, 1, 800);
 const NONE: MechanismKeys = secret(KeyKind::Generic, 0, 0);
 
-/// How a mechanism signs, or authenticates.
+/// How a mechanism computes a signature or MAC.
 #[derive(Clone, Copy)]
 pub enum Signs {
-    /// It hashes a message, and signs the hash.
+    /// Hashes the message and signs the hash.
     Message(HashScheme, Hash),
-    /// It signs the data of the program.
+    /// Passes the caller's data to the scheme without hashing it first.
     Data(SignatureScheme),
-    /// RSA-PSS, whose parameter has the salt. It hashes a message, or signs a finished hash.
+    /// RSA-PSS, with the salt length in the parameter. With `None`, the input is already a hash.
     Pss(Option<Hash>),
     /// Ed25519, or Ed25519ph if the parameter says so.
     Edwards,
@@ -73,13 +73,13 @@ pub enum Encrypts {
     CbcPadded,
     Counter,
     Gcm,
-    /// AES-GCM with the initialization vector in front of the data.
+    /// AES-GCM with the IV prepended to the ciphertext.
     GcmWithVector,
     RsaPkcs1,
     RsaOaep,
     /// RSA without padding.
     RsaBlock,
-    /// With the AES key wrap that the mechanism wraps keys with.
+    /// AES key wrap, applied to data instead of a key.
     KeyWrap,
 }
 
@@ -93,7 +93,7 @@ pub enum Wraps {
     Cipher,
 }
 
-/// The parameter of a mechanism.
+/// The C type of a mechanism's parameter.
 #[derive(Clone, Copy)]
 pub enum ParameterType {
     /// Nothing, or a structure without pointers.
@@ -110,22 +110,22 @@ pub enum ParameterType {
     Counter,
 }
 
-/// A row of the list.
+/// A row of the mechanism table.
 pub struct Mechanism {
-    /// Its number.
+    /// The `CKM_*` constant.
     pub number: CK_MECHANISM_TYPE,
-    /// Its sizes and uses, as `C_GetMechanismInfo` reports them.
+    /// The key sizes and flags that `C_GetMechanismInfo` reports.
     pub info: CK_MECHANISM_INFO,
-    /// The keys that it makes or needs.
+    /// The keys that the mechanism generates or uses.
     pub keys: MechanismKeys,
     pub parameter: ParameterType,
     pub digests: Option<Hash>,
     pub signs: Option<Signs>,
     pub encrypts: Option<Encrypts>,
     pub wraps: Option<Wraps>,
-    /// The most bytes of data in a call of AWS's client 5, where the HSM itself needs the data.
+    /// Client SDK 5's limit on the input of one call, in bytes, for data that is sent to the HSM.
     pub limit: usize,
-    /// Whether only a plain token has it.
+    /// Whether only a plain token supports the mechanism.
     pub is_only_standard: bool,
 }
 
@@ -151,7 +151,6 @@ impl Mechanism {
         self
     }
 
-    /// Generates keys or key pairs.
     const fn generates(self) -> Self {
         let is_secret = self.keys.private as u8 == self.keys.public as u8;
         self.with(CKF_HW | if is_secret { CKF_GENERATE } else { CKF_GENERATE_KEY_PAIR })
@@ -182,7 +181,7 @@ impl Mechanism {
         Self { wraps: Some(how), parameter, ..self }.with(CKF_HW | CKF_WRAP | CKF_UNWRAP)
     }
 
-    /// Derives keys, as its parameter says.
+    /// Marks the mechanism as a key derivation with this parameter type.
     const fn derives(self, parameter: ParameterType) -> Self {
         Self { parameter, ..self }.with(CKF_HW | CKF_DERIVE)
     }
@@ -191,12 +190,12 @@ impl Mechanism {
         Self { limit, ..self }
     }
 
-    /// Leaves the mechanism to plain tokens.
+    /// Restricts the mechanism to plain tokens.
     const fn only_standard(self) -> Self {
         Self { is_only_standard: true, ..self }
     }
 
-    /// Whether the mechanism is for this use of a key.
+    /// Whether the mechanism supports the operation that `ability` permits, such as signing.
     pub fn is_for(&self, ability: Attribute) -> bool {
         let flag = match ability {
             Attribute::Encrypt => CKF_ENCRYPT,
@@ -210,7 +209,7 @@ impl Mechanism {
         self.info.flags & flag != 0
     }
 
-    /// Whether the mechanism can use a key in this way.
+    /// Whether `key` has the right kind for this operation with the mechanism.
     pub fn accepts(&self, key: &Key, ability: Attribute) -> bool {
         let is_public = matches!(ability, Attribute::Encrypt | Attribute::Verify | Attribute::Wrap);
         let kind = if is_public { self.keys.public } else { self.keys.private };
@@ -219,7 +218,7 @@ impl Mechanism {
     }
 }
 
-/// The row of a mechanism.
+/// Looks up a mechanism by its `CKM_*` constant.
 pub fn find(number: CK_MECHANISM_TYPE) -> Option<&'static Mechanism> {
     MECHANISMS.iter().find(|row| row.number == number)
 }
@@ -240,7 +239,7 @@ use MacScheme::{Cmac, Hmac};
 use Signs::{Data, Edwards, Message, Pss};
 use Wraps::{Cipher, Mapped, With};
 
-/// Every mechanism.
+/// Every mechanism that any of the emulated libraries supports.
 #[rustfmt::skip]
 pub static MECHANISMS: &[Mechanism] = &[
     row(CKM_RSA_PKCS_KEY_PAIR_GEN, RSA).generates(),
@@ -282,7 +281,7 @@ pub static MECHANISMS: &[Mechanism] = &[
     row(CKM_AES_CTR, AES).encrypts(Counter),
     row(CKM_AES_GCM, AES).encrypts(Gcm).wraps(With(Wrapping::AesGcm)).up_to(16_224),
     row(vendor::AES_GCM, AES).encrypts(GcmWithVector).wraps(With(Wrapping::CloudHsmAesGcm)).up_to(16_224),
-    // It derives keys only as the function of SP800_108_COUNTER_KDF.
+    // CMAC derives keys only as the PRF of `SP800_108_COUNTER_KDF`.
     row(CKM_AES_CMAC, AES).signs(Data(Mac(Cmac))).derives(ParameterType::Bytes),
     row(CKM_AES_KEY_WRAP, AES).wraps(Mapped(0)),
     row(CKM_AES_KEY_WRAP_PAD, AES).wraps(Mapped(1)),
@@ -316,7 +315,7 @@ pub const SDK_3_ONLY: &[Mechanism] =
 pub const SDK_3_SINGLE_PART: &[(Hash, usize)] =
     &[(Sha1, 16_296), (Sha224, 16_264), (Sha256, 16_296), (Sha384, 16_232), (Sha512, 16_232)];
 
-/// The mechanisms that have more uses in Azure's library.
+/// The mechanisms that support more operations in Azure's library.
 #[rustfmt::skip]
 pub const AZURE_ONLY: &[Mechanism] = &[
     row(CKM_AES_CBC, AES).encrypts(Cbc).wraps(Cipher).up_to(16_272),

@@ -22,8 +22,8 @@ use super::token::Token;
 use super::vendor;
 use super::{certificates, edwards, implied_attributes, stored_objects};
 
-/// Checks the type of new keys, and the mechanism. CloudHSM looks at the type first, and some
-/// programs try another one only after its code.
+/// Checks the key type, then the mechanism. CloudHSM checks them in that order, and some programs
+/// fall back to another key type only on its exact return code.
 fn check_generator(
     rules: &Rules,
     mechanism: &RequestedMechanism<'_>,
@@ -41,7 +41,7 @@ fn check_generator(
     Ok(())
 }
 
-/// Makes a secret key.
+/// Implements `C_GenerateKey`.
 pub fn generate(
     call: Call<'_>,
     keys: &mut Vec<Handle>,
@@ -70,7 +70,7 @@ pub fn generate(
     Ok(call.created(keys, handle, key.token))
 }
 
-/// The public and the private key of a new pair.
+/// Implements `C_GenerateKeyPair`. Returns the public key's handle, then the private key's.
 pub fn generate_pair(
     call: Call<'_>,
     keys: &mut Vec<Handle>,
@@ -103,7 +103,7 @@ pub fn generate_pair(
     Ok((public, call.created(keys, pair.private, private_key.token)))
 }
 
-/// Makes a key from its value, or a certificate.
+/// Implements `C_CreateObject`: imports a key, or stores a certificate or data object.
 pub fn create(
     call: Call<'_>,
     keys: &mut Vec<Handle>,
@@ -171,7 +171,7 @@ pub fn copy(
     Ok(call.created(keys, copy, token))
 }
 
-/// The pair that a public template describes.
+/// Reads a new key pair's algorithm and size from its public key template.
 fn pair_kind(token: &Token, public: &[TemplateAttribute<'_>]) -> Result<PairKind> {
     if let Some(set) = template::find(public, vendor::PARAMETER_SET) {
         let index = usize::try_from(set.number()?).ok().and_then(|number| number.checked_sub(1));
@@ -190,7 +190,8 @@ fn pair_kind(token: &Token, public: &[TemplateAttribute<'_>]) -> Result<PairKind
     Ok(token.client.rsa_pair(modulus_bits, exponent)?)
 }
 
-/// Checks that the library copies or changes keys.
+/// Checks that the library supports the called function, `C_CopyObject` or `C_SetAttributeValue`,
+/// for keys.
 pub fn check_edits(call: Call<'_>) -> Result<()> {
     let (function, rules) = (call.function, call.token.rules);
     let is_copy = function == "C_CopyObject";

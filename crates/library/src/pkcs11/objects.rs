@@ -18,22 +18,24 @@ use super::mechanisms;
 use super::rules::Rules;
 use super::template::{boolean_attribute, boolean_type};
 
-/// The numbers that a program has for certificates and, until the logout, for keys.
+/// Maps PKCS#11 object handles to the cluster's keys and certificates. Handles of keys last until
+/// logout.
 pub struct ObjectHandles {
     handles: HashMap<CK_OBJECT_HANDLE, Handle>,
     numbers: HashMap<Handle, CK_OBJECT_HANDLE>,
     last: CK_OBJECT_HANDLE,
-    /// Whether the handles of the HSM are the numbers.
+    /// If true, programs see the HSM's own handles, and the maps stay empty.
     uses_hsm_handles: bool,
 }
 
 impl ObjectHandles {
-    /// Begins without keys. Their numbers will be above `last`, unless the HSM's handles are kept.
+    /// Creates an empty table. Object handles start above `last`, unless `uses_hsm_handles` is
+    /// true.
     pub fn new(last: CK_OBJECT_HANDLE, uses_hsm_handles: bool) -> Self {
         Self { handles: HashMap::new(), numbers: HashMap::new(), last, uses_hsm_handles }
     }
 
-    /// The number of a key.
+    /// Returns the object handle for an HSM handle, assigning one on first use.
     pub fn number(&mut self, handle: Handle) -> CK_OBJECT_HANDLE {
         if self.uses_hsm_handles {
             return handle.0 as CK_OBJECT_HANDLE;
@@ -45,31 +47,31 @@ impl ObjectHandles {
         })
     }
 
-    /// The key with a number.
+    /// Returns the HSM handle for an object handle.
     pub fn find(&self, number: CK_OBJECT_HANDLE) -> Option<Handle> {
-        // The HSM knows whether there is such a key.
+        // Leave it to the HSM to reject an unknown handle.
         let kept = self.uses_hsm_handles.then_some(Handle(number));
         kept.or_else(|| self.handles.get(&number).copied())
     }
 
-    /// Forgets a deleted key.
+    /// Invalidates the handle of a deleted object.
     pub fn forget(&mut self, handle: Handle) {
         if let Some(number) = self.numbers.remove(&handle) {
             self.handles.remove(&number);
         }
     }
 
-    /// The handles that have numbers.
+    /// The HSM handles that have been assigned an object handle.
     pub fn handles(&self) -> Vec<Handle> {
         self.numbers.keys().copied().collect()
     }
 
-    /// Forgets all keys, and keeps the certificates. Numbers are never used again.
+    /// Invalidates the handles of all keys, but not of certificates. Handles are never reused.
     pub fn clear(&mut self) {
         self.keep(&[]);
     }
 
-    /// Forgets all keys but these, and keeps the certificates.
+    /// Like `clear`, but the handles of `keys` stay valid.
     pub fn keep(&mut self, keys: &[Handle]) {
         let keys: HashSet<_> = keys.iter().collect();
         let is_kept = |handle: &Handle| StoredCertificate::has(*handle) || keys.contains(handle);
@@ -80,11 +82,11 @@ impl ObjectHandles {
 
 /// The value of an attribute.
 pub enum AttributeData {
-    /// Its bytes.
+    /// The encoded value.
     Known(Vec<u8>),
-    /// Boolean attributes of other keys, with their values.
+    /// A wrap or unwrap template, as boolean attributes and their values.
     Template(Vec<(CK_ATTRIBUTE_TYPE, bool)>),
-    /// The key's own bytes, which only the cluster can read.
+    /// Key material, which must be fetched from the cluster separately.
     Secret,
 }
 
@@ -104,7 +106,7 @@ pub fn read(
     let kind = rules.kind_of(key).ok_or(CKR_ATTRIBUTE_TYPE_INVALID)?;
     let stored = || extra_attributes::get(key, attribute).filter(|_| rules.is_standard);
     match rules.symbol(Access::Read, kind, attribute) {
-        // Tools that know no such attribute keep other values for public keys.
+        // A public key created by a tool that doesn't know `CKA_PRIVATE` may have stored false.
         b'v' if attribute == CKA_PRIVATE && rules.forces_private => {
             Ok(AttributeData::Known(vec![CK_TRUE]))
         }
@@ -124,7 +126,8 @@ fn template(key: &Key, which: Attribute) -> AttributeData {
     AttributeData::Template(key.template(which).attributes().filter_map(number).collect())
 }
 
-/// The value of an attribute that the cluster knows, or that the key hasn't stored.
+/// Encodes an attribute from the key's standard fields, or the default of an extra attribute that
+/// isn't stored.
 fn bytes(key: &Key, kind: KeyKind, attribute: CK_ATTRIBUTE_TYPE) -> Vec<u8> {
     let number = |number: u32| CK_ULONG::from(number).to_ne_bytes().to_vec();
     let boolean = |value: bool| vec![CK_BBOOL::from(value)];
@@ -141,12 +144,12 @@ fn bytes(key: &Key, kind: KeyKind, attribute: CK_ATTRIBUTE_TYPE) -> Vec<u8> {
         CKA_KEY_GEN_MECHANISM => generator(key, kind).to_ne_bytes().to_vec(),
         CKA_SIGN_RECOVER => flag(Attribute::Sign),
         CKA_VERIFY_RECOVER => flag(Attribute::Verify),
-        // The value of a public ML-DSA key is in the place of a modulus.
+        // An ML-DSA public key's value is stored in `modulus`.
         CKA_MODULUS | CKA_VALUE => key.modulus.clone(),
         CKA_MODULUS_BITS => number(key.modulus_bits),
         CKA_PUBLIC_EXPONENT => key.public_exponent.clone(),
         CKA_EC_PARAMS => curve_of(key).map_or_else(Vec::new, curve_oid),
-        // The whole SubjectPublicKeyInfo.
+        // For Ed25519, CloudHSM returns the whole SubjectPublicKeyInfo as the point.
         CKA_EC_POINT if key.is_edwards() && !kind.is_edwards() => {
             PublicKey::from_point(&ED25519, &key.modulus).map_or_else(|_| Vec::new(), |key| key.der)
         }
@@ -157,7 +160,7 @@ fn bytes(key: &Key, kind: KeyKind, attribute: CK_ATTRIBUTE_TYPE) -> Vec<u8> {
     }
 }
 
-/// The mechanism that has made a key, if it was made in the HSM.
+/// The value of `CKA_KEY_GEN_MECHANISM`, which is available only if the HSM generated the key.
 fn generator(key: &Key, kind: KeyKind) -> CK_MECHANISM_TYPE {
     let kind = key.booleans.has(Attribute::Local).then_some(kind);
     kind.and_then(mechanisms::generator).unwrap_or(CK_UNAVAILABLE_INFORMATION)

@@ -6,56 +6,56 @@ use kmu_hsm::crypto::signature::Hash;
 use super::error::{Error, Result};
 use super::mechanisms::Mechanism;
 
-/// A mechanism that the program asks for.
+/// The caller's `CK_MECHANISM`.
 pub struct RequestedMechanism<'a> {
     pub number: CK_MECHANISM_TYPE,
-    /// Its row, if a library has it.
+    /// The row in the mechanism table, or `None` for an unknown mechanism.
     pub row: Option<&'static Mechanism>,
-    /// Its parameter.
+    /// The parsed `pParameter`.
     pub parameter: Parameter<'a>,
 }
 
-/// A parameter, with the data behind its pointers.
+/// A mechanism parameter, with its pointers resolved to slices.
 #[derive(Clone, Debug, Hash)]
 pub enum Parameter<'a> {
-    /// An initialization vector, a structure without pointers, or nothing.
+    /// An IV, a structure without pointers, or nothing.
     Bytes(&'a [u8]),
     /// `CK_GCM_PARAMS`.
     Gcm {
-        /// The initialization vector; `None` for a NULL pointer.
+        /// The IV, or `None` for a NULL pointer.
         iv: Option<&'a [u8]>,
-        /// Data that are authenticated and not encrypted.
+        /// The additional authenticated data (AAD).
         additional_data: &'a [u8],
-        /// Bits of the tag.
+        /// The tag length in bits.
         tag_bits: CK_ULONG,
     },
     /// `CK_RSA_PKCS_OAEP_PARAMS`.
     Oaep(OaepParameters<'a>),
-    /// `CK_RSA_AES_KEY_WRAP_PARAMS`: the bits of the AES key, and the parameters of RSA-OAEP.
+    /// `CK_RSA_AES_KEY_WRAP_PARAMS`: the AES key size in bits, and the RSA-OAEP parameters.
     RsaAes(CK_ULONG, OaepParameters<'a>),
     /// `CK_ECDH1_DERIVE_PARAMS`.
     Ecdh {
         /// The key derivation function.
         function: CK_EC_KDF_TYPE,
-        /// The information that both sides share.
+        /// The shared info for the KDF.
         shared_info: &'a [u8],
-        /// The other side's public key.
+        /// The peer's public point.
         point: &'a [u8],
     },
-    /// `CK_SP800_108_KDF_PARAMS`: the function, and its input.
+    /// `CK_SP800_108_KDF_PARAMS`: the PRF and its data parameters.
     Counter(CK_MECHANISM_TYPE, Vec<(CK_ULONG, &'a [u8])>),
 }
 
 /// The parameters of RSA-OAEP.
 #[derive(Clone, Copy, Debug, Hash)]
 pub struct OaepParameters<'a> {
-    /// The hash function, and that of the mask.
+    /// The `hashAlg` and `mgf` fields.
     pub functions: (CK_MECHANISM_TYPE, CK_RSA_PKCS_MGF_TYPE),
     /// The label; `None` for a NULL pointer.
     pub label: Option<&'a [u8]>,
 }
 
-/// The hash functions with the numbers that parameters have for them and their masks.
+/// Each hash function with its `CKM_*` and `CKG_MGF1_*` constants.
 const HASHES: [(CK_MECHANISM_TYPE, CK_RSA_PKCS_MGF_TYPE, Hash); 5] = [
     (CKM_SHA_1, CKG_MGF1_SHA1, Hash::Sha1),
     (CKM_SHA224, CKG_MGF1_SHA224, Hash::Sha224),
@@ -69,7 +69,7 @@ pub fn invalid(reason: &'static str) -> Error {
     Error::new(CKR_MECHANISM_PARAM_INVALID, reason)
 }
 
-/// The function of a hash and its mask, which must be the same.
+/// Returns the hash function that `hashAlg` and `mgf` specify. They must agree.
 pub fn common_hash(functions: (CK_MECHANISM_TYPE, CK_RSA_PKCS_MGF_TYPE)) -> Result<Hash> {
     let row = HASHES.iter().find(|(number, mask, _)| (*number, *mask) == functions);
     let (.., hash) =
@@ -94,18 +94,18 @@ impl<'a> RequestedMechanism<'a> {
         }
     }
 
-    /// The numbers of a structure that has nothing else.
+    /// Parses a parameter that consists of exactly `COUNT` `CK_ULONG`s.
     pub fn numbers<const COUNT: usize>(&self) -> Result<[CK_ULONG; COUNT]> {
         numbers(self.bytes()?).ok_or_else(|| invalid("the parameter has the wrong length"))
     }
 }
 
-/// The first number, and the rest.
+/// Splits a `CK_ULONG` off the front of `bytes`.
 pub fn split_number(bytes: &[u8]) -> Option<(CK_ULONG, &[u8])> {
     bytes.split_first_chunk().map(|(number, rest)| (CK_ULONG::from_ne_bytes(*number), rest))
 }
 
-/// Reads exactly this many numbers.
+/// Parses `bytes` as exactly `COUNT` `CK_ULONG`s.
 pub fn numbers<const COUNT: usize>(bytes: &[u8]) -> Option<[CK_ULONG; COUNT]> {
     let (numbers, rest) = bytes.as_chunks();
     let numbers: Vec<_> = numbers.iter().copied().map(CK_ULONG::from_ne_bytes).collect();

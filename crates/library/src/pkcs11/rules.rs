@@ -20,25 +20,26 @@ use super::mechanisms::{self, MECHANISMS, Mechanism, Signs};
 use super::parameter::RequestedMechanism;
 use super::vendor;
 
-/// The behaviour of a library.
+/// The behavior of one emulated library.
 pub struct Rules {
-    /// Tables of attributes. Where two have the same one, the first table counts.
+    /// The attribute tables. The first table that lists an attribute takes precedence.
     tables: &'static [&'static [KeyAttributeRow]],
-    /// The mechanisms that it lacks.
+    /// The mechanisms that the library doesn't support.
     without: &'static [CK_MECHANISM_TYPE],
-    /// The mechanisms that have other uses or key sizes than in other libraries.
+    /// The mechanisms whose operations or key sizes differ from the common table.
     overrides: &'static [Mechanism],
-    /// The mechanisms that it doesn't list in FIPS mode.
+    /// The mechanisms that `C_GetMechanismList` omits in FIPS mode.
     unlisted: &'static [CK_MECHANISM_TYPE],
-    /// Whether `C_GetMechanismInfo` has the sizes and uses that were measured with client 5.
+    /// Whether `C_GetMechanismInfo` reports the key sizes and flags observed with the real Client
+    /// SDK 5.
     is_measured: bool,
     /// The version that the library reports.
     pub version: CK_VERSION,
-    /// The flags of the token.
+    /// The flags in `CK_TOKEN_INFO`.
     pub flags: CK_FLAGS,
-    /// Whether programs can search for keys without a label.
+    /// Whether a search can specify an empty `CKA_LABEL`.
     pub finds_empty_labels: bool,
-    /// The number of the first slot.
+    /// The ID of the first slot.
     pub first_slot: CK_SLOT_ID,
     /// The label of the token.
     pub label: &'static str,
@@ -46,25 +47,26 @@ pub struct Rules {
     pub uses_hsm_handles: bool,
     /// The code for a wrong password.
     pub wrong_pin: CK_RV,
-    /// The code for a PIN without the name of a user.
+    /// The return code for a PIN without the `user:` prefix.
     pub pin_without_name: CK_RV,
-    /// The code for an attribute that keys of the template's kind don't have.
+    /// The return code for a template attribute that doesn't apply to the kind of key.
     pub unknown_attribute: CK_RV,
-    /// Whether read-only sessions make session keys.
+    /// Whether read-only sessions can create session keys.
     pub allows_read_only_session_keys: bool,
-    /// The attributes that a key keeps for its life. Without any, keys can't be changed.
+    /// The attributes that can't be changed after a key is created. If empty, the library can't
+    /// modify keys at all.
     pub immutable: &'static [CK_ATTRIBUTE_TYPE],
     /// Whether keys can be copied.
     pub copies_keys: bool,
-    /// Whether officers log in, and users change their passwords.
+    /// Whether officers can log in and users can change their passwords.
     pub has_officers: bool,
-    /// Whether every key is private, also a public one.
+    /// Whether `CKA_PRIVATE` is always true, even for public keys.
     pub forces_private: bool,
-    /// The attributes of new objects whose templates leave them out.
+    /// The values of the attributes that a template omits.
     pub defaults: Defaults,
-    /// Whether the HSM limits the data of a call.
+    /// Whether each mechanism's limit on the input of one call applies.
     pub limits_data: bool,
-    /// The most bytes that a single-part call can hash, for the functions that have a limit.
+    /// The maximum input of a single-part call in bytes, for the hash functions that have a limit.
     single_part_limits: &'static [(Hash, usize)],
     /// The sizes of the curves that ECDH rejects, in bits.
     pub curves_without_ecdh: &'static [u16],
@@ -80,9 +82,10 @@ pub struct Rules {
     pub accepts_key_wrap_ivs: bool,
     /// Whether the caller can choose the IV for AES-GCM.
     pub accepts_ivs: bool,
-    /// The mechanisms behind `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`, if they work.
+    /// The mechanisms behind `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`, if they are supported.
     pub key_wraps: Option<[Wrapping; 2]>,
-    /// Whether the token follows the standard where CloudHSM refuses.
+    /// Whether this is a plain token, which follows the standard where CloudHSM is more
+    /// restrictive.
     pub is_standard: bool,
     /// Whether it is Azure's library.
     pub is_azure: bool,
@@ -177,7 +180,8 @@ const AWS_3: Rules = Rules {
     ..CAVIUM
 };
 
-/// Client SDK 3 with the variable that Oracle's databases need: their master keys are not modifiable.
+/// Client SDK 3 with `CLOUDHSM_IGNORE_CKA_MODIFIABLE_FALSE`, which Oracle Database needs because it
+/// creates master keys with `CKA_MODIFIABLE` false.
 const AWS_3_FOR_ORACLE: Rules =
     Rules { tables: &[ANY_MODIFIABLE, SDK_3, SDK_3_AND_AZURE, AWS, COMMON], ..AWS_3 };
 
@@ -209,7 +213,7 @@ const STANDARD: Rules = Rules {
     tables: &[PLAIN, COMMON],
     unlisted: &[CKM_EC_EDWARDS_KEY_PAIR_GEN, CKM_EDDSA, vendor::EDDSA],
     is_measured: false,
-    // NSS logs in only if the token says that users have PINs. CloudHSM's library doesn't say it.
+    // NSS logs in only if this flag is set. CloudHSM's library doesn't set it.
     flags: AWS_5.flags | CKF_USER_PIN_INITIALIZED,
     allows_read_only_session_keys: true,
     immutable: &[CKA_CLASS, CKA_KEY_TYPE, CKA_TOKEN, CKA_PRIVATE],
@@ -243,7 +247,7 @@ impl Rules {
         !self.is_standard && !self.is_azure
     }
 
-    /// Gives an error of the HSM the return code that this library reports for it.
+    /// Replaces the return code of an HSM error if this library reports a different one.
     pub fn translate(&self, error: Error) -> Error {
         let own = self.codes.iter().find(|(code, _)| Some(*code) == error.hsm_code);
         Error { code: own.map_or(error.code, |(_, code)| *code), ..error }
@@ -263,7 +267,7 @@ impl Rules {
         }
     }
 
-    /// The key type for a number in a template. A plain token has types for HMAC, which are generic
+    /// Normalizes a template's `CKA_KEY_TYPE`. A plain token treats the HMAC key types as generic
     /// secrets.
     pub fn key_type(&self, number: CK_KEY_TYPE) -> CK_KEY_TYPE {
         match number {
@@ -300,7 +304,7 @@ impl Rules {
         MECHANISMS.iter().filter(move |row| self.has(row) && is_listed(row.number))
     }
 
-    /// The sizes and uses of a mechanism, as the library reports them.
+    /// The key sizes and flags that the library reports for a mechanism.
     pub fn info(&self, row: &Mechanism) -> CK_MECHANISM_INFO {
         let CK_MECHANISM_INFO { ulMinKeySize: smallest, flags, .. } = row.info;
         let (smallest, flags) = match (row.number, row.signs) {
@@ -314,7 +318,7 @@ impl Rules {
         CK_MECHANISM_INFO { ulMinKeySize: smallest, flags, ..row.info }
     }
 
-    /// The row of a mechanism, if it is for this use.
+    /// Looks up the requested mechanism, and checks that it supports the operation.
     pub fn mechanism(
         &self,
         requested: &RequestedMechanism<'_>,

@@ -19,7 +19,8 @@ use super::{certificates, key_check, stored_objects, vendor};
 /// The types of keys that the SDK 3 tools create and that PKCS#11 programs can't see.
 const UNKNOWN: [KeyType; 2] = [KeyType::Dsa, KeyType::Rc4];
 
-/// Finds keys and certificates. The first one comes last.
+/// Finds keys and certificates. The results are in reverse order, so that `next` can take them from
+/// the end.
 pub fn find(call: Call<'_>, template: &[TemplateAttribute<'_>]) -> Result<Vec<CK_OBJECT_HANDLE>> {
     let token = call.token;
     // Keys need a login, except for the public ones of a plain token. Certificates never do.
@@ -40,7 +41,7 @@ pub fn find(call: Call<'_>, template: &[TemplateAttribute<'_>]) -> Result<Vec<CK
     Ok(found.into_iter().rev().map(|handle| objects.number(handle)).collect())
 }
 
-/// The next objects of a search, up to a number.
+/// Removes and returns up to `max_count` results.
 pub fn next(found: &mut Vec<CK_OBJECT_HANDLE>, max_count: usize) -> Vec<CK_OBJECT_HANDLE> {
     let rest = found.len().saturating_sub(max_count);
     found.split_off(rest).into_iter().rev().collect()
@@ -68,7 +69,7 @@ fn find_keys(
             CKA_KEY_TYPE if number() == Some(vendor::ML_DSA_KEY as u32) => {
                 filter.key_type = Some(kmu_hsm::key::ML_DSA.into());
             }
-            // The cluster keeps both as EC keys.
+            // The cluster stores both types as EC keys.
             CKA_KEY_TYPE
                 if rules.is_standard && matches!(entry.number(), Ok(CKK_EC | CKK_EC_EDWARDS)) =>
             {
@@ -109,7 +110,8 @@ fn find_keys(
             _ => others.push(entry),
         }
     }
-    // Programs stop at objects that have no attributes.
+    // Exclude unsupported key types, because programs stop at an object whose attributes they can't
+    // read.
     let mut found = request.find_other_keys(&filter, &UNKNOWN).into_result()?;
     if !others.is_empty() {
         found.retain(|handle| {

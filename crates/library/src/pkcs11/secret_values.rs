@@ -5,8 +5,8 @@ use kmu_hsm::Admitted;
 use kmu_hsm::key::{Class, Key};
 use zeroize::Zeroizing;
 
-/// The secrets of a key during one call. The key leaves the HSM at most once, and not at all if the
-/// program asks only for lengths.
+/// Caches a key's secret values for one call. The key is exported from the HSM at most once, and
+/// not at all if the program asks only for lengths.
 pub struct SecretValues<'k> {
     key: &'k Key,
     values: Option<Vec<(u32, Zeroizing<Vec<u8>>)>>,

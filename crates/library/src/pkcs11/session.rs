@@ -8,15 +8,15 @@ use super::encryption::CipherOperation;
 use super::signing::SignOperation;
 use super::wrapping::PendingWrap;
 
-/// The most sessions that a program can have.
+/// The maximum number of open sessions per slot.
 pub const MAX_SESSIONS: usize = 1024;
 
-/// A session.
+/// The state of an open session.
 #[derive(Default)]
 pub struct SessionState {
-    /// Its session keys, which end with it.
+    /// The session keys, which are destroyed when the session closes.
     pub keys: Vec<Handle>,
-    /// The keys of a search that are still to be fetched, the next one last.
+    /// The remaining results of the active search, in reverse order.
     pub found: Option<Vec<CK_OBJECT_HANDLE>>,
     pub digest: Option<DigestOperation>,
     pub encrypting: Option<CipherOperation>,

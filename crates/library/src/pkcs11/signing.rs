@@ -19,24 +19,24 @@ use super::mechanisms::{MAX_DATA, Signs};
 use super::parameter::{self, RequestedMechanism, invalid};
 use super::{azure, key_check};
 
-/// A signature that is being made or verified.
+/// An active sign or verify operation.
 pub struct SignOperation {
     key: Handle,
     scheme: SignatureScheme,
-    /// The hash function and the message so far, if the mechanism hashes.
+    /// The hash function and its running state, if the mechanism hashes.
     hasher: Option<(Hash, Hasher)>,
     /// The data so far, if the mechanism doesn't hash.
     data: Vec<u8>,
-    /// The lengths that the data can have, in bytes.
+    /// The allowed input lengths, in bytes.
     lengths: RangeInclusive<usize>,
-    /// Whether a part of the data was given.
+    /// Whether the operation has become multi-part.
     has_parts: bool,
     /// The length of the signature, in bytes.
     length: usize,
     pub context_login: ContextLogin,
 }
 
-/// What a mechanism signs, and the function with which it hashes a message before.
+/// Returns the mechanism's signature scheme, and the hash function to apply first, if any.
 fn scheme(
     mechanism: &RequestedMechanism<'_>,
     how: Signs,
@@ -51,14 +51,15 @@ fn scheme(
     Ok(scheme)
 }
 
-/// Ed25519, or Ed25519ph if `phFlag` of `CK_EDDSA_PARAMS` says so. There is no context.
+/// Selects Ed25519, or Ed25519ph if `phFlag` is set in `CK_EDDSA_PARAMS`. Contexts aren't
+/// supported.
 fn edwards(mechanism: &RequestedMechanism<'_>) -> Result<(SignatureScheme, Option<Hash>)> {
     let whole = (SignatureScheme::Message(MessageScheme::Ed25519), None);
     let Some([flag, context, _]) = parameter::numbers(mechanism.bytes()?) else {
         mechanism.check_no_parameter()?;
         return Ok(whole);
     };
-    // The flag is one byte. The other bytes of its number have no meaning.
+    // The flag is one byte, and the rest of its `CK_ULONG` is padding.
     match (flag.to_ne_bytes()[0], context) {
         (CK_FALSE, 0) => Ok(whole),
         (_, 0) => Ok((SignatureScheme::Hash(HashScheme::Ed25519ph), Some(Hash::Sha512))),
@@ -66,7 +67,7 @@ fn edwards(mechanism: &RequestedMechanism<'_>) -> Result<(SignatureScheme, Optio
     }
 }
 
-/// The scheme that `CK_RSA_PKCS_PSS_PARAMS` describe. A mechanism that hashes has its own function.
+/// Parses `CK_RSA_PKCS_PSS_PARAMS`. If the mechanism hashes, `hashAlg` must match `fixed_hash`.
 fn probabilistic(
     mechanism: &RequestedMechanism<'_>,
     fixed_hash: Option<Hash>,
@@ -81,7 +82,7 @@ fn probabilistic(
 }
 
 impl SignOperation {
-    /// Begins to make or to verify a signature.
+    /// Starts signing or verifying, depending on `ability`.
     pub fn begin(
         call: Call<'_>,
         mechanism: &RequestedMechanism<'_>,
@@ -122,13 +123,13 @@ impl SignOperation {
         })
     }
 
-    /// The length of the signature, in bytes. With `is_all`, all data come at once.
+    /// The signature length in bytes. `is_all` is true for a single-part call.
     pub fn length(&self, is_all: bool) -> Result<usize> {
         check_order(is_all && self.has_parts)?;
         Ok(self.length)
     }
 
-    /// Adds data.
+    /// Appends input. `is_all` is true for a single-part call.
     pub fn update(&mut self, part: &[u8], is_all: bool) -> Result<()> {
         let takes_parts = self.hasher.is_some() || matches!(self.scheme, SignatureScheme::Mac(_));
         if !is_all && !takes_parts {
@@ -156,7 +157,7 @@ impl SignOperation {
         self.update(message, true)
     }
 
-    /// Ends the data, and returns what the HSM signs.
+    /// Finishes hashing, and returns the bytes for the HSM to sign or verify.
     fn finish(&mut self) -> Vec<u8> {
         match (self.scheme, self.hasher.take()) {
             (SignatureScheme::Hash(scheme), Some((hash, hasher))) => {
@@ -166,7 +167,7 @@ impl SignOperation {
         }
     }
 
-    /// The signature of all data, or of the parts that were given before.
+    /// Signs `all` for a single-part call, or else the parts so far.
     pub fn sign(mut self, call: Call<'_>, all: Option<&[u8]>) -> Result<Vec<u8>> {
         self.context_login.check()?;
         if let Some(data) = all {
@@ -179,7 +180,7 @@ impl SignOperation {
         })
     }
 
-    /// Checks a signature of all data, or of the parts that were given before.
+    /// Verifies a signature over `all` for a single-part call, or else over the parts so far.
     pub fn verify(mut self, call: Call<'_>, all: Option<&[u8]>, signature: &[u8]) -> Result<()> {
         if let Some(data) = all {
             check_order(self.has_parts)?;
@@ -200,8 +201,8 @@ impl SignOperation {
     }
 }
 
-/// The lengths that the data of a scheme can have, in bytes. `signature` is the length of the
-/// signature, `limit` that of a message.
+/// The allowed input lengths for a scheme, in bytes. `signature` is the signature length, and
+/// `limit` is the maximum message length.
 fn lengths(scheme: SignatureScheme, signature: usize, limit: usize) -> RangeInclusive<usize> {
     match scheme {
         // PKCS #1 v1.5 pads with at least 11 bytes.

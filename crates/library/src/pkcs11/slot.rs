@@ -17,10 +17,10 @@ use super::error::{Error, Result};
 use super::session::{self, SessionState};
 use super::token::Token;
 
-/// A session, until it is closed.
+/// A session's state, or `None` once the session is closed.
 pub type OpenSession = Mutex<Option<SessionState>>;
 
-/// Each session by its number, and whether it can make and delete keys.
+/// The open sessions by handle, each with whether it is read/write.
 type Sessions = HashMap<CK_SESSION_HANDLE, (bool, Arc<OpenSession>)>;
 
 /// The functions that change objects or users.
@@ -31,7 +31,7 @@ const MUTATING_FUNCTIONS: [&str; 10] = [
 
 /// A slot with its sessions.
 pub struct Slot {
-    /// The number of the slot.
+    /// The slot ID.
     pub id: CK_SLOT_ID,
     /// The cluster.
     pub token: Token,
@@ -39,8 +39,8 @@ pub struct Slot {
     last_session: AtomicU64,
     /// The number of times that a fault has closed all sessions.
     losses: AtomicU64,
-    /// Calls share this lock while they work, so that the login stays. A login and a logout need it
-    /// alone, and take it before any other lock.
+    /// Running calls hold this for reading, so that the login can't change under them. Login and
+    /// logout hold it for writing, and take it before any other lock.
     login: RwLock<()>,
 }
 
@@ -68,13 +68,13 @@ impl Slot {
         self.last_session.fetch_add(count, Ordering::Relaxed);
     }
 
-    /// Counts all sessions, and those that can make keys.
+    /// Returns the number of open sessions, and how many of them are read/write.
     pub fn count_sessions(&self) -> (usize, usize) {
         let sessions = lock(&self.sessions);
         (sessions.len(), sessions.values().filter(|(is_writable, _)| *is_writable).count())
     }
 
-    /// A call of a function in a session.
+    /// Looks up a session, and builds the context for a call in it.
     fn call(
         &self,
         function: &'static str,
@@ -87,12 +87,12 @@ impl Slot {
         Ok((call, Arc::clone(found)))
     }
 
-    /// Keeps the login as it is, until the guard is dropped.
+    /// Blocks login and logout until the guard is dropped.
     pub fn hold_login(&self) -> RwLockReadGuard<'_, ()> {
         read_lock(&self.login)
     }
 
-    /// Whether no call is working.
+    /// Whether no call is in progress.
     pub fn is_idle(&self) -> bool {
         self.login.try_write().is_ok()
     }
@@ -139,7 +139,7 @@ impl Slot {
         logged_out.and(ended)
     }
 
-    /// Ends a closed session with its objects, after the call that is working in it.
+    /// Destroys a closed session's state and objects, after waiting for any call that is using it.
     fn end_session(&self, number: CK_SESSION_HANDLE, session: &OpenSession) -> Result<()> {
         let _login = self.hold_login();
         let ended = lock(session).take();
@@ -162,7 +162,7 @@ impl Slot {
             if self.token.role().is_some() { self.end_login(Some(function)) } else { Ok(()) };
         self.token.end_guests();
         if self.token.role().is_some() {
-            // No session is left in which the program could try again.
+            // The logout failed, and the program has no session left to retry it in.
             self.token.client.abandon_login()?;
         }
         match ended {
@@ -177,9 +177,9 @@ impl Slot {
         self.end_login(Some(call.function))
     }
 
-    /// Runs a call in a session. If a fault ends the sessions meanwhile, the call fails, whichever
-    /// thread triggered the fault: without the login, even a search that succeeds would be wrong. The
-    /// exception is a change that the cluster has made, which must be reported.
+    /// Runs a call in a session. If a fault closes the sessions meanwhile, the call fails,
+    /// whichever thread triggered the fault: without the login, even a successful search would be
+    /// wrong. The exception is a change that the cluster has already made, which must be reported.
     pub fn run(
         &self,
         function: &'static str,
@@ -190,7 +190,7 @@ impl Slot {
         let (call, session) = self.call(function, session)?;
         let result = run(call, &session);
         if self.token.client.login().losses() > losses {
-            // An error of the clean-up must not hide why the call has failed.
+            // A cleanup error must not hide why the call failed.
             let _ = self.close_lost_sessions();
             if result.is_ok() && MUTATING_FUNCTIONS.contains(&function) {
                 return result;
@@ -204,7 +204,8 @@ impl Slot {
         result
     }
 
-    /// Closes all sessions with their objects if a fault has ended them. The HSMs aren't asked.
+    /// Closes all sessions and drops their objects if a fault has ended them, without contacting
+    /// the HSMs.
     fn close_lost_sessions(&self) -> Result<()> {
         let losses = self.token.client.login().losses();
         if self.losses.load(Ordering::Relaxed) >= losses {
@@ -233,9 +234,8 @@ impl Slot {
         self.end_login(None)
     }
 
-    /// Ends the login, whatever the reason. Nothing that the user has left reaches the next one: no
-    /// operation, no result that waits for a larger buffer, no number of a key. Without a function,
-    /// this ends only the login of a user who was deleted.
+    /// Logs out, and clears whatever could leak to the next user: active operations, pending output
+    /// and key handles. If `function` is `None`, this happens only if the user was deleted.
     fn end_login(&self, function: Option<&'static str>) -> Result<()> {
         let public = if function.is_some() { self.public_keys() } else { Vec::new() };
         self.token.log_out(function, || {
@@ -243,7 +243,8 @@ impl Slot {
             lock(&self.token.certificates).end_private();
             for (_, session) in lock(&self.sessions).values() {
                 if let Some(session) = &mut *lock(session) {
-                    // Public keys still end with their session.
+                    // Keep the list of session keys, because public ones outlive the login and must
+                    // still be destroyed with the session.
                     let keys = std::mem::take(&mut session.keys);
                     *session = SessionState { keys, ..SessionState::default() };
                 }
@@ -251,7 +252,8 @@ impl Slot {
         })
     }
 
-    /// The keys whose numbers outlive the login: the public ones of a plain token.
+    /// The keys whose handles stay valid after logout: those of a plain token with `CKA_PRIVATE`
+    /// false.
     fn public_keys(&self) -> Vec<Handle> {
         if !self.token.has_guests() {
             return Vec::new();
@@ -304,7 +306,8 @@ impl Slot {
             }
         };
         self.end_login_of_deleted_user()?;
-        // Each thread of a program may log in. Only the first one stops the calls of the others.
+        // Every thread of a program may call `C_Login`. Check before taking the write lock, so that
+        // only the first one blocks other calls.
         self.check_login(login)?;
         let code = self.token.rules.pin_without_name;
         let parts = name_and_password(pin).map_err(|error| Error { code, ..error });
@@ -318,7 +321,7 @@ impl Slot {
             .map_err(|error| error.map_code(CKR_PIN_INCORRECT, self.token.rules.wrong_pin))
     }
 
-    /// Takes the PIN for the operations of a session that wait for it.
+    /// Handles a `CKU_CONTEXT_SPECIFIC` login for the session's active operations.
     fn log_in_for_operation(&self, call: Call<'_>, pin: &[u8]) -> Result<()> {
         let (_, session) = self.call(call.function, call.session)?;
         let _login = self.hold_login();
@@ -329,7 +332,7 @@ impl Slot {
         context_login::log_in(call, signing.into_iter().chain(decrypting), pin)
     }
 
-    /// Checks that such a user can log in now.
+    /// Checks that a user with this role can log in now.
     fn check_login(&self, login: LoginType) -> Result<()> {
         let (sessions, writable) = self.count_sessions();
         Err(match self.token.role() {
@@ -342,7 +345,7 @@ impl Slot {
         })
     }
 
-    /// Gives a crypto user a password, as an officer.
+    /// Implements `C_InitPIN`: an officer sets a crypto user's password.
     pub fn set_user_pin(&self, call: Call<'_>, pin: &[u8]) -> Result<()> {
         self.check_officers()?;
         let _login = self.hold_login();
@@ -354,7 +357,7 @@ impl Slot {
         set.map_err(|error| error.for_invalid_value(CKR_PIN_INVALID))
     }
 
-    /// Changes the password of a crypto user, who must give the old one.
+    /// Implements `C_SetPIN`: changes a user's password, given the old one.
     pub fn change_pin(&self, call: Call<'_>, old: &[u8], new: &[u8]) -> Result<()> {
         self.check_officers()?;
         if !call.is_writable {
@@ -375,12 +378,12 @@ impl Slot {
     }
 }
 
-/// The name and the password in a user's new PIN.
+/// Like `name_and_password`, but fails with `CKR_PIN_INVALID`.
 fn new_pin(pin: &[u8]) -> Result<(&str, &str)> {
     name_and_password(pin).map_err(|error| Error { code: CKR_PIN_INVALID, ..error })
 }
 
-/// The name and the password in a PIN.
+/// Splits a `user:password` PIN.
 fn name_and_password(pin: &[u8]) -> Result<(&str, &str)> {
     let parts = std::str::from_utf8(pin).ok().and_then(kmu_client::name_and_password);
     parts.ok_or_else(|| Error::new(CKR_PIN_INCORRECT, "the PIN must be user:password"))
@@ -393,7 +396,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_call_that_has_waited_finds_its_session_closed() {
+    fn waiting_call_sees_that_its_session_was_closed() {
         let options = Options { ephemeral: true, ..Options::default() };
         let Ok(slot) = Slot::new(0, 0, options.into()) else { panic!("no cluster") };
         let open = || slot.open_session(CKF_SERIAL_SESSION | CKF_RW_SESSION).ok().unwrap();

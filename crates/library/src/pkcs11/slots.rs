@@ -6,7 +6,8 @@ use kmu_client::ClusterConfig;
 use super::error::{Error, Result};
 use super::slot::Slot;
 
-/// The numbers of a slot's sessions and objects begin above those of the slot before it.
+/// The size of each slot's range of session and object handles. The ranges don't overlap, so a
+/// session handle identifies its slot.
 const HANDLES_PER_SLOT: CK_ULONG = 1 << 32;
 
 /// The slots of the configured clusters.
@@ -21,17 +22,17 @@ impl Slots {
         Ok(Self { slots: (0..).zip(clusters).map(open).collect::<Result<_>>()? })
     }
 
-    /// All slots, in their order.
+    /// All slots, in configuration order.
     pub fn all(&self) -> &[Slot] {
         &self.slots
     }
 
-    /// The most sessions that one of the slots has opened or skipped.
+    /// The highest number of session handles that any slot has assigned or skipped.
     pub fn opened_sessions(&self) -> CK_ULONG {
         self.slots.iter().map(|slot| slot.last_session() % HANDLES_PER_SLOT).max().unwrap_or(0)
     }
 
-    /// The slot with this number.
+    /// Looks up a slot by ID.
     pub fn of_slot(&self, id: CK_SLOT_ID) -> Result<&Slot> {
         let found = self.slots.iter().find(|slot| slot.id == id);
         found.ok_or(Error::CKR_SLOT_ID_INVALID)

@@ -57,13 +57,13 @@ pub fn find(
     Ok(found.into_iter().map(|certificate| certificate.handle).collect())
 }
 
-/// The certificate or data object with a handle.
+/// Looks up a certificate or data object that the caller is allowed to see.
 fn find_object(token: &Token, request: &Admitted<'_>, handle: Handle) -> Result<StoredCertificate> {
     let found = match is_session_object(handle) {
         true => lock(&token.certificates).find(handle)?.clone(),
         false => request.find_certificate(handle).into_result()?,
     };
-    // Private objects of the cluster belong to plain tokens.
+    // Only a plain token can access a user's private objects.
     let is_available = is_visible(token, &found, is_logged_in(token))
         && (found.is_shared() || token.rules.is_standard);
     if is_available { Ok(found) } else { Err(Error::CKR_KEY_HANDLE_INVALID) }
@@ -82,7 +82,7 @@ pub fn read(call: Call<'_>, handle: Handle) -> Result<StoredCertificate> {
     Ok(certificate)
 }
 
-/// Makes a certificate or a data object.
+/// Creates a certificate or a data object.
 pub fn create(call: Call<'_>, template: &[TemplateAttribute<'_>]) -> Result<CK_OBJECT_HANDLE> {
     let rules = call.token.rules;
     let class = template::find(template, CKA_CLASS)
@@ -119,7 +119,7 @@ fn store(call: Call<'_>, token: bool, attributes: &[(u32, &[u8])]) -> Result<CK_
             };
             added.into_result().map_err(|status| match Error::from(status) {
                 error if error.is_injected => error,
-                // The real library returns this code if there is no room.
+                // The real library returns this code when storage is full.
                 error => Error { code: CKR_FUNCTION_FAILED, ..error },
             })
         })?
@@ -198,12 +198,12 @@ pub fn change(call: Call<'_>, handle: Handle, template: &[TemplateAttribute<'_>]
     })
 }
 
-/// Checks that an object stays where it is kept, and that nobody lifts its ban on copies.
+/// Rejects a change to `CKA_TOKEN` or `CKA_PRIVATE`, or one that re-enables `CKA_COPYABLE`.
 fn check_change(token: &Token, object: &StoredCertificate, new: &[(u32, &[u8])]) -> Result<()> {
     for (attribute, value) in new {
         let (attribute, is_true) = (CK_ATTRIBUTE_TYPE::from(*attribute), *value == [CK_TRUE]);
         let reason = match attribute {
-            // Microsoft's sample clears it on a stored certificate, which stays stored.
+            // Microsoft's sample sets it to false on a stored certificate, which remains stored.
             CKA_TOKEN if token.rules.is_azure && !is_session_object(object.handle) => continue,
             CKA_TOKEN | CKA_PRIVATE if is_true != is_set(object, attribute) => {
                 "can be set only when an object is created or copied"
@@ -234,7 +234,7 @@ pub fn destroy(call: Call<'_>, handle: Handle) -> Result<()> {
     Ok(())
 }
 
-/// The certificate or data object with a handle, if this attribute of it is `CK_TRUE`.
+/// Looks up an object, and fails with `CKR_ACTION_PROHIBITED` unless its `attribute` is `CK_TRUE`.
 fn changeable(
     token: &Token,
     request: &Admitted<'_>,

@@ -16,7 +16,7 @@ use super::rules::Rules;
 pub use super::template_attribute::{TemplateAttribute, boolean, find};
 use super::{edwards, extra_attributes, implied_attributes};
 
-/// The boolean attributes of keys, with their names in the cluster.
+/// Maps the boolean PKCS#11 attributes of keys to the cluster's attributes.
 const BOOLEANS: [(CK_ATTRIBUTE_TYPE, Attribute); 16] = [
     (CKA_PRIVATE, Attribute::Private),
     (CKA_ENCRYPT, Attribute::Encrypt),
@@ -50,8 +50,8 @@ pub fn boolean_attribute(number: CK_ATTRIBUTE_TYPE) -> Option<Attribute> {
 }
 
 impl TemplateAttribute<'_> {
-    /// Whether a key has this value anyhow if its kind lacks the attribute: it can't be used in that
-    /// way, and a public key can always leave the HSM.
+    /// Whether this is the value that a key without the attribute effectively has: false, except
+    /// that a public key is always extractable.
     fn is_implied(&self) -> bool {
         let is_use = BOOLEANS[..FIRST_READ_ONLY].iter().any(|(known, _)| *known == self.attribute)
             || matches!(self.attribute, CKA_SIGN_RECOVER | CKA_VERIFY_RECOVER);
@@ -59,7 +59,7 @@ impl TemplateAttribute<'_> {
     }
 }
 
-/// The template of a new key of this kind.
+/// Validates the template for a new key, and fills in the library's defaults.
 pub fn read(
     rules: &Rules,
     access: Access,
@@ -100,7 +100,8 @@ pub fn read(
     Ok(key)
 }
 
-/// The template of a key after a change, or of its copy.
+/// Validates a template for `C_SetAttributeValue` or `C_CopyObject`, and returns the key's
+/// resulting attributes.
 pub fn change(
     rules: &Rules,
     key: &Key,
@@ -147,14 +148,14 @@ pub fn change(
     Ok(changed)
 }
 
-/// Whether a change can set an attribute. The others describe the key's value or its history.
+/// Whether an attribute can be modified. The others describe the key's value or its history.
 fn can_change(attribute: CK_ATTRIBUTE_TYPE) -> bool {
     BOOLEANS[..FIRST_READ_ONLY].iter().any(|(known, _)| *known == attribute)
         || extra_attributes::ALL.contains(&attribute)
         || matches!(attribute, CKA_TOKEN | CKA_MODIFIABLE | CKA_LABEL | CKA_ID)
 }
 
-/// Checks that only a key that needs a login asks for a second one.
+/// Checks that a key with `CKA_ALWAYS_AUTHENTICATE` also has `CKA_PRIVATE`.
 fn check_context_login(
     key: &KeyTemplate,
     was_required: bool,
@@ -169,7 +170,7 @@ fn check_context_login(
     Ok(())
 }
 
-/// Sets an attribute.
+/// Applies one template attribute to `key`.
 fn apply(rules: &Rules, key: &mut KeyTemplate, entry: &TemplateAttribute<'_>) -> Result<()> {
     let too_long = |_| entry.invalid("no longer than 127 bytes");
     match (entry.attribute, boolean_attribute(entry.attribute)) {
@@ -191,7 +192,7 @@ fn apply(rules: &Rules, key: &mut KeyTemplate, entry: &TemplateAttribute<'_>) ->
     Ok(())
 }
 
-/// The template in an attribute. Only boolean attributes can be in it.
+/// Parses a nested wrap or unwrap template, which can contain only boolean attributes.
 fn inner(entry: &TemplateAttribute<'_>) -> Result<AttributeTemplate> {
     entry.inner.iter().try_fold(AttributeTemplate::default(), |template, inner| {
         let attribute = boolean_attribute(inner.attribute)
@@ -200,7 +201,8 @@ fn inner(entry: &TemplateAttribute<'_>) -> Result<AttributeTemplate> {
     })
 }
 
-/// Checks that a template doesn't contradict that of the unwrapping key, which must suit such a key, too.
+/// Checks that the unwrapping key's `CKA_UNWRAP_TEMPLATE` is valid for this kind of key, and that
+/// `template` doesn't conflict with it.
 pub fn check_against(
     rules: &Rules,
     kind: KeyKind,
@@ -228,7 +230,8 @@ pub fn check_against(
     Ok(())
 }
 
-/// Checks an attribute against those before it. The standard forbids only two different values.
+/// Rejects a duplicate attribute. A plain token allows one if the values are equal, as the standard
+/// does.
 pub fn check_repetition(
     rules: &Rules,
     before: &[TemplateAttribute<'_>],
@@ -243,7 +246,7 @@ pub fn check_repetition(
     Err(Error::new(CKR_TEMPLATE_INCONSISTENT, reason))
 }
 
-/// Checks a template against the rules.
+/// Checks each attribute of a template against the library's attribute tables.
 fn check(
     rules: &Rules,
     access: Access,

@@ -5,14 +5,14 @@ use cryptoki_sys::*;
 use super::attribute_names;
 use super::error::{Error, Result};
 
-/// An attribute as the program gives it.
+/// One `CK_ATTRIBUTE` from the caller's template.
 #[derive(Clone)]
 pub struct TemplateAttribute<'a> {
-    /// Its number.
+    /// The attribute type.
     pub attribute: CK_ATTRIBUTE_TYPE,
-    /// Its value, unless that is a template.
+    /// The raw value. Empty for a nested template.
     pub value: &'a [u8],
-    /// The attributes of a value that is a template.
+    /// The attributes of a nested template.
     pub inner: Vec<TemplateAttribute<'a>>,
 }
 
@@ -36,7 +36,7 @@ impl TemplateAttribute<'_> {
         }
     }
 
-    /// The value as a text. PostgreSQL can't store a NUL.
+    /// The value as a UTF-8 string. NUL is rejected because PostgreSQL can't store it.
     pub fn text(&self) -> Result<&str> {
         let text = std::str::from_utf8(self.value).ok().filter(|text| !text.contains('\0'));
         text.ok_or_else(|| self.invalid("UTF-8 without NUL: in C, use strlen instead of sizeof"))
@@ -57,7 +57,7 @@ impl TemplateAttribute<'_> {
     }
 }
 
-/// The value of an attribute in a template.
+/// Returns the first entry of this type in a template.
 pub fn find<'g, 'a>(
     template: &'g [TemplateAttribute<'a>],
     attribute: CK_ATTRIBUTE_TYPE,
@@ -65,7 +65,7 @@ pub fn find<'g, 'a>(
     template.iter().find(|entry| entry.attribute == attribute)
 }
 
-/// A boolean as the value of an attribute.
+/// Encodes a boolean as a `CK_BBOOL` attribute value.
 pub fn boolean(value: bool) -> &'static [u8] {
     if value { &[CK_TRUE] } else { &[CK_FALSE] }
 }

@@ -19,31 +19,31 @@ use super::mechanisms::{self, Wraps};
 use super::objects::ObjectHandles;
 use super::rules::{Rules, SDK_3_KEY_WRAPS};
 
-/// The cluster that programs use.
+/// One cluster, presented as a PKCS#11 token.
 pub struct Token {
-    /// The serial number: the ID of the cluster without its first word, which all have.
+    /// The serial number, which is the cluster ID without the `cluster-` prefix.
     pub serial: String,
-    /// The rules of the library that kmu's imitates.
+    /// The rules of the emulated library.
     pub rules: &'static Rules,
-    /// Whether ECDH gives out the shared secret itself.
+    /// Whether ECDH allows `CKD_NULL`, which yields the raw shared secret.
     pub reveals_shared_secrets: bool,
     /// Whether programs can store certificates.
     pub stores_certificates: bool,
-    /// The mechanisms behind `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`, if they work.
+    /// The mechanisms behind `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`, if they are supported.
     pub key_wraps: Option<[Mechanism; 2]>,
-    /// The numbers of the keys.
+    /// Maps PKCS#11 object handles to the cluster's keys and certificates.
     pub objects: Mutex<ObjectHandles>,
-    /// The certificates and data objects of sessions.
+    /// The certificates and data objects that are session objects.
     pub certificates: Mutex<SessionObjects>,
     /// The login and its connections.
     pub client: Client,
-    /// The keys of a plain token that need no login: session keys and public token keys that aren't
-    /// private. To lock both, lock this session before the login.
+    /// On a plain token, the HSM session for keys that need no login: session keys and public token
+    /// keys with `CKA_PRIVATE` false. To lock both, lock this session before the login.
     guests: Option<Mutex<Session>>,
 }
 
 impl Token {
-    /// Opens a cluster of the configuration. The numbers of its objects are above `last`.
+    /// Opens a configured cluster. Its object handles start above `last`.
     pub fn open(config: ClusterConfig, last: CK_ULONG) -> Result<Self> {
         let failed = |reason: String| Error::new(CKR_GENERAL_ERROR, reason);
         let library =
@@ -65,7 +65,7 @@ impl Token {
             rules,
             stores_certificates: rules.is_standard
                 || settings.certificate_storage.unwrap_or_else(has_azure_storage),
-            // Only AWS has a switch for it.
+            // Only AWS's libraries require a setting to allow it.
             reveals_shared_secrets: !rules.is_aws() || settings.ecdh_without_kdf == Some(true),
             key_wraps: rules.key_wraps.or(mapped),
             objects: Mutex::new(ObjectHandles::new(last, rules.uses_hsm_handles)),
@@ -75,14 +75,14 @@ impl Token {
         })
     }
 
-    /// The sizes and uses of a mechanism.
+    /// Implements `C_GetMechanismInfo`.
     pub fn mechanism_info(&self, number: CK_MECHANISM_TYPE) -> Result<CK_MECHANISM_INFO> {
         let row = self.rules.row(mechanisms::find(number)).ok_or(Error::CKR_MECHANISM_INVALID)?;
         let mut info = self.rules.info(row);
         if matches!(row.wraps, Some(Wraps::Cipher)) && self.client.fips_mode {
             info.flags &= !CKF_WRAP;
         }
-        // Only RSA keys have that many bits. Those below 1024 bits can't encrypt.
+        // Only RSA mechanisms have a minimum of 2048. Keys below 1024 bits can't encrypt.
         if info.ulMinKeySize == 2048 && self.client.has_short_rsa && !self.client.fips_mode {
             let encrypts = info.flags & (CKF_ENCRYPT | CKF_WRAP) != 0;
             info.ulMinKeySize = if encrypts || self.rules.is_azure { 1024 } else { 512 };
@@ -107,17 +107,17 @@ impl Token {
         self.client.with(|session| Ok(session.ping(FUNCTION).into_result()?))
     }
 
-    /// The session keys that are there without a login.
+    /// Locks the guest session, which only a plain token has.
     fn guests(&self) -> Option<MutexGuard<'_, Session>> {
         self.guests.as_ref().map(lock)
     }
 
-    /// Whether there are keys without a login.
+    /// Whether some keys can be used without a login.
     pub fn has_guests(&self) -> bool {
         self.guests.is_some()
     }
 
-    /// Ends the session keys that are there without a login.
+    /// Destroys the guest session's keys.
     pub fn end_guests(&self) {
         if let Some(mut guests) = self.guests() {
             let keys = guests.begin_without_fault().find_key(&FindKey::default());
@@ -170,8 +170,8 @@ impl Token {
         })
     }
 
-    /// Logs the user out. This ends session keys. Without a function, only a user who was deleted
-    /// is logged out. `forget` runs before anybody else can log in.
+    /// Logs the user out, which destroys session keys. If `function` is `None`, only a deleted user
+    /// is logged out. `forget` runs before anyone else can log in.
     pub fn log_out(&self, function: Option<&'static str>, forget: impl FnOnce()) -> Result<()> {
         let mut guests = self.guests();
         let mut login = self.client.login();
@@ -190,7 +190,7 @@ impl Token {
                 login.begin_without_fault().log_out()
             }
         };
-        // If the user was deleted, the logout fails, and yet ends the login.
+        // If the user was deleted, the logout reports an error but still ends the login.
         if was_logged_in && login.user().is_none() {
             login.invalidate_connections();
             forget();
@@ -200,7 +200,8 @@ impl Token {
         if function.is_some() { Ok(answer.into_result()?) } else { Ok(()) }
     }
 
-    /// Works with a connection that no other thread uses.
+    /// Runs `work` with exclusive use of a connection. A plain token uses the guest session unless
+    /// a crypto user is logged in.
     pub fn with<T>(&self, work: impl FnOnce(&mut Session) -> Result<T>) -> Result<T> {
         match &self.guests {
             Some(guests) if self.role() != Some(LoginType::CryptoUser) => work(&mut lock(guests))
@@ -216,7 +217,7 @@ impl Token {
         }
     }
 
-    /// Gives a crypto user a password, as the officer who is logged in. A new user is created.
+    /// Sets a crypto user's password as the logged-in officer, creating the user if necessary.
     pub fn set_password(&self, function: &'static str, name: &str, password: &str) -> Result<()> {
         let user = (LoginType::CryptoUser, name);
         self.client.with(|session| self.set_password_with(session, function, user, password))

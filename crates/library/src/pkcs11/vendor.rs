@@ -5,7 +5,7 @@ use cryptoki_sys::{CK_ATTRIBUTE_TYPE, CK_EC_KDF_TYPE, CK_KEY_TYPE, CK_MECHANISM_
 
 /// The counter mode of SP 800-108.
 pub const SP800_108_COUNTER_KDF: CK_MECHANISM_TYPE = 0x8000_0001;
-/// Makes ML-DSA pairs.
+/// ML-DSA key pair generation.
 pub const ML_DSA_KEY_PAIR_GEN: CK_MECHANISM_TYPE = 0x8000_001c;
 /// ML-DSA signatures of a message.
 pub const ML_DSA: CK_MECHANISM_TYPE = 0x8000_001d;
@@ -13,7 +13,7 @@ pub const ML_DSA: CK_MECHANISM_TYPE = 0x8000_001d;
 pub const EXT_MU_ML_DSA: CK_MECHANISM_TYPE = 0x8000_001e;
 /// Ed25519 signatures.
 pub const EDDSA: CK_MECHANISM_TYPE = 0x8000_1057;
-/// AES-GCM with the initialization vector in front of the encrypted data.
+/// AES-GCM with the IV prepended to the ciphertext.
 pub const AES_GCM: CK_MECHANISM_TYPE = 0x8000_1087;
 /// RFC 3394.
 pub const AES_KEY_WRAP_NO_PAD: CK_MECHANISM_TYPE = 0x8000_2109;
@@ -33,11 +33,11 @@ pub const PARAMETER_SET: CK_ATTRIBUTE_TYPE = 0x8000_061d;
 /// Added to the numbers of the standard's key derivation functions.
 pub const KDF: CK_EC_KDF_TYPE = 0x8000_0000;
 
-/// The input of a counter function, with the numbers of older headers. The order is always this
-/// one, with a zero byte after the label.
+/// The data parameter types of the counter KDF in older headers. The input is always assembled in
+/// this order, with a zero byte after the label.
 pub const COUNTER_FORMAT: CK_ULONG = 4;
 pub const LABEL: CK_ULONG = 5;
 pub const CONTEXT: CK_ULONG = 6;
 pub const LENGTH_FORMAT: CK_ULONG = 7;
-/// Stands for label, zero byte and context.
+/// Replaces the label, the zero byte and the context.
 pub const BYTE_ARRAY: CK_ULONG = 8;

@@ -27,14 +27,14 @@ use super::{implied_attributes, key_check};
 /// The length of the IV for AES-CBC, in bytes.
 const CBC_IV_LENGTH: usize = 16;
 
-/// A wrapped key that waits for a buffer.
+/// A wrapped key that is kept until the caller passes a large enough buffer.
 pub struct PendingWrap {
     /// A hash of the mechanism and keys that the caller requested.
     request_hash: u64,
     key: Vec<u8>,
     /// The IV, if the HSM generated it.
     iv: Option<Vec<u8>>,
-    /// The wrapping key and the other one, as they were.
+    /// The wrapping key and the wrapped key at the time of the wrap, to detect later changes.
     keys: [Key; 2],
 }
 
@@ -160,7 +160,8 @@ pub fn unwrap_key(
     Ok(call.created(keys, handle, key.token))
 }
 
-/// The row of a mechanism, its parameters, and its cipher if it wraps keys the way it encrypts data.
+/// Resolves a mechanism to its table row and wrap parameters, plus a cipher if that does the
+/// wrapping instead.
 fn method(
     token: &Token,
     mechanism: &RequestedMechanism<'_>,
@@ -169,7 +170,7 @@ fn method(
     let row = token.rules.mechanism(mechanism, Attribute::Wrap).map_err(|_| cannot_wrap(token))?;
     if !matches!(row.wraps, Some(Wraps::Cipher)) {
         let how = wrap_mechanism(token, mechanism, row, direction)?;
-        // The standard pads a key with zeros for this mechanism. CloudHSM's rejects such a key.
+        // The standard zero-pads an unaligned key for this mechanism, whereas CloudHSM rejects it.
         let pads = row.number == CKM_AES_KEY_WRAP && token.rules.is_standard;
         let cipher = (pads && direction == Direction::Encrypt).then_some(how.mechanism);
         return Ok((row, how, cipher.map(CipherScheme::KeyWrap)));
@@ -181,7 +182,7 @@ fn method(
     if mechanism.bytes()?.len() != CBC_IV_LENGTH {
         return Err(invalid("the parameter must be a 16-byte IV"));
     }
-    // The cipher takes the place of this mechanism.
+    // A placeholder, because the cipher is used instead.
     let unused = without_parameters(Wrapping::NistAesWrapPad);
     Ok((row, unused, Some(cipher_scheme(token, mechanism, row, direction)?)))
 }
