@@ -18,23 +18,24 @@ use crate::open_clusters;
 use crate::policy::Policy;
 use crate::process::lock;
 
-/// The number of handles that a connection takes together. Programs make many session keys.
+/// The number of key handles that a connection reserves at once, because programs create many
+/// session keys.
 const RESERVED_HANDLES: u64 = 32;
 
 /// The maximum number of connections to a shared database.
 const MAX_SHARED: usize = 16;
 
-/// The most connections of a program with a state on this machine.
+/// The maximum number of connections to a local database.
 const MAX_LOCAL: usize = 256;
 
-/// The connections that stay open although fewer threads use them.
+/// The number of idle connections that the pool keeps even when it isn't busy.
 const IDLE_CONNECTIONS: usize = 4;
 
-/// The stack that a request may need, in bytes. ML-DSA needs 384 KiB, and threads of some programs
-/// have only 128.
+/// The stack space that a request may need, in bytes. ML-DSA needs 384 KiB, and some programs'
+/// threads have only 128 KiB.
 const NEEDED_STACK: usize = 512 << 10;
 
-/// The stack for requests of threads that have less.
+/// The size of the temporary stack that is allocated when a thread has too little left.
 const EXTRA_STACK: usize = 1 << 20;
 
 /// One front end's client for a cluster.
@@ -43,9 +44,9 @@ pub struct Client {
     pub cluster_id: Option<String>,
     /// The cluster.
     pub cluster: Arc<Cluster>,
-    /// The rules for its programs, which the cluster file can also have.
+    /// The client rules, which the cluster file can also set.
     pub rules: Clients,
-    /// The settings of the libraries.
+    /// The library settings from the configuration file.
     pub behaviour: Behaviour,
     /// Whether FIPS mode is on.
     pub fips_mode: bool,
@@ -55,30 +56,30 @@ pub struct Client {
     pub max_calls: usize,
     /// The library that the front end emulates.
     pub emulated: Library,
-    /// Whether RSA keys can have less than 2048 bits outside FIPS mode.
+    /// Whether RSA keys can be shorter than 2048 bits outside FIPS mode.
     pub has_short_rsa: bool,
     /// The tool that edits the client's configuration.
     pub(crate) configure: String,
     /// How long Client SDK 5 keeps retrying a busy HSM.
     retry_limit: Milliseconds,
-    /// The session that logs in. All others have its login.
+    /// The session that logs in. Pooled connections share its login.
     primary: Mutex<Session>,
     connections: Mutex<Connections>,
     returned: Condvar,
     max_connections: usize,
 }
 
-/// Further sessions with the same login.
+/// The pool of sessions that share the primary session's login.
 #[derive(Default)]
 struct Connections {
-    /// Those that no call uses. A call takes one and gives it back, which would copy 1 KiB each time.
+    /// The unused connections. Boxed, because each call would otherwise move 1 KiB out and back.
     #[allow(clippy::vec_box)]
     idle: Vec<Box<Session>>,
-    /// The number of those that calls use.
+    /// The number of connections in use.
     busy: usize,
-    /// The number of calls that wait for one.
+    /// The number of calls waiting for a connection.
     waiting: usize,
-    /// Counts logins and logouts: older connections can't be used.
+    /// Increases at each login and logout, which invalidates older connections.
     generation: u64,
 }
 
@@ -196,15 +197,15 @@ impl Client {
         self.primary.get_mut().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The session that logs in and out. Meanwhile, nobody else does.
+    /// Locks the primary session, so that no other thread can log in or out.
     pub fn login(&self) -> LoginGuard<'_> {
         LoginGuard { client: self, session: lock(&self.primary) }
     }
 
-    /// Ends the login without asking the HSMs, which may not answer.
+    /// Ends the login without contacting the HSMs, which may be unreachable.
     ///
     /// # Errors
-    /// If the state can't be opened again.
+    /// If a new session can't be opened.
     pub fn abandon_login(&self) -> Result<(), Error> {
         let new = self.new_session()?;
         let mut login = self.login();
@@ -230,8 +231,7 @@ impl Client {
         self.with(|session| run(&mut session.begin(request)))
     }
 
-    /// Like [`Client::send`], for a request that changes something. The change is on the disk before
-    /// the program gets the result.
+    /// Like [`Client::send`], but syncs the request's changes to disk before returning.
     pub fn update<T, E: From<Error>>(
         &self,
         request: RequestInfo<'_>,
@@ -240,7 +240,8 @@ impl Client {
         self.with(|session| update(session, request, run))
     }
 
-    /// Works with a connection that no other thread uses. The work must not need another one.
+    /// Runs `work` with exclusive use of a pooled connection. `work` must not acquire a second one,
+    /// which could deadlock.
     pub fn with<T, E: From<Error>>(
         &self,
         work: impl FnOnce(&mut Session) -> Result<T, E>,
@@ -285,19 +286,19 @@ impl Client {
 /// The right to use one connection.
 struct ConnectionPermit<'a> {
     client: &'a Client,
-    /// The login that the connection has.
+    /// The pool's generation when the permit was acquired.
     generation: u64,
 }
 
 impl ConnectionPermit<'_> {
-    /// Keeps the connection for the next call, unless there are enough, or its login has ended.
+    /// Returns the connection to the pool, unless the pool has enough or the login has changed.
     fn release(self, session: Box<Session>) {
         let mut connections = lock(&self.client.connections);
         let enough = IDLE_CONNECTIONS.max(connections.busy);
         if connections.generation == self.generation && connections.idle.len() < enough {
             connections.idle.push(session);
         } else {
-            // Closing the session takes time, in which other calls need the lock.
+            // Closing the session is slow, so release the lock first.
             drop(connections);
         }
     }
@@ -307,14 +308,14 @@ impl Drop for ConnectionPermit<'_> {
     fn drop(&mut self) {
         let mut connections = lock(&self.client.connections);
         connections.busy -= 1;
-        // Don't ask the system if nobody waits.
+        // Skip the system call if nobody is waiting.
         if connections.waiting > 0 {
             self.client.returned.notify_one();
         }
     }
 }
 
-/// The session that has the login of all others.
+/// Exclusive access to the primary session, which holds the client's login.
 pub struct LoginGuard<'a> {
     client: &'a Client,
     session: MutexGuard<'a, Session>,
@@ -335,7 +336,8 @@ impl LoginGuard<'_> {
         answer.into_result()
     }
 
-    /// Ends the use of connections with the former login. Call it after each change of the login.
+    /// Discards the connections that have the previous login. Call this after every login or
+    /// logout.
     pub fn invalidate_connections(&self) {
         let former = {
             let mut connections = lock(&self.client.connections);
@@ -371,7 +373,7 @@ pub fn update<T, E: From<Error>>(
     Ok(changed)
 }
 
-/// A request with the name that fault lines have for it.
+/// Describes a request. `command` is the name that fault lines match.
 #[must_use]
 pub fn request(command: &str, operation: Operation) -> RequestInfo<'_> {
     RequestInfo { command, operation, user: None }
@@ -389,7 +391,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn calls_beyond_the_limit_are_refused_and_later_ones_work() {
+    fn calls_beyond_max_calls_are_rejected_and_later_calls_succeed() {
         let options = Options { ephemeral: true, ..Options::default() };
         let mut client = Client::open(&options.into(), "configure-jce").unwrap();
         client.max_calls = 2;

@@ -17,18 +17,18 @@ const SDK_3_LIBRARY: &str = "libcloudhsm_pkcs11_standard.so";
 /// The longest chain of symbolic links that Linux follows.
 const MAX_LINKS: usize = 40;
 
-/// A library that programs load, as the user knows it.
+/// The configuration and log of one library that programs load.
 pub struct Frontend {
-    /// Its part of the names `cloudhsm-pkcs11.cfg` and `configure-pkcs11`.
+    /// The name in `cloudhsm-NAME.cfg` and `configure-NAME`, such as `pkcs11`.
     name: &'static str,
     /// Its log.
     pub log: Logger,
-    /// The clusters that a process has found last.
+    /// The clusters found most recently, and the process that found them.
     last: Mutex<Option<(u32, Vec<ClusterConfig>)>>,
 }
 
 impl Frontend {
-    /// Describes a library.
+    /// Creates a front end. `name` is the library's part of its file names, such as `pkcs11`.
     #[must_use]
     pub const fn new(name: &'static str, log: Logger) -> Self {
         Self { name, log, last: Mutex::new(None) }
@@ -40,8 +40,9 @@ impl Frontend {
         format!("configure-{}", self.name)
     }
 
-    /// Finds the clusters that the program uses. `library` is the file of kmu that it has loaded. A
-    /// child made by `fork` uses those of its parent, because some programs empty its environment.
+    /// Finds the clusters that the program uses. `library` is the path that kmu's library was
+    /// loaded from. A forked child reuses its parent's clusters, because some programs clear the
+    /// child's environment.
     pub fn clusters(
         &self,
         library: Option<&Path>,
@@ -87,13 +88,14 @@ impl Frontend {
         self.last().as_ref().is_some_and(|(owner, _)| *owner != forks::process())
     }
 
-    /// Locks the clusters. A child made by `fork` needs this lock, too, so no fork may come between
-    /// waiting for it and having it, as `lock` would allow.
+    /// Locks the cached clusters. This avoids `lock`, which allows a `fork` while the mutex is
+    /// being acquired and could leave it locked forever in the child.
     fn last(&self) -> MutexGuard<'_, Option<(u32, Vec<ClusterConfig>)>> {
         self.last.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The clusters of the configuration file, or the user's own one if there is no file.
+    /// Reads the clusters from the configuration file, or returns the user's default cluster if
+    /// there is no file.
     fn read_clusters(
         &self,
         library: Option<&Path>,
@@ -135,8 +137,8 @@ impl From<String> for ConfigurationError {
     }
 }
 
-/// The options of a library that was loaded from this file. As with the name of a program, its vendor
-/// counts only if neither a variable nor the cluster file specifies another one.
+/// The options for a library loaded from this path. The vendor that the file name implies is only a
+/// default, which an environment variable or the cluster file can override.
 pub fn options_of(library: Option<&Path>) -> Result<Options, String> {
     let mut options = Options::from_environment().and_then(Options::lasting)?;
     if is_azure(library) {
@@ -165,14 +167,14 @@ fn is_sdk_3(library: &Path) -> bool {
     names.any(|name| name.ends_with(SDK_3_LIBRARY))
 }
 
-/// A cluster of the configuration.
+/// The configuration of one cluster.
 #[derive(Clone)]
 pub struct ClusterConfig {
-    /// How to open it.
+    /// The options for opening the cluster.
     pub options: Options,
-    /// The settings of the libraries.
+    /// The library settings from the configuration file.
     pub behaviour: Behaviour,
-    /// The addresses that the configuration has.
+    /// The configured HSM addresses.
     pub servers: Vec<Server>,
 }
 
@@ -206,7 +208,8 @@ pub fn clusters_in(content: &ClientFile, options: &Options) -> Result<Vec<Cluste
     Ok(clusters.map(config).collect())
 }
 
-/// The log of an installation below another directory than `/`, where its configuration file is.
+/// Moves a log path under `/opt/cloudhsm` to the installation's root, if the configuration file is
+/// installed under a root other than `/`.
 fn below_root(file: &Path, name: &str, log: PathBuf) -> PathBuf {
     let root = || {
         let file = std::path::absolute(file).ok()?;
@@ -227,7 +230,7 @@ fn file(name: &str, library: Option<&Path>) -> Option<PathBuf> {
         return Some(name.into());
     }
     let library = library?;
-    // Programs may have a link to the library where they look for it.
+    // The program may have loaded the library through a symlink outside the installation.
     let installed = |library: &Path| {
         let file = library.parent()?.parent()?.join("etc").join(name);
         file.exists().then_some(file)

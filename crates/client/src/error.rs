@@ -10,24 +10,23 @@ pub enum Error {
     Refused(Status),
     /// The cluster can't be opened.
     OpenFailed(String),
-    /// The HSMs demand a certificate.
+    /// The HSMs require a trusted client certificate.
     MutualTls(String),
     /// The change was made, but may not survive a power failure.
     SyncFailed(String),
-    /// A rule of the client forbids it.
+    /// One of the client's own checks rejected the request.
     Forbidden(String),
-    /// No key of CloudHSM has this value.
+    /// A value isn't valid for a CloudHSM key.
     Invalid(String),
-    /// A key lacks this attribute.
+    /// A required key attribute is missing.
     #[error("{0} is missing")]
     Missing(&'static str),
-    /// A panic has ended the call.
+    /// The call panicked.
     #[error("internal error in kmu: please report this bug")]
     Panicked,
 }
 
 impl Error {
-    /// A value that no key of CloudHSM has.
     pub(crate) fn invalid(reason: &str) -> Self {
         Self::Invalid(reason.to_owned())
     }

@@ -1,7 +1,7 @@
 //! Escapes control characters in untrusted text. A key label, for example, could otherwise change
 //! the terminal's title or clipboard, or reverse the direction of the text.
 
-/// The text with such characters written as Rust writes them, such as `\u{1b}`.
+/// Escapes control and text-direction characters in Rust's notation, such as `\u{1b}`.
 #[must_use]
 pub fn escape_controls(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
@@ -28,7 +28,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_terminal_obeys_is_shown_and_everything_else_stays() {
+    fn control_characters_are_escaped_and_other_text_is_unchanged() {
         assert_eq!(escape_controls("a\x1b]0;b\x07\u{9b}c\r\n"), "a\\u{1b}]0;b\\u{7}\\u{9b}c\\r\\n");
         assert_eq!(escape_controls("schl\u{fc}ssel \u{1f511}"), "schl\u{fc}ssel \u{1f511}");
     }

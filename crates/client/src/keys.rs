@@ -9,11 +9,11 @@ use kmu_hsm::key::{Class, Key, KeyType};
 use crate::client::Client;
 use crate::error::Error;
 
-/// The name of a curve in DER, as keys have it.
+/// The curve's DER-encoded OID, as in `CKA_EC_PARAMS`.
 #[must_use]
 pub fn curve_oid(curve: &Curve) -> Vec<u8> {
     let name = curve.object_identifier.as_bytes();
-    // No such name is longer than 127 bytes.
+    // No curve OID exceeds 127 bytes, so the length fits in one byte.
     [&[0x06, name.len() as u8], name].concat()
 }
 
@@ -23,8 +23,8 @@ pub fn curve_of(key: &Key) -> Option<&'static Curve> {
     if key.key_type == KeyType::Ec { curve::by_nid(key.modulus_bits) } else { None }
 }
 
-/// A point as programs give it: bare, or in a DER OCTET STRING, as PKCS#11 has it. The length decides,
-/// because a bare point can begin like DER.
+/// Strips the DER OCTET STRING header that PKCS#11 puts around a point, if there is one. This goes
+/// by length, because a raw point can also begin with the tag 0x04.
 #[must_use]
 pub fn raw_point<'p>(curve: &Curve, value: &'p [u8]) -> &'p [u8] {
     let coordinate = usize::from(curve.key_bits).div_ceil(8);
@@ -40,14 +40,14 @@ pub fn raw_point<'p>(curve: &Curve, value: &'p [u8]) -> &'p [u8] {
     }
 }
 
-/// A number without leading zeros, which some programs add.
+/// Strips the leading zeros that some programs add to a big-endian integer.
 #[must_use]
 pub fn strip_leading_zeros(number: &[u8]) -> &[u8] {
     let start = number.iter().position(|byte| *byte != 0).unwrap_or(number.len());
     &number[start..]
 }
 
-/// The numbers of keys: PKCS#11's numbers for their attributes, and the names of those.
+/// The PKCS#11 attribute types of key components, with their names for error messages.
 const VALUE: (u32, &str) = (0x11, "VALUE");
 const MODULUS: (u32, &str) = (0x120, "MODULUS");
 const PUBLIC_EXPONENT: (u32, &str) = (0x122, "PUBLIC_EXPONENT");
@@ -58,8 +58,7 @@ const EC_PARAMS: (u32, &str) = (0x180, "EC_PARAMS");
 const EC_POINT: (u32, &str) = (0x181, "EC_POINT");
 
 impl Client {
-    /// The key that a program describes by its numbers. `get` finds the value of an attribute by
-    /// PKCS#11's number.
+    /// Builds a key from its components. `get` looks up a component by its PKCS#11 attribute type.
     pub fn key_from<'a>(
         &self,
         (class, key_type): (Class, KeyType),
@@ -68,7 +67,7 @@ impl Client {
         let required = |(number, name)| get(number).ok_or(Error::Missing(name));
         let number = |attribute| required(attribute).map(strip_leading_zeros);
         let curve = || self.curve(required(EC_PARAMS)?);
-        // For Ed25519, the values are the whole encodings.
+        // For Ed25519, the value can be a complete DER-encoded key.
         let is_encoded = || curve().map_or(get(EC_PARAMS.0).is_none(), Curve::is_edwards);
         Ok(match (class, key_type) {
             (Class::Secret, _) => KeyMaterial::Secret(key_type, required(VALUE)?.to_vec().into()),
@@ -117,7 +116,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_der_header_with_the_right_length_is_removed() {
+    fn der_header_is_stripped_only_if_its_length_matches_the_point() {
         for (bits, header, is_right) in [
             (384, &[0x04, 0x61][..], true),
             (384, &[0x04, 0x00], false),

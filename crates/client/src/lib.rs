@@ -37,7 +37,7 @@ pub use rules::MIN_HSMS;
 /// The maximum input for AES-GCM, Ed25519 and ML-DSA in Client SDK 5, in bytes.
 pub const MAX_SINGLE_PART: usize = 16_000;
 
-/// The name and the password in a `user:password`. A password may have colons.
+/// Splits `user:password` at the first colon, so a password can contain colons.
 #[must_use]
 pub fn name_and_password(text: &str) -> Option<(&str, &str)> {
     text.split_once(':')

@@ -19,11 +19,11 @@ use kmu_cluster_setup::client_file::{Level, LogType, Logging};
 
 use crate::escape::escape_controls;
 
-/// A log.
+/// A library's log.
 pub struct Logger {
-    /// The name in its lines.
+    /// The library name that appears in log lines.
     name: &'static str,
-    /// The variable that names its file.
+    /// The environment variable that selects the log file.
     variable: &'static str,
     initial: Destination,
     /// The destination since the last [`Logger::reset`]. It is leaked, so that no lock is held while a
@@ -33,7 +33,8 @@ pub struct Logger {
 
 /// Where a log goes.
 struct Destination {
-    /// The file. It is kept, because some programs empty their environment or change the directory.
+    /// The file from the environment variable. Cached as an absolute path, because some programs
+    /// clear their environment or change directory.
     file: OnceLock<Option<PathBuf>>,
     /// The settings of the configuration file.
     configured: OnceLock<Logging>,
@@ -52,7 +53,8 @@ impl Destination {
 }
 
 impl Logger {
-    /// A log whose lines have this name, and whose file the variable can name.
+    /// Creates a logger. `name` appears in log lines, and the environment variable `variable`
+    /// selects a log file.
     #[must_use]
     pub const fn new(name: &'static str, variable: &'static str) -> Self {
         Self { name, variable, initial: Destination::new(), current: RwLock::new(None) }
@@ -68,7 +70,7 @@ impl Logger {
         *self.current.write().unwrap_or_else(PoisonError::into_inner) = Some(destination);
     }
 
-    /// The file that the variable names.
+    /// The log file that the environment variable selects, if it is set.
     pub fn file(&self) -> Option<&PathBuf> {
         let name = || {
             let name = std::env::var_os(self.variable).filter(|name| !name.is_empty())?;
@@ -82,7 +84,8 @@ impl Logger {
         let _ = self.destination().configured.set(logging);
     }
 
-    /// Whether lines of this importance are written. Most programs have no log, and call often.
+    /// Whether messages at this level are logged. Check this before expensive work, because most
+    /// programs have no log.
     pub fn is_enabled(&self, level: Level) -> bool {
         self.file().is_some()
             || self.destination().configured.get().is_some_and(|log| level <= log.log_level)
@@ -93,9 +96,9 @@ impl Logger {
         if !self.is_enabled(level) {
             return;
         }
-        // A label or a name must not forge a line.
+        // Escape the text so that a label or user name can't forge a log line.
         let (process, text) = (std::process::id(), escape_controls(&text.to_string()));
-        // A log that can't be written is no reason to fail.
+        // Failing to write the log must not fail the call.
         if let Some(name) = self.file() {
             if let Err(error) = append(name, false, &format!("[{process}] {text}\n"))
                 && !is_pipe(name)
@@ -124,8 +127,8 @@ impl Logger {
         self.write(Level::Warn, &format_args!("warning: {text}"));
     }
 
-    /// Writes panics of the library to this log. The program's own panics are not affected: it has
-    /// its own copy of Rust's library, if any.
+    /// Sends the library's panics to this log. The host program's panics aren't affected, because a
+    /// Rust program has its own copy of the standard library.
     pub fn capture_panics(&'static self) {
         std::panic::set_hook(Box::new(|panic| {
             if let Some(location) = panic.location() {
@@ -138,19 +141,19 @@ impl Logger {
     }
 }
 
-/// Appends a line to a file, which may be one for all users. It is opened for each line: a program may close
-/// all files that it finds open, and its next file gets the same number.
+/// Appends a line to a log file. The file is reopened for each line, because a program may close
+/// all open descriptors and then reuse the number for another file.
 fn append(name: &Path, is_shared: bool, line: &str) -> io::Result<()> {
     let mut options = File::options();
     options.append(true);
     if is_pipe(name) {
-        // If nobody reads a pipe, a writer waits, or the signal SIGPIPE ends the program. Not if the
-        // writer could read it, too.
+        // Also open the pipe for reading. Otherwise, a pipe without a reader would block the writer
+        // or kill the program with SIGPIPE.
         options.read(true).custom_flags(libc::O_NONBLOCK);
     }
     let file = match options.open(name) {
         Err(error) if error.kind() == ErrorKind::NotFound => match create(name, is_shared) {
-            // Another process was faster.
+            // Another process created it first.
             Err(error) if error.kind() == ErrorKind::AlreadyExists => options.open(name),
             created => created,
         },
@@ -160,8 +163,8 @@ fn append(name: &Path, is_shared: bool, line: &str) -> io::Result<()> {
     file?.write_all(line.as_bytes())
 }
 
-/// Creates a log. In a directory where all users can create files, all can write a log for all: otherwise, it
-/// would have only the lines of the first one.
+/// Creates a log file. A shared log in a world-writable directory is made world-writable too, or
+/// only the first user could write to it.
 fn create(name: &Path, is_shared: bool) -> io::Result<File> {
     kmu_cluster_setup::own::check_outside_dev(name)?;
     let directory = name.parent().unwrap_or(Path::new("."));
@@ -186,7 +189,7 @@ fn write_error(line: &str) -> io::Result<()> {
     let name = Path::new("/dev/stderr");
     if is_pipe(name) {
         let written = append(name, false, line);
-        // A program that has changed its user can't open its own pipe.
+        // A program that has switched users can't reopen its own pipe.
         if !written.as_ref().is_err_and(|error| error.kind() == ErrorKind::PermissionDenied) {
             return written;
         }
@@ -207,7 +210,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_text_stays_on_its_line() {
+    fn control_characters_cannot_forge_a_log_line() {
         let directory = tempfile::tempdir().unwrap();
         let name = directory.path().join("log");
         let log = Logger::new("name", "VARIABLE");
@@ -218,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn all_users_write_the_log_of_a_shared_directory() {
+    fn shared_log_in_world_writable_directory_is_world_writable() {
         let directory = tempfile::tempdir().unwrap();
         for (permissions, is_shared, expected) in
             [(0o1777, true, true), (0o1777, false, false), (0o755, true, false)]

@@ -14,15 +14,16 @@ use crate::error::Error;
 use crate::posix;
 use crate::process::{PerProcess, lock};
 
-/// The fault counts of each cluster that this process has opened. One thread opens at a time, so
-/// that no other one takes its files for a foreign copy's.
+/// The fault counts of each cluster that this process has opened. The lock also serializes opening,
+/// so that one thread doesn't mistake another's open files for those of a second copy of the
+/// library.
 static OPENED: PerProcess<Mutex<HashMap<ClusterIdentity, LostSessions>>> = PerProcess::new();
 
-/// What tells a cluster and its faults from others.
+/// Identifies a cluster together with its fault configuration.
 #[derive(PartialEq, Eq, Hash)]
 struct ClusterIdentity {
     location: Option<String>,
-    /// When its database was created: a new cluster can take the place of a deleted one.
+    /// The database's creation time, which distinguishes a recreated cluster from the deleted one.
     created: Option<SystemTime>,
     fault_files: [Option<PathBuf>; 2],
 }

@@ -22,7 +22,7 @@ pub struct Policy {
     pub weak_hashes: WeakHashes,
     /// Whether generated RSA keys can have 1024 bits outside FIPS mode.
     pub has_short_rsa: bool,
-    /// Whether they can also have 512 bits, or a small exponent.
+    /// Whether generated RSA keys can also have 512 bits or a small exponent.
     pub has_weak_rsa: bool,
     /// Whether short RSA keys reach the HSM in FIPS mode, so that programs get its return code.
     pub hsm_rejects_short_rsa: bool,

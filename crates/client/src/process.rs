@@ -9,8 +9,8 @@ use kmu_hsm::forks::{self, Work};
 
 use crate::error::Error;
 
-/// Runs a call of the program. The process forks only while no call works. A panic ends only the call;
-/// [`Logger::capture_panics`](crate::Logger::capture_panics) writes where it was.
+/// Runs one call from the host program. A `fork` waits until no call is active. A panic fails only
+/// this call, and [`Logger::capture_panics`](crate::Logger::capture_panics) logs its location.
 pub fn call<T, E: From<Error>>(run: impl FnOnce() -> Result<T, E>) -> Result<T, E> {
     static WATCHED: Once = Once::new();
     WATCHED.call_once(|| {
@@ -18,13 +18,13 @@ pub fn call<T, E: From<Error>>(run: impl FnOnce() -> Result<T, E>) -> Result<T, 
         // only count and wait.
         let failure =
             unsafe { libc::pthread_atfork(Some(before_fork), Some(in_parent), Some(in_child)) };
-        // Without memory for the handlers, forks don't wait.
+        // Registration fails only if memory runs out, in which case forks don't wait for calls.
         if failure == 0 {
             forks::watch();
         }
     });
     let _work = Work::begin();
-    // State that a panic leaves behind stays usable: the next call locks it again.
+    // State stays usable after a panic, because the locks ignore poisoning.
     catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(|_| Err(Error::Panicked.into()))
 }
 
@@ -40,24 +40,24 @@ extern "C" fn in_child() {
     forks::in_child();
 }
 
-/// Locks a mutex, also after a panic: the cluster makes the changes, so none is left unfinished.
-/// Meanwhile, other threads may fork.
+/// Locks a mutex, ignoring poisoning: changes are made by the cluster, so a panic leaves none half
+/// done. Other threads may fork while this one waits.
 pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     forks::lock(mutex)
 }
 
-/// Shares a lock with others that share it, in the way of [`lock`]. A thread must not share it twice.
+/// Like [`lock`], for a read lock. A thread must not take the same read lock twice.
 pub fn read_lock<T>(lock: &RwLock<T>) -> RwLockReadGuard<'_, T> {
     forks::guard(lock.try_read(), || lock.read())
 }
 
-/// Takes a lock that others share, in the way of [`lock`].
+/// Like [`lock`], for a write lock.
 pub fn write_lock<T>(lock: &RwLock<T>) -> RwLockWriteGuard<'_, T> {
     forks::guard(lock.try_write(), || lock.write())
 }
 
-/// A value that each process has for itself. A child made by `fork` gets a new one, because threads
-/// of its parent may have locked the old one for ever.
+/// A per-process value. A forked child gets a fresh one, because a thread of the parent may have
+/// held a lock in the old one, which would never be released.
 pub struct PerProcess<T> {
     value: AtomicPtr<ProcessValue<T>>,
 }
@@ -68,18 +68,18 @@ struct ProcessValue<T> {
 }
 
 impl<T: Default + Sync> PerProcess<T> {
-    /// A value that is made when it is first needed. Only statics have one.
+    /// Creates a value that is initialized on first use. Meant for statics.
     #[allow(clippy::new_without_default)]
     #[must_use]
     pub const fn new() -> Self {
         Self { value: AtomicPtr::new(null_mut()) }
     }
 
-    /// The value of this process. It lives as long as the process.
+    /// Returns this process's value, which is never dropped.
     pub fn get(&'static self) -> &'static T {
         let process = forks::process();
         let found = self.value.load(Ordering::Acquire);
-        // SAFETY: the pointer is null, or leads to a value that was leaked below.
+        // SAFETY: the pointer is null, or points to a value that was leaked below.
         match unsafe { found.as_ref() } {
             Some(owned) if owned.process == process => return &owned.value,
             _ => {}
@@ -88,8 +88,8 @@ impl<T: Default + Sync> PerProcess<T> {
         match self.value.compare_exchange(found, new, Ordering::AcqRel, Ordering::Acquire) {
             // SAFETY: the value was just leaked.
             Ok(_) => unsafe { &(*new).value },
-            // SAFETY: another thread was faster, so nobody else knows the new value, and the other
-            // one was leaked.
+            // SAFETY: another thread won the race, so `new` was never shared, and `first` was
+            // leaked.
             Err(first) => unsafe {
                 drop(Box::from_raw(new));
                 &(*first).value

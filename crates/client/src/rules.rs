@@ -12,14 +12,14 @@ use crate::error::Error;
 use crate::keys::{curve_of, curve_oid};
 use crate::policy::WeakHashes;
 
-/// The HSMs that must have a key that stays before it can be used.
+/// The number of HSMs that must have a token key before it can be used.
 pub const MIN_HSMS: usize = 2;
 
 /// The smallest public exponent of a new RSA key.
 const MIN_EXPONENT: u32 = 65_537;
 
 impl Client {
-    /// Checks that enough HSMs have a key that stays. `found` is the status of a request for it.
+    /// Checks that a token key is on enough HSMs. `found` is the status of a request for the key.
     pub fn check_availability(&self, is_token: bool, found: &Status) -> Result<(), Error> {
         let by_default = self.policy().checks_availability;
         let is_checked = self.rules.key_availability_check.unwrap_or(by_default);
@@ -63,7 +63,7 @@ impl Client {
         self.policy().has_configure_tool.then_some(&self.configure)
     }
 
-    /// The RSA pair with a modulus of this length in bits, and this public exponent, big endian.
+    /// Validates the modulus size and big-endian public exponent of a new RSA key pair.
     pub fn rsa_pair(&self, modulus_bits: u32, exponent: &[u8]) -> Result<PairKind, Error> {
         let exponent = exponent.iter().try_fold(0_u32, |number, byte| {
             number.checked_mul(256).and_then(|number| number.checked_add((*byte).into()))
@@ -89,7 +89,7 @@ impl Client {
         }
     }
 
-    /// Checks the length in bits of an imported public RSA key. Private ones can be shorter.
+    /// Checks the size in bits of an imported RSA public key. Private keys can be shorter.
     pub(crate) fn check_public_modulus(&self, bits: u32) -> Result<(), Error> {
         let minimum = self.policy().min_public_modulus;
         let reason = || Error::Invalid(format!("a public RSA key has {minimum} to 4096 bits"));
@@ -117,7 +117,7 @@ impl Client {
         if is_allowed { Ok(length) } else { Err(Error::invalid(reason)) }
     }
 
-    /// The curve with this name, which is an object identifier in DER.
+    /// Looks up a supported curve by its DER-encoded OID.
     pub fn curve(&self, name: &[u8]) -> Result<&'static Curve, Error> {
         let (shortest, has_ed25519) = (self.policy().min_curve, self.policy().has_ed25519);
         let is_known = |curve: &&Curve| !curve.is_binary() && curve.key_bits >= shortest;
@@ -139,7 +139,7 @@ impl Client {
         })
     }
 
-    /// Refuses Ed25519 in FIPS mode.
+    /// Rejects Ed25519 in FIPS mode.
     pub fn check_curve(&self, curve: &Curve) -> Result<(), Error> {
         let reason =
             "in FIPS mode, there are no Ed25519 keys: set fips_mode = false in a cluster file";
@@ -147,7 +147,7 @@ impl Client {
     }
 }
 
-/// The RSA pair of a plain token outside FIPS mode, which may be weak.
+/// Validates a new RSA key pair for a plain token outside FIPS mode, which allows weak keys.
 fn any_rsa_pair(modulus_bits: u32, exponent: Option<u32>) -> Result<PairKind, Error> {
     if !(512..=4096).contains(&modulus_bits) || !modulus_bits.is_multiple_of(256) {
         return Err(Error::invalid("the RSA modulus must be 512 to 4096 bits, in steps of 256"));
