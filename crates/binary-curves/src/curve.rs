@@ -14,8 +14,8 @@ use crate::table::Table;
 /// The octet that introduces an uncompressed point (SEC 1 section 2.3.3).
 const UNCOMPRESSED: u8 = 4;
 
-/// The number of multiples of the base point that are computed before a table is made for all
-/// further ones. Making the table takes about as long as computing this many multiples.
+/// The number of base point multiplications to do with the ladder before building the precomputed
+/// table. Building it costs about as much as this many multiplications.
 const MULTIPLES_WITHOUT_TABLE: u32 = 4;
 
 /// A curve over any field. Points are uncompressed, scalars and coordinates are big endian.
@@ -26,8 +26,8 @@ pub(super) trait CurveGroup: Sync {
     /// The order of the base point.
     fn order(&self) -> &Order;
 
-    /// The multiple of the base point, `None` at infinity. Constant time for
-    /// scalars of one length, up to whether the multiple is infinite.
+    /// Multiplies the base point by `scalar`. Returns `None` for the point at infinity. Constant
+    /// time for scalars of a given length, except for whether the result is infinity.
     fn multiply_generator(&self, scalar: &[u8]) -> Option<Vec<u8>>;
 
     /// The uncompressed form of a compressed point, whose order is not checked.
@@ -45,7 +45,7 @@ pub(super) trait CurveGroup: Sync {
     fn combine(&self, scalars: [&[u8]; 2], point: &[u8]) -> Result<Option<Vec<u8>>, Error>;
 }
 
-/// The standard's numbers for the curve y² + xy = x³ + ax² + b, in hexadecimal.
+/// The domain parameters of the curve y² + xy = x³ + ax² + b, in hexadecimal.
 pub(super) struct Constants {
     /// The coefficient a: 0 or 1 on all ten curves.
     pub(super) a: &'static str,
@@ -65,7 +65,8 @@ pub(super) struct Curve<const WORDS: usize> {
     pub(super) generator: Point<WORDS>,
     order_words: [u64; WORDS],
     order: OnceLock<Order>,
-    /// Multiples of the generator, made after [`MULTIPLES_WITHOUT_TABLE`].
+    /// Precomputed multiples of the generator, built after [`MULTIPLES_WITHOUT_TABLE`]
+    /// multiplications.
     table: OnceLock<Table<WORDS>>,
     /// The number of multiples of the generator that were computed without the table.
     multiples: AtomicU32,
@@ -74,7 +75,7 @@ pub(super) struct Curve<const WORDS: usize> {
 }
 
 impl<const WORDS: usize> Curve<WORDS> {
-    /// Reads a curve's constants. An error in their notation is one of compilation.
+    /// Parses a curve's constants. Invalid hexadecimal is a compile-time error.
     pub(super) const fn from_hex(constants: Constants) -> Self {
         Self {
             equation: Equation {
@@ -93,12 +94,13 @@ impl<const WORDS: usize> Curve<WORDS> {
         }
     }
 
-    /// The order of the base point, big endian, with zeros in front.
+    /// The order of the base point, big-endian with leading zeros.
     pub(super) fn order_bytes(&self) -> Vec<u8> {
         self.order_words.iter().rev().flat_map(|word| word.to_be_bytes()).collect()
     }
 
-    /// The multiple of the generator by a scalar below its order, of the order's length.
+    /// Multiplies the generator by a scalar that is less than its order and has the same byte
+    /// length.
     fn generator_multiple(&self, scalar: &[u8]) -> Option<Point<WORDS>> {
         let by_ladder = || self.equation.multiply(scalar, self.generator).into_option();
         if self.table.get().is_none()
@@ -109,23 +111,23 @@ impl<const WORDS: usize> Curve<WORDS> {
         let table = self
             .table
             .get_or_init(|| Table::new(&self.equation, self.generator, 8 * self.order().length()));
-        // The ladder has no exceptions.
+        // Fall back to the ladder, which has no exceptional cases.
         table.multiply(&self.equation, scalar).or_else(by_ladder)
     }
 
-    /// The multiple of a point of the order of the base point by a scalar below that
-    /// order, of its length. Variable time.
+    /// Multiplies a point in the prime-order subgroup by a scalar that is less than the order and
+    /// has the same byte length. Variable time.
     fn point_multiple(&self, scalar: &[u8], point: Point<WORDS>) -> Option<Point<WORDS>> {
         let frobenius = self.frobenius.get_or_init(|| Frobenius::new(&self.equation));
         frobenius
             .as_ref()
             .and_then(|frobenius| frobenius.multiply(&self.equation, scalar, point))
-            // The ladder has no exceptions.
+            // Fall back to the ladder, which has no exceptional cases.
             .or_else(|| self.equation.multiply(scalar, point).into_option())
     }
 
-    /// Reads a point of the curve with x ≠ 0. The only point with x = 0 has order
-    /// two, in no curve's prime subgroup.
+    /// Decodes an uncompressed point and checks that it is on the curve. Rejects x = 0, because
+    /// that point has order two and so is outside the prime-order subgroup.
     pub(super) fn decode(&self, bytes: &[u8]) -> Result<Point<WORDS>, Error> {
         let Some((&UNCOMPRESSED, coordinates)) = bytes.split_first() else {
             return Err(Error::PointForm);
@@ -179,7 +181,8 @@ impl<const WORDS: usize> CurveGroup for Curve<WORDS> {
 
     fn check(&self, point: &[u8]) -> Result<(), Error> {
         let point = self.decode(point)?;
-        // The order of the base point is the odd factor of the curve's.
+        // The cofactor is a power of two, so the points of odd order form the base point's
+        // subgroup.
         if self.equation.has_odd_order(point) { Ok(()) } else { Err(Error::WrongOrder) }
     }
 

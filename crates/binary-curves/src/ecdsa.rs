@@ -26,15 +26,15 @@ pub(super) fn sign(
     let hash = order.reduce_hash(hash);
     loop {
         let (nonce_bytes, nonce) = order.draw(rng);
-        // The point, and so whether r is zero, follows from the signature.
+        // Branching is safe here, because the signature reveals the point and whether r is zero.
         let Some(point) = group.multiply_generator(&nonce_bytes) else {
             continue;
         };
         let x = &point[1..=group.field_length()];
         let r = order.reduce(x);
 
-        // s = (hash + r · secret) / nonce, with nonce and secret blinded by a
-        // random factor, so that the inversion sees a number of no meaning.
+        // s = (hash + r · secret) / nonce. The nonce and the secret are blinded with a random
+        // factor, so that the inversion can't leak the nonce.
         let (_, blind) = order.draw(rng);
         // Neither factor is zero, so there always is an inverse.
         let Some(inverse) = blind.multiply(&nonce).invert() else { continue };

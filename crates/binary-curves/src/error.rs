@@ -1,12 +1,12 @@
 //! The crate's error type.
 
-/// The reason why a key or a signature was refused.
+/// The reason why a key or a signature was rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
     /// The private key has the wrong length, is zero, or is not below the order of the base point.
     #[error("the private key has the wrong length or is out of range")]
     Secret,
-    /// The point has another form or length than this function reads.
+    /// The point's encoding or length isn't the one that this function expects.
     #[error("the point has the wrong form or length")]
     PointForm,
     /// A coordinate has bits above the degree of the field.
@@ -18,7 +18,7 @@ pub enum Error {
     /// The point is on the curve, but is not a multiple of the base point.
     #[error("the point is not in the subgroup of the base point")]
     WrongOrder,
-    /// The signature is not one of this hash by this key.
+    /// The signature isn't valid for this hash and public key.
     #[error("the signature does not verify")]
     Signature,
 }

@@ -20,19 +20,19 @@ use crate::modulus::Modulus;
 pub(super) struct Element<const WORDS: usize>([u64; WORDS]);
 
 impl<const WORDS: usize> Element<WORDS> {
-    /// The degree m of the field over GF(2), which is the bits of an element.
+    /// The degree m of the field over GF(2), which is the size of an element in bits.
     pub(super) const DEGREE: usize = Modulus::of_words(WORDS).degree;
 
-    /// The bytes of an encoded element.
+    /// The length of an encoded element in bytes.
     pub(super) const LENGTH: usize = Self::DEGREE.div_ceil(8);
 
-    /// The neutral element of addition.
+    /// The additive identity.
     pub(super) const ZERO: Self = Self([0; WORDS]);
 
-    /// The neutral element of multiplication.
+    /// The multiplicative identity.
     pub(super) const ONE: Self = Self::from_hex("1");
 
-    /// Reads an element in hexadecimal. For constants: an error is one of compilation.
+    /// Parses a hexadecimal constant. Invalid input is a compile-time error.
     pub(super) const fn from_hex(digits: &str) -> Self {
         Self(words_from_hex(digits))
     }
@@ -62,7 +62,6 @@ impl<const WORDS: usize> Element<WORDS> {
         self.0[0] & 1 == 1
     }
 
-    /// The square.
     pub(super) fn square(self) -> Self {
         Self(carryless::square(&self.0))
     }
@@ -92,10 +91,10 @@ impl<const WORDS: usize> Element<WORDS> {
         power.square()
     }
 
-    /// Inverts elements, none of which may be zero, by one inversion and three
-    /// products each (Montgomery 1987).
+    /// Inverts nonzero elements in place with Montgomery's trick (1987), which takes one inversion
+    /// in total and three multiplications per element.
     pub(super) fn invert_all(elements: &mut [Self]) {
-        // Of each element, the product of all before it.
+        // The product of all the elements before each one.
         let mut product = Self::ONE;
         let before: Vec<_> = elements
             .iter()
@@ -113,8 +112,8 @@ impl<const WORDS: usize> Element<WORDS> {
         }
     }
 
-    /// A solution z of z² + z = this, if there is one: the half-trace, as the
-    /// degree of the field is odd (IEEE 1363 A.4.7). The other one is z + 1. Variable time.
+    /// Solves z² + z = `self` with the half-trace, which works because the field's degree is odd
+    /// (IEEE 1363 A.4.7). The other solution is z + 1. Variable time.
     pub(super) fn solve_quadratic(self) -> Option<Self> {
         let (half_trace, _) = (0..Self::DEGREE.div_ceil(2))
             .fold((Self::ZERO, self), |(sum, power), _| (sum + power, power.square_repeatedly(2)));
@@ -155,8 +154,8 @@ impl<const WORDS: usize> Zeroize for Element<WORDS> {
     }
 }
 
-/// Reads words, the least significant first, in hexadecimal. For constants: a
-/// wrong digit or too many of them is an error of compilation.
+/// Parses a hexadecimal constant into words, least significant first. An invalid digit or too many
+/// digits is a compile-time error.
 pub(super) const fn words_from_hex<const WORDS: usize>(digits: &str) -> [u64; WORDS] {
     let digits = digits.as_bytes();
     let mut words = [0; WORDS];
@@ -178,7 +177,7 @@ mod tests {
     use proptest::array::uniform;
     use proptest::prelude::*;
 
-    /// Any element, through the reduction. Zero and one are frequent enough.
+    /// Generates arbitrary reduced elements, with extra weight on zero and one.
     fn element<const WORDS: usize>() -> impl Strategy<Value = Element<WORDS>> {
         prop_oneof![
             1 => Just(Element::ZERO),
@@ -216,12 +215,12 @@ mod tests {
     }
 
     #[test]
-    fn hexadecimal_fills_words_from_the_right() {
+    fn words_from_hex_puts_least_significant_word_first() {
         assert_eq!(words_from_hex("fE00000000000000ab"), [0xab, 0xfe]);
     }
 
-    /// x^m, from x by multiplications, is what the polynomial says; and x^m is not
-    /// an encoding of it.
+    /// Checks that x^m reduces to the low terms of the modulus, and that decoding rejects unreduced
+    /// values and wrong lengths.
     fn reduction<const WORDS: usize>() {
         let x = Element::<WORDS>::from_hex("2");
         let power = (0..Element::<WORDS>::DEGREE).fold(Element::ONE, |power, _| power * x);
@@ -241,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn reduction_follows_the_polynomials() {
+    fn reduction_matches_the_field_polynomials() {
         reduction::<3>();
         reduction::<4>();
         reduction::<5>();

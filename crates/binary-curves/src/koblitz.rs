@@ -17,7 +17,7 @@ type Integer<T> = [T; 2];
 
 /// The action of the Frobenius map on the subgroup of the base point of a Koblitz curve.
 pub(super) struct Frobenius {
-    /// Whether μ is -1, which is where the coefficient a is 0.
+    /// Whether μ is -1, which is the case when the coefficient a is 0.
     mu_is_negative: Choice,
     /// δ = (τ^m - 1) / (τ - 1), which takes every point of the subgroup to infinity.
     annihilator: Integer<U896>,
@@ -49,9 +49,9 @@ impl Frobenius {
         Some(Self { mu_is_negative, annihilator, order })
     }
 
-    /// The multiple of a point of the subgroup by a big endian scalar below its order. None when
-    /// it is infinite, and for the few scalars in whose sum an addition meets equal or
-    /// opposite points.
+    /// Multiplies a point in the subgroup by a big-endian scalar less than its order. Returns
+    /// `None` if the result is infinity, and for the rare scalars that lead to an addition of equal
+    /// or opposite points.
     pub(super) fn multiply<const WORDS: usize>(
         &self,
         equation: &Equation<WORDS>,
@@ -102,8 +102,8 @@ impl Frobenius {
         [r0.resize(), r1.resize()]
     }
 
-    /// The digits -1, 0 and 1 of a number, the least significant first, no two of them
-    /// in a row other than zero (Solinas, algorithm 1).
+    /// Computes the τ-adic non-adjacent form: digits -1, 0 and 1, least significant first, with no
+    /// two adjacent nonzero digits (Solinas, algorithm 1).
     fn digits(&self, number: Integer<U320>) -> Vec<i8> {
         let [mut r0, mut r1] = number;
         let mut digits = Vec::new();
@@ -120,7 +120,7 @@ impl Frobenius {
                 _ => {}
             }
             digits.push(digit);
-            // The division by τ of an even number.
+            // Divide by τ, which is exact because `r0` is now even.
             let half = *r0.as_int().shr_vartime(1).as_uint();
             r0 = r1.wrapping_add(&half.wrapping_neg_if(self.mu_is_negative));
             r1 = half.wrapping_neg();
@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn the_map_acts_on_the_koblitz_curves() {
+    fn frobenius_map_satisfies_its_characteristic_equation() {
         acts_on_the_subgroup::<3>();
         acts_on_the_subgroup::<4>();
         acts_on_the_subgroup::<5>();
@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn multiples_at_the_edges_are_those_of_the_ladder() {
+    fn tau_adic_multiplication_matches_ladder_for_edge_scalars() {
         agrees_at_the_edges::<3>();
         agrees_at_the_edges::<4>();
         agrees_at_the_edges::<5>();
@@ -218,7 +218,7 @@ mod tests {
         scalar[0] = 0;
         subgroup.agrees_with_the_ladder(&scalar);
 
-        // No two neighbours are both other than zero, and there are about as many digits as bits.
+        // No two adjacent digits are nonzero, and there are about as many digits as bits.
         let frobenius = &subgroup.frobenius;
         let digits = frobenius.digits(frobenius.reduce(&scalar));
         assert!(digits.windows(2).all(|pair| pair[0] == 0 || pair[1] == 0));
@@ -229,7 +229,7 @@ mod tests {
         #![proptest_config(ProptestConfig::with_cases(16))]
 
         #[test]
-        fn multiples_are_those_of_the_ladder(bytes: [[u8; 24]; 3]) {
+        fn tau_adic_multiplication_matches_ladder_for_random_scalars(bytes: [[u8; 24]; 3]) {
             let bytes = bytes.as_flattened();
             agrees_at_random::<3>(bytes);
             agrees_at_random::<4>(bytes);

@@ -14,21 +14,20 @@ struct Abscissa<const WORDS: usize> {
     z: Element<WORDS>,
 }
 
-/// The abscissas of two points whose difference is the base point.
+/// The x coordinates of two points whose difference is the base point.
 struct Ladder<const WORDS: usize> {
     lower: Abscissa<WORDS>,
     upper: Abscissa<WORDS>,
 }
 
 impl<const WORDS: usize> Equation<WORDS> {
-    /// The multiple of `base`, a point of this curve with x ≠ 0, by `scalar`, a big
-    /// endian number. Returns nothing if the result is the point at infinity.
+    /// Multiplies `base`, a point on this curve with x ≠ 0, by the big-endian `scalar`. Returns
+    /// none if the result is the point at infinity.
     ///
-    /// Takes the same steps for every scalar of one length, zeros in front
-    /// included: the ladder begins at infinity, for which its formulas hold too.
-    /// In fact they hold for every multiple of such a base point: where a point
-    /// of the ladder is infinite or has x = 0, and where both are inverse to one
-    /// another. So nothing needs a special case, whatever the order of the base.
+    /// Runs the same steps for every scalar of a given length, including leading zeros, because the
+    /// ladder starts at infinity. The formulas hold for every multiple of such a base point, even
+    /// if a ladder point is infinity or has x = 0, or the two are negatives of each other. So there
+    /// are no special cases, whatever the order of `base`.
     pub(super) fn multiply(&self, scalar: &[u8], base: Point<WORDS>) -> CtOption<Point<WORDS>> {
         let mut ladder = Zeroizing::new(Ladder {
             lower: Abscissa { x: Element::ONE, z: Element::ZERO },
@@ -71,8 +70,8 @@ impl<const WORDS: usize> Ladder<WORDS> {
         lower.z = x_square * z_square;
     }
 
-    /// The lower point P with both coordinates, from P, P + `base` and `base`
-    /// (the paper's lemma 3 and Mxy), by one inversion.
+    /// Recovers both affine coordinates of the lower point P from P, P + `base` and `base`, with
+    /// one inversion (the paper's lemma 3 and Mxy).
     fn recover(&self, base: Point<WORDS>) -> CtOption<Point<WORDS>> {
         let Self { lower, upper } = self;
         let Point { x, y } = base;

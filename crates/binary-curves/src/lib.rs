@@ -71,14 +71,14 @@ impl BinaryCurve {
         Self::Sect571r1,
     ];
 
-    /// Bytes of a coordinate.
+    /// The length of a coordinate in bytes.
     #[must_use]
     pub fn field_length(self) -> usize {
         self.group().field_length()
     }
 
-    /// Bytes of a private key and of each half of a signature. On some curves, this is one less
-    /// than [`Self::field_length`].
+    /// The length in bytes of a private key and of each half of a signature. On some curves, this
+    /// is one less than [`Self::field_length`].
     #[must_use]
     pub fn scalar_length(self) -> usize {
         self.group().order().length()
@@ -110,7 +110,7 @@ impl BinaryCurve {
     pub fn public_point(self, secret: &[u8]) -> Result<Vec<u8>, Error> {
         let group = self.group();
         group.order().decode(secret).ok_or(Error::Secret)?;
-        // A number below the order never takes the base point to infinity.
+        // A nonzero scalar less than the order never yields the point at infinity.
         group.multiply_generator(secret).ok_or(Error::Secret)
     }
 

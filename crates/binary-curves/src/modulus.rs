@@ -18,9 +18,9 @@ const MODULI: [Modulus; 5] = [
 ];
 
 impl Modulus {
-    /// The polynomial of the field whose elements have this many words. No two fields have the same
-    /// number of words, so it identifies the field in types. Any other number is an error of
-    /// compilation, since only constants call this.
+    /// The polynomial of the field whose elements have this many words. Each field has a different
+    /// word count, so the count identifies the field in types. Any other count is a compile-time
+    /// error, because this is only called in const contexts.
     pub(super) const fn of_words(words: usize) -> &'static Self {
         let mut i = 0;
         while MODULI[i].degree.div_ceil(64) != words {
@@ -30,8 +30,7 @@ impl Modulus {
     }
 }
 
-/// The remainder of a product, its low and its high half, modulo the polynomial of
-/// the field whose elements have this many words.
+/// Reduces a double-width product, given as its low and high halves, modulo the field's polynomial.
 ///
 /// As x^m is the sum of the terms, bits at and above x^m move down by m and
 /// up again by each term: whole words first, from the top, then the part of
@@ -57,6 +56,6 @@ pub(super) fn reduce<const WORDS: usize>(mut product: [[u64; WORDS]; 2]) -> [u64
 fn add_shifted(words: &mut [u64], word: u64, shift: usize) {
     let (i, bits) = (shift / 64, shift % 64);
     words[i] ^= word << bits;
-    // In two steps, as a shift by 64 would be an overflow.
+    // Shift in two steps, because a shift by 64 would overflow.
     words[i + 1] ^= (word >> 1) >> (63 - bits);
 }

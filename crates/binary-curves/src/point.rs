@@ -43,12 +43,12 @@ impl<const WORDS: usize> Zeroize for Point<WORDS> {
 }
 
 impl<const WORDS: usize> Equation<WORDS> {
-    /// The product with the coefficient a, which is 0 or 1 on all of the curves.
+    /// Multiplies by the coefficient a, which is 0 or 1 on all ten curves.
     pub(super) fn times_a(&self, element: Element<WORDS>) -> Element<WORDS> {
         if self.a == Element::ZERO { Element::ZERO } else { element }
     }
 
-    /// The product with the coefficient b, which is 1 on the Koblitz curves.
+    /// Multiplies by the coefficient b, which is 1 on the Koblitz curves.
     pub(super) fn times_b(&self, element: Element<WORDS>) -> Element<WORDS> {
         if self.b == Element::ONE { element } else { self.b * element }
     }

@@ -28,8 +28,8 @@ impl<const WORDS: usize> Projective<WORDS> {
         self.z.is_zero()
     }
 
-    /// The sum with an affine point, which must be neither this one nor its
-    /// negative: of these the sum is always infinite.
+    /// Adds an affine point. If `other` equals `self` or its negative, the result is the point at
+    /// infinity, so this can't be used for doubling.
     pub(super) fn add(&self, equation: &Equation<WORDS>, other: &Point<WORDS>) -> Self {
         let Self { x, y, z } = *self;
         let a = y + other.y * z.square();
@@ -56,20 +56,20 @@ impl<const WORDS: usize> Projective<WORDS> {
         Self { x: double_x, y: double_y, z: double_z }
     }
 
-    /// The point with the squares of the coordinates, which is one of the same curve where its
-    /// coefficients are 0 and 1.
+    /// Applies the Frobenius map, which squares each coordinate. The result is on the same curve
+    /// only if the curve's coefficients are 0 or 1.
     pub(super) fn frobenius(&self) -> Self {
         Self { x: self.x.square(), y: self.y.square(), z: self.z.square() }
     }
 
-    /// The affine form, by one inversion; none at infinity.
+    /// Converts to affine coordinates with one inversion. Returns none for the point at infinity.
     pub(super) fn to_affine(self) -> CtOption<Point<WORDS>> {
         let inverse = self.z.invert();
         let point = Point { x: self.x * inverse, y: self.y * inverse.square() };
         CtOption::new(point, !self.is_infinite())
     }
 
-    /// The affine forms of points that are not infinite, by one inversion.
+    /// Converts finite points to affine coordinates with a single batch inversion.
     pub(super) fn all_to_affine(points: &[Self]) -> Vec<Point<WORDS>> {
         let mut inverses: Vec<_> = points.iter().map(|point| point.z).collect();
         Element::invert_all(&mut inverses);

@@ -10,7 +10,7 @@ use zeroize::Zeroizing;
 /// The order n of a base point, an odd prime.
 pub(super) struct Order {
     parameters: BoxedMontyParams,
-    /// The bits of n, without zeros in front.
+    /// The bit length of n.
     bits: u32,
 }
 
@@ -18,7 +18,7 @@ pub(super) struct Order {
 pub(super) struct Scalar(Zeroizing<BoxedMontyForm>);
 
 impl Order {
-    /// The order whose big endian bytes, zeros in front allowed, are `bytes`.
+    /// Parses n from big-endian bytes, which may have leading zeros.
     pub(super) fn new(bytes: &[u8]) -> Self {
         let order = BoxedUint::from_be_slice_vartime(bytes);
         let bits = order.bit_width_vartime();
@@ -28,7 +28,7 @@ impl Order {
         Self { parameters: BoxedMontyParams::new_vartime(order), bits }
     }
 
-    /// The bytes of an encoded scalar: the bits of n, rounded up to bytes.
+    /// The length of an encoded scalar in bytes.
     pub(super) fn length(&self) -> usize {
         self.bits.div_ceil(8) as usize
     }
@@ -39,10 +39,11 @@ impl Order {
         self.encode_integer(self.parameters.modulus()).to_vec()
     }
 
-    /// Draws an integer from 1..n, uniformly, as [`Self::length`] big endian bytes.
+    /// Generates a uniformly random integer in 1..n, as [`Self::length`] big-endian bytes.
     ///
-    /// By rejection, FIPS 186-4 appendix B.4.2: as n takes all its bits, less than two draws are
-    /// expected. A rejected draw reveals nothing about the next one.
+    /// Uses rejection sampling (FIPS 186-4 appendix B.4.2). Candidates have the bit length of n, so
+    /// fewer than two attempts are expected. A rejected candidate reveals nothing about the next
+    /// one.
     pub(super) fn draw(&self, rng: &mut dyn CryptoRng) -> (Zeroizing<Vec<u8>>, Scalar) {
         let mut bytes = Zeroizing::new(vec![0; self.length()]);
         loop {
@@ -80,7 +81,7 @@ impl Order {
         }
     }
 
-    /// The bits in front of the first bit of n in an encoded scalar.
+    /// The number of unused leading bits in an encoded scalar.
     fn excess_bits(&self) -> u32 {
         (8 - self.bits % 8) % 8
     }
@@ -97,13 +98,13 @@ impl Order {
         Zeroizing::new(bytes[bytes.len() - self.length()..].to_vec())
     }
 
-    /// Takes a public integer to a scalar. Variable time.
+    /// Reduces a public integer modulo n. Variable time.
     fn remainder(&self, integer: &BoxedUint) -> Scalar {
         let order = self.parameters.modulus().as_nz_ref();
         self.scalar(integer.rem_vartime(order))
     }
 
-    /// Takes an integer below n to a scalar.
+    /// Converts an integer less than n to a scalar.
     fn scalar(&self, integer: BoxedUint) -> Scalar {
         Scalar::wrap(BoxedMontyForm::new(integer, &self.parameters))
     }

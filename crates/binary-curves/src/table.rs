@@ -12,22 +12,22 @@ use zeroize::Zeroizing;
 use crate::point::{Equation, Point};
 use crate::projective::Projective;
 
-/// Bits of a digit.
+/// The window width: the number of bits per digit.
 const WIDTH: usize = 5;
 
-/// The largest absolute value of a digit, and so the entries of a place.
+/// The largest magnitude of a digit, which is the number of entries per position.
 const ENTRIES: usize = 1 << (WIDTH - 1);
 
-/// The multiples of a point.
+/// Precomputed multiples of a fixed point.
 pub(super) struct Table<const WORDS: usize> {
     /// For each place i, from the least significant one: 2^(5i) times the point, times 1 to 16.
     places: Vec<[Point<WORDS>; ENTRIES]>,
 }
 
 impl<const WORDS: usize> Table<WORDS> {
-    /// The table for scalars of up to this many `bits`. Variable time.
+    /// Builds the table for scalars of up to `bits` bits. Variable time.
     ///
-    /// Every point takes part in one inversion with those of the other places.
+    /// The points of all positions are converted to affine form together, to share one inversion.
     pub(super) fn new(equation: &Equation<WORDS>, point: Point<WORDS>, bits: usize) -> Self {
         let mut power = Projective::from(point);
         // One bit more, for the carry of the last digit.
@@ -46,7 +46,7 @@ impl<const WORDS: usize> Table<WORDS> {
                 .zip(&powers)
                 .zip(&firsts)
                 .map(|((multiple, power), first)| match entry {
-                    // Nothing but the first multiple is the power itself.
+                    // `add` can't double, and only here are its two operands equal.
                     1 => power.double(equation),
                     _ => Projective::from(*multiple).add(equation, first),
                 })
@@ -57,9 +57,9 @@ impl<const WORDS: usize> Table<WORDS> {
         Self { places: (0..firsts.len()).map(place).collect() }
     }
 
-    /// The multiple by a big endian scalar of at most as many bits as the table
-    /// is for. None when it is infinite, and for the few scalars in whose sum an addition
-    /// meets equal or opposite points. They cannot be met by chance.
+    /// Multiplies the point by a big-endian scalar no longer than the table was built for. Returns
+    /// `None` if the result is infinity, and for scalars that lead to an addition of equal or
+    /// opposite points, which are too rare to occur by chance.
     pub(super) fn multiply(
         &self,
         equation: &Equation<WORDS>,
@@ -85,7 +85,7 @@ struct Digit {
     negative: Choice,
 }
 
-/// The bits of a big endian number at a place.
+/// Extracts the window at position `place` from a big-endian scalar.
 fn raw_digit(scalar: &[u8], place: usize) -> u32 {
     let bit = place * WIDTH;
     let byte = |i: usize| scalar.len().checked_sub(i + 1).map_or(0, |at| u32::from(scalar[at]));
@@ -93,7 +93,7 @@ fn raw_digit(scalar: &[u8], place: usize) -> u32 {
     (bits >> (bit % 8)) & (2 * ENTRIES as u32 - 1)
 }
 
-/// A number up to 32 as a digit and a carry to the next one.
+/// Recodes a value of up to 32 as a signed digit and a carry into the next position.
 fn signed_digit(number: u32) -> (Digit, u32) {
     let entries = ENTRIES as u32;
     let carry = (number + entries - 1) >> WIDTH;
@@ -102,7 +102,7 @@ fn signed_digit(number: u32) -> (Digit, u32) {
     (Digit { magnitude, negative: Choice::from_u8_lsb(carry as u8) }, carry)
 }
 
-/// The entry of a digit, the first one for zero.
+/// Selects a digit's entry in constant time. A zero digit selects the first entry.
 fn choose<const WORDS: usize>(entries: &[Point<WORDS>; ENTRIES], digit: Digit) -> Point<WORDS> {
     let mut chosen = entries[0];
     for (magnitude, entry) in (2..).zip(&entries[1..]) {
@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn small_multiples_and_those_with_carries_are_right() {
+    fn table_matches_ladder_for_small_scalars_and_carries() {
         for scalar in 0..=100u8 {
             agrees::<3>(&[scalar]);
             agrees::<4>(&[0xff, 0xff, 0xff, scalar]);
@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn digits_add_up() {
+    fn signed_digit_and_carry_preserve_the_value() {
         for number in 0..=2 * ENTRIES as u32 {
             let (digit, carry) = signed_digit(number);
             let magnitude = i64::from(digit.magnitude);
@@ -151,7 +151,7 @@ mod tests {
         #![proptest_config(ProptestConfig::with_cases(16))]
 
         #[test]
-        fn multiples_are_those_of_the_ladder(scalar: [u8; 20]) {
+        fn table_matches_ladder_for_random_scalars(scalar: [u8; 20]) {
             agrees::<3>(&scalar);
             agrees::<4>(&scalar);
             agrees::<9>(&scalar);

@@ -1,6 +1,6 @@
 //! Checks on every curve that OpenSSL accepts this crate's keys and signatures, and vice versa.
 
-// Helpers of tests are not recognised as tests.
+// Clippy doesn't treat the helpers in this file as test code.
 #![allow(clippy::unwrap_used)]
 
 use std::path::{Path, PathBuf};
@@ -57,7 +57,7 @@ fn name(curve: BinaryCurve) -> String {
     format!("{curve:?}").to_lowercase()
 }
 
-/// DER of one tag, with a length of up to two bytes.
+/// Encodes one DER value of up to 65,535 bytes.
 fn der(tag: u8, contents: &[&[u8]]) -> Vec<u8> {
     let content = contents.concat();
     let length = match content.len() {
@@ -162,7 +162,7 @@ fn decode_signature(curve: BinaryCurve, mut bytes: &[u8]) -> Signature {
 
 #[test]
 #[ignore = "needs openssl"]
-fn openssl_takes_our_keys() {
+fn openssl_accepts_our_keys() {
     let openssl = OpenSsl::new();
     for curve in BinaryCurve::ALL {
         let secret = curve.generate_secret(&mut system());
@@ -180,7 +180,7 @@ fn openssl_takes_our_keys() {
         openssl.write("spki.der", &spki(curve, &point));
         openssl.run("pkey -pubin -inform DER -in spki.der -pubcheck -noout");
 
-        // Checks do find a key of another pair.
+        // Make sure that OpenSSL's check does reject a mismatched pair.
         let other = curve.generate_secret(&mut system());
         openssl.write("mixed.der", &pkcs8(curve, &other, &point));
         let checked = openssl.output("pkey -inform DER -in mixed.der -check -noout");
@@ -190,7 +190,7 @@ fn openssl_takes_our_keys() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn we_take_keys_of_openssl() {
+fn keys_generated_by_openssl_are_accepted() {
     let openssl = OpenSsl::new();
     for curve in BinaryCurve::ALL {
         for _ in 0..4 {
@@ -230,7 +230,7 @@ fn openssl_verifies_our_signatures() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn we_verify_signatures_of_openssl() {
+fn signatures_made_by_openssl_verify() {
     let openssl = OpenSsl::new();
     for curve in BinaryCurve::ALL {
         let name = name(curve);
@@ -253,7 +253,7 @@ fn we_verify_signatures_of_openssl() {
 /// Lets openssl hash the message itself.
 #[test]
 #[ignore = "needs openssl"]
-fn digests_of_openssl_are_those_that_are_signed() {
+fn signatures_interoperate_with_openssl_dgst() {
     let openssl = OpenSsl::new();
     openssl.write("message", b"sample");
     let digest = openssl.run("dgst -sha256 -binary message");

@@ -4,7 +4,7 @@ use binary_curves::{BinaryCurve, Error, Signature};
 use rand_core::UnwrapErr;
 
 #[test]
-fn a_program_can_make_a_key_sign_and_verify() -> Result<(), Error> {
+fn generate_sign_and_verify_work_on_every_curve() -> Result<(), Error> {
     let mut random = UnwrapErr(getrandom::SysRng);
     for curve in BinaryCurve::ALL {
         let secret = curve.generate_secret(&mut random);

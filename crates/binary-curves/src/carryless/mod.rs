@@ -9,7 +9,7 @@ mod portable;
 
 use crate::modulus::reduce;
 
-/// The product of two elements of the field whose elements have this many words.
+/// Multiplies two field elements. `WORDS` selects the field.
 #[inline]
 pub(super) fn multiply<const WORDS: usize>(
     left: &[u64; WORDS],
@@ -22,7 +22,7 @@ pub(super) fn multiply<const WORDS: usize>(
     reduce(portable::multiply(left, right))
 }
 
-/// The square of an element of the field whose elements have this many words.
+/// Squares a field element. `WORDS` selects the field.
 #[inline]
 pub(super) fn square<const WORDS: usize>(operand: &[u64; WORDS]) -> [u64; WORDS] {
     #[cfg(all(target_arch = "x86_64", not(binary_curves_portable)))]

@@ -17,8 +17,7 @@ use crate::modulus::{self, Modulus};
 pub(super) struct Processor(());
 
 impl Processor {
-    /// The proof, if this processor has the instructions. The answer is looked
-    /// up once and remembered by the standard library.
+    /// Returns `Some` if the CPU has the instructions. The standard library caches the result.
     #[inline]
     pub(super) fn detect() -> Option<Self> {
         let present = is_x86_feature_detected!("pclmulqdq") && is_x86_feature_detected!("sse4.1");
@@ -45,9 +44,9 @@ impl Processor {
         self.reduce(square)
     }
 
-    /// The remainder of a product. If the low terms of the modulus fit in one word, a
-    /// multiplication by that word replaces a shift for each term. With elements of three words
-    /// this doesn't pay, as the words have to move to another register and back.
+    /// Reduces a product. If the low terms of the modulus fit in one word, one multiplication by
+    /// that word replaces a shift per term. For three-word elements, moving the words between
+    /// registers costs more than it saves.
     #[inline]
     fn reduce<const WORDS: usize>(self, product: [[u64; WORDS]; 2]) -> [u64; WORDS] {
         match const { low_word(WORDS) } {
@@ -73,7 +72,7 @@ const fn low_word(words: usize) -> Option<u64> {
     Some(word)
 }
 
-/// The remainder of a product modulo x^m + `low`.
+/// Reduces a product modulo x^m + `low`.
 #[inline]
 #[target_feature(enable = "pclmulqdq,sse4.1")]
 fn reduce<const WORDS: usize>(product: [[u64; WORDS]; 2], low: u64) -> [u64; WORDS] {
@@ -91,7 +90,7 @@ fn reduce<const WORDS: usize>(product: [[u64; WORDS]; 2], low: u64) -> [u64; WOR
         remainder[i] ^= product ^ carry;
         carry = next;
     }
-    // The sum can reach x^m again, by the few bits by which the word of terms is longer than 1.
+    // Multiplying by `low` can overflow x^m again by a few bits, so reduce once more.
     let excess = remainder[WORDS - 1] >> top_bits | carry << (64 - top_bits);
     remainder[WORDS - 1] &= below;
     remainder[0] ^= multiply_words(excess, low)[0];
@@ -115,7 +114,7 @@ fn multiply_words(left: u64, right: u64) -> [u64; 2] {
 #[target_feature(enable = "pclmulqdq,sse4.1")]
 fn multiply<const WORDS: usize>(left: &[u64; WORDS], right: &[u64; WORDS]) -> [[u64; WORDS]; 2] {
     let mut pairs = [_mm_setzero_si128(); WORDS];
-    // The sum of all Dᵢ with i below the index, and with that of the index.
+    // Prefix sums of the Dᵢ, excluding and including each index.
     let mut sums = [[_mm_setzero_si128(); 2]; WORDS];
     let mut sum = _mm_setzero_si128();
     for i in 0..WORDS {
@@ -179,7 +178,7 @@ mod tests {
     use proptest::array::uniform;
     use proptest::prelude::*;
 
-    /// The products of the elements that these words begin with.
+    /// Checks PCLMULQDQ against the portable code, on the first `WORDS` words of each operand.
     fn agree<const WORDS: usize>(left: &[u64; 9], right: &[u64; 9]) {
         let Some(processor) = Processor::detect() else { return };
         let element = |words: &[u64; 9]| {
@@ -202,13 +201,13 @@ mod tests {
     }
 
     #[test]
-    fn the_largest_elements_multiply() {
+    fn pclmulqdq_matches_portable_for_all_ones_operands() {
         agree_everywhere(&[u64::MAX; 9], &[u64::MAX; 9]);
     }
 
     proptest! {
         #[test]
-        fn products_are_the_portable_ones(
+        fn pclmulqdq_matches_portable_for_random_operands(
             left in uniform::<_, 9>(any::<u64>()),
             right in uniform::<_, 9>(any::<u64>()),
         ) {

@@ -41,8 +41,8 @@ pub(super) fn square<const WORDS: usize>(operand: &[u64; WORDS]) -> [[u64; WORDS
 /// coefficient. A word has sixteen bits in each of its four lanes, one too
 /// many, so the four topmost bits of `left` are multiplied in by masks instead.
 ///
-/// Takes the integer multiplication of the processor to run in constant time,
-/// as it does on every current 64-bit processor.
+/// Assumes that the CPU's integer multiplication runs in constant time, as it does on every current
+/// 64-bit processor.
 fn multiply_words(left: u64, right: u64) -> u128 {
     const LANE: u128 = 0x1111_1111_1111_1111_1111_1111_1111_1111;
     const SLOTTED_BITS: u32 = 60;
@@ -82,7 +82,7 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    /// The definition: one shifted copy of `left` for each bit of `right`.
+    /// Reference implementation: XORs one shifted copy of `left` for each set bit of `right`.
     fn multiply_bit_by_bit(left: u64, right: u64) -> u128 {
         (0..64)
             .filter(|bit| right >> bit & 1 == 1)
@@ -90,24 +90,24 @@ mod tests {
     }
 
     #[test]
-    fn full_words_overflow_no_slot() {
+    fn all_ones_words_multiply_without_slot_overflow() {
         let full = u64::MAX;
         assert_eq!(multiply_words(full, full), multiply_bit_by_bit(full, full));
     }
 
     #[test]
-    fn words_of_a_long_product_land_in_place() {
+    fn multi_word_product_carries_across_words() {
         assert_eq!(multiply(&[1 << 63, 1 << 63], &[2, 3]), [[0, 1 ^ (1 << 63)], [1 << 63, 1]]);
     }
 
     proptest! {
         #[test]
-        fn word_products_are_those_of_the_definition(left: u64, right: u64) {
+        fn multiply_words_matches_bit_by_bit_reference(left: u64, right: u64) {
             prop_assert_eq!(multiply_words(left, right), multiply_bit_by_bit(left, right));
         }
 
         #[test]
-        fn squares_are_products(operand: [u64; 3]) {
+        fn square_matches_multiplying_by_self(operand: [u64; 3]) {
             prop_assert_eq!(square(&operand), multiply(&operand, &operand));
         }
     }

@@ -29,7 +29,7 @@ macro_rules! with_every_curve {
     };
 }
 
-/// The definition of a multiple, by doubling and adding.
+/// Reference implementation of scalar multiplication, using double-and-add.
 fn multiply_bit_by_bit<const WORDS: usize>(
     curve: &Curve<WORDS>,
     scalar: &[u8],
@@ -83,7 +83,7 @@ fn base_point_of_prime_order<const WORDS: usize>(curve: &Curve<WORDS>) {
 }
 
 #[test]
-fn base_points_have_their_prime_orders() {
+fn base_points_have_the_stated_prime_order() {
     with_every_curve!(base_point_of_prime_order);
 }
 
@@ -110,7 +110,7 @@ fn ladder_edges<const WORDS: usize>(curve: &Curve<WORDS>) {
 }
 
 #[test]
-fn the_ladder_needs_no_special_cases() {
+fn ladder_matches_double_and_add_for_edge_cases() {
     with_every_curve!(ladder_edges);
     assert!(order_four(&SECT233K1).is_some());
     assert!(order_four(&SECT233R1).is_none());
@@ -125,7 +125,7 @@ fn additive<const WORDS: usize>(curve: &Curve<WORDS>, left: &[u8], right: &[u8])
     assert_eq!(a_point, multiply_bit_by_bit(curve, &a.encode(order), curve.generator));
 }
 
-/// `check` finds the order of a point of any order, by the definition of order.
+/// Checks that `check` accepts an arbitrary curve point exactly if n times the point is infinity.
 fn orders_checked<const WORDS: usize>(curve: &Curve<WORDS>, bytes: &[u8]) {
     let mut bytes = bytes[..Element::<WORDS>::LENGTH].to_vec();
     bytes[0] &= 1;
@@ -137,7 +137,7 @@ fn orders_checked<const WORDS: usize>(curve: &Curve<WORDS>, bytes: &[u8]) {
     let expected = if is_of_order { Ok(()) } else { Err(Error::WrongOrder) };
     assert_eq!(curve.check(&encode(point)), expected);
 
-    // A multiple by four, at most the cofactor, is of the order in any case.
+    // The cofactor divides four, so four times any point is in the subgroup.
     let multiple = multiply(curve, &[4], point).unwrap();
     assert_eq!(curve.check(&encode(multiple)), Ok(()));
 }
@@ -146,12 +146,12 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(8))]
 
     #[test]
-    fn multiples_add_up(left: [[u8; 24]; 3], right: [[u8; 24]; 3]) {
+    fn scalar_multiplication_distributes_over_addition(left: [[u8; 24]; 3], right: [[u8; 24]; 3]) {
         with_every_curve!(additive, left.as_flattened(), right.as_flattened());
     }
 
     #[test]
-    fn points_of_any_order_are_told_apart(bytes: [[u8; 24]; 3]) {
+    fn subgroup_check_accepts_only_points_of_prime_order(bytes: [[u8; 24]; 3]) {
         with_every_curve!(orders_checked, bytes.as_flattened());
     }
 }
@@ -171,7 +171,7 @@ fn refuses_wrong_points<const WORDS: usize>(curve: &Curve<WORDS>) {
         let verified = ecdsa::verify(curve, &encode(point), &[1; 32], &signature);
         assert_eq!(verified, Err(Error::WrongOrder));
     }
-    // The ladder asks for x ≠ 0.
+    // The ladder requires x ≠ 0.
     let decoded = curve.decode(&encode(order_two(curve)));
     assert_eq!(decoded, Err(Error::WrongOrder));
 
@@ -201,7 +201,7 @@ fn refuses_wrong_points<const WORDS: usize>(curve: &Curve<WORDS>) {
 }
 
 #[test]
-fn wrong_points_are_refused() {
+fn invalid_points_are_rejected() {
     with_every_curve!(refuses_wrong_points);
 }
 
@@ -211,12 +211,12 @@ fn is_wiped<const WORDS: usize>(curve: &Curve<WORDS>) {
     point.zeroize();
     assert!(point == Point { x: Element::ZERO, y: Element::ZERO });
     projective.zeroize();
-    // Its z, too, so that it has no affine form.
+    // Z is zeroed too, which makes it the point at infinity.
     assert!(projective.is_infinite().to_bool());
     assert!(projective.to_affine().into_option().is_none());
 }
 
 #[test]
-fn points_are_wiped() {
+fn zeroize_clears_affine_and_projective_points() {
     with_every_curve!(is_wiped);
 }

@@ -77,7 +77,7 @@ fn system() -> UnwrapErr<getrandom::SysRng> {
     UnwrapErr(getrandom::SysRng)
 }
 
-/// A generator that gives prepared bytes.
+/// An RNG that returns predetermined bytes.
 struct ScriptedRng(Vec<u8>);
 
 impl TryRng for ScriptedRng {
@@ -102,7 +102,7 @@ impl TryRng for ScriptedRng {
 impl TryCryptoRng for ScriptedRng {}
 
 #[test]
-fn known_points_are_computed() {
+fn public_points_match_openssl_test_vectors() {
     for (curve, x, y) in KNOWN_POINTS {
         let secret: Vec<u8> = (0..curve.scalar_length()).map(|i| i as u8).collect();
         let point = [vec![4], bytes(x), bytes(y)].concat();
@@ -114,7 +114,7 @@ fn known_points_are_computed() {
 const KNOWN_FORMS: [u8; 10] = [3, 2, 3, 3, 3, 3, 2, 3, 3, 3];
 
 #[test]
-fn compressed_points_are_those_of_openssl() {
+fn decompress_matches_openssl_and_rejects_invalid_input() {
     for ((curve, x, y), form) in KNOWN_POINTS.into_iter().zip(KNOWN_FORMS) {
         let (x, y) = (bytes(x), bytes(y));
         let negative: Vec<u8> = x.iter().zip(&y).map(|(x, y)| x ^ y).collect();
@@ -129,7 +129,7 @@ fn compressed_points_are_those_of_openssl() {
         assert_eq!(curve.decompress(&[]), Err(Error::PointForm));
         assert_eq!(decompress(2, &vec![0xff; x.len()]), Err(Error::CoordinateTooLarge));
         assert_eq!(decompress(2, &vec![0; x.len()]), Err(Error::NotOnCurve));
-        // About every second number is the x of no point.
+        // About half of all x values have no point on the curve.
         let mut other = x.clone();
         let found = (0..=255).any(|last| {
             *other.last_mut().unwrap() = last;
@@ -140,7 +140,7 @@ fn compressed_points_are_those_of_openssl() {
 }
 
 #[test]
-fn a_public_point_is_checked() {
+fn check_public_accepts_valid_points_and_rejects_corrupted_ones() {
     for (curve, x, y) in KNOWN_POINTS {
         let mut point = [vec![4], bytes(x), bytes(y)].concat();
         assert_eq!(curve.check_public(&point), Ok(()));
@@ -154,7 +154,7 @@ fn a_public_point_is_checked() {
 
 /// RFC 6979 appendix A.2.8: K-163, SHA-256, message "sample".
 #[test]
-fn a_known_signature_is_made() {
+fn signature_matches_rfc_6979_test_vector() {
     let curve = BinaryCurve::Sect163k1;
     let secret = bytes("009a4d6792295a7f730fc3f2b49cbc0f62e862272f");
     let nonce = bytes("023af4074c90a02b3fe61d286d5c87f425e6bdd81b");
@@ -173,7 +173,7 @@ fn a_known_signature_is_made() {
 }
 
 #[test]
-fn lengths_are_those_of_field_and_order() {
+fn field_and_scalar_lengths_match_the_curve_parameters() {
     let lengths = BinaryCurve::ALL.map(|curve| (curve.field_length(), curve.scalar_length()));
     let degrees = [163, 163, 233, 233, 283, 283, 409, 409, 571, 571usize];
     let order_bits = [163, 163, 232, 233, 281, 282, 407, 409, 570, 570usize];
@@ -184,7 +184,7 @@ fn lengths_are_those_of_field_and_order() {
 }
 
 #[test]
-fn secrets_range_from_one_to_below_the_order() {
+fn private_keys_must_be_nonzero_and_below_the_order() {
     for curve in BinaryCurve::ALL {
         let zero = vec![0; curve.scalar_length()];
         let order = order(curve);
@@ -216,10 +216,10 @@ fn secrets_range_from_one_to_below_the_order() {
 }
 
 #[test]
-fn draws_take_the_bits_of_the_order() {
+fn generate_secret_masks_bits_above_the_order() {
     for curve in BinaryCurve::ALL {
-        // All bits of the first draw set, which is above the order on all the
-        // curves; in the second, those above the order's first bit.
+        // The first candidate has all bits set, so it exceeds the order on every curve. The second
+        // is 5 plus the bits above the order's top bit, which must be masked off.
         let length = curve.scalar_length();
         let top = order(curve)[0].leading_zeros();
         let mut second = vec![0; length];
@@ -233,7 +233,7 @@ fn draws_take_the_bits_of_the_order() {
 }
 
 #[test]
-fn signatures_verify_until_something_is_altered() {
+fn valid_signatures_verify_and_altered_ones_are_rejected() {
     for curve in BinaryCurve::ALL {
         let secret = curve.generate_secret(&mut system());
         let point = curve.public_point(&secret).unwrap();
@@ -271,7 +271,7 @@ fn signatures_verify_until_something_is_altered() {
 }
 
 #[test]
-fn bits_of_a_hash_beyond_those_of_the_order_do_not_count() {
+fn hash_is_truncated_to_the_bit_length_of_the_order() {
     let curve = BinaryCurve::Sect163r2;
     let secret = curve.generate_secret(&mut system());
     let point = curve.public_point(&secret).unwrap();
