@@ -15,7 +15,7 @@ use kmu_hsm::{
 };
 
 #[test]
-fn a_program_can_make_find_use_and_delete_keys() {
+fn public_api_generates_finds_uses_and_deletes_keys() {
     let state = Store::in_memory().unwrap();
     let cluster = Cluster::open(Settings::default(), state, Clock::new_virtual(), None).unwrap();
     let mut session = cluster.session().unwrap();
@@ -55,7 +55,7 @@ fn a_program_can_make_find_use_and_delete_keys() {
 }
 
 #[test]
-fn a_program_finds_its_keys_again_in_a_directory() {
+fn keys_persist_when_a_state_directory_is_reopened() {
     let scratch = tempfile::tempdir().unwrap();
     let location = Location::parse(scratch.path().join("state").as_os_str()).unwrap();
     let limit = Duration::from_secs(10);
@@ -79,7 +79,7 @@ fn a_program_finds_its_keys_again_in_a_directory() {
 }
 
 #[test]
-fn a_program_can_write_and_read_a_key_without_a_cluster() {
+fn private_key_round_trips_through_pem_without_a_cluster() {
     let mut random = random::from_system().unwrap();
     let key = PrivateKey::generate_ec(curve::by_id(2).unwrap(), &mut random).unwrap();
     let text = pem::write_private_key(&key.der).unwrap();
