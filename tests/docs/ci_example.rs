@@ -5,7 +5,7 @@ use std::process::Command;
 
 #[test]
 #[ignore = "needs openssl"]
-fn the_example_for_ci_passes_and_leaves_nothing() {
+fn ci_example_passes_and_leaves_no_files() {
     let scratch = crate::support::Scratch::new();
     let program = Path::new(env!("CARGO_BIN_EXE_kmu")).parent().unwrap();
     let path = format!("{}:{}", program.display(), std::env::var("PATH").unwrap());

@@ -10,14 +10,14 @@ use kmu_hsm::settings::Settings;
 
 const PAGE: &str = include_str!("../../docs/reference/cluster-file.md");
 
-/// The tables by their headings, each with the text that completes a file with one of its keys.
+/// The heading of each table, and the TOML that must precede one of its keys in a valid file.
 const TABLES: [(&str, &str); 3] = [
     ("## Top-level settings", ""),
     ("## `[[node]]`", "[[node]]\nid = 0\n"),
     ("## `[[user]]`", "[[user]]\nname = 'u'\ntype = 'CU'\npassword = 'long enough'\n"),
 ];
 
-/// The bounds on the page: a file, and whether it is valid.
+/// Cluster files at the documented limits, and whether each is valid.
 const BOUNDS: [(&str, bool); 15] = [
     ("session_node = 3", false),
     ("first_handles = [6, 4294967295]", true),
@@ -40,7 +40,7 @@ fn read(text: &str) -> Result<Settings, String> {
     read_in(Path::new(""), text)
 }
 
-/// As [`read`], with the directory of the files that the text names.
+/// Like [`read`], but resolves file names relative to `directory`.
 fn read_in(directory: &Path, text: &str) -> Result<Settings, String> {
     let options = Options { find_command, ..Options::default() };
     let read = parse(text, directory, &options);
@@ -62,7 +62,7 @@ fn rows(heading: &str) -> Vec<(&'static str, &'static str)> {
     section(heading).lines().filter_map(row).collect()
 }
 
-/// The keys that the reader knows, from its error for an unknown one.
+/// The keys that the parser accepts, taken from its error message for an unknown key.
 fn known(before: &str) -> Vec<String> {
     let message = read(&format!("{before}no_such_key = 1\n")).err().unwrap();
     let (_, expected) = message.split_once("expected ").unwrap_or_else(|| panic!("{message}"));
@@ -70,10 +70,10 @@ fn known(before: &str) -> Vec<String> {
 }
 
 #[test]
-fn every_key_is_documented_and_nothing_else() {
+fn documented_keys_match_the_parser() {
     for (heading, before) in TABLES {
         let mut documented: Vec<_> = rows(heading).into_iter().map(|row| row.0).collect();
-        // Tables of their own.
+        // `node` and `user` are documented in their own tables.
         let mut known = known(before);
         known.retain(|key| !before.is_empty() || !["node", "user"].contains(&key.as_str()));
         documented.sort_unstable();
@@ -95,7 +95,7 @@ fn described(text: &str) -> String {
 }
 
 #[test]
-fn a_default_is_what_counts_when_nothing_is_said() {
+fn documented_defaults_match_the_parser() {
     let mut defaults = 0;
     for (heading, before) in TABLES {
         for (key, default) in rows(heading) {
@@ -112,7 +112,7 @@ fn a_default_is_what_counts_when_nothing_is_said() {
 }
 
 #[test]
-fn a_required_key_is_missed() {
+fn missing_required_key_is_an_error() {
     for (heading, before) in &TABLES[1..] {
         for (key, _) in rows(heading).into_iter().filter(|row| row.1 == "required") {
             let without: String = before
@@ -127,7 +127,7 @@ fn a_required_key_is_missed() {
 }
 
 #[test]
-fn the_bounds_hold() {
+fn documented_limits_are_enforced() {
     for (text, allowed) in BOUNDS {
         let read = read(text);
         assert_eq!(read.is_ok(), allowed, "{text}: {:?}", read.err());
@@ -149,9 +149,9 @@ fn the_bounds_hold() {
 }
 
 #[test]
-fn every_block_describes_a_cluster() {
+fn every_toml_example_parses() {
     let scratch = crate::support::Scratch::new();
-    // The public key that one of them names.
+    // One of the examples refers to this public key.
     scratch.write("alice.pem", crate::support::keys::file("alice.pub"));
     let blocks: Vec<_> =
         PAGE.split("```toml\n").skip(1).map(|rest| rest.split("```").next().unwrap()).collect();

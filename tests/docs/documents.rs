@@ -10,7 +10,7 @@ pub fn read(name: &str) -> String {
     std::fs::read_to_string(root().join(name)).unwrap_or_else(|error| panic!("{name}: {error}"))
 }
 
-/// The files below a directory of the repository, whose name ends with a slash.
+/// All files under `directory`, which is relative to the repository root and ends with a slash.
 fn files(directory: &str) -> Vec<String> {
     let entries = std::fs::read_dir(root().join(directory)).unwrap().map(Result::unwrap);
     entries
@@ -28,7 +28,7 @@ pub fn documents() -> Vec<String> {
 }
 
 #[test]
-fn excerpts_stand_in_the_files_that_they_name() {
+fn code_excerpts_match_their_source_files() {
     let mut excerpts = 0;
     for document in documents() {
         for block in read(&document).split("\n```rust ").skip(1) {
@@ -47,7 +47,7 @@ fn links(text: &str) -> Vec<&str> {
     targets.filter(|target| !target.starts_with("http")).collect()
 }
 
-/// The anchor that a heading has on the pages of a forge.
+/// The anchor that sites such as GitHub generate for a heading.
 fn anchor(heading: &str) -> String {
     let kept = |c: char| c.is_alphanumeric() || c == ' ' || c == '-' || c == '_';
     let text: String = heading.to_lowercase().chars().filter(|c| kept(*c)).collect();
@@ -55,7 +55,7 @@ fn anchor(heading: &str) -> String {
 }
 
 #[test]
-fn links_lead_somewhere() {
+fn relative_links_and_anchors_resolve() {
     let mut followed = 0;
     for document in documents() {
         let text = read(&document);
@@ -83,7 +83,7 @@ fn links_lead_somewhere() {
 
 /// Messages, comments and scripts refer to pages by their path from the top of the repository.
 #[test]
-fn the_pages_that_the_source_names_exist() {
+fn pages_referenced_in_source_files_exist() {
     let page = regex::Regex::new(r"docs/[A-Za-z0-9_/-]+\.md").unwrap();
     let sources = ["src/", "crates/", "packaging/", "docs/examples/"].into_iter().flat_map(files);
     let mut named = 0;

@@ -11,11 +11,11 @@ fn runs(command: &Command, line: &str) -> bool {
 }
 
 #[test]
-fn every_example_works_as_it_stands() {
+fn every_help_example_runs_as_written() {
     let mut prepared = Vec::new();
     for command in COMMANDS {
         let (name, example) = (command.name(), &command.example);
-        // The lines after the command answer its question.
+        // Any line after the command answers its prompt.
         let from_end = example.lines.iter().rev().position(|line| runs(command, line));
         assert!(from_end.is_some_and(|answers| answers < 2), "{name} is not in its own example");
         if !example.needs.is_empty() {
@@ -32,17 +32,17 @@ fn every_example_works_as_it_stands() {
         let shown = finished.stdout() + &finished.stderr();
         assert_eq!(finished.status(), 0, "{name}: {shown}");
         assert!(!shown.contains("Syntax:"), "{name}: {shown}");
-        // One prompt a line, and one more; an answer needs none.
+        // Expect one prompt for each line that isn't an answer, and a final one.
         let prompts = example.lines.len() + 1 - from_end.unwrap_or_default();
         assert_eq!(shown.matches("\nCommand:  ").count(), prompts, "{name}: {shown}");
     }
-    // The other tests prepare these.
+    // These examples need extra files, so they have their own tests.
     assert_eq!(prepared, ["approveToken"]);
 }
 
 #[test]
 #[ignore = "needs openssl"]
-fn the_example_of_approve_token_works_with_the_files_of_its_documentation() {
+fn approve_token_example_works_with_the_documented_template() {
     let scratch = Scratch::new();
     let directory = scratch.path("");
     assert_eq!(scratch.run(&["cluster", "init"], "").status(), 0);
@@ -72,8 +72,8 @@ fn the_example_of_approve_token_works_with_the_files_of_its_documentation() {
     assert!(shown.contains("Cfm3ApproveToken returned: 0x00"), "{shown}");
 }
 
-/// Lines with a value left out, values in the range that the help states, and values just outside
-/// of it.
+/// Command templates, each with values inside the range that the help states and values just
+/// outside it.
 const RANGES: [(&str, &[&str], &[&str]); 6] = [
     ("genRSAKeyPair -m {} -e 65537 -l x", &["2048", "2304", "4096"], &["1792", "2049", "4352"]),
     ("genRSAKeyPair -m 2048 -e {} -l x", &["65537", "2147483647"], &["65535", "65538"]),
@@ -84,7 +84,7 @@ const RANGES: [(&str, &[&str], &[&str]); 6] = [
 ];
 
 #[test]
-fn the_ranges_that_the_hsm_looks_at_hold() {
+fn hsm_enforces_the_ranges_in_the_help() {
     let scratch = Scratch::new();
     scratch.write("message", "to be signed");
     let mut session = Repl::start(&scratch, &["--ephemeral"]);
@@ -101,7 +101,7 @@ fn the_ranges_that_the_hsm_looks_at_hold() {
 }
 
 #[test]
-fn the_iterations_of_a_password_based_key_are_1_to_10000() {
+fn gen_pbe_key_accepts_1_to_10000_iterations() {
     let scratch = Scratch::new();
     scratch.write("cluster.toml", "fips_mode = false");
     let mut session = Repl::start(&scratch, &["--ephemeral", "--cluster", "cluster.toml"]);

@@ -48,7 +48,7 @@ fn the_manual_page_has_every_option_and_every_command() {
 
 /// Packages contain the page as a file.
 #[test]
-fn the_packaged_page_is_the_printed_one() {
+fn packaged_man_page_is_up_to_date() {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/packaging/kmu.1");
     let advice = "`cargo run -- man > packaging/kmu.1` writes it again";
     // Release builds also name their commit.
@@ -67,7 +67,7 @@ fn check(scratch: &Scratch, program: &str, arguments: &[&str]) {
 
 #[test]
 #[ignore = "needs groff"]
-fn groff_reads_the_manual_page() {
+fn groff_renders_the_man_page_without_warnings() {
     let scratch = Scratch::new();
     let page = scratch.write("kmu.1", printed(&["man"]));
     check(&scratch, "groff", &["-man", "-ww", "-z", "-Tutf8", page.to_str().unwrap()]);
@@ -91,7 +91,7 @@ fn completions_have_options_and_subcommands() {
 
 #[test]
 #[ignore = "needs zsh and fish"]
-fn shells_read_their_completions() {
+fn completion_scripts_have_valid_syntax() {
     let scratch = Scratch::new();
     for shell in SHELLS {
         let file = scratch.write(shell, printed(&["completions", shell]));
@@ -103,7 +103,7 @@ fn shells_read_their_completions() {
 #[ignore = "needs zsh and expect"]
 fn zsh_completes_options_and_subcommands() {
     let scratch = Scratch::new();
-    // The packaged file, which asks the program.
+    // Use the packaged file, which gets the completions from kmu.
     let packaged = concat!(env!("CARGO_MANIFEST_DIR"), "/packaging/completions");
     let program = Path::new(env!("CARGO_BIN_EXE_kmu")).parent().unwrap().display();
     let script = format!(
@@ -146,7 +146,7 @@ fn bash_completes_options_and_subcommands() {
 }
 
 #[test]
-fn the_version_is_the_package_and_perhaps_its_commit() {
+fn version_shows_the_package_version_and_an_optional_commit() {
     let version = printed(&["--version"]);
     let rest = version.strip_prefix(concat!("kmu ", env!("CARGO_PKG_VERSION"))).unwrap();
     let commit = rest.trim().trim_start_matches('(').trim_end_matches(')');
@@ -155,7 +155,7 @@ fn the_version_is_the_package_and_perhaps_its_commit() {
 }
 
 #[test]
-fn the_help_fits_and_tells_of_every_option() {
+fn help_lists_every_option_within_100_columns() {
     let help = printed(&["--help"]);
     for option in Cli::command().get_arguments().filter_map(|it| it.get_long()) {
         assert!(help.contains(&format!("--{option}")), "{option}");

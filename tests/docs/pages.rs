@@ -3,8 +3,8 @@
 use crate::documents::{documents, read};
 use crate::reader::Reader;
 
-/// Declares a test for each line: its name, the pages that it follows in one shell, and the
-/// programs that they need.
+/// Declares one test per line: its name, the pages to run in a single shell, and the programs that
+/// they need.
 macro_rules! pages {
     ($($name:ident: $($page:literal),+ $(=> $needs:literal)?;)*) => {
         const PAGES: &[&str] = &[$($($page),+),*];
@@ -61,7 +61,7 @@ fn every_page_with_commands_has_a_test() {
     }
 }
 
-/// Requests that the page's own script doesn't make, from another directory.
+/// Extra requests that the page doesn't make, run from a different directory.
 const MORE_AWS: &str = r#"cd /
 describe() { aws cloudhsmv2 describe-clusters --query "Clusters[0].$1" --output text; }
 id=$(describe ClusterId)

@@ -4,7 +4,7 @@ use std::process::{Command, Stdio};
 
 use crate::support::Scratch;
 
-/// A block of a document.
+/// A fenced code block.
 struct Block<'a> {
     /// The text after the opening fence.
     kind: &'a str,
@@ -30,10 +30,10 @@ fn blocks(document: &str) -> Vec<Block<'_>> {
     blocks
 }
 
-/// Keeps variables and the directory for the next block, as a reader's shell does.
+/// Saves the exported variables and the working directory for the next block.
 const REMEMBER: &str = "{ export -p; echo \"cd '$PWD'\"; } > \"$HOME/variables\"";
 
-/// A reader's shell: a page's blocks run in it one after the other, with kmu on the PATH.
+/// Simulates a reader's shell: runs a page's blocks in order, with kmu on the `PATH`.
 pub struct Reader {
     pub scratch: Scratch,
 }
@@ -72,9 +72,9 @@ impl Reader {
         String::from_utf8(output.stdout).unwrap()
     }
 
-    /// Runs a console: `$` lines with their output. A line that starts kmu is followed by the input
-    /// for it. If the document shows nothing else of the session, all of it must succeed. `...` below
-    /// a command stands for its output.
+    /// Runs a `console` block: `$` lines followed by their output. `Command:` lines are input for
+    /// kmu. If the block shows no output for them, they only have to succeed. `...` matches any
+    /// output.
     fn run_console(&self, text: &str, at: &str) {
         for part in format!("\n{text}").split("\n$ ").skip(1) {
             let (line, shown) = part.split_once('\n').unwrap_or((part, ""));

@@ -4,7 +4,7 @@ use crate::documents::read;
 use crate::reader::Reader;
 
 #[test]
-fn the_readme_is_short_and_names_the_oldest_rust() {
+fn readme_is_short_and_states_the_minimum_rust_version() {
     let readme = read("README.md");
     assert!(readme.lines().count() <= 130);
     assert!(readme.contains(concat!(
@@ -15,13 +15,13 @@ fn the_readme_is_short_and_names_the_oldest_rust() {
 }
 
 #[test]
-fn one_sentence_says_what_kmu_is() {
+fn readmes_contain_the_package_description() {
     for document in ["README.md", "packaging/python/README.md"] {
         assert!(read(document).contains(env!("CARGO_PKG_DESCRIPTION")), "{document}");
     }
 }
 
-/// Every command in the README's table starts something, in a new terminal.
+/// Each command runs in a fresh shell.
 #[test]
 fn the_commands_of_the_readmes_table_work() {
     let readme = read("README.md");

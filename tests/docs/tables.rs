@@ -15,7 +15,7 @@ fn rows() -> Vec<Vec<&'static str>> {
 }
 
 #[test]
-fn the_table_has_every_command_once() {
+fn compatibility_table_lists_every_command_once() {
     let mut named: Vec<_> = rows().iter().flat_map(|row| row[0].split(", ")).collect();
     let mut names: Vec<_> = COMMANDS.iter().map(|command| command.name()).collect();
     names.extend(["help", "exit"]);
@@ -31,19 +31,19 @@ fn the_table_has_every_command_once() {
 }
 
 #[test]
-fn the_table_names_every_alias_and_no_unknown_flag() {
+fn compatibility_table_lists_every_alias_and_no_unknown_flag() {
     for row in rows() {
         let commands: Vec<_> =
             row[0].split(", ").filter_map(kmu::tools::key_mgmt_util::commands::find).collect();
         for alias in commands.iter().flat_map(|command| &command.names[1..]) {
             assert!(row[1].contains(alias), "{alias} is missing in {row:?}");
         }
-        // Flags stand in backticks; what is missing is in the last cell.
+        // Flags appear in backticks. The last cell lists those that kmu doesn't support.
         let words = row[1..3].iter().flat_map(|cell| cell.split('`').skip(1).step_by(2));
         for word in words.flat_map(|words| words.split(' ')).filter(|word| word.starts_with('-')) {
             let known = commands.iter().flat_map(|command| command.flags);
             let known = known.map(|flag| flag.declaration().name).any(|name| name == word);
-            // An option of kmu itself.
+            // Words that start with `--` are kmu's own options.
             assert!(known || word.starts_with("--"), "{word} is no flag of {}", row[0]);
         }
         let missing = row[3].split('`').skip(1).step_by(2).filter(|word| word.starts_with('-'));

@@ -51,7 +51,7 @@ fn render() -> String {
 }
 
 #[test]
-fn the_page_is_what_the_commands_declare() {
+fn commands_page_is_up_to_date() {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/reference/commands.md");
     let text = render();
     if std::env::var_os("UPDATE_DOCS").is_some() {
