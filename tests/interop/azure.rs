@@ -11,11 +11,11 @@ fn installed() -> Machine {
 }
 
 #[test]
-fn the_installed_library_is_azures_unless_a_setting_says_otherwise() {
+fn installed_library_emulates_azure_unless_a_setting_overrides_it() {
     let machine = installed();
     machine.0.write("program.c", include_str!("azure.c"));
     machine.shell("cc -Wall -Wextra -Werror -I root/opt/azurecloudhsm -o program program.c -ldl");
-    // The keys of a cluster that was used with AWS's nodes remain.
+    // Keys that were created with AWS's node IDs must remain visible.
     machine.shell(
         "kmu singlecmd loginHSM -u CU -s example_user -p example_pwd genECCKeyPair -i 2 -l earlier",
     );

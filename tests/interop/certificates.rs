@@ -4,7 +4,7 @@ use std::process::Command;
 
 use crate::support::{LOGIN, Scratch, openssl};
 
-/// Writes every certificate, each to a file of its number.
+/// Writes each certificate to a file that is named after its `-s` value.
 const ALL: &str = "getCert -f 1 -s 1\ngetCert -f 2 -s 2\ngetCert -f 4 -s 4\n\
                    getCert -f 8 -s 8\ngetCert -f 16 -s 16";
 
@@ -39,7 +39,7 @@ fn both_chains_verify_and_no_other_does() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn certificates_stay_the_same_in_the_next_process_and_nodes_have_their_own() {
+fn certificates_persist_and_each_node_has_its_own() {
     let scratch = Scratch::new();
     let run = |node: u8, copy: &str| {
         scratch.write("cluster.toml", format!("session_node = {node}\n"));
@@ -72,7 +72,7 @@ fn certificates_stay_the_same_in_the_next_process_and_nodes_have_their_own() {
 }
 
 #[test]
-fn a_failure_leaves_an_existing_file_alone() {
+fn failed_get_cert_does_not_overwrite_the_output_file() {
     let scratch = Scratch::new();
     scratch.write("kept", "content");
     let output = scratch.session("getCert -f kept -s 32\nlogoutHSM\ngetCert -f kept -s 1");

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use super::web_servers::Machine;
 
-/// What a face refuses: its cluster file, a part of the reason, the commands that are refused, and the
-/// cluster file with which they work, if there is one.
+/// A rule that every front end enforces. With the cluster file `cluster`, the commands must fail
+/// with `reason` in their output. With the cluster file `free`, if any, they must succeed.
 struct Rule {
     cluster: &'static str,
     reason: &'static str,
@@ -53,7 +53,7 @@ const RULES: [Rule; 6] = [
         ],
         free: None,
     },
-    // So have public ones that are imported.
+    // The same limit applies to imported public keys.
     Rule {
         cluster: "fips_mode = false\n",
         reason: "2048 to 4096 bits",
@@ -64,7 +64,7 @@ const RULES: [Rule; 6] = [
         ],
         free: None,
     },
-    // FIPS mode wants 112 bits of a new secret. `measured/answers.toml` has PKCS#11's answer.
+    // FIPS mode requires new secrets to have 112 bits. `measured/answers.toml` covers PKCS#11.
     Rule {
         cluster: "",
         reason: "14 bytes or more",
@@ -74,7 +74,7 @@ const RULES: [Rule; 6] = [
         ],
         free: Some("fips_mode = false\n"),
     },
-    // It also has no Ed25519.
+    // FIPS mode doesn't allow Ed25519.
     Rule {
         cluster: "",
         reason: "no Ed25519 keys",
@@ -127,7 +127,7 @@ class Try {
 
 #[test]
 #[ignore = "needs openssl, opensc and java"]
-fn no_face_forgets_a_rule_of_client_5() {
+fn every_front_end_enforces_the_sdk_5_rules() {
     let machine = Machine::new();
     machine.0.write("Try.java", JAVA);
     let jar = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/installation/cloudhsm-jce.jar");

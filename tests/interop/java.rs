@@ -5,7 +5,8 @@ use std::process::Command;
 
 use super::support::Scratch;
 
-/// Runs a program in a directory, which also has the state. It must succeed.
+/// Runs `command` in the scratch directory, which also holds the state, and asserts that it
+/// succeeds.
 fn run(scratch: &Scratch, command: &mut Command) -> String {
     command.current_dir(scratch.path("")).env("HOME", scratch.path(""));
     command.env("KMU_STATE", scratch.path("state")).env("KMU_JAVA_LOG", scratch.path("log"));
@@ -56,7 +57,7 @@ fn files_that_a_java_program_encrypted_survive_faults_and_other_tools() {
 
 #[test]
 #[ignore = "needs java"]
-fn a_running_program_gets_in_again_after_its_user_or_its_cluster_was_made_anew() {
+fn running_program_logs_in_again_after_its_user_or_cluster_is_recreated() {
     let package = Path::new(env!("CARGO_MANIFEST_DIR"));
     let program = Path::new(env!("CARGO_BIN_EXE_kmu"));
     let jar = package.join("src/installation/cloudhsm-3.jar");

@@ -5,7 +5,7 @@ use kmu_hsm::crypto::curve::CURVES;
 use crate::support::{Scratch, openssl};
 use crate::{bytes, session};
 
-/// The DSA sizes, and the RSA sizes; OpenSSL makes the longer ones slowly.
+/// The DSA and RSA key sizes. OpenSSL is slow to generate the larger ones.
 const DSA_BITS: [&str; 3] = ["1024", "2048", "3072"];
 const RSA_BITS: [&str; 4] = ["1024", "2048", "3072", "4096"];
 
@@ -33,13 +33,14 @@ const EC_PUBLIC: [Form; 2] = [
     ("hybrid", &["ec", "-pubout", "-conv_form", "hybrid"]),
 ];
 
-/// Makes `NAME.pem` for each key of the table, and returns its formats besides the common ones.
+/// Generates `NAME.pem` for each curve and key size. Returns each name with the private and public
+/// formats that are specific to its algorithm.
 fn make(scratch: &Scratch) -> Vec<(String, &'static [Form], &'static [Form])> {
     let directory = scratch.path("");
     let mut keys: Vec<(String, &[Form], &[Form])> = Vec::new();
     for curve in &CURVES {
         let name = curve.openssl_name;
-        // With a block of parameters in front, as it is by default.
+        // By default, OpenSSL writes an `EC PARAMETERS` block before the key.
         let file = format!("{name}.pem");
         openssl(&directory, &["ecparam", "-name", name, "-genkey", "-out", &file]);
         keys.push((name.to_owned(), &EC_PRIVATE, &EC_PUBLIC));
@@ -56,7 +57,7 @@ fn make(scratch: &Scratch) -> Vec<(String, &'static [Form], &'static [Form])> {
     keys
 }
 
-/// Every key of openssl in every form: imported, exported, and the same again.
+/// Imports every OpenSSL key in every format, and checks that it exports as the same key.
 pub fn imported() -> usize {
     let scratch = Scratch::new();
     let directory = scratch.path("");
@@ -100,8 +101,8 @@ pub fn imported() -> usize {
     expected.len()
 }
 
-/// Every kind of pair that kmu generates: openssl checks it, finds the same
-/// public half, and writes both halves with the same bytes.
+/// Generates every kind of key pair in kmu. OpenSSL must validate it, derive the same public key,
+/// and encode both halves identically.
 pub fn generated() -> usize {
     let scratch = Scratch::new();
     let directory = scratch.path("");
@@ -143,8 +144,8 @@ pub fn generated() -> usize {
     2 * pairs.len()
 }
 
-/// Secret keys of every type: random bytes of openssl are imported and exported, and those that kmu
-/// generates encrypt a block in openssl to their check value.
+/// Round-trips secret keys of every type through import and export, and has OpenSSL recompute the
+/// check values of generated ones.
 pub fn secret() -> usize {
     let scratch = Scratch::new();
     let directory = scratch.path("");

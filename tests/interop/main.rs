@@ -15,8 +15,8 @@ mod wrapping;
 use kmu_test_support::{self as support, ghash};
 use support::Scratch;
 
-/// A part of the test: its name, the function that runs it and counts, and the number of
-/// combinations.
+/// A part of the test: its name, a function that returns how many combinations it checked, and the
+/// expected count.
 type Part = (&'static str, fn() -> usize, usize);
 
 const PARTS: [Part; 6] = [
@@ -30,7 +30,7 @@ const PARTS: [Part; 6] = [
 
 #[test]
 #[ignore = "needs openssl"]
-fn every_combination_with_openssl() {
+fn every_key_format_and_mechanism_interoperates_with_openssl() {
     let counts = std::thread::scope(|scope| {
         let parts = PARTS.map(|(_, part, _)| scope.spawn(part));
         parts.map(|part| part.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
@@ -42,8 +42,8 @@ fn every_combination_with_openssl() {
     assert_eq!(counts, PARTS.map(|(.., expected)| expected));
 }
 
-/// Runs lines on a cluster without FIPS mode, where everything works. Key
-/// handles count from 6.
+/// Runs `lines` on a new cluster with FIPS mode off, so that every mechanism works. Key handles
+/// start at 6.
 fn session(scratch: &Scratch, lines: &str) -> String {
     scratch.write("cluster.toml", "fips_mode = false\n");
     scratch.as_user(&["--ephemeral", "--cluster", "cluster.toml"], lines)

@@ -18,7 +18,7 @@ fn digest(mechanism: &Mechanism) -> Vec<&'static str> {
     };
     let mut arguments = vec!["dgst", hash];
     if mechanism.scheme == Scheme::Pss {
-        // -1 is the length of the hash.
+        // -1 makes the salt as long as the hash.
         arguments.extend(["-sigopt", "rsa_padding_mode:pss", "-sigopt", "rsa_pss_saltlen:-1"]);
     }
     arguments
@@ -43,7 +43,7 @@ pub fn rsa() -> usize {
     };
     let names = ["1024", "2048", "3072", "4096"].map(str::to_owned);
     both_ways(&scratch, &names, make, |bits, mechanism| {
-        // SHA-512 with a salt as long does not fit in 1024 bits.
+        // SHA-512 and a salt of the same length don't fit in 1024 bits.
         let fits =
             bits != "1024" || (mechanism.scheme, mechanism.hash) != (Scheme::Pss, Hash::Sha512);
         mechanism.scheme != Scheme::Ecdsa && fits

@@ -8,7 +8,7 @@ use crate::bytes;
 use crate::ghash::ghash;
 use crate::support::{Scratch, openssl};
 
-/// The DES3 key that wraps.
+/// The Triple DES wrapping key.
 pub const DES3_KEY: &[u8; 24] = b"first 8 second 8third 8.";
 
 /// Additional data of the GCM mechanisms.
@@ -34,13 +34,13 @@ pub enum Tool {
     Pkcs1 { bits: &'static str },
     /// SP 800-38F's TKW.
     Tkw,
-    /// AES-GCM with a tag and an initialization vector of these lengths.
+    /// AES-GCM with a tag and an IV of these lengths.
     Gcm { key: usize, tag: usize, vector: usize },
-    /// The same with a vector of 12 bytes that leads the blob.
+    /// AES-GCM with a 12-byte IV prepended to the blob.
     LeadingGcm { key: usize, tag: usize },
 }
 
-/// A blob, and the initialization vector that is not in it.
+/// A wrapped key, and its IV if that is passed separately.
 pub type Sealed = (Vec<u8>, Vec<u8>);
 
 fn digits(bytes: &[u8]) -> String {
@@ -122,8 +122,7 @@ fn aes_block(scratch: &Scratch, key: &[u8], block: &[u8; 16]) -> [u8; 16] {
     block.try_into().unwrap()
 }
 
-/// AES-GCM: encrypts or decrypts, and computes the tag of the ciphertext, which
-/// is the output or the input.
+/// Encrypts or decrypts with AES-GCM. Returns the output and the ciphertext's tag.
 fn gcm(
     scratch: &Scratch,
     key: &[u8],
@@ -135,7 +134,7 @@ fn gcm(
     let lengths = |first: usize, second: usize| {
         [(8 * first as u64).to_be_bytes(), (8 * second as u64).to_be_bytes()].concat()
     };
-    // The counter begins with the vector, or with its hash (section 7.1, step 2).
+    // The initial counter block is the IV or its GHASH (section 7.1, step 2).
     let start = if vector.len() == 12 {
         [vector, &[0, 0, 0, 1]].concat().try_into().unwrap()
     } else {
@@ -200,7 +199,7 @@ impl Tool {
         (blob, Vec::new())
     }
 
-    /// Opens a wrapped key, which must be whole.
+    /// Unwraps a key, and panics if its integrity check fails.
     pub fn open(self, scratch: &Scratch, (blob, vector): &Sealed) -> Vec<u8> {
         let open_gcm = |key: usize, tag: usize, vector: &[u8], blob: &[u8]| {
             let (ciphertext, given) = blob.split_at(blob.len() - tag);
@@ -223,7 +222,7 @@ impl Tool {
                 key_wrap(scratch, "-d", &fresh, true, second)
             }
             Self::Pkcs1 { bits } => pkeyutl(scratch, "-decrypt", bits, None, blob),
-            // Each key has only one blob, so the expected plaintext is wrapped and compared.
+            // TKW is deterministic, so wrap the expected plaintext and compare the results.
             Self::Tkw => {
                 let plaintext = bytes(scratch, "tool.expected");
                 assert_eq!(tkw(scratch, &plaintext), *blob);

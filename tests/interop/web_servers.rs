@@ -15,7 +15,7 @@ impl Machine {
         let program = Path::new(env!("CARGO_BIN_EXE_kmu"));
         let library = kmu_test_support::library_path();
         symlink(program, scratch.path("kmu")).unwrap();
-        // Other users can't read the build directory of everybody.
+        // Copy the library, because other users may not be able to read the build directory.
         std::fs::copy(library, scratch.path("cloudhsm.so")).unwrap();
         Self(scratch)
     }
@@ -51,7 +51,7 @@ impl Machine {
         assert!(!succeeded && text.contains(reason), "{script}: {text}");
     }
 
-    /// Makes an EC key with this label, and its reference PEM.
+    /// Generates an EC key that is labeled with its curve, and writes its reference PEM.
     fn make_ec(&self, curve: &str) {
         self.shell(&format!(
             "kmu cloudhsm-cli key generate-asymmetric-pair ec --curve {curve} --public-label {curve} \
@@ -62,7 +62,7 @@ impl Machine {
     }
 }
 
-/// Makes a certificate with a key, and checks the signature.
+/// A script that creates a self-signed certificate with `key`, and verifies it.
 fn certify(key: &str, how: &str) -> String {
     format!(
         "openssl req {how} -new -x509 -sha512 -key {key}.key -subj /CN=localhost -out {key}.crt
@@ -75,7 +75,7 @@ const PROVIDER: &str = "-provider cloudhsm -provider default";
 
 #[test]
 #[ignore = "needs openssl"]
-fn openssl_signs_with_references() {
+fn openssl_signs_with_reference_pems() {
     let machine = Machine::new();
     machine.shell("touch faults");
     let shown = machine.shell("openssl engine -t cloudhsm");
@@ -131,14 +131,14 @@ fn openssl_signs_with_references() {
             }
         }
     }
-    // Keys in files go on working.
+    // Ordinary software keys still work.
     machine.shell("openssl ecparam -engine cloudhsm -name prime256v1 -genkey -noout -out own.key");
     machine.shell(&certify("own", ENGINE));
 }
 
 #[test]
 #[ignore = "needs openssl"]
-fn openssl_says_why_a_reference_fails() {
+fn openssl_reports_why_a_reference_pem_fails() {
     let machine = Machine::new();
     machine.shell("touch faults");
     machine.make_ec("prime256v1");
@@ -154,7 +154,7 @@ fn openssl_says_why_a_reference_fails() {
     machine.0.write("faults", "C_Sign: code CKR_DEVICE_ERROR\n");
     machine.fails(sign, "C_Sign: CKR_DEVICE_ERROR");
     machine.0.write("faults", "");
-    // The same handle belongs to another key there.
+    // In a new cluster, the same handle refers to a different key.
     machine.shell("mv prime256v1.key kept; rm -r state");
     machine.make_ec("prime256v1");
     machine.fails(&sign.replace("-sign prime256v1.key", "-sign kept"), "belongs to another key");
@@ -183,7 +183,8 @@ fn the_engine_logs_in_again_after_a_lost_session() {
     assert!(machine.0.read("log").contains("C_Sign: CKR_SESSION_HANDLE_INVALID"));
 }
 
-/// nginx as Debian starts it: root reads the configuration, and `www-data` signs, without variables.
+/// Starts nginx as Debian does: root reads the configuration, and the `www-data` workers sign with
+/// a cleared environment.
 #[test]
 #[ignore = "needs nginx and libengine-pkcs11-openssl, as_root"]
 fn workers_of_another_user_sign_as_root() {
@@ -235,7 +236,7 @@ fn workers_of_another_user_sign_as_root() {
         let get = format!(
             "curl --silent --retry 5 --retry-connrefused --cacert prime256v1.crt https://localhost:{port}/"
         );
-        // A worker that couldn't open the cluster tries the same one again.
+        // A worker that failed to open the cluster must retry the same cluster.
         let closed = format!("chown root state; ! {get}; ! {get}; ! {get}; chown www-data state");
         let closed = if start.is_empty() { closed.as_str() } else { "" };
         let (shown, succeeded) = machine.run(&format!(

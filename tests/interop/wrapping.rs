@@ -5,7 +5,7 @@ use crate::support::{Scratch, openssl};
 use crate::tools::{ADDITIONAL_DATA, DES3_KEY, Tool, aes_key};
 use crate::{bytes, session};
 
-/// The keys that wrap, in the order in which they are imported, from handle 6.
+/// The wrapping keys, in import order, starting at handle 6.
 const AES_LENGTHS: [usize; 3] = [16, 24, 32];
 const RSA_BITS: [&str; 2] = ["2048", "4096"];
 const DES3: usize = 9;
@@ -41,7 +41,7 @@ fn methods() -> Vec<Method> {
         method(Tool::Rfc3394 { key, padded: true }, 4, handle, handle, String::new());
         method(Tool::Rfc3394 { key, padded: false }, 5, handle, handle, String::new());
         method(Tool::Rfc5649 { key }, 6, handle, handle, String::new());
-        // Tags of every length with one length of key.
+        // Test every tag length, but only with one key length.
         let tags: &[usize] = if key == 32 { &[4, 8, 12, 13, 14, 15, 16] } else { &[16] };
         for &tag in tags {
             let options = format!("-aad aad -tag_size {tag}");
@@ -68,8 +68,8 @@ fn methods() -> Vec<Method> {
     methods
 }
 
-/// Whether the mechanism has blobs for this many bytes; the RSA ones must hold
-/// it whole (RFC 8017 sections 7.1.1 and 7.2.1).
+/// True if the mechanism can wrap `length` bytes. For RSA, they must fit in one block (RFC 8017
+/// sections 7.1.1 and 7.2.1).
 fn holds(tool: Tool, length: usize) -> bool {
     let modulus = |bits: &str| bits.parse::<usize>().unwrap() / 8;
     match tool {
@@ -84,7 +84,8 @@ fn holds(tool: Tool, length: usize) -> bool {
     }
 }
 
-/// Writes the keys that wrap and are wrapped, and the lines that import them.
+/// Writes the wrapping keys and the keys to wrap. Returns the commands that import them, and the
+/// keys to wrap.
 fn prepare(scratch: &Scratch) -> (String, Vec<Subject>) {
     let directory = scratch.path("");
     let mut lines = String::new();
@@ -103,7 +104,7 @@ fn prepare(scratch: &Scratch) -> (String, Vec<Subject>) {
         );
     }
     scratch.write("aad", ADDITIONAL_DATA);
-    // AES, triple DES, a generic secret that fills no block, EC and RSA.
+    // AES, Triple DES, a generic secret that isn't block-aligned, EC and RSA.
     let mut subjects = Vec::new();
     for (class, key_type, file) in [
         (4, 31, "secret32"),
@@ -182,7 +183,7 @@ pub fn both_ways() -> usize {
         assert!(scratch.path(&opened).exists(), "{what}: {output}");
         assert_eq!(bytes(&scratch, &opened), bytes(&scratch, subject.file), "{what}");
         if matches!(method.tool, Tool::Gcm { tag: 4, .. } | Tool::LeadingGcm { tag: 4, .. }) {
-            // Such a short tag can be read, but not written.
+            // kmu unwraps with a 4-byte tag, but refuses to wrap with one.
             assert!(!scratch.path(&format!("{at}.ours")).exists(), "{what}");
             continue;
         }
