@@ -16,16 +16,16 @@ const PIN: &str = "example_user:example_pwd";
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Answers {
-    /// Functions for all commands.
+    /// Shell functions that every command can use.
     functions: String,
-    /// What nobody has measured yet.
+    /// Queries that nobody has run on a real cluster yet.
     open: String,
-    /// Why kmu answers otherwise: an answer ends with `~` and a name of this table.
+    /// Known differences between kmu and real clusters. An answer refers to one with `~ NAME`.
     differences: BTreeMap<String, String>,
     measured: Vec<Group>,
 }
 
-/// Answers that somebody has published.
+/// Responses from one published source.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Group {
@@ -54,7 +54,8 @@ fn read() -> Answers {
     toml::from_str(include_str!("answers.toml")).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// A question, the measured answer, and the name of a known difference.
+/// Splits a line into the query, the published response, and the name of a known difference, if
+/// any.
 fn parts(line: &str) -> (&str, &str, Option<&str>) {
     let (question, answer) = line.rsplit_once(" => ").unwrap_or_else(|| panic!("no => in {line}"));
     let (answer, difference) =
@@ -67,7 +68,8 @@ impl Group {
         self.answers.lines().filter(|line| !line.is_empty() && !line.starts_with('#'))
     }
 
-    /// What must be corrected, here or in kmu, after all questions were asked on such a cluster.
+    /// Runs all queries with the cluster file `cluster`. Returns the unexpected mismatches, and the
+    /// known differences that no longer apply.
     fn compare(&self, answers: &Answers, installed: &Path, cluster: &str) -> Vec<String> {
         let questions = self.lines().map(|line| parts(line).0);
         let given = if self.asked == "pkcs11" {
@@ -128,7 +130,7 @@ fn run(installed: &Path, profile: &str, cluster: &str, functions: &str, question
     words.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-/// Asks what people have asked in this way.
+/// Checks all published responses for one interface: `pkcs11`, `tools` or `java`.
 fn check(asked: &str) {
     let answers = read();
     let root = Scratch::new();
@@ -167,9 +169,9 @@ fn ask_kmu() {
     }
 }
 
-/// `MEASURE=FILE` asks another library, as `answers.toml` explains.
+/// `MEASURE=FILE` runs the queries against another library, as `answers.toml` explains.
 #[test]
-fn open_questions_can_be_asked() {
+fn unmeasured_queries_all_run() {
     let questions = read().open;
     let ask = |library: &std::ffi::OsStr| {
         let pin = std::env::var("CLOUDHSM_PIN").expect("CLOUDHSM_PIN is user:password");
@@ -186,7 +188,7 @@ fn open_questions_can_be_asked() {
 }
 
 #[test]
-fn the_documentation_has_the_differences() {
+fn compatibility_page_lists_the_known_differences() {
     let document = include_str!("../../docs/reference/compatibility.md");
     let (_, section) = document.split_once("\n## Comparison with real clusters\n").unwrap();
     let section = section.split("\n## ").next().unwrap();
@@ -209,18 +211,18 @@ fn the_documentation_has_the_differences() {
 }
 
 #[test]
-fn programs_get_the_measured_answers() {
+fn pkcs11_responses_match_real_clusters() {
     check("pkcs11");
 }
 
 #[test]
 #[ignore = "needs openssl"]
-fn tools_give_the_measured_answers() {
+fn tool_output_matches_real_clusters() {
     check("tools");
 }
 
 #[test]
 #[ignore = "needs java"]
-fn java_programs_get_the_measured_answers() {
+fn java_responses_match_real_clusters() {
     check("java");
 }

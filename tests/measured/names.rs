@@ -6,7 +6,7 @@ macro_rules! names {
     ($($name:ident)*) => { &[$((stringify!($name), $name)),*] };
 }
 
-/// Those of the standard.
+/// Standard constants.
 #[rustfmt::skip]
 const NAMES: &[(&str, CK_ULONG)] = names! {
     CKA_ALLOWED_MECHANISMS CKA_ALWAYS_AUTHENTICATE CKA_ALWAYS_SENSITIVE CKA_CERTIFICATE_TYPE CKA_CHECK_VALUE CKA_CLASS
@@ -28,7 +28,7 @@ const NAMES: &[(&str, CK_ULONG)] = names! {
     CKO_CERTIFICATE CKO_DATA CKO_PRIVATE_KEY CKO_PUBLIC_KEY CKO_SECRET_KEY
 };
 
-/// Those of CloudHSM.
+/// CloudHSM's vendor-defined constants.
 const VENDOR_HEADER: &str = include_str!("../../src/installation/cloudhsm_pkcs11_vendor_defs.h");
 
 /// The values of `CKA_EC_PARAMS`.
@@ -44,7 +44,7 @@ pub const CURVES: [(&str, &str); 9] = [
     ("X25519", "0x06032b656e"),
 ];
 
-/// The uses that `C_GetMechanismInfo` reports.
+/// The capability flags that `C_GetMechanismInfo` reports.
 pub const USES: [(&str, CK_FLAGS); 11] = [
     ("hw", CKF_HW),
     ("encrypt", CKF_ENCRYPT),
@@ -59,7 +59,7 @@ pub const USES: [(&str, CK_FLAGS); 11] = [
     ("derive", CKF_DERIVE),
 ];
 
-/// The number of a name without its prefix.
+/// Looks up the value of the constant `{prefix}_{word}`.
 pub fn number(prefix: &str, word: &str) -> Option<CK_ULONG> {
     let name = format!("{prefix}_{word}");
     let own = || {

@@ -11,12 +11,12 @@ use crate::library::{Library, attributes, call, checked};
 use crate::names::{CURVES, USES, number};
 use crate::support::keys;
 
-/// What a step answers, or the code of a refusal.
+/// A step's result, or its error code.
 type Answer<T> = Result<T, CK_RV>;
-/// Attributes. Their values are never freed: the process ends soon.
+/// An attribute template. The values are leaked, because the process is short-lived.
 type Template = Vec<(CK_ATTRIBUTE_TYPE, &'static [u8])>;
 
-/// Asks the questions, one a line, and returns the answers.
+/// Runs one query per line, and returns the responses.
 pub fn ask(library: &Path, pin: &str, questions: &str) -> Vec<String> {
     let library = Library::load_from(library);
     assert_eq!(library.initialize(), CKR_OK, "C_Initialize");
@@ -38,7 +38,7 @@ pub fn ask(library: &Path, pin: &str, questions: &str) -> Vec<String> {
     questions.lines().map(answer).collect()
 }
 
-/// A pair of keys, or one key in both places.
+/// A key pair. For a single key, both fields hold the same handle.
 #[derive(Clone, Copy, Default)]
 struct Pair {
     public: CK_OBJECT_HANDLE,
@@ -51,7 +51,7 @@ impl From<CK_OBJECT_HANDLE> for Pair {
     }
 }
 
-/// The steps of a question.
+/// The state that the steps of one query share.
 struct Steps {
     loaded: Library,
     session: CK_SESSION_HANDLE,
@@ -128,8 +128,8 @@ impl Steps {
         Ok(String::from("OK"))
     }
 
-    /// Creates keys, or generates them if the verb is a mechanism. What stands behind a slash is for
-    /// the private key.
+    /// Creates keys, or generates them if `verb` is a mechanism. Words after a `/` apply to the
+    /// private key.
     fn make(&self, verb: &str, words: &[&str]) -> Answer<Pair> {
         let (library, session) = (self.loaded, self.session);
         let mut halves = words.split(|word| *word == "/").map(|half| self.template(verb, half));
@@ -154,7 +154,7 @@ impl Steps {
         }
     }
 
-    /// Deletes what the question has made, also on a real cluster.
+    /// Deletes the keys that the query created, so that none are left on a real cluster.
     fn finish(self) {
         for key in self.keys.iter().flat_map(|pair| [pair.public, pair.private]) {
             call!(self.loaded, C_DestroyObject(self.session, key));
@@ -246,7 +246,7 @@ impl Steps {
         }
         if let Some(bits) = word.strip_prefix("RSA-") {
             let file = if bits == "2048" { "rsa" } else { &format!("rsa{bits}") };
-            // What stands before the numbers has this length for all keys from 1024 bits.
+            // The PKCS#8 header is 26 bytes long for all keys of at least 1024 bits.
             let [_, numbers @ ..] = numbers::read::<9>(&keys::der(file).0[26..]).unwrap();
             let names = [
                 CKA_MODULUS, CKA_PUBLIC_EXPONENT, CKA_PRIVATE_EXPONENT, CKA_PRIME_1, CKA_PRIME_2,
@@ -265,7 +265,7 @@ impl Steps {
         }
     }
 
-    /// Reads the last result (`data`), bytes such as `0x00+07*31`, a number, or a text.
+    /// Parses a value: `data` for the last result, bytes such as `0x00+07*31`, a number, or text.
     fn value(&self, text: &str) -> Vec<u8> {
         if text == "data" {
             return self.data.clone();
@@ -282,7 +282,8 @@ impl Steps {
         text.parse().map_or(text.into(), |number: CK_ULONG| number.to_ne_bytes().to_vec())
     }
 
-    /// Reads a mechanism. It has the usual parameter unless options follow: `AES_GCM(vector)`.
+    /// Parses a mechanism. It gets a default parameter unless options follow, as in
+    /// `AES_GCM(vector)`.
     fn mechanism(&self, word: &str) -> CK_MECHANISM {
         let (name, options) = word.trim_end_matches(')').split_once('(').unwrap_or((word, ""));
         let options: Vec<_> = options.split(',').collect();
@@ -295,7 +296,7 @@ impl Steps {
         };
         let label = if has("label") || has("pointer") { address(b"label".to_vec()) } else { 0 };
         let oaep = vec![hash, mask, CKZ_DATA_SPECIFIED, label, if has("label") { 5 } else { 0 }];
-        // All fields of these structures are as long as a pointer.
+        // All fields of these structs are pointer-sized.
         let parameter: Vec<CK_ULONG> = match name {
             "AES_CBC" | "AES_CBC_PAD" => vec![0, 0],
             "DES3_CBC" | "DES3_CBC_PAD" => vec![0],
@@ -326,7 +327,7 @@ fn address<T>(data: Vec<T>) -> CK_ULONG {
     data.leak().as_ptr().expose_provenance() as CK_ULONG
 }
 
-/// An attribute's value: yes or no, a number, or how long it is.
+/// Formats an attribute value as `yes` or `no`, as a number, or as its length.
 fn shown(value: &[u8]) -> String {
     match value {
         [flag] => if *flag == CK_TRUE { "yes" } else { "no" }.to_owned(),
@@ -337,7 +338,7 @@ fn shown(value: &[u8]) -> String {
     }
 }
 
-/// Does nothing when the token has news.
+/// A `CK_NOTIFY` callback that does nothing.
 extern "C" fn ignore(_: CK_SESSION_HANDLE, _: CK_NOTIFICATION, _: *mut std::ffi::c_void) -> CK_RV {
     CKR_OK
 }
