@@ -16,8 +16,8 @@ use kmu_hsm::{Clock, Cluster, StartError};
 
 const CLIENTS: usize = 4;
 
-/// Lets clients make pairs while something happens to the server, and compares the reported pairs
-/// with those on the last server.
+/// Has clients generate key pairs while `happens` disrupts the server, then checks that every
+/// acknowledged pair is on the server `last`.
 pub fn check(url: &str, schema: &str, last: &Server, happens: impl FnOnce() + Send) {
     let (is_over, pairs) = (AtomicBool::new(false), AtomicUsize::new(0));
     let wait_for_pairs = || {
@@ -75,12 +75,12 @@ pub fn check(url: &str, schema: &str, last: &Server, happens: impl FnOnce() + Se
     for (label, handles) in &reported {
         assert_eq!(there.get(label.as_str()).map(Vec::as_slice), Some(&handles[..]), "{label}");
     }
-    // A pair that was not reported is there whole or not at all.
+    // An unacknowledged pair must be stored completely or not at all.
     assert!(there.values().all(|handles| handles.len() == 2), "{there:?}");
 }
 
 #[test]
-fn a_server_that_crashes_loses_nothing() {
+fn server_crash_loses_no_keys() {
     let server = Server::start("fsync = off\n");
     check(&server.url("a", ""), "kmu_a", &server, || {
         for _ in 0..env_or("KMU_RESTARTS", 3) {
@@ -92,7 +92,7 @@ fn a_server_that_crashes_loses_nothing() {
 }
 
 #[test]
-fn connections_that_are_cut_lose_nothing() {
+fn dropped_connections_lose_no_keys() {
     let server = Server::common();
     let proxy = Proxy::start(server.port, Duration::ZERO);
     let url = format!("postgresql://kmu@127.0.0.1:{}/postgres?cluster=cut", proxy.port);
@@ -105,7 +105,7 @@ fn connections_that_are_cut_lose_nothing() {
 }
 
 #[test]
-fn a_change_whose_end_nobody_has_seen_is_made_once() {
+fn commit_with_an_unknown_outcome_is_applied_exactly_once() {
     let server = Server::common();
     let proxy = Proxy::start(server.port, Duration::ZERO);
     let url = format!("postgresql://kmu@127.0.0.1:{}/postgres?cluster=doubt", proxy.port);
@@ -119,7 +119,7 @@ fn a_change_whose_end_nobody_has_seen_is_made_once() {
 }
 
 #[test]
-fn a_key_whose_handle_is_taken_while_the_connection_breaks_gets_another() {
+fn retried_commit_gets_a_new_handle_if_another_client_took_it() {
     let server = Server::common();
     let proxy = Proxy::start(server.port, Duration::ZERO);
     let url = format!("postgresql://kmu@127.0.0.1:{}/postgres?cluster=overtaken", proxy.port);
@@ -143,7 +143,7 @@ fn a_key_whose_handle_is_taken_while_the_connection_breaks_gets_another() {
 }
 
 #[test]
-fn a_session_does_not_go_on_in_a_new_cluster() {
+fn old_session_fails_after_a_cluster_reset() {
     let server = Server::common();
     let scratch = Scratch::on_cluster(&server.url("replaced", ""));
     let mut old = Repl::logged_in(&scratch, &[], "example_user");
@@ -159,7 +159,7 @@ fn a_session_does_not_go_on_in_a_new_cluster() {
 }
 
 #[test]
-fn a_further_connection_does_not_lead_to_a_new_cluster() {
+fn new_session_on_a_deleted_cluster_fails_even_after_it_is_recreated() {
     let server = Server::common();
     let url = server.url("renewed", "");
     let scratch = Scratch::on_cluster(&url);
@@ -178,7 +178,7 @@ fn a_further_connection_does_not_lead_to_a_new_cluster() {
 }
 
 #[test]
-fn a_standby_takes_over() {
+fn failover_to_a_standby_loses_no_keys() {
     let primary = Server::start("fsync = off\n");
     let standby = primary.standby();
     let hosts = format!("127.0.0.1:{},127.0.0.1:{}", primary.port, standby.port);

@@ -18,8 +18,8 @@ const MANUAL: [&str; 2] = [
      openssl x509 -req -in server.csr -text -days 365 -CA root.crt -CAkey root.key -CAcreateserial -out server.crt",
 ];
 
-/// Stands before a server as PostgreSQL 17 and later do with `sslnegotiation=direct`: the encryption
-/// begins at once, and the client must say that it speaks PostgreSQL's protocol.
+/// A proxy that accepts `sslnegotiation=direct` as PostgreSQL 17 does: TLS starts immediately, and
+/// the client must offer the `postgresql` ALPN protocol.
 const DIRECT: &str = r#"
 import select, socket, ssl, sys, threading
 context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -45,7 +45,7 @@ while True:
     threading.Thread(target=serve, args=[listener.accept()[0]], daemon=True).start()
 "#;
 
-/// kmu's message when it creates a cluster, or finds one.
+/// Runs `kmu cluster init`, and returns its standard error.
 fn create(server: &Server, host: &str, options: &str) -> String {
     let url = format!("postgresql://kmu@{host}:{}/postgres?cluster=tls&{options}", server.port);
     Scratch::on_cluster(&url).run(&["cluster", "init"], "").stderr()
@@ -53,7 +53,7 @@ fn create(server: &Server, host: &str, options: &str) -> String {
 
 #[test]
 #[ignore = "needs the openssl command"]
-fn the_documented_certificate_proves_who_the_server_is() {
+fn documented_certificate_passes_verify_full() {
     let server = Server::start("fsync = off\n");
     let (_, command) =
         include_str!("../../docs/guides/shared-cluster.md").split_once("```sh\nopenssl ").unwrap();
@@ -74,7 +74,7 @@ fn the_documented_certificate_proves_who_the_server_is() {
 
 #[test]
 #[ignore = "needs the openssl command"]
-fn any_certificate_will_do_if_nobody_checks_it() {
+fn sslmode_require_accepts_certificates_that_verify_full_rejects() {
     let server = Server::start("fsync = off\n");
     for (script, version) in MANUAL.iter().zip(["TLSv1.2", "TLSv1.3"]) {
         server.sql(&format!("ALTER SYSTEM SET ssl_max_protocol_version = '{version}'"));
@@ -92,7 +92,7 @@ fn any_certificate_will_do_if_nobody_checks_it() {
 
 #[test]
 #[ignore = "needs the openssl command"]
-fn an_encryption_without_a_question_names_the_protocol() {
+fn direct_tls_negotiation_sends_the_alpn_protocol() {
     let server = Server::start("fsync = off\n");
     let directory = server.encrypt(MANUAL[0]);
     let mut python = Command::new("python3");
@@ -135,7 +135,7 @@ fn compare(server: &Server, place: &str, variables: &str, files: &[(&str, &Path)
 const OTHER: &str =
     "openssl req -x509 -newkey ed25519 -nodes -subj /CN=other -keyout other.key -out other.crt";
 
-/// A certificate of version 3 with the server's name, from the authority of the manual.
+/// An X.509 v3 certificate for `localhost`, signed by the CA from `MANUAL`.
 const NAMED: &str = "echo subjectAltName=DNS:localhost > extensions
      openssl x509 -req -in server.csr -CA root.crt -CAkey root.key -extfile extensions -out server.crt";
 
@@ -197,7 +197,7 @@ fn tls_versions_client_certificates_and_the_fallback_work_as_in_psql() {
 
 #[test]
 #[ignore = "needs the openssl command"]
-fn verify_full_accepts_a_self_signed_authority_only_if_it_is_trusted_and_names_the_server() {
+fn verify_full_accepts_a_self_signed_ca_only_if_trusted_and_the_name_matches() {
     let server = Server::start("fsync = off\n");
     let check = |name: &str, root: &str, refusal: &str| {
         let directory = server.encrypt(&format!(
@@ -238,7 +238,7 @@ fn missing_files_and_empty_options_are_treated_as_by_psql() {
     ] {
         compare(&server, &format!("kmu?{options}"), "", &[], refusal);
     }
-    // psql has this value only since version 16.
+    // psql only supports `sslrootcert=system` from version 16, so it isn't compared.
     let errors = create(&server, "localhost", "sslmode=disable&sslrootcert=system");
     assert!(errors.contains("sslrootcert=system needs sslmode=verify-full"), "{errors}");
 }

@@ -5,10 +5,10 @@ use std::process::Command;
 use crate::support::postgres::{Server, fresh_cluster};
 use crate::support::{LOGIN, Scratch};
 
-/// The child's connection to the database is its parent's, which needs it.
+/// The child inherits the parent's database connection, and must not break it.
 #[test]
 #[ignore = "needs opensc"]
-fn a_program_goes_on_when_its_child_has_opened_the_cluster() {
+fn parent_keeps_working_after_a_forked_child_opens_the_cluster() {
     let url = fresh_cluster();
     let mut tool = Command::new("timeout");
     tool.args(["60", "pkcs11-tool", "--module"])
@@ -24,7 +24,7 @@ fn a_program_goes_on_when_its_child_has_opened_the_cluster() {
 
 #[test]
 #[ignore = "needs opensc"]
-fn a_further_cluster_of_the_configuration_is_in_the_same_database() {
+fn second_configured_cluster_uses_the_same_database() {
     let url = fresh_cluster();
     let (database, first) = url.split_once("cluster=").unwrap();
     let further = format!("{first}-b");
@@ -46,7 +46,7 @@ fn a_further_cluster_of_the_configuration_is_in_the_same_database() {
 
 #[test]
 #[ignore = "needs opensc"]
-fn a_plain_token_shows_public_keys_without_a_login_once_they_are_migrated() {
+fn standard_mode_lists_migrated_public_keys_without_a_login() {
     let server = Server::common();
     let url = server.url("anonymous", "");
     let run = |line: &str| {

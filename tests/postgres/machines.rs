@@ -12,7 +12,7 @@ use crate::support::rng::env_or;
 use crate::support::{Scratch, handle};
 
 #[test]
-fn users_and_keys_of_one_machine_are_there_on_the_other() {
+fn users_and_keys_are_shared_between_machines() {
     let here = Scratch::on_postgres();
     let url = here.cluster().unwrap();
     let there = Scratch::on_cluster(url);
@@ -37,14 +37,14 @@ fn users_and_keys_of_one_machine_are_there_on_the_other() {
 
     assert_eq!(code(&carol.send(&format!("deleteKey -k {key}"))), 0);
     assert_eq!(code(&carol.send(&format!("deleteKey -k {}", key - 1))), 0);
-    // A user who is deleted on one machine is unknown on the other at once.
+    // Deleting a user on one machine immediately logs them out on the other.
     let reply = officer.send("deleteUser CU carol");
     assert!(reply.contains("deleteUser success on server 2"), "{reply}");
     assert_eq!(code(&carol.send("findKey")), 0xa0);
 }
 
 #[test]
-fn sixteen_machines_lose_nothing_and_make_nothing_twice() {
+fn sixteen_concurrent_clients_lose_and_duplicate_no_keys() {
     let time = Duration::from_secs(env_or("KMU_SECONDS", 5));
     let begin = Instant::now();
     let commands = mix(&Scratch::on_postgres(), 16, |done| done >= 2 && begin.elapsed() > time);
@@ -114,7 +114,7 @@ fn a_cluster_is_copied_between_a_directory_and_a_database() {
     assert!(copied.contains("was copied") && copied.contains("are public"), "{copied}");
     let back = run(&["cluster", "copy", &copy, "back"], "");
     assert!(back.contains("was copied"), "{back}");
-    // Nothing is copied over a cluster.
+    // Copying never overwrites an existing cluster.
     let again = run(&["cluster", "copy", &copy, "back"], "");
     assert!(again.contains("a cluster already exists in back"), "{again}");
     std::fs::remove_dir_all(&home).unwrap();

@@ -28,7 +28,7 @@ mod urls;
 
 use kmu_test_support::{self as support, proxy};
 
-/// The machine for the tests that this program shares with `session` and `trust`.
+/// Creates the scratch directory for the tests that this program shares with `session` and `trust`.
 fn new_scratch() -> support::Scratch {
     support::Scratch::on_postgres()
 }

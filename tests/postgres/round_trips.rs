@@ -8,7 +8,7 @@ use crate::support::repl::{Repl, code};
 use crate::support::{LOGIN, Scratch};
 
 #[test]
-fn the_commonest_commands_take_few_trips() {
+fn common_commands_take_the_expected_number_of_round_trips() {
     let server = Server::common();
     let proxy = Proxy::start(server.port, Duration::ZERO);
     let url = format!("postgresql://kmu@127.0.0.1:{}/postgres?cluster=trips", proxy.port);

@@ -8,7 +8,7 @@ use crate::support::postgres::Server;
 use crate::support::repl::{Repl, code, wait_until};
 
 #[test]
-fn a_change_waits_for_others_longer_than_a_statement_may_take() {
+fn transaction_waits_for_a_lock_beyond_statement_timeout() {
     let server = Server::common();
     let url = server.url("patient", "&options=-c%20statement_timeout%3D100");
     let mut repl = Repl::logged_in(&Scratch::on_cluster(&url), &[], "example_user");
@@ -36,7 +36,7 @@ fn a_change_waits_for_others_longer_than_a_statement_may_take() {
 }
 
 #[test]
-fn a_session_that_the_server_ended_goes_on() {
+fn session_reconnects_after_idle_session_timeout() {
     let server = Server::common();
     let url = server.url("idle", "&application_name=idle&options=-c%20idle_session_timeout%3D50");
     for timeout in ["10000", "0"] {
@@ -58,7 +58,7 @@ fn clients_share_the_connections_of_a_pooler() {
     let pooler = server.pooler();
     let url = format!("postgresql://kmu@127.0.0.1:{}/postgres", pooler.port);
     check(&format!("{url}?cluster=pooled"), "kmu_pooled", &server, || {});
-    // These settings don't reach other programs.
+    // kmu's settings must not leak to the pooler's other clients.
     for (setting, expected) in [("search_path", "\"$user\", public"), ("lock_timeout", "0")] {
         for _ in 0..4 {
             let mut psql = server.program("psql");

@@ -8,7 +8,7 @@ use crate::support::{LOGIN, Scratch};
 const RECORD_DAMAGED: u32 = 0xbd;
 
 #[test]
-fn changed_rows_are_noticed() {
+fn modified_rows_are_detected() {
     let server = Server::common();
     let scratch = Scratch::on_cluster(&server.url("tampered", ""));
     let codes = |lines: &str| -> Vec<u32> {
@@ -55,7 +55,7 @@ fn changed_rows_are_noticed() {
 }
 
 #[test]
-fn a_later_format_is_refused_and_left_alone() {
+fn newer_format_is_rejected_and_not_modified() {
     let server = Server::common();
     let scratch = Scratch::on_cluster(&server.url("later", ""));
     let mut repl = crate::support::repl::Repl::logged_in(&scratch, &[], "example_user");

@@ -8,7 +8,7 @@ use crate::support::Scratch;
 use crate::support::postgres::{Server, free_port};
 
 #[test]
-fn a_database_that_cannot_be_reached_is_named_without_its_password() {
+fn connection_error_names_the_server_but_not_the_password() {
     let port = free_port();
     let scratch = Scratch::on_cluster(&format!("postgresql://ann:s3cret@127.0.0.1:{port}/kmu"));
     let finished = scratch.run(&[], "");
@@ -16,7 +16,7 @@ fn a_database_that_cannot_be_reached_is_named_without_its_password() {
     let place = format!("127.0.0.1:{port}: ");
     assert!(finished.stderr().contains(&place), "{}", finished.stderr());
     assert!(!finished.stderr().contains("s3cret"), "{}", finished.stderr());
-    // Not even where the URL is out of place.
+    // The password also stays hidden if the URL is passed as the wrong argument.
     let url = "postgresql://ann:s3cret@h/kmu";
     for arguments in [&["cluster", "show", url][..], &["--cluster", url], &["replay", url]] {
         let finished = scratch.run(arguments, "");
@@ -32,7 +32,7 @@ fn a_database_that_cannot_be_reached_is_named_without_its_password() {
 }
 
 #[test]
-fn a_misspelled_url_makes_no_directory() {
+fn malformed_url_is_not_treated_as_a_directory() {
     for url in [
         "jdbc:postgresql://127.0.0.1/kmu?user=ann&password=s3cret",
         "postgresql//ann:s3cret@127.0.0.1/kmu",
@@ -54,7 +54,7 @@ fn a_misspelled_url_makes_no_directory() {
 }
 
 #[test]
-fn a_database_without_all_characters_is_refused() {
+fn latin1_database_is_rejected() {
     let server = Server::common();
     server.sql("CREATE DATABASE latin ENCODING 'LATIN1' TEMPLATE template0 LOCALE 'C'");
     let scratch = Scratch::on_cluster(&server.url("a", "&dbname=latin"));
@@ -63,7 +63,7 @@ fn a_database_without_all_characters_is_refused() {
 }
 
 #[test]
-fn published_passwords_in_a_database_are_warned_of() {
+fn new_cluster_warns_once_about_default_passwords() {
     let server = Server::common();
     let scratch = Scratch::on_cluster(&server.url("new", ""));
     let warning = "the default passwords of admin";
@@ -101,7 +101,7 @@ fn sockets_variables_and_password_files_work_as_with_psql() {
         {
             let program = program.envs([("PGHOST", host), ("PGPORT", &port.to_string())]);
             let program = program.envs([("PGUSER", "ann"), ("PGDATABASE", "postgres")]);
-            // A socket is never encrypted.
+            // Unix sockets never use TLS, even with `sslmode=require`.
             let mode = if host == socket { "require" } else { "prefer" };
             let program = program.env("PGPASSFILE", &file).env("PGSSLMODE", mode);
             let output = program.stdin(Stdio::null()).output().unwrap();
