@@ -14,10 +14,11 @@ use crate::support::postgres::Server;
 use crate::support::repl::Repl;
 use crate::support::{LOGIN, Scratch, keys};
 
-/// A cluster: its folder, and the file of the state.
+/// A frozen cluster: its directory and the name of its state file.
 pub type Cluster = (&'static str, &'static str);
 
-/// The second one was opened by a kmu that converted its users and took its keys for its own.
+/// The second was opened by a version of kmu that migrated its users, but treated its keys as
+/// already migrated.
 pub const FORMAT_1: [Cluster; 2] =
     [("format-1", "cluster.sqlite"), ("format-1", "opened-by-20432e0.sqlite")];
 
@@ -25,10 +26,10 @@ const FORMAT_2: Cluster = ("format-2", "cluster.sqlite");
 
 const BASELINE: Cluster = ("by-1cda412", "cluster.sqlite");
 
-/// Clusters with objects of a plain token.
+/// Clusters with objects that were created in standard PKCS#11 mode.
 const PLAIN: [Cluster; 2] = [("by-7c10a27", "cluster.sqlite"), ("by-a7d4a53", "cluster.sqlite")];
 
-/// The tools, in the order in which they are asked, with their modes. The last one changes the
+/// The tools in the order in which they run, with their arguments. The last one modifies the
 /// cluster.
 const TOOLS: [(&str, &[&str]); 3] = [
     ("cloudhsm_mgmt_util", &["cloudhsm_mgmt_util"]),
@@ -43,13 +44,13 @@ fn folder(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/promises/clusters").join(name)
 }
 
-/// The files of a folder, without those below it.
+/// The files directly in `folder`.
 fn files(folder: &Path) -> Vec<PathBuf> {
     let entries = folder.read_dir().unwrap().map(|entry| entry.unwrap().path());
     entries.filter(|path| path.is_file()).collect()
 }
 
-/// A copy of a cluster, with the rights that version control doesn't keep.
+/// Copies a frozen cluster, and sets the permissions that Git doesn't preserve.
 pub fn restore((name, state): Cluster) -> Scratch {
     let scratch = Scratch::new();
     for file in files(&folder(name)) {
@@ -64,7 +65,8 @@ pub fn restore((name, state): Cluster) -> Scratch {
     scratch
 }
 
-/// Asks each tool about a cluster, and compares its answers and the files that it writes.
+/// Runs each tool on a cluster, and compares its output and the files that it writes with the
+/// frozen ones.
 fn check(scratch: &Scratch, folder: &Path, state: &str) {
     let mut asked = 0;
     for (tool, mode) in TOOLS {
@@ -99,7 +101,7 @@ fn check(scratch: &Scratch, folder: &Path, state: &str) {
     assert!(!scratch.path("never").exists());
 }
 
-/// Answers may get new fields, but those that were there stay the same.
+/// Responses may gain fields, but existing fields must not change.
 fn compare_json(frozen: &str, now: &str) {
     let answers = |text: &str| -> Vec<Value> {
         Deserializer::from_str(text).into_iter().map(|answer| answer.unwrap()).collect()
@@ -124,7 +126,7 @@ fn has_all(now: &Value, frozen: &Value) -> bool {
 }
 
 #[test]
-fn every_cluster_has_what_it_had() {
+fn old_clusters_reproduce_their_frozen_output() {
     for cluster in FORMAT_1.into_iter().chain([FORMAT_2, BASELINE]).chain(PLAIN) {
         check(&restore(cluster), &folder(cluster.0), "s");
     }
@@ -132,7 +134,7 @@ fn every_cluster_has_what_it_had() {
 
 #[test]
 #[ignore = "needs postgresql"]
-fn a_cluster_in_a_database_has_what_it_had() {
+fn old_postgres_cluster_reproduces_its_frozen_output() {
     let server = Server::common();
     let scratch = restore(FORMAT_2);
     server.sql(&scratch.read("postgresql.sql"));
@@ -140,7 +142,7 @@ fn a_cluster_in_a_database_has_what_it_had() {
 }
 
 #[test]
-fn a_copy_has_what_the_old_cluster_had() {
+fn copy_of_an_old_cluster_reproduces_its_frozen_output() {
     for cluster in FORMAT_1.into_iter().chain([BASELINE]).chain(PLAIN) {
         let scratch = restore(cluster);
         scratch.run(&["cluster", "copy", "s", "copy"], "").succeeded();
@@ -150,7 +152,7 @@ fn a_copy_has_what_the_old_cluster_had() {
 
 #[test]
 #[ignore = "needs postgresql"]
-fn a_copy_in_a_database_has_what_the_directory_had() {
+fn postgres_copy_of_an_old_cluster_reproduces_its_frozen_output() {
     let server = Server::common();
     let scratch = restore(BASELINE);
     let copy = server.url("copied", "");
@@ -158,7 +160,8 @@ fn a_copy_in_a_database_has_what_the_directory_had() {
     check(&scratch, &folder(BASELINE.0), &copy);
 }
 
-/// The other cluster lost its certificates when an earlier kmu opened it.
+/// Only checks the first format 1 cluster: the second lost its certificates when an earlier kmu
+/// opened it.
 #[test]
 fn certificates_of_format_1_stay_the_same() {
     let scratch = restore(FORMAT_1[0]);
@@ -169,7 +172,7 @@ fn certificates_of_format_1_stay_the_same() {
 
 /// example_user and bob have registered keys, and may use key 20 together.
 #[test]
-fn registered_keys_still_approve() {
+fn quorum_keys_of_an_old_cluster_still_approve_tokens() {
     let scratch = restore(FORMAT_2);
     let mut session = Repl::start(&scratch, &OPTIONS);
     session.send(LOGIN);
@@ -191,7 +194,7 @@ fn registered_keys_still_approve() {
 }
 
 #[test]
-fn a_registered_key_of_format_1_is_still_its_users() {
+fn format_1_quorum_key_stays_registered_to_its_user() {
     for cluster in FORMAT_1 {
         let scratch = restore(cluster);
         let register = ["cluster", "register-key", "alice", "approver.pem"];

@@ -7,7 +7,7 @@ use rusqlite::Connection;
 use crate::clusters::{FORMAT_1, OPTIONS, restore};
 use crate::support::{LOGIN, Scratch};
 
-/// The handle of the key that is damaged, and those of all.
+/// The handle of the key to damage, and the handles of all keys.
 const DAMAGED: u64 = 42;
 const ALL: &str = "262177, 262179, 36, 37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47, 48\n";
 
@@ -21,7 +21,7 @@ fn change(scratch: &Scratch, sql: &str) {
 }
 
 #[test]
-fn a_damaged_key_harms_no_other() {
+fn damaged_key_does_not_affect_other_keys() {
     for damage in [
         "label = cast(x'ff' as text)",
         "label = 'another'",
@@ -49,7 +49,7 @@ fn a_damaged_key_harms_no_other() {
 }
 
 #[test]
-fn what_an_index_misses_is_still_a_key() {
+fn keys_missing_from_a_damaged_index_are_still_found() {
     let scratch = restore(FORMAT_1[0]);
     let file = scratch.path("s/cluster.sqlite");
     let state = Connection::open(&file).unwrap();
@@ -57,7 +57,7 @@ fn what_an_index_misses_is_still_a_key() {
     let page: u64 = state.query_row(root, [], |row| row.get(0)).unwrap();
     let size: u64 = state.pragma_query_value(None, "page_size", |row| row.get(0)).unwrap();
     drop(state);
-    // The number of entries stands behind the type of the page and two other bytes.
+    // The cell count is at offset 3 of an SQLite b-tree page header.
     let file = std::fs::File::options().read(true).write(true).open(file).unwrap();
     let place = (page - 1) * size + 3;
     let mut count = [0; 2];
@@ -69,14 +69,14 @@ fn what_an_index_misses_is_still_a_key() {
 }
 
 #[test]
-fn missing_indexes_are_made_anew() {
+fn missing_indexes_are_recreated() {
     let scratch = restore(FORMAT_1[0]);
     change(&scratch, "DROP INDEX keys_by_label; DROP INDEX keys_by_id");
     assert!(run(&scratch, "findKey -l des3").contains("\n43\n"));
 }
 
 #[test]
-fn a_cluster_that_cannot_be_used_is_left_as_it_was() {
+fn unusable_cluster_is_rejected_and_not_migrated() {
     for damage in
         ["DROP TABLE settings", "DROP TABLE blobs", "DELETE FROM users", "DROP TABLE keys"]
     {

@@ -11,10 +11,9 @@ mod observed;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// The names of a list.
 type Names = BTreeSet<String>;
 
-/// Finds the names of today. Where they can't be enumerated, it tries the promised ones.
+/// Finds the current names. If they can't be enumerated, it probes the promised ones.
 type Find = fn(&Names) -> Names;
 
 /// The lists, and the functions that find their names.

@@ -3,7 +3,7 @@
 use crate::clusters::{FORMAT_1, OPTIONS, restore};
 use crate::support::{LOGIN, Scratch};
 
-/// Signs with an old key, and makes a new one.
+/// Signs with an old key, and generates a new one.
 fn use_keys(scratch: &Scratch) {
     let lines = format!(
         "{LOGIN}\nsign -f message -k 262177 -m 17 -out new\ngenSymKey -t 31 -s 16 -l new\n"
@@ -13,7 +13,7 @@ fn use_keys(scratch: &Scratch) {
 
 #[test]
 #[ignore = "needs strace"]
-fn a_conversion_that_is_killed_is_finished_by_the_next_login() {
+fn killed_migration_is_completed_by_the_next_login() {
     for cluster in FORMAT_1 {
         let mut kills = 0;
         for write in (1..).step_by(5) {

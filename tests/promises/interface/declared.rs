@@ -14,7 +14,7 @@ use kmu_cluster_setup::{Options as ClusterOptions, cluster_file};
 
 use super::Names;
 
-/// The types of users, which messages list in words.
+/// The user types. Error messages list them in prose, so they can't be extracted from there.
 const USER_TYPES: [&str; 5] = ["AU", "CO", "CU", "PCO", "PRECO"];
 
 pub fn kmu() -> Names {
@@ -25,7 +25,7 @@ pub fn configure_client() -> Names {
     TOOLS.iter().flat_map(|tool| command_line(tool.command())).collect()
 }
 
-/// Also the attributes of keys, for which options and filters have a small language.
+/// Includes the key attributes, which options and filters parse themselves.
 pub fn cloudhsm_cli() -> Names {
     let message = attributes::check_name("").unwrap_err().text();
     let (_, attributes) = message.split_once("The key attributes are ").unwrap();
@@ -34,7 +34,7 @@ pub fn cloudhsm_cli() -> Names {
     command_line(CommandLine::command()).into_iter().chain(attributes).collect()
 }
 
-/// Everything that a program built with clap understands.
+/// Every subcommand, option and value that a clap command accepts.
 fn command_line(mut command: Command) -> Names {
     command.build();
     let mut names = Names::new();
@@ -109,8 +109,7 @@ pub fn cloudhsm_mgmt_util() -> Names {
     names
 }
 
-/// The keys and the words that can be their values, as the reader lists them when it meets
-/// another one.
+/// The cluster file's keys and enum values, taken from the parser's errors for unknown ones.
 pub fn cluster_file() -> Names {
     let mut names = Names::new();
     for (table, before) in [

@@ -8,7 +8,7 @@ use serde_json::{Deserializer, Value};
 use super::Names;
 use crate::support::{Finished, LOGIN, Scratch, keys};
 
-/// Flags that cause further kinds of answers to the example of a command.
+/// Flags to append to a command's example, to get other kinds of responses.
 const VARIANTS: [&str; 5] =
     [" -attest", " -min_srv 3 -timeout 1", " -min_srv 5", " -no_such_flag", " -k 99"];
 
@@ -18,7 +18,8 @@ const OTHERS: &str = include_str!("sessions/others");
 /// `cloudhsm-cli` at its prompt, as a crypto user and as an admin.
 const CLOUDHSM_CLI: &str = include_str!("sessions/cloudhsm-cli");
 
-/// The promised command lines that still end with their status. `PATH` has all installed programs.
+/// The promised command lines that still exit with their promised status. All installed programs
+/// are on the `PATH`.
 pub fn exit_statuses(promised: &Names) -> Names {
     let machine = Scratch::new();
     for vendor in ["aws", "azure"] {
@@ -56,7 +57,7 @@ pub fn installed_files() -> Names {
     files.map(|file| format!("installed file {file}")).collect()
 }
 
-/// The fields of every command's answers.
+/// The JSON fields of every command's responses.
 pub fn json_fields() -> Names {
     let mut names = Names::new();
     for command in COMMANDS {
@@ -73,7 +74,7 @@ pub fn json_fields() -> Names {
     names
 }
 
-/// The answers of `key_mgmt_util` on a cluster with a slow node.
+/// Adds the fields of `key_mgmt_util`'s responses on a cluster with a slow node.
 fn add_answers(names: &mut Names, cluster: &str, lines: &str) {
     let scratch = Scratch::new();
     scratch.write("cluster.toml", cluster);
@@ -120,7 +121,7 @@ fn add_cloudhsm_cli(names: &mut Names) {
     }
 }
 
-/// The paths to all values; the elements of a list have its path.
+/// Adds the path of every leaf value. Array elements share the array's path.
 fn add_fields(names: &mut Names, path: &str, value: &Value) {
     match value {
         Value::Object(fields) => {
