@@ -71,7 +71,7 @@ fn commands_read_no_more_rows_in_a_full_postgres_cluster() {
                   + (SELECT sum(idx_tup_read) FROM pg_stat_user_indexes)",
         )
     };
-    // The server chooses other plans once it has statistics.
+    // The server picks different query plans once it has statistics.
     for maintenance in ["VACUUM (INDEX_CLEANUP ON)", "ANALYZE"] {
         server.sql(maintenance);
         let last = std::cell::Cell::new(rows_read());
