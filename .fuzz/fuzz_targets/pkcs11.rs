@@ -1,5 +1,5 @@
-//! Calls of the PKCS#11 library. What a key encrypts or signs, it also decrypts or verifies.
-//! `KMU_PKCS11` chooses the library to imitate.
+//! Fuzzes sequences of PKCS#11 calls, and checks that whatever a key encrypts or signs also
+//! decrypts or verifies. `KMU_PKCS11` selects the library to emulate.
 #![no_main]
 
 use std::ptr::null_mut;
@@ -13,7 +13,7 @@ unsafe extern "C" {
     fn C_GetFunctionList(functions: *mut *mut CK_FUNCTION_LIST) -> CK_RV;
 }
 
-/// The bytes of an input, read from the beginning.
+/// A cursor over the fuzzer's input.
 struct Input<'a>(&'a [u8]);
 
 impl<'a> Input<'a> {
@@ -27,7 +27,7 @@ impl<'a> Input<'a> {
         taken
     }
 
-    /// Up to 255 bytes after their length.
+    /// Reads a length-prefixed value of up to 255 bytes.
     fn value(&mut self) -> &'a [u8] {
         let length = self.byte();
         self.bytes(length.into())
@@ -50,7 +50,7 @@ impl<'a> Input<'a> {
     }
 }
 
-/// A program with a few keys.
+/// A logged-in session with a few keys.
 struct Program {
     library: Library,
     session: CK_SESSION_HANDLE,
@@ -59,7 +59,7 @@ struct Program {
 }
 
 thread_local! {
-    /// The first input starts it.
+    /// Initialized on the first input, and reused for all others.
     static PROGRAM: Program = Program::start();
 }
 
@@ -91,7 +91,7 @@ impl Program {
     }
 }
 
-/// A key of each kind that can do everything.
+/// Generates AES, generic secret, EC and RSA keys with their usage attributes enabled.
 fn keys(library: Library, session: CK_SESSION_HANDLE) -> Vec<CK_OBJECT_HANDLE> {
     let (yes, length, bits) = (&[CK_TRUE][..], 32_u64.to_ne_bytes(), 2048_u64.to_ne_bytes());
     let secret: [(_, &[u8]); 7] = [
@@ -155,7 +155,7 @@ fn run(program: &Program, data: &[u8]) {
     while !input.0.is_empty() {
         let (what, number) = (input.byte() % 8, input.pick(mechanisms));
         let place = usize::from(input.byte()) % keys.len();
-        // The public key of a pair stands before its private key.
+        // In `keys`, each public key directly precedes its private key.
         let (public, private) = if place < 2 { (place, place) } else { (place & !1, place | 1) };
         let (public, private) = (keys[public], keys[private]);
         let (mut vector, mut gcm_vector) = ([0_u8; 16], [0_u8; 12]);

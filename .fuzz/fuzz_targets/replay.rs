@@ -1,5 +1,5 @@
-//! Whole replays. Recordings can't run programs, and their sessions write to directories of their
-//! own.
+//! Fuzzes whole replays. Recordings can't run programs, and each session writes to its own
+//! directory.
 #![no_main]
 
 use kmu::replay::{ReplayOptions, replay};

@@ -1,5 +1,5 @@
-//! If bash can read a script, it can read the translation, too, and a translation that needs no
-//! attention stays as it is when it is translated again. Needs bash.
+//! Checks that the translation of a valid bash script is also valid, and that translating again
+//! changes nothing unless the first translation needs attention. Requires bash.
 #![no_main]
 
 use std::path::Path;

@@ -1,6 +1,6 @@
-//! The entry points of the fuzz targets. `tests/trust/fuzz_seeds.rs` also calls them, with mutated
-//! seeds on every test run. With any bytes, they must not panic, hang, take all memory or write
-//! anything but their own scratch files.
+//! The entry points of the fuzz targets. `tests/trust/fuzz_seeds.rs` also calls them with mutated
+//! seeds on every test run. No input may make them panic, hang, exhaust memory or write outside
+//! their scratch files.
 
 use std::cell::RefCell;
 use std::ffi::OsStr;
@@ -52,7 +52,7 @@ fn options() -> KeyOptions {
     }
 }
 
-/// A session of example_user on a state.
+/// Opens a session on `store`, and logs in as `example_user`.
 fn session(store: Store) -> Option<Session> {
     log_in(store, LoginType::CryptoUser, "example_user", "example_pwd")
 }
@@ -65,7 +65,7 @@ fn log_in(store: Store, user_type: LoginType, name: &str, password: &str) -> Opt
     Some(hsm)
 }
 
-/// Lines of bytes, split into words, read as the arguments of their command.
+/// Splits the input into lines and words, and parses each line as a command.
 pub fn line(data: &[u8]) {
     let mut input = Cursor::new(data);
     loop {
@@ -83,7 +83,7 @@ pub fn line(data: &[u8]) {
     }
 }
 
-/// Everything that reads keys from files: PEM of all kinds, fake PEM, and the DER in it.
+/// Runs every key file parser: PEM, fake PEM and DER.
 pub fn pem(data: &[u8]) {
     let _ = pem_file::read_private_key(data);
     let _ = pem_file::read_public_key(data);
@@ -93,7 +93,7 @@ pub fn pem(data: &[u8]) {
     let _ = PublicKey::from_der(data);
 }
 
-/// A cluster with a key for every mechanism that unwraps, made once per thread.
+/// A cluster with a key for every unwrap mechanism, created once per thread.
 struct Unwrapper {
     hsm: Session,
     aes: Handle,
@@ -141,8 +141,8 @@ fn how(mechanism: Mechanism) -> WrapMechanism {
     }
 }
 
-/// A wrapped key. The first byte determines whether it has a header and, if not, its mechanism and
-/// its type.
+/// Unwraps the input. Its first byte selects the mechanism and either a header or an explicit key
+/// type.
 pub fn wrapped_key(data: &[u8]) {
     let Some((selector, wrapped)) = data.split_first() else { return };
     let Some(mechanism) = Mechanism::from_number(u32::from(selector % 9) + 4) else { return };
@@ -167,7 +167,7 @@ pub fn wrapped_key(data: &[u8]) {
     });
 }
 
-/// Wrapped keys that [`wrapped_key`] unwraps: with a header by each mechanism, and bare.
+/// Valid inputs for [`wrapped_key`]: one per mechanism, with and without a header.
 pub fn wrapped_key_seeds() -> Vec<Vec<u8>> {
     UNWRAPPER.with_borrow_mut(|unwrapper| {
         let mut seeds = Vec::new();
@@ -177,7 +177,7 @@ pub fn wrapped_key_seeds() -> Vec<Vec<u8>> {
         for number in 4..13 {
             let mechanism = Mechanism::from_number(number).unwrap();
             for header in [true, false] {
-                // RSA wraps with the public half, whose handle is the one before.
+                // RSA wraps with the public key, whose handle precedes the private key's.
                 let wrapping_key = unwrapper.key(mechanism);
                 let wrapping_key = if wrapping_key == unwrapper.rsa {
                     Handle(wrapping_key.0 - 1)
@@ -196,7 +196,7 @@ pub fn wrapped_key_seeds() -> Vec<Vec<u8>> {
     })
 }
 
-/// A cluster with known sealing keys, so that anything can be masked and any token be made.
+/// A cluster whose sealing keys are known, so that the fuzzer can forge masked objects and tokens.
 struct Masker {
     hsm: Session,
     masking_key: SealingKey,
@@ -226,8 +226,7 @@ impl Masker {
     }
 }
 
-/// The content of a masked object, sealed as the cluster does it; and the same bytes without a
-/// seal.
+/// Inserts the input as a masked object, both as is and sealed with the cluster's masking key.
 pub fn masked_object(data: &[u8]) {
     MASKER.with_borrow_mut(|masker| {
         masker.hsm.begin_without_fault().insert_masked_object(data, 0);
@@ -247,7 +246,7 @@ pub fn masked_object(data: &[u8]) {
     });
 }
 
-/// Masked objects as [`masked_object`] takes them: opened.
+/// Decrypted masked objects, as [`masked_object`] expects them.
 pub fn masked_object_seeds() -> Vec<Vec<u8>> {
     MASKER.with_borrow_mut(|masker| {
         let options = KeyOptions { shared_with: vec![4, 5], m_value: 2, ..options() };
@@ -268,7 +267,7 @@ pub fn masked_object_seeds() -> Vec<Vec<u8>> {
     })
 }
 
-/// A file of tokens: unchanged, and with a first record that the cluster has authenticated.
+/// Uses the input as a token file, both as is and as a single record with a valid MAC.
 pub fn token_file(data: &[u8]) {
     let approval = Approval {
         user_type: UserType::CryptoUser,
@@ -289,7 +288,7 @@ pub fn token_file(data: &[u8]) {
     });
 }
 
-/// Tokens that the cluster made.
+/// Valid tokens that the cluster issued.
 pub fn token_file_seeds() -> Vec<Vec<u8>> {
     MASKER.with_borrow_mut(|masker| {
         let options =
@@ -308,7 +307,7 @@ pub fn token_file_seeds() -> Vec<Vec<u8>> {
     })
 }
 
-/// A console without a user.
+/// A console that discards output and can't answer prompts.
 struct Nobody;
 
 impl Console for Nobody {
@@ -331,7 +330,7 @@ impl Console for Nobody {
     }
 }
 
-/// A template of approveToken. The files that it names are read if they are there.
+/// Runs `approveToken` with the input as its template. Any files that the template names are read.
 pub fn approval_template(data: &[u8]) {
     MASKER.with_borrow_mut(|masker| {
         let file = masker.directory.path().join("template");
@@ -342,21 +341,21 @@ pub fn approval_template(data: &[u8]) {
     });
 }
 
-/// Lines of faults.
+/// Parses each line of the input as a fault.
 pub fn fault(data: &[u8]) {
     for line in String::from_utf8_lossy(data).lines() {
         let _ = fault_words::apply(line, &mut Settings::default(), find_command);
     }
 }
 
-/// A cluster file.
+/// Parses the input as a cluster file.
 pub fn cluster_file(data: &[u8]) {
     let text = String::from_utf8_lossy(data);
     let options = Options { find_command, ..Options::default() };
     let _ = cluster_toml::parse(&text, Path::new("/dev/null"), &options);
 }
 
-/// Reads a file with these bytes.
+/// Writes `data` to a temporary file, and calls `read` with its path.
 fn with_file(data: &[u8], read: impl FnOnce(&Path)) {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("file");
@@ -364,19 +363,20 @@ fn with_file(data: &[u8], read: impl FnOnce(&Path)) {
     read(&file);
 }
 
-/// A script for the older tools.
+/// Translates the input as a script for the SDK 3 tools.
 pub fn translate(data: &[u8]) {
     with_file(data, |file| drop(translation::translate(file, &[], false)));
 }
 
-/// A recording, line by line.
+/// Parses the input as a recording, and checks that it round-trips.
 pub fn recording(data: &[u8]) {
     let Ok(recording) = Recording::parse(data) else { return };
     assert_eq!(recording.kinds().count(), recording.lines().len());
     assert_eq!(recording.to_bytes(), data);
 }
 
-/// The configuration file of a client. No cluster that it names lies outside the user's own.
+/// Parses the input as a client configuration file, and checks that no cluster in it escapes the
+/// state directory.
 pub fn client_file(data: &[u8]) {
     with_file(data, |file| {
         let Ok(client) = ClientFile::read(file) else { return };
@@ -391,12 +391,12 @@ pub fn client_file(data: &[u8]) {
     });
 }
 
-/// The configuration file of `cloudhsm_mgmt_util`.
+/// Parses the input as a `cloudhsm_mgmt_util` configuration file.
 pub fn mgmt_file(data: &[u8]) {
     with_file(data, |file| drop(config_file::read(file)));
 }
 
-/// The location of a cluster.
+/// Parses the input as a cluster location.
 pub fn location(data: &[u8]) {
     let location = Location::parse(OsStr::new(&*String::from_utf8_lossy(data)));
     if let Ok(location) = location {
@@ -405,7 +405,7 @@ pub fn location(data: &[u8]) {
     }
 }
 
-/// Certificates of mutual TLS: a client's, and a trust anchor.
+/// Parses the input as a client certificate and as a trust anchor for mutual TLS.
 pub fn certificates(data: &[u8]) {
     let _ = certificate::public_key(data);
     let _ = certificate::is_chain(&[data, data]);
@@ -415,7 +415,7 @@ pub fn certificates(data: &[u8]) {
     });
 }
 
-/// A state file: opened, logged in to, its keys read, changed.
+/// Opens the input as a state file, logs in, and reads, deletes and generates keys.
 pub fn state_file(data: &[u8]) {
     let directory = tempfile::tempdir().unwrap();
     std::fs::write(directory.path().join("cluster.sqlite"), data).unwrap();
@@ -440,7 +440,7 @@ fn use_state(directory: &Path) {
     hsm.begin_without_fault().log_out();
 }
 
-/// A state file with a pair and a secret key.
+/// A state file with two secret keys.
 pub fn state_file_seeds() -> Vec<Vec<u8>> {
     let directory = tempfile::tempdir().unwrap();
     let store = Store::open(directory.path(), Duration::from_secs(1)).unwrap();
