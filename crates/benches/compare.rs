@@ -25,17 +25,17 @@ use kmu_hsm::crypto::signed_hash::HashScheme;
 static KMU: LazyLock<String> = LazyLock::new(kmu_benches::program);
 const LOGIN: &str = "loginHSM -u CU -s example_user -p example_pwd";
 
-/// The time in which an operation is repeated for one figure.
+/// How long to repeat an operation for one measurement.
 const TIME: Duration = Duration::from_millis(200);
 
 /// The commands of the scripts, each with a number of repetitions that fits into the default cluster.
 const BULK: [(&str, usize); 2] =
     [("genECCKeyPair -i 2 -l x", 1_600), ("genSymKey -t 31 -s 32 -l x", 16_000)];
 
-/// The number of keys that SoftHSM2 makes for one figure.
+/// The number of keys that SoftHSM2 generates for one measurement.
 const PEER_BULK: usize = 200;
 
-/// Arguments with which this program makes keys in SoftHSM2.
+/// Arguments that make this program generate keys in SoftHSM2.
 const PEER_PAIRS: &str = "softhsm2-key-pairs";
 const PEER_KEYS: &str = "softhsm2-keys";
 
@@ -83,7 +83,7 @@ fn compared(ours: f64, theirs: f64) -> String {
 
 fn our_rates(curve: &Curve, random: &mut Random) -> [f64; 3] {
     let hash = [7; 32];
-    // The tables that long runs have are made before the clock starts.
+    // Warm up the precomputed tables before timing starts.
     let keys = [(); 8].map(|()| Engine::AwsLc.generate_ec(curve, random).unwrap());
     let opened = Engine::AwsLc.open(&keys[0].der).unwrap();
     let signature = opened.sign_hash(HashScheme::Ecdsa, &hash, random).unwrap();
@@ -94,7 +94,8 @@ fn our_rates(curve: &Curve, random: &mut Random) -> [f64; 3] {
     [key, sign, verify]
 }
 
-/// The rates of `openssl speed`. It makes keys about as fast as signatures.
+/// The rates from `openssl speed`. Its signing rate stands in for key generation, which costs about
+/// the same.
 fn openssl_curve_rates(curve: &Curve) -> Option<[f64; 3]> {
     let name = curve.openssl_name;
     let name = match name {
@@ -232,7 +233,7 @@ fn bulk(runs: usize) {
     }
 }
 
-/// Makes persistent keys in the token that the environment names, through PKCS#11.
+/// Generates token keys through PKCS#11 in the SoftHSM2 token that the environment selects.
 fn peer_bulk(kind: &str) {
     let pkcs11 = Pkcs11::new(SOFTHSM).unwrap();
     pkcs11.initialize(CInitializeArgs::new(CInitializeFlags::OS_LOCKING_OK)).unwrap();
@@ -240,7 +241,7 @@ fn peer_bulk(kind: &str) {
     let session = pkcs11.open_rw_session(slot).unwrap();
     session.login(UserType::User, Some(&AuthPin::new("1234".into()))).unwrap();
     let label = || Attribute::Label(b"x".to_vec());
-    // The DER of the name prime256v1.
+    // The DER-encoded OID of prime256v1.
     let curve = vec![0x06, 0x08, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x03, 0x01, 0x07];
     let public = [Attribute::Token(true), label(), Attribute::EcParams(curve)];
     let private = [Attribute::Token(true), label()];

@@ -2,10 +2,9 @@
 //! (Reparaz, Balasch, Verbauwhede, "Dude, is my code constant time?", 2017):
 //! `cargo bench --profile dist -p kmu-benches --bench constant_time`.
 //!
-//! Two classes of scalars, one with a fixed value of few bits and one of random values, are
-//! multiplied in random order; Welch's t says how far their times lie apart. Beyond 4.5 they
-//! differ, beyond 10 surely. Interruptions by the system cause long times, so the longest tenth is
-//! left out.
+//! It times scalar multiplications in random order, with either a small fixed scalar or a random
+//! one, and compares the two classes with Welch's t-test. A t above 4.5 suggests a leak, and above
+//! 10 confirms one. The slowest 10% of the samples are discarded as scheduling noise.
 #![allow(missing_docs, clippy::unwrap_used)]
 
 use std::time::Instant;
@@ -29,8 +28,8 @@ fn main() {
         let mut times = [Vec::new(), Vec::new()];
         for _ in 0..MEASUREMENTS {
             let class = (random.next_u32() & 1) as usize;
-            // Both classes draw and copy to the same place, so that both find the
-            // same caches and addresses: these can be seen in the times.
+            // Both classes generate a scalar and copy into the same buffer, so that cache state and
+            // addresses don't bias the timings.
             let drawn = curve.generate_secret(&mut random);
             scalar.copy_from_slice([&fixed, &drawn][class]);
             drop(drawn);

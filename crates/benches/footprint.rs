@@ -1,7 +1,7 @@
 //! The cost of starting kmu: `cargo bench --profile dist -p kmu-benches --bench footprint`.
 //!
-//! It prints the time to the first prompt, the memory that the program has then, and the size of
-//! its file. `KMU_PROGRAM` names another build of it, such as a static one.
+//! It prints the time to the first prompt, the resident memory at that point, and the size of the
+//! executable. `KMU_PROGRAM` selects another build, such as a static one.
 #![allow(missing_docs, clippy::unwrap_used)]
 
 use std::io::Read;

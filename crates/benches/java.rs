@@ -1,5 +1,5 @@
-//! Signatures of Java programs: CloudHSM's provider on kmu, and Java's PKCS#11 provider on SoftHSM2 and
-//! on kmu, in turns: `cargo bench --profile dist -p kmu-benches --bench java`.
+//! Compares Java signing rates of the CloudHSM provider on kmu with SunPKCS11 on kmu and on
+//! SoftHSM2: `cargo bench --profile dist -p kmu-benches --bench java`.
 //!
 //! It needs `java`, and `cargo build --profile dist --workspace` before it. Nothing is asserted: machines
 //! differ. `KMU_COMPARE_RUNS` sets the number of measurements for each figure (5).
@@ -26,7 +26,8 @@ fn main() {
     configure("kmu", &library);
     configure("softhsm", SOFTHSM);
     let token = softhsm_token(scratch.path());
-    // The names in the table, and the configurations with their PINs. The provider has none.
+    // Each peer's name in the table, and its SunPKCS11 configuration and PIN. The CloudHSM provider
+    // needs neither.
     let mut peers = vec![("kmu", ["", ""]), ("PKCS#11 on kmu", ["kmu", "alice:example_pwd"])];
     if token.is_some() {
         peers.push(("PKCS#11 on SoftHSM2", ["softhsm", "1234"]));

@@ -1,4 +1,4 @@
-//! Makes key pairs and nothing else, so that `crates/benches/instructions` can count the instructions. The
+//! Only generates key pairs, so that `crates/benches/instructions` can count the instructions. The
 //! arguments are CURVE COUNT. Without them, it lists the curves.
 #![allow(missing_docs, clippy::unwrap_used)]
 
@@ -15,7 +15,7 @@ fn main() {
     let count: usize = arguments.next().unwrap().parse().unwrap();
     let curve = CURVES.iter().find(|curve| curve.openssl_name == name).unwrap();
     let mut random = random::from_seed(1, 0);
-    // Makes the tables that long runs have.
+    // Warm up the precomputed tables.
     for _ in 0..8 {
         curve.public_point(&curve.generate_secret(&mut random)).unwrap();
     }

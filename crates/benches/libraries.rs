@@ -1,9 +1,9 @@
 //! kmu's PKCS#11 library and its peers, measured side by side in one run:
 //! `cargo bench --profile dist -p kmu-benches --bench libraries`.
 //!
-//! Each library is loaded by a process of its own, in turns. It prints medians and ratios, and
-//! names missing peers. Nothing is asserted: machines differ. `KMU_COMPARE_RUNS` sets the number of
-//! measurements for each figure (5).
+//! The libraries take turns, each in its own process. It prints medians and ratios, and names
+//! missing peers. Nothing is asserted, because machines differ. `KMU_COMPARE_RUNS` sets the number
+//! of measurements for each figure (default 5).
 #![allow(missing_docs, clippy::unwrap_used, clippy::expect_used)]
 
 use std::ffi::CString;
@@ -22,17 +22,17 @@ use cryptoki::slot::Slot;
 use cryptoki::types::AuthPin;
 use kmu_benches::{SOFTHSM, median, softhsm_token};
 
-/// The DER of the names prime256v1 and secp384r1.
+/// The DER-encoded OIDs of prime256v1 and secp384r1.
 const P_256: [u8; 10] = [0x06, 0x08, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x03, 0x01, 0x07];
 const P_384: [u8; 7] = [0x06, 0x05, 0x2b, 0x81, 0x04, 0x00, 0x22];
 
-/// The time in which an operation is repeated for one figure.
+/// How long to repeat an operation for one measurement.
 const TIME: Duration = Duration::from_millis(300);
 
-/// The number of keys among which one is searched.
+/// The number of keys in the token for the search benchmark.
 const KEYS: usize = 3_000;
 
-/// The figures, in the order of their measurement. The last one is a whole process.
+/// The benchmarks, in the order in which they run. The last one times a whole process.
 const FIGURES: [&str; 17] = [
     "P-256 signatures",
     "the same on 2 threads",
@@ -58,10 +58,10 @@ struct Peer {
     name: &'static str,
     file: String,
     pin: &'static str,
-    /// The text for `C_Initialize`, if it needs one.
+    /// The `pReserved` string for `C_Initialize`, or empty if the library needs none.
     reserved: String,
     environment: Vec<(&'static str, String)>,
-    /// More variables, for making many keys.
+    /// Extra environment variables for the key generation benchmarks.
     to_make: Vec<(&'static str, String)>,
 }
 
@@ -114,7 +114,7 @@ fn peers(scratch: &Path) -> Vec<Peer> {
         file: ours,
         pin: "example_user:example_pwd",
         reserved: String::new(),
-        // The others are plain tokens: programs choose the vectors of AES-GCM.
+        // Use standard mode, because the other libraries let the caller choose the AES-GCM IV.
         environment: vec![("KMU_STATE", path("state")), ("KMU_PKCS11", String::from("standard"))],
         to_make: vec![("KMU_CLUSTER", path("cluster.toml"))],
     }];
@@ -171,7 +171,7 @@ fn arguments(reserved: &str) -> CInitializeArgs {
         return CInitializeArgs::new(flags);
     }
     let text = NonNull::new(CString::new(reserved).unwrap().into_raw()).unwrap();
-    // SAFETY: that is how NSS wants it, and the text is never freed.
+    // SAFETY: NSS expects a C string in `pReserved`, and this one is never freed.
     unsafe { CInitializeArgs::new_with_reserved(flags, text.cast()) }
 }
 
@@ -207,7 +207,7 @@ fn prepare(file: &str, pin: &str, reserved: &str) {
     }
 }
 
-/// Makes a pair of keys, and returns the private one.
+/// Generates an EC key pair, and returns the private key.
 fn make_pair(session: &Session, curve: &[u8], label: &str, token: bool) -> ObjectHandle {
     let label = Attribute::Label(label.as_bytes().to_vec());
     let common = [Attribute::Token(token), Attribute::Private(true), label];
@@ -265,7 +265,7 @@ fn use_keys(file: &str, pin: &str, reserved: &str) {
     use_secret_keys(&session);
 }
 
-/// Encrypts, authenticates and wraps.
+/// Measures encryption, HMAC and key wrapping.
 fn use_secret_keys(session: &Session) {
     let private = [Attribute::Private(true), Attribute::ValueLen(32.into())];
     let uses = [Attribute::Encrypt(true), Attribute::Wrap(true), Attribute::Extractable(true)];
@@ -291,7 +291,7 @@ fn use_secret_keys(session: &Session) {
     println!("{}", known(|| session.wrap_key(&Mechanism::AesKeyWrapPad, key, key).is_ok()));
 }
 
-/// Derives keys, and makes pairs.
+/// Measures key derivation and key pair generation.
 fn make_keys(file: &str, pin: &str, reserved: &str) {
     let (library, slot) = load(file, reserved);
     let session = log_in(&library, slot, pin);
@@ -313,7 +313,7 @@ fn make_keys(file: &str, pin: &str, reserved: &str) {
     println!(
         "{}",
         known(|| {
-            // The header of an OCTET STRING stands before the point.
+            // Skip the two-byte OCTET STRING header.
             let parameters = Ecdh1DeriveParams::new(EcKdf::null(), &point[2..]);
             session.derive_key(&Mechanism::Ecdh1Derive(parameters), pair.1, &derived).is_ok()
         })
@@ -323,7 +323,7 @@ fn make_keys(file: &str, pin: &str, reserved: &str) {
     }
 }
 
-/// The rate of an operation, unless the library lacks it.
+/// The rate of an operation, or NaN if the library doesn't support it.
 fn known(mut operation: impl FnMut() -> bool) -> f64 {
     if operation() { rate(|| assert!(operation())) } else { f64::NAN }
 }

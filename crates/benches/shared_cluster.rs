@@ -1,6 +1,6 @@
-//! Compares a cluster in PostgreSQL with one in a directory: the time of a command on networks of
-//! different speed, and the number of keys that several clients make. Every key is on the disk
-//! before the next one is made.
+//! Compares a cluster in PostgreSQL with one in a directory: command latency at several network
+//! delays, and key generation throughput with several clients. Each client syncs a key to disk
+//! before it generates the next.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
 use std::thread;

@@ -1,4 +1,4 @@
-//! Helpers for the benchmarks beside this folder.
+//! Helpers that the benchmarks share.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -16,7 +16,7 @@ pub fn program() -> String {
     }
 }
 
-/// A file that `cargo build --profile dist` made.
+/// The path of a file that `cargo build --profile dist` built.
 #[must_use]
 pub fn built(name: &str) -> String {
     // Benchmarks run from target/dist/deps.
