@@ -42,7 +42,8 @@ fn retry_after_buffer_too_small_does_not_repeat_the_operation() {
 fn use_small_buffers() {
     let (library, session) = Library::begin();
     let key = make_key(library, session);
-    let mut how = mechanism(CKM_AES_CBC_PAD, &mut [7_u8; 16]);
+    let mut how_parameter = [7_u8; 16];
+    let mut how = mechanism(CKM_AES_CBC_PAD, &mut how_parameter);
     let mut data = [1_u8; 32];
     let part = data.as_mut_ptr();
     assert_eq!(call!(library, C_EncryptInit(session, &mut how, key)), CKR_OK);
@@ -113,12 +114,13 @@ fn pass_unset_lengths() {
     pass_unset_lengths_of_attributes(library, session, key);
     pass_unset_fields(library, session, key);
     let none = &mut [0_u8; 0];
-    let (mut cbc, mut sha) =
-        (mechanism(CKM_AES_CBC_PAD, &mut [7_u8; 16]), mechanism(CKM_SHA256, none));
+    let mut iv = [7_u8; 16];
+    let (mut cbc, mut sha) = (mechanism(CKM_AES_CBC_PAD, &mut iv), mechanism(CKM_SHA256, none));
     let mut wrap = mechanism(0x8000_216f, none);
     for unset in UNSET {
         let (mut room, mut other) = (64, 0);
-        let to = [0_u8; 64].as_mut_ptr();
+        let mut buffer = [0_u8; 64];
+        let to = buffer.as_mut_ptr();
         assert_eq!(call!(library, C_EncryptInit(session, &mut cbc, key)), CKR_OK);
         assert_ne!(call!(library, C_Encrypt(session, place, unset, to, &mut room)), CKR_OK);
         assert_eq!(call!(library, C_EncryptInit(session, &mut cbc, key)), CKR_OK);
@@ -216,7 +218,8 @@ fn pass_unset_fields(library: Library, session: CK_SESSION_HANDLE, key: CK_OBJEC
             refuse(name, library.wrap(session, how, key, key).err().unwrap_or(CKR_OK));
         }
         // `CK_AES_CTR_PARAMS`, an IV, `CK_RSA_PKCS_OAEP_PARAMS` and `CK_RSA_PKCS_PSS_PARAMS`.
-        let mut how = mechanism(CKM_AES_CTR, &mut [unset, 0, 0]);
+        let mut how_parameter = [unset, 0, 0];
+        let mut how = mechanism(CKM_AES_CTR, &mut how_parameter);
         refuse("ulCounterBits", call!(library, C_EncryptInit(session, &mut how, key)));
         let mut how = CK_MECHANISM {
             mechanism: CKM_AES_CBC,
@@ -227,9 +230,11 @@ fn pass_unset_fields(library: Library, session: CK_SESSION_HANDLE, key: CK_OBJEC
         let mut oaep = [CKM_SHA256, CKG_MGF1_SHA256, 1, pointer, unset];
         let mut how = mechanism(CKM_RSA_PKCS_OAEP, &mut oaep);
         refuse("ulSourceDataLen", call!(library, C_EncryptInit(session, &mut how, rsa.0)));
-        let how = mechanism(CKM_RSA_AES_KEY_WRAP, &mut [256, oaep.as_mut_ptr() as CK_ULONG]);
+        let mut how_parameter = [256, oaep.as_mut_ptr() as CK_ULONG];
+        let how = mechanism(CKM_RSA_AES_KEY_WRAP, &mut how_parameter);
         refuse("pOAEPParams", library.wrap(session, how, rsa.0, key).err().unwrap_or(CKR_OK));
-        let mut how = mechanism(CKM_SHA256_RSA_PKCS_PSS, &mut [CKM_SHA256, CKG_MGF1_SHA256, unset]);
+        let mut how_parameter = [CKM_SHA256, CKG_MGF1_SHA256, unset];
+        let mut how = mechanism(CKM_SHA256_RSA_PKCS_PSS, &mut how_parameter);
         refuse("sLen", call!(library, C_SignInit(session, &mut how, rsa.1)));
         // CK_ECDH1_DERIVE_PARAMS.
         for (name, at) in [("ulSharedDataLen", 1), ("ulPublicDataLen", 3)] {

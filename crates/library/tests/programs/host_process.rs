@@ -129,7 +129,8 @@ impl Waiting {
         let kind = [(CKA_CLASS, &class[..]), (CKA_KEY_TYPE, &key_type), (CKA_VALUE, &[5; 32])];
         let uses = [CKA_ENCRYPT, CKA_DECRYPT, CKA_WRAP, CKA_EXTRACTABLE].map(|use_| (use_, YES));
         let key = library.create(session, &[&kind[..], &uses].concat()).unwrap();
-        let mut cbc = mechanism(CKM_AES_CBC_PAD, &mut [7_u8; 16]);
+        let mut cbc_parameter = [7_u8; 16];
+        let mut cbc = mechanism(CKM_AES_CBC_PAD, &mut cbc_parameter);
         let encrypted = library.encrypt(session, cbc, key, b"a secret").unwrap();
         assert_eq!(call!(library, C_DecryptInit(session, &mut cbc, key)), CKR_OK);
         let waiting = Self { library, session, key, encrypted };
