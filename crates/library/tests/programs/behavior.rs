@@ -295,7 +295,8 @@ fn own_vector(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
 
 fn long_data(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     let key = secret(library, session, &[(CKA_ENCRYPT, YES)]).unwrap();
-    let how = library::mechanism(CKM_AES_CBC_PAD, &mut [7_u8; 16]);
+    let mut iv = [7_u8; 16];
+    let how = library::mechanism(CKM_AES_CBC_PAD, &mut iv);
     library.encrypt(session, how, key, &[1; 17_000]).err().unwrap_or(OK)
 }
 
