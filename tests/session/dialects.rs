@@ -31,7 +31,7 @@ fn v3_prompt_starts_with_the_banner_and_the_help_table() {
     assert!(first.ends_with("List HSM supported ECC CurveIds\n\n"), "{first}");
     assert_eq!(first, second);
     assert_eq!(end, "");
-    // `--indent blanks` replaces every tab with spaces.
+    // `--indent blanks` indents with spaces instead of tabs.
     let blanks = scratch.run(&[&V3[..], &["--indent", "blanks"]].concat(), "exit\n").stdout();
     assert!(blanks.starts_with(&START.replace('\t', "        ")) && !blanks.contains('\t'));
 }

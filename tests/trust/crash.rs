@@ -38,7 +38,7 @@ struct Ledger {
 #[derive(Default, Debug)]
 struct Stats {
     kills: u64,
-    /// Kills before the login was acknowledged.
+    /// Kills before the first command after the login was echoed.
     early: u64,
     acknowledged_keys: u64,
     acknowledged_deletions: u64,

@@ -113,8 +113,8 @@ impl<R: Read> Utf8<R> {
         Ok(length)
     }
 
-    /// Detects the line ending from the first line break in `text`. If `text` ends in CRs, reads
-    /// ahead to the next byte that isn't one.
+    /// Detects the line ending from the first line break in `text`. If that break is a run of CRs
+    /// at the end of `text`, reads ahead to the next byte that isn't a CR.
     fn find_line_end(&mut self, text: &[u8]) -> io::Result<Option<LineEnd>> {
         let Some(start) = text.iter().position(|byte| b"\r\n".contains(byte)) else {
             return Ok(None);

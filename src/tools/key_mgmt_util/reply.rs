@@ -178,7 +178,8 @@ pub enum ValidHandle {
     RealKey,
     /// The file holds the handle of a private key that is visible to the user.
     Known(u32),
-    /// The file holds a handle that isn't a private key visible to the user.
+    /// The file holds a handle that isn't a private key visible to the user, or the search for it
+    /// failed.
     Unknown(u32),
 }
 

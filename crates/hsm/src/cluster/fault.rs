@@ -16,7 +16,7 @@ pub enum Operation {
     Delete,
     /// Changes a key.
     Set,
-    /// Searches for keys.
+    /// Searches for keys or certificates.
     Find,
     /// Uses or exports a key.
     Use,

@@ -21,7 +21,7 @@ impl Cost {
     /// single command waits least.
     pub const AT_REST: Self = Self { memory: 7168, passes: 5 };
 
-    /// For in-memory states, which aren't exposed to offline guessing.
+    /// For in-memory states and published passwords, where the hash protects nothing.
     pub const LOWEST: Self = Self { memory: 8, passes: 1 };
 }
 

@@ -247,7 +247,8 @@ impl Admitted<'_> {
         Ok(new)
     }
 
-    /// Builds an imported private key, after checking its curve and its strength for FIPS mode.
+    /// Builds an imported private key. Fails if its curve isn't supported or, in FIPS mode, if the
+    /// key is too weak.
     pub(crate) fn new_private(
         &self,
         key: PrivateKey,
