@@ -5,14 +5,6 @@ use std::borrow::Cow;
 use super::lookalike::{self, Lookalike};
 use super::prompt;
 
-/// The settings that describe the cluster and its files. They appear before the first prompt. Only
-/// `copy` may also appear at the command that reads the file.
-pub const SETUP_SETTINGS: [&str; 8] =
-    ["kmu", "cluster", "fault", "copy", "file", "hex", "before", "server"];
-
-/// The settings that choose how values are compared.
-pub const MODE_SETTINGS: [&str; 3] = ["exact", "role", "free"];
-
 /// The last line of a file until `kmu record` has written the whole session.
 pub const UNFINISHED: &str = "# kmu record has not finished writing this file.";
 

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use super::line::{MODE_SETTINGS, SETUP_SETTINGS};
 use super::prompt;
+use super::settings::{MODE_SETTINGS, SETUP_SETTINGS};
 use kmu_cluster_setup::typography::as_typed;
 
 /// The default length of Git's conflict markers. They can be configured to be longer.

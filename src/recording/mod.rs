@@ -8,6 +8,7 @@ mod encoding;
 pub mod line;
 pub mod lookalike;
 pub mod prompt;
+pub mod settings;
 
 use std::io;
 use std::path::Path;

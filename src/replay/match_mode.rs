@@ -1,6 +1,6 @@
 //! How values that vary between runs are compared. A recording can override the defaults.
 
-use crate::recording::line::MODE_SETTINGS;
+use crate::recording::settings::MODE_SETTINGS;
 use crate::tools::key_mgmt_util::output::Item;
 
 /// How an item is compared.

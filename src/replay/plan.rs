@@ -3,7 +3,8 @@
 use super::match_mode::{MatchMode, MatchModes};
 use super::step::{ReplayStep, StepAction, Terminator};
 use super::{Diagnostic, input, settings};
-use crate::recording::line::{LEFT_OUT, SETUP_SETTINGS};
+use crate::recording::line::LEFT_OUT;
+use crate::recording::settings::SETUP_SETTINGS;
 use crate::recording::{LineKind, Recording};
 use crate::tools::cloudhsm_mgmt_util::wording::{self, Wording};
 use crate::tools::key_mgmt_util::output::Item;

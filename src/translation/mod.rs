@@ -2,6 +2,7 @@
 //! into shell scripts for `cloudhsm-cli`. It never opens a cluster or runs a command.
 //! docs/guides/migrating.md lists the equivalent commands.
 
+mod command_names;
 mod flags;
 mod heredocs;
 mod key_use;

@@ -1,7 +1,7 @@
 //! Recognizes prompts that were pasted along with commands: those of the SDK 3 tools, and informal
 //! ones such as `> `, `cloudhsm> ` and `* Command: `.
 
-use super::table;
+use super::command_names;
 use crate::recording::{LineKind, Recording, prompt};
 use kmu_cluster_setup::typography::as_typed;
 
@@ -52,7 +52,7 @@ fn after_other_prompt(line: &str) -> Option<&str> {
     let typed = if is_prompt(prompt) { typed.trim_start() } else { item? };
     let first = typed.split(' ').next().unwrap_or_default();
     // Output can look like a prompt too, so require a known command, `y` or `n`.
-    (table::is_known(first) || ["y", "n"].contains(&first)).then_some(typed)
+    (command_names::is_known(first) || ["y", "n"].contains(&first)).then_some(typed)
 }
 
 #[cfg(test)]

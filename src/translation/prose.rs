@@ -1,7 +1,7 @@
 //! Tells prose from commands in handwritten text. A line that is clearly neither gets a TODO, so
 //! these functions only need to be right when they return true.
 
-use super::{prompts, table};
+use super::{command_names, prompts};
 use crate::shell::secrets::MASK;
 
 /// The TODO for lines that may or may not be commands.
@@ -56,7 +56,7 @@ fn is_remark(text: &str) -> bool {
     let words: Vec<_> = text.split([' ', ',', ':', '.']).filter(|it| !it.is_empty()).collect();
     let Some(first) = words.first() else { return false };
     let is_command = is_among(SHELL_WORDS, first)
-        || table::is_known(first)
+        || command_names::is_known(first)
             && !words.get(1).is_some_and(|next| is_among(FUNCTION_WORDS, next))
         || *first == "then" && words.get(1).is_some_and(|next| is_among(SHELL_WORDS, next));
     let is_function_word = |word| is_among(FUNCTION_WORDS, word) || is_among(SHORT_WORDS, word);
@@ -92,7 +92,7 @@ pub fn is_shell_command(line: &str) -> bool {
     let is_syntax = ["[", "[[", "."].contains(first) || first.ends_with("()");
     let is_program_name = first.starts_with(|it: char| it.is_ascii_lowercase())
         && first.chars().all(|it| it.is_ascii_alphanumeric() || "-_".contains(it))
-        && !table::is_known(first);
+        && !command_names::is_known(first);
     let has_shell_arguments =
         arguments.iter().any(|it| is_option(it) || is_path(it) || is_expansion(it))
             || arguments.len() > 1 && arguments.iter().all(|word| word.len() == 1);
@@ -116,9 +116,11 @@ pub fn is_tool_command(line: &str) -> bool {
     let (name, argument) = (words.next().unwrap_or_default(), words.next());
     has_tool_prompt(line)
         || match argument {
-            Some(argument) if is_option(argument) => is_camel_case(name) || table::is_known(name),
+            Some(argument) if is_option(argument) => {
+                is_camel_case(name) || command_names::is_known(name)
+            }
             Some(argument) => is_camel_case(name) && is_user_type(argument),
-            None => is_camel_case(name) && table::is_known(name),
+            None => is_camel_case(name) && command_names::is_known(name),
         }
 }
 

@@ -5,7 +5,7 @@ use std::iter::repeat;
 
 use super::script::ScriptWriter;
 use super::shell_scripts::{self, KMU_ONLY, STOP, is_complete, is_fence, session_tool};
-use super::{placeholders, prompts, prose, table};
+use super::{command_names, placeholders, prompts, prose, table};
 use crate::recording::{LineKind, Recording};
 use crate::tools::cloudhsm_mgmt_util::wording::QUESTION;
 
@@ -129,7 +129,7 @@ fn dollar_step(command: &str, is_in_shell: bool) -> Step {
             format!("This line {}", table::INSPECTION)
         } else if placeholders::are_in(command) {
             placeholders::UNRESOLVED.to_owned()
-        } else if table::is_known(program) || !is_complete(command) {
+        } else if command_names::is_known(program) || !is_complete(command) {
             prose::UNCLEAR.to_owned()
         } else {
             return Step::Shell(command.to_owned());

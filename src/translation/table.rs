@@ -1,5 +1,6 @@
 //! The translation rule for each `key_mgmt_util` command, and the code that applies it to a line.
 
+use super::command_names::is_known;
 use super::flags::Flags;
 use super::script::ScriptWriter;
 use super::syntax::Tree;
@@ -90,11 +91,6 @@ pub const CONFIRMING: [&str; 6] =
 pub fn asks_to_confirm(name: &str) -> bool {
     use cloudhsm_mgmt_util::commands::{Lookup, find};
     matches!(find(name), Lookup::Command(command) if CONFIRMING.contains(&command.name))
-}
-
-/// Whether either SDK 3 tool has this command.
-pub fn is_known(name: &str) -> bool {
-    commands::find(name).is_some() || cloudhsm_mgmt_util::commands::named(name).is_some()
 }
 
 /// Translates a file of commands for an SDK 3 tool.

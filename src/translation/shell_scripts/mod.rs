@@ -24,7 +24,7 @@ use runbooks::Runbook;
 
 use super::script::ScriptWriter;
 use super::syntax::Tree;
-use super::{placeholders, prompts, prose, table};
+use super::{command_names, placeholders, prompts, prose};
 use crate::recording::Recording;
 use consumers::DataFlow;
 pub use invocations::session_tool;
@@ -48,7 +48,7 @@ pub fn is_shell_script(file: &[u8]) -> bool {
     let text = String::from_utf8_lossy(file);
     let mut code = text.lines().map(str::trim).filter(|it| !it.is_empty() && !it.starts_with('#'));
     let first_word = code.next().and_then(|line| line.split(' ').next());
-    let is_for_the_tool = first_word.is_some_and(table::is_known);
+    let is_for_the_tool = first_word.is_some_and(command_names::is_known);
     let starts_a_tool = || invocations::names_tool(&text) || text.contains("singlecmd ");
     let is_recorded =
         || !runbooks::are_in(&text) && Recording::parse(file).is_ok_and(|it| prompts::are_in(&it));

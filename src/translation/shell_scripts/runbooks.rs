@@ -8,7 +8,7 @@ use super::typed_sessions::{self, after_shell_prompt};
 use crate::translation::placeholders::{self, Variables};
 use crate::translation::script::comment_lines;
 use crate::translation::syntax::Tree;
-use crate::translation::{prompts, prose, table};
+use crate::translation::{command_names, prompts, prose};
 
 /// The most lines that one shell command can span.
 const MAX_COMMAND_LINES: usize = 200;
@@ -184,7 +184,7 @@ fn shell_command(lines: &[Line]) -> Option<(usize, String)> {
     let has_prompt = is_prompted(&lines[0]);
     let first = if has_prompt { after_shell_prompt(lines[0].trimmed()) } else { &lines[0].text };
     let program = first.split_whitespace().next().unwrap_or_default();
-    if table::is_known(program) || KMU_ONLY.contains(&program) {
+    if command_names::is_known(program) || KMU_ONLY.contains(&program) {
         return None;
     }
     let has_heredoc = first.contains("<<");

@@ -5,7 +5,7 @@ use super::invocations::{LegacyTool, session_tool};
 use super::markdown::{Line, Place};
 use crate::tools::cloudhsm_mgmt_util::wording::QUESTION;
 use crate::translation::placeholders::{Variables, escaped};
-use crate::translation::{prompts, prose, table};
+use crate::translation::{command_names, prompts, prose, table};
 
 const ANSWERS: [&str; 2] = ["y", "n"];
 
@@ -42,10 +42,10 @@ pub fn find(lines: &[Line]) -> Option<TypedSession<'_>> {
         let Some(name) = entry.name() else { continue };
         // The shell also has commands such as `exit` and `sign`.
         let is_distinctive = name.contains(|it: char| it == '_' || it.is_uppercase());
-        if length == 0 && !(is_distinctive && table::is_known(name)) {
+        if length == 0 && !(is_distinctive && command_names::is_known(name)) {
             return None;
         }
-        if table::is_known(name) || entry.answer().is_some() {
+        if command_names::is_known(name) || entry.answer().is_some() {
             length = entries.len();
         }
         let is_end = ["exit", "quit"].contains(&name);
@@ -135,7 +135,7 @@ fn has_no_effect(text: &str) -> bool {
 /// Removes the answer from the lines after a command, and turns the tool's question into comments.
 /// A runbook may leave out the `y`, because its reader sees the question.
 fn take_answer<'a>(entries: &mut [Entry<'a>]) -> &'a str {
-    let is_command = |entry: &Entry<'_>| entry.name().is_some_and(table::is_known);
+    let is_command = |entry: &Entry<'_>| entry.name().is_some_and(command_names::is_known);
     let end = entries.iter().position(is_command).unwrap_or(entries.len());
     let entries = &mut entries[..end];
     let answer = entries.iter().enumerate().find_map(|(at, entry)| Some((at, entry.answer()?)));

@@ -1,0 +1,9 @@
+//! The names of the settings that a recording can have.
+
+/// The settings that describe the cluster and its files. They appear before the first prompt. Only
+/// `copy` may also appear at the command that reads the file.
+pub const SETUP_SETTINGS: [&str; 8] =
+    ["kmu", "cluster", "fault", "copy", "file", "hex", "before", "server"];
+
+/// The settings that choose how values are compared.
+pub const MODE_SETTINGS: [&str; 3] = ["exact", "role", "free"];

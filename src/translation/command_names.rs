@@ -1,0 +1,9 @@
+//! Recognizes the commands of the SDK 3 tools.
+
+use crate::tools::cloudhsm_mgmt_util;
+use crate::tools::key_mgmt_util::commands;
+
+/// Whether either SDK 3 tool has this command.
+pub fn is_known(name: &str) -> bool {
+    commands::find(name).is_some() || cloudhsm_mgmt_util::commands::named(name).is_some()
+}
