@@ -14,8 +14,8 @@ use crate::recording::{Recording, prompt};
 use crate::shell::secrets::MASK;
 use crate::shell::tool::Outcome;
 use crate::shell::words::quoted;
-use crate::tools::cloudhsm_mgmt_util;
-use crate::tools::key_mgmt_util::commands;
+use crate::tools::command_names;
+use crate::tools::key_mgmt_util::commands::OTHER_NAMES;
 use crate::tools::key_mgmt_util::output::OutputFormat;
 use kmu_cluster_setup::typography;
 use kmu_hsm::return_code::ReturnCode;
@@ -79,11 +79,7 @@ pub fn misplaced_line(recording: &Recording, ran: &RunResult) -> Option<Diagnost
 fn is_command_without_prompt(line: &str) -> bool {
     let mut words = line.split_whitespace().peekable();
     words.next_if(|word| word.eq_ignore_ascii_case("command"));
-    let is_name = |word: &str| {
-        commands::find(word).is_some()
-            || commands::OTHER_NAMES.contains(&word)
-            || cloudhsm_mgmt_util::commands::named(word).is_some()
-    };
+    let is_name = |word: &str| command_names::is_known(word) || OTHER_NAMES.contains(&word);
     let is_argument = |word: &str| word.starts_with('-') || !word.contains(char::is_lowercase);
     !line.starts_with(char::is_whitespace)
         && words.next().is_some_and(is_name)

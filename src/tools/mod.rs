@@ -6,6 +6,7 @@ pub mod approvals;
 mod base64;
 pub mod cloudhsm_cli;
 pub mod cloudhsm_mgmt_util;
+pub mod command_names;
 mod comments;
 mod completion_source;
 pub mod environment_login;

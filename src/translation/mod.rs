@@ -2,7 +2,6 @@
 //! into shell scripts for `cloudhsm-cli`. It never opens a cluster or runs a command.
 //! docs/guides/migrating.md lists the equivalent commands.
 
-mod command_names;
 mod flags;
 mod heredocs;
 mod key_use;
@@ -28,6 +27,7 @@ mod wrapped_keys;
 use std::path::Path;
 
 use crate::recording::Recording;
+use crate::tools::command_names;
 use kmu_cluster_setup::text::utf8;
 use kmu_cluster_setup::typography;
 use kmu_hsm::settings::InitialUser;
