@@ -6,6 +6,7 @@ use std::path::Path;
 use zeroize::Zeroizing;
 
 use super::words::Word;
+use crate::files::MAX_FILE_LENGTH;
 use kmu_cluster_setup::own;
 use kmu_cluster_setup::read_whole::read_whole;
 
@@ -15,9 +16,6 @@ pub const PREFIX: &str = "$";
 /// Each subcommand's name and argument syntax.
 pub const SYNTAX: [(&str, &str); 5] =
     [("keys", "[LABEL]"), ("ls", ""), ("cat", "FILE"), ("hex", "FILE"), ("cmp", "FILE FILE")];
-
-/// The maximum file size, the same as for the files that commands read.
-const MAX_FILE_LENGTH: u64 = 64 * 1024 * 1024;
 
 const BYTES_PER_HEX_LINE: usize = 32;
 

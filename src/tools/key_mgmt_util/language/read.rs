@@ -8,6 +8,7 @@ use zeroize::Zeroizing;
 
 use super::flag::{IfUnreadable, Message, Rejection, UnreadableFile};
 use super::value::FileContent;
+use crate::files::MAX_FILE_LENGTH;
 use crate::shell::words::Word;
 use crate::tools::hexadecimal;
 use kmu_cluster_setup::own;
@@ -128,9 +129,6 @@ pub fn iv(word: &str) -> Result<Vec<u8>, Rejection> {
 pub fn path(word: &str) -> Result<PathBuf, Rejection> {
     Ok(PathBuf::from(word))
 }
-
-/// The maximum length of a file that a command reads, in bytes.
-const MAX_FILE_LENGTH: u64 = 64 * 1024 * 1024;
 
 /// Reads a file during argument parsing. A file that is empty or larger than 64 MiB counts as
 /// unreadable.
