@@ -7,7 +7,7 @@ pub const AWS_MGMT_UTIL: &str = "aws-cloudhsm>";
 /// The prompt of Azure's `cloudhsm_mgmt_util`.
 pub const AZURE_MGMT_UTIL: &str = "cloudmgmt>";
 
-const BLANKS: [char; 2] = [' ', '\t'];
+const WHITESPACE: [char; 2] = [' ', '\t'];
 
 /// The input on a line that begins with the prompt of either tool.
 pub fn after_any(line: &str) -> Option<&str> {
@@ -16,8 +16,8 @@ pub fn after_any(line: &str) -> Option<&str> {
 
 /// The input after `Command:`. AWS's guide indents this prompt, and varies the space after it.
 pub fn after_key_mgmt_util(line: &str) -> Option<&str> {
-    let typed = line.trim_start_matches(BLANKS).strip_prefix("Command:")?;
-    (typed.is_empty() || typed.starts_with(BLANKS)).then(|| typed.trim_matches(BLANKS))
+    let typed = line.trim_start_matches(WHITESPACE).strip_prefix("Command:")?;
+    (typed.is_empty() || typed.starts_with(WHITESPACE)).then(|| typed.trim_matches(WHITESPACE))
 }
 
 /// The input after a prompt of `cloudhsm_mgmt_util`, including that of a single server.
@@ -27,7 +27,7 @@ pub fn after_mgmt_util(line: &str) -> Option<&str> {
         let (number, typed) = line.strip_prefix("server")?.split_once('>')?;
         Some(typed).filter(|_| number.trim().parse::<u8>().is_ok())
     });
-    typed.map(|typed| typed.trim_matches(BLANKS))
+    typed.map(|typed| typed.trim_matches(WHITESPACE))
 }
 
 #[cfg(test)]

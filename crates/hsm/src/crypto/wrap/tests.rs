@@ -134,7 +134,7 @@ fn authenticated_mechanisms_detect_a_bit_flip_in_any_byte() {
 }
 
 /// One changed byte scrambles the whole number, so that the padding is invalid, except in about one
-/// of 100 000 cases. With this seed, there is none.
+/// in 100,000 cases. This seed doesn't produce such a case.
 #[test]
 fn a_changed_byte_breaks_pkcs1_padding() {
     let blob = simple_wrap(Mechanism::RsaPkcs, SECRET).unwrap();
