@@ -11,7 +11,7 @@ use clap::{Arg, Command, CommandFactory, FromArgMatches};
 use crate::cli::Cli;
 use crate::mode::{self, MODES, NAME};
 use crate::shell::inspect;
-use crate::shell::messages::exit_with;
+use crate::shell::output::messages::exit_with;
 use crate::tools::cloudhsm_cli;
 use crate::tools::key_mgmt_util::commands;
 use kmu_cluster_setup::{Profile, environment};

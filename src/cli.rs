@@ -12,9 +12,9 @@ use crate::mode::RunMode;
 use crate::replay;
 use crate::session_options::SessionOptions;
 use crate::shell;
-use crate::shell::editing::Editing;
 pub use crate::shell::presentation::Format;
 use crate::shell::presentation::{Persona, Preferences, Presentation};
+use crate::shell::terminal::editing::Editing;
 use crate::tools::start::Start;
 use kmu_cluster_setup::{Options, environment};
 

@@ -1,6 +1,6 @@
 //! The examples, modes and environment variables that `kmu --help` and the manual page list.
 
-use crate::shell::wrap::{fit, window_width};
+use crate::shell::output::wrap::{fit, window_width};
 use kmu_cluster_setup::environment;
 
 /// A term or a command line, and what it does.

@@ -7,8 +7,8 @@ use clap::CommandFactory;
 use crate::cli::{Cli, ClusterAction, TopCommand};
 use crate::mode::{MODES, RunMode};
 use crate::session_options::is_fault;
-use crate::shell::suggest::nearest;
-use crate::shell::words;
+use crate::shell::completion::suggest::nearest;
+use crate::shell::input::words;
 use crate::tools::key_mgmt_util::commands::nearest_name;
 use crate::tools::{cloudhsm_cli, cloudhsm_mgmt_util, find_command};
 

@@ -9,9 +9,9 @@ use std::path::{Component, Path};
 use std::time::Duration;
 
 use kmu::recording::Recording;
-use kmu::shell::line::{Line, read};
+use kmu::shell::input::line::{Line, read};
+use kmu::shell::input::words::{self, Word};
 use kmu::shell::tool::{Console, NoAnswer};
-use kmu::shell::words::{self, Word};
 use kmu::tools::cloudhsm_mgmt_util::config_file;
 use kmu::tools::find_command;
 use kmu::tools::key_mgmt_util::commands;

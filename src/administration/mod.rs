@@ -14,7 +14,9 @@ use std::time::Duration;
 use serde_json::Value;
 
 use crate::cli::{ClusterAction, Format};
-use crate::shell::{Hint, Presentation, ask_hidden, check_password, messages::warn, words::Word};
+use crate::shell::input::words::Word;
+use crate::shell::output::messages::warn;
+use crate::shell::{Hint, Presentation, ask_hidden, check_password};
 use crate::tools::error_hints;
 use crate::tools::key_table::Layout;
 use kmu_cluster_setup::cluster_file::Description;

@@ -91,7 +91,7 @@ pub fn run_as_named(arguments: &[OsString]) -> Option<ExitCode> {
     };
     Some(done.map_or_else(
         |reason| {
-            crate::shell::messages::report_error(&reason);
+            crate::shell::output::messages::report_error(&reason);
             ExitCode::FAILURE
         },
         |()| ExitCode::SUCCESS,

@@ -7,7 +7,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use signal_hook::consts::SIGINT;
 use signal_hook::low_level;
 
-use crate::shell::messages::report_error;
+use crate::shell::output::messages::report_error;
 use crate::shell::signals;
 
 /// How many times to try the deletion, because the session may still be creating files.

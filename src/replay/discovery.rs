@@ -9,7 +9,7 @@ use super::scratch_dir::copied_names;
 use super::{Diagnostic, ReplayOptions};
 use crate::recording::line::UNFINISHED;
 use crate::recording::{LineKind, MAX_LENGTH, Recording, prompt};
-use crate::shell::messages::without_passwords;
+use crate::shell::output::messages::without_passwords;
 use kmu_cluster_setup::text::utf8;
 
 const SUFFIX: &[u8] = b".txt";

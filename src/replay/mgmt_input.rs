@@ -4,8 +4,8 @@
 use super::input::{CommandInput, RecordedLogin, WRONG_PASSWORD, check_path, handle, word};
 use super::roles::Roles;
 use super::step::ReplayStep;
-use crate::shell::secrets::{MASK, SHORT_MASK};
-use crate::shell::words::{self, Word};
+use crate::shell::input::secrets::{MASK, SHORT_MASK};
+use crate::shell::input::words::{self, Word};
 use crate::tools::cloudhsm_mgmt_util::commands::{Lookup, find};
 use crate::tools::cloudhsm_mgmt_util::wording::{
     NO_PASSWORD, PASSWORDS_DIFFER, QUESTION, RETRY_PROMPT,

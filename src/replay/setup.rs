@@ -15,7 +15,7 @@ use super::input::check_path;
 use super::plan::Plan;
 use super::scratch_dir::ScratchDir;
 use crate::session_options::{ClockChoice, SessionOptions};
-use crate::shell::words;
+use crate::shell::input::words;
 use crate::tools::cloudhsm_mgmt_util::config_file::{PORT, ServerEntry};
 use crate::tools::key_mgmt_util::output::OutputFormat;
 use kmu_cluster_setup::{Error, Opened, Options, cluster_file, open};

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use zeroize::Zeroizing;
 
-use super::words::Word;
+use super::input::words::Word;
 use crate::files::MAX_FILE_LENGTH;
 use kmu_cluster_setup::own;
 use kmu_cluster_setup::read_whole::read_whole;

@@ -6,8 +6,8 @@ use std::rc::Rc;
 
 use zeroize::Zeroizing;
 
-use super::interrupt::Interrupts;
-use super::words::Word;
+use super::input::words::Word;
+use super::signals::interrupt::Interrupts;
 
 /// The output limit for one command, in bytes. Only a runaway command should reach it.
 pub const MAX_OUTPUT_LENGTH: usize = 16 * 1024 * 1024;

@@ -1,76 +1,55 @@
 //! The read-eval-print loop. It reads lines from a terminal, a pipe, the command line (`singlecmd`)
 //! or a file (`scriptfile`), and passes them to a client tool through the [`tool::Tool`] trait.
+//!
+//! | Folder | Job |
+//! |---|---|
+//! | [`terminal`] | the line editor, its history, and the terminal's modes |
+//! | [`input`] | splitting input into lines and words |
+//! | [`completion`] | Tab completion and spelling suggestions |
+//! | [`output`] | kmu's own messages, colors and spinners |
+//! | [`recorder`] | writing recordings |
+//! | [`signals`] | Ctrl-C, Ctrl-Z and fatal signals |
 
-mod choice;
-pub mod color;
 pub mod completion;
 mod console;
 mod current_line;
-mod default_action;
-pub mod editing;
-mod editor;
-pub mod escape;
-mod hint;
-mod history;
-mod inputrc;
+pub mod input;
 pub mod inspect;
-mod interrupt;
-mod keyboard;
-pub mod line;
 pub mod memory_io;
-pub mod messages;
 mod outcome;
-mod password;
+pub mod output;
 mod pasted;
-mod plain;
 pub mod presentation;
-pub mod progress;
-mod raw_mode;
-pub mod recorded_files;
-pub mod recorded_inspections;
 pub mod recorder;
-mod recording_file;
-mod relay;
-mod saved_terminal;
-mod screen;
 mod script;
-pub mod secrets;
 pub mod signals;
 mod single;
 mod standard_input;
-mod standard_output;
 mod stdio;
-pub mod suggest;
-pub mod suspension;
-mod terminal;
+pub mod terminal;
 pub mod tool;
-mod typed_input;
-pub mod typography;
-pub mod words;
-pub(crate) mod workflow_commands;
-pub mod wrap;
 
 use std::io::{self, BufRead, Write};
 use std::path::Path;
 
-pub use hint::Hint;
-pub use messages::warn;
+pub use output::hint::Hint;
+pub use output::messages::warn;
+pub use output::standard_output::StandardOutput;
 pub use presentation::Presentation;
-pub use standard_output::StandardOutput;
 pub use stdio::{
     argument_words, ask_hidden, check_password, is_interactive, print, run_standalone,
 };
 
 use console::{LineSource, ShellConsole};
-use interrupt::Interrupts;
+use input::line::Line;
+use input::words::Word;
 use kmu_hsm::return_code::ReturnCode;
-use line::Line;
 use memory_io::MemoryIo;
 use presentation::{Input, Persona, Screen};
 use recorder::{Header, Recorder};
+use signals::interrupt::Interrupts;
 use terminal::Terminal;
 use tool::{Console, Notice, Outcome, Tool};
-use words::Word;
 
 pub struct Shell {
     tool: Box<dyn Tool>,
@@ -162,7 +141,7 @@ impl Shell {
             LineSource::Terminal(_) => (Box::new(io::stdout()), Interrupts::caught()?),
             LineSource::Piped(_) => (Box::new(StandardOutput), Interrupts::fatal()?),
         };
-        tool.report_progress(progress::hook(interrupts.clone(), remarks));
+        tool.report_progress(output::progress::hook(interrupts.clone(), remarks));
         Ok(Self::with_source(tool, options, source, sink, interrupts))
     }
 
@@ -172,7 +151,10 @@ impl Shell {
         options: ShellOptions,
         memory: &MemoryIo,
     ) -> Self {
-        tool.report_progress(progress::hook(memory.interrupts(), options.presentation.remarks));
+        tool.report_progress(output::progress::hook(
+            memory.interrupts(),
+            options.presentation.remarks,
+        ));
         let source = LineSource::piped(memory.clone());
         let sink = Box::new(memory.clone());
         let mut shell = Self::with_source(tool, options, source, sink, memory.interrupts());
@@ -273,7 +255,7 @@ impl Shell {
             }
             Line::Text(text) => {
                 self.console.record_command(&text, &*self.tool)?;
-                match words::split(&text) {
+                match input::words::split(&text) {
                     _ if self.is_comment(&text) => return Ok(Some(Outcome::Nothing)),
                     Ok(words) if words.is_empty() => return Ok(Some(Outcome::Nothing)),
                     Ok(words) => return self.run_split(&words).map(Some),
@@ -290,11 +272,11 @@ impl Shell {
     /// Whether a line is skipped as a comment. The real tools reject comments, so only strict mode
     /// allows them.
     fn is_comment(&self, line: &str) -> bool {
-        self.options.strict && words::is_comment(line)
+        self.options.strict && input::words::is_comment(line)
     }
 
     fn run_split(&mut self, words: &[Word]) -> io::Result<Outcome> {
-        if let Some(remark) = typography::remark(words, || self.tool.secrecy(words)) {
+        if let Some(remark) = input::typography::remark(words, || self.tool.secrecy(words)) {
             self.console.warn(&remark);
         }
         if self.options.strict {

@@ -1,7 +1,7 @@
 //! Strips the prompt from lines that were pasted from a guide or a transcript.
 
+use super::input::words::Word;
 use super::tool::Tool;
-use super::words::Word;
 
 /// Strips the tool's prompt from the start of a line, if present.
 pub fn without_prompt(line: Word, tool: &dyn Tool) -> Word {

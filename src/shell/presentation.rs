@@ -6,8 +6,10 @@ use std::os::fd::AsFd;
 
 use rustix::fs::{FileType, fstat};
 
-use super::editing::Editing;
-use super::{color, messages, terminal};
+use super::output::color;
+use super::output::messages;
+use super::terminal;
+use super::terminal::editing::Editing;
 
 /// How a session looks. The default suits a pipe: plain text, with warnings on standard error.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -4,9 +4,9 @@ use std::io::{self, BufReader};
 use std::path::Path;
 use std::process::Command;
 
-use super::line::{self, Line};
+use super::input::line::{self, Line};
+use super::input::words::{self, Word};
 use super::tool::{Console, Notice, Outcome};
-use super::words::{self, Word};
 use super::{Ended, Shell, StandardOutput, pasted};
 use kmu_cluster_setup::own;
 use kmu_cluster_setup::text::Utf8;

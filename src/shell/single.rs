@@ -4,9 +4,9 @@ use std::io;
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 
+use super::input::words::{self, Word};
 use super::presentation::Stream;
 use super::tool::{Console, Notice, Outcome};
-use super::words::{self, Word};
 use super::{Ended, Hint, Shell};
 
 impl Shell {

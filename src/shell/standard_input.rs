@@ -6,7 +6,7 @@ use std::os::fd::AsFd;
 
 use zeroize::{Zeroize, Zeroizing};
 
-use super::typed_input::TypedInput;
+use super::terminal::typed_input::TypedInput;
 
 const BUFFER_LENGTH: usize = 8 * 1024;
 

@@ -4,12 +4,14 @@ use std::ffi::OsString;
 use std::io::{self, IsTerminal, Write};
 
 use super::console::{LineSource, ShellConsole};
-use super::interrupt::Interrupts;
+use super::input::typography::password_remark;
+use super::input::words::Word;
+use super::output::escape;
 use super::presentation::{Echo, Format, Presentation};
+use super::signals::interrupt::Interrupts;
+use super::terminal::password;
 use super::tool::Console;
-use super::typography::password_remark;
-use super::words::Word;
-use super::{StandardOutput, escape, password, standard_input};
+use super::{StandardOutput, standard_input};
 
 /// Prints to standard output without buffering.
 pub fn print(text: &str) -> io::Result<()> {

@@ -4,13 +4,13 @@ use std::io;
 use std::path::Path;
 
 use super::completion::Completer;
-use super::hint::Hint;
+use super::input::secrets::Secrecy;
+use super::input::words::Word;
 pub use super::outcome::Outcome;
+use super::output::hint::Hint;
+use super::output::progress::ProgressHook;
 use super::presentation::{Format, Presentation};
-use super::progress::ProgressHook;
 use super::recorder::Recorder;
-use super::secrets::Secrecy;
-use super::words::Word;
 
 /// Returns the input on a line that begins with a prompt; `None` for other lines.
 pub type AfterPrompt = fn(&str) -> Option<&str>;

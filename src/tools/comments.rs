@@ -1,7 +1,7 @@
 //! Masks the passwords in a script's comments before they are echoed or recorded.
 
-use crate::shell::secrets::{MASK, Secrecy};
-use crate::shell::words::Word;
+use crate::shell::input::secrets::{MASK, Secrecy};
+use crate::shell::input::words::Word;
 
 /// Masks any passwords in a comment, such as a commented-out login.
 pub fn masked(text: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> String {

@@ -10,7 +10,7 @@ use zeroize::Zeroizing;
 
 use super::error_hints;
 use super::greeting::DocumentedPasswords;
-use crate::shell::words::Word;
+use crate::shell::input::words::Word;
 use crate::shell::{Presentation, ask_hidden, check_password};
 use kmu_cluster_setup::{environment, own, read_whole};
 use kmu_hsm::fault::{Operation, RequestInfo};

@@ -1,7 +1,7 @@
 //! Explains why a request failed, for the SDK 3 tools and `kmu cluster`.
 
 use crate::shell::Hint;
-use crate::shell::words::quoted;
+use crate::shell::input::words::quoted;
 use kmu_hsm::names::KEY_ENCRYPTION_KEY;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Reason, Status};

@@ -3,7 +3,7 @@
 use serde_json::Value;
 use unicode_width::UnicodeWidthStr;
 
-use crate::shell::escape::escape_controls;
+use crate::shell::output::escape::escape_controls;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::curve::{CURVES, ED25519};
 use kmu_hsm::key::{Class, Key, KeyType, ML_DSA};

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use super::environment_login::user_name;
 use super::greeting::{LoginSyntax, greeting};
-use crate::shell::messages::report_error;
+use crate::shell::output::messages::report_error;
 use crate::shell::recorder::Header;
 use crate::shell::{self, Ended, Shell};
 use kmu_cluster_setup::{Error, Opened, Options, fault_words, open};

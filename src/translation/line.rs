@@ -3,7 +3,7 @@
 use super::syntax::Tree;
 use super::values::unescaped;
 use super::word::ShellWord;
-use crate::shell::words;
+use crate::shell::input::words;
 
 /// Splits a line into words. `in_shell` means that the shell expands the line first, as in a
 /// here-document.

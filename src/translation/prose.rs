@@ -2,7 +2,7 @@
 //! these functions only need to be right when they return true.
 
 use super::{command_names, prompts};
-use crate::shell::secrets::MASK;
+use crate::shell::input::secrets::MASK;
 
 /// The TODO for lines that may or may not be commands.
 pub const UNCLEAR: &str = "kmu can't tell whether the following lines are commands for the shell, \

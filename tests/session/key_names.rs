@@ -2,7 +2,7 @@
 
 use crate::support::rng::{Rng, repetitions};
 use crate::support::{LOGIN, Scratch, handle};
-use kmu::shell::words::quoted;
+use kmu::shell::input::words::quoted;
 use kmu::tools::key_mgmt_util::commands::COMMANDS;
 use kmu::tools::key_mgmt_util::language::ValueHint;
 use serde_json::Value;

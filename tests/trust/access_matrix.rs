@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use crate::support::{Scratch, keys};
+use kmu::shell::input::words::Word;
 use kmu::shell::tool::{Console, NoAnswer, Outcome};
-use kmu::shell::words::Word;
 use kmu::tools::key_mgmt_util::commands;
 use kmu::tools::key_mgmt_util::commands::COMMANDS;
 use kmu::tools::key_mgmt_util::printer::Printer;

@@ -4,9 +4,9 @@ use std::path::Path;
 
 use super::{ReplayReport, ReplayStatus, text};
 use crate::replay::Diagnostic;
-use crate::shell::escape::escape_controls;
-use crate::shell::messages::without_passwords;
-use crate::shell::workflow_commands::defused;
+use crate::shell::output::escape::escape_controls;
+use crate::shell::output::messages::without_passwords;
+use crate::shell::output::workflow_commands::defused;
 use kmu_cluster_setup::own::directory;
 
 /// One line for each error, differing command and warning, in that order.

@@ -5,8 +5,8 @@ use serde_json::{Value, json};
 use super::{ReplayReport, ReplayStatus};
 use crate::replay::diff::Difference;
 use crate::replay::{Diagnostic, ReplayResult};
-use crate::shell::escape::escape_json;
-use crate::shell::messages::without_passwords;
+use crate::shell::output::escape::escape_json;
+use crate::shell::output::messages::without_passwords;
 
 pub fn object(report: &ReplayReport) -> String {
     let (status, differences) = match &report.status {

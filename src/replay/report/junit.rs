@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use super::{ReplayReport, ReplayStatus, text};
 use crate::replay::Diagnostic;
-use crate::shell::escape::escape_controls;
-use crate::shell::messages::without_passwords;
-use crate::shell::workflow_commands::{LEGACY_PREFIX, starts_with_command};
+use crate::shell::output::escape::escape_controls;
+use crate::shell::output::messages::without_passwords;
+use crate::shell::output::workflow_commands::{LEGACY_PREFIX, starts_with_command};
 
 /// The report of a run. Each of `run_failures` becomes a failed test case without a file.
 pub fn document(reports: &[ReplayReport], run_failures: &[String]) -> String {

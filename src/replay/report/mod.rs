@@ -14,9 +14,10 @@ use super::diff::Difference;
 use super::faults::FaultUse;
 use super::{Diagnostic, ReplayError, ReplayOptions, ReplayResult};
 use crate::session_options::SessionOptions;
-use crate::shell::escape::escape_controls;
-use crate::shell::messages::{report_error, without_passwords};
-use crate::shell::{color, workflow_commands};
+use crate::shell::output::color;
+use crate::shell::output::escape::escape_controls;
+use crate::shell::output::messages::{report_error, without_passwords};
+use crate::shell::output::workflow_commands;
 
 /// The format of the results on standard output.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -8,8 +8,8 @@ use crate::replay::diff::{DiffLine, Difference};
 use crate::replay::header::option_words;
 use crate::replay::{ReplayOptions, ReplayResult};
 use crate::session_options::SessionOptions;
-use crate::shell::color::{BOLD, GREEN, RED, RESET, YELLOW};
-use crate::shell::escape::escape_controls;
+use crate::shell::output::color::{BOLD, GREEN, RED, RESET, YELLOW};
+use crate::shell::output::escape::escape_controls;
 
 /// The number of lines shown around a difference.
 const CONTEXT: usize = 3;

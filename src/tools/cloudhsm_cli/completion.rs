@@ -4,7 +4,7 @@ use clap::{Arg, Command};
 
 use super::commands::prompt_commands;
 use crate::shell::completion::{Choice, Expected, NextWord};
-use crate::shell::words::Word;
+use crate::shell::input::words::Word;
 use crate::tools::completion_source::CompletionSource;
 
 /// Completes the next word of a line.

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use crate::shell::escape::escape_json;
+use crate::shell::output::escape::escape_json;
 use crate::shell::tool::Console;
 use kmu_client::Error;
 use kmu_hsm::names::Handle;

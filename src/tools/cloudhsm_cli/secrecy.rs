@@ -4,8 +4,8 @@ use clap::Arg;
 
 use super::commands::prompt_commands;
 use super::completion::{command_of, option_of, takes_several};
-use crate::shell::secrets::Secrecy;
-use crate::shell::words::Word;
+use crate::shell::input::secrets::Secrecy;
+use crate::shell::input::words::Word;
 
 const SECRET: [&str; 2] = ["password", "change-password"];
 
@@ -63,7 +63,7 @@ fn is_value(option: &Arg, word: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::shell::secrets::{kept, masked};
+    use crate::shell::input::secrets::{kept, masked};
 
     #[test]
     fn passwords_are_removed_or_masked() {

@@ -5,8 +5,8 @@ use std::path::Path;
 use super::command::Command;
 use super::commands::{login_type, service};
 use super::secrets;
-use crate::shell::secrets::Secrecy;
-use crate::shell::words::Word;
+use crate::shell::input::secrets::Secrecy;
+use crate::shell::input::words::Word;
 use crate::tools::existence::{is_unknown_key, is_unknown_user};
 use kmu_hsm::Session;
 use kmu_hsm::attribute::{ALL_ATTRIBUTES, Attribute};
@@ -116,7 +116,7 @@ pub fn unknown(command: &Command, words: &[Word], session: &mut Session) -> Vec<
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::shell::words::split;
+    use crate::shell::input::words::split;
     use crate::tools::cloudhsm_mgmt_util::commands::{COMMANDS, Lookup, find};
 
     /// Parameters that accept any text or aren't validated by `RULES`.

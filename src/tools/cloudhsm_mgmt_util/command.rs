@@ -3,8 +3,8 @@
 use std::ops::RangeInclusive;
 
 use super::context::Context;
+use crate::shell::input::words::Word;
 use crate::shell::tool::Outcome;
-use crate::shell::words::Word;
 use kmu_hsm::fault::Operation;
 
 /// The modes in which a command can be used.

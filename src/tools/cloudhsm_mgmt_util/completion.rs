@@ -3,7 +3,7 @@
 use super::commands::{Lookup, find, names};
 use super::wording::Wording;
 use crate::shell::completion::{Choice, Expected, NextWord};
-use crate::shell::words::Word;
+use crate::shell::input::words::Word;
 use crate::tools::completion_source::{CompletionSource, user_ids};
 use crate::tools::value_names;
 
@@ -62,7 +62,7 @@ fn expected(parameter: &str, shares: bool, known: &CompletionContext<'_>) -> Exp
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::shell::words;
+    use crate::shell::input::words;
     use kmu_hsm::key::Class;
     use kmu_hsm::names::Handle;
 

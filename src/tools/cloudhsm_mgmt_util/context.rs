@@ -7,8 +7,8 @@ use super::wording::{
     FAREWELL, INVALID_CHOICE, NO_PASSWORD, PASSWORDS_DIFFER, QUESTION, RETRY_PROMPT,
 };
 use crate::files::write_file::{Readers, write_file};
+use crate::shell::input::words::Word;
 use crate::shell::tool::{Console, Outcome};
-use crate::shell::words::Word;
 use crate::tools::error_hints;
 use kmu_hsm::fault::{Operation, RequestInfo};
 use kmu_hsm::return_code::ReturnCode;

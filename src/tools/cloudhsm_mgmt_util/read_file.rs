@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::shell::words::Word;
+use crate::shell::input::words::Word;
 use kmu_cluster_setup::own;
 use kmu_cluster_setup::read_whole::read_whole;
 

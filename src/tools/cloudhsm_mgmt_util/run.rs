@@ -6,7 +6,7 @@ use std::path::Path;
 use super::servers::Servers;
 use super::tool::CloudhsmMgmtUtil;
 use super::wording::Wording;
-use crate::shell::messages::report_error;
+use crate::shell::output::messages::report_error;
 use crate::shell::{Ended, Shell, print};
 use crate::tools::greeting::LoginSyntax;
 use crate::tools::start::{Start, sdk3_session};

@@ -2,8 +2,8 @@
 
 use super::command::Command;
 use super::commands::{Lookup, find, login_type};
-use crate::shell::secrets::Secrecy;
-use crate::shell::words::Word;
+use crate::shell::input::secrets::Secrecy;
+use crate::shell::input::words::Word;
 
 /// Classifies each word as plain, secret or suspect. Returns `None` if the line isn't a command.
 pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
@@ -36,7 +36,7 @@ fn of_argument(command: &Command, words: &[Word], at: usize) -> Secrecy {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::shell::secrets::{kept, masked};
+    use crate::shell::input::secrets::{kept, masked};
 
     #[test]
     fn passwords_are_masked() {

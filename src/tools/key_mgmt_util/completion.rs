@@ -3,8 +3,8 @@
 use super::commands::{self, COMMANDS, OTHER_NAMES};
 use super::language::{Declaration, KeyName, ValueHint};
 use crate::shell::completion::{Choice, Expected, NextWord};
+use crate::shell::input::words::Word;
 use crate::shell::inspect::{Inspection, PREFIX, SYNTAX};
-use crate::shell::words::Word;
 use crate::tools::completion_source::{CompletionSource, user_ids};
 use kmu_hsm::settings::Vendor;
 

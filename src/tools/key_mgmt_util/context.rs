@@ -4,8 +4,8 @@ use std::fmt::Display;
 
 use super::language::arguments::Usage;
 use super::reply::Reply;
+use crate::shell::input::words::Word;
 use crate::shell::tool::{Console, NoAnswer};
-use crate::shell::words::Word;
 use kmu_hsm::fault::{Operation, RequestInfo};
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Admitted, AttributeDump, Session};

@@ -3,7 +3,7 @@
 use super::commands;
 use super::language::ValueHint;
 use crate::shell::Hint;
-use crate::shell::words::Word;
+use crate::shell::input::words::Word;
 use crate::tools::greeting::{DocumentedPasswords, LoginSyntax};
 use kmu_hsm::Session;
 use kmu_hsm::user::LoginType;

@@ -5,8 +5,8 @@ use super::output::varying::without_key_material;
 use super::output::{OutputFormat, json};
 use super::reply::Reply;
 use crate::shell::Hint;
+use crate::shell::input::words::Word;
 use crate::shell::tool::{Console, Outcome};
-use crate::shell::words::Word;
 use kmu_hsm::AttributeDump;
 
 #[derive(Default)]

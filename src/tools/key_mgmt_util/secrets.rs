@@ -2,8 +2,8 @@
 
 use super::commands::{self, COMMANDS};
 use super::language::{Declaration, ValueHint};
-use crate::shell::secrets::Secrecy;
-use crate::shell::words::Word;
+use crate::shell::input::secrets::Secrecy;
+use crate::shell::input::words::Word;
 use kmu_hsm::user::PASSWORD_LENGTH;
 
 /// Classifies each word as plain, secret or suspect. Returns `None` if the line isn't a command.
@@ -76,7 +76,7 @@ fn is_like_secret_flag(word: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::shell::secrets::{kept, masked, mistyped};
+    use crate::shell::input::secrets::{kept, masked, mistyped};
 
     #[test]
     fn masking_replaces_only_the_password() {

@@ -14,12 +14,12 @@ use super::reply::Reply;
 use super::secrets;
 use crate::recording::{line, prompt};
 use crate::shell::completion::Completer;
+use crate::shell::input::secrets::Secrecy;
+use crate::shell::input::words::Word;
 use crate::shell::inspect::Inspection;
+use crate::shell::output::progress::ProgressHook;
 use crate::shell::presentation::Format;
-use crate::shell::progress::ProgressHook;
-use crate::shell::secrets::Secrecy;
 use crate::shell::tool::{AfterPrompt, Console, Notice, Outcome, Tool};
-use crate::shell::words::Word;
 use crate::tools::comments;
 use crate::tools::completion_source::CompletionSource;
 use kmu_hsm::Session;
@@ -177,7 +177,8 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::shell::{Ended, Shell, ShellOptions, words};
+    use crate::shell::input::words;
+    use crate::shell::{Ended, Shell, ShellOptions};
     use kmu_hsm::Cluster;
     use kmu_hsm::clock::Clock;
     use kmu_hsm::settings::Settings;

@@ -1,7 +1,7 @@
 //! The `getAttribute` and `listAttributes` commands.
 
 use super::prelude::*;
-use crate::shell::escape::escape_controls;
+use crate::shell::output::escape::escape_controls;
 use crate::tools::cloudhsm_mgmt_util::wording::Wording;
 use crate::tools::hexadecimal;
 use kmu_hsm::AttributeDump;

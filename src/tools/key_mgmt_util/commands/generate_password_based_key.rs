@@ -4,7 +4,7 @@ use super::finish;
 use super::new_key_flags::{self, ATTEST, ID, LABEL_WITH_SPACE, MINIMUM_SERVERS, NON_EXTRACTABLE};
 use super::new_key_flags::{M_VALUE_UNEXPLAINED, SESSION, TIMEOUT, USERS};
 use super::prelude::*;
-use crate::shell::words::Word;
+use crate::shell::input::words::Word;
 use kmu_hsm::GeneratePasswordBasedKey;
 
 static PASSWORD: Flag<Word> = Flag::required(

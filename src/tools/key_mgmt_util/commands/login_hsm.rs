@@ -1,8 +1,8 @@
 //! The `loginHSM` command.
 
 use super::prelude::*;
+use crate::shell::input::words::Word;
 use crate::shell::tool::NoAnswer;
-use crate::shell::words::Word;
 use crate::tools::key_mgmt_util::language::ValueHint;
 use kmu_hsm::fault::RequestInfo;
 use kmu_hsm::user::{LoginType, MAX_NAME_LENGTH, PASSWORD_LENGTH};

@@ -45,10 +45,10 @@ mod unwrap_key;
 mod unwrap_key_with_size;
 mod wrap_key;
 
+use crate::shell::completion::suggest::by_meaning;
+use crate::shell::input::words::{Word, is_comment};
 use crate::shell::inspect;
-use crate::shell::suggest::by_meaning;
 use crate::shell::tool::{COMMENT_HINT, Console, Outcome, asks_for_help};
-use crate::shell::words::{Word, is_comment};
 use crate::tools::existence::{is_unknown_key, is_unknown_user};
 use crate::tools::key_mgmt_util::context::{Context, Presenter};
 use crate::tools::key_mgmt_util::language::{

@@ -3,7 +3,7 @@
 use super::arguments::{Arguments, Usage};
 use super::example::Example;
 use super::flag::{AnyFlag, Declaration, Message};
-use crate::shell::words::Word;
+use crate::shell::input::words::Word;
 use crate::tools::key_mgmt_util::context::Context;
 use kmu_hsm::fault::Operation;
 use kmu_hsm::return_code::ReturnCode;

@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use crate::shell::words::quoted;
+use crate::shell::input::words::quoted;
 use kmu_hsm::Status;
 use kmu_hsm::key::Class;
 use kmu_hsm::names::Handle;

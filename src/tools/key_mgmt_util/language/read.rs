@@ -9,7 +9,7 @@ use zeroize::Zeroizing;
 use super::flag::{IfUnreadable, Message, Rejection, UnreadableFile};
 use super::value::FileContent;
 use crate::files::MAX_FILE_LENGTH;
-use crate::shell::words::Word;
+use crate::shell::input::words::Word;
 use crate::tools::hexadecimal;
 use kmu_cluster_setup::own;
 use kmu_cluster_setup::read_whole::read_whole;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use zeroize::Zeroizing;
 
 use super::valid::Valid;
-use crate::shell::words::Word;
+use crate::shell::input::words::Word;
 use kmu_hsm::HostWrap;
 use kmu_hsm::crypto::curve::Curve;
 use kmu_hsm::crypto::wrap::{Hash, Mechanism};

@@ -2,7 +2,7 @@
 
 use super::help;
 use super::templates::Style;
-use crate::shell::wrap::fit;
+use crate::shell::output::wrap::fit;
 use crate::tools::key_mgmt_util::language::{Command, Example};
 use kmu_hsm::settings::Vendor;
 

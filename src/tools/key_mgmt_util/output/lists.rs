@@ -1,7 +1,7 @@
 //! The help table, and the lists of curves and attributes.
 
 use super::templates::Style;
-use crate::shell::wrap::fill;
+use crate::shell::output::wrap::fill;
 use crate::tools::key_mgmt_util::commands::{COMMANDS, unsupported};
 use crate::tools::key_mgmt_util::language::Group;
 use kmu_hsm::attribute::Attribute;

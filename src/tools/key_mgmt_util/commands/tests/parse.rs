@@ -1,6 +1,6 @@
 //! Tests for argument parsing.
 
-use crate::shell::words::Word;
+use crate::shell::input::words::Word;
 use crate::tools::key_mgmt_util::commands::find;
 use crate::tools::key_mgmt_util::commands::import_export::HOST_KEY;
 use crate::tools::key_mgmt_util::commands::new_key_flags::{LABEL, NON_EXTRACTABLE, SESSION};

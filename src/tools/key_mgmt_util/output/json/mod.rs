@@ -6,9 +6,9 @@ mod values;
 use serde::Serialize;
 use serde_json::{Map, Value};
 
-use crate::shell::escape::escape_json;
+use crate::shell::input::words::Word;
+use crate::shell::output::escape::escape_json;
 use crate::shell::tool::Outcome;
-use crate::shell::words::Word;
 use crate::tools::key_mgmt_util::commands;
 use kmu_hsm::return_code::ReturnCode;
 use values::NodeResult;

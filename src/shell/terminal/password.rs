@@ -6,10 +6,10 @@ use std::io::{self, Write};
 use signal_hook::consts::SIGINT;
 
 use super::keyboard::Keyboard;
-use super::line::Line;
 use super::plain::{self, Echo};
 use super::raw_mode::SpecialKeys;
-use super::words::Word;
+use crate::shell::input::line::Line;
+use crate::shell::input::words::Word;
 
 /// Asks for a password, and shows an asterisk per character if `shows_length`. Ctrl-C raises
 /// SIGINT, and the error is then [`io::ErrorKind::Interrupted`].

@@ -6,11 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
 use std::time::SystemTime;
 
-use super::messages::{warn, warn_of_replay};
-use super::words::{self, Word};
 use crate::files::journal;
 use crate::files::write_file::Readers;
 use crate::recording::line;
+use crate::shell::input::words::{self, Word};
+use crate::shell::output::messages::{warn, warn_of_replay};
 use kmu_cluster_setup::own;
 
 /// The files that a session's commands have referred to so far.

@@ -17,13 +17,17 @@ use rustyline::{
     Validator,
 };
 
-use super::completion::{self, Completer};
 use super::editing::Editing;
+use super::history;
+use super::inputrc;
 use super::keyboard::{Key, Keyboard};
-use super::line::Line;
+use super::plain;
 use super::raw_mode::SpecialKeys;
+use super::relay;
 use super::screen::Screen;
-use super::{history, inputrc, plain, relay, words};
+use crate::shell::completion::{self, Completer};
+use crate::shell::input::line::Line;
+use crate::shell::input::words;
 
 pub struct LineEditor {
     editor: Editor<EditorHelper, DefaultHistory>,

@@ -15,9 +15,9 @@ use rustix::io::{Errno, ioctl_fionread};
 use rustix::termios::{SpecialCodeIndex, Termios};
 use zeroize::Zeroizing;
 
-use super::line::{self, Line, MAX_LINE_LENGTH, Unreadable};
 use super::raw_mode::{RawMode, SpecialKeys};
-use super::saved_terminal;
+use crate::shell::input::line::{self, Line, MAX_LINE_LENGTH, Unreadable};
+use crate::shell::signals::saved_terminal;
 
 pub const ESCAPE: u8 = 0x1b;
 

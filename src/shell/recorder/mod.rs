@@ -1,20 +1,24 @@
 //! Records a session's input and output in the format that `kmu replay` reads.
 
+pub mod recorded_files;
+pub mod recorded_inspections;
+mod recording_file;
+
 use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
 
 use zeroize::Zeroizing;
 
+use super::input::secrets::{self, MASK, Secrecy};
+use super::input::words::{self, Word};
 use super::inspect::{FileInspection, Inspection};
-use super::messages::{warn, warn_of_replay};
 use super::outcome::Outcome;
-use super::recorded_files::RecordedFiles;
-use super::recorded_inspections::{RecordedInspections, Replay};
-use super::recording_file::{Ending, RecordingFile};
-use super::secrets::{self, MASK, Secrecy};
-use super::words::{self, Word};
+use super::output::messages::{warn, warn_of_replay};
 use crate::recording::{LineKind, MAX_LENGTH, MAX_LINES, line};
 use kmu_cluster_setup::own;
+use recorded_files::RecordedFiles;
+use recorded_inspections::{RecordedInspections, Replay};
+use recording_file::{Ending, RecordingFile};
 
 /// The reason for leaving out a line that can't be masked.
 const MAY_BE_SECRET: &str = "it isn't a known command, or may contain a password";

@@ -53,7 +53,7 @@ pub fn password_remark(source: &str, password: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::shell::words::split;
+    use crate::shell::input::words::split;
 
     #[test]
     fn warning_names_the_first_typographic_character() {

@@ -1,17 +1,28 @@
 //! Reads lines from a terminal, with a line editor if the terminal supports one.
 
+pub mod editing;
+mod editor;
+mod history;
+mod inputrc;
+mod keyboard;
+pub(super) mod password;
+mod plain;
+mod raw_mode;
+mod relay;
+mod screen;
+pub(super) mod typed_input;
+
 use std::io;
 use std::path::Path;
 
 use super::completion::Completer;
-use super::editing::Editing;
-use super::editor::LineEditor;
-use super::interrupt::Interrupts;
-use super::keyboard::Keyboard;
-use super::line::Line;
-use super::plain::{self, Echo};
-use super::raw_mode::SpecialKeys;
-use super::{password, relay};
+use super::input::line::Line;
+use super::signals::interrupt::Interrupts;
+use editing::Editing;
+use editor::LineEditor;
+use keyboard::Keyboard;
+use plain::Echo;
+use raw_mode::SpecialKeys;
 
 /// `TERM` values that don't support line editing. The empty string covers an unset `TERM`.
 const WITHOUT_EDITING: [&str; 4] = ["", "dumb", "cons25", "emacs"];

@@ -5,8 +5,8 @@ use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressStyle};
 
-use super::interrupt::Interrupts;
-use super::presentation::Remarks;
+use crate::shell::presentation::Remarks;
+use crate::shell::signals::interrupt::Interrupts;
 
 /// Called repeatedly during a long operation with its description, and with `None` when it ends.
 /// Returns true to cancel the operation.

@@ -7,8 +7,8 @@ use rustix::termios::{LocalModes, SpecialCodeIndex};
 use unicode_width::UnicodeWidthChar;
 
 use super::keyboard::{ESCAPE, Key, Keyboard};
-use super::line::Line;
-use super::words::Word;
+use crate::shell::input::line::Line;
+use crate::shell::input::words::Word;
 
 const TAB_WIDTH: usize = 8;
 

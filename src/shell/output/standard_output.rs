@@ -29,7 +29,7 @@ impl StandardOutput {
     ///
     /// # Errors
     /// If too many lines have run since the pipe was closed.
-    pub(super) fn count_line() -> io::Result<()> {
+    pub(crate) fn count_line() -> io::Result<()> {
         if IS_CLOSED.load(Ordering::Relaxed)
             && UNSEEN_LINES.fetch_add(1, Ordering::Relaxed) > MAX_UNSEEN_LINES
         {

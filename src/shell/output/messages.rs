@@ -10,7 +10,7 @@ use super::wrap;
 const PREFIX: &str = "kmu: ";
 
 /// Reports why kmu can't start or continue. A terminal gets the alternate form of the reason, which
-/// puts the command of a [`Hint`](super::Hint) on its own line.
+/// puts the command of a [`Hint`](crate::shell::Hint) on its own line.
 pub fn report_error(reason: &dyn Display) {
     let width = wrap::window_width(io::stderr());
     let reason = if width.is_some() { format!("{reason:#}") } else { reason.to_string() };

@@ -9,9 +9,9 @@ use rustix::fs::{OFlags, fcntl_getfl};
 use zeroize::Zeroizing;
 
 use super::keyboard::Keyboard;
-use super::line::{Line, MAX_LINE_LENGTH, Unreadable};
 use super::plain::{self, Echo};
 use super::raw_mode::SpecialKeys;
+use crate::shell::input::line::{Line, MAX_LINE_LENGTH, Unreadable};
 
 /// Delivers typed lines as a pipe would.
 pub struct TypedInput {

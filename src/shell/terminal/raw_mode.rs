@@ -11,7 +11,9 @@ use rustix::termios::{
     InputModes, LocalModes, OptionalActions, SpecialCodeIndex, Termios, tcgetattr, tcsetattr,
 };
 
-use super::{default_action, saved_terminal, signals};
+use crate::shell::signals;
+use crate::shell::signals::default_action;
+use crate::shell::signals::saved_terminal;
 
 /// Who handles Ctrl-C, Ctrl-Z and flow control.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -16,7 +16,7 @@ impl Hint {
     }
 
     /// Prefixes the hint with a script's line number.
-    pub(super) fn at_line(&self, number: usize) -> Self {
+    pub(crate) fn at_line(&self, number: usize) -> Self {
         Self { text: format!("line {number}: {}", self.text), command: self.command.clone() }
     }
 }

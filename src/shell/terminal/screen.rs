@@ -18,8 +18,8 @@ use std::time::Duration;
 
 use signal_hook::consts::SIGWINCH;
 
-use super::color::{GRAY, RESET};
-use super::escape::escape_controls;
+use crate::shell::output::color::{GRAY, RESET};
+use crate::shell::output::escape::escape_controls;
 
 /// The pause in typing before a hint appears.
 const PAUSE: Duration = Duration::from_millis(300);

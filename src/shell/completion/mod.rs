@@ -1,14 +1,17 @@
 //! Tab completion and inline hints. The tool reports what can follow the words typed so far, and
 //! the shell matches that against the word under the cursor.
 
+mod choice;
+pub mod suggest;
+
 use std::collections::HashSet;
 use std::path::Path;
 
 use rustyline::completion::Pair;
 
-pub use super::choice::Choice;
-use super::escape::escape_controls;
-use super::words::{self, LastWord, Word};
+pub use self::choice::Choice;
+use super::input::words::{self, LastWord, Word};
+use super::output::escape::escape_controls;
 
 /// Returns what a tool expects after the given words.
 pub type Completer = Box<dyn Fn(&[Word]) -> NextWord>;

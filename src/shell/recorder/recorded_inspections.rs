@@ -9,10 +9,10 @@ use std::path::Path;
 
 use zeroize::Zeroizing;
 
-use super::inspect::{FileInspection, Inspection};
 use super::recorded_files::RecordedFiles;
 use super::recording_file::RecordingFile;
 use crate::recording::line;
+use crate::shell::inspect::{FileInspection, Inspection};
 
 /// What is known about a replay of the session.
 #[derive(Clone, Copy, Debug)]

@@ -1,5 +1,10 @@
 //! Runs cleanup code before a fatal signal terminates the process.
 
+pub(super) mod default_action;
+pub(super) mod interrupt;
+pub(super) mod saved_terminal;
+pub mod suspension;
+
 use std::io::{self, Read};
 use std::os::unix::net::UnixStream;
 use std::sync::Arc;
@@ -10,7 +15,7 @@ use kmu_client::posix::is_ignored;
 use signal_hook::consts::{SIGALRM, SIGHUP, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
 use signal_hook::{flag, low_level};
 
-use super::default_action::take_default_action;
+use default_action::take_default_action;
 
 /// The usual termination signals, except SIGINT, which doesn't end an interactive session.
 const FATAL: [i32; 6] = [SIGTERM, SIGHUP, SIGQUIT, SIGALRM, SIGUSR1, SIGUSR2];

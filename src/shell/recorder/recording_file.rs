@@ -8,10 +8,10 @@ use std::io::{self, Write};
 use std::os::unix::fs::{FileExt, OpenOptionsExt, PermissionsExt};
 use std::path::Path;
 
-use super::messages::warn;
 use crate::files::descriptor;
 use crate::files::write_file::{NewFile, Readers};
 use crate::recording::line::{STREAM_END, STREAM_START, UNFINISHED};
+use crate::shell::output::messages::warn;
 use kmu_cluster_setup::own;
 
 pub struct RecordingFile {
