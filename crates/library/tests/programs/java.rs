@@ -124,10 +124,12 @@ fn jar(name: &str) -> PathBuf {
     Path::new(PACKAGE).join("../../src/installation").join(name).canonicalize().unwrap()
 }
 
-/// The default JVM, and every JVM in /usr/lib/jvm that is newer than Java 8.
+/// The default JVM, the one in `KMU_TEST_JDK`, and every JVM in /usr/lib/jvm that is newer than
+/// Java 8.
 fn machines() -> BTreeSet<PathBuf> {
     let folders = std::fs::read_dir("/usr/lib/jvm").into_iter().flatten();
     let folders = folders.filter_map(|entry| entry.ok()?.path().canonicalize().ok());
+    let folders = folders.chain(std::env::var_os("KMU_TEST_JDK").map(PathBuf::from));
     // Java 8 has no modules.
     let found = folders.filter(|folder| folder.join("lib/modules").exists());
     found.map(|folder| folder.join("bin/java")).chain(["java".into()]).collect()
@@ -470,7 +472,8 @@ fn committed_jars_match_their_sources() {
         version.is_ok_and(|version| version.stdout.starts_with(b"javac 17"))
     };
     let compiler = machines().iter().map(|java| java.with_file_name("javac")).find(is_17);
-    let compiler = compiler.expect("only JDK 17 reproduces the jars: install it");
+    let compiler =
+        compiler.expect("only JDK 17 reproduces the jars: install it, or set KMU_TEST_JDK to it");
     let sources = Path::new(PACKAGE).join("java");
     let classes = home.path("classes");
     for (release, folder, place) in [("8", "com", ""), ("15", "15", "META-INF/versions/15")] {
