@@ -3,7 +3,7 @@
 
 use crate::cluster::record_mac::MacKey;
 use crate::crypto::mac::MAC_LENGTH;
-use crate::store::{self, Change, View};
+use crate::store::{self, Change, Query, View};
 use crate::types::{FIRST_SERIAL, Handle, NodeId, Outcome, ReturnCode};
 
 /// Upper limit for a plan's serial number. No cluster creates that many keys.
@@ -22,6 +22,9 @@ pub struct HandlePlan {
 }
 
 impl HandlePlan {
+    /// The queries behind [`HandlePlan::load`].
+    pub(crate) const QUERIES: &[Query<'static>] = &[Query::Blob(NAME), Query::HighestSerial];
+
     /// The plan of a new cluster.
     pub fn new(planned: &[Handle]) -> Self {
         let after = planned.iter().map(|handle| handle.serial() + 1).max();

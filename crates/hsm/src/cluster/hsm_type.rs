@@ -1,11 +1,14 @@
 //! Reads and writes the cluster's HSM type in the store.
 
 use crate::cluster::{Cluster, locked};
-use crate::store::{self, Change, View};
+use crate::store::{self, Change, Query, View};
 use crate::types::HsmType;
 
 /// The setting's name. States of earlier versions don't have it.
 const SETTING: &str = "hsm_type";
+
+/// The query behind [`read`] and [`is_hsm1`].
+pub(crate) const QUERY: Query<'static> = Query::Setting(SETTING);
 
 /// Reads the HSM type. Defaults to hsm1.medium for states from versions that didn't record it.
 pub fn read(state: &View<'_>) -> Result<HsmType, store::Error> {

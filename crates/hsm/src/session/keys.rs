@@ -7,7 +7,7 @@ use crate::crypto::random::Random;
 use crate::crypto::seal::{self, SealingKey};
 use crate::session::login::GUEST;
 use crate::session::{Admitted, Session};
-use crate::store::{self, KeyFilter, KeyIndex, KeyRow, View};
+use crate::store::{self, KeyFilter, KeyIndex, KeyRow, Query, View};
 use crate::types::record;
 use crate::types::{Class, Handle, Key, KeyId, OpenKey, Outcome, ReturnCode, UserId};
 
@@ -66,14 +66,17 @@ pub(crate) fn hidden_check_value(value: &[u8], cluster_key: &SealingKey) -> Vec<
     mac::authenticate(&key, value)[..HIDDEN_LENGTH].to_vec()
 }
 
+/// Matches the keys that have the ID of `key`. `None` if it has no ID.
+pub(crate) fn same_id(key: &Key) -> Option<KeyFilter> {
+    let id = (key.id != KeyId::default()).then(|| key.id.as_bytes().to_vec())?;
+    Some(KeyFilter { id: Some(id), ..KeyFilter::default() })
+}
+
 /// Whether a key in the store already has the id of a new key. The other half of the same pair may
 /// have it, and any number of keys may have no id.
 pub(crate) fn id_is_taken(view: &View<'_>, key: &Key) -> Outcome<bool> {
-    if key.id == KeyId::default() {
-        return Ok(false);
-    }
-    let id = Some(key.id.as_bytes().to_vec());
-    for handle in view.find_keys(&KeyFilter { id, ..KeyFilter::default() })? {
+    let Some(filter) = same_id(key) else { return Ok(false) };
+    for handle in view.find_keys(&filter)? {
         let other_half = view.key(handle)?.is_none_or(|KeyRow { index, .. }| {
             !index.modulus.is_empty()
                 && index.modulus == key.modulus
@@ -139,7 +142,7 @@ fn placement(index: &KeyIndex, token: bool) -> KeyPlacement {
 impl Admitted<'_> {
     /// Decrypts a key that the logged-in crypto user may see.
     pub(crate) fn open_key(&self, handle: Handle) -> Outcome<OpenKey> {
-        self.session.state.prefetch(|view| drop(view.key(handle.0)));
+        self.session.state.prefetch(&[Query::Key(handle.0)]);
         let user = self.user()?;
         self.open_visible(handle, user.cluster_key, |class, owner, shared_with| {
             class == Class::Public.number() || owner == user.id || shared_with.contains(&user.id)

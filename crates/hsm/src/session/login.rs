@@ -11,7 +11,7 @@ use crate::crypto::seal::SealingKey;
 use crate::session::Session;
 use crate::session::cache::ReadCache;
 use crate::session::signing_keys::SigningKeys;
-use crate::store::{self, Change, Store, UserRow, View};
+use crate::store::{self, Change, Query, Store, UserRow, View};
 use crate::types::{
     LoginType, MAX_LOGIN_FAILURES, NodeId, Outcome, PASSWORD_LENGTH, Reason, Refusal, ReturnCode,
     SessionId, UserId, UserType,
@@ -77,10 +77,15 @@ impl Login {
         Ok(())
     }
 
+    /// The query behind [`Login::check`].
+    pub fn query(&self, node: NodeId) -> Query<'static> {
+        Query::TypeOfUser { node, user: self.user }
+    }
+
     /// Begins a transaction and rechecks the user, who may have been deleted since the request
     /// began.
     pub fn change<'s>(&self, state: &'s mut Store, node: NodeId) -> Outcome<Change<'s>> {
-        state.prefetch(|view| drop(self.check(view, node)));
+        state.prefetch(&[self.query(node)]);
         let change = state.change()?;
         self.check(&change.read(), node)?;
         Ok(change)

@@ -63,9 +63,10 @@ pub trait Backend: Send {
         false
     }
 
-    /// Queues queries whose results will be needed soon. A remote backend sends them with the next
-    /// query and caches the results until the next write. A local backend does nothing.
-    fn prefetch(&self, _questions: &dyn Fn()) {}
+    /// Queues the queries that the closure makes, without returning rows to it. A remote backend
+    /// sends them with the next query and caches the results until the next write. A local backend
+    /// does nothing.
+    fn prefetch(&self, _queries: &dyn Fn()) {}
 
     /// Discards the prefetched rows and the cached data version.
     fn forget(&self) {}

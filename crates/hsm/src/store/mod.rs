@@ -17,6 +17,7 @@ mod old_keys;
 mod permissions;
 #[cfg(feature = "postgres")]
 mod postgres;
+mod prefetch;
 mod public_keys;
 #[cfg(test)]
 pub(crate) mod races;
@@ -40,6 +41,7 @@ pub(crate) use key_search::KeySearch;
 pub use keys::{KeyIndex, KeyRow};
 pub use location::Location;
 pub use permissions::work_for;
+pub(crate) use prefetch::Query;
 pub use sqlite::{close_inherited, has as is_open};
 pub use tokens::TokenRow;
 pub use users::{UserList, UserRow, known_to};
@@ -204,12 +206,6 @@ impl Store {
     /// [`Error::Database`] if the state is damaged.
     pub fn check(&self) -> Result<(), Error> {
         self.backend.check()
-    }
-
-    /// Batches `queries` with the next query or transaction if the database is remote, and caches
-    /// the results until they are needed. Inside the closure, the queries return no rows.
-    pub(crate) fn prefetch(&self, queries: impl Fn(&View<'_>)) {
-        self.backend.prefetch(&|| queries(&self.read()));
     }
 
     /// Discards prefetched results, so that the next queries read fresh data.

@@ -325,11 +325,10 @@ impl Admitted<'_> {
         let Session { login, state, random, .. } = &mut *self.session;
         let owner = login.as_ref().filter(|_| matches!(collection, Collection::Private(_)));
         let key = owner.map(|login| &*login.cluster_key);
-        let check = |view: &View<'_>| owner.map_or(Ok(()), |login| login.check(view, node));
-        state.prefetch(|view| drop(check(view)));
+        state.prefetch(owner.map(|login| login.query(node)).as_slice());
         state.transact(|change| {
             // An officer may have deleted the user, and with them their objects.
-            check(&change.read())?;
+            owner.map_or(Ok(()), |login| login.check(&change.read(), node))?;
             let mut certificates = collection.load(&change.read(), key)?;
             let handle = edit(&mut certificates)?;
             change.set_blob(&collection.name(), &collection.encode(&certificates, key, random)?)?;

@@ -3,6 +3,7 @@
 use crate::session::login::cluster_key;
 use crate::session::tokens;
 use crate::session::{Admitted, Session};
+use crate::store::Query;
 use crate::types::event::Action;
 use crate::types::{Answer, Attribute, Handle, OpenKey, Outcome, Reason, ReturnCode};
 
@@ -19,7 +20,7 @@ impl Admitted<'_> {
                 hsm.announce(Action::Delete, [handle, Handle(0)]);
                 // The values that this request has already read may be outdated.
                 hsm.session.state.forget();
-                hsm.session.state.prefetch(|view| drop(view.key(handle.0)));
+                hsm.session.state.prefetch(&[Query::Key(handle.0)]);
                 hsm.user()?;
                 // A damaged row can't be read.
                 let seen = [&hsm.session.session_keys, &hsm.session.state]
@@ -38,7 +39,7 @@ impl Admitted<'_> {
                 let cluster_key = cluster_key(login)?;
                 // The cluster's store holds all quorum tokens, even those for session keys.
                 let has_row = token || tokens::has_token(&state.read(), cluster_key, handle)?;
-                state.prefetch(|view| drop((view.key(handle.0), view.tokens())));
+                state.prefetch(&[Query::Key(handle.0), Query::Tokens]);
                 let stored = has_row.then(|| state.change()).transpose()?;
                 let own = (!token).then(|| session_keys.change()).transpose()?;
                 let place = own.as_ref().or(stored.as_ref());

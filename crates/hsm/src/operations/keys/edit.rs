@@ -5,7 +5,7 @@ use zeroize::Zeroizing;
 
 use crate::operations::keys::capacity::check_capacity;
 use crate::session::{Admitted, Session, keys, public_keys, tokens};
-use crate::store::{Change, KeyRow, View};
+use crate::store::{Change, KeyRow, Query, View};
 use crate::types::event::Action;
 use crate::types::{Handle, Key, NodeStatus, OpenKey, Outcome, ReturnCode, Service};
 
@@ -134,7 +134,7 @@ impl Admitted<'_> {
         if !key.token {
             return write(None);
         }
-        state.prefetch(|view| drop((login.check(view, node), view.key(handle.0))));
+        state.prefetch(&[login.query(node), Query::Key(handle.0)]);
         state.transact(|change| write(Some(change)))
     }
 }

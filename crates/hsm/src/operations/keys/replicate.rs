@@ -4,7 +4,7 @@ use std::cell::Cell;
 
 use crate::operations::users::replicate::has_name;
 use crate::session::{Admitted, keys};
-use crate::store::{KeyFilter, UserRow};
+use crate::store::{KeyFilter, Query, UserRow};
 use crate::types::event::Action;
 use crate::types::{
     Answer, Attribute, Handle, Key, NodeStatus, OpenKey, Outcome, Reason, Refusal, ReturnCode,
@@ -89,6 +89,7 @@ impl Admitted<'_> {
                 return Ok((copy.handle, self.nodes.stored_on(&copy)));
             }
             let is_outdated = Cell::new(false);
+            self.session.state.prefetch(&[Query::FindKeys(&filter)]);
             let created = self.create_key_if(original.duplicate(), &|view| {
                 is_outdated.set(view.find_keys(&filter)? != alike);
                 if is_outdated.get() { Err(ReturnCode::IN_PROGRESS.into()) } else { Ok(()) }

@@ -8,7 +8,7 @@ use crate::crypto::random::Random;
 use crate::operations::keys::capacity::check_capacity;
 use crate::session::login::Login;
 use crate::session::{Admitted, Session, keys, public_keys, tokens};
-use crate::store::{self, Change, KeyRow, View};
+use crate::store::{self, Change, KeyRow, Query, Store, View};
 use crate::types::{
     Attribute, ClientSdk, Handle, Key, KeyId, KeyPair, KeyTemplate, MAX_KEYS_OF_TYPE, Milliseconds,
     NodeId, NodeStatus, OpenKey, Outcome, Reason, Refusal, ReturnCode, UserId, UserType,
@@ -91,6 +91,23 @@ impl NewKeys {
         Ok(())
     }
 
+    /// Prefetches the queries of [`NewKeys::plan`].
+    fn prefetch_plan(&self, state: &Store, login: &Login) {
+        state.prefetch(HandlePlan::QUERIES);
+        state.prefetch(&[login.query(self.node), hsm_type::QUERY]);
+        if !self.are_session_keys() {
+            state.prefetch(&[Query::KeysByClass]);
+        }
+        for OpenKey { key, .. } in &self.keys {
+            if let Some(filter) = keys::same_id(key).filter(|_| self.needs_unique_ids) {
+                state.prefetch(&[Query::FindKeys(&filter)]);
+            }
+            if key.highest_m_value() > 1 {
+                state.prefetch(&[Query::Users]);
+            }
+        }
+    }
+
     /// Checks the keys against the locked state, and returns the plan that assigns their handles.
     fn plan(
         &self,
@@ -103,16 +120,15 @@ impl NewKeys {
         check_capacity(state, state, self.of(true), self.max_keys)?;
         self.check_ids(state)?;
         self.check_ids(session_keys)?;
-        let plan = HandlePlan::load(state, mac_key);
         // Officers may have deleted users while the keys were generated.
-        let user_exists = login.check(state, self.node);
         for OpenKey { key, .. } in &self.keys {
             if !tokens::has_approvers(state, key)? {
                 return Err(ReturnCode::M_VALUE_TOO_LARGE.into());
             }
         }
         check(state)?;
-        user_exists.and(plan)
+        login.check(state, self.node)?;
+        HandlePlan::load(state, mac_key)
     }
 
     /// Gives the keys their handles, and encrypts them under the cluster key.
@@ -156,7 +172,7 @@ impl Admitted<'_> {
     /// Checks that a user is logged in who can create keys.
     pub(crate) fn check_crypto_user(&self) -> Outcome<()> {
         // Prefetch the users, because the template may share the key with some.
-        self.session.state.prefetch(|view| drop(view.users()));
+        self.session.state.prefetch(&[Query::Users]);
         self.user().map(|_| ())
     }
 
@@ -264,9 +280,7 @@ impl Admitted<'_> {
         let Session { login, state, session_keys, random, reserve, .. } = &mut *self.session;
         let login = login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
         let mac_key = MacKey::new(&login.cluster_key);
-        // During a prefetch, `plan` sees no rows and returns before it reaches these two queries.
-        state.prefetch(|view| drop((hsm_type::read(view), view.highest_serial())));
-        state.prefetch(|view| drop(new.plan(view, &session_keys.read(), login, &mac_key, check)));
+        new.prefetch_plan(state, login);
         let (keys, reserved) = state.transact(|change| {
             let mut plan =
                 new.plan(&change.read(), &session_keys.read(), login, &mac_key, check)?;

@@ -4,7 +4,7 @@ use crate::cluster::users;
 use crate::session::Admitted;
 use crate::session::keys::{self, hidden_check_value};
 use crate::session::login::Login;
-use crate::store::{KeyFilter, KeySearch};
+use crate::store::{KeyFilter, KeySearch, Query};
 use crate::types::key::ML_DSA;
 use crate::types::{
     Answer, Class, ClientSdk, Handle, Key, KeyType, LoginType, NodeStatus, Outcome, ReturnCode,
@@ -230,7 +230,7 @@ impl Admitted<'_> {
         let (wants_session_keys, wants_token_keys) =
             (request.session != Some(false), request.session != Some(true));
         if wants_token_keys {
-            self.session.state.prefetch(|view| drop(view.find_matches(&search, limit)));
+            self.session.state.prefetch(&[Query::FindMatches(&search, limit)]);
         }
         if !(allows_officers && self.officer().is_ok()) {
             self.user()?;

@@ -3,7 +3,7 @@
 use crate::cluster::users;
 use crate::session::login::Attempt;
 use crate::session::{Admitted, Session};
-use crate::store::{UserRow, known_to};
+use crate::store::{Query, UserRow, known_to};
 use crate::types::event::Action;
 use crate::types::{
     Answer, LoginType, NodeStatus, Outcome, QuorumKey, Refusal, ReturnCode, User, UserType,
@@ -127,7 +127,7 @@ impl Admitted<'_> {
                 Err(refusal) => return Err(refusal),
             }
         }
-        self.session.state.prefetch(|view| drop(view.has_copies()));
+        self.session.state.prefetch(&[Query::HasCopies]);
         let (login, users) = self.session.authenticate(login_type, name, password, attempt)?;
         self.session.login = Some(login);
         self.session.migrate_public_keys();

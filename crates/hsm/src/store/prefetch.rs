@@ -1,0 +1,46 @@
+//! Sends queries to a remote database before their results are needed, to save round trips.
+
+use super::{KeyFilter, KeySearch, Store, View};
+
+/// A query that can be prefetched. Each is named after the [`View`] method that reads its result.
+#[derive(Clone, Copy)]
+pub(crate) enum Query<'a> {
+    Users,
+    TypeOfUser { node: u8, user: u16 },
+    Key(u64),
+    FindKeys(&'a KeyFilter),
+    FindMatches(&'a KeySearch, Option<usize>),
+    KeysByClass,
+    HighestSerial,
+    HasCopies,
+    Tokens,
+    Setting(&'a str),
+    Blob(&'a str),
+}
+
+impl Query<'_> {
+    /// Passes the query to a backend that only queues it, so there is neither a result nor an error.
+    fn queue(self, view: &View<'_>) {
+        match self {
+            Self::Users => drop(view.users()),
+            Self::TypeOfUser { node, user } => drop(view.type_of_user(node, user)),
+            Self::Key(handle) => drop(view.key(handle)),
+            Self::FindKeys(filter) => drop(view.find_keys(filter)),
+            Self::FindMatches(search, limit) => drop(view.find_matches(search, limit)),
+            Self::KeysByClass => drop(view.keys_by_class()),
+            Self::HighestSerial => drop(view.highest_serial()),
+            Self::HasCopies => drop(view.has_copies()),
+            Self::Tokens => drop(view.tokens()),
+            Self::Setting(name) => drop(view.setting(name)),
+            Self::Blob(name) => drop(view.blob(name)),
+        }
+    }
+}
+
+impl Store {
+    /// Batches `queries` with the next query or transaction if the database is remote, and caches
+    /// the results until the next write. A query that is left out costs a round trip of its own.
+    pub(crate) fn prefetch(&self, queries: &[Query<'_>]) {
+        self.backend.prefetch(&|| queries.iter().for_each(|query| query.queue(&self.read())));
+    }
+}
