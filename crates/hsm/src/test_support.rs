@@ -46,7 +46,7 @@ pub fn with_client_5(cluster: &Arc<Cluster>) -> Session {
 
 /// Copies a cluster into an empty store.
 pub fn copy_of(original: &Arc<Cluster>, mut store: Store) -> Arc<Cluster> {
-    original.session().unwrap().state.copy_to(&mut store).unwrap();
+    original.connect().unwrap().copy_to(&mut store).unwrap();
     Cluster::open(Settings::default(), store, Clock::new_virtual(), None).unwrap()
 }
 

@@ -226,7 +226,7 @@ mod tests {
         request.change_certificate(handle, label).into_result().unwrap();
         request.delete_certificate(handle).into_result().unwrap();
         request.delete_certificate(Handle(handle.0 + 1)).into_result().unwrap_err();
-        let events = Reader::default().read(&session.state).unwrap();
+        let events = Reader::default().read(session.state()).unwrap();
         let object = |handle: u64, operation, response, attributes| {
             format!(
                 "{{\"object_handle\":{handle},\"op_code\":\"{operation}\",\"response\":\"{response}\",\

@@ -39,17 +39,17 @@ impl Admitted<'_> {
 
     fn partition(&self) -> Outcome<PartitionInformation> {
         self.check()?;
-        let users = u32::try_from(self.session.state.read().users()?.len()).unwrap_or(u32::MAX);
+        let users = u32::try_from(self.session.state().read().users()?.len()).unwrap_or(u32::MAX);
         Ok(PartitionInformation {
             fips_state: self.nodes.settings().fips_state(),
             max_users: MAX_USERS,
             available_users: MAX_USERS.saturating_sub(users),
             max_keys: match self.nodes.settings().max_keys {
-                MAX_KEYS_OF_TYPE => hsm_type::read(&self.session.state.read())?.room_for_keys().0,
+                MAX_KEYS_OF_TYPE => hsm_type::read(&self.session.state().read())?.room_for_keys().0,
                 limit => limit,
             },
-            token_keys: self.session.state.read().count_keys()?,
-            session_keys: self.session.session_keys.read().count_keys()?,
+            token_keys: self.session.state().read().count_keys()?,
+            session_keys: self.session.session_keys().read().count_keys()?,
             node: self.nodes.session_node(),
         })
     }

@@ -139,7 +139,7 @@ impl Session {
         self.forget_lost_keys(&nodes);
         self.shorten_log();
         // Other sessions may have changed the rows that were prefetched for the last request.
-        self.state.forget();
+        self.state().forget();
         nodes
     }
 }
@@ -159,12 +159,12 @@ impl Admitted<'_> {
     /// The current login, provided that the user still exists on the session's node.
     pub(crate) fn login(&self) -> Outcome<&Login> {
         self.check()?;
-        let login = self.session.login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
+        let login = self.session.login()?;
         let node = self.nodes.session_node();
         if !self.is_known.get() {
             let cache = self.session.cache()?;
             if !cache.as_ref().is_some_and(|cache| cache.has_node(node)) {
-                login.check(&self.session.state.read(), node)?;
+                login.check(&self.session.state().read(), node)?;
                 if let Some(mut cache) = cache {
                     cache.add_node(node);
                 }

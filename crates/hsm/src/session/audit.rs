@@ -170,7 +170,7 @@ impl Admitted<'_> {
         for code in codes.into_iter().filter(|code| is_answer(*code) && is_event(*code)) {
             // The log must not make a request fail.
             let event = event.answered(code, &nodes).encode();
-            let _ = self.session.state.add_event_autocommit(self.nodes.now(), &event);
+            let _ = self.session.state().add_event_autocommit(self.nodes.now(), &event);
         }
     }
 }
@@ -194,7 +194,7 @@ impl Session {
         if self.audit.number.is_some() && log.written.load(Ordering::Relaxed) >= BLOCK {
             log.written.store(0, Ordering::Relaxed);
             // A failure is harmless: the log just stays longer.
-            let _ = shorten(&mut self.state, LIMIT);
+            let _ = shorten(self.stores.state_mut(), LIMIT);
         }
     }
 
@@ -213,7 +213,7 @@ impl Session {
             numbers: [type_number(LoginType::of(login.user_type())), 0],
             name: printable(login.name()),
         };
-        let _ = self.state.add_event_autocommit(self.clock().now(), &event.encode());
+        let _ = self.state().add_event_autocommit(self.clock().now(), &event.encode());
     }
 }
 

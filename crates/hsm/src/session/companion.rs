@@ -24,7 +24,7 @@ impl Session {
     /// If the state can't be opened again.
     pub fn another(&self) -> Result<Self, StartError> {
         let mut session = self.cluster.session_with(self.node, self.is_pinned)?;
-        session.session_keys = self.session_keys.reconnect()?;
+        *session.stores.session_keys_mut() = self.session_keys().reconnect()?;
         self.with_login(session)
     }
 
@@ -48,7 +48,7 @@ impl Session {
     /// them closes. Faults don't apply.
     pub fn end_session_keys(&mut self, handles: &[Handle]) {
         // This store is in memory, so failure is unlikely. Logout deletes any leftover keys.
-        if let Ok(change) = self.session_keys.change()
+        if let Ok(change) = self.stores.session_keys_mut().change()
             && handles.iter().all(|handle| change.delete_key(handle.0).is_ok())
         {
             let _ = change.commit();
@@ -65,6 +65,6 @@ impl Session {
             state.abandon();
         }
         let Ok(nothing) = Store::in_memory() else { return std::mem::forget(self) };
-        std::mem::replace(&mut self.state, nothing).abandon();
+        std::mem::replace(self.stores.state_mut(), nothing).abandon();
     }
 }

@@ -41,7 +41,7 @@ impl Session {
     /// The IDs and names of all users, or nothing if they can't be read.
     #[must_use]
     pub fn user_names(&self) -> Vec<(UserId, String)> {
-        let users = self.state.read().users().unwrap_or_default();
+        let users = self.state().read().users().unwrap_or_default();
         users.into_iter().map(|user| (user.id, user.name)).collect()
     }
 
@@ -50,7 +50,7 @@ impl Session {
     #[must_use]
     pub fn other_crypto_users(&self) -> Vec<(UserId, String)> {
         let current = self.login.as_ref().map(|login| login.user);
-        let users = self.state.read().users().unwrap_or_default().into_iter();
+        let users = self.state().read().users().unwrap_or_default().into_iter();
         users
             .filter(|user| {
                 user_type(user) == Some(UserType::CryptoUser) && Some(user.id) != current
@@ -68,8 +68,8 @@ impl Session {
             _ => return Ok(Vec::new()),
         };
         let filter = filter(user);
-        let mut keys = self.state.read().newest_keys(&filter, MAX_KEYS)?;
-        keys.extend(self.session_keys.read().newest_keys(&filter, MAX_KEYS)?);
+        let mut keys = self.state().read().newest_keys(&filter, MAX_KEYS)?;
+        keys.extend(self.session_keys().read().newest_keys(&filter, MAX_KEYS)?);
         let key =
             |(handle, class, label)| Some((Handle(handle), Class::from_number(class)?, label));
         let mut keys: Vec<_> = keys.into_iter().filter_map(key).collect();

@@ -92,8 +92,8 @@ pub(crate) fn id_is_taken(view: &View<'_>, key: &Key) -> Outcome<bool> {
 impl Session {
     /// The row of a key, and whether it is a token key.
     pub(crate) fn key_row(&self, handle: Handle) -> Result<Option<(KeyRow, bool)>, store::Error> {
-        let in_session = self.session_keys.read().key(handle.0)?.map(|row| (row, false));
-        let stored = || Ok(self.state.read().key(handle.0)?.map(|row| (row, true)));
+        let in_session = self.session_keys().read().key(handle.0)?.map(|row| (row, false));
+        let stored = || Ok(self.state().read().key(handle.0)?.map(|row| (row, true)));
         in_session.map_or_else(stored, |in_session| Ok(Some(in_session)))
     }
 
@@ -110,14 +110,14 @@ impl Session {
         let is_lost = |handle: &u64| {
             self.placement(*handle).ok().flatten().is_some_and(|key| nodes.have_lost(key))
         };
-        let handles = self.session_keys.read().find_keys(&KeyFilter::default());
+        let handles = self.session_keys().read().find_keys(&KeyFilter::default());
         let lost: Vec<_> = handles.unwrap_or_default().into_iter().filter(is_lost).collect();
         if let Some(login) = &mut self.login {
             lost.iter().for_each(|handle| login.signing_keys.forget(Handle(*handle)));
         }
         // This store is in memory, so failure is unlikely. Any leftover keys are inaccessible,
         // because no node holds them.
-        if let Ok(change) = self.session_keys.change()
+        if let Ok(change) = self.stores.session_keys_mut().change()
             && lost.into_iter().all(|handle| change.delete_key(handle).is_ok())
         {
             let _ = change.commit();
@@ -142,7 +142,7 @@ fn placement(index: &KeyIndex, token: bool) -> KeyPlacement {
 impl Admitted<'_> {
     /// Decrypts a key that the logged-in crypto user may see.
     pub(crate) fn open_key(&self, handle: Handle) -> Outcome<OpenKey> {
-        self.session.state.prefetch(&[Query::Key(handle.0)]);
+        self.session.state().prefetch(&[Query::Key(handle.0)]);
         let user = self.user()?;
         self.open_visible(handle, user.cluster_key, |class, owner, shared_with| {
             class == Class::Public.number() || owner == user.id || shared_with.contains(&user.id)

@@ -11,7 +11,7 @@ use crate::crypto::seal::SealingKey;
 use crate::session::Session;
 use crate::session::cache::ReadCache;
 use crate::session::signing_keys::SigningKeys;
-use crate::store::{self, Change, Query, Store, UserRow, View};
+use crate::store::{self, Query, UserRow, View};
 use crate::types::{
     LoginType, MAX_LOGIN_FAILURES, NodeId, Outcome, PASSWORD_LENGTH, Reason, Refusal, ReturnCode,
     SessionId, UserId, UserType,
@@ -82,15 +82,6 @@ impl Login {
         Query::TypeOfUser { node, user: self.user }
     }
 
-    /// Begins a transaction and rechecks the user, who may have been deleted since the request
-    /// began.
-    pub fn change<'s>(&self, state: &'s mut Store, node: NodeId) -> Outcome<Change<'s>> {
-        state.prefetch(&[self.query(node)]);
-        let change = state.change()?;
-        self.check(&change.read(), node)?;
-        Ok(change)
-    }
-
     /// Drops all cached keys and certificates.
     pub fn forget_keys(&mut self) {
         self.signing_keys = SigningKeys::default();
@@ -118,11 +109,6 @@ impl Login {
             session
         })
     }
-}
-
-/// The session's cluster key, for callers that also borrow other parts of the session.
-pub(crate) fn cluster_key(login: &Option<Login>) -> Outcome<&SealingKey> {
-    Ok(&login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?.cluster_key)
 }
 
 /// A logged-in crypto user, with the key that decrypts the cluster's records.
@@ -166,7 +152,7 @@ impl Session {
     ) -> Outcome<(Login, Vec<UserRow>)> {
         let unknown = self.nodes().settings().firmware.unknown_user();
         let node = self.nodes().session_node();
-        let list = users::list(&self.state.read())?;
+        let list = users::list(&self.state().read())?;
         let mut known = users::intact_rows(&list, node)?.into_iter();
         let user = known.find(|row| users::is_named(row, login_type, name)).ok_or(unknown)?;
         let user_type = users::user_type(&user).ok_or(unknown)?;
@@ -202,10 +188,10 @@ impl Session {
             rows.into_iter().find(|row| row.id == user.id).map_or(0, |row| row.login_failures)
         };
         // There is nothing to write, unless other attempts failed while this password was hashed.
-        if success && failures(self.state.read().users()?) == 0 || !self.state.is_writable() {
+        if success && failures(self.state().read().users()?) == 0 || !self.state().is_writable() {
             return Ok(());
         }
-        let change = self.state.change()?;
+        let change = self.stores.state_mut().change()?;
         let failures = failures(change.read().users()?);
         if failures >= MAX_LOGIN_FAILURES {
             return Err(Reason::AccountLocked(user.name.clone()).into());

@@ -6,7 +6,9 @@ pub(crate) mod audit;
 mod cache;
 mod companion;
 mod completion;
+mod guest;
 pub(crate) mod keys;
+pub(crate) mod logged_in;
 pub(crate) mod login;
 mod loss;
 mod own_keys;
@@ -15,6 +17,7 @@ pub(crate) mod permit;
 mod progress;
 pub(crate) mod public_keys;
 mod signing_keys;
+pub(crate) mod stores;
 pub(crate) mod tokens;
 pub(crate) mod upgrade;
 
@@ -29,16 +32,16 @@ use crate::cluster::settings::{Firmware, Vendor};
 use crate::cluster::{Cluster, StartError, hsm_type};
 use crate::crypto::engine::Engine;
 use crate::crypto::random::{self, Random};
-use crate::crypto::signing_key::SigningKey;
 use crate::store::{self, Store};
 use crate::types::{
-    Answer, ClientSdk, Clock, FipsState, Handle, HsmType, Milliseconds, NodeId, Outcome,
-    ReturnCode, Status, UserType,
+    Answer, ClientSdk, Clock, FipsState, Handle, HsmType, Milliseconds, NodeId, ReturnCode, Status,
+    UserType,
 };
 use audit::AuditSession;
 use cache::ReadCache;
 use login::Login;
 use loss::LossCount;
+use stores::Stores;
 
 pub use admitted::Admitted;
 pub use completion::CompletionData;
@@ -49,14 +52,11 @@ pub use progress::ProgressHook;
 /// and see each other's changes at once.
 pub struct Session {
     pub(crate) cluster: Arc<Cluster>,
-    /// The cluster's state.
-    pub(crate) state: Store,
-    /// The keys that end with the session. They are never written to disk.
-    pub(crate) session_keys: Store,
+    stores: Stores,
     /// A guest's connection to the cluster's state, which is used only to read public keys.
     pub(crate) public_keys: Option<Store>,
     pub(crate) random: Random,
-    pub(crate) login: Option<Login>,
+    login: Option<Login>,
     /// The node that the session uses until it stops responding.
     node: NodeId,
     /// Whether the session keeps its node even if that is down.
@@ -115,8 +115,7 @@ impl Cluster {
         state.is_logged = audit.number.is_some();
         Ok(Session {
             cluster: Arc::clone(self),
-            state,
-            session_keys: Store::in_memory()?,
+            stores: Stores::new(state, Store::in_memory()?),
             public_keys: None,
             random: self.generator()?,
             login: None,
@@ -157,7 +156,7 @@ impl Session {
     /// # Errors
     /// When the state cannot be read.
     pub fn hsm_type(&self) -> Result<HsmType, store::Error> {
-        hsm_type::read(&self.state.read())
+        hsm_type::read(&self.state().read())
     }
 
     /// The vendor of the cluster.
@@ -175,7 +174,7 @@ impl Session {
     /// The user who is logged in.
     #[must_use]
     pub fn user(&self) -> Option<(UserType, &str)> {
-        let login = self.login.as_ref().filter(|_| !self.is_lost())?;
+        let login = self.login_unless_lost().ok()?;
         Some((login.user_type(), login.name()))
     }
 
@@ -227,7 +226,7 @@ impl Session {
     /// # Errors
     /// If the disk can't be written.
     pub fn sync(&mut self) -> Result<(), store::Error> {
-        self.state.sync()
+        self.stores.state_mut().sync()
     }
 
     /// Wipes secrets left by earlier requests: drops cached keys, overwrites the stack, and rekeys
@@ -244,23 +243,20 @@ impl Session {
         overwrite_stack();
     }
 
-    /// Parses the PKCS#8 `private_key`, or reuses the cached result. Also returns the random
-    /// generator, so that the caller can borrow both.
-    pub(crate) fn signing_key(
-        &mut self,
-        handle: Handle,
-        private_key: &[u8],
-    ) -> Outcome<(&SigningKey, &mut Random)> {
-        let engine = self.engine();
-        let login = self.login.as_mut().ok_or(ReturnCode::NOT_LOGGED_IN)?;
-        Ok((login.signing_keys.open(handle, private_key, engine)?, &mut self.random))
+    /// The cluster's state.
+    pub(crate) fn state(&self) -> &Store {
+        self.stores.state()
+    }
+
+    pub(crate) fn session_keys(&self) -> &Store {
+        self.stores.session_keys()
     }
 
     /// The read cache, cleared first if the state has changed. `None` if nobody is logged in, or
     /// the database can't report changes.
     pub(crate) fn cache(&self) -> Result<Option<RefMut<'_, ReadCache>>, store::Error> {
         let Some(login) = &self.login else { return Ok(None) };
-        let Some(versions) = self.state.version()?.zip(self.session_keys.version()?) else {
+        let Some(versions) = self.state().version()?.zip(self.session_keys().version()?) else {
             return Ok(None);
         };
         let mut cache = login.cache.borrow_mut();
@@ -272,8 +268,8 @@ impl Session {
     /// saves the next request a query, unless the state changes first.
     pub(crate) fn remember_login_check(&self, node: NodeId) {
         if let Some(login) = &self.login
-            && let Some(state) = self.state.committed_version()
-            && let Ok(Some(session_keys)) = self.session_keys.version()
+            && let Some(state) = self.state().committed_version()
+            && let Ok(Some(session_keys)) = self.session_keys().version()
         {
             let mut cache = login.cache.borrow_mut();
             cache.invalidate_if_changed((state, session_keys));
@@ -296,11 +292,17 @@ impl Session {
         Nodes::new(&self.cluster, self.node, self.is_pinned)
     }
 
+    /// Logs in a user whom `Session::authenticate` has accepted.
+    pub(crate) fn start_login(&mut self, login: Login) {
+        self.login = Some(login);
+        self.migrate_public_keys();
+    }
+
     /// Ends the login and deletes its session keys and tokens.
     pub(crate) fn end_login(&mut self) -> Result<(), store::Error> {
         let tokens_ended = self.end_login_tokens();
         self.login = None;
-        self.session_keys = Store::in_memory()?;
+        *self.stores.session_keys_mut() = Store::in_memory()?;
         tokens_ended
     }
 }

@@ -28,18 +28,17 @@ impl Session {
     }
 
     fn read_own_keys(&self, label: Option<&str>) -> Outcome<Vec<OwnKey>> {
-        let login = self.login.as_ref().filter(|_| !self.is_lost());
-        let login = login.ok_or(ReturnCode::NOT_LOGGED_IN)?;
+        let login = self.login_unless_lost()?;
         let nodes = self.nodes();
         // Rows that were prefetched for the last request may be stale.
-        self.state.forget();
-        login.check(&self.state.read(), nodes.session_node())?;
+        self.state().forget();
+        login.check(&self.state().read(), nodes.session_node())?;
         if login.user_type() != UserType::CryptoUser {
             return Err(ReturnCode::INVALID_USER_TYPE.into());
         }
         let filter = KeyFilter { label: label.map(str::to_owned), ..owned_or_shared(login.user) };
         let mut keys = Vec::new();
-        for (store, token) in [(&self.session_keys, false), (&self.state, true)] {
+        for (store, token) in [(self.session_keys(), false), (self.state(), true)] {
             for row in store.read().rows_of_keys(&KeySearch::from(&filter))? {
                 let (handle, created) = (Handle(row.index.handle), row.index.created);
                 // A session key that went down with its node is only deleted by the next request.

@@ -1,9 +1,10 @@
 //! Collects the quorum approvals that a request needs, and consumes their tokens in one
 //! transaction.
 
+use crate::session::Admitted;
+use crate::session::logged_in::LoggedIn;
 use crate::session::login::Login;
 use crate::session::tokens::{self, StoredToken};
-use crate::session::{Admitted, Session};
 use crate::store::Change;
 use crate::types::{
     ClientSdk, Handle, Key, Milliseconds, NodeId, Outcome, Reason, ReturnCode, Service, Token,
@@ -115,9 +116,8 @@ impl Admitted<'_> {
             return Ok(());
         }
         let now = self.nodes.now();
-        let Session { login, state, .. } = &mut *self.session;
-        let login = login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
-        let change = state.change()?;
+        let LoggedIn { login, stores, .. } = self.session.logged_in()?;
+        let change = stores.state_mut().change()?;
         permit.redeem(&change, login, now)?;
         Ok(change.commit()?)
     }

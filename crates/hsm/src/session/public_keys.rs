@@ -14,7 +14,7 @@ use sha2::{Digest, Sha256};
 
 use crate::cluster::nodes::KeyPlacement;
 use crate::crypto::seal::SealingKey;
-use crate::session::login::cluster_key;
+use crate::session::logged_in::LoggedIn;
 use crate::session::{Admitted, Session, keys};
 use crate::store::{self, Change, KeyRow, KeySearch, Store, View};
 use crate::types::{Answer, Attribute, Class, Handle, Key, OpenKey, Outcome, record};
@@ -29,12 +29,15 @@ impl Session {
     ///
     /// Fails with 0xa0 if nobody is logged in.
     pub fn refresh_public_keys(&mut self) -> Answer<()> {
-        Answer::local(cluster_key(&self.login).and_then(|key| refresh(&mut self.state, key)))
+        Answer::of(|| {
+            let LoggedIn { login, stores, .. } = self.logged_in()?;
+            refresh(stores.state_mut(), &login.cluster_key)
+        })
     }
 
     /// Adds the public key copies, in one transaction, if the state is from a version without them.
-    pub(crate) fn migrate_public_keys(&mut self) {
-        if let Ok(false) = self.state.read().has_copies() {
+    pub(super) fn migrate_public_keys(&mut self) {
+        if let Ok(false) = self.state().read().has_copies() {
             // The login doesn't depend on the copies, and the next one tries again.
             let _ = self.refresh_public_keys();
         }

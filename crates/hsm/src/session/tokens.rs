@@ -110,7 +110,7 @@ impl Session {
         let Some(login) = self.login.as_ref().filter(|_| !sessions.is_empty()) else {
             return Ok(());
         };
-        let change = self.state.change()?;
+        let change = self.stores.state_mut().change()?;
         for row in change.read().tokens()? {
             let token = Token::decode(&row.record, &login.cluster_key);
             if token.is_some_and(|token| sessions.contains(&token.session)) {

@@ -14,7 +14,7 @@ impl Session {
     /// After an error, nothing has changed, and the next login tries again. A damaged key doesn't
     /// affect the others.
     pub(super) fn upgrade(&mut self, cluster_key: &SealingKey) -> Outcome<()> {
-        let Some(change) = self.state.begin_upgrade()? else { return Ok(()) };
+        let Some(change) = self.stores.state_mut().begin_upgrade()? else { return Ok(()) };
         // With a seed, the next keys must be the same whether or not the state was converted.
         let random = &mut random::beside(&self.random);
         handle_plan::upgrade(&change)?;

@@ -8,8 +8,9 @@ use zeroize::Zeroizing;
 use crate::cluster::users;
 use crate::crypto::certificate::{self, Issuer, Statement};
 use crate::crypto::rsa;
+use crate::session::Admitted;
+use crate::session::logged_in::UserChange;
 use crate::session::upgrade::open_identity;
-use crate::session::{Admitted, Session};
 use crate::store::UserRow;
 use crate::types::information::serial_number;
 use crate::types::{Answer, NodeId, Outcome, Refusal, ReturnCode, UserType};
@@ -95,8 +96,8 @@ impl Admitted<'_> {
             self.check()?;
             // Pinned sessions need no login, because they initialize the cluster before one is
             // possible.
-            if self.session.login.is_none() && !self.session.is_pinned() {
-                return Err(ReturnCode::NOT_LOGGED_IN.into());
+            if !self.session.is_pinned() {
+                self.session.login()?;
             }
             let certified = self.certified(subject).ok_or_else(|| {
                 Refusal::arguments(format!("there is no certificate of the subject {subject}"))
@@ -140,9 +141,7 @@ impl Admitted<'_> {
                 return Err(ReturnCode::INVALID_PARAMETERS.into());
             }
             let node = hsm.nodes.session_node();
-            let Session { login, state, .. } = &mut *hsm.session;
-            let login = login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
-            let change = login.change(state, node)?;
+            let UserChange { change, .. } = hsm.session.change_as_user(node)?;
             change.set_blob(&stored_certificate(subject), der)?;
             Ok(change.commit()?)
         })
@@ -152,7 +151,7 @@ impl Admitted<'_> {
     /// stored a certificate.
     #[must_use]
     pub fn is_new(&self) -> bool {
-        let view = self.session.state.read();
+        let view = self.session.state().read();
         let is_first = |row: &UserRow| users::user_type(row) == Some(UserType::PrecryptoOfficer);
         view.users().is_ok_and(|rows| rows.iter().any(is_first))
             && matches!(view.blob(&stored_certificate(8)), Ok(None))
@@ -170,7 +169,7 @@ impl Admitted<'_> {
 
     fn certificate(&mut self, (holder, signer): Certified) -> Outcome<Vec<u8>> {
         let subject = if holder == Holder::Customer { 4 } else { 8 };
-        let stored = self.session.state.read().blob(&stored_certificate(subject))?;
+        let stored = self.session.state().read().blob(&stored_certificate(subject))?;
         if let Some(stored) = stored.filter(|_| signer == Holder::Customer) {
             return Ok(stored);
         }
@@ -187,16 +186,16 @@ impl Admitted<'_> {
     pub(crate) fn identity_key(&mut self, holder: Holder) -> Outcome<Zeroizing<Vec<u8>>> {
         let record = holder.record();
         let engine = self.session.engine();
-        let Session { state, random, login, .. } = &mut *self.session;
-        if let Some(stored) = state.read().blob(&record)? {
+        if let Some(stored) = self.session.state().read().blob(&record)? {
             // The key may be encrypted: by format 1, or by an older kmu that still has the state
             // open.
-            return match login {
-                Some(login) => Ok(open_identity(&record, stored, &login.cluster_key)),
-                None if rsa::public_key_of(&stored).is_ok() => Ok(Zeroizing::new(stored)),
-                None => Err(ReturnCode::NOT_LOGGED_IN.into()),
+            return match self.session.login() {
+                Ok(login) => Ok(open_identity(&record, stored, &login.cluster_key)),
+                Err(_) if rsa::public_key_of(&stored).is_ok() => Ok(Zeroizing::new(stored)),
+                Err(refusal) => Err(refusal),
             };
         }
+        let (_, state, random) = self.session.with_optional_login();
         let generated = engine.generate_rsa(KEY_BITS, 65_537, random)?.der;
         let change = state.change()?;
         // If another process stored a key in the meantime, use that one.

@@ -4,6 +4,7 @@
 use crate::crypto::asymmetric::{Algorithm, PublicKey};
 use crate::crypto::{Error, certificate, pem};
 use crate::operations::quorum::officers::{CLUSTER, Quorum, officers_quorum};
+use crate::session::logged_in::UserChange;
 use crate::session::{Admitted, Session};
 use crate::store::{Change, View};
 use crate::types::{
@@ -84,7 +85,7 @@ impl Session {
     pub fn admits(&self, client: Option<&ClientCertificate>) -> Answer<bool> {
         let is_admitted =
             |mutual: MutualTls| !mutual.is_enforced || is_mutual(&mutual.anchors, client);
-        Answer::local(load(&self.state.read()).map(is_admitted))
+        Answer::local(load(&self.state().read()).map(is_admitted))
     }
 }
 
@@ -98,7 +99,7 @@ impl Admitted<'_> {
     /// Like all mutual TLS requests, this fails with a kmu-specific code on hsm1.medium.
     #[must_use]
     pub fn trust_anchors(&self) -> Answer<Vec<TrustAnchor>> {
-        let anchors = self.check_hsm2m().and_then(|()| load(&self.session.state.read()));
+        let anchors = self.check_hsm2m().and_then(|()| load(&self.session.state().read()));
         Answer::local(anchors.map(|mutual| mutual.anchors))
     }
 
@@ -169,7 +170,7 @@ impl Admitted<'_> {
     pub fn is_mutual_tls_enforced(&self) -> Answer<bool> {
         let mutual = self.check_hsm2m().and_then(|()| {
             self.login()?;
-            load(&self.session.state.read())
+            load(&self.session.state().read())
         });
         Answer::local(mutual.map(|mutual| mutual.is_enforced))
     }
@@ -219,9 +220,7 @@ impl Admitted<'_> {
         self.nodes.check_writable()?;
         let mut permit = self.permit();
         let (node, now) = (self.nodes.session_node(), self.nodes.now());
-        let Session { login, state, .. } = &mut *self.session;
-        let login = login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
-        let change = login.change(state, node)?;
+        let UserChange { change, login, .. } = self.session.change_as_user(node)?;
         let mut mutual = load(&change.read())?;
         let (value, is_first) = edit(&mut mutual)?;
         if is_first {

@@ -9,8 +9,8 @@ use zeroize::Zeroizing;
 use crate::cluster::hsm_type;
 use crate::crypto::random::Random;
 use crate::crypto::seal::{self, SealingKey};
+use crate::session::Admitted;
 use crate::session::login::CryptoUser;
-use crate::session::{Admitted, Session};
 use crate::store::{self, Change, View};
 use crate::types::event::Action;
 use crate::types::key::MODIFIABLE;
@@ -154,7 +154,7 @@ impl Admitted<'_> {
     #[must_use]
     pub fn certificates(&self) -> Answer<Vec<StoredCertificate>> {
         let certificates =
-            self.check().and_then(|()| Collection::Public.load(&self.session.state.read(), None));
+            self.check().and_then(|()| Collection::Public.load(&self.session.state().read(), None));
         Answer::local(certificates.map(|certificates| certificates.all))
     }
 
@@ -163,7 +163,7 @@ impl Admitted<'_> {
     #[must_use]
     pub fn private_objects(&self) -> Answer<Vec<StoredCertificate>> {
         let load = |user: CryptoUser<'_>| {
-            Collection::Private(user.id).load(&self.session.state.read(), Some(user.cluster_key))
+            Collection::Private(user.id).load(&self.session.state().read(), Some(user.cluster_key))
         };
         Answer::local(self.user().and_then(load).map(|objects| objects.all))
     }
@@ -178,7 +178,7 @@ impl Admitted<'_> {
             let collection = Collection::of(handle);
             let key = match collection {
                 Collection::Public => None,
-                Collection::Private(_) if self.session.login.is_none() => {
+                Collection::Private(_) if self.session.login().is_err() => {
                     return Err(ReturnCode::INVALID_HANDLE.into());
                 }
                 Collection::Private(owner) => match self.user() {
@@ -196,7 +196,7 @@ impl Admitted<'_> {
             let record = match known {
                 Some(record) => record,
                 None => {
-                    let record = collection.read(&self.session.state.read(), key)?;
+                    let record = collection.read(&self.session.state().read(), key)?;
                     let record = Arc::new(record.ok_or(ReturnCode::INVALID_HANDLE)?);
                     if let Some(mut cache) = cache {
                         cache.set_certificates(start, &record);
@@ -218,7 +218,7 @@ impl Admitted<'_> {
     ///
     /// 0xac if there are already [`MAX_CERTIFICATES`].
     pub fn add_certificate(&mut self, attributes: &[(AttributeNumber, &[u8])]) -> Answer<Handle> {
-        let collection = match hsm_type::is_hsm1(&self.session.state.read()) {
+        let collection = match hsm_type::is_hsm1(&self.session.state().read()) {
             Ok(true) => Err(Reason::FirstType.into()),
             Ok(false) => Ok(Collection::Public),
             Err(error) => Err(error.into()),
@@ -322,8 +322,8 @@ impl Admitted<'_> {
         }
         let (now, nodes) = (self.nodes.now(), self.nodes.everywhere(ReturnCode::SUCCESS));
         let node = self.nodes.session_node();
-        let Session { login, state, random, .. } = &mut *self.session;
-        let owner = login.as_ref().filter(|_| matches!(collection, Collection::Private(_)));
+        let (login, state, random) = self.session.with_optional_login();
+        let owner = login.filter(|_| matches!(collection, Collection::Private(_)));
         let key = owner.map(|login| &*login.cluster_key);
         state.prefetch(owner.map(|login| login.query(node)).as_slice());
         state.transact(|change| {
@@ -453,7 +453,8 @@ mod tests {
 
         of_alice.delete_certificate(note).into_result().unwrap();
         assert_eq!(of_alice.private_objects().into_result().unwrap(), []);
-        let stored = cluster.session().unwrap().state.read().blob("private objects of 5").unwrap();
+        let stored =
+            cluster.session().unwrap().state().read().blob("private objects of 5").unwrap();
         assert!(!stored.unwrap().windows(3).any(|bytes| bytes == b"bob"));
     }
 }

@@ -23,7 +23,7 @@ impl Admitted<'_> {
         self.announce(Action::Share, [handle, Handle(0)]);
         self.answering(|hsm| {
             let owner = hsm.user()?.id;
-            let users = hsm.session.state.read().users()?;
+            let users = hsm.session.state().read().users()?;
             let named = users.iter().find(|row| row.id == user).ok_or(ReturnCode::UNKNOWN_USER)?;
             if UserType::from_number(named.user_type) != Some(UserType::CryptoUser) {
                 return Err(ReturnCode::INVALID_USER_TYPE.into());
@@ -128,7 +128,7 @@ impl Admitted<'_> {
 
     /// Fails if the cluster's type was explicitly set to hsm1.medium.
     fn check_chosen_type(&self) -> Outcome<()> {
-        let is_first = hsm_type::is_hsm1(&self.session.state.read())?;
+        let is_first = hsm_type::is_hsm1(&self.session.state().read())?;
         if is_first { Err(Reason::FirstType.into()) } else { Ok(()) }
     }
 

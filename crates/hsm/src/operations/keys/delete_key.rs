@@ -1,11 +1,10 @@
 //! Deleting keys.
 
-use crate::session::login::cluster_key;
-use crate::session::tokens;
-use crate::session::{Admitted, Session};
-use crate::store::Query;
+use crate::session::logged_in::LoggedIn;
+use crate::session::{Admitted, tokens};
+use crate::store::{Change, Query, Store};
 use crate::types::event::Action;
-use crate::types::{Answer, Attribute, Handle, OpenKey, Outcome, Reason, ReturnCode};
+use crate::types::{Answer, Attribute, Handle, NodeStatus, OpenKey, Outcome, Reason, ReturnCode};
 
 impl Admitted<'_> {
     /// Deletes a key from every node, together with its tokens. Its handle is never used again.
@@ -15,54 +14,65 @@ impl Admitted<'_> {
     /// DESTROYABLE is 0.
     pub fn delete_key(&mut self, handle: Handle) -> Answer<()> {
         self.answering(|hsm| {
-            // Retry if the key changes between the check and the deletion.
             loop {
-                hsm.announce(Action::Delete, [handle, Handle(0)]);
-                // The values that this request has already read may be outdated.
-                hsm.session.state.forget();
-                hsm.session.state.prefetch(&[Query::Key(handle.0)]);
-                hsm.user()?;
-                // A damaged row can't be read.
-                let seen = [&hsm.session.session_keys, &hsm.session.state]
-                    .map(|store| store.read().key(handle.0).ok());
-                let token = hsm.check_deletion(handle)?;
-                if !token {
-                    hsm.announced.withdraw();
+                if let Some(nodes) = hsm.try_delete_key(handle)? {
+                    return Ok(((), nodes));
                 }
-                hsm.nodes.check_writable()?;
-                let now = hsm.nodes.now();
-                let nodes = hsm.nodes.changed_on(handle, token);
-                let Session { login, state, session_keys, .. } = &mut *hsm.session;
-                if let Some(login) = login {
-                    login.signing_keys.forget(handle);
-                }
-                let cluster_key = cluster_key(login)?;
-                // The cluster's store holds all quorum tokens, even those for session keys.
-                let has_row = token || tokens::has_token(&state.read(), cluster_key, handle)?;
-                state.prefetch(&[Query::Key(handle.0), Query::Tokens]);
-                let stored = has_row.then(|| state.change()).transpose()?;
-                let own = (!token).then(|| session_keys.change()).transpose()?;
-                let place = own.as_ref().or(stored.as_ref());
-                let row = place.and_then(|change| change.read().key(handle.0).ok());
-                if row != seen[usize::from(token)] {
-                    continue;
-                }
-                if let Some(change) = stored {
-                    tokens::forget_key(&change, cluster_key, handle)?;
-                    if token {
-                        change.delete_key(handle.0)?;
-                        change.delete_copy(handle.0)?;
-                        hsm.announced.write(&change, now, &nodes)?;
-                    }
-                    change.commit()?;
-                }
-                if let Some(change) = own {
-                    change.delete_key(handle.0)?;
-                    change.commit()?;
-                }
-                return Ok(((), nodes));
             }
         })
+    }
+
+    /// Deletes a key, or returns `None` if it changed between the check and the deletion.
+    fn try_delete_key(&mut self, handle: Handle) -> Outcome<Option<Vec<NodeStatus>>> {
+        self.announce(Action::Delete, [handle, Handle(0)]);
+        // The values that this request has already read may be outdated.
+        self.session.state().forget();
+        self.session.state().prefetch(&[Query::Key(handle.0)]);
+        self.user()?;
+        // A damaged row can't be read, but its owner may delete it.
+        let seen = [self.session.session_keys(), self.session.state()]
+            .map(|store| store.read().key(handle.0).ok());
+        let token = self.check_deletion(handle)?;
+        if !token {
+            self.announced.withdraw();
+        }
+        self.nodes.check_writable()?;
+        let now = self.nodes.now();
+        let nodes = self.nodes.changed_on(handle, token);
+        let LoggedIn { login, stores, .. } = self.session.logged_in()?;
+        login.signing_keys.forget(handle);
+        let cluster_key = &login.cluster_key;
+        let delete = |in_cluster: Option<Change<'_>>, session_keys: &mut Store| -> Outcome<bool> {
+            let in_session = (!token).then(|| session_keys.change()).transpose()?;
+            let holder = in_session.as_ref().or(in_cluster.as_ref());
+            let row = holder.and_then(|change| change.read().key(handle.0).ok());
+            if row != seen[usize::from(token)] {
+                return Ok(false);
+            }
+            if let Some(change) = in_cluster {
+                tokens::forget_key(&change, cluster_key, handle)?;
+                if token {
+                    change.delete_key(handle.0)?;
+                    change.delete_copy(handle.0)?;
+                    self.announced.write(&change, now, &nodes)?;
+                }
+                change.commit()?;
+            }
+            if let Some(change) = in_session {
+                change.delete_key(handle.0)?;
+                change.commit()?;
+            }
+            Ok(true)
+        };
+        // The cluster's store holds all quorum tokens, even those for session keys.
+        let is_deleted = if token || tokens::has_token(&stores.state().read(), cluster_key, handle)?
+        {
+            stores.state().prefetch(&[Query::Key(handle.0), Query::Tokens]);
+            stores.transact(|change, session_keys| delete(Some(change), session_keys))?
+        } else {
+            delete(None, stores.session_keys_mut())?
+        };
+        Ok(is_deleted.then_some(nodes))
     }
 
     /// Checks that the user may delete a key, and returns whether it is a token key.
@@ -74,7 +84,7 @@ impl Admitted<'_> {
             Ok(open) => Ok(open.key.token),
             // A damaged record is useless, so its owner may remove it.
             Err(refusal) if refusal.is(ReturnCode::RECORD_DAMAGED) => {
-                let owner = self.session.state.read().key_owner(handle.0)?;
+                let owner = self.session.state().read().key_owner(handle.0)?;
                 if owner == Some(self.user()?.id.into()) { Ok(true) } else { Err(refusal) }
             }
             Err(refusal) => Err(refusal),

@@ -4,8 +4,9 @@
 use zeroize::Zeroizing;
 
 use crate::operations::keys::capacity::check_capacity;
-use crate::session::{Admitted, Session, keys, public_keys, tokens};
-use crate::store::{Change, KeyRow, Query, View};
+use crate::session::logged_in::LoggedIn;
+use crate::session::{Admitted, keys, public_keys, tokens};
+use crate::store::{Change, KeyRow, Query, Store, View};
 use crate::types::event::Action;
 use crate::types::{Handle, Key, NodeStatus, OpenKey, Outcome, ReturnCode, Service};
 
@@ -52,7 +53,7 @@ impl Admitted<'_> {
     ) -> Outcome<Edit> {
         self.announce(action, [handle, Handle(0)]);
         // The values that this request has already read may be outdated.
-        self.session.state.forget();
+        self.session.state().forget();
         let seen = self.session.key_row(handle)?.map(|(row, _)| row);
         let OpenKey { key: before, material } = open(self, handle)?;
         let mut key = before.clone();
@@ -84,10 +85,9 @@ impl Admitted<'_> {
         let is_unique = !self.session.allows_same_ids;
         let mut permit = self.permit();
         permit.require(before, Service::ManageKey);
-        let Session { login, state, session_keys, random, .. } = &mut *self.session;
-        let login = login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
+        let LoggedIn { login, stores, random } = self.session.logged_in()?;
         let row = keys::to_row(key, material, &login.cluster_key, random)?;
-        let mut write = |in_cluster: Option<Change<'_>>| -> Outcome<bool> {
+        let write = |in_cluster: Option<Change<'_>>, session_keys: &mut Store| -> Outcome<bool> {
             let in_session = (!before.token).then(|| session_keys.change()).transpose()?;
             let holder = in_session.as_ref().or(in_cluster.as_ref()).map(Change::read);
             if holder.map(|holder| holder.key(handle.0)).transpose()?.flatten() != *seen {
@@ -132,9 +132,9 @@ impl Admitted<'_> {
             Ok(true)
         };
         if !key.token {
-            return write(None);
+            return write(None, stores.session_keys_mut());
         }
-        state.prefetch(&[login.query(node), Query::Key(handle.0)]);
-        state.transact(|change| write(Some(change)))
+        stores.state().prefetch(&[login.query(node), Query::Key(handle.0)]);
+        stores.transact(|change, session_keys| write(Some(change), session_keys))
     }
 }

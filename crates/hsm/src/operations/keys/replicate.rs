@@ -41,7 +41,7 @@ impl Admitted<'_> {
             return Err(Reason::NotEverywhere.into());
         }
         let (here, there) =
-            (self.session.state.read().users()?, destination.session.state.read().users()?);
+            (self.session.state().read().users()?, destination.session.state().read().users()?);
         let same = |id: UserId| {
             let user = here.iter().find(|row| row.id == id).ok_or(ReturnCode::UNKNOWN_USER)?;
             let is_same =
@@ -83,13 +83,13 @@ impl Admitted<'_> {
         };
         loop {
             // The values that this request has already read may be outdated.
-            self.session.state.forget();
-            let alike = self.session.state.read().find_keys(&filter)?;
+            self.session.state().forget();
+            let alike = self.session.state().read().find_keys(&filter)?;
             if let Some(copy) = self.copy_of(original, &alike)? {
                 return Ok((copy.handle, self.nodes.stored_on(&copy)));
             }
             let is_outdated = Cell::new(false);
-            self.session.state.prefetch(&[Query::FindKeys(&filter)]);
+            self.session.state().prefetch(&[Query::FindKeys(&filter)]);
             let created = self.create_key_if(original.duplicate(), &|view| {
                 is_outdated.set(view.find_keys(&filter)? != alike);
                 if is_outdated.get() { Err(ReturnCode::IN_PROGRESS.into()) } else { Ok(()) }

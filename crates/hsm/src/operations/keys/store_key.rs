@@ -6,6 +6,7 @@ use crate::cluster::record_mac::MacKey;
 use crate::cluster::{hsm_type, users};
 use crate::crypto::random::Random;
 use crate::operations::keys::capacity::check_capacity;
+use crate::session::logged_in::LoggedIn;
 use crate::session::login::Login;
 use crate::session::{Admitted, Session, keys, public_keys, tokens};
 use crate::store::{self, Change, KeyRow, Query, Store, View};
@@ -48,11 +49,11 @@ impl NewKeys {
     fn check(request: &Admitted<'_>, keys: Vec<OpenKey>) -> Outcome<Self> {
         let (session, nodes) = (&*request.session, &request.nodes);
         nodes.check_writable()?;
-        let is_first_type = || hsm_type::is_hsm1(&session.state.read());
+        let is_first_type = || hsm_type::is_hsm1(&session.state().read());
         // With Client SDK 5, only hsm1.medium rejects duplicate key IDs.
         let has_id = keys.iter().any(|new| new.key.id != KeyId::default());
         let needs_unique_ids = !session.allows_same_ids || has_id && is_first_type()?;
-        session.login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
+        session.login()?;
         if keys.iter().any(|new| needs_hsm2m(&new.key)) && is_first_type()? {
             return Err(Reason::FirstType.into());
         }
@@ -60,8 +61,8 @@ impl NewKeys {
         let separates_management = session.client == ClientSdk::Five;
         let new = Self { keys, node, now, max_keys, needs_unique_ids, separates_management };
         check_capacity(
-            &session.session_keys.read(),
-            &session.state.read(),
+            &session.session_keys().read(),
+            &session.state().read(),
             new.of(false),
             max_keys,
         )?;
@@ -172,7 +173,7 @@ impl Admitted<'_> {
     /// Checks that a user is logged in who can create keys.
     pub(crate) fn check_crypto_user(&self) -> Outcome<()> {
         // Prefetch the users, because the template may share the key with some.
-        self.session.state.prefetch(&[Query::Users]);
+        self.session.state().prefetch(&[Query::Users]);
         self.user().map(|_| ())
     }
 
@@ -187,7 +188,7 @@ impl Admitted<'_> {
         let owner = self.user()?.id;
         let users = match shared_with {
             [] => Vec::new(),
-            _ => self.session.state.read().users()?,
+            _ => self.session.state().read().users()?,
         };
         for shared in shared_with {
             let row = users.iter().find(|row| row.id == *shared).ok_or(ReturnCode::UNKNOWN_USER)?;
@@ -244,11 +245,12 @@ impl Admitted<'_> {
 
     /// Assigns handles to session keys without locking the state, if that is possible.
     fn handles_without_lock(&mut self, new: &NewKeys) -> Option<Vec<Handle>> {
-        let Session { state, reserve, cluster, .. } = &mut *self.session;
+        let is_writable = self.session.state().is_writable();
+        let Session { reserve, cluster, .. } = &mut *self.session;
         reserve.handles.retain(|handle| handle.node() == new.node);
         let reserved = new.can_use_reserve().then(|| reserve.take(new.keys.len())).flatten();
         // A read-only state can't record that handles were taken from the plan.
-        let is_unplanned = reserved.is_none() && new.are_session_keys() && !state.is_writable();
+        let is_unplanned = reserved.is_none() && new.are_session_keys() && !is_writable;
         if is_unplanned {
             Some(cluster.unplanned_handles(new.node, new.keys.len()))
         } else {
@@ -258,14 +260,13 @@ impl Admitted<'_> {
 
     /// Stores session keys that already have handles.
     fn store_in_session(&mut self, new: &NewKeys, handles: Vec<Handle>) -> Outcome<Vec<Key>> {
-        let Session { login, state, session_keys, random, .. } = &mut *self.session;
-        new.check_ids(&state.read())?;
-        let sealed = new.seal(handles, login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?, random)?;
+        let LoggedIn { login, stores, random } = self.session.logged_in()?;
+        new.check_ids(&stores.state().read())?;
+        let sealed = new.seal(handles, login, random)?;
         // Other threads may be adding keys, so check again under the lock.
-        let change = session_keys.change()?;
+        let change = stores.session_keys_mut().change()?;
         new.check_ids(&change.read())?;
-        // Don't read the HSM type: a thread that holds the state's lock may be waiting for this
-        // lock.
+        // The HSM type's limit can't be checked again, because the state isn't readable here.
         if new.max_keys != MAX_KEYS_OF_TYPE {
             check_capacity(&change.read(), &change.read(), new.of(false), new.max_keys)?;
         }
@@ -275,19 +276,19 @@ impl Admitted<'_> {
     }
 
     /// Locks the state, assigns handles and stores the keys. All handles of a cluster come from one
-    /// plan, so even session keys briefly lock the state. The session's own store is locked second.
+    /// plan, so even session keys briefly lock the state.
     fn store_in_cluster(&mut self, new: &NewKeys, check: StateCheck<'_>) -> Outcome<Vec<Key>> {
-        let Session { login, state, session_keys, random, reserve, .. } = &mut *self.session;
-        let login = login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
+        let reserve_size = self.session.reserve.size;
+        let LoggedIn { login, stores, random } = self.session.logged_in()?;
         let mac_key = MacKey::new(&login.cluster_key);
-        new.prefetch_plan(state, login);
-        let (keys, reserved) = state.transact(|change| {
+        new.prefetch_plan(stores.state(), login);
+        let (keys, reserved) = stores.transact(|change, session_keys| {
             let mut plan =
                 new.plan(&change.read(), &session_keys.read(), login, &mac_key, check)?;
             let handles = new.keys.iter().map(|_| plan.take(new.node)).collect();
             let Sealed { keys, token_rows, session_rows, copies } =
                 new.seal(handles, login, random)?;
-            let reserved = new.can_use_reserve().then(|| plan.reserve(new.node, reserve.size));
+            let reserved = new.can_use_reserve().then(|| plan.reserve(new.node, reserve_size));
             plan.save(&change, &mac_key)?;
 
             change.insert_keys(&token_rows)?;
@@ -312,7 +313,7 @@ impl Admitted<'_> {
             Ok((keys, reserved))
         })?;
         if let Some(reserved) = reserved {
-            reserve.handles = reserved;
+            self.session.reserve.handles = reserved;
         }
         self.session.remember_login_check(new.node);
         Ok(keys)

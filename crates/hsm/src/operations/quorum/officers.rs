@@ -5,7 +5,8 @@ use sha2::{Digest, Sha256};
 
 use crate::cluster::users;
 use crate::crypto::seal::{self, SealingKey};
-use crate::session::{Admitted, Session};
+use crate::session::Admitted;
+use crate::session::logged_in::UserChange;
 use crate::store::{Change, UserRow, View};
 use crate::types::event::Action;
 use crate::types::token::WHOLE_CLUSTER;
@@ -70,10 +71,10 @@ impl Admitted<'_> {
     /// The M values for user management, quorum management and mutual TLS. No login is needed.
     #[must_use]
     pub fn list_m_values(&self) -> Answer<[u8; 3]> {
-        let view = self.session.state.read();
-        let list = || match &self.session.login {
-            Some(login) => Ok(m_values(&view, &login.cluster_key)?.map(|(_, value)| value)),
-            None => published_m_values(&view),
+        let view = self.session.state().read();
+        let list = || match self.session.login() {
+            Ok(login) => Ok(m_values(&view, &login.cluster_key)?.map(|(_, value)| value)),
+            Err(_) => published_m_values(&view),
         };
         self.answer_everywhere(self.check().and_then(|()| list()))
     }
@@ -82,7 +83,7 @@ impl Admitted<'_> {
     #[must_use]
     pub fn get_m_value(&self, service: Service) -> Answer<u8> {
         let outcome = self.officer().and_then(|officer| {
-            let view = self.session.state.read();
+            let view = self.session.state().read();
             officers_quorum(&view, officer.cluster_key, (service, Handle(0)))
         });
         self.answer_everywhere(outcome.map(|quorum| quorum.m_value))
@@ -103,10 +104,8 @@ impl Admitted<'_> {
             let officer = hsm.officer()?.id;
             let (node, now) = (hsm.nodes.session_node(), hsm.nodes.now());
             let mut permit = hsm.permit();
-            let Session { login, state, random, .. } = &mut *hsm.session;
-            let login = login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
+            let UserChange { change, login, random } = hsm.session.change_as_user(node)?;
             let cluster_key = &login.cluster_key;
-            let change = login.change(state, node)?;
             let Quorum { m_value, users: officers, .. } =
                 officers_quorum(&change.read(), cluster_key, USERS)?;
             users::check_before_update(&change, cluster_key)?;
@@ -138,9 +137,7 @@ impl Admitted<'_> {
         }
         let mut permit = self.permit();
         let (node, now) = (self.nodes.session_node(), self.nodes.now());
-        let Session { login, state, random, .. } = &mut *self.session;
-        let login = login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
-        let change = login.change(state, node)?;
+        let UserChange { change, login, random } = self.session.change_as_user(node)?;
         let mut values = m_values(&change.read(), &login.cluster_key)?;
         // The client repeats the request on each node. A repeat needs no second approval.
         let Some(value) = values.iter_mut().find(|(it, _)| *it == subject) else {

@@ -6,9 +6,9 @@ use rand_core::Rng;
 use crate::cluster::users;
 use crate::crypto::seal::{self, SealingKey};
 use crate::operations::quorum::officers::{Quorum, officers_quorum};
-use crate::session::login::cluster_key;
+use crate::session::Admitted;
+use crate::session::logged_in::{LoggedIn, UserChange};
 use crate::session::tokens::{StoredToken, approvals_context, load, seal_approvers, users_of};
-use crate::session::{Admitted, Session};
 use crate::store::UserRow;
 use crate::types::event::Action;
 use crate::types::{
@@ -92,7 +92,7 @@ impl Admitted<'_> {
         self.announce_current_user(Action::GetToken);
         self.answering_everywhere(|hsm| {
             let requester = hsm.check_requester(request.service)?;
-            let rows = hsm.session.state.read().users()?;
+            let rows = hsm.session.state().read().users()?;
             let named = rows.iter().find(|row| row.name.eq_ignore_ascii_case(&request.user_name));
             if named.ok_or(ReturnCode::UNKNOWN_USER_NAME)?.id != requester {
                 return Err(ReturnCode::ACCESS_DENIED.into());
@@ -105,8 +105,7 @@ impl Admitted<'_> {
                 return Err(ReturnCode::M_VALUE_TOO_LARGE.into());
             }
             let (node, now) = (hsm.nodes.session_node(), hsm.nodes.now());
-            let Session { login, state, random, .. } = &mut *hsm.session;
-            let login = login.as_mut().ok_or(ReturnCode::NOT_LOGGED_IN)?;
+            let LoggedIn { login, random, .. } = hsm.session.logged_in()?;
             let mut token = Token {
                 service: request.service,
                 key: request.key,
@@ -117,7 +116,7 @@ impl Admitted<'_> {
             };
             random.fill_bytes(&mut token.nonce);
             let record = token.encode(&login.cluster_key);
-            let change = login.change(state, node)?;
+            let UserChange { change, login, random } = hsm.session.change_as_user(node)?;
             for stored in load(&change.read(), &login.cluster_key)? {
                 let timed_out = stored.token.time_left(now) == 0;
                 let same_session = stored.token.session == token.session;
@@ -159,7 +158,7 @@ impl Admitted<'_> {
         self.announce_current_user(Action::ApproveToken);
         self.answering_everywhere(|hsm| {
             hsm.check_approver()?;
-            let cluster_key = cluster_key(&hsm.session.login)?;
+            let cluster_key = &hsm.session.login()?.cluster_key;
             let mut tokens = tokens_of(records, cluster_key)?;
             // Officers may approve only one change with each signed file.
             let officers = tokens.iter().filter(|token| token.service.is_officers());
@@ -179,7 +178,7 @@ impl Admitted<'_> {
             if quorums.is_empty() {
                 return Err(ReturnCode::TOKEN_UNKNOWN.into());
             }
-            let rows = hsm.session.state.read().users()?;
+            let rows = hsm.session.state().read().users()?;
             let mut approvers = Vec::new();
             for approval in approvals {
                 let approver = approver_of(approval, records, &rows, &quorums, cluster_key)?;
@@ -192,10 +191,8 @@ impl Admitted<'_> {
                 return Err(Refusal::arguments("there is no approval"));
             }
             let (node, now) = (hsm.nodes.session_node(), hsm.nodes.now());
-            let Session { login, state, random, .. } = &mut *hsm.session;
-            let login = login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
+            let UserChange { change, login, random } = hsm.session.change_as_user(node)?;
             let cluster_key = &login.cluster_key;
-            let change = login.change(state, node)?;
             for record in tokens.iter().map(|token| token.encode(cluster_key)) {
                 // Read the state again for each token: a file may contain a token twice.
                 let mut stored = find(load(&change.read(), cluster_key)?, &record)?;
@@ -223,10 +220,8 @@ impl Admitted<'_> {
         self.answering_everywhere(|hsm| {
             hsm.check_approver()?;
             let (node, now) = (hsm.nodes.session_node(), hsm.nodes.now());
-            let Session { login, state, .. } = &mut *hsm.session;
-            let login = login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
+            let UserChange { change, login, .. } = hsm.session.change_as_user(node)?;
             let (user, cluster_key) = (login.user, &login.cluster_key);
-            let change = login.change(state, node)?;
             match which {
                 DeleteTokens::These(records) => {
                     let tokens = tokens_of(records, cluster_key)?;
@@ -264,7 +259,7 @@ impl Admitted<'_> {
             let is_officer = hsm.check_approver()?;
             let login = hsm.login()?;
             let (node, now) = (hsm.nodes.session_node(), hsm.nodes.now());
-            let view = hsm.session.state.read();
+            let view = hsm.session.state().read();
             let users = view.users()?;
             let name = |id: &UserId| {
                 let user = users.iter().find(|row| row.id == *id);
@@ -313,7 +308,7 @@ impl Admitted<'_> {
     fn quorum(&self, service: Service, key: Handle) -> Outcome<Quorum> {
         if service.is_officers() {
             let login = self.login()?;
-            let view = self.session.state.read();
+            let view = self.session.state().read();
             return officers_quorum(&view, &login.cluster_key, (service, key));
         }
         let key = self.open_key(key)?.key;

@@ -144,7 +144,7 @@ impl Admitted<'_> {
             let (handles, nodes) = self.matching_handles(&request, &[])?;
             let filter = self.search(&request, &[], self.login()?).filter;
             let mut labels = HashMap::new();
-            for store in [&self.session.state, &self.session.session_keys] {
+            for store in [self.session.state(), self.session.session_keys()] {
                 let keys = store.read().newest_keys(&filter, ALL)?;
                 labels.extend(keys.into_iter().map(|(handle, _, label)| (handle, label)));
             }
@@ -179,7 +179,8 @@ impl Admitted<'_> {
             let user = self.user()?;
             let mut rows = HashMap::new();
             let search = self.search(request, &[], self.login()?);
-            for (store, token) in [(&self.session.session_keys, false), (&self.session.state, true)]
+            for (store, token) in
+                [(self.session.session_keys(), false), (self.session.state(), true)]
             {
                 if request.session != Some(token) {
                     let found = store.read().rows_of_keys(&search)?.into_iter();
@@ -222,7 +223,7 @@ impl Admitted<'_> {
         allows_officers: bool,
     ) -> Outcome<KeyPage> {
         self.check()?;
-        let login = self.session.login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
+        let login = self.session.login()?;
         let search = self.search(request, hidden, login);
         // The stores can't count keys that are missing on some nodes, or that a guest can't open.
         let stores_can_count = self.nodes.hold_everything() && self.session.public_keys.is_none();
@@ -230,7 +231,7 @@ impl Admitted<'_> {
         let (wants_session_keys, wants_token_keys) =
             (request.session != Some(false), request.session != Some(true));
         if wants_token_keys {
-            self.session.state.prefetch(&[Query::FindMatches(&search, limit)]);
+            self.session.state().prefetch(&[Query::FindMatches(&search, limit)]);
         }
         if !(allows_officers && self.officer().is_ok()) {
             self.user()?;
@@ -241,8 +242,8 @@ impl Admitted<'_> {
         let (mut handles, mut unread) = (Vec::new(), 0);
         // Read session keys first, so that a key that is persisted meanwhile is seen at least once.
         for (store, is_wanted) in [
-            (&self.session.session_keys, wants_session_keys),
-            (&self.session.state, wants_token_keys),
+            (self.session.session_keys(), wants_session_keys),
+            (self.session.state(), wants_token_keys),
         ] {
             let view = store.read();
             let found = if is_wanted { view.find_matches(&search, limit)? } else { continue };
@@ -293,7 +294,7 @@ impl Admitted<'_> {
         if self.login()?.user_type() == UserType::CryptoUser {
             return Err(ReturnCode::INVALID_USER_TYPE.into());
         }
-        if user != 0 && !self.session.state.read().knows_user(self.nodes.session_node(), user)? {
+        if user != 0 && !self.session.state().read().knows_user(self.nodes.session_node(), user)? {
             return Err(ReturnCode::UNKNOWN_USER.into());
         }
         Ok(())
@@ -305,7 +306,7 @@ impl Admitted<'_> {
         // No key has class 0, so this leaves out the public keys of other users.
         let visible_to = (user != 0).then_some((user, 0));
         let search = KeySearch::from(&KeyFilter { visible_to, ..KeyFilter::default() });
-        let mut keys = self.session.state.read().users_of_keys(&search)?;
+        let mut keys = self.session.state().read().users_of_keys(&search)?;
         let held: HashSet<_> =
             self.held(keys.iter().map(|(handle, ..)| *handle).collect())?.into_iter().collect();
         keys.retain(|(handle, ..)| held.contains(handle));
@@ -316,7 +317,7 @@ impl Admitted<'_> {
         if ids.is_empty() {
             return Ok(true);
         }
-        let users = self.session.state.read().users()?;
+        let users = self.session.state().read().users()?;
         let is_crypto_user = |id: &UserId| {
             let user = users.iter().find(|row| row.id == *id);
             user.and_then(users::user_type) == Some(UserType::CryptoUser)

@@ -1,8 +1,9 @@
 //! Logs users in and out, lists them, and registers their quorum public keys.
 
 use crate::cluster::users;
+use crate::session::Admitted;
+use crate::session::logged_in::UserChange;
 use crate::session::login::Attempt;
-use crate::session::{Admitted, Session};
 use crate::store::{Query, UserRow, known_to};
 use crate::types::event::Action;
 use crate::types::{
@@ -99,10 +100,8 @@ impl Admitted<'_> {
         self.answering_everywhere(|hsm| {
             hsm.login()?;
             let node = hsm.nodes.session_node();
-            let Session { login, state, random, .. } = &mut *hsm.session;
-            let login = login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
+            let UserChange { change, login, random } = hsm.session.change_as_user(node)?;
             let cluster_key = &login.cluster_key;
-            let change = login.change(state, node)?;
             users::check_before_update(&change, cluster_key)?;
             users::register_key(&change, key, login.user, login.name(), cluster_key, random)?;
             Ok(change.commit()?)
@@ -118,7 +117,7 @@ impl Admitted<'_> {
         attempt: Attempt<'_>,
     ) -> Outcome<Vec<UserRow>> {
         self.check()?;
-        if self.session.login.is_some() {
+        if self.session.login().is_ok() {
             match self.login() {
                 Ok(_) => return Err(ReturnCode::ALREADY_LOGGED_IN.into()),
                 Err(refusal) if refusal.is(ReturnCode::NOT_LOGGED_IN) => {
@@ -127,10 +126,9 @@ impl Admitted<'_> {
                 Err(refusal) => return Err(refusal),
             }
         }
-        self.session.state.prefetch(&[Query::HasCopies]);
+        self.session.state().prefetch(&[Query::HasCopies]);
         let (login, users) = self.session.authenticate(login_type, name, password, attempt)?;
-        self.session.login = Some(login);
-        self.session.migrate_public_keys();
+        self.session.start_login(login);
         Ok(users)
     }
 
@@ -174,7 +172,7 @@ impl Admitted<'_> {
                 has_second_factor: row.second_factor,
             })
         };
-        let rows = self.session.state.read().users_on(self.nodes.session_node())?;
+        let rows = self.session.state().read().users_on(self.nodes.session_node())?;
         let users: Option<_> = rows.into_iter().map(user).collect();
         users.ok_or_else(|| ReturnCode::RECORD_DAMAGED.into())
     }
@@ -186,7 +184,7 @@ impl Admitted<'_> {
         key: &QuorumKey,
     ) -> Outcome<()> {
         self.check()?;
-        let rows = self.session.state.read().users()?;
+        let rows = self.session.state().read().users()?;
         let user = rows
             .iter()
             .find(|user| user.name.eq_ignore_ascii_case(name))
@@ -196,8 +194,9 @@ impl Admitted<'_> {
         let (login, before) =
             self.session.authenticate(login_type, name, password, Attempt::default())?;
         let node = self.nodes.session_node();
-        let (cluster_key, random) = (&login.cluster_key, &mut self.session.random);
-        let change = self.session.state.change()?;
+        let cluster_key = &login.cluster_key;
+        let (_, state, random) = self.session.with_optional_login();
+        let change = state.change()?;
         // The MAC is renewed below, so check the old one first.
         let now = users::list(&change.read())?;
         users::check(&now, cluster_key)?;

@@ -6,6 +6,7 @@ use crate::crypto::random::Random;
 use crate::crypto::seal::SealingKey;
 use crate::operations::certificates::stored as certificates;
 use crate::operations::quorum::officers::{Quorum, USERS, officers_quorum};
+use crate::session::logged_in::UserChange;
 use crate::session::{Admitted, Session, keys, tokens};
 use crate::store::{Change, KeyFilter, KeySearch, UserRow, View, known_to};
 use crate::types::event::Action;
@@ -65,7 +66,7 @@ impl Session {
             if !allowed.contains(&password.len()) {
                 return Err(ReturnCode::INVALID_PASSWORD.into());
             }
-            let cost = set_up::cost(password, session.state.is_on_disk());
+            let cost = set_up::cost(password, session.state().is_on_disk());
             let password = HashedPassword::hash(password, cost, &mut session.random)
                 .map_err(users::unhashable)?;
             Ok(Credentials {
@@ -144,7 +145,7 @@ impl Admitted<'_> {
             let login = hsm.login()?;
             let activates = login.user_type() == UserType::PrecryptoOfficer;
             let current = login.user;
-            let rows = hsm.session.state.read().users_on(node)?;
+            let rows = hsm.session.state().read().users_on(node)?;
             // The first officer's change applies to all nodes at once, so the other nodes already have
             // it.
             let is_done = |row: &UserRow| {
@@ -182,8 +183,8 @@ impl Admitted<'_> {
                 row.quorum_key = user.quorum_key.filter(|_| is_kept);
                 credentials.with_factor(row, change, cluster_key, random)
             })?;
-            if let Some(login) = hsm.session.login.as_ref().filter(|_| is_own) {
-                login.set_user_type(user_type);
+            if is_own {
+                hsm.session.login()?.set_user_type(user_type);
             }
             Ok(())
         })
@@ -198,7 +199,7 @@ impl Admitted<'_> {
         self.answering_everywhere(|hsm| {
             let officer = hsm.officer()?.id;
             let node = hsm.nodes.session_node();
-            let id = named(&hsm.session.state.read().users_on(node)?, login_type, name)?.id;
+            let id = named(&hsm.session.state().read().users_on(node)?, login_type, name)?.id;
             if id == officer {
                 let reason = "users can't delete their own accounts";
                 return Err(Refusal::explained(ReturnCode::INVALID_STATE, reason.into()));
@@ -226,12 +227,10 @@ impl Admitted<'_> {
         self.answering_everywhere(|hsm| {
             hsm.officer()?;
             let node = hsm.nodes.session_node();
-            let rows = hsm.session.state.read().users_on(node)?;
+            let rows = hsm.session.state().read().users_on(node)?;
             let user = rows.iter().find(|row| row.name.eq_ignore_ascii_case(name));
             let user = user.ok_or(ReturnCode::UNKNOWN_USER)?;
-            let Session { login, state, .. } = &mut *hsm.session;
-            let login = login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
-            let change = login.change(state, node)?;
+            let UserChange { change, .. } = hsm.session.change_as_user(node)?;
             change.set_login_failures(user.id, 0)?;
             Ok(change.commit()?)
         })
@@ -244,7 +243,7 @@ impl Admitted<'_> {
         self.answering_everywhere(|hsm| {
             hsm.officer()?;
             let source = hsm.nodes.session_node();
-            let rows = hsm.session.state.read().users_on(source)?;
+            let rows = hsm.session.state().read().users_on(source)?;
             if let Some(row) = rows.iter().find(|row| row.id == user)
                 && let Some(user_type) = users::user_type(row)
             {
@@ -289,10 +288,8 @@ impl Admitted<'_> {
         let everywhere = || self.nodes.everywhere(done);
         let statuses = node.map_or_else(everywhere, |node| vec![NodeStatus { node, code: done }]);
         let nodes = self.nodes.settings().nodes.iter().map(|node| node.id);
-        let Session { login, state, random, .. } = &mut *self.session;
-        let login = login.as_ref().ok_or(ReturnCode::NOT_LOGGED_IN)?;
+        let UserChange { change, login, random } = self.session.change_as_user(session_node)?;
         let cluster_key = &login.cluster_key;
-        let change = login.change(state, session_node)?;
         if approval != ApprovalRule::Never {
             let Quorum { m_value, users, .. } =
                 officers_quorum(&change.read(), cluster_key, USERS)?;

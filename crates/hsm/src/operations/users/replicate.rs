@@ -37,8 +37,8 @@ impl Admitted<'_> {
         let copy = UserRow { node: None, login_failures, ..user.clone() };
         loop {
             // The values that this request has already read may be outdated.
-            self.session.state.forget();
-            let rows = self.session.state.read().user_rows()?;
+            self.session.state().forget();
+            let rows = self.session.state().read().user_rows()?;
             if self.has_copy(&rows, &copy)? {
                 self.announced.withdraw();
                 return Ok(());
@@ -108,12 +108,12 @@ impl Admitted<'_> {
         self.officer()?;
         destination.officer()?;
         self.check_relation(destination)?;
-        if hsm_type::is_hsm1(&destination.session.state.read())?
+        if hsm_type::is_hsm1(&destination.session.state().read())?
             && self.session.hsm_type()? == HsmType::Hsm2m
         {
             return Err(Reason::FirstType.into());
         }
-        let rows = self.session.state.read().user_rows()?;
+        let rows = self.session.state().read().user_rows()?;
         let on = |node| known_to(&rows, Some(node)).into_iter().find(|row| has_name(row, name));
         let nodes = self.nodes.everywhere(ReturnCode::SUCCESS).into_iter();
         let nodes = nodes.filter(|node| node.code.is_success());
@@ -221,7 +221,7 @@ mod tests {
             assert_eq!(log_in(there, "example_pwd"), ReturnCode::LOGIN_FAILURE);
             assert_eq!(log_in(there, "new_password"), ReturnCode::SUCCESS);
         }
-        let rows = there.session().unwrap().state.read().user_rows().unwrap();
+        let rows = there.session().unwrap().state().read().user_rows().unwrap();
         assert!(rows.iter().all(|row| row.node.is_none()));
 
         for _ in 0..MAX_LOGIN_FAILURES {
@@ -279,11 +279,11 @@ mod tests {
         clusters[1].keep_audit_log().unwrap();
         let [mut here, mut there] = clusters.each_ref().map(officer);
         let mut log = Reader::default();
-        assert_ne!(log.read(&there.state).unwrap(), []);
+        assert_ne!(log.read(there.state()).unwrap(), []);
         let mut destination = there.begin(Operation::Create);
         let mut source = here.begin(Operation::Create);
         let copied = source.replicate_user(LoginType::CryptoUser, "alice", &mut destination);
         copied.into_result().unwrap();
-        assert_eq!(log.read(&there.state).unwrap(), []);
+        assert_eq!(log.read(there.state()).unwrap(), []);
     }
 }

@@ -44,7 +44,7 @@ fn create(session: &mut Session, name: &str, credentials: &Credentials) -> Retur
 }
 
 fn rows(session: &Session) -> Vec<(UserId, Option<NodeId>)> {
-    let rows = session.state.read().user_rows().unwrap();
+    let rows = session.state().read().user_rows().unwrap();
     rows.into_iter().filter(|row| row.id > 6).map(|row| (row.id, row.node)).collect()
 }
 
@@ -108,12 +108,12 @@ fn private_objects_are_deleted_with_their_user_on_the_last_node() {
     let mut request = alice.begin(Operation::Login);
     request.log_in(LoginType::CryptoUser, "alice", "example_pwd").into_result().unwrap();
     request.add_private_object(&[(17, b"note")]).into_result().unwrap();
-    let users = officer[0].state.read().users().unwrap();
+    let users = officer[0].state().read().users().unwrap();
     let id = users.iter().find(|user| user.name == "alice").unwrap().id;
     for (session, is_left) in officer.iter_mut().zip([true, true, false]) {
         let mut request = session.begin(Operation::Delete);
         request.delete_user(LoginType::CryptoUser, "alice").into_result().unwrap();
-        let stored = session.state.read().blob(&format!("private objects of {id}")).unwrap();
+        let stored = session.state().read().blob(&format!("private objects of {id}")).unwrap();
         assert_eq!(stored.is_some(), is_left);
     }
 }

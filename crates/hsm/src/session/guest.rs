@@ -1,0 +1,60 @@
+//! Guest sessions. A standard PKCS#11 token lets a program create and use session keys without
+//! logging in, as long as they aren't marked private.
+
+use std::sync::Arc;
+
+use rand_core::Rng;
+use zeroize::Zeroizing;
+
+use crate::cluster::handle_plan::HandlePlan;
+use crate::cluster::record_mac::MacKey;
+use crate::cluster::{Cluster, StartError};
+use crate::crypto::seal::{KEY_LENGTH, SealingKey};
+use crate::session::Session;
+use crate::session::audit::AuditSession;
+use crate::session::login::{GUEST, Login};
+use crate::store::{Store, UserRow};
+use crate::types::{Handle, UserType};
+
+/// Guest keys get serial numbers above this one. No cluster has that many keys, so they can keep
+/// their handles when a user takes them over.
+const LAST_SERIAL: u64 = 1 << 39;
+
+impl Cluster {
+    /// Begins a session for session keys without a login. They are in memory, sealed under a random
+    /// key. Of the cluster's token keys, the session sees only public keys that aren't private, and it
+    /// can't change them.
+    ///
+    /// # Errors
+    /// As [`Cluster::session`].
+    pub fn guest_session(self: &Arc<Self>) -> Result<Session, StartError> {
+        let mut session = self.session()?;
+        let mut key: Box<SealingKey> = Box::new(Zeroizing::new([0; KEY_LENGTH]));
+        session.random.fill_bytes(key.as_mut().as_mut());
+        session.public_keys =
+            Some(std::mem::replace(session.stores.state_mut(), Store::in_memory()?));
+        session.audit = AuditSession::default();
+        let change = session.stores.state_mut().change()?;
+        change.put_user(&UserRow {
+            id: GUEST,
+            node: None,
+            name: String::new(),
+            user_type: UserType::CryptoUser.number(),
+            login_failures: 0,
+            memory: 0,
+            passes: 0,
+            salt: Vec::new(),
+            // A placeholder that no password decrypts, so that the row looks like an existing
+            // user's.
+            sealed: vec![0],
+            quorum_key: None,
+            second_factor: false,
+        })?;
+        let mut plan = HandlePlan::new(&[Handle::new(0, LAST_SERIAL)]);
+        plan.take(0);
+        plan.save(&change, &MacKey::new(&key))?;
+        change.commit()?;
+        session.login = Some(Login::new(GUEST, UserType::CryptoUser, String::new(), key));
+        Ok(session)
+    }
+}

@@ -1,0 +1,74 @@
+//! The proof that a user is logged in. Operations reach the login only through this module, which
+//! returns 0xa0 if there is none.
+
+use crate::crypto::random::Random;
+use crate::crypto::signing_key::SigningKey;
+use crate::session::Session;
+use crate::session::login::Login;
+use crate::session::stores::Stores;
+use crate::store::{Change, Store};
+use crate::types::{Handle, NodeId, Outcome, ReturnCode};
+
+/// The parts of a logged-in session that a write needs, borrowed together.
+pub(crate) struct LoggedIn<'s> {
+    pub login: &'s mut Login,
+    pub stores: &'s mut Stores,
+    pub random: &'s mut Random,
+}
+
+/// A transaction on the cluster's state, in which the logged-in user is known to exist.
+pub(crate) struct UserChange<'s> {
+    pub change: Change<'s>,
+    pub login: &'s Login,
+    pub random: &'s mut Random,
+}
+
+fn require<T>(login: Option<T>) -> Outcome<T> {
+    Ok(login.ok_or(ReturnCode::NOT_LOGGED_IN)?)
+}
+
+impl Session {
+    /// The current login. Unlike `Admitted::login`, this doesn't check that the user still exists.
+    pub(crate) fn login(&self) -> Outcome<&Login> {
+        require(self.login.as_ref())
+    }
+
+    /// Like [`Session::login`], for use between requests, when a fault may have ended the login
+    /// without the session noticing yet.
+    pub(super) fn login_unless_lost(&self) -> Outcome<&Login> {
+        require(self.login.as_ref().filter(|_| !self.is_lost()))
+    }
+
+    /// Like [`Session::login`], for an operation that writes.
+    pub(crate) fn logged_in(&mut self) -> Outcome<LoggedIn<'_>> {
+        let Self { login, stores, random, .. } = self;
+        Ok(LoggedIn { login: require(login.as_mut())?, stores, random })
+    }
+
+    /// The login, the cluster's state and the random generator, for a write that needs no login.
+    pub(crate) fn with_optional_login(&mut self) -> (Option<&Login>, &mut Store, &mut Random) {
+        (self.login.as_ref(), self.stores.state_mut(), &mut self.random)
+    }
+
+    /// Begins a transaction and rechecks the user, who may have been deleted from `node` since the
+    /// request began.
+    pub(crate) fn change_as_user(&mut self, node: NodeId) -> Outcome<UserChange<'_>> {
+        let LoggedIn { login, stores, random } = self.logged_in()?;
+        stores.state().prefetch(&[login.query(node)]);
+        let change = stores.state_mut().change()?;
+        login.check(&change.read(), node)?;
+        Ok(UserChange { change, login, random })
+    }
+
+    /// Parses the PKCS#8 `private_key`, or reuses the cached result. Also returns the random
+    /// generator, so that the caller can borrow both.
+    pub(crate) fn signing_key(
+        &mut self,
+        handle: Handle,
+        private_key: &[u8],
+    ) -> Outcome<(&SigningKey, &mut Random)> {
+        let engine = self.engine();
+        let LoggedIn { login, random, .. } = self.logged_in()?;
+        Ok((login.signing_keys.open(handle, private_key, engine)?, random))
+    }
+}

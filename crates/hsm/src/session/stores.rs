@@ -1,0 +1,47 @@
+//! A session's two stores, and the order in which they are locked.
+
+use crate::store::{Change, Store};
+use crate::types::Outcome;
+
+/// The cluster's state and a session's own keys.
+///
+/// Threads can share both, so they would deadlock if they locked them in different orders. A lock
+/// on either store borrows this whole value, which leaves [`Stores::transact`] as the only way to
+/// hold both.
+pub(crate) struct Stores {
+    state: Store,
+    session_keys: Store,
+}
+
+impl Stores {
+    pub fn new(state: Store, session_keys: Store) -> Self {
+        Self { state, session_keys }
+    }
+
+    /// The cluster's state.
+    pub fn state(&self) -> &Store {
+        &self.state
+    }
+
+    pub fn state_mut(&mut self) -> &mut Store {
+        &mut self.state
+    }
+
+    /// The keys that end with the session. They are never written to disk.
+    pub fn session_keys(&self) -> &Store {
+        &self.session_keys
+    }
+
+    pub fn session_keys_mut(&mut self) -> &mut Store {
+        &mut self.session_keys
+    }
+
+    /// Locks the state and runs `body`, which may then lock the session keys. It is retried as in
+    /// [`Store::transact`].
+    pub fn transact<T>(
+        &mut self,
+        mut body: impl FnMut(Change<'_>, &mut Store) -> Outcome<T>,
+    ) -> Outcome<T> {
+        self.state.transact(|change| body(change, &mut self.session_keys))
+    }
+}
