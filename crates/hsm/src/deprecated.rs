@@ -12,7 +12,7 @@ impl Session {
     /// Allows new keys to have the same id as another key.
     #[deprecated(note = "use `set_client`")]
     pub fn allow_same_ids(&mut self) {
-        self.allows_same_ids = true;
+        self.set_allows_same_ids(true);
     }
 }
 

@@ -20,6 +20,12 @@ use crate::types::{Handle, UserType};
 /// their handles when a user takes them over.
 const LAST_SERIAL: u64 = 1 << 39;
 
+impl Session {
+    pub(crate) fn is_guest(&self) -> bool {
+        self.public_keys.is_some()
+    }
+}
+
 impl Cluster {
     /// Begins a session for session keys without a login. They are in memory, sealed under a random
     /// key. Of the cluster's token keys, the session sees only public keys that aren't private, and it

@@ -16,6 +16,7 @@ mod pending_event;
 pub(crate) mod permit;
 mod progress;
 pub(crate) mod public_keys;
+mod reserve;
 mod signing_keys;
 pub(crate) mod stores;
 pub(crate) mod tokens;
@@ -34,13 +35,14 @@ use crate::crypto::engine::Engine;
 use crate::crypto::random::{self, Random};
 use crate::store::{self, Store};
 use crate::types::{
-    Answer, ClientSdk, Clock, FipsState, Handle, HsmType, Milliseconds, NodeId, ReturnCode, Status,
+    Answer, ClientSdk, Clock, FipsState, HsmType, Milliseconds, NodeId, ReturnCode, Status,
     UserType,
 };
 use audit::AuditSession;
 use cache::ReadCache;
 use login::Login;
 use loss::LossCount;
+use reserve::Reserve;
 use stores::Stores;
 
 pub use admitted::Admitted;
@@ -51,41 +53,26 @@ pub use progress::ProgressHook;
 /// A user's connection to a cluster. Several sessions of one cluster may run on different threads,
 /// and see each other's changes at once.
 pub struct Session {
-    pub(crate) cluster: Arc<Cluster>,
+    cluster: Arc<Cluster>,
     stores: Stores,
     /// A guest's connection to the cluster's state, which is used only to read public keys.
-    pub(crate) public_keys: Option<Store>,
-    pub(crate) random: Random,
+    public_keys: Option<Store>,
+    random: Random,
     login: Option<Login>,
     /// The node that the session uses until it stops responding.
     node: NodeId,
     /// Whether the session keeps its node even if that is down.
     is_pinned: bool,
     /// The client SDK, on which some validation rules depend.
-    pub(crate) client: ClientSdk,
-    /// Whether a new key may have the same id as another one.
-    pub(crate) allows_same_ids: bool,
-    pub(crate) reserve: Reserve,
+    client: ClientSdk,
+    /// Whether a new key may have the ID of another one.
+    allows_same_ids: bool,
+    reserve: Reserve,
     /// How long the client keeps retrying a busy HSM.
-    pub(crate) retry_limit: Milliseconds,
+    retry_limit: Milliseconds,
     progress: Option<ProgressHook>,
-    pub(crate) audit: AuditSession,
+    audit: AuditSession,
     losses: LossCount,
-}
-
-/// Preallocated handles for session keys.
-#[derive(Default)]
-pub(crate) struct Reserve {
-    /// How many handles to allocate at a time.
-    pub size: u64,
-    pub handles: Vec<Handle>,
-}
-
-impl Reserve {
-    /// Takes the next handles. `None` if there are too few.
-    pub fn take(&mut self, count: usize) -> Option<Vec<Handle>> {
-        (count <= self.handles.len()).then(|| self.handles.drain(..count).collect())
-    }
 }
 
 impl Cluster {
@@ -193,13 +180,7 @@ impl Session {
     /// Sets the client software of the session. The default is the SDK 3 tools.
     pub fn set_client(&mut self, client: ClientSdk) {
         self.client = client;
-        self.allows_same_ids = client == ClientSdk::Five;
-    }
-
-    /// Allocates session key handles in batches of `count`, so that creating a session key rarely
-    /// waits for the state's lock. Leftover handles are never used.
-    pub fn reserve_handles(&mut self, count: u64) {
-        self.reserve.size = count;
+        self.set_allows_same_ids(client == ClientSdk::Five);
     }
 
     /// Sets how long the client retries a busy HSM (0xbb) before it gives up. By default, it
@@ -250,6 +231,22 @@ impl Session {
 
     pub(crate) fn session_keys(&self) -> &Store {
         self.stores.session_keys()
+    }
+
+    pub(crate) fn random(&mut self) -> &mut Random {
+        &mut self.random
+    }
+
+    pub(crate) fn client(&self) -> ClientSdk {
+        self.client
+    }
+
+    pub(crate) fn allows_same_ids(&self) -> bool {
+        self.allows_same_ids
+    }
+
+    pub(crate) fn set_allows_same_ids(&mut self, is_allowed: bool) {
+        self.allows_same_ids = is_allowed;
     }
 
     /// The read cache, cleared first if the state has changed. `None` if nobody is logged in, or
@@ -333,7 +330,7 @@ mod tests {
     use crate::cluster::settings::Settings;
     use crate::operations::search::find_key::FindKey;
     use crate::test_support::{cluster_with, logged_in};
-    use crate::types::{Class, KeyTemplate, KeyType};
+    use crate::types::{Class, Handle, KeyTemplate, KeyType};
 
     const KEYS: usize = 25;
 

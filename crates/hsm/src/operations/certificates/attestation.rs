@@ -59,7 +59,7 @@ impl Admitted<'_> {
         let key = self.identity_key(Holder::Cluster)?;
         let hash = HashScheme::Pkcs1.hash(Hash::Sha256, &[measured, answer].concat());
         let key = self.session.engine().open(&key)?;
-        Ok(key.sign_hash(HashScheme::Pkcs1, &hash, &mut self.session.random)?)
+        Ok(key.sign_hash(HashScheme::Pkcs1, &hash, self.session.random())?)
     }
 }
 

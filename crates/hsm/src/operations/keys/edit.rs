@@ -82,7 +82,7 @@ impl Admitted<'_> {
         check: impl Fn(&View<'_>, &Key) -> Outcome<()>,
     ) -> Outcome<bool> {
         let (handle, node, now) = (before.handle, self.nodes.session_node(), self.nodes.now());
-        let is_unique = !self.session.allows_same_ids;
+        let is_unique = !self.session.allows_same_ids();
         let mut permit = self.permit();
         permit.require(before, Service::ManageKey);
         let LoggedIn { login, stores, random } = self.session.logged_in()?;

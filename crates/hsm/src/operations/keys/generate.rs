@@ -162,7 +162,7 @@ impl Admitted<'_> {
         }
         let owner = self.check_template(private)?;
         let engine = self.session.engine();
-        let random = &mut self.session.random;
+        let random = self.session.random();
         let pair = match kind {
             PairKind::Ec(curve) => engine.generate_ec(curve, random)?,
             PairKind::Rsa { modulus_bits, exponent } => {
@@ -175,7 +175,7 @@ impl Admitted<'_> {
                     (engine.generate_rsa(bits, exponent.into(), &mut random), random)
                 };
                 let (pair, random) = self.session.compute("a new RSA key pair", generate)?;
-                self.session.random = random;
+                *self.session.random() = random;
                 pair?
             }
             PairKind::Dsa { modulus_bits } => PrivateKey::generate_dsa(modulus_bits, random)?,
@@ -200,7 +200,7 @@ impl Admitted<'_> {
         let kind = self.symmetric_kind(key_type)?;
         let owner = self.check_template(template)?;
         let length = usize::try_from(length).unwrap_or(usize::MAX);
-        let bytes = symmetric::generate(kind, length, &mut self.session.random)?;
+        let bytes = symmetric::generate(kind, length, self.session.random())?;
         let check_value = symmetric::check_value(kind, &bytes)?;
         let origin = Origin::Generated;
         self.create_key(new_key::secret(template, owner, origin, key_type, check_value, bytes))

@@ -182,7 +182,7 @@ impl Admitted<'_> {
     /// and not in FIPS mode.
     fn check_curve(&self, key: &PublicKey) -> Outcome<()> {
         let is_edwards = key.curve().is_some_and(Curve::is_edwards);
-        let is_new = self.session.client == ClientSdk::Five && !self.fips_mode();
+        let is_new = self.session.client() == ClientSdk::Five && !self.fips_mode();
         if !(is_edwards && is_new) {
             self.nodes.settings().vendor.check_curve(key)?;
         }
@@ -276,13 +276,13 @@ impl Admitted<'_> {
     fn wrap_transport(&mut self, key: &[u8], plaintext: &[u8]) -> Outcome<Vec<u8>> {
         let parameters = Parameters::default();
         let key = WrappingKey::Aes(key);
-        Ok(wrap::wrap(TRANSPORT, &parameters, key, plaintext, &mut self.session.random)?)
+        Ok(wrap::wrap(TRANSPORT, &parameters, key, plaintext, self.session.random())?)
     }
 
     fn unwrap_transport(&mut self, key: &[u8], wrapped: &[u8]) -> Outcome<Zeroizing<Vec<u8>>> {
         let parameters = Parameters::default();
         let key = WrappingKey::Aes(key);
-        Ok(wrap::unwrap(TRANSPORT, &parameters, key, wrapped, &mut self.session.random)?)
+        Ok(wrap::unwrap(TRANSPORT, &parameters, key, wrapped, self.session.random())?)
     }
 }
 

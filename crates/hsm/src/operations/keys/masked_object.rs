@@ -29,7 +29,7 @@ impl Admitted<'_> {
             permit.require(&open.key, Service::ManageKey);
             hsm.redeem(&mut permit)?;
             let record = record::encode(&open.key, &open.material);
-            let sealed = seal::seal(&masking_key, &record, FORMAT, &mut hsm.session.random)?;
+            let sealed = seal::seal(&masking_key, &record, FORMAT, hsm.session.random())?;
             Ok([FORMAT, &sealed].concat())
         })
     }

@@ -8,7 +8,7 @@ use crate::crypto::random::Random;
 use crate::operations::keys::capacity::check_capacity;
 use crate::session::logged_in::LoggedIn;
 use crate::session::login::Login;
-use crate::session::{Admitted, Session, keys, public_keys, tokens};
+use crate::session::{Admitted, keys, public_keys, tokens};
 use crate::store::{self, Change, KeyRow, Query, Store, View};
 use crate::types::{
     Attribute, ClientSdk, Handle, Key, KeyId, KeyPair, KeyTemplate, MAX_KEYS_OF_TYPE, Milliseconds,
@@ -52,13 +52,13 @@ impl NewKeys {
         let is_first_type = || hsm_type::is_hsm1(&session.state().read());
         // With Client SDK 5, only hsm1.medium rejects duplicate key IDs.
         let has_id = keys.iter().any(|new| new.key.id != KeyId::default());
-        let needs_unique_ids = !session.allows_same_ids || has_id && is_first_type()?;
+        let needs_unique_ids = !session.allows_same_ids() || has_id && is_first_type()?;
         session.login()?;
         if keys.iter().any(|new| needs_hsm2m(&new.key)) && is_first_type()? {
             return Err(Reason::FirstType.into());
         }
         let (node, now, max_keys) = (nodes.session_node(), nodes.now(), nodes.settings().max_keys);
-        let separates_management = session.client == ClientSdk::Five;
+        let separates_management = session.client() == ClientSdk::Five;
         let new = Self { keys, node, now, max_keys, needs_unique_ids, separates_management };
         check_capacity(
             &session.session_keys().read(),
@@ -245,17 +245,12 @@ impl Admitted<'_> {
 
     /// Assigns handles to session keys without locking the state, if that is possible.
     fn handles_without_lock(&mut self, new: &NewKeys) -> Option<Vec<Handle>> {
-        let is_writable = self.session.state().is_writable();
-        let Session { reserve, cluster, .. } = &mut *self.session;
-        reserve.handles.retain(|handle| handle.node() == new.node);
-        let reserved = new.can_use_reserve().then(|| reserve.take(new.keys.len())).flatten();
-        // A read-only state can't record that handles were taken from the plan.
-        let is_unplanned = reserved.is_none() && new.are_session_keys() && !is_writable;
-        if is_unplanned {
-            Some(cluster.unplanned_handles(new.node, new.keys.len()))
-        } else {
-            reserved
+        if !new.are_session_keys() {
+            return None;
         }
+        let (node, count) = (new.node, new.keys.len());
+        let reserved = new.can_use_reserve().then(|| self.session.take_reserved(node, count));
+        reserved.flatten().or_else(|| self.session.unplanned_handles(node, count))
     }
 
     /// Stores session keys that already have handles.
@@ -278,7 +273,7 @@ impl Admitted<'_> {
     /// Locks the state, assigns handles and stores the keys. All handles of a cluster come from one
     /// plan, so even session keys briefly lock the state.
     fn store_in_cluster(&mut self, new: &NewKeys, check: StateCheck<'_>) -> Outcome<Vec<Key>> {
-        let reserve_size = self.session.reserve.size;
+        let reserve_size = self.session.reserve_size();
         let LoggedIn { login, stores, random } = self.session.logged_in()?;
         let mac_key = MacKey::new(&login.cluster_key);
         new.prefetch_plan(stores.state(), login);
@@ -313,7 +308,7 @@ impl Admitted<'_> {
             Ok((keys, reserved))
         })?;
         if let Some(reserved) = reserved {
-            self.session.reserve.handles = reserved;
+            self.session.refill_reserve(reserved);
         }
         self.session.remember_login_check(new.node);
         Ok(keys)
@@ -328,6 +323,7 @@ mod tests {
     use super::*;
     use crate::cluster::fault::Operation;
     use crate::cluster::settings::Settings;
+    use crate::session::Session;
     use crate::test_support::{cluster_with, logged_in};
     use crate::types::{Class, KeyType};
 

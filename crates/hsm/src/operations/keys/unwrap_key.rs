@@ -135,7 +135,7 @@ impl Admitted<'_> {
         let unwrapping = self.unwrapping_key(request.unwrapping_key)?;
         let mut bytes = match scheme {
             Some(scheme) => {
-                let (key, random) = (unwrapping.as_key(), &mut self.session.random);
+                let (key, random) = (unwrapping.as_key(), self.session.random());
                 block_stream::convert_all(
                     scheme,
                     key,
@@ -185,7 +185,7 @@ impl Admitted<'_> {
         wrapped: &[u8],
     ) -> Outcome<Zeroizing<Vec<u8>>> {
         self.check_mechanism(how.mechanism)?;
-        let random = &mut self.session.random;
+        let random = self.session.random();
         Ok(wrap::unwrap(how.mechanism, &how.parameters(), key.as_key(), wrapped, random)?)
     }
 

@@ -60,7 +60,7 @@ impl Admitted<'_> {
                 &parameters,
                 unwrapping.as_key(),
                 &request.wrapped,
-                &mut hsm.session.random,
+                hsm.session.random(),
             )?;
             let bytes = cut(bytes, request.size)?;
             let class = match key_type {

@@ -74,10 +74,10 @@ impl Admitted<'_> {
             let (open, wrapping) = hsm.keys_to_wrap(request.key, request.wrapping_key)?;
             let mut how = request.how.clone();
             let is_given =
-                how.initialization_vector.is_some() && hsm.session.client == ClientSdk::Five;
+                how.initialization_vector.is_some() && hsm.session.client() == ClientSdk::Five;
             let drawn_vector = (how.mechanism == Mechanism::AesGcm && !is_given).then(|| {
                 let mut vector = vec![0; GCM_VECTOR_LENGTH];
-                hsm.session.random.fill_bytes(&mut vector);
+                hsm.session.random().fill_bytes(&mut vector);
                 vector
             });
             if drawn_vector.is_some() {
@@ -93,7 +93,7 @@ impl Admitted<'_> {
             // private key contains its length.
             let is_filled = how.mechanism == Mechanism::NistAesWrapNoPad
                 && open.key.class == Class::Private
-                && hsm.session.client == ClientSdk::Five;
+                && hsm.session.client() == ClientSdk::Five;
             if is_filled {
                 let length = plaintext.len().next_multiple_of(BLOCK_LENGTH);
                 plaintext.resize(length, 0);
@@ -104,7 +104,7 @@ impl Admitted<'_> {
                 &how.parameters(),
                 key,
                 &plaintext,
-                &mut hsm.session.random,
+                hsm.session.random(),
             )?;
             let length = wrapped.len();
             Ok(WrappedKey {
@@ -126,7 +126,7 @@ impl Admitted<'_> {
     ) -> Answer<Vec<u8>> {
         self.announce(Action::Wrap, [key, Handle(0)]);
         let wrapped = self.keys_to_wrap(key, wrapping_key).and_then(|(open, wrapping)| {
-            let random = &mut self.session.random;
+            let random = self.session.random();
             let key = wrapping.as_key();
             Ok(cipher::convert(scheme, key, Direction::Encrypt, &open.material, random)?.to_vec())
         });
@@ -150,7 +150,7 @@ impl Admitted<'_> {
         let wrapped = self.keys_to_wrap(key, wrapping_key).and_then(|(open, wrapping)| {
             let mut padded = Zeroizing::new(vec![0; open.material.len().next_multiple_of(block)]);
             padded[..open.material.len()].copy_from_slice(&open.material);
-            let (key, random) = (wrapping.as_key(), &mut self.session.random);
+            let (key, random) = (wrapping.as_key(), self.session.random());
             Ok(block_stream::convert_all(scheme, key, Direction::Encrypt, &padded, random)?
                 .to_vec())
         });

@@ -131,7 +131,7 @@ impl Admitted<'_> {
 
     fn change_m_value(&mut self, subject: QuorumSubject, m_value: u8) -> Outcome<()> {
         self.officer()?;
-        let allowed = self.session.client.officers_m_values();
+        let allowed = self.session.client().officers_m_values();
         if !allowed.contains(&m_value) || !SUBJECTS.contains(&subject) {
             return Err(ReturnCode::INVALID_PARAMETERS.into());
         }

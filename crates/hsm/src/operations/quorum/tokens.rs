@@ -312,7 +312,7 @@ impl Admitted<'_> {
             return officers_quorum(&view, &login.cluster_key, (service, key));
         }
         let key = self.open_key(key)?.key;
-        let m_value = self.session.client.m_value(&key, service);
+        let m_value = self.session.client().m_value(&key, service);
         Ok(Quorum { m_value, users: users_of(&key), approver: UserType::CryptoUser })
     }
 }

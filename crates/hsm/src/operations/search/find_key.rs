@@ -226,7 +226,7 @@ impl Admitted<'_> {
         let login = self.session.login()?;
         let search = self.search(request, hidden, login);
         // The stores can't count keys that are missing on some nodes, or that a guest can't open.
-        let stores_can_count = self.nodes.hold_everything() && self.session.public_keys.is_none();
+        let stores_can_count = self.nodes.hold_everything() && !self.session.is_guest();
         let limit = limit.filter(|_| stores_can_count);
         let (wants_session_keys, wants_token_keys) =
             (request.session != Some(false), request.session != Some(true));
@@ -271,7 +271,7 @@ impl Admitted<'_> {
         let check_value = request.check_value.as_ref();
         let others = request.shared_with.iter().copied().filter(|other| *other != login.user);
         // The SDK 3 tools don't support ML-DSA.
-        let ml_dsa = (self.session.client == ClientSdk::Three).then_some(ML_DSA);
+        let ml_dsa = (self.session.client() == ClientSdk::Three).then_some(ML_DSA);
         KeySearch {
             filter: KeyFilter {
                 visible_to: (!is_officer).then(|| visible_to(login.user)),

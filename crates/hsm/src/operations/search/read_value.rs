@@ -40,7 +40,7 @@ impl Admitted<'_> {
                 return Err(ReturnCode::USE_NOT_PERMITTED.into());
             }
             let mut permit = hsm.permit();
-            permit.require(&open.key, hsm.session.client.wrapping_service(&open.key));
+            permit.require(&open.key, hsm.session.client().wrapping_service(&open.key));
             hsm.redeem(&mut permit)?;
             Ok(open.material)
         })

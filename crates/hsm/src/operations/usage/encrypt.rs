@@ -126,7 +126,7 @@ impl Admitted<'_> {
         let encrypted = self.key_of(encryption).and_then(|open| match &mut encryption.state {
             CipherState::Parts(stream) => Ok(stream.update(part)?),
             CipherState::Gcm(stream) => {
-                Ok(stream.update(cipher_key(&open)?, part, &mut self.session.random)?)
+                Ok(stream.update(cipher_key(&open)?, part, self.session.random())?)
             }
             CipherState::Whole(_) => Err(ReturnCode::ARGUMENTS_BAD.into()),
         });
@@ -150,14 +150,14 @@ impl Admitted<'_> {
                     Ok(all)
                 }
                 CipherState::Gcm(stream) => {
-                    Ok(stream.finish(cipher_key(&open)?, part, &mut self.session.random)?)
+                    Ok(stream.finish(cipher_key(&open)?, part, self.session.random())?)
                 }
                 CipherState::Whole(CipherScheme::RsaPkcs1) if self.refuses_legacy() => {
                     let reason = Reason::fips_mode(PKCS1).to_string();
                     Err(Refusal::explained(ReturnCode::UNWRAP_FAILED, reason))
                 }
                 CipherState::Whole(scheme) => {
-                    let (key, random) = (cipher_key(&open)?, &mut self.session.random);
+                    let (key, random) = (cipher_key(&open)?, self.session.random());
                     Ok(cipher::convert(&scheme, key, encryption.direction, part, random)?)
                 }
             }

@@ -49,7 +49,7 @@ impl Admitted<'_> {
             hsm.redeem(&mut permit)?;
             let parameters = Parameters { initialization_vector: vector, ..Parameters::default() };
             let key = WrappingKey::Aes(&open.material);
-            let (mechanism, random) = (Mechanism::AesKeyWrapPadPkcs5, &mut hsm.session.random);
+            let (mechanism, random) = (Mechanism::AesKeyWrapPadPkcs5, hsm.session.random());
             Ok(match direction {
                 HostWrap::Wrap => wrap::wrap(mechanism, &parameters, key, bytes, random)?.into(),
                 HostWrap::Unwrap => wrap::unwrap(mechanism, &parameters, key, bytes, random)?,

@@ -82,7 +82,7 @@ impl SignatureScheme {
                 key.sign_block(data, random)?
             }
             Self::Message(scheme) => match open.key.parameter_set() {
-                Some(set) => set.sign(&open.material, scheme.message(data), &mut session.random)?,
+                Some(set) => set.sign(&open.material, scheme.message(data), session.random())?,
                 None => ed25519::sign(&PrivateKey::scalar(&open.material)?.1, data)?,
             },
             Self::Mac(scheme) => scheme.code(&open.material, data)?,

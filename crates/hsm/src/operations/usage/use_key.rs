@@ -34,7 +34,7 @@ impl Admitted<'_> {
     /// Whether FIPS mode refuses Triple DES and wrapping with PKCS#1 v1.5 padding, as on AWS since
     /// 2024. Clients of older clusters may still use them.
     pub(crate) fn refuses_legacy(&self) -> bool {
-        let is_current = self.session.client == ClientSdk::Five
+        let is_current = self.session.client() == ClientSdk::Five
             || self.nodes.settings().firmware == Firmware::Later;
         self.fips_mode() && is_current
     }
@@ -55,7 +55,9 @@ impl Admitted<'_> {
             self.check_strength(&open.key, &open.material)?;
         }
         let service = match attribute {
-            Attribute::Wrap | Attribute::Unwrap => self.session.client.wrapping_service(&open.key),
+            Attribute::Wrap | Attribute::Unwrap => {
+                self.session.client().wrapping_service(&open.key)
+            }
             _ => Service::UseKey,
         };
         permit.require(&open.key, service);
@@ -86,7 +88,7 @@ impl Admitted<'_> {
                 return Err(Reason::OtherAttributes(wrapping_key).into());
             }
         }
-        permit.require(&open.key, self.session.client.wrapping_service(&open.key));
+        permit.require(&open.key, self.session.client().wrapping_service(&open.key));
         Ok(open)
     }
 
@@ -113,7 +115,7 @@ impl Admitted<'_> {
         }
         // Require the wrapping service's approvals, whichever attribute permits the use.
         let open = self.key_for(handle, attribute, &mut self.permit())?;
-        permit.require(&open.key, self.session.client.wrapping_service(&open.key));
+        permit.require(&open.key, self.session.client().wrapping_service(&open.key));
         if open.key.key_type != KeyType::Aes {
             return Err(Refusal::arguments(format!("{handle} is not an AES key")));
         }

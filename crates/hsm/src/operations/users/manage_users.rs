@@ -62,12 +62,12 @@ impl Session {
         second_factor: Option<QuorumKey>,
     ) -> Answer<Credentials> {
         let hash = |session: &mut Self| {
-            let allowed = session.client.shortest_password()..=*PASSWORD_LENGTH.end();
+            let allowed = session.client().shortest_password()..=*PASSWORD_LENGTH.end();
             if !allowed.contains(&password.len()) {
                 return Err(ReturnCode::INVALID_PASSWORD.into());
             }
             let cost = set_up::cost(password, session.state().is_on_disk());
-            let password = HashedPassword::hash(password, cost, &mut session.random)
+            let password = HashedPassword::hash(password, cost, session.random())
                 .map_err(users::unhashable)?;
             Ok(Credentials {
                 password,

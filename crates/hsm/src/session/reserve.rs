@@ -1,0 +1,41 @@
+//! Handles that a session can give to its session keys without locking the cluster's state.
+
+use crate::session::Session;
+use crate::types::{Handle, NodeId};
+
+/// Preallocated handles for session keys.
+#[derive(Default)]
+pub(super) struct Reserve {
+    /// How many handles to allocate at a time.
+    pub size: u64,
+    handles: Vec<Handle>,
+}
+
+impl Session {
+    /// Allocates session key handles in batches of `count`, so that creating a session key rarely
+    /// waits for the state's lock. Leftover handles are never used.
+    pub fn reserve_handles(&mut self, count: u64) {
+        self.reserve.size = count;
+    }
+
+    pub(crate) fn reserve_size(&self) -> u64 {
+        self.reserve.size
+    }
+
+    /// Replaces the preallocated handles with a new batch.
+    pub(crate) fn refill_reserve(&mut self, handles: Vec<Handle>) {
+        self.reserve.handles = handles;
+    }
+
+    /// Takes `count` preallocated handles of `node`. `None` if there are too few.
+    pub(crate) fn take_reserved(&mut self, node: NodeId, count: usize) -> Option<Vec<Handle>> {
+        let handles = &mut self.reserve.handles;
+        handles.retain(|handle| handle.node() == node);
+        (count <= handles.len()).then(|| handles.drain(..count).collect())
+    }
+
+    /// Handles for session keys if the state is read-only, and so can't record that any were taken.
+    pub(crate) fn unplanned_handles(&self, node: NodeId, count: usize) -> Option<Vec<Handle>> {
+        (!self.state().is_writable()).then(|| self.cluster.unplanned_handles(node, count))
+    }
+}
