@@ -68,7 +68,7 @@ impl Program {
         let state = Box::leak(Box::new(tempfile::tempdir().unwrap()));
         let settings = state.path().join("cluster.toml");
         std::fs::write(&settings, "fips_mode = false\n").unwrap();
-        // SAFETY: no other thread is running.
+        // SAFETY: no other thread uses the environment.
         unsafe {
             std::env::set_var("KMU_STATE", state.path().join("state"));
             std::env::set_var("KMU_CLUSTER", settings);
@@ -107,7 +107,7 @@ fn keys(library: Library, session: CK_SESSION_HANDLE) -> Vec<CK_OBJECT_HANDLE> {
     for kind in [CKM_AES_KEY_GEN, CKM_GENERIC_SECRET_KEY_GEN] {
         let mut how = CK_MECHANISM { mechanism: kind, ..CK_MECHANISM::default() };
         let (mut template, mut key) = (attributes(&secret), 0);
-        // Generic secrets only sign.
+        // Generic secrets only sign and verify, so pass just the length and those attributes.
         let from = if kind == CKM_AES_KEY_GEN {
             0
         } else {

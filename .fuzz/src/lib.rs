@@ -1,4 +1,4 @@
-//! The entry points of the fuzz targets. `tests/trust/fuzz_seeds.rs` also calls them with mutated
+//! The entry points of most fuzz targets. `tests/trust/fuzz_seeds.rs` also calls them with mutated
 //! seeds on every test run. No input may make them panic, hang, exhaust memory or write outside
 //! their scratch files.
 
@@ -37,7 +37,7 @@ use kmu_hsm::{
 };
 use zeroize::Zeroizing;
 
-/// The options of every new key.
+/// The default options for new keys: an extractable session key.
 fn options() -> KeyOptions {
     KeyOptions {
         label: Label::default(),

@@ -28,7 +28,8 @@ const LOGIN: &str = "loginHSM -u CU -s example_user -p example_pwd";
 /// How long to repeat an operation for one measurement.
 const TIME: Duration = Duration::from_millis(200);
 
-/// The commands of the scripts, each with a number of repetitions that fits into the default cluster.
+/// The commands of the scripts, each with a number of repetitions that fits into the default
+/// cluster.
 const BULK: [(&str, usize); 2] =
     [("genECCKeyPair -i 2 -l x", 1_600), ("genSymKey -t 31 -s 32 -l x", 16_000)];
 
@@ -120,7 +121,7 @@ fn openssl_rates(algorithm: &str) -> Option<[f64; 2]> {
         .output()
         .ok()?;
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
-    // RSA or ECDSA.
+    // `+F2:` marks the results for RSA, and `+F4:` those for ECDSA.
     let line = text.lines().find(|line| line.starts_with("+F2:") || line.starts_with("+F4:"))?;
     // Index, bits, signatures per second, verifications per second.
     let rates: Vec<f64> =
@@ -219,6 +220,7 @@ fn bulk(runs: usize) {
                 let mut command = Command::new(&*KMU);
                 command.args(location).arg("--strict");
                 command.stdin(std::fs::File::open(&script).unwrap()).stdout(Stdio::null());
+                // The directory only exists after a run that used it.
                 let _ = std::fs::remove_dir_all(&state);
                 count as f64 / time(|| assert!(command.status().unwrap().success())).as_secs_f64()
             });

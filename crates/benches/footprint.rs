@@ -30,7 +30,7 @@ fn main() {
     println!("{:<24}{size:>8.1} MiB", "the program's file");
 }
 
-/// Milliseconds to the first prompt, and the MiB that are resident there.
+/// Milliseconds to the first prompt, and the resident memory at that point in MiB.
 fn measure(program: &str, arguments: &[&str]) -> (f64, f64) {
     let start = Instant::now();
     let mut child = Command::new(program)

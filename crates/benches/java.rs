@@ -1,8 +1,8 @@
 //! Compares Java signing rates of the CloudHSM provider on kmu with SunPKCS11 on kmu and on
 //! SoftHSM2: `cargo bench --profile dist -p kmu-benches --bench java`.
 //!
-//! It needs `java`, and `cargo build --profile dist --workspace` before it. Nothing is asserted: machines
-//! differ. `KMU_COMPARE_RUNS` sets the number of measurements for each figure (5).
+//! It needs `java`. Run `cargo build --profile dist --workspace` first. Nothing is asserted,
+//! because machines differ. `KMU_COMPARE_RUNS` sets the number of measurements for each figure (5).
 #![allow(missing_docs, clippy::unwrap_used, clippy::expect_used)]
 
 use std::path::Path;

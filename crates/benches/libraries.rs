@@ -178,7 +178,7 @@ fn arguments(reserved: &str) -> CInitializeArgs {
 fn load(file: &str, reserved: &str) -> (Pkcs11, Slot) {
     let library = Pkcs11::new(file).unwrap();
     library.initialize(arguments(reserved)).unwrap();
-    // The keys of NSS are in its second slot.
+    // NSS stores keys in its second slot.
     let slots = library.get_slots_with_token().unwrap();
     let slot = if reserved.is_empty() { slots[0] } else { slots[1] };
     (library, slot)

@@ -42,7 +42,7 @@ fn milliseconds(cluster: &FullCluster, case: Case, clock: &dyn Fn() -> f64) -> f
     let fastest = |commands| {
         let seconds = |_| {
             let start = clock();
-            // SAFETY: this program has one thread.
+            // SAFETY: no other thread uses the environment.
             unsafe { cluster.run(case, commands) };
             clock() - start
         };

@@ -51,7 +51,7 @@ expect eof
 /// Draws all pictures with this kmu, and returns their paths and contents.
 ///
 /// # Errors
-/// If `expect` doesn't run.
+/// If a temporary directory can't be created, or `expect` can't be started.
 pub fn draw(kmu: &Path) -> io::Result<Vec<(PathBuf, String)>> {
     let images = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/images");
     let draw = |(file, title, script)| Ok((images.join(file), svg(title, &run(kmu, script)?)));
@@ -73,7 +73,7 @@ fn run(kmu: &Path, script: &str) -> io::Result<Vec<u8>> {
     Ok(output.stdout)
 }
 
-/// Draws a terminal after these bytes, as an SVG for light and dark pages.
+/// Renders the screen that results from `printed` as an SVG with a light and a dark theme.
 fn svg(title: &str, printed: &[u8]) -> String {
     let mut terminal = vt100::Parser::new(ROWS, COLUMNS, 0);
     terminal.process(printed);
@@ -89,6 +89,7 @@ fn svg(title: &str, printed: &[u8]) -> String {
     for (line, row) in rows[first..end].iter().enumerate().filter(|(_, row)| !is_empty(row)) {
         let y = line * 18 + 28;
         let spans = spans(row, color(screen, first + line));
+        // Writing to a `String` can't fail.
         let _ = writeln!(text, "<text x=\"16\" y=\"{y}\">{spans}</text>");
     }
     format!(
@@ -140,6 +141,7 @@ fn spans(row: &str, color: Option<(usize, &str)>) -> String {
     let mut spans = escape(prompt);
     for (class, part) in [("typed", typed), (class, colored)] {
         if !part.is_empty() {
+            // Writing to a `String` can't fail.
             let _ = write!(spans, "<tspan class=\"{class}\">{}</tspan>", escape(part));
         }
     }
@@ -151,7 +153,7 @@ fn escape(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace(' ', "\u{a0}")
 }
 
-/// Redraws the pictures with the kmu that was built last.
+/// Redraws the pictures with the kmu that was built with the same Cargo profile.
 #[allow(dead_code, reason = "the test uses the rest of this file")]
 fn main() -> io::Result<()> {
     let kmu = std::env::current_exe()?.with_file_name("../kmu");

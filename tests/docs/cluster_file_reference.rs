@@ -83,7 +83,7 @@ fn documented_keys_match_the_parser() {
     assert_eq!(known("").len(), 16);
 }
 
-/// The cluster that a file describes, as text without passwords.
+/// Formats a file's main settings for comparison. Passwords are left out.
 fn described(text: &str) -> String {
     let settings = read(text).unwrap_or_else(|reason| panic!("{text}: {reason}"));
     let Settings { nodes, session_node, fips_mode, users, first_handles, max_keys, .. } = settings;

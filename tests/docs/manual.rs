@@ -46,7 +46,7 @@ fn the_manual_page_has_every_option_and_every_command() {
     }
 }
 
-/// Packages contain the page as a file.
+/// Packages ship `packaging/kmu.1`, a committed copy of the page.
 #[test]
 fn packaged_man_page_is_up_to_date() {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/packaging/kmu.1");
@@ -56,7 +56,7 @@ fn packaged_man_page_is_up_to_date() {
     assert!(std::fs::read_to_string(file).unwrap() == page, "{file} is old: {advice}");
 }
 
-/// Runs a program that must print nothing.
+/// Runs a program that must succeed and print nothing.
 fn check(scratch: &Scratch, program: &str, arguments: &[&str]) {
     let mut command = Command::new(program);
     let output = command.args(arguments).env("HOME", scratch.path("")).output().unwrap();

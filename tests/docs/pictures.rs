@@ -1,4 +1,4 @@
-//! Checks that the screenshot in the README matches kmu's output.
+//! Checks that the screenshots in docs/images match kmu's output.
 
 use std::path::Path;
 

@@ -8,7 +8,7 @@ use crate::support::{LOGIN, Scratch, openssl};
 const ALL: &str = "getCert -f 1 -s 1\ngetCert -f 2 -s 2\ngetCert -f 4 -s 4\n\
                    getCert -f 8 -s 8\ngetCert -f 16 -s 16";
 
-/// Whether openssl verifies a certificate with a trusted root.
+/// True if `openssl` verifies `certificate` against `root`, with `between` as an intermediate.
 fn verifies(scratch: &Scratch, root: &str, between: Option<&str>, certificate: &str) -> bool {
     let mut command = Command::new("openssl");
     command.current_dir(scratch.path("")).args(["verify", "-x509_strict", "-CAfile", root]);

@@ -4,8 +4,9 @@ use std::path::Path;
 
 use super::web_servers::Machine;
 
-/// A rule that every front end enforces. With the cluster file `cluster`, the commands must fail
-/// with `reason` in their output. With the cluster file `free`, if any, they must succeed.
+/// A rule, with a command for each front end that is checked. With the cluster file `cluster`, the
+/// commands must fail with `reason` in their output. With the cluster file `free`, if any, they
+/// must succeed.
 struct Rule {
     cluster: &'static str,
     reason: &'static str,
@@ -64,7 +65,8 @@ const RULES: [Rule; 6] = [
         ],
         free: None,
     },
-    // FIPS mode requires new secrets to have 112 bits. `measured/answers.toml` covers PKCS#11.
+    // FIPS mode requires new secrets to have at least 112 bits. `measured/answers.toml` covers
+    // PKCS#11.
     Rule {
         cluster: "",
         reason: "14 bytes or more",

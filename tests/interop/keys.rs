@@ -5,11 +5,10 @@ use kmu_hsm::crypto::curve::CURVES;
 use crate::support::{Scratch, openssl};
 use crate::{bytes, session};
 
-/// The DSA and RSA key sizes. OpenSSL is slow to generate the larger ones.
 const DSA_BITS: [&str; 3] = ["1024", "2048", "3072"];
 const RSA_BITS: [&str; 4] = ["1024", "2048", "3072", "4096"];
 
-/// A format of keys: its name, and openssl's arguments for it between `-in` and `-out`.
+/// A key format: its name, and the `openssl` arguments that convert a key to it.
 type Form = (&'static str, &'static [&'static str]);
 
 const PRIVATE_FORMS: [Form; 1] = [("pkcs8", &["pkcs8", "-topk8", "-nocrypt"])];

@@ -7,7 +7,7 @@ use kmu_hsm::crypto::signature::{Hash, MECHANISMS, Mechanism, Scheme};
 use crate::support::{Scratch, openssl};
 use crate::{bytes, session};
 
-/// The command and options of openssl for a mechanism.
+/// The `openssl dgst` arguments for a mechanism.
 fn digest(mechanism: &Mechanism) -> Vec<&'static str> {
     let hash = match mechanism.hash {
         Hash::Sha1 => "-sha1",
@@ -35,7 +35,7 @@ pub fn ecdsa() -> usize {
     both_ways(&scratch, &names, make, |_, mechanism| mechanism.scheme == Scheme::Ecdsa)
 }
 
-/// Both paddings with moduli of four lengths.
+/// PKCS#1 v1.5 and PSS with four key sizes.
 pub fn rsa() -> usize {
     let scratch = Scratch::new();
     let make = |bits: &str, file: &str| {

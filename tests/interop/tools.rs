@@ -14,7 +14,7 @@ pub const DES3_KEY: &[u8; 24] = b"first 8 second 8third 8.";
 /// Additional data of the GCM mechanisms.
 pub const ADDITIONAL_DATA: &[u8] = b"twenty bytes of data";
 
-/// The wrapping AES key of this length.
+/// The AES wrapping key of `length` bytes.
 pub fn aes_key(length: usize) -> Vec<u8> {
     (0..length).map(|at| (at * 11 + 0x40) as u8).collect()
 }
@@ -28,7 +28,7 @@ pub enum Tool {
     Rfc5649 { key: usize },
     /// OAEP with a hash.
     Oaep { bits: &'static str, hash: &'static str },
-    /// OAEP of a new AES key of this length, and RFC 5649.
+    /// RFC 5649 under a temporary AES key of `fresh` bytes, which is wrapped with OAEP.
     RsaAes { bits: &'static str, hash: &'static str, fresh: usize },
     /// PKCS#1 v1.5.
     Pkcs1 { bits: &'static str },
@@ -100,7 +100,7 @@ fn unpadded(mut plaintext: Vec<u8>) -> Vec<u8> {
     plaintext
 }
 
-/// TW of SP 800-38F: algorithm 5 with the shifting registers of its text.
+/// TKW-AE (SP 800-38F section 7), implemented with shifting registers as in the standard.
 fn tkw(scratch: &Scratch, plaintext: &[u8]) -> Vec<u8> {
     let key = digits(DES3_KEY);
     let mut registers: Vec<_> = plaintext.chunks(4).map(<[u8]>::to_vec).collect();
@@ -146,7 +146,7 @@ fn gcm(
         let hash = ghash(hash_key, &[additional_data, ciphertext, &lengths]);
         std::array::from_fn(|at| hash[at] ^ mask[at])
     };
-    // OpenSSL's own GCM confirms the tag.
+    // Check the `tag` closure against OpenSSL's GMAC, with the input as additional data.
     let cipher = format!("AES-{}-GCM", 8 * key.len());
     let (key_option, vector_option) =
         (format!("hexkey:{}", digits(key)), format!("hexiv:{}", digits(vector)));

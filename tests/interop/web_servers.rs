@@ -187,7 +187,7 @@ fn the_engine_logs_in_again_after_a_lost_session() {
 /// a cleared environment.
 #[test]
 #[ignore = "needs nginx and libengine-pkcs11-openssl, as_root"]
-fn workers_of_another_user_sign_as_root() {
+fn unprivileged_workers_sign_when_nginx_is_started_as_root() {
     let machine = Machine::new();
     machine.shell("touch faults; chmod 755 .; install -d -o www-data -m 700 state");
     machine.make_ec("prime256v1");

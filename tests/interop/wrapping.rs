@@ -5,7 +5,8 @@ use crate::support::{Scratch, openssl};
 use crate::tools::{ADDITIONAL_DATA, DES3_KEY, Tool, aes_key};
 use crate::{bytes, session};
 
-/// The wrapping keys, in import order, starting at handle 6.
+/// The sizes of the AES wrapping keys, which get handles 6 to 8. The Triple DES key and the RSA
+/// pairs follow.
 const AES_LENGTHS: [usize; 3] = [16, 24, 32];
 const RSA_BITS: [&str; 2] = ["2048", "4096"];
 const DES3: usize = 9;
@@ -69,7 +70,8 @@ fn methods() -> Vec<Method> {
 }
 
 /// True if the mechanism can wrap `length` bytes. For RSA, they must fit in one block (RFC 8017
-/// sections 7.1.1 and 7.2.1).
+/// sections 7.1.1 and 7.2.1). TKW is limited to short keys, because each of its steps runs
+/// `openssl`.
 fn holds(tool: Tool, length: usize) -> bool {
     let modulus = |bits: &str| bits.parse::<usize>().unwrap() / 8;
     match tool {

@@ -65,7 +65,7 @@ impl Steps {
         let (library, session) = (self.loaded, self.session);
         let words: Vec<_> = step.split(' ').collect();
         let (verb, words) = (words[0], &words[1..]);
-        // The first key wraps and unwraps. The last one does everything else.
+        // The first key is the wrapping and unwrapping key. Everything else uses the last key.
         let first = self.keys.first().copied().unwrap_or_default();
         let last = self.keys.last().copied().unwrap_or_default();
         let mechanism = || self.mechanism(words[0]);
@@ -296,7 +296,7 @@ impl Steps {
         };
         let label = if has("label") || has("pointer") { address(b"label".to_vec()) } else { 0 };
         let oaep = vec![hash, mask, CKZ_DATA_SPECIFIED, label, if has("label") { 5 } else { 0 }];
-        // All fields of these structs are pointer-sized.
+        // Build each parameter from `CK_ULONG`s, which have the size of a pointer.
         let parameter: Vec<CK_ULONG> = match name {
             "AES_CBC" | "AES_CBC_PAD" => vec![0, 0],
             "DES3_CBC" | "DES3_CBC_PAD" => vec![0],

@@ -1,4 +1,4 @@
-//! Validation of the server's TLS certificate.
+//! TLS connections: server and client certificates, protocol versions and negotiation.
 
 use std::io::{BufRead, BufReader};
 use std::path::Path;

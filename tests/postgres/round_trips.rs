@@ -1,4 +1,4 @@
-//! Counts the database round trips of each command.
+//! Counts the database round trips of common commands.
 
 use std::time::Duration;
 

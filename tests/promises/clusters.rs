@@ -17,8 +17,8 @@ use crate::support::{LOGIN, Scratch, keys};
 /// A frozen cluster: its directory and the name of its state file.
 pub type Cluster = (&'static str, &'static str);
 
-/// The second was opened by a version of kmu that migrated its users, but treated its keys as
-/// already migrated.
+/// The format 1 clusters. The second was opened by a version of kmu that migrated its users, but
+/// treated its keys as already migrated.
 pub const FORMAT_1: [Cluster; 2] =
     [("format-1", "cluster.sqlite"), ("format-1", "opened-by-20432e0.sqlite")];
 
@@ -74,7 +74,8 @@ fn check(scratch: &Scratch, folder: &Path, state: &str) {
         if !input.exists() {
             continue;
         }
-        // Tokens live for ten minutes. A virtual clock always starts at the same time.
+        // Tokens expire after ten minutes, so use the virtual clock, which always starts at the
+        // same time.
         let options =
             ["--state", state, "--cluster", "cluster.toml", "--clock", "virtual", "--echo"];
         let finished = scratch.run(&[&options, mode].concat(), std::fs::read(input).unwrap());
@@ -170,7 +171,7 @@ fn certificates_of_format_1_stay_the_same() {
     assert_eq!(scratch.read("again"), scratch.read("certificate"));
 }
 
-/// example_user and bob have registered keys, and may use key 20 together.
+/// `example_user` and `bob` have registered quorum keys, and may use key 20 together.
 #[test]
 fn quorum_keys_of_an_old_cluster_still_approve_tokens() {
     let scratch = restore(FORMAT_2);

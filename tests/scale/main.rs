@@ -22,7 +22,7 @@ fn fill(url: Option<String>, keys: usize) -> FullCluster {
 fn assert_constant_cost(clusters: &[FullCluster; 2], cost: impl Fn(&dyn Fn()) -> u64) {
     let mut report = String::new();
     for case in CASES {
-        // SAFETY: `SERIAL` keeps the other test from running.
+        // SAFETY: `SERIAL` keeps the other test from using the environment.
         let run = |cluster: &FullCluster, case: Case| unsafe { cluster.run(case, 1) };
         let [small, large] = clusters.each_ref().map(|it| cost(&|| run(it, *case)));
         println!("{small:>6} {large:>6}  {}", case.name());
@@ -37,7 +37,7 @@ fn assert_constant_cost(clusters: &[FullCluster; 2], cost: impl Fn(&dyn Fn()) ->
 
 /// Each case starts with an empty cache, so SQLite makes one call for each page that it needs.
 #[test]
-fn commands_read_no_more_pages_in_a_full_cluster() {
+fn commands_read_about_as_many_pages_with_ten_times_the_keys() {
     let _serial = SERIAL.lock().unwrap_or_else(PoisonError::into_inner);
     // This includes the child processes that have exited.
     let read_calls = || -> u64 {
@@ -54,7 +54,7 @@ fn commands_read_no_more_pages_in_a_full_cluster() {
 #[test]
 #[cfg(feature = "postgres")]
 #[ignore = "needs PostgreSQL"]
-fn commands_read_no_more_rows_in_a_full_postgres_cluster() {
+fn commands_read_about_as_many_postgres_rows_with_ten_times_the_keys() {
     use kmu_test_support::postgres::Server;
     use kmu_test_support::repl::wait_until;
 

@@ -1,8 +1,8 @@
 //! Runs a function in a child process, because the library keeps its state per process.
 //!
-//! The child is the same executable. It starts in the test [`TEST`], which each test program that uses
-//! this module defines as a call to [`self_test`], and looks the function up by name. So list each such
-//! function in [`programs!`](crate::programs).
+//! The child is the same executable. It starts in the test [`TEST`], which each test program that
+//! uses this module defines as a call to [`self_test`], and looks the function up by name. So list
+//! each such function in [`programs!`](crate::programs).
 
 use std::any::type_name_of_val;
 use std::path::{Path, PathBuf};
@@ -62,7 +62,8 @@ pub fn command_in(program: impl Fn(), home: &Path, behavior: &str) -> Command {
     command
 }
 
-/// Runs [`command_in`], which must succeed, and returns the lines that it prints after `host: `.
+/// Runs [`command_in`], which must succeed, and returns the lines of its output that start with
+/// `host: `, without that prefix.
 #[track_caller]
 pub fn run(program: impl Fn(), home: &Path, behavior: &str) -> String {
     let output = command_in(program, home, behavior).output().unwrap();
@@ -72,8 +73,8 @@ pub fn run(program: impl Fn(), home: &Path, behavior: &str) -> String {
     text.lines().filter_map(|line| line.strip_prefix("host: ")).collect::<Vec<_>>().join("\n")
 }
 
-/// Checks that a child's output and failure reach the parent. In a child, runs its function instead,
-/// which must be in one of `lists`.
+/// Checks that a child's output and failure reach the parent. In a child, runs its function
+/// instead, which must be in one of `lists`.
 pub fn self_test(lists: &[&[Program]]) {
     if let Some(name) = std::env::args().find_map(|it| Some(it.strip_prefix(PREFIX)?.to_owned())) {
         let mut programs = lists.iter().copied().flatten().chain(PROGRAMS);

@@ -1,4 +1,5 @@
-//! A bitwise GHASH (SP 800-38D section 6.4), the only part of AES-GCM that `openssl` doesn't expose.
+//! A bitwise GHASH (SP 800-38D section 6.4), the only part of AES-GCM that `openssl` doesn't
+//! expose.
 
 /// The product of two blocks in GCM's field (algorithm 1 of the standard).
 fn multiply(left: u128, right: u128) -> u128 {

@@ -42,8 +42,8 @@ pub fn library_path() -> PathBuf {
     std::env::current_exe().unwrap().with_file_name(library_name())
 }
 
-/// Lets signals reach a command even if the tests inherited them as ignored: `nohup` ignores SIGHUP,
-/// a background job SIGINT and SIGQUIT, and a command substitution the job control signals.
+/// Lets signals reach a command even if the tests inherited them as ignored: `nohup` ignores
+/// SIGHUP, a background job SIGINT and SIGQUIT, and a command substitution the job control signals.
 pub fn with_default_signals(command: &mut Command) -> &mut Command {
     use nix::sys::signal::Signal::{SIGHUP, SIGINT, SIGQUIT, SIGTSTP, SIGTTIN, SIGTTOU};
     use nix::sys::signal::{SigHandler, signal};

@@ -33,7 +33,8 @@ pub fn attributes(template: Template<'_>) -> Vec<CK_ATTRIBUTE> {
 #[macro_export]
 macro_rules! call {
     ($library:expr, $name:ident($($argument:expr),*)) => {
-        // SAFETY: the arguments live as long as the call.
+        // SAFETY: the macro checks nothing. Its user must pass pointers that are valid for the
+        // call.
         unsafe { ($library.functions.$name.unwrap())($($argument),*) }
     };
 }
@@ -76,7 +77,8 @@ impl Library {
     pub fn load_from(file: &Path) -> Self {
         let name = std::ffi::CString::new(file.to_str().unwrap()).unwrap();
         let mut functions = null_mut();
-        // SAFETY: the library and its symbol are there, and the list lives as long as the library.
+        // SAFETY: tests only load PKCS#11 libraries, which export `C_GetFunctionList` with this
+        // signature. The list stays valid until the library is unloaded.
         unsafe {
             let handle = libc::dlopen(name.as_ptr(), libc::RTLD_NOW);
             assert!(!handle.is_null(), "{}", file.display());
@@ -123,7 +125,7 @@ impl Library {
         session
     }
 
-    /// Loads the library, and logs in.
+    /// Loads and initializes the library, and returns it with a logged-in session.
     pub fn begin() -> (Self, CK_SESSION_HANDLE) {
         let library = Self::load();
         assert_eq!(library.initialize(), CKR_OK);

@@ -1,4 +1,5 @@
-//! A TCP proxy between kmu and PostgreSQL that counts round trips, adds latency or cuts connections.
+//! A TCP proxy between kmu and PostgreSQL that counts round trips, adds latency or cuts
+//! connections.
 
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};

@@ -33,12 +33,12 @@ pub struct Pty {
 }
 
 impl Scratch {
-    /// Starts the program on an xterm.
+    /// Starts kmu on a pseudo-terminal with `TERM=xterm`.
     pub fn on_terminal(&self, arguments: &[&str]) -> Pty {
         Pty::spawn(self.command(arguments).env("TERM", "xterm"), None)
     }
 
-    /// Starts the program without colors on a terminal of this type.
+    /// Starts kmu on a pseudo-terminal with `NO_COLOR` set, and `TERM` set to `term`.
     pub fn on_plain_terminal(&self, term: &str, arguments: &[&str]) -> Pty {
         Pty::spawn(self.command(arguments).env("TERM", term).env("NO_COLOR", "1"), None)
     }
@@ -149,7 +149,7 @@ impl Pty {
         self.expect(self.prompt)
     }
 
-    /// Waits until this is the text before the cursor.
+    /// Waits until `line` is the text before the cursor.
     #[track_caller]
     pub fn expect_line(&mut self, line: &str) -> &mut Self {
         self.read_until(line, |pty| {
@@ -210,7 +210,7 @@ impl Pty {
         self
     }
 
-    /// Waits until the program has taken over the terminal.
+    /// Waits until the program has taken the terminal out of cooked mode.
     #[track_caller]
     pub fn wait_until_raw(&mut self) -> &mut Self {
         self.read_until("raw mode", |pty| !pty.is_cooked());

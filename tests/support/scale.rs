@@ -36,8 +36,8 @@ pub enum Case {
 
 use Case::*;
 
-/// `example_user` owns nearly all keys. Words in braces are placeholders for attributes of
-/// [`Keys`].
+/// The cases to measure. `example_user` owns nearly all keys. Words in braces are placeholders for
+/// attributes of [`Keys`].
 pub const CASES: &[Case] = &[
     KeyMgmtUtil(OWNER, "logoutHSM\nloginHSM -u CU -s example_user -p example_pwd"),
     KeyMgmtUtil(OWNER, "genECCKeyPair -i 2 -l new"),
@@ -179,7 +179,8 @@ impl FullCluster {
     /// Starts the case's client, logs in, runs the command `times` times, and checks that it worked.
     ///
     /// # Safety
-    /// No other thread may use the environment, from which the PKCS#11 library reads the state.
+    /// No other thread may use the environment, because this sets `KMU_STATE` for the PKCS#11
+    /// library.
     pub unsafe fn run(&self, case: Case, times: usize) {
         let Keys { rsa, ec } = &self.keys;
         let run = |arguments: &[&str], login: String, line: &str| {

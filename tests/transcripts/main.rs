@@ -1,9 +1,10 @@
 //! Replays each transcript in this directory as a test with the name of its file. The format is
-//! described in docs/reference/recordings.md; `# copy:` reads files from tests/support/keys.
+//! described in docs/reference/recordings.md. Outside guide/, `# copy:` reads files from
+//! tests/support/keys.
 //!
 //! The top-level files use the classic dialect, and v3/ repeats enough of them to cover the v3
-//! dialect. profiles/ covers other vendors, mgmt_util/ covers `cloudhsm_mgmt_util`, and guide/ holds
-//! the sessions from AWS's user guide.
+//! dialect. profiles/ covers other vendors, mgmt_util/ covers `cloudhsm_mgmt_util`, and guide/
+//! holds the sessions from AWS's user guide.
 //!
 //! `UPDATE_TRANSCRIPTS=1` rewrites the transcripts that differ, except for those in guide/.
 #![allow(clippy::unwrap_used)]

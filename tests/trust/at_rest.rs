@@ -17,7 +17,7 @@ const WINDOW: usize = 16;
 /// An upper bound on the length of any search pattern.
 const LONGEST: usize = 64;
 
-/// Passwords of the default cluster and of genPBEKey, which the sessions below use.
+/// The default cluster's passwords, and the others that the sessions below type.
 const PASSWORDS: [&str; 6] =
     ["example_pwd", "admin_pwd", "app_user_pwd", "wrong_secret_1", "pbe-secret-1", "typo-secret-1"];
 

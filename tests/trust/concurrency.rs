@@ -1,5 +1,5 @@
-//! Concurrent processes on one cluster lose nothing, duplicate nothing, and see each other's changes
-//! immediately.
+//! Concurrent processes on one cluster lose nothing, duplicate nothing, and see each other's
+//! changes immediately.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard};

@@ -1,5 +1,5 @@
-//! A process that is killed at a random moment loses nothing that it acknowledged, leaves no partial
-//! change, and never causes a handle to be reused.
+//! A process that is killed at a random moment loses nothing that it acknowledged, leaves no
+//! partial change, and never causes a handle to be reused.
 //!
 //! `KMU_CRASH_KILLS` sets the number of kills, and `KMU_CRASH_SEED` sets their timing.
 
@@ -129,7 +129,7 @@ fn run_and_kill(scratch: &Scratch, lines: String, rng: &mut Rng) -> Vec<Heard> {
         let mut start = 0;
         while output.read_line(&mut text).unwrap() > 0 {
             if text[start..].contains("returned: 0x") {
-                // After the child was killed, the receiver is gone.
+                // The receiver is only gone if the test has already failed.
                 let _ = report.send(());
             }
             start = text.len();

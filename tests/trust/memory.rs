@@ -67,7 +67,7 @@ fn after_logout_no_secret_is_left_in_memory() {
     let mut repl = Repl::start(&scratch, &arguments);
     let wrong = format!("loginHSM -u CU -s user -p {WRONG_PASSWORD}");
     assert_eq!(code(&repl.send(&wrong)), 0xa3);
-    // Only shorter lines follow the login, so that none of them overwrites it in memory.
+    // Only shorter lines follow the last login, so that none of them overwrites it in memory.
     for line in [
         login.as_str(),
         "importPrivateKey -f ec.pem -l x -w 4",

@@ -109,7 +109,8 @@ fn cloudhsm_mgmt_util_permissions_match_the_access_table() {
                 "token" | "signature" | "key" | "certificate" | "new" => path(word),
                 word => word.to_owned(),
             };
-            // A user's name comes before any file.
+            // In `createUser` and `deleteUser` lines, a word such as `new` is a user name, so it
+            // isn't replaced with a path.
             let (head, rest) = line.split_at(line.find("User CU ").map_or(0, |_| line.len()));
             let line = head.to_owned() + &rest.split(' ').map(word).collect::<Vec<_>>().join(" ");
             let line = line.replace("CU NAME", &format!("CU {user}"));

@@ -26,8 +26,8 @@ pub fn built(name: &str) -> String {
     file.display().to_string()
 }
 
-/// Initializes a token of SoftHSM2 with the PIN 1234. Returns the file for `SOFTHSM2_CONF`, or
-/// `None` if SoftHSM2 is missing.
+/// Initializes a SoftHSM2 token with the PIN 1234. Returns the file for `SOFTHSM2_CONF`, or `None`
+/// if SoftHSM2 is missing or can't be set up, in which case it is left out of the comparison.
 #[must_use]
 pub fn softhsm_token(directory: &Path) -> Option<String> {
     if !Path::new(SOFTHSM).exists() {
@@ -42,7 +42,7 @@ pub fn softhsm_token(directory: &Path) -> Option<String> {
     done.status.success().then(|| file.display().to_string())
 }
 
-/// Repeats an operation for this time, and returns its rate per second.
+/// Repeats `operation` for `time`, and returns the number of calls per second.
 pub fn rate(time: Duration, mut operation: impl FnMut()) -> f64 {
     let start = Instant::now();
     let mut count = 0;

@@ -91,14 +91,14 @@ pub fn key_mgmt_util(promised: &Names) -> Names {
     names
 }
 
-/// The numbers below 1000 and the types of users that a flag takes.
+/// The numbers below 1000 and the user types that a flag accepts.
 fn values(flag: &dyn AnyFlag) -> Vec<String> {
     let numbers = (0..1000).map(|number| number.to_string());
     let types = USER_TYPES.iter().chain(&["PO"]).map(|word| (*word).to_owned());
     numbers.chain(types).filter(|word| flag.read(word).is_ok()).collect()
 }
 
-/// Commands with the number of words that can follow.
+/// Each command, once for every number of arguments that it accepts.
 pub fn cloudhsm_mgmt_util() -> Names {
     let mut names = Names::from([String::from("cloudhsm_mgmt_util help")]);
     for command in cloudhsm_mgmt_util::commands::COMMANDS {

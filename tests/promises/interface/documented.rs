@@ -51,7 +51,7 @@ pub fn programs(promised: &Names) -> Names {
     working("program", pages, promised, |name| Profile::of_program(name.as_ref()).is_some())
 }
 
-/// The promised names, and those in the tables of a page, that work.
+/// Of the promised names and those in the tables of `page`, returns the ones that `works` accepts.
 fn working(kind: &str, page: &str, promised: &Names, works: impl Fn(&str) -> bool) -> Names {
     let rows = page.lines().filter(|line| line.starts_with('|'));
     let documented = rows.flat_map(|row| row.split('`').skip(1).step_by(2));

@@ -45,7 +45,7 @@ pub fn exit_statuses(promised: &Names) -> Names {
     promised.iter().filter(ends_so).cloned().collect()
 }
 
-/// The files of `kmu install`.
+/// The files that `kmu install` creates, except for those under `/usr`.
 pub fn installed_files() -> Names {
     let machine = Scratch::new();
     let install =

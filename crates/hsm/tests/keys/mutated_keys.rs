@@ -1,5 +1,5 @@
 //! Truncates and mutates key files, exhaustively if `KMU_TEST_EFFORT` is raised. No parser may
-//! panic, and any input that a parser accepts must be a complete key.
+//! panic, and any input that a parser accepts must be a valid key.
 
 use crate::forged::{EC, inner, inner_public, parameters, sequence, spki};
 use kmu_hsm::crypto::asymmetric::{Algorithm, PrivateKey, PublicKey};
@@ -9,8 +9,9 @@ use kmu_hsm::crypto::{fake_pem, numbers, pem, random};
 use kmu_test_support::rng::stride;
 use pkcs8::der::Encode;
 
-/// Truncates a file at every length, and changes every byte in several ways. Without `thorough`,
-/// each byte is only changed once, because parsing an EC key needs a slow scalar multiplication.
+/// Truncates a file at every length, changes every byte in several ways, and appends a byte. Only
+/// every `stride()`th truncation or change is used. Without `thorough`, each byte is only changed
+/// once, because parsing an EC key needs a slow scalar multiplication.
 fn mutations(file: &[u8], thorough: bool) -> impl Iterator<Item = Vec<u8>> {
     let cuts = (0..file.len()).map(|length| file[..length].to_vec());
     let changes = (0..file.len()).flat_map(move |at| {
@@ -79,7 +80,8 @@ fn run_public(file: &[u8], tally: &mut Tally, read: impl Fn(&[u8]) -> Option<Pub
     }
 }
 
-/// Mutates both keys of a pair, as DER in every form and as PEM.
+/// Mutates both keys of a pair, as PKCS#8 and SubjectPublicKeyInfo, and as PKCS#1 or SEC 1 where
+/// those apply.
 fn run(key: &PrivateKey) -> Tally {
     let mut tally = Tally::new(key.public.algorithm != Algorithm::Ec);
     run_private(&key.der, &mut tally, |der| PrivateKey::from_der(der).ok());
@@ -127,7 +129,7 @@ fn mutated_dsa_keys_are_rejected_or_valid() {
     });
     println!("DSA: {} mutations, {} accepted", tally.tried, tally.accepted);
     assert!(tally.tried > 5_000 / stride(), "{}", tally.tried);
-    // Only a change of x can make another complete key.
+    // Only a change of x can make another valid key.
     assert!((1..150).contains(&tally.accepted), "{}", tally.accepted);
 }
 
@@ -147,7 +149,8 @@ fn mutated_ec_keys_are_rejected_or_valid_on_every_curve() {
     }
 }
 
-/// A public key with a compressed point, which may be that of its inverse.
+/// Encodes a public key with a compressed point. The prefix is always 2, so the result may be the
+/// negated point.
 fn compressed(key: &PublicKey) -> Vec<u8> {
     let curve = key.curve().unwrap().object_identifier.to_der().unwrap();
     let x = &key.modulus[1..=key.modulus.len() / 2];

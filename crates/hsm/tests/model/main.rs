@@ -40,7 +40,7 @@ struct ClusterConfig {
 /// A session index and the operation to run in that session.
 type Step = (usize, Operation);
 
-/// Sessions on one state, with the masked objects that they have made.
+/// Sessions that share one store, and the masked objects that they have extracted.
 struct RealCluster {
     sessions: Vec<Session>,
     masked: Vec<Vec<u8>>,

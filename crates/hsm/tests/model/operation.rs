@@ -3,7 +3,7 @@
 use super::rules::{Class, USERS};
 use crate::rng::Rng;
 
-/// An operation. The model maps its numbers to existing handles.
+/// An operation. The model maps its numbers to masked objects or to handles, which may be invalid.
 #[derive(Clone, Debug)]
 pub enum Operation {
     LogIn {
@@ -26,7 +26,7 @@ pub enum Operation {
     Find(Filter),
     FindSingle(u64),
     KeyInfo(u64),
-    /// Reads the attribute TOKEN.
+    /// Reads a key's token attribute.
     Token(u64),
     Delete(u64),
     SetToken(u64, bool),

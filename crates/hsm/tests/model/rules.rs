@@ -57,7 +57,8 @@ pub struct Expected {
     pub code: u32,
     /// The handles that are created or found.
     pub handles: Vec<u64>,
-    /// The returned numbers: the owner, users and m value of a key, or the users' failed logins.
+    /// The returned numbers: a key's owner, shared users and m value, its token attribute, or the
+    /// users' failed login counts.
     pub numbers: Vec<u64>,
 }
 

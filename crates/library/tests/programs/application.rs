@@ -10,7 +10,7 @@ use cryptoki_sys::*;
 
 crate::child::programs![prepare, seal, open];
 
-/// The chunk size in bytes. CloudHSM accepts up to 16,224 bytes per call.
+/// The chunk size in bytes. CloudHSM's AES-GCM accepts up to 16,224 bytes per call.
 const CHUNK: usize = 16_000;
 
 /// The bytes that AES-GCM adds: the prepended IV and the tag.

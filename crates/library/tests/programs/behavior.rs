@@ -1,4 +1,5 @@
-//! Return codes for invalid requests, in Client SDK 5 and in standard PKCS#11 mode.
+//! Compares the four behaviors (Client SDK 5, Client SDK 3, Azure and standard PKCS#11): their
+//! return codes, their mechanisms and the keys that they find.
 
 use std::ptr::null_mut;
 
@@ -593,7 +594,7 @@ fn list_mechanisms() {
 }
 
 #[test]
-fn keys_that_pkcs11_cannot_describe_are_not_found() {
+fn keys_of_unsupported_types_are_not_found() {
     for behavior in BEHAVIOURS {
         let home = tempfile::tempdir().unwrap();
         // RC4 only works outside FIPS mode.
@@ -632,7 +633,8 @@ fn java_opens_a_key_store_with_keys_of_all_types() {
     assert_eq!(String::from_utf8_lossy(&output.stdout), "[Aes, GenericSecret]\n", "{errors}");
 }
 
-/// Generates keys of every type that the SDK 3 tools support.
+/// Generates keys of many types without the library, including RC4 and DSA keys, which it doesn't
+/// expose.
 fn make_older_keys() {
     let opened = kmu_cluster_setup::open(Options::from_environment().unwrap()).unwrap();
     let mut session = opened.cluster.session().unwrap();

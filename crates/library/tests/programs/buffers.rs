@@ -103,7 +103,7 @@ fn uninitialized_lengths_are_rejected_in_every_position() {
     }
 }
 
-/// Values that an uninitialized length might have. The lower half may look valid.
+/// Values that an uninitialized length might have. The lower 32 bits may look valid.
 const UNSET: [CK_ULONG; 5] = [1 << 32, 1 << 40, 1 << 62, CK_ULONG::MAX - 7, CK_ULONG::MAX];
 
 fn pass_unset_lengths() {

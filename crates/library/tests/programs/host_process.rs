@@ -1,4 +1,5 @@
-//! The library must cope with a host process that forks, closes descriptors or unloads it.
+//! The library must cope with a host process that forks, closes descriptors, crashes or unloads it,
+//! and with users and keys that disappear while they are in use.
 
 use std::fs::File;
 use std::os::fd::{AsRawFd, FromRawFd};
@@ -527,7 +528,7 @@ fn close_all_files() {
     // Leak the files, so that their descriptors can't be closed twice.
     own.into_iter().for_each(std::mem::forget);
     let _ = call!(library, C_Finalize(null_mut()));
-    // SAFETY: standard output is open.
+    // SAFETY: standard output is open, and the `File` is leaked, so it never closes the descriptor.
     let output = unsafe { File::from_raw_fd(1) };
     assert_eq!(output.as_raw_fd(), 1);
     std::mem::forget(output);
@@ -570,7 +571,7 @@ fn initialize_in_two_threads() {
 fn make_a_key_and_crash() {
     let (library, session) = Library::begin();
     library.make_pair(session).unwrap();
-    // SAFETY: the process is meant to end here.
+    // SAFETY: `raise` has no preconditions, and SIGKILL runs no handler.
     unsafe { libc::raise(libc::SIGKILL) };
     thread::sleep(Duration::from_secs(10));
 }

@@ -432,7 +432,7 @@ fn the_credentials_file_may_have_a_byte_order_mark() {
 
 #[test]
 #[ignore = "needs java"]
-fn random_numbers_and_other_threads_notice_an_outage() {
+fn outage_fails_secure_random_and_threads_see_lost_sessions_as_lost_connections() {
     let home = Home::new();
     std::fs::write(home.path("faults"), "").unwrap();
     assert_eq!(succeed(home.java("Outages").env("KMU_FAULTS", home.path("faults"))), "done\n");

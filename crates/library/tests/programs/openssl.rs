@@ -1,4 +1,4 @@
-//! Cross-checks encryption, wrapping and derivation with OpenSSL, in both directions.
+//! Cross-checks encryption, wrapping, derivation and Ed25519 signatures with OpenSSL.
 
 use std::io::Write;
 use std::process::{Command, Stdio};
@@ -39,7 +39,7 @@ fn openssl_derives_the_same_keys() {
 
 #[test]
 #[ignore = "needs openssl"]
-fn openssl_verifies_ed25519() {
+fn openssl_verifies_ed25519_and_the_library_verifies_ml_dsa() {
     run_unlimited(sign_messages);
 }
 
@@ -86,8 +86,8 @@ fn secret(
     library.create(session, &[common, &uses].concat()).unwrap()
 }
 
-/// Generates an RSA key with OpenSSL and imports it. Returns its PEM file, and the handles of the
-/// public and the private key.
+/// Generates an RSA key with OpenSSL and imports it. Returns a temporary directory, the path of the
+/// PEM file in it, and the handles of the public and the private key.
 fn rsa_pair(
     library: Library,
     session: CK_SESSION_HANDLE,
@@ -320,7 +320,7 @@ fn derive_keys() {
         (CKA_ENCRYPT, YES),
     ];
 
-    // ECDH: the private key is the HSM's, the other one is OpenSSL's.
+    // ECDH between a key in the HSM and one that OpenSSL generates.
     let directory = tempfile::tempdir().unwrap();
     let path = |name: &str| directory.path().join(name).display().to_string();
     let (theirs, ours) = (path("theirs.pem"), path("ours.der"));

@@ -1,4 +1,5 @@
-//! Standard PKCS#11 mode: public keys without a login, and per-user private objects.
+//! Standard PKCS#11 mode: keys whose `CKA_PRIVATE` is false, logins, concurrent edits and per-user
+//! private objects.
 
 use std::thread;
 
@@ -33,7 +34,7 @@ fn read(library: Library, session: CK_SESSION_HANDLE, object: CK_OBJECT_HANDLE) 
 }
 
 #[test]
-fn public_keys_need_no_login_and_outlive_it() {
+fn non_private_session_keys_need_no_login_and_survive_logout() {
     let home = tempfile::tempdir().unwrap();
     assert_eq!(run(use_keys_without_login, home.path(), "standard"), "done");
 }

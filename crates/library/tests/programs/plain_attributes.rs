@@ -33,7 +33,7 @@ const RSA_NUMBERS: [CK_ATTRIBUTE_TYPE; 6] = [
     CKA_PRIVATE_EXPONENT, CKA_PRIME_1, CKA_PRIME_2, CKA_EXPONENT_1, CKA_EXPONENT_2, CKA_COEFFICIENT,
 ];
 
-/// A home directory with a cluster outside FIPS mode.
+/// A home directory whose cluster file turns FIPS mode off and the audit log on.
 pub fn home() -> tempfile::TempDir {
     let home = tempfile::tempdir().unwrap();
     std::fs::write(home.path().join("cluster.toml"), "fips_mode = false\naudit_log = true")

@@ -26,7 +26,8 @@ const EC: Template<'_> = &[(CKA_KEY_TYPE, &CKK_EC.to_ne_bytes())];
 const PUBLIC: Template<'_> = &[(CKA_CLASS, &CKO_PUBLIC_KEY.to_ne_bytes())];
 const PRIVATE: Template<'_> = &[(CKA_CLASS, &CKO_PRIVATE_KEY.to_ne_bytes())];
 
-/// The private key, the public key and the signature of `r`: test 2 of RFC 8032, section 7.1.
+/// The private key, the public key and the signature of the message "r": test 2 of RFC 8032,
+/// section 7.1.
 const VECTOR: [&str; 3] = [
     "4ccd089b28ff96da9db6c346ec114e0f5b8a319f35aba624da8cf6ed4fb8a6fb",
     "3d4017c3e843895a92b70aa74d1b7ebc9c982ccf2ec4968cc0cd55f12af4660c",

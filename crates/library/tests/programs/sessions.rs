@@ -33,7 +33,7 @@ fn open(library: Library) -> CK_RV {
 }
 
 #[test]
-fn unreachable_cluster_fails_only_with_sdk_3_and_azure() {
+fn open_session_on_an_unreachable_cluster_fails_only_with_sdk_3_and_azure() {
     run_with_each_library(open_while_unreachable);
 }
 
