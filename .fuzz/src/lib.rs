@@ -308,9 +308,9 @@ pub fn token_file_seeds() -> Vec<Vec<u8>> {
 }
 
 /// A console that discards output and can't answer prompts.
-struct Nobody;
+struct NullConsole;
 
-impl Console for Nobody {
+impl Console for NullConsole {
     fn print(&mut self, _: &str) {}
 
     fn ask(&mut self, _: &str) -> Result<Word, NoAnswer> {
@@ -337,7 +337,8 @@ pub fn approval_template(data: &[u8]) {
         std::fs::write(&file, data).unwrap();
         let words = ["approveToken", "-af", file.to_str().unwrap()];
         let words = words.map(|word| Zeroizing::new(word.to_owned()));
-        let _ = commands::run(&mut masker.hsm, &mut Nobody, &mut Printer::default(), &words, true);
+        let _ =
+            commands::run(&mut masker.hsm, &mut NullConsole, &mut Printer::default(), &words, true);
     });
 }
 

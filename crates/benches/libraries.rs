@@ -62,7 +62,7 @@ struct Peer {
     reserved: String,
     environment: Vec<(&'static str, String)>,
     /// Extra environment variables for the key generation benchmarks.
-    to_make: Vec<(&'static str, String)>,
+    keygen_environment: Vec<(&'static str, String)>,
 }
 
 fn main() {
@@ -116,7 +116,7 @@ fn peers(scratch: &Path) -> Vec<Peer> {
         reserved: String::new(),
         // Use standard mode, because the other libraries let the caller choose the AES-GCM IV.
         environment: vec![("KMU_STATE", path("state")), ("KMU_PKCS11", String::from("standard"))],
-        to_make: vec![("KMU_CLUSTER", path("cluster.toml"))],
+        keygen_environment: vec![("KMU_CLUSTER", path("cluster.toml"))],
     }];
     if let Some(configuration) = softhsm_token(scratch) {
         peers.push(Peer {
@@ -125,7 +125,7 @@ fn peers(scratch: &Path) -> Vec<Peer> {
             pin: "1234",
             reserved: String::new(),
             environment: vec![("SOFTHSM2_CONF", configuration)],
-            to_make: Vec::new(),
+            keygen_environment: Vec::new(),
         });
     }
     let nss = "/usr/lib/x86_64-linux-gnu/libsoftokn3.so";
@@ -140,7 +140,7 @@ fn peers(scratch: &Path) -> Vec<Peer> {
                 "configdir='sql:{directory}' certPrefix='' keyPrefix='' secmod='' flags=noModDB"
             ),
             environment: Vec::new(),
-            to_make: Vec::new(),
+            keygen_environment: Vec::new(),
         });
     }
     peers
@@ -151,7 +151,7 @@ impl Peer {
     fn run(&self, work: &str) -> Option<(String, Duration)> {
         let mut command = Command::new(std::env::current_exe().unwrap());
         command.args([work, &self.file, self.pin, &self.reserved]);
-        let more: &[_] = if work == "make" { &self.to_make } else { &[] };
+        let more: &[_] = if work == "make" { &self.keygen_environment } else { &[] };
         command.envs(self.environment.iter().chain(more).map(|(name, value)| (name, value)));
         let start = Instant::now();
         let output = command.output().unwrap();
@@ -275,7 +275,7 @@ fn use_secret_keys(session: &Session) {
     for data in [&short, &long] {
         println!(
             "{}",
-            known(|| {
+            rate_if_supported(|| {
                 let mut vector = [7; 12];
                 let parameters = GcmParams::new(&mut vector, &[], 128.into()).unwrap();
                 session.encrypt(&Mechanism::AesGcm(parameters), key, data).is_ok()
@@ -283,12 +283,21 @@ fn use_secret_keys(session: &Session) {
         );
     }
     for data in [&short, &long] {
-        println!("{}", known(|| session.encrypt(&Mechanism::AesCbc([7; 16]), key, data).is_ok()));
+        println!(
+            "{}",
+            rate_if_supported(|| session.encrypt(&Mechanism::AesCbc([7; 16]), key, data).is_ok())
+        );
     }
     let secret = [&private[..], &[Attribute::Sign(true)]].concat();
     let secret = session.generate_key(&Mechanism::GenericSecretKeyGen, &secret).unwrap();
-    println!("{}", known(|| session.sign(&Mechanism::Sha256Hmac, secret, &[7; 32]).is_ok()));
-    println!("{}", known(|| session.wrap_key(&Mechanism::AesKeyWrapPad, key, key).is_ok()));
+    println!(
+        "{}",
+        rate_if_supported(|| session.sign(&Mechanism::Sha256Hmac, secret, &[7; 32]).is_ok())
+    );
+    println!(
+        "{}",
+        rate_if_supported(|| session.wrap_key(&Mechanism::AesKeyWrapPad, key, key).is_ok())
+    );
 }
 
 /// Measures key derivation and key pair generation.
@@ -312,7 +321,7 @@ fn make_keys(file: &str, pin: &str, reserved: &str) {
     ];
     println!(
         "{}",
-        known(|| {
+        rate_if_supported(|| {
             // Skip the two-byte OCTET STRING header.
             let parameters = Ecdh1DeriveParams::new(EcKdf::null(), &point[2..]);
             session.derive_key(&Mechanism::Ecdh1Derive(parameters), pair.1, &derived).is_ok()
@@ -324,7 +333,7 @@ fn make_keys(file: &str, pin: &str, reserved: &str) {
 }
 
 /// The rate of an operation, or NaN if the library doesn't support it.
-fn known(mut operation: impl FnMut() -> bool) -> f64 {
+fn rate_if_supported(mut operation: impl FnMut() -> bool) -> f64 {
     if operation() { rate(|| assert!(operation())) } else { f64::NAN }
 }
 

@@ -72,7 +72,7 @@ fn methods() -> Vec<Method> {
 /// True if the mechanism can wrap `length` bytes. For RSA, they must fit in one block (RFC 8017
 /// sections 7.1.1 and 7.2.1). TKW is limited to short keys, because each of its steps runs
 /// `openssl`.
-fn holds(tool: Tool, length: usize) -> bool {
+fn can_wrap(tool: Tool, length: usize) -> bool {
     let modulus = |bits: &str| bits.parse::<usize>().unwrap() / 8;
     match tool {
         Tool::Rfc3394 { padded: false, .. } => length.is_multiple_of(8),
@@ -158,7 +158,7 @@ pub fn both_ways() -> usize {
     let mut handle = 14 + subjects.len();
     for subject in &subjects {
         let plaintext = plaintext(&scratch, subject);
-        for method in methods.iter().filter(|method| holds(method.tool, plaintext.len())) {
+        for method in methods.iter().filter(|method| can_wrap(method.tool, plaintext.len())) {
             let at = done.len();
             let Method { mechanism, wrapping, unwrapping, options, .. } = method;
             let (blob, vector) = method.tool.seal(&scratch, &plaintext);

@@ -58,7 +58,7 @@ impl Proxy {
                 ] {
                     let (state, spoke) = (Arc::clone(&shared), Arc::clone(&server_spoke));
                     thread::spawn(move || {
-                        pass_on(from, to, delay, |part| {
+                        forward(from, to, delay, |part| {
                             let before = spoke.swap(u64::from(!is_client), Ordering::SeqCst);
                             if is_client {
                                 state.trips.fetch_add(before, Ordering::SeqCst);
@@ -101,7 +101,7 @@ impl Proxy {
     }
 }
 
-fn pass_on(
+fn forward(
     mut from: TcpStream,
     mut to: TcpStream,
     delay: Duration,

@@ -32,9 +32,9 @@ const COLUMNS: [Column; 6] = [
 
 /// A console that answers setAttribute's question with 1 and keeps the output.
 #[derive(Default)]
-struct Listener(String);
+struct CapturingConsole(String);
 
-impl Console for Listener {
+impl Console for CapturingConsole {
     fn print(&mut self, text: &str) {
         self.0 += text;
     }
@@ -81,7 +81,7 @@ impl Fixture {
 /// Runs a line, and returns its return code and the handles of the keys that it created.
 fn run(hsm: &mut Session, line: &str) -> (u32, Vec<u64>) {
     let words: Vec<Word> = line.split(' ').map(|word| Zeroizing::new(word.to_owned())).collect();
-    let mut console = Listener::default();
+    let mut console = CapturingConsole::default();
     let outcome = commands::run(hsm, &mut console, &mut Printer::default(), &words, false);
     let output = console.0.to_lowercase();
     let number = |text: &str| text.split_whitespace().next()?.parse().ok();
@@ -94,18 +94,18 @@ fn run(hsm: &mut Session, line: &str) -> (u32, Vec<u64>) {
 }
 
 /// Runs a line that must succeed.
-fn must(hsm: &mut Session, line: &str) -> Vec<u64> {
+fn run_ok(hsm: &mut Session, line: &str) -> Vec<u64> {
     let (code, handles) = run(hsm, line);
     assert_eq!(code, 0, "{line}");
     handles
 }
 
 /// Values for the placeholders in the table's command lines.
-struct Subjects {
+struct Placeholders {
     names: Vec<(&'static str, String)>,
 }
 
-impl Subjects {
+impl Placeholders {
     /// Creates the keys and files that all cells share.
     fn lasting(owner: &mut Session, directory: &Path) -> Self {
         for (name, content) in [
@@ -116,18 +116,18 @@ impl Subjects {
         ] {
             std::fs::write(directory.join(name), content).unwrap();
         }
-        let pair = must(owner, "genRSAKeyPair -m 1024 -e 65537 -l rsa -u 4");
-        must(owner, &format!("getCaviumPrivKey -k {} -out handle.pem", pair[1]));
+        let pair = run_ok(owner, "genRSAKeyPair -m 1024 -e 65537 -l rsa -u 4");
+        run_ok(owner, &format!("getCaviumPrivKey -k {} -out handle.pem", pair[1]));
         let modulus = String::from("c1") + &"5b".repeat(126) + "f1";
         Self { names: vec![("MODULUS", modulus)] }
     }
 
     /// Creates fresh keys for one cell, and the files that are derived from them.
     fn fresh(&self, owner: &mut Session, line: &str, user: &str) -> Self {
-        let pair = must(owner, "genECCKeyPair -i 2 -l pair -u 4");
-        let secret = must(owner, "genSymKey -t 31 -s 32 -l secret -u 4")[0];
-        let hidden = must(owner, "genSymKey -t 31 -s 32 -l hidden -nex")[0];
-        let guarded = must(owner, "genECCKeyPair -i 2 -l guarded -u 4 -m_value 2")[1];
+        let pair = run_ok(owner, "genECCKeyPair -i 2 -l pair -u 4");
+        let secret = run_ok(owner, "genSymKey -t 31 -s 32 -l secret -u 4")[0];
+        let hidden = run_ok(owner, "genSymKey -t 31 -s 32 -l hidden -nex")[0];
+        let guarded = run_ok(owner, "genECCKeyPair -i 2 -l guarded -u 4 -m_value 2")[1];
         let (public, private) = (pair[0], pair[1]);
         for line in [
             format!("extractMaskedObject -o {secret} -out masked"),
@@ -136,10 +136,10 @@ impl Subjects {
             format!("wrapKey -k {private} -w {secret} -out pkcs8 -noheader -m 4"),
             format!("wrapKey -k {secret} -w 4 -out bare -noheader -m 5"),
         ] {
-            must(owner, &line);
+            run_ok(owner, &line);
         }
         if line.contains("Token ") {
-            must(owner, &format!("getToken -n 5 -k {guarded} -u example_user -f token"));
+            run_ok(owner, &format!("getToken -n 5 -k {guarded} -u example_user -f token"));
             let token = std::fs::read("token").unwrap();
             std::fs::write("approval", keys::sign("alice", &token)).unwrap();
         }
@@ -155,7 +155,7 @@ impl Subjects {
         Self { names: self.names.iter().cloned().chain(names).collect() }
     }
 
-    fn put_into(&self, line: &str) -> String {
+    fn substitute(&self, line: &str) -> String {
         let word = |word: &str| -> String {
             let named = self.names.iter().find(|(name, _)| *name == word);
             named.map_or(word, |(_, value)| value).to_owned()
@@ -208,7 +208,7 @@ fn key_mgmt_util_permissions_match_the_access_table() {
         kmu_cluster_setup::cluster_file::read_quorum_key(Path::new("alice.pem")).unwrap();
     let cluster = Fixture { state: scratch.path("s"), quorum_key };
     let mut owner = cluster.session(COLUMNS[0].1);
-    let lasting = Subjects::lasting(&mut owner, &scratch.path(""));
+    let lasting = Placeholders::lasting(&mut owner, &scratch.path(""));
     let (mut cells, mut differences) = (0, Vec::new());
     for (line, codes) in &table {
         assert_eq!(codes.len(), COLUMNS.len(), "{line}");
@@ -216,7 +216,7 @@ fn key_mgmt_util_permissions_match_the_access_table() {
             let user = login.map_or("example_user", |(_, name, _)| name);
             let subjects = lasting.fresh(&mut owner, line, user);
             let _ = std::fs::remove_file("new");
-            let (code, _) = run(&mut cluster.session(login), &subjects.put_into(line));
+            let (code, _) = run(&mut cluster.session(login), &subjects.substitute(line));
             cells += 1;
             if code != *expected {
                 differences

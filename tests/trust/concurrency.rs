@@ -123,9 +123,9 @@ impl Worker<'_> {
             0..4 => self.create(),
             4..6 => self.find(),
             6 => self.delete(),
-            7 => self.look_at_one(),
-            8 => self.keep_a_session_key(),
-            _ => self.look_at_a_deleted_one(),
+            7 => self.check_visibility(),
+            8 => self.persist_session_key(),
+            _ => self.check_deleted_key(),
         }
     }
 
@@ -215,7 +215,7 @@ impl Worker<'_> {
     }
 
     /// Checks that a random key is visible to exactly the users who may see it.
-    fn look_at_one(&mut self) {
+    fn check_visibility(&mut self) {
         let keys: Vec<Key> = self.shared().keys.values().cloned().collect();
         if keys.is_empty() {
             return;
@@ -238,7 +238,7 @@ impl Worker<'_> {
         }
     }
 
-    fn look_at_a_deleted_one(&mut self) {
+    fn check_deleted_key(&mut self) {
         let deleted = self.shared().deleted.clone();
         if deleted.is_empty() {
             return;
@@ -250,7 +250,7 @@ impl Worker<'_> {
         }
     }
 
-    fn keep_a_session_key(&mut self) {
+    fn persist_session_key(&mut self) {
         let Some(key) = self.session_keys.pop() else { return };
         let line = format!("setAttribute -o {} -a 1\n1", key.handle);
         let (code, reply) = self.run("keep", &line);

@@ -60,12 +60,12 @@ impl Stats {
 }
 
 /// A command of a child, and the reply that was received.
-struct Heard {
+struct Exchange {
     line: String,
     reply: String,
 }
 
-impl Heard {
+impl Exchange {
     fn is_pair(&self) -> bool {
         self.line.starts_with("genECCKeyPair")
     }
@@ -117,7 +117,7 @@ fn commands(round: u64, ledger: &Ledger, rng: &mut Rng) -> String {
 }
 
 /// Runs a child, kills it, and returns the replies that were received.
-fn run_and_kill(scratch: &Scratch, lines: String, rng: &mut Rng) -> Vec<Heard> {
+fn run_and_kill(scratch: &Scratch, lines: String, rng: &mut Rng) -> Vec<Exchange> {
     let mut child = scratch.spawn(&[&OPTIONS[..], &["--echo"]].concat(), Stdio::null());
     let mut input = child.stdin.take().unwrap();
     // The write is expected to fail when the child is killed.
@@ -153,42 +153,42 @@ fn run_and_kill(scratch: &Scratch, lines: String, rng: &mut Rng) -> Vec<Heard> {
     let commands = text.split("\nCommand:  ").skip(1);
     commands
         .filter_map(|command| command.split_once('\n'))
-        .map(|(line, reply)| Heard { line: line.to_owned(), reply: reply.to_owned() })
+        .map(|(line, reply)| Exchange { line: line.to_owned(), reply: reply.to_owned() })
         .collect()
 }
 
 /// The commands that may have taken effect without being acknowledged: the first unacknowledged one
 /// and, if it creates keys, the creations that directly follow it. Those are committed as a group,
 /// before any of them is acknowledged.
-fn unheard(lines: &str, heard: &[Heard]) -> Vec<Heard> {
-    if heard.len() < 2 {
+fn unacknowledged(lines: &str, exchanges: &[Exchange]) -> Vec<Exchange> {
+    if exchanges.len() < 2 {
         return Vec::new();
     }
-    let acknowledged = heard.iter().skip(1).filter(|command| command.is_acknowledged()).count();
+    let acknowledged = exchanges.iter().skip(1).filter(|command| command.is_acknowledged()).count();
     let rest = lines.lines().skip(1 + acknowledged);
-    let rest = rest.map(|line| Heard { line: line.to_owned(), reply: String::new() });
-    let mut unheard: Vec<Heard> = Vec::new();
+    let rest = rest.map(|line| Exchange { line: line.to_owned(), reply: String::new() });
+    let mut unacknowledged: Vec<Exchange> = Vec::new();
     for command in rest {
-        let alone = unheard.first().is_some_and(|first| first.deletes().is_some());
-        if alone || !unheard.is_empty() && command.deletes().is_some() {
+        let alone = unacknowledged.first().is_some_and(|first| first.deletes().is_some());
+        if alone || !unacknowledged.is_empty() && command.deletes().is_some() {
             break;
         }
-        unheard.push(command);
+        unacknowledged.push(command);
     }
-    unheard
+    unacknowledged
 }
 
 impl Ledger {
-    /// Records a child's acknowledged commands, and returns the new handles. See [`unheard`] for
-    /// the unacknowledged ones.
-    fn take_down(&mut self, heard: &[Heard]) -> Vec<u64> {
+    /// Records a child's acknowledged commands, and returns the new handles. See [`unacknowledged`]
+    /// for the unacknowledged ones.
+    fn record_acknowledged(&mut self, exchanges: &[Exchange]) -> Vec<u64> {
         let mut new = Vec::new();
-        if heard.get(1).is_none() {
+        if exchanges.get(1).is_none() {
             self.stats.early += 1;
         }
-        for (index, command) in heard.iter().enumerate().skip(1) {
+        for (index, command) in exchanges.iter().enumerate().skip(1) {
             if !command.is_acknowledged() {
-                assert_eq!(index, heard.len() - 1, "{}: {}", command.line, command.reply);
+                assert_eq!(index, exchanges.len() - 1, "{}: {}", command.line, command.reply);
                 continue;
             }
             assert_eq!(code(&command.reply), 0, "{}: {}", command.line, command.reply);
@@ -200,21 +200,21 @@ impl Ledger {
             for handle in command.handles() {
                 self.stats.acknowledged_keys += 1;
                 new.push(handle);
-                self.give(handle, command.label());
+                self.record_key(handle, command.label());
             }
         }
         new
     }
 
-    fn give(&mut self, handle: u64, label: &str) {
+    fn record_key(&mut self, handle: u64, label: &str) {
         self.stats.reused_handles += u64::from(!self.given.insert(handle));
         self.kept.insert(handle, label.to_owned());
     }
 
     /// Compares the state with the ledger.
-    fn check(&mut self, scratch: &Scratch, unheard: &[Heard], new: &[u64]) {
+    fn check(&mut self, scratch: &Scratch, unacknowledged: &[Exchange], new: &[u64]) {
         let mut lines = format!("{LOGIN}\nfindKey\n");
-        for command in unheard {
+        for command in unacknowledged {
             lines += &format!("findKey -l '{}'\n", command.label());
         }
         for handle in new {
@@ -230,7 +230,7 @@ impl Ledger {
         let mut replies = output.split("\nCommand:  ").skip(2);
         let there: BTreeSet<u64> = found(replies.next().unwrap()).into_iter().collect();
         let mut all_done = true;
-        for command in unheard {
+        for command in unacknowledged {
             let labelled = found(replies.next().unwrap());
             let done = self.resolve(command, &there, &labelled);
             // A partially stored group would show up as a gap.
@@ -247,7 +247,7 @@ impl Ledger {
     }
 
     /// Returns whether an unacknowledged command took effect, and checks that it did so atomically.
-    fn resolve(&mut self, last: &Heard, there: &BTreeSet<u64>, labelled: &[u64]) -> bool {
+    fn resolve(&mut self, last: &Exchange, there: &BTreeSet<u64>, labelled: &[u64]) -> bool {
         if let Some(deleted) = last.deletes() {
             let done = !there.contains(&deleted);
             if done {
@@ -261,7 +261,7 @@ impl Ledger {
             self.stats.half_pairs += u64::from(labelled.len() != whole);
             self.stats.done_unheard += 1;
             for handle in labelled {
-                self.give(*handle, last.label());
+                self.record_key(*handle, last.label());
             }
         }
         !labelled.is_empty()
@@ -286,10 +286,10 @@ fn kill_often(seed: u64, kills: u64) -> Stats {
     let mut ledger = Ledger::default();
     for round in 0..kills {
         let lines = commands(round, &ledger, &mut rng);
-        let heard = run_and_kill(&scratch, lines.clone(), &mut rng);
+        let exchanges = run_and_kill(&scratch, lines.clone(), &mut rng);
         ledger.stats.kills += 1;
-        let new = ledger.take_down(&heard);
-        ledger.check(&scratch, &unheard(&lines, &heard), &new);
+        let new = ledger.record_acknowledged(&exchanges);
+        ledger.check(&scratch, &unacknowledged(&lines, &exchanges), &new);
     }
     ledger.open_all(&scratch);
     ledger.stats
@@ -348,7 +348,7 @@ fn a_change_that_is_committed_but_never_reported_is_complete() {
         wait_until(|| found(&scratch.as_user(&OPTIONS, "findKey")).len() != ledger.kept.len());
         child.kill().unwrap();
         child.wait().unwrap();
-        ledger.check(&scratch, &[Heard { line: line.to_owned(), reply: String::new() }], &[]);
+        ledger.check(&scratch, &[Exchange { line: line.to_owned(), reply: String::new() }], &[]);
     }
     ledger.stats.assert_no_damage();
     assert_eq!(ledger.stats.done_unheard, 3);

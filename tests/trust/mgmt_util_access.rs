@@ -32,9 +32,9 @@ const COLUMNS: [(&str, &str); 5] = [
 ];
 
 /// A console that confirms changes, and aborts after a failure.
-struct Yes;
+struct ConfirmingConsole;
 
-impl Console for Yes {
+impl Console for ConfirmingConsole {
     fn print(&mut self, _: &str) {}
 
     fn ask(&mut self, question: &str) -> Result<Word, NoAnswer> {
@@ -69,7 +69,7 @@ fn cluster() -> Arc<Cluster> {
 }
 
 fn run(tool: &mut CloudhsmMgmtUtil, line: &str) -> u32 {
-    match tool.run(&words::split(line).unwrap(), &mut Yes) {
+    match tool.run(&words::split(line).unwrap(), &mut ConfirmingConsole) {
         Outcome::Ran(code) => code.0,
         other => panic!("{line}: {other:?}"),
     }

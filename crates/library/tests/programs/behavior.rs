@@ -25,7 +25,7 @@ const P_256: (CK_ATTRIBUTE_TYPE, &[u8]) = (CKA_EC_PARAMS, &CURVE);
 /// A request and its expected return codes for Client SDK 5, Client SDK 3, Azure and standard mode.
 type Case = (&'static str, fn(Library, CK_SESSION_HANDLE) -> CK_RV, [CK_RV; 4]);
 
-const BEHAVIOURS: [&str; 4] = ["aws-5", "aws-3", "azure", "standard"];
+const BEHAVIORS: [&str; 4] = ["aws-5", "aws-3", "azure", "standard"];
 
 const OK: CK_RV = CKR_OK;
 const VALUE: CK_RV = CKR_ATTRIBUTE_VALUE_INVALID;
@@ -58,7 +58,7 @@ const CASES: [Case; 35] = [
     ("RSA with 1024 bits", short_rsa, [VALUE; 4]),
     ("an AES key of 8 bytes", short_aes, [VALUE; 4]),
     ("two keys with one id", same_id, [OK, VALUE, VALUE, OK]),
-    ("the signature of a new key", sign_at_once, {
+    ("the signature of a new key", sign_with_default_attributes, {
         const REFUSED: CK_RV = CKR_KEY_FUNCTION_NOT_PERMITTED;
         [REFUSED, REFUSED, REFUSED, OK]
     }),
@@ -73,7 +73,7 @@ const CASES: [Case; 35] = [
     ("a session key in a read-only session", read_only, [CKR_SESSION_READ_ONLY, OK, OK, OK]),
     ("a copy", copy, [MISSING, MISSING, MISSING, OK]),
     ("another label", rename, [MISSING, MISSING, OK, OK]),
-    ("an own vector for AES-GCM", own_vector, [PARAMETER, PARAMETER, PARAMETER, OK]),
+    ("an own vector for AES-GCM", caller_iv, [PARAMETER, PARAMETER, PARAMETER, OK]),
     ("17,000 bytes at once", long_data, {
         const TOO_LONG: CK_RV = CKR_DATA_LEN_RANGE;
         [TOO_LONG, TOO_LONG, TOO_LONG, OK]
@@ -93,7 +93,7 @@ const CASES: [Case; 35] = [
 
 #[test]
 fn each_behavior_returns_the_expected_code_for_each_request() {
-    for (at, behavior) in BEHAVIOURS.into_iter().enumerate() {
+    for (at, behavior) in BEHAVIORS.into_iter().enumerate() {
         let home = tempfile::tempdir().unwrap();
         let answers = run(ask, home.path(), behavior);
         let expected: Vec<_> =
@@ -281,7 +281,7 @@ fn same_id(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     secret(library, session, &[(CKA_ID, b"id")]).err().unwrap_or(OK)
 }
 
-fn own_vector(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+fn caller_iv(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     let key = secret(library, session, &[(CKA_ENCRYPT, YES)]).unwrap();
     let mut vector = [7; 12];
     let mut parameter = CK_GCM_PARAMS {
@@ -365,7 +365,7 @@ fn digest_key(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     code
 }
 
-fn sign_at_once(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
+fn sign_with_default_attributes(library: Library, session: CK_SESSION_HANDLE) -> CK_RV {
     let key = library.generate_pair(session, CKM_EC_KEY_PAIR_GEN, &[P_256], &[]).unwrap();
     begin_to_sign(library, session, CKM_ECDSA, key)
 }
@@ -571,7 +571,7 @@ fn the_docs_have_a_word_for_each_mechanism() {
 
 #[test]
 fn each_library_lists_its_own_mechanisms() {
-    for (behavior, sign) in BEHAVIOURS.into_iter().zip(['5', '3', 'a', 'p']) {
+    for (behavior, sign) in BEHAVIORS.into_iter().zip(['5', '3', 'a', 'p']) {
         let home = tempfile::tempdir().unwrap();
         // Client SDK 5 lists fewer mechanisms in FIPS mode.
         std::fs::write(home.path().join("cluster.toml"), "fips_mode = false").unwrap();
@@ -595,7 +595,7 @@ fn list_mechanisms() {
 
 #[test]
 fn keys_of_unsupported_types_are_not_found() {
-    for behavior in BEHAVIOURS {
+    for behavior in BEHAVIORS {
         let home = tempfile::tempdir().unwrap();
         // RC4 only works outside FIPS mode.
         std::fs::write(home.path().join("cluster.toml"), "fips_mode = false\n").unwrap();

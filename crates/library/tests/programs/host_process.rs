@@ -117,14 +117,14 @@ fn pending_results_do_not_leak_to_the_next_user() {
 const YES: &[u8] = &[CK_TRUE];
 
 /// A user's active operations, whose results are pending after `CKR_BUFFER_TOO_SMALL`.
-struct Waiting {
+struct PendingOperations {
     library: Library,
     session: CK_SESSION_HANDLE,
     key: CK_OBJECT_HANDLE,
     encrypted: Vec<u8>,
 }
 
-impl Waiting {
+impl PendingOperations {
     fn begin(library: Library, session: CK_SESSION_HANDLE) -> Self {
         let (class, key_type) = (CKO_SECRET_KEY.to_ne_bytes(), CKK_AES.to_ne_bytes());
         let kind = [(CKA_CLASS, &class[..]), (CKA_KEY_TYPE, &key_type), (CKA_VALUE, &[5; 32])];
@@ -173,7 +173,7 @@ fn leave_results_to_the_next_user() {
     let gone = [CKR_OPERATION_NOT_INITIALIZED; 2];
     for is_deleted in [false, true] {
         log_in("alice:example_pwd");
-        let waiting = Waiting::begin(library, session);
+        let waiting = PendingOperations::begin(library, session);
         if is_deleted {
             std::fs::write(Path::new(&home).join("deleted"), "alice").unwrap();
             run(delete_the_user, Path::new(&home), "");
@@ -203,7 +203,7 @@ fn pending_result_is_withheld_if_its_key_was_changed_or_deleted() {
 fn change_a_key_before_its_result_is_fetched() {
     let (library, session) = Library::begin();
     let other = library.open_session();
-    let waiting = Waiting::begin(library, session);
+    let waiting = PendingOperations::begin(library, session);
     let mut hidden = library::attributes(&[(CKA_EXTRACTABLE, &[CK_FALSE])]);
     let place = hidden.as_mut_ptr();
     assert_eq!(call!(library, C_SetAttributeValue(other, waiting.key, place, 1)), CKR_OK);

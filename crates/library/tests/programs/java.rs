@@ -52,7 +52,7 @@ impl Home {
     }
 
     /// Runs a program in tests/java with clear key extraction enabled.
-    fn run_with_bytes(&self, name: &str) -> String {
+    fn run_with_key_extraction(&self, name: &str) -> String {
         let options = r#"{"options": {"enable_clear_key_extraction_in_software": true}}"#;
         succeed(self.configure(&mut self.java(name), options))
     }
@@ -126,7 +126,7 @@ fn jar(name: &str) -> PathBuf {
 
 /// The default JVM, the one in `KMU_TEST_JDK`, and every JVM in /usr/lib/jvm that is newer than
 /// Java 8.
-fn machines() -> BTreeSet<PathBuf> {
+fn jvms() -> BTreeSet<PathBuf> {
     let folders = std::fs::read_dir("/usr/lib/jvm").into_iter().flatten();
     let folders = folders.filter_map(|entry| entry.ok()?.path().canonicalize().ok());
     let folders = folders.chain(std::env::var_os("KMU_TEST_JDK").map(PathBuf::from));
@@ -235,7 +235,7 @@ fn cluster_id_or_address_selects_the_same_cluster_in_any_provider_order() {
 #[test]
 #[ignore = "needs java, and Bouncy Castle in /usr/share/java"]
 fn java_and_the_hsm_derive_and_wrap_the_same_keys() {
-    assert_eq!(Home::new().run_with_bytes("Exchange"), "done\n");
+    assert_eq!(Home::new().run_with_key_extraction("Exchange"), "done\n");
 }
 
 #[test]
@@ -243,7 +243,7 @@ fn java_and_the_hsm_derive_and_wrap_the_same_keys() {
 fn ecdh_returns_the_raw_secret_only_if_configured() {
     let home = Home::new();
     assert_eq!(home.run("Agreement", &[]), "done\n");
-    for machine in machines() {
+    for machine in jvms() {
         let mut java = home.java_of(&machine, CLIENT_5, "Agreement");
         home.configure(&mut java, r#"{"options": {"ecdh_without_kdf": true}}"#);
         assert_eq!(succeed(java.arg("allowed")), "done\n", "{machine:?}");
@@ -263,7 +263,7 @@ fn unwrapped_keys_get_their_attributes() {
 #[test]
 #[ignore = "needs java, and Bouncy Castle in /usr/share/java"]
 fn every_jvm_routes_private_keys_to_the_hsm_and_imports_foreign_keys() {
-    for machine in machines() {
+    for machine in jvms() {
         let home = Home::new();
         let output = succeed(&mut home.java_of(&machine, CLIENT_5, "Pairs"));
         assert_eq!(output, "done\n", "{machine:?}");
@@ -340,7 +340,7 @@ fn key_on_a_single_hsm_fails_the_availability_check() {
 #[test]
 #[ignore = "needs java"]
 fn extractable_keys_are_readable_with_clear_key_extraction_enabled() {
-    assert_eq!(Home::new().run_with_bytes("Extracted"), "done\n");
+    assert_eq!(Home::new().run_with_key_extraction("Extracted"), "done\n");
 }
 
 #[test]
@@ -471,7 +471,7 @@ fn committed_jars_match_their_sources() {
         let version = Command::new(javac).arg("-version").output();
         version.is_ok_and(|version| version.stdout.starts_with(b"javac 17"))
     };
-    let compiler = machines().iter().map(|java| java.with_file_name("javac")).find(is_17);
+    let compiler = jvms().iter().map(|java| java.with_file_name("javac")).find(is_17);
     let compiler =
         compiler.expect("only JDK 17 reproduces the jars: install it, or set KMU_TEST_JDK to it");
     let sources = Path::new(PACKAGE).join("java");

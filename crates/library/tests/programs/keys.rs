@@ -10,7 +10,7 @@ use kmu_hsm::crypto::asymmetric::PrivateKey;
 use kmu_hsm::crypto::{curve, random};
 
 crate::child::programs![
-    agree_on_keys, derive_in_counter_mode, wrap_with_an_own_vector, wrap_with_the_default_iv
+    agree_on_keys, derive_in_counter_mode, wrap_with_the_callers_iv, wrap_with_the_default_iv
 ];
 
 const YES: &[u8] = &[CK_TRUE];
@@ -150,13 +150,13 @@ fn derive_in_counter_mode() {
 #[test]
 fn aes_gcm_wrap_uses_the_callers_iv_in_standard_mode() {
     let home = tempfile::tempdir().unwrap();
-    assert_eq!(run(wrap_with_an_own_vector, home.path(), "standard"), "done");
+    assert_eq!(run(wrap_with_the_callers_iv, home.path(), "standard"), "done");
 }
 
 /// An IV in read-only memory, so that the test crashes if the library writes to it.
-static VECTOR: [u8; 16] = *b"a constant value";
+static READ_ONLY_IV: [u8; 16] = *b"a constant value";
 
-fn wrap_with_an_own_vector() {
+fn wrap_with_the_callers_iv() {
     let (library, session) = Library::begin();
     let (class, key_type) = (CKO_SECRET_KEY.to_ne_bytes(), CKK_AES.to_ne_bytes());
     let kind = [(CKA_CLASS, &class[..]), (CKA_KEY_TYPE, &key_type)];
@@ -165,7 +165,7 @@ fn wrap_with_an_own_vector() {
     let key = library.create(session, &[&kind[..], &value, &uses].concat()).unwrap();
     for length in [12, 16] {
         let mut gcm = CK_GCM_PARAMS {
-            pIv: VECTOR.as_ptr().cast_mut(),
+            pIv: READ_ONLY_IV.as_ptr().cast_mut(),
             ulIvLen: length,
             ulTagBits: 128,
             ..CK_GCM_PARAMS::default()
@@ -175,7 +175,7 @@ fn wrap_with_an_own_vector() {
         assert_eq!(bytes.unwrap(), [9; 32], "{length}");
     }
     let mut gcm = CK_GCM_PARAMS {
-        pIv: VECTOR.as_ptr().cast_mut(),
+        pIv: READ_ONLY_IV.as_ptr().cast_mut(),
         ulIvLen: 7,
         ulTagBits: 128,
         ..CK_GCM_PARAMS::default()

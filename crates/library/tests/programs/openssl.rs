@@ -13,7 +13,7 @@ use kmu_test_support::ghash;
 crate::child::programs![encrypt_data, wrap_keys, derive_keys, sign_messages];
 
 /// Runs a program outside FIPS mode, where all mechanisms work.
-fn run_unlimited(program: impl Fn()) {
+fn run_outside_fips_mode(program: impl Fn()) {
     let home = tempfile::tempdir().unwrap();
     std::fs::write(home.path().join("cluster.toml"), "fips_mode = false\n").unwrap();
     assert_eq!(run(program, home.path(), "aws-5"), "done");
@@ -22,25 +22,25 @@ fn run_unlimited(program: impl Fn()) {
 #[test]
 #[ignore = "needs openssl"]
 fn openssl_decrypts_what_programs_encrypt() {
-    run_unlimited(encrypt_data);
+    run_outside_fips_mode(encrypt_data);
 }
 
 #[test]
 #[ignore = "needs openssl"]
 fn openssl_unwraps_what_programs_wrap() {
-    run_unlimited(wrap_keys);
+    run_outside_fips_mode(wrap_keys);
 }
 
 #[test]
 #[ignore = "needs openssl"]
 fn openssl_derives_the_same_keys() {
-    run_unlimited(derive_keys);
+    run_outside_fips_mode(derive_keys);
 }
 
 #[test]
 #[ignore = "needs openssl"]
 fn openssl_verifies_ed25519_and_the_library_verifies_ml_dsa() {
-    run_unlimited(sign_messages);
+    run_outside_fips_mode(sign_messages);
 }
 
 /// Runs `openssl` with `data` on standard input, and returns its output.
@@ -65,7 +65,7 @@ fn digits(bytes: &[u8]) -> String {
 const YES: &[u8] = &[CK_TRUE];
 const AES: [u8; 32] = *b"an AES key that OpenSSL knows, 2";
 const DES3: [u8; 24] = *b"abcdefghijklmnopqrstuvwx";
-const VECTOR: [u8; 16] = [0xf7; 16];
+const IV: [u8; 16] = [0xf7; 16];
 const TEXT: &[u8; 48] = b"Three blocks of sixteen bytes, which are whole..";
 
 fn number(number: CK_ULONG) -> [u8; size_of::<CK_ULONG>()] {
@@ -158,10 +158,10 @@ fn encrypt_data() {
     let (library, session) = Library::begin();
     let (aes, des) =
         (secret(library, session, CKK_AES, &AES), secret(library, session, CKK_DES3, &DES3));
-    let (key, des_key, vector) = (digits(&AES), digits(&DES3), digits(&VECTOR));
+    let (key, des_key, vector) = (digits(&AES), digits(&DES3), digits(&IV));
     let short = &vector[..16];
-    let mut counter = CK_AES_CTR_PARAMS { ulCounterBits: 128, cb: VECTOR };
-    let (mut block, mut half, mut nothing) = (VECTOR, [0xf7_u8; 8], [0_u8; 0]);
+    let mut counter = CK_AES_CTR_PARAMS { ulCounterBits: 128, cb: IV };
+    let (mut block, mut half, mut nothing) = (IV, [0xf7_u8; 8], [0_u8; 0]);
     for (key, mechanism, words) in [
         (aes, mechanism(CKM_AES_ECB, &mut nothing), format!("aes-256-ecb -nopad -K {key}")),
         (
