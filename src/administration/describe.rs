@@ -1,4 +1,4 @@
-//! `kmu cluster show`: prints everything about a cluster that is readable without a password.
+//! `kmu cluster show`: summarizes a cluster's users, keys, tokens and nodes. It needs no password.
 
 use serde_json::{Value, json};
 

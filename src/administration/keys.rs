@@ -36,6 +36,7 @@ pub fn list(
     for handle in view.find_keys(&KeyFilter::default())? {
         // Another process may have deleted it.
         let Some(row) = view.key(handle)? else { continue };
+        // If the user can't open the key, the table shows only its unencrypted attributes.
         let key = match session.user() {
             Some(_) => session.begin_without_fault().describe_key(Handle(handle)).value,
             None => None,

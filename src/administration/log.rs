@@ -30,6 +30,7 @@ pub fn print(
         return Err(Error::NoLog);
     }
     let settings = read_settings(options).map_err(Error::Refused)?;
+    // Identifies the database file, to detect its deletion. It is `None` if there is no file.
     let database = || {
         let location = options.location().ok()?;
         own::identity(Store::files(location.directory()?).first()?)
@@ -67,7 +68,7 @@ pub fn print(
     }
 }
 
-/// Whether the program that read the output has exited.
+/// Whether the reader has closed the output. If `poll` fails, the next call checks again.
 fn is_closed(output: &io::Stdout) -> bool {
     // macOS only watches a descriptor if some event is requested. This one never occurs on a pipe.
     let mut watched = [PollFd::new(output, PollFlags::RDBAND)];

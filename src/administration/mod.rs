@@ -146,11 +146,11 @@ pub fn run(
     report.map(Some)
 }
 
-/// Warns if a stored cluster differs from a new one, because a session recorded on it may not
-/// replay. Returns whether the cluster exists.
+/// Warns if a stored cluster has keys, modified users or failed logins, because a session recorded
+/// on it may not replay. Returns whether there is a stored cluster that can be opened.
 pub fn warn_if_used(options: &Options) -> bool {
     kmu_cluster_setup::work_for_caller();
-    // Other errors are reported when the session opens the cluster.
+    // Ignore errors: this is only a warning, and the session reports them when it uses the cluster.
     let Ok(location) = options.location() else { return false };
     let Ok(state) = open(&location, options.lock_timeout) else { return false };
     let Ok(settings) = read_settings(options) else { return true };

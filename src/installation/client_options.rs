@@ -14,7 +14,7 @@ pub struct ClientOption {
     /// The JSON field that the option sets.
     pub field: &'static str,
     kind: OptionValue,
-    /// Whether only the tools that configure libraries accept it.
+    /// Whether the option is only for libraries, so that `configure-cli` lacks it.
     is_for_libraries: bool,
     help: &'static str,
 }
@@ -99,7 +99,7 @@ fn cluster_id(text: &str) -> Result<String, String> {
 }
 
 impl ClientOption {
-    /// Whether a tool accepts this option.
+    /// Whether the option applies to a tool with this value of `is_for_libraries`.
     pub fn is_known(&self, is_library: bool) -> bool {
         is_library || !self.is_for_libraries
     }
@@ -124,11 +124,13 @@ impl ClientOption {
 
     /// Returns the JSON value to store, or `None` if the option wasn't given.
     pub fn value(&self, arguments: &ArgMatches) -> Option<Value> {
+        // The lookups fail for the options that this tool or subcommand doesn't have.
         let text = || arguments.try_get_one::<String>(self.name).ok()?.cloned();
         match self.kind {
             // Store an absolute path, because clients may run in any directory.
             File => text().map(|file| match std::path::absolute(&file) {
                 Ok(path) => path.to_string_lossy().into(),
+                // The path is empty, or the working directory is gone, so store it as given.
                 Err(_) => file.into(),
             }),
             Any(_) | Id => text().map(Value::from),

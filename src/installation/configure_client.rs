@@ -48,7 +48,7 @@ const OPENSSL_PROVIDER: ConfigureTool = tool(
     "Configure the OpenSSL provider",
 );
 const JCE: ConfigureTool = ConfigureTool {
-    // It has no options for mechanisms.
+    // Of the options for libraries, it accepts only those for the fields below.
     is_for_libraries: false,
     own_values: &[CLEAR_EXTRACTION, RAW_ECDH],
     ..tool("configure-jce", "cloudhsm-jce", "Configure the Java provider")
@@ -105,7 +105,7 @@ impl ConfigureTool {
         if !self.is_for_libraries {
             return tool;
         }
-        // Older versions had -v.
+        // Older versions of the real tools had `-v`.
         let version = Arg::new("version").short('V').short_alias('v').long("version");
         let version = version.action(ArgAction::Version).help("Print version");
         tool.version(env!("CARGO_PKG_VERSION")).disable_version_flag(true).arg(version)
@@ -146,6 +146,7 @@ impl ConfigureTool {
 pub fn share_address(directory: &Path, address: &str) -> Result<(), String> {
     let lacks_address = |tool: &ConfigureTool| {
         let text = read_text(&directory.join(tool.file_name()));
+        // Skip a missing or unreadable file: the library's own tool reports that.
         text.is_ok_and(|text| text.contains(NO_ADDRESS))
     };
     [PKCS11, DYN, JCE].into_iter().filter(lacks_address).try_for_each(|tool| {

@@ -14,6 +14,7 @@ pub fn run(words: &[OsString]) -> Result<(), String> {
     let file = Path::new(file);
     file.metadata().map_err(|error| format!("{}: {error}", file.display()))?;
     let mut output = io::stdout();
+    // A daemon must keep running even if nothing reads its output.
     writeln!(output, "libevmulti_init: Ready !").and_then(|()| output.flush()).ok();
     loop {
         thread::park();

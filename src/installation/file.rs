@@ -39,6 +39,7 @@ impl File {
     pub fn create(&self, path: &Path) -> io::Result<()> {
         match self {
             Self::Link(target) => {
+                // There may be no old file. If one can't be removed, `symlink` fails.
                 let _ = fs::remove_file(path);
                 symlink(target, path)
             }
@@ -55,7 +56,8 @@ impl File {
     }
 }
 
-/// Returns the fingerprint of a file on disk. Only symbolic links and regular files have one.
+/// Returns the fingerprint of a symbolic link or regular file on disk. Other files and unreadable
+/// ones have none, so they count as modified and are kept.
 pub fn fingerprint(path: &Path) -> Option<String> {
     let found = path.symlink_metadata().ok()?;
     if found.is_symlink() {

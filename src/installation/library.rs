@@ -29,6 +29,7 @@ pub fn find(program: &Path) -> Result<PathBuf, String> {
         .chain(INSTALLED.map(|path| directory.join(path)))
         .chain(PYTHON.iter().flat_map(|path| in_wheel(&directory.join(path))))
         .filter(|file| file.is_file())
+        // A file without a modification time counts as the oldest.
         .min_by_key(|file| Reverse(file.metadata().and_then(|it| it.modified()).ok()));
     newest.and_then(|library| library.canonicalize().ok()).ok_or_else(|| {
         format!(
@@ -40,6 +41,7 @@ pub fn find(program: &Path) -> Result<PathBuf, String> {
 
 /// Returns the paths where a Python wheel may have put the library under `libraries`.
 fn in_wheel(libraries: &Path) -> Vec<PathBuf> {
+    // This is one of several places to search, so it may be missing or unreadable.
     let entries = std::fs::read_dir(libraries).into_iter().flatten().flatten();
     let versions =
         entries.filter(|entry| entry.file_name().to_string_lossy().starts_with("python"));

@@ -64,7 +64,8 @@ pub enum FileState {
 }
 
 impl Manifest {
-    /// Reads the manifest in `prefix`, if there is one.
+    /// Reads the manifest in `prefix`. Returns `None` if it is missing, unreadable, not a regular
+    /// file, or without valid entries.
     pub fn read(prefix: &Path) -> Option<Self> {
         let file = prefix.join(NAME);
         // Reading a pipe would wait for its writer.

@@ -102,7 +102,8 @@ pub fn run_as_named(arguments: &[OsString]) -> Option<ExitCode> {
 /// installation are kept. With `only`, the files of other SDKs are removed.
 ///
 /// # Errors
-/// [`Error::File`], and the others before anything is changed.
+/// [`Error::File`] if a file can't be read or written. All other errors occur before anything is
+/// changed.
 pub fn install(package: Package, only: Option<Sdk>, root: &Path) -> Result<String, Error> {
     let unwanted: &[&str] = match (only, package) {
         (None, _) => &[],
@@ -153,6 +154,7 @@ pub fn install(package: Package, only: Option<Sdk>, root: &Path) -> Result<Strin
     manifest.to_file().create(&list).map_err(failed(&list))?;
     for (path, file) in created {
         file.create(&path).map_err(failed(&path))?;
+        // Writing to a `String` can't fail.
         let _ = writeln!(report, "created {}", path.display());
     }
     remove_files(&prefix, &manifest, unwanted.iter().copied(), &mut report)?;
@@ -169,6 +171,7 @@ fn link_for_openssl(root: &Path, layout: &Layout, report: &mut String) {
         let path = link.path.display();
         match link.create() {
             _ if link.exists() => {
+                // Writing to a `String` can't fail.
                 let _ = writeln!(report, "created {path}");
             }
             Err(error) => warn(&format_args!("{path}: {error}; OpenSSL won't find kmu there")),
@@ -202,6 +205,7 @@ pub fn remove(package: Package, root: &Path) -> Result<String, Error> {
     for link in openssl::links(root, layout.prefix, layout.library()) {
         if link.exists() {
             link.remove(root).map_err(failed(&link.path))?;
+            // Writing to a `String` can't fail.
             let _ = writeln!(report, "removed {}", link.path.display());
         }
     }
@@ -209,6 +213,7 @@ pub fn remove(package: Package, root: &Path) -> Result<String, Error> {
     if is_empty {
         fs::remove_file(&list).map_err(failed(&list))?;
     } else {
+        // Writing to a `String` can't fail.
         let _ =
             writeln!(report, "Delete what was kept, and {}, if you don't need it.", list.display());
     }
@@ -216,6 +221,7 @@ pub fn remove(package: Package, root: &Path) -> Result<String, Error> {
         // Keep the directory if it contains other files.
         let _ = fs::remove_dir(prefix.join(directory));
     }
+    // This also fails, as it should, if any files were kept.
     let _ = fs::remove_dir(&prefix);
     Ok(report)
 }
@@ -235,6 +241,7 @@ fn remove_files<'a>(
             FileState::Missing => {}
             FileState::Unchanged | FileState::Configured => {
                 fs::remove_file(&path).map_err(failed(&path))?;
+                // Writing to a `String` can't fail.
                 let _ = writeln!(report, "removed {}", path.display());
             }
             FileState::Changed | FileState::Foreign => {

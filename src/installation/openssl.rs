@@ -38,6 +38,7 @@ pub fn links(root: &Path, prefix: &str, library: &LibraryNames) -> Vec<ModuleLin
         let path = root.join(&directory).join(library.module);
         // Use a relative target, so that the link still works if the root is copied into an image.
         let relative = match (resolve(&root.join(&directory)), root.canonicalize()) {
+            // Skip a directory that resolves to a place outside the root.
             (Some(real), Ok(root)) => real.strip_prefix(root).ok()?.to_owned(),
             _ => directory,
         };
@@ -57,6 +58,7 @@ fn resolve(directory: &Path) -> Option<PathBuf> {
 fn directories(root: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for libraries in LIBRARIES.map(PathBuf::from) {
+        // Most of these directories exist only on some systems.
         let entries = std::fs::read_dir(root.join(&libraries)).into_iter().flatten().flatten();
         let further = entries.map(|entry| libraries.join(entry.file_name()));
         for relative in further.chain([libraries.clone()]) {
@@ -89,6 +91,7 @@ impl ModuleLink {
     pub fn remove(&self, root: &Path) -> io::Result<()> {
         std::fs::remove_file(&self.path)?;
         for directory in self.path.ancestors().skip(1).take_while(|directory| *directory != root) {
+            // Stop at the first directory that can't be removed, usually because it isn't empty.
             if std::fs::remove_dir(directory).is_err() {
                 break;
             }

@@ -6,7 +6,7 @@ use super::word::ShellWord;
 use crate::tools::cloudhsm_cli::attributes::{self, BOOLEANS};
 use kmu_hsm::attribute::{ALL_ATTRIBUTES, Attribute};
 
-/// Raises the limit of `key list`, 10 by default, above the number of keys a cluster can hold.
+/// Raises the limit of `key list`, 10 by default, above the 3,300 keys that hsm1.medium can hold.
 pub const EVERY_KEY: &str = "--max-items 4000";
 
 const CLASSES: [(&str, &str); 3] = [("2", "public-key"), ("3", "private-key"), ("4", "secret-key")];
@@ -32,7 +32,7 @@ fn filter(script: &mut ScriptWriter<'_>, flags: &Flags, flag: &str) -> String {
     format!("--filter {}", key.unwrap_or_default())
 }
 
-/// `findKey`.
+/// Translates `findKey`.
 pub fn find(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let mut filter = String::new();
     for (flag, attribute, names) in [("-c", "class", &CLASSES[..]), ("-t", "key-type", &TYPES)] {
@@ -72,12 +72,12 @@ pub fn find(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
     Ok(format!("cloudhsm-cli key list {EVERY_KEY}{filter}"))
 }
 
-/// `findSingleKey` and `getKeyInfo`.
+/// Translates `findSingleKey` and `getKeyInfo`.
 pub fn describe(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     Ok(format!("cloudhsm-cli key list --verbose {}", filter(script, flags, "-k")))
 }
 
-/// `getAttribute`.
+/// Translates `getAttribute`.
 pub fn get_attribute(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let query = attribute_query(flags.known("-a")?)?;
     script.warn_of_file(
@@ -108,7 +108,8 @@ pub fn attribute_name(number: &str) -> Result<&'static str, String> {
     name.ok_or_else(|| format!("cloudhsm-cli doesn't show attribute {number}."))
 }
 
-/// `setAttribute`, which makes a session key permanent.
+/// Translates `setAttribute`. Making a session key persistent needs no command, because the new
+/// script creates only persistent keys.
 pub fn set_attribute(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let name = attribute_name(flags.known("-a")?)?;
     if name == "token" {
@@ -123,12 +124,12 @@ pub fn delete(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, St
     Ok(format!("cloudhsm-cli key delete {}", filter(script, flags, "-k")))
 }
 
-/// `exportPubKey`.
+/// Translates `exportPubKey`.
 pub fn public_key_file(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     key_file(script, flags, "pem")
 }
 
-/// `getCaviumPrivKey`.
+/// Translates `getCaviumPrivKey`.
 pub fn private_key_reference(
     script: &mut ScriptWriter<'_>,
     flags: &Flags,

@@ -73,8 +73,9 @@ pub fn role(user_type: &str) -> Result<&'static str, String> {
     }
 }
 
-/// The shell word to use for a password in the new script. Only published passwords are copied.
-/// Others are read from a variable whose name ends with `purpose`.
+/// The shell word to use for a password in the new script. Only published passwords and shell
+/// expansions are copied. Other passwords are read from a variable that is named after the user and
+/// `purpose`, such as `BOB_PASSWORD`.
 pub fn password(
     script: &mut ScriptWriter<'_>,
     name: &ShellWord,

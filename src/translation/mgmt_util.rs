@@ -22,7 +22,7 @@ pub fn translate(
     equivalent(script, command.name, words).transpose()
 }
 
-/// The new command; `None` if `key_mgmt_util` has a command with the same name and translation.
+/// The new command, or `None` if there is no rule for it here.
 type Equivalent = Result<Option<String>, String>;
 
 fn equivalent(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -> Equivalent {
@@ -49,7 +49,7 @@ fn equivalent(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) ->
 /// Translates the commands that log in and manage users.
 fn user_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) -> Equivalent {
     Ok(Some(match name {
-        // cluster activate needs no login.
+        // `cluster activate` needs no login.
         "loginHSM" if value(words, 0) == "PRECO" => {
             script.login_state.begin_factory(&words[1]);
             String::new()

@@ -36,9 +36,9 @@ use source::{SourceFile, TrailingData};
 
 #[derive(Debug)]
 pub struct Translation {
-    /// The translated shell script, in the same encoding as the original.
+    /// The translated script. It keeps the encoding of a shell script, and is UTF-8 otherwise.
     pub text: Vec<u8>,
-    /// Binary data that follows the script in the file.
+    /// The binary data after a shell script, which may be empty. `None` for other kinds of source.
     pub data: Option<TrailingData>,
     /// Whether the script contains TODO comments.
     pub needs_attention: bool,

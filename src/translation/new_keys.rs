@@ -26,7 +26,7 @@ const CURVES: [(&str, &str); 5] = [
 const SYMMETRIC_KEYS: [(&str, (&str, KeyType)); 2] =
     [("31", ("aes", KeyType::Aes)), ("16", ("generic-secret", KeyType::GenericSecret))];
 
-/// `genSymKey`.
+/// Translates `genSymKey`.
 pub fn symmetric_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let (name, key_type) = flags.choice("-t", "", &SYMMETRIC_KEYS, "Use AES.")?;
     let (size, label) = (flags.written("-s")?, flags.written("-l")?);
@@ -37,7 +37,7 @@ pub fn symmetric_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<Str
     ))
 }
 
-/// `genRSAKeyPair`.
+/// Translates `genRSAKeyPair`.
 pub fn rsa_pair(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let size = format!(
         "rsa --modulus-size-bits {} --public-exponent {}",
@@ -47,7 +47,7 @@ pub fn rsa_pair(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, 
     pair(script, flags, &size, KeyType::Rsa)
 }
 
-/// `genECCKeyPair`.
+/// Translates `genECCKeyPair`.
 pub fn ec_pair(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let curve = flags.choice("-i", "", &CURVES, "Use prime256v1 or another prime curve.")?;
     pair(script, flags, &format!("ec --curve {curve}"), KeyType::Ec)
@@ -72,6 +72,7 @@ fn pair(
 /// Translates `importPubKey`. Reads the key file, because `cloudhsm-cli` needs the key type.
 pub fn public_key(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let file = flags.get("-f").and_then(|file| file.value.as_deref()).unwrap_or_default();
+    // An unreadable file fails to parse below, and gets a TODO there.
     let content = read::key_text(Path::new(file)).unwrap_or_default();
     let key_type = match pem::read_public_key(&content) {
         Ok(key) if key.curve().is_some() => KeyType::Ec,

@@ -27,7 +27,7 @@ static ANY: LazyLock<Option<Regex>> =
 static NAMED: LazyLock<Option<Regex>> =
     LazyLock::new(|| Regex::new(r"<([A-Za-z][A-Za-z0-9 _-]*)>").ok());
 
-/// Surrounds a variable's name while a line is escaped. Scripts contain no NUL characters.
+/// Surrounds a variable's name while a line is escaped. NUL doesn't normally occur in text.
 const MARK: &str = "\0";
 
 /// Whether a command contains a placeholder. The text of a here-document doesn't count.

@@ -5,7 +5,8 @@ use super::command_names;
 use crate::recording::{LineKind, Recording, prompt};
 use kmu_cluster_setup::typography::as_typed;
 
-/// The text after the prompt, or `None` if the line has no prompt.
+/// The text after the prompt, or `None` if the line has no prompt. A bullet before a known command
+/// counts as a prompt.
 pub fn after_prompt(line: &str) -> Option<&str> {
     prompt::after_any(line).or_else(|| after_other_prompt(line))
 }

@@ -1,5 +1,5 @@
-//! Tells prose from commands in handwritten text. A line that is clearly neither gets a TODO, so
-//! these functions only need to be right when they return true.
+//! Tells prose from commands in handwritten text. A line that isn't clearly one or the other gets a
+//! TODO, so `is_prose` and `is_shell_command` return false when in doubt.
 
 use super::{command_names, prompts};
 use crate::shell::input::secrets::MASK;
@@ -23,7 +23,7 @@ const ENGLISH: &str =
 
 const PRINTERS: &str = "echo logger printf";
 
-/// Words that begin sentences and aren't the name of a program.
+/// Words that usually begin a sentence rather than a command.
 const FIRST_WORDS: &str = "add after afterwards before change check create delete finally first generate \
                            list log next note now open please run start step then use";
 

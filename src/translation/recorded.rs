@@ -66,15 +66,15 @@ pub fn translate(script: &mut ScriptWriter<'_>, source: &Recording) {
     }
 }
 
-/// Splits a transcript into steps. Only in a recording is every other line known to be output. In
-/// other transcripts it may be prose, so it is kept as a comment.
+/// Splits a transcript into steps. In a file from `kmu record`, a line without a prompt is known to
+/// be output. In other transcripts it may be prose, so it is kept as a comment.
 fn steps(source: &Recording, is_recording: bool) -> Vec<Step> {
     let mut steps = Vec::new();
     // The index of the most recent command.
     let mut latest = None;
-    // Whether a `$` line goes to the system's shell, not to kmu's prompt.
     let starts_tool = |line| matches!(line, LineKind::Inspect(it) if session_tool(&it).is_some());
     let shows_shell = source.kinds().any(starts_tool);
+    // Whether a `$` line goes to the system's shell, not to kmu's prompt.
     let mut is_in_shell = shows_shell;
     for line in prompts::lines(source) {
         match line {

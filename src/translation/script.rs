@@ -27,8 +27,8 @@ pub struct ScriptWriter<'a> {
     pub line: Option<String>,
     /// Whether the source is a shell script.
     pub is_for_shell: bool,
-    /// Whether the source is a runbook or a list of commands, which may contain placeholders and
-    /// whose comments are kept.
+    /// Whether the source is a runbook, a list of commands or a pasted transcript. These may
+    /// contain placeholders, and their comments are kept.
     pub is_handwritten: bool,
     /// The variables that stand for a runbook's placeholders.
     pub placeholders: BTreeSet<String>,

@@ -3,7 +3,8 @@
 use super::flags::Flags;
 use super::script::ScriptWriter;
 
-/// Hash functions by mechanism number, starting at 0 for RSA and at 15 for ECDSA.
+/// Hash functions by mechanism number, starting at 0 for RSA PKCS#1 v1.5, at 5 for RSA-PSS, and at
+/// 15 for ECDSA.
 const RSA_HASHES: [&str; 5] = ["sha1", "sha256", "sha384", "sha512", "sha224"];
 const ECDSA_HASHES: [&str; 5] = ["sha1", "sha224", "sha256", "sha384", "sha512"];
 

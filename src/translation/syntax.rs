@@ -230,7 +230,7 @@ impl<'a> Tree<'a> {
         self.parts(command).filter(|part| ["name", "argument"].contains(&self.nodes[*part].role))
     }
 
-    /// The name of a command or a function; empty for other nodes.
+    /// The name of a command, a function or an assigned variable; empty for nodes without a name.
     pub fn name(&self, at: usize) -> &'a str {
         let name = self.parts(at).find(|part| self.nodes[*part].role == "name");
         name.map_or("", |name| self.text(name))

@@ -167,7 +167,8 @@ pub fn read_line(line: &str, in_shell: bool) -> Result<Vec<ShellWord>, String> {
     line::split(line, in_shell).map_err(|reason| format!("can't be parsed: {reason}"))
 }
 
-/// Like [`translate`], but errors begin with the name of the command.
+/// Like [`translate`], but also rejects unresolved placeholders, attaches values that may start
+/// with a hyphen to their options, and prefixes errors with the name of a known command.
 pub fn translate_words(
     script: &mut ScriptWriter<'_>,
     words: &[ShellWord],

@@ -50,7 +50,8 @@ pub fn wrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
     ))
 }
 
-/// Translates `unWrapKey`. What used to come from the file's header must be passed as options.
+/// Translates `unWrapKey`. `cloudhsm-cli` needs options for what `key_mgmt_util` reads from the
+/// file's header.
 pub fn unwrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let (mechanism, mut options) = mechanism(flags)?;
     if mechanism == "aes-gcm" {

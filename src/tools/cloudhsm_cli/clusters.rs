@@ -54,8 +54,8 @@ impl ClusterConnections {
         }
     }
 
-    /// Runs a command and prints its response. Calls `log_in` first, passing true if the command
-    /// needs no login. Returns true if both succeeded.
+    /// Runs a command and prints its response. First calls `log_in` with the result of
+    /// `Command::is_public`. Returns true if both succeeded.
     pub fn execute(
         &mut self,
         console: &mut dyn Console,
@@ -82,7 +82,7 @@ impl ClusterConnections {
 
     /// Flushes all acknowledged changes to disk.
     pub fn sync(&mut self) -> io::Result<()> {
-        // A cluster's sessions share one store, so syncing one of them is enough.
+        // A cluster's sessions write to the same database, so syncing one of them is enough.
         let mut all = self.all.iter_mut();
         all.try_for_each(|connection| connection.session().sync()).map_err(io::Error::other)
     }

@@ -44,8 +44,9 @@ pub fn cluster(options: Options, id: Option<&str>) -> Result<ClusterConfig, Stri
     }
 }
 
-/// Like [`cluster`], but fails if the cluster doesn't exist yet. Replication needs a clone of the
-/// other cluster, and a newly created one would get in the way of cloning it.
+/// Like [`cluster`], but fails if the cluster is stored under an ID and doesn't exist yet.
+/// Replication needs a clone of the other cluster, and a newly created one would get in the way of
+/// cloning it.
 pub fn related_cluster(options: Options, id: &str) -> Result<ClusterConfig, String> {
     let found = cluster(options, Some(id))?;
     let Options { cluster_id, ephemeral, lock_timeout, .. } = &found.options;

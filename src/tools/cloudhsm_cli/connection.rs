@@ -104,8 +104,8 @@ impl Connection {
         Ok(&mut self.nodes)
     }
 
-    /// Sends the command's request to each node. Returns the values of the nodes that succeed.
-    /// Fails if no node succeeds, or the request needs a quorum approval.
+    /// Sends the command's request to each node, and returns the values of the nodes that succeed.
+    /// Fails if no node succeeds, a quorum approval is missing, or the logged-in user was deleted.
     pub fn on_each_node<T>(
         &mut self,
         operation: Operation,
@@ -159,7 +159,7 @@ impl Connection {
         Ok(values)
     }
 
-    /// Wipes the traces of requests from memory.
+    /// Wipes the secrets that earlier requests left in memory, in every session.
     pub fn wipe_traces(&mut self) {
         self.session().wipe_traces();
         self.nodes.iter_mut().for_each(Session::wipe_traces);

@@ -16,7 +16,7 @@ use kmu_hsm::fault::Operation;
 use kmu_hsm::names::UserId;
 use kmu_hsm::user::{LoginType, User, UserType};
 
-/// The maximum size of a key or token file, in bytes.
+/// The maximum size of a key, certificate or token file, in bytes.
 const MAX_FILE_LENGTH: u64 = 1 << 24;
 
 /// The maximum size of a data file, in bytes. It is large because users sign whole disk images.
@@ -56,8 +56,8 @@ impl Context<'_> {
         succeeded
     }
 
-    /// Combines the results for two options. If both are invalid, the response reports only the
-    /// first, as the real tool does, and the second goes to standard error.
+    /// Combines the results for two options. If both are errors, returns the first, as the real
+    /// tool does. The second is then printed as a warning, provided that a user is logged in.
     pub fn both<A, B>(
         &mut self,
         first: Result<A, Failure>,
@@ -128,7 +128,7 @@ impl Context<'_> {
         Ok(ids)
     }
 
-    /// Reads a file with a key or a token.
+    /// Reads a key, certificate or token file.
     pub fn read(&self, path: &Path) -> Result<Vec<u8>, Failure> {
         read(path, MAX_FILE_LENGTH)
     }

@@ -3,9 +3,9 @@
 use clap::ArgMatches;
 use kmu_hsm::fault::{Operation, RequestInfo};
 
-/// The commands that send requests to the cluster, and the name of each one's requests. The names
-/// are those of the equivalent SDK 3 commands, so that one fault line works for all tools. Commands
-/// without an equivalent keep their own name.
+/// The commands that send requests to the cluster, except `login`, and the name of each one's
+/// requests. The names are those of the equivalent SDK 3 commands, so that one fault line works for
+/// all tools. Commands without an equivalent keep their own name.
 pub const NAMES: [(&str, &str); 32] = [
     ("cluster activate", "changePswd"),
     ("cluster hsm-info", "getHSMInfo"),
@@ -51,7 +51,7 @@ pub const LOGOUT: &str = "logoutHSM";
 pub const APPROVAL: RequestInfo<'static> =
     RequestInfo { command: "approveToken", operation: Operation::Token, user: None };
 
-/// The request name of a parsed command, or an empty string if it has none.
+/// The request name of a parsed command, or an empty string if it isn't in `NAMES`.
 pub fn of(mut matches: &ArgMatches) -> &'static str {
     let mut words = Vec::new();
     while let Some((word, rest)) = matches.subcommand() {
@@ -76,7 +76,7 @@ mod tests {
     use crate::tools::cloudhsm_cli::commands::prompt_commands;
     use crate::tools::find_command;
 
-    /// The commands without requests of their own.
+    /// The commands that have no entry in `NAMES`.
     const OTHERS: [&str; 3] = ["interactive", "login mfa-token-sign", "quit"];
 
     fn check(path: &str, command: &Command) {

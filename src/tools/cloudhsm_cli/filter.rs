@@ -14,8 +14,8 @@ use kmu_hsm::names::Handle;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{FindKey, Status};
 
-/// How many candidates a command that needs a single key examines. Damaged ones don't count as
-/// matches.
+/// The page size for selecting a single key. It is more than 1 because damaged keys don't count as
+/// matches, but are dropped only after the page has been fetched.
 const SELECTION_LIMIT: usize = 10;
 
 /// The conditions that a key must meet.
@@ -218,8 +218,9 @@ impl Context<'_> {
         )))
     }
 
-    /// Applies the key availability check: a token key must be on two HSMs. `reason` supplies the
-    /// real tool's error message, to which this adds how to disable the check.
+    /// Applies the key availability check, if it is enabled: a token key must be on two HSMs.
+    /// `reason` supplies the real tool's error message, to which this adds how to disable the
+    /// check.
     fn check_status(
         &self,
         is_token_key: bool,
@@ -232,7 +233,7 @@ impl Context<'_> {
         checked.map_err(|_| Failure::advised(reason(), advice))
     }
 
-    /// Checks that a new key can be copied to two HSMs.
+    /// Applies the key availability check before a key is created. Session keys are exempt.
     pub fn check_availability(&mut self, is_session_key: bool) -> Result<(), Failure> {
         let status = self.connection.session().begin_without_fault().find_key(&no_key()).status;
         match status.code {

@@ -1,5 +1,6 @@
-//! Validates the values that clap accepts as plain text or numbers. A command stops at the first
-//! invalid value, so this check runs beforehand to report all of them together.
+//! Validates filters, attributes and key sizes, which clap accepts as plain text or numbers. A
+//! command stops at the first invalid value, so this check runs beforehand to report several
+//! together.
 
 use clap::ArgMatches;
 
@@ -18,6 +19,7 @@ pub fn combined_failure(mut matches: &ArgMatches, client: &Client) -> Option<Fai
     while let Some((name, inner)) = matches.subcommand() {
         (command, matches) = (name, inner);
     }
+    // These lookups fail for the options that this command doesn't have.
     let words = |name: &&str| matches.try_get_many::<String>(name).ok().flatten();
     let number = |name| matches.try_get_one::<u32>(name).ok().flatten().copied();
     let filters = FILTERS.iter().filter_map(words).flatten();

@@ -1,7 +1,7 @@
 //! `cloudhsm-cli`, the Client SDK 5 tool, which manages users and keys and responds in JSON.
 //!
-//! `commands` declares the commands for clap, `connection` holds the sessions, `filter` selects keys,
-//! and `response` formats results and errors.
+//! `commands` declares the commands for clap, `connection` holds the sessions, `filter` selects
+//! keys, and `response` formats results and errors.
 
 pub mod attributes;
 mod clusters;

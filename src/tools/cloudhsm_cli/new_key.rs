@@ -1,5 +1,5 @@
-//! Builds the template for a new key. By default a key permits no operations, except that secret keys
-//! can sign and verify.
+//! Builds the template for a new key. By default a key permits no cryptographic operations, except
+//! that secret keys can sign and verify.
 
 use super::attributes::{self, boolean};
 use super::response::Failure;

@@ -123,6 +123,7 @@ impl Context<'_> {
     }
 
     pub fn write_token(&self, path: &Path, token: &impl Serialize) -> Result<(), Failure> {
+        // Serializing a token file can't fail.
         let text = serde_json::to_string_pretty(token).unwrap_or_default() + "\n";
         self.write(path, text.as_bytes())
     }
@@ -145,6 +146,7 @@ impl Context<'_> {
 
     /// Reads the token and the approvals of a file.
     fn approvals(&self, file: &Path) -> Result<(Vec<u8>, Vec<Approval>), Failure> {
+        // A registration file is valid, but has no approvals. Parse errors are reported below.
         let is_unsigned = self.read_token::<RegistrationFile>(file).is_ok();
         let (token, approvals) = match self.read_token::<QuorumFile>(file) {
             Err(_) if is_unsigned => (Vec::new(), Vec::new()),

@@ -68,7 +68,7 @@ impl Failure {
     }
 }
 
-/// This tool's error message for each return code.
+/// This tool's error messages by return code. Other codes use their standard description.
 const REASONS: [(ReturnCode, &str); 24] = [
     (
         ReturnCode::NOT_LOGGED_IN,
@@ -114,7 +114,7 @@ const REASONS: [(ReturnCode, &str); 24] = [
     (ReturnCode::DAEMON_UNREACHABLE, "No HSM of the cluster can be reached."),
 ];
 
-/// Hints that accompany the error messages for these return codes.
+/// Hints that accompany the error messages for these return codes, unless the status has a detail.
 const ADVICE: [(ReturnCode, &str); 5] = [
     (ReturnCode::POLICY_VIOLATION, FIPS_ADVICE),
     (

@@ -32,7 +32,7 @@ const LOGIN: LoginSyntax = LoginSyntax {
     activation: "cluster activate",
 };
 
-/// Runs the tool. Exits the process with status 2 if the arguments are invalid.
+/// Runs the tool. Exits the process after printing the help, the version or a usage error.
 pub fn run(start: &Start, arguments: RawArguments) -> io::Result<Ended> {
     if start.recording.is_some() {
         report_error(&"record doesn't support cloudhsm-cli, whose output is already JSON");
@@ -90,7 +90,7 @@ pub fn run(start: &Start, arguments: RawArguments) -> io::Result<Ended> {
     Ok(start.end(ended, &opened.cluster))
 }
 
-/// Runs a single command, first logging in from the environment if it needs a login.
+/// Runs a single command. Unless the command is public, first logs in from the environment.
 fn run_command(
     mut clusters: ClusterConnections,
     command: Command,

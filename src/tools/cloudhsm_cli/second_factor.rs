@@ -1,5 +1,5 @@
-//! Multi-factor authentication. The tool writes a token for each HSM, waits while the user signs them
-//! with another program, and reads the signatures back.
+//! Multi-factor authentication. The tool writes a token for each HSM, waits while the user signs
+//! the tokens with another program, and reads the signatures back.
 
 use std::path::{Path, PathBuf};
 

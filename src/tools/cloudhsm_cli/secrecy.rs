@@ -43,7 +43,8 @@ pub fn secrecy(words: &[Word]) -> Option<Vec<Secrecy>> {
     Some(found)
 }
 
-/// Removes a `--password` that has no value, so that the command prompts for it.
+/// Removes a `--password` that has no value, so that the command prompts for it. Returns `None` if
+/// there is no such option.
 pub fn asking_for_password(mut words: Vec<Word>) -> Option<Vec<Word>> {
     let at = words.iter().position(|word| word.as_str() == "--password")?;
     words.remove(at);

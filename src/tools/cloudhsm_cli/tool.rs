@@ -36,8 +36,8 @@ impl CloudhsmCli {
         Self { clusters, shows_cluster: false, pending: Vec::new() }
     }
 
-    /// Runs a command on the cluster `id`, or by default on that of the last login. Returns whether
-    /// it succeeded.
+    /// Runs a command on the cluster `id`, or else on the current one, which changes only with a
+    /// successful login. Returns whether the command succeeded.
     fn execute(
         &mut self,
         (command, name): (Command, &'static str),

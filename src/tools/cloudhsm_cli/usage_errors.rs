@@ -1,4 +1,4 @@
-//! Reports all usage errors in a command line at once, where clap would stop at the first.
+//! Reports several usage errors in a command line at once, where clap would stop at the first.
 
 use std::borrow::Cow;
 use std::ffi::OsString;
@@ -8,10 +8,9 @@ use clap::builder::OsStringValueParser;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgMatches, Command, Error};
 
-/// The maximum number of errors to report.
 const MAX_ERRORS: usize = 8;
 
-/// Parses a command line, combining all usage errors into one.
+/// Parses a command line, combining up to `MAX_ERRORS` usage errors into one.
 pub fn parse(mut command: Command, mut words: Vec<OsString>) -> Result<ArgMatches, Error> {
     let mut errors: Vec<Error> = Vec::new();
     loop {

@@ -264,7 +264,8 @@ impl<'a> DataFlow<'a> {
         all
     }
 
-    /// The assignment whose whole value is this substitution.
+    /// The assignment whose whole value is this substitution, unless it exports the variable,
+    /// appends to it, or sets an array element.
     fn assignment(&self, substitution: usize) -> Option<usize> {
         let nodes = &self.tree.nodes;
         let mut value = substitution;

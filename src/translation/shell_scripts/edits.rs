@@ -35,7 +35,8 @@ impl<'a> Edits<'a> {
         self.replaced.range(..=byte).next_back().is_some_and(|(_, (end, _))| *end > byte)
     }
 
-    /// Adds comments above the line that contains `position`, skipping duplicates.
+    /// Adds comments about `position` above its line, or above the nearest earlier line where a
+    /// comment can go. Skips duplicates.
     pub fn explain(&mut self, position: usize, comments: impl IntoIterator<Item = String>) {
         let gap = self.tree.gap_before(position);
         for comment in comments {
@@ -45,12 +46,12 @@ impl<'a> Edits<'a> {
         }
     }
 
-    /// Adds a TODO above the line that contains `position`.
+    /// Adds a TODO about `position`, in the same place as `explain` would.
     pub fn add_todo(&mut self, position: usize, request: &str) {
         self.explain(position, [format!("{TODO}: {request}")]);
     }
 
-    /// Whether a TODO has been added above the line that contains `position`.
+    /// Whether there is a TODO where the comments about `position` go.
     pub fn has_todo(&self, position: usize) -> bool {
         let gap = self.tree.gap_before(position);
         self.comments.get(&gap).into_iter().flatten().any(|comment| comment.starts_with(TODO))

@@ -56,6 +56,7 @@ const SECRET: &str = "This comment may contain a password. Remove it.";
 /// checks for the new one instead.
 pub fn mark(tree: &Tree<'_>, flow: &DataFlow<'_>, edits: &mut Edits<'_>) {
     for (pattern, advice) in MENTIONS {
+        // The patterns are valid constants, so compiling them can't fail.
         let Ok(pattern) = Regex::new(pattern) else { continue };
         for mention in pattern.find_iter(tree.source) {
             let position = mention.start();

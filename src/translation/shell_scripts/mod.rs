@@ -56,7 +56,8 @@ pub fn is_shell_script(file: &[u8]) -> bool {
 }
 
 /// Splits off binary data appended to a script, such as an archive, starting at the first line with
-/// a NUL byte. Data that mentions a tool isn't split off, because it may be part of the script.
+/// a NUL byte. Data that follows a script and mentions a tool isn't split off, because it may be
+/// more of the script.
 pub fn split_data(file: &mut Vec<u8>) -> Vec<u8> {
     let Some(nul) = file.iter().position(|byte| *byte == 0) else { return Vec::new() };
     let end = file[..nul].iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);

@@ -149,8 +149,8 @@ fn translate_command(
 ) -> Result<String, String> {
     let name = words[0].value.clone().unwrap_or_default();
     if tool == LegacyTool::Keys && name != "loginHSM" {
-        // `key_mgmt_util` rejects an unquoted variable that expands to several words, so keep it
-        // unquoted.
+        // Keep a variable unquoted if it was unquoted in the session, so that a value of several
+        // words is still split, and rejected, as it was by `key_mgmt_util`.
         for word in words.iter_mut().filter(|word| word.value.is_none()) {
             let is_quoted =
                 [r#"""#, "'"].iter().any(|it| line.contains(&word.written.replace('"', it)));

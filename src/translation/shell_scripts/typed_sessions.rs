@@ -126,7 +126,7 @@ impl<'a> Entry<'a> {
     }
 }
 
-/// Whether a line only asks for help, or only starts like the end of a session.
+/// Whether a line asks for help, or is a sentence that starts with `exit` or `quit`.
 fn has_no_effect(text: &str) -> bool {
     let words: Vec<_> = text.split(' ').collect();
     matches!(words[..], ["help", ..] | ["exit" | "quit", _, ..]) || words.contains(&"-h")

@@ -71,8 +71,8 @@ impl TokenSignArgs {
         success(NamedUser::new(&self.username, self.role))
     }
 
-    /// Refuses to replace the user's quorum key without `--change-quorum`. MFA and quorum approvals
-    /// share one key.
+    /// Requires `--change-quorum` if the user has a quorum key but no MFA yet. MFA and quorum
+    /// approvals share one key, so registering would replace it.
     fn check_quorum_key(&self, context: &mut Context<'_>) -> Result<(), Failure> {
         let is_lost = |user: &User| {
             user.name.eq_ignore_ascii_case(&self.username)

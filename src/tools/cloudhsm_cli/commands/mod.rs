@@ -83,7 +83,7 @@ pub enum Command {
 }
 
 impl Command {
-    /// Whether the command works without a login.
+    /// Whether the command skips the login from the environment when it runs as a single command.
     pub fn is_public(&self) -> bool {
         match self {
             Self::User(command) => command.is_public(),

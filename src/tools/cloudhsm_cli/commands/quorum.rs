@@ -152,8 +152,8 @@ impl QuorumCommand {
     }
 }
 
-/// Maps each `--service` value to its name in token files and responses, and to the HSM's service
-/// and key handle. Registration has no HSM service.
+/// Maps each `--service` value to its name in responses, and to the HSM's service and key handle.
+/// Registration has no HSM service.
 const SERVICES: [(TokenService, &str, Service, Handle); 5] = [
     (TokenService::User, "user", Service::ManageUsers, Handle(0)),
     (TokenService::Cluster, "cluster", Service::ManageQuorum, WHOLE_CLUSTER),

@@ -123,8 +123,8 @@ impl CredentialArgs {
     }
 }
 
-/// The role that the user already has on each node, if any. Fails unless the user is missing from
-/// at least one node and has the requested role on all the others.
+/// The role that the user already has on each node, if any. Fails unless the name is valid, the
+/// user is missing from at least one node, and they have the requested role on all the others.
 fn known_roles(
     known: Result<Vec<Vec<User>>, Failure>,
     name: &str,
@@ -152,6 +152,7 @@ impl ChangePasswordArgs {
         let credentials = context.connection.session().new_credentials(&password, None);
         let mut credentials = credentials.into_result().inspect_err(|_| {
             let is_match = |user: &User| user.name.eq_ignore_ascii_case(&username);
+            // The command fails anyway, so skip this extra warning if the users can't be listed.
             if context.users().is_ok_and(|users| !users.iter().any(is_match)) {
                 context.console.warn("--username is also invalid; run user list to see the users");
             }
