@@ -37,7 +37,7 @@ fn preco_can_manage_users_only_after_changing_the_password() {
         let login = format!("loginHSM -u CU -s {user} -p {user}_password");
         assert_eq!(code(&repl.send(&login)), 0);
     }
-    // The officer's own password can change again, in each prompt.
+    // Each session can change the officer's password again, and both stay logged in.
     for (officer, user) in [(&mut second, "carol"), (&mut first, "dave")] {
         let reply = officer.send(&format!("changePswd CO admin after_{user}\ny"));
         assert!(reply.contains("changePswd success on server 2"), "{reply}");

@@ -171,7 +171,7 @@ fn cloudwatch_filter_patterns_match_the_json_events() {
 }
 
 #[test]
-fn there_is_no_log_unless_the_cluster_file_asks_for_it() {
+fn audit_log_is_off_unless_the_cluster_file_enables_it() {
     let scratch = crate::new_scratch();
     scratch.run(&[], ALICE);
     let finished = scratch.run(&["cluster", "log"], "");
@@ -228,7 +228,8 @@ fn control_characters_in_a_user_name_cannot_forge_log_lines() {
     assert!(text.contains("User Name : x?User?\\u{202e}Type\n"), "{text}");
 }
 
-/// Each operation must declare its event. In tests, committing a change without one panics.
+/// Each operation must announce its event. In debug builds, committing a change to a key or user
+/// without one panics.
 #[test]
 fn every_change_of_a_key_or_a_user_has_an_event() {
     let scratch = machine();

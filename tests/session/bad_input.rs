@@ -1,8 +1,10 @@
-//! An invalid line prints an error, changes nothing, and doesn't end the session.
+//! Invalid lines, arguments and cluster files. An invalid line prints an error, changes nothing,
+//! and doesn't end the session.
 
 use crate::support::{LOGIN, Scratch};
 
-/// Sends `bytes` after a login, and checks that the shell still responds and has created no key.
+/// Sends `bytes` after a login, and checks that the user is still logged in and that no key was
+/// created. Returns the output.
 fn feed(bytes: &[u8]) -> String {
     let scratch = Scratch::new();
     let input = [LOGIN.as_bytes(), b"\n", bytes, b"\nfindKey\nloginStatus\nexit\n"].concat();

@@ -50,7 +50,7 @@ fn closed_stdout_does_not_change_the_exit_status() {
 }
 
 #[test]
-fn endless_input_fails_at_the_limit() {
+fn run_fails_100000_lines_after_stdout_is_closed() {
     let scratch = Scratch::new();
     for line in ["--ephemeral", "--ephemeral scriptfile input"] {
         let lines = |count| format!("listUsers{}", "\n".repeat(count));

@@ -381,7 +381,7 @@ fn public_key_paths_are_relative_to_the_cluster_file() {
 }
 
 #[test]
-fn a_cluster_opens_without_the_file_that_described_it() {
+fn stored_cluster_opens_without_its_cluster_file() {
     let scratch = Scratch::new();
     scratch.write("mine.toml", "[[user]]\nname = 'mine'\ntype = 'CU'\npassword = 'example_pwd'\n");
     scratch

@@ -1,4 +1,4 @@
-//! `configure-cli` and `configure-pkcs11`, and the clusters that they add.
+//! Client SDK 5's `configure-*` and `*_info` tools, and the clusters that `configure-cli` adds.
 
 use std::process::Output;
 
@@ -31,7 +31,7 @@ impl Machine {
         String::from_utf8(output.stdout).unwrap()
     }
 
-    /// Runs a line that must fail, and returns its status and the reason.
+    /// Runs a line that must fail, and returns its exit status and standard error.
     fn refuse(&self, line: &str) -> (Option<i32>, String) {
         let output = self.output(line);
         assert!(!output.status.success(), "{line}");
@@ -109,7 +109,7 @@ fn each_option_is_written_to_its_config_field() {
 }
 
 #[test]
-fn openssl_logs_to_standard_error_and_the_other_clients_to_files() {
+fn log_type_defaults_to_term_for_openssl_and_to_file_for_other_clients() {
     let machine = Machine::new();
     for (client, log_type) in [
         ("cli", "file"),

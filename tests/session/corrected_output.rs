@@ -3,7 +3,7 @@
 use crate::support::Scratch;
 
 #[test]
-fn the_partition_reports_the_key_limit_of_the_cluster() {
+fn partition_info_reports_the_key_limit_of_the_cluster() {
     for (setting, expected) in [
         ("", ":16666 "),
         ("hsm_type = 'hsm1.medium'", ": 3300 "),

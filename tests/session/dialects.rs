@@ -1,4 +1,5 @@
-//! Dialect and profile output outside of commands. tests/transcripts/v3 covers the commands.
+//! Startup banners, and the profile that each program name selects. tests/transcripts/v3 covers the
+//! output of commands.
 
 use crate::support::{LOGIN, Scratch};
 
@@ -95,7 +96,7 @@ fn the_name_of_the_program_chooses_the_profile() {
     let input = format!("{LOGIN}\ngenECCKeyPair -i 1 -l x\nlistECCCurveIds\n");
     let azure = run_as("azcloudhsm_util", &arguments, &input);
     assert!(azure.contains("\tCurrent FIPS mode is: 00000000\n"), "{azure}");
-    // Node 1 generates the keys. Every curve is allowed outside FIPS mode.
+    // Azure's profile generates keys on node 1. It has FIPS mode off, so curve 1 is allowed.
     assert!(azure.contains("public key handle: 262150    private key handle: 262151"), "{azure}");
     assert!(azure.contains("Node id 3 status: 0x00000000") && !azure.contains("Node id 0"));
     for name in ["key_mgmt_util", "key_mgmt_tool", "Cfm3Util"] {
@@ -113,7 +114,7 @@ fn the_name_of_the_program_chooses_the_profile() {
 }
 
 #[test]
-fn alibabas_client_has_its_own_spelling() {
+fn key_mgmt_tool_spells_verification_without_the_typo_of_key_mgmt_util() {
     let scratch = Scratch::new();
     let message = scratch.path("message");
     std::fs::write(&message, "message").unwrap();

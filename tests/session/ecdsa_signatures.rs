@@ -1,4 +1,5 @@
-//! ECDSA signatures from `sign` are plain DER, unbiased, and reproducible with a seed.
+//! ECDSA signatures from `sign` are unpadded DER, and `s` isn't normalized. With a seed, keys that
+//! are generated after signing are the same as in earlier versions.
 
 use crate::support::Scratch;
 

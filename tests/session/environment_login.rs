@@ -144,7 +144,7 @@ fn login_option_is_rejected_where_it_has_no_effect() {
 }
 
 #[test]
-fn the_hint_for_a_missing_login_can_be_pasted() {
+fn hint_for_a_missing_login_ends_with_a_usable_login_command() {
     let scratch = Scratch::new();
     let hint = scratch.run(&["--ephemeral"], "findKey\n").stderr();
     assert!(hint.ends_with(&format!(": {LOGIN}\n")), "{hint}");

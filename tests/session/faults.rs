@@ -47,7 +47,7 @@ fn running_sessions_see_a_node_go_down_and_come_back() {
 }
 
 #[test]
-fn each_session_uses_up_its_own_faults_and_a_new_line_is_a_new_fault() {
+fn each_line_of_a_faults_file_triggers_once_per_session() {
     let scratch = Scratch::new();
     let faults = scratch.write("faults", "genSymKey: code 0xbc\n");
     let options = ["--state", "state", "--faults", "faults"];
@@ -125,7 +125,7 @@ fn legacy_fault_tables_are_reloaded_during_a_session() {
 }
 
 #[test]
-fn on_a_virtual_clock_a_wait_ends_once_nothing_can_change() {
+fn min_srv_wait_on_a_virtual_clock_ends_on_arrival_timeout_or_a_stuck_node() {
     let scratch = Scratch::new();
     let run = |delay: &str, words: &str| {
         let fault = format!("node 2 synchronization_delay {delay}");
@@ -289,7 +289,8 @@ fn untriggered_fault_fails_a_strict_run() {
         ("sign: down", "key_mgmt_util", "findKey -h\n", 1),
         ("sign: down", "cloudhsm_mgmt_util", "quit\n", 1),
         ("sign: down", "cloudhsm-cli cluster hsm-info", "", 1),
-        // A node state doesn't need to be triggered.
+        // A fault that sets a node's state isn't tied to a command, so it never counts as
+        // untriggered.
         ("node 1 read_only", "key_mgmt_util", "exit\n", 0),
     ] {
         for (option, status) in [("--ephemeral", 0), ("--strict", strict)] {

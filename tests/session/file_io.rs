@@ -285,7 +285,7 @@ fn stdin_and_internal_descriptors_cannot_be_output_files() {
         let finished = scratch.shell(&script);
         let printed = String::from_utf8(finished.stdout.clone()).unwrap();
         assert!(!printed.contains("written to file"), "{stream}: {printed}");
-        // The next line is read as it was typed.
+        // The export didn't corrupt standard input, so the next command still runs.
         assert!(printed.contains("Total number of keys present 1"), "{stream}: {printed}");
         assert!(!has_known_key(&finished.stdout), "{stream}");
         for file in std::fs::read_dir(scratch.path("s")).unwrap() {
@@ -403,7 +403,7 @@ fn export_secret_in_place(is_own: bool, mode: u32) {
 }
 
 #[test]
-fn a_secret_is_written_in_place_into_ones_own_file() {
+fn secret_is_written_in_place_if_the_user_owns_the_file() {
     export_secret_in_place(true, 0o555);
 }
 

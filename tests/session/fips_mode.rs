@@ -1,4 +1,4 @@
-//! Enabling FIPS mode on a cluster that already has non-FIPS keys.
+//! Keys and mechanisms that FIPS mode forbids, including keys that were created before it was on.
 
 use crate::support::{LOGIN, Scratch};
 
@@ -45,7 +45,7 @@ fn weak_keys_can_verify_and_be_exported_but_cannot_sign_or_wrap() {
 fn triple_des_with_less_than_three_keys_is_refused() {
     let scratch = Scratch::new();
     let import = "imSymKey -f des -t 21 -l x -w 4";
-    // One key, one key except for parity bits, two keys in each order, three keys.
+    // The three subkeys are equal, equal except for parity bits, partly equal (twice), or distinct.
     for (key, strong) in [
         ([[2; 8], [2; 8], [2; 8]], false),
         ([[2; 8], [3; 8], [2; 8]], false),
@@ -65,7 +65,7 @@ fn triple_des_with_less_than_three_keys_is_refused() {
 }
 
 #[test]
-fn later_clients_refuse_triple_des_and_pkcs1_padding() {
+fn aws_3_profile_rejects_triple_des_and_pkcs1_padding() {
     let scratch = Scratch::new();
     let session = |profile: &str, lines: &str| {
         let options = ["--state", "state", "--profile", profile];

@@ -1,4 +1,4 @@
-//! Every command has a help page, and every help page has a command.
+//! The help table, each command's help, and suggestions for mistyped commands and flags.
 
 use crate::support::Scratch;
 use kmu::tools::key_mgmt_util::commands::COMMANDS;
@@ -9,7 +9,7 @@ const OF_THE_SHELL: [&str; 2] = ["exit", "help"];
 /// A heading that appears only in the command table.
 const TABLE: &str = "Help Commands Available:";
 
-/// The output of each of these lines, without a login.
+/// Runs `lines` without a login, and returns the output of each.
 fn shown(lines: &[String]) -> Vec<String> {
     let output = Scratch::new().run(&["--ephemeral"], lines.join("\n") + "\nexit\n").succeeded();
     let replies: Vec<_> = output.split("\nCommand:  ").map(str::to_owned).collect();
@@ -34,7 +34,7 @@ fn listed() -> Vec<String> {
 }
 
 #[test]
-fn the_table_lists_what_the_shell_runs_and_nothing_else() {
+fn help_table_lists_exactly_the_supported_commands() {
     let names: Vec<_> = COMMANDS.iter().map(|command| command.name()).collect();
     assert_eq!(listed(), [&OF_THE_SHELL[..], &names].concat());
 }
@@ -49,7 +49,8 @@ fn every_command_and_alias_has_a_help_page() {
     for ((name, command), page) in names.iter().zip(shown(&lines)) {
         assert!(page.contains("Description"), "{name}: {page}");
         assert!(!page.contains(TABLE), "{name}: {page}");
-        // The two list commands print their list as help, and short pages have no syntax section.
+        // `listAttributes` and `listECCCurveIds` ignore `-h`, and short pages have no syntax
+        // section.
         if let Some((_, syntax)) = page.split_once("Syntax:") {
             assert_eq!(syntax.split_ascii_whitespace().next(), Some(*command));
         }
@@ -74,7 +75,7 @@ fn help_for_a_command_includes_its_flags_and_an_example() {
         let last = command.example.lines.last().unwrap();
         assert!(explained.contains(&format!("       {last}\n")), "{name}: {explained}");
         assert!(!explained.contains(TABLE), "{name}");
-        // The two lists have no page of their own, and short pages have no syntax.
+        // `listAttributes` and `listECCCurveIds` have no help page, and short pages list no flags.
         if let Some((_, flags)) = page.split_once("Where:") {
             assert!(explained.contains(flags.trim_end()), "{name}: {explained}");
         }

@@ -1,4 +1,4 @@
-//! kmu warns about a valid setting only if it has no effect.
+//! Warnings about settings and environment variables that are accepted but have no effect.
 
 use crate::support::{Finished, LOGIN, Scratch, user_entry};
 

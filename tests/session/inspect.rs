@@ -115,7 +115,7 @@ genSymKey -t 31 -s 32 -l temporary -sess
 ";
 
 #[test]
-fn keys_lists_own_and_shared_keys() {
+fn dollar_keys_lists_own_and_shared_keys() {
     let lines = format!("{KEYS}$ keys\n$ keys temporary\n$ keys temp\n");
     let tables = outputs(&Scratch::new(), &["--ephemeral", "--strict"], &lines);
     let [.., all, one, none] = &tables[..] else { panic!("{tables:?}") };

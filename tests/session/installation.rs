@@ -32,7 +32,7 @@ fn remove_deletes_only_installed_files() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn client_5_has_no_file_of_sdk_3_even_after_a_full_installation() {
+fn install_client_5_leaves_no_sdk_3_files_even_over_a_full_installation() {
     let scratch = Scratch::new();
     let expected = "bin/cli_info bin/cloudhsm-cli bin/configure-cli bin/configure-dyn bin/configure-jce \
         bin/configure-openssl-provider bin/configure-pkcs11 bin/dyn_info bin/jce-info bin/jce_info \
@@ -380,7 +380,7 @@ fn c_programs_compile_with_the_installed_header() {
 }
 
 #[test]
-fn configure_refuses_files_that_it_cannot_change() {
+fn configure_rejects_malformed_config_files_and_leaves_them_unchanged() {
     let scratch = Scratch::new();
     assert_eq!(install(&scratch, &[]).status(), 0);
     let home = "root/opt/cloudhsm";

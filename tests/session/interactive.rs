@@ -80,7 +80,7 @@ fn a_hidden_password_needs_a_terminal() {
 }
 
 #[test]
-fn reset_asks_and_register_key_hides_the_password() {
+fn reset_asks_for_confirmation_and_register_key_hides_the_password() {
     let scratch = Scratch::new();
     scratch.write("key.pem", crate::support::keys::file("rsa.pub"));
     scratch.run(&["cluster", "init"], "");

@@ -3,7 +3,7 @@
 use crate::support::Scratch;
 
 #[test]
-fn unmet_min_srv_stops_a_strict_script_and_changes_nothing_else() {
+fn unmet_min_srv_stops_a_strict_script_without_changing_its_output() {
     for (line, fault, found) in [
         ("genECCKeyPair -i 2 -l x -min_srv 4 -timeout 1", "reachable", 3),
         ("genSymKey -t 31 -s 16 -l x -min_srv 4", "reachable", 3),

@@ -132,7 +132,7 @@ fn seeded_run(options: &[&str], script: &str) -> (String, Vec<Option<Vec<u8>>>, 
     let files = ["signature", "wrapped", "masked", "token"];
     let files = files.iter().map(|name| std::fs::read(scratch.path(name)).ok()).collect();
     let log = scratch.run(&[&cluster[..], &["cluster", "log"]].concat(), "").succeeded();
-    // This number is random even with a seed.
+    // The session handle is random even with a seed.
     let log = log.split_inclusive('\n').filter(|line| !line.starts_with("Session Handle"));
     (output, files, log.collect())
 }
@@ -148,9 +148,10 @@ fn name_gives_the_same_output_files_and_audit_log_as_its_handle() {
 }
 
 #[test]
-fn name_gives_the_same_output_as_its_handle_without_a_crypto_user() {
+fn name_gives_the_same_output_as_its_handle_if_no_crypto_user_is_logged_in() {
     let officer = "loginHSM -u CO -s admin -p admin_pwd";
-    // The first `sign` loses the session.
+    // Runs the commands without a login, after the first `sign` of `example_user` has lost the
+    // session, and as an officer.
     let script = format!("{USES}{LOGIN}\n{KEYS}{USES}{officer}\n{USES}");
     for format in [["--output", "json"], ["--dialect", "classic"], ["--dialect", "v3"]] {
         let options = [&format[..], &["--fault", "sign: session lost user example_user"]].concat();

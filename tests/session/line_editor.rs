@@ -20,7 +20,7 @@ fn a_command_is_completed_edited_run_and_recalled() {
     assert!(pty.is_cooked());
 }
 
-/// Types a command that succeeds and three that fail.
+/// Types a command that succeeds and three that fail, then exits.
 fn fail(mut pty: Pty) -> Pty {
     for line in [LOGIN, "genECCKeyPair -i 1 -l x", "nonsense", "exSymKey -k 6"] {
         pty.prompt().send(line).send("\r");
@@ -38,7 +38,7 @@ fn failures_are_red() {
         assert!(red.contains(failure), "{failure}: {red}");
     }
     assert!(!red.contains("Cfm3LoginHSM") && !red.contains("Command:"), "{red}");
-    // Patterns that span line ends still match.
+    // No color codes come between the lines, so expect patterns that span lines still match.
     assert!(pty.output().contains("\r\n        Cfm3GenerateKeyPair returned: 0xb3"));
     assert!(pty.output().contains("FIPS policies\r\n\r\n        Cluster Error Status\r\n"));
 
@@ -51,7 +51,7 @@ fn failures_are_red() {
 }
 
 #[test]
-fn only_kmus_own_prompt_has_colors() {
+fn real_tool_name_no_color_dumb_terminal_record_and_singlecmd_disable_colors() {
     let scratch = Scratch::new();
     let mut real = scratch.program(scratch.link("key_mgmt_util"));
     real.args(["--ephemeral", "--editing", "emacs"]).env("TERM", "xterm");

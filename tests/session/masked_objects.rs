@@ -1,4 +1,5 @@
-//! A masked object restores a key with all its attributes, and only on the original cluster.
+//! A masked object restores a key with its attributes, except `OBJ_ATTR_TRUSTED` once that is
+//! revoked. It works only on the original cluster.
 
 use crate::support::repl::Repl;
 use crate::support::{LOGIN, Scratch};
@@ -52,7 +53,7 @@ fn foreign_or_corrupted_masked_object_is_rejected() {
 }
 
 #[test]
-fn only_the_owner_masks_and_inserts() {
+fn only_the_owner_can_extract_and_insert_a_masked_object() {
     let scratch = Scratch::new();
     run(&scratch, "one", "genSymKey -t 31 -s 16 -l x -u 4\nextractMaskedObject -o 6 -out object");
     let alice = "loginHSM -u CU -s alice -p example_pwd\nextractMaskedObject -o 6 -out never\n\

@@ -1,4 +1,4 @@
-//! kmu's own messages on standard error: their order, and why a run stopped.
+//! kmu's own hints, warnings and errors: their wording, their order, and why a run stopped.
 
 use std::fs::File;
 
@@ -111,7 +111,8 @@ fn login_as_a_single_command_warns_that_it_ignores_a_script() {
     assert!(errors(LOGIN, "script").starts_with("kmu: standard input is ignored"));
     assert_eq!(errors(LOGIN, "empty"), "");
     assert_eq!(errors(LOGIN, "/dev/null"), "");
-    // A shell loop that reads a file passes it on to every command in its body.
+    // No warning if a command follows the login: in a shell loop that reads a file, every command
+    // inherits that file as standard input.
     assert_eq!(errors(&format!("{LOGIN} findKey"), "script"), "");
     let piped = scratch.run(&LOGIN.split(' ').collect::<Vec<_>>(), "deleteKey -k 99\n");
     assert!(piped.stderr().starts_with("kmu: standard input is ignored"));

@@ -6,7 +6,7 @@ use crate::support::{Scratch, keys};
 
 const STATE: [&str; 2] = ["--state", "s"];
 
-/// Types a line that asks for a confirmation, and confirms it.
+/// Sends `line`, confirms it, and checks that it succeeds on the last server.
 fn change(officer: &mut Repl, line: &str) -> String {
     let reply = officer.send(&format!("{line}\ny"));
     assert!(reply.contains("success on server 2"), "{line}: {reply}");
@@ -229,7 +229,7 @@ expect_end
 }
 
 #[test]
-fn only_an_officer_replaces_the_customers_certificate() {
+fn store_cert_fails_until_an_officer_logs_in() {
     let scratch = Scratch::new();
     scratch.run(&["--state", "s", "cluster", "init", "--factory"], "");
     let script = "server 0\ngetCert root 4\nstoreCert root 4\nloginHSM PRECO admin password\n\

@@ -42,13 +42,13 @@ impl Quorum {
         format!("registerQuorumPubKey CO {name} token token.sig key.pub")
     }
 
-    /// Makes a change that succeeds on all servers.
+    /// Sends `line`, confirms it, and checks that it succeeds on the last server.
     fn change(&mut self, line: &str) {
         let reply = self.admin.send(&format!("{line}\ny"));
         assert!(reply.contains("success on server 2"), "{line}: {reply}");
     }
 
-    /// Tries a change that fails on the first server.
+    /// Sends `line`, confirms it, and checks that it fails on the first server. Aborts it there.
     fn fail(&mut self, line: &str) -> String {
         let reply = self.admin.send(&format!("{line}\ny\nA"));
         assert!(reply.contains("failed on server 0"), "{line}: {reply}");

@@ -1,4 +1,4 @@
-//! kmu's own options after `singlecmd` and `scriptfile`.
+//! kmu's own options after `singlecmd`, `scriptfile`, `record` and `replay`.
 
 use std::os::unix::process::CommandExt;
 

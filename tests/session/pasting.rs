@@ -67,7 +67,7 @@ const CLOUDHSM_MGMT_UTIL: Tool = Tool {
 enum Delivery {
     Pasted,
     Bracketed,
-    /// Each line starts with an editing key, so that it goes through the line editor.
+    /// Each line except a login starts with Ctrl-E, so that it goes through the line editor.
     Edited,
 }
 
@@ -124,7 +124,8 @@ fn check_generated_scripts(tool: &Tool) {
     }
 }
 
-/// Generates lines with their line ends. Each command appears once intact and twice with noise.
+/// Generates a script's lines, each with its line ending. Each command appears once intact, and
+/// twice with random names and a chance of noise.
 fn generate(tool: &Tool, rng: &mut Rng) -> Vec<Vec<u8>> {
     const NAMES: [&str; 9] =
         ["a", "master", "'b c'", "\"d\\\"e\"", "f\tg", "'h\t i'", "j\t", "ü鍵", "'open"];

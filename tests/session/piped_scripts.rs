@@ -26,7 +26,7 @@ fn strict_mode_skips_comments() {
 }
 
 #[test]
-fn a_label_never_runs_as_a_program() {
+fn shell_keyword_in_a_label_or_comment_runs_no_program() {
     let scratch = Scratch::new();
     let lines = "genSymKey -t 31 -s 32 -l \"a shell touch ran #\"\n # shell touch ran\n";
     scratch.write("script", format!("{LOGIN}\n{lines}  shell touch wanted\n"));
@@ -36,7 +36,8 @@ fn a_label_never_runs_as_a_program() {
     assert!(scratch.run(&["cluster", "keys"], "").stdout().contains("a shell touch ran #"));
 }
 
-/// Runs a command with a script on standard input, and returns what its terminal receives.
+/// Runs `command` with `script` on standard input and its output on a terminal, and returns that
+/// output.
 fn shown_on_terminal(scratch: &Scratch, mut command: Command, script: &str) -> String {
     let script = File::open(scratch.write("script", script)).unwrap();
     let mut pty = Pty::spawn(command.env("TERM", "xterm"), Some(script));

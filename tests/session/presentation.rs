@@ -1,4 +1,4 @@
-//! Colors, spinners and control characters, on terminals and in pipes.
+//! Colors, spinners, line wrapping and control characters, on terminals and in pipes.
 
 use crate::support::pty::Pty;
 use crate::support::{LOGIN, Scratch};

@@ -3,7 +3,7 @@
 use crate::support::pty::Pty;
 use crate::support::{LOGIN, Scratch};
 
-/// Logs in, and generates a key that can be completed.
+/// Logs in, and generates the key pair 6/7 so that there is a label and a handle to complete.
 fn with_a_key(scratch: &Scratch) -> Pty {
     let mut pty = scratch.on_plain_terminal("xterm", &["--ephemeral"]);
     pty.enter(LOGIN).expect("Cfm3LoginHSM returned: 0x00");

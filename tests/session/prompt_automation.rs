@@ -47,7 +47,7 @@ fn pexpect_sees_one_echo_response_and_prompt_per_command() {
 
 #[test]
 #[ignore = "needs expect"]
-fn a_script_logs_in_makes_a_key_reads_both_handles_and_exits() {
+fn expect_script_generates_a_key_pair_and_reads_both_handles() {
     let scratch = Scratch::new();
     let script = r#"
 expect "Command:"
@@ -72,7 +72,7 @@ close $file
 
 #[test]
 #[ignore = "needs expect"]
-fn expect_finds_the_answer_before_the_next_prompt() {
+fn expect_sees_the_response_before_the_next_prompt() {
     let script = r#"
 expect -re {Command:\s*$}
 foreach pause {0 0.02} {
@@ -154,7 +154,7 @@ fn real_tool_name_prints_no_hints_or_escapes_on_a_terminal() {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn a_window_can_change_its_size_before_the_first_key() {
+fn editor_uses_the_new_width_after_a_resize_before_the_first_keystroke() {
     let scratch = Scratch::new();
     let mut pty = scratch.on_terminal(&["--ephemeral"]);
     pty.prompt().idle().resize(20, 30).idle().send("a").idle();

@@ -3,7 +3,8 @@
 use crate::support::repl::Repl;
 use crate::support::{LOGIN, Scratch, keys, user_entry};
 
-/// Defines the users. The test keys aren't shared with trent, and carol has no public key.
+/// Defines two nodes, one of which gets keys after 601 seconds, and the users. Only carol has no
+/// public key.
 fn cluster_file() -> String {
     let nodes = "[[node]]\nid = 0\n[[node]]\nid = 1\nsynchronization_delay = 601000\n";
     let key = |name| format!("quorum_public_key = '{name}.pem'\n");
@@ -92,7 +93,7 @@ fn succeeded(output: &str) -> bool {
 }
 
 #[test]
-fn two_of_four_users_approve_one_signature_and_no_second_one() {
+fn token_with_two_approvals_allows_exactly_one_signature() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
     assert!(session.send(SIGN).contains(QUORUM_NOT_MET));
@@ -189,7 +190,7 @@ fn invalid_approvals_are_rejected_and_not_counted() {
     );
     let output = session.send("approveToken -af template");
     assert!(output.contains("Cfm3ApproveToken returned: 0xdb"), "{output}");
-    // The same user in a later call.
+    // A second approval by the same user, in a separate `approveToken`.
     assert!(succeeded(&session.send(&quorum.approval("token", &["alice"]))));
     let output = session.send(&quorum.approval("token", &["alice"]));
     assert!(output.contains("Cfm3ApproveToken returned: 0xc4"), "{output}");

@@ -16,7 +16,7 @@ fn protect(path: &Path, mode: u32) {
     std::fs::set_permissions(path, PermissionsExt::from_mode(mode)).unwrap();
 }
 
-/// Runs the program without root's rights, from a copy that all users can run.
+/// Runs a copy of kmu that all users can execute. Switches to `NOBODY` if the tests run as root.
 fn run(scratch: &Scratch, arguments: &[&str]) -> Finished {
     let program = scratch.path("kmu");
     if !program.exists() {
@@ -53,7 +53,7 @@ fn a_state_that_cannot_be_written_can_be_read() {
         assert!(command("getKeyInfo -k 7").stdout().contains("Cfm3GetKey returned: 0x00"));
         let refused = command("genSymKey -t 31 -s 16 -l y");
         assert!(refused.stderr().contains("readonly"), "{}", refused.stderr());
-        // Session keys aren't written.
+        // Session keys still work, because they aren't stored.
         scratch
             .write("lines", format!("{LOGIN}\ngenSymKey -t 31 -s 16 -l y -sess\nfindKey -l y\n"));
         run(&scratch, &["--strict", "--state", "a state?", "scriptfile", "lines"]).succeeded();
@@ -71,7 +71,7 @@ fn a_state_that_cannot_be_written_can_be_read() {
 
 /// The first login normally migrates a format 1 cluster's keys, which it can't do here.
 #[test]
-fn an_old_state_that_cannot_be_written_can_be_read() {
+fn read_only_format_1_state_is_read_without_migration() {
     let scratch = Scratch::new();
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/promises/clusters/format-1");
     std::fs::create_dir(scratch.path("s")).unwrap();

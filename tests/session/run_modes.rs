@@ -38,7 +38,7 @@ Command:  ";
 }
 
 #[test]
-fn the_end_of_input_is_an_exit() {
+fn end_of_input_exits_with_0() {
     let finished = Scratch::new().run(&["--ephemeral"], "loginStatus");
     assert_eq!(finished.status(), 0);
     assert!(finished.stdout().ends_with("No user has logged-in\n\nCommand:  "));
@@ -155,7 +155,7 @@ fn a_script_shows_its_lines_and_comments() {
 }
 
 #[test]
-fn a_script_without_a_last_newline_ends_with_its_last_line() {
+fn last_line_of_a_script_runs_without_a_trailing_newline() {
     let scratch = Scratch::new();
     scratch.write("script", "loginStatus");
     let output = scratch.run(&["--ephemeral", "scriptfile", "script"], "").stdout();
@@ -240,7 +240,7 @@ fn v_flag_prints_three_version_lines() {
 }
 
 #[test]
-fn a_cluster_without_a_node_is_unreachable() {
+fn cluster_whose_only_node_is_down_is_unreachable() {
     let scratch = Scratch::new();
     scratch.write("cluster.toml", "[[node]]\nid = 0\nup = false\n");
     let finished = scratch.run(&["--ephemeral", "--cluster", "cluster.toml"], "help\n");
@@ -267,7 +267,7 @@ fn seed_makes_output_reproducible_and_prints_a_warning() {
 }
 
 #[test]
-fn a_wrong_command_line_fails_except_under_the_name_of_a_client() {
+fn usage_error_exits_with_2_but_with_0_under_a_real_tool_name() {
     let scratch = Scratch::new();
     scratch.link("key_mgmt_util");
     for line in [
@@ -298,7 +298,7 @@ fn a_wrong_command_line_fails_except_under_the_name_of_a_client() {
 }
 
 #[test]
-fn unknown_options_end_with_2_and_run_nothing() {
+fn invalid_options_exit_with_2_and_run_nothing() {
     let scratch = Scratch::new();
     for words in [
         &["--stritc"][..],
@@ -315,7 +315,7 @@ fn unknown_options_end_with_2_and_run_nothing() {
 }
 
 #[test]
-fn the_reason_for_a_usage_text_is_on_standard_error() {
+fn usage_errors_are_explained_on_stderr() {
     let scratch = Scratch::new();
     let reason =
         |arguments: &[&str]| scratch.run(&[&["--ephemeral"], arguments].concat(), "").stderr();
@@ -430,7 +430,7 @@ fn a_line_that_was_copied_with_its_prompt_runs() {
 }
 
 #[test]
-fn a_configuration_file_before_the_mode_opens_the_prompt_of_a_client() {
+fn config_file_before_the_mode_is_accepted_only_under_a_real_tool_name() {
     let scratch = Scratch::new();
     scratch.link("key_mgmt_util");
     scratch.write("key_mgmt_util.cfg", "");

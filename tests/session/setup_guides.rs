@@ -31,7 +31,7 @@ fn follow(machine: &Scratch, guide: &str) -> Output {
     let text = guide.replace("/opt/cloudhsm", installed.to_str().unwrap());
     let mut shell = machine.program("sh");
     shell.args(["-eu", "-c", &format!("exec 2>&1\n{text}")]);
-    // The packages put links into the directories of OpenSSL.
+    // A system-wide installation would link the engine into OpenSSL's own directory.
     shell.env("OPENSSL_ENGINES", installed.join("lib"));
     shell.envs(machine.cluster().map(|url| ("KMU_STATE", url)));
     shell.output().unwrap()

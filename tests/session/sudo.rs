@@ -9,7 +9,7 @@ use crate::support::Scratch;
 /// The user who calls `sudo`.
 const USER: u32 = 65_534;
 
-/// A directory where the user can create files, with a program that they can run.
+/// Creates a scratch directory that belongs to root, with a copy of kmu that `USER` can run.
 fn scratch() -> Scratch {
     assert!(rustix::process::geteuid().is_root(), "this test needs root");
     let scratch = Scratch::new();
@@ -39,7 +39,7 @@ fn output_files_are_written_as_root_but_the_cluster_belongs_to_the_user() {
         "shell echo home $HOME\nloginHSM -u CU -s example_user -p example_pwd\n\
          genSymKey -t 31 -s 32 -l mine\n",
     );
-    // The directory belongs to root.
+    // Only root can write the output file, because the working directory belongs to root.
     let lines = std::fs::File::open(scratch.path("lines")).unwrap();
     let officer = command(&scratch, "--state a/state cloudhsm_mgmt_util")
         .env("SUDO_UID", USER.to_string())

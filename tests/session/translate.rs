@@ -4,8 +4,8 @@ use serde_json::Value;
 
 use crate::support::{Finished, LOGIN, Scratch, openssl};
 
-/// The attributes that must be the same. Handles, generated values and PRIVATE of public keys may
-/// differ.
+/// The attributes that must be the same on both clusters. Handles, generated values and the
+/// `private` attribute of public keys may differ.
 const COMPARED: [&str; 20] = [
     "key-type", "label", "id", "class", "encrypt", "decrypt", "token", "always-sensitive",
     "derive", "destroyable", "extractable", "local", "never-extractable", "sensitive", "sign",
@@ -102,7 +102,7 @@ pub fn keys_in(cluster: &Scratch, state: &str, user: &str) -> Vec<String> {
         let attributes = &key["attributes"];
         let mut attributes = attributes.clone();
         if attributes["class"] == "public-key" && attributes["key-type"] == "rsa" {
-            // The old tool wraps with such keys, regardless of this attribute.
+            // `key_mgmt_util` wraps with RSA public keys regardless of this attribute.
             attributes["wrap"] = true.into();
         }
         let values = COMPARED.map(|name| format!("{name}={}", attributes[name]));
@@ -116,7 +116,7 @@ pub fn keys_in(cluster: &Scratch, state: &str, user: &str) -> Vec<String> {
             values.join(" "),
             information["key-owners"],
             information["shared-users"],
-            // 0 and 1 need no approval.
+            // The quorum values 0 and 1 both mean that no approval is needed.
             information["key-quorum-values"]["use-key-quorum-value"].as_u64().unwrap().max(1)
         )
     };
@@ -167,7 +167,7 @@ fn translation_generates_keys_with_the_same_attributes() {
 
 #[test]
 #[ignore = "needs jq and xxd"]
-fn later_commands_find_the_new_keys() {
+fn translated_commands_find_the_keys_that_earlier_commands_created() {
     let clusters = Clusters::new();
     clusters.write("message", "text");
     let translation = clusters.compare_session(
@@ -252,7 +252,7 @@ fi
 
 #[test]
 #[ignore = "needs jq"]
-fn officers_manage_the_same_users() {
+fn translated_mgmt_util_session_leaves_the_same_users_and_keys() {
     let clusters = Clusters::new();
     for cluster in [&clusters.old, &clusters.new] {
         cluster.run(&[], format!("{LOGIN}\ngenSymKey -t 31 -s 32 -l shared\nexit\n"));
@@ -294,7 +294,7 @@ getKeyInfo 6",
 }
 
 #[test]
-fn a_new_cluster_is_activated() {
+fn translated_preco_password_change_activates_the_cluster() {
     let clusters = Clusters::new();
     clusters.new.run(&["cluster", "init", "--factory"], "");
     let translation = clusters.translate(
@@ -306,7 +306,7 @@ fn a_new_cluster_is_activated() {
 }
 
 #[test]
-fn the_first_session_of_a_cluster_creates_its_users() {
+fn translated_preco_session_creates_users_without_a_second_login() {
     let clusters = Clusters::new();
     let session = "loginHSM PRECO admin password\nchangePswd PRECO admin admin_pwd\ny\n\
         createUser CU example_user example_pwd\ny\nquit\n";
@@ -324,7 +324,7 @@ fn the_first_session_of_a_cluster_creates_its_users() {
 
 /// In runbook notes, one line starts the tool and the following lines are its commands.
 #[test]
-fn notes_are_translated_however_they_are_written() {
+fn notes_are_translated_in_plain_text_markdown_and_html() {
     let clusters = Clusters::new();
     let lines = [LOGIN, "genSymKey -t 31 -s 32 -l noted", "exit"];
     let tool = "/opt/cloudhsm/bin/key_mgmt_util";
@@ -415,7 +415,7 @@ fn declined_commands_and_commands_after_quit_are_omitted() {
 }
 
 #[test]
-fn filters_find_the_same_keys() {
+fn translated_find_key_filters_match_the_same_number_of_keys() {
     let clusters = Clusters::new();
     let new = &clusters.new;
     let keys = "genSymKey -t 31 -s 16 -l one -id ab\ngenSymKey -t 16 -s 16 -l two\n\
@@ -471,9 +471,9 @@ fn translation_does_not_allow_shell_injection() {
     }
 }
 
-/// A single shell command must still be a single command after translation.
+/// Conditions, functions, nested quotes and comments around a call must survive its translation.
 #[test]
-fn results_are_valid_scripts() {
+fn translations_are_valid_shell_scripts() {
     let clusters = Clusters::new();
     for script in [
         "if true; then\nkey_mgmt_util <<END\nloginStatus\nexit\nEND\nfi\n",
@@ -536,7 +536,7 @@ fn configure_keeps_its_hsm_address_when_translated() {
 
 /// SDK 3's `configure` also configured the libraries.
 #[test]
-fn libraries_get_the_address_like_the_tools() {
+fn translated_configure_also_configures_the_libraries_that_the_script_uses() {
     let clusters = Clusters::new();
     for (program, tool) in [
         ("exec signer --module /opt/cloudhsm/lib/libcloudhsm_pkcs11.so", "configure-pkcs11"),
@@ -561,9 +561,8 @@ fn libraries_get_the_address_like_the_tools() {
     }
 }
 
-/// Commands that can't be translated safely get a TODO.
 #[test]
-fn parsing_of_sdk_3_output_gets_a_todo() {
+fn calls_that_cannot_be_translated_safely_get_a_todo() {
     let clusters = Clusters::new();
     for line in [
         "key_mgmt_util singlecmd findKey -l a | grep -q 'Total number of keys present 0' && echo x",

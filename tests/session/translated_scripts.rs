@@ -36,7 +36,7 @@ const PROGRAMS: [(&str, &str); 4] = [
 struct Effects {
     shown: String,
     files: Vec<(PathBuf, String)>,
-    /// The clusters by their directories, with their keys and users.
+    /// Each cluster's directory, keys and users.
     clusters: Vec<(&'static str, Vec<String>, String)>,
 }
 
@@ -48,7 +48,7 @@ fn scripts(directory: &str) -> Vec<PathBuf> {
     files
 }
 
-/// Runs `check` on every script in parallel, and reports all failures together.
+/// Runs `check` on the scripts in `directory` in parallel, and reports all failures together.
 fn check(directory: &str, check: impl Fn(&Path) -> Result<(), String> + Sync) {
     check_all(scripts(directory), |file| {
         check(file).map_err(|reason| format!("{}: {reason}", file.display()))
@@ -148,7 +148,7 @@ fn run(script: &[u8]) -> Effects {
     let owners = ["example_user", "alice", "bob", "trent"];
     let text_of_script = String::from_utf8_lossy(script);
     let owners = owners.iter().filter(|owner| text_of_script.contains(**owner));
-    // Scripts can use another cluster beside their own.
+    // Some scripts also use a second cluster, in the directory `other`.
     let clusters = [OWN_STATE, "other"].into_iter().filter(|state| path(state).is_dir());
     let describe = |state| {
         let keys = owners.clone().flat_map(|owner| keys_in(&scratch, state, owner)).collect();

@@ -2,7 +2,7 @@
 
 use crate::support::{Scratch, keys};
 
-/// The bytes of a secret key of 20 bytes, which RFC 3394 alone cannot wrap.
+/// A 20-byte secret key. RFC 3394 can't wrap it without padding.
 const SECRET: &[u8] = b"a secret of 20 bytes";
 
 /// RFC 3394's default IV. `OTHER` is a non-default one.

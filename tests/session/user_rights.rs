@@ -1,9 +1,9 @@
-//! Only crypto users can use keys, regardless of the command.
+//! Only crypto users can use keys in `key_mgmt_util`, and a login needs the right user type.
 
 use crate::support::{LOGIN, Scratch, keys, user_entry};
 
-/// One line for each key command that prints a return code. The input files exist, so that the user
-/// type is the only reason for a rejection.
+/// Commands that create or use keys and print a return code. The input files exist, so that a
+/// command gets far enough to be rejected for the user type.
 const KEY_COMMANDS: [&str; 30] = [
     "genRSAKeyPair -m 2048 -e 65537 -l x",
     "genDSAKeyPair -m 2048 -l x",
@@ -63,7 +63,7 @@ fn prepared() -> Scratch {
     scratch
 }
 
-/// The output of each line in a session with this login.
+/// Runs `login` and then `commands`, and returns each command with its output.
 fn outputs(
     scratch: &Scratch,
     login: &str,
@@ -74,7 +74,8 @@ fn outputs(
     let finished = scratch.run(&["--cluster", "cluster.toml"], format!("{login}\n{lines}"));
     let output = finished.stdout();
     let printed: Vec<_> = output.split("\nCommand:  ").map(str::to_owned).collect();
-    // Before the first prompt nothing is printed, and the login comes first.
+    // The extra parts are the text before the first prompt, the login's output, and the text after
+    // the last prompt.
     assert_eq!(printed.len(), commands.len() + 3, "{output}");
     commands.iter().copied().zip(printed.into_iter().skip(2)).collect()
 }

@@ -6,7 +6,8 @@ use crate::support::{Scratch, keys, openssl};
 
 const NAMES: [&str; 3] = ["kmu", "key_mgmt_util", "azcloudhsm_util"];
 
-/// Runs a script of tests/session/scripts, which must succeed, and returns its output.
+/// Runs a script in tests/session/scripts, which must succeed. Returns its output with each line
+/// trimmed.
 fn run(scratch: &Scratch, script: &str) -> String {
     std::fs::create_dir(scratch.path("bin")).unwrap();
     for name in NAMES {

@@ -22,7 +22,7 @@ const MECHANISMS: [(u32, u64, u64); 9] = [
     (12, RSA_PUBLIC, RSA_PRIVATE),
 ];
 
-/// A session in which the wrapping keys exist and the AES key's bytes are known.
+/// Creates the wrapping keys, then runs `lines`. The AES key has the same bytes in every run.
 fn run(scratch: &Scratch, lines: &str) -> String {
     scratch.write("aes.key", [0x5a; 32]);
     scratch.write("aad", "additional data");
@@ -54,7 +54,7 @@ fn unwrapped_key_keeps_its_label_and_is_not_local() {
 }
 
 #[test]
-fn private_keys_are_wrapped_too() {
+fn private_keys_round_trip_and_fail_to_unwrap_as_another_type() {
     let scratch = Scratch::new();
     let output = run(
         &scratch,
@@ -184,7 +184,7 @@ fn arguments_bad_error_is_explained_on_stderr() {
 }
 
 #[test]
-fn only_older_clients_have_a_default_mechanism() {
+fn wrap_mechanism_has_a_default_in_aws_classic_but_not_in_aws_3() {
     let lines = format!(
         "{LOGIN}\ngenSymKey -t 31 -s 32 -l wrapping\ngenSymKey -t 31 -s 32 -l key\n\
          wrapKey -k 7 -w 6 -out default\nwrapKey -k 7 -w 6 -m 4 -out file\n\
@@ -201,7 +201,7 @@ fn only_older_clients_have_a_default_mechanism() {
 }
 
 #[test]
-fn private_keys_need_a_wrapping_key_that_encrypts_and_decrypts() {
+fn private_key_import_needs_unwrap_and_encrypt_and_export_needs_wrap_and_decrypt() {
     let import = "importPrivateKey -f key.pem -l copy -w 8";
     let export = "exportPrivateKey -k 7 -out copy.pem -w 8";
     for (attributes, imports, exports) in [
@@ -245,7 +245,7 @@ fn azure_key_pairs_default_to_wrap_with_trusted_unless_disabled() {
     {
         for (flag, expected) in [("", 1), ("-wrap_with_trusted 0", 0)] {
             let scratch = Scratch::new();
-            // Handles of node 1 begin at 262150.
+            // Azure's profile generates keys on node 1, whose handles begin at 262150.
             let lines = format!("{generate} -l k {flag}\ngetAttribute -o 262151 -a 528 -out value");
             scratch.as_user(&["--ephemeral", "--strict", "--profile", "azure"], &lines);
             let value = scratch.read("value");

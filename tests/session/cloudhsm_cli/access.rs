@@ -1,4 +1,4 @@
-//! Checks the last table in tests/trust/access.md by running each command as each user type.
+//! Checks the `cloudhsm-cli` table in tests/trust/access.md by running each command as each user.
 
 use super::mutual_tls::certificate;
 use super::{ADMIN, ALICE, Cluster, OWNER, User};
@@ -12,13 +12,13 @@ const COLUMNS: [(&str, Option<User>); 5] = [
     ("nobody", None),
 ];
 
-/// The cells of a row.
+/// Splits a row of a Markdown table into its trimmed cells.
 fn cells(row: &str) -> Vec<&str> {
     row.trim_matches('|').split('|').map(str::trim).collect()
 }
 
 #[test]
-fn every_user_may_do_what_the_table_says() {
+fn permissions_match_the_access_table() {
     let cluster = Cluster::new();
     let share = "--share-crypto-users alice";
     let aes = "key generate-symmetric aes --key-length-bytes 32 --label";

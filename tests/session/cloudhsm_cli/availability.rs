@@ -31,7 +31,7 @@ fn one_hsm_is_not_enough_until_the_check_is_disabled() {
     assert!(scratch.read("root/opt/cloudhsm/etc/cloudhsm-cli.cfg").contains("10.0.0.7"));
     assert_eq!(run("configure-cli", "--enable-key-availability-check"), (0, String::new()));
     assert_eq!(run("cloudhsm-cli", "key list").0, 1);
-    // The cluster file takes precedence over any installation.
+    // The cluster file takes precedence over the installed configuration.
     scratch.write("cluster.toml", "key_availability_check = false\n[[node]]\nid = 0\n");
     assert_eq!(run("cloudhsm-cli", "key list").0, 0);
 }

@@ -1,9 +1,9 @@
-//! A failed command prints JSON on standard output, along with a hint.
+//! Error messages and exit statuses. A failed command prints JSON, but a usage error doesn't.
 
 use super::{ADMIN, ALICE, Cluster, OWNER};
 
 #[test]
-fn failures_say_what_to_do() {
+fn failed_commands_report_the_cause_in_json() {
     let cluster = Cluster::new();
     cluster.aes_key("mine", "sign=true");
     cluster.scratch.write("no.pem", "-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----\n");
@@ -82,7 +82,7 @@ fn a_locked_account_is_unlocked_by_an_admin() {
 }
 
 #[test]
-fn invalid_options_end_with_2_and_without_json() {
+fn usage_errors_exit_with_2_and_print_no_json() {
     let cluster = Cluster::new();
     for line in
         ["", "key", "key lists", "key delete", "key list --max-items x", "login --username x"]

@@ -89,7 +89,7 @@ fn untriggered_fault_is_reported() {
     assert_eq!(told(&finished), "");
     let finished = run(&cluster, &[faults[0], faults[2]], OWNER, "key list");
     assert_eq!(told(&finished), "kmu: --fault \"sign: down\" was never triggered\n");
-    // The other tools.
+    // The SDK 3 tools report untriggered faults too.
     let options = ["--fault", "sign: down", "--fault", "findKey: delay 1"];
     let finished = cluster.scratch.run(&options, format!("{LOGIN}\nfindKey\n"));
     assert!(told(&finished).ends_with("kmu: --fault \"sign: down\" was never triggered\n"));

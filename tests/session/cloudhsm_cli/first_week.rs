@@ -10,11 +10,11 @@ const SECOND: User = ("admin", "second:officer_pwd");
 const SIGNER: User = ("crypto-user", "signer:signer_pwd");
 
 #[test]
-fn a_cluster_gets_through_its_first_week() {
+fn activation_mtls_quorum_and_signing_work_in_sequence() {
     let cluster = Cluster::installed();
     let scratch = &cluster.scratch;
 
-    // Monday: the cluster is activated, and asks every client for a certificate.
+    // Monday: activate the cluster, and require a certificate from every client.
     scratch.run(&["cluster", "init", "--factory"], "").succeeded();
     let activated = cluster.run(None, "cluster activate --password officer_pwd").stdout();
     assert_eq!(Answer::new(activated).text_at("/data"), "Cluster activation successful");
@@ -27,7 +27,7 @@ fn a_cluster_gets_through_its_first_week() {
     let stranger = scratch.run(&["cloudhsm-cli", "user", "list"], "").stdout();
     assert_eq!(Answer::new(stranger).text_at("/data"), "HSM is disconnected");
 
-    // Tuesday: two officers approve each other's work.
+    // Tuesday: add a second admin, and require two approvals to manage users and the cluster.
     cluster.succeed(ADMIN, "user create --username second --role admin --password officer_pwd");
     register(&cluster, ADMIN, "rsa");
     register(&cluster, SECOND, "alice");
@@ -36,7 +36,7 @@ fn a_cluster_gets_through_its_first_week() {
         cluster.succeed(ADMIN, &set);
     }
 
-    // Wednesday: a ceremony with two approvals, while one HSM is down.
+    // Wednesday: create a user with two approvals, while one HSM is down.
     let create = "user create --username signer --role crypto-user --password signer_pwd";
     assert!(cluster.fail(Some(ADMIN), create).contains("approval is required"));
     let with_approval = |service: &str, line: &str, fault: &str| {

@@ -4,7 +4,7 @@ use super::{ADMIN, ALICE, Cluster, OWNER};
 use crate::support::keys;
 
 #[test]
-fn new_keys_are_described_as_published() {
+fn generated_keys_match_the_published_json() {
     let cluster = Cluster::new();
     let line = "key generate-symmetric aes --label example-aes --key-length-bytes 24";
     let own = ["key-reference", "username", "check-value"];
@@ -14,7 +14,7 @@ fn new_keys_are_described_as_published() {
         "key generate-asymmetric-pair rsa --public-exponent 65537 --modulus-size-bits 2048 \
          --public-label rsa-public-key-example --private-label rsa-private-key-example",
     );
-    // The length of a private key differs by a byte or two.
+    // The encoded length of an RSA private key varies by a few bytes.
     let own = ["key-reference", "username", "check-value", "modulus", "key-length-bytes"];
     pair.is_like(include_str!("answers/rsa-pair.json"), &own);
     assert_eq!(pair.json["data"]["public_key"]["attributes"]["key-length-bytes"], 512);
@@ -49,7 +49,7 @@ fn key_list_returns_ten_keys_per_page_by_default() {
 }
 
 #[test]
-fn filters_find_keys_by_any_attribute() {
+fn filters_find_keys_by_reference_and_by_attributes() {
     let cluster = Cluster::new();
     let aes = cluster.aes_key("0xAB", "encrypt=true id=0xAB");
     let pair = "key generate-asymmetric-pair ec --curve secp384r1 --public-label mine --private-label mine";
@@ -79,7 +79,7 @@ fn filters_find_keys_by_any_attribute() {
 }
 
 #[test]
-fn attributes_change_and_keys_are_shared_and_deleted() {
+fn owner_can_modify_share_and_delete_a_key() {
     let cluster = Cluster::new();
     let key = cluster.aes_key("old", "modifiable=true");
     let key = format!("--filter key-reference={key}");

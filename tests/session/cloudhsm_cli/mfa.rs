@@ -8,8 +8,8 @@ use super::quorum::sign_tokens;
 use super::{ADMIN, ALICE, Cluster};
 use crate::support::{Finished, keys};
 
-/// Types lines at the prompt. Once the last one has written its tokens, signs them with a key of
-/// tests/support/keys and types the answers.
+/// Pipes `lines` to interactive mode and waits for the file `token`. Then signs its tokens with the
+/// test key `key`, and sends `answers` to the waiting command.
 fn type_and_sign(cluster: &Cluster, lines: &str, key: &str, answers: &str) -> Finished {
     let token = cluster.scratch.path("token");
     let _ = std::fs::remove_file(&token);
@@ -36,7 +36,7 @@ fn log_in(cluster: &Cluster, key: &str, answer: &str) -> String {
 }
 
 #[test]
-fn a_user_with_a_second_factor_signs_each_login() {
+fn mfa_login_requires_freshly_signed_tokens() {
     let cluster = Cluster::new();
     cluster.scratch.write("public.pem", keys::file("rsa.pub"));
     let account = "--username alice --role crypto-user";
@@ -51,7 +51,7 @@ fn a_user_with_a_second_factor_signs_each_login() {
     assert!(cluster.fail(Some(ALICE), "key list").contains("second factor"));
 
     assert!(log_in(&cluster, "rsa", "").contains("total_key_count"));
-    // The signatures of that login can't be used again, and neither can those of others.
+    // An earlier login's signatures are rejected, and so are signatures made with another key.
     std::fs::copy(cluster.scratch.path("token"), cluster.scratch.path("old")).unwrap();
     for (key, answer, reason) in [("rsa", "old", "must be signed"), ("bob", "", "second factor")] {
         let refused = log_in(&cluster, key, answer);

@@ -3,7 +3,7 @@
 use super::{Answer, Cluster};
 
 #[test]
-fn a_pipe_gets_json_only() {
+fn piped_interactive_mode_prints_only_json() {
     let cluster = Cluster::new();
     let lines = "login --username example_user --role crypto-user \\\n--password example_pwd\n\
                  key generate-symmetric aes --session --label 'a b' --key-length-bytes 16\n\

@@ -141,7 +141,7 @@ fn wrapping_a_quorum_key_needs_a_key_management_token() {
         approve(&cluster, "token", &USERS);
         assert_eq!(cluster.run(Some(OWNER), &wrap).status() == 0, is_enough, "{service}");
     }
-    // The other tools demand approvals, too.
+    // `key_mgmt_util` requires approvals too.
     let export = format!("{LOGIN}\nexportPrivateKey -k 7 -w 4 -out key\n");
     let exported = cluster.scratch.run(&[], export).stdout();
     assert!(exported.contains("returned: 0xb9"), "{exported}");
@@ -165,7 +165,7 @@ fn both_quorum_values_are_required_and_must_exceed_one() {
 }
 
 #[test]
-fn token_ends_with_the_login_that_generated_it() {
+fn logout_or_lost_session_invalidates_the_tokens_of_that_login() {
     let cluster = guarded_key();
     cluster.succeed(ADMIN, "user create --username admin2 --role admin --password admin_pwd");
     register(&cluster, ADMIN, "trent");

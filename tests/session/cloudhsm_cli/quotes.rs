@@ -1,4 +1,5 @@
-//! Quotes and backslashes in arguments are part of the value.
+//! Quotes and backslashes in arguments are part of the value, except for quotes around the value in
+//! an attribute or filter.
 
 use super::{ADMIN, Answer, Cluster, OWNER};
 
@@ -37,7 +38,7 @@ fn a_password_keeps_its_quotes() {
 }
 
 #[test]
-fn quotes_within_a_word_stay_at_the_prompt_too() {
+fn interactive_mode_keeps_quotes_in_labels_but_strips_them_from_attribute_values() {
     let cluster = Cluster::new();
     let lines = "login --username example_user --role crypto-user --password example_pwd\n\
                  key generate-symmetric aes --label 'a=\"b\"' --key-length-bytes 16\n\

@@ -19,7 +19,7 @@ const SIGN: &str = "--key-filter attr.label=private --hash-function";
 const VERIFY: &str = "--key-filter attr.label=public --hash-function";
 
 #[test]
-fn signatures_are_verified() {
+fn ecdsa_and_rsa_signatures_verify_only_for_the_signed_data() {
     for (pair, options) in [
         ("ec --curve prime256v1", "ecdsa # sha256"),
         ("ec --curve secp521r1", "ecdsa # sha512"),

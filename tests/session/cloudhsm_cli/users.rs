@@ -55,7 +55,7 @@ fn a_user_who_differs_between_nodes_can_be_deleted() {
 /// When two admins delete each other, the first node decides who wins, even if the deletion hasn't
 /// reached the other nodes yet.
 #[test]
-fn an_admin_who_is_being_deleted_changes_no_node() {
+fn admin_deleted_on_the_first_node_cannot_delete_another_admin() {
     let cluster = Cluster::new();
     cluster.succeed(ADMIN, "user create --username second --role admin --password example_pwd");
     let mut second = cluster.scratch.spawn(&["cloudhsm-cli", "interactive"], Stdio::piped());
@@ -81,7 +81,7 @@ fn an_admin_who_is_being_deleted_changes_no_node() {
 }
 
 #[test]
-fn the_second_of_two_admins_who_create_a_user_is_refused() {
+fn user_create_fails_if_the_user_is_created_during_the_password_prompt() {
     let cluster = Cluster::new();
     let mut pty = cluster.on_terminal();
     pty.enter("login --username admin --role admin --password admin_pwd");

@@ -9,7 +9,7 @@ const RSA: &str = "key generate-asymmetric-pair rsa --modulus-size-bits 2048 --p
 
 #[test]
 fn wrap_and_unwrap_round_trip_with_every_mechanism() {
-    // FIPS mode refuses the last mechanism.
+    // FIPS mode forbids `rsa-pkcs`.
     let cluster = Cluster::described("fips_mode = false");
     cluster.succeed(OWNER, RSA);
     cluster.aes_key("aes", "wrap=true unwrap=true");

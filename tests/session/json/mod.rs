@@ -228,8 +228,8 @@ fn every_command_succeeds_and_fails_as_the_schema_says() {
             seen[1] |= object["ok"] == false;
         }
     }
-    // These take no arguments and need no login, so they never fail. `approveToken` can't succeed
-    // without an approver.
+    // These ignore their arguments and need no login, so they never fail. `approveToken` can't
+    // succeed without an approver.
     let never_fail = ["listAttributes", "listECCCurveIds"];
     for command in COMMANDS {
         let [succeeds, fails] = seen.get(command.name()).copied().unwrap_or_default();
@@ -408,7 +408,7 @@ fn polls_and_rollback_are_reported_as_arrays() {
 }
 
 #[test]
-fn every_mode_prints_only_json_objects() {
+fn every_mode_prints_only_json_except_record_which_is_rejected() {
     let scratch = Scratch::new();
     let json = ["--ephemeral", "--dialect", "v3", "--echo", "--output", "json"];
     let run = |more: &[&str]| scratch.run(&[&json[..], more].concat(), "");

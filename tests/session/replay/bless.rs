@@ -17,7 +17,8 @@ const COMMANDS: [&str; 8] = [
     "# a comment",
 ];
 
-/// Lines that count as output, although a person or Git wrote them.
+/// Lines that a replay would take for expected output, although a person or a Git conflict put them
+/// there.
 const MISPLACED: [&str; 12] = [
     "deleteKey -k private@a",
     "Command  findKey",
@@ -38,7 +39,7 @@ const MISPLACED: [&str; 12] = [
 struct Style {
     encoding: &'static str,
     line_end: &'static str,
-    /// The end of the lines that aren't output. Tools that edit a file may mix line ends.
+    /// The line ending of commands, `$` lines and comments. Editors may mix line endings.
     input_line_end: &'static str,
 }
 
@@ -199,7 +200,7 @@ fn masked_password_replays_as_wrong_only_if_recorded_as_rejected() {
 }
 
 #[test]
-fn a_long_run_of_empty_lines_differs_unless_it_touches_a_comment_or_the_layout_is_free() {
+fn extra_empty_lines_differ_unless_next_to_a_comment_or_the_layout_is_free() {
     let scratch = Scratch::new();
     let padded = |text: &str| {
         SESSION.replace("Command:  exit", &format!("{}{text}Command:  exit", "\n".repeat(50)))

@@ -133,7 +133,7 @@ fn a_write_that_was_cut_short_is_reported_as_an_interruption() {
 }
 
 #[test]
-fn at_a_terminal_the_commands_so_far_are_the_whole_session() {
+fn recording_of_a_killed_terminal_session_replays() {
     let scratch = Scratch::new();
     let mut terminal = scratch.on_plain_terminal("dumb", &RECORD);
     terminal.enter("genSymKey -t 31 -s 32 -l k").enter("findKye").prompt();
@@ -175,7 +175,7 @@ fn record_and_every_replay_report_each_line_that_was_left_out() {
 }
 
 #[test]
-fn labels_that_look_like_the_format_stay_output() {
+fn labels_that_look_like_recording_syntax_replay_as_output() {
     let scratch = Scratch::new();
     let labels = [
         "server0>listUsers", "aws-cloudhsm>", "cloudmgmt>quit", "Command: exit", " # fault: x",
@@ -198,7 +198,7 @@ fn millions_of_empty_lines_need_little_memory() {
     let empty = "\n".repeat(2_100_000);
     for (text, status) in [(format!("{SESSION}{empty}"), 0), (format!("{empty}{SESSION}"), 2)] {
         scratch.write("s.txt", text);
-        // macOS can't limit the address space.
+        // macOS can't limit the address space, so the replay runs even if `ulimit` fails.
         let output = scratch.shell("ulimit -v 600000; ./kmu replay s.txt");
         assert_eq!(output.status.code(), Some(status), "{output:?}");
         let errors = String::from_utf8_lossy(&output.stderr);

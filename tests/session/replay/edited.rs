@@ -91,7 +91,7 @@ fn prepared_keys_take_the_handles_of_a_transcript() {
     let before = ["genSymKey -t 31 -s 32 -l aes", "genECCKeyPair -i 2 -l pair"];
     let uses = "getKeyInfo -k 99\nexportPrivateKey -k 8 -w 4 -out k\nexportPubKey -k 7 -out p\n\
                 deleteKey -k 6\nsign -f p -k 8 -m 17 -out s";
-    // The private key comes first in the list.
+    // In the transcript's list, the private key comes before the public key.
     let handles = [
         ("6, 7, 8", "524401, 262177, 262179"),
         ("-k 6", "-k 524401"),

@@ -297,7 +297,7 @@ fn a_recording_names_the_files_that_its_session_reads() {
         let (status, printed, told) = replayed(&scratch, &recording);
         assert_eq!((status, &*printed), (0, "ok    s.txt\n"), "{told}");
     }
-    // Without the line, the replay says what is missing.
+    // Without the `# copy:` line, the replay hints at the missing file.
     let recording = session("importPrivateKey -f ec.pem -l x -w 4");
     let (_, printed, _) = replayed(&scratch, recording.replace("# copy: ec.pem\n", ""));
     assert!(
@@ -361,7 +361,7 @@ fn recordings_name_only_files_that_a_replay_can_read() {
     let (names, _, _) = record(&format!("{pair}\nexportPubKey -k 6 -out s.txt"));
     assert_eq!(names.len(), 0);
     assert!(scratch.read("s.txt").contains("Command:  exportPubKey -k 6 -out s.txt\n"));
-    // An input file that is later overwritten won't be there for the replay.
+    // A replay would get the overwritten contents of this input file, so `record` warns.
     let overwritten =
         format!("{pair}\nsign -f message -k 7 -m 17 -out s\nexportPubKey -k 6 -out message");
     let (names, told, _) = record(&overwritten);

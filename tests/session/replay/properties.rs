@@ -1,5 +1,6 @@
-//! Property tests on random sessions: every recording passes its own replay, and any edit makes it
-//! fail. `REPLAY_SEED`, `REPLAY_SESSIONS` and `REPLAY_CHANGES` set the seed and the case counts.
+//! Property tests on random sessions: every recording passes its own replay, and fails once an
+//! output line is deleted or one of its deterministic numbers is changed. `REPLAY_SEED`,
+//! `REPLAY_SESSIONS` and `REPLAY_CHANGES` set the seed and the case counts.
 
 use std::collections::HashSet;
 
@@ -209,7 +210,7 @@ fn sessions(seed: u64, count: u64) -> impl Iterator<Item = (u64, Session)> {
 fn every_recording_passes_its_own_replay() {
     for (number, session) in sessions(1, repetitions(8)) {
         let recording = session.record(number % 5 < 2);
-        // The passwords of the cluster file, and the bytes of the message that is unwrapped.
+        // The recording must not contain the passwords, or the unwrapped message in hex.
         for secret in ["hunter2", "73 69 78 74 65 65 6E"] {
             assert!(!recording.contains(secret), "{session:?}\n{recording}");
         }
@@ -228,7 +229,7 @@ fn every_recording_passes_its_own_replay() {
 }
 
 #[test]
-fn every_change_to_a_new_recording_fails_its_replay() {
+fn deleted_output_line_or_changed_number_fails_the_replay() {
     let (scratch, mut rng) = (with_inputs(), Rng::new(2));
     let (mut changes, mut seen) = (Vec::new(), HashSet::new());
     for (number, session) in sessions(2, 4) {
@@ -264,8 +265,9 @@ fn every_change_to_a_new_recording_fails_its_replay() {
     assert!(unnoticed.is_empty(), "{unnoticed:#?}");
 }
 
-/// Returns the mutations to try: deleting each output line, and changing its numbers unless they
-/// are random. Each is a line index and the replacement line, or `None` to delete it.
+/// Returns the mutations to try: deleting each output line, and changing up to four of its numbers
+/// unless they are random, describe the hardware or answer a prompt. Each is a line index and the
+/// replacement line, or `None` to delete it.
 fn changes_of(lines: &[&str], is_seeded: bool) -> Vec<(usize, Option<String>)> {
     let is_input = |line: &str| {
         // The asterisks are a masked answer to a question.

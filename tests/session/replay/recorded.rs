@@ -62,7 +62,7 @@ fn random_values_of_attribute_files_are_matched_by_role() {
 }
 
 #[test]
-fn embedded_files_may_be_given_to_the_replay_again() {
+fn replay_accepts_the_faults_and_cluster_files_that_the_recording_embeds() {
     let scratch = Scratch::new();
     scratch.write("faults", "findKey: code 0xbc\n");
     scratch.write("cluster.toml", "dialect = 'v3'\nmax_keys = 0\n");
@@ -145,7 +145,8 @@ fn record_says_why_a_session_may_not_replay() {
         let told = scratch.run(&[options, &record].concat(), format!("{LOGIN}\n{line}\n")).stderr();
         assert!(told.contains(reason), "{line}: {told}");
     }
-    // Only a new recording is written while the session runs.
+    // Only a new or empty file is written while the session runs, and the loop waits for its
+    // header.
     scratch.write("s.txt", "");
     let mut child = scratch
         .spawn(&[&["--faults", "faults"][..], &record].concat(), std::process::Stdio::piped());

@@ -124,7 +124,7 @@ fn labels_are_escaped_in_every_report_format() {
         report.contains("::error::&lt;a&gt;&amp;&quot;100%&quot;]]&gt;") && !report.contains("<a>")
     );
 
-    // The lines that GitHub reads as commands.
+    // Collect the lines that GitHub would read as workflow commands.
     let printed = run(&["--verbose"]).stdout();
     let (mut commands, mut resume) = (Vec::new(), None);
     for line in printed.lines() {
@@ -189,7 +189,7 @@ fn the_example_prints_the_session_of_the_guide() {
 }
 
 #[test]
-fn the_help_lists_session_options_that_work_there() {
+fn record_and_replay_help_list_session_options_from_the_main_help() {
     let scratch = Scratch::new();
     let all = scratch.run(&["--help"], "").succeeded();
     for (command, expected) in [("record", "--ephemeral"), ("replay", "--allow-shell")] {

@@ -19,7 +19,7 @@ enum Content {
     Differing,
     /// A recording that can't be replayed.
     Damaged,
-    /// Text, binary data or a dangling link.
+    /// Not a recording: text, binary data or a dangling link.
     Other,
 }
 
@@ -28,7 +28,7 @@ struct GeneratedFile {
     /// The path below `golden`.
     name: String,
     content: Content,
-    /// The index of the file in its `# copy:` line.
+    /// The index of the file that this one's `# copy:` line names.
     input: Option<usize>,
     has_unused_fault: bool,
 }
