@@ -26,11 +26,11 @@ pub struct ConfigureTool {
     about: &'static str,
     is_for_libraries: bool,
     /// Extra JSON fields that this tool can set, beyond the common ones.
-    own_values: &'static [&'static str],
+    extra_fields: &'static [&'static str],
 }
 
 const fn tool(name: &'static str, client: &'static str, about: &'static str) -> ConfigureTool {
-    ConfigureTool { name, client, about, is_for_libraries: true, own_values: &[] }
+    ConfigureTool { name, client, about, is_for_libraries: true, extra_fields: &[] }
 }
 
 const CLI: ConfigureTool = ConfigureTool {
@@ -38,7 +38,7 @@ const CLI: ConfigureTool = ConfigureTool {
     ..tool("configure-cli", "cloudhsm-cli", "Configure cloudhsm-cli")
 };
 const PKCS11: ConfigureTool = ConfigureTool {
-    own_values: &[CERTIFICATE_STORAGE],
+    extra_fields: &[CERTIFICATE_STORAGE],
     ..tool("configure-pkcs11", "cloudhsm-pkcs11", "Configure the PKCS#11 library")
 };
 const DYN: ConfigureTool = tool("configure-dyn", "cloudhsm-dyn", "Configure the OpenSSL engine");
@@ -50,7 +50,7 @@ const OPENSSL_PROVIDER: ConfigureTool = tool(
 const JCE: ConfigureTool = ConfigureTool {
     // Of the options for libraries, it accepts only those for the fields below.
     is_for_libraries: false,
-    own_values: &[CLEAR_EXTRACTION, RAW_ECDH],
+    extra_fields: &[CLEAR_EXTRACTION, RAW_ECDH],
     ..tool("configure-jce", "cloudhsm-jce", "Configure the Java provider")
 };
 
@@ -77,7 +77,7 @@ impl ConfigureTool {
         let is_known = |option: &&ClientOption| {
             let is_common = ![CERTIFICATE_STORAGE, CLEAR_EXTRACTION].contains(&option.field);
             is_common && option.is_known(self.is_for_libraries)
-                || self.own_values.contains(&option.field)
+                || self.extra_fields.contains(&option.field)
         };
         let known = || OPTIONS.iter().filter(is_known);
         let of_clusters = known().filter(|option| option.object == CLUSTER);

@@ -24,23 +24,22 @@ const INFO: &str = include_str!("info.sh");
 
 /// The jar for Java applications that use Client SDK 3, which Azure's package also needs.
 #[cfg(feature = "java")]
-const CLIENT_3: &[u8] = include_bytes!("cloudhsm-3.jar");
+const SDK_3_JAR: &[u8] = include_bytes!("cloudhsm-3.jar");
 
-/// An empty jar.
 #[cfg(feature = "java")]
-const NO_CLASSES: &[u8] = b"PK\x05\x06\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0";
+const EMPTY_JAR: &[u8] = b"PK\x05\x06\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0";
 
 /// The jars of AWS's packages. A build without the feature `java` has none.
 const AWS_JARS: &[(&str, &[u8])] = &[
     #[cfg(feature = "java")]
     ("java/cloudhsm-jce-5.18.1.jar", include_bytes!("cloudhsm-jce.jar")),
     #[cfg(feature = "java")]
-    ("java/cloudhsm-3.4.4.jar", CLIENT_3),
+    ("java/cloudhsm-3.4.4.jar", SDK_3_JAR),
     // AWS's Client SDK 3 samples don't use these two, but their build copies them.
     #[cfg(feature = "java")]
-    ("java/log4j-api-2.17.1.jar", NO_CLASSES),
+    ("java/log4j-api-2.17.1.jar", EMPTY_JAR),
     #[cfg(feature = "java")]
-    ("java/log4j-core-2.17.1.jar", NO_CLASSES),
+    ("java/log4j-core-2.17.1.jar", EMPTY_JAR),
 ];
 
 /// The files in AWS's directory that the packages of Client SDK 5 don't have.
@@ -71,9 +70,9 @@ const AZURE_TEXTS: [(&str, &str); 5] = [
 /// The jars of Azure's package.
 const AZURE_JARS: &[(&str, &[u8])] = &[
     #[cfg(feature = "java")]
-    ("jce/jce-11/azcloudhsm_jca-11-jar-with-dependencies.jar", CLIENT_3),
+    ("jce/jce-11/azcloudhsm_jca-11-jar-with-dependencies.jar", SDK_3_JAR),
     #[cfg(feature = "java")]
-    ("jce/jce-1.8.0/azcloudhsm_jca-1.8.0-jar-with-dependencies.jar", CLIENT_3),
+    ("jce/jce-1.8.0/azcloudhsm_jca-1.8.0-jar-with-dependencies.jar", SDK_3_JAR),
 ];
 
 /// The library that applications load, and the links to it. All names must resolve to one file,

@@ -14,9 +14,9 @@ pub struct Heredoc {
     /// Whether the shell expands the body, which it does unless the delimiter is quoted.
     pub is_expanded: bool,
     /// Whether leading tabs are stripped (`<<-`).
-    pub has_tabs: bool,
+    pub strips_tabs: bool,
     /// The closing delimiter, until it has been found.
-    missing: Option<String>,
+    pending_delimiter: Option<String>,
 }
 
 pub struct Flattened {
@@ -68,7 +68,7 @@ impl Flattened {
 
     /// The offset of the first unterminated here-document.
     pub fn unfinished(&self) -> Option<usize> {
-        let heredoc = self.heredocs.iter().find(|it| it.missing.is_some());
+        let heredoc = self.heredocs.iter().find(|it| it.pending_delimiter.is_some());
         heredoc.map(|it| it.start.start)
     }
 }
@@ -214,8 +214,8 @@ fn open_cases(cases: usize, before: &str, word: &[u8]) -> usize {
 
 /// Parses the operator and the delimiter of the here-document at `begin`.
 fn start(source: &str, begin: usize) -> Heredoc {
-    let has_tabs = source[begin..].starts_with("<<-");
-    let operator = begin + if has_tabs { 3 } else { 2 };
+    let strips_tabs = source[begin..].starts_with("<<-");
+    let operator = begin + if strips_tabs { 3 } else { 2 };
     let rest = &source[operator..];
     let spaces = rest.len() - rest.trim_start_matches([' ', '\t']).len();
     let (mut word, mut quote, mut length) = (String::new(), None, rest.len());
@@ -237,7 +237,7 @@ fn start(source: &str, begin: usize) -> Heredoc {
         }
     }
     let (start, text, end) = (begin..operator + length, 0..0, 0);
-    Heredoc { start, text, end, is_expanded, has_tabs, missing: Some(word) }
+    Heredoc { start, text, end, is_expanded, strips_tabs, pending_delimiter: Some(word) }
 }
 
 impl Heredoc {
@@ -246,9 +246,9 @@ impl Heredoc {
         let mut end = begin;
         for line in source[begin..].split_inclusive('\n') {
             let text = line.strip_suffix('\n').unwrap_or(line);
-            let text = if self.has_tabs { text.trim_start_matches('\t') } else { text };
-            if self.missing.as_deref() == Some(text) {
-                self.missing = None;
+            let text = if self.strips_tabs { text.trim_start_matches('\t') } else { text };
+            if self.pending_delimiter.as_deref() == Some(text) {
+                self.pending_delimiter = None;
                 (self.text, self.end) = (begin..end, end + line.len());
                 return;
             }

@@ -9,7 +9,7 @@ pub struct LoginState {
     /// The role and name of the logged-in user.
     user: Option<(&'static str, ShellWord)>,
     /// Whether the user is the PRECO of a cluster that isn't activated yet.
-    is_factory: bool,
+    is_preco: bool,
     /// The login to emit before the next command.
     next_login: Option<String>,
     /// The login that takes effect after the command being translated.
@@ -26,14 +26,14 @@ impl LoginState {
     }
 
     /// Logs in the PRECO of a new cluster.
-    pub fn begin_factory(&mut self, name: &ShellWord) {
+    pub fn begin_preco(&mut self, name: &ShellWord) {
         self.begin("admin", name);
-        self.is_factory = true;
+        self.is_preco = true;
     }
 
     /// Whether `command` can't run until the cluster is activated.
-    pub fn is_too_early(&self, command: &str) -> bool {
-        self.is_factory && needs_login(command)
+    pub fn needs_activation(&self, command: &str) -> bool {
+        self.is_preco && needs_login(command)
     }
 
     /// A shell prefix that runs a command only if this user is the one logged in. Returns an empty
@@ -50,7 +50,7 @@ impl LoginState {
 
     /// Records the login that is needed once the current command has changed the password.
     pub fn log_in_again(&mut self, login: String) {
-        self.is_factory = false;
+        self.is_preco = false;
         self.new_login = Some(login);
     }
 

@@ -37,7 +37,7 @@ fn equivalent(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) ->
     let mut translations = [user_command, key_command, cluster_command].into_iter();
     let found = translations.find_map(|translate| translate(script, name, words).transpose());
     let Some(command) = found.transpose()? else { return Ok(None) };
-    if script.login_state.is_too_early(&command) {
+    if script.login_state.needs_activation(&command) {
         return Err(String::from(
             "cloudhsm-cli can't do this until the cluster is activated. Run changePswd PRECO \
              first.",
@@ -51,7 +51,7 @@ fn user_command(script: &mut ScriptWriter<'_>, name: &str, words: &[ShellWord]) 
     Ok(Some(match name {
         // `cluster activate` needs no login.
         "loginHSM" if value(words, 0) == "PRECO" => {
-            script.login_state.begin_factory(&words[1]);
+            script.login_state.begin_preco(&words[1]);
             String::new()
         }
         "loginHSM" => {
@@ -171,8 +171,8 @@ fn change_password(
     name: &ShellWord,
     new: Option<&ShellWord>,
 ) -> Result<String, String> {
-    let is_factory = user_type == "PRECO";
-    let role = if is_factory { "admin" } else { role(user_type)? };
+    let is_preco = user_type == "PRECO";
+    let role = if is_preco { "admin" } else { role(user_type)? };
     if new.is_none() {
         // From here on, a password entered at the tool's prompt is the new one.
         let asked = (name.written.clone(), None);
@@ -185,7 +185,7 @@ fn change_password(
         script.login_state.log_in_again(format!("{condition}export {login}"));
     }
     let name = &name.written;
-    Ok(match is_factory {
+    Ok(match is_preco {
         true => format!("cloudhsm-cli cluster activate --password {password}"),
         false => format!(
             "cloudhsm-cli user change-password --username {name} --role {role} --password {password}"

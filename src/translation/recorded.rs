@@ -14,7 +14,7 @@ const PREPARATION: &str =
 
 /// The text that precedes a new key's handle in `key_mgmt_util` output, and the JSON path of that
 /// key in `cloudhsm-cli` output.
-const ANNOUNCEMENTS: [(&str, &str); 3] = [
+const HANDLE_PREFIXES: [(&str, &str); 3] = [
     ("Key Handle: ", ".data.key"),
     ("public key handle: ", ".data.public_key"),
     ("private key handle: ", ".data.private_key"),
@@ -98,7 +98,7 @@ fn steps(source: &Recording, is_recording: bool) -> Vec<Step> {
             }
             LineKind::Output(line) => {
                 if let Some(Step::Command(_, handles)) = latest.and_then(|at| steps.get_mut(at)) {
-                    handles.extend(announced(&line));
+                    handles.extend(reported_handles(&line));
                 }
                 if line.rsplit(QUESTION).next().is_some_and(|answer| answer.trim() == "n") {
                     decline(&mut steps, latest);
@@ -188,8 +188,8 @@ fn translate_for_shell(script: &mut ScriptWriter<'_>, command: &str) {
 }
 
 /// The handle and JSON path of each new key that a line of output reports.
-fn announced(line: &str) -> impl Iterator<Item = (String, &'static str)> {
-    ANNOUNCEMENTS.iter().filter_map(|(text, position)| {
+fn reported_handles(line: &str) -> impl Iterator<Item = (String, &'static str)> {
+    HANDLE_PREFIXES.iter().filter_map(|(text, position)| {
         let (_, after) = line.split_once(text)?;
         let digits: String = after.chars().take_while(char::is_ascii_digit).collect();
         (!digits.is_empty()).then_some((digits, *position))

@@ -183,7 +183,7 @@ pub fn comment_lines(comment: &str, indent: &str) -> String {
         return format!("{indent}{comment}\n");
     }
     let spaces = comment.match_indices(' ').map(|(at, _)| at);
-    let lines = broken(&comment, spaces, WIDTH - 2);
+    let lines = wrap_at(&comment, spaces, WIDTH - 2);
     lines.iter().map(|line| format!("{indent}# {line}\n")).collect()
 }
 
@@ -192,12 +192,12 @@ pub fn command_lines(command: &str, indent: &str) -> String {
     let tree = Tree::read(command);
     let options = tree.all("word").filter(|at| tree.text(*at).starts_with("--"));
     let spaces = options.filter_map(|at| tree.start(at).checked_sub(1));
-    broken(command, spaces, WIDTH - 2 - indent.len().min(WIDTH / 2))
+    wrap_at(command, spaces, WIDTH - 2 - indent.len().min(WIDTH / 2))
         .join(&format!(" \\\n{indent}  "))
 }
 
 /// Wraps `text` to `width`, breaking only at the offsets in `spaces`.
-fn broken(text: &str, spaces: impl Iterator<Item = usize>, width: usize) -> Vec<String> {
+fn wrap_at(text: &str, spaces: impl Iterator<Item = usize>, width: usize) -> Vec<String> {
     let mut lines = vec![String::new()];
     let mut begin = 0;
     for end in spaces.chain([text.len()]).filter(|end| *end > 0) {

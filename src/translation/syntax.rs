@@ -176,7 +176,7 @@ impl<'a> Tree<'a> {
     /// file name as more file names.
     fn is_misparsed(&self, at: usize) -> bool {
         let node = &self.nodes[at];
-        let mut earlier = self.row(node.parent + 1, at);
+        let mut earlier = self.siblings(node.parent + 1, at);
         node.kind == "heredoc_redirect"
             || node.role == "destination" && earlier.any(|it| self.nodes[it].role == node.role)
     }
@@ -222,7 +222,7 @@ impl<'a> Tree<'a> {
 
     /// The children of a node, excluding comments.
     pub fn parts(&self, at: usize) -> impl Iterator<Item = usize> + '_ {
-        self.row(at + 1, self.nodes[at].end)
+        self.siblings(at + 1, self.nodes[at].end)
     }
 
     /// The words of a command, without the variables and redirections around them.
@@ -260,10 +260,10 @@ impl<'a> Tree<'a> {
 
     /// The following siblings of a node, excluding comments.
     pub fn after(&self, at: usize) -> impl Iterator<Item = usize> + '_ {
-        self.row(self.nodes[at].end, self.nodes[self.parent(at)].end)
+        self.siblings(self.nodes[at].end, self.nodes[self.parent(at)].end)
     }
 
-    fn row(&self, first: usize, end: usize) -> impl Iterator<Item = usize> + '_ {
+    fn siblings(&self, first: usize, end: usize) -> impl Iterator<Item = usize> + '_ {
         let existing = move |at: usize| Some(at).filter(|at| *at < end);
         std::iter::successors(existing(first), move |at| existing(self.nodes[*at].end))
             .filter(|at| self.kind(*at) != "comment")

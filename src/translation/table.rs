@@ -179,7 +179,7 @@ pub fn translate_words(
         Ok(command) if script.is_handwritten && placeholders::remain_in(&command) => {
             Err(format!("{name}: {}", placeholders::UNRESOLVED))
         }
-        Ok(command) => Ok(with_marked_values(&command)),
+        Ok(command) => Ok(with_attached_values(&command)),
         Err(reason) if is_known(&name) => Err(format!("{name}: {reason}")),
         // Don't echo an unknown command: it may be a password typed in the wrong place.
         Err(reason) => Err(reason),
@@ -188,7 +188,7 @@ pub fn translate_words(
 
 /// Rewrites `--option value` as `--option=value` if the value may start with a hyphen, because
 /// `cloudhsm-cli` would parse it as an option.
-fn with_marked_values(command: &str) -> String {
+fn with_attached_values(command: &str) -> String {
     let tree = Tree::read(command);
     let mut marked = command.to_owned();
     for at in tree.all("command") {

@@ -14,7 +14,7 @@ pub const NAME: &str = "cloudhsm-cli.cfg";
 pub const TOOL: &str = "configure-cli";
 
 /// The real tool's error when several clusters are configured and none is selected.
-const SEVERAL: &str =
+const AMBIGUOUS_CLUSTER: &str =
     "multiple clusters provided in configuration file. Please specify `cluster-id`";
 
 /// The path of the file, if the program's directory is known.
@@ -35,7 +35,7 @@ pub fn cluster(options: Options, id: Option<&str>) -> Result<ClusterConfig, Stri
         _ => true,
     };
     match (clusters.iter().position(has_id), id) {
-        (Some(_), None) if clusters.len() > 1 => Err(SEVERAL.to_owned()),
+        (Some(_), None) if clusters.len() > 1 => Err(AMBIGUOUS_CLUSTER.to_owned()),
         (Some(index), _) => Ok(clusters.swap_remove(index)),
         (None, _) => Err(failed(format!(
             "there is no cluster {}: configure-cli add-cluster adds it",

@@ -24,7 +24,7 @@ pub struct Connection {
 
 /// Return codes that mean a node is already up to date: the user to create exists, or the user to
 /// delete doesn't.
-const DONE: [ReturnCode; 2] = [ReturnCode::USER_EXISTS, ReturnCode::UNKNOWN_USER];
+const UP_TO_DATE: [ReturnCode; 2] = [ReturnCode::USER_EXISTS, ReturnCode::UNKNOWN_USER];
 
 impl Connection {
     /// Wraps the result of opening a cluster. The real tool doesn't say why mutual TLS failed, so
@@ -134,7 +134,7 @@ impl Connection {
             let answer = send(&mut request);
             let code = answer.status.code;
             let needs_approval = code == ReturnCode::QUORUM_NOT_MET;
-            if !code.is_success() && !DONE.contains(&code) {
+            if !code.is_success() && !UP_TO_DATE.contains(&code) {
                 missed.push(node);
             }
             // Another admin deleted the logged-in user, and will also update the other nodes.

@@ -58,7 +58,7 @@ impl Context<'_> {
 
     /// Combines the results for two options. If both are errors, returns the first, as the real
     /// tool does. The second is then printed as a warning, provided that a user is logged in.
-    pub fn both<A, B>(
+    pub fn combine<A, B>(
         &mut self,
         first: Result<A, Failure>,
         (option, second): (&str, Result<B, Failure>),

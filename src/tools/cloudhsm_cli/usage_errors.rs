@@ -114,20 +114,24 @@ mod tests {
     }
 
     /// Collects the path and the options of every subcommand, at any depth.
-    fn leaves(command: &Command, path: &[String], found: &mut Vec<(Vec<String>, Vec<String>)>) {
+    fn collect_commands(
+        command: &Command,
+        path: &[String],
+        found: &mut Vec<(Vec<String>, Vec<String>)>,
+    ) {
         for inner in command.get_subcommands().filter(|it| it.get_name() != "help") {
             let path = [path, &[inner.get_name().to_owned()]].concat();
             let options = inner.get_arguments().filter_map(|it| it.get_long());
             let options = options.map(|name| format!("--{name}")).collect();
             found.push((path.clone(), options));
-            leaves(inner, &path, found);
+            collect_commands(inner, &path, found);
         }
     }
 
     #[test]
     fn every_invalid_value_is_reported_with_a_suggestion() {
         let (mut commands, mut pairs) = (Vec::new(), 0);
-        leaves(&prompt_commands(), &[], &mut commands);
+        collect_commands(&prompt_commands(), &[], &mut commands);
         for (path, options) in commands {
             let line = |options: &[&String]| {
                 let wrong = options.iter().flat_map(|option| [(*option).clone(), "zz".into()]);

@@ -31,11 +31,11 @@ const HANDLES: [(&str, &str); 6] = [
 ];
 const STATUS: &str = "This command now exits with 1 on failure, whereas the old tool returned 0. \
     Check the code that depends on its exit status.";
-const ENDS: &str = "If this or a later command fails, set -e now stops the script, whereas the \
-    old tool returned 0. Add || true to commands that are allowed to fail.";
-const LAST: &str =
+const ERREXIT_TODO: &str = "If this or a later command fails, set -e now stops the script, \
+    whereas the old tool returned 0. Add || true to commands that are allowed to fail.";
+const EXIT_STATUS_NOTE: &str =
     "The script now exits with 1 if this command fails, whereas the old tool returned 0.";
-const VALUE: &str =
+const VARIABLE_TODO: &str =
     "The commands below expect this variable to hold the start of a cloudhsm-cli command.";
 const WINDOWS: &str = "This line has a Windows line ending, which the shell treats as part of the \
     last argument. Remove the carriage returns with sed -i 's/\\r$//' and translate the script \
@@ -54,7 +54,7 @@ pub fn translate<'a>(
         outputs: OutputTracker::new(tree, flow),
         edits: Edits::new(tree),
         libraries: setup::libraries(tree),
-        meanings: HashMap::new(),
+        aliases: HashMap::new(),
         is_done: vec![false; tree.nodes.len()],
         has_warned: false,
     };
@@ -74,7 +74,7 @@ struct CallTranslator<'a, 's, 'u> {
     /// The `configure-*` tools for the libraries that the script uses.
     libraries: Vec<&'static str>,
     /// The variables and functions that expand to the start of a tool call, by name.
-    meanings: HashMap<String, InvocationKind>,
+    aliases: HashMap<String, InvocationKind>,
     is_done: Vec<bool>,
     /// Whether the TODO about `set -e` has been added. It is added only once.
     has_warned: bool,
@@ -121,7 +121,7 @@ impl CallTranslator<'_, '_, '_> {
                     && mentions::FINDERS.iter().any(|name| finder.starts_with(name))
                     && let Some((_, tool)) = TOOLS.iter().find(|(name, _)| *name == program)
                 {
-                    self.meanings.insert(tree.name(at).to_owned(), InvocationKind::Program(*tool));
+                    self.aliases.insert(tree.name(at).to_owned(), InvocationKind::Program(*tool));
                 }
                 return;
             }
@@ -138,11 +138,11 @@ impl CallTranslator<'_, '_, '_> {
         if words.len() < inner.parts(command).count() {
             return;
         }
-        let start = invocations::read(self.script, &words, &self.meanings);
+        let start = invocations::read(self.script, &words, &self.aliases);
         let comments = self.script.take_comments();
         let Ok(Some(start)) = start else { return };
         // The configuration file of cloudhsm_mgmt_util has no equivalent.
-        let has_file = start.meaning == InvocationKind::Program(LegacyTool::Users);
+        let has_file = start.kind == InvocationKind::Program(LegacyTool::Users);
         if !(start.length..=start.length + usize::from(has_file)).contains(&words.len()) {
             return;
         }
@@ -155,9 +155,9 @@ impl CallTranslator<'_, '_, '_> {
         };
         self.edits.explain(range.start, comments);
         self.edits.replace(range.clone(), new);
-        let earlier = self.meanings.insert(tree.name(at).to_owned(), start.meaning);
-        if earlier.is_some_and(|earlier| earlier != start.meaning) {
-            self.edits.add_todo(range.start, VALUE);
+        let earlier = self.aliases.insert(tree.name(at).to_owned(), start.kind);
+        if earlier.is_some_and(|earlier| earlier != start.kind) {
+            self.edits.add_todo(range.start, VARIABLE_TODO);
         }
     }
 
@@ -169,9 +169,9 @@ impl CallTranslator<'_, '_, '_> {
             let text = self.tree.text(value).trim_matches(['"', '\'']);
             // These values disable the calls, as in a dry run.
             let is_off = ["", "echo", ":", "true"].contains(&text);
-            let is_used = self.meanings.contains_key(self.tree.name(at));
+            let is_used = self.aliases.contains_key(self.tree.name(at));
             if is_used && !is_off && !invocations::names_tool(text) && !self.edits.has(position) {
-                self.edits.add_todo(position, VALUE);
+                self.edits.add_todo(position, VARIABLE_TODO);
             }
         }
     }
@@ -197,14 +197,14 @@ impl CallTranslator<'_, '_, '_> {
         {
             return;
         }
-        if let Ok(Some(start)) = invocations::read(self.script, words, &self.meanings)
+        if let Ok(Some(start)) = invocations::read(self.script, words, &self.aliases)
             && start.length == words.len()
-            && matches!(start.meaning, InvocationKind::Single(_))
+            && matches!(start.kind, InvocationKind::Single(_))
         {
             let new = format!("{}{} {}", start.login, start.program, last.written);
             self.replace_command(command, &new, None);
             self.explain(command);
-            self.meanings.insert(tree.name(at).to_owned(), start.meaning);
+            self.aliases.insert(tree.name(at).to_owned(), start.kind);
             self.is_done[command] = true;
         }
     }
@@ -225,10 +225,10 @@ impl CallTranslator<'_, '_, '_> {
             self.edits.explain(position, note);
             return self.explain_output(at, &self.flow.consumers(at).output, "");
         }
-        match invocations::read(self.script, &words, &self.meanings) {
+        match invocations::read(self.script, &words, &self.aliases) {
             Ok(None) => {}
             Err(reason) => self.leave(at, &reason),
-            Ok(Some(start)) => match start.meaning {
+            Ok(Some(start)) => match start.kind {
                 InvocationKind::Program(tool) => self.translate_session(at, tool, &start, &words),
                 InvocationKind::Single(logs_in) => {
                     self.translate_single(at, &start, logs_in, &words[start.length..]);
@@ -276,9 +276,9 @@ impl CallTranslator<'_, '_, '_> {
         match consumers.status {
             StatusConsumer::Command => self.edits.add_todo(position, STATUS),
             StatusConsumer::Shell if !std::mem::replace(&mut self.has_warned, true) => {
-                self.edits.add_todo(position, ENDS);
+                self.edits.add_todo(position, ERREXIT_TODO);
             }
-            StatusConsumer::Caller => self.edits.explain(position, [LAST.to_owned()]),
+            StatusConsumer::Caller => self.edits.explain(position, [EXIT_STATUS_NOTE.to_owned()]),
             StatusConsumer::Shell | StatusConsumer::Nothing => {}
         }
         if self.edits.has_todo(position) {

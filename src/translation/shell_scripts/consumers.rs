@@ -46,9 +46,8 @@ pub struct DataFlow<'a> {
     /// The files with "log" in their names that the script only writes.
     logs: HashSet<&'a str>,
     /// Whether a failing command exits the script, as with `set -e`.
-    stops: bool,
-    /// Whether `pipefail` is set.
-    pipelines_fail: bool,
+    has_errexit: bool,
+    has_pipefail: bool,
     /// The consumer of the script's own output.
     of_script: Consumer,
     /// Whether the script collects the status of background commands with `wait`.
@@ -92,9 +91,9 @@ impl<'a> DataFlow<'a> {
             functions: RefCell::default(),
             depth: Cell::new(0),
             logs: logs(tree),
-            stops: first_line.starts_with("#!") && first_line.contains(" -e")
+            has_errexit: first_line.starts_with("#!") && first_line.contains(" -e")
                 || options.iter().any(is_e),
-            pipelines_fail: options.contains(&"pipefail"),
+            has_pipefail: options.contains(&"pipefail"),
             of_script: Consumer::Nobody,
             waits: tree.commands("wait").any(|it| tree.words(it).count() > 1),
             // The trap may call a function, so look for `$?` in the whole script.
@@ -152,7 +151,7 @@ impl<'a> DataFlow<'a> {
         let mut is_alone = true;
         for (at, parent) in self.ancestry(command) {
             let has_next = tree.after(at).next().is_some();
-            is_alone &= self.leaves_alone(parent, at);
+            is_alone &= self.is_sole_output(parent, at);
             match tree.kind(parent) {
                 "redirected_statement" => match self.redirected(parent).filter(|_| is_last) {
                     Some(found) => return found,
@@ -184,7 +183,7 @@ impl<'a> DataFlow<'a> {
             let is_next = |texts: [&str; 2]| next.is_some_and(|it| texts.contains(&tree.text(it)));
             let (consumer, propagates) = match kind {
                 "redirected_statement" => (Nothing, true),
-                "pipeline" if next.is_some() => (Nothing, self.pipelines_fail),
+                "pipeline" if next.is_some() => (Nothing, self.has_pipefail),
                 "list" if is_next(["true", ":"]) => (Nothing, false),
                 "list" if next.is_some() => (Command, false),
                 "negated_command" => (Command, true),
@@ -201,7 +200,7 @@ impl<'a> DataFlow<'a> {
                     let after = tree.source.get(node.range.end..end).unwrap_or_default();
                     let is_read = ["$?", "PIPESTATUS"].iter().any(|it| after.contains(it))
                         || self.waits && after.trim_start().starts_with('&');
-                    let unread = if self.stops { Shell } else { Nothing };
+                    let unread = if self.has_errexit { Shell } else { Nothing };
                     let branches = ["elif_clause", "else_clause", "case_item"];
                     let is_last = next.is_none_or(|next| branches.contains(&tree.kind(next)));
                     // Without an argument, these return the previous command's status.
@@ -217,7 +216,7 @@ impl<'a> DataFlow<'a> {
     }
 
     /// Whether `statement` runs its child `part` exactly once and prints nothing else.
-    fn leaves_alone(&self, statement: usize, part: usize) -> bool {
+    fn is_sole_output(&self, statement: usize, part: usize) -> bool {
         let tree = self.tree;
         let is_silent = |other: usize| {
             other == part

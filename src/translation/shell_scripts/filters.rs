@@ -155,7 +155,7 @@ fn grep(options: &[&str], pattern: &str, text: &str) -> Option<Vec<String>> {
     let pattern = match pattern.split_once(r"\K").or_else(look_behind) {
         Some((before, found)) if has('P') => format!("(?:{before})({found})"),
         _ if has('P') || has('E') => format!("({pattern})"),
-        _ => format!("({})", basic(pattern)?),
+        _ => format!("({})", from_basic_regex(pattern)?),
     };
     let pattern = RegexBuilder::new(&pattern).case_insensitive(has('i')).build().ok()?;
     let lines = text.lines().filter(|line| pattern.is_match(line));
@@ -203,8 +203,8 @@ fn sed(options: &[&str], program: &str, text: &str) -> Option<Vec<String>> {
     let parts: Vec<&str> = program.split('/').collect();
     let ["s", pattern, new, flag @ ("" | "p")] = parts.as_slice() else { return None };
     let (pattern, is_quiet) = match options {
-        [] => (basic(pattern)?, false),
-        ["-n"] => (basic(pattern)?, true),
+        [] => (from_basic_regex(pattern)?, false),
+        ["-n"] => (from_basic_regex(pattern)?, true),
         ["-E" | "-r"] => ((*pattern).to_owned(), false),
         ["-nE" | "-nr"] | ["-n", "-E" | "-r"] => ((*pattern).to_owned(), true),
         _ => return None,
@@ -221,7 +221,7 @@ fn sed(options: &[&str], program: &str, text: &str) -> Option<Vec<String>> {
 
 /// Converts a POSIX basic regular expression to `regex` syntax, in which `+?|(){}` are special
 /// unless escaped.
-fn basic(pattern: &str) -> Option<String> {
+fn from_basic_regex(pattern: &str) -> Option<String> {
     let characters = Regex::new(r"(\\?)([+?|(){}])").ok()?;
     let other = |found: &Captures<'_>| match &found[1] {
         "" => format!(r"\{}", &found[2]),

@@ -89,7 +89,7 @@ fn redirected(
     if let Some(heredoc) = tree.heredoc(redirection) {
         positions.push(heredoc.text.start..heredoc.end);
         let text = &tree.source[heredoc.text.clone()];
-        let text = match heredoc.has_tabs {
+        let text = match heredoc.strips_tabs {
             true => text.split_inclusive('\n').map(|line| line.trim_start_matches('\t')).collect(),
             false => text.to_owned(),
         };

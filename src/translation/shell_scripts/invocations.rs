@@ -52,7 +52,7 @@ pub struct Invocation {
     pub takes_variables: bool,
     /// The new program, with any wrappers such as `sudo`.
     pub program: String,
-    pub meaning: InvocationKind,
+    pub kind: InvocationKind,
     pub length: usize,
 }
 
@@ -60,22 +60,22 @@ pub struct Invocation {
 pub fn read(
     script: &mut ScriptWriter<'_>,
     words: &[ShellWord],
-    meanings: &HashMap<String, InvocationKind>,
+    aliases: &HashMap<String, InvocationKind>,
 ) -> Result<Option<Invocation>, String> {
     let Some(first) = words.first() else { return Ok(None) };
-    let known = |word: &ShellWord| meanings.get(word.variable().unwrap_or(&word.written)).copied();
+    let known = |word: &ShellWord| aliases.get(word.variable().unwrap_or(&word.written)).copied();
     if first.is("loginHSM") || known(first) == Some(InvocationKind::Login) {
-        let (login, length) = read_login(script, words, meanings)?;
-        let (program, meaning) = (String::new(), InvocationKind::Login);
-        return Ok(Some(Invocation { login, takes_variables: true, program, meaning, length }));
+        let (login, length) = read_login(script, words, aliases)?;
+        let (program, kind) = (String::new(), InvocationKind::Login);
+        return Ok(Some(Invocation { login, takes_variables: true, program, kind, length }));
     }
     let tool = |word: &ShellWord| TOOLS.iter().find(|(name, _)| base_name(word) == Some(*name));
-    let meaning = |word: &ShellWord| match known(word) {
+    let kind = |word: &ShellWord| match known(word) {
         None => tool(word).map(|(_, tool)| InvocationKind::Program(*tool)),
         known => known.filter(|it| *it != InvocationKind::Login),
     };
-    let found = words.iter().enumerate().find_map(|(at, word)| Some((at, meaning(word)?)));
-    let Some((at, mut meaning)) = found.filter(|(at, _)| is_wrapper_prefix(&words[..*at])) else {
+    let found = words.iter().enumerate().find_map(|(at, word)| Some((at, kind(word)?)));
+    let Some((at, mut kind)) = found.filter(|(at, _)| is_wrapper_prefix(&words[..*at])) else {
         return Ok(None);
     };
     let takes_variables =
@@ -98,30 +98,30 @@ pub fn read(
     };
     // AWS's guide writes `key_mgmt_util Cfm3Util singlecmd`.
     follows("Cfm3Util");
-    if meaning == InvocationKind::Program(LegacyTool::Keys) && follows("singlecmd") {
-        meaning = InvocationKind::Single(false);
+    if kind == InvocationKind::Program(LegacyTool::Keys) && follows("singlecmd") {
+        kind = InvocationKind::Single(false);
     }
     let mut login = String::new();
-    if let InvocationKind::Single(logs_in) = meaning {
-        let (text, count) = read_login(script, &words[length..], meanings)?;
+    if let InvocationKind::Single(logs_in) = kind {
+        let (text, count) = read_login(script, &words[length..], aliases)?;
         (login, length) = (text, length + count);
-        meaning = InvocationKind::Single(logs_in || !login.is_empty());
+        kind = InvocationKind::Single(logs_in || !login.is_empty());
     }
     if !takes_variables && !login.is_empty() {
         let set = if login.starts_with("env ") { "" } else { "env " };
         program = format!("{set}{}{program}", std::mem::take(&mut login));
     }
     program = before + &program;
-    Ok(Some(Invocation { login, takes_variables, program, meaning, length }))
+    Ok(Some(Invocation { login, takes_variables, program, kind, length }))
 }
 
 fn read_login(
     script: &mut ScriptWriter<'_>,
     words: &[ShellWord],
-    meanings: &HashMap<String, InvocationKind>,
+    aliases: &HashMap<String, InvocationKind>,
 ) -> Result<(String, usize), String> {
     let variable = words.first().and_then(ShellWord::variable);
-    match variable.and_then(|name| meanings.get(name)) {
+    match variable.and_then(|name| aliases.get(name)) {
         Some(InvocationKind::Login) => Ok((format!("env {} ", words[0].written), 1)),
         _ => login::before_command(script, words),
     }

@@ -72,7 +72,7 @@ pub fn mark(tree: &Tree<'_>, flow: &DataFlow<'_>, edits: &mut Edits<'_>) {
             let is_tool = TOOLS.iter().any(|(name, _)| *name == mention.as_str());
             if tree.kind(tree.node_at(position)) == "comment" {
                 edits.add_todo(position, SECRET);
-            } else if is_tool && is_searched(tree, position) {
+            } else if is_tool && is_existence_check(tree, position) {
                 edits.replace(mention.range(), String::from("cloudhsm-cli"));
             } else {
                 edits.add_todo(position, advice);
@@ -106,7 +106,7 @@ fn is_written(tree: &Tree<'_>, position: usize) -> bool {
 }
 
 /// Whether `position` is inside a check that a program exists.
-fn is_searched(tree: &Tree<'_>, position: usize) -> bool {
+fn is_existence_check(tree: &Tree<'_>, position: usize) -> bool {
     tree.around(tree.node_at(position), &AROUND).is_some_and(|around| {
         let is_test = tree.kind(around) == "test_command";
         is_test && FILE_TESTS.iter().any(|test| tree.text(around).contains(test))

@@ -37,7 +37,7 @@ pub const STOP: &str =
 
 const UNREADABLE: &str = "kmu can't parse the script from here on. Translate the rest by hand.";
 
-const WRONG: &str = "kmu can't parse its own translation here. Check it.";
+const INVALID_TRANSLATION: &str = "kmu can't parse its own translation here. Check it.";
 
 const PROSE: &str = "This looks like a sentence. If it isn't a command, comment it out.";
 
@@ -124,7 +124,7 @@ fn check(text: &str, had_syntax_error: bool) -> (String, bool) {
     let tree = Tree::read(text);
     let mut edits = Edits::new(&tree);
     if tree.parsed_until < text.len() && !had_syntax_error {
-        edits.add_todo(tree.parsed_until, WRONG);
+        edits.add_todo(tree.parsed_until, INVALID_TRANSLATION);
     }
     for at in tree.all("command") {
         let words: Vec<_> = tree.words(at).map(|word| tree.word(word)).collect();

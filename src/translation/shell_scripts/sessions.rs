@@ -61,13 +61,14 @@ pub fn translate(
                 .push("loginHSM: The old tool rejected a second login without logoutHSM.".into());
         }
         is_logged_in = name == "loginHSM" || is_logged_in && name != "logoutHSM";
-        let command = answer(tool, &words, &mut lines).and_then(|is_wanted| match is_wanted {
-            true => translate_command(script, tool, line, words),
-            false => {
-                script.keep_comment(&table::cancelled(&name));
-                Ok(String::new())
-            }
-        });
+        let command =
+            read_replies(tool, &words, &mut lines).and_then(|is_wanted| match is_wanted {
+                true => translate_command(script, tool, line, words),
+                false => {
+                    script.keep_comment(&table::cancelled(&name));
+                    Ok(String::new())
+                }
+            });
         match command {
             Ok(command) if command.is_empty() => {}
             Ok(command) => {
@@ -103,7 +104,7 @@ fn parse_line(tool: LegacyTool, line: &str, in_shell: bool) -> Result<Vec<ShellW
 
 /// Consumes the replies to a command's prompts from `lines`, and returns whether the command was
 /// confirmed or needs no confirmation.
-fn answer<'a>(
+fn read_replies<'a>(
     tool: LegacyTool,
     words: &[ShellWord],
     lines: &mut impl Iterator<Item = &'a str>,

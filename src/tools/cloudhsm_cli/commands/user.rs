@@ -101,7 +101,7 @@ impl CredentialArgs {
         let roles = known_roles(known, &name, role);
         let credentials = context.connection.session().new_credentials(&password, None);
         let credentials = credentials.into_result().map_err(Failure::from);
-        let (roles, credentials) = context.both(roles, ("the password", credentials))?;
+        let (roles, credentials) = context.combine(roles, ("the password", credentials))?;
         context.approve_admins(approval.as_deref())?;
         let user_type = match role {
             Role::CryptoUser => UserType::CryptoUser,

@@ -24,7 +24,7 @@ impl Share {
             return Err(Failure::new("Keys can be shared with crypto users only."));
         }
         let (key, users) = (context.select(&self.key.filter), context.user_ids(&[self.username]));
-        let (key, users) = context.both(key, ("--username", users))?;
+        let (key, users) = context.combine(key, ("--username", users))?;
         for user in users {
             context.approve(self.key.approval.as_deref())?;
             context.begin(Operation::Set).share_key(key.handle, user, is_shared).into_result()?;

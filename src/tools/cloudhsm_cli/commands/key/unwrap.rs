@@ -112,7 +112,7 @@ impl UnwrapArgs {
     fn unwrap(self, context: &mut Context<'_>, how: WrapMechanism) -> CommandResult {
         let (path, text) = (self.data.data_path.as_deref(), self.data.data.as_deref());
         let wrapped = context.read_either(path, text, "--data")?;
-        let (class, key_type) = self.key_type_class.described();
+        let (class, key_type) = self.key_type_class.class_and_type();
         let template = self.key.template(context, class)?;
         let unwrapping = context.select_for(&self.unwrapping.filter, Attribute::Unwrap)?;
         context.approve(self.unwrapping.approval.as_deref())?;
@@ -124,7 +124,7 @@ impl UnwrapArgs {
 }
 
 impl WrappedKeyType {
-    fn described(self) -> (Class, KeyType) {
+    fn class_and_type(self) -> (Class, KeyType) {
         match self {
             Self::Aes => (Class::Secret, KeyType::Aes),
             Self::Des3 => (Class::Secret, KeyType::Des3),

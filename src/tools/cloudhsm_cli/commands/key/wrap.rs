@@ -119,7 +119,7 @@ impl WrapArgs {
             });
         let wrapping = context.select_for(&self.wrapping_filter, Attribute::Wrap);
         let wrapping = ("--wrapping-filter", wrapping.map(|key| key.handle));
-        let (payload, wrapping) = context.both(payload, wrapping)?;
+        let (payload, wrapping) = context.combine(payload, wrapping)?;
         context.approve(self.wrapping_approval.as_deref())?;
         context.approve(self.payload_approval.as_deref())?;
         let has_oaep = matches!(how.mechanism, Mechanism::RsaAes | Mechanism::RsaOaep);
