@@ -12,7 +12,7 @@ const ALICE: &str = "loginHSM -u CU -s alice -p example_pwd";
 const SUCCESS: &str = "0:HSM Return: SUCCESS";
 
 /// Creates a scratch directory whose cluster file has two HSMs and enables the audit log.
-fn machine() -> Scratch {
+fn scratch_with_audit_log() -> Scratch {
     let scratch = crate::new_scratch();
     scratch.write("cluster.toml", "audit_log = true\n[[node]]\nid = 0\n[[node]]\nid = 1\n");
     scratch
@@ -58,7 +58,7 @@ fn events(scratch: &Scratch, hsm: u8, seen: &mut usize) -> Vec<String> {
 
 #[test]
 fn user_guide_examples_log_the_documented_events() {
-    let scratch = machine();
+    let scratch = scratch_with_audit_log();
     let mut seen = [0; 2];
     let mut expect = |here: &[&str], other: &[&str]| {
         assert_eq!(events(&scratch, 0, &mut seen[0]), here);
@@ -136,7 +136,7 @@ fn user_guide_examples_log_the_documented_events() {
 
 #[test]
 fn persisting_a_session_key_logs_its_sync_to_other_hsms() {
-    let scratch = machine();
+    let scratch = scratch_with_audit_log();
     let make = "genSymKey -t 31 -s 32 -l a -sess";
     run(&scratch, &[], &[ALICE, make, "setAttribute -o 6 -a 1", "1", "logoutHSM"]);
     let here = ["CN_MODIFY_OBJECT 6", "CN_EXTRACT_MASKED_OBJECT_USER (0xf0) 6"];
@@ -146,7 +146,7 @@ fn persisting_a_session_key_logs_its_sync_to_other_hsms() {
 
 #[test]
 fn cloudwatch_filter_patterns_match_the_json_events() {
-    let scratch = machine();
+    let scratch = scratch_with_audit_log();
     let wrong = "loginHSM -u CU -s alice -p wrong_pwd";
     run(&scratch, &[], &[wrong, ALICE, "genSymKey -t 31 -s 32 -l a", "deleteKey -k 6"]);
     let text = log(&scratch, &["--output", "json"]);
@@ -189,7 +189,7 @@ fn audit_log_is_off_unless_the_cluster_file_enables_it() {
 
 #[test]
 fn follow_prints_new_events_and_exits_when_stdout_closes() {
-    let scratch = machine();
+    let scratch = scratch_with_audit_log();
     run(&scratch, &[], &[ALICE]);
     let mut child = scratch.spawn(&["cluster", "log", "--follow", "--hsm", "1"], Stdio::inherit());
     let mut output = BufReader::new(child.stdout.take().unwrap());
@@ -210,7 +210,7 @@ fn follow_prints_new_events_and_exits_when_stdout_closes() {
 
 #[test]
 fn events_are_kept_when_the_process_is_killed() {
-    let scratch = machine();
+    let scratch = scratch_with_audit_log();
     let mut session = Repl::start(&scratch, &["--cluster", "cluster.toml"]);
     session.send(ALICE);
     session.send("genSymKey -t 31 -s 32 -l a");
@@ -221,7 +221,7 @@ fn events_are_kept_when_the_process_is_killed() {
 
 #[test]
 fn control_characters_in_a_user_name_cannot_forge_log_lines() {
-    let scratch = machine();
+    let scratch = scratch_with_audit_log();
     let name = "x\tUser\u{2028}\u{202e}Type";
     run(&scratch, &[], &[&format!("loginHSM -u CU -s \"{name}\" -p example_pwd")]);
     let text = log(&scratch, &["--hsm", "0"]);
@@ -232,7 +232,7 @@ fn control_characters_in_a_user_name_cannot_forge_log_lines() {
 /// without one panics.
 #[test]
 fn every_change_of_a_key_or_a_user_has_an_event() {
-    let scratch = machine();
+    let scratch = scratch_with_audit_log();
     let lines = [
         ALICE,
         "genRSAKeyPair -m 2048 -e 65537 -l a",

@@ -39,7 +39,7 @@ struct Cluster {
 }
 
 /// A command's JSON response, both as printed and parsed.
-struct Answer {
+struct Response {
     text: String,
     json: Value,
 }
@@ -56,7 +56,7 @@ impl Cluster {
     }
 
     /// Creates a cluster whose cluster file has the contents `file`.
-    fn described(file: &str) -> Self {
+    fn with_cluster_file(file: &str) -> Self {
         let cluster = Self::new();
         cluster.scratch.write("cluster.toml", file);
         cluster
@@ -102,10 +102,10 @@ impl Cluster {
     }
 
     /// Runs a command that must succeed, and returns its response.
-    fn succeed(&self, user: User, line: &str) -> Answer {
+    fn succeed(&self, user: User, line: &str) -> Response {
         let finished = self.run(Some(user), line);
         assert_eq!(finished.status(), 0, "{line}: {}{}", finished.stdout(), finished.stderr());
-        let answer = Answer::new(finished.stdout());
+        let answer = Response::new(finished.stdout());
         assert_eq!(answer.json["error_code"], 0);
         answer
     }
@@ -114,7 +114,7 @@ impl Cluster {
     fn fail(&self, user: Option<User>, line: &str) -> String {
         let finished = self.run(user, line);
         assert_eq!(finished.status(), 1, "{line}: {}{}", finished.stdout(), finished.stderr());
-        let answer = Answer::new(finished.stdout());
+        let answer = Response::new(finished.stdout());
         assert_eq!(answer.json["error_code"], 1);
         answer.json["data"].as_str().unwrap().to_owned()
     }
@@ -127,7 +127,7 @@ impl Cluster {
     }
 }
 
-impl Answer {
+impl Response {
     fn new(text: String) -> Self {
         let json = serde_json::from_str(&text).unwrap_or_else(|error| panic!("{error}: {text}"));
         Self { text, json }
@@ -142,7 +142,7 @@ impl Answer {
 
     /// Asserts that the response matches `published` line by line, ignoring the values of the
     /// members listed in `own`.
-    fn is_like(&self, published: &str, own: &[&str]) {
+    fn assert_matches(&self, published: &str, own: &[&str]) {
         let lines = |text: &str| -> Vec<String> {
             let line = |line: &str| match line.split_once("\": ") {
                 Some((name, value))

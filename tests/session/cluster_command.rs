@@ -11,7 +11,7 @@ fn cluster(scratch: &Scratch, arguments: &[&str], input: &str) -> Finished {
     scratch.run(&[&["cluster"], arguments, &["--state", "s"]].concat(), input)
 }
 
-fn refused(finished: &Finished) -> String {
+fn expect_failure(finished: &Finished) -> String {
     assert_eq!((finished.status(), finished.stdout().as_str()), (1, ""));
     finished.stderr()
 }
@@ -45,7 +45,7 @@ fn init_creates_a_cluster_and_refuses_to_overwrite_it() {
     let before = std::fs::read(scratch.path("s/cluster.sqlite")).unwrap();
     let finished = cluster(&scratch, &["init"], "");
     assert_eq!(
-        refused(&finished),
+        expect_failure(&finished),
         "kmu: a cluster already exists in s; to delete it, run: kmu cluster reset\n"
     );
     assert_eq!(std::fs::read(scratch.path("s/cluster.sqlite")).unwrap(), before);
@@ -60,7 +60,7 @@ fn empty_state_option_is_rejected() {
     for action in [&["init"][..], &["show"], &["reset", "--yes"]] {
         let finished = scratch.run(&[&["cluster"], action, &["--state", ""]].concat(), "");
         let reason = "kmu: --state: expected a directory or a URL, found nothing\n";
-        assert_eq!(refused(&finished), reason);
+        assert_eq!(expect_failure(&finished), reason);
     }
     assert_eq!(std::fs::read(scratch.path("cluster.sqlite")).unwrap(), before);
 }
@@ -84,7 +84,7 @@ fn empty_variables_count_as_unset_except_kmu_state() {
     );
     let finished = run(&["KMU_STATE"], &["cluster", "init"]);
     let reason = "kmu: KMU_STATE: expected a directory or a URL, found nothing\n";
-    assert_eq!(refused(&finished), reason);
+    assert_eq!(expect_failure(&finished), reason);
 }
 
 #[test]
@@ -229,7 +229,7 @@ fn a_locked_account_can_be_unlocked() {
     assert_eq!(cluster(&scratch, &["unlock", "alice"], "").succeeded(), "alice can log in again\n");
     assert!(log_in("example_pwd").0);
     let finished = cluster(&scratch, &["unlock", "nobody"], "");
-    assert!(refused(&finished).contains("there is no user \"nobody\""));
+    assert!(expect_failure(&finished).contains("there is no user \"nobody\""));
 }
 
 #[test]
@@ -239,14 +239,16 @@ fn show_reset_and_register_key_do_not_create_a_cluster() {
     for arguments in [&["show"][..], &["reset", "--yes"], &["register-key", "alice", "key.pem"]] {
         let finished = cluster(&scratch, arguments, "example_pwd\n");
         assert_eq!(
-            refused(&finished),
+            expect_failure(&finished),
             "kmu: there is no cluster in s; to create one, run: kmu cluster init\n",
             "{arguments:?}"
         );
         assert!(!scratch.path("s").exists(), "{arguments:?}");
     }
     let finished = scratch.run(&["--ephemeral", "cluster", "init"], "");
-    assert!(refused(&finished).starts_with("kmu: --ephemeral can't be used with kmu cluster"));
+    assert!(
+        expect_failure(&finished).starts_with("kmu: --ephemeral can't be used with kmu cluster")
+    );
 }
 
 #[test]
@@ -258,7 +260,7 @@ fn reset_deletes_only_files_that_kmu_created() {
     std::fs::create_dir(scratch.path("s/history.d")).unwrap();
     let finished = cluster(&scratch, &["reset"], "yes\n");
     assert_eq!(
-        refused(&finished),
+        expect_failure(&finished),
         "kmu: can't ask for confirmation without a terminal; pass --yes to delete the cluster\n"
     );
     assert!(files(&scratch).contains("cluster.sqlite"));
@@ -285,14 +287,14 @@ fn reset_refuses_a_directory_that_is_not_a_cluster() {
     std::fs::create_dir(scratch.path("s")).unwrap();
     scratch.write("s/cluster.sqlite", "my own notes, under an unlucky name");
     let finished = cluster(&scratch, &["reset", "--yes"], "");
-    assert_eq!(refused(&finished), "kmu: s is not the state of a cluster\n");
+    assert_eq!(expect_failure(&finished), "kmu: s is not the state of a cluster\n");
     std::fs::remove_file(scratch.path("s/cluster.sqlite")).unwrap();
     let database = rusqlite::Connection::open(scratch.path("s/cluster.sqlite")).unwrap();
     database.execute_batch("CREATE TABLE keys (x); PRAGMA user_version = 1").unwrap();
     drop(database);
     scratch.write("s/history", "of mankind");
     let finished = cluster(&scratch, &["reset", "--yes"], "");
-    assert_eq!(refused(&finished), "kmu: s is not the state of a cluster\n");
+    assert_eq!(expect_failure(&finished), "kmu: s is not the state of a cluster\n");
     assert_eq!(
         files(&scratch),
         BTreeSet::from(["cluster.sqlite".to_owned(), "history".to_owned()])
@@ -305,7 +307,7 @@ fn reset_refuses_a_cluster_that_is_in_use() {
     let mut session = Repl::start(&scratch, &["--state", "s"]);
     session.send(LOGIN);
     let finished = cluster(&scratch, &["reset", "--yes"], "");
-    assert_eq!(refused(&finished), "kmu: another process is using the cluster\n");
+    assert_eq!(expect_failure(&finished), "kmu: another process is using the cluster\n");
     assert!(session.send("genECCKeyPair -i 2 -l x").contains("private key handle: 7"));
     session.finish();
     cluster(&scratch, &["reset", "--yes"], "").succeeded();
@@ -319,7 +321,7 @@ fn a_public_key_is_registered_with_the_users_password() {
     let register = ["register-key", "alice", "key.pem"];
     let users = || scratch.run(&["--state", "s"], "listUsers\n").stdout();
     let finished = cluster(&scratch, &register, "wrong_pwd\n");
-    assert_eq!(refused(&finished), "kmu: HSM Error: RET_USER_LOGIN_FAILURE\n");
+    assert_eq!(expect_failure(&finished), "kmu: HSM Error: RET_USER_LOGIN_FAILURE\n");
     assert!(users().contains("alice                     NO               1"), "{}", users());
     let finished = cluster(&scratch, &register, "example_pwd\n");
     assert_eq!(finished.succeeded(), "The public key of alice was registered\n");
@@ -328,11 +330,11 @@ fn a_public_key_is_registered_with_the_users_password() {
     cluster(&scratch, &register, "example_pwd").succeeded();
     let register = ["register-key", "admin", "key.pem"];
     let finished = cluster(&scratch, &register, "admin_pwd\r\n");
-    assert!(refused(&finished).contains("alice has registered this key"));
+    assert!(expect_failure(&finished).contains("alice has registered this key"));
     public_key(&scratch, "trent.pub");
     cluster(&scratch, &register, "admin_pwd\r\n").succeeded();
     let finished = cluster(&scratch, &["register-key", "nobody", "key.pem"], "example_pwd\n");
-    assert!(refused(&finished).contains("user with this name doesn't exist"));
+    assert!(expect_failure(&finished).contains("user with this name doesn't exist"));
 }
 
 #[test]
@@ -341,17 +343,18 @@ fn wrong_passwords_for_register_key_lock_the_account() {
     with_keys(&scratch);
     public_key(&scratch, "rsa.pub");
     for _ in 0..5 {
-        refused(&cluster(&scratch, &["register-key", "alice", "key.pem"], "wrong_pwd\n"));
+        expect_failure(&cluster(&scratch, &["register-key", "alice", "key.pem"], "wrong_pwd\n"));
     }
     let finished = cluster(&scratch, &["register-key", "alice", "key.pem"], "example_pwd\n");
-    assert!(refused(&finished).contains("locked after too many login failures"));
+    assert!(expect_failure(&finished).contains("locked after too many login failures"));
 }
 
 #[test]
 fn only_rsa_public_keys_of_2048_bits_are_registered() {
     let scratch = Scratch::new();
     with_keys(&scratch);
-    let register = |file| refused(&cluster(&scratch, &["register-key", "alice", file], "x\n"));
+    let register =
+        |file| expect_failure(&cluster(&scratch, &["register-key", "alice", file], "x\n"));
     assert!(register("none.pem").starts_with("kmu: public key none.pem: No such file"));
     public_key(&scratch, "rsa1024.pub");
     let unsuitable = "kmu: public key key.pem: it is not an RSA public key of 2048 bits\n";

@@ -5,7 +5,7 @@ use crate::support::Scratch;
 
 /// Returns commands that generate a key pair on `curve` and write `count` signatures to the files
 /// `0`, `1` and so on.
-fn signing(scratch: &Scratch, curve: u8, count: usize) -> String {
+fn signing_script(scratch: &Scratch, curve: u8, count: usize) -> String {
     scratch.write("message", "message");
     let signatures = (0..count).map(|file| format!("sign -f message -k 7 -m 17 -out {file}\n"));
     format!("genECCKeyPair -i {curve} -l signer\n{}", signatures.collect::<String>())
@@ -17,7 +17,7 @@ fn signatures_are_plain_der_with_a_low_or_a_high_s() {
         // P-256, P-384 and secp256k1.
         for (curve, order_length) in [(2, 32), (14, 48), (16, 32)] {
             let scratch = Scratch::new();
-            scratch.as_user(options, &signing(&scratch, curve, 40));
+            scratch.as_user(options, &signing_script(&scratch, curve, 40));
             let is_high = |file: &usize| {
                 let der = std::fs::read(scratch.path(&file.to_string())).unwrap();
                 assert_eq!(der.len(), 2 + usize::from(der[1]));
@@ -33,7 +33,7 @@ fn signatures_are_plain_der_with_a_low_or_a_high_s() {
 #[test]
 fn verify_accepts_a_signature_that_is_padded_with_zeros() {
     let scratch = Scratch::new();
-    scratch.as_user(&["--seed", "7"], &signing(&scratch, 2, 8));
+    scratch.as_user(&["--seed", "7"], &signing_script(&scratch, 2, 8));
     let signatures = (0..8).map(|file| std::fs::read(scratch.path(&file.to_string())).unwrap());
     let mut shortest = signatures.min_by_key(Vec::len).unwrap();
     assert!(shortest.len() < 72);
@@ -47,7 +47,7 @@ fn seeded_keys_generated_after_signing_match_earlier_versions() {
     for (curve, expected) in [(2, "aec0d9"), (5, "9b9a2d"), (14, "f690f9"), (16, "ca1b5b")] {
         let scratch = Scratch::new();
         scratch.write("cluster.toml", "fips_mode = false");
-        let lines = signing(&scratch, curve, 8)
+        let lines = signing_script(&scratch, curve, 8)
             + "genSymKey -t 31 -s 32 -l k\ngetAttribute -o 8 -a 371 -out kcv";
         scratch.as_user(&["--ephemeral", "--cluster", "cluster.toml", "--seed", "7"], &lines);
         assert_eq!(scratch.read("kcv"), format!("OBJ_ATTR_KCV\n0x{expected}\n"), "curve {curve}");

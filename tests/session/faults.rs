@@ -11,10 +11,10 @@ use kmu_cluster_setup::fault_words;
 use kmu_hsm::settings::Settings;
 
 const DAEMON_LOST: u32 = 0x4000_0040;
-const MADE: &str = "genSymKey -t 31 -s 32 -l x";
+const GENERATE_KEY: &str = "genSymKey -t 31 -s 32 -l x";
 
 /// Returns a node's status code from the last cluster status block in `reply`.
-fn node(reply: &str, node: u8) -> u32 {
+fn node_status(reply: &str, node: u8) -> u32 {
     let start = format!("Node id {node} and err state 0x");
     let at = reply.rfind(&start).unwrap_or_else(|| panic!("no node {node} in {reply}"));
     u32::from_str_radix(&reply[at + start.len()..][..8], 16).unwrap()
@@ -34,13 +34,13 @@ fn running_sessions_see_a_node_go_down_and_come_back() {
     let mut other = Repl::logged_in(&scratch, &options, "alice");
     append(&faults, "node 1 down");
     let made = one.send("genECCKeyPair -i 2 -l x");
-    assert_eq!((code(&made), node(&made, 1), node(&made, 2)), (0, 0x3000_0085, 0));
+    assert_eq!((code(&made), node_status(&made, 1), node_status(&made, 2)), (0, 0x3000_0085, 0));
     for session in [&mut one, &mut other] {
-        assert_eq!(node(&session.send("findSingleKey -k 6"), 1), 0x3000_0085);
+        assert_eq!(node_status(&session.send("findSingleKey -k 6"), 1), 0x3000_0085);
     }
     append(&faults, "node 1 up");
     for session in [&mut one, &mut other] {
-        assert_eq!(node(&session.send("findSingleKey -k 6"), 1), 0);
+        assert_eq!(node_status(&session.send("findSingleKey -k 6"), 1), 0);
     }
     let errors = one.finish();
     assert_eq!(errors, "kmu: the faults file faults doesn't exist yet\n");
@@ -53,10 +53,10 @@ fn each_line_of_a_faults_file_triggers_once_per_session() {
     let options = ["--state", "state", "--faults", "faults"];
     let mut one = Repl::logged_in(&scratch, &options, "example_user");
     let mut other = Repl::logged_in(&scratch, &options, "alice");
-    assert_eq!((code(&one.send(MADE)), code(&one.send(MADE))), (0xbc, 0));
+    assert_eq!((code(&one.send(GENERATE_KEY)), code(&one.send(GENERATE_KEY))), (0xbc, 0));
     append(&faults, "genSymKey: code 0xbc");
-    assert_eq!((code(&one.send(MADE)), code(&one.send(MADE))), (0xbc, 0));
-    let codes: Vec<_> = (0..3).map(|_| code(&other.send(MADE))).collect();
+    assert_eq!((code(&one.send(GENERATE_KEY)), code(&one.send(GENERATE_KEY))), (0xbc, 0));
+    let codes: Vec<_> = (0..3).map(|_| code(&other.send(GENERATE_KEY))).collect();
     assert_eq!(codes, [0xbc, 0xbc, 0]);
     assert_eq!(found(&one.send("findKey")).len(), 2);
 }
@@ -69,10 +69,10 @@ fn invalid_faults_file_is_reported_once_and_keeps_the_previous_faults() {
         Repl::logged_in(&scratch, &["--ephemeral", "--faults", "faults"], "example_user");
     append(&faults, "node 1 sideways");
     for _ in 0..3 {
-        assert_eq!(node(&session.send(MADE), 1), 0x3000_0085);
+        assert_eq!(node_status(&session.send(GENERATE_KEY), 1), 0x3000_0085);
     }
     std::fs::remove_file(&faults).unwrap();
-    assert_eq!(node(&session.send(MADE), 1), 0);
+    assert_eq!(node_status(&session.send(GENERATE_KEY), 1), 0);
     assert_eq!(
         session.finish(),
         "kmu: faults file faults: line 4: unknown word \"sideways\"; expected up, \
@@ -91,18 +91,18 @@ fn cluster_file_is_reloaded_during_a_session() {
     cluster("");
     let mut session =
         Repl::logged_in(&scratch, &["--ephemeral", "--cluster", "cluster.toml"], "example_user");
-    assert_eq!(node(&session.send(MADE), 1), 0);
+    assert_eq!(node_status(&session.send(GENERATE_KEY), 1), 0);
     cluster("read_only = true\n");
-    assert_eq!(node(&session.send(MADE), 1), 0xad);
+    assert_eq!(node_status(&session.send(GENERATE_KEY), 1), 0xad);
     // The earlier key is still there; the refused one is not.
-    assert_eq!(node(&session.send("findSingleKey -k 6"), 1), 0);
-    assert_eq!(node(&session.send("findSingleKey -k 7"), 1), 0xa8);
+    assert_eq!(node_status(&session.send("findSingleKey -k 6"), 1), 0);
+    assert_eq!(node_status(&session.send("findSingleKey -k 7"), 1), 0xa8);
     cluster("");
-    assert_eq!(node(&session.send("findSingleKey -k 7"), 1), 0);
+    assert_eq!(node_status(&session.send("findSingleKey -k 7"), 1), 0);
     let text = scratch.read("cluster.toml").replace("[]", "['findSingleKey: node 1 down']");
     scratch.write("cluster.toml", text);
-    assert_eq!(node(&session.send("findSingleKey -k 7"), 1), 0x3000_0085);
-    assert_eq!(node(&session.send("findSingleKey -k 7"), 1), 0);
+    assert_eq!(node_status(&session.send("findSingleKey -k 7"), 1), 0x3000_0085);
+    assert_eq!(node_status(&session.send("findSingleKey -k 7"), 1), 0);
     assert_eq!(session.finish(), "");
 }
 
@@ -113,13 +113,13 @@ fn legacy_fault_tables_are_reloaded_during_a_session() {
     scratch.write("cluster.toml", table);
     let mut session =
         Repl::logged_in(&scratch, &["--ephemeral", "--cluster", "cluster.toml"], "example_user");
-    assert_eq!(code(&session.send(MADE)), 0xbc);
+    assert_eq!(code(&session.send(GENERATE_KEY)), 0xbc);
     // Rewriting the fault in the new syntax keeps its count, so it triggers once more.
     scratch.write("cluster.toml", "faults = ['genSymKey: code 0xbc times 2']\n");
-    assert_eq!((code(&session.send(MADE)), code(&session.send(MADE))), (0xbc, 0));
+    assert_eq!((code(&session.send(GENERATE_KEY)), code(&session.send(GENERATE_KEY))), (0xbc, 0));
     let table = table.replace("0xbc", "0xbd");
     scratch.write("cluster.toml", format!("faults = ['genSymKey: code 0xbe']\n{table}"));
-    let codes: Vec<_> = (0..4).map(|_| code(&session.send(MADE))).collect();
+    let codes: Vec<_> = (0..4).map(|_| code(&session.send(GENERATE_KEY))).collect();
     assert_eq!(codes, [0xbe, 0xbd, 0xbd, 0]);
     assert_eq!(session.finish(), "");
 }
@@ -208,12 +208,12 @@ fn virtual_clock_orders_key_creation_and_fault_changes() {
     let scratch = Scratch::new();
     let options = ["--ephemeral", "--faults", "faults", "--clock", "virtual"];
     let mut session = Repl::logged_in(&scratch, &options, "example_user");
-    assert_eq!(code(&session.send(&format!("{MADE} -sess"))), 0);
-    assert_eq!(code(&session.send(MADE)), 0);
+    assert_eq!(code(&session.send(&format!("{GENERATE_KEY} -sess"))), 0);
+    assert_eq!(code(&session.send(GENERATE_KEY)), 0);
     scratch.write("faults", "node 1 read_only");
-    assert_eq!(code(&session.send(MADE)), 0);
-    assert_eq!(node(&session.send("findSingleKey -k 7"), 1), 0);
-    assert_eq!(node(&session.send("findSingleKey -k 8"), 1), 0xa8);
+    assert_eq!(code(&session.send(GENERATE_KEY)), 0);
+    assert_eq!(node_status(&session.send("findSingleKey -k 7"), 1), 0);
+    assert_eq!(node_status(&session.send("findSingleKey -k 8"), 1), 0xa8);
     scratch.write("faults", "node 0 down");
     assert_eq!(code(&session.send("findSingleKey -k 6")), 0xa8, "its node is down");
     scratch.write("faults", "");
@@ -226,9 +226,10 @@ fn session_recovers_after_the_daemon_was_unreachable() {
     let scratch = Scratch::new();
     let mut session =
         Repl::logged_in(&scratch, &["--ephemeral", "--faults", "faults"], "example_user");
-    assert_eq!(code(&session.send(MADE)), 0);
+    assert_eq!(code(&session.send(GENERATE_KEY)), 0);
     scratch.write("faults", "unreachable");
-    for command in [MADE, "findKey", "getKeyInfo -k 6", "deleteKey -k 6", "listUsers", "logoutHSM"]
+    for command in
+        [GENERATE_KEY, "findKey", "getKeyInfo -k 6", "deleteKey -k 6", "listUsers", "logoutHSM"]
     {
         let reply = session.send(command);
         assert_eq!(code(&reply), DAEMON_LOST, "{reply}");
@@ -308,7 +309,9 @@ fn untriggered_fault_fails_a_strict_run() {
 fn shell_ignores_pkcs11_and_jce_faults() {
     let scratch = Scratch::new();
     scratch.write("faults", "C_GenerateKey: down\nKeyGenerator: session lost\n");
-    scratch.run(&["--strict", "--faults", "faults"], format!("{LOGIN}\n{MADE}\n")).succeeded();
+    scratch
+        .run(&["--strict", "--faults", "faults"], format!("{LOGIN}\n{GENERATE_KEY}\n"))
+        .succeeded();
 }
 
 #[test]
@@ -316,7 +319,10 @@ fn lost_session_logs_out_and_deletes_session_keys() {
     let scratch = Scratch::new();
     let options = ["--ephemeral", "--fault", "findKey: session lost"];
     let mut repl = Repl::logged_in(&scratch, &options, "example_user");
-    assert_eq!((code(&repl.send(MADE)), code(&repl.send(&format!("{MADE} -sess")))), (0, 0));
+    assert_eq!(
+        (code(&repl.send(GENERATE_KEY)), code(&repl.send(&format!("{GENERATE_KEY} -sess")))),
+        (0, 0)
+    );
     assert_eq!(["findKey", "findKey", LOGIN].map(|line| code(&repl.send(line))), [0x90, 0xa0, 0]);
     assert_eq!(found(&repl.send("findKey")), [6]);
     assert!(
@@ -330,7 +336,8 @@ fn a_lost_session_ends_the_wait_for_other_nodes() {
     let scratch = Scratch::new();
     scratch.write("faults", "node 1 synchronization_delay 9000\nfind: session lost\n");
     let options = ["--ephemeral", "--clock", "virtual", "--faults", "faults", "--strict"];
-    let finished = scratch.run(&options, format!("{LOGIN}\n{MADE} -min_srv 3 -timeout 5\n"));
+    let finished =
+        scratch.run(&options, format!("{LOGIN}\n{GENERATE_KEY} -min_srv 3 -timeout 5\n"));
     assert_eq!((finished.status(), finished.stdout().matches("Checking").count()), (1, 1));
     assert!(
         finished.stderr().contains("log in again; the key was not deleted"),

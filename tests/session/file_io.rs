@@ -335,7 +335,7 @@ fn is_root() -> bool {
 }
 
 /// Creates a directory with the permissions `mode`, containing a world-writable file `out`.
-fn put(scratch: &Scratch, directory: &str, mode: u32) {
+fn create_dir_with_file(scratch: &Scratch, directory: &str, mode: u32) {
     use std::os::unix::fs::PermissionsExt;
     let rights = |name: &str, mode| {
         std::fs::set_permissions(scratch.path(name), PermissionsExt::from_mode(mode)).unwrap();
@@ -364,7 +364,7 @@ fn a_file_that_cannot_be_replaced_is_written_in_place() {
     let scratch = Scratch::new();
     // A read-only directory, then another user's file in a sticky directory like /tmp.
     for mode in [0o555, 0o1777] {
-        put(&scratch, "closed", mode);
+        create_dir_with_file(&scratch, "closed", mode);
         scratch.write("closed/out", "a longer old content\n".repeat(100));
         let printed = run_as_nobody(&scratch, "", EXPORT);
         assert!(printed.contains("Cfm3ExportPubKey returned: 0x00"), "{printed}");
@@ -377,7 +377,7 @@ fn a_file_that_cannot_be_replaced_is_written_in_place() {
 #[test]
 fn a_file_that_is_written_in_place_may_be_incomplete_if_that_fails() {
     let scratch = Scratch::new();
-    put(&scratch, "closed", 0o555);
+    create_dir_with_file(&scratch, "closed", 0o555);
     let printed = run_as_nobody(&scratch, "ulimit -f 0;", EXPORT);
     assert!(printed.contains("Cfm3ExportPubKey returned: 0x31"), "{printed}");
     let reason = "closed/out: File too large (os error 27); the file may be incomplete";
@@ -389,7 +389,7 @@ fn a_file_that_is_written_in_place_may_be_incomplete_if_that_fails() {
 fn export_secret_in_place(is_own: bool, mode: u32) {
     use std::os::unix::fs::{MetadataExt, chown};
     let scratch = Scratch::new();
-    put(&scratch, "closed", mode);
+    create_dir_with_file(&scratch, "closed", mode);
     if is_own && is_root() {
         chown(scratch.path("closed/out"), Some(65534), None).unwrap();
     }

@@ -4,13 +4,13 @@ use crate::support::Scratch;
 use kmu::tools::key_mgmt_util::commands::COMMANDS;
 
 /// Commands in the table that the shell itself runs.
-const OF_THE_SHELL: [&str; 2] = ["exit", "help"];
+const BUILT_IN_COMMANDS: [&str; 2] = ["exit", "help"];
 
 /// A heading that appears only in the command table.
 const TABLE: &str = "Help Commands Available:";
 
 /// Runs `lines` without a login, and returns the output of each.
-fn shown(lines: &[String]) -> Vec<String> {
+fn outputs_of(lines: &[String]) -> Vec<String> {
     let output = Scratch::new().run(&["--ephemeral"], lines.join("\n") + "\nexit\n").succeeded();
     let replies: Vec<_> = output.split("\nCommand:  ").map(str::to_owned).collect();
     // There is no output before the first prompt or after the last.
@@ -18,13 +18,13 @@ fn shown(lines: &[String]) -> Vec<String> {
     replies[1..=lines.len()].to_vec()
 }
 
-fn shown_by(line: &str) -> String {
-    shown(&[line.to_owned()]).remove(0)
+fn output_of(line: &str) -> String {
+    outputs_of(&[line.to_owned()]).remove(0)
 }
 
 /// Returns the command names in the help table, which are indented by three spaces.
 fn listed() -> Vec<String> {
-    let table = shown_by("help");
+    let table = output_of("help");
     let (_, rows) = table.split_once("=======               ===========\n").unwrap();
     let name = |line: &str| {
         let row = line.strip_prefix("   ").filter(|row| !row.starts_with(' '))?;
@@ -36,7 +36,7 @@ fn listed() -> Vec<String> {
 #[test]
 fn help_table_lists_exactly_the_supported_commands() {
     let names: Vec<_> = COMMANDS.iter().map(|command| command.name()).collect();
-    assert_eq!(listed(), [&OF_THE_SHELL[..], &names].concat());
+    assert_eq!(listed(), [&BUILT_IN_COMMANDS[..], &names].concat());
 }
 
 #[test]
@@ -46,7 +46,7 @@ fn every_command_and_alias_has_a_help_page() {
         .flat_map(|command| command.names.iter().map(|name| (*name, command.name())));
     let names: Vec<_> = names.collect();
     let lines: Vec<_> = names.iter().map(|(name, _)| format!("{name} -h")).collect();
-    for ((name, command), page) in names.iter().zip(shown(&lines)) {
+    for ((name, command), page) in names.iter().zip(outputs_of(&lines)) {
         assert!(page.contains("Description"), "{name}: {page}");
         assert!(!page.contains(TABLE), "{name}: {page}");
         // `listAttributes` and `listECCCurveIds` ignore `-h`, and short pages have no syntax
@@ -60,7 +60,7 @@ fn every_command_and_alias_has_a_help_page() {
 #[test]
 fn unknown_command_prints_the_help_table() {
     for word in ["shareKey", "registerMofnPubKey", "HELP", "findkey", "findKe"] {
-        assert!(shown_by(word).contains(TABLE), "{word}");
+        assert!(output_of(word).contains(TABLE), "{word}");
     }
 }
 
@@ -69,7 +69,7 @@ fn help_for_a_command_includes_its_flags_and_an_example() {
     let lines = |begin: &str, end: &str| -> Vec<String> {
         COMMANDS.iter().map(|command| format!("{begin}{}{end}", command.name())).collect()
     };
-    let (explanations, pages) = (shown(&lines("help ", "")), shown(&lines("", " -h")));
+    let (explanations, pages) = (outputs_of(&lines("help ", "")), outputs_of(&lines("", " -h")));
     for ((command, explained), page) in COMMANDS.iter().zip(explanations).zip(pages) {
         let name = command.name();
         let last = command.example.lines.last().unwrap();
@@ -80,8 +80,8 @@ fn help_for_a_command_includes_its_flags_and_an_example() {
             assert!(explained.contains(flags.trim_end()), "{name}: {explained}");
         }
     }
-    let dsa = shown_by("help dsaGenKeyPair");
-    assert_eq!(dsa, shown_by("help genDSAKeyPair"));
+    let dsa = output_of("help dsaGenKeyPair");
+    assert_eq!(dsa, output_of("help genDSAKeyPair"));
     assert!(dsa.contains("\nAlso: dsaGenKeyPair\n"), "{dsa}");
     assert!(
         dsa.contains("\n       -m         2048 or 3072; outside FIPS mode 1024, too\n"),
@@ -93,7 +93,7 @@ fn help_for_a_command_includes_its_flags_and_an_example() {
 #[test]
 fn help_without_a_known_command_prints_the_table() {
     for line in ["help", "help help", "help exit", "help quit", "-h", "help findkey", "help -h"] {
-        assert_eq!(shown_by(line), shown_by("help"), "{line}");
+        assert_eq!(output_of(line), output_of("help"), "{line}");
     }
     let finished = Scratch::new().run(&["--ephemeral", "--strict"], "help findkey\n");
     assert_eq!(finished.status(), 0);

@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 use crate::support::{LOGIN, Scratch};
 
 /// Logs in with virtual memory limited to `memory` KiB.
-fn limited(scratch: &Scratch, memory: u32) -> String {
+fn log_in_with_memory_limit(scratch: &Scratch, memory: u32) -> String {
     let program = env!("CARGO_BIN_EXE_kmu");
     let line = format!(
         "ulimit -v {memory}; printf '{LOGIN}\\nlistUsers\\n' | {program} --state state; exit 0"
@@ -28,7 +28,7 @@ fn out_of_memory_does_not_count_as_a_failed_login() {
     let mut refused = 0;
     // From far too little to nearly enough. With the least memory, the program itself can't start.
     for memory in (12_000..100_000).step_by(2_000) {
-        let output = limited(&scratch, memory);
+        let output = log_in_with_memory_limit(&scratch, memory);
         assert!(!output.contains("Cfm3LoginHSM returned: 0xa3"), "{memory}: {output}");
         refused += usize::from(output.contains("Cfm3LoginHSM returned: 0xbc"));
     }

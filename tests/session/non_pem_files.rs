@@ -2,7 +2,7 @@
 //! conversion command that works.
 
 use crate::support::{LOGIN, Scratch, keys};
-use crate::text_encodings::saved;
+use crate::text_encodings::for_each_encoding;
 
 const PUBLIC: &str = "importPubKey";
 const PRIVATE: &str = "importPrivateKey -w 4";
@@ -78,7 +78,7 @@ fn suggested_conversions_of_ssh_keys_produce_importable_keys() {
 
 #[test]
 fn pem_key_is_read_in_every_text_encoding() {
-    saved(|save| {
+    for_each_encoding(|save| {
         let scratch = Scratch::new();
         for name in ["rsa.pub", "rsa.pem"] {
             scratch.write(name, save(&String::from_utf8(keys::file(name)).unwrap()));

@@ -11,7 +11,7 @@ use crate::support::pty::Pty;
 const TERMINALS: [Option<&str>; 4] = [Some("xterm"), Some("xterm-256color"), Some("dumb"), None];
 
 /// Returns the path of a link to kmu called `name`, creating it if necessary.
-fn named(scratch: &Scratch, name: &str) -> String {
+fn link_to_kmu(scratch: &Scratch, name: &str) -> String {
     let program = scratch.path(name);
     if !program.exists() {
         scratch.link(name);
@@ -30,7 +30,7 @@ fn pexpect_sees_one_echo_response_and_prompt_per_command() {
         let clients = ["key_mgmt_util", "azcloudhsm_util", "Cfm3Util"].map(|name| ("exact", name));
         for (mode, name) in clients.into_iter().chain([("loose", "kmu")]) {
             let mut command = scratch.program("python3");
-            command.arg(&script).args([mode, &named(&scratch, name), "--ephemeral"]);
+            command.arg(&script).args([mode, &link_to_kmu(&scratch, name), "--ephemeral"]);
             command.args(["--fault", "getHSMInfo: delay 500"]);
             command.envs(terminal.map(|name| ("TERM", name)));
             command.stdout(Stdio::piped()).stderr(Stdio::piped());
@@ -66,7 +66,7 @@ set file [open result w]
 puts $file "HANDLES $public $private STATUS $status"
 close $file
 "#;
-    run_expect(&scratch, "dumb", &format!("{} --ephemeral", named(&scratch, "kmu")), script);
+    run_expect(&scratch, "dumb", &format!("{} --ephemeral", link_to_kmu(&scratch, "kmu")), script);
     assert_eq!(scratch.read("result"), "HANDLES 6 7 STATUS 0\n");
 }
 
@@ -96,7 +96,7 @@ expect_end
     for terminal in TERMINALS {
         let environment: Vec<_> = terminal.iter().map(|name| ("TERM", *name)).collect();
         for name in ["kmu", "key_mgmt_util"] {
-            let command = format!("{} --ephemeral", named(&scratch, name));
+            let command = format!("{} --ephemeral", link_to_kmu(&scratch, name));
             run_expect_with(&scratch, &environment, &command, script);
         }
     }
@@ -113,7 +113,7 @@ fn a_command_that_is_longer_than_the_window_is_shown_once() {
     ] {
         for (terminal, columns) in TERMINALS.into_iter().flat_map(|it| [(it, 80), (it, 38)]) {
             let script =
-                format!("stty columns {columns}; exec {} {arguments}", named(&scratch, name));
+                format!("stty columns {columns}; exec {} {arguments}", link_to_kmu(&scratch, name));
             let mut shell = scratch.program("sh");
             shell.args(["-c", &script]).envs(terminal.map(|name| ("TERM", name)));
             let mut pty = Pty::spawn(&mut shell, None).with_prompt(prompt);
@@ -129,7 +129,7 @@ fn a_command_that_is_longer_than_the_window_is_shown_once() {
 fn real_tool_name_prints_no_hints_or_escapes_on_a_terminal() {
     let scratch = Scratch::new();
     let start = |name: &str, options: [&str; 2]| {
-        let mut command = scratch.program(named(&scratch, name));
+        let mut command = scratch.program(link_to_kmu(&scratch, name));
         Pty::spawn(command.arg("--ephemeral").args(options).env("TERM", "xterm"), None)
     };
     let mut client = start("key_mgmt_util", ["--seed", "1"]);

@@ -84,7 +84,7 @@ impl Quorum {
 
 const SIGN: &str = "sign -f message -k 7 -m 17 -out signature";
 
-fn get(key: u64, service: u8, file: &str) -> String {
+fn get_token(key: u64, service: u8, file: &str) -> String {
     format!("getToken -n {service} -k {key} -u example_user -f {file}")
 }
 
@@ -97,7 +97,7 @@ fn token_with_two_approvals_allows_exactly_one_signature() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
     assert!(session.send(SIGN).contains(QUORUM_NOT_MET));
-    let output = session.send(&get(7, 5, "token"));
+    let output = session.send(&get_token(7, 5, "token"));
     assert!(output.contains("Cfm3GetToken returned: 0x00 : HSM Return: SUCCESS\n\n        Token "));
     assert!(output.contains("        Service         : 5 - USE_KEY\n"), "{output}");
     assert!(output.contains("        Approvals       : 0 of 2\n"), "{output}");
@@ -127,7 +127,7 @@ fn token_with_two_approvals_allows_exactly_one_signature() {
 fn approvals_accumulate_across_processes() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(3);
-    assert!(succeeded(&session.send(&get(7, 5, "token"))));
+    assert!(succeeded(&session.send(&get_token(7, 5, "token"))));
     assert!(succeeded(&session.send(&quorum.approval("token", &["alice"]))));
     let mut bob = quorum.session("bob");
     let listed = bob.send("listTokens");
@@ -154,7 +154,7 @@ fn shared_user_can_request_and_use_a_token() {
 fn invalid_approvals_are_rejected_and_not_counted() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
-    assert!(succeeded(&session.send(&get(7, 5, "token"))));
+    assert!(succeeded(&session.send(&get_token(7, 5, "token"))));
     let cases: [(&[(&str, &str)], &str); 8] = [
         // A valid signature from a user without access to the key, alone and with a valid approval.
         (&[("trent", "trent")], "0xc6"),
@@ -205,7 +205,7 @@ fn invalid_approvals_are_rejected_and_not_counted() {
 fn a_changed_token_is_refused() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
-    assert!(succeeded(&session.send(&get(7, 5, "token"))));
+    assert!(succeeded(&session.send(&get_token(7, 5, "token"))));
     let token = std::fs::read(quorum.scratch.path("token")).unwrap();
     for at in [0, 9, 20, 40, 95] {
         let mut changed = token.clone();
@@ -225,9 +225,9 @@ fn a_changed_token_is_refused() {
 fn token_expires_after_ten_minutes_and_can_be_replaced() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
-    assert!(succeeded(&session.send(&get(7, 5, "token"))));
+    assert!(succeeded(&session.send(&get_token(7, 5, "token"))));
     assert!(succeeded(&session.send(&quorum.approval("token", &["alice", "bob"]))));
-    let output = session.send(&format!("{} -F 4", get(7, 5, "again")));
+    let output = session.send(&format!("{} -F 4", get_token(7, 5, "again")));
     assert!(output.contains("Cfm3GetToken returned: 0xbb"), "there is one in use: {output}");
     // Waiting for the slow node takes ten minutes and a second of the virtual clock.
     let waited = session.send("genECCKeyPair -i 2 -l slow -min_srv 2");
@@ -237,10 +237,10 @@ fn token_expires_after_ten_minutes_and_can_be_replaced() {
     assert!(session.send("listTokens").contains("Time left       : timed out\n"));
     let output = session.send(&quorum.approval("token", &["example_user"]));
     assert!(output.contains("Cfm3ApproveToken returned: 0xc3"), "{output}");
-    let output = session.send(&get(7, 5, "again"));
+    let output = session.send(&get_token(7, 5, "again"));
     assert!(output.contains("Cfm3GetToken returned: 0xc3"), "{output}");
     assert!(!quorum.scratch.path("again").exists());
-    assert!(succeeded(&session.send(&format!("{} -F 4", get(7, 5, "again")))));
+    assert!(succeeded(&session.send(&format!("{} -F 4", get_token(7, 5, "again")))));
     assert!(session.send(SIGN).contains(QUORUM_NOT_MET), "its approvals went with it");
     assert!(succeeded(&session.send(&quorum.approval("again", &["alice", "bob"]))));
     assert!(succeeded(&session.send(SIGN)));
@@ -251,7 +251,7 @@ fn a_token_belongs_to_its_user_and_outlives_the_session() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
     let approved = |session: &mut Repl| {
-        assert!(succeeded(&session.send(&get(7, 5, "token"))));
+        assert!(succeeded(&session.send(&get_token(7, 5, "token"))));
         assert!(succeeded(&session.send(&quorum.approval("token", &["alice", "bob"]))));
     };
     approved(&mut session);
@@ -282,7 +282,7 @@ fn token_is_deleted_with_its_session_key() {
     // `imSymKey` is the only command that can create a shared session key.
     let made = session.send("imSymKey -f secret -l x -t 31 -w 4 -sess -u 2,3 -m_value 2");
     assert!(made.contains("Key Handle: 6"), "{made}");
-    assert!(succeeded(&session.send(&get(6, 5, "token"))));
+    assert!(succeeded(&session.send(&get_token(6, 5, "token"))));
     assert!(!session.send("listTokens").contains("no tokens found\n"));
     assert!(session.send("deleteKey -k 6").contains("Cfm3DeleteKey returned: 0x00"));
     assert!(session.send("listTokens").contains("no tokens found\n"));
@@ -300,7 +300,7 @@ fn token_is_valid_only_for_its_service() {
     let mut session = quorum.with_key(2);
     let masked = "extractMaskedObject -o 7 -out masked";
     assert!(session.send(masked).contains(QUORUM_NOT_MET));
-    assert!(succeeded(&session.send(&get(7, 6, "manage"))));
+    assert!(succeeded(&session.send(&get_token(7, 6, "manage"))));
     assert!(succeeded(&session.send(&quorum.approval("manage", &["alice", "bob"]))));
     assert!(session.send(SIGN).contains(QUORUM_NOT_MET));
     assert!(succeeded(&session.send(masked)));
@@ -335,7 +335,7 @@ fn every_use_of_a_quorum_key_needs_and_consumes_a_token() {
         let output = session.send(command);
         assert!(output.contains(QUORUM_NOT_MET), "{command}: {output}");
         assert!(!output.contains("Key Handle:"), "{command}: {output}");
-        assert!(succeeded(&session.send(&get(6, 5, "token"))), "{command}");
+        assert!(succeeded(&session.send(&get_token(6, 5, "token"))), "{command}");
         assert!(succeeded(&session.send(&quorum.approval("token", &["example_user", "alice"]))));
         let output = session.send(command);
         assert!(succeeded(&output) && !output.contains("0xb9"), "{command}: {output}");
@@ -351,11 +351,11 @@ fn two_quorum_keys_consume_both_tokens_or_neither() {
     session.send("genSymKey -t 31 -s 32 -l one -u 2 -m_value 2");
     session.send("genSymKey -t 31 -s 32 -l two -u 2 -m_value 2");
     let wrap = "wrapKey -k 6 -w 7 -m 4 -out wrapped";
-    assert!(succeeded(&session.send(&get(6, 5, "one"))));
+    assert!(succeeded(&session.send(&get_token(6, 5, "one"))));
     assert!(succeeded(&session.send(&quorum.approval("one", &["example_user", "alice"]))));
     assert!(session.send(wrap).contains(QUORUM_NOT_MET));
     assert!(session.send("listTokens").contains("Approvals       : 2 of 2\n"), "it is still there");
-    assert!(succeeded(&session.send(&get(7, 5, "two"))));
+    assert!(succeeded(&session.send(&get_token(7, 5, "two"))));
     assert!(succeeded(&session.send(&quorum.approval("two", &["example_user", "alice"]))));
     assert!(succeeded(&session.send(wrap)));
     assert!(session.send("listTokens").contains("no tokens found\n"));
@@ -365,8 +365,8 @@ fn two_quorum_keys_consume_both_tokens_or_neither() {
 fn several_tokens_are_approved_with_one_signature() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
-    assert!(succeeded(&session.send(&get(7, 5, "use"))));
-    assert!(succeeded(&session.send(&get(7, 6, "manage"))));
+    assert!(succeeded(&session.send(&get_token(7, 5, "use"))));
+    assert!(succeeded(&session.send(&get_token(7, 6, "manage"))));
     let read = |name| std::fs::read(quorum.scratch.path(name)).unwrap();
     quorum.scratch.write("both", [read("use"), read("manage")].concat());
     assert!(succeeded(&session.send(&quorum.approval("both", &["alice", "bob"]))));
@@ -386,8 +386,8 @@ fn several_tokens_are_approved_with_one_signature() {
 fn only_the_requester_can_delete_a_token() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
-    assert!(succeeded(&session.send(&get(7, 5, "use"))));
-    assert!(succeeded(&session.send(&get(7, 6, "manage"))));
+    assert!(succeeded(&session.send(&get_token(7, 5, "use"))));
+    assert!(succeeded(&session.send(&get_token(7, 6, "manage"))));
     let mut alice = quorum.session("alice");
     assert!(alice.send("delToken -tf use").contains("Cfm3DeleteToken returned: 0xc6"));
     assert!(succeeded(&alice.send("delToken -f 4")), "she has none");
@@ -395,7 +395,7 @@ fn only_the_requester_can_delete_a_token() {
     assert!(succeeded(&session.send("delToken -tf use")));
     assert!(session.send("delToken -tf use").contains("Cfm3DeleteToken returned: 0xc2"));
     assert_eq!(session.send("listTokens").matches("Service").count(), 1);
-    assert!(succeeded(&session.send(&get(7, 5, "use"))));
+    assert!(succeeded(&session.send(&get_token(7, 5, "use"))));
     assert!(succeeded(&session.send("delToken -f 4")));
     assert!(session.send("listTokens").contains("no tokens found\n"));
 }
@@ -404,9 +404,9 @@ fn only_the_requester_can_delete_a_token() {
 fn tampered_database_rows_are_detected() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
-    assert!(succeeded(&session.send(&get(7, 5, "one"))));
+    assert!(succeeded(&session.send(&get_token(7, 5, "one"))));
     assert!(succeeded(&session.send(&quorum.approval("one", &["alice", "bob"]))));
-    assert!(succeeded(&session.send(&get(7, 6, "two"))));
+    assert!(succeeded(&session.send(&get_token(7, 6, "two"))));
     let database = quorum.scratch.path(".local/share/kmu/cluster.sqlite");
     let database = rusqlite::Connection::open(database).unwrap();
     database.execute_batch("CREATE TABLE saved AS SELECT * FROM tokens").unwrap();
@@ -471,7 +471,7 @@ fn invalid_token_requests_are_rejected() {
 fn a_template_may_be_indented() {
     let quorum = Quorum::new();
     let mut session = quorum.with_key(2);
-    session.send(&get(7, 5, "token"));
+    session.send(&get_token(7, 5, "token"));
     let approve = quorum.approval("token", &["alice", "bob"]);
     let template = quorum.scratch.read("template");
     quorum.scratch.write("template", format!("  {}", template.replace('\n', "\n\t ")));

@@ -9,7 +9,7 @@ use crate::support::{Finished, LOGIN, Scratch};
 /// An unprivileged user, because root ignores file permissions.
 const NOBODY: u32 = 65_534;
 
-fn protect(path: &Path, mode: u32) {
+fn set_owner_and_mode(path: &Path, mode: u32) {
     if rustix::process::geteuid().is_root() {
         chown(path, Some(NOBODY), Some(NOBODY)).unwrap();
     }
@@ -38,10 +38,10 @@ fn a_state_that_cannot_be_written_can_be_read() {
     let lines = format!("{LOGIN}\ngenECCKeyPair -i 2 -l x\n");
     assert_eq!(scratch.run(&["--strict", "--state", "a state?"], lines).status(), 0);
     let state = scratch.path("a state?");
-    protect(&scratch.path(""), 0o700);
+    set_owner_and_mode(&scratch.path(""), 0o700);
     for (directory, file) in [(0o500, 0o400), (0o500, 0o600), (0o700, 0o400)] {
-        protect(&state.join("cluster.sqlite"), file);
-        protect(&state, directory);
+        set_owner_and_mode(&state.join("cluster.sqlite"), file);
+        set_owner_and_mode(&state, directory);
         let command = |line: &str| {
             let line = format!("singlecmd {LOGIN} {line}");
             let words: Vec<_> =
@@ -66,7 +66,7 @@ fn a_state_that_cannot_be_written_can_be_read() {
         let shown = run(&scratch, &["--state", "a state?", "cluster", "show"]);
         assert!(shown.stdout().contains("1 public, 1 private"), "{}", shown.stderr());
     }
-    protect(&state, 0o700);
+    set_owner_and_mode(&state, 0o700);
 }
 
 /// The first login normally migrates a format 1 cluster's keys, which it can't do here.
@@ -80,9 +80,9 @@ fn read_only_format_1_state_is_read_without_migration() {
         scratch.write(&format!("{to}{from}"), content);
     }
     let before = std::fs::read(scratch.path("s/cluster.sqlite")).unwrap();
-    protect(&scratch.path(""), 0o700);
-    protect(&scratch.path("s/cluster.sqlite"), 0o400);
-    protect(&scratch.path("s"), 0o500);
+    set_owner_and_mode(&scratch.path(""), 0o700);
+    set_owner_and_mode(&scratch.path("s/cluster.sqlite"), 0o400);
+    set_owner_and_mode(&scratch.path("s"), 0o500);
     let run = |line: &str| {
         let options = ["--state", "s", "--cluster", "cluster.toml"].into_iter();
         run(&scratch, &options.chain(line.split(' ')).collect::<Vec<_>>())
@@ -99,7 +99,7 @@ fn read_only_format_1_state_is_read_without_migration() {
     let (now, files) =
         (std::fs::read(scratch.path("s/cluster.sqlite")), scratch.path("s").read_dir());
     assert!(now.unwrap() == before && files.unwrap().count() == 1);
-    protect(&scratch.path("s"), 0o700);
+    set_owner_and_mode(&scratch.path("s"), 0o700);
 }
 
 #[test]
@@ -112,11 +112,11 @@ fn read_only_session_sees_concurrent_writes() {
         "shell chmod 700 s; ./kmu --state s singlecmd {LOGIN} genSymKey -t 31 -s 16 -l y; chmod 500 s"
     );
     scratch.write("script", format!("{LOGIN}\nfindKey\n{write}\nfindKey\n{write}\nfindKey\n"));
-    protect(&scratch.path(""), 0o700);
-    protect(&scratch.path("s/cluster.sqlite"), 0o600);
-    protect(&scratch.path("s"), 0o500);
+    set_owner_and_mode(&scratch.path(""), 0o700);
+    set_owner_and_mode(&scratch.path("s/cluster.sqlite"), 0o600);
+    set_owner_and_mode(&scratch.path("s"), 0o500);
     let read = run(&scratch, &["--state", "s", "--allow-shell", "scriptfile", "script"]);
     let counts = ["2", "3", "4"].map(|count| format!("Total number of keys present {count}\n"));
     assert!(counts.iter().all(|count| read.stdout().contains(count)), "{}", read.stdout());
-    protect(&scratch.path("s"), 0o700);
+    set_owner_and_mode(&scratch.path("s"), 0o700);
 }

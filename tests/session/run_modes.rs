@@ -446,7 +446,7 @@ fn config_file_before_the_mode_is_accepted_only_under_a_real_tool_name() {
 }
 
 /// Starts a `-min_srv` key generation that can never finish, and returns once it is polling.
-fn waiting_run(scratch: &Scratch) -> std::process::Child {
+fn start_min_srv_wait(scratch: &Scratch) -> std::process::Child {
     use std::io::{BufRead, BufReader};
     scratch.write("cluster.toml", "[[node]]\nid = 0\n[[node]]\nid = 1\nup = false\n");
     let words =
@@ -469,7 +469,7 @@ fn waiting_run(scratch: &Scratch) -> std::process::Child {
 fn ctrl_c_during_a_wait_rolls_back_the_keys_before_exiting() {
     use std::os::unix::process::ExitStatusExt;
     let scratch = Scratch::new();
-    let mut child = waiting_run(&scratch);
+    let mut child = start_min_srv_wait(&scratch);
     kill_process(Pid::from_child(&child), Signal::INT).unwrap();
     assert_eq!(child.wait().unwrap().signal(), Some(2));
     let words = format!("--cluster cluster.toml singlecmd {LOGIN} findKey");

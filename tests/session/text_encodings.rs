@@ -4,7 +4,7 @@ use std::os::unix::fs::PermissionsExt;
 
 use crate::support::{Finished, LOGIN, Scratch, keys};
 
-fn marked(text: &str) -> Vec<u8> {
+fn utf8_with_bom(text: &str) -> Vec<u8> {
     ["\u{feff}", text].concat().into_bytes()
 }
 
@@ -14,14 +14,14 @@ fn utf16(text: &str) -> Vec<u8> {
 }
 
 /// Replaces CRLF with the bare CR line endings of classic Mac OS.
-fn with_returns(text: &str) -> Vec<u8> {
+fn with_cr_endings(text: &str) -> Vec<u8> {
     text.replace("\r\n", "\r").into_bytes()
 }
 
 /// Calls `test` with each encoder, starting with plain UTF-8.
-pub fn saved(mut test: impl FnMut(fn(&str) -> Vec<u8>)) {
+pub fn for_each_encoding(mut test: impl FnMut(fn(&str) -> Vec<u8>)) {
     let plain = |text: &str| text.as_bytes().to_vec();
-    for save in [plain, marked as fn(&str) -> _, utf16, with_returns] {
+    for save in [plain, utf8_with_bom as fn(&str) -> _, utf16, with_cr_endings] {
         test(save);
     }
 }
@@ -38,7 +38,7 @@ fn script_runs_in_every_text_encoding() {
         (&["cloudhsm-cli", "interactive"], user, "total_key_count"),
     ] {
         let mut printed = Vec::new();
-        saved(|save| {
+        for_each_encoding(|save| {
             let scratch = Scratch::new();
             scratch.write("script", save(script));
             let arguments = [&["--ephemeral", "--strict"], tool].concat();
@@ -53,7 +53,7 @@ fn script_runs_in_every_text_encoding() {
 
 #[test]
 fn config_files_are_read_in_every_text_encoding() {
-    saved(|save| {
+    for_each_encoding(|save| {
         let scratch = Scratch::new();
         let run = |options: &[&str], lines: &str| {
             let options = [&["--ephemeral"], options].concat();
@@ -76,7 +76,7 @@ fn config_files_are_read_in_every_text_encoding() {
 
 #[test]
 fn password_is_read_in_every_text_encoding() {
-    saved(|save| {
+    for_each_encoding(|save| {
         let scratch = Scratch::new();
         let file = scratch.write("password", save("example_pwd\r\n"));
         std::fs::set_permissions(file, PermissionsExt::from_mode(0o600)).unwrap();

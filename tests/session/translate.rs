@@ -12,8 +12,7 @@ const COMPARED: [&str; 20] = [
     "unwrap", "verify", "wrap", "modulus-size-bits", "curve",
 ];
 
-/// The directory of the cluster that is used by default.
-pub const OWN_STATE: &str = ".local/share/kmu";
+pub const DEFAULT_STATE_DIR: &str = ".local/share/kmu";
 
 /// Two clusters: one for the old script, and one for the new script.
 struct Clusters {
@@ -89,7 +88,7 @@ fn shell(cluster: &Scratch, script: &str) -> String {
 
 /// Describes every key that `user` can see, as reported by `cloudhsm-cli`.
 fn keys(cluster: &Scratch, user: &str) -> Vec<String> {
-    keys_in(cluster, OWN_STATE, user)
+    keys_in(cluster, DEFAULT_STATE_DIR, user)
 }
 
 /// Like `keys`, but for the cluster in the directory `state`.
@@ -318,7 +317,7 @@ fn translated_preco_session_creates_users_without_a_second_login() {
         assert_eq!(translation.status(), 0, "{}", translation.stdout());
         clusters.run(&translation.stdout());
         assert!(clusters.new.run(&[], format!("{LOGIN}\nexit\n")).stdout().contains("SUCCESS"));
-        std::fs::remove_dir_all(clusters.new.path(OWN_STATE)).unwrap();
+        std::fs::remove_dir_all(clusters.new.path(DEFAULT_STATE_DIR)).unwrap();
     }
 }
 

@@ -11,7 +11,7 @@ use std::sync::Mutex;
 use std::thread;
 
 use crate::support::{Finished, Scratch};
-use crate::translate::{OWN_STATE, keys_in};
+use crate::translate::{DEFAULT_STATE_DIR, keys_in};
 
 /// A wrapper for the tools. It discards output that the script doesn't capture, because the format
 /// of that output may differ.
@@ -149,7 +149,7 @@ fn run(script: &[u8]) -> Effects {
     let text_of_script = String::from_utf8_lossy(script);
     let owners = owners.iter().filter(|owner| text_of_script.contains(**owner));
     // Some scripts also use a second cluster, in the directory `other`.
-    let clusters = [OWN_STATE, "other"].into_iter().filter(|state| path(state).is_dir());
+    let clusters = [DEFAULT_STATE_DIR, "other"].into_iter().filter(|state| path(state).is_dir());
     let describe = |state| {
         let keys = owners.clone().flat_map(|owner| keys_in(&scratch, state, owner)).collect();
         (state, keys, scratch.run(&["--state", state, "cloudhsm-cli", "user", "list"], "").stdout())

@@ -38,7 +38,7 @@ fn one_hsm_is_not_enough_until_the_check_is_disabled() {
 
 #[test]
 fn failed_availability_check_explains_how_to_disable_it() {
-    let cluster = Cluster::described("[[node]]\nid = 0\n");
+    let cluster = Cluster::with_cluster_file("[[node]]\nid = 0\n");
     let refused = cluster.run(Some(super::OWNER), "key list");
     assert!(refused.stderr().contains("key_availability_check = false"), "{}", refused.stderr());
 }

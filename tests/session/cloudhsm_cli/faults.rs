@@ -1,6 +1,6 @@
 //! Fault injection, by the command names of any tool.
 
-use super::{ADMIN, Answer, Cluster, OWNER, User};
+use super::{ADMIN, Cluster, OWNER, Response, User};
 use crate::support::{Finished, LOGIN};
 
 /// Runs a single command with these faults.
@@ -27,7 +27,7 @@ fn command_triggers_a_fault_once_under_any_of_its_names() {
         let text = finished.stdout();
         let codes: Vec<_> = text
             .split_inclusive("\n}\n")
-            .map(|text| Answer::new(text.to_owned()).json["error_code"].as_u64().unwrap())
+            .map(|text| Response::new(text.to_owned()).json["error_code"].as_u64().unwrap())
             .collect();
         assert_eq!(codes, [0, 0, 1, 0], "{name}: {text}");
         assert_eq!(finished.stderr(), "", "{name}");
@@ -46,7 +46,7 @@ fn a_session_that_is_lost_in_any_command_needs_a_new_login() {
             .run(&options, [login, losing, create, login, create].concat())
             .stdout();
         let answers: Vec<_> =
-            text.split_inclusive("\n}\n").map(|text| Answer::new(text.to_owned()).json).collect();
+            text.split_inclusive("\n}\n").map(|text| Response::new(text.to_owned()).json).collect();
         assert_eq!(answers[1]["data"], "HSM is disconnected", "{text}");
         assert!(answers[2]["data"].as_str().unwrap().starts_with("Login is required"), "{text}");
         assert_eq!([3, 4].map(|at| answers[at]["error_code"].as_u64()), [Some(0); 2], "{text}");

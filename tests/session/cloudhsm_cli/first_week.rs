@@ -2,7 +2,7 @@
 
 use super::mutual_tls::certificate;
 use super::quorum::{approve, register};
-use super::{Answer, Cluster, User};
+use super::{Cluster, Response, User};
 use crate::support::{Finished, keys};
 
 const ADMIN: User = ("admin", "admin:officer_pwd");
@@ -17,7 +17,7 @@ fn activation_mtls_quorum_and_signing_work_in_sequence() {
     // Monday: activate the cluster, and require a certificate from every client.
     scratch.run(&["cluster", "init", "--factory"], "").succeeded();
     let activated = cluster.run(None, "cluster activate --password officer_pwd").stdout();
-    assert_eq!(Answer::new(activated).text_at("/data"), "Cluster activation successful");
+    assert_eq!(Response::new(activated).text_at("/data"), "Cluster activation successful");
     scratch.write("ca.crt", certificate("trent", "trent"));
     cluster.succeed(ADMIN, "cluster mtls register-trust-anchor --path ca.crt");
     scratch.write("client.crt", certificate("bob", "trent"));
@@ -25,7 +25,7 @@ fn activation_mtls_quorum_and_signing_work_in_sequence() {
     cluster.configure("--client-cert-hsm-tls-file client.crt --client-key-hsm-tls-file client.key");
     cluster.succeed(ADMIN, "cluster mtls set-enforcement --level cluster");
     let stranger = scratch.run(&["cloudhsm-cli", "user", "list"], "").stdout();
-    assert_eq!(Answer::new(stranger).text_at("/data"), "HSM is disconnected");
+    assert_eq!(Response::new(stranger).text_at("/data"), "HSM is disconnected");
 
     // Tuesday: add a second admin, and require two approvals to manage users and the cluster.
     cluster.succeed(ADMIN, "user create --username second --role admin --password officer_pwd");
@@ -53,7 +53,7 @@ fn activation_mtls_quorum_and_signing_work_in_sequence() {
     };
     with_approval("user", create, "node 1 down");
     let coverage = || {
-        let users = Answer::new(cluster.run(None, "user list").stdout());
+        let users = Response::new(cluster.run(None, "user list").stdout());
         let users = users.json["data"]["users"].as_array().unwrap().clone();
         let signer = users.into_iter().find(|user| user["username"] == "signer").unwrap();
         signer["cluster-coverage"].as_str().unwrap().to_owned()

@@ -8,7 +8,7 @@ fn generated_keys_match_the_published_json() {
     let cluster = Cluster::new();
     let line = "key generate-symmetric aes --label example-aes --key-length-bytes 24";
     let own = ["key-reference", "username", "check-value"];
-    cluster.succeed(OWNER, line).is_like(include_str!("answers/aes-key.json"), &own);
+    cluster.succeed(OWNER, line).assert_matches(include_str!("answers/aes-key.json"), &own);
     let pair = cluster.succeed(
         OWNER,
         "key generate-asymmetric-pair rsa --public-exponent 65537 --modulus-size-bits 2048 \
@@ -16,7 +16,7 @@ fn generated_keys_match_the_published_json() {
     );
     // The encoded length of an RSA private key varies by a few bytes.
     let own = ["key-reference", "username", "check-value", "modulus", "key-length-bytes"];
-    pair.is_like(include_str!("answers/rsa-pair.json"), &own);
+    pair.assert_matches(include_str!("answers/rsa-pair.json"), &own);
     assert_eq!(pair.json["data"]["public_key"]["attributes"]["key-length-bytes"], 512);
     let secret = cluster.succeed(
         OWNER,
@@ -35,10 +35,13 @@ fn key_list_returns_ten_keys_per_page_by_default() {
     }
     let list = |options: &str| cluster.succeed(OWNER, &format!("key list {options}"));
     let page = list("--max-items 2");
-    page.is_like(include_str!("answers/key-list.json"), &["key-reference", "total_key_count"]);
+    page.assert_matches(
+        include_str!("answers/key-list.json"),
+        &["key-reference", "total_key_count"],
+    );
     let first = list("");
     let last = list(&format!("--starting-token {}", first.text_at("/data/next_token")));
-    let counts = |list: &super::Answer| {
+    let counts = |list: &super::Response| {
         ["total_key_count", "returned_key_count"]
             .map(|name| list.json["data"][name].as_u64().unwrap())
     };
@@ -111,7 +114,7 @@ fn owner_can_modify_share_and_delete_a_key() {
     assert_eq!(attribute("modifiable"), false);
     cluster.fail(Some(OWNER), &set("--name encrypt --value false"));
     let deleted = cluster.succeed(OWNER, &format!("key delete {key}"));
-    deleted.is_like(include_str!("answers/key-deleted.json"), &[]);
+    deleted.assert_matches(include_str!("answers/key-deleted.json"), &[]);
 }
 
 #[test]
@@ -176,7 +179,8 @@ fn hsm1_rejects_newer_key_types_and_attribute_changes() {
         format!("key set-attribute --filter attr.label=rsa --name {name} --value {value}")
     };
     for (hsm_type, has_later_ones) in [("hsm1.medium", false), ("hsm2m.medium", true)] {
-        let cluster = Cluster::described(&format!("hsm_type = {hsm_type:?}\nfips_mode = false\n"));
+        let cluster =
+            Cluster::with_cluster_file(&format!("hsm_type = {hsm_type:?}\nfips_mode = false\n"));
         cluster.succeed(OWNER, &rsa);
         cluster.succeed(OWNER, &set("sign", "true"));
         for line in [
@@ -198,7 +202,7 @@ fn hsm1_rejects_newer_key_types_and_attribute_changes() {
 #[test]
 fn public_ed25519_keys_can_be_imported_outside_fips_mode() {
     let import = "key import pem --path edwards.pub --label edwards --key-type-class ec-public";
-    let [free, fips] = [Cluster::described("fips_mode = false\n"), Cluster::new()];
+    let [free, fips] = [Cluster::with_cluster_file("fips_mode = false\n"), Cluster::new()];
     for cluster in [&free, &fips] {
         cluster.scratch.write("edwards.pub", keys::file("ed25519.pub"));
     }

@@ -1,6 +1,6 @@
 //! Trust anchors, and connections with and without a client certificate.
 
-use super::{ADMIN, Answer, Cluster, OWNER};
+use super::{ADMIN, Cluster, OWNER, Response};
 use crate::support::{Finished, keys};
 use kmu_hsm::crypto::certificate::{Issuer, Statement, issue};
 use kmu_hsm::crypto::pem;
@@ -22,7 +22,7 @@ pub fn certificate(holder: &str, issuer: &str) -> String {
 #[test]
 fn at_most_two_trust_anchors_can_be_registered() {
     let cluster = Cluster::new();
-    let list = || Answer::new(cluster.run(None, "cluster mtls list-trust-anchors").stdout());
+    let list = || Response::new(cluster.run(None, "cluster mtls list-trust-anchors").stdout());
     for (number, name) in [(1, "rsa"), (2, "alice")] {
         // Anyone can list trust anchors, so a private key in the same file must not be stored.
         let key = String::from_utf8(keys::file("rsa.pem")).unwrap();
@@ -68,7 +68,7 @@ fn unsuitable_certificates_are_refused() {
         let refused = cluster.fail(Some(ADMIN), &format!("{REGISTER} ca.crt"));
         assert!(refused.contains(reason), "{reason}: {refused}");
     }
-    let anchors = Answer::new(cluster.run(None, "cluster mtls list-trust-anchors").stdout());
+    let anchors = Response::new(cluster.run(None, "cluster mtls list-trust-anchors").stdout());
     assert_eq!(anchors.json["data"]["trust_anchors"], serde_json::json!([]));
 }
 
@@ -80,8 +80,8 @@ fn registering_again_repairs_an_hsm_that_missed_the_trust_anchor() {
     command.envs([("CLOUDHSM_ROLE", ADMIN.0), ("CLOUDHSM_PIN", ADMIN.1)]);
     let line = format!("{REGISTER} ca.crt");
     let missed = Finished(command.args(line.split(' ')).output().unwrap());
-    let coverage = |answer: &Answer, place| answer.text_at(&format!("{place}/cluster-coverage"));
-    assert_eq!(coverage(&Answer::new(missed.stdout()), "/data/trust_anchor"), "inconsistent");
+    let coverage = |answer: &Response, place| answer.text_at(&format!("{place}/cluster-coverage"));
+    assert_eq!(coverage(&Response::new(missed.stdout()), "/data/trust_anchor"), "inconsistent");
     assert!(missed.stderr().contains("node 1 missed this change"), "{}", missed.stderr());
     let repaired = cluster.fail(Some(ADMIN), &line);
     assert!(repaired.ends_with("Trust anchor is already installed in Hsm."), "{repaired}");
@@ -172,7 +172,7 @@ fn enforced_mtls_also_applies_to_the_pkcs11_library() {
 
 #[test]
 fn hsm1_has_no_mutual_tls() {
-    let cluster = Cluster::described("hsm_type = 'hsm1.medium'");
+    let cluster = Cluster::with_cluster_file("hsm_type = 'hsm1.medium'");
     for line in [
         "cluster mtls get-enforcement",
         "quorum token-sign set-quorum-value --service cluster --value 2",

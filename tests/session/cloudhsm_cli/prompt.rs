@@ -1,6 +1,6 @@
 //! Interactive mode, through a pipe and on a terminal.
 
-use super::{Answer, Cluster};
+use super::{Cluster, Response};
 
 #[test]
 fn piped_interactive_mode_prints_only_json() {
@@ -11,7 +11,7 @@ fn piped_interactive_mode_prints_only_json() {
                  logout\nkey list\nquit\nlogin\n";
     let text = cluster.scratch.run(&["cloudhsm-cli", "interactive"], lines).succeeded();
     let answers: Vec<_> =
-        text.split_inclusive("\n}\n").map(|text| Answer::new(text.to_owned())).collect();
+        text.split_inclusive("\n}\n").map(|text| Response::new(text.to_owned())).collect();
     assert_eq!(answers.len(), 5, "{text}");
     assert_eq!(answers[0].text_at("/data/username"), "example_user");
     assert_eq!(answers[1].text_at("/data/key/key-info/cluster-coverage"), "session");

@@ -3,7 +3,7 @@
 use base64ct::{Base64, Encoding};
 use serde_json::{Value, json};
 
-use super::{ADMIN, ALICE, Answer, Cluster, OWNER, User};
+use super::{ADMIN, ALICE, Cluster, OWNER, Response, User};
 use crate::support::{LOGIN, keys};
 
 fn read(cluster: &Cluster, file: &str) -> Value {
@@ -55,7 +55,7 @@ fn user_management_needs_the_admin_quorum() {
     for user in [None, Some(OWNER), Some(ADMIN)] {
         let values = cluster.run(user, "quorum token-sign list-quorum-values").stdout();
         let expected = json!({ "user": 2, "quorum": 1, "cluster": 1 });
-        assert_eq!(Answer::new(values).json["data"], expected);
+        assert_eq!(Response::new(values).json["data"], expected);
     }
     let create = "user create --username new --role crypto-user --password example_pwd";
     assert_eq!(cluster.fail(Some(ADMIN), create), "Quorum approval is required for this operation");
@@ -83,7 +83,7 @@ const USERS: [(&str, &str, &str); 2] =
     [("example_user", "crypto-user", "rsa"), ("alice", "crypto-user", "alice")];
 
 /// Creates a cluster with a private key `q` that needs two approvals to use or manage.
-fn guarded_key() -> Cluster {
+fn cluster_with_quorum_key() -> Cluster {
     let cluster = Cluster::new();
     register(&cluster, OWNER, "rsa");
     register(&cluster, ALICE, "alice");
@@ -106,7 +106,7 @@ fn generate(cluster: &Cluster, service: &str) {
 
 #[test]
 fn signing_with_a_quorum_key_needs_enough_valid_approvals() {
-    let cluster = guarded_key();
+    let cluster = cluster_with_quorum_key();
     let sign = "crypto sign ecdsa --key-filter attr.label=q --hash-function sha256 --data AAAA";
     assert_eq!(cluster.fail(Some(OWNER), sign), "Quorum Failed");
     let sign = format!("{sign} --approval token");
@@ -131,7 +131,7 @@ fn signing_with_a_quorum_key_needs_enough_valid_approvals() {
 
 #[test]
 fn wrapping_a_quorum_key_needs_a_key_management_token() {
-    let cluster = guarded_key();
+    let cluster = cluster_with_quorum_key();
     cluster.aes_key("w", "wrap=true");
     let wrap = "key wrap aes-zero-pad --payload-filter attr.label=q --wrapping-filter attr.label=w";
     assert_eq!(cluster.fail(Some(OWNER), wrap), "Quorum Failed");
@@ -166,7 +166,7 @@ fn both_quorum_values_are_required_and_must_exceed_one() {
 
 #[test]
 fn logout_or_lost_session_invalidates_the_tokens_of_that_login() {
-    let cluster = guarded_key();
+    let cluster = cluster_with_quorum_key();
     cluster.succeed(ADMIN, "user create --username admin2 --role admin --password admin_pwd");
     register(&cluster, ADMIN, "trent");
     register(&cluster, ("admin", "admin2:admin_pwd"), "bob");

@@ -1,7 +1,7 @@
 //! Quotes and backslashes in arguments are part of the value, except for quotes around the value in
 //! an attribute or filter.
 
-use super::{ADMIN, Answer, Cluster, OWNER};
+use super::{ADMIN, Cluster, OWNER, Response};
 
 /// Values that contain quotes or backslashes, exactly as the program receives them.
 const VALUES: [&str; 5] = ["a=\"b\"", "'a=b'", "a='b c'", "\\", "attr.label=\"x\""];
@@ -13,7 +13,7 @@ fn a_label_keeps_its_quotes() {
         let mut command = cluster.scratch.command(&["cloudhsm-cli", "key", "generate-symmetric"]);
         command.args(["aes", "--key-length-bytes", "16", "--label", label]);
         command.env("CLOUDHSM_ROLE", OWNER.0).env("CLOUDHSM_PIN", OWNER.1);
-        let answer = Answer::new(String::from_utf8(command.output().unwrap().stdout).unwrap());
+        let answer = Response::new(String::from_utf8(command.output().unwrap().stdout).unwrap());
         assert_eq!(answer.text_at("/data/key/attributes/label"), label);
     }
 }
@@ -47,7 +47,7 @@ fn interactive_mode_keeps_quotes_in_labels_but_strips_them_from_attribute_values
     let finished = cluster.scratch.run(&["cloudhsm-cli", "interactive"], lines);
     let text = finished.stdout();
     let answers: Vec<_> =
-        text.split_inclusive("\n}\n").map(|text| Answer::new(text.to_owned())).collect();
+        text.split_inclusive("\n}\n").map(|text| Response::new(text.to_owned())).collect();
     assert_eq!(answers[1].text_at("/data/key/attributes/label"), "a=\"b\"");
     assert_eq!(answers[2].text_at("/data/key/attributes/id"), "0x1f");
     assert_eq!(answers[3].json["data"]["total_key_count"], 1);

@@ -31,7 +31,10 @@ fn ecdsa_and_rsa_signatures_verify_only_for_the_signed_data() {
         let data = "--data bWVzc2FnZQ==";
         let signed =
             cluster.succeed(OWNER, &format!("crypto sign {} {data}", options.replace('#', SIGN)));
-        signed.is_like(include_str!("answers/signature.json"), &["key-reference", "signature"]);
+        signed.assert_matches(
+            include_str!("answers/signature.json"),
+            &["key-reference", "signature"],
+        );
         let signature = signed.text_at("/data/signature");
         let verify =
             format!("crypto verify {} --signature {signature}", options.replace('#', VERIFY));
@@ -137,7 +140,7 @@ fn ed25519ph_needs_a_cluster_without_fips_mode() {
     assert_eq!(cluster.run(Some(OWNER), pair).status(), 2);
     let pair = "key generate-asymmetric-pair ec --curve ed25519 --public-label p --private-label q";
     assert!(cluster.fail(Some(OWNER), pair).contains("FIPS mode"));
-    let cluster = Cluster::described("fips_mode = false");
+    let cluster = Cluster::with_cluster_file("fips_mode = false");
     let run = |line: &str| cluster.succeed(OWNER, line);
     run(&format!("{pair} --public-attributes verify=true --private-attributes sign=true"));
     let sign = "--key-filter attr.label=q --hash-function sha512 --data-type raw --data AAAA";

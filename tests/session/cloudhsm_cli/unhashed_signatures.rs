@@ -48,7 +48,7 @@ fn ml_dsa_signs_raw_messages_and_external_mu() {
 
 #[test]
 fn ed25519_signs_and_verifies() {
-    let cluster = Cluster::described("fips_mode = false");
+    let cluster = Cluster::with_cluster_file("fips_mode = false");
     cluster.succeed(OWNER, &format!("key generate-asymmetric-pair ec --curve ed25519 {PAIR}"));
     let sign = "crypto sign ed25519 --key-filter attr.label=q --data aGVsbG8=";
     let signature = cluster.succeed(OWNER, sign).text_at("/data/signature");

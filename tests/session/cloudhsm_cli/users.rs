@@ -3,7 +3,7 @@
 use std::io::{BufRead, BufReader, Write};
 use std::process::Stdio;
 
-use super::{ADMIN, Answer, Cluster};
+use super::{ADMIN, Cluster, Response};
 use crate::support::Finished;
 
 #[test]
@@ -35,7 +35,7 @@ fn a_user_who_differs_between_nodes_can_be_deleted() {
     let lines = format!("{officer}{}{}quit\n", create(0), create(1));
     cluster.scratch.run(&["cloudhsm_mgmt_util"], lines);
     let listed = |role: &str, coverage: &str| {
-        let users = Answer::new(cluster.run(None, "user list").stdout());
+        let users = Response::new(cluster.run(None, "user list").stdout());
         let users = users.json["data"]["users"].as_array().unwrap().clone();
         let mut found = users.iter().filter(|user| user["username"] == "part");
         let user = found.next().unwrap();
@@ -102,7 +102,7 @@ fn node_that_missed_a_change_is_reported_and_repaired_by_a_retry() {
         Finished(command.args(line.split(' ')).output().unwrap())
     };
     let coverage = || {
-        let list = Answer::new(cluster.run(None, "user list").stdout());
+        let list = Response::new(cluster.run(None, "user list").stdout());
         let users = list.json["data"]["users"].as_array().unwrap().clone();
         let dave = users.into_iter().find(|user| user["username"] == "dave");
         dave.map(|user| user["cluster-coverage"].as_str().unwrap().to_owned())
@@ -156,8 +156,9 @@ fn new_password_with_a_colon_is_rejected() {
 
 #[test]
 fn user_names_are_case_insensitive_and_listed_in_lowercase() {
-    let cluster =
-        Cluster::described("[[user]]\ntype = \"CO\"\nname = \"Admin\"\npassword = \"admin_pwd\"\n");
+    let cluster = Cluster::with_cluster_file(
+        "[[user]]\ntype = \"CO\"\nname = \"Admin\"\npassword = \"admin_pwd\"\n",
+    );
     let line =
         "loginHSM CO ADMIN admin_pwd\ncreateUser CU MixedCase mixed_pwd\ny\nlistUsers\nquit\n";
     let arguments = ["--cluster", "cluster.toml", "cloudhsm_mgmt_util"];
@@ -170,15 +171,15 @@ fn user_names_are_case_insensitive_and_listed_in_lowercase() {
 fn a_new_cluster_is_activated_once() {
     let cluster = Cluster::new();
     cluster.scratch.run(&["cluster", "init", "--factory"], "");
-    let list = Answer::new(cluster.run(None, "user list").stdout());
+    let list = Response::new(cluster.run(None, "user list").stdout());
     assert_eq!(list.text_at("/data/users/0/role"), "unactivated-admin");
     let activate = "cluster activate --password officer_pwd";
-    let activated = Answer::new(cluster.run(None, activate).stdout());
+    let activated = Response::new(cluster.run(None, activate).stdout());
     assert_eq!(activated.text_at("/data"), "Cluster activation successful");
     assert_eq!(cluster.fail(None, activate), "Cluster has already been activated");
     let admin = ("admin", "admin:officer_pwd");
     cluster.succeed(admin, "user create --username cu1 --role crypto-user --password example_pwd");
-    let list = Answer::new(cluster.run(None, "user list").stdout());
+    let list = Response::new(cluster.run(None, "user list").stdout());
     assert_eq!(list.text_at("/data/users/0/role"), "admin");
     assert_eq!(list.text_at("/data/users/2/cluster-coverage"), "full");
 }
@@ -186,17 +187,17 @@ fn a_new_cluster_is_activated_once() {
 #[test]
 fn user_list_and_hsm_info_match_the_published_output() {
     // The published cluster has HSMs of the older type.
-    let cluster = Cluster::described("hsm_type = \"hsm1.medium\"\n");
-    let users = Answer::new(cluster.run(None, "user list").stdout());
-    let user = |answer: &Answer| answer.text.lines().take(12).collect::<Vec<_>>().join("\n");
-    let published = Answer::new(include_str!("answers/user-list.json").to_owned());
+    let cluster = Cluster::with_cluster_file("hsm_type = \"hsm1.medium\"\n");
+    let users = Response::new(cluster.run(None, "user list").stdout());
+    let user = |answer: &Response| answer.text.lines().take(12).collect::<Vec<_>>().join("\n");
+    let published = Response::new(include_str!("answers/user-list.json").to_owned());
     assert_eq!(user(&users), user(&published));
-    let hsms = Answer::new(cluster.run(None, "cluster hsm-info").stdout());
+    let hsms = Response::new(cluster.run(None, "cluster hsm-info").stdout());
     assert_eq!(hsms.json["data"]["hsms"].as_array().unwrap().len(), 3);
     // The published cluster has only one HSM, so compare just the first.
     let (mut lines, end) =
         (hsms.text.lines().take(15).collect::<Vec<_>>(), ["      }", "    ]", "  }", "}"]);
     lines.extend(end);
-    let first = Answer::new(lines.join("\n") + "\n");
-    first.is_like(include_str!("answers/hsm-info.json"), &["serial-number"]);
+    let first = Response::new(lines.join("\n") + "\n");
+    first.assert_matches(include_str!("answers/hsm-info.json"), &["serial-number"]);
 }

@@ -10,7 +10,7 @@ const RSA: &str = "key generate-asymmetric-pair rsa --modulus-size-bits 2048 --p
 #[test]
 fn wrap_and_unwrap_round_trip_with_every_mechanism() {
     // FIPS mode forbids `rsa-pkcs`.
-    let cluster = Cluster::described("fips_mode = false");
+    let cluster = Cluster::with_cluster_file("fips_mode = false");
     cluster.succeed(OWNER, RSA);
     cluster.aes_key("aes", "wrap=true unwrap=true");
     let payload =
@@ -46,7 +46,7 @@ fn wrap_and_unwrap_round_trip_with_every_mechanism() {
         let mut options = options.to_owned();
         if mechanism == "aes-gcm" {
             let own = ["payload_key_reference", "wrapping_key_reference", "iv", "wrapped_key_data"];
-            wrapped.is_like(include_str!("answers/wrapped-key.json"), &own);
+            wrapped.assert_matches(include_str!("answers/wrapped-key.json"), &own);
             options += &format!(" --iv {}", wrapped.text_at("/data/iv"));
         }
         let unwrap = format!(

@@ -173,7 +173,7 @@ fn objects(output: &str) -> Vec<Value> {
     let object = |line: &str| {
         let object = serde_json::from_str(line).unwrap_or_else(|error| panic!("{line}: {error}"));
         assert_eq!(schema.check(&object), Ok(()), "{line}");
-        check_words(&object);
+        check_messages(&object);
         object
     };
     output.lines().map(object).collect()
@@ -181,7 +181,7 @@ fn objects(output: &str) -> Vec<Value> {
 
 /// Checks that each message is a single trimmed line other than the `returned` line, and that a
 /// failure with no code or result has a message.
-fn check_words(object: &Value) {
+fn check_messages(object: &Value) {
     let told = |name: &str| object[name].as_array().cloned().unwrap_or_default();
     for message in told("messages").iter().chain(&told("details")) {
         let text = message.as_str().unwrap();

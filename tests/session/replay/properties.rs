@@ -283,7 +283,7 @@ fn changes_of(lines: &[&str], is_seeded: bool) -> Vec<(usize, Option<String>)> {
             continue;
         }
         changes.push((at, None));
-        if is_machine(line)
+        if describes_hardware(line)
             || line.contains("(0 or 1):")
             || !is_seeded && is_random(lines[at - 1], line)
         {
@@ -301,7 +301,7 @@ fn changes_of(lines: &[&str], is_seeded: bool) -> Vec<(usize, Option<String>)> {
     changes
 }
 
-fn is_machine(line: &str) -> bool {
+fn describes_hardware(line: &str) -> bool {
     ["Serial Number", "Memory", "Firmware", "Build Number", "Model"]
         .iter()
         .any(|it| line.contains(it))
