@@ -46,7 +46,7 @@ pub struct ApprovalTemplate {
     pub multi_token_file: PathBuf,
     /// The header's `Number of Approvals`.
     pub claimed: usize,
-    /// The approvals that were found, up to the claimed number.
+    /// The approvals that were found, up to `Number of Approvals` and at most `MAX_APPROVALS`.
     pub approvals: Vec<ApproverEntry>,
     /// The fields with invalid values: their names, and the lengths of the values in bytes.
     pub incompatible: Vec<(&'static str, usize)>,

@@ -90,7 +90,8 @@ impl Approvals {
     }
 }
 
-/// Lists the files that `template` references. Empty if the template can't be read.
+/// Lists the files that `template` references. Empty if the template can't be read, which
+/// `approveToken` itself reports.
 pub fn files_in(template: &Path) -> Vec<PathBuf> {
     let Ok(template) = read_template(template) else { return Vec::new() };
     let approvals = template.approvals.into_iter().map(|approval| approval.file);
@@ -105,8 +106,8 @@ pub fn read_template(file: &Path) -> Result<ApprovalTemplate, ApprovalError> {
     Ok(ApprovalTemplate::parse(&text))
 }
 
-/// Reads the signed tokens from the token file or the multi-token file. If both contain a single
-/// token, the token file takes precedence.
+/// Reads the signed tokens from the token file or the multi-token file. If both are set, the token
+/// file is used unless the multi-token file holds several tokens.
 fn load_tokens(template: &ApprovalTemplate) -> Result<Vec<u8>, ApprovalError> {
     let (token_file, multi_file) = (&template.token_file, &template.multi_token_file);
     let is_set = |file: &Path| !file.as_os_str().is_empty();

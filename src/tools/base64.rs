@@ -2,7 +2,7 @@
 
 use base64ct::{Base64, Encoding};
 
-/// Decodes Base64, ignoring spaces and line ends.
+/// Decodes Base64, ignoring ASCII whitespace.
 pub fn decode(text: &str) -> Option<Vec<u8>> {
     let digits: String = text.split_ascii_whitespace().collect();
     Base64::decode_vec(&digits).ok()

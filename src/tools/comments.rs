@@ -24,8 +24,9 @@ pub fn masked(text: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> 
     words.flat_map(|(word, is_hidden)| [" ", if is_hidden { MASK } else { word }]).collect()
 }
 
-/// Whether `words[at]` is a password in any tool's syntax or in a variable assignment. A comment
-/// may quote a tool other than the running one.
+/// Whether `words[at]` looks like a password whichever tool is running: the value of `--password`,
+/// the positional password of a `cloudhsm_mgmt_util` command, or an assignment to a password or PIN
+/// variable.
 fn looks_secret(words: &[Word], at: usize) -> bool {
     let before = |count: usize| at.checked_sub(count).map_or("", |at| words[at].as_str());
     let is_secret_variable = |name: &str| name.ends_with("PASSWORD") || name.ends_with("_PIN");

@@ -88,7 +88,8 @@ fn attempt(session: &mut Session, name: &Word, password: &str) -> Result<Complet
     Ok(CompletedLogin { name: name.clone(), password: Word::new(password.to_owned()), status })
 }
 
-/// The password in the environment, if there is one.
+/// The password from `KMU_PASSWORD`, or else the first line of `KMU_PASSWORD_FILE`. `None` if
+/// neither is set.
 fn password(presentation: Presentation) -> Result<Option<Word>, String> {
     if let Some(password) = variable(environment::PASSWORD)? {
         check_password(environment::PASSWORD, &password, presentation);

@@ -16,7 +16,7 @@ pub struct LoginSyntax {
     pub before_password: &'static str,
     /// The words after the name that make the tool ask for the password.
     pub without_password: &'static str,
-    /// The command that activates a new cluster.
+    /// The command or instructions for activating a new cluster.
     pub activation: &'static str,
 }
 
@@ -34,7 +34,7 @@ impl DocumentedPasswords {
         )
     }
 
-    /// The password of the user with this name.
+    /// The documented password of this user, if there is one. Names are case-insensitive.
     pub fn of(&self, name: &str) -> Option<&str> {
         let (_, password) = self.0.iter().find(|(user, _)| user.eq_ignore_ascii_case(name))?;
         Some(password)
@@ -42,8 +42,8 @@ impl DocumentedPasswords {
 }
 
 impl LoginSyntax {
-    /// A command that logs in one of these users, preferably with a documented password. `None` if
-    /// none of them can log in.
+    /// A command that logs in one of `users`, preferably with a documented password. `None` if none
+    /// of them has a type that this tool logs in.
     pub fn example(&self, users: &[User], documented: &DocumentedPasswords) -> Option<String> {
         let Self { login_type, command, before_password, without_password, .. } = self;
         let mut eligible = users.iter().filter(|user| login_type.admits(user.user_type));

@@ -5,7 +5,7 @@ pub fn encode(bytes: &[u8]) -> String {
 }
 
 /// Decodes hex. An odd number of digits implies a leading zero. Returns `None` if `digits` is empty
-/// or contains any other character.
+/// or contains anything but hex digits.
 pub fn decode(digits: &str) -> Option<Vec<u8>> {
     if digits.is_empty() || !digits.bytes().all(|byte| byte.is_ascii_hexdigit()) {
         return None;

@@ -48,7 +48,8 @@ impl KeyTable {
         Self { layout, users, rows: Vec::new() }
     }
 
-    /// Adds a key. Without the decrypted `key`, the cells that need it are unknown.
+    /// Adds a row for a key. Without the decrypted `key`, cells that depend on it are null (`?` in
+    /// text), and the key is assumed to be a token key.
     pub fn add(&mut self, index: &KeyIndex, key: Option<&Key>) {
         let name = |id: &UserId| {
             let user = self.users.iter().find(|(user, _)| user == id);

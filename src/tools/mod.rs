@@ -29,6 +29,6 @@ pub fn find_command(name: &str) -> Option<&'static str> {
         .or_else(|| cloudhsm_cli::fault_names::find(name))
 }
 
-/// The firmware that the emulated HSMs report. It doesn't follow kmu's version, so that upgrading kmu
-/// doesn't change the output that users have recorded.
+/// The firmware ID that the emulated HSMs report. It doesn't follow kmu's version, so that
+/// upgrading kmu doesn't change the output that users have recorded.
 const FIRMWARE_ID: &str = "kmu-0.1.0";

@@ -94,12 +94,14 @@ pub fn unused_faults(lines: &[String], cluster: &Cluster) -> Vec<usize> {
     let is_unused = |index: &usize| {
         let nodes = cluster.nodes().into_iter().map(Node::new).collect();
         let mut described = Settings { nodes, ..Settings::default() };
-        // Node faults add no request faults, so errors in those lines don't matter here.
+        // The line was validated at startup. It's applied again only to see which request fault it
+        // adds, and a line that fails here adds none.
         let _ = fault_words::apply(&lines[*index], &mut described, super::find_command);
         let position = unused.iter().position(|fault| described.faults.contains(fault));
         position.map(|position| unused.remove(position)).is_some()
     };
-    // Of two identical faults, the first one triggers first.
+    // Go backward: of two identical faults, the first triggers first, so the last is the unused
+    // one.
     let mut indexes: Vec<_> = (0..lines.len()).rev().filter(is_unused).collect();
     indexes.reverse();
     indexes
@@ -127,7 +129,7 @@ pub fn sdk3_session(cluster: &Arc<Cluster>) -> Result<Session, Error> {
 }
 
 /// The configuration directory: `../etc` relative to the executable's directory, as in the vendors'
-/// packages.
+/// packages. `None` if the executable can't be located.
 pub fn configuration_directory() -> Option<PathBuf> {
     let program = std::env::current_exe().ok()?;
     Some(program.parent().and_then(Path::parent)?.join("etc"))

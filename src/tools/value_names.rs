@@ -89,8 +89,8 @@ pub fn named(value: impl ToString, name: &str) -> Choice {
     Choice::new(value, name).known_as(names)
 }
 
-/// A "did you mean" suffix for an error about `word`. Empty if `word` matches no choice, or too
-/// many.
+/// A "did you mean" suffix for an error about `word`. Empty if `word` matches no choice or more
+/// than three, or is a partial match of fewer than three bytes.
 pub fn suggestion(choices: &[Choice], word: &str) -> String {
     let described = |it: &&Choice| format!("{} for {}", it.value, it.meaning);
     let meant = match &Choice::named(choices, word)[..] {

@@ -1,4 +1,4 @@
-//! Validates positional arguments against a command's syntax, and explains invalid ones.
+//! Checks positional arguments against a command's syntax, to explain why the command failed.
 
 use std::path::Path;
 
@@ -73,7 +73,7 @@ pub fn parameters(command: &Command) -> Vec<&'static str> {
     parameters
 }
 
-/// Returns an error message for each invalid argument.
+/// Returns an error message for each invalid argument. `servers` is the number of servers.
 pub fn invalid_values(command: &Command, words: &[Word], servers: usize) -> Vec<String> {
     let name = Word::new(command.name.to_owned());
     let line: Vec<_> = std::iter::once(name).chain(words.iter().cloned()).collect();

@@ -20,14 +20,14 @@ pub const PORT: u16 = 2225;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServerEntry {
-    /// Its name in the tool's messages.
+    /// The server's name in messages.
     pub name: String,
     pub hostname: String,
     pub port: u16,
 }
 
 impl ServerEntry {
-    /// The default address of a server: 10.0.0.1 for number 0, and so on.
+    /// The default entry for a server: 10.0.0.1 for server 0, and so on.
     pub fn of_number(number: usize) -> Self {
         let address = format!("10.0.0.{}", number + 1);
         Self { name: address.clone(), hostname: address, port: PORT }
@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn deep_nesting_is_refused() {
+    fn deeply_nested_config_is_rejected() {
         let nested = |depth| parse(&("[".repeat(depth) + &"]".repeat(depth))).unwrap_err();
         assert!(nested(MAX_BRACKETS).contains("no servers are listed"));
         assert_eq!(nested(200_000), "it has more than 1000 opening brackets");

@@ -37,7 +37,7 @@ impl Context<'_> {
         self.console.print(text);
     }
 
-    /// Prints what the command does, in global mode: `Creating User … on 3 nodes`.
+    /// In global mode, prints a line such as `Creating User … on 3 nodes`.
     pub fn announce(&mut self, what: &str) {
         if self.servers.selected.is_none() {
             let count = self.servers.count();
@@ -56,7 +56,8 @@ impl Context<'_> {
         self.reject(&format!("Syntax: {}", self.usage))
     }
 
-    /// Warns that each server is changed separately, and asks whether to continue.
+    /// Warns that each server is changed separately, and asks whether to continue. A canceled
+    /// prompt or the end of input counts as no.
     pub fn confirm(&mut self) -> bool {
         let mut question = self.servers.wording.caution();
         loop {
@@ -68,7 +69,7 @@ impl Context<'_> {
         }
     }
 
-    /// Prompts for a line. Returns an empty string if there is no input.
+    /// Prompts for a line. Returns an empty string if the prompt is canceled or there is no input.
     pub fn ask(&mut self, question: &str) -> Word {
         self.console.ask(question).unwrap_or_default()
     }
@@ -118,6 +119,7 @@ impl Context<'_> {
                 let request = RequestInfo { command: name, operation, user: self.user.as_deref() };
                 let answer = send(&mut session.begin(request));
                 session.wipe_traces();
+                // The user doesn't see this server, so its result isn't reported.
                 if !is_listed {
                     break;
                 }
@@ -141,7 +143,8 @@ impl Context<'_> {
         Outcome::Ran(code)
     }
 
-    /// Prints a failure. In global mode, asks whether to retry, ignore or abort.
+    /// Prints a failure. In global mode, asks whether to retry, ignore or abort. Aborts in server
+    /// mode, or if there is no answer.
     fn fail(&mut self, number: usize, status: &Status) -> Recovery {
         let name = self.name;
         let mut text = format!("{name} failed: {}\n", self.failure(status.code));
@@ -179,7 +182,8 @@ impl Context<'_> {
         format!("server {number}({})", self.servers.list[number].entry.name)
     }
 
-    /// Writes `text` to `file`, or prints it if there is no file.
+    /// Writes `text` to `file`, or prints it if there is no file. Empty text leaves the file
+    /// untouched. Returns `outcome` unless the write fails.
     pub fn write_or_print(&mut self, outcome: Outcome, text: &str, file: Option<&Word>) -> Outcome {
         if let Some((file, recorder)) = file.zip(self.console.recorder()) {
             recorder.files.add_output(file);

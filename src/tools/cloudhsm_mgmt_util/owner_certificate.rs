@@ -18,6 +18,7 @@ pub fn missing(configuration: &Path) -> Option<PathBuf> {
     if !installed.join(config_file::NAME).exists() {
         return None;
     }
+    // `Servers::connect` warns about an unreadable configuration when it reads the server list.
     let certificate = named(&config_file::read_value(configuration).ok()?)?;
     let is_packaged = certificate == Path::new(PACKAGED);
     let mut candidates = vec![certificate];

@@ -37,7 +37,8 @@ pub fn file(words: &[Word]) -> Option<&Word> {
     words.get(flag + 1)
 }
 
-/// Writes a file with digests, waits until the user has signed them, and reads the signature.
+/// Writes a challenge digest for each server to `file`, waits until the user has signed, and reads
+/// the first signature. It doesn't verify the signature.
 pub fn sign(context: &mut Context<'_>, file: &Word) -> Result<SignedChallenge, String> {
     if context.console.recorder().is_some() {
         warn_of_replay(&"-2fa requires an external program to sign while the command runs");

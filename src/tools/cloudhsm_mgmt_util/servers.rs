@@ -15,8 +15,8 @@ pub struct Server {
     /// Its entry in the configuration file, or the default one.
     pub entry: ServerEntry,
     pub node: NodeId,
-    /// Whether the server is shown as connected. In global mode, unlisted servers still get
-    /// requests.
+    /// Whether the server appears in the output. In global mode, unlisted servers still get
+    /// requests, but their results aren't shown.
     pub is_listed: bool,
     pub session: Session,
 }
@@ -24,7 +24,8 @@ pub struct Server {
 /// Printed when a required server is unreachable.
 const GIVING_UP: &str = "Connection to one of servers failed, exiting...\n";
 
-/// Reads the server list from a configuration file. On failure, warns and falls back to all nodes.
+/// Reads the server list from a configuration file. An empty list means all nodes, and is returned
+/// without a file, or with a warning if the file is unusable.
 fn entries(file: Option<&Path>, presentation: Presentation) -> Vec<ServerEntry> {
     let read = |file: &Path| {
         config_file::read(file).unwrap_or_else(|reason| {
@@ -42,7 +43,7 @@ pub fn is_unencrypted(session: &mut Session) -> bool {
 
 /// All servers, and the one that is selected.
 pub struct Servers {
-    /// The servers. The number of a server is its index.
+    /// A server's number is its index in this list.
     pub list: Vec<Server>,
     /// The servers of the configuration file.
     pub entries: Vec<ServerEntry>,
@@ -87,7 +88,7 @@ impl Servers {
                 Some(Server { session: first, .. }) => session.join(first),
             }
             list.push(Server {
-                // Azure starts the other servers once the first one has been set up.
+                // A new Azure cluster shows only its first server until it has been set up.
                 is_listed: (all || entry.is_some()) && !(is_new && number > 0),
                 entry: entry.unwrap_or_else(|| ServerEntry::of_number(number)),
                 node,

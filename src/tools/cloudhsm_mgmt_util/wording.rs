@@ -27,13 +27,12 @@ pub enum ConnectionState {
 /// The confirmation prompt that follows the CAUTION banner.
 pub const QUESTION: &str = "Do you want to continue(y/n)?";
 
-/// The reply to an answer other than y and n.
+/// The error for an answer other than `y` or `n`.
 pub const INVALID_CHOICE: &str = "Invalid option, please type 'y' or 'n'\n\n";
 
 /// The prompt after a command fails on a server.
 pub const RETRY_PROMPT: &str = "\nRetry/Ignore/Abort?(R/I/A):";
 
-/// The errors for a missing password and for mismatched passwords.
 pub const NO_PASSWORD: &str = "No password was typed";
 pub const PASSWORDS_DIFFER: &str = "The passwords differ";
 

@@ -29,7 +29,7 @@ pub struct Context<'a> {
 }
 
 impl Context<'_> {
-    /// Begins the request of the command.
+    /// Begins the command's main request.
     pub fn begin(&mut self) -> Admitted<'_> {
         self.session.begin(self.request)
     }
@@ -57,7 +57,8 @@ impl Context<'_> {
 
     /// Writes all reported changes to disk before waiting for the user.
     fn sync(&mut self) {
-        // A failure is reported before the next prompt, where the shell tries again.
+        // The shell syncs again before it next waits for a command or exits, and reports a failure
+        // then.
         let _ = self.session.sync();
     }
 

@@ -37,7 +37,7 @@ impl Hints {
         }
     }
 
-    /// Warns about values that the command accepts but that are probably mistakes.
+    /// Returns warnings about values that the command accepts but that are probably unintended.
     pub fn warnings(&self, words: &[Word]) -> Vec<String> {
         let Some(command) = words.first().and_then(|name| commands::find(name)) else {
             return Vec::new();

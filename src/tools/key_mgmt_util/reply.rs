@@ -67,19 +67,20 @@ pub enum Reply {
     /// The result of exporting a public key, and its file.
     PublicKeyExported(Status, PathBuf),
     UnreadablePublicKey(UnreadableKey),
-    /// The file contains the handle of a key that is already on the HSM.
+    /// `importPrivateKey` was given a fake PEM file, which holds this handle instead of a key.
     AlreadyImported(Handle),
     /// A private key file that can't be opened, and the reason.
     KeyFileNotOpened(PathBuf, String),
     UnreadablePrivateKey(UnreadableKey),
-    /// The result of wrapKey, its file, and the length of the wrapped key without its header.
+    /// The result of `wrapKey`, its output file, and the length of the wrapped key without its
+    /// header.
     KeyWrapped(Status, PathBuf, usize),
     MaskedObjectExtracted(Status, PathBuf),
     HostWrapped(HostWrapped),
     FakePemWritten(FakePem),
-    /// A file, and what IsValidKeyHandlefile found in it.
+    /// A file, and what `IsValidKeyHandlefile` found in it.
     HandleFileExamined(PathBuf, ValidHandle),
-    /// The result of sign, and the file of the signature.
+    /// The result of `sign`, and its output file.
     Signed(Status, PathBuf),
     Verified(Answer<Verdict>),
     /// Repeats a key's handle after it has replicated to enough nodes.
@@ -87,7 +88,7 @@ pub enum Reply {
     /// The cluster has fewer nodes than `-min_srv`. Holds the number of nodes that have the key.
     TooFewServers(usize),
     Polled(Polled),
-    /// A key did not reach this many nodes in time, and is being deleted.
+    /// A key didn't reach this many nodes before the timeout or Ctrl-C, and is being deleted.
     RollingBack(u8),
     KeyDeleted(Status),
 
@@ -95,7 +96,7 @@ pub enum Reply {
     UnreadableFile(UnreadableFile),
     HsmInformation(Answer<HsmInformation>),
     PartitionInformation(Answer<PartitionInformation>),
-    /// The result of getCert, and the file of the certificate.
+    /// The result of `getCert`, and its output file.
     CertificateRead(Status, PathBuf),
     KeysFound(Answer<Vec<Handle>>),
     SingleKeyFound(Status),
@@ -164,7 +165,7 @@ pub enum FakePem {
     NoAttribute,
     /// The key isn't an RSA or EC private key.
     WrongKey,
-    /// The key is on a binary curve, which fake PEM doesn't support.
+    /// The key is on a binary or Edwards curve, which fake PEM doesn't support.
     BinaryCurve,
 }
 
@@ -281,7 +282,7 @@ impl Reply {
             Self::Hints(hints) => hints.iter().map(Hint::from).collect(),
             Self::UnreadablePublicKey(key) | Self::UnreadablePrivateKey(key) => vec![key.hint()],
             Self::Advice(hint) => vec![hint.clone()],
-            // The v3 dialect uses a different code for an unknown name.
+            // Later firmware uses a different code for an unknown name.
             Self::LoginReturned(_, status) if status.code == ReturnCode::UNKNOWN_USER => {
                 advice(ReturnCode::UNKNOWN_USER_NAME).into_iter().collect()
             }

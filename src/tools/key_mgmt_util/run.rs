@@ -105,8 +105,8 @@ pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Resul
     Ok(start.end(ended, &opened.cluster))
 }
 
-/// Logs in before the first command if `--login` or the environment requests it. Returns the login
-/// only for `--login`.
+/// Logs in before the first command: for `--login`, or as `KMU_USER` for a `singlecmd` without its
+/// own `loginHSM`. Returns the login only for `--login`.
 fn log_in(
     start: &Start,
     input: &InputMode,

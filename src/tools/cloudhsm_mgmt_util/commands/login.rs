@@ -22,8 +22,8 @@ pub static LOG_OUT: Command = Command {
     ..Command::new("logoutHSM", "", 0..=0, |context, _| context.each(|request| request.log_out()))
 };
 
-/// A no-op unless a certificate was missing, because the connection is already encrypted. Older
-/// scripts still call it.
+/// Checks again for a missing owner certificate. Otherwise it only prints the status, because the
+/// connection is already encrypted. Older scripts still call it.
 pub static ENABLE_E2E: Command = Command {
     needs_no_certificate: true,
     ..Command::new("enable_e2e", "", 0..=0, |context, _| {

@@ -61,7 +61,8 @@ pub static COMMANDS: &[&Command] = &[
     &users::UNLOCK,
 ];
 
-/// Commands of the real tools that kmu doesn't implement. Only their names are known.
+/// Commands of the real tools that kmu doesn't implement; only their names are known. `help` is
+/// here too, because it isn't in `COMMANDS` but must match by prefix.
 const UNSUPPORTED: [&str; 42] = [
     "backupPartition",
     "clone",
@@ -156,7 +157,7 @@ pub fn names(wording: Wording, in_server_mode: bool) -> Vec<&'static str> {
         CommandMode::Server => in_server_mode,
     };
     let mut names: Vec<_> = COMMANDS.iter().filter(usable).map(|command| command.name).collect();
-    // AWS documents only what it supports.
+    // Only Azure's help lists the unsupported commands.
     names.extend(UNSUPPORTED.iter().filter(|name| wording == Wording::Azure || **name == "help"));
     names.sort_unstable_by_key(|name| name.to_lowercase());
     names

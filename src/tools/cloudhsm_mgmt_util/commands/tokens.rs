@@ -37,6 +37,8 @@ pub static GET: Command = Command {
         let Err(error) = new.write(&records).and_then(|()| new.commit()) else { return outcome };
         let first = context.servers.selected.unwrap_or(0);
         let mut request = context.servers.list[first].session.begin_without_fault();
+        // The tokens can't be approved without their file. Deleting them is best effort: the write
+        // error is the one to report.
         request.delete_tokens(DeleteTokens::These(&records));
         not_written(context, file, &error)
     })

@@ -30,9 +30,8 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     Ok(ReturnCode::SUCCESS)
 }
 
-/// Parses a 32-bit number in C's notation.
+/// Parses a 32-bit number in C's notation, or else as hex without a prefix.
 fn read_code(word: &str) -> Result<ReturnCode, Rejection> {
-    // A number that contains letters can only be hex, so `0x` is optional.
     let without_prefix = || u32::from_str_radix(word, 16).ok().filter(|_| !word.starts_with('+'));
     let number = read::c_number(word).and_then(|number| u32::try_from(number).ok());
     let number = number.or_else(without_prefix);

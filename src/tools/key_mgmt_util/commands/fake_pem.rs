@@ -110,7 +110,7 @@ fn fake(context: &mut Context<'_>, key: Handle) -> Result<String, (ReturnCode, F
             return Err((ReturnCode::INVALID_INPUT, FakePem::NoAttribute));
         };
         match curve::by_nid(nid) {
-            // The real client fails too, because it assumes a curve over a prime field.
+            // The real client also fails for binary curves, because it assumes a prime field.
             Some(curve) if curve.is_binary() || curve.is_edwards() => {
                 return Err((ReturnCode::INVALID_INPUT, FakePem::BinaryCurve));
             }
@@ -153,7 +153,7 @@ fn verdict(context: &mut Context<'_>, file: &Path) -> (ReturnCode, ValidHandle) 
             let handle = handle as u32;
             let request = context.begin();
             // If a private key has exactly this handle, filter by its modulus to avoid listing
-            // every key.
+            // every key. If this lookup fails, the search just runs unfiltered.
             let exact = request.describe_key(Handle(handle.into())).value;
             let answer = request.find_key(&FindKey {
                 class: Some(Class::Private.number().into()),

@@ -1,5 +1,5 @@
-//! The final steps of every command that creates a key or key pair: print the reply, wait until
-//! enough nodes have the keys, and roll back if they don't.
+//! The final steps of the commands that create keys and accept `-min_srv`: print the reply, wait
+//! until enough nodes have the keys, and roll back if they don't.
 
 use super::new_key_flags::{ATTEST, MINIMUM_SERVERS, TIMEOUT};
 use super::prelude::*;
@@ -90,8 +90,8 @@ fn timeout(context: &Context<'_>, arguments: &Arguments) -> Option<u64> {
 }
 
 /// Waits until `-min_srv` nodes have the new keys, then shows `again`. `status` comes from the
-/// request that created them. If too few nodes have them on timeout or Ctrl-C, deletes the keys and
-/// fails. Returns the command's return code.
+/// request that created them; unless it's `INCOMPLETE`, there is no wait. If too few nodes have the
+/// first key on timeout or Ctrl-C, deletes the keys and fails. Returns the command's return code.
 fn wait(
     context: &mut Context<'_>,
     arguments: &Arguments,

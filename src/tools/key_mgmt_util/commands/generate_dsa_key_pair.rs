@@ -60,7 +60,8 @@ pub static COMMAND: Command = Command {
     ..Command::new(run)
 };
 
-/// Unlike `genRSAKeyPair`, this command checks the modulus before `-min_srv` and `-timeout`.
+/// Unlike in `genRSAKeyPair`, the modulus is checked before the flag combinations, such as
+/// `-timeout` without `-min_srv`.
 fn modulus_is_allowed(arguments: &Arguments) -> Option<Message> {
     let bits = arguments.get(&MODULUS);
     let is_allowed = |fips_mode| bits.is_some_and(|bits| dsa_modulus_allowed(fips_mode, bits));

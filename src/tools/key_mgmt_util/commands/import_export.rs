@@ -50,8 +50,8 @@ pub static MECHANISM: Flag<String> = Flag::optional(
 .takes("text")
 .default("4");
 
-/// Reads the AES key from the `-wk` file, if one was given. Shows a message if the file holds no
-/// AES key.
+/// Returns the AES key from the `-wk` file, if one was given. Shows an error and fails if the file
+/// is unreadable or isn't the size of an AES key.
 pub fn host_key(
     context: &mut Context<'_>,
     arguments: &Arguments,

@@ -191,7 +191,8 @@ fn parse_and_run(
     Ok(code)
 }
 
-/// Shows a command's usage errors or help instead of running it.
+/// Shows a command's usage errors or help instead of running it. If the command queries the
+/// partition first and the cluster is unreachable, that failure replaces the help.
 fn reject(command: &Command, mut usage: Usage, context: &mut Context<'_>) -> Outcome {
     if command.partition_query != PartitionQuery::Never
         && let Some(status) = context.session.unreachable()
@@ -208,8 +209,8 @@ fn reject(command: &Command, mut usage: Usage, context: &mut Context<'_>) -> Out
     outcome
 }
 
-/// Returns hints about the keys and users in a failed command that don't exist, unless `code`
-/// already makes that clear.
+/// Returns hints about a failed command's nonexistent keys and users, and about an `-m_value` that
+/// is too large, unless `code` already makes the cause clear.
 fn unknown_values(session: &mut Session, arguments: &Arguments, code: ReturnCode) -> Vec<String> {
     let mut unknown = Vec::new();
     let is_clear = code == ReturnCode::INVALID_HANDLE && arguments.all::<Handle>().count() == 1;
@@ -293,7 +294,7 @@ fn inspection_hint(name: &str) -> Option<String> {
     Some(format!("unknown command {name:?}; {advice}"))
 }
 
-/// Advice for a word that is a command in another tool.
+/// Advice for a commonly guessed command name that this tool doesn't have.
 pub fn advice_for(name: &str) -> Option<&'static str> {
     let is_name = |word: &&str| word.eq_ignore_ascii_case(name);
     COMMON_GUESSES.iter().find(|(words, _)| words.iter().any(is_name)).map(|guess| guess.1)

@@ -8,7 +8,7 @@ use kmu_hsm::crypto::signature::Mechanism;
 use kmu_hsm::key::Class;
 use kmu_hsm::{Answer, Status};
 
-/// If the message can't be read, the help is shown without an error message.
+/// An unreadable file is reported and followed by the help, without the "is missing" error.
 static SIGNED_MESSAGE: Flag<FileContent> = Flag::required(
     "-f",
     "<msg file>",

@@ -111,7 +111,7 @@ fn user_name(word: &str) -> Result<String, Rejection> {
     if word.len() > MAX_NAME_LENGTH { Err(Rejection::ShowHelp) } else { Ok(word.to_owned()) }
 }
 
-/// Accepts only the number 4. Any other shows the help.
+/// Accepts only the number 4. Any other number shows the help.
 fn only_flag(word: &str) -> Result<(), Rejection> {
     if read::integer(word)? == ONLY_FLAG { Ok(()) } else { Err(Rejection::ShowHelp) }
 }
@@ -146,7 +146,8 @@ fn get(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     if let Some(issued) = &answer.value
         && let Err(error) = new.write(&issued.record).and_then(|()| new.commit())
     {
-        // The token can't be approved without its file, so delete it.
+        // The token can't be approved without its file. Deleting it is best effort: the write error
+        // is the one to report.
         hsm.delete_tokens(DeleteTokens::These(&issued.record));
         return Ok(file_not_opened(context, file, &error));
     }

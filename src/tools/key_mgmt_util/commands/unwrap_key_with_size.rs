@@ -97,7 +97,8 @@ pub static COMMAND: Command = Command {
         &LABEL, &FILE, &KEY, &KEY_TYPE, &SIZE, &MODULUS_BITS, &MECHANISM, &TEMPLATE, &SESSION, &IV,
         &EXTRACTABLE,
     ],
-    // The other flags depend on the mechanism, and are reported as missing before the label.
+    // The handler checks for `-l`, so that a missing `-s`, which only some mechanisms need, is
+    // reported first.
     required: &[&KEY, &FILE, &KEY_TYPE],
     syntax: &[
         "Syntax: unWrapKeyWithSize -h -f <key file name> -w <wrapper key handle>",

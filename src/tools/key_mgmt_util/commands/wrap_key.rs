@@ -59,7 +59,7 @@ static MECHANISM: Flag<Mechanism> =
         })
         .default("none as `aws-3`, otherwise 4");
 
-/// Reads the number of a mechanism; any other shows the help.
+/// Parses a mechanism number. Anything else shows the help.
 pub fn read_mechanism(word: &str) -> Result<Mechanism, Rejection> {
     let number = read::integer(word).map_err(|_| Rejection::ShowHelp)?;
     Mechanism::from_number(number).ok_or(Rejection::ShowHelp)
@@ -181,7 +181,8 @@ pub fn check_mechanism(context: &Context<'_>, is_given: bool) -> Result<(), Usag
     Err(Usage::error("Wrapping mechanism (-m) is missing."))
 }
 
-/// Warns about flags that have no effect with `mechanism`. The real client ignores them silently.
+/// Returns a warning if `-aad` or `-iv_file` was given but has no effect with `mechanism`. The real
+/// client ignores them silently.
 pub fn ignored_flags(arguments: &Arguments, mechanism: Mechanism) -> Option<String> {
     let data = ADDITIONAL_DATA.declaration.name;
     let iv = IV_OUTPUT.declaration.name;
@@ -232,8 +233,9 @@ fn wrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, 
     context.end(&Reply::KeyWrapped(status, file, length))
 }
 
-/// Writes the wrapped key and, if it has a separate file, the IV. Writes both or neither, because
-/// each is useless without the other. The error includes the path that failed.
+/// Writes the wrapped key and, if it has a separate file, the IV. Neither file is committed until
+/// both are written, because each is useless without the other. The error includes the path that
+/// failed.
 fn write_wrapped<'path>(
     file: &'path Path,
     wrapped: &[u8],

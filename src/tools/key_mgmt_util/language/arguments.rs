@@ -12,7 +12,7 @@ pub struct Arguments {
     values: Vec<(&'static str, Box<dyn Any>)>,
     /// Files that couldn't be read, each with its flag.
     pub(super) unreadable: Vec<(&'static str, UnreadableFile)>,
-    /// Cluster settings that the cross-flag checks depend on.
+    /// The cluster's FIPS mode and vendor, for the checks and handlers that depend on them.
     pub(super) fips_mode: bool,
     pub(super) vendor: Vendor,
     /// True if the help will be shown regardless, in which case some checks add no message.
@@ -74,7 +74,8 @@ impl Arguments {
         self.unreadable.iter().any(|(name, _)| *name == flag.declaration.name)
     }
 
-    /// Hints about values outside the documented range, which the client passes on to the HSM.
+    /// Hints to show if the command fails: values outside the documented range, which the client
+    /// passes on to the HSM, and why a `@LABEL` couldn't be looked up.
     pub fn hints(&self) -> &[String] {
         &self.hints
     }

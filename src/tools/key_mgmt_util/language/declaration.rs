@@ -50,7 +50,7 @@ pub enum Ending {
     AttributesNote,
 }
 
-/// Validates a combination of arguments. Returns the error message, if any.
+/// Validates the parsed arguments. Returns the error message, if any.
 pub type Check = fn(&Arguments) -> Option<Message>;
 
 /// Whether a command queries the partition's FIPS state even when its arguments are invalid.
@@ -71,12 +71,12 @@ pub struct Command {
     /// The request type, for fault matching.
     pub operation: Operation,
     pub partition_query: PartitionQuery,
-    /// Its description in the help table, line by line.
+    /// The description in the table of commands, line by line.
     pub summary: &'static [&'static str],
-    /// The description in its own help, line by line.
+    /// The description in the command's `-h` help, line by line.
     pub purpose: &'static [&'static str],
     pub words: Words,
-    /// Its flags, in the order in which the help explains them.
+    /// The flags, in the order in which the help lists them.
     pub flags: &'static [&'static dyn AnyFlag],
     /// The required flags, in the order in which missing ones are reported.
     pub required: &'static [&'static dyn AnyFlag],
@@ -87,11 +87,10 @@ pub struct Command {
     pub gap: usize,
     /// The zero-based column where flag descriptions start in the help.
     pub column: usize,
-    /// The text after the last flag in its help.
     pub ending: Ending,
     /// Text appended to the first sentence of the short help, stating when the command can run.
     pub condition: &'static str,
-    /// Validations that involve more than one flag.
+    /// Validations that run after parsing, even if the line already has errors.
     pub checks: &'static [Check],
     pub example: Example,
     pub run: Handler,
@@ -148,7 +147,7 @@ impl Command {
         found
     }
 
-    /// Whether one of its flags takes a secret.
+    /// Whether any flag takes a password.
     pub fn takes_secret(&self) -> bool {
         self.flags.iter().any(|flag| flag.declaration().secret)
     }

@@ -11,7 +11,7 @@ pub struct Example {
 }
 
 impl Example {
-    /// An example that runs on any new cluster.
+    /// An example that runs on a new cluster with the default settings.
     pub const fn new(lines: &'static [&'static str]) -> Self {
         Self { cluster: "", needs: "", lines }
     }

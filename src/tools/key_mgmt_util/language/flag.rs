@@ -70,8 +70,8 @@ pub enum Rejection {
     ShowHelp,
     /// This message is shown, then the command's help.
     Message(Message),
-    /// The message about an unknown curve and the list of curves are shown. The words after the
-    /// flag are ignored.
+    /// The unknown curve error and the list of curves are shown instead of the help. Errors in
+    /// later words are reported only on standard error.
     UnknownCurve,
 }
 
@@ -120,13 +120,13 @@ pub struct Declaration {
     pub description: &'static [&'static str],
     /// Whether the help omits the flag.
     hidden: bool,
-    /// The only valid values, each with its name.
+    /// The values that the help and completion list, each with its name.
     pub choices: Choices,
     /// Formats one choice for the help text, including its leading separator.
     choice_text: fn(&str, &str) -> String,
     /// The documented values. The client passes some others through for the HSM to reject.
     pub valid: Valid,
-    /// The template that describes the valid values.
+    /// The template for `Valid::describe`.
     takes: &'static str,
     /// Describes the default value. Empty if the flag is required or takes no value.
     pub default: &'static str,
@@ -303,8 +303,8 @@ impl<T: FlagValue> Flag<T> {
         Self { read, ..self }
     }
 
-    /// Restricts the flag to `choices`. `text` formats each choice for the help text, including its
-    /// leading separator.
+    /// Declares `choices` as the valid values, which the parser doesn't enforce. `text` formats
+    /// each choice for the help text, including its leading separator.
     pub const fn choices(mut self, choices: Choices, text: fn(&str, &str) -> String) -> Self {
         self.declaration.choices = choices;
         self.declaration.choice_text = text;

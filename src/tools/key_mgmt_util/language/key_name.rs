@@ -13,8 +13,8 @@ pub const ALL_CLASSES: [Class; 3] = [Class::Public, Class::Private, Class::Secre
 /// The maximum number of keys listed in an error message.
 const MAX_CANDIDATES: usize = 10;
 
-/// Looks up the user's keys by label. Fails whenever a request would, for example if no user is
-/// logged in.
+/// Looks up the user's keys by label. Fails with the status that a request would get if, for
+/// example, no crypto user is logged in.
 pub type KeyLookup<'a> = &'a dyn Fn(&str) -> Result<Vec<(Handle, Class)>, Status>;
 
 /// `@LABEL` or `CLASS@LABEL`.
@@ -34,8 +34,8 @@ impl<'a> KeyName<'a> {
         is_name.then_some(Self { class: named, label })
     }
 
-    /// Selects the single key in `labeled` that matches this name's class, or else one of the
-    /// flag's `classes`. The error suggests what to write instead.
+    /// Selects the only key in `labeled` that has this name's class or, if the name has no class,
+    /// one of the flag's `classes`. The error suggests what to write instead.
     pub fn select(self, classes: &[Class], labeled: &[(Handle, Class)]) -> Result<Handle, String> {
         let classes = self.class.as_ref().map_or(classes, std::slice::from_ref);
         let mut matches = labeled.to_vec();

@@ -203,7 +203,8 @@ impl Parser<'_> {
         let explained = |reason| format!("{} {}: {reason}", flag.name, quoted(word));
         Some(match keys(name.label) {
             Ok(labeled) => name.select(flag.classes, &labeled).map_err(explained),
-            // The request will fail for the same reason, and print what it prints for any handle.
+            // Run the command with a dummy handle. Its request fails for the same reason, so the
+            // output is the same as for a numeric handle.
             Err(status) => {
                 self.arguments.hints.extend(status.detail.map(explained));
                 Ok(NO_KEY)

@@ -150,7 +150,7 @@ fn read_file_or(word: &str, effect: IfUnreadable) -> Result<FileContent, Rejecti
     read_file(Path::new(word)).map_err(|file| Rejection::UnreadableFile(file, effect))
 }
 
-/// Reads a whole file of up to 64 MiB.
+/// Reads a whole file of up to 64 MiB. An empty file is an error.
 pub fn read_file(path: &Path) -> Result<FileContent, UnreadableFile> {
     let unreadable =
         |empty, reason: String| UnreadableFile { path: path.to_owned(), empty, reason };
@@ -173,6 +173,7 @@ pub fn key_text(path: &Path) -> Result<Zeroizing<Vec<u8>>, String> {
     };
     let file = own::open(path).map_err(reason)?;
     let mut text = Zeroizing::new(Vec::with_capacity(pem::MAX_LENGTH + 1));
+    // Callers report empty text as a file without a key.
     if Utf8::new(file).take(pem::MAX_LENGTH as u64 + 1).read_to_end(&mut text).is_err() {
         text.clear();
     }

@@ -1,4 +1,5 @@
-//! A flag's valid values, from which both the validation and the help text are derived.
+//! A flag's documented values, used in the help and in hints. The flag's parser, not this type,
+//! decides what is accepted.
 
 use std::ops::RangeInclusive;
 
@@ -6,11 +7,11 @@ use kmu_hsm::attribute::{ALL_ATTRIBUTES, Attribute};
 
 #[derive(Clone, Copy, Debug)]
 pub enum Valid {
-    /// Whatever the flag's reader accepts.
+    /// Whatever the flag's parser accepts.
     Any,
     Numbers(&'static [RangeInclusive<u64>]),
     Words(&'static [&'static str]),
-    /// The first word of each pair.
+    /// Pairs of a valid value and its name.
     Choices(&'static [(&'static str, &'static str)]),
     /// Text whose length in bytes is in this range.
     Length(&'static RangeInclusive<usize>),

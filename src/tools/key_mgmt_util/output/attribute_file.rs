@@ -18,7 +18,7 @@ pub struct AttributeFormat {
     pub bytes_begin: &'static str,
 }
 
-/// Attributes that only newer clients support.
+/// Attributes that the classic dialect doesn't have.
 const LATER: [Attribute; 6] = [
     Attribute::Trusted,
     Attribute::WrapWithTrusted,
@@ -115,7 +115,7 @@ pub fn render(form: &AttributeFormat, dump: &AttributeDump) -> String {
     }
 }
 
-/// The size and count that the client prints for a 512 dump.
+/// The size in bytes and the attribute count that the client prints for a full dump (`-a 512`).
 pub fn size_and_count(
     form: &AttributeFormat,
     all: &[(Attribute, AttributeValue)],
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn one_attribute_is_shown_in_32_bits_and_has_no_empty_line() {
+    fn single_attribute_pads_numbers_to_32_bits_and_has_no_blank_line() {
         let file = |attribute, value| render(V3, &AttributeDump::One(attribute, value));
         assert_eq!(file(Attribute::KeyType, Byte(0x15)), "OBJ_ATTR_KEY_TYPE\n0x00000015\n");
         assert_eq!(file(Attribute::Label, Text("x y".into())), "OBJ_ATTR_LABEL\nx y\n");

@@ -19,7 +19,8 @@ fn fips(state: FipsState) -> String {
     format!("{} [{words}]", state.number())
 }
 
-/// The listing of getHSMInfo. Values that an emulated HSM doesn't have are zero.
+/// Renders the `getHSMInfo` listing. Hardware details that an emulator doesn't have are
+/// placeholders.
 pub fn hsm(i: &str, information: &HsmInformation) -> String {
     let row = |name: &str, value: &str| format!("{i}{name:<21}:{value}\n");
     let number = |name: &str, value: u64| row(name, &value.to_string());
@@ -59,7 +60,7 @@ pub fn partition_heading(i: &str) -> String {
     format!("\n{i}Getting Partition Info")
 }
 
-/// The listing of getPartitionInfo. Values that an emulated partition doesn't have are zero.
+/// Renders the `getPartitionInfo` listing. Properties that kmu doesn't emulate are placeholders.
 pub fn partition(i: &str, information: &PartitionInformation) -> String {
     let number = |name: &str, value: u64| format!("{i}{name:<28}:{value:>5} \n");
     let numbers = [

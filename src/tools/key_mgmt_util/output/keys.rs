@@ -153,7 +153,8 @@ pub fn key_created(s: Style, created: &KeyCreated) -> String {
     }
 }
 
-/// Renders the handle line on success. Otherwise it's printed after waiting for replication.
+/// Renders the handle line only if the request fully succeeded. A key that is still replicating
+/// gets its line after the wait.
 fn handle_when_complete(s: Style, created: &KeyCreated) -> String {
     if created.answer.status.code.is_success() { handle_line(s, created) } else { String::new() }
 }
@@ -162,7 +163,7 @@ fn handle_line(s: Style, created: &KeyCreated) -> String {
     created.answer.value.map_or_else(String::new, |key| s.new_handle(created.origin, key))
 }
 
-/// The handle, the attestation and the cluster block.
+/// Renders the handle line, the attestation result and the cluster status.
 fn handle_and_rest(s: Style, created: &KeyCreated) -> String {
     let attestation = created.attested.map(|it| attested(s.indent, it)).unwrap_or_default();
     handle_line(s, created) + &attestation + &s.cluster(&created.answer.status)

@@ -21,7 +21,7 @@ const GROUPS: [(Group, &[&str]); 10] = [
     (Group::Helper, &["Helper Commands"]),
 ];
 
-/// The table that `help` and every unknown command print.
+/// The full table of commands, printed for `help` and for an unknown command.
 pub fn help_table(s: Style) -> String {
     let i = s.indent;
     let mut text = format!(
@@ -74,7 +74,7 @@ fn row(name: &str, summary: &[&str]) -> String {
     format!("\n   {name:<23}{}", summary.join(&format!("\n{}", " ".repeat(26))))
 }
 
-/// The curves with their numbers, as genECCKeyPair prints them.
+/// The curves with their IDs, as `genECCKeyPair` prints them.
 pub fn curves(vendor: Vendor) -> String {
     let row =
         |curve: &kmu_hsm::crypto::curve::Curve| format!("\n      {:<25}- {}", curve.name, curve.id);

@@ -50,7 +50,7 @@ impl Indent {
     }
 }
 
-/// The first line of Azure's client.
+/// The first line that Azure's client prints.
 const AZURE_VERSION: &str = "Version info, Client Version: 2.09.07.02, \
     SDK API Version: 2.09.07.02, SDK Package Version: 2.0.1.2\n";
 
@@ -62,7 +62,8 @@ pub struct OutputFormat {
     firmware: Firmware,
     vendor: Vendor,
     indent: Indent,
-    /// True to use a one-screen command list, printed only on request.
+    /// True to shorten the help: the command list fits on one screen and is printed only on
+    /// request, and usage errors point to `-h` instead of printing it.
     is_brief: bool,
     /// True for Alibaba's client, which doesn't have the "verifition" typo.
     is_alibaba: bool,
@@ -77,7 +78,7 @@ impl Default for OutputFormat {
 }
 
 impl OutputFormat {
-    /// The prompt, which is the same everywhere.
+    /// The prompt, which is the same in every dialect.
     pub const PROMPT: &'static str = "\nCommand:  ";
 
     /// Selects the output format of the cluster's client. `indent` overrides that client's default.

@@ -30,40 +30,40 @@ pub struct Templates {
     pub cluster: &'static str,
     /// One node's status line. Takes the node ID, the code in hex, and the code's message.
     pub node: &'static str,
-    /// Whether the highest node comes first, except after loginHSM and logoutHSM.
+    /// Whether the highest node comes first, except for `loginHSM` and `logoutHSM`.
     pub highest_node_first: bool,
     /// The names of the calls in result lines.
     pub calls: Calls,
-    /// unWrapKey: the new handle.
+    /// The success line of `unWrapKey`. Takes the new handle.
     pub unwrapped: &'static str,
-    /// imSymKey: the new handle.
+    /// The success line of `imSymKey`. Takes the new handle.
     pub secret_imported: &'static str,
-    /// importPrivateKey: the new handle.
+    /// The success line of `importPrivateKey`. Takes the new handle.
     pub private_imported: &'static str,
-    /// exSymKey: the file.
+    /// The success line of `exSymKey`. Takes the file name.
     pub secret_exported: &'static str,
-    /// wrapKey: the file, and the length of the wrapped key.
+    /// The success line of `wrapKey`. Takes the file name and the length of the wrapped key.
     pub wrapped: &'static str,
-    /// Whether the result line of wrapKey comes before that text.
+    /// Whether the result line of `wrapKey` comes before `wrapped`.
     pub wrap_result_first: bool,
     /// Renders the result of `sign`.
     pub signed: fn(Style, &Status, &Path) -> String,
     /// Renders the result of `verify`.
     pub verified: fn(Style, &Answer<Verdict>) -> String,
     pub users: fn(&str, &[User]) -> String,
-    /// findKey: the number of keys.
+    /// The first line of `findKey`. Takes the number of keys found.
     pub keys_counted: &'static str,
-    /// findKey: the last index, before the handles.
+    /// The heading above the handles that `findKey` lists. Takes the index of the last handle.
     pub handles: &'static str,
     pub handles_indented: bool,
     pub handles_on_a_line: usize,
-    /// getKeyInfo: the owner.
+    /// The owner line of `getKeyInfo`. Takes the user ID.
     pub owner: &'static str,
-    /// getKeyInfo: the number of users who share the key.
+    /// The heading above the users who share a key, in `getKeyInfo`. Takes their number.
     pub shared: &'static str,
-    /// getAttribute: size and number of all attributes.
+    /// The summary of `getAttribute -a 512`. Takes the total size and the number of attributes.
     pub attributes_counted: &'static str,
-    /// getAttribute: the file.
+    /// The success line of `getAttribute`. Takes the file name.
     pub attributes_written: &'static str,
     pub attribute_file: AttributeFormat,
 }
@@ -71,25 +71,23 @@ pub struct Templates {
 /// The labels of a dialect's result lines: an API call's name, usually followed by "returned".
 #[derive(Debug)]
 pub struct Calls {
-    /// imSymKey: wrapping, template, unwrapping.
+    /// The steps of `imSymKey`: wrap, create the template, unwrap.
     pub import_secret: [&'static str; 3],
-    /// importPrivateKey: wrapping, template, unwrapping.
+    /// The steps of `importPrivateKey`: wrap, create the template, unwrap.
     pub import_private: [&'static str; 3],
-    /// exSymKey and exportPrivateKey: wrapping, unwrapping.
+    /// The steps of `exSymKey` and `exportPrivateKey`: wrap, unwrap.
     pub export: [&'static str; 2],
-    /// wrapKey.
     pub wrap: &'static str,
     pub unwrap: &'static str,
-    /// findSingleKey.
     pub find_single_key: &'static str,
-    /// deleteKey with an unknown handle.
+    /// The call that fails when `deleteKey` is given an unknown handle.
     pub delete_unknown_key: &'static str,
 }
 
 /// Everything that affects rendering: the dialect's templates, the indent and the vendor.
 #[derive(Clone, Copy)]
 pub struct Style {
-    /// The indent of a line, which also replaces TABs elsewhere.
+    /// The text for one level of indentation. It also replaces tabs in the help.
     pub indent: &'static str,
     pub templates: &'static Templates,
     pub vendor: Vendor,

@@ -14,9 +14,10 @@ pub enum Item {
     Tokens,
     /// The time left before a token expires.
     Times,
-    /// Bytes: the output of aesWrapUnwrap and the bodies of PEM files; and the lengths of encoded keys.
+    /// Binary data, such as the output of `aesWrapUnwrap` and the bodies of PEM files, and the
+    /// lengths of encoded keys.
     Data,
-    /// Properties of a machine: serial number, memory, firmware.
+    /// Properties of the HSM, such as its serial number, memory and firmware.
     Machine,
     /// The client's application ID and session handle.
     Sessions,
@@ -67,7 +68,7 @@ pub const KEY_LENGTH: &str = "BER encoded key length is ";
 /// Identifies the result line of a successful call.
 pub const SUCCEEDED: &str = "returned: 0x00 ";
 
-/// The line before the bytes that aesWrapUnwrap and aesUnwrapPkcs8Buffer print.
+/// The line before the bytes that `aesWrapUnwrap` and `aesUnwrapPkcs8Buffer` print.
 pub const RESULT_DATA: &str = "result data:";
 
 /// Replaces the bytes after `RESULT_DATA` in a recording.

@@ -36,7 +36,7 @@ pub struct JsonRecord {
     details: Vec<String>,
 }
 
-/// A part of a command that has a result line of its own.
+/// One step of an import or export, which has its own result line in text output.
 #[derive(Serialize)]
 struct JsonStep {
     step: &'static str,
@@ -88,7 +88,8 @@ struct Object<'a> {
 
 impl JsonRecord {
     /// Serializes the command's object as a newline-terminated line. `name` is `None` if the input
-    /// line couldn't be parsed. Unknown names are omitted because they could be passwords.
+    /// line is empty or couldn't be split into words. Unknown names are omitted because they could
+    /// be passwords.
     pub fn finish(self, name: Option<&Word>, outcome: Outcome) -> String {
         let name = name.map(|word| word.as_str());
         let command = name.and_then(|name| {
