@@ -120,7 +120,7 @@ mod tests {
     use crate::tools::cloudhsm_mgmt_util::commands::{COMMANDS, Lookup, find};
 
     /// Parameters that accept any text or aren't validated by `RULES`.
-    const FREE: [&str; 9] = [
+    const EXEMPT_PARAMETERS: [&str; 9] = [
         "user-name", "CO name", "file", "filename", "output file", "value", "server", "server ID",
         "approval file",
     ];
@@ -130,7 +130,11 @@ mod tests {
         for command in COMMANDS {
             for parameter in parameters(command) {
                 let is_known = RULES.iter().any(|(known, ..)| *known == parameter);
-                assert!(is_known || FREE.contains(&parameter), "{}: {parameter}", command.name);
+                assert!(
+                    is_known || EXEMPT_PARAMETERS.contains(&parameter),
+                    "{}: {parameter}",
+                    command.name
+                );
             }
         }
     }

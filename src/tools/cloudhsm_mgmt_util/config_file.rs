@@ -28,7 +28,7 @@ pub struct ServerEntry {
 
 impl ServerEntry {
     /// The default entry for a server: 10.0.0.1 for server 0, and so on.
-    pub fn of_number(number: usize) -> Self {
+    pub fn default_for(number: usize) -> Self {
         let address = format!("10.0.0.{}", number + 1);
         Self { name: address.clone(), hostname: address, port: PORT }
     }

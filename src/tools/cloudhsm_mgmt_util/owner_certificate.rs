@@ -9,7 +9,7 @@ use super::config_file;
 use crate::tools::start::configuration_directory;
 
 /// The path of the certificate in AWS's package.
-const PACKAGED: &str = "/opt/cloudhsm/etc/customerCA.crt";
+const PACKAGED_CERTIFICATE: &str = "/opt/cloudhsm/etc/customerCA.crt";
 
 /// Returns the path of the configured owner certificate if that file is missing. No certificate is
 /// required unless kmu has been installed with a configuration file.
@@ -19,8 +19,8 @@ pub fn missing(configuration: &Path) -> Option<PathBuf> {
         return None;
     }
     // `Servers::connect` warns about an unreadable configuration when it reads the server list.
-    let certificate = named(&config_file::read_value(configuration).ok()?)?;
-    let is_packaged = certificate == Path::new(PACKAGED);
+    let certificate = configured_path(&config_file::read_value(configuration).ok()?)?;
+    let is_packaged = certificate == Path::new(PACKAGED_CERTIFICATE);
     let mut candidates = vec![certificate];
     if is_packaged {
         // `kmu install --root DIR` puts the certificate under `DIR` instead.
@@ -32,7 +32,7 @@ pub fn missing(configuration: &Path) -> Option<PathBuf> {
     candidates.pop().filter(|_| is_missing)
 }
 
-fn named(configuration: &Value) -> Option<PathBuf> {
+fn configured_path(configuration: &Value) -> Option<PathBuf> {
     let server = configuration.get("servers")?.get(0)?;
     let path = server.pointer("/e2e_encryption/owner_cert_path").or(server.get("owner_cert_path"));
     path?.as_str().filter(|path| !path.is_empty()).map(PathBuf::from)

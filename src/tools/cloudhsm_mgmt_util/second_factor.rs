@@ -17,7 +17,7 @@ use kmu_hsm::QuorumKey;
 use kmu_hsm::crypto::pem;
 
 /// The prompt for the signed file. The real tool has the same missing spaces.
-const EXPLANATION: &str = "Generate Base64-encoded signatures for SHA256 digests in the \
+const SIGNED_FILE_PROMPT: &str = "Generate Base64-encoded signatures for SHA256 digests in the \
     authentication datafile. To generate the signatures, use the RSA private key, which is the \
     second factor ofauthentication for this user. Paste the signatures and the corresponding \
     public keyinto the authentication data file and provide the file path below.\n\
@@ -52,7 +52,7 @@ pub fn sign(context: &mut Context<'_>, file: &Word) -> Result<SignedChallenge, S
     write_file(Path::new(file.as_str()), format!("{content:#}\n").as_bytes(), Readers::Anybody)
         .map_err(|error| format!("{} can't be written: {error}", file.as_str()))?;
     context.print(&format!("Authentication data written to: \"{}\"\n", file.as_str()));
-    let answer = context.ask(EXPLANATION);
+    let answer = context.ask(SIGNED_FILE_PROMPT);
     let signed = if answer.trim().is_empty() { file } else { &answer };
     read(signed, message).map_err(|reason| format!("{}: {reason}", signed.as_str()))
 }
@@ -71,7 +71,7 @@ fn read(file: &Word, message: [u8; 32]) -> Result<SignedChallenge, String> {
 
 impl SignedChallenge {
     /// Verifies the signature and returns the public key.
-    pub fn checked(self) -> Result<QuorumKey, String> {
+    pub fn verified_key(self) -> Result<QuorumKey, String> {
         let key = pem::read_public_key(self.public_key.as_bytes())
             .map_err(|error| format!("\"PublicKey\": {error}"))?;
         let key = QuorumKey::new(&key).map_err(|error| format!("\"PublicKey\": {error}"))?;

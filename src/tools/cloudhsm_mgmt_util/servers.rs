@@ -22,7 +22,7 @@ pub struct Server {
 }
 
 /// Printed when a required server is unreachable.
-const GIVING_UP: &str = "Connection to one of servers failed, exiting...\n";
+const CONNECTION_FAILED: &str = "Connection to one of servers failed, exiting...\n";
 
 /// Reads the server list from a configuration file. An empty list means all nodes, and is returned
 /// without a file, or with a warning if the file is unusable.
@@ -90,7 +90,7 @@ impl Servers {
             list.push(Server {
                 // A new Azure cluster shows only its first server until it has been set up.
                 is_listed: (all || entry.is_some()) && !(is_new && number > 0),
-                entry: entry.unwrap_or_else(|| ServerEntry::of_number(number)),
+                entry: entry.unwrap_or_else(|| ServerEntry::default_for(number)),
                 node,
                 session,
             });
@@ -115,7 +115,7 @@ impl Servers {
         };
         let mut start = wording.start(&connections, missing_certificate.as_deref());
         if !is_connected {
-            start += GIVING_UP;
+            start += CONNECTION_FAILED;
         }
         Ok(Self {
             list,
@@ -137,8 +137,8 @@ impl Servers {
         let first = entries(file, presentation)
             .into_iter()
             .next()
-            .unwrap_or_else(|| ServerEntry::of_number(0));
-        wording.start(&[(&first, ConnectionState::Failed)], None) + GIVING_UP
+            .unwrap_or_else(|| ServerEntry::default_for(0));
+        wording.start(&[(&first, ConnectionState::Failed)], None) + CONNECTION_FAILED
     }
 
     /// The indexes of the servers that a command is sent to.

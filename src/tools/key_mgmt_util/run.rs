@@ -83,7 +83,7 @@ pub fn run(start: &Start, input: InputMode, indent: Option<Indent>) -> io::Resul
         );
     let tool = KeyMgmtUtil::new(session, output).with_hints(hints);
     // From here on, the password is needed only for a recording.
-    let login = login.filter(|_| start.recording.is_some()).map(|it| as_typed(it, output));
+    let login = login.filter(|_| start.recording.is_some()).map(|it| recorded_login(it, output));
     let ended = match input {
         InputMode::Lines => {
             let history = opened.history(HISTORY_NAME);
@@ -124,7 +124,7 @@ fn log_in(
 }
 
 /// Builds the `loginHSM` command that represents `--login` in a recording.
-fn as_typed(
+fn recorded_login(
     CompletedLogin { name, password, status }: CompletedLogin,
     output: OutputFormat,
 ) -> SilentCommand {

@@ -114,7 +114,7 @@ fn credentials(
     context.announce(what);
     let key = match second_factor {
         Some(file) => {
-            match second_factor::sign(context, file).and_then(|factor| factor.checked()) {
+            match second_factor::sign(context, file).and_then(|factor| factor.verified_key()) {
                 Ok(key) => Some(key),
                 Err(reason) => {
                     context.reject(&reason);

@@ -2,7 +2,7 @@
 
 use super::finish;
 use super::new_key_flags::{self, ATTEST, ID, LABEL_WITH_SPACE, MINIMUM_SERVERS, NON_EXTRACTABLE};
-use super::new_key_flags::{M_VALUE_UNEXPLAINED, SESSION, TIMEOUT, USERS};
+use super::new_key_flags::{HIDDEN_M_VALUE, SESSION, TIMEOUT, USERS};
 use super::prelude::*;
 use crate::shell::input::words::Word;
 use kmu_hsm::GeneratePasswordBasedKey;
@@ -38,7 +38,7 @@ pub static COMMAND: Command = Command {
     purpose: &["Makes a DES3 key from a password; FIPS mode refuses it."],
     flags: &[
         &LABEL_WITH_SPACE, &PASSWORD, &SALT, &ITERATIONS, &SESSION, &ID, &NON_EXTRACTABLE, &USERS,
-        &M_VALUE_UNEXPLAINED, &ATTEST, &MINIMUM_SERVERS, &TIMEOUT,
+        &HIDDEN_M_VALUE, &ATTEST, &MINIMUM_SERVERS, &TIMEOUT,
     ],
     required: &[&ITERATIONS, &PASSWORD, &SALT, &LABEL_WITH_SPACE],
     checks: new_key_flags::CHECKS,

@@ -5,8 +5,8 @@ use zeroize::Zeroizing;
 use super::import_export::{HOST_KEY, host_key, import};
 use super::key_flags::IMPORT_KEY;
 use super::new_key_flags::{
-    self, ATTEST_ONCE, ID, LABEL, M_VALUE_UNEXPLAINED, MINIMUM_SERVERS, SESSION,
-    SYMMETRIC_KEY_TYPE, TIMEOUT, USERS,
+    self, ATTEST_ONCE, HIDDEN_M_VALUE, ID, LABEL, MINIMUM_SERVERS, SESSION, SYMMETRIC_KEY_TYPE,
+    TIMEOUT, USERS,
 };
 use super::prelude::*;
 use kmu_hsm::Incoming;
@@ -39,7 +39,7 @@ pub static COMMAND: Command = Command {
     purpose: &["Stores a symmetric key from a file on the HSM."],
     flags: &[
         &LABEL, &SYMMETRIC_KEY_TYPE, &FILE, &IMPORT_KEY, &USERS, &SESSION, &ATTEST_ONCE, &ID,
-        &M_VALUE_UNEXPLAINED, &HOST_KEY, &MINIMUM_SERVERS, &TIMEOUT,
+        &HIDDEN_M_VALUE, &HOST_KEY, &MINIMUM_SERVERS, &TIMEOUT,
     ],
     required: &[&SYMMETRIC_KEY_TYPE, &IMPORT_KEY, &LABEL, &FILE],
     checks: &[new_key_flags::timeout_needs_minimum_servers],

@@ -140,13 +140,15 @@ pub fn run(
     }
     let Some(command) = find(name) else {
         if name == "help" || asks_for_help(name) {
-            presenter
-                .show(&help_on(words.first().map(|word| word.as_str()), session.vendor()), console);
+            presenter.show(
+                &help_reply(words.first().map(|word| word.as_str()), session.vendor()),
+                console,
+            );
             return Outcome::Helped;
         }
         let reply = match inspection_hint(name).filter(|_| is_extended) {
             Some(hint) => Reply::UnknownCommand(hint),
-            None => not_run(name, session.vendor()),
+            None => unknown_or_unsupported(name, session.vendor()),
         };
         presenter.show(&reply, console);
         return Outcome::Refused;
@@ -199,7 +201,7 @@ fn reject(command: &Command, mut usage: Usage, context: &mut Context<'_>) -> Out
     {
         let code = status.code;
         if command.partition_query == PartitionQuery::BeforeChecks {
-            usage.messages.truncate(usage.unchecked);
+            usage.messages.truncate(usage.messages_before_checks);
         }
         context.show(&Reply::PartitionQueryFailed(usage, status));
         return Outcome::Ran(code);
@@ -242,17 +244,19 @@ fn unknown_values(session: &mut Session, arguments: &Arguments, code: ReturnCode
 }
 
 /// The reply to `help`, given the word after it. The real program ignores that word.
-fn help_on(word: Option<&str>, vendor: Vendor) -> Reply {
+fn help_reply(word: Option<&str>, vendor: Vendor) -> Reply {
     match word {
         None => Reply::HelpTable,
         Some(name) if is_other_name(name) => Reply::HelpTable,
-        Some(name) => find(name)
-            .map_or_else(|| not_run(name, vendor), |command| Reply::ExtendedHelp(command.name())),
+        Some(name) => find(name).map_or_else(
+            || unknown_or_unsupported(name, vendor),
+            |command| Reply::ExtendedHelp(command.name()),
+        ),
     }
 }
 
 /// The reply to an unknown or unsupported command.
-fn not_run(name: &str, vendor: Vendor) -> Reply {
+fn unknown_or_unsupported(name: &str, vendor: Vendor) -> Reply {
     if unsupported(vendor).any(|(_, unsupported)| unsupported == name) {
         return Reply::Rejected(format!("kmu doesn't support {name}"));
     }

@@ -88,7 +88,7 @@ pub static ATTEST: Flag<()> =
 pub static ATTEST_ONCE: Flag<()> = ATTEST.once();
 
 /// `-m_value` for commands whose help doesn't describe it.
-pub static M_VALUE_UNEXPLAINED: Flag<u8> = M_VALUE.hidden();
+pub static HIDDEN_M_VALUE: Flag<u8> = M_VALUE.hidden();
 
 pub static MINIMUM_SERVERS: Flag<u8> = Flag::optional(
     "-min_srv",

@@ -56,7 +56,9 @@ static MECHANISM: Flag<Mechanism> =
             Ok(5) => Ok(Mechanism::NistAesWrapNoPad),
             Ok(10) => Ok(Mechanism::AesKeyWrapPadPkcs5),
             Ok(_) => Err(Rejection::ShowHelp),
-            Err(_) => Err(Rejection::Message(Message::AtMargin("Invalid mech type passed".into()))),
+            Err(_) => {
+                Err(Rejection::Message(Message::Unindented("Invalid mech type passed".into())))
+            }
         }
     })
     .choices(
@@ -74,8 +76,8 @@ static IV: Flag<Vec<u8>> = Flag::optional(
     &["Initialization vector: 8 bytes in hexadecimal"],
     |word| {
         read::iv(word).map_err(|rejection| match rejection {
-            Rejection::Message(Message::AtMargin(text)) => {
-                Rejection::Message(Message::AtMargin(format!("{text} {word}")))
+            Rejection::Message(Message::Unindented(text)) => {
+                Rejection::Message(Message::Unindented(format!("{text} {word}")))
             }
             other => other,
         })
@@ -125,7 +127,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     let size = if mechanism == Mechanism::AesKeyWrapPadPkcs5 {
         if arguments.has(&SIZE) {
             let message = "don't pass key size for CRYPTO_MECH_AES_KEY_WRAP_PKCS_PAD";
-            return Err(Usage::with_message(Message::Open(message.into())));
+            return Err(Usage::with_message(Message::NoNewline(message.into())));
         }
         None
     } else {

@@ -28,7 +28,7 @@ pub struct Usage {
     pub unreadable_files: Vec<UnreadableFile>,
     pub messages: Vec<Message>,
     /// How many of `messages` were added before the command's checks ran.
-    pub unchecked: usize,
+    pub messages_before_checks: usize,
     /// True to print the unknown curve error instead of the help.
     pub unknown_curve: bool,
     /// True if the user asked for help and the line has no errors.

@@ -21,9 +21,9 @@ pub enum Message {
     /// Indented, without a prefix.
     Plain(String),
     /// Unindented, prefixed with `Error: `.
-    AtMargin(String),
+    Unindented(String),
     /// Like [`Message::Error`], but without a trailing newline.
-    Open(String),
+    NoNewline(String),
     /// Unindented, with no prefix and no leading blank line.
     Remark(String),
     /// A [`Message::Remark`] about a value that only FIPS mode forbids.

@@ -254,7 +254,7 @@ impl Parser<'_> {
         self.has_error |= self.has_unresolved_name;
         let Self { mut arguments, mut usage, help_requested, has_error, .. } = self;
         arguments.shows_help = help_requested || has_error || !usage.messages.is_empty();
-        usage.unchecked = usage.messages.len();
+        usage.messages_before_checks = usage.messages.len();
         usage.messages.extend(command.checks.iter().filter_map(|check| check(&arguments)));
         if help_requested || has_error || !usage.messages.is_empty() {
             usage.help_requested = help_requested && !has_error && usage.messages.is_empty();
@@ -289,7 +289,7 @@ fn unknown_word(command: &Command, word: &Word, words: &[Word], vendor: Vendor) 
     } else if word.starts_with(char::is_alphanumeric) {
         String::from("; quote values that contain spaces")
     } else {
-        flag_meant(command, word, vendor)
+        suggest_flag(command, word, vendor)
             .map_or_else(String::new, |it| format!("; did you mean {it}?"))
     };
     format!("{} has no flag {:?}{hint}", command.name(), word.as_str())
@@ -305,7 +305,7 @@ fn unknown_secret(command: &Command, word: &Word, words: &[Word], vendor: Vendor
     let what =
         if is_value { format!("{:?}", word.as_str()) } else { format!("argument {position}") };
     let name = command.name();
-    if let Some(meant) = flag_meant(command, word, vendor).filter(|_| word.starts_with('-')) {
+    if let Some(meant) = suggest_flag(command, word, vendor).filter(|_| word.starts_with('-')) {
         return format!("{name}: {what} is not a flag; did you mean {meant}?");
     }
     let expected = flags().filter(|flag| !flag.optional);
@@ -316,7 +316,7 @@ fn unknown_secret(command: &Command, word: &Word, words: &[Word], vendor: Vendor
 
 /// Suggests the flag that `word` was meant to be. Placeholders also match, so `-label` suggests
 /// `-l`.
-fn flag_meant(command: &Command, word: &str, vendor: Vendor) -> Option<&'static str> {
+fn suggest_flag(command: &Command, word: &str, vendor: Vendor) -> Option<&'static str> {
     let flags = command.flags_of(vendor).map(|flag| {
         let Declaration { name, placeholder, .. } = *flag.declaration();
         let parts: Vec<_> = placeholder.split(|it: char| !it.is_alphabetic()).collect();

@@ -120,9 +120,9 @@ pub fn iv(word: &str) -> Result<Vec<u8>, Rejection> {
     match hexadecimal::decode(word) {
         Some(iv) if iv.len() == 8 => Ok(iv),
         Some(iv) => {
-            Err(Rejection::Message(Message::AtMargin(format!("Invalid IV length {}", iv.len()))))
+            Err(Rejection::Message(Message::Unindented(format!("Invalid IV length {}", iv.len()))))
         }
-        None => Err(Rejection::Message(Message::AtMargin(String::from("Invalid IV")))),
+        None => Err(Rejection::Message(Message::Unindented(String::from("Invalid IV")))),
     }
 }
 
@@ -263,7 +263,7 @@ mod tests {
     #[test]
     fn iv_must_be_eight_bytes() {
         assert_eq!(iv("0102030405060708"), Ok(vec![1, 2, 3, 4, 5, 6, 7, 8]));
-        let message = |text: &str| Err(Rejection::Message(Message::AtMargin(text.to_owned())));
+        let message = |text: &str| Err(Rejection::Message(Message::Unindented(text.to_owned())));
         assert_eq!(iv("010203"), message("Invalid IV length 3"));
         assert_eq!(iv("0x02030405060708"), message("Invalid IV"));
     }

@@ -8,18 +8,18 @@ use kmu_hsm::attribute::{Attribute, AttributeValue};
 #[derive(Debug)]
 pub struct AttributeFormat {
     /// The text before a dump of all attributes (512).
-    pub dump_begins: &'static str,
+    pub dump_prefix: &'static str,
     /// Whether to include the attributes that only newer clients support.
-    pub later_attributes: bool,
+    pub has_newer_attributes: bool,
     /// The fixed number of bytes that the HSM reports for the label and ID together, whatever their
     /// values.
-    pub label_and_id: usize,
+    pub label_and_id_size: usize,
     /// The prefix of moduli and points.
-    pub bytes_begin: &'static str,
+    pub bytes_prefix: &'static str,
 }
 
 /// Attributes that the classic dialect doesn't have.
-const LATER: [Attribute; 6] = [
+const NEWER_ATTRIBUTES: [Attribute; 6] = [
     Attribute::Trusted,
     Attribute::WrapWithTrusted,
     Attribute::Destroyable,
@@ -89,7 +89,7 @@ const LISTED: [Attribute; 25] = [
 
 impl AttributeFormat {
     fn has(&self, attribute: Attribute) -> bool {
-        self.later_attributes || !LATER.contains(&attribute)
+        self.has_newer_attributes || !NEWER_ATTRIBUTES.contains(&attribute)
     }
 
     /// The attributes that `listAttributes` prints in this dialect, in order.
@@ -110,7 +110,7 @@ pub fn render(form: &AttributeFormat, dump: &AttributeDump) -> String {
             let lines = dumped(form, all).map(|(attribute, value)| {
                 format!("{}\n{}\n", attribute.name(), in_dump(form, value))
             });
-            form.dump_begins.to_owned() + &lines.collect::<String>()
+            form.dump_prefix.to_owned() + &lines.collect::<String>()
         }
     }
 }
@@ -120,7 +120,7 @@ pub fn size_and_count(
     form: &AttributeFormat,
     all: &[(Attribute, AttributeValue)],
 ) -> (usize, usize) {
-    dumped(form, all).fold((form.label_and_id, 0), |(size, count), (_, value)| {
+    dumped(form, all).fold((form.label_and_id_size, 0), |(size, count), (_, value)| {
         let length = match value {
             AttributeValue::Byte(_) => 1,
             AttributeValue::Number(_) => 4,
@@ -155,7 +155,7 @@ fn standalone(form: &AttributeFormat, value: &AttributeValue) -> String {
         AttributeValue::Number(number) => format!("0x{number:08x}"),
         AttributeValue::Text(text) => text.clone(),
         AttributeValue::Integer(bytes) => format!("0x{}", hexadecimal::encode(bytes)),
-        AttributeValue::Bytes(bytes) => form.bytes_begin.to_owned() + &hexadecimal::encode(bytes),
+        AttributeValue::Bytes(bytes) => form.bytes_prefix.to_owned() + &hexadecimal::encode(bytes),
     }
 }
 

@@ -6,16 +6,17 @@ use super::templates::{Style, Templates};
 use kmu_hsm::Answer;
 use kmu_hsm::names::Handle;
 
-/// Handles per chunk. A multiple of the handles per line in the v3 dialect.
-const PART: usize = 1500;
+/// A multiple of the handles per line in the v3 dialect.
+const HANDLES_PER_CHUNK: usize = 1500;
 
 pub fn parts(s: Style, answer: &Answer<Vec<Handle>>) -> impl Iterator<Item = String> {
     let found = answer.value.as_deref();
-    let counted = found.map(|handles| s.fill(s.templates.keys_counted, &[&handles.len()]));
+    let counted = found.map(|handles| s.fill(s.templates.key_count, &[&handles.len()]));
     let handles = found.unwrap_or_default();
     let heading =
         (!handles.is_empty()).then(|| s.fill(s.templates.handles, &[&(handles.len() - 1)]));
-    let lines = (0..handles.len()).step_by(PART).map(move |first| lines(s, handles, first));
+    let lines =
+        (0..handles.len()).step_by(HANDLES_PER_CHUNK).map(move |first| lines(s, handles, first));
     let result = s.returned("Cfm3FindKey", answer.status.code);
     let end = s.cluster(&answer.status) + &result;
     counted.into_iter().chain(heading).chain(lines).chain([end])
@@ -23,17 +24,17 @@ pub fn parts(s: Style, answer: &Answer<Vec<Handle>>) -> impl Iterator<Item = Str
 
 /// Renders the chunk that starts at `handles[first]`.
 fn lines(s: Style, handles: &[Handle], first: usize) -> String {
-    let Templates { handles_on_a_line: on_a_line, handles_indented: indented, .. } = *s.templates;
+    let Templates { handles_per_line: per_line, handles_indented: indented, .. } = *s.templates;
     let mut text = String::new();
-    for (index, handle) in handles.iter().enumerate().skip(first).take(PART) {
-        if index % on_a_line == 0 && indented {
+    for (index, handle) in handles.iter().enumerate().skip(first).take(HANDLES_PER_CHUNK) {
+        if index % per_line == 0 && indented {
             text += s.indent;
         }
         // Writing to a String does not fail.
         let _ = write!(text, "{handle}");
         text += match index + 1 {
             next if next == handles.len() => "\n",
-            next if next % on_a_line == 0 => ", \n",
+            next if next % per_line == 0 => ", \n",
             _ => ", ",
         };
     }

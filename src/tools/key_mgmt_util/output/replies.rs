@@ -21,7 +21,9 @@ pub fn render(s: Style, reply: &Reply) -> String {
     let i = s.indent;
     match reply {
         Reply::HelpTable | Reply::UnknownCommand(_) => lists::help_table(s),
-        Reply::ExtendedHelp(name) => on_command(name, |command| extended_help::render(s, command)),
+        Reply::ExtendedHelp(name) => {
+            render_for_command(name, |command| extended_help::render(s, command))
+        }
         Reply::Cancelled | Reply::Hints(_) | Reply::Advice(_) => String::new(),
         // The terminal has echoed `^C`, so just end the line.
         Reply::WaitEnded => String::from("\n"),
@@ -189,8 +191,8 @@ fn usage_text(i: &str, usage: &Usage) -> String {
             format!("\n{i}Error: {}\n", text.replace('\n', &format!("\n\n{i}")))
         }
         Message::Plain(text) => format!("\n{i}{text}\n"),
-        Message::AtMargin(text) => format!("\nError: {text}\n"),
-        Message::Open(text) => format!("\n{i}Error: {text}"),
+        Message::Unindented(text) => format!("\nError: {text}\n"),
+        Message::NoNewline(text) => format!("\n{i}Error: {text}"),
         Message::Remark(text) | Message::FipsRemark(text) => format!("{text}\n"),
     };
     let warnings: String =
@@ -212,11 +214,11 @@ fn usage_help(s: Style, name: &str, usage: &Usage) -> String {
         let (i, curves) = (s.indent, lists::curves(s.vendor));
         return format!("\n{i}Error: Invalid EC Curve ID.\n\n{curves}");
     }
-    on_command(name, |command| help::render(s, command))
+    render_for_command(name, |command| help::render(s, command))
 }
 
 /// Applies `text` to the named command. Returns an empty string if there is no such command.
-fn on_command(name: &str, text: impl FnOnce(&'static Command) -> String) -> String {
+fn render_for_command(name: &str, text: impl FnOnce(&'static Command) -> String) -> String {
     find(name).map_or_else(String::new, text)
 }
 
@@ -266,7 +268,7 @@ fn attributes_read(s: Style, read: &AttributesRead) -> String {
         Some(AttributeDump::All(all)) => {
             let form = &s.templates.attribute_file;
             let (size, count) = attribute_file::size_and_count(form, all);
-            s.fill(s.templates.attributes_counted, &[&size, &count])
+            s.fill(s.templates.attribute_summary, &[&size, &count])
                 + &s.fill(s.templates.attributes_written, &[&read.file.display()])
         }
     };

@@ -52,17 +52,17 @@ pub struct Templates {
     pub verified: fn(Style, &Answer<Verdict>) -> String,
     pub users: fn(&str, &[User]) -> String,
     /// The first line of `findKey`. Takes the number of keys found.
-    pub keys_counted: &'static str,
+    pub key_count: &'static str,
     /// The heading above the handles that `findKey` lists. Takes the index of the last handle.
     pub handles: &'static str,
     pub handles_indented: bool,
-    pub handles_on_a_line: usize,
+    pub handles_per_line: usize,
     /// The owner line of `getKeyInfo`. Takes the user ID.
     pub owner: &'static str,
     /// The heading above the users who share a key, in `getKeyInfo`. Takes their number.
     pub shared: &'static str,
     /// The summary of `getAttribute -a 512`. Takes the total size and the number of attributes.
-    pub attributes_counted: &'static str,
+    pub attribute_summary: &'static str,
     /// The success line of `getAttribute`. Takes the file name.
     pub attributes_written: &'static str,
     pub attribute_file: AttributeFormat,

@@ -118,7 +118,7 @@ fn every_choice_parses_as_a_valid_value() {
 }
 
 /// A value that is invalid for every restricted flag and isn't an existing file.
-const WRONG: &str = "zz,/";
+const INVALID_VALUE: &str = "zz,/";
 
 #[test]
 fn every_invalid_value_is_reported_with_the_valid_values() {
@@ -127,12 +127,12 @@ fn every_invalid_value_is_reported_with_the_valid_values() {
         let is_strict = |flag: &&dyn AnyFlag| {
             let declaration = flag.declaration();
             !declaration.placeholder.is_empty()
-                && (flag.read(WRONG).is_err() || !declaration.valid.contains(WRONG))
+                && (flag.read(INVALID_VALUE).is_err() || !declaration.valid.contains(INVALID_VALUE))
         };
         let strict: Vec<_> = command.flags_of(Vendor::Aws).filter(is_strict).collect();
         for (first, second) in strict.iter().zip(strict.iter().skip(1)) {
             let flags = [first, second].map(|flag| flag.declaration());
-            let words = flags.iter().flat_map(|flag| [flag.name, WRONG]);
+            let words = flags.iter().flat_map(|flag| [flag.name, INVALID_VALUE]);
             let words: Vec<_> = words.map(|word| Word::new(word.to_owned())).collect();
             let reasons = match parse(command, &words, true, Vendor::Aws, None) {
                 Ok(arguments) => arguments.hints().to_vec(),
@@ -145,7 +145,7 @@ fn every_invalid_value_is_reported_with_the_valid_values() {
                 };
                 let is_told = |reason: &&String| {
                     reason.starts_with(flag.name) && reason.ends_with(&takes)
-                        || reason.starts_with(WRONG)
+                        || reason.starts_with(INVALID_VALUE)
                 };
                 let told = reasons.iter().find(is_told);
                 assert!(told.is_some(), "{} {}: {reasons:?}", command.name(), flag.name);

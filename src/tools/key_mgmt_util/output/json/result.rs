@@ -236,8 +236,8 @@ impl JsonRecord {
         for message in &usage.messages {
             let (Message::Error(text)
             | Message::Plain(text)
-            | Message::AtMargin(text)
-            | Message::Open(text)
+            | Message::Unindented(text)
+            | Message::NoNewline(text)
             | Message::Remark(text)
             | Message::FipsRemark(text)) = message;
             self.add_lines(text);
