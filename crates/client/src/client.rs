@@ -44,9 +44,9 @@ pub struct Client {
     pub cluster_id: Option<String>,
     /// The cluster.
     pub cluster: Arc<Cluster>,
-    /// The client rules, which the cluster file can also set.
+    /// The client options, with those in the cluster file taking precedence.
     pub rules: Clients,
-    /// The library settings from the configuration file.
+    /// The options that only the configuration file can set.
     pub behaviour: Behaviour,
     /// Whether FIPS mode is on.
     pub fips_mode: bool,
@@ -56,7 +56,7 @@ pub struct Client {
     pub max_calls: usize,
     /// The library that the front end emulates.
     pub emulated: Library,
-    /// Whether RSA keys can be shorter than 2048 bits outside FIPS mode.
+    /// Whether generated RSA keys can be shorter than 2048 bits outside FIPS mode.
     pub has_short_rsa: bool,
     /// The tool that edits the client's configuration.
     pub(crate) configure: String,
@@ -90,7 +90,8 @@ impl Client {
         Self::open_as(config, configure, |_| Library::Aws5)
     }
 
-    /// Like [`Client::open`], as the library that `choose` returns for the cluster's settings.
+    /// Like [`Client::open`], but emulates the library that `choose` selects from the client
+    /// options.
     pub fn open_as(
         config: &ClusterConfig,
         configure: &str,
@@ -100,7 +101,8 @@ impl Client {
         Self::new(config, &opened, configure, choose(opened.clients))
     }
 
-    /// Like [`Client::open`], for a cluster that was opened with these options.
+    /// Like [`Client::open`], for a cluster that the caller has already opened with
+    /// `config.options`.
     pub fn with_cluster(
         config: &ClusterConfig,
         opened: &Opened,
@@ -164,7 +166,7 @@ impl Client {
         self.policy().sdk
     }
 
-    /// Tells the cluster which client software a session belongs to.
+    /// Sets the client software that a session reports, and how long it retries a busy HSM.
     fn identify(&self, session: &mut Session) {
         session.set_client(self.sdk());
         session.set_patience(if self.sdk() == ClientSdk::Five { self.retry_limit } else { 0 });
@@ -178,8 +180,8 @@ impl Client {
         Ok(session)
     }
 
-    /// Checks the password of a crypto user, and returns a new session with that login. The client's
-    /// login stays as it is.
+    /// Checks the password of a crypto user, and returns a new session with that login. The
+    /// client's login stays as it is.
     pub fn check_password(
         &self,
         command: &str,
@@ -258,8 +260,8 @@ impl Client {
         result
     }
 
-    /// Takes a permit, and an idle connection if there is one. If all are taken, waits for
-    /// another call.
+    /// Takes a permit, and an idle connection if there is one. Waits if all connections are in use,
+    /// and fails if `max_calls` calls are already running or waiting.
     fn acquire(&self) -> Result<(ConnectionPermit<'_>, Option<Box<Session>>), Error> {
         let mut connections = lock(&self.connections);
         if connections.busy + connections.waiting >= self.max_calls {
@@ -331,7 +333,7 @@ impl LoginGuard<'_> {
         password: &str,
     ) -> Result<(), Status> {
         let answer = self.begin(login_request(command, name)).log_in(role, name, password);
-        // The user is logged in even if the response was lost.
+        // Invalidate after an error, too: the user is logged in if only the response was lost.
         self.invalidate_connections();
         answer.into_result()
     }
@@ -362,7 +364,7 @@ impl DerefMut for LoginGuard<'_> {
     }
 }
 
-/// Sends a request and syncs its changes to disk.
+/// Sends a request and, if it succeeds, syncs its changes to disk.
 pub fn update<T, E: From<Error>>(
     session: &mut Session,
     request: RequestInfo<'_>,

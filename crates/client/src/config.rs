@@ -77,7 +77,7 @@ impl Frontend {
         Some("a command")
     }
 
-    /// Forgets the clusters and the log, as if the library had just been loaded.
+    /// Forgets the clusters and the log's destination, as if the library had just been loaded.
     pub fn reset(&self) {
         *self.last() = None;
         self.log.reset();
@@ -159,9 +159,11 @@ pub fn is_azure(library: Option<&Path>) -> bool {
     library.is_some_and(|file| has_name(file) || file.canonicalize().is_ok_and(|it| has_name(&it)))
 }
 
-/// Whether a library has the name of Client SDK 3's, or is a link that leads through that name. The
-/// installed file is itself a link to Client SDK 5's, so the final target doesn't tell.
+/// Whether a library has the name of Client SDK 3's, or is a chain of symbolic links that includes
+/// that name. Every link is checked, because the installed file is itself a link to Client SDK 5's
+/// library.
 fn is_sdk_3(library: &Path) -> bool {
+    // `read_link` fails on a file that isn't a link, which ends the chain.
     let target = |link: &PathBuf| Some(link.parent()?.join(link.read_link().ok()?));
     let mut names = std::iter::successors(Some(library.to_owned()), target).take(MAX_LINKS);
     names.any(|name| name.ends_with(SDK_3_LIBRARY))
@@ -172,7 +174,7 @@ fn is_sdk_3(library: &Path) -> bool {
 pub struct ClusterConfig {
     /// The options for opening the cluster.
     pub options: Options,
-    /// The library settings from the configuration file.
+    /// The options that only the configuration file can set.
     pub behaviour: Behaviour,
     /// The configured HSM addresses.
     pub servers: Vec<Server>,

@@ -12,7 +12,8 @@ pub enum Error {
     OpenFailed(String),
     /// The HSMs require a trusted client certificate.
     MutualTls(String),
-    /// The change was made, but may not survive a power failure.
+    /// The store failed outside a request. If it was syncing a change, the change was made but may
+    /// not survive a power failure.
     SyncFailed(String),
     /// One of the client's own checks rejected the request.
     Forbidden(String),
@@ -32,7 +33,7 @@ impl Error {
     }
 }
 
-/// Why FIPS mode forbids a request, and how to turn it off.
+/// Why FIPS mode forbade a request and how to turn it off, or `None` for any other status.
 #[must_use]
 pub fn fips_mode_hint(status: &Status) -> Option<String> {
     let reason = status.reason().filter(|reason| matches!(reason, Reason::FipsMode(_)))?;

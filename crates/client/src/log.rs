@@ -26,8 +26,8 @@ pub struct Logger {
     /// The environment variable that selects the log file.
     variable: &'static str,
     initial: Destination,
-    /// The destination since the last [`Logger::reset`]. It is leaked, so that no lock is held while a
-    /// line is written: the process may fork meanwhile.
+    /// The destination since the last [`Logger::reset`]. It is leaked, so that no lock is held
+    /// while a line is written: the process may fork meanwhile.
     current: RwLock<Option<&'static Destination>>,
 }
 
@@ -74,6 +74,7 @@ impl Logger {
     pub fn file(&self) -> Option<&PathBuf> {
         let name = || {
             let name = std::env::var_os(self.variable).filter(|name| !name.is_empty())?;
+            // This fails only without a current directory, where no log could be created.
             std::path::absolute(name).ok()
         };
         self.destination().file.get_or_init(name).as_ref()
@@ -81,6 +82,7 @@ impl Logger {
 
     /// Applies the settings of the configuration file. Only the first call has an effect.
     pub fn configure(&self, logging: Logging) {
+        // `set` fails only if the log is already configured.
         let _ = self.destination().configured.set(logging);
     }
 
@@ -127,8 +129,8 @@ impl Logger {
         self.write(Level::Warn, &format_args!("warning: {text}"));
     }
 
-    /// Sends the library's panics to this log. The host program's panics aren't affected, because a
-    /// Rust program has its own copy of the standard library.
+    /// Logs the location of the library's panics instead of printing them. The host program's
+    /// panics aren't affected, because a Rust program has its own copy of the standard library.
     pub fn capture_panics(&'static self) {
         std::panic::set_hook(Box::new(|panic| {
             if let Some(location) = panic.location() {
@@ -181,6 +183,7 @@ fn is_pipe(name: &Path) -> bool {
 }
 
 fn warn_without_log(text: &dyn Display) {
+    // If standard error can't be written, there is nowhere left to report that.
     drop(write_error(&format!("kmu: {}\n", escape_controls(&text.to_string()))));
 }
 

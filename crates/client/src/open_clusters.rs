@@ -43,6 +43,7 @@ pub fn open(options: Options) -> Result<Opened, Error> {
     let opened =
         kmu_cluster_setup::open(options).map_err(|error| open_failed(error.to_string()))?;
     let location = opened.location.as_ref();
+    // Not every file system records creation times. Without one, the location must suffice.
     let created = location.and_then(|it| database(it)?.metadata().ok()?.created().ok());
     let identity =
         ClusterIdentity { location: location.map(ToString::to_string), created, fault_files };
@@ -60,7 +61,8 @@ fn database(location: &Location) -> Option<PathBuf> {
     Store::files(location.directory()?).into_iter().next()
 }
 
-/// Whether this process has the database open, but not through this copy of the library.
+/// Whether this process has the database open, but not through this copy of the library. `None` if
+/// there is no database file, or its location is invalid, which opening the cluster reports.
 fn is_foreign(options: &Options) -> Option<bool> {
     let database = own::identity(&database(&options.location().ok()?)?)?;
     Some(!store::is_open(database) && posix::is_open(database))

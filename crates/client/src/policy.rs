@@ -3,7 +3,7 @@
 use kmu_cluster_setup::Library;
 use kmu_hsm::ClientSdk;
 
-/// The hashes that ECDSA rejects in FIPS mode.
+/// The hashes that ECDSA signing rejects in FIPS mode.
 #[derive(Clone, Copy)]
 pub enum WeakHashes {
     None,
@@ -22,9 +22,11 @@ pub struct Policy {
     pub weak_hashes: WeakHashes,
     /// Whether generated RSA keys can have 1024 bits outside FIPS mode.
     pub has_short_rsa: bool,
-    /// Whether generated RSA keys can also have 512 bits or a small exponent.
+    /// Whether generated RSA keys can have as few as 512 bits, or a small exponent, outside FIPS
+    /// mode.
     pub has_weak_rsa: bool,
-    /// Whether short RSA keys reach the HSM in FIPS mode, so that programs get its return code.
+    /// Whether a client that allows short RSA keys sends them to the HSM even in FIPS mode, so that
+    /// programs get the HSM's return code.
     pub hsm_rejects_short_rsa: bool,
     /// The minimum size of an imported RSA public key, in bits.
     pub min_public_modulus: u32,

@@ -6,7 +6,8 @@ use std::fs::File;
 use std::mem::MaybeUninit;
 use std::os::fd::{FromRawFd, RawFd};
 
-/// Bounds the search for open files where `/dev/fd` is missing. The system's limit can be a billion.
+/// Bounds the search for open files where `/dev/fd` is missing. The system's limit can be a
+/// billion.
 const MAX_DESCRIPTORS: RawFd = 65_536;
 
 /// Whether a signal is ignored, as SIGHUP is under `nohup`.
@@ -57,6 +58,7 @@ pub(crate) fn is_open(file: (u64, u64)) -> bool {
     let refers_to_file = |descriptor| identity(descriptor) == Some(file);
     match std::fs::read_dir("/dev/fd") {
         Ok(entries) => entries
+            // Other threads may close descriptors meanwhile, so skip entries that can't be read.
             .filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok())
             .any(refers_to_file),
         Err(_) => (0..MAX_DESCRIPTORS).any(refers_to_file),

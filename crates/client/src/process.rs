@@ -9,13 +9,14 @@ use kmu_hsm::forks::{self, Work};
 
 use crate::error::Error;
 
-/// Runs one call from the host program. A `fork` waits until no call is active. A panic fails only
-/// this call, and [`Logger::capture_panics`](crate::Logger::capture_panics) logs its location.
+/// Runs one call from the host program. A `fork` in another thread waits until the call has
+/// finished or is blocked. A panic fails only this call, and
+/// [`Logger::capture_panics`](crate::Logger::capture_panics) logs its location.
 pub fn call<T, E: From<Error>>(run: impl FnOnce() -> Result<T, E>) -> Result<T, E> {
     static WATCHED: Once = Once::new();
     WATCHED.call_once(|| {
-        // SAFETY: the three functions live as long as the library, which is never unloaded, and they
-        // only count and wait.
+        // SAFETY: the three functions live as long as the library, which is never unloaded, and
+        // they only count and wait.
         let failure =
             unsafe { libc::pthread_atfork(Some(before_fork), Some(in_parent), Some(in_child)) };
         // Registration fails only if memory runs out, in which case forks don't wait for calls.
@@ -40,8 +41,8 @@ extern "C" fn in_child() {
     forks::in_child();
 }
 
-/// Locks a mutex, ignoring poisoning: changes are made by the cluster, so a panic leaves none half
-/// done. Other threads may fork while this one waits.
+/// Locks a mutex, ignoring poisoning: the cluster changes its state in transactions, so a panic
+/// leaves no change half done. Other threads may fork while this one waits.
 pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     forks::lock(mutex)
 }

@@ -1,4 +1,4 @@
-//! Checks that the client makes in addition to those of the HSMs. Every front end calls them.
+//! Checks that the client makes in addition to those of the HSMs. The front ends share them.
 //! `cloudhsm-cli` prints most of these messages in its JSON output, so their wording is stable.
 
 use kmu_hsm::crypto::asymmetric::{Algorithm, PublicKey};
@@ -15,11 +15,12 @@ use crate::policy::WeakHashes;
 /// The number of HSMs that must have a token key before it can be used.
 pub const MIN_HSMS: usize = 2;
 
-/// The smallest public exponent of a new RSA key.
+/// The smallest public exponent of a generated RSA key, unless the policy allows weak keys.
 const MIN_EXPONENT: u32 = 65_537;
 
 impl Client {
-    /// Checks that a token key is on enough HSMs. `found` is the status of a request for the key.
+    /// Checks that a token key is on enough HSMs, unless the check is turned off. `found` is the
+    /// status of a request for the key.
     pub fn check_availability(&self, is_token: bool, found: &Status) -> Result<(), Error> {
         let by_default = self.policy().checks_availability;
         let is_checked = self.rules.key_availability_check.unwrap_or(by_default);
@@ -96,7 +97,7 @@ impl Client {
         if (minimum..=4096).contains(&bits) { Ok(()) } else { Err(reason()) }
     }
 
-    /// Like [`Client::secret_length`], for a generated key.
+    /// Like [`Client::secret_length`], but also enforces the FIPS minimum for a generated key.
     pub fn generated_length(&self, key_type: KeyType, length: u32) -> Result<u32, Error> {
         let length = self.secret_length(key_type, length)?;
         let minimum = self.policy().min_fips_secret;
@@ -107,7 +108,8 @@ impl Client {
         Ok(length)
     }
 
-    /// Checks the length of a new secret key in bytes, and returns it.
+    /// Checks the length of a new secret key in bytes, and returns it. For Triple DES, `length` is
+    /// ignored and the result is 24.
     pub fn secret_length(&self, key_type: KeyType, length: u32) -> Result<u32, Error> {
         let (is_allowed, reason) = match key_type {
             KeyType::Des3 => return Ok(24),

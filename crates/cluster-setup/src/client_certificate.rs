@@ -31,7 +31,8 @@ impl CertificateFiles {
     /// Reads the client certificate, if one is configured.
     ///
     /// # Errors
-    /// If a file can't be read, or the certificate is invalid.
+    /// If a file can't be read, only one of the certificate and the key is configured, or either is
+    /// invalid.
     pub fn read(&self) -> Result<Option<ClientCertificate>, String> {
         if let Some(file) = self.hsm_ca_file.as_deref().filter(|file| *file != PACKAGED_CA_FILE) {
             read("hsm_ca_file", file, MAX_TEXT_LENGTH)?;

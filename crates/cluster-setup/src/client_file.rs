@@ -59,7 +59,7 @@ fn default_port() -> Value {
     2223.into()
 }
 
-/// Settings that apply only to the libraries, not to the command-line tools.
+/// The client options that only this file can set. A cluster file can't override them.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct Behaviour {
@@ -109,7 +109,7 @@ impl Switches {
         "enable_ecdsa_with_weak_hash",
     ];
 
-    /// Warns about options that are probably misspelled.
+    /// Warns about options that are probably misspelled, and about an unknown retry mode.
     fn check(&self, warn: fn(&dyn Display)) {
         for name in self.others.keys() {
             if let Some(suggestion) = closest_match(&name.replace('-', "_"), Self::NAMES) {
@@ -160,7 +160,7 @@ pub enum Level {
     Info,
     /// Successful calls.
     Debug,
-    /// Everything else.
+    /// The most verbose level. kmu logs nothing beyond `Debug`.
     Trace,
 }
 
@@ -219,7 +219,7 @@ impl ClientFile {
         self.clusters.iter().map(|entry| &entry.cluster.servers[..])
     }
 
-    /// The library settings of each configured cluster.
+    /// The `Behaviour` of each configured cluster.
     pub fn behaviours(&self) -> impl Iterator<Item = Behaviour> {
         let options = self.clusters.iter().map(|entry| &entry.cluster.options);
         options.map(|options| Behaviour {
@@ -261,7 +261,8 @@ impl ClientFile {
                 certificate: certificate.clone(),
                 ..options.clone()
             };
-            // Only additional clusters need a valid ID, and opening one reports an invalid ID.
+            // Ignore an invalid ID here: the default cluster doesn't need a valid one, and an
+            // additional cluster reports it when it is opened.
             let is_kept = match further.location() {
                 Ok(place) if !options.ephemeral => place.exists(options.lock_timeout),
                 _ => Ok(false),

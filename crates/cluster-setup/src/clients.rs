@@ -1,8 +1,9 @@
-//! Client SDK 5 options that apply to both `cloudhsm-cli` and the libraries.
+//! The client options that are merged from the cluster file and the client's own configuration.
 
 use crate::profile::Library;
 
-/// Client options. `None` means the default.
+/// Client options. `None` means the default of the emulated library. The defaults given below are
+/// those of Client SDK 5.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Clients {
     /// Whether a token key must be on two HSMs to be used. By default, it must.

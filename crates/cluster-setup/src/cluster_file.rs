@@ -122,8 +122,8 @@ pub enum Error {
     /// The file can't be read.
     #[error("it cannot be read: {0}")]
     Unreadable(#[from] std::io::Error),
-    /// The file isn't valid TOML, or has an unknown setting. The message gives the line number but
-    /// doesn't quote the line, which may contain a password.
+    /// The file isn't valid TOML, or has an unknown setting or a value of the wrong type. The
+    /// message gives the line number but doesn't quote the line, which may contain a password.
     #[error("line {line}: {message}")]
     Syntax {
         /// The line number, starting at 1.
@@ -327,7 +327,7 @@ fn handles_of(numbers: &[u64]) -> Result<Vec<Handle>, Error> {
         if numbers[..index].contains(number) {
             return invalid(format!("first_handles: {number} is there twice"));
         }
-        // Unique serial numbers keep the highest one an upper bound on the key count.
+        // Serial numbers must be unique, so that there are never more keys than the highest one.
         let serial = Handle(*number).serial();
         if let Some(other) = numbers[..index].iter().find(|it| Handle(**it).serial() == serial) {
             return invalid(format!(

@@ -5,7 +5,7 @@ use kmu_hsm::return_code::ReturnCode;
 /// The prefix of every PKCS#11 function name. No tool command starts with it.
 const PREFIX: &str = "C_";
 
-/// The functions that send a request to the cluster, and can therefore trigger a fault.
+/// The functions that a fault line can target. Each can send a request to the cluster.
 pub(crate) const FUNCTIONS: [&str; 33] = [
     "C_CloseAllSessions", "C_CloseSession", "C_CopyObject", "C_CreateObject", "C_Decrypt",
     "C_DecryptFinal", "C_DecryptInit", "C_DecryptUpdate", "C_DeriveKey", "C_DestroyObject",
@@ -25,7 +25,7 @@ macro_rules! codes {
     ($($name:ident),*) => { [$((stringify!($name), cryptoki_sys::$name as u32)),*] };
 }
 
-/// The return codes of PKCS#11 2.40.
+/// The return codes that kmu knows by name: most of those in PKCS#11 2.40.
 const CODES: [(&str, u32); 89] = codes! {
     CKR_OK, CKR_CANCEL, CKR_HOST_MEMORY, CKR_SLOT_ID_INVALID, CKR_GENERAL_ERROR,
     CKR_FUNCTION_FAILED, CKR_ARGUMENTS_BAD, CKR_NO_EVENT, CKR_NEED_TO_CREATE_THREADS, CKR_CANT_LOCK,
@@ -62,7 +62,7 @@ pub fn is_function(word: &str) -> bool {
     word.starts_with(PREFIX)
 }
 
-/// Looks up `word` among the functions that send a request to the cluster.
+/// Looks up `word` among the functions that a fault line can target.
 #[must_use]
 pub fn function(word: &str) -> Option<&'static str> {
     FUNCTIONS.into_iter().find(|name| *name == word)

@@ -27,7 +27,7 @@ pub const PKCS11_LOG: &str = "KMU_PKCS11_LOG";
 pub const PROFILE: &str = "KMU_PROFILE";
 /// Directory or URL of the cluster.
 pub const STATE: &str = "KMU_STATE";
-/// The crypto user that tools log in as when there is no explicit login.
+/// The crypto user that `--login` and `singlecmd` log in as.
 pub const USER: &str = "KMU_USER";
 
 /// All of these variables.

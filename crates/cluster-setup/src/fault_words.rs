@@ -64,8 +64,8 @@ fn apply_trimmed(
     }
 }
 
-/// The function, class or group that `word` is probably a misspelling of. Libraries ignore other
-/// unknown targets, because those may be tool commands.
+/// The function, class or group that `word` is probably a misspelling of. Libraries warn only about
+/// such targets, because other unknown ones may be tool commands.
 #[must_use]
 pub fn misspelled_target(word: &str) -> Option<&'static str> {
     let groups = OPERATIONS.map(|(name, _)| name).into_iter().chain(["any"]);

@@ -1,4 +1,4 @@
-//! Detects changes to a file. The check runs before every command, so it reads the file only if the
+//! Detects changes to a file. The check runs before every request, so it reads the file only if the
 //! metadata suggests that it may have changed.
 
 use std::fs::Metadata;
@@ -10,8 +10,8 @@ use crate::read_whole::read_text;
 /// A hash of a file's contents, or `None` if the file is missing or isn't a regular file.
 pub type Fingerprint = Option<u64>;
 
-/// The fingerprint of an unreadable file. It differs from `None` so that deleting the file, which
-/// clears its faults, is detected.
+/// The fingerprint of an unreadable file. It differs from `None`, so that deleting the file counts
+/// as a change. The read error is reported when the settings are reloaded.
 const UNREADABLE: u64 = 0;
 
 /// Caches a file's fingerprint until its metadata changes.
@@ -39,7 +39,7 @@ impl Fingerprints {
 }
 
 fn read(file: &Path) -> Fingerprint {
-    // A cluster file holds passwords, and this hasher keeps no copy of its input.
+    // Keep only a hash, because a cluster file contains passwords.
     let Ok(content) = read_text(file) else { return Some(UNREADABLE) };
     let mut hasher = DefaultHasher::new();
     hasher.write(content.as_bytes());

@@ -31,7 +31,8 @@ impl Ignored<'_> {
     }
 }
 
-/// The settings of a cluster file that a stored cluster ignores. Deleted users don't count.
+/// The settings of a cluster file that a stored cluster ignores. Only the first missing user is
+/// reported, and a deleted user doesn't count as missing.
 pub fn in_stored_cluster<'a>(
     store: &Store,
     users: &'a [InitialUser],

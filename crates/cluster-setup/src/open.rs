@@ -55,7 +55,7 @@ pub const SEED_WARNING: &str =
 /// state files.
 ///
 /// # Errors
-/// Any [`Error`]; an existing cluster is not changed.
+/// Any [`Error`].
 pub fn open(options: Options) -> Result<Opened, Error> {
     static HAS_CHECKED_VARIABLES: AtomicBool = AtomicBool::new(false);
     if !HAS_CHECKED_VARIABLES.swap(true, Ordering::Relaxed) {
@@ -119,20 +119,23 @@ pub fn open(options: Options) -> Result<Opened, Error> {
     Ok(Opened { cluster, settings, location, clients: clients.or(options.clients) })
 }
 
-/// The directory for files that stay on this machine.
+/// The directory for local files: the cluster's own, or the user's default one if the cluster is on
+/// a database server.
 fn local_directory(location: &Location) -> Option<PathBuf> {
     location.directory().map(Path::to_owned).or_else(sudo::state_directory)
 }
 
 impl Opened {
     /// The path of the history file `name`, creating its directory if necessary. Returns `None` if
-    /// the cluster is in memory, or if root is acting for another user, who couldn't read the file.
+    /// the cluster is in memory, if the directory can't be created, or if root is acting for
+    /// another user, who couldn't read the file.
     #[must_use]
     pub fn history(&self, name: &str) -> Option<PathBuf> {
         let directory = local_directory(self.location.as_ref()?)?;
         if sudo::caller().is_some() || sudo::is_foreign(&directory) {
             return None;
         }
+        // History is a convenience, so the tool runs without it.
         own::make_directory(&directory).ok()?;
         Some(directory.join(name))
     }

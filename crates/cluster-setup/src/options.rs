@@ -61,7 +61,8 @@ pub struct Options {
 }
 
 impl Default for Options {
-    /// The user's default cluster. Fault lines can't target commands, and warnings are discarded.
+    /// The user's default cluster. Fault lines can't target the tools' commands, and warnings are
+    /// discarded.
     fn default() -> Self {
         Self {
             state: None,
@@ -115,8 +116,8 @@ impl Options {
     }
 
     /// The settings of the chosen profile. Options take precedence over the cluster file, and the
-    /// file over the name of the program. A profile determines the firmware, unless the same source
-    /// names another one.
+    /// file over the name of the program. A profile determines the firmware, unless the same
+    /// source, or one that takes precedence, specifies a dialect.
     pub(crate) fn resolve(&self, file: ProfileChoice) -> Settings {
         let options = ProfileChoice { profile: self.profile, firmware: self.firmware };
         let program = ProfileChoice { profile: self.program, firmware: None };

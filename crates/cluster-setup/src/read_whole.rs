@@ -8,8 +8,8 @@ use zeroize::Zeroizing;
 
 use crate::{own, text};
 
-/// Reads a whole file. The buffer is allocated up front, because reallocating it would leave copies
-/// of secrets in memory.
+/// Reads a whole file. For a regular file, the buffer is allocated up front, because reallocating
+/// it would leave copies of secrets in memory.
 ///
 /// # Errors
 /// If the file can't be read, or is longer than `limit` bytes.

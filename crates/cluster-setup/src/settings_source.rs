@@ -24,7 +24,7 @@ pub fn read_settings(options: &Options) -> Result<Settings, String> {
     SettingsSource::new(options.clone()).read()
 }
 
-/// Like [`read_settings`], with everything else that the cluster file describes.
+/// Like [`read_settings`], but also returns the HSM type and the client options.
 ///
 /// # Errors
 /// As [`read_settings`].

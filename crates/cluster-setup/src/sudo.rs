@@ -3,7 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-/// The user who invoked `sudo`, unless that was root.
+/// The user who invoked `sudo`, if this process runs as root and that user isn't root.
 #[must_use]
 pub fn caller() -> Option<u32> {
     id("SUDO_UID").filter(|user| *user != 0 && rustix::process::geteuid().is_root())

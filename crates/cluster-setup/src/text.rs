@@ -279,7 +279,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn input_without_a_byte_order_mark_passes_through_unchanged(bytes: Vec<u8>) {
+        fn input_without_byte_order_mark_or_carriage_return_is_unchanged(bytes: Vec<u8>) {
             let is_marked = MARKS.iter().any(|(mark, _)| bytes.starts_with(mark));
             prop_assert!(is_marked || bytes.contains(&b'\r') || **utf8(&bytes) == bytes);
         }

@@ -1,6 +1,6 @@
 //! The native half of the Java providers, whose classes are in `crates/library/java`. Requests and
-//! responses are byte arrays. The only state kept between requests is open clusters and their
-//! logins.
+//! responses are byte arrays. Open clusters and their logins are kept between requests, but
+//! operations in progress aren't.
 
 mod ciphers;
 mod clusters;
@@ -55,7 +55,8 @@ const OPERATIONS: [(&str, Handler); 27] = [
     ("check size", keys::check_size),
 ];
 
-/// Handles a request. The response is 0 and the result, or the error's kind and reason.
+/// Handles a request. The response is 0 followed by the result, or else the error's kind, its
+/// reason, the HSM's return code and the message for Client SDK 3.
 fn handle(request: &[u8]) -> Vec<u8> {
     let mut input = Decoder::new(request);
     let mut name = "a request";

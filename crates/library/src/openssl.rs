@@ -95,7 +95,7 @@ static CLUSTER: Mutex<Option<ClusterConfig>> = Mutex::new(None);
 #[derive(Default)]
 struct ProcessLogin {
     client: Option<Arc<Client>>,
-    /// The error of a failed login. Retrying the same password would only lock the user.
+    /// The error of a login with a wrong password. Retrying would only lock the user out.
     rejected: Option<Error>,
 }
 
@@ -245,7 +245,7 @@ struct KeyReference {
 }
 
 impl KeyReference {
-    /// Checks that the key is usable and matches the reference PEM's public key.
+    /// Checks that the key exists, matches the reference PEM's public key and is on enough HSMs.
     fn check(&self, client: &Client, admitted: &Admitted<'_>) -> Result<Key> {
         let answer = admitted.describe_key(self.handle);
         let status = answer.status.clone();

@@ -8,8 +8,8 @@
 //!   and `stored_objects` implement the functions.
 //! - `mechanisms`, `attribute_tables`, `defaults` and `hints` are tables; `rules` selects from them
 //!   for each vendor's library.
-//! - `edwards`, `extra_attributes`, `implied_attributes` and `context_login` apply only to a plain
-//!   token, and `azure` applies only to Azure's library.
+//! - `edwards`, `extra_attributes`, `implied_attributes` and `context_login` add the features of a
+//!   plain token (`KMU_PKCS11=standard`), and `azure` applies only to Azure's library.
 
 mod attribute_names;
 mod attribute_tables;

@@ -68,7 +68,8 @@ const LOGIN: &str = "AuthProvider";
 /// The maximum number of random bytes per request.
 const MAX_RANDOM: usize = 1 << 20;
 
-/// Reads a request's cluster ID and generation, and returns that cluster.
+/// Reads a request's cluster ID and generation, and returns that cluster, after repeating its
+/// implicit login if necessary.
 pub fn client(input: &mut Decoder<'_>) -> Result<Arc<OpenCluster>> {
     let (number, generation) = (input.number()?, input.number()?);
     let open = lock(CLUSTERS.get()).get(number)?;
@@ -81,7 +82,7 @@ pub fn client(input: &mut Decoder<'_>) -> Result<Arc<OpenCluster>> {
 }
 
 /// Runs a request. If it fails while another thread loses the session, it reports the lost
-/// connection, too, rather than a consequence such as the missing login.
+/// connection rather than a consequence such as the missing login.
 pub fn reporting_loss(
     input: &mut Decoder<'_>,
     run: impl FnOnce(&mut Decoder<'_>) -> Result<()>,
@@ -162,6 +163,7 @@ impl OpenClusters {
         sdk: ClientSdk,
         is_default: bool,
     ) -> Result<Arc<OpenCluster>> {
+        // An invalid location is reported below, when the cluster is opened.
         if let Ok(location) = config.options.location() {
             FRONTEND
                 .log
@@ -171,7 +173,7 @@ impl OpenClusters {
         let mut client = Client::open_as(&config, &FRONTEND.configure(), |_| library)
             .map_err(|error| Error::other(error.to_string()))?;
         if sdk == ClientSdk::Three {
-            // Client SDK 3 has no settings for these.
+            // These aren't configurable in Client SDK 3.
             client.rules.key_availability_check = Some(false);
             client.rules.ecdh_without_kdf = Some(true);
             client.behaviour.extracts_keys = true;
@@ -247,8 +249,10 @@ fn default_config() -> Result<ClusterConfig, ConfigurationError> {
     Ok(for_java(kmu_client::options_of(library_path().as_deref())?).into())
 }
 
-/// Resolves a program's configuration to a cluster in the configuration file, or else to a separate
-/// cluster with the given ID. The result doesn't depend on which other clusters the program uses.
+/// Resolves a program's configuration to the cluster in the configuration file that has its ID or
+/// address, or else to a separate cluster with its ID. Without an ID or a match, it is the default
+/// cluster, and an empty `text` selects the file's first one. The result doesn't depend on which
+/// other clusters the program uses.
 fn resolve_config(text: &str) -> Result<ClusterConfig, ConfigurationError> {
     let installed = FRONTEND.clusters(library_path().as_deref(), for_java);
     if text.is_empty() {
@@ -257,7 +261,7 @@ fn resolve_config(text: &str) -> Result<ClusterConfig, ConfigurationError> {
     let content = ClientFile::from_text(text)?;
     let options = for_java(Options::from_environment().and_then(Options::lasting)?);
     let mut described = first(clusters_in(&content, &options)?)?;
-    // A program that describes its clusters may have no valid file.
+    // A program that configures its own cluster doesn't need a valid configuration file.
     let known = installed.unwrap_or_default();
     FRONTEND.log.configure(content.logging);
     let id = &described.options.cluster_id;

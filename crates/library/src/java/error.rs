@@ -15,7 +15,8 @@ pub enum ErrorKind {
     Locked = 3,
     /// A user is logged in already.
     LoggedIn = 4,
-    /// The HSM is busy or has failed.
+    /// The HSM is busy or has failed, or the provider itself can't work, as after a panic or
+    /// without a configured address.
     Internal = 5,
     /// The connection to the HSMs was lost.
     Lost = 6,
@@ -45,7 +46,8 @@ pub struct Error {
     /// True if `reason` uses Client SDK 5's wording, so Client SDK 3 must report the text of the
     /// HSM's return code instead.
     pub is_reworded: bool,
-    /// Whether this request triggered a fault that ends the session, and chose its code.
+    /// Whether this request triggered a `session lost` fault with an explicit return code, which
+    /// must not be replaced by the error for a lost connection.
     pub ends_session: bool,
 }
 
@@ -64,7 +66,7 @@ impl Error {
         Status::local(ReturnCode::DAEMON_UNREACHABLE).into()
     }
 
-    /// Adds the HSM's return code.
+    /// Adds the HSM's return code, whose text Client SDK 3 reports instead of `reason`.
     pub fn with_code(self, code: ReturnCode) -> Self {
         Self { code: Some(code), is_reworded: true, ..self }
     }

@@ -284,7 +284,8 @@ pub fn label(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     })
 }
 
-/// Converts a session key to a token key. Client SDK 5 requires the label to be unique.
+/// Converts a session key to a token key. If the request says so, this fails when a token key that
+/// the user can see has the same label.
 pub fn keep(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let (handle, is_unique) = (input.handle()?, input.flag()?);

@@ -17,7 +17,7 @@ const PRIMES: [AttributeNumber; 2] = [292, 293];
 pub const EC_PARAMS: AttributeNumber = 384;
 pub const EC_POINT: AttributeNumber = 385;
 
-/// The parameter set of ML-DSA, with a number that only the Java classes use.
+/// The attribute for the ML-DSA parameter set. Only the Java classes use this number.
 pub const PARAMETER_SET: AttributeNumber = 1 << 30;
 
 /// The attributes of a request.

@@ -49,7 +49,8 @@ unsafe fn load(library: &SharedObject) -> Option<Builtin> {
     // it is used.
     unsafe {
         let functions = BuiltinFunctions::find(library).ok()?;
-        // OpenSSL 3 allocates no state for its own digests if an engine returns them, so use copies.
+        // OpenSSL 3 allocates no state for its own digests if an engine returns them, so use
+        // copies.
         let copy = |(number, name): (c_int, &CStr)| {
             let builtin = (functions.EVP_get_digestbyname)(name.as_ptr());
             let copy = (!builtin.is_null()).then(|| (functions.EVP_MD_meth_dup)(builtin))?;

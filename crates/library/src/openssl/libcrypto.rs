@@ -113,7 +113,7 @@ pub type Lookup =
     unsafe extern "C" fn(*mut Engine, *mut *const c_void, *mut *const c_int, c_int) -> c_int;
 
 functions! {
-    /// What an engine needs to offer OpenSSL's own algorithms.
+    /// The functions that an engine needs in order to offer OpenSSL's built-in algorithms.
     BuiltinFunctions
     ENGINE_set_digests(*mut Engine, Lookup) -> c_int;
     ENGINE_set_pkey_meths(*mut Engine, Lookup) -> c_int;
@@ -156,7 +156,8 @@ pub struct ErrorText {
 pub struct SharedObject(*mut c_void);
 
 impl SharedObject {
-    /// Returns the loaded library that contains `address`.
+    /// Returns the loaded library that contains `address`, or the program's global scope if there
+    /// is none.
     ///
     /// # Safety
     /// The address must be in a file that the program has loaded, and won't unload.
@@ -213,7 +214,8 @@ impl Libcrypto {
             // error string tables, so they are leaked.
             unsafe {
                 let functions = Functions::find(library)?;
-                // The position of the library number within an error code depends on the version.
+                // OpenSSL 1.1.1 lacks the new error API, and stores the library number at a
+                // different position within an error code.
                 let (errors, shift) = match NewErrors::find(library) {
                     Ok(errors) => (ErrorQueue::New(errors), 23),
                     Err(_) => (ErrorQueue::Old(OldErrors::find(library)?), 24),

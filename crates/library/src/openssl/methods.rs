@@ -1,4 +1,5 @@
-//! The RSA and EC key methods. Only the private-key operations are replaced.
+//! The RSA and EC key methods. Only the private-key operations are replaced, and in the engine also
+//! RSA key generation.
 
 use std::ffi::c_int;
 use std::ptr::{null, null_mut};
@@ -31,8 +32,9 @@ unsafe impl Sync for Methods {}
 
 static METHODS: OnceLock<Option<Methods>> = OnceLock::new();
 
-/// Copies OpenSSL's built-in methods and overrides their private-key operations. Returns `None` if
-/// libcrypto lacks a required function.
+/// Copies OpenSSL's built-in methods and overrides their private-key operations. Later calls return
+/// the same methods, whatever `generates_keys` is. Returns `None` if libcrypto lacks a required
+/// function or runs out of memory.
 ///
 /// # Safety
 /// The library must be libcrypto.
@@ -177,7 +179,7 @@ unsafe fn transform<T: AsRef<[u8]>>(
         };
         let data = input(from, length);
         let result = match padding {
-            // With 8, OpenSSL checks the padding as older versions did.
+            // 8 is PKCS #1 v1.5 without implicit rejection, as in older versions of OpenSSL.
             1 | 8 => run(&reference, Padding::Pkcs1, data),
             3 => run(&reference, Padding::Raw, data),
             4 => run(&reference, Padding::Oaep, data),
@@ -247,6 +249,7 @@ unsafe extern "C" fn generate_rsa(
         let exponent = bytes(functions, exponent);
         match super::generate_rsa(u32::try_from(bits).unwrap_or(0), &exponent) {
             Ok(KeyReference { handle, public }) => {
+                // This fails only for a modulus too short for a handle, which no HSM key has.
                 let secret = fake_pem::rsa_number(public.len(), handle.0).unwrap_or_default();
                 let new = |bytes| number(functions, bytes);
                 // The key can't be written to a file without its primes and CRT parameters.

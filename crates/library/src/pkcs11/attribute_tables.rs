@@ -3,9 +3,9 @@
 //!
 //! In templates, `+` means accepted, `!` required, `1` must be true, `0` must be false or empty,
 //! `r` read-only, `i` ignored, `a` rejected as a bad argument, `=` must equal `CKA_SIGN` or
-//! `CKA_VERIFY`, and `-` accepted only with the value that the key would have anyway. For reads, `v`
-//! means readable, `s` always sensitive, `x` readable unless the key is sensitive, and `-` not
-//! present.
+//! `CKA_VERIFY`, and `-` rejected, except for a boolean with the value that the key would have
+//! anyway. For reads, `v` means readable, `s` always sensitive, `x` readable unless the key is
+//! sensitive, and `-` not present.
 
 use cryptoki_sys::*;
 
@@ -14,7 +14,8 @@ use super::vendor::PARAMETER_SET;
 /// How an attribute is accessed. Selects a column of the tables.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Access {
-    /// In the template of `C_GenerateKey` or `C_GenerateKeyPair`.
+    /// In the template of `C_GenerateKey` or `C_GenerateKeyPair`. Templates that modify or copy a
+    /// key use this column, too.
     Generate,
     /// In the template of `C_CreateObject`.
     Create,
@@ -41,8 +42,8 @@ macro_rules! rows {
     };
 }
 
-/// The attributes that all libraries treat alike. The kinds are: EC private and public, RSA private
-/// and public, AES, Triple DES, generic secret, ML-DSA private and public.
+/// The base table of all libraries. Their other tables take precedence. The kinds are: EC private
+/// and public, RSA private and public, AES, Triple DES, generic secret, ML-DSA private and public.
 #[rustfmt::skip]
 pub const COMMON: &[KeyAttributeRow] = rows! {
     //                    generate     create       unwrap       derive       read
@@ -71,7 +72,7 @@ pub const COMMON: &[KeyAttributeRow] = rows! {
     CKA_UNWRAP_TEMPLATE   b"+-+-++---" b"+-+-++---" b"---------" b"----++---" b"v-v-vv---"
 };
 
-/// The other attributes of AWS's clients, for the same kinds.
+/// The remaining attributes of Client SDK 5, which Client SDK 3 and Azure's library inherit.
 #[rustfmt::skip]
 pub const AWS: &[KeyAttributeRow] = rows! {
     //                    generate     create       unwrap       derive       read
@@ -119,7 +120,7 @@ pub const SDK_3: &[KeyAttributeRow] = rows! {
     CKA_NEVER_EXTRACTABLE b"r-r-rrr--" b"r-r-rrr--" b"r-r-rrr--" b"----rrr--" b"v-v-vvvv-"
 };
 
-/// `CKA_MODIFIABLE` if any value is accepted. Keys stay modifiable.
+/// Ignores `CKA_MODIFIABLE` in templates, so that any value is accepted and keys stay modifiable.
 #[rustfmt::skip]
 pub const ANY_MODIFIABLE: &[KeyAttributeRow] = rows! {
     //                 generate     create       unwrap       derive       read

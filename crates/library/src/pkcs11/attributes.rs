@@ -15,8 +15,8 @@ use super::secret_values::SecretValues;
 use super::template::{self, TemplateAttribute};
 use super::{certificates, new_keys, stored_objects};
 
-/// The value or error code of each attribute, in order. Each attribute is paired with the capacity
-/// of its buffer.
+/// Returns the value or error code of each attribute, in order. `attributes` pairs each type with
+/// the capacity of the caller's buffer.
 pub fn read(
     call: Call<'_>,
     object: CK_OBJECT_HANDLE,
@@ -46,7 +46,7 @@ pub fn read(
     })
 }
 
-/// Changes attributes.
+/// Changes the attributes of a key, certificate or data object.
 pub fn set(
     call: Call<'_>,
     object: CK_OBJECT_HANDLE,

@@ -45,8 +45,8 @@ impl Call<'_> {
         self.token.with(|session| update(session, request(self.function, operation), run))
     }
 
-    /// Like [`Call::update`], but on the cluster itself even if no crypto user is logged in. This is
-    /// for certificates and data objects, which everybody can read, and for officers.
+    /// Like [`Call::update`], but never in a plain token's guest session. This is for certificates
+    /// and data objects, and for an officer's requests.
     pub fn on_cluster<T>(
         self,
         operation: Operation,
@@ -83,6 +83,7 @@ impl Call<'_> {
             let same = FindKey { id: Some(id), class: Some(class), ..FindKey::default() };
             Ok(is_named && request.find_key(&same).into_result()?.len() > 1)
         });
+        // The key already exists, so a failed search must not fail the call.
         if found.unwrap_or(false) {
             FRONTEND.log.warn(&"another key has the same CKA_ID, which hsm1.medium would reject");
         }

@@ -15,8 +15,8 @@ use super::template::{self, TemplateAttribute};
 pub type ObjectAttributeRow = (CK_ATTRIBUTE_TYPE, u8, usize);
 
 /// The attributes of a certificate. On a plain token, booleans and the category can have any value;
-/// in Azure's library, all of them except `CKA_PRIVATE` can. An attribute that isn't stored reads
-/// as CloudHSM's value.
+/// in Azure's library, all of them except `CKA_PRIVATE` can. If one of them isn't stored, it has
+/// the value that its symbol specifies.
 const CERTIFICATE: [ObjectAttributeRow; 19] = [
     (CKA_CLASS, b'!', 8),
     (CKA_CERTIFICATE_TYPE, b'!', 8),
@@ -119,7 +119,7 @@ pub fn is_session_object(handle: Handle) -> bool {
     handle.0 & SESSION_FLAG == SESSION_FLAG
 }
 
-/// Whether a class is that of certificates or, on a plain token, of data objects.
+/// Whether a `CKA_CLASS` entry is `CKO_CERTIFICATE` or, on a plain token, `CKO_DATA`.
 pub fn is_class(rules: &Rules, class: &TemplateAttribute<'_>) -> bool {
     match class.number() {
         Ok(CKO_DATA) => rules.is_standard,

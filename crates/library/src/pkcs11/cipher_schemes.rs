@@ -1,5 +1,5 @@
-//! Converts a mechanism and its parameter to the HSM's cipher scheme or wrap mechanism. Encryption and
-//! key wrapping share this module because many mechanisms can do both.
+//! Converts a mechanism and its parameter to the HSM's cipher scheme or wrap mechanism. Encryption
+//! and key wrapping share this module because many mechanisms can do both.
 
 use cryptoki_sys::*;
 use kmu_hsm::WrapMechanism;

@@ -18,7 +18,8 @@ type DefaultsRow = (CK_ATTRIBUTE_TYPE, &'static [u8; 5]);
 const CLASSES: [CK_OBJECT_CLASS; 5] =
     [CKO_PUBLIC_KEY, CKO_PRIVATE_KEY, CKO_SECRET_KEY, CKO_CERTIFICATE, CKO_DATA];
 
-/// The defaults of PKCS#11 2.40, for public, private and secret keys, certificates and data objects.
+/// The defaults of PKCS#11 2.40, for public, private and secret keys, certificates and data
+/// objects.
 #[rustfmt::skip]
 pub const STANDARD: Defaults = Defaults(&[&[
     (CKA_TOKEN,       b"00000"),
@@ -39,7 +40,8 @@ pub const STANDARD: Defaults = Defaults(&[&[
     (CKA_VERIFY,      b"+-+--"),
 ]]);
 
-/// The defaults of AWS's libraries. Their certificates have only one value for each attribute.
+/// The defaults of AWS's libraries. Certificates need none, because each of their boolean
+/// attributes has a fixed value.
 pub const CLOUDHSM: Defaults = Defaults(&[CLOUDHSM_KEYS]);
 
 /// The defaults of Azure's library.

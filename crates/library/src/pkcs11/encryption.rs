@@ -179,7 +179,7 @@ pub fn run(
     })
 }
 
-/// Encrypts or decrypts the data of a call.
+/// Checks the input of one call, and sends it to the HSM.
 fn convert(
     call: Call<'_>,
     running: &mut CipherOperation,

@@ -13,7 +13,8 @@ pub struct Error {
     pub code: CK_RV,
     /// The cause and how to fix it, for the log.
     pub reason: Cow<'static, str>,
-    /// Whether the code comes from an injected fault.
+    /// Whether a fault chose the PKCS#11 code or ended the session. False for a fault that injects
+    /// an HSM return code.
     pub is_injected: bool,
     /// The HSM's own return code, if it rejected the request.
     pub hsm_code: Option<ReturnCode>,
@@ -37,7 +38,8 @@ impl Error {
         Self { code: if self.code == from { to } else { self.code }, ..self }
     }
 
-    /// Replaces `CKR_ATTRIBUTE_VALUE_INVALID` with `code`, for calls that have no template.
+    /// Replaces `CKR_ATTRIBUTE_VALUE_INVALID` with `code`, where the invalid value is a parameter
+    /// or data rather than an attribute.
     pub fn for_invalid_value(self, code: CK_RV) -> Self {
         self.map_code(CKR_ATTRIBUTE_VALUE_INVALID, code)
     }
@@ -97,7 +99,8 @@ advice! {
     CKR_USER_NOT_LOGGED_IN: "call C_Login with CKU_USER and the PIN user:password",
 }
 
-/// Maps HSM return codes to PKCS#11 codes. All others become `CKR_FUNCTION_FAILED`.
+/// Maps HSM return codes to PKCS#11 codes. All others become `CKR_FUNCTION_FAILED`, unless the
+/// status has a reason with its own code.
 const CODES: [(ReturnCode, CK_RV); 18] = [
     (ReturnCode::INVALID_HANDLE, CKR_KEY_HANDLE_INVALID),
     (ReturnCode::USE_NOT_PERMITTED, CKR_KEY_FUNCTION_NOT_PERMITTED),

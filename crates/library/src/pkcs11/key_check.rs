@@ -26,7 +26,8 @@ pub fn check_user(token: &Token) -> Result<()> {
     }
 }
 
-/// Returns the key if it suits the mechanism and its attributes permit the operation.
+/// Returns the key if it is on enough HSMs, suits the mechanism, and has attributes that permit the
+/// operation.
 pub fn check_key(
     token: &Token,
     request: &Admitted<'_>,

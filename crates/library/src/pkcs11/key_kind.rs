@@ -5,7 +5,8 @@ use kmu_hsm::key::{Class, Key, KeyType};
 
 use super::vendor;
 
-/// The kinds of keys, in the order of the symbols in `attribute_tables`.
+/// The kinds of keys, in the order of the symbols in `attribute_tables`. The Edwards kinds use the
+/// EC symbols.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeyKind {
     EcPrivate,
@@ -23,7 +24,8 @@ pub enum KeyKind {
 }
 
 impl KeyKind {
-    /// Returns `None` for keys that only the SDK 3 tools support, such as DSA and RC4.
+    /// Returns `None` for keys that only the SDK 3 tools support, such as DSA and RC4. ML-DSA keys
+    /// are stored as DSA, so only `of_key` recognizes them.
     pub fn of(class: Class, key_type: KeyType) -> Option<Self> {
         Some(match (class, key_type) {
             (Class::Private, KeyType::Ec) => Self::EcPrivate,
@@ -66,7 +68,7 @@ impl KeyKind {
         types.contains(&number)
     }
 
-    /// The kind of a key on CloudHSM.
+    /// The kind of a stored key as CloudHSM shows it, so an Ed25519 key has an EC kind.
     pub fn of_key(key: &Key) -> Option<Self> {
         match (key.parameter_set(), key.class) {
             (Some(_), Class::Private) => Some(Self::MlPrivate),

@@ -15,7 +15,7 @@ use kmu_hsm::{MessageScheme, SignatureScheme};
 use super::key_kind::KeyKind;
 use super::vendor;
 
-/// The default limit on the input of one call, in bytes. No real program needs more.
+/// The default limit on the input of one call, in bytes.
 pub const MAX_DATA: usize = 1 << 30;
 
 /// The kinds and sizes of keys that a mechanism works with.
@@ -96,7 +96,7 @@ pub enum Wraps {
 /// The C type of a mechanism's parameter.
 #[derive(Clone, Copy)]
 pub enum ParameterType {
-    /// Nothing, or a structure without pointers.
+    /// Nothing, an IV, or a structure without pointers.
     Bytes,
     /// `CK_GCM_PARAMS`.
     Gcm,
@@ -123,7 +123,8 @@ pub struct Mechanism {
     pub signs: Option<Signs>,
     pub encrypts: Option<Encrypts>,
     pub wraps: Option<Wraps>,
-    /// Client SDK 5's limit on the input of one call, in bytes, for data that is sent to the HSM.
+    /// The vendors' limit on the data that one call sends to the HSM, in bytes. A plain token
+    /// ignores it.
     pub limit: usize,
     /// Whether only a plain token supports the mechanism.
     pub is_only_standard: bool,
@@ -310,8 +311,8 @@ pub static MECHANISMS: &[Mechanism] = &[
 pub const SDK_3_ONLY: &[Mechanism] =
     &[row(CKM_GENERIC_SECRET_KEY_GEN, secret(KeyKind::Generic, 1, 64)).generates()];
 
-/// The most bytes that Client SDK 3 digests, signs or verifies in a single-part call, by hash
-/// function. These are tables 3.1 and 3.2 on AWS's page of its mechanisms.
+/// The maximum input in bytes that Client SDK 3 digests, signs or verifies in a single-part call,
+/// by hash function. See tables 3.1 and 3.2 in AWS's list of its supported mechanisms.
 pub const SDK_3_SINGLE_PART: &[(Hash, usize)] =
     &[(Sha1, 16_296), (Sha224, 16_264), (Sha256, 16_296), (Sha384, 16_232), (Sha512, 16_232)];
 

@@ -134,7 +134,7 @@ pub fn create(
     Ok(call.created(keys, handle, key.token))
 }
 
-/// Deletes a key or a certificate.
+/// Implements `C_DestroyObject` for keys, certificates and data objects.
 pub fn destroy(call: Call<'_>, keys: &mut Vec<Handle>, object: CK_OBJECT_HANDLE) -> Result<()> {
     let handle = call.object(object)?;
     if StoredCertificate::has(handle) {
@@ -150,13 +150,14 @@ pub fn destroy(call: Call<'_>, keys: &mut Vec<Handle>, object: CK_OBJECT_HANDLE)
     Ok(())
 }
 
-/// Copies a key or a certificate.
+/// Implements `C_CopyObject` for keys, certificates and data objects.
 pub fn copy(
     call: Call<'_>,
     keys: &mut Vec<Handle>,
     object: CK_OBJECT_HANDLE,
     template: &[TemplateAttribute<'_>],
 ) -> Result<CK_OBJECT_HANDLE> {
+    // An invalid handle is reported below, because an unsupported function takes precedence.
     if let Some(handle) = call.object(object).ok().filter(|it| StoredCertificate::has(*it)) {
         return stored_objects::copy(call, handle, template);
     }

@@ -19,7 +19,7 @@ use super::rules::Rules;
 use super::template::{boolean_attribute, boolean_type};
 
 /// Maps PKCS#11 object handles to the cluster's keys and certificates. Handles of keys last until
-/// logout.
+/// logout, except for a plain token's keys with `CKA_PRIVATE` false.
 pub struct ObjectHandles {
     handles: HashMap<CK_OBJECT_HANDLE, Handle>,
     numbers: HashMap<Handle, CK_OBJECT_HANDLE>,
@@ -66,7 +66,8 @@ impl ObjectHandles {
         self.numbers.keys().copied().collect()
     }
 
-    /// Invalidates the handles of all keys, but not of certificates. Handles are never reused.
+    /// Invalidates the handles of all keys, but not of certificates or data objects. Handles are
+    /// never reused.
     pub fn clear(&mut self) {
         self.keep(&[]);
     }

@@ -51,7 +51,7 @@ pub struct Rules {
     pub pin_without_name: CK_RV,
     /// The return code for a template attribute that doesn't apply to the kind of key.
     pub unknown_attribute: CK_RV,
-    /// Whether read-only sessions can create session keys.
+    /// Whether read-only sessions can create, modify and destroy session objects.
     pub allows_read_only_session_keys: bool,
     /// The attributes that can't be changed after a key is created. If empty, the library can't
     /// modify keys at all.

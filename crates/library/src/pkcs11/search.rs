@@ -19,11 +19,12 @@ use super::{certificates, key_check, stored_objects, vendor};
 /// The types of keys that the SDK 3 tools create and that PKCS#11 programs can't see.
 const UNKNOWN: [KeyType; 2] = [KeyType::Dsa, KeyType::Rc4];
 
-/// Finds keys and certificates. The results are in reverse order, so that `next` can take them from
-/// the end.
+/// Finds keys, certificates and data objects. The results are in reverse order, so that `next` can
+/// take them from the end.
 pub fn find(call: Call<'_>, template: &[TemplateAttribute<'_>]) -> Result<Vec<CK_OBJECT_HANDLE>> {
     let token = call.token;
-    // Keys need a login, except for the public ones of a plain token. Certificates never do.
+    // Keys need a login, except on a plain token. Without one, the search still succeeds, and finds
+    // the certificates that aren't private.
     let sees_keys = key_check::check_login(token).is_ok();
     let is_class = |class| certificates::is_class(token.rules, class);
     let wants_certificates =
@@ -92,7 +93,8 @@ fn find_keys(
                 // No key has such a label.
                 Err(_) => return Ok(Vec::new()),
             },
-            // The cluster's indexes narrow these down, but not every kind of key has them.
+            // The cluster's filter narrows the search, but the attribute must still be compared,
+            // because not every kind of key exposes it.
             CKA_MODULUS => {
                 filter.modulus = Some(entry.value.to_vec());
                 others.push(entry);

@@ -199,6 +199,7 @@ impl Slot {
             return Err(injected.unwrap_or(Error::CKR_SESSION_HANDLE_INVALID));
         }
         if result.as_ref().is_err_and(|error| error.code == CKR_USER_NOT_LOGGED_IN) {
+            // The call's own error matters more, and the next `C_Login` retries the cleanup.
             let _ = self.end_login_of_deleted_user();
         }
         result
@@ -265,6 +266,7 @@ impl Slot {
             keys.retain(|key| request.describe_key(*key).value.is_some_and(is_public));
             Ok(keys)
         });
+        // An error must not prevent the logout. It only invalidates more handles than necessary.
         public.unwrap_or_default()
     }
 
@@ -313,7 +315,7 @@ impl Slot {
         let parts = name_and_password(pin).map_err(|error| Error { code, ..error });
         let (name, password) = parts?;
         let _login = write_lock(&self.login);
-        // Another thread may have lost the session while this one waited.
+        // The session may have been closed or lost while this thread waited.
         self.call(call.function, call.session)?;
         self.check_login(login)?;
         self.token

@@ -1,5 +1,5 @@
-//! Creates, finds, modifies and destroys certificates, which are readable without a login. A plain
-//! token also supports data objects and session certificates.
+//! Creates, finds, modifies and destroys certificates, which are readable without a login unless
+//! they are private. A plain token also supports data objects and session certificates.
 
 use cryptoki_sys::*;
 use kmu_client::lock;

@@ -37,8 +37,9 @@ pub struct Token {
     pub certificates: Mutex<SessionObjects>,
     /// The login and its connections.
     pub client: Client,
-    /// On a plain token, the HSM session for keys that need no login: session keys and public token
-    /// keys with `CKA_PRIVATE` false. To lock both, lock this session before the login.
+    /// On a plain token, the HSM session for keys that need no login. They have `CKA_PRIVATE`
+    /// false, and are either session keys or token keys of class `CKO_PUBLIC_KEY`. To lock both,
+    /// lock this session before the login.
     guests: Option<Mutex<Session>>,
 }
 
@@ -223,8 +224,8 @@ impl Token {
         self.client.with(|session| self.set_password_with(session, function, user, password))
     }
 
-    /// Changes the password of a crypto user, or of the officer who is logged in. They must give the
-    /// old one.
+    /// Changes the password of a crypto user, or of the officer who is logged in. The old password
+    /// must be correct.
     pub fn change_password(
         &self,
         function: &'static str,
@@ -267,7 +268,8 @@ fn is_deleted(session: &mut Session) -> bool {
     session.user().is_some() && session.begin_without_fault().login_status().value == Some(None)
 }
 
-/// Moves the public session keys of a plain token to a session, if that is a crypto user's.
+/// Moves the session keys with `CKA_PRIVATE` false from `from` to `to`, if `to` is the guest
+/// session or has a crypto user's login.
 fn take_public_keys(to: &mut Session, from: &mut Session) -> Result<()> {
     match to.user() {
         Some((UserType::CryptoUser, _)) => Ok(to.take_public_keys(from).into_result()?),

@@ -1,5 +1,5 @@
-//! Vendor-defined constants from CloudHSM's header. Where a later version of PKCS#11 defines the
-//! same constant, CloudHSM's value is the standard value plus 0x80000000.
+//! Vendor-defined constants from CloudHSM's header. Many of them are the value of the corresponding
+//! PKCS#11 constant plus 0x80000000.
 
 use cryptoki_sys::{CK_ATTRIBUTE_TYPE, CK_EC_KDF_TYPE, CK_KEY_TYPE, CK_MECHANISM_TYPE, CK_ULONG};
 

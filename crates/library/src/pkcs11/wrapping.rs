@@ -70,6 +70,7 @@ fn are_unchanged(token: &Token, keys: &[Key]) -> bool {
         session.begin_without_fault().describe_key(key.handle).value.as_ref() == Some(key)
     };
     let all = token.with(|session| Ok(keys.iter().all(|key| is_same(session, key))));
+    // After an error, the key is wrapped again, which reports the error if it persists.
     all.unwrap_or(false)
 }
 

@@ -42,7 +42,8 @@ impl Limit {
     }
 
     fn check(self, length: CK_ULONG) -> Result<usize> {
-        // A failed `C_GetAttributeValue` sets this length, and some programs pass it on.
+        // A failed `C_GetAttributeValue` sets the length to `CK_UNAVAILABLE_INFORMATION`, and some
+        // programs pass that on.
         let code = if length == CK_UNAVAILABLE_INFORMATION { CKR_ARGUMENTS_BAD } else { self.code };
         let known = usize::try_from(length).ok().filter(|length| *length <= self.max);
         known.ok_or_else(|| {
@@ -136,7 +137,8 @@ pub struct OutPointer<T>(*mut T);
 
 impl<T> OutPointer<T> {
     pub fn put(self, value: T) -> Result<()> {
-        // SAFETY: `read` requires that the pointer is valid for writes, and has checked that it isn't NULL.
+        // SAFETY: `read` requires that the pointer is valid for writes, and has checked that it
+        // isn't NULL.
         unsafe { self.0.write(value) };
         Ok(())
     }
@@ -169,8 +171,8 @@ impl<T: 'static> Argument for Buffer<T> {
 }
 
 impl<T: Copy> Buffer<T> {
-    /// Writes the `needed` elements that `make` returns. If the buffer is NULL or too small, reports
-    /// their number instead, without calling `make`.
+    /// Writes the `needed` elements that `make` returns. If the buffer is NULL or too small,
+    /// reports their number instead, without calling `make`.
     pub fn put(&self, needed: usize, make: impl FnOnce() -> Result<Vec<T>>) -> Result<()> {
         match self.capacity() {
             Some(capacity) if capacity >= needed => self.fill(&make()?),
@@ -180,7 +182,8 @@ impl<T: Copy> Buffer<T> {
 
     /// The number of elements that fit in the buffer, or `None` if it is NULL.
     pub fn capacity(&self) -> Option<usize> {
-        // SAFETY: `read` requires that `length` is valid for reads, and has checked that it isn't NULL.
+        // SAFETY: `read` requires that `length` is valid for reads, and has checked that it isn't
+        // NULL.
         let capacity = || unsafe { self.length.read() };
         (!self.buffer.is_null()).then(|| usize::try_from(capacity()).unwrap_or(usize::MAX))
     }
@@ -199,7 +202,8 @@ impl<T: Copy> Buffer<T> {
 }
 
 impl Buffer<u8> {
-    /// Like [`Buffer::put`], for output that was computed for the buffer's [capacity](Self::capacity).
+    /// Like [`Buffer::put`], for output that was computed for the buffer's
+    /// [capacity](Self::capacity).
     pub fn put_output(&self, output: BufferOutput) -> Result<()> {
         match output {
             BufferOutput::Data(data) => self.fill(&data),
@@ -247,7 +251,8 @@ impl<T: Copy> PartialBuffer<T> {
 
     pub fn fill(&self, elements: &[T]) -> Result<()> {
         check_fit(elements, (!self.is_missing()).then_some(self.max_count))?;
-        // SAFETY: `read` requires that a non-NULL buffer is valid for the results, up to `max_count`.
+        // SAFETY: `read` requires that a non-NULL buffer is valid for the results, up to
+        // `max_count`.
         unsafe { self.buffer.copy_from(elements.as_ptr(), elements.len()) };
         Ok(())
     }

@@ -11,7 +11,7 @@ use crate::pkcs11::session::SessionState;
 use crate::pkcs11::slot::{OpenSession, Slot};
 use crate::pkcs11::slots::Slots;
 
-/// Runs a function and catches its panics. The program gets only the return code.
+/// Runs a function, catches its panics and logs the result. The program gets only the return code.
 pub fn call(name: &str, run: impl FnOnce(()) -> Result<()>) -> CK_RV {
     let result = kmu_client::call(|| run(()));
     let error = result.err().unwrap_or_else(|| Error::new(CKR_OK, ""));
@@ -46,7 +46,8 @@ fn find_session(
     })
 }
 
-/// Runs a function that may change all sessions of the slot.
+/// Runs a function without locking its session or the login, so that it can take those locks itself
+/// to close sessions or change the login.
 pub fn with_all_sessions(
     name: &'static str,
     number: CK_SESSION_HANDLE,

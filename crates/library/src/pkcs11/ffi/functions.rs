@@ -54,8 +54,8 @@ macro_rules! function {
 }
 
 /// Declares the functions and their list. Most programs use the list; others look the functions up
-/// by name. Before the semicolon is what `calls` finds for the function: a slot, its [`Call`], or
-/// the part of the session with this name.
+/// by name. The names before the semicolon bind the function's context: the slots, one slot, its
+/// [`Call`], or the `SessionState` field of that name. The C arguments follow.
 ///
 /// [`Call`]: crate::pkcs11::call::Call
 macro_rules! functions {
@@ -290,7 +290,8 @@ functions! {
                 |entry: &CK_ATTRIBUTE| if entry.pValue.is_null() { 0 } else { entry.ulValueLen };
             let wanted: Vec<_> = entries.iter().map(|entry| (entry.type_, capacity(entry))).collect();
             let values = attributes::read(call, object, &wanted).map_err(Error::for_object)?;
-            // SAFETY: PKCS#11 requires that each `pValue` is NULL or has `ulValueLen` writable bytes.
+            // SAFETY: PKCS#11 requires that each `pValue` is NULL or has `ulValueLen` writable
+            // bytes.
             unsafe { fill_all(entries, values) }
         }
         C_FindObjectsInit(call, found; template[count]: TemplateArgument) {

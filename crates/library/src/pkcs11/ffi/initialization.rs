@@ -110,7 +110,8 @@ fn open(state: &mut LibraryState, sessions: CK_ULONG) -> Result<Arc<Slots>> {
     Ok(slots)
 }
 
-/// The library that the environment, the cluster file or the file name selects, if any.
+/// The library that the environment, the cluster file or the file name selects, if any. Errors are
+/// ignored, because this only chooses the wording of another error.
 fn configured_library() -> Option<Library> {
     let options = options_of(library_path().as_deref()).ok()?;
     let in_cluster_file = || read_description(&options).ok()?.clients.library;
@@ -120,8 +121,8 @@ fn configured_library() -> Option<Library> {
 pub fn finalize() -> Result<()> {
     if let Some(slots) = open_slots()? {
         // Errors are ignored because the sessions are dropped with the slots anyway. Busy slots are
-        // skipped: if an exiting signal handler interrupted the call, waiting for it would
-        // deadlock.
+        // skipped: a signal handler that exits may have interrupted one of their calls, and waiting
+        // for that call would deadlock.
         let idle = slots.all().iter().filter(|slot| slot.is_idle());
         idle.for_each(|slot| drop(slot.close_all_sessions()));
     }

@@ -60,8 +60,8 @@ impl MechanismArgument<'_> {
         if !matches!(self.parameter, Parameter::Gcm { iv: Some(iv), .. } if iv.len() == length) {
             return Err(invalid("pIv has no room for the IV that the HSM generated"));
         }
-        // SAFETY: the parameter is a `CK_GCM_PARAMS` with an IV of this length, which CloudHSM requires
-        // to be writable. The old IV isn't read again.
+        // SAFETY: the parameter is a `CK_GCM_PARAMS` with an IV of this length, which CloudHSM
+        // requires to be writable. The old IV isn't read again.
         unsafe {
             let raw: CK_GCM_PARAMS = structure(self.raw.pParameter, self.raw.ulParameterLen)?;
             raw.pIv.copy_from(generated_iv.as_ptr(), length);
