@@ -17,7 +17,8 @@ use crate::tools::key_mgmt_util::commands;
 use kmu_cluster_setup::{Profile, environment};
 
 impl Cli {
-    /// Parses the process's arguments, or exits with a usage error.
+    /// Parses the process's arguments, or exits after printing the help, the version or a usage
+    /// error.
     pub fn from_process(arguments: Vec<OsString>) -> Self {
         let name = arguments.first().and_then(|name| Profile::of_program(name));
         let mut arguments = arguments;
@@ -121,7 +122,8 @@ fn without_unused_options(kmu: Command) -> Command {
 /// Separates kmu's own options from the arguments of the tool that it was invoked as.
 fn options_of_tool(tool: &OsStr, words: &[OsString]) -> (Vec<OsString>, Vec<OsString>) {
     if tool != cloudhsm_cli::NAME {
-        // The tool has no options of its own, so none may be mistaken for its configuration file.
+        // `cloudhsm_mgmt_util` has no options of its own. Extract unknown ones too, so that they
+        // aren't mistaken for its configuration file.
         return split_options(words, |name| takes_value(name).or(Some(false)));
     }
     let option_at = |at: usize| {
@@ -136,7 +138,7 @@ fn options_of_tool(tool: &OsStr, words: &[OsString]) -> (Vec<OsString>, Vec<OsSt
     (options.to_vec(), others.to_vec())
 }
 
-/// Whether a word is a command of `key_mgmt_util`.
+/// Whether a word is a command of `key_mgmt_util`, or the `$` that starts a `$` line.
 fn is_command(word: &OsStr) -> bool {
     word == inspect::PREFIX || word.to_str().and_then(commands::find).is_some()
 }
@@ -150,7 +152,8 @@ fn takes_value(name: &str) -> Option<bool> {
     Some(value.is_none() && option.get_action().takes_values())
 }
 
-/// Removes a `Cfm3Util` that precedes the mode, so that options can follow it. It has no effect.
+/// Removes a `Cfm3Util` that precedes the mode, so that options can follow it. The name itself has
+/// no effect.
 fn without_name(mut arguments: Vec<OsString>) -> Vec<OsString> {
     let mode = |word: &OsString| {
         word == cloudhsm_cli::NAME || MODES.iter().any(|mode| word == mode) || is_command(word)

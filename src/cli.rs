@@ -1,4 +1,5 @@
-//! kmu's own options and subcommands. The doc comments in this file are the text of `kmu --help`.
+//! kmu's own options and subcommands. The doc comments on the clap types are the text of `kmu
+//! --help`.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -283,7 +284,7 @@ impl ClusterAction {
 }
 
 impl Cli {
-    /// The cluster that the options describe.
+    /// Returns the options for opening the cluster, including where it is stored.
     pub fn cluster(&self) -> Options {
         Options {
             state: self.state.clone(),

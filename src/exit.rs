@@ -1,5 +1,5 @@
-//! Maps the result of a run to an exit status. Invalid options never get this far: clap exits with
-//! 2.
+//! Maps the result of a run to an exit status. A command line that clap rejects never gets this
+//! far, and exits with 2.
 
 use crate::replay::ReplayResult;
 use crate::shell::Ended;
@@ -10,9 +10,9 @@ pub enum Exit {
     Shell(Ended),
     /// An I/O error ended the run.
     IoError,
-    /// `kmu cluster` succeeded.
+    /// `kmu cluster`, `kmu install` or `kmu library` succeeded.
     Succeeded,
-    /// `kmu cluster` failed.
+    /// `kmu cluster`, `kmu install` or `kmu library` failed.
     Failed,
     Replayed(ReplayResult),
     Translated {
@@ -23,9 +23,11 @@ pub enum Exit {
 }
 
 impl Exit {
-    /// As in the real client, the exit status is 0 regardless of what commands returned, and 255 if
-    /// startup or the `singlecmd` login failed. kmu adds 1 for a failed operation or a difference,
-    /// and 2 for an invalid command line or a file that can't be replayed or translated.
+    /// As in the SDK 3 tools, the exit status is 0 regardless of what commands returned, and 255 if
+    /// startup or the `singlecmd` login failed. The status is 1 for a failure under `--strict`, in
+    /// `cloudhsm-cli` or in a subcommand, and for an I/O error, a replay that differs or an
+    /// incomplete translation. It is 2 for an invalid command line or a file that can't be replayed
+    /// or translated.
     pub fn status(self) -> u8 {
         match self {
             Self::Shell(Ended::Normally)

@@ -2,7 +2,8 @@
 //!
 //! # The path of one command
 //!
-//! `genECCKeyPair -i 2 -l my-key` becomes a typed request, and its result becomes text only in the last step:
+//! `genECCKeyPair -i 2 -l my-key` becomes a typed request, and its result becomes text only in the
+//! last step:
 //!
 //! | Step | File |
 //! |---|---|
@@ -20,7 +21,8 @@
 //! | write the `Cfm3…` text (`key_pair`) | [`src/tools/key_mgmt_util/output/keys.rs`](tools::key_mgmt_util::output) |
 //!
 //! Imports point one way: [`replay`] and [`installation`] use [`tools`], which use [`shell`], which
-//! uses [`files`] and [`recording`]. All of them use the cluster and [`kmu_cluster_setup`], which opens it.
+//! uses [`files`] and [`recording`]. The one exception is that the shell uses `tools::hexadecimal`.
+//! Any module may use the cluster and [`kmu_cluster_setup`], which opens it.
 
 #![deny(unsafe_code)]
 // Only the program uses these items, so they are documented only where the name isn't enough.

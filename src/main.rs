@@ -34,7 +34,9 @@ use zeroizing_alloc::ZeroAlloc;
 static ALLOCATOR: ZeroAlloc<System> = ZeroAlloc(System);
 
 fn main() -> ExitCode {
-    // Catch SIGXFSZ, so that exceeding the file size limit is a write error instead of a crash.
+    // Catch SIGXFSZ, so that exceeding the file size limit is a write error instead of a crash. If
+    // either handler can't be installed, its signal keeps the default action, which is no reason
+    // not to run.
     let _ = signal_hook::flag::register(signal_hook::consts::SIGXFSZ, Arc::default());
     let _ = suspension::defer_during_transactions();
     // This program never forks without exec, so its process ID can be cached.
@@ -212,7 +214,8 @@ fn administer(cli: &Cli, action: &ClusterAction) -> io::Result<Exit> {
         Format::Text => done.text,
     };
     match administration::run(action, cli.cluster(), cli.login, cli.output) {
-        // A closed pipe is a normal end for the audit log, as in `kmu cluster log --follow | head`.
+        // A closed pipe is a normal end for the audit log, as in `kmu cluster log --follow | head`,
+        // except with `--strict`.
         Err(administration::Error::Io(error)) if error.kind() == io::ErrorKind::BrokenPipe => {
             if cli.strict { Err(error) } else { Ok(Exit::Succeeded) }
         }

@@ -60,7 +60,7 @@ pub struct SessionOptions {
     #[arg(long, hide_short_help = true, value_name = "INDENT")]
     pub indent: Option<Indent>,
 
-    /// The profile that belongs to the name of the program.
+    /// The profile that the program name implies, if kmu was invoked under a real tool's name.
     #[arg(skip)]
     pub name: Option<Profile>,
 }

@@ -26,6 +26,7 @@ pub fn named_by(path: &Path) -> Option<RawFd> {
             return None;
         }
         let parent = directory(&path);
+        // A directory that can't be resolved is compared as written, because `/dev` may be missing.
         let entry = parent.canonicalize().as_deref().unwrap_or(parent).join(path.file_name()?);
         if let Some((number, _)) = (0..).zip(STANDARD_STREAMS).find(|(_, name)| entry == **name) {
             return Some(number);
@@ -34,6 +35,7 @@ pub fn named_by(path: &Path) -> Option<RawFd> {
         if number.is_some() && DIRECTORIES.iter().any(|it| is_same(parent, Path::new(it))) {
             return number;
         }
+        // This fails if the path isn't a link, and then there is nothing left to follow.
         path = parent.join(path.read_link().ok()?);
     }
     None

@@ -1,4 +1,4 @@
-//! Atomic writes of output files.
+//! Writes output files atomically, tracks those writes, and recognizes paths such as `/dev/stdout`.
 
 pub mod descriptor;
 pub mod journal;

@@ -82,6 +82,7 @@ fn is_taken(error: &io::Error) -> bool {
 fn unnamed(directory: &Path, mode: u32) -> Option<File> {
     use rustix::fs::{Mode, OFlags};
     let flags = OFlags::TMPFILE | OFlags::WRONLY | OFlags::CLOEXEC;
+    // After any error, the caller tries a named file, and reports that attempt's error instead.
     let file = rustix::fs::open(directory, flags, Mode::from_raw_mode(mode)).ok()?;
     Path::new("/proc/self/fd").exists().then(|| file.into())
 }

@@ -1,8 +1,9 @@
 //! Writes a result to a path that the user specified.
 //!
-//! Writes are atomic: a temporary file replaces the target and inherits its permissions, unless it
-//! contains a secret. A file that can't be replaced, such as a mount point, is overwritten in
-//! place. Devices, pipes and open descriptors such as `/dev/stdout` are written to directly.
+//! Writes are atomic: a temporary file replaces the target. It inherits the target's permissions,
+//! except that a secret is readable only by its owner. A file that can't be replaced, such as a
+//! mount point, is overwritten in place. Devices, pipes and open descriptors such as `/dev/stdout`
+//! are written to directly.
 
 use std::fs::{File, Permissions};
 use std::io::{self, IsTerminal, Write};
@@ -33,7 +34,7 @@ pub(crate) fn is_stream(path: &Path) -> bool {
 }
 
 /// An output file that is being written. Dropping it before [`NewFile::commit`] leaves a regular
-/// file unchanged.
+/// file's content unchanged.
 pub enum NewFile {
     /// A new or replaced regular file: the temporary file, its target, and a copy of the content in
     /// case it must be written in place after all.
@@ -55,6 +56,7 @@ impl NewFile {
         if let Some(stream) = open_stream(path, readers)? {
             return Ok(Self::Stream(stream));
         }
+        // A missing file is created. Any other error recurs below, where it is reported.
         let existing = path.metadata().ok();
         if existing.as_ref().is_some_and(|existing| !existing.is_file()) {
             check_owner(path)?;
@@ -128,10 +130,12 @@ impl NewFile {
 
 /// Syncs a file's directory, if supported, so that the directory entry survives a crash.
 fn sync_directory(file: &Path) {
+    // The file is already in place, and not every directory can be opened or synced.
     let _ = File::open(directory(file)).and_then(|directory| directory.sync_all());
 }
 
-/// Whether both paths resolve to the same regular file, so that one output would replace the other.
+/// Whether both paths resolve to the same regular file, which may not exist yet, so that one output
+/// would replace the other.
 pub fn is_same_file(one: &Path, other: &Path) -> bool {
     let ordinary = |path: &Path| path.metadata().map_or(true, |found| found.is_file());
     matches!((resolved(one), resolved(other)), (Ok(one), Ok(other)) if one == other && ordinary(&one))
@@ -217,7 +221,7 @@ fn resolved(path: &Path) -> io::Result<PathBuf> {
     }
 }
 
-/// Refuses another user's pipe or regular file in a directory that others can write to, because
+/// Rejects another user's pipe or regular file in a directory that others can write to, because
 /// that user could read a secret written to it.
 fn check_owner(path: &Path) -> io::Result<()> {
     let (found, parent) = (path.metadata()?, directory(&resolved(path)?).metadata()?);
@@ -233,8 +237,8 @@ fn foreign_owner_error() -> io::Error {
     io::Error::other("it belongs to another user")
 }
 
-/// Whether a pipe or file may be a trap for secrets: it belongs to another user, and others can
-/// write to its directory.
+/// Whether a pipe or file may have been planted to capture a secret: it belongs to another user,
+/// and others can write to its directory.
 fn is_trap(owner: u32, user: u32, directory_mode: u32) -> bool {
     owner != user && directory_mode & 0o022 != 0
 }
@@ -297,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn only_pipes_of_others_in_shared_directories_are_traps() {
+    fn only_another_users_file_in_a_shared_directory_is_untrusted() {
         assert!(is_trap(1001, 1000, 0o1777) && is_trap(1001, 0, 0o775));
         assert!(!is_trap(1000, 1000, 0o1777) && !is_trap(1001, 1000, 0o755));
     }

@@ -8,8 +8,8 @@ use super::prompt;
 /// The last line of a file until `kmu record` has written the whole session.
 pub const UNFINISHED: &str = "# kmu record has not finished writing this file.";
 
-/// The first line of a recording that was written to a pipe, where [`UNFINISHED`] couldn't be
-/// removed again. Such a recording is complete only if it contains [`STREAM_END`].
+/// The first line of a recording that was written to a pipe or a device, where [`UNFINISHED`]
+/// couldn't be removed again. Such a recording is complete only if it contains [`STREAM_END`].
 pub const STREAM_START: &str = "# kmu record started writing to a pipe.";
 
 pub const STREAM_END: &str = "# kmu record finished writing to a pipe.";

@@ -1,5 +1,5 @@
 //! The format of recordings, described in docs/reference/recordings.md. `record`, `replay`,
-//! `--bless` and `translate` all read and write it through this module.
+//! `--bless` and `translate` all read or write it through this module.
 //!
 //! Parsing loses nothing: [`Recording::to_bytes`] returns the bytes that were parsed, with their
 //! encoding, byte-order mark and line ends.
@@ -21,7 +21,8 @@ pub use line::LineKind;
 /// The size limit of a recording, in bytes.
 pub const MAX_LENGTH: u64 = 16 * 1024 * 1024;
 
-/// The limit on lines. A replay needs far more memory for a short line than the line's bytes.
+/// The maximum number of lines. The size limit isn't enough, because a replay needs far more memory
+/// for a short line than the line takes in the file.
 pub const MAX_LINES: usize = 2_000_000;
 
 /// How many of the empty lines at the end of a file are treated as lines. The rest can't be the

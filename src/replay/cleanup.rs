@@ -44,7 +44,7 @@ fn clean_up(signal: i32) {
     // The lock is never released, so that no other replay begins.
     std::mem::forget(cleanup);
     if signal == SIGINT {
-        // Ctrl-C exits with the same status as a failed recording.
+        // Ctrl-C exits with the same status as a recording that differs.
         report_error(&"operation interrupted");
         low_level::exit(1);
     }

@@ -17,7 +17,7 @@ const DIFF_TIMEOUT: Duration = Duration::from_secs(1);
 /// A run of lines in a diff.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Hunk {
-    /// Indexes of expected lines that were printed.
+    /// Indexes of expected lines that were printed, or that are optional empty lines.
     Same(Vec<usize>),
     /// Indexes of expected lines that weren't printed.
     Missing(Vec<usize>),
@@ -116,8 +116,8 @@ fn skeletons(segments: &[Segment]) -> Vec<&str> {
     segments.iter().map(|segment| segment.skeleton.as_str()).collect()
 }
 
-/// Binds the values of two segments with the same skeleton. Returns false if that conflicts with an
-/// earlier binding.
+/// Binds the values of two segments with the same skeleton. Returns false if a value that must map
+/// consistently conflicts with another binding.
 fn bind(wanted: &Segment, got: &Segment, roles: &mut Roles) -> bool {
     let pairs = || wanted.values.iter().zip(&got.values);
     let text =
@@ -149,7 +149,8 @@ fn bind_loosely(wanted: &[Segment], got: &[Segment], roles: &mut Roles) {
     }
 }
 
-/// Returns a segment's printed lines with the run's values replaced by the recording's.
+/// Returns a segment's printed lines with the run's values replaced by the recording's. A segment
+/// of several lines is returned unchanged.
 fn translated(
     segment: &Segment,
     printed: &[String],

@@ -11,7 +11,7 @@ const ADDED_FLAG: &str = "-wrap_with_trusted";
 
 /// Reverts corrections in the printed lines where the expected lines still have the old text.
 pub fn undo(printed: &[String], expected: &[String]) -> Vec<String> {
-    // A recording may ignore the layout.
+    // Ignore whitespace, because the recording may have `# free: layout`.
     let squeezed = |text: &str| text.split_whitespace().collect::<String>();
     let is_expected = |text: &str| {
         let text = squeezed(text);

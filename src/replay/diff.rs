@@ -8,9 +8,9 @@ use super::run::StepResult;
 use super::step::ReplayStep;
 use crate::recording::Recording;
 
-/// A command whose output differs.
+/// A step whose output differs.
 pub struct Difference {
-    /// The command's 1-based line number.
+    /// The step's 1-based line number.
     pub line: usize,
     /// The text of that line; empty for the output before the first prompt.
     pub title: String,

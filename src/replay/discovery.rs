@@ -40,6 +40,7 @@ pub fn recordings(path: &Path, options: &ReplayOptions) -> Vec<(PathBuf, Action)
             readers.entry(input).or_insert_with(|| file.clone());
         }
     }
+    // Canonical paths are used only for comparison, so one that can't be resolved matches nothing.
     let junit = options.junit.as_ref().and_then(|file| file.canonicalize().ok());
 
     found.retain_mut(|(file, action)| {
@@ -49,7 +50,7 @@ pub fn recordings(path: &Path, options: &ReplayOptions) -> Vec<(PathBuf, Action)
         let resolved = file.canonicalize().ok();
         let reader = resolved.as_ref().and_then(|file| readers.get(file));
         if !recordings.contains(file) {
-            // Replaying a stray file reports what is wrong with it.
+            // Keep a stray `*.txt` file, so that its replay reports what is wrong with it.
             let is_report = junit.is_some() && junit == resolved;
             return reader.is_none() && !is_report && is_named_like_recording(file);
         }
@@ -123,6 +124,7 @@ fn may_be_recording(file: &Path) -> bool {
 
 /// The other files that a recording copies, as canonical paths.
 fn inputs_of(file: &Path, options: &ReplayOptions) -> Vec<PathBuf> {
+    // An unreadable recording or a missing input file is reported when the recording is replayed.
     let recording = Recording::read(file).unwrap_or_default();
     let names = recording.kinds().flat_map(|kind| match kind {
         LineKind::Comment(name, value) if name == "copy" => copied_names(&value),

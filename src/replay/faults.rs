@@ -1,4 +1,4 @@
-//! Tracks which of a replay's faults are triggered, so that a test can't pass without its fault.
+//! Tracks which of a replay's faults are triggered, so that the others can be reported.
 
 use super::Diagnostic;
 use crate::tools::start::{unused_fault_warning, unused_faults};

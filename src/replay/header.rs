@@ -33,13 +33,15 @@ pub fn header(session: &SessionOptions, cluster: &mut Options, is_new: bool) -> 
         }
     }
     let cluster_file = session.cluster.clone();
+    // A file that can't be read or parsed isn't embedded. Opening the cluster reports the error.
     let description = cluster_file
         .as_deref()
         .and_then(|file| Some((file, read_regular(file)?.parse::<Table>().ok()?)));
     if let Some((_, table)) = &description {
         inherit_profile(&mut session, table);
     }
-    // The default is recorded, because a replay may have another program name or environment.
+    // Record the profile even if it is the default, because a replay may have another program name
+    // or environment.
     if description.is_some() || cluster_file.is_none() {
         session.profile = Some(session.profile.or(session.name).unwrap_or_default());
     }
@@ -105,6 +107,7 @@ fn depends_on_time(cluster: &Options) -> bool {
     let (cluster_file, faults_file) =
         (regular(&cluster.cluster_file), regular(&cluster.faults_file));
     let settings = read_settings(&Options { cluster_file, faults_file, ..cluster.clone() });
+    // Invalid settings are reported when the cluster is opened.
     settings.iter().flat_map(|settings| &settings.nodes).any(|node| {
         node.down_after.is_some() || node.up_after.is_some() || node.synchronization_delay > 0
     })
@@ -151,12 +154,13 @@ fn cluster_lines(mut table: Table, directory: &Path) -> String {
 }
 
 /// Reads a public key as PEM. It is re-encoded, so that nothing else in the file is recorded.
+/// Returns `None` for an invalid key, which is reported when the cluster is opened.
 fn public_key(file: &Path) -> Option<String> {
     let key = read_public_key(file, read_regular(file)?.as_bytes()).ok()?;
     pem::write_public_key(&key.der).ok()
 }
 
-/// Reads a file only if it is regular. Reading a pipe would consume the session's input.
+/// Reads a regular file, or returns `None`. Reading a pipe would leave nothing for the session.
 fn read_regular(file: &Path) -> Option<Zeroizing<String>> {
     file.is_file().then(|| read_text(file).ok())?
 }

@@ -74,8 +74,8 @@ pub fn misplaced_line(recording: &Recording, ran: &RunResult) -> Option<Diagnost
     })
 }
 
-/// Matches lines such as `deleteKey -k 7` and `Command listUsers`. Output that starts with a command's
-/// name is indented, or continues in prose, as in `createUser failed`.
+/// Matches lines such as `deleteKey -k 7` and `Command listUsers`. Output that starts with a
+/// command's name is indented, or continues in prose, as in `createUser failed`.
 fn is_command_without_prompt(line: &str) -> bool {
     let mut words = line.split_whitespace().peekable();
     words.next_if(|word| word.eq_ignore_ascii_case("command"));
@@ -107,7 +107,7 @@ pub fn with_cause(mut diagnostic: Diagnostic, recording: &Recording) -> Diagnost
     diagnostic
 }
 
-/// Whether a line would be a prompt with ordinary spaces.
+/// Whether only a pasted character, such as a no-break space, keeps a line from being a prompt.
 fn has_damaged_prompt(line: &str) -> bool {
     prompt::after_any(line).is_none() && prompt::after_any(&typography::as_typed(line)).is_some()
 }
@@ -201,7 +201,7 @@ fn officer_login(user: &InitialUser) -> String {
     format!("before: {MGMT_UTIL}loginHSM CO {} {password}", quoted(&user.name))
 }
 
-/// The hint for a session of `cloudhsm_mgmt_util` with other servers than the run's.
+/// The hint for a `cloudhsm_mgmt_util` recording whose server names differ from the run's.
 fn other_servers((step, result): Failure<'_>) -> Option<String> {
     let (expected, printed) = (servers_in(&step.texts()), servers_in(&result.printed));
     let has_failed = !result.outcome?.is_success();

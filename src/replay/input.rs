@@ -218,8 +218,8 @@ impl Parsed {
     }
 }
 
-/// Maps a recorded handle to the run's. If the run has no such key, returns a handle that isn't
-/// mapped to any other.
+/// Maps a recorded handle to the run's. An unmapped handle is kept, unless that number is already
+/// mapped to another recorded handle. It then gets an unused number, so that it refers to no key.
 pub fn handle(recorded: &str, roles: &mut Roles) -> String {
     if let Some(run) = roles.run(Item::Handles, recorded) {
         return run.to_owned();
@@ -234,7 +234,8 @@ pub fn handle(recorded: &str, roles: &mut Roles) -> String {
     run
 }
 
-/// Checks every file that a command or a `$` line names.
+/// Checks every file that a command or a `$` line names. A line that can't be split passes, because
+/// the shell won't run it.
 fn check_paths(line: &str) -> Result<(), String> {
     let words = words::split(line).unwrap_or_default();
     if let Some(Inspection::Files(inspection)) = Inspection::parse(&words) {

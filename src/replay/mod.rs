@@ -180,7 +180,8 @@ pub fn replay(
     reporter.finish()
 }
 
-/// Replays `report.file`, and adds the warnings, hints and transcript to `report`.
+/// Replays `report.file`, and adds the warnings, hints and transcript to `report`. With `--bless`,
+/// also updates the file.
 fn replay_one(
     report: &mut ReplayReport,
     start_dir: &Path,

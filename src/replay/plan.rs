@@ -19,7 +19,8 @@ pub struct Plan {
     pub steps: Vec<ReplayStep>,
     /// The wording of `cloudhsm_mgmt_util`; `None` for a session of `key_mgmt_util`.
     pub mgmt_util: Option<Wording>,
-    /// The lines that `record` left out, and comments that were probably meant to be settings.
+    /// Warnings about lines that `record` left out, and about comments that were probably meant to
+    /// be settings.
     pub warnings: Vec<Diagnostic>,
 }
 

@@ -9,7 +9,7 @@ use crate::tools::key_mgmt_util::output::Item;
 pub struct Roles {
     run: HashMap<(Item, String), String>,
     recorded: HashMap<(Item, String), String>,
-    /// The values that appear later in the recording.
+    /// The values in the recording's expected output, whether or not they are mapped yet.
     reserved: HashSet<(Item, String)>,
 }
 
@@ -69,8 +69,8 @@ impl Roles {
         self.recorded.get(&(item, run.to_owned())).map(String::as_str)
     }
 
-    /// Maps a value from this run to the recorded value. An unmapped value maps to itself, or to
-    /// an unused number if the recording already uses it.
+    /// Maps a value from this run to the recorded value. An unmapped value is first bound to
+    /// itself, or to an unused number if the recording already uses it.
     pub fn name(&mut self, item: Item, run: &str) -> String {
         if let Some(recorded) = self.recorded(item, run) {
             return recorded.to_owned();

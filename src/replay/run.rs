@@ -164,7 +164,7 @@ impl StepResult {
 
 struct Run {
     shell: Shell,
-    /// The other tool, if the recording needs `cloudhsm_mgmt_util`.
+    /// The shell of the inactive tool, if the recording needs `cloudhsm_mgmt_util`.
     other_shell: Option<Shell>,
     memory: MemoryIo,
     output: OutputFormat,
@@ -214,7 +214,7 @@ impl Run {
     }
 
     /// Runs the `# before:` commands. A key whose handle the recording mentions keeps that handle;
-    /// the others can be matched to any recorded handle.
+    /// the others can be matched to any recorded handle, unless handles are compared exactly.
     fn prepare(&mut self, plan: &Plan) -> Result<(), Diagnostic> {
         let mut created = Vec::new();
         for (line, command) in plan.values_of("before") {
@@ -295,7 +295,7 @@ impl Run {
         ))
     }
 
-    /// Runs a `$ keys` line; `None` for other `$` lines, or if the tool doesn't have it.
+    /// Runs a `$ keys` line; `None` for other `$` lines, or if the tool doesn't support `$ keys`.
     fn list_keys(
         &mut self,
         line: usize,

@@ -82,7 +82,7 @@ impl ScratchDir {
         })
     }
 
-    /// Runs a `$` line that inspects files, and returns its output and outcome.
+    /// Runs a `$` line that inspects files or calls `openssl`, and returns its output and outcome.
     pub fn inspect(
         &self,
         inspect: &str,
@@ -127,7 +127,7 @@ impl Drop for ScratchDir {
         // After a signal, this waits for the process to end, so that the session's failure in a
         // deleted directory is neither reported nor blessed.
         let mut cleanup = cleanup::lock();
-        // If this fails, the next replay reports it.
+        // `drop` can't return an error. If this fails, the next use of a relative path reports one.
         let _ = std::env::set_current_dir(&self.start_dir);
         let _ = std::fs::remove_dir_all(self.directory.path());
         self.directory.disable_cleanup(true);

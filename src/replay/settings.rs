@@ -8,7 +8,8 @@ use crate::tools::find_command;
 /// The options that belong in a `# kmu:` line.
 const OPTIONS: [&str; 5] = ["seed", "clock", "profile", "dialect", "indent"];
 
-/// The minimum name length for typo matching. A misspelled shorter name may be an ordinary word.
+/// The minimum length of a name whose typos `near_miss` detects. A misspelling of a shorter name
+/// may be an ordinary word.
 const DISTINCTIVE_LENGTH: usize = 5;
 
 /// The error for `# NAME: …` with an unknown name; `None` if the line is prose, such as a URL.

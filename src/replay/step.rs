@@ -98,7 +98,8 @@ impl ReplayStep {
     }
 }
 
-/// Keeps at most `limit` lines of each run of empty lines. Also returns the numbers of the others.
+/// Keeps at most `limit` lines of each run of empty lines. Also returns the indexes of the dropped
+/// lines.
 pub fn shorten_empty_runs(
     lines: &[(usize, String)],
     limit: usize,

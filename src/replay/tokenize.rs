@@ -16,7 +16,7 @@ use crate::tools::key_table;
 pub struct Segment {
     /// The text that must be the same.
     pub skeleton: String,
-    /// The values that the skeleton leaves out.
+    /// The values that the skeleton leaves out. Free values are omitted, except for handles.
     pub values: Vec<VaryingValue>,
     /// The 0-based indexes of its lines.
     pub lines: Vec<usize>,
@@ -110,7 +110,8 @@ fn key_rows(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
     segments
 }
 
-/// If the line `before` introduces a varying value, returns its kind and how many lines it spans.
+/// If the line `before` introduces a value that isn't compared exactly, returns its kind and how
+/// many lines it spans.
 fn rows_after(before: &str, next: &[String], modes: &MatchModes) -> Option<(Item, usize)> {
     let rows = |is_row: fn(&str) -> bool| next.iter().take_while(|row| is_row(row.trim())).count();
     let (item, length) = match before {
@@ -263,8 +264,8 @@ fn node_of(trimmed: &str) -> Option<u64> {
     id.parse().ok().filter(|_| known)
 }
 
-/// Sorts the lines of each cluster block if the order of nodes is free, and leaves out the nodes if
-/// their number is free.
+/// Sorts the lines of each cluster block if the order of nodes is free, and merges the lines that
+/// differ only in their node ID if the node count is free.
 fn with_nodes(segments: Vec<Segment>, nodes: &[Option<u64>], modes: &MatchModes) -> Vec<Segment> {
     let (any_order, any_count) = (modes.frees(Item::NodeOrder), modes.frees(Item::NodeCount));
     if !any_order && !any_count {

@@ -196,15 +196,15 @@ impl ShellConsole {
         }))
     }
 
-    /// Prints a prompt or a command line, except in JSON mode.
+    /// Prints a prompt or a command line without recording it. Prints nothing in JSON mode.
     pub fn print_frame(&mut self, text: &str) {
         if !self.presentation.is_json() {
             self.write(text);
         }
     }
 
-    /// Writes output, escaping it on kmu's own screen because labels and file names may contain
-    /// escape sequences.
+    /// Writes output. On a terminal under the name `kmu`, it is escaped, because labels and file
+    /// names may contain escape sequences.
     fn write(&mut self, text: &str) {
         match self.presentation.is_own_screen() {
             true => self.write_raw(&Word::new(escape_output(text))),
@@ -219,7 +219,7 @@ impl ShellConsole {
         }
     }
 
-    /// Whether the next line can be read without waiting for it.
+    /// Whether piped input can be read without blocking. Always false in an interactive session.
     pub fn has_waiting_input(&self) -> bool {
         match &self.source {
             LineSource::Terminal(_) => false,

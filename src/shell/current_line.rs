@@ -6,7 +6,8 @@ use super::outcome::Outcome;
 pub struct CurrentLine {
     /// `None` at a terminal and for a single command.
     pub number: Option<usize>,
-    /// The name of the command, if the tool knows it. An unknown word may be a password.
+    /// The command's name, for `--strict` messages. `None` if the tool doesn't know it, because an
+    /// unknown word may be a password.
     pub command: Option<String>,
     /// Why the line failed, if it has no return code.
     pub error: Option<String>,

@@ -67,7 +67,8 @@ pub struct SilentCommand {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ShellOptions {
     pub presentation: Presentation,
-    /// Whether the first failed command ends the run, except at a terminal.
+    /// Whether a failed command fails the run. Unless the session is interactive, it also stops the
+    /// run.
     pub strict: bool,
     /// Whether a script's shell lines are run.
     pub allow_shell: bool,
@@ -86,15 +87,15 @@ impl ShellOptions {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ended {
-    /// At the end of the input, or with `exit`.
+    /// The run counts as a success, although commands may have failed.
     Normally,
-    /// In strict mode, after a command that failed.
+    /// The run failed under `--strict`, or a `cloudhsm-cli` command failed.
     CommandFailed,
-    /// In singlecmd, because the login failed.
+    /// The login before a `singlecmd` command failed.
     LoginFailed,
     /// The command line was invalid.
     Refused,
-    /// Before the first command: the tool could not start.
+    /// The tool couldn't start, so no command ran.
     NotStarted,
 }
 
@@ -119,8 +120,8 @@ impl Shell {
         Self::for_user(tool, ShellOptions { presentation, ..options }, None)
     }
 
-    /// A shell that reads its commands from standard input. At a terminal, they are saved to the
-    /// `history` file.
+    /// A shell that reads its commands from standard input. If it uses the line editor, they are
+    /// saved to the `history` file.
     pub fn for_user(
         mut tool: impl Tool + 'static,
         options: ShellOptions,
@@ -269,8 +270,8 @@ impl Shell {
         self.console.check().map(|()| Some(Outcome::Refused))
     }
 
-    /// Whether a line is skipped as a comment. The real tools reject comments, so only strict mode
-    /// allows them.
+    /// Whether a line is skipped as a comment. The real tools reject comments at the prompt, so
+    /// only strict mode allows them there.
     fn is_comment(&self, line: &str) -> bool {
         self.options.strict && input::words::is_comment(line)
     }

@@ -8,9 +8,11 @@ pub enum Outcome {
     Ran(ReturnCode),
     /// Help was requested and shown.
     Helped,
-    /// Nothing reached the HSM, and nothing failed: an empty line, a comment, a declined question.
+    /// The line didn't fail and has no return code. Examples are an empty line, a comment, a `$`
+    /// line and a declined confirmation.
     Nothing,
-    /// The command is unknown, or its arguments are invalid.
+    /// The line was rejected: it can't be parsed, its command is unknown or not allowed, or its
+    /// arguments are invalid.
     Refused,
     /// The line ran and failed, without a return code.
     Failed,
@@ -18,7 +20,7 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    /// Whether the line counts as a success for `--strict`.
+    /// Whether the line succeeded. `--strict` also fails a line with an unmet requirement.
     pub fn is_success(self) -> bool {
         match self {
             Self::Ran(code) => code.is_success(),

@@ -82,7 +82,7 @@ pub enum Remarks {
     Silent,
     #[default]
     Warnings,
-    /// A spinner while a command takes long.
+    /// A spinner during slow commands.
     Spinner,
     /// A running line count, shown while a script's output goes to a file.
     LineCount,
@@ -188,7 +188,7 @@ impl Presentation {
         self.format == Format::Json
     }
 
-    /// Whether standard input and output are both terminals.
+    /// Whether commands are typed at a prompt, with standard input and output both on a terminal.
     pub fn is_interactive(self) -> bool {
         matches!(self.input, Input::Terminal | Input::Editor(_))
     }
@@ -199,8 +199,8 @@ impl Presentation {
         self.persona == Persona::Kmu && self.is_interactive()
     }
 
-    /// Whether the output goes to a terminal under the name `kmu`, so that it may differ from the real
-    /// tool's: control characters are escaped, and help is wrapped.
+    /// Whether the output goes to a terminal under the name `kmu`, so that it may differ from the
+    /// real tool's: control characters are escaped, and help is wrapped.
     pub(super) fn is_own_screen(self) -> bool {
         self.persona == Persona::Kmu && self.screen != Screen::None
     }
@@ -254,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn spinner_needs_a_terminal_that_no_pipe_can_write_to() {
+    fn spinner_needs_a_terminal_on_stderr_and_no_pipe_on_stdout() {
         for (streams, it) in all_presentations() {
             let is_allowed = streams.errors == Stream::Terminal
                 && streams.output != Stream::Pipe
@@ -265,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_real_tool_on_a_terminal_is_silent() {
+    fn warnings_are_silenced_only_for_a_real_tool_with_stderr_on_a_terminal() {
         for (streams, it) in all_presentations() {
             let is_silent = streams.errors == Stream::Terminal && it.persona == Persona::RealTool;
             assert_eq!(it.remarks == Remarks::Silent, is_silent, "{streams:?}");

@@ -21,7 +21,7 @@ impl Shell {
                 Outcome::Ran(code) if !code.is_success() => return Ok(Ended::LoginFailed),
                 Outcome::Refused if self.options.strict => return Ok(Ended::CommandFailed),
                 Outcome::Refused => {
-                    // As in the client, the command still runs.
+                    // As in the real client, the command still runs.
                     self.console.warn(&format!(
                         "the {} arguments are invalid, so the command runs without a login",
                         login[0].as_str()
@@ -64,8 +64,8 @@ impl Shell {
     }
 }
 
-/// Whether standard input is a file or a pipe that isn't known to be empty. Nothing is read from it,
-/// because it may be the rest of a shell script that runs kmu.
+/// Whether standard input is a file or a pipe that isn't known to be empty. Nothing is read from
+/// it, because it may be the rest of a shell script that runs kmu.
 fn may_have_script() -> bool {
     /// How long to wait for a parent process to close a pipe that it doesn't use.
     const GRACE: Timespec = Timespec { tv_sec: 0, tv_nsec: 200_000_000 };

@@ -17,6 +17,7 @@ pub fn open() -> Box<dyn Read> {
     }
     match io::stdin().as_fd().try_clone_to_owned() {
         Ok(descriptor) => Box::new(std::fs::File::from(descriptor)),
+        // Standard input still works without a duplicate, although its buffer isn't wiped.
         Err(_) => Box::new(io::stdin()),
     }
 }

@@ -66,7 +66,7 @@ pub trait Tool {
     /// Discards the lines of an unfinished command after Ctrl-C.
     fn cancel_command(&mut self) {}
 
-    /// Prints why a line can't be split into words.
+    /// Prints why a line can't be read or split into words.
     fn refuse(&mut self, reason: &str, console: &mut dyn Console);
 
     /// The number of leading `singlecmd` arguments that form a login for the command after them.
@@ -129,7 +129,8 @@ pub trait Console {
         Presentation::default()
     }
 
-    /// Prints without buffering. On a terminal, control characters are escaped.
+    /// Prints without buffering. On a terminal under the name `kmu`, control characters are
+    /// escaped.
     fn print(&mut self, text: &str);
 
     /// Starts or ends failure output. The lines printed in between, including warnings, are red if
@@ -156,8 +157,8 @@ pub trait Console {
         None
     }
 
-    /// Prints text that was wrapped to [`Console::width`]. A recording gets the `original`, because a
-    /// replay has no window.
+    /// Prints text that was wrapped to [`Console::width`]. A recording gets the `original`, because
+    /// a replay has no window.
     fn print_wrapped(&mut self, _text: &str, original: &str) {
         self.print(original);
     }
@@ -191,8 +192,8 @@ pub trait Console {
     /// Records why the command failed without a return code, for the `--strict` error message.
     fn note_error(&mut self, _error: &str) {}
 
-    /// Notes a requirement that the command didn't meet, although the real tool reports success. Only
-    /// `--strict` treats that as a failure.
+    /// Notes a requirement that the command didn't meet, although the real tool reports success.
+    /// Only `--strict` treats that as a failure.
     fn note_unmet(&mut self, _requirement: &str) {}
 
     /// Begins a wait. Until the end of the command, Ctrl-C doesn't end the process: the command

@@ -38,8 +38,9 @@ pub fn run_error(message: &str) -> String {
     format!("::error::{}\n", escaped(&defused(&without_passwords(message))))
 }
 
-/// GitHub resolves an annotation's file from the workspace, not from the step's working directory.
-/// A file outside the workspace gets its absolute path.
+/// Returns the path relative to the workspace, because GitHub resolves annotations from there and
+/// not from the step's working directory. A file outside the workspace gets its absolute path.
+/// Returns `None` if either can't be resolved, and the path is then used as given.
 fn path_in_workspace(file: &Path) -> Option<String> {
     let workspace = Path::new(&std::env::var_os("GITHUB_WORKSPACE")?).canonicalize().ok()?;
     let path = match file.canonicalize() {

@@ -36,7 +36,8 @@ fn write_placeholder(file: &Path) -> io::Result<()> {
     fs::create_dir_all(directory(file))?;
     let written = write_file(file, junit::unfinished().as_bytes(), Readers::Anybody);
     if written.is_err() && has_content {
-        // Deleting works on a full disk, and truncating works in a read-only directory.
+        // Discard the stale results. Deleting works on a full disk, and truncating works in a
+        // read-only directory. If both fail, the write error still fails the run.
         let _ = file.canonicalize().and_then(fs::remove_file).or_else(|_| truncate(file));
     }
     written

@@ -24,7 +24,7 @@ use crate::shell::output::workflow_commands;
 pub struct ReportStyle {
     is_json: bool,
     is_colored: bool,
-    /// Whether failures are also printed as annotations for GitHub Actions.
+    /// Whether failures and warnings are also printed as annotations for GitHub Actions.
     is_annotated: bool,
 }
 

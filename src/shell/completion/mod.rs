@@ -32,7 +32,7 @@ pub enum Expected {
     File,
     /// One of these names, matched by prefix only.
     Names(Vec<Choice>),
-    /// One of these values.
+    /// One of these values, matched by prefix or else by alias.
     Values(Vec<Choice>),
     /// A comma-separated list of these values.
     List(Vec<Choice>),
@@ -79,7 +79,7 @@ pub fn candidates(line: &str, completer: &Completer) -> Completions {
 
 /// Returns the inline hint for the next word if the line ends with a single space.
 pub fn hint(line: &str, completer: &Completer) -> Option<String> {
-    // This runs for every key, and pasted text may be padded with thousands of spaces.
+    // This runs on every keystroke, and pasted text may be padded with thousands of spaces.
     let follows_word = line.ends_with(' ') && !line.ends_with("  ");
     let words = follows_word.then(|| words::split(line))?.ok()?;
     completer(&words).hint
@@ -124,7 +124,8 @@ fn starts_with(text: &str, start: &str) -> bool {
     text.to_lowercase().starts_with(&start.to_lowercase())
 }
 
-/// Completes the last item of a comma-separated list. No space is added, because a comma may follow.
+/// Completes the last item of a comma-separated list. No space is added, because a comma may
+/// follow.
 fn list_item(mut choices: Vec<Choice>, list: &str) -> Completions {
     let start = list.rfind(',').map_or(0, |comma| comma + 1);
     let (listed, item) = list.split_at(start);
@@ -134,7 +135,7 @@ fn list_item(mut choices: Vec<Choice>, list: &str) -> Completions {
 
 /// Completes a value by prefix, falling back to its aliases.
 fn values(mut choices: Vec<Choice>, typed: &str, suffix: &'static str) -> Completions {
-    // Several keys may have one label.
+    // Remove duplicates, because several keys may share a label.
     let mut seen = HashSet::new();
     choices.retain(|choice| seen.insert((choice.value.clone(), choice.meaning.clone())));
     let word = words::last_word(typed).text;
@@ -225,6 +226,7 @@ fn is_number(word: &str) -> bool {
 fn files(word: &str) -> Vec<Candidate> {
     let (directory, begin) = word.split_at(word.rfind('/').map_or(0, |slash| slash + 1));
     let folder = if directory.is_empty() { Path::new(".") } else { Path::new(directory) };
+    // Completion is best effort: whatever can't be read offers no candidates.
     let Ok(entries) = std::fs::read_dir(folder) else { return Vec::new() };
     let mut files: Vec<_> = entries
         .flatten()

@@ -4,7 +4,7 @@ use super::choice::normalized;
 
 /// Returns the candidate with the smallest case-insensitive Damerau-Levenshtein distance from
 /// `word`, if that is at most a third of the word's length. Otherwise, returns the only candidate
-/// that starts with `word`.
+/// that starts with `word`, if `word` has at least three characters.
 pub fn nearest<'c>(word: &str, candidates: impl Iterator<Item = &'c str>) -> Option<&'c str> {
     let lower = word.to_lowercase();
     let distance =
@@ -41,8 +41,8 @@ const SYNONYMS: [&[&str]; 17] = [
 ];
 
 /// The name that a word most likely stands for, judged by meaning rather than by letters alone:
-/// `exportPrivKey` is `exportPrivateKey`, although `exportPubKey` is spelled more like it. Each name
-/// comes with other words for it. `None` if no name is close, or if several are equally close.
+/// `exportPrivKey` is `exportPrivateKey`, although `exportPubKey` is spelled more like it. Each
+/// name comes with its aliases. `None` if no name is close, or if several are equally close.
 pub fn by_meaning<'n>(
     word: &str,
     names: impl Iterator<Item = (&'n str, Vec<String>)>,

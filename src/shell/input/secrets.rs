@@ -58,7 +58,8 @@ fn without_secrets(line: &str, words: &[Word], secrecy: &[Secrecy]) -> String {
     plain.map(|(word, _)| words::quoted(word)).collect::<Vec<_>>().join(" ")
 }
 
-/// The line for a recording, with masked passwords. `None` if another word may be a password.
+/// The line for a recording, with masked passwords. `None` if the line isn't a known command,
+/// contains a line break, or has a misplaced word that may be a password.
 pub fn masked(line: &str, secrecy: impl Fn(&[Word]) -> Option<Vec<Secrecy>>) -> Option<String> {
     let words = words::split(line).ok()?;
     // A line that was read never contains a line break, but a process argument can.

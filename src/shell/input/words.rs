@@ -74,7 +74,8 @@ pub fn quoted(word: &str) -> String {
     if !word.contains('\'') {
         return format!("'{word}'");
     }
-    // A backslash before the closing quote would escape it. After that quote, neither is special.
+    // A trailing backslash would escape the closing quote, so close the quote after the last space
+    // instead. The rest of the word is then read literally.
     let end =
         if word.ends_with('\\') { word.rfind(' ').map_or(0, |last| last + 1) } else { word.len() };
     let (inside, rest) = word.split_at(end);

@@ -1,4 +1,4 @@
-//! ANSI color codes for the prompt and for diffs.
+//! ANSI color codes for failures, inline hints and replay results.
 
 pub const RED: &str = "\x1b[31m";
 pub const GREEN: &str = "\x1b[32m";

@@ -9,8 +9,9 @@ use super::wrap;
 
 const PREFIX: &str = "kmu: ";
 
-/// Reports why kmu can't start or continue. A terminal gets the alternate form of the reason, which
-/// puts the command of a [`Hint`](crate::shell::Hint) on its own line.
+/// Prints a message on standard error, with kmu's prefix and with URL passwords masked. A terminal
+/// gets the alternate form of the reason, which puts the command of a [`Hint`](crate::shell::Hint)
+/// on its own line.
 pub fn report_error(reason: &dyn Display) {
     let width = wrap::window_width(io::stderr());
     let reason = if width.is_some() { format!("{reason:#}") } else { reason.to_string() };
@@ -61,8 +62,8 @@ pub fn exit_with(error: &clap::Error) -> ! {
     std::process::exit(if is_lost { error.exit_code().max(1) } else { error.exit_code() })
 }
 
-/// Prints a warning from one of kmu's own subcommands, such as `record`. The emulated tools warn
-/// through their console or their presentation, which may have to be silent.
+/// Prints a warning unconditionally, as kmu's own subcommands do. The emulated tools warn through
+/// their console or their presentation, which may have to be silent.
 pub fn warn(text: &dyn Display) {
     report_error(text);
 }

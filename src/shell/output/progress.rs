@@ -31,6 +31,7 @@ impl Spinner {
     fn line(&mut self) -> Option<&ProgressBar> {
         if self.bar.is_none() && self.begin.elapsed() > DELAY {
             let bar = ProgressBar::new_spinner().with_elapsed(self.begin.elapsed());
+            // The templates are constants, and the default style is an adequate fallback.
             if let Ok(style) = ProgressStyle::with_template(self.template) {
                 bar.set_style(style);
             }
@@ -70,7 +71,7 @@ pub fn hook(interrupts: Interrupts, remarks: Remarks) -> ProgressHook {
     })
 }
 
-/// Shows the number of lines that have run, while the output goes to a file.
+/// Shows the current line number while a script's output goes to a file.
 pub struct LineCounter(Option<Spinner>);
 
 impl LineCounter {
@@ -87,7 +88,7 @@ impl LineCounter {
         }
     }
 
-    /// Sets the number of lines that have run.
+    /// Updates the line number.
     pub fn count(&mut self, done: usize) {
         if let Some(line) = self.0.as_mut().and_then(Spinner::line) {
             line.set_position(done as u64);

@@ -2,7 +2,8 @@
 //!
 //! The runner looks for commands on both output streams: `::name::` at the start of a line, and
 //! `##[name]` anywhere. It reads the streams in no fixed order, so only one of them can rely on
-//! `::stop-commands::`. Standard output uses [`fenced`], and standard error uses [`defused`].
+//! `::stop-commands::`. Replay results on standard output use [`fenced`], and standard error uses
+//! [`defused`].
 
 use sha2::{Digest, Sha256};
 

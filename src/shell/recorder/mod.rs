@@ -56,12 +56,12 @@ pub struct Recorder {
     spacing: String,
     /// Whether the spacing before the next prompt has been written, because a comment follows it.
     is_spaced: bool,
-    /// The current line; `None` before the first one.
+    /// How the current line is recorded, if a line is in progress.
     line_state: Option<LineState>,
     has_prompt: bool,
-    /// Whether the user has run anything besides empty lines and `exit`.
+    /// Whether the user has run anything besides empty lines, `exit` and `quit`.
     has_commands: bool,
-    /// The output since the last prompt.
+    /// The output that hasn't been written to the file yet.
     pending_output: Zeroizing<String>,
     /// A text file that the current command wrote.
     text_file: Option<PathBuf>,
@@ -75,7 +75,7 @@ enum LineState {
     LeftOut,
     /// A `$ keys`, whose table may list keys that a replay won't have.
     Keys,
-    /// A `$ ls`, whose output is replaced.
+    /// A `$ ls`, whose output is replaced by the names that a replay will list.
     Listing,
     /// A `$ cmp` of these files.
     Comparison([PathBuf; 2]),
@@ -171,7 +171,7 @@ impl Recorder {
         if let Some(comment) = line.trim_start().strip_prefix('#') {
             return self.write_comment(&line::comment(comment));
         }
-        // Only some tools have `$` lines.
+        // In a tool without `$` lines, `secrecy` returns `None`, as for any unknown command.
         if let Ok(words) = words::split(line)
             && let Some(inspection) =
                 Inspection::parse(&words).filter(|_| secrecy(&words).is_some())
@@ -250,7 +250,7 @@ impl Recorder {
         if self.is_typed { self.file.mark_complete() } else { Ok(()) }
     }
 
-    /// Ends the recording, which needs at least one prompt.
+    /// Ends the recording. If it has no prompt, adds an empty one, because a replay requires one.
     pub fn finish(mut self, prompt: &str, is_complete: bool) -> io::Result<()> {
         if !self.has_prompt {
             self.flush_output()?;

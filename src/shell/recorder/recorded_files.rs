@@ -51,6 +51,7 @@ impl RecordedFiles {
     /// `embedded` lists the files whose contents are in the recording's header, and `initial` lists
     /// the files that a replay creates from that header.
     pub fn new(recording: &Path, embedded: &[PathBuf], initial: BTreeSet<String>) -> Self {
+        // The directory is needed only for a warning, so failing to resolve it isn't an error.
         let directory = own::directory(recording).canonicalize().ok();
         let embedded = embedded.iter().map(|file| (file.clone(), version(file))).collect();
         let (begun, used, known, public) = Default::default();
@@ -113,8 +114,8 @@ impl RecordedFiles {
         journal::finish();
     }
 
-    /// Returns `# copy:` lines for the files that the command used, and warns about those that a
-    /// replay won't find.
+    /// Returns `# copy:` lines for the command's files that a replay needs and that aren't listed
+    /// yet, and warns about those that a replay won't find.
     pub fn end(&mut self) -> String {
         for (file, _) in self.embedded.extract_if(.., |(file, first)| version(file) != *first) {
             warn_of_replay(&format_args!("{} changed during the session", file.display()));
@@ -134,6 +135,7 @@ impl RecordedFiles {
         }
         // The journal also has files whose names the command chose, such as `wrapped_key`.
         for (path, readers) in journal::finish().written {
+            // A file that is already gone can't be read by a later command.
             let Some((path, version)) = path.canonicalize().ok().zip(version(&path)) else {
                 continue;
             };
@@ -174,6 +176,7 @@ impl RecordedFiles {
             true => own::open(path).ok().map(|_| FileUse::Read)?,
             false => has_changed.then_some(FileUse::Written)?,
         };
+        // `version` has just found the file, so this fails only if another process removes it.
         let canonical = path.canonicalize().unwrap_or_default();
         let last = self.used.get(&canonical).copied();
         let is_own = access == FileUse::Written || matches!(last, Some((FileUse::Written, _)));

@@ -63,6 +63,8 @@ impl RecordedInspections {
         if !files.is_public_output(Path::new(name)) {
             return Some("only files that the session wrote, and that hold no secret, are saved");
         }
+        // This is `None` for a binary file. `$ cat` then prints an error, which a replay
+        // reproduces.
         let text = std::fs::read_to_string(name).ok().as_deref().map(lines_of);
         if is_hex {
             let is_repeatable = self.replay.is_seeded && self.replay.is_new

@@ -1,7 +1,8 @@
 //! The file that a recording is written to.
 //!
-//! No matter how the process exits, the file has the whole session, keeps its previous contents, or
-//! is rejected by `kmu replay`. Otherwise a truncated recording could pass as a test.
+//! No matter how the process exits, the file has the whole session up to that point, keeps its
+//! previous contents, or is rejected by `kmu replay`. Otherwise a truncated recording could pass as
+//! a test.
 
 use std::fs::{File, Permissions};
 use std::io::{self, Write};
@@ -21,7 +22,8 @@ pub struct RecordingFile {
 }
 
 enum Target {
-    /// A new or empty file. It grows as the session runs, and ends with [`UNFINISHED`].
+    /// A new or empty file. It grows as the session runs, and ends with [`UNFINISHED`] until it is
+    /// marked complete.
     New(File),
     /// The replacement for an existing file, which is written when the session ends.
     Replacement(NewFile),

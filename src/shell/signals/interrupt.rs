@@ -1,6 +1,7 @@
-//! Ctrl-C handling. At a terminal, Ctrl-C cancels the current question, wait or long operation, and
-//! exits the shell only if it is pressed again before the first press takes effect. Without a
-//! terminal, it exits immediately, unless an unfinished transaction must be rolled back first.
+//! Ctrl-C handling. In an interactive session, Ctrl-C cancels the current question, wait or long
+//! operation, and exits the shell only if it is pressed again before the first press takes effect.
+//! In a non-interactive run, it exits immediately, except during a wait or a password prompt, where
+//! the command gets to clean up first.
 
 use std::io;
 use std::sync::Arc;
@@ -28,9 +29,9 @@ pub struct Interrupts {
 }
 
 impl Interrupts {
-    /// For a shell at a terminal: Ctrl-C only sets a flag. Work that never checks
-    /// [`Interrupts::pressed`], such as reading a pipe without a writer, ends with the process at
-    /// the second Ctrl-C.
+    /// For a shell at a terminal: Ctrl-C only sets a flag. If the command never checks
+    /// [`Interrupts::pressed`], as when it is blocked on a pipe, a second Ctrl-C terminates the
+    /// process.
     pub fn caught() -> io::Result<Self> {
         let interrupts = Self::default();
         if !is_ignored(SIGINT) {
@@ -42,7 +43,7 @@ impl Interrupts {
         interrupts.registered()
     }
 
-    /// For a run without a terminal: Ctrl-C ends the process, except between
+    /// For a non-interactive run: Ctrl-C ends the process, except between
     /// [`Interrupts::begin_wait`] and [`Interrupts::end_wait`].
     pub fn fatal() -> io::Result<Self> {
         Self { fatal: Arc::new(true.into()), fatal_by_default: true, ..Self::default() }
@@ -90,8 +91,8 @@ impl Interrupts {
         self.fatal.store(false, Ordering::Relaxed);
     }
 
-    /// Ends a wait, if one began. If Ctrl-C was pressed meanwhile, the process ends now, except at
-    /// a terminal.
+    /// Ends a wait, if one began. If Ctrl-C was pressed meanwhile, the process ends now, unless the
+    /// session is interactive.
     pub fn end_wait(&self) {
         self.fatal.store(self.fatal_by_default, Ordering::Relaxed);
         if self.fatal_by_default && self.pressed() {

@@ -1,4 +1,4 @@
-//! Runs cleanup code before a fatal signal terminates the process.
+//! Handles Ctrl-C and Ctrl-Z, and runs cleanup code before a fatal signal terminates the process.
 
 pub(super) mod default_action;
 pub(super) mod interrupt;
@@ -36,6 +36,7 @@ pub fn before_exit(
     let received = Arc::new(AtomicUsize::new(0));
     let (index, watched) = (Arc::clone(&received), signals.clone());
     thread::Builder::new().name("signals".into()).spawn(move || {
+        // The read fails only if no handler was registered, and then there is nothing to wait for.
         if wakeups.read_exact(&mut [0]).is_ok() {
             let signal = watched[index.load(Ordering::SeqCst)];
             clean_up(signal);

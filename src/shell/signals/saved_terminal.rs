@@ -29,7 +29,8 @@ pub fn take_backgrounded() -> bool {
     WAS_BACKGROUNDED.swap(false, Ordering::SeqCst)
 }
 
-/// Leaves raw mode for `action`, which stops or terminates the process.
+/// Leaves raw mode for `action`, which stops or terminates the process. Reenters raw mode if the
+/// process then resumes in the foreground.
 pub fn while_restored(action: impl FnOnce()) {
     let Some((terminal, original)) = SAVED.get().filter(|_| set_raw(false)) else {
         return action();

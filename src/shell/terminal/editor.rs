@@ -60,7 +60,7 @@ impl LineEditor {
         editor.bind_sequence(KeyEvent(KeyCode::BracketedPasteStart, Modifiers::NONE), Cmd::Noop);
         let keys = KeyHandler { screen: screen.clone() };
         editor.bind_sequence(Event::Any, EventHandler::Conditional(Box::new(keys)));
-        // The file is missing until the first line is saved.
+        // The file is missing until the first line is saved, and the editor works without it.
         for line in history.and_then(|file| history::load(file).ok()).unwrap_or_default() {
             editor.add_history_entry(line).map_err(io::Error::other)?;
         }
@@ -68,8 +68,8 @@ impl LineEditor {
         Ok(Self { editor, history_file, screen, had_editing_keys: false })
     }
 
-    /// Prints a prompt and reads a line. A line that arrives in one piece needs no editing, so it is
-    /// only echoed: rustyline would redraw all of it for each row that it fills.
+    /// Prints a prompt and reads a line. A line that arrives in one piece needs no editing, so it
+    /// is only echoed: rustyline would redraw all of it for each row that it fills.
     pub fn read(
         &mut self,
         keyboard: &mut Keyboard,
@@ -110,6 +110,7 @@ impl LineEditor {
 
     /// Adds a line to the session's history, and also to the history file if `saved` is true.
     pub fn remember(&mut self, line: &str, saved: bool) {
+        // At worst, the line can't be recalled, which shouldn't end the session.
         let _ = self.editor.add_history_entry(line);
         if let Some(file) = self.history_file.as_ref().filter(|_| saved) {
             // Failing to save the history shouldn't end the session.

@@ -60,6 +60,7 @@ impl Parser {
             (true, "else") => self.conditions.last_mut().into_iter().for_each(|it| *it = !*it),
             (true, "endif") => drop(self.conditions.pop()),
             (true, "include") if applies && depth < MAX_DEPTH => {
+                // An included file that can't be read is skipped.
                 let _ = self.read(rest.as_ref(), depth + 1);
             }
             (false, "set") if applies => self.set(&rest.to_ascii_lowercase()),

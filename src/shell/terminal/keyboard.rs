@@ -245,6 +245,7 @@ impl Keyboard {
             match std::str::from_utf8(&bytes[..length]) {
                 Ok(text) => return Ok(text.chars().next()),
                 Err(error) if error.error_len().is_some() => return Ok(None),
+                // The character is valid so far, but incomplete.
                 Err(_) => {}
             }
             let Some(next @ 0x80..=0xbf) = self.peek(0, SEQUENCE_GAP)? else { return Ok(None) };
@@ -254,7 +255,8 @@ impl Keyboard {
         }
     }
 
-    /// Returns the byte at this offset in the input. Waits up to `gap` for it, or longer in a paste.
+    /// Returns the byte at this offset in the input. Waits up to `gap` for it, or longer in a
+    /// paste.
     fn peek(&mut self, offset: usize, gap: Duration) -> io::Result<Option<u8>> {
         while self.lookahead.len() <= offset && !self.is_closed {
             let gap = match self.burst {

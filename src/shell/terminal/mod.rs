@@ -34,8 +34,9 @@ pub struct Terminal {
 }
 
 impl Terminal {
-    /// Opens a terminal that [can redraw lines](can_redraw), with the line editor. `history` is the
-    /// file that persists lines between sessions; `editing` selects the key bindings.
+    /// Opens a terminal that [can redraw lines](can_redraw), with the line editor if a
+    /// pseudo-terminal is available. `history` is the file that persists lines between sessions;
+    /// `editing` selects the key bindings.
     pub fn with_editor(
         history: Option<&Path>,
         editing: Option<Editing>,

@@ -1,8 +1,8 @@
 //! Feeds keys to rustyline through a private pseudo-terminal.
 //!
 //! rustyline reads ahead into a buffer that its callers can't see, so it can't tell them whether a
-//! tab was pasted, and it would take input that belongs to the next prompt. It therefore never reads
-//! the real terminal: a thread relays the keys of one line to it.
+//! tab was pasted, and it would take input that belongs to the next prompt. It therefore never
+//! reads the real terminal: a thread relays the keys of one line to it.
 
 use std::fs::File;
 use std::io::{self, Read, Write};
@@ -93,6 +93,7 @@ fn relay_line(keyboard: &mut Keyboard, keys: Vec<Key>, mut editor: File) -> io::
     let mut batch = Zeroizing::new(Vec::new());
     loop {
         let mut key = keys.next().map_or_else(|| keyboard.queued_key(), |key| Ok(Some(key)))?;
+        // An error on the pseudo-terminal means that the editor has closed it, which ends the line.
         if key.is_none() && editor.write_all(&std::mem::take(&mut batch)).is_ok() {
             key = keyboard.wait_for_key(|| is_readable(&editor, Duration::ZERO).unwrap_or(true))?;
         }
@@ -120,6 +121,7 @@ fn relay_line(keyboard: &mut Keyboard, keys: Vec<Key>, mut editor: File) -> io::
         }
         batch.push(PROBE);
         let written = editor.write_all(&std::mem::take(&mut batch));
+        // The probe goes unanswered if the key ended the line.
         if written.and_then(|()| editor.read_exact(&mut [0])).is_err() {
             return Ok(relayed);
         }

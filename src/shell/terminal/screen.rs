@@ -3,8 +3,8 @@
 //! These programs wait for the prompt, send a line, and wait for the next prompt. rustyline redraws
 //! the prompt during typing and always follows it with escape sequences, so they would match it too
 //! often, and never at the end of the output. To prevent that:
-//! - The prompt is printed once, unchanged, before rustyline starts. Whatever rustyline draws before
-//!   it handles the first key goes to /dev/null.
+//! - The prompt is printed once, unchanged, before rustyline starts. Whatever rustyline draws
+//!   before it handles the first key goes to /dev/null.
 //! - When rustyline redraws the prompt, no-op escape sequences separate its characters.
 //! - A hint appears only after a pause in typing, and any key removes it.
 
@@ -40,7 +40,7 @@ struct ScreenInner {
 #[derive(Default)]
 struct ScreenState {
     shown: LastLine,
-    /// Counts keys, so that a hint is dropped if one was pressed since.
+    /// Counts keystrokes, so that a pending hint is dropped if the user has typed since.
     keys: u64,
     hint: String,
     prompt_width: usize,
@@ -95,9 +95,11 @@ impl Screen {
         let hint = (state.shown == LastLine::Hint).then(|| std::mem::take(&mut state.hint));
         match state.shown {
             LastLine::Prompt => {
+                // The terminal's descriptor is open and SIGWINCH is valid, so this can't fail.
                 let _ = restore(&self.shared.terminal);
             }
             LastLine::Hint => {
+                // If the terminal is gone, there is no hint left to erase.
                 let _ = self.shared.print("\x1b[J");
             }
             LastLine::Output | LastLine::Line => {}
@@ -124,6 +126,7 @@ impl Screen {
         let (last_row, rows_below) = (row(line), row(line) - row(before_cursor));
         let (down, padding) = ("\n".repeat(rows_below), "\n".repeat(last_row));
         let up = "\x1b[A".repeat(rows_below);
+        // The note is optional, and the next read notices if the terminal is gone.
         let _ = self.shared.print(&format!("{down}\n{note}\n{padding}{up}"));
     }
 
@@ -148,6 +151,7 @@ impl ScreenInner {
         if state.keys == keys && state.shown == LastLine::Line {
             // Turn off wrapping to clip the hint at the window's edge, then restore the cursor.
             let shown = escape_controls(hint);
+            // A hint is optional, so a failed write is ignored.
             let _ = self.print(&format!("\x1b7\x1b[?7l{GRAY}{shown}{RESET}\x1b[?7h\x1b8"));
             (state.shown, state.hint) = (LastLine::Hint, hint.to_owned());
         }

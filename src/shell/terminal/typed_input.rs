@@ -1,5 +1,5 @@
-//! Standard input as a stream of lines, when it is a terminal but the output is redirected, as in
-//! `kmu | tee log`.
+//! Standard input as a stream of lines, when it is a terminal but the session isn't interactive, as
+//! in `kmu | tee log` or when a single command asks a question.
 
 use std::fs::File;
 use std::io::{self, IsTerminal, Read};
