@@ -23,10 +23,10 @@ use crate::process::lock;
 const RESERVED_HANDLES: u64 = 32;
 
 /// The maximum number of connections to a shared database.
-const MAX_SHARED: usize = 16;
+const MAX_SHARED_CONNECTIONS: usize = 16;
 
 /// The maximum number of connections to a local database.
-const MAX_LOCAL: usize = 256;
+const MAX_LOCAL_CONNECTIONS: usize = 256;
 
 /// The number of idle connections that the pool keeps even when it isn't busy.
 const IDLE_CONNECTIONS: usize = 4;
@@ -151,9 +151,9 @@ impl Client {
             primary: Mutex::new(primary),
             connections: Mutex::default(),
             returned: Condvar::new(),
-            max_connections: if is_shared { MAX_SHARED } else { MAX_LOCAL },
+            max_connections: if is_shared { MAX_SHARED_CONNECTIONS } else { MAX_LOCAL_CONNECTIONS },
         };
-        client.identify(&mut lock(&client.primary));
+        client.configure_session(&mut lock(&client.primary));
         Ok(client)
     }
 
@@ -167,7 +167,7 @@ impl Client {
     }
 
     /// Sets the client software that a session reports, and how long it retries a busy HSM.
-    fn identify(&self, session: &mut Session) {
+    fn configure_session(&self, session: &mut Session) {
         session.set_client(self.sdk());
         session.set_patience(if self.sdk() == ClientSdk::Five { self.retry_limit } else { 0 });
     }
@@ -175,7 +175,7 @@ impl Client {
     /// Opens a session without the login. A fault that ends the client's sessions ends it, too.
     pub fn new_session(&self) -> Result<Session, Error> {
         let mut session = self.cluster.session()?;
-        self.identify(&mut session);
+        self.configure_session(&mut session);
         session.join(&lock(&self.primary));
         Ok(session)
     }

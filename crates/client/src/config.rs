@@ -105,7 +105,7 @@ impl Frontend {
         let Some(file) = file(&name, library) else { return Ok(vec![options.into()]) };
         let content = ClientFile::read(&file)?;
         let mut logging = content.logging.clone();
-        logging.log_file = logging.log_file.map(|log| below_root(&file, &name, log));
+        logging.log_file = logging.log_file.map(|log| rebase_log_path(&file, &name, log));
         self.log.configure(logging);
         if let Err(reason) = content.check_addresses_of(&self.configure()) {
             return Err(ConfigurationError::NoAddress { file, reason });
@@ -212,7 +212,7 @@ pub fn clusters_in(content: &ClientFile, options: &Options) -> Result<Vec<Cluste
 
 /// Moves a log path under `/opt/cloudhsm` to the installation's root, if the configuration file is
 /// installed under a root other than `/`.
-fn below_root(file: &Path, name: &str, log: PathBuf) -> PathBuf {
+fn rebase_log_path(file: &Path, name: &str, log: PathBuf) -> PathBuf {
     let root = || {
         let file = std::path::absolute(file).ok()?;
         let directory = file.ancestors().nth(4)?;

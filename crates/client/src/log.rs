@@ -117,7 +117,7 @@ impl Logger {
             Some(Logging { log_type: LogType::File, log_file: Some(name), .. }) => {
                 drop(append(name, true, &line));
             }
-            _ => drop(write_error(&line)),
+            _ => drop(write_stderr(&line)),
         }
     }
 
@@ -184,11 +184,10 @@ fn is_pipe(name: &Path) -> bool {
 
 fn warn_without_log(text: &dyn Display) {
     // If standard error can't be written, there is nowhere left to report that.
-    drop(write_error(&format!("kmu: {}\n", escape_controls(&text.to_string()))));
+    drop(write_stderr(&format!("kmu: {}\n", escape_controls(&text.to_string()))));
 }
 
-/// Writes a line to standard error.
-fn write_error(line: &str) -> io::Result<()> {
+fn write_stderr(line: &str) -> io::Result<()> {
     let name = Path::new("/dev/stderr");
     if is_pipe(name) {
         let written = append(name, false, line);

@@ -33,7 +33,7 @@ pub fn open(options: Options) -> Result<Opened, Error> {
     let mut earlier = lock(OPENED.get());
     let open_failed = |reason: String| Error::OpenFailed(reason);
     store::close_inherited().map_err(|error| open_failed(error.to_string()))?;
-    if !options.ephemeral && is_foreign(&options) == Some(true) {
+    if !options.ephemeral && is_open_in_another_copy(&options) == Some(true) {
         return Err(open_failed(String::from(
             "this process has loaded two copies of the library: load it from the same file \
              everywhere",
@@ -63,7 +63,7 @@ fn database(location: &Location) -> Option<PathBuf> {
 
 /// Whether this process has the database open, but not through this copy of the library. `None` if
 /// there is no database file, or its location is invalid, which opening the cluster reports.
-fn is_foreign(options: &Options) -> Option<bool> {
+fn is_open_in_another_copy(options: &Options) -> Option<bool> {
     let database = own::identity(&database(&options.location().ok()?)?)?;
     Some(!store::is_open(database) && posix::is_open(database))
 }

@@ -45,7 +45,7 @@ impl CertificateFiles {
             ("client_key_hsm_tls_path", &self.client_key_hsm_tls_path),
             ("client_key_path", &self.client_key_path),
         ];
-        let (certificate, key) = match (content(certificate)?, content(key)?) {
+        let (certificate, key) = match (read_first_set(certificate)?, read_first_set(key)?) {
             (None, None) => return Ok(None),
             (Some(certificate), Some(key)) => (certificate, key),
             _ => {
@@ -67,7 +67,9 @@ impl CertificateFiles {
 }
 
 /// Reads the file of the first field that is set.
-fn content(fields: [(&str, &Option<PathBuf>); 2]) -> Result<Option<Zeroizing<Vec<u8>>>, String> {
+fn read_first_set(
+    fields: [(&str, &Option<PathBuf>); 2],
+) -> Result<Option<Zeroizing<Vec<u8>>>, String> {
     let named = fields.into_iter().find_map(|(field, path)| Some((field, path.as_deref()?)));
     named.map(|(field, path)| read(field, path, pem::MAX_LENGTH as u64)).transpose()
 }

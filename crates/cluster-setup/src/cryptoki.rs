@@ -18,7 +18,7 @@ pub(crate) const FUNCTIONS: [&str; 33] = [
 
 /// Tags a PKCS#11 return code so that it can be carried in a `ReturnCode`. No HSM return code has
 /// this bit set.
-const MARK: u32 = 0x0800_0000;
+const PKCS11_TAG: u32 = 0x0800_0000;
 
 /// Pairs the names of return codes with their numbers.
 macro_rules! codes {
@@ -77,13 +77,13 @@ pub fn code_name(number: u32) -> Option<&'static str> {
 /// Converts a PKCS#11 error in a fault line, given by name or number, to a tagged `ReturnCode`.
 pub(crate) fn fault_code(word: &str, number: Option<u32>) -> Option<ReturnCode> {
     let named = CODES.iter().find(|(name, _)| *name == word).map(|(_, number)| *number);
-    named.or(number).filter(|number| *number != 0).map(|number| ReturnCode(number | MARK))
+    named.or(number).filter(|number| *number != 0).map(|number| ReturnCode(number | PKCS11_TAG))
 }
 
 /// The PKCS#11 return code in `answer`, if it came from a fault injected into a PKCS#11 function.
 #[must_use]
 pub fn code_of(answer: ReturnCode) -> Option<u32> {
-    (answer.0 & MARK != 0).then_some(answer.0 & !MARK)
+    (answer.0 & PKCS11_TAG != 0).then_some(answer.0 & !PKCS11_TAG)
 }
 
 #[cfg(test)]

@@ -47,12 +47,12 @@ fn apply_trimmed(
         Some("node") => change_node(&mut words, settings),
         Some("max_keys") => {
             let most = number("max_keys", &mut words)?;
-            end(words)?;
+            expect_end(words)?;
             settings.max_keys = most;
             Ok(())
         }
         Some(state @ ("unreachable" | "reachable")) => {
-            end(words)?;
+            expect_end(words)?;
             settings.unreachable = state == "unreachable";
             Ok(())
         }
@@ -73,7 +73,7 @@ pub fn misspelled_target(word: &str) -> Option<&'static str> {
     ineffective::closest_match(word, known)
 }
 
-fn end<'a>(mut words: impl Iterator<Item = &'a str>) -> Result<(), String> {
+fn expect_end<'a>(mut words: impl Iterator<Item = &'a str>) -> Result<(), String> {
     words.next().map_or(Ok(()), |word| Err(format!("unexpected word {word:?}")))
 }
 

@@ -158,8 +158,9 @@ fn describe(file: &Path, content: &[u8], is_private: bool) -> (String, Option<St
     let bytes = utf8(content);
     let text = String::from_utf8_lossy(&bytes);
     let is_text = |form: &&KeyFormat| form.texts.iter().any(|part| text.contains(part));
-    let is_der =
-        |form: &&KeyFormat| form.der.is_some_and(|(depth, start)| begins(content, depth, start));
+    let is_der = |form: &&KeyFormat| {
+        form.der.is_some_and(|(depth, start)| has_der_prefix(content, depth, start))
+    };
     let (form, option) = match FORMATS.iter().find(is_text) {
         Some(form) => (Some(form), "-in"),
         None => (FORMATS.iter().find(is_der), "-inform DER -in"),
@@ -184,13 +185,13 @@ fn describe(file: &Path, content: &[u8], is_private: bool) -> (String, Option<St
 }
 
 /// Whether `der` starts with `depth` nested SEQUENCE headers followed by `start`.
-fn begins(der: &[u8], depth: usize, start: &[u8]) -> bool {
+fn has_der_prefix(der: &[u8], depth: usize, start: &[u8]) -> bool {
     let Some(depth) = depth.checked_sub(1) else { return der.starts_with(start) };
     match der {
         // A length below 128 takes one byte. Otherwise, the first byte says how many follow.
         [0x30, length, rest @ ..] => {
             let more = usize::from(length.saturating_sub(0x80));
-            rest.get(more..).is_some_and(|content| begins(content, depth, start))
+            rest.get(more..).is_some_and(|content| has_der_prefix(content, depth, start))
         }
         _ => false,
     }

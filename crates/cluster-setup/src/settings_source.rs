@@ -108,7 +108,7 @@ impl SettingsSource {
                 None => {
                     let once = !is_readable_again(file);
                     self.announce_wait(file);
-                    let text = lines(file).map_err(in_file)?;
+                    let text = read_faults_file(file).map_err(in_file)?;
                     self.cached_faults = once.then(|| text.clone());
                     text
                 }
@@ -162,7 +162,7 @@ fn is_readable_again(file: &Path) -> bool {
 }
 
 /// Reads the faults file, treating a missing file as empty.
-fn lines(file: &Path) -> Result<Zeroizing<String>, String> {
+fn read_faults_file(file: &Path) -> Result<Zeroizing<String>, String> {
     match read_text(file) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(Zeroizing::default()),
         read => read.map_err(|error| format!("it cannot be read: {error}")),

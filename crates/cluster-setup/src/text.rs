@@ -17,8 +17,7 @@ enum Encoding {
     Utf16(fn([u8; 2]) -> u16),
 }
 
-/// The byte-order marks.
-const MARKS: [(&[u8], Encoding); 3] = [
+const BYTE_ORDER_MARKS: [(&[u8], Encoding); 3] = [
     (b"\xef\xbb\xbf", Encoding::Utf8),
     (b"\xff\xfe", Encoding::Utf16(u16::from_le_bytes)),
     (b"\xfe\xff", Encoding::Utf16(u16::from_be_bytes)),
@@ -59,11 +58,13 @@ impl<R: Read> Utf8<R> {
     /// short line and be waiting for a response.
     fn find_encoding(&mut self) -> io::Result<Encoding> {
         loop {
-            if let Some((_, encoding)) = MARKS.iter().find(|(mark, _)| *mark == self.ready) {
+            if let Some((_, encoding)) =
+                BYTE_ORDER_MARKS.iter().find(|(mark, _)| *mark == self.ready)
+            {
                 self.ready.clear();
                 return Ok(*encoding);
             }
-            let is_begun = MARKS.iter().any(|(mark, _)| mark.starts_with(&self.ready));
+            let is_begun = BYTE_ORDER_MARKS.iter().any(|(mark, _)| mark.starts_with(&self.ready));
             if !is_begun || self.source.by_ref().take(1).read_to_end(&mut self.ready)? == 0 {
                 return Ok(Encoding::Utf8);
             }
@@ -280,7 +281,7 @@ mod tests {
     proptest! {
         #[test]
         fn input_without_byte_order_mark_or_carriage_return_is_unchanged(bytes: Vec<u8>) {
-            let is_marked = MARKS.iter().any(|(mark, _)| bytes.starts_with(mark));
+            let is_marked = BYTE_ORDER_MARKS.iter().any(|(mark, _)| bytes.starts_with(mark));
             prop_assert!(is_marked || bytes.contains(&b'\r') || **utf8(&bytes) == bytes);
         }
 

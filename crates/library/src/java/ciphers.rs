@@ -23,7 +23,7 @@ use super::wire::{Decoder, Encoder, malformed};
 const GCM_IV_LENGTH: usize = 12;
 
 /// Reads the OAEP hash and the MGF1 hash.
-fn functions(input: &mut Decoder<'_>) -> Result<[Option<Hash>; 2]> {
+fn oaep_hashes(input: &mut Decoder<'_>) -> Result<[Option<Hash>; 2]> {
     Ok([hash(input)?, hash(input)?])
 }
 
@@ -35,7 +35,7 @@ fn oaep([hash, mask]: [Option<Hash>; 2], label: Vec<u8>) -> Result<CipherScheme>
 /// Reads a cipher scheme, numbered as in the Java class `CipherMode`. For OAEP, the additional data
 /// field holds the label.
 fn scheme(input: &mut Decoder<'_>, direction: Direction) -> Result<CipherScheme> {
-    let (mode, functions, tag_length) = (input.byte()?, functions(input)?, input.length()?);
+    let (mode, functions, tag_length) = (input.byte()?, oaep_hashes(input)?, input.length()?);
     let (iv, additional_data) = (input.bytes()?.to_vec(), input.bytes()?.to_vec());
     Ok(match (mode, direction) {
         (0, _) => CipherScheme::Ecb,
@@ -102,7 +102,7 @@ fn wrapping(input: &mut Decoder<'_>) -> Result<(WrapMechanism, Option<CipherSche
         AesGcm, AesKeyWrapPadPkcs5, CloudHsmAesGcm, NistAesWrapNoPad, NistAesWrapPad, RsaAes,
         RsaOaep, RsaPkcs,
     };
-    let (number, functions) = (input.byte()?, functions(input)?);
+    let (number, functions) = (input.byte()?, oaep_hashes(input)?);
     let (tag_length, iv) = (input.byte()?, input.bytes()?.to_vec());
     let additional_data = input.bytes()?.to_vec();
     let (mechanism, cipher) = match number {

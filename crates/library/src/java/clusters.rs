@@ -53,8 +53,7 @@ struct ImplicitLogin {
 #[derive(Default)]
 struct OpenClusters {
     open: BTreeMap<u32, Arc<OpenCluster>>,
-    /// The last generation number assigned.
-    count: u32,
+    last_generation: u32,
 }
 
 static CLUSTERS: PerProcess<Mutex<OpenClusters>> = PerProcess::new();
@@ -180,9 +179,9 @@ impl OpenClusters {
             client.has_short_rsa = true;
         }
         client.max_calls = SESSIONS;
-        self.count += 1;
+        self.last_generation += 1;
         let file = database(&config);
-        let (generation, implicit) = (self.count, Mutex::default());
+        let (generation, implicit) = (self.last_generation, Mutex::default());
         Ok(Arc::new(OpenCluster { client, config, is_default, file, generation, implicit }))
     }
 }

@@ -261,7 +261,7 @@ fn check_algorithm(client: &Client, key: &PublicKey, key_type: KeyType) -> Resul
 }
 
 /// A template with the key's current attributes, as the starting point for an edit.
-fn unchanged(key: &Key) -> KeyTemplate {
+fn current_template(key: &Key) -> KeyTemplate {
     let mut template = KeyTemplate::new(key.booleans);
     template.label = key.label.clone();
     template.id = key.id.clone();
@@ -277,7 +277,7 @@ pub fn label(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let label = Label::new(input.text()?).map_err(|_| Error::other("the label is too long"))?;
     client.update(request("KeyStore", Operation::Set), |admitted| {
         admitted.edit_key_with(handle, |key| {
-            let mut template = unchanged(key);
+            let mut template = current_template(key);
             template.label = label.clone();
             Ok::<_, Error>(template)
         })

@@ -85,7 +85,7 @@ impl<'a> AttributeList<'a> {
         self.check_kind(class, key_type)?;
         let is_sensitive = class != Class::Public;
         let mut template = KeyTemplate::new(
-            Booleans::of(uses(class))
+            Booleans::of(default_usage(class))
                 .with(Attribute::Private, true)
                 .with(Attribute::Extractable, true)
                 .with(Attribute::Destroyable, true)
@@ -170,7 +170,7 @@ fn random_label(client: &Client) -> Result<Label> {
 
 /// The default usage attributes of a new key. They depend only on its class, so even an EC private
 /// key has `DECRYPT`.
-fn uses(class: Class) -> &'static [Attribute] {
+fn default_usage(class: Class) -> &'static [Attribute] {
     use Attribute::{Decrypt, Encrypt, Sign, Unwrap, Verify, Wrap};
     match class {
         Class::Public => &[Encrypt, Verify, Wrap],

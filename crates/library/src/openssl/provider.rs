@@ -30,7 +30,7 @@ static DISPATCH_TABLE: DispatchTable = DispatchTable([
 ]);
 
 /// What `openssl list -providers` shows.
-const TEXTS: [(&CStr, &CStr); 3] = [
+const PROVIDER_INFO: [(&CStr, &CStr); 3] = [
     (c"name", c"AWS CloudHSM OpenSSL Provider"),
     (c"version", c"5.18.1"),
     (c"buildinfo", c"5.18.1"),
@@ -77,7 +77,7 @@ unsafe extern "C" fn describe(_: *mut c_void, wanted: *mut OsslParam) -> c_int {
     let Some(Some(functions)) = FUNCTIONS.get() else { return 0 };
     // SAFETY: the array comes from OpenSSL, and only OpenSSL's functions access it.
     unsafe {
-        for (name, text) in TEXTS {
+        for (name, text) in PROVIDER_INFO {
             let parameter = (functions.OSSL_PARAM_locate)(wanted, name.as_ptr());
             if !parameter.is_null()
                 && (functions.OSSL_PARAM_set_utf8_ptr)(parameter, text.as_ptr()) != 1

@@ -68,13 +68,13 @@ impl Call<'_> {
             keys.push(handle);
         }
         if !self.token.rules.is_standard && FRONTEND.log.is_enabled(Level::Warn) {
-            self.compare_id(handle);
+            self.warn_of_duplicate_id(handle);
         }
         lock(&self.token.objects).number(handle)
     }
 
     /// Logs a warning if another key of the same class has the new key's `CKA_ID`.
-    fn compare_id(self, new: Handle) {
+    fn warn_of_duplicate_id(self, new: Handle) {
         let found = self.token.with(|session| {
             let request = session.begin_without_fault();
             let key = request.describe_key(new).into_result()?;

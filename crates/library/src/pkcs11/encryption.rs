@@ -162,7 +162,7 @@ pub fn run(
             let reason = "repeat the call that needed a larger buffer, with the same data";
             return Err(Error::new(CKR_OPERATION_ACTIVE, reason));
         }
-        None => convert(call, running, data)?,
+        None => process_chunk(call, running, data)?,
     };
     if pending.len() > capacity {
         let needed = pending.len();
@@ -180,7 +180,7 @@ pub fn run(
 }
 
 /// Checks the input of one call, and sends it to the HSM.
-fn convert(
+fn process_chunk(
     call: Call<'_>,
     running: &mut CipherOperation,
     data: Chunk<'_>,

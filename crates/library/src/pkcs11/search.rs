@@ -17,7 +17,7 @@ use super::template::{self, TemplateAttribute};
 use super::{certificates, key_check, stored_objects, vendor};
 
 /// The types of keys that the SDK 3 tools create and that PKCS#11 programs can't see.
-const UNKNOWN: [KeyType; 2] = [KeyType::Dsa, KeyType::Rc4];
+const HIDDEN_KEY_TYPES: [KeyType; 2] = [KeyType::Dsa, KeyType::Rc4];
 
 /// Finds keys, certificates and data objects. The results are in reverse order, so that `next` can
 /// take them from the end.
@@ -114,7 +114,7 @@ fn find_keys(
     }
     // Exclude unsupported key types, because programs stop at an object whose attributes they can't
     // read.
-    let mut found = request.find_other_keys(&filter, &UNKNOWN).into_result()?;
+    let mut found = request.find_other_keys(&filter, &HIDDEN_KEY_TYPES).into_result()?;
     if !others.is_empty() {
         found.retain(|handle| {
             let key = request.describe_key(*handle).value;

@@ -42,8 +42,8 @@ fn scheme(
     how: Signs,
 ) -> Result<(SignatureScheme, Option<Hash>)> {
     let scheme = match how {
-        Signs::Pss(fixed_hash) => return Ok((probabilistic(mechanism, fixed_hash)?, fixed_hash)),
-        Signs::Edwards => return edwards(mechanism),
+        Signs::Pss(fixed_hash) => return Ok((pss_scheme(mechanism, fixed_hash)?, fixed_hash)),
+        Signs::Edwards => return eddsa_scheme(mechanism),
         Signs::Message(scheme, hash) => (SignatureScheme::Hash(scheme), Some(hash)),
         Signs::Data(scheme) => (scheme, None),
     };
@@ -53,7 +53,7 @@ fn scheme(
 
 /// Selects Ed25519, or Ed25519ph if `phFlag` is set in `CK_EDDSA_PARAMS`. Contexts aren't
 /// supported.
-fn edwards(mechanism: &RequestedMechanism<'_>) -> Result<(SignatureScheme, Option<Hash>)> {
+fn eddsa_scheme(mechanism: &RequestedMechanism<'_>) -> Result<(SignatureScheme, Option<Hash>)> {
     let whole = (SignatureScheme::Message(MessageScheme::Ed25519), None);
     let Some([flag, context, _]) = parameter::numbers(mechanism.bytes()?) else {
         mechanism.check_no_parameter()?;
@@ -68,7 +68,7 @@ fn edwards(mechanism: &RequestedMechanism<'_>) -> Result<(SignatureScheme, Optio
 }
 
 /// Parses `CK_RSA_PKCS_PSS_PARAMS`. If the mechanism hashes, `hashAlg` must match `fixed_hash`.
-fn probabilistic(
+fn pss_scheme(
     mechanism: &RequestedMechanism<'_>,
     fixed_hash: Option<Hash>,
 ) -> Result<SignatureScheme> {

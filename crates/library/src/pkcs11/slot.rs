@@ -144,7 +144,7 @@ impl Slot {
         let _login = self.hold_login();
         let ended = lock(session).take();
         lock(&self.token.certificates).end(number);
-        ended.map_or(Ok(()), |session| self.end_keys(&session.keys))
+        ended.map_or(Ok(()), |session| self.destroy_session_keys(&session.keys))
     }
 
     /// Ends the login if no session is left.
@@ -270,7 +270,7 @@ impl Slot {
         public.unwrap_or_default()
     }
 
-    fn end_keys(&self, keys: &[Handle]) -> Result<()> {
+    fn destroy_session_keys(&self, keys: &[Handle]) -> Result<()> {
         if keys.is_empty() {
             return Ok(());
         }
@@ -349,7 +349,7 @@ impl Slot {
 
     /// Implements `C_InitPIN`: an officer sets a crypto user's password.
     pub fn set_user_pin(&self, call: Call<'_>, pin: &[u8]) -> Result<()> {
-        self.check_officers()?;
+        self.check_pin_changes_supported()?;
         let _login = self.hold_login();
         if self.token.role() != Some(LoginType::CryptoOfficer) {
             return Err(Error::CKR_USER_NOT_LOGGED_IN);
@@ -361,7 +361,7 @@ impl Slot {
 
     /// Implements `C_SetPIN`: changes a user's password, given the old one.
     pub fn change_pin(&self, call: Call<'_>, old: &[u8], new: &[u8]) -> Result<()> {
-        self.check_officers()?;
+        self.check_pin_changes_supported()?;
         if !call.is_writable {
             return Err(Error::CKR_SESSION_READ_ONLY);
         }
@@ -373,7 +373,7 @@ impl Slot {
         self.token.change_password(call.function, name, old, new)
     }
 
-    fn check_officers(&self) -> Result<()> {
+    fn check_pin_changes_supported(&self) -> Result<()> {
         let reason = self.token.rules.hints.change_passwords;
         let error = || Error::new(CKR_FUNCTION_NOT_SUPPORTED, reason);
         if self.token.rules.has_officers { Ok(()) } else { Err(error()) }

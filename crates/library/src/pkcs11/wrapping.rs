@@ -81,7 +81,7 @@ fn wrap_in_cluster(
     (wrapping_key, key): (CK_OBJECT_HANDLE, CK_OBJECT_HANDLE),
 ) -> Result<PendingWrap> {
     key_check::check_login(call.token)?;
-    let (row, how, cipher) = method(call.token, mechanism, Direction::Encrypt)?;
+    let (row, how, cipher) = resolve_mechanism(call.token, mechanism, Direction::Encrypt)?;
     let wrapping_key = call.object(wrapping_key).map_err(for_wrapping_key)?;
     let key = call.object(key)?;
     let request = WrapKey { key, wrapping_key, how, header: false };
@@ -126,7 +126,7 @@ pub fn unwrap_key(
     template: &[TemplateAttribute<'_>],
 ) -> Result<CK_OBJECT_HANDLE> {
     key_check::check_login(call.token)?;
-    let (row, how, cipher) = method(call.token, mechanism, Direction::Decrypt)?;
+    let (row, how, cipher) = resolve_mechanism(call.token, mechanism, Direction::Decrypt)?;
     let unwrapping_key = call.object(unwrapping_key).map_err(for_unwrapping_key)?;
     let kind = kind_of(call.token.rules, template)?;
     let mut key = template::read(call.token.rules, Access::Unwrap, kind, template)?;
@@ -163,7 +163,7 @@ pub fn unwrap_key(
 
 /// Resolves a mechanism to its table row and wrap parameters, plus a cipher if that does the
 /// wrapping instead.
-fn method(
+fn resolve_mechanism(
     token: &Token,
     mechanism: &RequestedMechanism<'_>,
     direction: Direction,
