@@ -20,7 +20,7 @@ const MULTIPLES_WITHOUT_TABLE: u32 = 4;
 
 /// A curve over any field. Points are uncompressed, scalars and coordinates are big endian.
 pub(super) trait CurveGroup: Sync {
-    /// The bytes of a coordinate.
+    /// The length of a coordinate in bytes.
     fn field_length(&self) -> usize;
 
     /// The order of the base point.
@@ -36,12 +36,12 @@ pub(super) trait CurveGroup: Sync {
     /// Checks that a point has the order of the base point.
     fn check(&self, point: &[u8]) -> Result<(), Error>;
 
-    /// The x coordinate of `scalars[0]` times the base point plus `scalars[1]`
-    /// times `point`, `None` at infinity. The point must have the order of the base point,
-    /// and the scalars must be below it. Variable time.
+    /// The x coordinate of `scalars[0]` times the base point plus `scalars[1]` times `point`,
+    /// `None` at infinity. The point must have the same order n as the base point, and the scalars
+    /// must be less than n. Variable time.
     ///
     /// # Errors
-    /// If `point` is not on the curve.
+    /// If `point` is malformed, isn't on the curve, or has x = 0.
     fn combine(&self, scalars: [&[u8]; 2], point: &[u8]) -> Result<Option<Vec<u8>>, Error>;
 }
 

@@ -1,8 +1,9 @@
 //! Polynomial-basis arithmetic in the five SEC 2 binary fields GF(2^m), for m = 163, 233, 283, 409
 //! and 571.
 //!
-//! Every operation runs in constant time: the instruction sequence depends only on the field, never
-//! on the operands.
+//! Arithmetic runs in constant time: the instruction sequence depends only on the field, never on
+//! the operands. The exceptions are `==`, `from_bytes` and `solve_quadratic`, which are for public
+//! values.
 
 use std::ops::{Add, Mul};
 
@@ -66,7 +67,7 @@ impl<const WORDS: usize> Element<WORDS> {
         Self(carryless::square(&self.0))
     }
 
-    /// Squares the element this many `times`.
+    /// Squares the element `times` times.
     pub(super) fn square_repeatedly(self, times: usize) -> Self {
         (0..times).fold(self, |element, _| element.square())
     }

@@ -11,8 +11,8 @@ use crate::field::Element;
 use crate::point::{Equation, Point};
 use crate::projective::Projective;
 
-/// The number x₀ + x₁τ. Coefficients are in two's complement: of 896 bits for products of a scalar
-/// and a coefficient, of 320 bits for the remainder of a scalar.
+/// The number x₀ + x₁τ. Coefficients are in two's complement, 896 bits wide for intermediate
+/// products and 320 bits wide for a reduced scalar.
 type Integer<T> = [T; 2];
 
 /// The action of the Frobenius map on the subgroup of the base point of a Koblitz curve.
@@ -86,7 +86,7 @@ impl Frobenius {
         bytes[start..].copy_from_slice(scalar);
         let scalar = U896::from_be_slice(&bytes);
 
-        // The quotient is the scalar times the conjugate of δ, by the norm.
+        // The quotient is the scalar times the conjugate of δ, divided by the norm.
         let [d0, d1] = self.annihilator;
         let quotient = |coefficient: U896| {
             let negative = coefficient.as_int().is_negative();

@@ -87,7 +87,8 @@ impl BinaryCurve {
     /// Generates a private key: a uniform number from 1 to n − 1, where n is the order of the base
     /// point (FIPS 186-4 appendix B.4.2).
     ///
-    /// Out-of-range numbers are rejected and resampled, so this never returns if `rng` keeps repeating one.
+    /// Out-of-range numbers are rejected and resampled, so this never returns if `rng` produces
+    /// nothing else.
     #[must_use]
     pub fn generate_secret(self, rng: &mut dyn CryptoRng) -> Zeroizing<Vec<u8>> {
         self.group().order().draw(rng).0

@@ -32,9 +32,9 @@ impl Modulus {
 
 /// Reduces a double-width product, given as its low and high halves, modulo the field's polynomial.
 ///
-/// As x^m is the sum of the terms, bits at and above x^m move down by m and
-/// up again by each term: whole words first, from the top, then the part of
-/// a word above x^m. No term is above m - 64, so words fall on lower words only.
+/// Because x^m is congruent to the sum of the lower terms, bits at and above x^m are shifted down
+/// by m and up again by each term: whole words first, from the top, then the partial word above
+/// x^m. No term exceeds m - 64, so a word only folds into lower words.
 pub(super) fn reduce<const WORDS: usize>(mut product: [[u64; WORDS]; 2]) -> [u64; WORDS] {
     let Modulus { degree, terms } = const { Modulus::of_words(WORDS) };
     let words = product.as_flattened_mut();

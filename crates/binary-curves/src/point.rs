@@ -1,5 +1,5 @@
-//! Variable-time group operations on affine points, for public values only. Use [`crate::ladder`]
-//! for secret scalars.
+//! Affine points and the curve equation. Addition, decompression and the point checks run in
+//! variable time, and are for public values only. Use [`crate::ladder`] for secret scalars.
 
 use crypto_bigint::ctutils::{Choice, CtSelect};
 use zeroize::Zeroize;
@@ -60,19 +60,19 @@ impl<const WORDS: usize> Equation<WORDS> {
 
     /// Whether a point of the curve, with x ≠ 0, is in the subgroup of odd order.
     ///
-    /// The curve has 2n points where a is 1, and 4n where it is 0. A point (x, y)
-    /// is twice another one if and only if the trace of x + a is zero, that is, if λ² + λ =
-    /// x + a has a solution; the x of the other one is the root of y + x(λ + 1), whose
-    /// trace is its own (Knudsen, "Elliptic scalar multiplication using point halving",
-    /// ASIACRYPT 1999).
+    /// The curve has 2n points where a is 1, and 4n where it is 0. A point (x, y) is twice another
+    /// one if and only if the trace of x + a is zero, that is, if λ² + λ = x + a has a solution;
+    /// the x of that half is the square root of y + x(λ + 1), and a square root has the same trace
+    /// as its square (Knudsen, "Elliptic scalar multiplication using point halving", ASIACRYPT
+    /// 1999).
     pub(super) fn has_odd_order(&self, Point { x, y }: Point<WORDS>) -> bool {
         let Some(slope) = (x + self.a).solve_quadratic() else { return false };
         let half_square = y + x * (slope + Element::ONE);
         self.a != Element::ZERO || half_square.solve_quadratic().is_some()
     }
 
-    /// The point with this x, not zero, and this lowest bit of y / x, if there is
-    /// one: y = xz, z² + z = x + a + b / x² (SEC 1 section 2.3.4).
+    /// Decompresses a point from a nonzero `x` and the lowest `bit` of y / x, if there is such a
+    /// point. It solves y = xz, z² + z = x + a + b / x² (SEC 1 section 2.3.4).
     pub(super) fn lift(&self, x: Element<WORDS>, bit: bool) -> Option<Point<WORDS>> {
         let z = (x + self.a + self.b * x.square().invert()).solve_quadratic()?;
         let z = if z.is_odd() == bit { z } else { z + Element::ONE };

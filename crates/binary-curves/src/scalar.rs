@@ -22,7 +22,7 @@ impl Order {
     pub(super) fn new(bytes: &[u8]) -> Self {
         let order = BoxedUint::from_be_slice_vartime(bytes);
         let bits = order.bit_width_vartime();
-        // Never panics: the orders are this module's own constants, all odd.
+        // Never panics: the orders are this crate's own constants, all odd.
         #[allow(clippy::expect_used)]
         let order = Odd::new(order).into_option().expect("an odd order");
         Self { parameters: BoxedMontyParams::new_vartime(order), bits }
@@ -115,7 +115,7 @@ impl Scalar {
         Self(Zeroizing::new(value))
     }
 
-    /// Whether this is zero. The answer is not secret.
+    /// Whether this is zero. The result is treated as public.
     pub(super) fn is_zero(&self) -> bool {
         self.0.is_zero().to_bool()
     }

@@ -20,7 +20,7 @@ const ENTRIES: usize = 1 << (WIDTH - 1);
 
 /// Precomputed multiples of a fixed point.
 pub(super) struct Table<const WORDS: usize> {
-    /// For each place i, from the least significant one: 2^(5i) times the point, times 1 to 16.
+    /// For each digit position i, least significant first: 1 to 16 times 2^(5i) times the point.
     places: Vec<[Point<WORDS>; ENTRIES]>,
 }
 

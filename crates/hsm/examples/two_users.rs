@@ -19,7 +19,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let public = KeyTemplate::initial(Class::Public, KeyType::Ec);
     let mut private = KeyTemplate::initial(Class::Private, KeyType::Ec);
     private.label = Label::new("shared")?;
-    // alice
+    // User 4 is alice.
     private.shared_with = vec![4];
     let p256 = PairKind::Ec(curve::by_id(2).ok_or("there is no such curve")?);
     let mut request = owner.begin(Operation::Create);

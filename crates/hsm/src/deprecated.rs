@@ -9,7 +9,7 @@ use crate::session::{Admitted, Session};
 use crate::types::{Answer, Attribute, Class, Handle};
 
 impl Session {
-    /// Allows new keys to have the same id as another key.
+    /// Allows keys to have the same ID, except for new keys on hsm1.medium.
     #[deprecated(note = "use `set_client`")]
     pub fn allow_same_ids(&mut self) {
         self.set_allows_same_ids(true);

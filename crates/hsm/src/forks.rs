@@ -1,6 +1,6 @@
 //! Fork safety for multithreaded programs. A fork waits until no other thread is using a cluster,
-//! so that the child doesn't inherit a held lock. Threads that are sleeping or blocked don't delay
-//! it.
+//! so that the child doesn't inherit a held lock. Threads that sleep or block inside `waiting`
+//! don't delay it.
 //!
 //! A library that is loaded into other programs registers [`prepare`], [`in_parent`] and
 //! [`in_child`] with `pthread_atfork`, and holds a [`Work`] guard during each call. Programs that
@@ -204,7 +204,7 @@ mod tests {
         assert_eq!(waiter.join().unwrap(), 0);
         worker.join().unwrap();
 
-        // A signal handler that forks during its thread's work.
+        // A signal handler forks while its own thread holds a guard.
         let work = Work::begin();
         prepare();
         in_parent();

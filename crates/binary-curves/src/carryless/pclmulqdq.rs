@@ -12,7 +12,7 @@ use std::arch::x86_64::{
 
 use crate::modulus::{self, Modulus};
 
-/// Proof that the processor has PCLMULQDQ and SSE4.1: only [`Self::detect`] makes one.
+/// Proof that the processor has PCLMULQDQ and SSE4.1: only [`Self::detect`] creates one.
 #[derive(Clone, Copy)]
 pub(super) struct Processor(());
 

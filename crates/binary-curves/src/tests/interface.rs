@@ -193,7 +193,7 @@ fn private_keys_must_be_nonzero_and_below_the_order() {
         let mut one = zero.clone();
         *one.last_mut().unwrap() = 1;
 
-        // The two ends are the base point and its negative.
+        // The keys 1 and n - 1 give the base point and its negative.
         let base = curve.public_point(&one).unwrap();
         let negative = curve.public_point(&highest).unwrap();
         let length = curve.field_length();
@@ -278,7 +278,7 @@ fn hash_is_truncated_to_the_bit_length_of_the_order() {
     let hash = [0x5a; 32];
     let signature = curve.sign_prehash(&secret, &hash, &mut system()).unwrap();
 
-    // The order has 163 bits: three of the byte at index 20.
+    // The order has 163 bits, so only the top three bits of byte 20 count.
     let mut last_counted = hash;
     last_counted[20] ^= 0b0010_0000;
     let result = curve.verify_prehash(&point, &last_counted, &signature);

@@ -62,7 +62,7 @@ pub struct LogEvent {
 #[derive(Default)]
 pub(crate) struct AuditStatus {
     pub is_kept: AtomicBool,
-    /// The number of events since the limit was last checked.
+    /// The number of requests logged since the log's length was last checked.
     pub written: AtomicU32,
 }
 
@@ -109,6 +109,7 @@ impl Reader {
             let is_end = rows.is_empty();
             for row in rows {
                 self.last = row.id;
+                // Skip rows that this version doesn't recognize, such as those from a later one.
                 let Some(event) = Event::decode(&row.event) else { continue };
                 self.take(row.at, &event, |event| events.push(event));
             }
@@ -155,6 +156,7 @@ impl Reader {
     /// Expands a row into its events, and passes each to `emit`.
     fn take(&mut self, at: u64, event: &Event, mut emit: impl FnMut(LogEvent)) {
         if event.action == Action::Removed {
+            // A damaged count only restarts that stream's sequence numbers.
             let counts = event.name.split(' ').map(|count| count.parse().unwrap_or(0));
             self.times = [at, event.numbers[0]];
             self.counts.iter_mut().zip(counts).for_each(|(current, count)| *current = count);

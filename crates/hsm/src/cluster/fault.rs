@@ -1,4 +1,5 @@
-//! Fault injection. Faults form an ordered list, and a request triggers the first one that matches.
+//! Fault injection. Faults form an ordered list, and a request triggers the first one that matches
+//! and isn't used up.
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -10,11 +11,11 @@ use crate::types::{Milliseconds, NodeId, ReturnCode};
 /// The kinds of requests that a fault can be limited to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Operation {
-    /// Creates or imports keys.
+    /// Creates or imports a key, or creates a user, certificate or trust anchor.
     Create,
-    /// Deletes a key.
+    /// Deletes a key, user, certificate or trust anchor.
     Delete,
-    /// Changes a key.
+    /// Changes a key, user, certificate or cluster setting.
     Set,
     /// Searches for keys or certificates.
     Find,
@@ -191,14 +192,14 @@ pub(crate) enum Recipients {
     First(NodeId),
     /// Only this node.
     Only(NodeId),
-    /// Only this node, for a request outside any operation group: a fault must target its command.
+    /// Only this node, and only faults that name the request's command apply.
     ByName(NodeId),
 }
 
 /// A fault, and the number of requests that have triggered it.
 type Counted = (Fault, Arc<AtomicU32>);
 
-/// The faults in order.
+/// The faults in the order in which they are matched, with their trigger counts.
 #[derive(Debug, Default)]
 pub(crate) struct FaultQueue {
     entries: Vec<Counted>,

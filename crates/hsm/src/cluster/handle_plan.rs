@@ -70,7 +70,8 @@ impl HandlePlan {
     }
 
     /// Whether this plan could have evolved from one that began with `first`, assigning `keys` on
-    /// the way. The serial numbers in `keys` must not exceed those in `first`.
+    /// the way. `keys` must hold only the keys whose serial numbers don't exceed the highest in
+    /// `first`.
     fn can_follow(&self, first: &[Handle], keys: &[Handle]) -> bool {
         let start = Self::new(first).next_serial;
         let Some(assigned) = first.strip_suffix(self.planned.as_slice()) else { return false };
@@ -97,8 +98,9 @@ impl HandlePlan {
     }
 }
 
-/// Whether a state was certainly created without these first handles. It doesn't record them, so
-/// this is inferred from its plan and its keys. Nothing is authenticated: use it only for warnings.
+/// Whether a state was certainly not created with `first` as its first handles. It doesn't record
+/// them, so this is inferred from its plan and its keys. Nothing is authenticated: use it only for
+/// warnings. Returns false if the state can't be read.
 #[must_use]
 pub fn contradicts_first_handles(state: &View<'_>, first: &[Handle]) -> bool {
     // Read the keys before the plan, so that the plan covers any key created concurrently.
@@ -142,12 +144,12 @@ mod tests {
     }
 
     #[test]
-    fn a_fresh_plan_begins_at_six() {
+    fn first_handle_of_an_empty_plan_is_6() {
         assert_eq!(HandlePlan::new(&[]).take(0), Handle(6));
     }
 
     #[test]
-    fn handles_are_reserved_after_the_planned_ones() {
+    fn reserve_returns_nothing_until_planned_handles_are_used_up() {
         let mut plan = HandlePlan::new(&[Handle(7)]);
         assert_eq!(plan.reserve(0, 2), []);
         plan.take(0);
@@ -156,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_plan_is_refused() {
+    fn malformed_plan_fails_to_parse() {
         for text in ["", "6", "x ", "6 7,x", "-6 ", "18446744073709551615 "] {
             assert_eq!(HandlePlan::parse(text), None, "{text}");
         }

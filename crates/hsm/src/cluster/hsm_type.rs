@@ -15,7 +15,7 @@ pub fn read(state: &View<'_>) -> Result<HsmType, store::Error> {
     Ok(stored(state)?.unwrap_or(HsmType::Hsm1))
 }
 
-/// The recorded HSM type, if there is one.
+/// The recorded HSM type, or `None` if it is missing or unknown.
 fn stored(state: &View<'_>) -> Result<Option<HsmType>, store::Error> {
     let name = state.setting(SETTING)?;
     let types = [HsmType::Hsm1, HsmType::Hsm2m];
@@ -34,8 +34,8 @@ pub fn write(change: &Change<'_>, hsm_type: HsmType) -> Result<(), store::Error>
 }
 
 impl Cluster {
-    /// Changes the type of the cluster's HSMs, also in the state if that is writable. Call this
-    /// before the first session begins.
+    /// Records the type of the cluster's HSMs in the state. Does nothing if the state is read-only.
+    /// Call this before the first session begins.
     ///
     /// # Errors
     /// When the state cannot be read or written.

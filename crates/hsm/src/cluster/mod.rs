@@ -63,7 +63,7 @@ const FIRST_UNPLANNED: u64 = 1 << 38;
 pub struct Cluster {
     clock: Clock,
     seeded: bool,
-    /// The random generator of the next session.
+    /// The random number generator for the next session.
     random: Mutex<Random>,
     endpoint: Endpoint,
     /// The connection that opened the state. The first session takes it, unless the state is in
@@ -101,7 +101,8 @@ impl Cluster {
     /// the state, so that no two runs create the same keys.
     ///
     /// # Errors
-    /// Any [`StartError`]. An existing state is not changed.
+    /// Any [`StartError`]. An existing state is not changed, except that a seeded run may already
+    /// have been counted.
     pub fn open(
         mut settings: Settings,
         mut state: Store,
@@ -119,7 +120,7 @@ impl Cluster {
             return Err(StartError::Unreachable);
         }
         let (random, _) = set_up(&settings, &mut state, seed)?;
-        // Deleted users count, too.
+        // Every user in the settings must have a row, even if only a tombstone.
         let users = state.read().user_rows()?;
         let missing = settings
             .users
@@ -189,7 +190,7 @@ impl Cluster {
         Arc::clone(&live.snapshot)
     }
 
-    /// Takes the first fault that matches a request.
+    /// Triggers the first fault that matches a request and isn't used up.
     pub(crate) fn take_fault(
         &self,
         request: RequestInfo<'_>,
@@ -231,7 +232,7 @@ impl Cluster {
         (0..count).map(|_| Handle::new(node, next())).collect()
     }
 
-    /// A random generator for one session. No other session gets the same bytes.
+    /// A random number generator for one session. No other session gets the same bytes.
     pub(crate) fn generator(&self) -> Result<Random, getrandom::Error> {
         let mut random = locked(&self.random);
         let next = if self.seeded { random::beside(&random) } else { random::from_system()? };
@@ -240,8 +241,8 @@ impl Cluster {
 }
 
 impl LiveState {
-    /// Applies the changes that open sessions can notice: the conditions of the nodes, the key
-    /// limit and the faults. New nodes join only when the cluster is opened again.
+    /// Applies the changes that open sessions can notice: each node's settings, the key limit, the
+    /// cluster's reachability and the faults. New nodes join only when the cluster is opened again.
     fn apply(&mut self, new: Settings, clock: &Clock) {
         clock.tick();
         let now = clock.now();

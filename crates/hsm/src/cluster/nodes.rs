@@ -29,7 +29,7 @@ pub(crate) struct Nodes {
     snapshot: Arc<Snapshot>,
     /// The node that the session used last.
     last: NodeId,
-    /// Whether the session can't switch to another node.
+    /// Whether the session talks only to `last`, so that all other nodes count as not responding.
     is_pinned: bool,
     fault: Option<Fault>,
 }
@@ -84,7 +84,7 @@ impl Nodes {
         Some((code, if operation.changes_something() { stop } else { Stop::Before }))
     }
 
-    /// The same code for every node that is up.
+    /// The status of every node: `code`, unless the node doesn't respond or has an injected code.
     pub fn everywhere(&self, code: ReturnCode) -> Vec<NodeStatus> {
         self.statuses(|_| code)
     }
@@ -122,8 +122,8 @@ impl Nodes {
         })
     }
 
-    /// The status of each node after a key was changed. Nodes that are read-only refuse. For a
-    /// session key, only its own node is listed.
+    /// The status of each node after a key was changed. Read-only nodes report `WRITE_REFUSED`. For
+    /// a session key, only its own node is listed.
     pub fn changed_on(&self, handle: Handle, token: bool) -> Vec<NodeStatus> {
         let mut statuses = self.statuses(|node| match self.is_read_only(node) {
             true => ReturnCode::WRITE_REFUSED,
@@ -235,8 +235,8 @@ impl Nodes {
         statuses
     }
 
-    /// The status of every node: unavailable if it is down, the fault's code if it has one, and
-    /// otherwise the result of `code`.
+    /// The status of every node: unavailable if it doesn't respond, the fault's code if it has one,
+    /// and otherwise the result of `code`.
     fn statuses(&self, code: impl Fn(&Node) -> ReturnCode) -> Vec<NodeStatus> {
         let fault = self.faulty_node();
         let code = |node: &Node| match fault {

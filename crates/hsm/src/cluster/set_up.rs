@@ -14,7 +14,7 @@ use crate::crypto::seal::{KEY_LENGTH, SealingKey};
 use crate::store::{Store, UserRow};
 use crate::types::{HsmType, UserId, UserType};
 
-/// Sets a cluster up if its state is new. Returns the random generator for this process, and
+/// Sets a cluster up if its state is new. Returns the random number generator for this process, and
 /// whether this process did the setup. If several processes try at once, the first one wins, and
 /// the others use its state.
 ///
@@ -22,7 +22,8 @@ use crate::types::{HsmType, UserId, UserType};
 /// state.
 ///
 /// # Errors
-/// When the state cannot be written, or the system provides no random bytes.
+/// When the state cannot be read or written, the system provides no random bytes, a password cannot
+/// be hashed, or `seed` is given for a state that was set up without one.
 pub fn set_up(
     settings: &Settings,
     state: &mut Store,
@@ -55,7 +56,7 @@ fn from_system() -> Result<Random, StartError> {
 const SEEDED_RUNS: &str = "seeded_runs";
 
 /// The generator for another run on a seeded state. No two runs share random bytes, but the same
-/// run on a fresh state repeats them. A state that was set up without a seed is refused: its keys
+/// run on a fresh state repeats them. A state that was set up without a seed is rejected: its keys
 /// are secret, and a repeating stream would reveal them.
 fn next_run(state: &mut Store, seed: u64) -> Result<Random, StartError> {
     let change = state.change()?;

@@ -22,8 +22,8 @@ pub struct Node {
     pub up: bool,
     /// The time until the node goes down by itself.
     pub down_after: Option<Milliseconds>,
-    /// The time until the node comes up by itself. Until then it is down, or, with `down_after`,
-    /// from that moment on.
+    /// The time until the node comes up by itself. The outage starts after `down_after` if that is
+    /// set, and immediately otherwise.
     pub up_after: Option<Milliseconds>,
     /// Whether the node responds, but refuses to create, change and delete keys.
     pub read_only: bool,
@@ -67,7 +67,7 @@ impl Node {
     }
 }
 
-/// A user of a new cluster. Ids count from 1 in list order.
+/// A user of a new cluster. IDs are assigned in list order, starting at 1.
 #[derive(Clone)]
 pub struct InitialUser {
     /// The login name.
@@ -83,10 +83,12 @@ pub struct InitialUser {
 /// A generation of the HSM's firmware.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Firmware {
-    /// A new RSA public key has PRIVATE and WRAP 0. A login with an unknown name ends with 0x9d.
+    /// PRIVATE and WRAP are 0 on a new RSA public key. A login with an unknown name fails with
+    /// 0x9d.
     #[default]
     First,
-    /// A new RSA public key has PRIVATE and WRAP 1. A login with an unknown name ends with 0xce.
+    /// PRIVATE and WRAP are 1 on a new RSA public key. A login with an unknown name fails with
+    /// 0xce.
     Later,
 }
 

@@ -43,7 +43,7 @@ impl Periods {
     }
 }
 
-/// The history of a node since this process started.
+/// The history of a node since this process opened the cluster.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Timeline {
     down: Periods,
@@ -111,7 +111,7 @@ impl Timeline {
         Some(arrival)
     }
 
-    /// The time of the last known change in the future, if there is one.
+    /// The time of the last scheduled change after `now`, if there is one.
     pub fn last_change(&self, now: Milliseconds) -> Option<Milliseconds> {
         let periods = self.down.0.iter().chain(&self.read_only.0);
         let times = periods.flat_map(|period| [Some(period.from), period.until]).flatten();

@@ -108,7 +108,7 @@ pub fn deleted(user: &UserRow) -> UserRow {
     }
 }
 
-/// Opens a user's slot. Returns the cluster key, or `None` if the password is wrong.
+/// Decrypts a user's key slot. Returns the cluster key, or `None` if the password is wrong.
 pub fn open_slot(user: &UserRow, password: &str) -> Outcome<Option<Box<SealingKey>>> {
     if user.memory > MAXIMUM_COST.memory || user.passes > MAXIMUM_COST.passes {
         return Err(ReturnCode::RECORD_DAMAGED.into());
@@ -151,7 +151,7 @@ pub fn seal_quorum_key(
     seal::seal(cluster_key, key.der(), &quorum_key_context(user, name), random)
 }
 
-/// Opens the public key for approvals in a user's row.
+/// Decrypts the public key for approvals in a user's row.
 pub fn quorum_key(user: &UserRow, cluster_key: &SealingKey) -> Outcome<QuorumKey> {
     let sealed = user.quorum_key.as_ref().ok_or(ReturnCode::NO_QUORUM_KEY)?;
     let opened = seal::unseal(cluster_key, sealed, &quorum_key_context(user.id, &user.name))?;
@@ -175,8 +175,8 @@ pub fn check_key_is_unique(
     Ok(())
 }
 
-/// Registers a user's public key for approvals, replacing an earlier one, and renews the users'
-/// MAC.
+/// Registers a user's public key for approvals, replacing an earlier one, and recomputes the MAC of
+/// the user list.
 pub fn register_key(
     change: &Change<'_>,
     key: &QuorumKey,
@@ -213,9 +213,9 @@ pub fn update_mac(change: &Change<'_>, cluster_key: &SealingKey) -> Result<(), s
     change.set_blob(USERS_MAC, &MacKey::new(cluster_key).compute(&content))
 }
 
-/// The users that a node knows, checked before a login, when the cluster key isn't known yet. The
-/// digest reveals accidental damage, which would otherwise look like a wrong password. An attacker
-/// could rewrite the digest; [`check`] protects against that.
+/// The users on `node`, checked against the digest because the cluster key isn't known before a
+/// login. The digest reveals accidental damage, which would otherwise look like a wrong password.
+/// An attacker could rewrite the digest; [`check`] protects against that.
 pub fn intact_rows(list: &UserList, node: NodeId) -> Outcome<Vec<UserRow>> {
     let [digest, _] = &list.records;
     // A missing digest is accepted: accidental damage doesn't remove it.
@@ -251,8 +251,8 @@ fn users_content(users: &[UserRow]) -> Vec<u8> {
             content.extend_from_slice(&(part.len() as u64).to_be_bytes());
             content.extend_from_slice(part);
         }
-        // Without a node and a second factor, the content is the same as in format 1. No slot
-        // begins with these bytes.
+        // Without a node and a second factor, the content is the same as in format 1. These tags
+        // can't be mistaken for the next user's length prefix, which begins with a zero byte.
         if let Some(node) = user.node {
             content.extend_from_slice(&[b'n', node]);
         }
@@ -269,7 +269,7 @@ pub fn is_named(row: &UserRow, login_type: LoginType, name: &str) -> bool {
         && user_type(row).is_some_and(|user_type| login_type.admits(user_type))
 }
 
-/// The user type in a row, or `None` if kmu didn't write it.
+/// The user type in a row, or `None` if its number is unknown.
 pub fn user_type(row: &UserRow) -> Option<UserType> {
     UserType::from_number(row.user_type)
 }

@@ -34,9 +34,10 @@ pub struct PublicKey {
     /// Its algorithm.
     pub algorithm: Algorithm,
     /// RSA modulus, DSA prime (both big endian without leading zeros), or uncompressed EC point
-    /// (of Ed25519, the public key).
+    /// (for Ed25519 and ML-DSA, the raw public key).
     pub modulus: Vec<u8>,
-    /// The bit length of the RSA modulus or DSA prime, or an EC curve's OpenSSL NID.
+    /// The bit length of the RSA modulus or DSA prime, an EC curve's OpenSSL NID, or the number of
+    /// an ML-DSA parameter set.
     pub modulus_bits: u32,
     /// RSA public exponent, big endian; empty for the others.
     pub public_exponent: Vec<u8>,
@@ -140,7 +141,7 @@ impl PublicKey {
         (self.algorithm == Algorithm::Ec).then(|| curve::by_nid(self.modulus_bits)).flatten()
     }
 
-    /// Whether the BIT STRING of a SubjectPublicKeyInfo is this key.
+    /// Whether `given`, the BIT STRING of a SubjectPublicKeyInfo, encodes this key.
     fn is(&self, given: &[u8]) -> Result<bool, Error> {
         if let Some(curve) = self.curve() {
             return Ok(curve.uncompressed(given)? == self.modulus);
@@ -367,7 +368,7 @@ pub fn der_length(bytes: &[u8]) -> Option<usize> {
     usize::try_from(reader.position()).ok()
 }
 
-/// The secret of a PKCS#8 key, which RFC 8410 section 7 puts into an OCTET STRING of its own.
+/// Extracts the Ed25519 seed, which RFC 8410 section 7 nests in a second OCTET STRING.
 fn ed25519_secret(private_key: &[u8]) -> Result<&[u8], Error> {
     let secret = <&OctetStringRef>::from_der(private_key).map_err(|_| Error::InvalidKey)?;
     Ok(secret.as_bytes())

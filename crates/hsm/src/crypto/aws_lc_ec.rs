@@ -44,7 +44,8 @@ impl<T> OwnedPtr<T> {
 
 impl<T> Drop for OwnedPtr<T> {
     fn drop(&mut self) {
-        // SAFETY: nothing else frees the value.
+        // SAFETY: every caller of `new` passes a fresh allocation with its matching free function,
+        // and forgets this value if AWS-LC takes ownership.
         unsafe { (self.1)(self.get()) };
     }
 }

@@ -54,7 +54,7 @@ impl RsaKey {
 
 impl Drop for RsaKey {
     fn drop(&mut self) {
-        // SAFETY: this was the only owner.
+        // SAFETY: `self` holds the only reference to the key, which is not used again.
         unsafe { RSA_free(self.0.as_ptr()) };
     }
 }

@@ -64,7 +64,8 @@ pub struct Issuer<'a> {
 /// Issues a certificate and returns its DER. The same contents and keys always give the same bytes.
 ///
 /// # Errors
-/// [`Error::InvalidKey`] for keys that are not RSA, [`Error::Encoding`] for invalid names.
+/// [`Error::InvalidKey`] if the signing key isn't RSA or the subject's key is malformed, and
+/// [`Error::Encoding`] for invalid names.
 pub fn issue(statement: &Statement<'_>, issuer: &Issuer<'_>) -> Result<Vec<u8>, Error> {
     let profile = CertificateProfile {
         subject: Name::from_str(statement.subject).map_err(|_| Error::Encoding)?,
@@ -118,6 +119,7 @@ fn is_issued_by(certificate: &[u8], issuer: &[u8]) -> Result<bool, Error> {
     let read = |bytes| Certificate::from_der(bytes).map_err(|_| Error::InvalidKey);
     let (certificate, issuer) = (read(certificate)?, read(issuer)?);
     let (signed, signer) = (certificate.tbs_certificate(), issuer.tbs_certificate());
+    // An issuer whose basic constraints are missing or malformed isn't a CA.
     let authority = signer
         .get_extension::<BasicConstraints>()
         .ok()

@@ -90,7 +90,8 @@ impl CipherScheme {
         }
     }
 
-    /// Whether the data can be processed in parts.
+    /// Whether the scheme is ECB, CBC or CTR, which process data block by block. False for AES-GCM,
+    /// whose multi-part operations are implemented separately.
     #[must_use]
     pub fn takes_parts(&self) -> bool {
         matches!(self, Self::Ecb | Self::Cbc(_) | Self::CbcPadded(_) | Self::Counter { .. })

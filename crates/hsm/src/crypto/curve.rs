@@ -121,8 +121,8 @@ impl Curve {
         }
     }
 
-    /// Generates a private key: a uniform number from 1 to n − 1, big endian, ⌈bits of the order /
-    /// 8⌉ bytes.
+    /// Generates a private key: a uniform number from 1 to n − 1, big endian, as long as the order
+    /// n. For Ed25519, it is a random 32-byte seed.
     pub fn generate_secret(&self, random: &mut dyn CryptoRng) -> Zeroizing<Vec<u8>> {
         match self.arithmetic {
             Binary(curve) => curve.generate_secret(random),
@@ -170,7 +170,8 @@ impl Curve {
         }
     }
 
-    /// The uncompressed public point (`04 || x || y`) of a private key.
+    /// The uncompressed public point (`04 || x || y`) of a private key. For Ed25519, it is the
+    /// 32-byte public key.
     ///
     /// # Errors
     /// [`Error::InvalidSecret`] if the key is zero, not below the order, or of the wrong length.
@@ -186,8 +187,8 @@ impl Curve {
     /// uncompressed point (SP 800-56A section 5.7.1.2).
     ///
     /// # Errors
-    /// [`Error::InvalidPoint`], [`Error::InvalidSecret`], and [`Error::UnknownCurve`] for a curve
-    /// that isn't over a prime field.
+    /// [`Error::InvalidPoint`], [`Error::InvalidSecret`], and [`Error::UnknownCurve`] for a binary
+    /// curve or Ed25519.
     pub fn shared_secret(&self, secret: &[u8], point: &[u8]) -> Result<Zeroizing<Vec<u8>>, Error> {
         match self.arithmetic {
             Prime(curve) => curve.shared_secret(secret, point),
@@ -246,7 +247,8 @@ impl Curve {
         }
     }
 
-    /// Checks that `point` is an uncompressed point of this curve and has the right order.
+    /// Checks that `point` is an uncompressed point of this curve and has the right order. An
+    /// Ed25519 key must be valid and not of low order.
     ///
     /// # Errors
     /// [`Error::InvalidPoint`] if it isn't.

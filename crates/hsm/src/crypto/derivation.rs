@@ -16,7 +16,8 @@ pub enum Derivation {
     Ecdh {
         /// The other party's public key, in any form of SEC 1.
         point: Vec<u8>,
-        /// The hash function of ANSI X9.63. Without one, the shared secret itself is the key.
+        /// The hash function of the ANSI X9.63 KDF. Without one, the key is the last bytes of the
+        /// shared secret.
         hash: Option<Hash>,
         /// The X9.63 SharedInfo, which both parties pass to the KDF.
         shared_info: Vec<u8>,
@@ -46,7 +47,10 @@ impl Derivation {
     ///
     /// # Errors
     /// [`Error::InvalidKey`] if the key doesn't suit the scheme, [`Error::InvalidPoint`] for a
-    /// point of another curve, and [`Error::KeyLength`] if the scheme can't derive that many bytes.
+    /// point of another curve, [`Error::UnknownCurve`] for a binary curve or Ed25519,
+    /// [`Error::InvalidParameters`] for a counter or length field wider than 8 bytes, and
+    /// [`Error::KeyLength`] if the scheme can't derive that many bytes or a CMAC key isn't an AES
+    /// key.
     pub fn derive(&self, key: &[u8], length: usize) -> Result<Zeroizing<Vec<u8>>, Error> {
         match self {
             Self::Ecdh { point, hash, shared_info } => {

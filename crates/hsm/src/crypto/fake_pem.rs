@@ -42,7 +42,8 @@ pub fn rsa(modulus: &[u8], exponent: &[u8], handle: u64) -> Result<String, Error
 /// field, rounded up to a multiple of eight bytes.
 ///
 /// # Errors
-/// [`Error::Encoding`] if the point is invalid.
+/// [`Error::Encoding`] if the point is too short for its scalar to hold a handle. The point isn't
+/// validated.
 pub fn ec(curve: &Curve, point: &[u8], handle: u64) -> Result<String, Error> {
     let field = point.len().saturating_sub(1) / 2;
     let scalar = filled(field.next_multiple_of(8), EC_OFFSET, handle)?;

@@ -7,7 +7,8 @@ use super::Error;
 use super::cipher::{CipherScheme, Direction, convert};
 use super::wrap::WrappingKey;
 
-/// The maximum message length in bytes. The whole message is buffered in memory.
+/// The maximum number of bytes that `update` accepts in total. The whole message is buffered in
+/// memory.
 const MAX_LENGTH: usize = 1 << 30;
 
 /// A multi-part AES-GCM operation. Encryption returns each part's ciphertext immediately.

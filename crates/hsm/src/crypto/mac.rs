@@ -19,7 +19,7 @@ impl MacScheme {
     /// Computes the MAC of `message`.
     ///
     /// # Errors
-    /// [`Error::KeyLength`] if the key doesn't have the length of an AES key.
+    /// [`Error::KeyLength`] if a CMAC key doesn't have the length of an AES key.
     pub fn code(self, key: &[u8], message: &[u8]) -> Result<Vec<u8>, Error> {
         match self {
             Self::Hmac(hash) => {

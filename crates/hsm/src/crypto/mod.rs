@@ -69,16 +69,16 @@ pub enum Error {
     /// The private and public keys don't match, or a key's fields contradict each other.
     #[error("the private key and the public key do not belong together")]
     Mismatch,
-    /// The PEM input has no key of the expected kind.
+    /// The PEM input has no complete key or certificate of the expected kind, or is too long.
     #[error("it contains no PEM key of the kind that is needed")]
     NoKey,
-    /// The PEM input has more than one key.
+    /// The PEM input has more than one key or certificate of the expected kind.
     #[error("there is more than one key in it")]
     SeveralKeys,
     /// A key that is protected with a password.
     #[error("the key is encrypted with a password")]
     Encrypted,
-    /// A symmetric key has the wrong length for its type.
+    /// A symmetric key has the wrong length for its type, or a KDF can't derive that length.
     #[error(
         "AES keys have 16, 24 or 32 bytes, 3DES keys 24, RC4 keys 1 to 256, and generic secrets 1 to 3584"
     )]
@@ -86,20 +86,22 @@ pub enum Error {
     /// The iteration count of a password-based key is out of range.
     #[error("the iteration count is out of range")]
     Iterations,
-    /// The wrapping key is malformed, or of the wrong type or length for the mechanism.
+    /// The wrapping or encryption key is malformed, or of the wrong type or length for the
+    /// mechanism.
     #[error("the wrapping key does not suit the mechanism")]
     WrappingKey,
     /// The mechanism doesn't accept this initialization vector or tag length.
     #[error("the parameters do not suit the mechanism")]
     WrapParameters,
-    /// The key is too short or too long for the mechanism and the wrapping key.
+    /// The mechanism can't process a key or data of this length with this wrapping or encryption
+    /// key.
     #[error("the mechanism cannot wrap a key of this length")]
     PlaintextLength,
-    /// A wrapped key was modified, truncated, or created with a different key, mechanism or
-    /// parameters. The error doesn't say which, so that it can't serve as an oracle.
+    /// A wrapped key or ciphertext was modified, truncated, or created with a different key,
+    /// mechanism or parameters. The error doesn't say which, so that it can't serve as an oracle.
     #[error("the wrapped key does not open with this wrapping key")]
     Unwrap,
-    /// A structure is too long for DER.
+    /// A value can't be encoded, for example because it is too long for DER or an invalid name.
     #[error("the key cannot be encoded")]
     Encoding,
 }

@@ -17,8 +17,8 @@ pub struct Cost {
 
 impl Cost {
     /// For passwords stored on disk. OWASP's cheat sheet on password storage lists several settings
-    /// for Argon2id as equivalent. This one takes the least memory (7 MiB, five passes), so a
-    /// single command waits least.
+    /// for Argon2id as equivalent. This is the one that needs the least memory (7 MiB, five
+    /// passes).
     pub const AT_REST: Self = Self { memory: 7168, passes: 5 };
 
     /// For in-memory states and published passwords, where the hash protects nothing.

@@ -56,7 +56,7 @@ mod tests {
     }
 
     #[test]
-    fn iterations_out_of_range_are_refused() {
+    fn iteration_count_out_of_range_is_rejected() {
         for iterations in [0, 10_001, u32::MAX] {
             assert_eq!(des3_key(b"password", b"salt", iterations), Err(Error::Iterations));
         }

@@ -5,7 +5,7 @@ use chacha20::ChaCha20Rng;
 use rand_core::{Rng, SeedableRng, TryRng};
 use zeroize::Zeroizing;
 
-/// The generator for all random choices of a process.
+/// kmu's random number generator. AWS-LC has its own.
 pub type Random = ChaCha20Rng;
 
 /// Creates a generator with a 256-bit seed from the operating system.
@@ -34,7 +34,7 @@ pub fn erase_past(random: &mut Random) {
     *random = Random::from_seed(*key);
 }
 
-/// Creates a generator with the same seed as this one, but different output.
+/// Creates a generator with the same seed as `random`, but on a different stream.
 #[must_use]
 pub fn beside(random: &Random) -> Random {
     let mut other = Random::from_seed(*Zeroizing::new(random.get_seed()));

@@ -53,8 +53,8 @@ impl Hash {
         self.function().output_len()
     }
 
-    /// Whether an ECDSA signature of such a hash is weaker than a key on this curve (SP 800-57 part
-    /// 1, tables 2 and 3). FIPS 186-5 forbids these signatures.
+    /// Whether this hash function has a lower security strength than an ECDSA key on `curve` (SP
+    /// 800-57 part 1, tables 2 and 3). FIPS 186-5 forbids that combination.
     #[must_use]
     pub fn is_weaker_than(self, curve: &Curve) -> bool {
         let strength = |bits: usize| match bits {
@@ -165,7 +165,8 @@ pub enum Verdict {
     WrongLength,
     /// A PKCS#1 v1.5 signature by this key, but of another message or with another hash function.
     OtherDigest,
-    /// The ECDSA signature isn't the DER of two numbers in this curve's range.
+    /// The ECDSA signature isn't a DER sequence of two integers that are no longer than the curve's
+    /// order, or has invalid padding.
     Malformed,
     /// The signature is well-formed, but doesn't match the message and the key.
     Mismatch,

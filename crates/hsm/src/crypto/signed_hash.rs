@@ -68,7 +68,8 @@ fn digest_info_prefix<D: Digest + AssociatedOid>() -> Box<[u8]> {
 ///
 /// # Errors
 /// [`Error::InvalidKey`] if the PKCS#8 key doesn't suit the scheme, or the hash doesn't suit the
-/// key.
+/// key. An Ed25519 key gives `Error::InvalidSecret` with ECDSA, and `Error::InvalidParameters` if
+/// the hash isn't 64 bytes long.
 pub fn sign(
     private_key: &[u8],
     scheme: HashScheme,

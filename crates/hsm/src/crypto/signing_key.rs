@@ -17,8 +17,8 @@ use super::signature::{Mechanism, Scheme, padded_length, with_hash};
 use super::signed_hash::HashScheme;
 use super::{Error, aws_lc_ec, aws_lc_rsa, bare_rsa, ed25519, fast_rsa, numbers};
 
-/// Upper limit for the signatures that [`EcSigner::advance_generator`] discards. At least one in four
-/// has the full length.
+/// Upper limit for the signatures that [`EcSigner::advance_generator`] discards. On every curve,
+/// about one signature in four or more has the maximum length.
 const ATTEMPTS: usize = 256;
 
 /// A private key that has been parsed for signing.
@@ -58,6 +58,7 @@ impl Engine {
             let fast = curve.aws_lc(self).and_then(|curve| curve.open(&secret));
             Signer::Ec(EcSigner { curve, secret, fast, engine: self })
         } else {
+            // AWS-LC rejects some valid keys, such as short ones. The portable parser then decides.
             let fast = (self == Self::AwsLc).then(|| RsaKeyPair::from_pkcs8(private_key).ok());
             let key = RsaSigner {
                 fast: fast.flatten(),
@@ -120,6 +121,8 @@ impl SigningKey {
     ///
     /// # Errors
     /// [`Error::InvalidKey`] if the key doesn't suit the scheme, or the hash doesn't suit the key.
+    /// An Ed25519 key gives `Error::InvalidSecret` with ECDSA, and `Error::InvalidParameters` if
+    /// the hash isn't 64 bytes long.
     pub fn sign_hash(
         &self,
         scheme: HashScheme,

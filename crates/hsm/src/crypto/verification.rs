@@ -1,5 +1,5 @@
-//! Signature verification. AWS-LC runs first, and if it rejects an RSA signature, the portable
-//! implementation decides whether the signature is invalid and why.
+//! Signature verification. With the AWS-LC engine, AWS-LC runs first, and if it rejects an RSA
+//! signature, the portable implementation decides whether the signature is invalid and why.
 
 use rsa::traits::PublicKeyParts;
 use rsa::{BoxedUint, Pkcs1v15Sign, Pss};

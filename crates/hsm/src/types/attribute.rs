@@ -25,7 +25,7 @@ attributes! {
     Class = 0, "OBJ_ATTR_CLASS";
     /// Whether the key is persistent (1) or belongs to a session (0).
     Token = 1, "OBJ_ATTR_TOKEN";
-    /// Whether only the key's owner and the users who share it may see it.
+    /// Whether the key is a private object in PKCS#11's sense, which is hidden without a login.
     Private = 2, "OBJ_ATTR_PRIVATE";
     /// The user's name for the key.
     Label = 3, "OBJ_ATTR_LABEL";
@@ -35,7 +35,7 @@ attributes! {
     KeyType = 256, "OBJ_ATTR_KEY_TYPE";
     /// The user's identifier for the key.
     Id = 258, "OBJ_ATTR_ID";
-    /// Whether the key never leaves the HSM in the clear.
+    /// Whether the key's secret values are unreadable as attributes. It may still be exportable.
     Sensitive = 259, "OBJ_ATTR_SENSITIVE";
     /// Whether the key may encrypt.
     Encrypt = 260, "OBJ_ATTR_ENCRYPT";
@@ -51,9 +51,10 @@ attributes! {
     Verify = 266, "OBJ_ATTR_VERIFY";
     /// Whether other keys may be derived from the key.
     Derive = 268, "OBJ_ATTR_DERIVE";
-    /// The RSA modulus, DSA prime, or uncompressed EC point.
+    /// The RSA modulus, DSA prime, uncompressed EC point, or Ed25519 or ML-DSA public key.
     Modulus = 288, "OBJ_ATTR_MODULUS";
-    /// The length of the RSA modulus or DSA prime in bits, or OpenSSL's number of the EC curve.
+    /// The length of the RSA modulus or DSA prime in bits, the EC curve's OpenSSL NID, or the
+    /// number of the ML-DSA parameter set.
     ModulusBits = 289, "OBJ_ATTR_MODULUS_BITS";
     /// The RSA public exponent.
     PublicExponent = 290, "OBJ_ATTR_PUBLIC_EXPONENT";
@@ -125,11 +126,11 @@ pub(crate) const BOOLEANS: [Attribute; 16] = [
     Attribute::Private,
 ];
 
-/// The attributes that permit the uses of a key.
+/// The key usage attributes, from ENCRYPT to DERIVE.
 pub(crate) const USES: &[Attribute] = BOOLEANS.split_at(7).0;
 
 impl Booleans {
-    /// The set of these attributes. Attributes that aren't boolean are ignored.
+    /// The set of these attributes. TOKEN and attributes that aren't boolean are ignored.
     #[must_use]
     pub fn of(attributes: &[Attribute]) -> Self {
         attributes.iter().fold(Self(0), |set, attribute| set.with(*attribute, true))

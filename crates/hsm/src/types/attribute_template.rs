@@ -19,7 +19,7 @@ impl Default for AttributeTemplate {
 }
 
 impl AttributeTemplate {
-    /// Adds an attribute to the template. Attributes that aren't boolean are ignored.
+    /// Adds an attribute to the template. TOKEN and attributes that aren't boolean are ignored.
     #[must_use]
     pub fn with(self, attribute: Attribute, value: bool) -> Self {
         let values = self.values.with(attribute, value);
@@ -37,7 +37,7 @@ impl AttributeTemplate {
         BOOLEANS.into_iter().filter_map(move |it| Some((it, self.value(it)?)))
     }
 
-    /// Whether a key has all these attributes.
+    /// Whether a key has the template's value for each of its attributes.
     #[must_use]
     pub fn matches(self, key: Booleans) -> bool {
         self.attributes().all(|(attribute, value)| key.has(attribute) == value)

@@ -25,7 +25,8 @@ pub struct ChosenHalf {
     pub label: Label,
     /// The key's identifier.
     pub id: KeyId,
-    /// The boolean attributes that are true. Those about the key's history are set by the HSM.
+    /// The boolean attributes that are true. The HSM overrides LOCAL, ALWAYS_SENSITIVE and
+    /// NEVER_EXTRACTABLE.
     pub booleans: Booleans,
     /// Whether attributes can be changed later.
     pub modifiable: bool,

@@ -27,8 +27,9 @@ impl ClientSdk {
         }
     }
 
-    /// The service whose approval is needed to wrap the key, or to wrap other keys with it. An
-    /// approval of signatures doesn't include wrapping.
+    /// The service whose approval is needed to wrap the key, or to wrap and unwrap other keys with
+    /// it. This is `ManageKey`, except that the SDK 3 tools need `UseKey` for a key without a
+    /// separate management quorum.
     pub(crate) fn wrapping_service(self, key: &Key) -> Service {
         match self {
             Self::Three if !key.separates_management() => Service::UseKey,
@@ -36,7 +37,8 @@ impl ClientSdk {
         }
     }
 
-    /// The valid range for the officers' M value. 1 disables quorum authentication.
+    /// The valid range for the officers' M value. In Client SDK 5, 1 disables quorum
+    /// authentication.
     pub(crate) fn officers_m_values(self) -> RangeInclusive<u8> {
         match self {
             Self::Three => 2..=20,

@@ -64,6 +64,7 @@ impl Clock {
                 static START: LazyLock<(SystemTime, Instant)> =
                     LazyLock::new(|| (SystemTime::now(), instant()));
                 let now = START.0 + instant().saturating_duration_since(START.1);
+                // A system clock that is set before 1970 reads as 0.
                 let elapsed = now.duration_since(UNIX_EPOCH).unwrap_or_default();
                 Milliseconds::try_from(elapsed.as_millis()).unwrap_or(0)
             }
@@ -94,13 +95,14 @@ impl Clock {
             }
             Self::Virtual(now) => {
                 let later = |now: Milliseconds| Some(now.saturating_add(time));
+                // This can't fail, because `later` always returns `Some`.
                 let _ = now.fetch_update(Ordering::Relaxed, Ordering::Relaxed, later);
             }
         }
     }
 
-    /// Waits for the shortest possible time, so that everything after it has a later time than
-    /// everything before: keys and changes of nodes are ordered by milliseconds.
+    /// Waits for one millisecond, so that whatever follows has a later timestamp than whatever came
+    /// before. Keys and node changes are ordered by their timestamps alone.
     pub(crate) fn tick(&self) {
         self.sleep(1);
     }

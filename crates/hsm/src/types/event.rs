@@ -48,17 +48,17 @@ actions! {
     Generate = "generate";
     /// Generates a key pair. The numbers are the private and the public key.
     GeneratePair = "generate-pair";
-    /// Imports a public key.
+    /// Imports a public key, or copies a key.
     Create = "create";
     /// Imports a key that the client has wrapped. The second number is the wrapping key.
     Import = "import";
-    /// Unwraps a key.
+    /// Unwraps a key, or imports a private or secret key from plaintext.
     Unwrap = "unwrap";
     /// Derives a key.
     Derive = "derive";
     /// Exports a key that the client unwraps. The second number is the wrapping key.
     Export = "export";
-    /// Wraps a key.
+    /// Wraps a key, or reads its material in plaintext.
     Wrap = "wrap";
     /// Wraps or unwraps data that the client supplies.
     WrapBytes = "wrap-bytes";
@@ -105,9 +105,9 @@ pub struct Event {
     pub node: NodeId,
     /// A bitmask of the nodes that returned this code.
     pub nodes: u32,
-    /// Key handles, or the user type's number, depending on the action.
+    /// Key or certificate handles, the user type's number, or a timestamp, depending on the action.
     pub numbers: [u64; 2],
-    /// The name of the user.
+    /// The user's name. `ChangeCertificate` and `Removed` store a list of numbers here instead.
     pub name: String,
 }
 

@@ -6,7 +6,7 @@ use crate::types::information::{MAX_KEYS, MAX_USERS};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum HsmType {
-    /// hsm1.medium, the first type. New clusters can't have it any more.
+    /// hsm1.medium, the first type. AWS no longer offers it for new clusters.
     Hsm1,
     /// hsm2m.medium, which supports mutual TLS.
     Hsm2m,

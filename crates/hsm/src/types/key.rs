@@ -92,8 +92,8 @@ pub(crate) const MODIFIABLE: AttributeNumber = 368;
 /// PKCS#11's number for the key type ML-DSA.
 pub const ML_DSA: u8 = 74;
 
-/// The number of users who must approve a change to the key. If it is absent, it is the same as for
-/// a use.
+/// The attribute for the number of users who must approve a change to the key. If it is absent,
+/// `m_value` applies.
 const MANAGE_M_VALUE: AttributeNumber = (1 << 31) + 6;
 
 /// A key of the cluster, without its material.
@@ -123,15 +123,17 @@ pub struct Key {
     pub value_length: u32,
     /// The check value.
     pub check_value: CheckValue,
-    /// The RSA modulus, DSA prime or EC point. Empty for a secret key.
+    /// The RSA modulus, DSA prime, EC point or ML-DSA public key. Empty for a secret key.
     pub modulus: Vec<u8>,
-    /// The length of the modulus in bits, or the curve's OpenSSL number. 0 for a secret key.
+    /// The length of the modulus in bits, the curve's OpenSSL NID, or the number of the ML-DSA
+    /// parameter set. 0 for a secret key.
     pub modulus_bits: u32,
     /// The RSA public exponent, big endian. Empty for other keys.
     pub public_exponent: Vec<u8>,
     /// The time when it was stored on its home node, which copies it to the others.
     pub created: Milliseconds,
-    /// Other attributes by number, which no command uses, such as those of a certificate.
+    /// The attributes without a field of their own, by number: MODIFIABLE, the wrap and unwrap
+    /// templates, the management quorum, and any that only a client interprets.
     pub others: Vec<(AttributeNumber, Vec<u8>)>,
 }
 
@@ -180,7 +182,7 @@ impl Key {
         self.key_type == KeyType::Ec && self.modulus_bits == ED25519.nid
     }
 
-    /// The number of the key type for searches, where ML-DSA has its own number.
+    /// The key type's number, except that ML-DSA keys have `ML_DSA` instead of DSA's number.
     #[must_use]
     pub fn type_number(&self) -> u8 {
         if self.parameter_set().is_some() { ML_DSA } else { self.key_type.number() }
@@ -251,7 +253,7 @@ impl Key {
         other.map(|(_, value)| value.as_slice())
     }
 
-    /// Sets an attribute. The attributes stay in order, as in records.
+    /// Sets an attribute. The list stays sorted by number, as it is after decoding a record.
     pub(crate) fn set_other(&mut self, attribute: AttributeNumber, value: Vec<u8>) {
         self.others.retain(|(number, _)| *number != attribute);
         self.others.push((attribute, value));

@@ -11,7 +11,7 @@ pub const MAX_USERS_SHARED: usize = 8;
 /// The maximum length of a label or an id in bytes.
 pub const MAX_TEXT_LENGTH: usize = 127;
 
-/// The minimum length of a password in bytes.
+/// The minimum length of a password in bytes. Client SDK 5 requires 8 for new passwords.
 pub const MIN_PASSWORD_LENGTH: usize = 7;
 
 /// The maximum length of a password in bytes.
@@ -33,9 +33,9 @@ pub const KEY_ENCRYPTION_KEY: Handle = Handle(4);
 /// The number of bits in a handle below the node's number.
 const SERIAL_BITS: u32 = 18;
 
-/// A key's number in the cluster: `node << 18 | serial`, with the node that created the key, and a
-/// serial number that counts the cluster's keys. From 2^18 on, serial numbers continue above the
-/// node's bits, so that handles never run out.
+/// A key's handle: `node << 18 | serial`, where `node` created the key and `serial` counts the
+/// cluster's keys. From 2^18 on, serial numbers continue above the node's bits, so that handles
+/// never run out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Handle(pub u64);
 
@@ -94,8 +94,8 @@ impl Label {
     }
 }
 
-/// The id of a key or a pair, which is unique in the cluster unless it is empty. It may consist of
-/// any bytes. The shell reads and prints it as text.
+/// The ID of a key or a pair. Unless it is empty, it must be unique with the SDK 3 tools, and for
+/// new keys on hsm1.medium. It may consist of any bytes. The shell reads and prints it as text.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KeyId(Vec<u8>);
 

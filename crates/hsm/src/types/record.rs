@@ -83,7 +83,7 @@ pub(crate) fn write(attributes: &[(AttributeNumber, &[u8])]) -> Zeroizing<Vec<u8
     record
 }
 
-/// Decodes a key. Returns `None` if kmu didn't write the record.
+/// Decodes a key. Returns `None` if the record is malformed or lacks a required attribute.
 #[must_use]
 pub fn decode(record: &[u8]) -> Option<OpenKey> {
     if record.starts_with(format_1::BEGINNING) {
@@ -115,7 +115,7 @@ pub fn decode(record: &[u8]) -> Option<OpenKey> {
     Some(OpenKey { key: Key { others: others.collect(), ..key }, material })
 }
 
-/// Decodes a list of attributes. Returns `None` if kmu didn't write it.
+/// Decodes a list of attributes. Returns `None` if it is truncated or repeats an attribute.
 pub(crate) fn attributes(mut record: &[u8]) -> Option<BTreeMap<AttributeNumber, &[u8]>> {
     let mut attributes = BTreeMap::new();
     while !record.is_empty() {

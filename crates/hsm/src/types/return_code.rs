@@ -4,7 +4,7 @@
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct ReturnCode(pub u32);
 
-/// The origin of a row in the table.
+/// Where a code's number and text come from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Origin {
     /// The number and the text are publicly known.
@@ -29,7 +29,7 @@ macro_rules! return_codes {
             }
         }
 
-        /// All codes that kmu can return, with their texts and origins.
+        /// All known codes, with their texts and origins.
         pub const RETURN_CODES: &[(ReturnCode, &str, Origin)] =
             &[$((ReturnCode::$name, concat!($prefix, $text), Origin::$origin)),*];
     };
@@ -82,11 +82,11 @@ return_codes! {
     LOGIN_FAILURE = 0xa3, "HSM Error: " "RET_USER_LOGIN_FAILURE", Public;
     /// The account is locked after too many wrong passwords.
     USER_LOCKED = 0xa5, "HSM Error: " "This user is locked after too many login failures", Kmu;
-    /// There is no key with this handle that the user may see.
+    /// There is no key or certificate with this handle that the user may see.
     INVALID_HANDLE = 0xa8, "HSM Error: " "Invalid object handle is passed to this operation", Public;
     /// The key doesn't have this attribute.
     ATTRIBUTE_NOT_FOUND = 0xa9, "HSM Error: " "This object doesn't have the requested attribute", Kmu;
-    /// The attribute can't have this value.
+    /// The attribute can't be changed, or not to this value.
     ATTRIBUTE_READ_ONLY = 0xaa, "HSM Error: " "This attribute value can't be set on this object", Kmu;
     /// The partition has no room for another key.
     KEY_STORE_FULL = 0xac, "HSM Error: " "No more keys can be stored, MaxKeys is reached", Kmu;
@@ -130,7 +130,8 @@ return_codes! {
     ALREADY_APPROVED = 0xc4, "HSM Error: " "This user has already approved the token", Kmu;
     /// The user has no public key for approvals.
     NO_QUORUM_KEY = 0xc5, "HSM Error: " "This user has no registered public key", Kmu;
-    /// Only the owner may do this.
+    /// The user isn't permitted to do this with this object, for example because another user owns
+    /// it.
     ACCESS_DENIED = 0xc6, "HSM Error: " "Key Access is denied", Public;
     /// No user has this number or, for a login, this name.
     UNKNOWN_USER = 0xce, "HSM Error: " "This user doesn't exist", Public;

@@ -17,7 +17,8 @@ pub struct KeyTemplate {
     /// Whether the key is persistent. A session key exists only on one node and ends with the
     /// login.
     pub token: bool,
-    /// The boolean attributes that are true. Those about the key's history are set by the HSM.
+    /// The boolean attributes that are true. The HSM overrides LOCAL, ALWAYS_SENSITIVE and
+    /// NEVER_EXTRACTABLE.
     pub booleans: Booleans,
     /// Whether attributes can be changed later.
     pub modifiable: bool,
@@ -36,7 +37,8 @@ pub struct KeyTemplate {
     pub others: Vec<(AttributeNumber, Vec<u8>)>,
     /// The curve that an unwrapped key must have.
     pub curve: Option<&'static Curve>,
-    /// The length in bytes that an unwrapped secret key must have. Zero padding beyond it is removed.
+    /// The length in bytes that an unwrapped secret key must have. Any zero padding beyond it is
+    /// removed.
     pub value_length: Option<u32>,
     /// The SubjectPublicKeyInfo that an unwrapped private key must have, in canonical DER.
     pub public_key_info: Option<Vec<u8>>,

@@ -42,11 +42,11 @@ const KEY_CONTEXT: &[u8] = b"kmu token key 1";
 pub enum Service {
     /// Creating and deleting users, and changing their passwords.
     ManageUsers,
-    /// Changing the number of officers who must approve.
+    /// Changing the number of officers who must approve, or a cluster setting such as mutual TLS.
     ManageQuorum,
     /// A cryptographic operation with the key.
     UseKey,
-    /// Changing or copying the key.
+    /// Managing the key, for example changing or copying it.
     ManageKey,
 }
 

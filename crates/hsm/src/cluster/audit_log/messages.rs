@@ -31,7 +31,7 @@ enum Details {
 enum LoggedOn {
     /// The session's HSM.
     Here,
-    /// All HSMs that responded.
+    /// Every HSM that returned the event's code.
     Everywhere,
     /// The session's HSM, which then sends these keys to the others.
     Copied([u64; 2]),
@@ -117,6 +117,7 @@ const INSERT: &str = "CN_INSERT_MASKED_OBJECT_USER (0xf1)";
 /// Formats an event in an HSM's stream.
 pub fn message(time: u64, sequence: u64, event: &Event, step: &LoggedOperation) -> String {
     let seconds = DateTime::from_unix_duration(Duration::from_secs(time / 1_000_000));
+    // A timestamp after the year 9999 has no date, but still appears as `usecs`.
     let date = seconds.map_or_else(
         |_| String::new(),
         |it| {

@@ -126,7 +126,7 @@ mod tests {
 
     use super::*;
 
-    /// The last `bits` of SHA-256 hashes as a number, with the first bit set.
+    /// The low `bits` bits of `bytes` as an integer, with the top bit set.
     fn number(mut bytes: Vec<u8>, bits: u32) -> BoxedUint {
         bytes.drain(..bytes.len() - bits as usize / 8);
         bytes[0] |= 0x80;

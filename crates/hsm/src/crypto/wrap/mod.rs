@@ -48,7 +48,7 @@ pub enum WrappingKey<'a> {
 #[derive(Clone, Copy, Debug)]
 pub struct Parameters<'a> {
     /// Mechanisms 4 and 5: 8 bytes, by default eight times 0xA6 (RFC 3394, section 2.2.3.1).
-    /// Mechanism 10: 12 or 16 bytes, without a default. They must never be reused with the same
+    /// Mechanism 10: 12 or 16 bytes, without a default. A GCM IV must never be reused with the same
     /// key.
     pub initialization_vector: Option<&'a [u8]>,
     /// Mechanisms 7 and 8: the hash function of OAEP and of its mask (MGF1).
@@ -116,7 +116,7 @@ pub fn wrap(
 }
 
 /// Decrypts a blob from [`wrap`] with the same mechanism, parameters and key (for RSA: the private
-/// key of the pair). `random` is only used to hide the timing of RSA.
+/// key of the pair). `random` is only used for RSA blinding.
 ///
 /// [`Mechanism::RsaPkcs`] has no integrity check: about one in 100 000 modified blobs decrypts to
 /// garbage.

@@ -219,7 +219,7 @@ fn oaep_unwrap_rejects_mismatched_mgf1_hash() {
 /// 7.1.2, step 3.g). `openssl` encrypts it without padding.
 #[test]
 #[ignore = "needs openssl"]
-fn oaep_with_a_first_octet_that_is_not_zero_is_refused() {
+fn oaep_with_nonzero_first_octet_is_rejected() {
     let (public, private) = rsa_keys();
     let raw = ["rsa_padding_mode:none".to_owned()];
     let open = |mechanism: Mechanism, change: u8| {
@@ -258,7 +258,7 @@ fn pkcs1_wrap_interoperates_with_openssl() {
 /// Complete encoded messages, which `openssl` encrypts without padding.
 #[test]
 #[ignore = "needs openssl"]
-fn bad_pkcs1_padding_is_refused() {
+fn bad_pkcs1_padding_is_rejected() {
     let (_, private) = rsa_keys();
     let open = |start: &[u8], separator: Option<usize>| {
         let mut message = vec![0x11; 256];
@@ -286,7 +286,7 @@ fn bad_pkcs1_padding_is_refused() {
     }
 }
 
-/// The two parts of PKCS#11's format, separated and joined with `openssl`.
+/// `openssl` handles the two parts of a `CKM_RSA_AES_KEY_WRAP` blob separately.
 #[test]
 #[ignore = "needs openssl"]
 fn rsa_aes_wrap_interoperates_with_openssl() {
@@ -323,7 +323,7 @@ fn generated(options: &[&str]) -> (Vec<u8>, Vec<u8>) {
     (openssl(&private, &key).unwrap(), openssl(&public, &key).unwrap())
 }
 
-/// Moduli whose length isn't a multiple of 8 bits, and the smallest exponent.
+/// Includes moduli whose length isn't a multiple of 8 bits, and the smallest exponent.
 #[test]
 #[ignore = "needs openssl"]
 fn rsa_keys_generated_by_openssl_can_wrap_and_unwrap() {

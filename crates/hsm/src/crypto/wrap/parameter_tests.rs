@@ -94,7 +94,7 @@ fn additional_data_is_bound_to_the_blob() {
 }
 
 #[test]
-fn a_generated_iv_never_repeats() {
+fn generated_iv_differs_between_wraps() {
     let mut random = random::from_seed(18, 0);
     let mechanism = Mechanism::CloudHsmAesGcm;
     let mut draw = || {
@@ -130,7 +130,7 @@ fn unwrap_with_wrong_oaep_hash_fails() {
 
 /// OAEP with SHA-512 needs 130 bytes itself, two more than a modulus of 1024 bits has.
 #[test]
-fn a_modulus_too_short_for_the_hash_is_refused() {
+fn modulus_too_short_for_the_oaep_hash_is_rejected() {
     let parameters = Parameters { hash: Hash::Sha512, ..Parameters::default() };
     for (mechanism, error) in
         [(Mechanism::RsaAes, Error::WrappingKey), (Mechanism::RsaOaep, Error::PlaintextLength)]

@@ -32,7 +32,7 @@ fn wrapped_length_matches_each_mechanisms_format() {
 }
 
 #[test]
-fn an_empty_plaintext_is_refused() {
+fn empty_plaintext_is_rejected() {
     for mechanism in Mechanism::all() {
         assert_eq!(simple_wrap(mechanism, &[]), Err(Error::PlaintextLength), "{mechanism:?}");
     }
@@ -104,10 +104,10 @@ fn blob_with_trailing_bytes_is_rejected() {
     }
 }
 
-/// A blob without its leading zero byte is the same number, but is refused (RFC 8017, section
-/// 7.2.2, step 1).
+/// A blob without its leading zero byte is the same number, but has the wrong length (RFC 8017,
+/// section 7.2.2, step 1).
 #[test]
-fn rsa_blobs_keep_their_leading_zeros() {
+fn rsa_blob_without_its_leading_zero_is_rejected() {
     for mechanism in [Mechanism::RsaOaep, Mechanism::RsaPkcs] {
         let mut random = random::from_seed(23, 0);
         let key = wrapping_key(mechanism);
@@ -190,7 +190,7 @@ fn wrapping_key_of_wrong_type_is_rejected() {
 }
 
 #[test]
-fn a_malformed_key_is_refused() {
+fn malformed_wrapping_key_is_rejected() {
     let pair = small_pair();
     let bytes = [7; 64];
     for mechanism in Mechanism::all() {
@@ -238,7 +238,7 @@ fn unwrap_with_wrong_mechanism_fails() {
     assert_eq!(simple_unwrap(Mechanism::AesKeyWrapPadPkcs5, &blob), Err(Error::Unwrap));
 }
 
-/// Wraps all kinds of bad padding without a check, and then unwraps it as padded.
+/// Wraps invalid PKCS#5 padding with the unpadded mechanism, and unwraps it with the padded one.
 #[test]
 fn bad_padding_is_the_same_error_as_bad_integrity() {
     for last in [0u8, 9, 16, 255] {
@@ -257,7 +257,7 @@ fn bad_padding_is_the_same_error_as_bad_integrity() {
 }
 
 #[test]
-fn numbers_not_below_the_modulus_are_refused() {
+fn rsa_ciphertext_of_zero_or_above_the_modulus_is_rejected() {
     for mechanism in [Mechanism::RsaAes, Mechanism::RsaOaep, Mechanism::RsaPkcs] {
         for byte in [0x00, 0xff] {
             let blob = [vec![byte; 128], vec![1; 40]].concat();
@@ -340,7 +340,7 @@ proptest! {
 
     /// A corrupted key may or may not parse, but it must never cause a panic or a wrong plaintext.
     #[test]
-    fn a_changed_rsa_key_does_not_panic(index in any::<prop::sample::Index>(), flip in 1u8..) {
+    fn corrupted_rsa_key_never_panics(index in any::<prop::sample::Index>(), flip in 1u8..) {
         let pair = small_pair();
         let mut private = pair.private.clone();
         let length = private.len();

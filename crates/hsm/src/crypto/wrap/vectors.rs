@@ -59,7 +59,7 @@ fn aes_key_wrap_with_padding_matches_rfc_5649_test_vectors() {
 /// RFC 5649 blobs that pass the check of RFC 3394, but whose length field, prefix or zero padding
 /// is wrong.
 #[test]
-fn a_bad_length_field_is_refused() {
+fn rfc_5649_blob_with_bad_length_prefix_or_padding_is_rejected() {
     let key = [1; 32];
     let open = |vector: [u8; 8], plaintext: &[u8]| {
         let mut random = random::from_seed(1, 0);
