@@ -36,7 +36,7 @@ impl Cli {
             }
             arguments = [program, &options, &[stem.to_owned()], &words].concat();
         }
-        let arguments = without_name(arguments);
+        let arguments = without_client_name(arguments);
         let mut cli = Self::parse_or_exit(&arguments);
         // Under a real tool's name, every word after the mode belongs to that tool. The same goes
         // for `cloudhsm-cli`, whose options look like kmu's.
@@ -154,7 +154,7 @@ fn takes_value(name: &str) -> Option<bool> {
 
 /// Removes a `Cfm3Util` that precedes the mode, so that options can follow it. The name itself has
 /// no effect.
-fn without_name(mut arguments: Vec<OsString>) -> Vec<OsString> {
+fn without_client_name(mut arguments: Vec<OsString>) -> Vec<OsString> {
     let mode = |word: &OsString| {
         word == cloudhsm_cli::NAME || MODES.iter().any(|mode| word == mode) || is_command(word)
     };

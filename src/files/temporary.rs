@@ -54,13 +54,13 @@ impl TempFile {
             Self::Unnamed(file) => match link(&file, target) {
                 // Never link a secret under a temporary name, which a killed process would leave
                 // behind. The cost is that the target is briefly missing.
-                Err(error) if is_taken(&error) && readers == Readers::Owner => {
+                Err(error) if already_exists(&error) && readers == Readers::Owner => {
                     std::fs::remove_file(target)?;
                     Self::Unnamed(file).persist(target, readers)
                 }
                 // A link can't replace a file, but renaming can: link to a temporary name, then
                 // rename it.
-                Err(error) if is_taken(&error) => {
+                Err(error) if already_exists(&error) => {
                     let named = Builder::new()
                         .prefix(PREFIX)
                         .make_in(own::directory(target), |name| link(&file, name))?;
@@ -73,7 +73,7 @@ impl TempFile {
     }
 }
 
-fn is_taken(error: &io::Error) -> bool {
+fn already_exists(error: &io::Error) -> bool {
     error.kind() == io::ErrorKind::AlreadyExists
 }
 

@@ -76,7 +76,7 @@ impl NewFile {
             created => created.inspect_err(journal::note_error)?,
         };
         if let Some(existing) = existing.filter(|_| readers == Readers::Anybody) {
-            file.file().set_permissions(kept(existing.permissions()))?;
+            file.file().set_permissions(inherited_permissions(existing.permissions()))?;
         }
         Ok(Self::Replacement(file, target, readers, Zeroizing::default()))
     }
@@ -227,7 +227,7 @@ fn check_owner(path: &Path) -> io::Result<()> {
     let (found, parent) = (path.metadata()?, directory(&resolved(path)?).metadata()?);
     let user = rustix::process::geteuid().as_raw();
     let kind = found.file_type();
-    if (kind.is_file() || kind.is_fifo()) && is_trap(found.uid(), user, parent.mode()) {
+    if (kind.is_file() || kind.is_fifo()) && is_untrusted(found.uid(), user, parent.mode()) {
         return Err(foreign_owner_error());
     }
     Ok(())
@@ -239,13 +239,13 @@ fn foreign_owner_error() -> io::Error {
 
 /// Whether a pipe or file may have been planted to capture a secret: it belongs to another user,
 /// and others can write to its directory.
-fn is_trap(owner: u32, user: u32, directory_mode: u32) -> bool {
+fn is_untrusted(owner: u32, user: u32, directory_mode: u32) -> bool {
     owner != user && directory_mode & 0o022 != 0
 }
 
 /// The permissions that a replacement file inherits. The setuid and setgid bits are dropped,
 /// because the owner may differ.
-fn kept(permissions: Permissions) -> Permissions {
+fn inherited_permissions(permissions: Permissions) -> Permissions {
     Permissions::from_mode(permissions.mode() & 0o777)
 }
 
@@ -302,8 +302,8 @@ mod tests {
 
     #[test]
     fn only_another_users_file_in_a_shared_directory_is_untrusted() {
-        assert!(is_trap(1001, 1000, 0o1777) && is_trap(1001, 0, 0o775));
-        assert!(!is_trap(1000, 1000, 0o1777) && !is_trap(1001, 1000, 0o755));
+        assert!(is_untrusted(1001, 1000, 0o1777) && is_untrusted(1001, 0, 0o775));
+        assert!(!is_untrusted(1000, 1000, 0o1777) && !is_untrusted(1001, 1000, 0o755));
     }
 
     #[test]

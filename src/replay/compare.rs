@@ -107,7 +107,9 @@ fn compare(
             continue;
         }
         hunks.extend(wanted.map(|segment| Hunk::Missing(segment.lines.clone())));
-        hunks.extend(got.map(|segment| Hunk::Added(translated(segment, printed, modes, roles))));
+        hunks.extend(
+            got.map(|segment| Hunk::Added(with_recorded_values(segment, printed, modes, roles))),
+        );
     }
     hunks
 }
@@ -151,7 +153,7 @@ fn bind_loosely(wanted: &[Segment], got: &[Segment], roles: &mut Roles) {
 
 /// Returns a segment's printed lines with the run's values replaced by the recording's. A segment
 /// of several lines is returned unchanged.
-fn translated(
+fn with_recorded_values(
     segment: &Segment,
     printed: &[String],
     modes: &MatchModes,

@@ -66,7 +66,7 @@ pub fn differences(recording: &Recording, plan: &Plan, results: &[StepResult]) -
 }
 
 /// Returns the number of the last line if the recording appears to be truncated mid-line.
-pub fn cut_off(recording: &Recording, plan: &Plan, results: &[StepResult]) -> Option<usize> {
+pub fn truncated_line(recording: &Recording, plan: &Plan, results: &[StepResult]) -> Option<usize> {
     let (step, result) = (plan.steps.last()?, &results.last()?.hunks);
     let last = recording.lines().last()?;
     let number = recording.lines().len();

@@ -23,7 +23,7 @@ use kmu_hsm::settings::InitialUser;
 use kmu_hsm::user::UserType;
 
 /// How many failing commands to examine. Later failures are usually caused by these.
-const EXAMINED: usize = 5;
+const MAX_EXAMINED_FAILURES: usize = 5;
 
 /// The `# free:` lists to try, in order, for a transcript from another cluster.
 const FOREIGN_ITEMS: [&str; 5] =
@@ -37,7 +37,7 @@ type Failure<'a> = (&'a ReplayStep, &'a StepResult);
 /// The hints for a run that differs. Each may have several lines.
 pub fn hints(recording: &Recording, plan: &Plan, ran: &RunResult) -> Vec<String> {
     let failures = plan.steps.iter().zip(&ran.steps).filter(|(_, it)| differ(&it.hunks));
-    let failures: Vec<Failure<'_>> = failures.take(EXAMINED).collect();
+    let failures: Vec<Failure<'_>> = failures.take(MAX_EXAMINED_FAILURES).collect();
     let first =
         |hint: &dyn Fn(Failure<'_>) -> Option<String>| failures.iter().copied().find_map(hint);
     let login = first(&|failure| failed_login(failure, plan, &ran.users))

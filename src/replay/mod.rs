@@ -231,7 +231,7 @@ fn replay_one(
         blessed.write(&report.file, &recording)?;
         return Ok(ReplayStatus::Rewritten(differences));
     }
-    if let Some(line) = diff::cut_off(&recording, &plan, &ran.steps) {
+    if let Some(line) = diff::truncated_line(&recording, &plan, &ran.steps) {
         return Err(Diagnostic::at(line, "the recording is cut off here"));
     }
     report.hints = hints::hints(&recording, &plan, &ran);

@@ -25,7 +25,7 @@ struct PreparedKey {
 /// The guesses of one run, in order.
 #[derive(Clone, Debug, Default)]
 pub struct Guesses {
-    made: Vec<Guess>,
+    choices: Vec<Guess>,
     /// The number of guesses that the run has used.
     used: usize,
 }
@@ -90,19 +90,19 @@ impl PreparedKeys {
 impl Guesses {
     /// The index of the candidate that this run tries.
     fn next(&mut self, line: usize, candidates: usize) -> usize {
-        if self.used == self.made.len() {
-            self.made.push(Guess { line, chosen: 0, candidates });
+        if self.used == self.choices.len() {
+            self.choices.push(Guess { line, chosen: 0, candidates });
         }
         self.used += 1;
-        self.made[self.used - 1].chosen.min(candidates - 1)
+        self.choices[self.used - 1].chosen.min(candidates - 1)
     }
 
     /// The guesses for the next run if the command on `line` differs; `None` if all were tried.
     pub fn after_difference(mut self, line: usize) -> Option<Self> {
         let is_open = |guess: &Guess| guess.line <= line && guess.chosen + 1 < guess.candidates;
-        let last = self.made.iter().rposition(is_open)?;
-        self.made.truncate(last + 1);
-        self.made[last].chosen += 1;
-        Some(Self { made: self.made, used: 0 })
+        let last = self.choices.iter().rposition(is_open)?;
+        self.choices.truncate(last + 1);
+        self.choices[last].chosen += 1;
+        Some(Self { choices: self.choices, used: 0 })
     }
 }

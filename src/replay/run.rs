@@ -222,7 +222,7 @@ impl Run {
             created.extend(handles_in(&printed.lines().map(str::to_owned).collect::<Vec<_>>()));
         }
         if self.mgmt_passwords.is_some() {
-            self.change_tool();
+            self.swap_shells();
         }
         if created.is_empty() {
             return Ok(());
@@ -252,9 +252,9 @@ impl Run {
     /// Runs a `# before:` command, which must succeed, and returns its output.
     fn before(&mut self, line: usize, command: &str) -> Result<String, Diagnostic> {
         let (printed, outcome) = if let Some(command) = command.strip_prefix(MGMT_UTIL) {
-            self.change_tool();
+            self.swap_shells();
             let ran = self.run(line, &CommandInput::unchanged(command), "y\n");
-            self.change_tool();
+            self.swap_shells();
             ran?
         } else {
             let typed = input::typed(command, None, &self.users, &mut self.roles)
@@ -269,7 +269,7 @@ impl Run {
         Ok(printed)
     }
 
-    fn change_tool(&mut self) {
+    fn swap_shells(&mut self) {
         if let Some(other) = &mut self.other_shell {
             std::mem::swap(&mut self.shell, other);
         }

@@ -38,7 +38,7 @@ impl ScratchDir {
 
     /// Creates the files for a `copy`, `file` or `hex` setting. Files are copied from the directory
     /// `beside`; a name that ends with `/` creates a directory.
-    pub fn put(&self, kind: &str, value: &str, beside: &Path) -> Result<(), String> {
+    pub fn create_files(&self, kind: &str, value: &str, beside: &Path) -> Result<(), String> {
         if kind == "copy" {
             return copied_names(value).iter().try_for_each(|name| {
                 check_path(name)?;

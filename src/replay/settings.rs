@@ -10,7 +10,7 @@ const OPTIONS: [&str; 5] = ["seed", "clock", "profile", "dialect", "indent"];
 
 /// The minimum length of a name whose typos `near_miss` detects. A misspelling of a shorter name
 /// may be an ordinary word.
-const DISTINCTIVE_LENGTH: usize = 5;
+const MIN_TYPO_NAME_LENGTH: usize = 5;
 
 /// The error for `# NAME: …` with an unknown name; `None` if the line is prose, such as a URL.
 pub fn unknown(name: &str) -> Option<String> {
@@ -29,8 +29,9 @@ pub fn near_miss(comment: &str) -> Option<String> {
     let (word, rest) = comment.split_at(comment.find(|it: char| !it.is_alphabetic())?);
     let (word, rest) = (word.to_lowercase(), rest.trim_start());
     let meant = if rest.starts_with(':') {
-        names()
-            .find(|name| word == *name || name.len() >= DISTINCTIVE_LENGTH && is_typo(&word, name))
+        names().find(|name| {
+            word == *name || name.len() >= MIN_TYPO_NAME_LENGTH && is_typo(&word, name)
+        })
     } else {
         names().find(|name| word == *name && is_value(name, rest.trim_start_matches(['=', ' '])))
     }?;

@@ -67,7 +67,7 @@ pub fn start(
             "fault" => options.session.fault.push(value.clone()),
             "server" => servers.push(server(value).map_err(at)?),
             "before" => {}
-            _ => directory.put(name, value, files).map_err(at)?,
+            _ => directory.create_files(name, value, files).map_err(at)?,
         }
         faults.update(&options.session.fault, Some(*line));
     }

@@ -54,7 +54,7 @@ pub fn tokenize(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
         }
         if let Some((item, length)) = rows_after(before, &lines[at..], modes) {
             let range = at..at + length;
-            segments.push(merged(&lines[range.clone()], range, item, modes));
+            segments.push(multiline_segment(&lines[range.clone()], range, item, modes));
             nodes.push(None);
             at += length;
             before = "";
@@ -62,14 +62,14 @@ pub fn tokenize(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
         }
         in_list =
             is_list(trimmed) && (in_list || LISTS.iter().any(|list| before.starts_with(list)));
-        segments.push(single(line, at, spans(line, in_list), modes));
+        segments.push(line_segment(line, at, spans(line, in_list), modes));
         nodes.push(node_of(trimmed));
         if !trimmed.is_empty() {
             before = trimmed;
         }
         at += 1;
     }
-    with_nodes(segments, &nodes, modes)
+    normalize_node_lines(segments, &nodes, modes)
 }
 
 /// The key handles in lines of output.
@@ -82,7 +82,7 @@ pub fn handles_in(lines: &[String]) -> Vec<String> {
 /// The handles that lines of output announce for new keys.
 pub fn created_handles(lines: &[String]) -> Vec<String> {
     let handles = |line: &String| -> Vec<String> {
-        announced(line).into_iter().map(|span| line[span].to_owned()).collect()
+        created_handle_spans(line).into_iter().map(|span| line[span].to_owned()).collect()
     };
     lines.iter().flat_map(handles).collect()
 }
@@ -97,7 +97,7 @@ pub fn has_varying_values(lines: &[String]) -> bool {
 fn key_rows(lines: &[String], modes: &MatchModes) -> Vec<Segment> {
     let row = |(at, line): (usize, &String)| {
         let handle = Some((Item::Handles, 0..digits(line))).filter(|(_, span)| !span.is_empty());
-        let mut segment = single(line, at, handle.into_iter().collect(), modes);
+        let mut segment = line_segment(line, at, handle.into_iter().collect(), modes);
         segment.skeleton = key_table::cells(&segment.skeleton).collect::<Vec<_>>().join("  ");
         segment
     };
@@ -151,7 +151,12 @@ fn is_list(row: &str) -> bool {
 }
 
 /// Builds one segment from the rows of a single value.
-fn merged(rows: &[String], range: Range<usize>, item: Item, modes: &MatchModes) -> Segment {
+fn multiline_segment(
+    rows: &[String],
+    range: Range<usize>,
+    item: Item,
+    modes: &MatchModes,
+) -> Segment {
     let separator = if modes.frees(Item::Layout) { "" } else { "\n" };
     let text = rows.iter().map(|row| row.trim()).collect::<Vec<_>>().join(separator);
     // The indentation is compared, unless the layout is free.
@@ -167,7 +172,12 @@ fn merged(rows: &[String], range: Range<usize>, item: Item, modes: &MatchModes) 
     segment
 }
 
-fn single(line: &str, at: usize, spans: Vec<(Item, Range<usize>)>, modes: &MatchModes) -> Segment {
+fn line_segment(
+    line: &str,
+    at: usize,
+    spans: Vec<(Item, Range<usize>)>,
+    modes: &MatchModes,
+) -> Segment {
     let mut skeleton = String::with_capacity(line.len());
     let mut values = Vec::new();
     let mut end = 0;
@@ -227,11 +237,11 @@ fn spans(line: &str, in_list: bool) -> Vec<(Item, Range<usize>)> {
     if let Some(number) = line.strip_prefix(KEY_LENGTH) {
         return vec![(Item::Data, KEY_LENGTH.len()..KEY_LENGTH.len() + digits(number))];
     }
-    announced(line).into_iter().map(|span| (Item::Handles, span)).collect()
+    created_handle_spans(line).into_iter().map(|span| (Item::Handles, span)).collect()
 }
 
 /// The positions of the handles of new keys in a line, from left to right.
-fn announced(line: &str) -> Vec<Range<usize>> {
+fn created_handle_spans(line: &str) -> Vec<Range<usize>> {
     let mut spans: Vec<_> = BEFORE_HANDLES
         .iter()
         .flat_map(|before| line.match_indices(before).map(|(at, before)| at + before.len()))
@@ -266,7 +276,11 @@ fn node_of(trimmed: &str) -> Option<u64> {
 
 /// Sorts the lines of each cluster block if the order of nodes is free, and merges the lines that
 /// differ only in their node ID if the node count is free.
-fn with_nodes(segments: Vec<Segment>, nodes: &[Option<u64>], modes: &MatchModes) -> Vec<Segment> {
+fn normalize_node_lines(
+    segments: Vec<Segment>,
+    nodes: &[Option<u64>],
+    modes: &MatchModes,
+) -> Vec<Segment> {
     let (any_order, any_count) = (modes.frees(Item::NodeOrder), modes.frees(Item::NodeCount));
     if !any_order && !any_count {
         return segments;

@@ -113,7 +113,7 @@ impl ShellConsole {
     }
 
     /// Notes in the recording that an unrecordable line was omitted.
-    pub fn record_nothing(&mut self, reason: &str) -> io::Result<()> {
+    pub fn record_omission(&mut self, reason: &str) -> io::Result<()> {
         self.recorder.as_mut().map_or(Ok(()), |recorder| recorder.leave_out(reason))
     }
 
@@ -150,8 +150,7 @@ impl ShellConsole {
         (self.presentation.input == Input::Script).then_some(self.lines_read + 1)
     }
 
-    /// Prints a warning without the number of the current line.
-    pub fn warn_of_run(&self, text: &dyn Display) {
+    pub fn warn_without_line_number(&self, text: &dyn Display) {
         self.counter.suspend(|| self.presentation.warn(text));
     }
 
@@ -206,7 +205,7 @@ impl ShellConsole {
     /// Writes output. On a terminal under the name `kmu`, it is escaped, because labels and file
     /// names may contain escape sequences.
     fn write(&mut self, text: &str) {
-        match self.presentation.is_own_screen() {
+        match self.presentation.is_kmu_terminal() {
             true => self.write_raw(&Word::new(escape_output(text))),
             false => self.write_raw(text),
         }
@@ -318,7 +317,7 @@ impl Console for ShellConsole {
     }
 
     fn width(&self) -> Option<usize> {
-        self.presentation.is_own_screen().then(|| window_width(io::stdout()))?
+        self.presentation.is_kmu_terminal().then(|| window_width(io::stdout()))?
     }
 
     fn print_wrapped(&mut self, text: &str, original: &str) {
@@ -390,8 +389,8 @@ impl Console for ShellConsole {
 
     fn advise(&self, hint: &Hint) {
         match self.line.number {
-            Some(number) => self.warn_of_run(&hint.at_line(number)),
-            None => self.warn_of_run(hint),
+            Some(number) => self.warn_without_line_number(&hint.at_line(number)),
+            None => self.warn_without_line_number(hint),
         }
     }
 

@@ -251,7 +251,7 @@ impl Shell {
                 return Ok(Some(Outcome::Nothing));
             }
             Line::Unreadable(reason) => {
-                self.console.record_nothing(&reason.to_string())?;
+                self.console.record_omission(&reason.to_string())?;
                 reason.to_string()
             }
             Line::Text(text) => {
@@ -316,8 +316,9 @@ impl Shell {
         let line = &self.console.line;
         let what = line.number.map_or_else(|| "a command".into(), |it| format!("line {it}"));
         let failure = line.failure(outcome).map(|it| format!(": {it}")).unwrap_or_default();
-        self.console
-            .warn_of_run(&format_args!("stopping because {what} failed (--strict){failure}"));
+        self.console.warn_without_line_number(&format_args!(
+            "stopping because {what} failed (--strict){failure}"
+        ));
     }
 
     /// Explains why `--strict` will exit with 1 although the command's output shows a success.

@@ -201,7 +201,7 @@ impl Presentation {
 
     /// Whether the output goes to a terminal under the name `kmu`, so that it may differ from the
     /// real tool's: control characters are escaped, and help is wrapped.
-    pub(super) fn is_own_screen(self) -> bool {
+    pub(super) fn is_kmu_terminal(self) -> bool {
         self.persona == Persona::Kmu && self.screen != Screen::None
     }
 
@@ -247,7 +247,7 @@ mod tests {
     #[test]
     fn redirected_output_is_never_colored_escaped_or_echoed() {
         for (streams, it) in all_presentations() {
-            let is_changed = it.has_red_failures() || it.is_own_screen() || it.echo != Echo::Off;
+            let is_changed = it.has_red_failures() || it.is_kmu_terminal() || it.echo != Echo::Off;
             let is_allowed = streams.output == Stream::Terminal && it.persona == Persona::Kmu;
             assert_eq!(is_changed, is_allowed, "{streams:?}");
         }

@@ -67,7 +67,7 @@ impl Shell {
 
     /// Runs the rest of a `shell` line with `sh -c` if `--allow-shell` was given.
     fn run_program(&mut self, program: &str) -> io::Result<Outcome> {
-        self.console.record_nothing("a shell line")?;
+        self.console.record_omission("a shell line")?;
         self.console.line.command = Some(String::from("shell"));
         if !self.options.allow_shell {
             self.console.note_error("needs --allow-shell");

@@ -152,7 +152,7 @@ fn values(mut choices: Vec<Choice>, typed: &str, suffix: &'static str) -> Comple
             let meanings = vec![only.display.clone()];
             keep_number(typed, Completions { meanings, ..by_name })
         }
-        _ => only_listed(typed, by_name),
+        _ => list_without_inserting(typed, by_name),
     }
 }
 
@@ -199,13 +199,13 @@ fn keep_number(typed: &str, completions: Completions) -> Completions {
     let word = words::last_word(typed).text;
     let inserted = words::last_word(completions.inserted.trim_end()).text;
     match is_number(&word) && is_number(&inserted) && word != inserted {
-        true => only_listed(typed, completions),
+        true => list_without_inserting(typed, completions),
         false => completions,
     }
 }
 
 /// Leaves the word as it was typed, and lists the candidates below the line.
-fn only_listed(typed: &str, completions: Completions) -> Completions {
+fn list_without_inserting(typed: &str, completions: Completions) -> Completions {
     Completions {
         start: 0,
         pairs: vec![Pair { replacement: typed.to_owned(), display: String::new() }],

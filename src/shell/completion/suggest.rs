@@ -55,7 +55,8 @@ pub fn by_meaning<'n>(
             let own = normalized(name);
             // Allow two typos in the name itself, or one in a synonym.
             let direct = Some(edits(&own)).filter(|edits| *edits <= allowed.min(2));
-            let others = others.iter().map(|other| normalized(other)).chain(paraphrases(name));
+            let others =
+                others.iter().map(|other| normalized(other)).chain(synonym_spellings(name));
             let other = others.map(|it| edits(&it)).min().filter(|it| *it <= allowed.min(1));
             let is_start = word.len() > 2 && own.starts_with(&word);
             let costs =
@@ -69,7 +70,7 @@ pub fn by_meaning<'n>(
 }
 
 /// All spellings of a name in which any of its parts is replaced by a synonym.
-fn paraphrases(name: &str) -> Vec<String> {
+fn synonym_spellings(name: &str) -> Vec<String> {
     parts(name).iter().fold(vec![String::new()], |starts, part| {
         let own = [part.as_str()];
         let synonyms = SYNONYMS.iter().find(|it| it.contains(&own[0])).map_or(&own[..], |it| it);

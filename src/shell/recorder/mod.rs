@@ -287,7 +287,7 @@ impl Recorder {
     }
 
     fn write_inspection(&mut self, inspection: Inspection<'_>, words: &[Word]) -> io::Result<()> {
-        if let Some(reason) = self.inspections.obstacle(inspection, &self.files) {
+        if let Some(reason) = self.inspections.reason_to_omit(inspection, &self.files) {
             return self.leave_out(reason);
         }
         self.line_state = Some(match inspection {

@@ -20,7 +20,7 @@ pub struct RecordedFiles {
     /// The files that the header embeds, with their versions at the start of the session.
     embedded: Vec<(PathBuf, Option<Version>)>,
     /// The running command's files, with their versions before it started.
-    begun: Vec<(NamedFile, Option<Version>)>,
+    command_files: Vec<(NamedFile, Option<Version>)>,
     /// The files that commands have used, with their versions after the last use.
     used: BTreeMap<PathBuf, (FileUse, Version)>,
     /// Names already listed in the recording or warned about.
@@ -54,8 +54,8 @@ impl RecordedFiles {
         // The directory is needed only for a warning, so failing to resolve it isn't an error.
         let directory = own::directory(recording).canonicalize().ok();
         let embedded = embedded.iter().map(|file| (file.clone(), version(file))).collect();
-        let (begun, used, known, public) = Default::default();
-        Self { directory, embedded, begun, used, known, public, initial }
+        let (command_files, used, known, public) = Default::default();
+        Self { directory, embedded, command_files, used, known, public, initial }
     }
 
     /// Whether a replay can read a file with this name, or find it missing, as the session does.
@@ -78,7 +78,8 @@ impl RecordedFiles {
     pub fn replay_listing(&self) -> BTreeSet<String> {
         let current = std::env::current_dir().unwrap_or_default();
         let written = self.used.iter().filter(|(_, (access, _))| *access == FileUse::Written);
-        let written = written.filter_map(|(path, _)| first_name(path.strip_prefix(&current).ok()?));
+        let written =
+            written.filter_map(|(path, _)| first_component(path.strip_prefix(&current).ok()?));
         written.chain(self.initial.iter().cloned()).collect()
     }
 
@@ -92,25 +93,26 @@ impl RecordedFiles {
 
     /// Snapshots a command's file arguments before it runs.
     pub fn begin(&mut self, named: Vec<NamedFile>) {
-        self.begun = named.into_iter().map(versioned).collect();
+        self.command_files = named.into_iter().map(versioned).collect();
         journal::start();
     }
 
     /// Notes more files that the running command reads.
     pub fn add_inputs(&mut self, files: Vec<PathBuf>) {
         let names = files.iter().map(|file| Word::new(file.to_string_lossy().into_owned()));
-        self.begun.extend(names.map(|name| versioned(NamedFile { name, is_output: false })));
+        self.command_files
+            .extend(names.map(|name| versioned(NamedFile { name, is_output: false })));
     }
 
     /// Notes a file that the running command is about to write.
     pub fn add_output(&mut self, name: &Word) {
-        self.begun.retain(|(file, _)| file.name != *name);
-        self.begun.push(versioned(NamedFile { name: name.clone(), is_output: true }));
+        self.command_files.retain(|(file, _)| file.name != *name);
+        self.command_files.push(versioned(NamedFile { name: name.clone(), is_output: true }));
     }
 
     /// Forgets the files of a command that is left out of the recording.
     pub fn cancel(&mut self) {
-        self.begun.clear();
+        self.command_files.clear();
         journal::finish();
     }
 
@@ -120,17 +122,18 @@ impl RecordedFiles {
         for (file, _) in self.embedded.extract_if(.., |(file, first)| version(file) != *first) {
             warn_of_replay(&format_args!("{} changed during the session", file.display()));
         }
-        let begun = std::mem::take(&mut self.begun);
+        let command_files = std::mem::take(&mut self.command_files);
         let mut lines = String::new();
-        for (file, before) in &begun {
+        for (file, before) in &command_files {
             // A command may read a file and then write it.
-            let is_named_twice = begun.iter().filter(|it| it.0.name == file.name).count() > 1;
+            let is_named_twice =
+                command_files.iter().filter(|it| it.0.name == file.name).count() > 1;
             if let Some(needed) = self.needed_for(file, *before, is_named_twice)
                 && self.known.insert(needed.clone())
             {
                 lines += &line::setting("copy", &words::quoted(&needed));
-                self.check_beside(Path::new(&needed));
-                self.initial.extend(first_name(Path::new(&needed)));
+                self.warn_unless_next_to_recording(Path::new(&needed));
+                self.initial.extend(first_component(Path::new(&needed)));
             }
         }
         // The journal also has files whose names the command chose, such as `wrapped_key`.
@@ -197,7 +200,7 @@ impl RecordedFiles {
     }
 
     /// Warns if a replay won't find this file next to the recording.
-    fn check_beside(&self, path: &Path) {
+    fn warn_unless_next_to_recording(&self, path: &Path) {
         let directory = self.directory.as_deref().unwrap_or(Path::new("."));
         let found = directory.join(path).canonicalize().ok().filter(|it| it.starts_with(directory));
         if !path.is_dir() && (found.is_none() || found != path.canonicalize().ok()) {
@@ -229,7 +232,7 @@ fn why_unusable(path: &Path, is_output: bool) -> Option<&'static str> {
 }
 
 /// Returns the first component of a relative path, ignoring `.`.
-fn first_name(path: &Path) -> Option<String> {
+fn first_component(path: &Path) -> Option<String> {
     let first = path.components().find(|part| *part != Component::CurDir)?;
     Some(first.as_os_str().to_string_lossy().into_owned())
 }

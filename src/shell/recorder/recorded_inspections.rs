@@ -45,8 +45,7 @@ impl RecordedInspections {
         Self { replay, created_keys: HashSet::new(), listings: Vec::new() }
     }
 
-    /// The reason to leave out a `$` line, if there is one.
-    pub fn obstacle(
+    pub fn reason_to_omit(
         &self,
         inspection: Inspection<'_>,
         files: &RecordedFiles,
