@@ -25,7 +25,7 @@ pub(super) fn sign(
     let secret = order.decode(secret).ok_or(Error::Secret)?;
     let hash = order.reduce_hash(hash);
     loop {
-        let (nonce_bytes, nonce) = order.draw(rng);
+        let (nonce_bytes, nonce) = order.random_scalar(rng);
         // Branching is safe here, because the signature reveals the point and whether r is zero.
         let Some(point) = group.multiply_generator(&nonce_bytes) else {
             continue;
@@ -35,7 +35,7 @@ pub(super) fn sign(
 
         // s = (hash + r · secret) / nonce. The nonce and the secret are blinded with a random
         // factor, so that the inversion can't leak the nonce.
-        let (_, blind) = order.draw(rng);
+        let (_, blind) = order.random_scalar(rng);
         // Neither factor is zero, so there always is an inverse.
         let Some(inverse) = blind.multiply(&nonce).invert() else { continue };
         let blinded_secret = blind.multiply(&secret);

@@ -264,10 +264,10 @@ mod tests {
     }
 
     axioms! {
-        the_field_of_degree_163: 3,
-        the_field_of_degree_233: 4,
-        the_field_of_degree_283: 5,
-        the_field_of_degree_409: 7,
-        the_field_of_degree_571: 9,
+        field_axioms_hold_for_degree_163: 3,
+        field_axioms_hold_for_degree_233: 4,
+        field_axioms_hold_for_degree_283: 5,
+        field_axioms_hold_for_degree_409: 7,
+        field_axioms_hold_for_degree_571: 9,
     }
 }

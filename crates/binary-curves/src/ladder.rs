@@ -9,15 +9,15 @@ use crate::point::{Equation, Point};
 
 /// The x coordinate of a point, as the quotient x / z; z is zero at infinity.
 #[derive(Clone, Copy)]
-struct Abscissa<const WORDS: usize> {
+struct ProjectiveX<const WORDS: usize> {
     x: Element<WORDS>,
     z: Element<WORDS>,
 }
 
 /// The x coordinates of two points whose difference is the base point.
 struct Ladder<const WORDS: usize> {
-    lower: Abscissa<WORDS>,
-    upper: Abscissa<WORDS>,
+    lower: ProjectiveX<WORDS>,
+    upper: ProjectiveX<WORDS>,
 }
 
 impl<const WORDS: usize> Equation<WORDS> {
@@ -30,8 +30,8 @@ impl<const WORDS: usize> Equation<WORDS> {
     /// are no special cases, whatever the order of `base`.
     pub(super) fn multiply(&self, scalar: &[u8], base: Point<WORDS>) -> CtOption<Point<WORDS>> {
         let mut ladder = Zeroizing::new(Ladder {
-            lower: Abscissa { x: Element::ONE, z: Element::ZERO },
-            upper: Abscissa { x: base.x, z: Element::ONE },
+            lower: ProjectiveX { x: Element::ONE, z: Element::ZERO },
+            upper: ProjectiveX { x: base.x, z: Element::ONE },
         });
         let mut swapped = Choice::FALSE;
         for byte in scalar {
@@ -92,9 +92,9 @@ impl<const WORDS: usize> Ladder<WORDS> {
 
 impl<const WORDS: usize> Zeroize for Ladder<WORDS> {
     fn zeroize(&mut self) {
-        for abscissa in [&mut self.lower, &mut self.upper] {
-            abscissa.x.zeroize();
-            abscissa.z.zeroize();
+        for point in [&mut self.lower, &mut self.upper] {
+            point.x.zeroize();
+            point.z.zeroize();
         }
     }
 }

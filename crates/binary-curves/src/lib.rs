@@ -91,7 +91,7 @@ impl BinaryCurve {
     /// nothing else.
     #[must_use]
     pub fn generate_secret(self, rng: &mut dyn CryptoRng) -> Zeroizing<Vec<u8>> {
-        self.group().order().draw(rng).0
+        self.group().order().random_scalar(rng).0
     }
 
     /// Computes the public key of a private key.

@@ -44,7 +44,7 @@ impl Order {
     /// Uses rejection sampling (FIPS 186-4 appendix B.4.2). Candidates have the bit length of n, so
     /// fewer than two attempts are expected. A rejected candidate reveals nothing about the next
     /// one.
-    pub(super) fn draw(&self, rng: &mut dyn CryptoRng) -> (Zeroizing<Vec<u8>>, Scalar) {
+    pub(super) fn random_scalar(&self, rng: &mut dyn CryptoRng) -> (Zeroizing<Vec<u8>>, Scalar) {
         let mut bytes = Zeroizing::new(vec![0; self.length()]);
         loop {
             rng.fill_bytes(&mut bytes);

@@ -21,7 +21,7 @@ const ENTRIES: usize = 1 << (WIDTH - 1);
 /// Precomputed multiples of a fixed point.
 pub(super) struct Table<const WORDS: usize> {
     /// For each digit position i, least significant first: 1 to 16 times 2^(5i) times the point.
-    places: Vec<[Point<WORDS>; ENTRIES]>,
+    positions: Vec<[Point<WORDS>; ENTRIES]>,
 }
 
 impl<const WORDS: usize> Table<WORDS> {
@@ -33,9 +33,9 @@ impl<const WORDS: usize> Table<WORDS> {
         // One bit more, for the carry of the last digit.
         let powers: Vec<_> = (0..=bits / WIDTH)
             .map(|_| {
-                let place = power;
+                let position = power;
                 power = (0..WIDTH).fold(power, |power, _| power.double(equation));
-                place
+                position
             })
             .collect();
         let firsts = Projective::all_to_affine(&powers);
@@ -53,8 +53,8 @@ impl<const WORDS: usize> Table<WORDS> {
                 .collect();
             entries.push(Projective::all_to_affine(&multiples));
         }
-        let place = |i: usize| std::array::from_fn(|entry| entries[entry][i]);
-        Self { places: (0..firsts.len()).map(place).collect() }
+        let position = |i: usize| std::array::from_fn(|entry| entries[entry][i]);
+        Self { positions: (0..firsts.len()).map(position).collect() }
     }
 
     /// Multiplies the point by a big-endian scalar no longer than the table was built for. Returns
@@ -67,10 +67,10 @@ impl<const WORDS: usize> Table<WORDS> {
     ) -> Option<Point<WORDS>> {
         let mut sum = Zeroizing::new(Projective::INFINITY);
         let mut carry = 0;
-        for (place, entries) in self.places.iter().enumerate() {
-            let (digit, next_carry) = signed_digit(raw_digit(scalar, place) + carry);
+        for (position, entries) in self.positions.iter().enumerate() {
+            let (digit, next_carry) = signed_digit(raw_digit(scalar, position) + carry);
             carry = next_carry;
-            let entry = Zeroizing::new(choose(entries, digit));
+            let entry = Zeroizing::new(select_entry(entries, digit));
             let with_entry = Zeroizing::new(sum.add(equation, &entry));
             *sum = with_entry.ct_select(&sum, digit.magnitude.ct_eq(&0));
         }
@@ -85,9 +85,9 @@ struct Digit {
     negative: Choice,
 }
 
-/// Extracts the window at position `place` from a big-endian scalar.
-fn raw_digit(scalar: &[u8], place: usize) -> u32 {
-    let bit = place * WIDTH;
+/// Extracts the window at `position` from a big-endian scalar.
+fn raw_digit(scalar: &[u8], position: usize) -> u32 {
+    let bit = position * WIDTH;
     let byte = |i: usize| scalar.len().checked_sub(i + 1).map_or(0, |at| u32::from(scalar[at]));
     let bits = byte(bit / 8) | byte(bit / 8 + 1) << 8;
     (bits >> (bit % 8)) & (2 * ENTRIES as u32 - 1)
@@ -103,7 +103,10 @@ fn signed_digit(number: u32) -> (Digit, u32) {
 }
 
 /// Selects a digit's entry in constant time. A zero digit selects the first entry.
-fn choose<const WORDS: usize>(entries: &[Point<WORDS>; ENTRIES], digit: Digit) -> Point<WORDS> {
+fn select_entry<const WORDS: usize>(
+    entries: &[Point<WORDS>; ENTRIES],
+    digit: Digit,
+) -> Point<WORDS> {
     let mut chosen = entries[0];
     for (magnitude, entry) in (2..).zip(&entries[1..]) {
         chosen = chosen.ct_select(entry, digit.magnitude.ct_eq(&magnitude));

@@ -19,16 +19,16 @@ static WORKING: AtomicUsize = AtomicUsize::new(0);
 static FORKING: AtomicUsize = AtomicUsize::new(0);
 
 /// The cached process ID, which saves a system call, or 0 until it is first needed.
-static PROCESS: AtomicU32 = AtomicU32::new(0);
+static CACHED_PID: AtomicU32 = AtomicU32::new(0);
 
 /// Whether [`in_child`] is called in each child.
-static IS_WATCHED: AtomicBool = AtomicBool::new(false);
+static HAS_FORK_HANDLERS: AtomicBool = AtomicBool::new(false);
 
 /// Whether this process was forked by a thread that was using a cluster.
 static IS_TORN: AtomicBool = AtomicBool::new(false);
 
 /// The polling interval while a thread waits for a fork, or a fork for a thread.
-const PAUSE: Duration = Duration::from_micros(100);
+const POLL_INTERVAL: Duration = Duration::from_micros(100);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ThreadState {
@@ -77,7 +77,7 @@ fn enter() {
             return;
         }
         WORKING.fetch_sub(1, Ordering::SeqCst);
-        thread::sleep(PAUSE);
+        thread::sleep(POLL_INTERVAL);
     }
 }
 
@@ -126,7 +126,7 @@ pub fn prepare() {
     if THREAD.get() != ThreadState::Working {
         FORKING.fetch_add(1, Ordering::SeqCst);
         while WORKING.load(Ordering::SeqCst) > 0 {
-            thread::sleep(PAUSE);
+            thread::sleep(POLL_INTERVAL);
         }
     }
 }
@@ -143,7 +143,7 @@ pub fn in_child() {
     let is_torn = THREAD.get() == ThreadState::Working;
     FORKING.store(0, Ordering::SeqCst);
     WORKING.store(usize::from(is_torn), Ordering::SeqCst);
-    PROCESS.store(0, Ordering::SeqCst);
+    CACHED_PID.store(0, Ordering::SeqCst);
     IS_TORN.fetch_or(is_torn, Ordering::SeqCst);
 }
 
@@ -157,17 +157,17 @@ pub fn is_torn() -> bool {
 /// Declares that the functions of this module are registered with `pthread_atfork`, or that the
 /// program never forks without `exec`. The process ID is then cached.
 pub fn watch() {
-    IS_WATCHED.store(true, Ordering::Relaxed);
+    HAS_FORK_HANDLERS.store(true, Ordering::Relaxed);
 }
 
 /// The process ID.
 #[must_use]
 pub fn process() -> u32 {
-    match PROCESS.load(Ordering::Relaxed) {
-        0 if !IS_WATCHED.load(Ordering::Relaxed) => std::process::id(),
+    match CACHED_PID.load(Ordering::Relaxed) {
+        0 if !HAS_FORK_HANDLERS.load(Ordering::Relaxed) => std::process::id(),
         0 => {
             let process = std::process::id();
-            PROCESS.store(process, Ordering::Relaxed);
+            CACHED_PID.store(process, Ordering::Relaxed);
             process
         }
         process => process,
@@ -198,7 +198,7 @@ mod tests {
         prepare();
         wake.send(()).unwrap();
         let worker = thread::spawn(|| drop(Work::begin()));
-        thread::sleep(20 * PAUSE);
+        thread::sleep(20 * POLL_INTERVAL);
         assert!(!waiter.is_finished() && !worker.is_finished());
         in_parent();
         assert_eq!(waiter.join().unwrap(), 0);

@@ -15,15 +15,14 @@ use crate::types::names::MAX_CLUSTER_SIZE;
 use crate::types::{NodeId, ReturnCode};
 use messages::{certificate, message, steps};
 
-/// How many rows are read per query.
-const BLOCK: u64 = 1000;
+const ROWS_PER_QUERY: u64 = 1000;
 
 /// The longest that a request plausibly waits for the lock, in milliseconds. A timestamp that is
 /// further out of order is attributed to a wrong clock.
 const LONGEST_WAIT: u64 = 60_000;
 
 /// The index of the cluster's own stream, after those of the HSMs.
-const CLUSTER: usize = MAX_CLUSTER_SIZE as usize;
+const CLUSTER_STREAM: usize = MAX_CLUSTER_SIZE as usize;
 
 /// The source of an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -83,12 +82,12 @@ pub struct Reader {
     /// the same millisecond are spaced one microsecond apart.
     times: [u64; 2],
     /// The number of events in each stream.
-    counts: [u64; CLUSTER + 1],
+    counts: [u64; CLUSTER_STREAM + 1],
 }
 
 impl Default for Reader {
     fn default() -> Self {
-        Self { last: 0, times: [0; 2], counts: [0; CLUSTER + 1] }
+        Self { last: 0, times: [0; 2], counts: [0; CLUSTER_STREAM + 1] }
     }
 }
 
@@ -105,13 +104,13 @@ impl Reader {
         }
         let mut events = Vec::new();
         loop {
-            let rows = view.events(self.last, BLOCK)?;
+            let rows = view.events(self.last, ROWS_PER_QUERY)?;
             let is_end = rows.is_empty();
             for row in rows {
                 self.last = row.id;
                 // Skip rows that this version doesn't recognize, such as those from a later one.
                 let Some(event) = Event::decode(&row.event) else { continue };
-                self.take(row.at, &event, |event| events.push(event));
+                self.expand_row(row.at, &event, |event| events.push(event));
             }
             if is_end || !events.is_empty() {
                 return Ok(events);
@@ -122,7 +121,7 @@ impl Reader {
     /// Advances the cursor and the sequence numbers through row `end`, discarding the events.
     pub(crate) fn count(&mut self, view: &View<'_>, end: i64) -> Result<(), store::Error> {
         loop {
-            let rows = view.events(self.last, BLOCK)?;
+            let rows = view.events(self.last, ROWS_PER_QUERY)?;
             if rows.is_empty() {
                 return Ok(());
             }
@@ -132,7 +131,7 @@ impl Reader {
                 }
                 self.last = row.id;
                 if let Some(event) = Event::decode(&row.event) {
-                    self.take(row.at, &event, drop);
+                    self.expand_row(row.at, &event, drop);
                 }
             }
         }
@@ -154,7 +153,7 @@ impl Reader {
     }
 
     /// Expands a row into its events, and passes each to `emit`.
-    fn take(&mut self, at: u64, event: &Event, mut emit: impl FnMut(LogEvent)) {
+    fn expand_row(&mut self, at: u64, event: &Event, mut emit: impl FnMut(LogEvent)) {
         if event.action == Action::Removed {
             // A damaged count only restarts that stream's sequence numbers.
             let counts = event.name.split(' ').map(|count| count.parse().unwrap_or(0));
@@ -170,7 +169,7 @@ impl Reader {
         for (time, (stream, step)) in (first..).zip(steps(event)) {
             let (stream, count) = match stream {
                 Some(node) => (Stream::Hsm(node), &mut self.counts[usize::from(node)]),
-                None => (Stream::Cluster, &mut self.counts[CLUSTER]),
+                None => (Stream::Cluster, &mut self.counts[CLUSTER_STREAM]),
             };
             let message = match stream {
                 Stream::Hsm(_) => message(time, *count, event, &step),
@@ -208,7 +207,7 @@ mod tests {
         let mut times = Vec::new();
         // The fourth request waited for the third. The 0 is from a clock set before 1970.
         for at in [now, now + YEAR, now + 5, now + 2, now + 5, 0, now + 6] {
-            reader.take(at, &event, |event| times.push(event.time));
+            reader.expand_row(at, &event, |event| times.push(event.time));
         }
         let now = now * 1000;
         assert_eq!(

@@ -9,8 +9,7 @@ use crate::types::{FIRST_SERIAL, Handle, NodeId, Outcome, ReturnCode};
 /// Upper limit for a plan's serial number. No cluster creates that many keys.
 const MAX_SERIAL: u64 = 1 << 40;
 
-/// The name of the record that stores the plan.
-const NAME: &str = "handles";
+const RECORD_NAME: &str = "handles";
 
 /// The handle allocator: preset handles first, then consecutive serial numbers.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,7 +22,7 @@ pub struct HandlePlan {
 
 impl HandlePlan {
     /// The queries behind [`HandlePlan::load`].
-    pub(crate) const QUERIES: &[Query<'static>] = &[Query::Blob(NAME), Query::HighestSerial];
+    pub(crate) const QUERIES: &[Query<'static>] = &[Query::Blob(RECORD_NAME), Query::HighestSerial];
 
     /// The plan of a new cluster.
     pub fn new(planned: &[Handle]) -> Self {
@@ -34,9 +33,9 @@ impl HandlePlan {
     /// Loads the plan, verifies its MAC, and checks that it wasn't rolled back behind an existing
     /// key.
     pub fn load(view: &View<'_>, mac_key: &MacKey) -> Outcome<Self> {
-        let blob = view.blob(NAME)?.unwrap_or_default();
+        let blob = view.blob(RECORD_NAME)?.unwrap_or_default();
         let (tag, text) = blob.split_at_checked(MAC_LENGTH).ok_or(ReturnCode::RECORD_DAMAGED)?;
-        mac_key.verify(&context(text), Some(tag))?;
+        mac_key.verify(&mac_input(text), Some(tag))?;
         let plan = std::str::from_utf8(text).ok().and_then(Self::parse);
         let plan = plan.ok_or(ReturnCode::RECORD_DAMAGED)?;
         if view.highest_serial()? >= plan.next_serial {
@@ -48,8 +47,8 @@ impl HandlePlan {
     /// Writes the plan with its MAC in the given transaction.
     pub fn save(&self, change: &Change<'_>, mac_key: &MacKey) -> Result<(), store::Error> {
         let text = self.to_text();
-        let tag = mac_key.compute(&context(text.as_bytes()));
-        change.set_blob(NAME, &[&tag, text.as_bytes()].concat())
+        let tag = mac_key.compute(&mac_input(text.as_bytes()));
+        change.set_blob(RECORD_NAME, &[&tag, text.as_bytes()].concat())
     }
 
     /// Takes the next handle for a key that this node creates.
@@ -106,7 +105,7 @@ pub fn contradicts_first_handles(state: &View<'_>, first: &[Handle]) -> bool {
     // Read the keys before the plan, so that the plan covers any key created concurrently.
     let Ok(keys) = state.keys_before(HandlePlan::new(first).next_serial) else { return false };
     let keys: Vec<_> = keys.into_iter().map(Handle).collect();
-    let blob = state.blob(NAME).ok().flatten().unwrap_or_default();
+    let blob = state.blob(RECORD_NAME).ok().flatten().unwrap_or_default();
     let text = blob.get(MAC_LENGTH..).and_then(|text| std::str::from_utf8(text).ok());
     text.and_then(HandlePlan::parse).is_some_and(|plan| !plan.can_follow(first, &keys))
 }
@@ -116,16 +115,15 @@ pub fn contradicts_first_handles(state: &View<'_>, first: &[Handle]) -> bool {
 pub fn upgrade(change: &Change<'_>) -> Result<(), store::Error> {
     let view = change.read();
     // Without a complete plan, existing keys can be used, but none can be created.
-    match (view.blob(NAME), view.setting(NAME)) {
+    match (view.blob(RECORD_NAME), view.setting(RECORD_NAME)) {
         (Ok(Some(tag)), Ok(Some(text))) if tag.len() == MAC_LENGTH => {
-            change.set_blob(NAME, &[&tag, text.as_bytes()].concat())
+            change.set_blob(RECORD_NAME, &[&tag, text.as_bytes()].concat())
         }
         _ => Ok(()),
     }
 }
 
-/// The text that the MAC covers.
-fn context(text: &[u8]) -> Vec<u8> {
+fn mac_input(text: &[u8]) -> Vec<u8> {
     [b"kmu handles 1 ", text].concat()
 }
 

@@ -34,7 +34,7 @@ pub fn set_up(
         return Ok((random, false));
     }
     let mut random = seed.map_or_else(from_system, |seed| Ok(random::from_seed(seed, 0)))?;
-    let first = write(settings, state, seed.is_some(), &mut random)?;
+    let first = write_initial_state(settings, state, seed.is_some(), &mut random)?;
     if let Some(seed) = seed
         && !first
     {
@@ -69,7 +69,7 @@ fn next_run(state: &mut Store, seed: u64) -> Result<Random, StartError> {
 
 /// Writes the users and the handle plan, unless another process already has. Returns whether this
 /// call wrote them.
-fn write(
+fn write_initial_state(
     settings: &Settings,
     state: &mut Store,
     seeded: bool,

@@ -30,7 +30,7 @@ pub(crate) struct BlockStream {
     block: usize,
     /// Buffered input that doesn't fill a block yet. When decrypting with padding, the last full
     /// block is held back here too.
-    rest: Zeroizing<Vec<u8>>,
+    buffer: Zeroizing<Vec<u8>>,
     /// The number of bytes that can follow before the counter repeats.
     left: u128,
 }
@@ -60,13 +60,13 @@ impl BlockStream {
             _ => (16, u128::MAX),
         };
         let is_padded = matches!(scheme, CipherScheme::CbcPadded(_));
-        Ok(Self { run, direction, is_padded, block, rest: Zeroizing::default(), left })
+        Ok(Self { run, direction, is_padded, block, buffer: Zeroizing::default(), left })
     }
 
     /// The output length for `more` bytes of input. It is exact, except for the last part of a
     /// padded decryption, where it is an upper bound.
     pub fn max_output(&self, more: usize, is_last: bool) -> usize {
-        let all = self.rest.len() + more;
+        let all = self.buffer.len() + more;
         let whole = all - all % self.block;
         match (self.is_padded, self.direction, is_last) {
             (true, Direction::Encrypt, true) => whole + self.block,
@@ -80,9 +80,9 @@ impl BlockStream {
     pub fn update(&mut self, part: &[u8]) -> Result<Zeroizing<Vec<u8>>, Error> {
         self.left = self.left.checked_sub(part.len() as u128).ok_or(Error::PlaintextLength)?;
         let whole = self.max_output(part.len(), false);
-        self.rest.extend_from_slice(part);
-        let rest = Zeroizing::new(self.rest[whole..].to_vec());
-        let mut ready = std::mem::replace(&mut self.rest, rest);
+        self.buffer.extend_from_slice(part);
+        let buffer = Zeroizing::new(self.buffer[whole..].to_vec());
+        let mut ready = std::mem::replace(&mut self.buffer, buffer);
         ready.truncate(whole);
         (self.run)(&mut ready);
         Ok(ready)
@@ -90,7 +90,7 @@ impl BlockStream {
 
     /// Finishes the operation, and returns the remaining output.
     pub fn finish(mut self) -> Result<Zeroizing<Vec<u8>>, Error> {
-        let mut last = std::mem::take(&mut self.rest);
+        let mut last = std::mem::take(&mut self.buffer);
         if self.is_padded && self.direction == Direction::Encrypt {
             let length = last.len();
             last.resize(self.block, 0);
@@ -131,15 +131,15 @@ where
     let cipher = C::new_from_slice(key).map_err(|_| Error::WrappingKey)?;
     let invalid = |_| Error::WrapParameters;
     Ok(match (scheme, direction) {
-        (Ecb, Encrypt) => Box::new(move |data| cipher.encrypt_blocks(whole::<C>(data))),
-        (Ecb, Decrypt) => Box::new(move |data| cipher.decrypt_blocks(whole::<C>(data))),
+        (Ecb, Encrypt) => Box::new(move |data| cipher.encrypt_blocks(as_blocks::<C>(data))),
+        (Ecb, Decrypt) => Box::new(move |data| cipher.decrypt_blocks(as_blocks::<C>(data))),
         (Cbc(iv) | CbcPadded(iv), Encrypt) => {
             let mut mode = Encryptor::inner_iv_slice_init(cipher, iv).map_err(invalid)?;
-            Box::new(move |data| mode.encrypt_blocks(whole::<C>(data)))
+            Box::new(move |data| mode.encrypt_blocks(as_blocks::<C>(data)))
         }
         (Cbc(iv) | CbcPadded(iv), Decrypt) => {
             let mut mode = Decryptor::inner_iv_slice_init(cipher, iv).map_err(invalid)?;
-            Box::new(move |data| mode.decrypt_blocks(whole::<C>(data)))
+            Box::new(move |data| mode.decrypt_blocks(as_blocks::<C>(data)))
         }
         _ => return Err(Error::WrappingKey),
     })
@@ -155,8 +155,7 @@ fn counter(scheme: &CipherScheme, key: &[u8]) -> Result<Blocks, Error> {
     })
 }
 
-/// The data as a slice of blocks.
-fn whole<C: BlockCipherEncrypt>(data: &mut [u8]) -> &mut [Block<C>] {
+fn as_blocks<C: BlockCipherEncrypt>(data: &mut [u8]) -> &mut [Block<C>] {
     Array::slice_as_chunks_mut(data).0
 }
 

@@ -58,11 +58,11 @@ impl Derivation {
                 let point = curve.uncompressed(point)?;
                 let shared = curve.shared_secret(&secret, &point)?;
                 match hash {
-                    Some(hash) => Ok(expand(*hash, &shared, shared_info, length)),
+                    Some(hash) => Ok(x963_kdf(*hash, &shared, shared_info, length)),
                     None => last_bytes(&shared, length),
                 }
             }
-            Self::Counter { function, input } => count(*function, input, key, length),
+            Self::Counter { function, input } => counter_kdf(*function, input, key, length),
         }
     }
 }
@@ -74,7 +74,7 @@ fn last_bytes(shared: &[u8], length: usize) -> Result<Zeroizing<Vec<u8>>, Error>
 }
 
 /// The ANSI X9.63 KDF (SEC 1, section 3.6.1).
-fn expand(hash: Hash, shared: &[u8], info: &[u8], length: usize) -> Zeroizing<Vec<u8>> {
+fn x963_kdf(hash: Hash, shared: &[u8], info: &[u8], length: usize) -> Zeroizing<Vec<u8>> {
     let mut bytes = Zeroizing::new(Vec::with_capacity(length + hash.length()));
     for counter in 1_u32.. {
         if bytes.len() >= length {
@@ -88,7 +88,7 @@ fn expand(hash: Hash, shared: &[u8], info: &[u8], length: usize) -> Zeroizing<Ve
     bytes
 }
 
-fn count(
+fn counter_kdf(
     function: MacScheme,
     input: &[CounterInput],
     key: &[u8],
@@ -101,9 +101,9 @@ fn count(
         let mut message = Vec::new();
         for part in input {
             match part {
-                CounterInput::Counter(width) => message.extend(number(counter, *width)?),
+                CounterInput::Counter(width) => message.extend(encode_field(counter, *width)?),
                 CounterInput::Bytes(bytes) => message.extend_from_slice(bytes),
-                CounterInput::Length(width) => message.extend(number(8 * length, *width)?),
+                CounterInput::Length(width) => message.extend(encode_field(8 * length, *width)?),
             }
         }
         bytes.extend_from_slice(&Zeroizing::new(function.code(key, &message)?));
@@ -113,7 +113,7 @@ fn count(
 }
 
 /// Encodes `value` as a big-endian integer of `width` bytes.
-fn number(value: usize, width: usize) -> Result<Vec<u8>, Error> {
+fn encode_field(value: usize, width: usize) -> Result<Vec<u8>, Error> {
     let bytes = (value as u64).to_be_bytes();
     let start = bytes.len().checked_sub(width).ok_or(Error::InvalidParameters)?;
     let (zeros, number) = bytes.split_at(start);
@@ -170,7 +170,7 @@ mod tests {
                 format!("hexkey:{}", digits(&secret)),
                 format!("hexinfo:{}", digits(&info)),
             ];
-            assert_eq!(digits(&expand(hash, &secret, &info, 100)), kdf("X963KDF", 100, &options));
+            assert_eq!(digits(&x963_kdf(hash, &secret, &info, 100)), kdf("X963KDF", 100, &options));
         }
         // OpenSSL's order: counter, label, 0, context, length.
         let input = [
@@ -186,16 +186,16 @@ mod tests {
             let mut options = names.map(String::from).to_vec();
             options.push(format!("hexkey:{}", digits(&secret)));
             options.extend(["salt:label", "info:context", "mode:COUNTER"].map(String::from));
-            let derived = count(function, &input, &secret, 70).unwrap();
+            let derived = counter_kdf(function, &input, &secret, 70).unwrap();
             assert_eq!(digits(&derived), kdf("KBKDF", 70, &options), "{names:?}");
         }
     }
 
     #[test]
     fn kdf_field_with_invalid_width_or_oversized_value_is_rejected() {
-        assert_eq!(number(300, 2), Ok(vec![1, 44]));
-        assert_eq!(number(300, 1), Err(Error::KeyLength));
-        assert_eq!(number(1, 0), Err(Error::KeyLength));
-        assert_eq!(number(1, 9), Err(Error::InvalidParameters));
+        assert_eq!(encode_field(300, 2), Ok(vec![1, 44]));
+        assert_eq!(encode_field(300, 1), Err(Error::KeyLength));
+        assert_eq!(encode_field(1, 0), Err(Error::KeyLength));
+        assert_eq!(encode_field(1, 9), Err(Error::InvalidParameters));
     }
 }

@@ -42,7 +42,7 @@ pub fn read(bytes: &[u8]) -> Result<EcPrivateKey<'_>, Error> {
     });
     let (scalar, parameters, point) = parts.map_err(|_| Error::InvalidKey)?;
     let point = point.map(|point| point.as_bytes().ok_or(Error::InvalidKey)).transpose()?;
-    let curve = parameters.map(named).transpose()?;
+    let curve = parameters.map(named_curve).transpose()?;
     Ok(EcPrivateKey { scalar: scalar.as_bytes(), curve, point })
 }
 
@@ -54,11 +54,11 @@ pub fn read(bytes: &[u8]) -> Result<EcPrivateKey<'_>, Error> {
 pub fn outer_curve(
     algorithm: &AlgorithmIdentifierRef<'_>,
 ) -> Result<Option<&'static Curve>, Error> {
-    algorithm.parameters.map(named).transpose()
+    algorithm.parameters.map(named_curve).transpose()
 }
 
 /// The curve of ECParameters (RFC 5480 section 2.1.1).
-fn named(parameters: AnyRef<'_>) -> Result<&'static Curve, Error> {
+fn named_curve(parameters: AnyRef<'_>) -> Result<&'static Curve, Error> {
     match parameters.tag() {
         Tag::Sequence => Err(Error::ExplicitCurve),
         Tag::ObjectIdentifier => {

@@ -11,7 +11,7 @@ use super::{Error, numbers, pem};
 const FILL: u32 = 0xeefc_fcea;
 
 /// The marker in the fake PEM files of imported keys. It is recognized, but never written.
-const IMPORTED: u32 = 0xcafe_feed;
+const IMPORTED_MARKER: u32 = 0xcafe_feed;
 
 /// The position of the handle in an RSA key's private exponent and in an EC key's scalar.
 const RSA_OFFSET: usize = 8;
@@ -46,7 +46,7 @@ pub fn rsa(modulus: &[u8], exponent: &[u8], handle: u64) -> Result<String, Error
 /// validated.
 pub fn ec(curve: &Curve, point: &[u8], handle: u64) -> Result<String, Error> {
     let field = point.len().saturating_sub(1) / 2;
-    let scalar = filled(field.next_multiple_of(8), EC_OFFSET, handle)?;
+    let scalar = fake_value(field.next_multiple_of(8), EC_OFFSET, handle)?;
     let key = sec1::EcPrivateKey {
         private_key: &scalar,
         parameters: Some(sec1::EcParameters::NamedCurve(curve.object_identifier)),
@@ -77,33 +77,33 @@ pub fn examine(text: &[u8]) -> Result<Examined, Error> {
 /// # Errors
 /// [`Error::Encoding`] for a modulus that is too short to hold a handle.
 pub fn rsa_number(length: usize, handle: u64) -> Result<Vec<u8>, Error> {
-    filled(length, RSA_OFFSET, handle)
+    fake_value(length, RSA_OFFSET, handle)
 }
 
 /// The handle in the private exponent of an RSA key, if the key is fake.
 #[must_use]
 pub fn rsa_handle(exponent: &[u8]) -> Option<u64> {
-    read(exponent, RSA_OFFSET)
+    extract_handle(exponent, RSA_OFFSET)
 }
 
 /// The handle in the scalar of an EC key, if the key is fake.
 #[must_use]
 pub fn ec_handle(scalar: &[u8]) -> Option<u64> {
-    read(scalar, EC_OFFSET)
+    extract_handle(scalar, EC_OFFSET)
 }
 
 /// Extracts the handle from a fake private value. The handle has a marker on each side, and either
 /// one is enough: a damaged fake must not be mistaken for a real key that OpenSSL could sign with.
-fn read(number: &[u8], offset: usize) -> Option<u64> {
+fn extract_handle(number: &[u8], offset: usize) -> Option<u64> {
     let (first, behind) = (number.first_chunk()?, number.get(offset..)?);
     let (handle, behind) = behind.split_first_chunk()?;
     let marks =
         [Some(first), behind.first_chunk()].map(|mark| mark.copied().map(u32::from_le_bytes));
-    let is_fake = marks.iter().flatten().any(|mark| [FILL, IMPORTED].contains(mark));
+    let is_fake = marks.iter().flatten().any(|mark| [FILL, IMPORTED_MARKER].contains(mark));
     is_fake.then_some(u64::from_le_bytes(*handle))
 }
 
-fn filled(length: usize, offset: usize, handle: u64) -> Result<Vec<u8>, Error> {
+fn fake_value(length: usize, offset: usize, handle: u64) -> Result<Vec<u8>, Error> {
     let mut bytes: Vec<u8> = FILL.to_le_bytes().into_iter().cycle().take(length).collect();
     let place = bytes.get_mut(offset..offset + 8).ok_or(Error::Encoding)?;
     place.copy_from_slice(&handle.to_le_bytes());
@@ -117,7 +117,7 @@ mod tests {
 
     #[test]
     fn the_private_exponent_has_the_documented_bytes() {
-        let number = filled(256, RSA_OFFSET, 0x40019).unwrap();
+        let number = fake_value(256, RSA_OFFSET, 0x40019).unwrap();
         let start = [0xea, 0xfc, 0xfc, 0xee, 0xea, 0xfc, 0xfc, 0xee, 0x19, 0, 4, 0, 0, 0, 0, 0];
         assert_eq!(number[..16], start);
         assert_eq!(number[16..20], [0xea, 0xfc, 0xfc, 0xee]);
@@ -126,7 +126,7 @@ mod tests {
 
     #[test]
     fn fake_key_with_one_damaged_marker_is_still_recognized() {
-        let number = filled(256, RSA_OFFSET, 0x40019).unwrap();
+        let number = fake_value(256, RSA_OFFSET, 0x40019).unwrap();
         for at in [0, 3, 16, 19] {
             let mut damaged = number.clone();
             damaged[at] ^= 1;

@@ -20,15 +20,15 @@ pub struct GcmStream {
     /// All input received so far.
     data: Zeroizing<Vec<u8>>,
     /// The keystream, obtained by encrypting zeros.
-    stream: Zeroizing<Vec<u8>>,
+    keystream: Zeroizing<Vec<u8>>,
 }
 
 impl GcmStream {
     /// Returns `None` unless `scheme` is AES-GCM with a caller-supplied IV.
     pub fn new(scheme: &CipherScheme, direction: Direction) -> Option<Self> {
         let CipherScheme::Gcm { tag_length, .. } = *scheme else { return None };
-        let (data, stream) = Default::default();
-        Some(Self { scheme: scheme.clone(), direction, tag_length, data, stream })
+        let (data, keystream) = Default::default();
+        Some(Self { scheme: scheme.clone(), direction, tag_length, data, keystream })
     }
 
     /// The length of the output for `more` bytes of data.
@@ -56,14 +56,14 @@ impl GcmStream {
         if self.direction == Direction::Decrypt {
             return Ok(Zeroizing::default());
         }
-        if self.stream.len() < end {
+        if self.keystream.len() < end {
             // Doubling the keystream keeps the total work linear in the message length.
             let zeros = vec![0; end.next_power_of_two()];
-            self.stream = convert(&self.scheme, key, Direction::Encrypt, &zeros, random)?;
+            self.keystream = convert(&self.scheme, key, Direction::Encrypt, &zeros, random)?;
             // Drop the tag: revealing two tags for the same IV would allow forgeries.
-            self.stream.truncate(zeros.len());
+            self.keystream.truncate(zeros.len());
         }
-        let encrypted = part.iter().zip(&self.stream[start..]).map(|(byte, mask)| byte ^ mask);
+        let encrypted = part.iter().zip(&self.keystream[start..]).map(|(byte, mask)| byte ^ mask);
         Ok(Zeroizing::new(encrypted.collect()))
     }
 

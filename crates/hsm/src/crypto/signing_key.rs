@@ -17,9 +17,9 @@ use super::signature::{Mechanism, Scheme, padded_length, with_hash};
 use super::signed_hash::HashScheme;
 use super::{Error, aws_lc_ec, aws_lc_rsa, bare_rsa, ed25519, fast_rsa, numbers};
 
-/// Upper limit for the signatures that [`EcSigner::advance_generator`] discards. On every curve,
-/// about one signature in four or more has the maximum length.
-const ATTEMPTS: usize = 256;
+/// Upper limit for the signatures that [`EcSigner::advance_generator`] discards. At worst, about
+/// one signature in four has the maximum length.
+const MAX_ATTEMPTS: usize = 256;
 
 /// A private key that has been parsed for signing.
 pub struct SigningKey {
@@ -45,7 +45,7 @@ struct RsaSigner {
     /// Parsed lazily, for keys and schemes that AWS-LC doesn't support.
     portable: OnceCell<rsa::PrivateKey>,
     /// Parsed lazily, for raw RSA.
-    bare: OnceCell<Option<aws_lc_rsa::RsaKey>>,
+    raw: OnceCell<Option<aws_lc_rsa::RsaKey>>,
 }
 
 impl Engine {
@@ -60,11 +60,8 @@ impl Engine {
         } else {
             // AWS-LC rejects some valid keys, such as short ones. The portable parser then decides.
             let fast = (self == Self::AwsLc).then(|| RsaKeyPair::from_pkcs8(private_key).ok());
-            let key = RsaSigner {
-                fast: fast.flatten(),
-                portable: OnceCell::new(),
-                bare: OnceCell::new(),
-            };
+            let key =
+                RsaSigner { fast: fast.flatten(), portable: OnceCell::new(), raw: OnceCell::new() };
             if key.fast.is_none() {
                 key.portable(private_key)?;
             }
@@ -150,7 +147,7 @@ impl SigningKey {
     /// [`Error::InvalidKey`] if it isn't an RSA key, or the block isn't below the modulus.
     pub fn sign_block(&self, block: &[u8], random: &mut dyn CryptoRng) -> Result<Vec<u8>, Error> {
         match &self.signer {
-            Signer::Rsa(key) => match key.bare(&self.der).and_then(|key| key.sign(block)) {
+            Signer::Rsa(key) => match key.raw(&self.der).and_then(|key| key.sign(block)) {
                 Some(signature) => Ok(signature),
                 None => bare_rsa::sign(key.portable(&self.der)?, block, random),
             },
@@ -182,7 +179,7 @@ impl EcSigner {
         hash: &[u8],
         random: &mut dyn CryptoRng,
     ) -> Result<(), Error> {
-        for _ in 1..ATTEMPTS {
+        for _ in 1..MAX_ATTEMPTS {
             if length >= padded_length(self.curve) {
                 break;
             }
@@ -213,9 +210,9 @@ impl RsaSigner {
     }
 
     /// The AWS-LC key for raw RSA, or `None` if this signer doesn't use AWS-LC.
-    fn bare(&self, der: &[u8]) -> Option<&aws_lc_rsa::RsaKey> {
+    fn raw(&self, der: &[u8]) -> Option<&aws_lc_rsa::RsaKey> {
         self.fast.as_ref()?;
-        self.bare.get_or_init(|| aws_lc_rsa::RsaKey::open(der)).as_ref()
+        self.raw.get_or_init(|| aws_lc_rsa::RsaKey::open(der)).as_ref()
     }
 
     fn portable(&self, der: &[u8]) -> Result<&rsa::PrivateKey, Error> {

@@ -230,9 +230,9 @@ mod tests {
     }
 
     /// A generator that returns weak keys first, and counts the requests.
-    struct Stubborn(u32);
+    struct WeakKeysFirstRng(u32);
 
-    impl TryRng for Stubborn {
+    impl TryRng for WeakKeysFirstRng {
         type Error = Infallible;
         fn try_next_u32(&mut self) -> Result<u32, Infallible> {
             Ok(0)
@@ -255,14 +255,14 @@ mod tests {
             Ok(())
         }
     }
-    impl TryCryptoRng for Stubborn {}
+    impl TryCryptoRng for WeakKeysFirstRng {}
 
     #[test]
     fn a_weak_triple_des_key_is_regenerated() {
-        let mut stubborn = Stubborn(0);
-        let key = generate(Kind::Des3, 24, &mut stubborn).unwrap();
+        let mut random = WeakKeysFirstRng(0);
+        let key = generate(Kind::Des3, 24, &mut random).unwrap();
         assert_eq!(key.as_slice(), [[0x10; 8], [0x20; 8], [0x31; 8]].as_flattened());
-        assert_eq!(stubborn.0, 4);
+        assert_eq!(random.0, 4);
     }
 
     #[test]

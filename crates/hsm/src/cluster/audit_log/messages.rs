@@ -29,8 +29,7 @@ enum Details {
 
 /// The HSMs that log a request.
 enum LoggedOn {
-    /// The session's HSM.
-    Here,
+    SessionNode,
     /// Every HSM that returned the event's code.
     Everywhere,
     /// The session's HSM, which then sends these keys to the others.
@@ -49,8 +48,8 @@ pub fn steps(event: &Event) -> Vec<(Option<NodeId>, LoggedOperation)> {
     let is_done = event.code.is_success();
     let (steps, logged_on) = match event.action {
         Action::LogIn => (vec![by("CN_LOGIN (0xd)")], LoggedOn::Everywhere),
-        Action::LogOut => (vec![by("CN_LOGOUT (0xe)")], LoggedOn::Here),
-        Action::End => (vec![by("CN_APP_FINALIZE")], LoggedOn::Here),
+        Action::LogOut => (vec![by("CN_LOGOUT (0xe)")], LoggedOn::SessionNode),
+        Action::End => (vec![by("CN_APP_FINALIZE")], LoggedOn::SessionNode),
         Action::CreateUser => (vec![by("CN_CREATE_USER (0x3)")], LoggedOn::Everywhere),
         Action::CreateOfficer => (vec![by("CN_CREATE_CO (0x4)")], LoggedOn::Everywhere),
         Action::DeleteUser => (vec![by("CN_DELETE_USER (0xa1)")], LoggedOn::Everywhere),
@@ -70,13 +69,13 @@ pub fn steps(event: &Event) -> Vec<(Option<NodeId>, LoggedOperation)> {
         Action::Derive => (vec![on("CN_DERIVE_KEY", [first, 0])], copied),
         Action::Insert => (vec![on(INSERT, [first, 0])], copied),
         Action::Export if is_done => {
-            (vec![on("CN_WRAP_KEY (0x1a)", [first, 0]), wrapping(second)], LoggedOn::Here)
+            (vec![on("CN_WRAP_KEY (0x1a)", [first, 0]), wrapping(second)], LoggedOn::SessionNode)
         }
         Action::Export | Action::Wrap => {
-            (vec![on("CN_WRAP_KEY (0x1a)", [first, 0])], LoggedOn::Here)
+            (vec![on("CN_WRAP_KEY (0x1a)", [first, 0])], LoggedOn::SessionNode)
         }
-        Action::WrapBytes => (vec![wrapping(first)], LoggedOn::Here),
-        Action::Extract => (vec![on(EXTRACT, [first, 0])], LoggedOn::Here),
+        Action::WrapBytes => (vec![wrapping(first)], LoggedOn::SessionNode),
+        Action::Extract => (vec![on(EXTRACT, [first, 0])], LoggedOn::SessionNode),
         // A session key became a token key, so the other HSMs don't have it yet.
         Action::Modify if first == second => (vec![on("CN_MODIFY_OBJECT", [first, 0])], copied),
         Action::Modify => (vec![on("CN_MODIFY_OBJECT", [first, 0])], LoggedOn::Everywhere),
@@ -106,7 +105,7 @@ pub fn steps(event: &Event) -> Vec<(Option<NodeId>, LoggedOperation)> {
                 all.extend(keys.clone().map(|key| (Some(*node), on(INSERT, [key, 0]))));
             }
         }
-        LoggedOn::Here | LoggedOn::Copied(_) => {}
+        LoggedOn::SessionNode | LoggedOn::Copied(_) => {}
     }
     all
 }

@@ -9,8 +9,7 @@ use zeroize::Zeroizing;
 
 const ROUNDS: u64 = 6;
 
-/// The minimum length of a plaintext in semiblocks.
-const MINIMUM: usize = 2;
+const MIN_PLAINTEXT_SEMIBLOCKS: usize = 2;
 
 /// Wraps `plaintext`. The blob is one semiblock longer.
 pub(super) fn wrap<C: BlockCipherEncrypt>(
@@ -19,7 +18,7 @@ pub(super) fn wrap<C: BlockCipherEncrypt>(
     plaintext: &[u8],
 ) -> Result<Vec<u8>, Error> {
     let half = half_block::<C>(iv)?;
-    if !plaintext.len().is_multiple_of(half) || plaintext.len() < MINIMUM * half {
+    if !plaintext.len().is_multiple_of(half) || plaintext.len() < MIN_PLAINTEXT_SEMIBLOCKS * half {
         return Err(Error::PlaintextLength);
     }
     let mut blob = [iv, plaintext].concat();
@@ -47,7 +46,7 @@ pub(super) fn unwrap<C: BlockCipherDecrypt>(
     blob: &[u8],
 ) -> Result<Zeroizing<Vec<u8>>, Error> {
     let half = half_block::<C>(iv)?;
-    if !blob.len().is_multiple_of(half) || blob.len() < (MINIMUM + 1) * half {
+    if !blob.len().is_multiple_of(half) || blob.len() < (MIN_PLAINTEXT_SEMIBLOCKS + 1) * half {
         return Err(Error::Unwrap);
     }
     let (check, rest) = blob.split_at(half);
