@@ -6,8 +6,9 @@ import java.security.Signature;
 import java.security.spec.ECGenParameterSpec;
 
 /**
- * Prints how many signatures a provider makes in a second, with P-256 and with RSA-2048. Without a
- * configuration for Java's PKCS#11 provider, CloudHSM's is measured.
+ * Prints how many signatures per second a provider computes with P-256 and with RSA-2048. The
+ * arguments are a SunPKCS11 configuration and a PIN. If the first one is empty, the CloudHSM
+ * provider is measured instead.
  */
 public class Signatures {
     private static final long SECOND = 1_000_000_000;
@@ -33,7 +34,7 @@ public class Signatures {
             throws Exception {
         Signature signature = Signature.getInstance(algorithm, provider);
         signature.initSign(pairs.generateKeyPair().getPrivate());
-        // Java compiles what runs often.
+        // Warm up the JIT compiler.
         rate(signature);
         System.out.println(rate(signature));
     }

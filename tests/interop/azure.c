@@ -1,4 +1,4 @@
-/* Prints what a program sees in slot 1 of the library that its argument names. */
+/* Loads the PKCS#11 library given as the argument, and prints what a program sees in slot 1. */
 #include <string.h>
 
 #include "pkcs11_headers/include/cryptoki.h"

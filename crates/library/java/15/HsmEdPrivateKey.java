@@ -19,7 +19,9 @@ final class HsmEdPrivateKey extends HsmPrivateKey implements EdECPrivateKey {
         return NamedParameterSpec.ED25519;
     }
 
-    /** Nothing, so that Java's own provider leaves the key to the HSM. */
+    /**
+     * Returns an empty value, so that SunEC rejects the key and the JCA tries the next provider.
+     */
     @Override
     public Optional<byte[]> getBytes() {
         return Optional.empty();

@@ -13,8 +13,8 @@ import javax.crypto.Mac;
 import javax.crypto.SecretKey;
 
 /**
- * The HSM is busy each other time. A program that repeats its call gets the same result as without
- * that, and one that goes on with another message gets the signature of that one.
+ * Tests retries while faults make the HSM busy. A retried call must give the same result as an
+ * undisturbed one, and a new message must not include data from the failed call.
  */
 public class Again extends Checks {
     private static final byte[] MESSAGE = "a message of 40 bytes, or two and a half".getBytes();
@@ -40,7 +40,7 @@ public class Again extends Checks {
         mac.update(MESSAGE);
         require(Arrays.equals(mac.doFinal(), code), "a code");
 
-        // The last part may be given again. The message mustn't lose the first one.
+        // Passing the last part again must fail rather than silently drop the first part.
         mac.update(MESSAGE, 0, 10);
         fail(() -> mac.doFinal(Arrays.copyOfRange(MESSAGE, 10, 40)));
         try {

@@ -16,7 +16,7 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.bouncycastle.jce.provider.BouncyCastleProvider;
 
-/** ECDH without a derivation function, if the argument says that the configuration allows it. */
+/** Tests ECDH without a KDF. With an argument, the configuration is expected to allow it. */
 public class Agreement extends Checks {
     public static void main(String[] arguments) throws Exception {
         Security.addProvider(new CloudHsmProvider());
@@ -49,7 +49,7 @@ public class Agreement extends Checks {
         software.doPhase(ours.getPublic(), true);
         byte[] secret = software.generateSecret();
 
-        // Without a name, Java must find the provider that has the key.
+        // If no provider is specified, the JCA must select the one that holds the key.
         for (KeyAgreement hsm : new KeyAgreement[] {KeyAgreement.getInstance("ECDH", "CloudHSM"),
                      KeyAgreement.getInstance("ECDH")}) {
             hsm.init(ours.getPrivate());

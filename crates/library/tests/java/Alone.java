@@ -6,7 +6,7 @@ import java.security.Security;
 import javax.crypto.Cipher;
 import javax.crypto.KeyGenerator;
 
-/** A key that only one HSM has. */
+/** Uses a new token key, and prints whether it passed the key availability check. */
 public class Alone {
     public static void main(String[] arguments) throws Exception {
         Security.addProvider(new CloudHsmProvider());

@@ -15,8 +15,9 @@ import javax.security.auth.Destroyable;
 import javax.security.auth.callback.PasswordCallback;
 
 /**
- * Between two test suites, the user or the cluster is made anew. The program goes on with a new
- * provider or a new login. The arguments are the client, and the command that does it.
+ * Tests that a new provider or a new login recovers after the user or the cluster is recreated, as
+ * happens between test suites. The arguments are the SDK version and a shell script that recreates
+ * either one.
  */
 public class Anew extends Checks {
     public static void main(String[] arguments) throws Exception {
@@ -27,11 +28,11 @@ public class Anew extends Checks {
         for (String what : new String[] {"user", "cluster"}) {
             makeAnew(arguments[1], what);
             Key key = key(create.call());
-            // Security.addProvider keeps the first provider of a name.
+            // The first provider must still work, because Security.addProvider doesn't replace it.
             Cipher cipher = Cipher.getInstance("AESWrap/ECB/NoPadding", first);
             cipher.init(Cipher.WRAP_MODE, key);
             cipher.wrap(key(first));
-            // In a new cluster, another key has the handle of the old one.
+            // In a recreated cluster, the old key's handle belongs to another key.
             refuse(InvalidKeyException.class, () -> cipher.wrap(old));
             refuse(DestroyFailedException.class, ((Destroyable) old)::destroy);
             require(!old.equals(key), "another key");
@@ -49,7 +50,7 @@ public class Anew extends Checks {
             key(first);
         }
 
-        // A login that exists doesn't stand for the password of the next provider.
+        // An existing login must not let a wrong password through, and must survive the attempt.
         Key kept = key(first);
         System.setProperty("HSM_PASSWORD", "wrong-password");
         if (isOld) {

@@ -25,9 +25,7 @@ import javax.crypto.KeyGenerator;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.IvParameterSpec;
 
-/**
- * Encrypts files, each with a key of its own that the HSM's master key wraps, and decrypts them.
- */
+/** Encrypts or decrypts files in parallel, each with a data key wrapped by a master key. */
 public class Application {
     private static final int THREADS = 8;
     private static final AtomicInteger LOST = new AtomicInteger();
@@ -67,7 +65,7 @@ public class Application {
         void run() throws Exception;
     }
 
-    /** Begins a file again if the connection to the HSM was lost. */
+    /** Runs a step, and restarts it whenever the connection to the HSM is lost. */
     private static void insist(Step step) throws Exception {
         while (true) {
             try {
@@ -93,7 +91,7 @@ public class Application {
         return Paths.get(name + file);
     }
 
-    /** What a file contains. */
+    /** Returns the plaintext of the file with the given number. */
     private static byte[] text(int file) {
         byte[] text = new byte[20_001 * file];
         new Random(file).nextBytes(text);

@@ -19,9 +19,7 @@ import java.util.Arrays;
 import javax.crypto.Cipher;
 import javax.crypto.KeyGenerator;
 
-/**
- * A program that migrates: it holds the old and the new provider, and each finds the other's keys.
- */
+/** Tests a migrating program that uses both SDKs' providers. Each must find the other's keys. */
 public class Both extends Checks {
     public static void main(String[] arguments) throws Exception {
         boolean isOldFirst = arguments[0].equals("old");
@@ -50,7 +48,7 @@ public class Both extends Checks {
         pairs.initialize(new CaviumRSAKeyGenParameterSpec(2048, BigInteger.valueOf(65537),
                 "public " + arguments[0], "private " + arguments[0], false, true));
         KeyPair pair = pairs.generateKeyPair();
-        // No provider is named: each key finds its own one.
+        // No provider is specified, so the JCA must select each key's own provider.
         for (Key key :
                 new Key[] {pair.getPrivate(), present.getKey("private " + arguments[0], null)}) {
             Signature signature = Signature.getInstance("SHA256withRSA");

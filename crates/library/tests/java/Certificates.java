@@ -12,7 +12,7 @@ import org.bouncycastle.jce.provider.BouncyCastleProvider;
 import org.bouncycastle.operator.ContentSigner;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
-/** Bouncy Castle makes certificates that a key in the HSM signs. */
+/** Tests that Bouncy Castle can issue certificates signed by an HSM key. */
 public class Certificates {
     public static void main(String[] arguments) throws Exception {
         Security.insertProviderAt(new BouncyCastleProvider(), 1);
@@ -33,7 +33,7 @@ public class Certificates {
                         name, BigInteger.ONE, start, end, name, pair.getPublic());
                 X509Certificate certificate =
                         new JcaX509CertificateConverter().getCertificate(builder.build(signer));
-                // Java chooses the provider for the public key of the certificate.
+                // The JCA selects the provider for the certificate's public key.
                 certificate.verify(certificate.getPublicKey());
             }
         }

@@ -1,6 +1,6 @@
-/** The assertions of the programs in this folder. */
+/** Assertions for the test programs in this directory. */
 class Checks {
-    /** Something that may throw. */
+    /** An action that may throw. */
     interface Action {
         void run() throws Exception;
     }
@@ -11,12 +11,12 @@ class Checks {
         }
     }
 
-    /** Requires an exception of exactly this class, and returns it. */
+    /** Asserts that the action throws exactly the given class, and returns the exception. */
     static <E extends Exception> E refuse(Class<E> expected, Action action) {
         return refuse(expected, "", action);
     }
 
-    /** Requires an exception of exactly this class whose message has the reason, and returns it. */
+    /** Also asserts that the exception's message contains {@code reason}. */
     static <E extends Exception> E refuse(Class<E> expected, String reason, Action action) {
         try {
             action.run();

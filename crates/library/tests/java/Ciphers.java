@@ -29,8 +29,8 @@ import javax.crypto.spec.SecretKeySpec;
 import org.bouncycastle.jce.provider.BouncyCastleProvider;
 
 /**
- * Each cipher, MAC and hash function of the provider gives the same result as another provider,
- * whatever the length of the data, and in whatever parts they come.
+ * Tests that each cipher, MAC and digest agrees with another provider, for random data lengths and
+ * random splits into parts.
  */
 public class Ciphers extends Checks {
     private static final int ROUNDS = 12;
@@ -51,13 +51,13 @@ public class Ciphers extends Checks {
                 factory.generatePrivate(
                         new PKCS8EncodedKeySpec(software.getPrivate().getEncoded())));
         int count = 0;
-        // Each service, so that a new one needs a comparison.
+        // Iterate over all services, so that a new one can't go untested.
         for (Provider.Service service : provider.getServices()) {
             String name = service.getAlgorithm();
             for (int round = 0; round < ROUNDS; round++) {
                 switch (service.getType()) {
                     case "Cipher":
-                        // Exchange.java has the ciphers that are only for keys.
+                        // Exchange.java tests the ciphers that only wrap keys.
                         if (!name.contains("Wrap")) {
                             cipher(name);
                             count += round == 0 ? 1 : 0;
@@ -125,7 +125,7 @@ public class Ciphers extends Checks {
         int tag = 96 + 8 * RANDOM.nextInt(5);
         Cipher hsm = Cipher.getInstance("AES/GCM/NoPadding", "CloudHSM");
         Cipher java = Cipher.getInstance("AES/GCM/NoPadding", "SunJCE");
-        // The HSM ignores this vector, and draws another one.
+        // The HSM ignores this IV and generates its own.
         hsm.init(Cipher.ENCRYPT_MODE, inside, new GCMParameterSpec(tag, new byte[12]));
         hsm.updateAAD(additional);
         byte[] encrypted = inParts(hsm, data);
@@ -140,7 +140,7 @@ public class Ciphers extends Checks {
         require(Arrays.equals(inParts(hsm, java.doFinal(data)), data), "GCM decrypts");
     }
 
-    /** The name of a hash function as in the name of a cipher, or a random one. */
+    /** Returns the hash function in a cipher's name, or a random one if the name has none. */
     private static String hash(String name) {
         for (String hash : HASHES) {
             if (name.contains(hash)) {
@@ -174,7 +174,7 @@ public class Ciphers extends Checks {
         java.init(Cipher.DECRYPT_MODE, software.getPrivate(), parameters);
         require(Arrays.equals(java.doFinal(inParts(hsm, data)), data), name + " encrypts");
         if (parameters != null) {
-            // The cipher says what it does.
+            // getParameters must report the parameters in use.
             AlgorithmParameters used = hsm.getParameters();
             java.init(Cipher.ENCRYPT_MODE, software.getPublic(), used);
         } else {
@@ -185,7 +185,7 @@ public class Ciphers extends Checks {
     }
 
     private static void mac(String name) throws Exception {
-        // HMAC takes both types.
+        // HMAC accepts both AES and generic secret keys.
         boolean isAes = !name.startsWith("Hmac") || RANDOM.nextBoolean();
         byte[] value = random(16 + (isAes ? 8 * RANDOM.nextInt(3) : RANDOM.nextInt(100)));
         SecretKeySpec key = new SecretKeySpec(value, isAes ? "AES" : "GenericSecret");
@@ -202,10 +202,10 @@ public class Ciphers extends Checks {
         }
     }
 
-    /** What the HSM refuses, and Java's provider doesn't. */
+    /** Tests misplaced additional data and the HSM's limits on data length. */
     private static void limits() throws Exception {
         SecretKey key = imported(new SecretKeySpec(random(32), "AES"));
-        // Additional data that can't be authenticated.
+        // updateAAD must fail in modes other than GCM, and in GCM after update.
         for (String name : new String[] {"ECB", "CBC", "CTR", "GCM"}) {
             Cipher cipher = Cipher.getInstance("AES/" + name + "/NoPadding", "CloudHSM");
             cipher.init(Cipher.ENCRYPT_MODE, key);

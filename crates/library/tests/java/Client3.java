@@ -58,7 +58,7 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.IvParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
-/** The classes of client 3: keys, their attributes, and what Java's own providers say to them. */
+/** Tests the Client SDK 3 classes, and how their keys interoperate with the JDK's providers. */
 public class Client3 extends Checks {
     private static final BigInteger EXPONENT = BigInteger.valueOf(65537);
 
@@ -132,7 +132,7 @@ public class Client3 extends Checks {
         CaviumKey half = (CaviumKey) pairs.generateKeyPair().getPrivate();
         require(half.getLabel().equals("own"), "a pair with attributes");
 
-        // FIPS mode allows Triple DES to client 3.
+        // Client SDK 3 can generate Triple DES keys even in FIPS mode.
         keys = KeyGenerator.getInstance("DESede", "Cavium");
         keys.init(new CaviumDESKeyGenParameterSpec(168, "triple", true, false));
         require(keys.generateKey().getEncoded().length == 24, "168 bits have 24 bytes");
@@ -175,7 +175,7 @@ public class Client3 extends Checks {
                 CFM2Exception.class, "object handle", () -> Util.getKeyAttributes(handles[0]));
         require(gone.getStatus() == 0xa8, "the code of key_mgmt_util");
 
-        // key_mgmt_util gives both keys of a pair one label, and programs want the private one.
+        // key_mgmt_util gives both keys of a pair the same label. Programs expect the private key.
         KeyPair pair = rsa("pair", "pair", false);
         require(store.getKey("pair", null).equals(pair.getPrivate()), "the private key");
     }
@@ -185,7 +185,7 @@ public class Client3 extends Checks {
         KeyPair hidden = rsa("rsa:public", "rsa", false);
         for (String name : new String[] {"SHA1withRSA", "SHA512withRSA/PSS", "SHA256withECDSA"}) {
             KeyPair pair = name.endsWith("ECDSA") ? ec("prime256v1") : hidden;
-            // The provider isn't named: Java finds the one that has the key.
+            // No provider is specified, so the JCA must select the one that holds the key.
             Signature signature = Signature.getInstance(name);
             signature.initSign(pair.getPrivate());
             signature.update(message);
@@ -216,7 +216,7 @@ public class Client3 extends Checks {
                     isGcm ? new GCMParameterSpec(128, vector) : new IvParameterSpec(vector));
             require(Arrays.equals(java.doFinal(encrypted), message), name);
             if (isGcm) {
-                // Some programs keep a counter behind the vector.
+                // Some programs append a counter to the IV.
                 cipher.init(Cipher.DECRYPT_MODE, key,
                         new GCMParameterSpec(128, Arrays.copyOf(vector, 16)));
                 require(Arrays.equals(cipher.doFinal(encrypted), message), "16 bytes");
@@ -265,7 +265,7 @@ public class Client3 extends Checks {
 
         byte[] sealed =
                 Util.rsaWrapKey((CaviumRSAPublicKey) pair.getPublic(), unwrapped, "OAEPPadding");
-        // This is how a class that was compiled against an earlier jar finds the method.
+        // Resolve the method as a class compiled against an earlier jar would.
         MethodType earlier = MethodType.methodType(Key.class, CaviumRSAPrivateKey.class,
                 byte[].class, String.class, int.class, CaviumKeyGenAlgorithmParameterSpec.class,
                 String.class);
@@ -329,7 +329,7 @@ public class Client3 extends Checks {
                         && pair.getPrivate() instanceof CaviumECPrivateKey,
                 "Java's own provider leaves it alone");
 
-        // A key of another provider is imported at its first use, and stays.
+        // A key from another provider is imported when it is used, and stays in the HSM.
         int before = Collections.list(Util.findAllKeys(null)).size();
         Signature signature = Signature.getInstance("SHA256withRSA", "Cavium");
         signature.initSign(software.getPrivate());
@@ -337,7 +337,7 @@ public class Client3 extends Checks {
         require(Collections.list(Util.findAllKeys(null)).size() == before + 1, "one key more");
     }
 
-    /** A certificate, made of the pieces that AWS's samples use. */
+    /** Builds a certificate with the helpers that AWS's samples use, and stores it. */
     private static void storeCertificate() throws Exception {
         KeyPair pair = rsa("web:public", "not yet web", false);
         byte[] algorithm =
@@ -368,7 +368,7 @@ public class Client3 extends Checks {
         char[] password = "secret1".toCharArray();
         KeyStore store = KeyStore.getInstance("LSKS", "Cavium");
         store.load(null, null);
-        // The key gets its alias as a label, which keytool needs for EC pairs.
+        // The key is relabeled with its alias, which keytool needs for EC key pairs.
         store.setKeyEntry("web", pair.getPrivate(), password, new Certificate[] {certificate});
         ByteArrayOutputStream file = new ByteArrayOutputStream();
         store.store(file, password);

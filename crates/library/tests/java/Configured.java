@@ -17,7 +17,7 @@ import java.security.KeyPairGenerator;
 import java.security.Security;
 import java.security.Signature;
 
-/** Two clusters that the program itself configures, faults, and attributes that are wrong. */
+/** Tests two programmatically configured clusters, injected faults and invalid attributes. */
 public class Configured extends Checks {
     public static void main(String[] arguments) throws Exception {
         for (String name : new String[] {"first", "second"}) {
@@ -43,7 +43,7 @@ public class Configured extends Checks {
             require(provider.getName().equals(name), "the ID is the name");
             Security.addProvider(provider);
         }
-        // A label of one cluster means nothing in the other.
+        // A key in one cluster must not be found in the other.
         KeyAttributesMap label = new KeyAttributesMap();
         label.put(KeyAttribute.LABEL, "mine");
         KeyPairGenerator pairs = KeyPairGenerator.getInstance("EC", "first");
@@ -51,7 +51,7 @@ public class Configured extends Checks {
         curve.put(KeyAttribute.EC_PARAMS, curveOf(pairs.generateKeyPair()));
         pairs.initialize(new KeyPairAttributesMap(curve, label));
         KeyPair pair = pairs.generateKeyPair();
-        // The defaults are those of all private keys, whatever their type.
+        // All private keys have the same defaults, so even an EC key has UNWRAP set.
         label.put(KeyAttribute.UNWRAP, true);
         for (String name : new String[] {"first", "second"}) {
             KeyStoreWithAttributes store = KeyStoreWithAttributes.getInstance("CloudHSM", name);
@@ -60,10 +60,10 @@ public class Configured extends Checks {
             require(store.getKeys(label).size() == count, "keys of " + name);
         }
 
-        // The test's file of faults names the service for one request each.
+        // The test's fault file makes the next three Signature requests fail.
         Signature signature = Signature.getInstance("SHA256withECDSA", "first");
         signature.initSign(pair.getPrivate());
-        // A busy HSM, no free session, and a lost connection.
+        // In order: a busy HSM, an exhausted session pool and a lost connection.
         refuse(InternalException.class, signature::sign);
         refuse(InternalException.class, signature::sign);
         refuse(ProviderException.class, signature::sign);

@@ -2,7 +2,7 @@ import com.cavium.cfm2.LoginManager;
 import java.nio.file.Files;
 import java.nio.file.Paths;
 
-/** HsmCredentials.properties works in each encoding. Nothing else provides credentials. */
+/** Tests logging in with only HsmCredentials.properties, in each supported encoding. */
 public class Credentials extends Checks {
     public static void main(String[] arguments) throws Exception {
         String text = "HSM_PARTITION=PARTITION_1\r\nHSM_USER=alice\r\nHSM_PASSWORD=example_pwd\r\n";

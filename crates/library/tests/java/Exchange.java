@@ -36,8 +36,8 @@ import javax.crypto.spec.SecretKeySpec;
 import org.bouncycastle.jce.provider.BouncyCastleProvider;
 
 /**
- * The keys that the HSM derives, wraps and unwraps in each of its ways are those that other
- * providers get. The configuration lets the program see their bytes.
+ * Tests that key derivation, wrapping and unwrapping agree with other providers. The configuration
+ * must allow clear key extraction, so that the keys can be compared.
  */
 public class Exchange extends Checks {
     private static final int ROUNDS = 6;
@@ -57,7 +57,7 @@ public class Exchange extends Checks {
                 factory.generatePublic(new X509EncodedKeySpec(rsa.getPublic().getEncoded())),
                 factory.generatePrivate(new PKCS8EncodedKeySpec(rsa.getPrivate().getEncoded())));
         int count = 0;
-        // Each service, so that a new one needs a comparison.
+        // Iterate over all services, so that a new one can't go untested.
         for (Provider.Service service : provider.getServices()) {
             String name = service.getAlgorithm();
             boolean isForKeys = name.contains("Wrap") || name.contains("GCM")
@@ -89,7 +89,7 @@ public class Exchange extends Checks {
         return new KeyAttributesMapBuilder();
     }
 
-    /** A length for a secret key in bytes. */
+    /** Returns a random valid length in bytes for a secret key. */
     private static int length(String algorithm) {
         return algorithm.equals("AES") ? 16 + 8 * RANDOM.nextInt(3) : 8 + RANDOM.nextInt(90);
     }
@@ -98,7 +98,7 @@ public class Exchange extends Checks {
         return RANDOM.nextBoolean() ? "AES" : "GenericSecret";
     }
 
-    /** ECDH with the derivation function of ANSI X9.63. */
+    /** Tests ECDH with the ANSI X9.63 KDF. */
     private static void agree(String name) throws Exception {
         boolean isShort = RANDOM.nextBoolean();
         byte[] curve = isShort ? EcParams.EC_CURVE_PRIME256 : EcParams.EC_CURVE_PRIME384;
@@ -138,7 +138,7 @@ public class Exchange extends Checks {
         compare(key, Arrays.copyOf(expected.toByteArray(), length), name);
     }
 
-    /** AES-CMAC in counter mode. */
+    /** Tests key derivation with AES-CMAC in counter mode. */
     private static void derive() throws Exception {
         SecretKeySpec base = new SecretKeySpec(random(length("AES")), "AES");
         String algorithm = secret();
@@ -171,7 +171,7 @@ public class Exchange extends Checks {
         compare(key, Arrays.copyOf(expected.toByteArray(), length), "AES-CMAC " + counterBits);
     }
 
-    /** A key of a random kind that fits, which both sides wrap for each other. */
+    /** Exchanges a random key that the cipher can wrap between the HSM and another provider. */
     private static void wrap(String name) throws Exception {
         boolean isDirect = name.startsWith("RSA/");
         boolean isWhole = name.equals("AESWrap/ECB/NoPadding") || name.startsWith("AES/CBC");
@@ -195,7 +195,7 @@ public class Exchange extends Checks {
             inside = factory.generatePrivate(new PKCS8EncodedKeySpec(software.getEncoded()));
         }
         int type = kind < 2 ? Cipher.SECRET_KEY : Cipher.PRIVATE_KEY;
-        // The HSM may encode a private key in another way than Java.
+        // The HSM may encode a private key differently than the software provider does.
         byte[] bytes = inside.getEncoded();
         Other other = name.contains("RSA") ? new OtherRsa(name) : new Other(name);
         Cipher hsm = Cipher.getInstance(name, "CloudHSM");
@@ -209,7 +209,7 @@ public class Exchange extends Checks {
         compare(hsm.unwrap(wrapped, inside.getAlgorithm(), type), bytes, name + " unwraps");
     }
 
-    /** Another provider's way to wrap with an AES key. */
+    /** Wraps and unwraps in software with an AES key. */
     private static class Other {
         final String name;
         final SecretKeySpec key = new SecretKeySpec(random(length("AES")), "AES");
@@ -271,14 +271,14 @@ public class Exchange extends Checks {
         }
     }
 
-    /** AES key wrap that stores the length (RFC 5649). */
+    /** Returns a cipher for AES key wrap with padding (RFC 5649). */
     private static Cipher withLength(int operation, SecretKey key) throws Exception {
         Cipher cipher = Cipher.getInstance("AESWrapPad", OTHER);
         cipher.init(operation, key);
         return cipher;
     }
 
-    /** Another provider's way to wrap with an RSA key, directly or through an AES key. */
+    /** Wraps and unwraps in software with an RSA key, directly or through an AES key. */
     private static final class OtherRsa extends Other {
         private final boolean isDirect;
 

@@ -16,7 +16,7 @@ import javax.crypto.KeyGenerator;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 
-/** Keys that the HSM gives out, because the configuration allows it. */
+/** Tests exporting keys in plaintext. The configuration must allow clear key extraction. */
 public class Extracted extends Checks {
     public static void main(String[] arguments) throws Exception {
         Security.addProvider(new CloudHsmProvider());
@@ -33,7 +33,7 @@ public class Extracted extends Checks {
             require(hidden.getFormat() == null && hidden.getEncoded() == null, "it stays");
         }
 
-        // Java's own providers sign with the numbers of the keys.
+        // The JDK's providers can sign with the exported key components.
         KeyPair rsa = pair("RSA", KeyAttribute.MODULUS_BITS, 2048);
         RSAPrivateCrtKey numbers = (RSAPrivateCrtKey) rsa.getPrivate();
         require(numbers.getPrimeP().multiply(numbers.getPrimeQ()).equals(numbers.getModulus()),
@@ -42,7 +42,7 @@ public class Extracted extends Checks {
         KeyPair ec = pair("EC", KeyAttribute.EC_PARAMS, EcParams.EC_CURVE_PRIME256);
         require(((ECPrivateKey) ec.getPrivate()).getS().signum() == 1, "the number");
         sign("SHA256withECDSA", "SunEC", ec);
-        // Newer versions of Java don't know this curve.
+        // Recent JDKs don't support this curve.
         KeyPair koblitz = pair("EC", KeyAttribute.EC_PARAMS, EcParams.EC_CURVE_SECP256);
         require(((ECPrivateKey) koblitz.getPrivate()).getS().signum() == 1, "its number");
         System.out.println("done");

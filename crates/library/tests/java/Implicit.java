@@ -10,8 +10,8 @@ import java.util.Collections;
 import javax.crypto.KeyGenerator;
 
 /**
- * What client 3 does without being asked: it logs in at the first request, and imports keys of
- * other providers, until the HSM is full.
+ * Tests Client SDK 3's implicit behavior: it logs in on the first request, and imports keys from
+ * other providers until the HSM is full.
  */
 public class Implicit extends Checks {
     public static void main(String[] arguments) throws Exception {

@@ -19,7 +19,7 @@ import javax.crypto.Mac;
 import javax.crypto.SecretKey;
 import javax.security.auth.callback.PasswordCallback;
 
-/** A program that runs for long keeps no files, messages and passwords that it has dropped. */
+/** Tests that a long-running program doesn't retain file descriptors, messages or passwords. */
 public class Lasting extends Checks {
     public static void main(String[] arguments) throws Exception {
         dropProviders();
@@ -49,13 +49,13 @@ public class Lasting extends Checks {
         for (int count = 0; count < 60; count++) {
             key(configured());
         }
-        // Each provider has several.
+        // Each provider that isn't closed holds several file descriptors.
         require(openFiles() - before < 100, openFiles() - before);
         key(kept);
         alone.destroy();
     }
 
-    /** The test gives the program less memory than these messages have. */
+    /** Passes messages that are larger than the heap that the test allows. */
     private static void giveLongMessages() throws Exception {
         Provider provider = new CloudHsmProvider();
         Mac mac = Mac.getInstance("HmacSHA256", provider);
@@ -89,14 +89,14 @@ public class Lasting extends Checks {
                 .getThreadAllocatedBytes(Thread.currentThread().getId());
     }
 
-    /** Logs in with a wrong password, which must not stay in the heap, not even as garbage. */
+    /** Attempts a login and dumps the heap. The password must not be in it, even as garbage. */
     private static void logIn() throws Exception {
         CloudHsmProvider provider = configured();
         char[] pin = ("alice:"
                 + "\u00e4".repeat(12))
                              .toCharArray();
         Arrays.fill(pin, 10, 18, 'Z');
-        // Without free memory, Java would move objects, and leave copies where they were.
+        // Collect now, because a collection during the login could leave copies of the password.
         System.gc();
         refuse(AccountAlreadyLoggedInException.class,
                 ()

@@ -7,7 +7,7 @@ import java.security.KeyStore;
 import java.security.Provider;
 import java.security.Security;
 
-/** Several class loaders, and CloudHSM's PKCS#11 library in the same process. */
+/** Tests several class loaders, and the PKCS#11 library, in the same process. */
 public class Loaders {
     public static void main(String[] arguments) throws Exception {
         for (String step : arguments) {
@@ -40,7 +40,7 @@ public class Loaders {
         }
     }
 
-    /** Makes a provider and a key in a new class loader. */
+    /** Creates a provider in a new class loader and generates a key pair with it. */
     private static void provider() throws Exception {
         URL jar = new File(System.getProperty("jar")).toURI().toURL();
         try (URLClassLoader loader = new URLClassLoader(new URL[] {jar}, null)) {

@@ -23,7 +23,7 @@ import javax.security.auth.callback.PasswordCallback;
 import javax.security.auth.callback.UnsupportedCallbackException;
 import javax.security.auth.login.LoginException;
 
-/** All ways to log in, and the exceptions for those that fail. */
+/** Tests explicit and implicit logins, and the exception for each kind of failure. */
 public class Login extends Checks {
     public static void main(String[] arguments) throws Exception {
         logInTwoUsers();
@@ -49,7 +49,7 @@ public class Login extends Checks {
             provider.logout();
             throw new AssertionError("a logout without a login");
         } catch (LoginException expected) {
-            // That's right.
+            // Expected.
         }
         provider.login(null, callbacks -> {
             if (!(callbacks[0] instanceof AuthenticationStrategyCallback)) {
@@ -75,7 +75,7 @@ public class Login extends Checks {
             new CloudHsmProvider();
             throw new AssertionError("a wrong password");
         } catch (FailedLoginException expected) {
-            // That's right.
+            // Expected.
         }
         System.setProperty("HSM_PASSWORD", "example_pwd");
         provider = new CloudHsmProvider();
@@ -85,7 +85,7 @@ public class Login extends Checks {
         System.out.println("done");
     }
 
-    /** Providers with the same configuration have logins and keys of their own. */
+    /** Tests that providers with the same configuration have separate logins and keys. */
     private static void logInTwoUsers() throws Exception {
         CloudHsmServer server = CloudHsmServer.builder().withHostIP("10.0.0.1").build();
         CloudHsmCluster cluster = CloudHsmCluster.builder()
@@ -119,7 +119,7 @@ public class Login extends Checks {
         KeyPairGenerator.getInstance("EC", "CloudHSM").generateKeyPair();
     }
 
-    /** A handler that knows only passwords. */
+    /** Returns a handler that supports only {@code PasswordCallback}. */
     private static CallbackHandler only(String pin) {
         return (Callback[] callbacks) -> {
             for (Callback callback : callbacks) {

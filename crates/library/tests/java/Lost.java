@@ -12,7 +12,10 @@ import javax.crypto.KeyGenerator;
 import javax.security.auth.callback.CallbackHandler;
 import javax.security.auth.callback.PasswordCallback;
 
-/** The second new key of a program loses the session. Its keys are gone, and it logs in again. */
+/**
+ * Tests a session that is lost during the second key generation. The session keys must be gone, and
+ * a new login must succeed.
+ */
 public class Lost extends Checks {
     public static void main(String[] arguments) throws Exception {
         Provider provider =

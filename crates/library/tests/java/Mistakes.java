@@ -31,7 +31,7 @@ import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.security.auth.Destroyable;
 
-/** Empty and missing values get the exceptions that Java declares, and long ones are accepted. */
+/** Tests that invalid input causes the exceptions that the JCA specifies. */
 public class Mistakes extends Checks {
     public static void main(String[] arguments) throws Exception {
         Security.addProvider(new CloudHsmProvider());
@@ -84,7 +84,7 @@ public class Mistakes extends Checks {
         other.put(KeyAttribute.KEY_TYPE, KeyType.RSA);
         refuse(InvalidKeySpecException.class, () -> secrets.generateSecret(other));
 
-        // A wrong tag spoils only its own message.
+        // A bad tag must not affect the next message.
         SecretKey key = KeyGenerator.getInstance("AES", "CloudHSM").generateKey();
         Cipher gcm = Cipher.getInstance("AES/GCM/NoPadding", "CloudHSM");
         gcm.init(Cipher.ENCRYPT_MODE, key);
@@ -96,14 +96,14 @@ public class Mistakes extends Checks {
         gcm.updateAAD(new byte[] {7});
         require(gcm.doFinal(encrypted).length == 40, "the right tag");
 
-        // Java's streams hide some exceptions, and the file would be empty.
+        // CipherOutputStream.close swallows checked exceptions, which would leave the file empty.
         gcm.init(Cipher.ENCRYPT_MODE, key);
         OutputStream stream = new CipherOutputStream(new ByteArrayOutputStream(), gcm);
         stream.write(new byte[40]);
         ((Destroyable) key).destroy();
         refuse(InternalException.class, stream::close);
 
-        // More than the HSM gives at once. The last bytes are zero only if nobody has drawn them.
+        // This takes several requests. The last bytes stay zero if the final one is skipped.
         byte[] random = new byte[(2 << 20) + 16];
         SecureRandom.getInstance("AES-CTR-DRBG", "CloudHSM").nextBytes(random);
         int last = 0;

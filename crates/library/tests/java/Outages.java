@@ -13,7 +13,10 @@ import java.util.concurrent.Future;
 import javax.crypto.Cipher;
 import javax.crypto.KeyGenerator;
 
-/** Random numbers need the cluster, and all threads see a lost session as a lost connection. */
+/**
+ * Tests that SecureRandom needs a reachable cluster, and that every thread reports a lost session
+ * as a lost connection.
+ */
 public class Outages extends Checks {
     private static final int LOSSES = 40;
 

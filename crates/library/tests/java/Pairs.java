@@ -32,7 +32,7 @@ import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.jce.provider.BouncyCastleProvider;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
-/** The classes and names of EC, Ed25519 and ML-DSA keys, which depend on the version of Java. */
+/** Tests the classes and names of EC, Ed25519 and ML-DSA keys, which vary by Java version. */
 public class Pairs extends Checks {
     private static final Provider OTHER = new BouncyCastleProvider();
     private static final int JAVA = Runtime.version().feature();
@@ -50,7 +50,7 @@ public class Pairs extends Checks {
         sign("SHA256withECDSA", pair.getPrivate(), pair.getPublic());
         require(JAVA < 25 || pair.getPrivate() instanceof ECPrivateKey, "JWT libraries need it");
 
-        // Bouncy Castle has this name for such keys.
+        // Bouncy Castle's keys report ECDSA as their algorithm, rather than EC.
         KeyPairGenerator pairs = KeyPairGenerator.getInstance("ECDSA", OTHER);
         pairs.initialize(256);
         KeyPair software = pairs.generateKeyPair();
@@ -90,7 +90,7 @@ public class Pairs extends Checks {
         X509EncodedKeySpec encoded = keys.getKeySpec(pair.getPublic(), X509EncodedKeySpec.class);
         refuse(InvalidKeySpecException.class, "can't import", () -> keys.generatePublic(encoded));
 
-        // The file takes its certificate, also if this Java doesn't know the algorithm.
+        // The key store must accept the certificate even if this JDK doesn't support ML-DSA.
         X500Name name = new X500Name("CN=lattice");
         X509v3CertificateBuilder builder =
                 new X509v3CertificateBuilder(name, BigInteger.ONE, new Date(), new Date(), name,
@@ -109,7 +109,7 @@ public class Pairs extends Checks {
         require(Arrays.equals(store.getCertificateChain("lattice"), chain), "its certificate");
     }
 
-    /** Signs without naming a provider, and lets another one verify it. */
+    /** Signs without specifying a provider, and verifies the signature with Bouncy Castle. */
     private static void sign(String algorithm, PrivateKey key, PublicKey other) throws Exception {
         Signature signature = Signature.getInstance(algorithm);
         signature.initSign(key);

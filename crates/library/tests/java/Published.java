@@ -18,7 +18,10 @@ import javax.crypto.Cipher;
 import javax.crypto.KeyGenerator;
 import javax.crypto.spec.SecretKeySpec;
 
-/** What people have published of AWS's provider. With an argument, it has no address. */
+/**
+ * Tests behavior that users have published for AWS's provider. With an argument, the configuration
+ * is expected to have a placeholder instead of an HSM address.
+ */
 public class Published extends Checks {
     @SuppressWarnings("deprecation")
     public static void main(String[] arguments) throws Exception {

@@ -10,8 +10,9 @@ import java.util.Collections;
 import javax.crypto.KeyGenerator;
 
 /**
- * Makes a provider for each argument, a key in its cluster, and lists the keys there. An argument
- * is {@code ID}, {@code ID@ADDRESS}, or {@code file} for the default constructor.
+ * For each argument, creates a provider, generates a key with that label if there is none, and
+ * prints the cluster's aliases. An argument is {@code ID}, {@code ID@ADDRESS}, or {@code file} for
+ * the default constructor.
  */
 public class Several {
     public static void main(String[] arguments) throws Exception {

@@ -14,7 +14,7 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.PSSParameterSpec;
 import java.security.spec.X509EncodedKeySpec;
 
-/** The HSM signs with each algorithm, and Java's own providers accept it. */
+/** Tests the signature algorithms, and verifies with the JDK's providers where they can. */
 public class Signatures extends Checks {
     private static final byte[] MESSAGE = new byte[1000];
 
@@ -39,7 +39,7 @@ public class Signatures extends Checks {
         check(rsa, "RSASSA-PSS", pss("SHA256"));
         KeyPair edwards = pair("Ed25519", null);
         sign(edwards, "Ed25519ph", null);
-        // Java has it since version 15.
+        // The JDK supports Ed25519 since Java 15.
         if (Security.getProviders("Signature.Ed25519").length > 1) {
             check(edwards, "Ed25519", null);
             KeyPair software = KeyPairGenerator.getInstance("Ed25519", "SunEC").generateKeyPair();
@@ -48,7 +48,7 @@ public class Signatures extends Checks {
             sign(edwards, "Ed25519", null);
         }
         KeyPair lattice = pair("ML-DSA", null);
-        // Java has it since version 24.
+        // The JDK supports ML-DSA since Java 24.
         if (Security.getProviders("Signature.ML-DSA").length > 1) {
             check(lattice, "ML-DSA", null);
         } else {
@@ -57,7 +57,9 @@ public class Signatures extends Checks {
         System.out.println("done");
     }
 
-    /** Imports a pair: the public key by its encoding, and the private one by its attributes. */
+    /**
+     * Imports a key pair: the public key from its encoding, and the private key from attributes.
+     */
     private static KeyPair imported(KeyPair pair) throws Exception {
         KeyFactory keys = KeyFactory.getInstance("Ed25519", "CloudHSM");
         keys.generatePrivate(new PKCS8EncodedKeySpec(pair.getPrivate().getEncoded()));
@@ -94,7 +96,7 @@ public class Signatures extends Checks {
             signature.setParameter(pss);
         }
         signature.initSign(pair.getPrivate());
-        // In parts, and twice with the same object.
+        // Sign in parts, and then reuse the object for a second signature.
         signature.update(MESSAGE, 0, 300);
         signature.update(MESSAGE, 300, 700);
         byte[] signed = signature.sign();
@@ -108,7 +110,7 @@ public class Signatures extends Checks {
         return signed;
     }
 
-    /** Signs, and verifies the signature with Java's own provider. */
+    /** Signs with the HSM, and also verifies the signature with the JDK's provider. */
     private static void check(KeyPair pair, String algorithm, PSSParameterSpec pss)
             throws Exception {
         byte[] signed = sign(pair, algorithm, pss);

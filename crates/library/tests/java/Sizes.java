@@ -7,7 +7,7 @@ import java.security.Provider;
 import java.security.spec.RSAKeyGenParameterSpec;
 import javax.crypto.KeyGenerator;
 
-/** Generators reject an invalid key size when they are initialized. */
+/** Tests that generators reject an invalid key size when they are initialized. */
 public class Sizes extends Checks {
     public static void main(String[] arguments) throws Exception {
         Provider current = new CloudHsmProvider();

@@ -29,7 +29,7 @@ import javax.crypto.KeyGenerator;
 import javax.crypto.SecretKey;
 import javax.security.auth.Destroyable;
 
-/** The key store: keys by their labels, certificates in a file, and what CloudHSM refuses. */
+/** Tests the key store: keys found by label, certificates in a file, and rejected entries. */
 public class Store extends Checks {
     private static final char[] PASSWORD = "secret1".toCharArray();
 
@@ -37,7 +37,7 @@ public class Store extends Checks {
         Security.addProvider(new CloudHsmProvider());
         KeyStore store = KeyStore.getInstance("CloudHSM");
         if (arguments[0].equals("later")) {
-            // Only the key that was stored is there, and its certificate is in the file.
+            // In the second run, only the stored keys remain, and the certificate is in the file.
             store.load(new FileInputStream("store"), PASSWORD);
             require(store.getKey("gone", null) == null, "a session key is gone");
             require(store.getKey("deleted", null) == null, "a deleted entry isn't stored");
@@ -47,7 +47,7 @@ public class Store extends Checks {
             KeyStore.PrivateKeyEntry entry =
                     (KeyStore.PrivateKeyEntry) store.getEntry("kept", null);
             sign(entry.getPrivateKey(), entry.getCertificate());
-            // Java's own key store opens the file. The alias is there in hexadecimal.
+            // The JDK's key store can open the file, where the alias is hex-encoded.
             KeyStore file = KeyStore.getInstance("PKCS12");
             file.load(new FileInputStream("store"), PASSWORD);
             require(file.getKey("6b657074", PASSWORD) != null, "an entry with a key");
@@ -64,7 +64,7 @@ public class Store extends Checks {
         require(hidden.getEncoded() == null && hidden.getFormat() == null, "no encoding");
         require(hidden.getPrivateExponent() == null && hidden.getModulus() != null, "no numbers");
 
-        // The certificate is that of keytool's key, which is good enough here.
+        // Borrow the key and certificate that keytool generated.
         KeyStore other = KeyStore.getInstance("PKCS12");
         other.load(new FileInputStream("other"), PASSWORD);
         Certificate[] chain = {other.getCertificate("other")};
@@ -72,7 +72,7 @@ public class Store extends Checks {
         store.setKeyEntry("kept", software, PASSWORD, chain);
         refuse(KeyStoreException.class, "another key",
                 () -> store.setKeyEntry("kept", software, null, chain));
-        // A key of the HSM has only one alias.
+        // An HSM key's alias must be its label.
         refuse(KeyStoreException.class, "The given alias \"new\" does not match label \"session\"",
                 () -> store.setKeyEntry("new", pair.getPrivate(), null, chain));
         require(pair.getPrivate().equals(store.getKey("session", null)), "it keeps its label");
@@ -81,7 +81,7 @@ public class Store extends Checks {
         sign((PrivateKey) store.getKey("kept", null), chain[0]);
         require(!before.isDestroyed(), "it stays");
 
-        // An alias of another program, which looks like an own one.
+        // An alias written by another program that happens to be valid hex.
         other.setCertificateEntry("2024", chain[0]);
         ByteArrayOutputStream foreign = new ByteArrayOutputStream();
         other.store(foreign, PASSWORD);
@@ -89,7 +89,7 @@ public class Store extends Checks {
         opened.load(new ByteArrayInputStream(foreign.toByteArray()), PASSWORD);
         require(chain[0].equals(opened.getCertificate("2024")), "its certificate");
 
-        // Labels that are used twice.
+        // Duplicate labels.
         pair("gone", "twice");
         pair("gone:public", "twice");
         List<String> aliases = Collections.list(store.aliases());
@@ -115,7 +115,7 @@ public class Store extends Checks {
         wanted.put(KeyAttribute.SIGN, false);
         require(finder.getKey(wanted) == null, "none is found");
 
-        // A refused entry changes nothing in the HSM.
+        // A rejected entry must leave the HSM unchanged.
         int count = finder.getKeys(new KeyAttributesMap()).size();
         Certificate[] wrong = {chain[0], chain[0]};
         String tooLong = String.join("", Collections.nCopies(1000, "x"));
@@ -139,7 +139,7 @@ public class Store extends Checks {
         System.out.println("done");
     }
 
-    /** Stores a key although another one was destroyed, and the entry of a third one deleted. */
+    /** Tests that a key is stored even if another was destroyed and a third one's entry deleted. */
     private static void storeTheRest(KeyStore store) throws Exception {
         KeyGenerator generator = KeyGenerator.getInstance("AES", "CloudHSM");
         for (String alias : new String[] {"destroyed", "deleted", "stored"}) {
@@ -155,7 +155,7 @@ public class Store extends Checks {
         ((Destroyable) store.getKey("destroyed", null)).destroy();
         store.deleteEntry("deleted");
         SecretKey before = (SecretKey) store.getKey("stored", null);
-        // keytool has no stream if the file is called NONE.
+        // keytool passes no stream for -keystore NONE.
         store.store(null, PASSWORD);
         require(before.equals(store.getKey("stored", null)), "all objects mean the same key");
         Cipher.getInstance("AES/ECB/NoPadding", "CloudHSM").init(Cipher.ENCRYPT_MODE, before);

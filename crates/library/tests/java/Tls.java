@@ -9,7 +9,7 @@ import javax.net.ssl.SSLServerSocket;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 
-/** A server whose key is in the HSM. */
+/** Tests a TLS server whose private key is in the HSM. */
 public class Tls {
     public static void main(String[] arguments) throws Exception {
         Security.addProvider(new CloudHsmProvider());
@@ -36,7 +36,7 @@ public class Tls {
         }
     }
 
-    /** Sends a byte from a client to the server and back. */
+    /** Sends a byte to the server and returns the reply, which is that byte plus one. */
     private static int connect(SSLContext context, String version) throws Exception {
         SSLServerSocket server =
                 (SSLServerSocket) context.getServerSocketFactory().createServerSocket(0);

@@ -9,7 +9,7 @@ import javax.crypto.Mac;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 
-/** Java finds the right provider for each key, wherever CloudHSM's stands. */
+/** Tests that the JCA selects the right provider for each key, with CloudHSM first or last. */
 public class Unnamed {
     public static void main(String[] arguments) throws Exception {
         CloudHsmProvider hsm = new CloudHsmProvider();

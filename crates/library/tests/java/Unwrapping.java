@@ -25,7 +25,7 @@ import javax.crypto.spec.PSource;
 import javax.crypto.spec.SecretKeySpec;
 import org.bouncycastle.jce.provider.BouncyCastleProvider;
 
-/** An unwrapped key gets its attributes, also from a cipher that needs parameters. */
+/** Tests that an unwrapped key gets its attributes, even if the cipher needs parameters. */
 public class Unwrapping extends Checks {
     private static final byte[] BYTES = "the 32 bytes of an AES-256 key..".getBytes();
     private static final SecretKeySpec OUTSIDE = new SecretKeySpec(new byte[32], "AES");

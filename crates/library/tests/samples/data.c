@@ -1,4 +1,4 @@
-/* Signatures, digests and encryption, with all data at once and in parts. */
+/* Tests signatures, digests and encryption, both single-part and multi-part. */
 #include "cloudhsm.h"
 
 static CK_BYTE text[64] = "Sixty-four bytes: four blocks of AES, and eight of Triple DES...";
@@ -42,7 +42,7 @@ static void digest(CK_SESSION_HANDLE session) {
     CHECK(!memcmp(whole, parts, 64));
 }
 
-/* Encrypts at once into a buffer with too much room, and decrypts in parts. */
+/* Encrypts in a single part into an oversized buffer, and decrypts in multiple parts. */
 static void encrypt(CK_SESSION_HANDLE session, CK_OBJECT_HANDLE key, CK_MECHANISM mechanism) {
     CK_BYTE encrypted[200], decrypted[200];
     CK_ULONG length = 0, used = 0, room;
@@ -62,7 +62,7 @@ static void encrypt(CK_SESSION_HANDLE session, CK_OBJECT_HANDLE key, CK_MECHANIS
     CHECK(used + room == 64 && !memcmp(decrypted, text, 64));
 }
 
-/* The program gives a vector of zeros, and the HSM writes its own there. */
+/* The caller passes an all-zero IV, which the HSM overwrites with the one it generates. */
 static void encrypt_with_gcm(CK_SESSION_HANDLE session, CK_OBJECT_HANDLE key) {
     CK_BYTE vector[12] = {0}, zeros[12] = {0}, aad[] = "authenticated", encrypted[200], decrypted[200];
     CK_GCM_PARAMS parameters = {vector, 12, 0, aad, sizeof aad, 128};

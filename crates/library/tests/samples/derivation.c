@@ -1,4 +1,4 @@
-/* Keys that follow from others. */
+/* Tests key derivation with ECDH and with the SP 800-108 counter KDF. */
 #include "cloudhsm.h"
 
 static CK_ULONG secret = CKO_SECRET_KEY, aes = CKK_AES, length = 32;
@@ -13,7 +13,7 @@ static CK_OBJECT_HANDLE derive(CK_SESSION_HANDLE session, CK_MECHANISM mechanism
     return key;
 }
 
-/* The keys are the same: one decrypts the data that the other one has encrypted. */
+/* Checks that two keys are equal by decrypting with one what the other encrypted. */
 static void check_same(CK_SESSION_HANDLE session, CK_OBJECT_HANDLE one, CK_OBJECT_HANDLE other) {
     CK_BYTE vector[12] = {0}, text[] = "the same key", encrypted[100], decrypted[100];
     CK_GCM_PARAMS gcm = {vector, 12, 0, NULL, 0, 128};
@@ -27,7 +27,7 @@ static void check_same(CK_SESSION_HANDLE session, CK_OBJECT_HANDLE one, CK_OBJEC
 }
 
 static CK_MECHANISM ecdh(CK_SESSION_HANDLE session, CK_OBJECT_HANDLE other, CK_ECDH1_DERIVE_PARAMS *parameters) {
-    /* With its header, as it is read. */
+    /* Pass the point as CKA_EC_POINT returns it, including its DER header. */
     CK_ATTRIBUTE point = {CKA_EC_POINT, NULL, 0};
     OK(C_GetAttributeValue, session, other, &point, N(1));
     point.pValue = malloc(point.ulValueLen);

@@ -1,7 +1,7 @@
-/* Searches and attributes. */
+/* Tests object searches and reading attributes. */
 #include "cloudhsm.h"
 
-/* Every attribute of PKCS#11 2.40, asked for alone. */
+/* The PKCS#11 2.40 attributes to read, one per call. */
 static const CK_ULONG ATTRIBUTES[] = {
     0x0, 0x1, 0x2, 0x3, 0x10, 0x11, 0x12, 0x80, 0x81, 0x82, 0x86, 0x87, 0x90, 0x100, 0x101, 0x102, 0x103, 0x104,
     0x105, 0x106, 0x107, 0x108, 0x109, 0x10A, 0x10B, 0x10C, 0x110, 0x111, 0x120, 0x121, 0x122, 0x123, 0x124,
@@ -20,7 +20,7 @@ static void read_all(CK_SESSION_HANDLE session, CK_OBJECT_HANDLE key, int least)
             continue;
         }
         readable++;
-        /* A buffer that is too large is no mistake. */
+        /* An oversized buffer isn't an error. */
         CK_ULONG length = asked.ulValueLen;
         asked.ulValueLen += 8;
         asked.pValue = calloc(1, asked.ulValueLen);
@@ -41,7 +41,7 @@ int main(int count, char **arguments) {
     read_all(session, pair[1], 15);
     read_all(session, keys[0], 15);
 
-    /* Fetched in small steps, until none is left. */
+    /* Fetch two handles at a time until none are left. */
     CK_ULONG class = CKO_SECRET_KEY, got, all = 0;
     CK_ATTRIBUTE secret[] = {ATTRIBUTE(CKA_CLASS, class)};
     OK(C_FindObjectsInit, session, secret, N(1));
@@ -52,7 +52,7 @@ int main(int count, char **arguments) {
     OK(C_FindObjectsFinal, session);
     CHECK(all == 7 && !memcmp(found, keys, sizeof keys));
 
-    /* Without a place for them, keys are counted, and stay to be fetched. */
+    /* With a null buffer, C_FindObjects counts the keys without consuming them. */
     OK(C_FindObjectsInit, session, secret, N(1));
     OK(C_FindObjects, session, NULL, N(2), &got);
     CHECK(got == 2);
@@ -60,7 +60,7 @@ int main(int count, char **arguments) {
     CHECK(got == 7);
     OK(C_FindObjectsFinal, session);
 
-    /* Both halves of a pair have its modulus. */
+    /* Both keys of a pair match its modulus. */
     CK_BYTE modulus[256];
     CK_ATTRIBUTE by_modulus[] = {ATTRIBUTE(CKA_MODULUS, modulus)};
     OK(C_GetAttributeValue, session, pair[0], by_modulus, N(1));

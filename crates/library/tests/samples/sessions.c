@@ -1,4 +1,4 @@
-/* One login for all sessions, and keys that end with the session that made them. */
+/* Tests that all sessions share one login, and that closing a session deletes its session keys. */
 #include "cloudhsm.h"
 
 static void check_states(CK_SESSION_HANDLE *sessions, int count, CK_ULONG state) {

@@ -1,4 +1,4 @@
-/* Keys that leave the HSM under others and come back, and templates that say which may. */
+/* Tests wrapping and unwrapping keys, and wrap and unwrap templates. */
 #include "cloudhsm.h"
 
 static CK_ULONG secret = CKO_SECRET_KEY, private = CKO_PRIVATE_KEY, aes = CKK_AES, rsa = CKK_RSA;
@@ -21,7 +21,7 @@ static CK_OBJECT_HANDLE there_and_back(
     return back;
 }
 
-/* A wrapping key whose template wants keys that can encrypt. */
+/* Tests a wrap template that allows only keys with CKA_ENCRYPT set. */
 static void wrap_with_template(CK_SESSION_HANDLE session) {
     CK_ULONG length = 32, room = 200;
     CK_MECHANISM make = {CKM_AES_KEY_GEN, NULL, 0}, wrap = {CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD, NULL, 0};
@@ -37,7 +37,7 @@ static void wrap_with_template(CK_SESSION_HANDLE session) {
     OK(C_WrapKey, session, &wrap, wrapping, accepted, wrapped, &room);
     CHECK(CALL(C_WrapKey, session, &wrap, wrapping, refused, wrapped, &room) == CKR_KEY_HANDLE_INVALID);
 
-    /* The program reads the template into buffers of its own. */
+    /* Read the template back into caller-allocated buffers. */
     CK_BBOOL value = 0;
     CK_ATTRIBUTE inner[1] = {{0, NULL, 0}}, asked = {CKA_WRAP_TEMPLATE, NULL, 0};
     OK(C_GetAttributeValue, session, wrapping, &asked, N(1));
@@ -49,7 +49,7 @@ static void wrap_with_template(CK_SESSION_HANDLE session) {
     CHECK(inner[0].type == CKA_ENCRYPT && inner[0].ulValueLen == 1 && value == 1);
 }
 
-/* An unwrapping key whose template decides whether a key can leave again. */
+/* Tests an unwrap template that makes unwrapped keys non-extractable. */
 static void unwrap_with_template(CK_SESSION_HANDLE session) {
     CK_ULONG length = 32, room = 200;
     CK_MECHANISM make = {CKM_AES_KEY_GEN, NULL, 0}, wrap = {CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD, NULL, 0};
@@ -85,7 +85,7 @@ int main(int count, char **arguments) {
         there_and_back(session, mechanism, key, key, payload, 0);
         there_and_back(session, mechanism, key, key, pair[1], 1);
     }
-    /* One structure for the length, for wrapping and for unwrapping. */
+    /* The length query, the wrap and the unwrap all share one parameter structure. */
     CK_BYTE vector[12] = {0};
     CK_GCM_PARAMS gcm = {vector, 12, 0, NULL, 0, 128};
     there_and_back(session, (CK_MECHANISM){CKM_AES_GCM, &gcm, sizeof gcm}, key, key, payload, 0);

@@ -9,20 +9,20 @@ import java.util.Map;
 public class CloudHsmKeyAttributesMap extends EnumMap<CloudHsmKeyAttributes, Object> {
     private static final long serialVersionUID = 1;
 
-    /** No attributes yet. */
+    /** Constructs an empty map. */
     public CloudHsmKeyAttributesMap() {
         super(CloudHsmKeyAttributes.class);
     }
 
-    /** A copy of other attributes. */
+    /** Constructs a copy of the given map. */
     public CloudHsmKeyAttributesMap(CloudHsmKeyAttributesMap others) {
         super(others);
     }
 
     /**
-     * The same attributes for a request.
+     * Converts these attributes to a Client SDK 5 map.
      *
-     * @throws IllegalArgumentException if one can't have its value
+     * @throws IllegalArgumentException if a value has the wrong type for its attribute
      */
     public KeyAttributesMap toRequest() {
         KeyAttributesMap request = new KeyAttributesMap();
@@ -36,7 +36,7 @@ public class CloudHsmKeyAttributesMap extends EnumMap<CloudHsmKeyAttributes, Obj
         return request;
     }
 
-    /** Builds a map. */
+    /** Builds a {@link CloudHsmKeyAttributesMap}. */
     public static class Builder {
         private final CloudHsmKeyAttributesMap attributes = new CloudHsmKeyAttributesMap();
 
@@ -46,7 +46,7 @@ public class CloudHsmKeyAttributesMap extends EnumMap<CloudHsmKeyAttributes, Obj
             return this;
         }
 
-        /** The attributes. */
+        /** Returns a new map with the attributes set so far. */
         public CloudHsmKeyAttributesMap build() {
             return new CloudHsmKeyAttributesMap(attributes);
         }

@@ -8,7 +8,7 @@ import java.util.Date;
 import java.util.Locale;
 import java.util.TimeZone;
 
-/** Writes values in DER. */
+/** Encodes ASN.1 values in DER. */
 public final class Encoder {
     private Encoder() {}
 
@@ -32,49 +32,49 @@ public final class Encoder {
         return encoded.toByteArray();
     }
 
-    /** A sequence of encoded values. */
+    /** Encodes a SEQUENCE of already encoded values. */
     public static byte[] encodeSequence(byte[]... values) {
         return encode(0x30, values);
     }
 
-    /** A set of encoded values. */
+    /** Encodes a SET of already encoded values, in the order given. */
     public static byte[] encodeSet(byte[]... values) {
         return encode(0x31, values);
     }
 
-    /** Encoded values with a tag of the context. */
+    /** Wraps already encoded values in a constructed, context-specific tag. */
     public static byte[] encodeConstructed(byte tag, byte[]... values) {
         return encode(0xa0 | tag, values);
     }
 
-    /** An object identifier, of which only the tag and the length are missing. */
+    /** Encodes an OBJECT IDENTIFIER from its content octets. */
     public static byte[] encodeOid(byte[] identifier) {
         return encode(0x06, identifier);
     }
 
-    /** A number. */
+    /** Encodes an INTEGER. */
     public static byte[] encodePositiveBigInteger(BigInteger number) {
         return encode(0x02, number.toByteArray());
     }
 
-    /** Nothing. */
+    /** Encodes a NULL. */
     public static byte[] encodeNull() {
         return encode(0x05);
     }
 
-    /** A text of letters, digits and some signs. */
+    /** Encodes a PrintableString. The characters aren't validated. */
     public static byte[] encodePrintableString(String text) {
         return encode(0x13, text.getBytes(StandardCharsets.US_ASCII));
     }
 
-    /** A time, to the second. */
+    /** Encodes a UTCTime, to the second. */
     public static byte[] encodeUTCTime(Date time) {
         SimpleDateFormat format = new SimpleDateFormat("yyMMddHHmmss'Z'", Locale.ROOT);
         format.setTimeZone(TimeZone.getTimeZone("UTC"));
         return encode(0x17, format.format(time).getBytes(StandardCharsets.US_ASCII));
     }
 
-    /** Whole bytes as bits. */
+    /** Encodes a BIT STRING with no unused bits. */
     public static byte[] encodeBitstring(byte[] bytes) {
         return encode(0x03, new byte[1], bytes);
     }

@@ -2,7 +2,10 @@ package com.cavium.cfm2;
 
 import com.amazonaws.cloudhsm.jce.jni.Refusal;
 
-/** The HSM rejected a request or didn't respond. Other exceptions have this as their cause. */
+/**
+ * Thrown if the HSM rejects a request or doesn't respond. JCA methods report it as the cause of
+ * their own exceptions.
+ */
 public class CFM2Exception extends Refusal {
     private static final long serialVersionUID = 1;
 
@@ -13,18 +16,18 @@ public class CFM2Exception extends Refusal {
         this.status = status;
     }
 
-    /** The return code. 0 if kmu itself has refused the request. */
+    /** Returns the HSM's return code, or 0 if the error didn't come from the HSM. */
     public int getStatus() {
         return status;
     }
 
-    /** Whether the login has failed, or is missing. */
+    /** Returns whether the exception or one of its causes reports a failed or missing login. */
     public static boolean isAuthenticationFailure(Throwable thrown) {
         Kind kind = kindOf(thrown);
         return kind == Kind.UNAUTHENTICATED || kind == Kind.WRONG_PASSWORD || kind == Kind.LOCKED;
     }
 
-    /** Whether no HSM answers. */
+    /** Returns whether the exception or one of its causes reports a lost connection. */
     public static boolean isClientDisconnectError(Throwable thrown) {
         return kindOf(thrown) == Kind.LOST;
     }

@@ -17,14 +17,14 @@ final class Connection extends Dialect {
 
     private Connection() {}
 
-    /** Opens the cluster, unless it is open. */
+    /** Opens the cluster unless it is already open. */
     static synchronized void ensure() throws CFM2Exception {
         if (!isOpen) {
             renew();
         }
     }
 
-    /** Opens the cluster, also if it was open and has been made anew. */
+    /** Opens the cluster, or reopens it if it was deleted and recreated. */
     static synchronized void renew() throws CFM2Exception {
         try {
             Library.load();
@@ -35,13 +35,13 @@ final class Connection extends Dialect {
         isOpen = true;
     }
 
-    /** Makes a request that has these parameters. */
+    /** Sends a request whose arguments are appended by {@code parameters}. */
     static Answer send(Operation operation, UnaryOperator<Request> parameters)
             throws CFM2Exception {
         return run(() -> parameters.apply(new Request(operation, cluster())).send());
     }
 
-    /** Does something that the HSM may refuse. */
+    /** Opens the cluster if necessary and runs a task, reporting any failure as a CFM2Exception. */
     static <T> T run(Callable<T> work) throws CFM2Exception {
         ensure();
         try {

@@ -15,9 +15,9 @@ public final class Generator {
     private Generator() {}
 
     /**
-     * Makes an RSA pair.
+     * Generates an RSA key pair.
      *
-     * @throws CFM2Exception if the HSM refuses it
+     * @throws CFM2Exception if the HSM rejects the request
      */
     public static KeyPair generateRSAKeyPair(int size, BigInteger exponent, String publicLabel,
             String privateLabel, boolean isExtractable, boolean isPersistent) throws CFM2Exception {
@@ -30,9 +30,9 @@ public final class Generator {
     }
 
     /**
-     * Makes an AES key.
+     * Generates an AES key.
      *
-     * @throws CFM2Exception if the HSM refuses it
+     * @throws CFM2Exception if the HSM rejects the request
      */
     public static Key generateAESKey(int size, String label, boolean isExtractable,
             boolean isPersistent) throws CFM2Exception {
@@ -41,9 +41,9 @@ public final class Generator {
     }
 
     /**
-     * Makes a key for Triple DES.
+     * Generates a Triple DES key.
      *
-     * @throws CFM2Exception if the HSM refuses it
+     * @throws CFM2Exception if the HSM rejects the request
      */
     public static Key generateDESKey(String label, boolean isExtractable, boolean isPersistent)
             throws CFM2Exception {

@@ -13,9 +13,9 @@ public final class ImportKey {
     private ImportKey() {}
 
     /**
-     * Imports a key, which gets these attributes.
+     * Imports a key with the given attributes.
      *
-     * @throws InvalidKeyException if the HSM refuses it, or has it already
+     * @throws InvalidKeyException if the key is already a {@code CaviumKey} or can't be imported
      */
     public static Key importKey(Key key, CaviumKeyGenAlgorithmParameterSpec attributes)
             throws InvalidKeyException {

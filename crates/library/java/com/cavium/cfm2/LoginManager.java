@@ -26,12 +26,12 @@ public final class LoginManager {
 
     private LoginManager() {}
 
-    /** The only one. */
+    /** Returns the singleton instance. */
     public static LoginManager getInstance() {
         return INSTANCE;
     }
 
-    /** Loads the library and opens the cluster, which the first request would do otherwise. */
+    /** Loads the native library and opens the cluster now, rather than on the first request. */
     public void loadNative() {
         try {
             Connection.renew();
@@ -41,9 +41,9 @@ public final class LoginManager {
     }
 
     /**
-     * Logs a user in. The same user may be logged in already.
+     * Logs a user in. Also succeeds if the same user is already logged in.
      *
-     * @throws CFM2Exception if the HSM refuses it
+     * @throws CFM2Exception if the HSM rejects the request
      */
     public void login(String partition, String user, String password) throws CFM2Exception {
         if (partition == null || user == null || password == null) {
@@ -60,10 +60,10 @@ public final class LoginManager {
     }
 
     /**
-     * Logs in with the credentials of the file {@code HsmCredentials.properties} in the class path,
-     * of the system properties, or of the environment.
+     * Logs in with the first complete set of credentials found in {@code HsmCredentials.properties}
+     * on the class path, the system properties, or the environment.
      *
-     * @throws CFM2Exception if there are none, or the HSM refuses them
+     * @throws CFM2Exception if there are no credentials or the HSM rejects them
      */
     public void login() throws CFM2Exception {
         List<UnaryOperator<String>> sources =
@@ -98,7 +98,7 @@ public final class LoginManager {
         return found;
     }
 
-    /** The text of a file. Without a byte-order mark, it is Latin-1, as in all properties files. */
+    /** Decodes a file according to its byte order mark, or as Latin-1 if it has none. */
     private static Reader decode(InputStream file) throws IOException {
         InputStream bytes = new BufferedInputStream(file);
         for (Charset charset : Arrays.asList(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE,
@@ -115,21 +115,21 @@ public final class LoginManager {
     }
 
     /**
-     * Logs the user out. This ends the session keys.
+     * Logs the user out, which deletes the session keys.
      *
-     * @throws CFM2Exception if nobody is logged in
+     * @throws CFM2Exception if no user is logged in
      */
     public void logout() throws CFM2Exception {
         Connection.send(Operation.LOG_OUT, it -> it);
     }
 
-    /** The number of this process. */
+    /** Returns the process ID, which serves as the application ID. */
     public int getAppid() {
         return Integer.parseInt(
                 ManagementFactory.getRuntimeMXBean().getName().replaceAll("@.*", ""));
     }
 
-    /** The number of the login in this process. */
+    /** Returns the number of successful logins so far, which serves as the session ID. */
     public int getSessionid() {
         return logins.get();
     }

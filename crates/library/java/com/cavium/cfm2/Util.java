@@ -29,7 +29,7 @@ public final class Util extends UtilCompatibility {
     private Util() {}
 
     /**
-     * The attributes of the key with this handle, for {@code CaviumKeyAttributes}.
+     * Returns a key's encoded attributes, to be passed to {@code CaviumKeyAttributes}.
      *
      * @throws CFM2Exception if there is no such key
      */
@@ -42,10 +42,10 @@ public final class Util extends UtilCompatibility {
     }
 
     /**
-     * Finds the first key with a label, and puts its handle into the array. If there is none, the
-     * array stays as it is.
+     * Stores the handle of the first key with the given label in {@code handles[0]}. If there is no
+     * such key, the array is unchanged.
      *
-     * @throws CFM2Exception if the HSM refuses it
+     * @throws CFM2Exception if the HSM rejects the request
      */
     public static void findKey(String label, long[] handles) throws CFM2Exception {
         Enumeration<CaviumKey> found = findAllKeys(label);
@@ -55,9 +55,9 @@ public final class Util extends UtilCompatibility {
     }
 
     /**
-     * The keys with a label, or all keys if it is null.
+     * Returns the keys with the given label, or all keys if the label is null.
      *
-     * @throws CFM2Exception if the HSM refuses it
+     * @throws CFM2Exception if the HSM rejects the request
      */
     public static Enumeration<CaviumKey> findAllKeys(String label) throws CFM2Exception {
         Answer answer = Connection.send(Operation.FIND,
@@ -72,9 +72,9 @@ public final class Util extends UtilCompatibility {
     }
 
     /**
-     * Deletes a key in the HSM.
+     * Deletes a key from the HSM.
      *
-     * @throws CFM2Exception if the HSM refuses it
+     * @throws CFM2Exception if the HSM rejects the request
      */
     public static void deleteKey(CaviumKey key) throws CFM2Exception {
         Connection.run(() -> {
@@ -84,19 +84,20 @@ public final class Util extends UtilCompatibility {
     }
 
     /**
-     * Makes a session key permanent.
+     * Converts a session key to a token key.
      *
-     * @throws CFM2Exception if the HSM refuses it
+     * @throws CFM2Exception if the HSM rejects the request
      */
     public static void persistKey(CaviumKey key) throws CFM2Exception {
         Connection.send(Operation.KEEP, it -> it.add(key.getHandle()).add(false));
     }
 
     /**
-     * The value of an extractable key: the bytes of a secret key, PKCS#8 or X.509.
+     * Exports an extractable key: a secret key as raw bytes, a private key as PKCS#8, and a public
+     * key as X.509.
      *
-     * @throws CFM2Exception if the HSM refuses it
-     * @throws BadPaddingException never, but programs catch it
+     * @throws CFM2Exception if the HSM rejects the request
+     * @throws BadPaddingException never; declared because existing programs catch it
      */
     public static byte[] exportKey(long handle) throws CFM2Exception, BadPaddingException {
         return find(handle) instanceof PublicKey
@@ -105,7 +106,7 @@ public final class Util extends UtilCompatibility {
     }
 
     /**
-     * The X.509 encoding of a public key.
+     * Returns the X.509 encoding of a public key.
      *
      * @throws CFM2Exception if there is no public key with this handle
      */
@@ -119,10 +120,10 @@ public final class Util extends UtilCompatibility {
     }
 
     /**
-     * Wraps a key with an RSA key. The registered provider {@code Cavium} does it.
+     * Wraps a key with an RSA key, using the registered {@code Cavium} provider.
      *
-     * @throws CFM2Exception if the HSM refuses it
-     * @throws InvalidKeyException never, but programs catch it
+     * @throws CFM2Exception if the HSM rejects the request
+     * @throws InvalidKeyException never; declared because existing programs catch it
      */
     public static byte[] rsaWrapKey(CaviumRSAPublicKey wrappingKey, CaviumKey key, String padding)
             throws CFM2Exception, InvalidKeyException {
@@ -134,9 +135,9 @@ public final class Util extends UtilCompatibility {
     }
 
     /**
-     * Unwraps a key with an RSA key. The registered provider {@code Cavium} does it.
+     * Unwraps a key with an RSA key, using the registered {@code Cavium} provider.
      *
-     * @throws CFM2Exception if the HSM refuses it
+     * @throws CFM2Exception if the HSM rejects the request
      */
     public static CaviumKey rsaUnwrapKey(CaviumRSAPrivateKey key, byte[] wrapped, String algorithm,
             int type, CaviumKeyGenAlgorithmParameterSpec attributes, String padding)
@@ -148,7 +149,7 @@ public final class Util extends UtilCompatibility {
         });
     }
 
-    /** A short check value: the first three bytes of the SHA-1 hash. */
+    /** Computes a key check value: the first three bytes of the SHA-1 digest. */
     public static byte[] computeKCV(byte[] data) {
         try {
             return Arrays.copyOf(MessageDigest.getInstance("SHA-1").digest(data), 3);
@@ -158,9 +159,9 @@ public final class Util extends UtilCompatibility {
     }
 
     /**
-     * The numbers of an encoded public EC key.
+     * Converts an X.509-encoded public EC key to its point and domain parameters.
      *
-     * @throws InvalidKeySpecException if it isn't one
+     * @throws InvalidKeySpecException if the encoding isn't a public EC key
      */
     public static ECPublicKeySpec convertX509ToECPublicKeySpec(X509EncodedKeySpec encoded)
             throws InvalidKeySpecException {
@@ -173,7 +174,7 @@ public final class Util extends UtilCompatibility {
     }
 
     /**
-     * Refuses to take a key apart, because no public source says in which form.
+     * Not supported, because the format of the result isn't publicly documented.
      *
      * @throws CFM2Exception always
      */

@@ -9,10 +9,10 @@ class UtilCompatibility {
     UtilCompatibility() {}
 
     /**
-     * The JVM finds a method by its return type, too. {@link Util} hides this one from the
-     * compiler.
+     * The variant that returns {@code Key}. The JVM resolves methods by return type too, so
+     * existing binaries link to this one, while {@link Util} hides it from the compiler.
      *
-     * @throws CFM2Exception if the HSM refuses it
+     * @throws CFM2Exception if the HSM rejects the request
      */
     public static Key rsaUnwrapKey(CaviumRSAPrivateKey key, byte[] wrapped, String algorithm,
             int type, CaviumKeyGenAlgorithmParameterSpec attributes, String padding)

@@ -6,7 +6,7 @@ import javax.crypto.SecretKey;
 public class CaviumAESKey extends CaviumKey implements SecretKey {
     private static final long serialVersionUID = 1;
 
-    /** The key with this handle, whose attributes {@code Util.getKeyAttributes} returns. */
+    /** Constructs a key from its handle and its attributes from {@code Util.getKeyAttributes}. */
     public CaviumAESKey(long handle, CaviumKeyAttributes attributes) {
         super(handle, attributes);
     }

@@ -11,7 +11,7 @@ import java.security.spec.ECParameterSpec;
 public class CaviumECPrivateKey extends CaviumKey implements PrivateKey, ECKey {
     private static final long serialVersionUID = 1;
 
-    /** The key with this handle, whose attributes {@code Util.getKeyAttributes} returns. */
+    /** Constructs a key from its handle and its attributes from {@code Util.getKeyAttributes}. */
     public CaviumECPrivateKey(long handle, CaviumKeyAttributes attributes) {
         super(handle, attributes);
     }

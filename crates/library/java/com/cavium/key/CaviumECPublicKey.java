@@ -8,7 +8,7 @@ import java.security.spec.ECPoint;
 public class CaviumECPublicKey extends CaviumKey implements ECPublicKey {
     private static final long serialVersionUID = 1;
 
-    /** The key with this handle, whose attributes {@code Util.getKeyAttributes} returns. */
+    /** Constructs a key from its handle and its attributes from {@code Util.getKeyAttributes}. */
     public CaviumECPublicKey(long handle, CaviumKeyAttributes attributes) {
         super(handle, attributes);
     }

@@ -21,7 +21,7 @@ public class CaviumKey extends HsmKey {
         }
     }
 
-    /** Reads the next key of an answer. */
+    /** Reads the next key from a response. */
     public static CaviumKey read(Answer answer) {
         CaviumKeyAttributes attributes = new CaviumKeyAttributes(answer);
         long handle = attributes.description.handle;
@@ -39,32 +39,35 @@ public class CaviumKey extends HsmKey {
             case CaviumKeyAttributes.KEY_TYPE_GENERIC_SECRET:
                 return new CaviumAESKey(handle, attributes);
             default:
-                // The tools make more kinds of keys than Java programs can use.
+                // The command-line tools can create key types that have no class of their own.
                 return new CaviumKey(handle, attributes);
         }
     }
 
-    /** The number of the key, as {@code key_mgmt_util} has it. */
+    /** Returns the key handle, as shown by {@code key_mgmt_util}. */
     public long getHandle() {
         return description().handle;
     }
 
-    /** The name of the key. */
+    /** Returns the key's label. */
     public String getLabel() {
         return description().label;
     }
 
-    /** The length in bits. */
+    /** Returns the key size in bits. */
     public int getSize() {
         return description().size;
     }
 
-    /** Whether the key may leave the HSM. */
+    /** Returns whether the key may be exported from the HSM. */
     public boolean isExtractable() {
         return description().has(KeyAttribute.EXTRACTABLE);
     }
 
-    /** Whether the key stays when the user logs out. A session key may have become permanent. */
+    /**
+     * Returns whether this is a token key. For a session key, this queries the HSM, because the key
+     * may have been persisted since.
+     */
     public boolean isPersistent() {
         if (description().isToken) {
             return true;
@@ -73,11 +76,12 @@ public class CaviumKey extends HsmKey {
             Answer answer = request(Operation.DESCRIBE).send();
             return new CaviumKeyAttributes(answer).description.isToken;
         } catch (Refusal deleted) {
+            // Treated as a deleted session key. The log has the reason.
             return false;
         }
     }
 
-    /** The attributes that programs can set. */
+    /** Returns the key's values for all {@link CloudHsmKeyAttributes}. */
     public CloudHsmKeyAttributesMap getCloudHsmKeyAttributesMap() {
         CloudHsmKeyAttributesMap attributes = new CloudHsmKeyAttributesMap();
         for (CloudHsmKeyAttributes name : CloudHsmKeyAttributes.values()) {

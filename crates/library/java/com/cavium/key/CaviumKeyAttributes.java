@@ -13,10 +13,10 @@ public class CaviumKeyAttributes {
     /** The type of EC keys. */
     public static final int KEY_TYPE_EC = 3;
 
-    /** The type of keys for HMAC. */
+    /** The type of generic secret keys, such as HMAC keys. */
     public static final int KEY_TYPE_GENERIC_SECRET = 16;
 
-    /** The type of keys for Triple DES. */
+    /** The type of Triple DES keys. */
     public static final int KEY_TYPE_DES3 = 21;
 
     /** The type of AES keys. */
@@ -33,37 +33,37 @@ public class CaviumKeyAttributes {
 
     final Description description;
 
-    /** Reads what {@code Util.getKeyAttributes} returns. */
+    /** Decodes the result of {@code Util.getKeyAttributes}. */
     public CaviumKeyAttributes(byte[] attributes) {
         this(new Answer(attributes));
     }
 
-    /** Reads the attributes of the next key of an answer. */
+    /** Reads the attributes of the next key from a response. */
     public CaviumKeyAttributes(Answer answer) {
         description = new Description(answer);
     }
 
-    /** The type. */
+    /** Returns the key type, such as {@link #KEY_TYPE_AES}. */
     public int getKeyType() {
         return description.type;
     }
 
-    /** The class. */
+    /** Returns the key class, such as {@link #CLASS_SECRET_KEY}. */
     public int getKeyClass() {
         return description.keyClass;
     }
 
-    /** Whether the key may leave the HSM. */
+    /** Returns whether the key may be exported from the HSM. */
     public boolean isExtractable() {
         return description.has(KeyAttribute.EXTRACTABLE);
     }
 
-    /** The modulus of an RSA key. */
+    /** Returns the modulus of an RSA key. */
     public BigInteger getModulus() {
         return description.modulusNumber();
     }
 
-    /** The public exponent of an RSA key. */
+    /** Returns the public exponent of an RSA key. */
     public BigInteger getPublicExponent() {
         return description.exponentNumber();
     }

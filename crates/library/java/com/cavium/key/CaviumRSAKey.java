@@ -10,12 +10,12 @@ public abstract class CaviumRSAKey extends CaviumKey {
         super(handle, attributes);
     }
 
-    /** The modulus. */
+    /** Returns the modulus. */
     public BigInteger getModulus() {
         return description().modulusNumber();
     }
 
-    /** The public exponent. */
+    /** Returns the public exponent. */
     public BigInteger getPublicExponent() {
         return description().exponentNumber();
     }

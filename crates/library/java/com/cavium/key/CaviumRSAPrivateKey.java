@@ -8,12 +8,12 @@ import java.security.interfaces.RSAPrivateKey;
 public class CaviumRSAPrivateKey extends CaviumRSAKey implements RSAPrivateKey {
     private static final long serialVersionUID = 1;
 
-    /** The key with this handle, whose attributes {@code Util.getKeyAttributes} returns. */
+    /** Constructs a key from its handle and its attributes from {@code Util.getKeyAttributes}. */
     public CaviumRSAPrivateKey(long handle, CaviumKeyAttributes attributes) {
         super(handle, attributes);
     }
 
-    /** The private exponent, or null if the key isn't extractable. */
+    /** Returns the private exponent, or null if the key can't be exported. */
     @Override
     public BigInteger getPrivateExponent() {
         return rsaNumber(RSAPrivateCrtKey::getPrivateExponent);

@@ -11,9 +11,9 @@ public class CaviumProvider extends Provider {
     private static final long serialVersionUID = 1;
 
     /**
-     * A provider. All share one login.
+     * Constructs a provider. All instances share one login.
      *
-     * @throws IOException if there is no library or no cluster
+     * @throws IOException if the library or the cluster can't be opened
      */
     public CaviumProvider() throws IOException {
         super("Cavium", 3.4, "CloudHSM on a cluster that kmu emulates, for tests");

@@ -9,7 +9,7 @@ public class CaviumUnwrapParameterSpec implements UnwrapParameters {
     private final byte[] vector;
     private final KeyAttributesMap attributes;
 
-    /** Describes an unwrapped key. Only AES-GCM needs the vector, which can be null. */
+    /** Constructs a spec. Only AES-GCM uses the IV, which may otherwise be null. */
     public CaviumUnwrapParameterSpec(byte[] vector, CloudHsmKeyAttributesMap attributes) {
         this.vector = vector == null ? null : vector.clone();
         this.attributes = attributes.toRequest();

@@ -5,25 +5,25 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 
 /** Parameters for a new AES key. */
 public class CaviumAESKeyGenParameterSpec extends CaviumKeyGenAlgorithmParameterSpec {
-    /** A key of 256 bits with default attributes. */
+    /** Specifies a 256-bit key with default attributes. */
     public CaviumAESKeyGenParameterSpec() {
         set(KeyAttribute.SIZE, 256);
     }
 
-    /** A key of this length in bits. */
+    /** Specifies a key by its size in bits, label, extractability and persistence. */
     public CaviumAESKeyGenParameterSpec(
             int size, String label, boolean isExtractable, boolean isPersistent) {
         super(label, isExtractable, isPersistent);
         set(KeyAttribute.SIZE, size);
     }
 
-    /** A key of this length in bits, with these attributes. */
+    /** Specifies a key by its size in bits and its attributes. */
     public CaviumAESKeyGenParameterSpec(int size, CloudHsmKeyAttributesMap attributes) {
         super(attributes);
         set(KeyAttribute.SIZE, size);
     }
 
-    /** The same key: a new one needs no initialization vector. */
+    /** Specifies a key by its size in bits and its attributes. The IV is ignored. */
     public CaviumAESKeyGenParameterSpec(
             int size, byte[] vector, CloudHsmKeyAttributesMap attributes) {
         this(size, attributes);

@@ -5,20 +5,20 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 
 /** Parameters for a new Triple DES key of 168 or 192 bits. */
 public class CaviumDESKeyGenParameterSpec extends CaviumKeyGenAlgorithmParameterSpec {
-    /** A key of this length in bits. */
+    /** Specifies a key by its size in bits, label, extractability and persistence. */
     public CaviumDESKeyGenParameterSpec(
             int size, String label, boolean isExtractable, boolean isPersistent) {
         super(label, isExtractable, isPersistent);
         set(KeyAttribute.SIZE, size);
     }
 
-    /** A key of this length in bits, with these attributes. */
+    /** Specifies a key by its size in bits and its attributes. */
     public CaviumDESKeyGenParameterSpec(int size, CloudHsmKeyAttributesMap attributes) {
         super(attributes);
         set(KeyAttribute.SIZE, size);
     }
 
-    /** The same key: a new one needs no initialization vector. */
+    /** Specifies a key by its size in bits and its attributes. The IV is ignored. */
     public CaviumDESKeyGenParameterSpec(
             int size, byte[] vector, CloudHsmKeyAttributesMap attributes) {
         this(size, attributes);

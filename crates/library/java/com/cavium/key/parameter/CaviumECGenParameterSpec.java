@@ -10,13 +10,13 @@ public class CaviumECGenParameterSpec extends ECGenParameterSpec implements Pair
     /** P-256. */
     public static final String PRIME256 = "secp256r1";
 
-    /** P-256, by its other name. */
+    /** P-256, by its ANSI X9.62 name. */
     public static final String PRIME256V1 = "prime256v1";
 
     /** P-384. */
     public static final String PRIME384 = "secp384r1";
 
-    /** The curve of Bitcoin. */
+    /** The Koblitz curve secp256k1. */
     public static final String K256 = "secp256k1";
 
     private final KeyPairAttributesMap attributes;
@@ -26,18 +26,18 @@ public class CaviumECGenParameterSpec extends ECGenParameterSpec implements Pair
         this.attributes = attributes;
     }
 
-    /** A pair with default attributes. */
+    /** Specifies a key pair with default attributes. */
     public CaviumECGenParameterSpec(String curve) {
         this(curve, new KeyPairAttributesMap());
     }
 
-    /** A pair whose keys have labels. */
+    /** Specifies a key pair with labels. {@code isExtractable} applies only to the private key. */
     public CaviumECGenParameterSpec(String curve, String publicLabel, String privateLabel,
             boolean isExtractable, boolean isPersistent) {
         this(curve, Pairs.of(publicLabel, privateLabel, isExtractable, isPersistent));
     }
 
-    /** A pair with these attributes. */
+    /** Specifies a key pair with the given attributes. */
     public CaviumECGenParameterSpec(String curve, CloudHsmKeyPairAttributesMap attributes) {
         this(curve, Pairs.of(attributes));
     }

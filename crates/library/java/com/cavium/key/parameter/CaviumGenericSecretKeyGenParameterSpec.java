@@ -5,14 +5,14 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 
 /** Parameters for a new HMAC key. Its length is rounded up to whole bytes. */
 public class CaviumGenericSecretKeyGenParameterSpec extends CaviumKeyGenAlgorithmParameterSpec {
-    /** A key of this length in bits. */
+    /** Specifies a key by its size in bits, label, extractability and persistence. */
     public CaviumGenericSecretKeyGenParameterSpec(
             int size, String label, boolean isExtractable, boolean isPersistent) {
         super(label, isExtractable, isPersistent);
         set(KeyAttribute.SIZE, (size + 7) / 8 * 8);
     }
 
-    /** A key of this length in bits, with these attributes. */
+    /** Specifies a key by its size in bits and its attributes. */
     public CaviumGenericSecretKeyGenParameterSpec(int size, CloudHsmKeyAttributesMap attributes) {
         super(attributes);
         set(KeyAttribute.SIZE, (size + 7) / 8 * 8);

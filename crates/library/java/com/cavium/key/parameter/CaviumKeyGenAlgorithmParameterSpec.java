@@ -7,10 +7,10 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 
 /** The attributes of a new or imported key. */
 public class CaviumKeyGenAlgorithmParameterSpec extends KeyAttributesMap {
-    /** A key with default attributes. */
+    /** Specifies a key with default attributes. */
     CaviumKeyGenAlgorithmParameterSpec() {}
 
-    /** A key that has a label, or null for a random one. */
+    /** Specifies a key with the given label, or with a random label if it is null. */
     public CaviumKeyGenAlgorithmParameterSpec(
             String label, boolean isExtractable, boolean isPersistent) {
         if (label != null) {
@@ -20,12 +20,12 @@ public class CaviumKeyGenAlgorithmParameterSpec extends KeyAttributesMap {
         set(KeyAttribute.TOKEN, isPersistent);
     }
 
-    /** A key with these attributes. */
+    /** Specifies a key with the given attributes. */
     public CaviumKeyGenAlgorithmParameterSpec(CloudHsmKeyAttributesMap attributes) {
         attributes.toRequest().asMap().forEach(this::set);
     }
 
-    /** Sets an attribute whose value has the right type. */
+    /** Like {@code put}, but throws an unchecked exception if the value has the wrong type. */
     final void set(KeyAttribute attribute, Object value) {
         try {
             put(attribute, value);

@@ -16,18 +16,18 @@ public class CaviumRSAKeyGenParameterSpec extends RSAKeyGenParameterSpec impleme
         this.attributes = attributes;
     }
 
-    /** A pair with default attributes. */
+    /** Specifies a key pair with default attributes. */
     public CaviumRSAKeyGenParameterSpec(int size, BigInteger exponent) {
         this(size, exponent, new KeyPairAttributesMap());
     }
 
-    /** A pair whose keys have labels. */
+    /** Specifies a key pair with labels. {@code isExtractable} applies only to the private key. */
     public CaviumRSAKeyGenParameterSpec(int size, BigInteger exponent, String publicLabel,
             String privateLabel, boolean isExtractable, boolean isPersistent) {
         this(size, exponent, Pairs.of(publicLabel, privateLabel, isExtractable, isPersistent));
     }
 
-    /** A pair with these attributes. */
+    /** Specifies a key pair with the given attributes. */
     public CaviumRSAKeyGenParameterSpec(
             int size, BigInteger exponent, CloudHsmKeyPairAttributesMap attributes) {
         this(size, exponent, Pairs.of(attributes));

@@ -7,7 +7,7 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMap;
 final class Pairs {
     private Pairs() {}
 
-    /** Public keys are always extractable. */
+    /** Returns the attributes for a key pair. The public key is always extractable. */
     static KeyPairAttributesMap of(
             String publicLabel, String privateLabel, boolean isExtractable, boolean isPersistent) {
         return new KeyPairAttributesMap(

@@ -7,46 +7,46 @@ import java.nio.charset.StandardCharsets;
 public final class Answer {
     private final ByteBuffer bytes;
 
-    /** An answer, or the rest of one. */
+    /** Constructs a reader for a response, or for the bytes returned by {@link #rest}. */
     public Answer(byte[] bytes) {
         this.bytes = ByteBuffer.wrap(bytes);
     }
 
-    /** The bytes that nobody has read yet. */
+    /** Returns a copy of the unread bytes without consuming them. */
     public byte[] rest() {
         byte[] rest = new byte[bytes.remaining()];
         bytes.duplicate().get(rest);
         return rest;
     }
 
-    /** Reads a small number. */
+    /** Reads a byte. */
     public byte readByte() {
         return bytes.get();
     }
 
-    /** Reads a truth value. */
+    /** Reads a one-byte boolean. */
     public boolean readBoolean() {
         return bytes.get() != 0;
     }
 
-    /** Reads a number. */
+    /** Reads a 32-bit integer. */
     public int readInt() {
         return bytes.getInt();
     }
 
-    /** Reads the handle of a key. */
+    /** Reads a 64-bit integer, such as a key handle. */
     public long readLong() {
         return bytes.getLong();
     }
 
-    /** Reads bytes. */
+    /** Reads a length-prefixed byte array. */
     public byte[] readBytes() {
         byte[] data = new byte[bytes.getInt()];
         bytes.get(data);
         return data;
     }
 
-    /** Reads a text. */
+    /** Reads a length-prefixed UTF-8 string. */
     public String readText() {
         return new String(readBytes(), StandardCharsets.UTF_8);
     }

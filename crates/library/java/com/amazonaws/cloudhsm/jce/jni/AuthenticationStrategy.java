@@ -12,18 +12,18 @@ public final class AuthenticationStrategy {
         this.password = Objects.requireNonNull(password, "the password").clone();
     }
 
-    /** A login with a name and a password. */
+    /** Creates credentials from a user name and a password. The user type is ignored. */
     public static AuthenticationStrategy createUsernamePasswordStrategy(
             UserType type, String name, char[] password) {
         return new AuthenticationStrategy(name, password);
     }
 
-    /** The name of the user. */
+    /** Returns the user name. */
     public String getUsername() {
         return name;
     }
 
-    /** The password of the user. */
+    /** Returns a copy of the password. */
     public char[] getPassword() {
         return password.clone();
     }

@@ -4,6 +4,6 @@ package com.amazonaws.cloudhsm.jce.jni;
 final class Core {
     private Core() {}
 
-    /** Makes a request. */
+    /** Passes an encoded request to the native library and returns the encoded response. */
     static native byte[] call(byte[] request);
 }

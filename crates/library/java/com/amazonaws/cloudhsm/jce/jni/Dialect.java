@@ -11,29 +11,29 @@ public abstract class Dialect {
 
     private int cluster;
 
-    /** The dialect of the cluster with this number, or null if client 5 uses it. */
+    /** Returns the dialect for the given cluster ID, or null if Client SDK 5 opened the cluster. */
     public static Dialect of(int cluster) {
         Dialect dialect = opened;
         return dialect != null && dialect.cluster == cluster ? dialect : null;
     }
 
-    /** The number of client 3's cluster, after {@link #open}. */
+    /** Returns the ID of Client SDK 3's cluster. {@link #open} must have been called. */
     public static int cluster() {
         return opened.cluster;
     }
 
-    /** Opens client 3's cluster. */
+    /** Opens Client SDK 3's cluster and registers this dialect for it. */
     protected final void open() throws Refusal {
         cluster = new Request(Operation.OPEN, 3).add("").send().readInt();
         opened = this;
     }
 
-    /** Logs in with the credentials that the program has set, because a request needs a login. */
+    /** Logs in with the program's implicit credentials. Called when a request needs a login. */
     protected abstract void logIn() throws Refusal;
 
-    /** The exception for a refusal, with the HSM's code and client 3's message. */
+    /** Creates the exception for a rejected request from its return code and message. */
     protected abstract Refusal refusal(Refusal.Kind kind, int code, String message);
 
-    /** Reads a key from an answer. */
+    /** Reads the next key from a response. */
     public abstract Key read(Answer answer);
 }

@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
-/** Writes a shared object that has no code and one dependency. Constants are named as in elf.h. */
+/** Builds a shared object that has no code and one dependency. Constants are named as in elf.h. */
 final class ElfStub {
     private static final byte ELFCLASS64 = 2;
     private static final byte ELFDATA2LSB = 1;
@@ -34,8 +34,8 @@ final class ElfStub {
     private static final int MAX_PAGE_SIZE = 0x10000;
     private static final short SEGMENTS = 3;
 
-    // The offsets of seven dynamic entries, the null symbol, a hash table of four words, and the
-    // strings.
+    // File offsets of the dynamic section (seven entries), the symbol table (the null symbol), the
+    // hash table (four words) and the string table.
     private static final int DYNAMIC = EHDR_SIZE + SEGMENTS * PHDR_SIZE;
     private static final int SYMBOLS = DYNAMIC + 7 * DYN_SIZE;
     private static final int HASHES = SYMBOLS + SYM_SIZE;
@@ -43,7 +43,7 @@ final class ElfStub {
 
     private ElfStub() {}
 
-    /** The content of the file. */
+    /** Returns the contents of a shared object whose only dependency is the given library. */
     static byte[] needing(String library) {
         byte[] strings = ("\0" + library + "\0").getBytes(StandardCharsets.UTF_8);
         short machine = System.getProperty("os.arch").equals("aarch64") ? EM_AARCH64 : EM_X86_64;
@@ -52,14 +52,14 @@ final class ElfStub {
         file.put(new byte[] {0x7f, 'E', 'L', 'F', ELFCLASS64, ELFDATA2LSB, EV_CURRENT});
         file.position(EI_NIDENT);
         file.putShort(ET_DYN).putShort(machine).putInt(EV_CURRENT);
-        // The program headers follow this header. There are no entry point, sections or flags.
+        // No entry point, section headers or flags. The program headers follow the ELF header.
         file.putLong(0).putLong(EHDR_SIZE).putLong(0).putInt(0);
         file.putShort(EHDR_SIZE).putShort(PHDR_SIZE).putShort(SEGMENTS).putShort(SHDR_SIZE).putInt(
                 0);
         segment(file, PT_LOAD, 0, file.capacity(), MAX_PAGE_SIZE);
         segment(file, PT_DYNAMIC, DYNAMIC, SYMBOLS - DYNAMIC, Long.BYTES);
         segment(file, PT_GNU_STACK, 0, 0, 16);
-        // The library's name starts at offset 1 of the strings.
+        // The library's name starts at offset 1 of the string table.
         file.asLongBuffer().put(new long[] {DT_NEEDED, 1, DT_STRTAB, STRINGS, DT_SYMTAB, SYMBOLS,
                 DT_HASH, HASHES, DT_STRSZ, strings.length, DT_SYMENT, SYM_SIZE, DT_NULL, 0});
         // One bucket and one chain, both empty.

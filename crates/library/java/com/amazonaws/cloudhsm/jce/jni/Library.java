@@ -15,7 +15,7 @@ import java.util.List;
 public final class Library {
     private static final String NAME = "libcloudhsm_pkcs11.so";
 
-    /** Its name in the directories of native libraries, as client 3 has it. */
+    /** The library's file name in Client SDK 3. */
     private static final String NATIVE_NAME = "libcaviumjca.so";
 
     private static boolean isLoaded;
@@ -23,9 +23,9 @@ public final class Library {
     private Library() {}
 
     /**
-     * Loads the library, unless this class loader has it already.
+     * Loads the library, unless this class loader has already loaded it.
      *
-     * @throws ProviderInitializationException if it isn't there or can't be loaded
+     * @throws ProviderInitializationException if the library can't be found or loaded
      */
     public static synchronized void load() throws ProviderInitializationException {
         if (isLoaded) {
@@ -44,7 +44,11 @@ public final class Library {
         isLoaded = true;
     }
 
-    /** The library that a variable names, the one beside the jar, or an installed one. */
+    /**
+     * Locates the library. If {@code KMU_LIBRARY} is set, only that path is tried. Otherwise, the
+     * search order is relative to the jar, {@code java.library.path}, and
+     * {@code /opt/cloudhsm/lib}.
+     */
     private static Path find() throws ProviderInitializationException {
         List<Path> candidates = new ArrayList<>();
         String named = System.getenv("KMU_LIBRARY");
@@ -59,9 +63,9 @@ public final class Library {
                     candidates.add(jar.resolveSibling(NATIVE_NAME));
                 }
             } catch (URISyntaxException | RuntimeException notFile) {
-                // Classes from elsewhere than a file have no neighbours.
+                // The classes weren't loaded from a file, so there is no directory to search.
             }
-            // LD_LIBRARY_PATH is a part of it.
+            // On Linux, java.library.path includes LD_LIBRARY_PATH by default.
             for (String folder : System.getProperty("java.library.path", "").split(":")) {
                 if (Files.exists(Paths.get(folder, NATIVE_NAME))) {
                     candidates.add(Paths.get(folder, NATIVE_NAME));

@@ -10,35 +10,35 @@ public enum Operation {
     LOG_OUT,
     /** Finds keys by their attributes. */
     FIND,
-    /** Describes a key. */
+    /** Returns the properties of a key. */
     DESCRIBE,
-    /** Checks that a key may be used. */
+    /** Checks that a key allows an operation and is available on enough HSMs. */
     CHECK,
-    /** Makes a key pair. */
+    /** Generates a key pair. */
     GENERATE_PAIR,
-    /** Makes a secret key. */
+    /** Generates a secret key. */
     GENERATE,
     /** Imports a key. */
     IMPORT,
-    /** Gives a key a label. */
+    /** Sets a key's label. */
     LABEL,
-    /** Makes a session key permanent. */
+    /** Converts a session key to a token key. */
     KEEP,
     /** Deletes a key. */
     DELETE,
-    /** Signs. */
+    /** Signs a message or a digest. */
     SIGN,
     /** Verifies a signature. */
     VERIFY,
-    /** Draws random numbers. */
+    /** Generates random bytes. */
     RANDOM,
-    /** Writes a refusal of the provider itself to the log. */
+    /** Writes a message from the Java classes to the log. */
     LOG,
-    /** Authenticates a message. */
+    /** Computes a MAC. */
     AUTHENTICATE,
-    /** Encrypts. */
+    /** Encrypts data. */
     ENCRYPT,
-    /** Decrypts. */
+    /** Decrypts data. */
     DECRYPT,
     /** Wraps a key. */
     WRAP,
@@ -48,12 +48,12 @@ public enum Operation {
     DERIVE,
     /** Lists the labels of all keys. */
     LIST_LABELS,
-    /** Gives out a key in the clear. */
+    /** Exports a secret or private key in plaintext. */
     EXTRACT,
-    /** Computes the shared secret of ECDH. */
+    /** Computes a raw ECDH shared secret. */
     AGREE,
     /** Closes a cluster. */
     CLOSE,
-    /** Checks that keys of a size can be generated. */
+    /** Checks that keys of a given type and size can be generated. */
     CHECK_SIZE
 }

@@ -4,23 +4,25 @@ package com.amazonaws.cloudhsm.jce.jni;
 public class Refusal extends Exception {
     private static final long serialVersionUID = 1;
 
-    /** The kinds of refusals that callers tell apart. Answers have their places, from 1. */
+    /**
+     * The kinds of errors that callers distinguish. Responses identify them by ordinal plus one.
+     */
     public enum Kind {
         /** No user is logged in. */
         UNAUTHENTICATED,
-        /** The name or the password is wrong. */
+        /** The user name or password is incorrect. */
         WRONG_PASSWORD,
         /** The account is locked. */
         LOCKED,
-        /** A user is logged in already. */
+        /** A user is already logged in. */
         LOGGED_IN,
         /** The HSM is busy or has failed. */
         INTERNAL,
-        /** No HSM answers. */
+        /** The connection to the HSMs was lost. */
         LOST,
-        /** Attributes are missing. */
+        /** A required attribute is missing. */
         INCOMPLETE,
-        /** Anything else. */
+        /** Any other error. */
         OTHER,
         /** The data can't be encrypted or decrypted. */
         DATA,
@@ -30,13 +32,13 @@ public class Refusal extends Exception {
 
     private final Kind kind;
 
-    /** A refusal with its reason. */
+    /** Constructs an exception with the given kind and detail message. */
     protected Refusal(Kind kind, String reason) {
         super(reason);
         this.kind = kind;
     }
 
-    /** The kind of the refusal. */
+    /** Returns the kind of error. */
     public Kind getKind() {
         return kind;
     }

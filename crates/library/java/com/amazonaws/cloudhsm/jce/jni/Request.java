@@ -19,63 +19,66 @@ public final class Request {
     private final int cluster;
     private ByteBuffer bytes = ByteBuffer.allocate(256);
 
-    /** A request to the cluster with this number. */
+    /** Constructs a request to the cluster with the given ID. */
     public Request(Operation operation, int cluster) {
         this(operation, cluster, 0);
     }
 
-    /** A request about a key. It fails if the cluster was recreated after this generation. */
+    /**
+     * Constructs a request that refers to a key of the given cluster generation. The request fails
+     * if the cluster has since been recreated and reopened.
+     */
     public Request(Operation operation, int cluster, int generation) {
         this.operation = operation;
         this.cluster = cluster;
         bytes.put((byte) operation.ordinal()).putInt(cluster).putInt(generation);
     }
 
-    /** What the cluster's client does in its own way, or null. */
+    /** Returns the cluster's dialect, or null for Client SDK 5 and for {@code OPEN} requests. */
     public Dialect dialect() {
         return operation == Operation.OPEN ? null : Dialect.of(cluster);
     }
 
-    /** Adds a small number or a truth value. */
+    /** Appends a byte. */
     public Request add(byte number) {
         reserve(1).put(number);
         return this;
     }
 
-    /** Adds a truth value. */
+    /** Appends a one-byte boolean. */
     public Request add(boolean value) {
         return add((byte) (value ? 1 : 0));
     }
 
-    /** Adds a number. */
+    /** Appends a 32-bit integer. */
     public Request add(int number) {
         reserve(4).putInt(number);
         return this;
     }
 
-    /** Adds the handle of a key. */
+    /** Appends a 64-bit key handle. */
     public Request add(long handle) {
         reserve(8).putLong(handle);
         return this;
     }
 
-    /** Adds bytes, and their number before them. */
+    /** Appends a length-prefixed byte array. */
     public Request add(byte[] data) {
         return add(data, 0, data.length);
     }
 
-    /** Adds a part of an array, and its length before it. */
+    /** Appends a range of a byte array, prefixed with its length. */
     public Request add(byte[] data, int start, int length) {
         reserve(4 + length).putInt(length).put(data, start, length);
         return this;
     }
 
-    /** Adds a text. */
+    /** Appends a length-prefixed UTF-8 string. */
     public Request add(String text) {
         return add(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Makes room for more bytes, and leaves no copy of those that are there. */
+    /** Grows the buffer if necessary, and zeroes the old one because it may hold secrets. */
     private ByteBuffer reserve(int more) {
         if (bytes.remaining() < more) {
             byte[] old = bytes.array();
@@ -88,9 +91,10 @@ public final class Request {
     }
 
     /**
-     * Sends the request.
+     * Sends the request and zeroes its buffer, so a request can be sent only once. With Client SDK
+     * 3, a missing login causes an implicit login and one retry.
      *
-     * @throws Refusal if the cluster refuses it for a reason that depends on the request
+     * @throws Refusal if the request fails with an error that has no unchecked exception of its own
      */
     public Answer send() throws Refusal {
         byte[] request = Arrays.copyOf(bytes.array(), bytes.position());
@@ -120,7 +124,10 @@ public final class Request {
         }
     }
 
-    /** The exception for a refusal. Those that don't depend on the request are unchecked. */
+    /**
+     * Throws the unchecked exception for this kind of error, or returns a checked one if there is
+     * none.
+     */
     private Refusal refusal(Refusal.Kind kind, Answer answer) {
         Dialect dialect = dialect();
         String reason = answer.readText();

@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
-/** The input of a key derivation with AES-CMAC in counter mode (SP 800-108). */
+/** The fixed input data for key derivation with AES-CMAC in counter mode (NIST SP 800-108). */
 public final class AesCmacKdfFixedInputData {
     /** The length of the counter in bits. */
     final int counterBits;
@@ -9,7 +9,10 @@ public final class AesCmacKdfFixedInputData {
     /** The data after the counter. */
     final byte[] suffix;
 
-    /** The length of the counter in bits, and the data around it, which may be null. */
+    /**
+     * Constructs the input from the counter length in bits and the data before and after the
+     * counter, either of which may be null.
+     */
     public AesCmacKdfFixedInputData(int counterBits, byte[] prefix, byte[] suffix) {
         if (counterBits < 8 || counterBits > 32 || counterBits % 8 != 0) {
             throw new IllegalArgumentException("the counter must be 8, 16, 24 or 32 bits");

@@ -5,16 +5,16 @@ import java.security.spec.KeySpec;
 import java.util.Objects;
 import javax.crypto.SecretKey;
 
-/** Describes a secret key that is derived from an AES key. */
+/** Specifies a secret key to derive from an AES key. */
 public final class AesCmacKdfParameterSpec implements KeySpec {
     /** The attributes of the new key. */
     final KeyAttributesMap attributes;
-    /** The input of the derivation. */
+    /** The fixed input data. */
     final AesCmacKdfFixedInputData input;
-    /** The AES key. */
+    /** The AES key to derive from. */
     final SecretKey base;
 
-    /** The attributes of the new key, the input of the derivation, and the AES key. */
+    /** Constructs a spec from the new key's attributes, the fixed input data and the base key. */
     public AesCmacKdfParameterSpec(
             KeyAttributesMap attributes, AesCmacKdfFixedInputData input, SecretKey base) {
         this.attributes = attributes == null ? new KeyAttributesMap() : attributes;

@@ -14,11 +14,11 @@ import java.security.spec.ECParameterSpec;
 import java.security.spec.ECPoint;
 import java.util.Map;
 
-/** Encodes attributes for a request, each as a number followed by the bytes of its value. */
+/** Encodes attributes for a request, each as its type number followed by its value. */
 final class Attributes {
     private Attributes() {}
 
-    /** Adds attributes to a request. */
+    /** Appends the number of attributes and then each attribute to a request. */
     static Request add(Request request, KeyAttributesMap attributes) {
         Map<KeyAttribute, Object> values = attributes.asMap();
         request.add(values.size());
@@ -28,7 +28,10 @@ final class Attributes {
         return request;
     }
 
-    /** Sets an attribute whose value has the right type. */
+    /**
+     * Sets an attribute and returns the map. A value of the wrong type causes an unchecked
+     * {@link AttributeException}.
+     */
     static KeyAttributesMap with(KeyAttributesMap map, KeyAttribute attribute, Object value) {
         try {
             map.put(attribute, value);

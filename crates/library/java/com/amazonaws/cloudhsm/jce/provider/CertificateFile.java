@@ -25,7 +25,7 @@ import java.util.List;
 final class CertificateFile {
     private final KeyStore file;
 
-    /** Reads a file. Without a stream, it is empty. */
+    /** Loads the file from a stream, or creates an empty one if the stream is null. */
     CertificateFile(InputStream stream, char[] password)
             throws IOException, NoSuchAlgorithmException, CertificateException {
         try {
@@ -38,7 +38,7 @@ final class CertificateFile {
         }
     }
 
-    /** The content of the file. */
+    /** Returns the contents of the file, protected with the given password. */
     byte[] bytes(char[] password)
             throws IOException, NoSuchAlgorithmException, CertificateException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -60,7 +60,7 @@ final class CertificateFile {
         return run(store -> store.containsAlias(nameOf(alias)));
     }
 
-    /** Whether the entry is a certificate without a key. */
+    /** Returns whether the entry is a certificate without a key. */
     boolean isCertificate(String alias) {
         return run(store -> store.isCertificateEntry(nameOf(alias)));
     }
@@ -77,7 +77,7 @@ final class CertificateFile {
         return run(store -> store.getCreationDate(nameOf(alias)));
     }
 
-    /** The alias of a certificate, or null. */
+    /** Returns the alias of the first entry with the given certificate, or null. */
     String alias(Certificate certificate) {
         String name = run(store -> store.getCertificateAlias(certificate));
         return name == null ? null : aliasOf(name);
@@ -87,7 +87,7 @@ final class CertificateFile {
         file.setCertificateEntry(hexadecimal(alias), certificate);
     }
 
-    /** Sets the chain of a key in the HSM, with the key from {@link #placeholderKey}. */
+    /** Stores the certificate chain of an HSM key, using a key from {@link #placeholderKey}. */
     void setChain(String alias, PrivateKey placeholderKey, char[] password, Certificate[] chain)
             throws KeyStoreException {
         file.setKeyEntry(hexadecimal(alias), placeholderKey, orEmpty(password), chain);
@@ -98,10 +98,11 @@ final class CertificateFile {
     }
 
     /**
-     * A key that nobody uses. Java's own key store reads the entry only if the key has the
-     * algorithm of the certificate.
+     * Generates a throwaway private key to store with a chain, and checks that the chain can be
+     * stored. The key has the certificate's algorithm if possible, because Java's built-in key
+     * store can't read the entry otherwise.
      *
-     * @throws GeneralSecurityException if the file wouldn't take the chain
+     * @throws GeneralSecurityException if the file would reject the chain
      */
     static PrivateKey placeholderKey(char[] password, Certificate[] chain)
             throws GeneralSecurityException, IOException {
@@ -109,7 +110,7 @@ final class CertificateFile {
         try {
             pairs = SoftwareProviders.pairs(chain[0].getPublicKey().getAlgorithm());
         } catch (NoSuchAlgorithmException unknown) {
-            // Java has ML-DSA only since version 24.
+            // The JDK supports ML-DSA only since Java 24.
             pairs = SoftwareProviders.pairs("EC");
         }
         PrivateKey key = pairs.generateKeyPair().getPrivate();
@@ -121,14 +122,14 @@ final class CertificateFile {
         return password == null ? new char[0] : password;
     }
 
-    /** The name of an entry in the file. Other programs don't write it in hexadecimal. */
+    /** Returns an alias's entry name: hex-encoded, unless another program wrote the entry. */
     private String nameOf(String alias) {
         String name = hexadecimal(alias);
         boolean isForeign = run(store -> !store.containsAlias(name) && store.containsAlias(alias));
         return isForeign ? alias : name;
     }
 
-    /** The alias of an entry in the file. If another program has written it, that is its name. */
+    /** Decodes an entry name to its alias. A name that isn't hex-encoded UTF-8 is its own alias. */
     private static String aliasOf(String name) {
         byte[] bytes = new byte[name.length() / 2];
         try {
@@ -150,7 +151,7 @@ final class CertificateFile {
         return text.toString();
     }
 
-    /** Asks the file. Its key store throws only if it isn't loaded. */
+    /** Runs a query. {@code KeyStore} throws only if it isn't loaded, which can't happen here. */
     private <T> T run(Query<T> query) {
         try {
             return query.run(file);

@@ -2,21 +2,21 @@ package com.amazonaws.cloudhsm.jce.provider;
 
 /** The properties of a cipher, as determined by its transformation name. */
 final class CipherKind {
-    /** The algorithm of its keys. */
+    /** The key algorithm. */
     final String algorithm;
 
-    /** The mode for data, or null if the cipher is only for keys. */
+    /** The encryption mode, or null if the cipher only wraps keys. */
     final CipherMode mode;
 
-    /** The way to wrap keys, or null if the cipher is only for data. */
+    /** The key wrapping mechanism, or null if the cipher only encrypts data. */
     final WrapMode wrapping;
 
     final boolean isPadded;
 
-    /** The hash function of OAEP, or null. */
+    /** The OAEP hash function, or null. */
     final Hash hash;
 
-    /** The length of a block in bytes. */
+    /** The block size in bytes. */
     final int block;
 
     CipherKind(String algorithm, CipherMode mode, WrapMode wrapping, boolean isPadded, Hash hash) {
@@ -28,17 +28,17 @@ final class CipherKind {
         block = algorithm.equals("DESede") ? 8 : 16;
     }
 
-    /** Whether data are encrypted in whole blocks. */
+    /** Returns whether the mode processes only whole blocks. */
     boolean hasBlocks() {
         return mode == CipherMode.ECB || mode == CipherMode.CBC;
     }
 
-    /** Whether it is one of the ciphers {@code AESWrap}. */
+    /** Returns whether this is one of the {@code AESWrap} ciphers. */
     boolean isKeyWrap() {
         return mode == null && algorithm.equals("AES");
     }
 
-    /** Whether the program supplies the IV. For AES-GCM, the HSM generates it. */
+    /** Returns whether the program may choose the IV for encryption. For GCM, the HSM does. */
     boolean takesIv() {
         return mode == CipherMode.CBC || mode == CipherMode.CTR;
     }

@@ -10,7 +10,7 @@ enum CipherMode {
     RSA_OAEP,
     RSA_BLOCK;
 
-    /** Whether the HSM takes data in parts. Otherwise, it gets all of them at the end. */
+    /** Returns whether data can be sent in parts, rather than all at once in {@code doFinal}. */
     boolean isMultiPart() {
         return this == ECB || this == CBC || this == CTR;
     }

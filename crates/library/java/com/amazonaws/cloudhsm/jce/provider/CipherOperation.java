@@ -14,16 +14,16 @@ import javax.crypto.IllegalBlockSizeException;
 /**
  * A single-part or multi-part encryption or decryption.
  *
- * <p>The HSM keeps no state between requests. It receives whole blocks, and each request continues
- * from the previous block or counter. If a request fails, the program can repeat its call.
+ * <p>The HSM keeps no state between requests, so each request carries the IV or counter that
+ * continues from the previous one. If a request fails, the program can retry its call.
  */
 final class CipherOperation {
     private static final byte[] EMPTY = CipherParameters.EMPTY;
 
-    /** The most data that AES-GCM takes, in bytes. */
+    /** The maximum plaintext length for AES-GCM, in bytes. */
     private static final int MAX_SINGLE_PART = 16_000;
 
-    /** The most bytes of a request, if the data can come in parts. */
+    /** The maximum number of data bytes per request in a multi-part mode. */
     private static final int MAX_PART = 1 << 24;
 
     private final CipherKind kind;
@@ -34,13 +34,13 @@ final class CipherOperation {
     /** The IV for the next part. */
     private byte[] next;
 
-    /** The number of bytes of the counter's block that are used up. */
+    /** In CTR mode, the number of keystream bytes already used from the current block. */
     private int used;
 
     private byte[] buffered;
     private ByteArrayOutputStream additional;
 
-    /** Whether the final request failed. The program can repeat the call or start over. */
+    /** Whether the final request failed. The program can retry the call or start a new message. */
     private boolean isRetryable;
 
     CipherOperation(
@@ -52,7 +52,7 @@ final class CipherOperation {
         begin();
     }
 
-    /** The state after {@code init}, to which {@code doFinal} returns. */
+    /** Resets the operation to its state after {@code init}. */
     private void begin() {
         next = parameters.iv;
         used = 0;
@@ -69,7 +69,7 @@ final class CipherOperation {
         return all;
     }
 
-    /** The length of the result for more data, or an upper limit. */
+    /** Returns an upper bound on the output of {@code doFinal} for {@code more} input bytes. */
     int outputSize(int more) {
         if (kind.algorithm.equals("RSA")) {
             return key.description().modulus.length;
@@ -96,14 +96,14 @@ final class CipherOperation {
         additional.write(data, start, length);
     }
 
-    /** The number of bytes that the next part gives. */
+    /** Returns the output length of {@code update} for {@code more} input bytes. */
     int ready(int more) {
         long length = (long) buffered.length + more;
         if (!kind.mode.isMultiPart()) {
             return 0;
         }
         if (kind.hasBlocks()) {
-            // The last block of padded data is known only at the end.
+            // When decrypting, hold back the last block, because it may contain the padding.
             length = Math.max(0, length - (kind.isPadded && !isEncrypting ? 1 : 0));
             length -= length % kind.block;
         }
@@ -115,7 +115,7 @@ final class CipherOperation {
         if (isRetryable) {
             begin();
         }
-        // Java's streams would hide a refusal at the end of the data, and write nothing.
+        // Fail early: CipherOutputStream.close swallows doFinal's checked exceptions.
         if (!kind.mode.isMultiPart() && length > maxLength() - buffered.length) {
             throw Log.rejected(key.cluster, new IllegalStateException(tooLong()));
         }
@@ -133,7 +133,7 @@ final class CipherOperation {
         return done;
     }
 
-    /** Processes the rest of the data. The next ones are a new message. */
+    /** Processes the remaining data and resets the operation for a new message. */
     byte[] finish(byte[] data, int start, int length)
             throws IllegalBlockSizeException, BadPaddingException {
         byte[] all = concat(buffered, data, start, length);
@@ -186,7 +186,7 @@ final class CipherOperation {
             return kind.isPadded && !isEncrypting ? withoutPadding(result) : result;
         } catch (Refusal refusal) {
             if (refusal.getKind() != Refusal.Kind.DATA) {
-                // Java's streams would hide the others, and write nothing.
+                // Unchecked, because CipherOutputStream.close swallows checked exceptions.
                 throw new InternalException(refusal.getMessage(), refusal);
             }
             if (isEncrypting) {
@@ -197,7 +197,7 @@ final class CipherOperation {
         }
     }
 
-    /** The most bytes that the HSM takes, if they can't come in parts. */
+    /** Returns the maximum input length in bytes for a single-part mode. */
     private int maxLength() {
         if (kind.mode == CipherMode.GCM) {
             return MAX_SINGLE_PART + (isEncrypting ? 0 : parameters.tagLength);
@@ -227,7 +227,7 @@ final class CipherOperation {
         return Arrays.copyOf(data, data.length - padding);
     }
 
-    /** Encrypts or decrypts the first bytes, in as many requests as they need. */
+    /** Encrypts or decrypts the first {@code length} bytes, in several requests if necessary. */
     private byte[] send(byte[] data, int length) throws Refusal {
         if (!kind.mode.isMultiPart() || length <= MAX_PART) {
             return sendPart(data, 0, length);
@@ -248,7 +248,7 @@ final class CipherOperation {
 
     /** Sends a request and saves the IV for the next one. */
     private byte[] sendPart(byte[] data, int start, int length) throws Refusal {
-        // The counter begins with a whole block, so the used bytes are sent again.
+        // CTR starts at a block boundary, so pad the front to skip the keystream already used.
         byte[] sent = concat(new byte[used], data, start, length);
         Request request = key.request(isEncrypting ? Operation.ENCRYPT : Operation.DECRYPT);
         request.add((byte) kind.mode.ordinal());
@@ -272,7 +272,7 @@ final class CipherOperation {
         return result;
     }
 
-    /** The counter after some blocks. */
+    /** Returns the counter block advanced by the given number of blocks. */
     private static byte[] addBlocks(byte[] counter, int blocks) {
         BigInteger number = new BigInteger(1, counter).add(BigInteger.valueOf(blocks));
         byte[] bytes = number.toByteArray();

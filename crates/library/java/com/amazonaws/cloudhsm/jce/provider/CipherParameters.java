@@ -27,28 +27,28 @@ final class CipherParameters {
     /** The program's IV, or the one that the HSM generated for AES-GCM. */
     byte[] iv = EMPTY;
 
-    /** The length of the tag of AES-GCM in bytes. */
+    /** The GCM tag length in bytes. */
     int tagLength = 16;
 
-    /** The hash function of OAEP, and that of its mask. */
+    /** The OAEP hash function and, in {@code mask}, the MGF1 hash function. */
     Hash hash;
 
     Hash mask;
 
-    /** The label of OAEP. */
+    /** The OAEP label. */
     byte[] label = EMPTY;
 
-    /** The attributes of an unwrapped key. */
+    /** The attributes for a key that is unwrapped. */
     KeyAttributesMap unwrapped = new KeyAttributesMap();
 
-    /** The parameters that the cipher has without any from the program. */
+    /** Constructs the default parameters for a cipher. */
     CipherParameters(CipherKind kind) {
         this.kind = kind;
         hash = kind.hash;
         mask = kind.hash;
     }
 
-    /** Reads the parameters that a program gives as an object of their own. */
+    /** Converts {@code AlgorithmParameters} to the spec for this cipher. Null stays null. */
     AlgorithmParameterSpec read(AlgorithmParameters given)
             throws InvalidAlgorithmParameterException {
         if (given == null) {
@@ -67,7 +67,7 @@ final class CipherParameters {
         }
     }
 
-    /** Takes over what a program gives. */
+    /** Validates and applies the program's parameters, which may be null. */
     void set(AlgorithmParameterSpec given) throws InvalidAlgorithmParameterException {
         if (given instanceof KeyAttributesMap) {
             unwrapped = (KeyAttributesMap) given;
@@ -140,7 +140,7 @@ final class CipherParameters {
         label = value;
     }
 
-    /** The parameters as Java has them, or null. */
+    /** Returns the result of {@code Cipher.getParameters}, which may be null. */
     AlgorithmParameters asJava() {
         try {
             AlgorithmParameters parameters = null;

@@ -7,10 +7,10 @@ import java.util.Map;
 
 /** A cluster in a programmatic configuration. */
 public final class CloudHsmCluster {
-    /** The cluster as in a configuration file. */
+    /** The settings, structured as in the configuration file. */
     final Map<String, Object> settings;
 
-    /** The name of its provider, or null. */
+    /** The cluster ID, which is also the provider's name, or null. */
     final String identifier;
 
     private CloudHsmCluster(Map<String, Object> settings, String identifier) {
@@ -18,12 +18,12 @@ public final class CloudHsmCluster {
         this.identifier = identifier;
     }
 
-    /** Begins to describe a cluster. */
+    /** Returns a new builder. */
     public static CloudHsmClusterBuilder builder() {
         return new CloudHsmClusterBuilder();
     }
 
-    /** Describes a cluster. */
+    /** Builds a {@link CloudHsmCluster}. */
     public static final class CloudHsmClusterBuilder {
         private final List<Object> servers = new ArrayList<>();
         private final Map<String, Object> options = new LinkedHashMap<>();
@@ -32,21 +32,21 @@ public final class CloudHsmCluster {
 
         private CloudHsmClusterBuilder() {}
 
-        /** Sets the ID of the cluster, which also is the name of its provider. */
+        /** Sets the cluster ID, which is also the provider's name. */
         public CloudHsmClusterBuilder withClusterUniqueIdentifier(String identifier) {
             this.identifier = identifier;
             return this;
         }
 
-        /** Sets the file with the cluster's certificate. */
+        /** Sets the path of the cluster's CA certificate. */
         public CloudHsmClusterBuilder withHsmCAFilePath(String file) {
             certificate = file;
             return this;
         }
 
-        /** Sets a switch. */
+        /** Sets an option. */
         public CloudHsmClusterBuilder withOptions(OptionalParameters option, boolean value) {
-            // The second switch turns something off: programs rely on it.
+            // For KEY_AVAILABILITY_CHECK, true disables the check. Programs rely on this.
             options.put(option == OptionalParameters.VALIDATE_KEY_AT_INIT
                             ? "disable_validate_key_at_init"
                             : "disable_key_availability_check",
@@ -60,7 +60,7 @@ public final class CloudHsmCluster {
             return this;
         }
 
-        /** The cluster. */
+        /** Builds the cluster configuration. */
         public CloudHsmCluster build() {
             Map<String, Object> settings = new LinkedHashMap<>();
             settings.put("cluster_id", identifier);

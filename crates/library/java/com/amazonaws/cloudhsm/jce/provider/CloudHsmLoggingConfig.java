@@ -5,42 +5,40 @@ import java.util.Map;
 
 /** The log settings in a programmatic configuration. */
 public final class CloudHsmLoggingConfig {
-    /** The log as in a configuration file. */
+    /** The settings, structured as in the configuration file. */
     final Map<String, Object> settings;
 
     private CloudHsmLoggingConfig(Map<String, Object> settings) {
         this.settings = new LinkedHashMap<>(settings);
     }
 
-    /** Begins to describe a log. */
+    /** Returns a new builder. */
     public static CloudHsmLoggingConfigBuilder builder() {
         return new CloudHsmLoggingConfigBuilder();
     }
 
-    /** Describes a log. */
+    /** Builds a {@link CloudHsmLoggingConfig}. */
     public static final class CloudHsmLoggingConfigBuilder {
         private final Map<String, Object> settings = new LinkedHashMap<>();
 
         private CloudHsmLoggingConfigBuilder() {}
 
-        /** Sets the place: {@code file} or {@code term}. */
+        /** Sets the log destination: {@code file} or {@code term}. */
         public CloudHsmLoggingConfigBuilder withLogType(String type) {
             return with("log_type", type);
         }
 
-        /** Sets the file. */
+        /** Sets the path of the log file. */
         public CloudHsmLoggingConfigBuilder withLogFile(String file) {
             return with("log_file", file);
         }
 
-        /**
-         * Sets the least important messages: {@code error}, {@code warn}, {@code info} and so on.
-         */
+        /** Sets the log level, such as {@code error}, {@code warn} or {@code info}. */
         public CloudHsmLoggingConfigBuilder withLogLevel(String level) {
             return with("log_level", level);
         }
 
-        /** Sets when a new file begins. kmu writes one file. */
+        /** Sets the log rotation interval. kmu ignores it and writes a single file. */
         public CloudHsmLoggingConfigBuilder withLogInterval(String interval) {
             return with("log_interval", interval);
         }
@@ -50,7 +48,7 @@ public final class CloudHsmLoggingConfig {
             return this;
         }
 
-        /** The log. */
+        /** Builds the logging configuration. */
         public CloudHsmLoggingConfig build() {
             return new CloudHsmLoggingConfig(settings);
         }

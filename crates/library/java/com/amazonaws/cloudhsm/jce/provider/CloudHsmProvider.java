@@ -30,42 +30,44 @@ import javax.security.auth.login.LoginException;
  * HSM_PASSWORD} are set as system properties or environment variables.
  */
 public class CloudHsmProvider extends AuthProvider {
-    /** The name of a provider without a configuration of its own. */
+    /** The name of a provider that has no programmatic configuration. */
     public static final String PROVIDER_NAME = "CloudHSM";
 
-    /** The type of the key store. */
+    /** The key store type. */
     public static final String CLOUDHSM_KEYSTORE_TYPE = "CloudHSM";
 
     private static final long serialVersionUID = 1;
 
-    /** Version 5.18.1, as AWS writes it. */
+    /** Version 5.18.1, encoded as AWS's provider encodes it. */
     private static final double VERSION = 5_018_001;
 
     private static final String WRONG_PASSWORD = "Incorrect credentials are passed for this "
             + "operation: Incorrect authentication credentials.";
 
     private final transient int cluster;
-    /** Null without a configuration: such providers share a cluster, which stays open. */
+    /**
+     * Null without a programmatic configuration: such providers share a cluster that stays open.
+     */
     private final transient Lease lease;
 
     private transient boolean isLoggedInImplicitly;
     private transient CallbackHandler handler;
 
     /**
-     * A provider for the cluster that {@code cloudhsm-jce.cfg} names.
+     * Constructs a provider for the cluster in {@code cloudhsm-jce.cfg}.
      *
-     * @throws ProviderInitializationException if there is no library or no cluster
-     * @throws LoginException if the provider logs in by itself, and fails
+     * @throws ProviderInitializationException if the library or the cluster can't be opened
+     * @throws LoginException if the implicit login fails
      */
     public CloudHsmProvider() throws IOException, ProviderInitializationException, LoginException {
         this("", PROVIDER_NAME);
     }
 
     /**
-     * A provider with a configuration of its own.
+     * Constructs a provider with a programmatic configuration.
      *
-     * @throws ProviderInitializationException if there is no library or no cluster
-     * @throws LoginException if the provider logs in by itself, and fails
+     * @throws ProviderInitializationException if the library or the cluster can't be opened
+     * @throws LoginException if the implicit login fails
      */
     public CloudHsmProvider(CloudHsmProviderConfig configuration)
             throws IOException, ProviderInitializationException, LoginException {
@@ -96,15 +98,18 @@ public class CloudHsmProvider extends AuthProvider {
         }
     }
 
-    /** A system property, or else an environment variable. */
+    /** Returns a system property, falling back to the environment variable of the same name. */
     private static String setting(String name) {
         String property = System.getProperty(name);
         return property == null ? System.getenv(name) : property;
     }
 
-    /** Logs a user in. If a provider does it by itself, another one may have done it before. */
+    /**
+     * Logs a user in and clears {@code password}. An implicit login also succeeds if another
+     * provider has already logged in the same user.
+     */
     private void logIn(String user, char[] password, boolean isImplicit) throws LoginException {
-        // A buffer that had to grow would leave a copy behind.
+        // Allocate the maximum size, because growing the buffer would leave a copy of the password.
         ByteBuffer encoded = ByteBuffer.allocate(3 * password.length);
         StandardCharsets.UTF_8.newEncoder()
                 .onMalformedInput(CodingErrorAction.REPLACE)
@@ -133,9 +138,11 @@ public class CloudHsmProvider extends AuthProvider {
     }
 
     /**
-     * Logs in with the {@code user:password} that the handler gives, or with its strategy.
+     * Logs in with credentials from the callback handler, which supplies either
+     * {@code user:password} or an {@link AuthenticationStrategy}.
      *
-     * @throws LoginException if the cluster refuses it, or a user is logged in already
+     * @throws LoginException if the credentials are missing or rejected, or if a user is already
+     *     logged in
      */
     @Override
     public void login(Subject subject, CallbackHandler given) throws LoginException {
@@ -144,7 +151,7 @@ public class CloudHsmProvider extends AuthProvider {
             throw new LoginException("login needs a CallbackHandler");
         }
         PasswordCallback pin = new PasswordCallback("user:password", false);
-        // A handler may know only one of the two.
+        // A handler may support only one of the two callbacks.
         char[] text = invoke(chosenHandler, pin) ? pin.getPassword() : null;
         pin.clearPassword();
         if (text != null) {
@@ -171,7 +178,7 @@ public class CloudHsmProvider extends AuthProvider {
         logIn(chosen.getUsername(), chosen.getPassword(), false);
     }
 
-    /** Asks a program. Returns whether it knows the question. */
+    /** Passes a callback to the handler and returns whether the handler supports it. */
     private static boolean invoke(CallbackHandler handler, Callback callback)
             throws LoginException {
         try {
@@ -187,9 +194,9 @@ public class CloudHsmProvider extends AuthProvider {
     }
 
     /**
-     * Logs the user out. This ends the session keys.
+     * Logs the user out, which deletes the session keys.
      *
-     * @throws LoginException if nobody is logged in, or the provider has logged in by itself
+     * @throws LoginException if no user is logged in, or if the provider logged in implicitly
      */
     @Override
     public void logout() throws LoginException {

@@ -18,17 +18,17 @@ public final class CloudHsmProviderConfig {
         name = isNamed ? cluster.identifier : UUID.randomUUID().toString();
     }
 
-    /** Begins a configuration. */
+    /** Returns a new builder. */
     public static CloudHsmProviderConfigBuilder builder() {
         return new CloudHsmProviderConfigBuilder();
     }
 
-    /** The name of the provider. */
+    /** Returns the provider's name: the cluster ID, or a random UUID if there is none. */
     String getProviderName() {
         return name;
     }
 
-    /** The same configuration as a file has it. */
+    /** Returns this configuration in the JSON format of the configuration file. */
     String toJson() {
         Map<String, Object> file = new LinkedHashMap<>();
         if (cluster != null) {
@@ -41,7 +41,7 @@ public final class CloudHsmProviderConfig {
         return Json.of(file);
     }
 
-    /** Builds a configuration. */
+    /** Builds a {@link CloudHsmProviderConfig}. */
     public static final class CloudHsmProviderConfigBuilder {
         private CloudHsmCluster cluster;
         private CloudHsmLoggingConfig logging;
@@ -54,13 +54,13 @@ public final class CloudHsmProviderConfig {
             return this;
         }
 
-        /** Sets the log. */
+        /** Sets the logging configuration. */
         public CloudHsmProviderConfigBuilder withCloudHsmLogging(CloudHsmLoggingConfig logging) {
             this.logging = logging;
             return this;
         }
 
-        /** The configuration. */
+        /** Builds the provider configuration. */
         public CloudHsmProviderConfig build() {
             return new CloudHsmProviderConfig(cluster, logging);
         }

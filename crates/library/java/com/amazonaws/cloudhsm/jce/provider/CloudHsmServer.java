@@ -5,19 +5,19 @@ import java.util.Map;
 
 /** An HSM in a programmatic configuration. */
 public final class CloudHsmServer {
-    /** The server as in a configuration file. */
+    /** The settings, structured as in the configuration file. */
     final Map<String, Object> settings;
 
     private CloudHsmServer(Map<String, Object> settings) {
         this.settings = new LinkedHashMap<>(settings);
     }
 
-    /** Begins to describe a server. */
+    /** Returns a new builder. */
     public static CloudHsmServerBuilder builder() {
         return new CloudHsmServerBuilder();
     }
 
-    /** Describes a server. */
+    /** Builds a {@link CloudHsmServer}. */
     public static final class CloudHsmServerBuilder {
         private final Map<String, Object> settings = new LinkedHashMap<>();
 
@@ -26,7 +26,7 @@ public final class CloudHsmServer {
             settings.put("enable", true);
         }
 
-        /** Sets the address. */
+        /** Sets the HSM's IP address. */
         public CloudHsmServerBuilder withHostIP(String address) {
             settings.put("hostname", address);
             return this;
@@ -38,7 +38,7 @@ public final class CloudHsmServer {
             return this;
         }
 
-        /** The server. */
+        /** Builds the server configuration. */
         public CloudHsmServer build() {
             return new CloudHsmServer(settings);
         }

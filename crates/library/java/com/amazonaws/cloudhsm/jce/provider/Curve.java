@@ -50,10 +50,10 @@ enum Curve {
             "483ada7726a3c4655da4fbfc0e1108a8fd17b448a68554199c47d08ffb10d4b8",
             "fffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141");
 
-    /** The DER of the curve's name. */
+    /** The DER-encoded curve OID. */
     final byte[] der;
 
-    /** The parameters, as Java has them. */
+    /** The domain parameters. */
     final ECParameterSpec parameters;
 
     private final String names;
@@ -77,7 +77,7 @@ enum Curve {
         return new BigInteger(digits, 16);
     }
 
-    /** The curve with this name in DER, or null. */
+    /** Returns the curve with the given DER-encoded OID, or null. */
     static Curve of(byte[] der) {
         for (Curve curve : values()) {
             if (Arrays.equals(curve.der, der)) {
@@ -87,7 +87,7 @@ enum Curve {
         return null;
     }
 
-    /** The curve with this name, or null. */
+    /** Returns the curve with the given name or dotted OID, or null. */
     static Curve named(String name) {
         for (Curve curve : values()) {
             if ((" " + curve.names + " ").contains(" " + name + " ")) {
@@ -97,7 +97,11 @@ enum Curve {
         return null;
     }
 
-    /** The curve with these parameters. */
+    /**
+     * Returns the curve with the given domain parameters.
+     *
+     * @throws AttributeException if CloudHSM doesn't support the curve
+     */
     static Curve of(ECParameterSpec parameters) {
         for (Curve curve : values()) {
             ECParameterSpec known = curve.parameters;
@@ -111,12 +115,12 @@ enum Curve {
                 "CloudHSM supports only the curves P-224, P-256, P-384, P-521 and secp256k1");
     }
 
-    /** The length of a coordinate in bytes. */
+    /** Returns the length of a coordinate in bytes. */
     private int length() {
         return (parameters.getCurve().getField().getFieldSize() + 7) / 8;
     }
 
-    /** The uncompressed encoding of a point. */
+    /** Returns the uncompressed encoding of a point. */
     byte[] encode(ECPoint point) {
         BigInteger prime = ((ECFieldFp) parameters.getCurve().getField()).getP();
         if (point.equals(ECPoint.POINT_INFINITY) || point.getAffineX().compareTo(prime) >= 0
@@ -135,7 +139,7 @@ enum Curve {
         System.arraycopy(bytes, 0, encoded, end - bytes.length, bytes.length);
     }
 
-    /** The point with this uncompressed encoding. */
+    /** Decodes a point from its uncompressed encoding. */
     ECPoint decode(byte[] encoded) {
         BigInteger x = new BigInteger(1, Arrays.copyOfRange(encoded, 1, 1 + length()));
         BigInteger y = new BigInteger(1, Arrays.copyOfRange(encoded, 1 + length(), encoded.length));

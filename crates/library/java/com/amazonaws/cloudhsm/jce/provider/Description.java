@@ -13,42 +13,44 @@ public final class Description {
     private static final int PUBLIC = 2;
     private static final int PRIVATE = 3;
 
-    /** The attributes that are true or false, in the order of the bits of an answer. */
+    /**
+     * The boolean attributes, indexed by their bit in a response. Null marks a bit Java ignores.
+     */
     private static final List<KeyAttribute> BOOLEANS = Arrays.asList(KeyAttribute.ENCRYPT,
             KeyAttribute.DECRYPT, KeyAttribute.WRAP, KeyAttribute.UNWRAP, KeyAttribute.SIGN,
             KeyAttribute.VERIFY, KeyAttribute.DERIVE, KeyAttribute.LOCAL, null,
             KeyAttribute.EXTRACTABLE, null, null, KeyAttribute.DESTROYABLE, KeyAttribute.TRUSTED,
             KeyAttribute.WRAP_WITH_TRUSTED, KeyAttribute.PRIVATE);
 
-    /** The key's number in the HSM. */
+    /** The key handle. */
     public final long handle;
-    /** Whether it stays when the user logs out. */
+    /** Whether this is a token key, which persists, rather than a session key. */
     public final boolean isToken;
-    /** Its name. */
+    /** The key's label. */
     public final String label;
-    /** The length in bits. */
+    /** The key size in bits. */
     public final int size;
-    /** The number of its class in PKCS#11. */
+    /** The PKCS#11 object class ({@code CKO_*}). */
     public final int keyClass;
-    /** The number of its type in PKCS#11. */
+    /** The PKCS#11 key type ({@code CKK_*}). */
     public final int type;
     /** The RSA modulus, or the EC point. */
     final byte[] modulus;
     /** The public RSA exponent. */
     final byte[] exponent;
-    /** The DER of the curve's name. */
+    /** The DER-encoded curve OID, or empty if the key has no curve. */
     final byte[] curve;
-    /** The X.509 encoding of a public key. */
+    /** The X.509 encoding of a public key, or empty for other keys. */
     final byte[] encoded;
-    /** Whether the HSM gives out a secret or private key. */
+    /** Whether this is a secret or private key that can be exported in plaintext. */
     final boolean isExtracted;
 
-    /** Tells its cluster from one that was made anew in the same place. */
+    /** Distinguishes the key's cluster from one that was recreated at the same location. */
     final int generation;
 
     private final int booleans;
 
-    /** Reads an answer. */
+    /** Reads the next key description from a response. */
     public Description(Answer answer) {
         handle = answer.readLong();
         keyClass = answer.readByte();
@@ -65,12 +67,14 @@ public final class Description {
         generation = answer.readInt();
     }
 
-    /** Whether an attribute of the key is true. */
+    /**
+     * Returns the value of a boolean attribute. For {@code TOKEN}, use {@link #isToken} instead.
+     */
     public boolean has(KeyAttribute attribute) {
         return (booleans >> BOOLEANS.indexOf(attribute) & 1) == 1;
     }
 
-    /** The algorithm, by the name that Java has for such keys. */
+    /** Returns the JCA name of the key's algorithm. */
     String algorithm() {
         switch (type) {
             case 0:
@@ -92,7 +96,7 @@ public final class Description {
         return keyClass == PUBLIC;
     }
 
-    /** The format of the encoding, or null if there is none outside the HSM. */
+    /** Returns the name of the encoding format, or null if the key can't be exported. */
     String format() {
         if (isPublic()) {
             return "X.509";
@@ -101,35 +105,37 @@ public final class Description {
         return isExtracted ? secret : null;
     }
 
-    /** The modulus of an RSA key. */
+    /** Returns the modulus of an RSA key. */
     public BigInteger modulusNumber() {
         return new BigInteger(1, modulus);
     }
 
-    /** The public exponent of an RSA key. */
+    /** Returns the public exponent of an RSA key. */
     public BigInteger exponentNumber() {
         return new BigInteger(1, exponent);
     }
 
-    /** The curve of an EC key, or null if CloudHSM lacks it. */
+    /**
+     * Returns the domain parameters of an EC key, or null if CloudHSM doesn't support its curve.
+     */
     public ECParameterSpec curveParameters() {
         Curve known = Curve.of(curve);
         return known == null ? null : known.parameters;
     }
 
-    /** The point of a public EC key, or null if CloudHSM lacks its curve. */
+    /** Returns the point of a public EC key, or null if CloudHSM doesn't support its curve. */
     public ECPoint point() {
         Curve known = Curve.of(curve);
         return known == null ? null : known.decode(modulus);
     }
 
-    /** The key as Java's programs expect it. */
+    /** Creates the Client SDK 5 key object, with the interfaces that suit its class and type. */
     HsmKey key(int cluster) {
         boolean isPublic = keyClass == PUBLIC;
         if (!isPublic && keyClass != PRIVATE) {
             return new HsmSecretKey(cluster, this);
         }
-        // kmu has curves that CloudHSM lacks.
+        // kmu supports more curves than CloudHSM does.
         boolean isKnown = Curve.of(curve) != null;
         switch (algorithm()) {
             case "RSA":

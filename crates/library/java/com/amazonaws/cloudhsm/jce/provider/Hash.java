@@ -8,24 +8,24 @@ enum Hash {
     SHA384("SHA-384"),
     SHA512("SHA-512");
 
-    /** Java's name of the function. */
+    /** The JCA algorithm name. */
     final String name;
 
     Hash(String name) {
         this.name = name;
     }
 
-    /** The length of a hash in bytes. */
+    /** Returns the digest length in bytes. */
     int length() {
         return this == SHA1 ? 20 : Integer.parseInt(name.substring(4)) / 8;
     }
 
-    /** The number in requests. None has 0. */
+    /** Returns the number that identifies a hash function in requests, or 0 for null. */
     static byte number(Hash hash) {
         return (byte) (hash == null ? 0 : hash.ordinal() + 1);
     }
 
-    /** The function with this name, or null. */
+    /** Returns the hash function with a name such as SHA-256 or SHA256, or null. */
     static Hash named(String name) {
         for (Hash hash : values()) {
             if (hash.name.equalsIgnoreCase(name) || hash.name().equalsIgnoreCase(name)) {

@@ -129,7 +129,7 @@ final class HsmCipher extends CipherSpi {
         data = isForKeys ? null : new CipherOperation(kind, parameters, key, isEncrypting);
     }
 
-    /** Validates the program's IV, or generates one if there is none. */
+    /** Validates the program's IV, or generates one if encryption needs it and there is none. */
     private void setIv() throws InvalidAlgorithmParameterException {
         if (kind.mode == CipherMode.GCM && isEncrypting) {
             // The HSM generates the IV.
@@ -141,7 +141,7 @@ final class HsmCipher extends CipherSpi {
         }
         if (kind.mode == CipherMode.GCM && parameters.iv.length == 16
                 && Dialect.of(cluster) != null) {
-            // Some programs of client 3 expect a counter of 4 bytes behind the vector.
+            // Some Client SDK 3 programs append a 4-byte counter to the IV.
             parameters.iv = Arrays.copyOf(parameters.iv, 12);
         }
         boolean needsIv = kind.takesIv() || kind.mode == CipherMode.GCM;
@@ -200,7 +200,7 @@ final class HsmCipher extends CipherSpi {
         }
     }
 
-    /** The bytes that a buffer still has. It keeps them, because the call may fail. */
+    /** Copies a buffer's remaining bytes without consuming them, because the call may fail. */
     private static byte[] copy(ByteBuffer buffer) {
         byte[] bytes = new byte[buffer.remaining()];
         buffer.duplicate().get(bytes);
@@ -231,7 +231,10 @@ final class HsmCipher extends CipherSpi {
         return result.length;
     }
 
-    /** The rest of the result, if there is room. If not, the program can call again with more. */
+    /**
+     * Finishes the operation. If the output exceeds {@code capacity}, the state is preserved so
+     * that the program can retry with a larger buffer.
+     */
     private byte[] finish(byte[] more, int start, int length, int capacity)
             throws ShortBufferException, IllegalBlockSizeException, BadPaddingException {
         if (isEncrypting) {
@@ -246,7 +249,7 @@ final class HsmCipher extends CipherSpi {
         return result;
     }
 
-    /** Adds the way to wrap to a request. */
+    /** Starts a wrap or unwrap request with the key, the mechanism and its parameters. */
     private Request wrapRequest(Operation operation) {
         Request request = key.request(operation).add((byte) kind.wrapping.ordinal());
         request.add(Hash.number(parameters.hash)).add(Hash.number(parameters.mask));

@@ -32,7 +32,7 @@ final class HsmFullEcPrivateKey extends HsmEcPrivateKey implements ECPrivateKey 
             Arrays.fill(answer.readBytes(), (byte) 0);
             return new BigInteger(1, answer.readBytes());
         } catch (Refusal refusal) {
-            // Its attributes have changed. The log has the reason.
+            // The key may have been deleted or made non-extractable. The log has the reason.
             return null;
         }
     }

@@ -26,43 +26,43 @@ import javax.security.auth.Destroyable;
 public abstract class HsmKey implements Key, Destroyable {
     private static final long serialVersionUID = 1;
 
-    /** The keys that a key store will make permanent, by generation and handle. */
+    /** The keys that {@code KeyStore.store} will persist, identified by generation and handle. */
     private static final Set<List<Long>> PENDING = ConcurrentHashMap.newKeySet();
 
-    /** The number of the cluster that has the key. */
+    /** The ID of the cluster that holds the key. */
     final transient int cluster;
 
     private final transient Description description;
-    /** Keeps the cluster open, also if the program has dropped the provider. */
+    /** Keeps the cluster open even if the provider becomes unreachable. */
     private final transient Lease lease;
 
     private transient volatile boolean isDestroyed;
 
-    /** A key of a cluster. */
+    /** Constructs a key in the given cluster. */
     protected HsmKey(int cluster, Description description) {
         this.cluster = cluster;
         this.description = description;
         lease = Lease.of(cluster);
     }
 
-    /** Reads a key from an answer. */
+    /** Reads the next key from a response. */
     static HsmKey read(int cluster, Answer answer) {
         Dialect dialect = Dialect.of(cluster);
         return dialect == null ? new Description(answer).key(cluster)
                                : (HsmKey) dialect.read(answer);
     }
 
-    /** A request about this key. */
+    /** Starts a request that refers to this key. */
     protected final Request request(Operation operation) {
         return new Request(operation, cluster, description.generation).add(description.handle);
     }
 
-    /** Whether both objects mean the same key of the HSM. */
+    /** Returns whether both objects refer to the same key in the HSM. */
     boolean isSame(HsmKey other) {
         return identity().equals(other.identity());
     }
 
-    /** The properties of the key. */
+    /** Returns the properties that the key had when this object was created. */
     protected Description description() {
         return description;
     }
@@ -71,14 +71,14 @@ public abstract class HsmKey implements Key, Destroyable {
         return Arrays.asList((long) description.generation, description.handle);
     }
 
-    /** Remembers that {@link #keep()} will follow. */
+    /** Marks the key to be persisted by {@link #keep()}. */
     void markPending() {
         PENDING.add(identity());
     }
 
     /**
-     * Makes the key permanent, unless the program has destroyed it. Client 5 refuses it if another
-     * key has its label.
+     * Converts a pending key to a token key, and does nothing if it was destroyed in the meantime.
+     * With Client SDK 5, this fails if another key has the same label.
      */
     void keep() throws Refusal {
         try {
@@ -87,7 +87,7 @@ public abstract class HsmKey implements Key, Destroyable {
                 request(Operation.KEEP).add(isOnly).send();
             }
         } catch (Refusal refusal) {
-            // Another thread may have destroyed it just now.
+            // Ignore the error if another thread has just destroyed the key.
             if (PENDING.contains(identity())) {
                 throw refusal;
             }
@@ -95,12 +95,11 @@ public abstract class HsmKey implements Key, Destroyable {
         PENDING.remove(identity());
     }
 
-    /** The label that the key has now. Other programs can change it. */
+    /** Reads the current label from the HSM, since another program may have changed it. */
     String readLabel() throws Refusal {
         return new Description(request(Operation.DESCRIBE).send()).label;
     }
 
-    /** Gives the key a label. */
     void setLabel(String label) throws Refusal {
         request(Operation.LABEL).add(label).send();
     }
@@ -110,7 +109,7 @@ public abstract class HsmKey implements Key, Destroyable {
         return description.algorithm();
     }
 
-    /** The format of the encoding. Most secret and private keys have none, and stay in the HSM. */
+    /** Returns the name of the encoding format, or null if the key can't be exported. */
     @Override
     public String getFormat() {
         return description.format();
@@ -124,7 +123,7 @@ public abstract class HsmKey implements Key, Destroyable {
         try {
             return description.isExtracted ? request(Operation.EXTRACT).send().readBytes() : null;
         } catch (Refusal refusal) {
-            // Its attributes have changed. The log has the reason.
+            // The key may have been deleted or made non-extractable. The log has the reason.
             return null;
         }
     }
@@ -162,7 +161,8 @@ public abstract class HsmKey implements Key, Destroyable {
 
     @Override
     public int hashCode() {
-        // Equal keys of other providers have the same encoding, but no handle.
+        // Don't hash the handle: public keys with the same encoding are equal whatever their
+        // handles.
         return Arrays.hashCode(description.modulus);
     }
 
@@ -172,7 +172,7 @@ public abstract class HsmKey implements Key, Destroyable {
                 + description.label;
     }
 
-    /** A secret number of an RSA key, or null if the key stays in the HSM. */
+    /** Returns a private component of an RSA key, or null if the key can't be exported. */
     protected final BigInteger rsaNumber(Function<RSAPrivateCrtKey, BigInteger> number) {
         byte[] bytes = getEncoded();
         if (bytes == null) {

@@ -59,7 +59,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
             KeyAttributesMap attributes = isEncoded ? new KeyAttributesMap() : numbers(given);
             return Import.encoded(cluster, keyClass, kind.type, encoded, attributes);
         } catch (AttributeException rejected) {
-            // Client 5 lets this unchecked exception through for an incomplete template.
+            // Client SDK 5 throws this unchecked exception for an incomplete template.
             if (rejected.getCause() instanceof Refusal && Dialect.of(cluster) == null) {
                 throw rejected;
             }
@@ -70,7 +70,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
         }
     }
 
-    /** The numbers of a key as attributes. */
+    /** Converts the key components in a key spec to attributes. */
     private KeyAttributesMap numbers(KeySpec given) throws InvalidKeySpecException {
         KeyAttributesMap map = new KeyAttributesMap();
         if (given instanceof KeyAttributesMap) {
@@ -112,7 +112,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
         Attributes.with(map, attribute, Numbers.bytes(number));
     }
 
-    /** A description of a public key. Private keys stay in the HSM. */
+    /** Returns a spec for a public key. Private keys aren't supported. */
     @Override
     protected <T extends KeySpec> T engineGetKeySpec(Key key, Class<T> wanted)
             throws InvalidKeySpecException {

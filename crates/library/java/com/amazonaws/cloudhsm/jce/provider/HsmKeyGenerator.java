@@ -47,7 +47,7 @@ final class HsmKeyGenerator extends KeyGeneratorSpi {
                     new InvalidAlgorithmParameterException(
                             "the parameters must be a KeyAttributesMap"));
         }
-        // Client 5 refuses the size later.
+        // Client SDK 5 doesn't check the size until generateKey.
         if (Dialect.of(cluster) != null) {
             Integer size = (Integer) ((KeyAttributesMap) given).get(KeyAttribute.SIZE);
             Keys.checkSize(cluster, kind.type, size == null ? 0 : size,

@@ -38,7 +38,7 @@ final class HsmKeyPairGenerator extends KeyPairGeneratorSpi {
         }
     }
 
-    /** Pairs with default attributes. The HSM has random numbers of its own. */
+    /** Selects a key size and default attributes. The HSM uses its own source of randomness. */
     @Override
     public void initialize(int size, SecureRandom random) {
         switch (kind) {
@@ -55,7 +55,7 @@ final class HsmKeyPairGenerator extends KeyPairGeneratorSpi {
                 set(KeyAttribute.EC_PARAMS, curve.der);
                 break;
             case MLDSA:
-                // With -1, Java's own provider chooses the default, too.
+                // The JDK's provider also treats -1 as the default parameter set.
                 if (size != 65 && size != -1) {
                     throw new InvalidParameterException(
                             "set MLDSA_ALGORITHM to choose another size");
@@ -117,7 +117,10 @@ final class HsmKeyPairGenerator extends KeyPairGeneratorSpi {
         }
     }
 
-    /** The name in a {@code NamedParameterSpec}, which Java 8 lacks. Empty for other parameters. */
+    /**
+     * Returns the name in a {@code NamedParameterSpec}, or an empty string for any other spec. Uses
+     * reflection, because Java 8 doesn't have the class.
+     */
     private static String nameOf(AlgorithmParameterSpec given) {
         try {
             Class<?> named = Class.forName("java.security.spec.NamedParameterSpec");

@@ -32,16 +32,17 @@ import javax.crypto.SecretKey;
 
 /** Combines the keys in the HSM with the certificates in a file. A key's alias is its label. */
 class HsmKeyStore extends KeyStoreSpi {
-    /** The keys of the HSM. */
     final KeySearch keys;
 
     private final int cluster;
     private CertificateFile file;
 
-    /** Held while an alias is checked and given, so that no other thread gives it as well. */
+    /**
+     * Held while an alias is checked and assigned, so that two threads can't assign the same one.
+     */
     private static final Object ALIASES = new Object();
 
-    /** The keys that {@code store} makes permanent, by their aliases. */
+    /** The keys that {@code store} will persist, by alias. */
     private final Map<String, HsmKey> changed = new LinkedHashMap<>();
 
     HsmKeyStore(int cluster) {
@@ -59,7 +60,7 @@ class HsmKeyStore extends KeyStoreSpi {
     @Override
     public synchronized void engineStore(OutputStream stream, char[] password)
             throws IOException, NoSuchAlgorithmException, CertificateException {
-        // Refusals come before the change in the HSM.
+        // Encode the file first, so that a failure leaves the HSM unchanged.
         byte[] bytes = file.bytes(password);
         for (Map.Entry<String, HsmKey> entry : new ArrayList<>(changed.entrySet())) {
             try {
@@ -72,7 +73,7 @@ class HsmKeyStore extends KeyStoreSpi {
             }
             changed.remove(entry.getKey());
         }
-        // keytool has no file if it is called NONE.
+        // keytool passes no stream for -keystore NONE.
         if (stream != null) {
             stream.write(bytes);
         }
@@ -109,14 +110,14 @@ class HsmKeyStore extends KeyStoreSpi {
                     cluster, new KeyStoreException("the key must be a private or secret key"));
         }
         try {
-            // Refusals come before the change in the HSM.
+            // Validate the chain first, so that a failure leaves the HSM unchanged.
             PrivateKey placeholderKey =
                     isPrivate ? CertificateFile.placeholderKey(password, chain) : null;
             HsmKey key;
             synchronized (ALIASES) {
                 key = name(given, alias);
             }
-            // It may have had another alias.
+            // The key may be pending under another alias.
             changed.values().removeIf(key::isSame);
             changed.put(alias, key);
             key.markPending();
@@ -128,7 +129,11 @@ class HsmKeyStore extends KeyStoreSpi {
         }
     }
 
-    /** The key, if the alias is its label. One of another provider is imported with this label. */
+    /**
+     * Returns the key as an HSM key whose label is the alias, importing it if it comes from another
+     * provider. If an HSM key has a different label, Client SDK 3 relabels it and Client SDK 5
+     * rejects it.
+     */
     private HsmKey name(Key given, String alias)
             throws KeyStoreException, InvalidKeyException, Refusal {
         HsmKey own = given instanceof HsmKey && ((HsmKey) given).cluster == cluster ? (HsmKey) given
@@ -140,7 +145,7 @@ class HsmKeyStore extends KeyStoreSpi {
                     new KeyStoreException("The given alias \"" + alias
                             + "\" does not match label \"" + label + "\""));
         }
-        // Client 3 lets a key keep a label that others have, too.
+        // Client SDK 3 lets a key keep its label even if other keys share it.
         boolean mayShare = !isClient5 && own != null && label.equals(alias);
         if (!mayShare
                 && keys.named(alias).stream().anyMatch(key -> own == null || !key.isSame(own))) {
@@ -152,7 +157,7 @@ class HsmKeyStore extends KeyStoreSpi {
             return Import.key(cluster, given, Attributes.with(named, KeyAttribute.LABEL, alias));
         }
         if (!label.equals(alias)) {
-            // Azure's guide makes EC pairs with keytool, which gives them no label.
+            // Azure's guide generates EC key pairs with keytool, which doesn't set a label.
             own.setLabel(alias);
         }
         return own;
@@ -184,9 +189,9 @@ class HsmKeyStore extends KeyStoreSpi {
     }
 
     /**
-     * Deletes certificates. {@code store} doesn't make the key permanent.
+     * Deletes the entry's certificates, and cancels persisting its key in {@code store}.
      *
-     * <p>{@code Destroyable.destroy()} deletes a key.
+     * <p>The key stays in the HSM. To delete it, call {@code Destroyable.destroy()}.
      */
     @Override
     public synchronized void engineDeleteEntry(String alias) throws KeyStoreException {
@@ -221,10 +226,10 @@ class HsmKeyStore extends KeyStoreSpi {
     }
 
     private Set<String> all() {
-        // The certificate of a key that was deleted in the HSM stays.
+        // A certificate stays listed even if its key was deleted from the HSM.
         Set<String> aliases = new LinkedHashSet<>(file.aliases());
         aliases.addAll(keys.labels());
-        // Keys without a label can't be found by one.
+        // Keys without a label have no alias.
         aliases.remove("");
         return aliases;
     }
@@ -254,7 +259,7 @@ class HsmKeyStore extends KeyStoreSpi {
         return file.isCertificate(alias) && !engineIsKeyEntry(alias);
     }
 
-    /** The kind of an entry. Without this, a private key without a certificate would be secret. */
+    /** Checks the key's class. The default treats any key without a certificate as a secret key. */
     @Override
     public boolean engineEntryInstanceOf(String alias, Class<? extends KeyStore.Entry> kind) {
         if (kind == KeyStore.TrustedCertificateEntry.class) {
@@ -267,9 +272,7 @@ class HsmKeyStore extends KeyStoreSpi {
                                                       : KeyStore.PrivateKeyEntry.class);
     }
 
-    /**
-     * Sets an entry. Keys of the HSM need no password.
-     */
+    /** Sets an entry. Unlike the default implementation, this needs no password for a key. */
     @Override
     public void engineSetEntry(String alias, KeyStore.Entry entry,
             KeyStore.ProtectionParameter protection) throws KeyStoreException {
@@ -279,7 +282,7 @@ class HsmKeyStore extends KeyStoreSpi {
                                             : protection);
     }
 
-    /** An entry. Keys of the HSM need no password. */
+    /** Returns an entry. The protection parameter is ignored, because HSM keys need no password. */
     @Override
     public KeyStore.Entry engineGetEntry(String alias, KeyStore.ProtectionParameter protection)
             throws KeyStoreException, NoSuchAlgorithmException, UnrecoverableKeyException {

@@ -18,7 +18,7 @@ final class HsmMac extends MacSpi {
     private final MessageBuffer message;
     private HsmKey key;
 
-    /** The number of parts of the message. */
+    /** The number of updates for the current message. */
     private int parts;
 
     /** The message of a failed request, kept so that the program can try again. */
@@ -63,7 +63,7 @@ final class HsmMac extends MacSpi {
     @Override
     protected void engineUpdate(byte[] data, int start, int length) {
         if (retryData != null && parts > 1) {
-            // This may be doFinal(data) again, or the first part again.
+            // A retry of doFinal(data) can't be distinguished from a restart with the first part.
             throw Log.rejected(cluster,
                     new IllegalStateException(
                             "the previous request failed: call doFinal() again, or reset()"));

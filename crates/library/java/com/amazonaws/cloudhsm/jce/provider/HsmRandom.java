@@ -6,11 +6,11 @@ import com.amazonaws.cloudhsm.jce.jni.Request;
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import java.security.SecureRandomSpi;
 
-/** Random numbers from the HSM. */
+/** A {@code SecureRandom} implementation that gets its bytes from the HSM. */
 final class HsmRandom extends SecureRandomSpi {
     private static final long serialVersionUID = 1;
 
-    /** The most bytes that the HSM gives at once. */
+    /** The maximum number of random bytes per request. */
     private static final int MAX_REQUEST = 1 << 20;
 
     private final int cluster;
@@ -19,7 +19,7 @@ final class HsmRandom extends SecureRandomSpi {
         this.cluster = cluster;
     }
 
-    /** Does nothing: the HSM takes no seed. */
+    /** Does nothing, because the HSM can't be seeded. */
     @Override
     protected void engineSetSeed(byte[] seed) {}
 
@@ -38,7 +38,10 @@ final class HsmRandom extends SecureRandomSpi {
         return seed;
     }
 
-    /** Random bytes from the HSM. The faults for SecureRandom apply only to its own requests. */
+    /**
+     * Returns random bytes from the HSM. Faults that target {@code SecureRandom} apply only if
+     * {@code isForSecureRandom} is true.
+     */
     static byte[] generate(int cluster, int count, boolean isForSecureRandom) {
         try {
             Request request = new Request(Operation.RANDOM, cluster).add(count);

@@ -52,7 +52,7 @@ class HsmSharedSecret extends KeyAgreementSpi {
         return null;
     }
 
-    /** The point of the other party's key. */
+    /** Validates the peer's public key and returns its encoded point. */
     private byte[] pointOf(Key other, boolean isLast) throws InvalidKeyException {
         if (!(other instanceof ECPublicKey) || !isLast) {
             throw Log.rejected(cluster,
@@ -93,7 +93,7 @@ class HsmSharedSecret extends KeyAgreementSpi {
         return length;
     }
 
-    /** The secret as a key, which is imported. */
+    /** Computes the shared secret and imports it as a session key. */
     @Override
     protected SecretKey engineGenerateSecret(String algorithm) throws InvalidKeyException {
         byte[] secret = engineGenerateSecret();

@@ -20,24 +20,24 @@ import java.security.spec.AlgorithmParameterSpec;
 import java.security.spec.MGF1ParameterSpec;
 import java.security.spec.PSSParameterSpec;
 
-/** Implements every signature algorithm. Where one hashes the message, that happens in Java. */
+/** Implements every signature algorithm. Those that sign a digest compute it in Java. */
 final class HsmSignature extends SignatureSpi {
     private final int cluster;
     private final SignatureScheme scheme;
 
-    /** The function that the name of the signature has, or null. */
+    /** The hash function in the algorithm's name, or null. */
     private final Hash ownHash;
 
     private Hash hash;
     private int saltLength;
     private HsmKey key;
 
-    /** Hashes the message. Null if the HSM gets it as it is. */
+    /** Hashes the message. Null if the message is sent to the HSM unhashed. */
     private MessageDigest digest;
 
     private final MessageBuffer message = new MessageBuffer(MessageBuffer.TOO_LONG);
 
-    /** Whether there is a part of a message. */
+    /** Whether {@code update} has been called for the current message. */
     private boolean hasBegun;
 
     /** The message or hash of a failed request, kept so that the program can try again. */
@@ -71,7 +71,6 @@ final class HsmSignature extends SignatureSpi {
         resetMessage();
     }
 
-    /** Begins a new message. */
     private void resetMessage() {
         hasBegun = false;
         retryData = null;
@@ -97,7 +96,7 @@ final class HsmSignature extends SignatureSpi {
         }
     }
 
-    /** A request with the message, or with its hash. */
+    /** Starts a request with the message or its digest, which is kept for a retry. */
     private Request request(Operation operation) {
         if (retryData == null) {
             byte[] signed = digest == null ? message.toByteArray() : digest.digest();
@@ -153,7 +152,8 @@ final class HsmSignature extends SignatureSpi {
                     cluster, new ProviderException("set the parameters before calling update"));
         }
         if (scheme != SignatureScheme.PSS) {
-            // Java sets the curve of a certificate's key, which the key has anyhow.
+            // For ECDSA, the JDK may pass the curve. Ignore it, because the key determines the
+            // curve.
             if (given != null && scheme != SignatureScheme.ECDSA) {
                 throw Log.rejected(cluster,
                         new InvalidAlgorithmParameterException(
@@ -198,7 +198,7 @@ final class HsmSignature extends SignatureSpi {
             parameters.init(new PSSParameterSpec(hash.name, "MGF1", mask, saltLength, 1));
             return parameters;
         } catch (GeneralSecurityException unknown) {
-            // Java 8 has no such parameters.
+            // Early releases of Java 8 have no AlgorithmParameters for RSASSA-PSS.
             return null;
         }
     }

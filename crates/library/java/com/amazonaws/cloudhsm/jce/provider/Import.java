@@ -14,17 +14,17 @@ import java.util.Arrays;
 
 /** Imports keys into the HSM. */
 public final class Import {
-    /** The reason why no ML-DSA key comes in. */
+    /** The error message for an attempt to import an ML-DSA key. */
     static final String NO_MLDSA =
             "CloudHSM can't import ML-DSA keys: generate them with its KeyPairGenerator";
 
     private Import() {}
 
     /**
-     * Imports a key of another provider.
+     * Imports a key from another provider.
      *
-     * @throws Refusal if the HSM refuses it
-     * @throws InvalidKeyException if the key has no encoding
+     * @throws Refusal if the HSM rejects the key
+     * @throws InvalidKeyException if the key has no encoding or its algorithm can't be imported
      */
     public static HsmKey key(int cluster, Key key, KeyAttributesMap attributes)
             throws Refusal, InvalidKeyException {
@@ -63,7 +63,10 @@ public final class Import {
         return kind.type;
     }
 
-    /** Imports the X.509 of a public key, the PKCS#8 of a private one, or the bytes of a secret. */
+    /**
+     * Imports an X.509 public key, a PKCS#8 private key or a raw secret key. If {@code encoded} is
+     * empty, the key material comes from the attributes.
+     */
     static HsmKey encoded(int cluster, ObjectClassType keyClass, KeyType type, byte[] encoded,
             KeyAttributesMap attributes) throws Refusal {
         Request request = new Request(Operation.IMPORT, cluster);

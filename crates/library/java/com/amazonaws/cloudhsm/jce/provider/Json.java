@@ -7,7 +7,7 @@ import java.util.Map;
 final class Json {
     private Json() {}
 
-    /** The text of a map, a list, a text, a number or a truth value. */
+    /** Serializes a map, list, string, number or boolean. Null map values are omitted. */
     static String of(Object value) {
         StringBuilder json = new StringBuilder();
         write(json, value);

@@ -25,7 +25,7 @@ final class KeySearch {
         this.cluster = cluster;
     }
 
-    /** The keys with a label. The HSM doesn't refuse this question. */
+    /** Returns the keys with the given label. An empty label matches none. */
     List<HsmKey> named(String label) {
         try {
             return label.isEmpty()
@@ -36,12 +36,12 @@ final class KeySearch {
         }
     }
 
-    /** The only key with a label, or null. */
+    /** Returns the key with the given label, or null. Only Client SDK 3 tolerates duplicates. */
     HsmKey onlyNamed(String label) throws KeyStoreException {
         return only(named(label), label);
     }
 
-    /** The label of each key. */
+    /** Returns the labels of all keys, including duplicates. */
     List<String> labels() {
         try {
             Answer answer = new Request(Operation.LIST_LABELS, cluster).send();
@@ -55,7 +55,7 @@ final class KeySearch {
         }
     }
 
-    /** The only key with these attributes or this key-reference, or null. */
+    /** Returns the only key with the given attributes or key reference, or null. */
     Key getKey(KeySpec wanted) throws KeyStoreException, InvalidKeySpecException {
         if (wanted instanceof KeyReferenceSpec) {
             long reference = ((KeyReferenceSpec) wanted).getKeyReference();
@@ -63,6 +63,7 @@ final class KeySearch {
                 Request request = new Request(Operation.DESCRIBE, cluster).add(reference);
                 return HsmKey.read(cluster, request.send());
             } catch (Refusal none) {
+                // Treated as an unknown key reference. The log has the reason.
                 return null;
             }
         }
@@ -102,7 +103,7 @@ final class KeySearch {
 
     private HsmKey only(List<HsmKey> keys, String name) throws KeyStoreException {
         if (keys.size() > 1 && Dialect.of(cluster) != null) {
-            // Client 3 takes the first one. Programs expect the private key of a pair.
+            // Client SDK 3 uses the first match. For a key pair, programs expect the private key.
             return keys.stream()
                     .filter(key -> !(key instanceof PublicKey))
                     .findFirst()

@@ -21,9 +21,9 @@ public final class KeyStoreWithAttributes extends KeyStore {
     }
 
     /**
-     * A key store of the first registered provider that has this type.
+     * Returns a key store from the first registered CloudHSM provider that supports the type.
      *
-     * @throws KeyStoreException if there is none
+     * @throws KeyStoreException if there is no such provider
      */
     public static KeyStoreWithAttributes getInstance(String type) throws KeyStoreException {
         for (Provider provider : Security.getProviders()) {
@@ -37,9 +37,10 @@ public final class KeyStoreWithAttributes extends KeyStore {
     }
 
     /**
-     * A key store of the provider with this name.
+     * Returns a key store from the provider with the given name.
      *
-     * @throws KeyStoreException if there is none
+     * @throws KeyStoreException if the provider isn't registered or has no HSM key store of this
+     *     type
      */
     public static KeyStoreWithAttributes getInstance(String type, String provider)
             throws KeyStoreException {
@@ -47,9 +48,9 @@ public final class KeyStoreWithAttributes extends KeyStore {
     }
 
     /**
-     * A key store of this provider.
+     * Returns a key store from the given provider.
      *
-     * @throws KeyStoreException if it has none
+     * @throws KeyStoreException if the provider has no HSM key store of this type
      */
     public static KeyStoreWithAttributes getInstance(String type, Provider provider)
             throws KeyStoreException {
@@ -66,19 +67,19 @@ public final class KeyStoreWithAttributes extends KeyStore {
     }
 
     /**
-     * The only key with these attributes, or with this key-reference. Null if there is none.
+     * Returns the only key with the given attributes or key reference, or null if there is none.
      *
-     * @throws KeyStoreException if there are several
-     * @throws InvalidKeySpecException if keys can't be found by it
+     * @throws KeyStoreException if several keys match
+     * @throws InvalidKeySpecException if the spec isn't a valid search
      */
     public Key getKey(KeySpec wanted) throws KeyStoreException, InvalidKeySpecException {
         return store.keys.getKey(wanted);
     }
 
     /**
-     * All keys with these attributes.
+     * Returns all keys with the given attributes.
      *
-     * @throws InvalidKeySpecException if keys can't be found by them
+     * @throws InvalidKeySpecException if the attributes are null or aren't searchable
      */
     public List<Key> getKeys(KeyAttributesMap wanted)
             throws KeyStoreException, InvalidKeySpecException {

@@ -16,9 +16,11 @@ final class Keys {
     private Keys() {}
 
     /**
-     * The key, if it is in this cluster, has one of the algorithms, and may be used so.
+     * Returns the key as an HSM key, after checking its cluster, its algorithm and that it allows
+     * the given use. With Client SDK 5, a forbidden use causes a {@code KeyUsageException}.
      *
-     * @throws InvalidKeyException if not. Java may hide it, and try another provider.
+     * @throws InvalidKeyException if any other check fails. The JCA may swallow this exception and
+     *     try another provider.
      */
     static HsmKey check(int cluster, Key given, KeyAttribute use, String... algorithms)
             throws InvalidKeyException {
@@ -48,7 +50,7 @@ final class Keys {
         }
     }
 
-    /** The key, if it is in this cluster, and has one of the algorithms. */
+    /** Like {@link #inside}, but also checks that the key has one of the given algorithms. */
     static HsmKey own(int cluster, Key given, String... algorithms) throws InvalidKeyException {
         HsmKey key = inside(cluster, given, "");
         if (!Arrays.asList(algorithms).contains(key.getAlgorithm())) {
@@ -60,13 +62,18 @@ final class Keys {
         return key;
     }
 
-    /** Like {@link #inside}, with the message of AWS's ciphers, which people search for. */
+    /**
+     * Like {@link #inside}, but with the error message of AWS's ciphers, which users search for.
+     */
     static HsmKey forCipher(int cluster, Key given) throws InvalidKeyException {
         return inside(
                 cluster, given, "Non CloudHsm key is not supported for this cipher operation: ");
     }
 
-    /** The key, if it is in this cluster. Client SDK 3 imports other keys as session keys. */
+    /**
+     * Returns the key if it is in this cluster. Otherwise, Client SDK 3 imports it as a session
+     * key, and Client SDK 5 rejects it.
+     */
     private static HsmKey inside(int cluster, Key given, String prefix) throws InvalidKeyException {
         if (given instanceof HsmKey && ((HsmKey) given).cluster == cluster) {
             return (HsmKey) given;

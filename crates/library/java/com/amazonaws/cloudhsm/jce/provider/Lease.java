@@ -12,13 +12,13 @@ import java.util.concurrent.ConcurrentHashMap;
  * the cluster is closed when the provider and all of its keys become unreachable.
  */
 final class Lease {
-    /** The number of new leases after which Java is asked to find the dropped ones. */
+    /** The growth in open leases that triggers a garbage collection. */
     private static final int GC_INTERVAL = 8;
 
-    /** The leases by the numbers of their clusters. */
+    /** The open leases, by cluster ID. */
     private static final Map<Integer, WeakReference<Lease>> OPEN = new ConcurrentHashMap<>();
 
-    /** The number of leases after the last search. */
+    /** The lowest number of open leases seen since the last forced garbage collection. */
     private static int kept;
 
     private final int cluster;
@@ -28,15 +28,16 @@ final class Lease {
         OPEN.put(cluster, new WeakReference<>(this));
     }
 
-    /** The lease of a cluster, or null if it stays open. */
+    /** Returns a cluster's lease, or null if it has none or the lease was garbage collected. */
     static Lease of(int cluster) {
         WeakReference<Lease> lease = OPEN.get(cluster);
         return lease == null ? null : lease.get();
     }
 
     /**
-     * Closes the clusters of dropped providers. Java itself looks for them only when it needs
-     * memory, and files and connections run out much earlier.
+     * Closes the clusters of unreachable providers once enough leases have accumulated. The JVM
+     * collects garbage only when it needs memory, and file descriptors and connections run out much
+     * earlier.
      */
     static synchronized void closeUnused() {
         kept = Math.min(kept, OPEN.size());
@@ -47,7 +48,7 @@ final class Lease {
         }
     }
 
-    /** Java 8 has no {@code Cleaner}, and one would keep a web application's classes loaded. */
+    /** Not a {@code Cleaner}: Java 8 has none, and one would keep a web app's classes loaded. */
     @Override
     protected void finalize() {
         close(cluster);
@@ -57,7 +58,7 @@ final class Lease {
         try {
             new Request(Operation.CLOSE, cluster).send();
         } catch (Refusal refusal) {
-            // Nobody is left to tell. The log has the reason.
+            // There is no caller to report this to. The log has the reason.
         }
         OPEN.remove(cluster);
     }

@@ -9,20 +9,20 @@ final class Log {
     private Log() {}
 
     /**
-     * Writes the reason of an exception. Java may hide it: if a provider refuses a key, it tries
-     * another one, and reports what that says.
+     * Logs an exception's message and returns the exception. The program may never see it: if a
+     * provider rejects a key, the JCA tries the next provider and may report that one's error.
      */
     static <E extends Exception> E rejected(int cluster, E exception) {
         note(cluster, exception.getMessage());
         return exception;
     }
 
-    /** Writes what the program should know. */
+    /** Logs a message at error level. */
     static void note(int cluster, String text) {
         try {
             new Request(Operation.LOG, cluster).add(text).send();
         } catch (Refusal unwritten) {
-            // A log that can't be written must not keep the program from working.
+            // A logging failure must not break the program.
         }
     }
 }

@@ -12,12 +12,11 @@ final class MessageBuffer extends ByteArrayOutputStream {
 
     private final int limit;
 
-    /** A message that keeps this number of bytes at most. */
+    /** Constructs a buffer that keeps at most {@code limit} bytes. */
     MessageBuffer(int limit) {
         this.limit = limit;
     }
 
-    /** The number of further bytes that it keeps. */
     int remainingCapacity() {
         return limit - count;
     }

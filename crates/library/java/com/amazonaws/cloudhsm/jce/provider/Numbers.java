@@ -8,7 +8,7 @@ import java.util.Arrays;
 final class Numbers {
     private Numbers() {}
 
-    /** A positive number without a leading zero. */
+    /** Returns the unsigned big-endian encoding of a non-negative number, without a sign byte. */
     static byte[] bytes(BigInteger number) {
         if (number == null || number.signum() < 0) {
             throw new AttributeException("a key component is missing or negative");

@@ -2,8 +2,8 @@ package com.amazonaws.cloudhsm.jce.provider;
 
 /** Cluster options in a programmatic configuration. */
 public enum OptionalParameters {
-    /** Whether a key is checked when an operation begins, not only when it ends. */
+    /** Whether to validate a key when an operation is initialized. kmu always does. */
     VALIDATE_KEY_AT_INIT,
-    /** Turns the check off that a key is on two HSMs. */
+    /** If true, disables the check that a key is available on at least two HSMs. */
     KEY_AVAILABILITY_CHECK
 }

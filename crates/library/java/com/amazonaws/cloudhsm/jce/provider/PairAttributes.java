@@ -4,6 +4,6 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMap;
 
 /** A key pair parameter spec that also carries attributes for both keys. */
 public interface PairAttributes {
-    /** The attributes of both keys. */
+    /** Returns the attributes of both keys. */
     KeyPairAttributesMap getAttributes();
 }

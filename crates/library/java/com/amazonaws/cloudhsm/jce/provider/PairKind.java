@@ -11,13 +11,13 @@ enum PairKind {
     ED25519("Ed25519", "EdDSA", KeyType.EC),
     MLDSA("ML-DSA", "ML-DSA", KeyType.MLDSA);
 
-    /** The DER of the name of Ed25519. */
+    /** The DER-encoded OID of Ed25519. */
     static final byte[] ED25519_NAME = {0x06, 0x03, 0x2b, 0x65, 0x70};
 
-    /** Java's name of the services. */
+    /** The JCA name of the key pair generator and key factory. */
     final String name;
 
-    /** Java's name of the algorithm of the keys. */
+    /** The name that the keys return from {@code getAlgorithm}. */
     final String algorithm;
 
     /** The type of both keys. */
@@ -29,9 +29,9 @@ enum PairKind {
         this.type = type;
     }
 
-    /** The kind of keys for an algorithm. Providers have several names for most. */
+    /** Returns the kind for an algorithm name, accepting the variants that other providers use. */
     static PairKind of(int cluster, String algorithm) throws InvalidKeyException {
-        // Such as ECDSA and ML-DSA-65.
+        // Map ECDSA and ECDH to EC, and names such as ML-DSA-65 to ML-DSA.
         String general = algorithm.replaceFirst("(?<=^EC)(DSA|DH)$|(?<=^ML-DSA)-\\d+$", "");
         for (PairKind kind : values()) {
             if (kind.name.equalsIgnoreCase(general) || kind.algorithm.equalsIgnoreCase(general)) {
@@ -42,7 +42,7 @@ enum PairKind {
                 new InvalidKeyException("CloudHSM doesn't support key pairs for " + algorithm));
     }
 
-    /** The names of its services. */
+    /** Returns the service name, followed by its alias if it has one. */
     String[] names() {
         return Stream.of(name, algorithm).distinct().toArray(String[] ::new);
     }

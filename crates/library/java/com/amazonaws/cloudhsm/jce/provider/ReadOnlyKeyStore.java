@@ -17,7 +17,7 @@ final class ReadOnlyKeyStore extends HsmKeyStore {
         super(cluster);
     }
 
-    /** Reads nothing: programs often give their credentials in place of a password. */
+    /** Ignores both arguments. Programs often pass their credentials as the password. */
     @Override
     public void engineLoad(InputStream stream, char[] password)
             throws IOException, NoSuchAlgorithmException, CertificateException {
@@ -46,7 +46,7 @@ final class ReadOnlyKeyStore extends HsmKeyStore {
         throw new KeyStoreException(REASON);
     }
 
-    /** The number of all keys, also of those that share a label. */
+    /** Returns the number of keys, counting each key even if several share a label. */
     @Override
     public int engineSize() {
         return keys.labels().size();

@@ -8,12 +8,12 @@ enum SecretKind {
     DESEDE("DESede", KeyType.DESEDE, 192),
     GENERIC("GenericSecret", KeyType.GENERIC_SECRET, 256);
 
-    /** Java's name. */
+    /** The JCA algorithm name. */
     final String name;
 
     final KeyType type;
 
-    /** The length in bits, if a program names none. */
+    /** The default key size in bits. */
     final int size;
 
     SecretKind(String name, KeyType type, int size) {
@@ -22,7 +22,7 @@ enum SecretKind {
         this.size = size;
     }
 
-    /** The kind of keys for an algorithm. Those for HMAC are generic. */
+    /** Returns the kind for an algorithm name. Any other name, such as an HMAC's, is generic. */
     static SecretKind of(String algorithm) {
         for (SecretKind kind : values()) {
             if (kind.name.equalsIgnoreCase(algorithm)) {

@@ -19,7 +19,9 @@ public final class Services {
         this.cluster = cluster;
     }
 
-    /** All services for a cluster. Only if its configuration allows it, ECDH gives out secrets. */
+    /**
+     * Returns Client SDK 5's services. Raw ECDH is included only if the configuration allows it.
+     */
     static List<Provider.Service> of(Provider provider, int cluster, boolean givesSecrets) {
         Services services = new Services(provider, cluster);
         services.addCommon();
@@ -30,23 +32,24 @@ public final class Services {
         return services.services;
     }
 
-    /** All services of client 3 for a cluster. */
+    /** Returns Client SDK 3's services. */
     public static List<Provider.Service> ofClient3(Provider provider, int cluster) {
         Services services = new Services(provider, cluster);
         services.addCommon();
         services.add("KeyAgreement", () -> new HsmSharedSecret(cluster), "ECDH");
         services.add("KeyStore", () -> new ReadOnlyKeyStore(cluster), "Cavium");
-        // AWS's name and Azure's.
+        // AWS calls this type CloudHSM, and Azure calls it LSKS.
         services.add("KeyStore", () -> new HsmKeyStore(cluster), "CloudHSM", "LSKS");
         services.add("SecureRandom", () -> new HsmRandom(cluster), "X9-17-RNG");
-        // What a name alone stands for. AWS and Azure disagree on AES.
+        // Defaults for transformations without a mode or padding. Plain "AES" is omitted, because
+        // AWS and Azure disagree on its meaning.
         services.cipher("AES", null, WrapMode.AES_NO_PADDING, false, null, "AESWrap");
         services.cipher("RSA", CipherMode.RSA_PKCS1, WrapMode.RSA_PKCS1, false, null, "RSA");
         services.cipher("RSA", null, WrapMode.RSA_AES, false, Hash.SHA1, "RSAAESWrap");
         return services.services;
     }
 
-    /** What both clients have. */
+    /** Adds the services that both SDKs have. */
     private void addCommon() {
         addSignatures();
         addKeys();
@@ -57,12 +60,12 @@ public final class Services {
         add("SecureRandom", () -> new HsmRandom(cluster), "AES-CTR-DRBG");
     }
 
-    /** What only client 5 has. */
+    /** Adds the services that are specific to Client SDK 5. */
     private void addSdk5() {
         signature(SignatureScheme.PSS, null, "RSASSA-PSS");
         signature(SignatureScheme.ED25519, null, "Ed25519", "EdDSA");
         signature(SignatureScheme.ED25519PH, Hash.SHA512, "Ed25519ph");
-        // Bouncy Castle asks for the parameter set.
+        // Bouncy Castle requests the algorithm by the name of its parameter set.
         signature(SignatureScheme.MLDSA, null, "ML-DSA", "ML-DSA-44", "ML-DSA-65", "ML-DSA-87");
         signature(SignatureScheme.MLDSA_MU, null, "ML-DSA-EXTERNAL-MU");
         pairs(PairKind.ED25519);
@@ -145,13 +148,13 @@ public final class Services {
         add("Cipher", () -> new HsmCipher(cluster, kind), name);
     }
 
-    /** Adds a service with a name and further ones. */
+    /** Adds a service. The first name is its algorithm, and the others are aliases. */
     private void add(String type, Factory factory, String... names) {
         List<String> others = Arrays.asList(names).subList(1, names.length);
         services.add(new Service(provider, cluster, type, factory, names[0], others));
     }
 
-    /** Makes the object that does the work. */
+    /** Creates a service's implementation. */
     private interface Factory {
         Object create() throws GeneralSecurityException;
     }
@@ -176,7 +179,9 @@ public final class Services {
             }
         }
 
-        /** Client 5 leaves all other keys to Java's own providers, and client 3 imports them. */
+        /**
+         * Accepts this cluster's keys. Client SDK 3 also accepts software keys, which it imports.
+         */
         @Override
         public boolean supportsParameter(Object parameter) {
             return parameter instanceof HsmKey ? ((HsmKey) parameter).cluster == cluster

@@ -10,14 +10,14 @@ enum SignatureScheme {
     ECDSA("EC"),
     /** Ed25519. */
     ED25519("EdDSA"),
-    /** Ed25519 of a hash. */
+    /** Ed25519ph, which signs a SHA-512 digest. */
     ED25519PH("EdDSA"),
     /** ML-DSA. */
     MLDSA("ML-DSA"),
     /** ML-DSA, where the program computes the 64 bytes that FIPS 204 calls mu. */
     MLDSA_MU("ML-DSA");
 
-    /** The algorithm of its keys. */
+    /** The key algorithm. */
     final String algorithm;
 
     SignatureScheme(String algorithm) {

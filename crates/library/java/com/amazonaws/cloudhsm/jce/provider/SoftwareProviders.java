@@ -32,12 +32,12 @@ final class SoftwareProviders {
         return factory.generatePrivate(new PKCS8EncodedKeySpec(encoded));
     }
 
-    /** The first provider of a service that isn't one of CloudHSM. */
+    /** Returns the first provider of a service, skipping the CloudHSM providers. */
     private static Provider provider(String service, String algorithm)
             throws NoSuchAlgorithmException {
         for (Provider provider : Security.getProviders()) {
             Provider.Service found = provider.getService(service, algorithm);
-            // Another class loader may have made the provider.
+            // Compare class names, because the provider may come from another class loader.
             if (found != null && !found.getClassName().startsWith(Services.class.getName())) {
                 return provider;
             }

@@ -9,8 +9,8 @@ import java.security.spec.ECParameterSpec;
 /** Detects how SunEC treats an {@code ECPrivateKey} whose private value is inaccessible. */
 final class SunEcProbe {
     /**
-     * Whether it refuses the key at once, so that Java goes on to the next provider. Java 25 does.
-     * Java 17 accepts the key, and fails when it needs the number.
+     * Whether SunEC rejects such a key in {@code initSign}, so that the JCA tries the next
+     * provider. Java 25 does. Java 17 accepts the key and fails when it needs the private value.
      */
     static final boolean REJECTS_OPAQUE_KEYS = rejectsOpaqueKeys();
 
@@ -25,7 +25,7 @@ final class SunEcProbe {
         }
     }
 
-    /** A key like those of the HSM. */
+    /** A key that hides its private value, as HSM keys do. */
     private static final class OpaqueKey implements ECPrivateKey {
         private static final long serialVersionUID = 1;
 

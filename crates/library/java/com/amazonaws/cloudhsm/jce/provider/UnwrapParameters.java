@@ -5,9 +5,9 @@ import java.security.spec.AlgorithmParameterSpec;
 
 /** Cipher parameters that also carry the attributes of the unwrapped key. */
 public interface UnwrapParameters extends AlgorithmParameterSpec {
-    /** The vector for AES-GCM, or null. */
+    /** Returns the IV for AES-GCM, or null. */
     byte[] getVector();
 
-    /** The attributes of the unwrapped key. */
+    /** Returns the attributes of the unwrapped key. */
     KeyAttributesMap getAttributes();
 }

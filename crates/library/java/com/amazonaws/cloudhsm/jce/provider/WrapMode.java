@@ -9,6 +9,6 @@ enum WrapMode {
     RSA_PKCS1,
     RSA_OAEP,
     RSA_AES,
-    /** Only unwraps. */
+    /** Supports only unwrapping. */
     AES_CBC
 }

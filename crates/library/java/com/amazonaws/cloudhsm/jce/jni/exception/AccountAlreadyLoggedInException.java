@@ -2,11 +2,11 @@ package com.amazonaws.cloudhsm.jce.jni.exception;
 
 import javax.security.auth.login.LoginException;
 
-/** A user is already logged in. */
+/** Thrown by a login if a user is already logged in. */
 public class AccountAlreadyLoggedInException extends LoginException {
     private static final long serialVersionUID = 1;
 
-    /** An exception with this reason. */
+    /** Constructs an exception with the given detail message. */
     public AccountAlreadyLoggedInException(String reason) {
         super(reason);
     }

@@ -2,11 +2,11 @@ package com.amazonaws.cloudhsm.jce.jni.exception;
 
 import javax.security.auth.login.LoginException;
 
-/** The account is locked after too many wrong passwords. */
+/** Thrown if the account is locked after too many failed logins. */
 public class AccountLockedException extends LoginException {
     private static final long serialVersionUID = 1;
 
-    /** An exception with this reason. */
+    /** Constructs an exception with the given detail message. */
     public AccountLockedException(String reason) {
         super(reason);
     }

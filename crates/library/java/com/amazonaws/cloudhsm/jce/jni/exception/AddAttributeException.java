@@ -1,10 +1,10 @@
 package com.amazonaws.cloudhsm.jce.jni.exception;
 
-/** A key attribute was given a value of the wrong type. */
+/** Thrown if a key attribute is null or its value has the wrong type. */
 public class AddAttributeException extends Exception {
     private static final long serialVersionUID = 1;
 
-    /** An exception with this reason. */
+    /** Constructs an exception with the given detail message. */
     public AddAttributeException(String reason) {
         super(reason);
     }

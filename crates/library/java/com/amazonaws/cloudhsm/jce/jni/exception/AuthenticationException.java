@@ -1,15 +1,15 @@
 package com.amazonaws.cloudhsm.jce.jni.exception;
 
-/** No user is logged in. */
+/** Thrown if no user is logged in, or if Client SDK 3's implicit login fails. */
 public class AuthenticationException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    /** An exception with this reason. */
+    /** Constructs an exception with the given detail message. */
     public AuthenticationException(String reason) {
         super(reason);
     }
 
-    /** The cause. */
+    /** Returns the cause, which is always {@code UNAUTHENTICATED}. */
     public AuthenticationExceptionCause getCloudHsmExceptionCause() {
         return AuthenticationExceptionCause.UNAUTHENTICATED;
     }

@@ -2,11 +2,11 @@ package com.amazonaws.cloudhsm.jce.jni.exception;
 
 import javax.security.auth.login.LoginException;
 
-/** The user's name or password is wrong. */
+/** Thrown if the user name or password is incorrect. */
 public class FailedLoginException extends LoginException {
     private static final long serialVersionUID = 1;
 
-    /** An exception with this reason. */
+    /** Constructs an exception with the given detail message. */
     public FailedLoginException(String reason) {
         super(reason);
     }

@@ -1,15 +1,15 @@
 package com.amazonaws.cloudhsm.jce.jni.exception;
 
-/** The HSM rejected a request or couldn't process it. */
+/** Thrown if the HSM rejects a request or can't process it. */
 public class InternalException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    /** An exception with this reason. */
+    /** Constructs an exception with the given detail message. */
     public InternalException(String reason) {
         super(reason);
     }
 
-    /** An exception with this reason and its cause. */
+    /** Constructs an exception with the given detail message and cause. */
     public InternalException(String reason, Throwable cause) {
         super(reason, cause);
     }

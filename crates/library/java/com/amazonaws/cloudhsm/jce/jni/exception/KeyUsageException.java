@@ -1,10 +1,10 @@
 package com.amazonaws.cloudhsm.jce.jni.exception;
 
-/** The key's attributes don't allow this operation. The cause identifies the attribute. */
+/** Thrown if a key's attributes don't allow an operation. The cause identifies the attribute. */
 public class KeyUsageException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    /** An exception with this reason. */
+    /** Constructs an exception with the given detail message. */
     public KeyUsageException(String reason) {
         super(reason);
     }

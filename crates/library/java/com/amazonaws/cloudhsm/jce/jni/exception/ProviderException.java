@@ -1,10 +1,10 @@
 package com.amazonaws.cloudhsm.jce.jni.exception;
 
-/** The connection to the HSM is lost. */
+/** Thrown if the connection to the HSM is lost. */
 public class ProviderException extends java.security.ProviderException {
     private static final long serialVersionUID = 1;
 
-    /** An exception with this reason. */
+    /** Constructs an exception with the given detail message. */
     public ProviderException(String reason) {
         super(reason);
     }

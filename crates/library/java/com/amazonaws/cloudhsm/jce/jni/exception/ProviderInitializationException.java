@@ -1,10 +1,10 @@
 package com.amazonaws.cloudhsm.jce.jni.exception;
 
-/** The provider can't start because its configuration, library or cluster is unavailable. */
+/** Thrown if the provider's configuration, native library or cluster is unavailable. */
 public class ProviderInitializationException extends Exception {
     private static final long serialVersionUID = 1;
 
-    /** An exception with this reason. */
+    /** Constructs an exception with the given detail message. */
     public ProviderInitializationException(String reason) {
         super(reason);
     }

@@ -6,15 +6,15 @@ import java.security.spec.ECPoint;
 
 /** The attributes of keys. */
 public enum KeyAttribute {
-    /** Whether the key stays when the user logs out. */
+    /** Whether this is a token key, which persists, rather than a session key. */
     TOKEN(1, Boolean.class),
     /** Whether the key can be used only after a login. */
     PRIVATE(2, Boolean.class),
-    /** The name of the key. */
+    /** The key's label. */
     LABEL(3, String.class),
-    /** Whether the key may wrap keys that need a trusted one. */
+    /** Whether the key may wrap keys that have {@link #WRAP_WITH_TRUSTED} set. */
     TRUSTED(134, Boolean.class),
-    /** Whether the key may leave the HSM wrapped. */
+    /** Whether the key may be exported from the HSM. */
     EXTRACTABLE(354, Boolean.class),
     /** Whether the key may sign. */
     SIGN(264, Boolean.class),
@@ -24,15 +24,15 @@ public enum KeyAttribute {
     ENCRYPT(260, Boolean.class),
     /** Whether the key may decrypt. */
     DECRYPT(261, Boolean.class),
-    /** Whether the key may wrap others. */
+    /** Whether the key may wrap other keys. */
     WRAP(262, Boolean.class),
-    /** Whether the key may unwrap others. */
+    /** Whether the key may unwrap other keys. */
     UNWRAP(263, Boolean.class),
-    /** Whether others may be derived from the key. */
+    /** Whether other keys may be derived from the key. */
     DERIVE(268, Boolean.class),
     /** Whether only a trusted key may wrap this one. */
     WRAP_WITH_TRUSTED(528, Boolean.class),
-    /** Whether the HSM has made the key. */
+    /** Whether the key was generated in the HSM. */
     LOCAL(355, Boolean.class),
     /** Whether the key may be deleted. */
     DESTROYABLE(370, Boolean.class),
@@ -42,7 +42,7 @@ public enum KeyAttribute {
     OBJECT_CLASS(0, ObjectClassType.class),
     /** The parameter set of an ML-DSA key. */
     MLDSA_ALGORITHM(1 << 30, MldsaAlgorithm.class),
-    /** An identifier of the program's choice. */
+    /** An identifier that the program chooses. */
     ID(258, byte[].class),
     /** The length of the key in bits. */
     SIZE(353, Integer.class),
@@ -66,9 +66,9 @@ public enum KeyAttribute {
     PRIME_EXPONENT_Q(295, byte[].class),
     /** The inverse of the second prime modulo the first one. */
     CRT_COEFFICIENT(296, byte[].class),
-    /** The curve: the DER of its name, or Java's parameters. */
+    /** The curve, as a DER-encoded OID or an {@link ECParameterSpec}. */
     EC_PARAMS(384, byte[].class, ECParameterSpec.class),
-    /** The public point: its encoding, or Java's coordinates. */
+    /** The public point, as encoded bytes or an {@link ECPoint}. */
     EC_POINT(385, byte[].class, ECPoint.class);
 
     private final int number;
@@ -79,12 +79,12 @@ public enum KeyAttribute {
         this.types = types;
     }
 
-    /** The number of the attribute in PKCS#11, or the HSM's own one. */
+    /** Returns the number that identifies this attribute in requests, usually its PKCS#11 type. */
     public int getNumber() {
         return number;
     }
 
-    /** Whether the attribute can have this value. */
+    /** Returns whether the value has a type that this attribute accepts. */
     boolean accepts(Object value) {
         for (Class<?> type : types) {
             if (type.isInstance(value)) {
@@ -94,7 +94,7 @@ public enum KeyAttribute {
         return false;
     }
 
-    /** The types of its values. */
+    /** Returns the names of the accepted types, for error messages. */
     String describe() {
         StringBuilder text = new StringBuilder();
         for (Class<?> type : types) {

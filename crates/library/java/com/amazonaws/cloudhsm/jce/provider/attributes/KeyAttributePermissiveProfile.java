@@ -2,6 +2,6 @@ package com.amazonaws.cloudhsm.jce.provider.attributes;
 
 /** The purposes of a {@link KeyAttributesMap}. */
 public enum KeyAttributePermissiveProfile {
-    /** It describes a new key. */
+    /** The map specifies a new key. */
     KEY_CREATION
 }

@@ -11,16 +11,16 @@ import java.util.Map;
 public class KeyAttributesMap implements KeySpec, AlgorithmParameterSpec {
     private final Map<KeyAttribute, Object> values = new EnumMap<>(KeyAttribute.class);
 
-    /** No attributes yet. */
+    /** Constructs an empty map. */
     public KeyAttributesMap() {}
 
-    /** No attributes yet. The purpose changes nothing: the HSM checks them when it gets them. */
+    /** Constructs an empty map. The profile is ignored: attributes are validated when used. */
     public KeyAttributesMap(KeyAttributePermissiveProfile purpose) {}
 
     /**
-     * Sets an attribute, and returns its old value or null.
+     * Sets an attribute and returns its previous value, or null.
      *
-     * @throws AddAttributeException if it can't have a value of this type
+     * @throws AddAttributeException if the value has the wrong type for the attribute
      */
     public Object put(KeyAttribute attribute, Object value) throws AddAttributeException {
         if (attribute == null) {
@@ -35,25 +35,25 @@ public class KeyAttributesMap implements KeySpec, AlgorithmParameterSpec {
     }
 
     /**
-     * Sets all attributes of another map.
+     * Copies all attributes from the given map into this one.
      *
-     * @throws AddAttributeException never, because the other map has checked them
+     * @throws AddAttributeException never, because the attributes have already been validated
      */
     public void putAll(KeyAttributesMap others) throws AddAttributeException {
         values.putAll(others.values);
     }
 
-    /** The value of an attribute, or null. */
+    /** Returns the value of an attribute, or null. */
     public Object get(KeyAttribute attribute) {
         return values.get(attribute);
     }
 
-    /** Removes an attribute, and returns its value or null. */
+    /** Removes an attribute and returns its previous value, or null. */
     public Object remove(KeyAttribute attribute) {
         return values.remove(attribute);
     }
 
-    /** All attributes that are set. */
+    /** Returns an unmodifiable view of the attributes. */
     public Map<KeyAttribute, Object> asMap() {
         return Collections.unmodifiableMap(values);
     }

@@ -9,7 +9,7 @@ public class KeyAttributesMapBuilder {
     /**
      * Sets an attribute.
      *
-     * @throws AddAttributeException if it can't have a value of this type
+     * @throws AddAttributeException if the value has the wrong type for the attribute
      */
     public KeyAttributesMapBuilder put(KeyAttribute attribute, Object value)
             throws AddAttributeException {
@@ -17,7 +17,7 @@ public class KeyAttributesMapBuilder {
         return this;
     }
 
-    /** The attributes. */
+    /** Returns a new map with the attributes set so far. */
     public KeyAttributesMap build() {
         KeyAttributesMap built = new KeyAttributesMap();
         try {

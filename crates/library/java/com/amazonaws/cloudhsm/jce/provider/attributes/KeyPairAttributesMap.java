@@ -3,64 +3,64 @@ package com.amazonaws.cloudhsm.jce.provider.attributes;
 import com.amazonaws.cloudhsm.jce.jni.exception.AddAttributeException;
 import java.security.spec.AlgorithmParameterSpec;
 
-/** The attributes of both keys of a new pair. */
+/** The attributes of both keys of a new key pair. */
 public class KeyPairAttributesMap implements AlgorithmParameterSpec {
     private final KeyAttributesMap publicKey;
     private final KeyAttributesMap privateKey;
 
-    /** No attributes yet. */
+    /** Constructs an empty map. */
     public KeyPairAttributesMap() {
         this(null, null);
     }
 
-    /** The attributes of the public and of the private key. */
+    /** Constructs a map from the attributes of each key, either of which may be null. */
     public KeyPairAttributesMap(KeyAttributesMap publicKey, KeyAttributesMap privateKey) {
         this.publicKey = publicKey == null ? new KeyAttributesMap() : publicKey;
         this.privateKey = privateKey == null ? new KeyAttributesMap() : privateKey;
     }
 
-    /** The attributes of the public key. */
+    /** Returns the attributes of the public key. */
     public KeyAttributesMap getPublic() {
         return publicKey;
     }
 
-    /** An attribute of the public key, or null. */
+    /** Returns an attribute of the public key, or null. */
     public Object getPublic(KeyAttribute attribute) {
         return publicKey.get(attribute);
     }
 
     /**
-     * Sets an attribute of the public key, and returns its old value or null.
+     * Sets an attribute of the public key and returns its previous value, or null.
      *
-     * @throws AddAttributeException if it can't have a value of this type
+     * @throws AddAttributeException if the value has the wrong type for the attribute
      */
     public Object putPublic(KeyAttribute attribute, Object value) throws AddAttributeException {
         return publicKey.put(attribute, value);
     }
 
-    /** The attributes of the private key. */
+    /** Returns the attributes of the private key. */
     public KeyAttributesMap getPrivate() {
         return privateKey;
     }
 
-    /** An attribute of the private key, or null. */
+    /** Returns an attribute of the private key, or null. */
     public Object getPrivate(KeyAttribute attribute) {
         return privateKey.get(attribute);
     }
 
     /**
-     * Sets an attribute of the private key, and returns its old value or null.
+     * Sets an attribute of the private key and returns its previous value, or null.
      *
-     * @throws AddAttributeException if it can't have a value of this type
+     * @throws AddAttributeException if the value has the wrong type for the attribute
      */
     public Object putPrivate(KeyAttribute attribute, Object value) throws AddAttributeException {
         return privateKey.put(attribute, value);
     }
 
     /**
-     * Sets all attributes of another map.
+     * Copies all attributes from the given map into this one.
      *
-     * @throws AddAttributeException never, because the other map has checked them
+     * @throws AddAttributeException never, because the attributes have already been validated
      */
     public void putAll(KeyPairAttributesMap others) throws AddAttributeException {
         publicKey.putAll(others.publicKey);

@@ -21,7 +21,7 @@ public class KeyPairAttributesMapBuilder {
     /**
      * Sets an attribute of the public key.
      *
-     * @throws AddAttributeException if it can't have a value of this type
+     * @throws AddAttributeException if the value has the wrong type for the attribute
      */
     public KeyPairAttributesMapBuilder withPublic(KeyAttribute attribute, Object value)
             throws AddAttributeException {
@@ -32,7 +32,7 @@ public class KeyPairAttributesMapBuilder {
     /**
      * Sets an attribute of the private key.
      *
-     * @throws AddAttributeException if it can't have a value of this type
+     * @throws AddAttributeException if the value has the wrong type for the attribute
      */
     public KeyPairAttributesMapBuilder withPrivate(KeyAttribute attribute, Object value)
             throws AddAttributeException {
@@ -40,7 +40,7 @@ public class KeyPairAttributesMapBuilder {
         return this;
     }
 
-    /** The attributes. */
+    /** Returns the map. It isn't a copy, so later calls on this builder may change it. */
     public KeyPairAttributesMap build() {
         return pair;
     }

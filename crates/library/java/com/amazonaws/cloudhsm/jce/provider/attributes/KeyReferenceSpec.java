@@ -10,12 +10,12 @@ public class KeyReferenceSpec implements KeySpec {
         this.reference = reference;
     }
 
-    /** The key with this key-reference. */
+    /** Returns a spec for the given key reference. */
     public static KeyReferenceSpec getInstance(long reference) {
         return new KeyReferenceSpec(reference);
     }
 
-    /** The key-reference. */
+    /** Returns the key reference. */
     public long getKeyReference() {
         return reference;
     }

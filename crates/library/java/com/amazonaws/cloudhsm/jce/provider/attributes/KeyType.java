@@ -6,9 +6,9 @@ public enum KeyType {
     AES(31),
     /** Triple DES. */
     DESEDE(21),
-    /** Elliptic curves, also Ed25519. */
+    /** Elliptic curve, including Ed25519. */
     EC(3),
-    /** Bytes for HMAC. */
+    /** A generic secret, such as an HMAC key. */
     GENERIC_SECRET(16),
     /** RSA. */
     RSA(0),
@@ -21,7 +21,7 @@ public enum KeyType {
         this.number = number;
     }
 
-    /** The HSM's number of this type. */
+    /** Returns the PKCS#11 key type ({@code CKK_*}). */
     public int getNumber() {
         return number;
     }

@@ -2,9 +2,9 @@ package com.amazonaws.cloudhsm.jce.provider.attributes;
 
 /** The classes of keys. */
 public enum ObjectClassType {
-    /** The public half of a pair. */
+    /** A public key. */
     PUBLIC_KEY(2),
-    /** The private half of a pair. */
+    /** A private key. */
     PRIVATE_KEY(3),
     /** A secret key. */
     SECRET_KEY(4);
@@ -15,7 +15,7 @@ public enum ObjectClassType {
         this.number = number;
     }
 
-    /** The HSM's number of this class. */
+    /** Returns the PKCS#11 object class ({@code CKO_*}). */
     public int getNumber() {
         return number;
     }

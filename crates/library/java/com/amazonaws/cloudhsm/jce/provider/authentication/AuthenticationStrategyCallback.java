@@ -7,12 +7,12 @@ import javax.security.auth.callback.Callback;
 public class AuthenticationStrategyCallback implements Callback {
     private AuthenticationStrategy strategy;
 
-    /** Sets the way to log in. */
+    /** Sets the credentials. */
     public void setAuthenticationStrategy(AuthenticationStrategy strategy) {
         this.strategy = strategy;
     }
 
-    /** The way to log in, or null. */
+    /** Returns the credentials, or null if none were set. */
     public AuthenticationStrategy getAuthenticationStrategy() {
         return strategy;
     }

@@ -3,9 +3,9 @@ package com.amazonaws.cloudhsm.jce.provider.spec;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import javax.crypto.spec.GCMParameterSpec;
 
-/** Describes a key that is unwrapped with AES-GCM. */
+/** Specifies a key to unwrap with AES-GCM. */
 public class GCMUnwrapKeySpec extends UnwrapKeySpec {
-    /** The vector and the length of the tag, and the attributes of the new key. */
+    /** Constructs a spec from the IV and tag length, and the new key's attributes. */
     public GCMUnwrapKeySpec(GCMParameterSpec parameters, KeyAttributesMap attributes) {
         super(parameters, attributes);
     }

@@ -3,9 +3,9 @@ package com.amazonaws.cloudhsm.jce.provider.spec;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import javax.crypto.spec.IvParameterSpec;
 
-/** Describes a key that is unwrapped with AES key wrap or AES-CBC. */
+/** Specifies a key to unwrap with AES key wrap or AES-CBC. */
 public class IvUnwrapKeySpec extends UnwrapKeySpec {
-    /** The vector, which AES key wrap can do without, and the attributes of the new key. */
+    /** Constructs a spec from the IV (optional for AES key wrap) and the new key's attributes. */
     public IvUnwrapKeySpec(IvParameterSpec parameters, KeyAttributesMap attributes) {
         super(parameters, attributes);
     }

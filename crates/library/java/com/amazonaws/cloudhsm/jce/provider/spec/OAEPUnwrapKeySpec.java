@@ -3,9 +3,9 @@ package com.amazonaws.cloudhsm.jce.provider.spec;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import javax.crypto.spec.OAEPParameterSpec;
 
-/** Describes a key that is unwrapped with RSA-OAEP. */
+/** Specifies a key to unwrap with RSA-OAEP. */
 public class OAEPUnwrapKeySpec extends UnwrapKeySpec {
-    /** The parameters of OAEP, and the attributes of the new key. */
+    /** Constructs a spec from the OAEP parameters and the new key's attributes. */
     public OAEPUnwrapKeySpec(OAEPParameterSpec parameters, KeyAttributesMap attributes) {
         super(parameters, attributes);
     }

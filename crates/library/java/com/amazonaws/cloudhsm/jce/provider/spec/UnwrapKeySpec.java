@@ -13,12 +13,12 @@ public abstract class UnwrapKeySpec implements AlgorithmParameterSpec {
         this.attributes = attributes == null ? new KeyAttributesMap() : attributes;
     }
 
-    /** The parameters of the cipher, or null. */
+    /** Returns the parameters of the cipher, or null. */
     public AlgorithmParameterSpec getParameters() {
         return parameters;
     }
 
-    /** The attributes of the unwrapped key. */
+    /** Returns the attributes of the unwrapped key. */
     public KeyAttributesMap getKeyAttributesMap() {
         return attributes;
     }
