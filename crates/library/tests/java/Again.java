@@ -25,24 +25,24 @@ public class Again extends Checks {
         Signature signature = Signature.getInstance("SHA256withRSA", "CloudHSM");
         signature.initSign(pair.getPrivate());
         signature.update(MESSAGE);
-        byte[] signed = insist(signature::sign);
+        byte[] signed = retryOnce(signature::sign);
         signature.update((byte) 1);
-        fail(signature::sign);
+        assertBusy(signature::sign);
         signature.update(MESSAGE);
         require(Arrays.equals(signature.sign(), signed), "a signature");
 
         Mac mac = Mac.getInstance("HmacSHA256", "CloudHSM");
         mac.init(KeyGenerator.getInstance("GenericSecret", "CloudHSM").generateKey());
         mac.update(MESSAGE);
-        byte[] code = insist(mac::doFinal);
+        byte[] code = retryOnce(mac::doFinal);
         mac.update((byte) 1);
-        fail(mac::doFinal);
+        assertBusy(mac::doFinal);
         mac.update(MESSAGE);
         require(Arrays.equals(mac.doFinal(), code), "a code");
 
         // Passing the last part again must fail rather than silently drop the first part.
         mac.update(MESSAGE, 0, 10);
-        fail(() -> mac.doFinal(Arrays.copyOfRange(MESSAGE, 10, 40)));
+        assertBusy(() -> mac.doFinal(Arrays.copyOfRange(MESSAGE, 10, 40)));
         try {
             mac.doFinal(Arrays.copyOfRange(MESSAGE, 10, 40));
             throw new AssertionError("a part is lost");
@@ -55,8 +55,8 @@ public class Again extends Checks {
             Cipher cipher = Cipher.getInstance("AES/" + name, "CloudHSM");
             cipher.init(Cipher.ENCRYPT_MODE, key);
             ByteArrayOutputStream encrypted = new ByteArrayOutputStream();
-            encrypted.write(insist(() -> cipher.update(MESSAGE)));
-            encrypted.write(insist(() -> cipher.doFinal(MESSAGE, 0, 20)));
+            encrypted.write(retryOnce(() -> cipher.update(MESSAGE)));
+            encrypted.write(retryOnce(() -> cipher.doFinal(MESSAGE, 0, 20)));
             byte[] both = Arrays.copyOf(MESSAGE, 60);
             System.arraycopy(MESSAGE, 0, both, 40, 20);
             require(Arrays.equals(cipher.doFinal(both), encrypted.toByteArray()), name);
@@ -66,7 +66,7 @@ public class Again extends Checks {
         ByteBuffer input = ByteBuffer.allocateDirect(40).put(MESSAGE);
         input.flip();
         ByteBuffer output = ByteBuffer.allocate(48);
-        insist(() -> {
+        retryOnce(() -> {
             cipher.doFinal(input, output);
             return output.array();
         });
@@ -75,20 +75,20 @@ public class Again extends Checks {
     }
 
     private interface Call {
-        byte[] make() throws Exception;
+        byte[] run() throws Exception;
     }
 
-    private static void fail(Call call) throws Exception {
+    private static void assertBusy(Call call) throws Exception {
         try {
-            call.make();
+            call.run();
         } catch (InternalException busy) {
             return;
         }
         throw new AssertionError("the HSM isn't busy");
     }
 
-    private static byte[] insist(Call call) throws Exception {
-        fail(call);
-        return call.make();
+    private static byte[] retryOnce(Call call) throws Exception {
+        assertBusy(call);
+        return call.run();
     }
 }

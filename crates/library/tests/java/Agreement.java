@@ -21,7 +21,8 @@ public class Agreement extends Checks {
     public static void main(String[] arguments) throws Exception {
         Security.addProvider(new CloudHsmProvider());
         if (arguments.length == 0) {
-            refuse(NoSuchAlgorithmException.class, "no such algorithm: ECDH for provider CloudHSM",
+            assertThrows(NoSuchAlgorithmException.class,
+                    "no such algorithm: ECDH for provider CloudHSM",
                     () -> KeyAgreement.getInstance("ECDH", "CloudHSM"));
         } else {
             for (String curve : new String[] {"secp256r1", "secp384r1", "secp521r1", "secp256k1"}) {
@@ -55,7 +56,7 @@ public class Agreement extends Checks {
             hsm.init(ours.getPrivate());
             hsm.doPhase(theirs.getPublic(), true);
             require(Arrays.equals(hsm.generateSecret(), secret), curve);
-            refuse(IllegalStateException.class, hsm::generateSecret);
+            assertThrows(IllegalStateException.class, hsm::generateSecret);
 
             hsm.doPhase(theirs.getPublic(), true);
             Mac inside = Mac.getInstance("HmacSHA256", "CloudHSM");
@@ -66,7 +67,7 @@ public class Agreement extends Checks {
         }
         pairs.initialize(new ECGenParameterSpec(curve));
         Key withoutDerive = pairs.generateKeyPair().getPrivate();
-        refuse(KeyUsageException.class,
+        assertThrows(KeyUsageException.class,
                 () -> KeyAgreement.getInstance("ECDH", "CloudHSM").init(withoutDerive));
     }
 }

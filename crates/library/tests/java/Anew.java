@@ -26,18 +26,18 @@ public class Anew extends Checks {
         Provider first = create.call();
         Key old = key(first);
         for (String what : new String[] {"user", "cluster"}) {
-            makeAnew(arguments[1], what);
+            recreate(arguments[1], what);
             Key key = key(create.call());
             // The first provider must still work, because Security.addProvider doesn't replace it.
             Cipher cipher = Cipher.getInstance("AESWrap/ECB/NoPadding", first);
             cipher.init(Cipher.WRAP_MODE, key);
             cipher.wrap(key(first));
             // In a recreated cluster, the old key's handle belongs to another key.
-            refuse(InvalidKeyException.class, () -> cipher.wrap(old));
-            refuse(DestroyFailedException.class, ((Destroyable) old)::destroy);
+            assertThrows(InvalidKeyException.class, () -> cipher.wrap(old));
+            assertThrows(DestroyFailedException.class, ((Destroyable) old)::destroy);
             require(!old.equals(key), "another key");
 
-            makeAnew(arguments[1], what);
+            recreate(arguments[1], what);
             if (isOld) {
                 LoginManager.getInstance().login();
             } else {
@@ -54,12 +54,12 @@ public class Anew extends Checks {
         Key kept = key(first);
         System.setProperty("HSM_PASSWORD", "wrong-password");
         if (isOld) {
-            refuse(CFM2Exception.class, "LOGIN_FAILURE",
+            assertThrows(CFM2Exception.class, "LOGIN_FAILURE",
                     ()
                             -> LoginManager.getInstance().login(
                                     "PARTITION_1", "carol", "wrong-password"));
         } else {
-            refuse(FailedLoginException.class, create::call);
+            assertThrows(FailedLoginException.class, create::call);
         }
         ((Destroyable) kept).destroy();
         System.out.println("done");
@@ -69,7 +69,7 @@ public class Anew extends Checks {
         return KeyGenerator.getInstance("AES", provider).generateKey();
     }
 
-    private static void makeAnew(String command, String what) throws Exception {
+    private static void recreate(String command, String what) throws Exception {
         Process process = new ProcessBuilder("sh", "-ec", command, "sh", what)
                                   .redirectErrorStream(true)
                                   .start();

@@ -44,7 +44,7 @@ public class Application {
         for (int number = 0; number < THREADS; number++) {
             int file = number;
             files.add(threads.submit(() -> {
-                insist(() -> {
+                retry(() -> {
                     if (encrypts) {
                         encrypt(master, file);
                     } else {
@@ -66,7 +66,7 @@ public class Application {
     }
 
     /** Runs a step, and restarts it whenever the connection to the HSM is lost. */
-    private static void insist(Step step) throws Exception {
+    private static void retry(Step step) throws Exception {
         while (true) {
             try {
                 step.run();

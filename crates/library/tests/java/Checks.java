@@ -12,12 +12,12 @@ class Checks {
     }
 
     /** Asserts that the action throws exactly the given class, and returns the exception. */
-    static <E extends Exception> E refuse(Class<E> expected, Action action) {
-        return refuse(expected, "", action);
+    static <E extends Exception> E assertThrows(Class<E> expected, Action action) {
+        return assertThrows(expected, "", action);
     }
 
     /** Also asserts that the exception's message contains {@code reason}. */
-    static <E extends Exception> E refuse(Class<E> expected, String reason, Action action) {
+    static <E extends Exception> E assertThrows(Class<E> expected, String reason, Action action) {
         try {
             action.run();
         } catch (Exception refused) {

@@ -223,12 +223,13 @@ public class Ciphers extends Checks {
         Cipher gcm = Cipher.getInstance("AES/GCM/NoPadding", "CloudHSM");
         gcm.init(Cipher.ENCRYPT_MODE, key);
         gcm.doFinal(new byte[16_000]);
-        refuse(IllegalBlockSizeException.class, "accepts at most",
+        assertThrows(IllegalBlockSizeException.class, "accepts at most",
                 () -> gcm.doFinal(new byte[16_001]));
         Mac mac = Mac.getInstance("HmacSHA256", "CloudHSM");
         mac.init(imported(new SecretKeySpec(random(32), "GenericSecret")));
         mac.doFinal(new byte[16_288]);
-        refuse(InternalException.class, "accepts at most", () -> mac.doFinal(new byte[16_289]));
+        assertThrows(
+                InternalException.class, "accepts at most", () -> mac.doFinal(new byte[16_289]));
     }
 
     private static byte[] inParts(Cipher cipher, byte[] data) throws Exception {

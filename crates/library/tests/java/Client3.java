@@ -69,7 +69,7 @@ public class Client3 extends Checks {
         for (Provider.Service service : provider.getServices()) {
             require(service.newInstance(null) != null, service.getAlgorithm());
         }
-        makeKeys();
+        generateKeys();
         findKeys();
         sign();
         encrypt();
@@ -102,7 +102,7 @@ public class Client3 extends Checks {
         return pairs.generateKeyPair();
     }
 
-    private static void makeKeys() throws Exception {
+    private static void generateKeys() throws Exception {
         CaviumKey key = (CaviumKey) aes("hidden", false, false);
         require(key.getLabel().equals("hidden") && key.getSize() == 256, "label and size");
         require(!key.isExtractable() && !key.isPersistent(), "a hidden session key");
@@ -136,11 +136,11 @@ public class Client3 extends Checks {
         keys = KeyGenerator.getInstance("DESede", "Cavium");
         keys.init(new CaviumDESKeyGenParameterSpec(168, "triple", true, false));
         require(keys.generateKey().getEncoded().length == 24, "168 bits have 24 bytes");
-        refuse(InvalidAlgorithmParameterException.class, "100 bits",
+        assertThrows(InvalidAlgorithmParameterException.class, "100 bits",
                 ()
                         -> KeyGenerator.getInstance("AES", "Cavium")
                                    .init(new CaviumAESKeyGenParameterSpec(100, "x", true, false)));
-        AttributeException weak = refuse(AttributeException.class, "FIPS policies", () -> {
+        AttributeException weak = assertThrows(AttributeException.class, "FIPS policies", () -> {
             KeyPairGenerator weakPairs = KeyPairGenerator.getInstance("RSA", "Cavium");
             weakPairs.initialize(new CaviumRSAKeyGenParameterSpec(1024, EXPONENT));
             weakPairs.generateKeyPair();
@@ -163,7 +163,7 @@ public class Client3 extends Checks {
         store.load(null, "example_user:example_pwd".toCharArray());
         require(store.getKey("twice", null).equals(first), "the first one");
         require(store.size() == Collections.list(Util.findAllKeys(null)).size(), "all keys");
-        refuse(KeyStoreException.class, "read-only",
+        assertThrows(KeyStoreException.class, "read-only",
                 () -> store.setKeyEntry("x", second, null, null));
 
         CaviumKeyAttributes attributes = new CaviumKeyAttributes(Util.getKeyAttributes(handles[0]));
@@ -171,7 +171,7 @@ public class Client3 extends Checks {
         CaviumKey same = new CaviumAESKey(handles[0], attributes);
         require(Arrays.equals(Util.exportKey(handles[0]), same.getEncoded()), "its bytes");
         Util.deleteKey(same);
-        CFM2Exception gone = refuse(
+        CFM2Exception gone = assertThrows(
                 CFM2Exception.class, "object handle", () -> Util.getKeyAttributes(handles[0]));
         require(gone.getStatus() == 0xa8, "the code of key_mgmt_util");
 
@@ -249,7 +249,7 @@ public class Client3 extends Checks {
             require(unwrapped.getLabel().equals("unwrapped"), "label");
             require(Arrays.equals(unwrapped.getEncoded(), wrapped.getEncoded()), name);
         }
-        refuse(InvalidKeyException.class, "only for data",
+        assertThrows(InvalidKeyException.class, "only for data",
                 ()
                         -> Cipher.getInstance("AES/CBC/NoPadding", "Cavium")
                                    .init(Cipher.UNWRAP_MODE, wrapping));
@@ -305,7 +305,7 @@ public class Client3 extends Checks {
                 new CaviumKeyGenAlgorithmParameterSpec("imported", false, false);
         Key imported = ImportKey.importKey(software.getPrivate(), hidden);
         require(imported instanceof CaviumRSAPrivateKey && imported.getEncoded() == null, "RSA");
-        refuse(InvalidKeyException.class, "instance of CaviumKey",
+        assertThrows(InvalidKeyException.class, "instance of CaviumKey",
                 () -> ImportKey.importKey(imported, hidden));
         byte[] secret = new byte[64];
         ImportKey.importKey(new SecretKeySpec(secret, "HmacSHA512"),

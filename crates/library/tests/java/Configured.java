@@ -64,15 +64,15 @@ public class Configured extends Checks {
         Signature signature = Signature.getInstance("SHA256withECDSA", "first");
         signature.initSign(pair.getPrivate());
         // In order: a busy HSM, an exhausted session pool and a lost connection.
-        refuse(InternalException.class, signature::sign);
-        refuse(InternalException.class, signature::sign);
-        refuse(ProviderException.class, signature::sign);
+        assertThrows(InternalException.class, signature::sign);
+        assertThrows(InternalException.class, signature::sign);
+        assertThrows(ProviderException.class, signature::sign);
         signature.sign();
 
         pairs.initialize(new KeyPairAttributesMap(new KeyAttributesMap(), label));
-        refuse(AttributeException.class, pairs::generateKeyPair);
-        refuse(AddAttributeException.class, () -> label.put(KeyAttribute.LABEL, 7));
-        refuse(AddAttributeException.class, () -> label.put(KeyAttribute.TOKEN, "true"));
+        assertThrows(AttributeException.class, pairs::generateKeyPair);
+        assertThrows(AddAttributeException.class, () -> label.put(KeyAttribute.LABEL, 7));
+        assertThrows(AddAttributeException.class, () -> label.put(KeyAttribute.TOKEN, "true"));
         System.out.println("done");
     }
 

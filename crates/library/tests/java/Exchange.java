@@ -119,7 +119,8 @@ public class Exchange extends Checks {
         agreement.init(ours.getPrivate(), new EcdhWithX963KdfParamSpec(shared, size));
         agreement.doPhase(theirs.getPublic(), true);
         SecretKey key = agreement.generateSecret(algorithm);
-        refuse(IllegalStateException.class, "doPhase", () -> agreement.generateSecret(algorithm));
+        assertThrows(
+                IllegalStateException.class, "doPhase", () -> agreement.generateSecret(algorithm));
 
         KeyAgreement other = KeyAgreement.getInstance("ECDH", "SunEC");
         other.init(theirs.getPrivate());
@@ -217,7 +218,7 @@ public class Exchange extends Checks {
         Key wrapping;
         Key unwrapping;
         AlgorithmParameterSpec parameters;
-        byte[] vector;
+        byte[] iv;
 
         Other(String name) throws Exception {
             this.name = name;
@@ -227,20 +228,21 @@ public class Exchange extends Checks {
         }
 
         AlgorithmParameterSpec forUnwrapping() {
-            return vector == null          ? parameters
-                    : name.contains("GCM") ? new GCMParameterSpec(tag, vector)
-                                           : new IvParameterSpec(vector);
+            return iv == null              ? parameters
+                    : name.contains("GCM") ? new GCMParameterSpec(tag, iv)
+                                           : new IvParameterSpec(iv);
         }
 
         byte[] wrap(byte[] bytes) throws Exception {
             if (name.startsWith("AES/")) {
                 Cipher cipher = Cipher.getInstance(name, "SunJCE");
                 cipher.init(Cipher.ENCRYPT_MODE, key, parameters);
-                vector = cipher.getIV();
+                iv = cipher.getIV();
                 return cipher.doFinal(bytes);
             }
             if (name.endsWith("ZeroPadding")) {
-                return withLength(Cipher.WRAP_MODE, key).wrap(new SecretKeySpec(bytes, "AES"));
+                return keyWrapWithPadding(Cipher.WRAP_MODE, key)
+                        .wrap(new SecretKeySpec(bytes, "AES"));
             }
             byte[] padded = bytes;
             if (name.endsWith("PKCS5Padding")) {
@@ -253,14 +255,14 @@ public class Exchange extends Checks {
             return cipher.wrap(new SecretKeySpec(padded, "AES"));
         }
 
-        byte[] unwrap(byte[] wrapped, byte[] drawn) throws Exception {
+        byte[] unwrap(byte[] wrapped, byte[] generatedIv) throws Exception {
             if (name.startsWith("AES/")) {
                 Cipher cipher = Cipher.getInstance(name, "SunJCE");
-                cipher.init(Cipher.DECRYPT_MODE, key, new GCMParameterSpec(tag, drawn));
+                cipher.init(Cipher.DECRYPT_MODE, key, new GCMParameterSpec(tag, generatedIv));
                 return cipher.doFinal(wrapped);
             }
             if (name.endsWith("ZeroPadding")) {
-                Cipher cipher = withLength(Cipher.UNWRAP_MODE, key);
+                Cipher cipher = keyWrapWithPadding(Cipher.UNWRAP_MODE, key);
                 return cipher.unwrap(wrapped, "AES", Cipher.SECRET_KEY).getEncoded();
             }
             Cipher cipher = Cipher.getInstance("AESWrap", "SunJCE");
@@ -272,7 +274,7 @@ public class Exchange extends Checks {
     }
 
     /** Returns a cipher for AES key wrap with padding (RFC 5649). */
-    private static Cipher withLength(int operation, SecretKey key) throws Exception {
+    private static Cipher keyWrapWithPadding(int operation, SecretKey key) throws Exception {
         Cipher cipher = Cipher.getInstance("AESWrapPad", OTHER);
         cipher.init(operation, key);
         return cipher;
@@ -311,20 +313,21 @@ public class Exchange extends Checks {
                 return cipher.doFinal(bytes);
             }
             byte[] first = cipher.doFinal(key.getEncoded());
-            byte[] second = withLength(Cipher.WRAP_MODE, key).wrap(new SecretKeySpec(bytes, "AES"));
+            byte[] second =
+                    keyWrapWithPadding(Cipher.WRAP_MODE, key).wrap(new SecretKeySpec(bytes, "AES"));
             byte[] both = Arrays.copyOf(first, first.length + second.length);
             System.arraycopy(second, 0, both, first.length, second.length);
             return both;
         }
 
         @Override
-        byte[] unwrap(byte[] wrapped, byte[] drawn) throws Exception {
+        byte[] unwrap(byte[] wrapped, byte[] generatedIv) throws Exception {
             Cipher cipher = cipher(Cipher.DECRYPT_MODE, rsa.getPrivate());
             if (isDirect) {
                 return cipher.doFinal(wrapped);
             }
             byte[] first = cipher.doFinal(wrapped, 0, 256);
-            Cipher second = withLength(Cipher.UNWRAP_MODE, new SecretKeySpec(first, "AES"));
+            Cipher second = keyWrapWithPadding(Cipher.UNWRAP_MODE, new SecretKeySpec(first, "AES"));
             byte[] rest = Arrays.copyOfRange(wrapped, 256, wrapped.length);
             return second.unwrap(rest, "AES", Cipher.SECRET_KEY).getEncoded();
         }

@@ -16,12 +16,12 @@ import javax.crypto.KeyGenerator;
 public class Implicit extends Checks {
     public static void main(String[] arguments) throws Exception {
         Security.addProvider(new CaviumProvider());
-        refuse("could not find credentials", 0);
+        assertLoginFails("could not find credentials", 0);
         System.setProperty("HSM_USER", "alice");
         System.setProperty("HSM_PASSWORD", "wrong-password");
-        refuse("HSM_PARTITION", 0);
+        assertLoginFails("HSM_PARTITION", 0);
         System.setProperty("HSM_PARTITION", "PARTITION_1");
-        refuse("RET_USER_LOGIN_FAILURE", 0xa3);
+        assertLoginFails("RET_USER_LOGIN_FAILURE", 0xa3);
         System.setProperty("HSM_PASSWORD", "example_pwd");
         KeyGenerator.getInstance("AES", "Cavium").generateKey();
         LoginManager manager = LoginManager.getInstance();
@@ -51,7 +51,7 @@ public class Implicit extends Checks {
         System.out.println("done");
     }
 
-    private static void refuse(String reason, int status) throws Exception {
+    private static void assertLoginFails(String reason, int status) throws Exception {
         try {
             KeyGenerator.getInstance("AES", "Cavium").generateKey();
         } catch (RuntimeException refused) {

@@ -23,7 +23,7 @@ import javax.security.auth.callback.PasswordCallback;
 public class Lasting extends Checks {
     public static void main(String[] arguments) throws Exception {
         dropProviders();
-        giveLongMessages();
+        passLongMessages();
         logIn();
         System.out.println("done");
     }
@@ -56,7 +56,7 @@ public class Lasting extends Checks {
     }
 
     /** Passes messages that are larger than the heap that the test allows. */
-    private static void giveLongMessages() throws Exception {
+    private static void passLongMessages() throws Exception {
         Provider provider = new CloudHsmProvider();
         Mac mac = Mac.getInstance("HmacSHA256", provider);
         mac.init(key(provider));
@@ -70,8 +70,8 @@ public class Lasting extends Checks {
             mac.update(ByteBuffer.wrap(part));
             signature.update(part);
         }
-        refuse(InternalException.class, "at most 16288 bytes", mac::doFinal);
-        refuse(SignatureException.class, "at most 16000 bytes", signature::sign);
+        assertThrows(InternalException.class, "at most 16288 bytes", mac::doFinal);
+        assertThrows(SignatureException.class, "at most 16000 bytes", signature::sign);
         require(Arrays.equals(mac.doFinal(new byte[1]), code), "the next message begins anew");
 
         // Copying all additional data for each part would allocate 5 GB.
@@ -98,7 +98,7 @@ public class Lasting extends Checks {
         Arrays.fill(pin, 10, 18, 'Z');
         // Collect now, because a collection during the login could leave copies of the password.
         System.gc();
-        refuse(AccountAlreadyLoggedInException.class,
+        assertThrows(AccountAlreadyLoggedInException.class,
                 ()
                         -> provider.login(
                                 null, asked -> ((PasswordCallback) asked[0]).setPassword(pin)));

@@ -37,13 +37,14 @@ public class Login extends Checks {
                             == AuthenticationExceptionCause.UNAUTHENTICATED,
                     expected);
         }
-        refuse(provider, "alice:wrong-password", FailedLoginException.class);
-        refuse(provider, "nobody:example_pwd", FailedLoginException.class);
-        refuse(provider, "no colon", FailedLoginException.class);
+        assertLoginFails(provider, "alice:wrong-password", FailedLoginException.class);
+        assertLoginFails(provider, "nobody:example_pwd", FailedLoginException.class);
+        assertLoginFails(provider, "no colon", FailedLoginException.class);
 
-        provider.login(null, only("example_user:example_pwd"));
+        provider.login(null, passwordHandler("example_user:example_pwd"));
         generate();
-        refuse(provider, "example_user:example_pwd", AccountAlreadyLoggedInException.class);
+        assertLoginFails(
+                provider, "example_user:example_pwd", AccountAlreadyLoggedInException.class);
         provider.logout();
         try {
             provider.logout();
@@ -64,9 +65,9 @@ public class Login extends Checks {
         generate();
         provider.logout();
         for (int attempt = 0; attempt < 5; attempt++) {
-            refuse(provider, "bob:wrong-password", LoginException.class);
+            assertLoginFails(provider, "bob:wrong-password", LoginException.class);
         }
-        refuse(provider, "bob:example_pwd", AccountLockedException.class);
+        assertLoginFails(provider, "bob:example_pwd", AccountLockedException.class);
 
         // With these properties, the constructor logs in.
         System.setProperty("HSM_USER", "alice");
@@ -80,7 +81,7 @@ public class Login extends Checks {
         System.setProperty("HSM_PASSWORD", "example_pwd");
         provider = new CloudHsmProvider();
         generate();
-        refuse(provider, "alice:example_pwd", AccountAlreadyLoggedInException.class);
+        assertLoginFails(provider, "alice:example_pwd", AccountAlreadyLoggedInException.class);
         new CloudHsmProvider();
         System.out.println("done");
     }
@@ -99,7 +100,7 @@ public class Login extends Checks {
         attributes.put(KeyAttribute.SIZE, 256);
         attributes.put(KeyAttribute.TOKEN, true);
         for (int at = 0; at < users.length; at++) {
-            providers[at].login(null, only(users[at] + ":example_pwd"));
+            providers[at].login(null, passwordHandler(users[at] + ":example_pwd"));
             KeyGenerator keys = KeyGenerator.getInstance("AES", providers[at]);
             attributes.put(KeyAttribute.LABEL, "key of " + users[at]);
             keys.init(attributes);
@@ -120,7 +121,7 @@ public class Login extends Checks {
     }
 
     /** Returns a handler that supports only {@code PasswordCallback}. */
-    private static CallbackHandler only(String pin) {
+    private static CallbackHandler passwordHandler(String pin) {
         return (Callback[] callbacks) -> {
             for (Callback callback : callbacks) {
                 if (!(callback instanceof PasswordCallback)) {
@@ -131,9 +132,10 @@ public class Login extends Checks {
         };
     }
 
-    private static void refuse(CloudHsmProvider provider, String pin, Class<?> exception) {
+    private static void assertLoginFails(
+            CloudHsmProvider provider, String pin, Class<?> exception) {
         try {
-            provider.login(null, only(pin));
+            provider.login(null, passwordHandler(pin));
         } catch (LoginException refused) {
             if (!exception.isInstance(refused)) {
                 throw new AssertionError(pin + ": " + refused);

@@ -34,18 +34,18 @@ public class Lost extends Checks {
         Key before = keys.generateKey();
         encrypt(provider, before);
 
-        ProviderException lost = refuse(ProviderException.class, keys::generateKey);
+        ProviderException lost = assertThrows(ProviderException.class, keys::generateKey);
         if (arguments[0].equals("old")) {
             require(CFM2Exception.isClientDisconnectError(lost), lost);
         } else {
             require(lost.getMessage().contains("connection was lost"), lost);
         }
         if (!arguments[0].equals("implicit")) {
-            refuse(AuthenticationException.class, keys::generateKey);
+            assertThrows(AuthenticationException.class, keys::generateKey);
         }
         login.run();
         encrypt(provider, keys.generateKey());
-        refuse(InvalidKeyException.class, () -> encrypt(provider, before));
+        assertThrows(InvalidKeyException.class, () -> encrypt(provider, before));
         System.out.println("done");
     }
 

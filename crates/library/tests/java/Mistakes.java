@@ -37,13 +37,13 @@ public class Mistakes extends Checks {
         Security.addProvider(new CloudHsmProvider());
         KeyFactory keys = KeyFactory.getInstance("RSA", "CloudHSM");
         byte[] nothing = {};
-        refuse(InvalidKeySpecException.class,
+        assertThrows(InvalidKeySpecException.class,
                 () -> keys.generatePublic(new X509EncodedKeySpec(nothing)));
-        refuse(InvalidKeySpecException.class,
+        assertThrows(InvalidKeySpecException.class,
                 () -> keys.generatePrivate(new PKCS8EncodedKeySpec(nothing)));
-        refuse(InvalidKeyException.class, () -> keys.translateKey(null));
+        assertThrows(InvalidKeyException.class, () -> keys.translateKey(null));
         SecretKeyFactory secrets = SecretKeyFactory.getInstance("AES", "CloudHSM");
-        refuse(InvalidKeyException.class, () -> secrets.translateKey(null));
+        assertThrows(InvalidKeyException.class, () -> secrets.translateKey(null));
 
         KeyPairGenerator pairs = KeyPairGenerator.getInstance("RSA", "CloudHSM");
         pairs.initialize(2048);
@@ -53,36 +53,36 @@ public class Mistakes extends Checks {
         byte[] signed = signature.sign();
         signature.initVerify(pair.getPublic());
         signature.update((byte) 1);
-        refuse(SignatureException.class, () -> signature.verify(null));
+        assertThrows(SignatureException.class, () -> signature.verify(null));
         require(signature.verify(signed), "the next message begins anew");
 
         Signature pss = Signature.getInstance("RSASSA-PSS", "CloudHSM");
         pss.initSign(pair.getPrivate());
         pss.update((byte) 1);
-        refuse(ProviderException.class, () -> pss.setParameter(PSSParameterSpec.DEFAULT));
+        assertThrows(ProviderException.class, () -> pss.setParameter(PSSParameterSpec.DEFAULT));
         Signature bare = Signature.getInstance("NONEwithRSA", "CloudHSM");
         bare.initSign(pair.getPrivate());
         bare.update(new byte[246]);
-        refuse(SignatureException.class, bare::sign);
+        assertThrows(SignatureException.class, bare::sign);
 
         KeyFactory curves = KeyFactory.getInstance("EC", "CloudHSM");
-        refuse(InvalidKeySpecException.class,
+        assertThrows(InvalidKeySpecException.class,
                 () -> curves.generatePublic(new X509EncodedKeySpec(pair.getPublic().getEncoded())));
-        refuse(InvalidKeyException.class, () -> curves.translateKey(pair.getPublic()));
+        assertThrows(InvalidKeyException.class, () -> curves.translateKey(pair.getPublic()));
         BigInteger negative = BigInteger.valueOf(-5);
-        refuse(InvalidKeySpecException.class,
+        assertThrows(InvalidKeySpecException.class,
                 () -> keys.generatePublic(new RSAPublicKeySpec(negative, BigInteger.TEN)));
-        refuse(InvalidKeySpecException.class,
+        assertThrows(InvalidKeySpecException.class,
                 () -> keys.generatePublic(new RSAPublicKeySpec(null, null)));
         KeyAgreement agreement = KeyAgreement.getInstance("ECDHwithX963SHA256KDF", "CloudHSM");
-        refuse(IllegalStateException.class, () -> agreement.generateSecret("AES"));
+        assertThrows(IllegalStateException.class, () -> agreement.generateSecret("AES"));
         KeyAttributesMap other = new KeyAttributesMap();
         other.put(KeyAttribute.VALUE, new byte[16]);
         other.put(KeyAttribute.SIZE, 256);
-        refuse(InvalidKeySpecException.class, () -> secrets.generateSecret(other));
+        assertThrows(InvalidKeySpecException.class, () -> secrets.generateSecret(other));
         other.put(KeyAttribute.SIZE, 128);
         other.put(KeyAttribute.KEY_TYPE, KeyType.RSA);
-        refuse(InvalidKeySpecException.class, () -> secrets.generateSecret(other));
+        assertThrows(InvalidKeySpecException.class, () -> secrets.generateSecret(other));
 
         // A bad tag must not affect the next message.
         SecretKey key = KeyGenerator.getInstance("AES", "CloudHSM").generateKey();
@@ -92,7 +92,7 @@ public class Mistakes extends Checks {
         byte[] encrypted = gcm.doFinal(new byte[40]);
         gcm.init(Cipher.DECRYPT_MODE, key, new GCMParameterSpec(128, gcm.getIV()));
         gcm.update(new byte[9]);
-        refuse(AEADBadTagException.class, () -> gcm.doFinal(encrypted));
+        assertThrows(AEADBadTagException.class, () -> gcm.doFinal(encrypted));
         gcm.updateAAD(new byte[] {7});
         require(gcm.doFinal(encrypted).length == 40, "the right tag");
 
@@ -101,7 +101,7 @@ public class Mistakes extends Checks {
         OutputStream stream = new CipherOutputStream(new ByteArrayOutputStream(), gcm);
         stream.write(new byte[40]);
         ((Destroyable) key).destroy();
-        refuse(InternalException.class, stream::close);
+        assertThrows(InternalException.class, stream::close);
 
         // This takes several requests. The last bytes stay zero if the final one is skipped.
         byte[] random = new byte[(2 << 20) + 16];

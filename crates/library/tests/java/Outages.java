@@ -25,14 +25,14 @@ public class Outages extends Checks {
         KeyGenerator keys = KeyGenerator.getInstance("AES", provider);
         SecureRandom random = SecureRandom.getInstance("AES-CTR-DRBG", provider);
         addFault("unreachable");
-        refuse(ProviderException.class, random::nextInt);
+        assertThrows(ProviderException.class, random::nextInt);
         addFault("reachable\nany: down");
         random.nextInt();
-        refuse(ProviderException.class, keys::generateKey);
+        assertThrows(ProviderException.class, keys::generateKey);
         addFault("SecureRandom: down");
         Cipher cipher = Cipher.getInstance("AES/CBC/NoPadding", provider);
         cipher.init(Cipher.ENCRYPT_MODE, keys.generateKey());
-        refuse(ProviderException.class, random::nextInt);
+        assertThrows(ProviderException.class, random::nextInt);
 
         addFault("KeyGenerator: pass times 3\nKeyGenerator: session lost\n".repeat(LOSSES));
         ExecutorService threads = Executors.newFixedThreadPool(8);

@@ -40,8 +40,8 @@ public class Pairs extends Checks {
     public static void main(String[] arguments) throws Exception {
         Security.addProvider(new CloudHsmProvider());
         ec();
-        edwards();
-        lattice();
+        ed25519();
+        mlDsa();
         System.out.println("done");
     }
 
@@ -58,14 +58,14 @@ public class Pairs extends Checks {
         sign("SHA256withECDSA", (PrivateKey) imported, software.getPublic());
     }
 
-    private static void edwards() throws Exception {
+    private static void ed25519() throws Exception {
         KeyPairGenerator pairs = KeyPairGenerator.getInstance("EdDSA", "CloudHSM");
         pairs.initialize(new NamedParameterSpec("Ed25519"));
         KeyPair pair = pairs.generateKeyPair();
         sign("Ed25519", pair.getPrivate(), pair.getPublic());
-        refuse(InvalidAlgorithmParameterException.class,
+        assertThrows(InvalidAlgorithmParameterException.class,
                 () -> pairs.initialize(new NamedParameterSpec("Ed448")));
-        refuse(InvalidParameterException.class, () -> pairs.initialize(448));
+        assertThrows(InvalidParameterException.class, () -> pairs.initialize(448));
 
         KeyFactory keys = KeyFactory.getInstance(pair.getPublic().getAlgorithm(), "CloudHSM");
         for (Provider provider :
@@ -76,10 +76,10 @@ public class Pairs extends Checks {
                     software.getPublic());
         }
         Key large = KeyPairGenerator.getInstance("Ed448", OTHER).generateKeyPair().getPrivate();
-        refuse(InvalidKeyException.class, () -> keys.translateKey(large));
+        assertThrows(InvalidKeyException.class, () -> keys.translateKey(large));
     }
 
-    private static void lattice() throws Exception {
+    private static void mlDsa() throws Exception {
         KeyPairGenerator pairs = KeyPairGenerator.getInstance("ML-DSA", "CloudHSM");
         pairs.initialize(new KeyPairAttributesMapBuilder()
                                  .withPublic(KeyAttribute.MLDSA_ALGORITHM, MldsaAlgorithm.MlDsa44)
@@ -88,7 +88,8 @@ public class Pairs extends Checks {
         KeyPair pair = pairs.generateKeyPair();
         KeyFactory keys = KeyFactory.getInstance("ML-DSA", "CloudHSM");
         X509EncodedKeySpec encoded = keys.getKeySpec(pair.getPublic(), X509EncodedKeySpec.class);
-        refuse(InvalidKeySpecException.class, "can't import", () -> keys.generatePublic(encoded));
+        assertThrows(
+                InvalidKeySpecException.class, "can't import", () -> keys.generatePublic(encoded));
 
         // The key store must accept the certificate even if this JDK doesn't support ML-DSA.
         X500Name name = new X500Name("CN=lattice");

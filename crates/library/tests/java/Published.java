@@ -26,7 +26,7 @@ public class Published extends Checks {
     @SuppressWarnings("deprecation")
     public static void main(String[] arguments) throws Exception {
         if (arguments.length > 0) {
-            refuse(InternalException.class,
+            assertThrows(InternalException.class,
                     "Unexpected error with the Provider: "
                             + "Config key hostname has invalid value %%HSM_IP_ADDRESS%%",
                     CloudHsmProvider::new);
@@ -37,13 +37,13 @@ public class Published extends Checks {
         require(provider.getVersion() == 5018001.0, provider.getVersion());
         KeyStore store = KeyStore.getInstance("CloudHSM", provider);
         store.load(null, null);
-        refuse(ProviderException.class, "The underlying Provider connection was lost",
+        assertThrows(ProviderException.class, "The underlying Provider connection was lost",
                 () -> store.getKey("any", null));
 
         System.setProperty("HSM_USER", "alice");
         System.setProperty("HSM_PASSWORD", "wrong-password");
-        refuse(FailedLoginException.class, "Incorrect credentials are passed for this operation",
-                CloudHsmProvider::new);
+        assertThrows(FailedLoginException.class,
+                "Incorrect credentials are passed for this operation", CloudHsmProvider::new);
 
         System.setProperty("HSM_PASSWORD", "example_pwd");
         KeyPairGenerator pairs = KeyPairGenerator.getInstance("EC", new CloudHsmProvider());
@@ -52,18 +52,18 @@ public class Published extends Checks {
                                  .withPrivate(KeyAttribute.SIGN, false)
                                  .build());
         Signature signature = Signature.getInstance("SHA256withECDSA", provider);
-        Exception forbidden = refuse(KeyUsageException.class,
+        Exception forbidden = assertThrows(KeyUsageException.class,
                 "An attempt has been made to use a key for a cryptographic purpose",
                 () -> signature.initSign(pairs.generateKeyPair().getPrivate()));
         require(forbidden.getCause().getMessage().equals("the key's SIGN attribute is false"),
                 forbidden);
 
         KeyFactory factory = KeyFactory.getInstance("RSA", provider);
-        refuse(AttributeException.class, "Attributes being specified are incomplete",
+        assertThrows(AttributeException.class, "Attributes being specified are incomplete",
                 () -> factory.generatePrivate(new KeyAttributesMap()));
         Cipher cipher = Cipher.getInstance("AESWrap/ECB/NoPadding", provider);
         cipher.init(Cipher.WRAP_MODE, KeyGenerator.getInstance("AES", provider).generateKey());
-        refuse(InvalidKeyException.class,
+        assertThrows(InvalidKeyException.class,
                 "Non CloudHsm key is not supported for this cipher operation",
                 () -> cipher.wrap(new SecretKeySpec(new byte[16], "AES")));
         System.out.println("done");

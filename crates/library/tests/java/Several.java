@@ -21,7 +21,7 @@ public class Several {
             KeyStore store = KeyStore.getInstance("CloudHSM", provider);
             store.load(null, null);
             if (!store.containsAlias(argument)) {
-                make(provider, argument);
+                generateKey(provider, argument);
             }
             System.out.println(Collections.list(store.aliases()));
         }
@@ -41,7 +41,7 @@ public class Several {
                 CloudHsmProviderConfig.builder().withCluster(cluster.build()).build());
     }
 
-    private static void make(Provider provider, String label) throws Exception {
+    private static void generateKey(Provider provider, String label) throws Exception {
         KeyGenerator keys = KeyGenerator.getInstance("AES", provider);
         keys.init(new KeyAttributesMapBuilder()
                           .put(KeyAttribute.SIZE, 256)

@@ -16,20 +16,22 @@ public class Sizes extends Checks {
                 KeyGenerator keys = KeyGenerator.getInstance(algorithm, provider);
                 keys.init(192);
                 for (int size : new int[] {-8, 0, 100, 6408}) {
-                    refuse(InvalidParameterException.class, size + " bits", () -> keys.init(size));
+                    assertThrows(
+                            InvalidParameterException.class, size + " bits", () -> keys.init(size));
                 }
             }
             KeyPairGenerator pairs = KeyPairGenerator.getInstance("RSA", provider);
             pairs.initialize(2304);
             for (int size : new int[] {-1, 100, 2049, 8192}) {
-                refuse(InvalidParameterException.class, () -> pairs.initialize(size));
+                assertThrows(InvalidParameterException.class, () -> pairs.initialize(size));
                 RSAKeyGenParameterSpec spec = new RSAKeyGenParameterSpec(size, null);
-                refuse(InvalidAlgorithmParameterException.class, () -> pairs.initialize(spec));
+                assertThrows(
+                        InvalidAlgorithmParameterException.class, () -> pairs.initialize(spec));
             }
         }
         for (String algorithm : new String[] {"RSA", "EC", "Ed25519", "ML-DSA"}) {
             KeyPairGenerator pairs = KeyPairGenerator.getInstance(algorithm, current);
-            refuse(InvalidParameterException.class, () -> pairs.initialize(1024));
+            assertThrows(InvalidParameterException.class, () -> pairs.initialize(1024));
         }
         System.out.println("done");
     }

@@ -70,10 +70,11 @@ public class Store extends Checks {
         Certificate[] chain = {other.getCertificate("other")};
         Key software = other.getKey("other", PASSWORD);
         store.setKeyEntry("kept", software, PASSWORD, chain);
-        refuse(KeyStoreException.class, "another key",
+        assertThrows(KeyStoreException.class, "another key",
                 () -> store.setKeyEntry("kept", software, null, chain));
         // An HSM key's alias must be its label.
-        refuse(KeyStoreException.class, "The given alias \"new\" does not match label \"session\"",
+        assertThrows(KeyStoreException.class,
+                "The given alias \"new\" does not match label \"session\"",
                 () -> store.setKeyEntry("new", pair.getPrivate(), null, chain));
         require(pair.getPrivate().equals(store.getKey("session", null)), "it keeps its label");
         PrivateKey before = (PrivateKey) store.getKey("kept", null);
@@ -111,7 +112,7 @@ public class Store extends Checks {
                                           .put(KeyAttribute.SIGN, true)
                                           .build();
         require(finder.getKeys(wanted).size() == 2, "both are found");
-        refuse(KeyStoreException.class, "only one key", () -> finder.getKey(wanted));
+        assertThrows(KeyStoreException.class, "only one key", () -> finder.getKey(wanted));
         wanted.put(KeyAttribute.SIGN, false);
         require(finder.getKey(wanted) == null, "none is found");
 
@@ -119,28 +120,29 @@ public class Store extends Checks {
         int count = finder.getKeys(new KeyAttributesMap()).size();
         Certificate[] wrong = {chain[0], chain[0]};
         String tooLong = String.join("", Collections.nCopies(1000, "x"));
-        refuse(KeyStoreException.class, "chain",
+        assertThrows(KeyStoreException.class, "chain",
                 () -> store.setKeyEntry("refused", software, null, wrong));
-        refuse(KeyStoreException.class, "too long",
+        assertThrows(KeyStoreException.class, "too long",
                 () -> store.setKeyEntry(tooLong, software, null, chain));
-        refuse(KeyStoreException.class, "null", () -> store.setCertificateEntry("refused", null));
-        refuse(KeyStoreException.class, "empty",
+        assertThrows(
+                KeyStoreException.class, "null", () -> store.setCertificateEntry("refused", null));
+        assertThrows(KeyStoreException.class, "empty",
                 () -> store.setKeyEntry("", pair.getPrivate(), null, chain));
         require(store.entryInstanceOf("session", KeyStore.PrivateKeyEntry.class), "its kind");
         store.setCertificateEntry("trusted", chain[0]);
-        refuse(KeyStoreException.class, "deleteEntry",
+        assertThrows(KeyStoreException.class, "deleteEntry",
                 () -> store.setCertificateEntry("trusted", chain[0]));
-        refuse(KeyStoreException.class, "deleteEntry",
+        assertThrows(KeyStoreException.class, "deleteEntry",
                 () -> store.setKeyEntry("trusted", software, null, chain));
         store.deleteEntry("trusted");
         require(!store.containsAlias("refused") && !store.containsAlias(tooLong), "no entry");
         require(finder.getKeys(new KeyAttributesMap()).size() == count, "no new key");
-        storeTheRest(store);
+        storeAfterDeletions(store);
         System.out.println("done");
     }
 
     /** Tests that a key is stored even if another was destroyed and a third one's entry deleted. */
-    private static void storeTheRest(KeyStore store) throws Exception {
+    private static void storeAfterDeletions(KeyStore store) throws Exception {
         KeyGenerator generator = KeyGenerator.getInstance("AES", "CloudHSM");
         for (String alias : new String[] {"destroyed", "deleted", "stored"}) {
             generator.init(new KeyAttributesMapBuilder()
@@ -151,7 +153,8 @@ public class Store extends Checks {
         }
         KeyStore.Entry entry =
                 new KeyStore.SecretKeyEntry((SecretKey) store.getKey("stored", null));
-        refuse(KeyStoreException.class, "does not match", () -> store.setEntry("new", entry, null));
+        assertThrows(KeyStoreException.class, "does not match",
+                () -> store.setEntry("new", entry, null));
         ((Destroyable) store.getKey("destroyed", null)).destroy();
         store.deleteEntry("deleted");
         SecretKey before = (SecretKey) store.getKey("stored", null);

@@ -53,9 +53,9 @@ public class Unwrapping extends Checks {
                 wrap(rsa, pair.getPublic(), oaep));
 
         Cipher cipher = Cipher.getInstance(cbc, "CloudHSM");
-        refuse(InvalidAlgorithmParameterException.class, "only for unwrapping",
+        assertThrows(InvalidAlgorithmParameterException.class, "only for unwrapping",
                 () -> cipher.init(Cipher.DECRYPT_MODE, inside, new IvUnwrapKeySpec(vector, null)));
-        refuse(InvalidAlgorithmParameterException.class, "GCMParameterSpec",
+        assertThrows(InvalidAlgorithmParameterException.class, "GCMParameterSpec",
                 () -> cipher.init(Cipher.UNWRAP_MODE, inside, new GCMUnwrapKeySpec(gcm, null)));
         IvParameterSpec zeros = new IvParameterSpec(new byte[16]);
         Action withZeros = ()
@@ -64,7 +64,7 @@ public class Unwrapping extends Checks {
         if (arguments[0].equals("hsm1.medium")) {
             withZeros.run();
         } else {
-            refuse(InvalidKeyException.class, "all-zero IV", withZeros);
+            assertThrows(InvalidKeyException.class, "all-zero IV", withZeros);
         }
         useDefaultIv(inside, own);
         System.out.println("done");
@@ -83,11 +83,11 @@ public class Unwrapping extends Checks {
             cipher.init(Cipher.UNWRAP_MODE, key, iv);
             Key unwrapped = cipher.unwrap(wrapped, "AES", Cipher.SECRET_KEY);
             require(Arrays.equals(encrypt(unwrapped), encrypt(OUTSIDE)), padding);
-            refuse(InvalidAlgorithmParameterException.class, "default IV",
+            assertThrows(InvalidAlgorithmParameterException.class, "default IV",
                     () -> cipher.init(Cipher.WRAP_MODE, key, other));
         }
         Cipher zeros = Cipher.getInstance("AESWrap/ECB/ZeroPadding", "CloudHSM");
-        refuse(InvalidAlgorithmParameterException.class,
+        assertThrows(InvalidAlgorithmParameterException.class,
                 () -> zeros.init(Cipher.WRAP_MODE, key, iv));
     }
 

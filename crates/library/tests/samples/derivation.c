@@ -36,7 +36,7 @@ static CK_MECHANISM ecdh(CK_SESSION_HANDLE session, CK_OBJECT_HANDLE other, CK_E
     return (CK_MECHANISM){CKM_ECDH1_DERIVE, parameters, sizeof *parameters};
 }
 
-static void count(CK_SESSION_HANDLE session, CK_ULONG function, CK_OBJECT_HANDLE base) {
+static void check_counter_kdf(CK_SESSION_HANDLE session, CK_ULONG function, CK_OBJECT_HANDLE base) {
     CK_SP800_108_COUNTER_FORMAT counter = {32};
     CK_SP800_108_DKM_LENGTH_FORMAT format = {1, 32};
     CK_BYTE label[] = {'l'}, context[] = {'c'}, fixed[] = {'l', 0, 'c'};
@@ -66,11 +66,11 @@ int main(int number, char **arguments) {
     CK_ATTRIBUTE template[] = {ATTRIBUTE(CKA_VALUE_LEN, length), ATTRIBUTE(CKA_DERIVE, yes)};
     CK_MECHANISM make = {CKM_GENERIC_SECRET_KEY_GEN, NULL, 0};
     OK(C_GenerateKey, session, &make, template, N(2), &base);
-    count(session, CKM_SHA256_HMAC, base);
+    check_counter_kdf(session, CKM_SHA256_HMAC, base);
     make.mechanism = CKM_AES_KEY_GEN;
     OK(C_GenerateKey, session, &make, template, N(2), &base);
-    count(session, CKM_AES_CMAC, base);
-    count(session, CKM_SHA512_HMAC, base);
+    check_counter_kdf(session, CKM_AES_CMAC, base);
+    check_counter_kdf(session, CKM_SHA512_HMAC, base);
     OK(C_Finalize, NULL);
     return 0;
 }

@@ -3,7 +3,7 @@
 
 static CK_ULONG secret = CKO_SECRET_KEY, private = CKO_PRIVATE_KEY, aes = CKK_AES, rsa = CKK_RSA;
 
-static CK_OBJECT_HANDLE there_and_back(
+static CK_OBJECT_HANDLE wrap_and_unwrap(
     CK_SESSION_HANDLE session, CK_MECHANISM mechanism, CK_OBJECT_HANDLE wrapping, CK_OBJECT_HANDLE unwrapping,
     CK_OBJECT_HANDLE key, int is_rsa
 ) {
@@ -82,17 +82,17 @@ int main(int count, char **arguments) {
     };
     for (int at = 0; at < 3; at++) {
         CK_MECHANISM mechanism = {ways[at], NULL, 0};
-        there_and_back(session, mechanism, key, key, payload, 0);
-        there_and_back(session, mechanism, key, key, pair[1], 1);
+        wrap_and_unwrap(session, mechanism, key, key, payload, 0);
+        wrap_and_unwrap(session, mechanism, key, key, pair[1], 1);
     }
     /* The length query, the wrap and the unwrap all share one parameter structure. */
     CK_BYTE vector[12] = {0};
     CK_GCM_PARAMS gcm = {vector, 12, 0, NULL, 0, 128};
-    there_and_back(session, (CK_MECHANISM){CKM_AES_GCM, &gcm, sizeof gcm}, key, key, payload, 0);
+    wrap_and_unwrap(session, (CK_MECHANISM){CKM_AES_GCM, &gcm, sizeof gcm}, key, key, payload, 0);
     CK_RSA_PKCS_OAEP_PARAMS oaep = {CKM_SHA256, CKG_MGF1_SHA256, 0, NULL, 0};
     CK_RSA_AES_KEY_WRAP_PARAMS both = {256, &oaep};
-    there_and_back(session, (CK_MECHANISM){CKM_RSA_PKCS_OAEP, &oaep, sizeof oaep}, pair[0], pair[1], payload, 0);
-    there_and_back(session, (CK_MECHANISM){CKM_RSA_AES_KEY_WRAP, &both, sizeof both}, pair[0], pair[1], pair[1], 1);
+    wrap_and_unwrap(session, (CK_MECHANISM){CKM_RSA_PKCS_OAEP, &oaep, sizeof oaep}, pair[0], pair[1], payload, 0);
+    wrap_and_unwrap(session, (CK_MECHANISM){CKM_RSA_AES_KEY_WRAP, &both, sizeof both}, pair[0], pair[1], pair[1], 1);
     wrap_with_template(session);
     unwrap_with_template(session);
     OK(C_Finalize, NULL);

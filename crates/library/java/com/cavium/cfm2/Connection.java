@@ -18,7 +18,7 @@ final class Connection extends Dialect {
     private Connection() {}
 
     /** Opens the cluster unless it is already open. */
-    static synchronized void ensure() throws CFM2Exception {
+    static synchronized void ensureOpen() throws CFM2Exception {
         if (!isOpen) {
             renew();
         }
@@ -43,7 +43,7 @@ final class Connection extends Dialect {
 
     /** Opens the cluster if necessary and runs a task, reporting any failure as a CFM2Exception. */
     static <T> T run(Callable<T> work) throws CFM2Exception {
-        ensure();
+        ensureOpen();
         try {
             return work.call();
         } catch (Exception error) {

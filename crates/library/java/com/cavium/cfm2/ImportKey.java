@@ -24,7 +24,7 @@ public final class ImportKey {
                     "The key is an instance of CaviumKey and cannot be imported");
         }
         try {
-            Connection.ensure();
+            Connection.ensureOpen();
             return Import.key(Dialect.cluster(), key, attributes);
         } catch (Refusal refusal) {
             throw new InvalidKeyException(refusal.getMessage(), refusal);

@@ -44,7 +44,7 @@ final class ElfStub {
     private ElfStub() {}
 
     /** Returns the contents of a shared object whose only dependency is the given library. */
-    static byte[] needing(String library) {
+    static byte[] withDependency(String library) {
         byte[] strings = ("\0" + library + "\0").getBytes(StandardCharsets.UTF_8);
         short machine = System.getProperty("os.arch").equals("aarch64") ? EM_AARCH64 : EM_X86_64;
         ByteBuffer file =

@@ -34,7 +34,7 @@ public final class Library {
         Path library = find();
         try {
             if (System.getProperty("os.name").startsWith("Linux")) {
-                loadThroughLink(library);
+                loadThroughStub(library);
             } else {
                 System.load(library.toString());
             }
@@ -87,7 +87,7 @@ public final class Library {
      * Loads an empty stub that links to kmu's library. Only one class loader can load a given file,
      * and a second copy of the library would put two instances of SQLite in one process.
      */
-    private static void loadThroughLink(Path library) throws IOException {
+    private static void loadThroughStub(Path library) throws IOException {
         File link;
         try {
             link = File.createTempFile("cloudhsm-jce-", ".so");
@@ -98,7 +98,7 @@ public final class Library {
                     error);
         }
         try {
-            Files.write(link.toPath(), ElfStub.needing(library.toString()));
+            Files.write(link.toPath(), ElfStub.withDependency(library.toString()));
             System.load(link.getPath());
         } finally {
             Files.delete(link.toPath());

@@ -120,7 +120,7 @@ public final class Request {
         try {
             dialect.logIn();
         } catch (Refusal refusal) {
-            throw caused(new AuthenticationException(refusal.getMessage()), refusal);
+            throw withCause(new AuthenticationException(refusal.getMessage()), refusal);
         }
     }
 
@@ -136,16 +136,16 @@ public final class Request {
                 : dialect.refusal(kind, answer.readInt(), answer.readText());
         switch (kind) {
             case UNAUTHENTICATED:
-                throw caused(new AuthenticationException(reason), refusal);
+                throw withCause(new AuthenticationException(reason), refusal);
             case INTERNAL:
-                throw caused(new InternalException(reason), refusal);
+                throw withCause(new InternalException(reason), refusal);
             case LOST:
-                throw caused(new ProviderException(reason), refusal);
+                throw withCause(new ProviderException(reason), refusal);
             case INCOMPLETE:
-                throw caused(new AttributeException(reason), refusal);
+                throw withCause(new AttributeException(reason), refusal);
             case USAGE:
                 if (dialect == null) {
-                    throw caused(new KeyUsageException(FORBIDDEN_USE), refusal);
+                    throw withCause(new KeyUsageException(FORBIDDEN_USE), refusal);
                 }
                 return refusal;
             default:
@@ -153,7 +153,7 @@ public final class Request {
         }
     }
 
-    private static RuntimeException caused(RuntimeException exception, Refusal refusal) {
+    private static RuntimeException withCause(RuntimeException exception, Refusal refusal) {
         exception.initCause(refusal);
         return exception;
     }

@@ -49,11 +49,11 @@ final class CipherOperation {
         this.parameters = parameters;
         this.key = key;
         this.isEncrypting = isEncrypting;
-        begin();
+        reset();
     }
 
     /** Resets the operation to its state after {@code init}. */
-    private void begin() {
+    private void reset() {
         next = parameters.iv;
         used = 0;
         buffered = EMPTY;
@@ -83,12 +83,12 @@ final class CipherOperation {
         return (int) Math.min(Math.max(0, length), Integer.MAX_VALUE);
     }
 
-    void authenticate(byte[] data, int start, int length) {
+    void updateAad(byte[] data, int start, int length) {
         if (kind.mode != CipherMode.GCM) {
             throw new IllegalStateException("only AES-GCM supports additional data");
         }
         if (isRetryable) {
-            begin();
+            reset();
         }
         if (buffered.length > 0) {
             throw new IllegalStateException("call updateAAD before the first update");
@@ -97,7 +97,7 @@ final class CipherOperation {
     }
 
     /** Returns the output length of {@code update} for {@code more} input bytes. */
-    int ready(int more) {
+    int updateSize(int more) {
         long length = (long) buffered.length + more;
         if (!kind.mode.isMultiPart()) {
             return 0;
@@ -113,14 +113,14 @@ final class CipherOperation {
     /** Processes a part of the data. */
     byte[] update(byte[] data, int start, int length) {
         if (isRetryable) {
-            begin();
+            reset();
         }
         // Fail early: CipherOutputStream.close swallows doFinal's checked exceptions.
         if (!kind.mode.isMultiPart() && length > maxLength() - buffered.length) {
             throw Log.rejected(key.cluster, new IllegalStateException(tooLong()));
         }
         byte[] all = concat(buffered, data, start, length);
-        int ready = ready(length);
+        int ready = updateSize(length);
         byte[] done = EMPTY;
         try {
             if (ready > 0) {
@@ -140,26 +140,26 @@ final class CipherOperation {
         isRetryable = true;
         try {
             byte[] result = finish(all);
-            begin();
+            reset();
             return result;
         } catch (IllegalBlockSizeException | BadPaddingException rejected) {
             isRetryable = false;
             if (!kind.mode.isMultiPart()) {
-                begin();
+                reset();
             }
             throw rejected;
         }
     }
 
     /** Returns an action that restores the current state, in case a result doesn't fit. */
-    Runnable remember() {
+    Runnable snapshot() {
         byte[] oldNext = next;
-        byte[] oldWaiting = buffered;
+        byte[] oldBuffered = buffered;
         ByteArrayOutputStream oldAdditional = additional;
         int oldUsed = used;
         return () -> {
             next = oldNext;
-            buffered = oldWaiting;
+            buffered = oldBuffered;
             additional = oldAdditional;
             used = oldUsed;
         };
@@ -232,7 +232,7 @@ final class CipherOperation {
         if (!kind.mode.isMultiPart() || length <= MAX_PART) {
             return sendPart(data, 0, length);
         }
-        Runnable undo = remember();
+        Runnable undo = snapshot();
         byte[] result = new byte[length];
         try {
             for (int at = 0; at < length; at += MAX_PART) {
@@ -276,10 +276,9 @@ final class CipherOperation {
     private static byte[] addBlocks(byte[] counter, int blocks) {
         BigInteger number = new BigInteger(1, counter).add(BigInteger.valueOf(blocks));
         byte[] bytes = number.toByteArray();
-        byte[] addBlocks = new byte[counter.length];
-        int length = Math.min(bytes.length, addBlocks.length);
-        System.arraycopy(
-                bytes, bytes.length - length, addBlocks, addBlocks.length - length, length);
-        return addBlocks;
+        byte[] advanced = new byte[counter.length];
+        int length = Math.min(bytes.length, advanced.length);
+        System.arraycopy(bytes, bytes.length - length, advanced, advanced.length - length, length);
+        return advanced;
     }
 }

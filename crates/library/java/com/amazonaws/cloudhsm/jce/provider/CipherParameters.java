@@ -141,7 +141,7 @@ final class CipherParameters {
     }
 
     /** Returns the result of {@code Cipher.getParameters}, which may be null. */
-    AlgorithmParameters asJava() {
+    AlgorithmParameters toAlgorithmParameters() {
         try {
             AlgorithmParameters parameters = null;
             if (kind.mode == CipherMode.RSA_OAEP) {

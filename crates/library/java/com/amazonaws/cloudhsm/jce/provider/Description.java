@@ -80,7 +80,7 @@ public final class Description {
             case 0:
                 return "RSA";
             case 3:
-                return Arrays.equals(curve, PairKind.ED25519_NAME) ? "EdDSA" : "EC";
+                return Arrays.equals(curve, PairKind.ED25519_OID) ? "EdDSA" : "EC";
             case 21:
                 return "DESede";
             case 31:

@@ -76,7 +76,7 @@ final class HsmCipher extends CipherSpi {
 
     @Override
     protected AlgorithmParameters engineGetParameters() {
-        return parameters.asJava();
+        return parameters.toAlgorithmParameters();
     }
 
     @Override
@@ -155,13 +155,13 @@ final class HsmCipher extends CipherSpi {
 
     @Override
     protected void engineUpdateAAD(byte[] more, int start, int length) {
-        data.authenticate(more, start, length);
+        data.updateAad(more, start, length);
     }
 
     @Override
     protected void engineUpdateAAD(ByteBuffer more) {
         byte[] bytes = copy(more);
-        data.authenticate(bytes, 0, bytes.length);
+        data.updateAad(bytes, 0, bytes.length);
         more.position(more.limit());
     }
 
@@ -190,7 +190,7 @@ final class HsmCipher extends CipherSpi {
 
     private byte[] update(byte[] more, int start, int length, int capacity)
             throws ShortBufferException {
-        check(data.ready(length), capacity);
+        check(data.updateSize(length), capacity);
         return data.update(more, start, length);
     }
 
@@ -240,7 +240,7 @@ final class HsmCipher extends CipherSpi {
         if (isEncrypting) {
             check(data.outputSize(length), capacity);
         }
-        Runnable undo = data.remember();
+        Runnable undo = data.snapshot();
         byte[] result = data.finish(more, start, length);
         if (capacity < result.length) {
             undo.run();

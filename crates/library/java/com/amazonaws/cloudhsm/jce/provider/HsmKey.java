@@ -71,7 +71,7 @@ public abstract class HsmKey implements Key, Destroyable {
         return Arrays.asList((long) description.generation, description.handle);
     }
 
-    /** Marks the key to be persisted by {@link #keep()}. */
+    /** Marks the key to be persisted by {@link #persist()}. */
     void markPending() {
         PENDING.add(identity());
     }
@@ -80,7 +80,7 @@ public abstract class HsmKey implements Key, Destroyable {
      * Converts a pending key to a token key, and does nothing if it was destroyed in the meantime.
      * With Client SDK 5, this fails if another key has the same label.
      */
-    void keep() throws Refusal {
+    void persist() throws Refusal {
         try {
             if (PENDING.contains(identity())) {
                 boolean isOnly = Dialect.of(cluster) == null;

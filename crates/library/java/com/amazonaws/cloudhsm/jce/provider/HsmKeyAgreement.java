@@ -14,11 +14,11 @@ import javax.crypto.SecretKey;
 
 /** ECDH with the ANSI X9.63 KDF. The derived key stays in the HSM. */
 final class HsmKeyAgreement extends HsmSharedSecret {
-    private static final String NEEDED = "this key agreement requires a provider.spec."
+    private static final String SPEC_REQUIRED = "this key agreement requires a provider.spec."
             + "EcdhWithX963KdfParamSpec(sharedInfo, attributes) that sets the new key's SIZE";
 
     private final Hash hash;
-    private EcdhWithX963KdfParamSpec wanted;
+    private EcdhWithX963KdfParamSpec spec;
 
     HsmKeyAgreement(int cluster, Hash hash) {
         super(cluster);
@@ -27,17 +27,17 @@ final class HsmKeyAgreement extends HsmSharedSecret {
 
     @Override
     protected void engineInit(Key given, SecureRandom random) throws InvalidKeyException {
-        throw Log.rejected(cluster, new InvalidKeyException(NEEDED));
+        throw Log.rejected(cluster, new InvalidKeyException(SPEC_REQUIRED));
     }
 
     @Override
     protected void engineInit(Key given, AlgorithmParameterSpec parameters, SecureRandom random)
             throws InvalidKeyException, InvalidAlgorithmParameterException {
         if (!(parameters instanceof EcdhWithX963KdfParamSpec)) {
-            throw Log.rejected(cluster, new InvalidAlgorithmParameterException(NEEDED));
+            throw Log.rejected(cluster, new InvalidAlgorithmParameterException(SPEC_REQUIRED));
         }
         key = Keys.check(cluster, given, KeyAttribute.DERIVE, "EC");
-        wanted = (EcdhWithX963KdfParamSpec) parameters;
+        spec = (EcdhWithX963KdfParamSpec) parameters;
         point = null;
     }
 
@@ -47,10 +47,10 @@ final class HsmKeyAgreement extends HsmSharedSecret {
             throw new IllegalStateException("call doPhase first");
         }
         Request request = key.request(Operation.DERIVE).add(Hash.number(hash)).add(0);
-        request.add(point).add(wanted.getSharedInfo());
+        request.add(point).add(spec.getSharedInfo());
         request.add((byte) SecretKind.of(algorithm).type.getNumber());
         try {
-            Attributes.add(request, wanted.getKeyAttributesMap());
+            Attributes.add(request, spec.getKeyAttributesMap());
             SecretKey derived = (SecretKey) HsmKey.read(cluster, request.send());
             point = null;
             return derived;

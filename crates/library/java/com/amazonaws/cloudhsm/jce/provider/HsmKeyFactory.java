@@ -36,17 +36,18 @@ final class HsmKeyFactory extends KeyFactorySpi {
 
     @Override
     protected PublicKey engineGeneratePublic(KeySpec given) throws InvalidKeySpecException {
-        return (PublicKey) make(ObjectClassType.PUBLIC_KEY, given);
+        return (PublicKey) importKey(ObjectClassType.PUBLIC_KEY, given);
     }
 
     @Override
     protected PrivateKey engineGeneratePrivate(KeySpec given) throws InvalidKeySpecException {
-        HsmKey key = make(ObjectClassType.PRIVATE_KEY, given);
+        HsmKey key = importKey(ObjectClassType.PRIVATE_KEY, given);
         return key instanceof HsmEcPrivateKey ? new HsmFullEcPrivateKey(cluster, key.description())
                                               : (PrivateKey) key;
     }
 
-    private HsmKey make(ObjectClassType keyClass, KeySpec given) throws InvalidKeySpecException {
+    private HsmKey importKey(ObjectClassType keyClass, KeySpec given)
+            throws InvalidKeySpecException {
         if (kind == PairKind.MLDSA) {
             throw Log.rejected(cluster, new InvalidKeySpecException(Import.NO_MLDSA));
         }
@@ -56,7 +57,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
             throw Log.rejected(cluster, new InvalidKeySpecException("the encoded key is empty"));
         }
         try {
-            KeyAttributesMap attributes = isEncoded ? new KeyAttributesMap() : numbers(given);
+            KeyAttributesMap attributes = isEncoded ? new KeyAttributesMap() : toAttributes(given);
             return Import.encoded(cluster, keyClass, kind.type, encoded, attributes);
         } catch (AttributeException rejected) {
             // Client SDK 5 throws this unchecked exception for an incomplete template.
@@ -71,7 +72,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
     }
 
     /** Converts the key components in a key spec to attributes. */
-    private KeyAttributesMap numbers(KeySpec given) throws InvalidKeySpecException {
+    private KeyAttributesMap toAttributes(KeySpec given) throws InvalidKeySpecException {
         KeyAttributesMap map = new KeyAttributesMap();
         if (given instanceof KeyAttributesMap) {
             return (KeyAttributesMap) given;
@@ -116,28 +117,28 @@ final class HsmKeyFactory extends KeyFactorySpi {
     @Override
     protected <T extends KeySpec> T engineGetKeySpec(Key key, Class<T> wanted)
             throws InvalidKeySpecException {
-        KeySpec made = null;
+        KeySpec spec = null;
         if (key instanceof PublicKey && wanted.isAssignableFrom(X509EncodedKeySpec.class)) {
-            made = new X509EncodedKeySpec(key.getEncoded());
+            spec = new X509EncodedKeySpec(key.getEncoded());
         } else if (key instanceof RSAPublicKey && wanted == RSAPublicKeySpec.class) {
             RSAPublicKey rsa = (RSAPublicKey) key;
-            made = new RSAPublicKeySpec(rsa.getModulus(), rsa.getPublicExponent());
+            spec = new RSAPublicKeySpec(rsa.getModulus(), rsa.getPublicExponent());
         } else if (key instanceof ECPublicKey && wanted == ECPublicKeySpec.class) {
             ECPublicKey ec = (ECPublicKey) key;
-            made = new ECPublicKeySpec(ec.getW(), ec.getParams());
+            spec = new ECPublicKeySpec(ec.getW(), ec.getParams());
         }
-        if (made == null) {
+        if (spec == null) {
             throw Log.rejected(cluster,
                     new InvalidKeySpecException(
                             "only public keys can be converted to " + wanted.getSimpleName()));
         }
-        return wanted.cast(made);
+        return wanted.cast(spec);
     }
 
     @Override
     protected Key engineTranslateKey(Key key) throws InvalidKeyException {
         if (key instanceof HsmKey) {
-            return Keys.own(cluster, key, kind.algorithm);
+            return Keys.withAlgorithm(cluster, key, kind.algorithm);
         }
         return Import.sessionKey(cluster, key);
     }

@@ -67,7 +67,7 @@ final class HsmKeyPairGenerator extends KeyPairGeneratorSpi {
                     throw new InvalidParameterException(
                             "CloudHSM supports only Ed25519 (255 bits)");
                 }
-                set(KeyAttribute.EC_PARAMS, PairKind.ED25519_NAME);
+                set(KeyAttribute.EC_PARAMS, PairKind.ED25519_OID);
         }
     }
 
@@ -137,7 +137,7 @@ final class HsmKeyPairGenerator extends KeyPairGeneratorSpi {
             KeyAttributesMap named = new KeyAttributesMap();
             publicAttributes.asMap().forEach(
                     (attribute, value) -> Attributes.with(named, attribute, value));
-            Attributes.with(named, KeyAttribute.EC_PARAMS, PairKind.ED25519_NAME);
+            Attributes.with(named, KeyAttribute.EC_PARAMS, PairKind.ED25519_OID);
             publicAttributes = named;
         }
         Request request = new Request(Operation.GENERATE_PAIR, cluster);

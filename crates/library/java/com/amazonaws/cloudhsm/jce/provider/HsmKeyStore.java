@@ -40,10 +40,10 @@ class HsmKeyStore extends KeyStoreSpi {
     /**
      * Held while an alias is checked and assigned, so that two threads can't assign the same one.
      */
-    private static final Object ALIASES = new Object();
+    private static final Object ALIAS_LOCK = new Object();
 
     /** The keys that {@code store} will persist, by alias. */
-    private final Map<String, HsmKey> changed = new LinkedHashMap<>();
+    private final Map<String, HsmKey> pendingKeys = new LinkedHashMap<>();
 
     HsmKeyStore(int cluster) {
         this.cluster = cluster;
@@ -54,7 +54,7 @@ class HsmKeyStore extends KeyStoreSpi {
     public synchronized void engineLoad(InputStream stream, char[] password)
             throws IOException, NoSuchAlgorithmException, CertificateException {
         file = new CertificateFile(stream, password);
-        changed.clear();
+        pendingKeys.clear();
     }
 
     @Override
@@ -62,16 +62,16 @@ class HsmKeyStore extends KeyStoreSpi {
             throws IOException, NoSuchAlgorithmException, CertificateException {
         // Encode the file first, so that a failure leaves the HSM unchanged.
         byte[] bytes = file.bytes(password);
-        for (Map.Entry<String, HsmKey> entry : new ArrayList<>(changed.entrySet())) {
+        for (Map.Entry<String, HsmKey> entry : new ArrayList<>(pendingKeys.entrySet())) {
             try {
-                entry.getValue().keep();
+                entry.getValue().persist();
             } catch (Refusal refusal) {
                 throw new IOException("the key " + entry.getKey()
                                 + " can't be made persistent (call deleteEntry to skip it): "
                                 + refusal.getMessage(),
                         refusal);
             }
-            changed.remove(entry.getKey());
+            pendingKeys.remove(entry.getKey());
         }
         // keytool passes no stream for -keystore NONE.
         if (stream != null) {
@@ -114,12 +114,12 @@ class HsmKeyStore extends KeyStoreSpi {
             PrivateKey placeholderKey =
                     isPrivate ? CertificateFile.placeholderKey(password, chain) : null;
             HsmKey key;
-            synchronized (ALIASES) {
-                key = name(given, alias);
+            synchronized (ALIAS_LOCK) {
+                key = withLabel(given, alias);
             }
             // The key may be pending under another alias.
-            changed.values().removeIf(key::isSame);
-            changed.put(alias, key);
+            pendingKeys.values().removeIf(key::isSame);
+            pendingKeys.put(alias, key);
             key.markPending();
             if (isPrivate) {
                 file.setChain(alias, placeholderKey, password, chain);
@@ -134,7 +134,7 @@ class HsmKeyStore extends KeyStoreSpi {
      * provider. If an HSM key has a different label, Client SDK 3 relabels it and Client SDK 5
      * rejects it.
      */
-    private HsmKey name(Key given, String alias)
+    private HsmKey withLabel(Key given, String alias)
             throws KeyStoreException, InvalidKeyException, Refusal {
         HsmKey own = given instanceof HsmKey && ((HsmKey) given).cluster == cluster ? (HsmKey) given
                                                                                     : null;
@@ -195,7 +195,7 @@ class HsmKeyStore extends KeyStoreSpi {
      */
     @Override
     public synchronized void engineDeleteEntry(String alias) throws KeyStoreException {
-        changed.remove(alias);
+        pendingKeys.remove(alias);
         file.delete(alias);
         if (engineIsKeyEntry(alias)) {
             Log.note(cluster,
@@ -225,7 +225,7 @@ class HsmKeyStore extends KeyStoreSpi {
         return file.alias(certificate);
     }
 
-    private Set<String> all() {
+    private Set<String> allAliases() {
         // A certificate stays listed even if its key was deleted from the HSM.
         Set<String> aliases = new LinkedHashSet<>(file.aliases());
         aliases.addAll(keys.labels());
@@ -236,12 +236,12 @@ class HsmKeyStore extends KeyStoreSpi {
 
     @Override
     public Enumeration<String> engineAliases() {
-        return Collections.enumeration(all());
+        return Collections.enumeration(allAliases());
     }
 
     @Override
     public int engineSize() {
-        return all().size();
+        return allAliases().size();
     }
 
     @Override

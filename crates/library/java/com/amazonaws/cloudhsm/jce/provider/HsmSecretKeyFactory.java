@@ -86,7 +86,7 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
     @Override
     protected SecretKey engineTranslateKey(SecretKey key) throws InvalidKeyException {
         if (key instanceof HsmKey) {
-            return (SecretKey) Keys.own(cluster, key, kind.name);
+            return (SecretKey) Keys.withAlgorithm(cluster, key, kind.name);
         }
         return (SecretKey) Import.sessionKey(cluster, key);
     }

@@ -24,7 +24,7 @@ final class Keys {
      */
     static HsmKey check(int cluster, Key given, KeyAttribute use, String... algorithms)
             throws InvalidKeyException {
-        HsmKey key = own(cluster, given, algorithms);
+        HsmKey key = withAlgorithm(cluster, given, algorithms);
         try {
             key.request(Operation.CHECK).add(use.getNumber()).send();
         } catch (Refusal refusal) {
@@ -50,9 +50,10 @@ final class Keys {
         }
     }
 
-    /** Like {@link #inside}, but also checks that the key has one of the given algorithms. */
-    static HsmKey own(int cluster, Key given, String... algorithms) throws InvalidKeyException {
-        HsmKey key = inside(cluster, given, "");
+    /** Like {@link #inCluster}, but also checks that the key has one of the given algorithms. */
+    static HsmKey withAlgorithm(int cluster, Key given, String... algorithms)
+            throws InvalidKeyException {
+        HsmKey key = inCluster(cluster, given, "");
         if (!Arrays.asList(algorithms).contains(key.getAlgorithm())) {
             String wanted = String.join(" or ", algorithms);
             throw Log.rejected(cluster,
@@ -63,10 +64,10 @@ final class Keys {
     }
 
     /**
-     * Like {@link #inside}, but with the error message of AWS's ciphers, which users search for.
+     * Like {@link #inCluster}, but with the error message of AWS's ciphers, which users search for.
      */
     static HsmKey forCipher(int cluster, Key given) throws InvalidKeyException {
-        return inside(
+        return inCluster(
                 cluster, given, "Non CloudHsm key is not supported for this cipher operation: ");
     }
 
@@ -74,7 +75,8 @@ final class Keys {
      * Returns the key if it is in this cluster. Otherwise, Client SDK 3 imports it as a session
      * key, and Client SDK 5 rejects it.
      */
-    private static HsmKey inside(int cluster, Key given, String prefix) throws InvalidKeyException {
+    private static HsmKey inCluster(int cluster, Key given, String prefix)
+            throws InvalidKeyException {
         if (given instanceof HsmKey && ((HsmKey) given).cluster == cluster) {
             return (HsmKey) given;
         }

@@ -19,7 +19,7 @@ final class Lease {
     private static final Map<Integer, WeakReference<Lease>> OPEN = new ConcurrentHashMap<>();
 
     /** The lowest number of open leases seen since the last forced garbage collection. */
-    private static int kept;
+    private static int baseline;
 
     private final int cluster;
 
@@ -40,11 +40,11 @@ final class Lease {
      * earlier.
      */
     static synchronized void closeUnused() {
-        kept = Math.min(kept, OPEN.size());
-        if (OPEN.size() >= kept + GC_INTERVAL) {
+        baseline = Math.min(baseline, OPEN.size());
+        if (OPEN.size() >= baseline + GC_INTERVAL) {
             System.gc();
             OPEN.keySet().stream().filter(cluster -> of(cluster) == null).forEach(Lease::close);
-            kept = OPEN.size();
+            baseline = OPEN.size();
         }
     }
 

@@ -12,7 +12,7 @@ enum PairKind {
     MLDSA("ML-DSA", "ML-DSA", KeyType.MLDSA);
 
     /** The DER-encoded OID of Ed25519. */
-    static final byte[] ED25519_NAME = {0x06, 0x03, 0x2b, 0x65, 0x70};
+    static final byte[] ED25519_OID = {0x06, 0x03, 0x2b, 0x65, 0x70};
 
     /** The JCA name of the key pair generator and key factory. */
     final String name;

@@ -22,11 +22,11 @@ public final class Services {
     /**
      * Returns Client SDK 5's services. Raw ECDH is included only if the configuration allows it.
      */
-    static List<Provider.Service> of(Provider provider, int cluster, boolean givesSecrets) {
+    static List<Provider.Service> of(Provider provider, int cluster, boolean allowsRawEcdh) {
         Services services = new Services(provider, cluster);
         services.addCommon();
         services.addSdk5();
-        if (givesSecrets) {
+        if (allowsRawEcdh) {
             services.add("KeyAgreement", () -> new HsmSharedSecret(cluster), "ECDH");
         }
         return services.services;
