@@ -1,18 +1,18 @@
-# kmu as one static file, in an image with nothing else but the certificates of public authorities:
+# Build a minimal image with the static kmu binary, its PKCS#11 library and the public CA certificates:
 #
 #   docker build --tag kmu .
 #   docker run --interactive --rm kmu --ephemeral
 #   docker run --interactive --tty --rm --volume kmu:/state kmu
 #
-# Only the file, for any Linux:
+# Build only the binary, which runs on any Linux:
 #
 #   docker build --target program --output . .
 #
-# Only the PKCS#11 library, for programs on any Linux with glibc 2.28 or later:
+# Build only the PKCS#11 library, which needs glibc 2.28 or later:
 #
 #   docker build --target library --output . .
 #
-# Only the Python wheel, which holds both:
+# Build only the Python wheel, which contains both:
 #
 #   docker build --target wheel --output . .
 #
@@ -28,8 +28,7 @@ RUN cargo build --profile dist --locked -p kmu && mkdir /state && chmod 700 /sta
 FROM scratch AS program
 COPY --from=build /kmu/target/dist/kmu /kmu
 
-# The library uses the C library of the programs that load it. This system has the oldest one that kmu
-# supports.
+# The library links to glibc dynamically, so build it against the oldest version that kmu supports.
 FROM almalinux:8 AS build-library
 RUN dnf install --assumeyes gcc
 ENV RUSTUP_HOME=/usr/local/rustup CARGO_HOME=/usr/local/cargo PATH=/usr/local/cargo/bin:$PATH
@@ -56,7 +55,7 @@ COPY --from=library /libkmu_pkcs11.so /libkmu_pkcs11.so
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/ca-certificates.crt
 COPY LICENSE THIRD-PARTY-NOTICES /usr/share/doc/kmu/
 COPY --from=build --chown=1000:1000 /state /state
-# Temporary files lie beside what they replace, so nothing else is written.
+# The image has no /tmp. To replace a file, kmu creates a temporary one in the same directory.
 ENV KMU_STATE=/state
 USER 1000:1000
 WORKDIR /state

@@ -15,7 +15,7 @@ runs:
     - shell: bash
       env:
         GH_TOKEN: ${{ github.token }}
-        # Only here, and not in the script, does a composite action know where it comes from.
+        # In a composite action, `github.action_repository` works in `env` but not in `run`.
         REPOSITORY: ${{ github.action_repository }}
         VERSION: ${{ inputs.version }}
       run: '"$GITHUB_ACTION_PATH/packaging/install-release"'

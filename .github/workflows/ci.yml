@@ -16,7 +16,7 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  # Together, lint and test are .ci/run, with the oldest Rust that Cargo.toml promises.
+  # Together, `lint` and `test` run all of .ci/run, with the minimum supported Rust version.
   lint:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
@@ -31,7 +31,7 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v6
-      # The tests and the newcomer's system need more disk space than a runner has free.
+      # The tests and the chroot of .ci/newcomer need more disk space than a runner has free.
       - run: sudo rm -rf /usr/local/lib/android /usr/share/dotnet
       - run: . .ci/rust
       - uses: Swatinem/rust-cache@v2
@@ -46,7 +46,7 @@ jobs:
       - uses: Swatinem/rust-cache@v2
       - run: cargo test --locked --no-fail-fast
 
-  # The README's script and golden test, with an installed kmu.
+  # Installs kmu, and runs the README's script and golden test with it.
   macos:
     runs-on: macos-latest
     timeout-minutes: 60
@@ -67,7 +67,7 @@ jobs:
       - run: cargo check --locked --all-targets
       - run: cargo check --locked --no-default-features
 
-  # The crates build from nothing but what is published.
+  # Checks that each crate builds from its packaged files alone.
   package:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
@@ -87,7 +87,7 @@ jobs:
       - run: cargo install --debug --locked cargo-deny
       - run: cargo deny --locked check advisories
 
-  # What a release builds for Linux: the static program, the library, the packages and the image.
+  # Builds the Linux release artifacts: the static program, the library, the packages and the image.
   release-build:
     runs-on: ubuntu-24.04
     timeout-minutes: 90

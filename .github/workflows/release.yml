@@ -1,5 +1,5 @@
-# A tag such as v1.2.3 becomes a release: programs, libraries and Python wheels for Linux and macOS, their
-# checksums, Debian packages, and a container image for x86-64 and Arm.
+# Pushing a tag such as v1.2.3 publishes a release: programs, libraries and Python wheels for Linux and
+# macOS, Debian packages, checksums, and a container image for x86-64 and Arm.
 name: Release
 
 on:
@@ -43,7 +43,7 @@ jobs:
           path: ${{ runner.temp }}/artifacts
           if-no-files-found: error
 
-  # This is the only job that may write, and it runs only if every build succeeded.
+  # This is the only job with write permissions, and it runs only if every build succeeded.
   publish:
     needs: build
     runs-on: ubuntu-24.04

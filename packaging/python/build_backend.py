@@ -22,7 +22,7 @@ def build_wheel(
     config_settings: dict[str, str] | None = None,
     metadata_directory: str | None = None,  # noqa: ARG001 (PEP 517 sets the signature)
 ) -> str:
-    """Build the wheel and return its name. `profile` selects the Cargo profile."""
+    """Build the wheel with the `profile` setting's Cargo profile; return its name."""
     if shutil.which("cargo") is None:
         message = "cargo is not on the PATH; install Rust from https://rustup.rs"
         raise SystemExit(message)

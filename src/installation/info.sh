@@ -1,5 +1,5 @@
 #!/bin/sh
-# Collects what explains why a client fails: its configuration, its log, and the versions of kmu and the system.
+# Archives a client's configuration, its logs, and the kmu and system versions for troubleshooting.
 set -eu
 client=$(basename "$0" | sed 's/[_-]info$//')
 home=$(dirname "$0")/..
@@ -15,6 +15,7 @@ mkdir "$folder/$name"
 for file in "$configuration" "$log"*; do
     if [ -f "$file" ]; then cp "$file" "$folder/$name"; fi
 done
+# Record errors instead of failing, because some systems, such as macOS, have no /etc/os-release.
 {
     "$home/bin/kmu" --version
     uname -a

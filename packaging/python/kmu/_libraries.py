@@ -39,7 +39,7 @@ def reset_all() -> None:
 
 
 def _reset(name: bytes) -> bool:
-    """Reset a loaded file if it is kmu's library, and return False if that fails."""
+    """Reset a shared object if it is kmu's library. Return False if that fails."""
     handle = _dlopen(name, os.RTLD_LAZY | os.RTLD_NOLOAD)
     if not handle:
         return True
@@ -65,6 +65,7 @@ def _loaded_files() -> list[bytes]:
             return 0
 
         callback = CFUNCTYPE(c_int, POINTER(_ObjectInfo), c_size_t, c_void_p)
-        # PyDLL keeps the GIL. Otherwise, a thread waiting for the loader could take it.
+        # PyDLL holds the GIL during the call. Otherwise, another thread could take the
+        # GIL and block on the loader's lock, which would deadlock the callback.
         ctypes.PyDLL(None).dl_iterate_phdr(callback(collect), None)
     return [name for name in names if name]

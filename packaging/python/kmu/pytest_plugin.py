@@ -35,7 +35,7 @@ class FaultWarning(UserWarning):
 
 
 class Cluster:
-    """The cluster of one test.
+    """A cluster that belongs to a single test.
 
     Environment variables point to it, so any program that the test starts uses it.
     """
@@ -64,7 +64,7 @@ class Cluster:
         return output.split("Command:", 2)[-1].strip()
 
     def cli(self, command: str) -> dict[str, Any]:
-        """Run a command of cloudhsm-cli as a crypto user, and return its JSON."""
+        """Run a cloudhsm-cli command as a crypto user, and return the parsed JSON."""
         login = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": self.pin}
         response: dict[str, Any] = json.loads(
             _run(["cloudhsm-cli", *shlex.split(command)], "", login)
@@ -106,7 +106,7 @@ class Cluster:
         state = self.environment["KMU_STATE"]
         # The test may have added users. If it has no cluster yet, don't create one.
         args = ["--state", state] if Path(state).exists() else ["--ephemeral"]
-        # This makes kmu exit after its warnings, before any request.
+        # `unreachable` makes kmu exit after its warnings, before any request.
         with _faults_file(faults + "unreachable\n") as file:
             return _run_unchecked(
                 args, "", {"KMU_FAULTS": str(file)}
@@ -125,13 +125,13 @@ def _faults_file(text: str) -> Generator[Path, None, None]:
 def _check_faults(text: str) -> None:
     """Validate a faults file against the test's cluster file and profile."""
     with _faults_file(text) as file:
-        # Unlike a session, this also accepts faults that make the cluster unreachable.
+        # Unlike the shell, `cluster init` works even if faults take the cluster down.
         variables = {"KMU_FAULTS": str(file), "KMU_STATE": str(file.with_name("state"))}
         _run(["cluster", "init"], "", variables)
 
 
 def _delayed(line: str, milliseconds: int) -> str:
-    """Add a delay, so that a fault differs from an identical, used-up one."""
+    """Add a delay, so that a fault isn't mistaken for one that has already fired."""
     if milliseconds == 0 or ":" not in line:
         return line
     match = re.search(r"[:\s]delay\s+(0x)?([0-9a-fA-F]+)", line)
@@ -151,7 +151,7 @@ def _run(args: list[str], stdin: str, variables: dict[str, str] | None = None) -
 def _run_unchecked(
     args: list[str], stdin: str, variables: dict[str, str]
 ) -> subprocess.CompletedProcess[str]:
-    """Run kmu until it exits, whatever its status."""
+    """Run kmu without checking its exit status."""
     # The wheel installs kmu next to Python, which might not be on the PATH.
     paths = os.pathsep.join([sysconfig.get_path("scripts"), os.environ.get("PATH", "")])
     return subprocess.run(  # noqa: S603 (the test chooses the arguments)
@@ -183,7 +183,7 @@ def _kmu_cluster(
 
 @pytest.fixture(autouse=True)
 def _kmu_cluster_first(request: pytest.FixtureRequest) -> None:
-    """Set the cluster up before the test's other fixtures, and tear it down last."""
+    """Set up the cluster before other function fixtures, and tear it down last."""
     if "_kmu_cluster" in request.fixturenames:
         request.getfixturevalue("_kmu_cluster")
 

@@ -1,4 +1,4 @@
-"""A developer's machine: a cluster with three keys, and libraries loaded at import."""
+"""Simulate a developer's machine, with existing clusters and preloaded libraries."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ pytest_plugins = ["pytester"]
 def modules(
     tmp_path_factory: pytest.TempPathFactory,
 ) -> Generator[dict[str, Module], None, None]:
-    """Initialize the wheel's library and a copy, each on a developer's cluster."""
+    """Initialize the wheel's library and a copy, each on a cluster with three keys."""
     folder = tmp_path_factory.mktemp("developer")
     paths = {"wheel": kmu.library(), "copy": str(folder / "libcloudhsm_pkcs11.so")}
     shutil.copy(paths["wheel"], paths["copy"])

@@ -1,4 +1,4 @@
-"""A minimal PKCS#11 client, which initializes the library only when it is told to."""
+"""A minimal PKCS#11 client that never calls `C_Initialize` implicitly."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ PIN = b"example_user:example_pwd"
 
 
 class CryptokiError(Exception):
-    """A function returned the code in the first argument."""
+    """A PKCS#11 function failed. `args[0]` is its return code."""
 
 
 class Module:
@@ -25,7 +25,7 @@ class Module:
         self.functions = ctypes.CDLL(path)
 
     def call(self, function: str, *arguments: object) -> None:
-        """Call a function, which must succeed."""
+        """Call a PKCS#11 function, and raise CryptokiError if it fails."""
         code = self.functions[function](*arguments)
         if code != 0:
             raise CryptokiError(code)
@@ -37,7 +37,7 @@ class Module:
         return slot
 
     def label(self) -> bytes:
-        """Return the label of the token."""
+        """Return the token's label."""
         info = ctypes.create_string_buffer(512)
         self.call("C_GetTokenInfo", self.slot(), info)
         return info.raw[:32].strip()

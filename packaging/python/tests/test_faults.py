@@ -1,4 +1,4 @@
-"""`kmu.fault` takes effect, or raises an exception."""
+"""`kmu.fault` either takes effect or reports why it can't."""
 
 from __future__ import annotations
 
@@ -44,14 +44,14 @@ def test_an_invalid_line_is_rejected_and_later_ones_work(
     assert_one_search_fails(modules["wheel"])
 
 
-def test_the_cluster_may_become_unreachable(kmu: Cluster) -> None:
+def test_faults_that_make_the_cluster_unreachable_are_accepted(kmu: Cluster) -> None:
     for line in ("unreachable", "reachable", *(f"node {id_} down" for id_ in range(3))):
         kmu.fault(line)
     with pytest.raises(CommandFailedError):
         kmu.run("findKey")
 
 
-def test_lines_are_checked_against_the_cluster_of_the_test(
+def test_faults_are_validated_against_the_current_profile(
     kmu: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("KMU_PROFILE", "azure")
@@ -60,7 +60,7 @@ def test_lines_are_checked_against_the_cluster_of_the_test(
         kmu.fault("node 0 down")
 
 
-def test_a_fault_that_nobody_would_read_is_rejected(
+def test_a_fault_is_rejected_if_the_test_changed_kmu_faults(
     kmu: Cluster, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     monkeypatch.setenv("KMU_FAULTS", str(tmp_path / "faults"))
@@ -68,7 +68,7 @@ def test_a_fault_that_nobody_would_read_is_rejected(
         kmu.fault(SEARCH_FAILS)
 
 
-def test_a_fault_is_new_after_mend(kmu: Cluster, module: Module) -> None:
+def test_the_same_fault_fires_again_after_mend(kmu: Cluster, module: Module) -> None:
     for _ in range(3):
         kmu.mend()
         kmu.fault("C_FindObjectsInit: pass")
@@ -78,7 +78,7 @@ def test_a_fault_is_new_after_mend(kmu: Cluster, module: Module) -> None:
 
 
 @pytest.mark.parametrize("end", ["", " ", "\n", "\r\n", "\r", "\r\n\r\n"])
-def test_a_fault_fires_after_mend_with_any_line_end(
+def test_a_fault_fires_after_mend_with_any_line_ending(
     kmu: Cluster, module: Module, end: str
 ) -> None:
     kmu.mend()
@@ -86,7 +86,7 @@ def test_a_fault_fires_after_mend_with_any_line_end(
     assert_one_search_fails(module)
 
 
-def test_a_line_that_mend_would_make_invalid_is_rejected(kmu: Cluster) -> None:
+def test_a_delay_that_overflows_after_mend_is_rejected(kmu: Cluster) -> None:
     longest = f"C_Sign: delay {2**64 - 1}"
     kmu.fault(longest)
     kmu.mend()

@@ -1,4 +1,4 @@
-"""Each test has its own cluster, whichever tests ran before it."""
+"""Each test gets its own cluster, regardless of which tests ran before it."""
 
 from __future__ import annotations
 
@@ -27,19 +27,19 @@ GENERATE = "genSymKey -t 31 -s 32 -l key"
 
 
 @pytest.mark.parametrize("count", [1, 2])
-def test_each_copy_sees_only_this_cluster(
+def test_each_library_copy_sees_only_the_test_cluster(
     kmu: Cluster, module: Module, count: int
 ) -> None:
     kmu.run(*[GENERATE] * count)
     assert module.count_keys() == count
     assert kmu.log.read_text().count("C_Login: CKR_OK") == 1
-    # Neither must reach a later test.
+    # Neither the open session nor the fault may leak into a later test.
     module.open_session()
     kmu.fault("any: down always")
 
 
 @pytest.mark.parametrize("_repetition", range(3))
-def test_without_the_fixture_the_own_cluster_is_back(
+def test_developer_cluster_is_used_without_the_fixture(
     modules: dict[str, Module], _repetition: int
 ) -> None:
     assert modules["copy"].count_keys() == 3
@@ -47,13 +47,13 @@ def test_without_the_fixture_the_own_cluster_is_back(
 
 @pytest.fixture
 def application(module: Module) -> Generator[Module, None, None]:
-    """Use the library without depending on the fixture `kmu`."""
+    """Use the library without depending on the `kmu` fixture."""
     assert module.count_keys() == 0
     yield module
     assert module.count_keys() == 1
 
 
-def test_other_fixtures_use_this_cluster(application: Module, kmu: Cluster) -> None:
+def test_other_fixtures_use_the_test_cluster(application: Module, kmu: Cluster) -> None:
     kmu.run(GENERATE)
     assert application.count_keys() == 1
 
@@ -62,7 +62,7 @@ def test_other_fixtures_use_this_cluster(application: Module, kmu: Cluster) -> N
 @pytest.mark.parametrize(
     ("imitated", "label"), [("aws-5", b"hsm1"), ("aws-3", b"cavium")]
 )
-def test_variables_of_the_test_count(
+def test_environment_variables_set_by_the_test_take_effect(
     module: Module, monkeypatch: pytest.MonkeyPatch, imitated: str, label: bytes
 ) -> None:
     monkeypatch.setenv("KMU_PKCS11", imitated)
@@ -70,7 +70,7 @@ def test_variables_of_the_test_count(
 
 
 @pytest.mark.usefixtures("kmu")
-def test_undoing_its_own_patches_keeps_a_test_isolated(
+def test_monkeypatch_undo_does_not_break_isolation(
     module: Module, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.undo()
@@ -78,7 +78,7 @@ def test_undoing_its_own_patches_keeps_a_test_isolated(
 
 
 @pytest.mark.usefixtures("kmu")
-def test_initializing_reports_a_bad_configuration_at_once(
+def test_c_initialize_reports_an_invalid_configuration(
     module: Module, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("KMU_PKCS11", "unknown")
@@ -89,7 +89,7 @@ def test_initializing_reports_a_bad_configuration_at_once(
 
 
 @pytest.mark.usefixtures("kmu")
-def test_cleaning_up_after_a_test_opens_no_cluster(
+def test_closing_and_finalizing_after_a_reset_create_no_cluster(
     module: Module, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     stale = module.open_session()
@@ -103,7 +103,7 @@ def test_cleaning_up_after_a_test_opens_no_cluster(
     module.call("C_Initialize", None)
 
 
-def test_a_library_that_cannot_be_reset_fails_the_test_before_its_body(
+def test_a_library_that_cannot_be_reset_causes_a_setup_error(
     pytester: pytest.Pytester,
 ) -> None:
     source = pytester.makefile(
@@ -138,7 +138,7 @@ def crypto() -> ctypes.CDLL:
 
 
 @pytest.mark.parametrize("_repetition", range(2))
-def test_the_openssl_engine_signs_in_this_cluster(
+def test_the_openssl_engine_signs_with_the_test_cluster(
     kmu: Cluster,
     crypto: ctypes.CDLL,
     monkeypatch: pytest.MonkeyPatch,

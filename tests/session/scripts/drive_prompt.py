@@ -1,8 +1,8 @@
 #!/usr/bin/python3
-"""Drives the prompt of a program with pexpect, in the ways that scripts do.
+"""Drives a program's prompt with pexpect, at the typing speeds that scripts use.
 
 Usage: drive_prompt.py exact|loose PROGRAM [ARGUMENT...]
-With `exact`, only the echoed line and the answer may stand between two prompts.
+With `exact`, only the echoed line and the response may appear between two prompts.
 """
 import io
 import sys
@@ -17,7 +17,7 @@ exact = sys.argv[1] == "exact"
 seen = io.StringIO()
 shell = pexpect.spawn(sys.argv[2], sys.argv[3:], encoding="utf-8", timeout=120)
 shell.logfile_read = seen
-# Keys are sent as fast as they come.
+# Disable pexpect's default delay before each send.
 shell.delaybeforesend = None
 
 
@@ -41,7 +41,7 @@ for send in (at_once, key_by_key, slowly):
     for pause in (0, 0.2):
         time.sleep(pause)
         send("loginStatus")
-        # The prompt is one of the alternatives, and must not come again before the answer.
+        # Fails if the prompt is redrawn before the response.
         assert shell.expect([PROMPT, ANSWER]) == 1, (send, shell.before)
         before = shell.before
         shell.expect(PROMPT)
@@ -51,7 +51,7 @@ for send in (at_once, key_by_key, slowly):
             assert shell.before.split() == [], shell.before
         lines += 1
 
-# Lines that are sent while a command is still running.
+# Type ahead, without waiting for the prompt.
 shell.send("getHSMInfo\r")
 time.sleep(0.1)
 shell.send("loginStatus\rloginStatus\r")

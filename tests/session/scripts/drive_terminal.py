@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Drives the shell on a pseudo-terminal of its own, byte by byte, without a library."""
+"""Drives the shell on a pseudo-terminal without pexpect, reading one byte at a time."""
 import os
 import pty
 import sys

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Makes keys one by one, then deletes all that have last month's label.
+# Generates keys one at a time, then finds them by label and deletes them.
 set -u
 login="loginHSM -u CU -s $HSM_USER -p $HSM_PASSWORD"
 

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The same for the client of 2018, whose findKey prints its handles on one line.
+# Like replace_keys.sh, but for the classic dialect, whose findKey prints all handles on one line.
 set -u
 login="loginHSM -u CU -s $HSM_USER -p $HSM_PASSWORD"
 

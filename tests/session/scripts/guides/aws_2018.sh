@@ -1,4 +1,4 @@
-# AWS's guide of 2018, for client 3: a new cluster, its users, and a web server's key and certificate.
+# AWS's 2018 guide for Client SDK 3: sets up a cluster, its users, and a web server's key and certificate.
 openssl req -new -x509 -nodes -newkey rsa:2048 -days 3652 -subj "/O=Example" -keyout customerCA.key -out customerCA.crt
 sudo yum install -y ./cloudhsm-client-latest.el7.x86_64.rpm
 sudo cp customerCA.crt /opt/cloudhsm/etc/customerCA.crt

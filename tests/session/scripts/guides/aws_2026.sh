@@ -1,10 +1,10 @@
-# AWS's guide of 2026, for client 5: a new cluster, its users, and a web server's key and certificate.
+# AWS's 2026 guide for Client SDK 5: sets up a cluster, its users, and a web server's key and certificate.
 openssl req -new -x509 -nodes -newkey rsa:2048 -days 3652 -subj "/O=Example" -keyout customerCA.key -out customerCA.crt
 sudo yum install -y ./cloudhsm-cli-latest.amzn2023.x86_64.rpm
 sudo cp customerCA.crt /opt/cloudhsm/etc/customerCA.crt
 sudo /opt/cloudhsm/bin/configure-cli -a 10.0.1.12
 
-# The next lines are typed at the prompt. Questions for passwords need a terminal.
+# The guide types these commands interactively, and the password prompts need a terminal.
 expect <<'END'
 set timeout 60
 proc type {line} { expect "aws-cloudhsm > "; send "$line\r" }

@@ -1,4 +1,4 @@
-# The notes of danidoo on signatures (sign_and_verify): a reference to a key that is there already.
+# danidoo's notes on signatures (sign_and_verify): OpenSSL signs with a fake PEM file for an existing key.
 sudo /opt/cloudhsm/bin/configure -a 10.0.1.12
 /opt/cloudhsm/bin/cloudhsm_mgmt_util /opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg <<END
 loginHSM PRECO admin password
