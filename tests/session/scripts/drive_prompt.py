@@ -11,7 +11,7 @@ import time
 import pexpect
 
 PROMPT = r"Command:\s*$"
-ANSWER = "No user has logged-in"
+RESPONSE = "No user has logged-in"
 
 exact = sys.argv[1] == "exact"
 seen = io.StringIO()
@@ -42,7 +42,7 @@ for send in (at_once, key_by_key, slowly):
         time.sleep(pause)
         send("loginStatus")
         # Fails if the prompt is redrawn before the response.
-        assert shell.expect([PROMPT, ANSWER]) == 1, (send, shell.before)
+        assert shell.expect([PROMPT, RESPONSE]) == 1, (send, shell.before)
         before = shell.before
         shell.expect(PROMPT)
         if exact:
@@ -55,8 +55,8 @@ for send in (at_once, key_by_key, slowly):
 shell.send("getHSMInfo\r")
 time.sleep(0.1)
 shell.send("loginStatus\rloginStatus\r")
-for answer in ("Firmware", ANSWER, ANSWER):
-    shell.expect(answer)
+for response in ("Firmware", RESPONSE, RESPONSE):
+    shell.expect(response)
     shell.expect("Command:")
     lines += 1
 

@@ -26,7 +26,7 @@ OAEP = {"SHA-1": 2, "SHA-256": 3, "SHA-384": 4, "SHA-512": 5, "SHA-224": 6}
 VERDICTS = {"valid": "+", "invalid": "-", "acceptable": "?"}
 
 
-class File:
+class VectorFile:
     """An output file. Each line is a group header ('@') or a test case; see README.md."""
 
     def __init__(self, name, fields):
@@ -51,7 +51,7 @@ def groups(name):
         yield group, group["tests"]
 
 
-def few(name, count):
+def sample(name, count):
     """Return (group, test) pairs from a Wycheproof file: a few valid or acceptable
     cases for each set of flags, and about `count` evenly spaced invalid ones."""
     cases = [(group, test) for group, tests in groups(name) for test in tests]
@@ -65,7 +65,7 @@ def few(name, count):
     return sorted(chosen, key=lambda case: case[1]["tcId"])
 
 
-def sections(path):
+def records(path):
     """Yield (section, record) for each record of a CAVP file."""
     section, record = None, {}
     for line in path.read_text().splitlines() + [""]:
@@ -84,23 +84,23 @@ def sections(path):
             record = {}
 
 
-def even(digits):
+def pad_hex(digits):
     return "0" * (len(digits) % 2) + digits
 
 
 def point(record, length):
-    return even(record["Qx"]).rjust(length, "0") + " " + even(record["Qy"]).rjust(length, "0")
+    return pad_hex(record["Qx"]).rjust(length, "0") + " " + pad_hex(record["Qy"]).rjust(length, "0")
 
 
 # ECDSA, Wycheproof.
-out = File("ecdsa-wycheproof.txt", "@ curve mechanism point | name verdict message signature")
+out = VectorFile("ecdsa-wycheproof.txt", "@ curve mechanism point | name verdict message signature")
 for name in [
     "secp192r1_sha256", "secp224r1_sha224", "secp224r1_sha256", "secp224r1_sha512",
     "secp256r1_sha256", "secp256r1_sha512", "secp384r1_sha256", "secp384r1_sha384",
     "secp384r1_sha512", "secp521r1_sha512", "secp256k1_sha256", "secp256k1_sha512",
 ]:
     # Every file repeats the same encoding cases, so take one file whole and sample the rest.
-    for group, test in few(f"ecdsa_{name}", 1000 if name == "secp256r1_sha256" else 30):
+    for group, test in sample(f"ecdsa_{name}", 1000 if name == "secp256r1_sha256" else 30):
         key = group["publicKey"]
         context = (CURVES[key["curve"]], ECDSA[group["sha"]], key["uncompressed"])
         label = f"{name}:{test['tcId']}"
@@ -109,9 +109,9 @@ out.close()
 
 # ECDSA, CAVP. For each hash, a binary curve gets two valid cases and one per failure
 # reason. A prime curve gets one valid and one invalid case.
-out = File("ecdsa-cavp.txt", "@ curve mechanism | name verdict message x y r s")
+out = VectorFile("ecdsa-cavp.txt", "@ curve mechanism | name verdict message x y r s")
 seen = {}
-for number, (section, record) in enumerate(sections(cavp / "asymmetric/ECDSA/FIPS_186-3/SigVer.rsp")):
+for number, (section, record) in enumerate(records(cavp / "asymmetric/ECDSA/FIPS_186-3/SigVer.rsp")):
     if "Result" not in record:
         continue
     curve, digest = section.split(",")
@@ -124,27 +124,27 @@ for number, (section, record) in enumerate(sections(cavp / "asymmetric/ECDSA/FIP
     length = 2 * ((int(curve[2:]) + 7) // 8)
     verdict = "+" if result[0] == "P" else "-"
     context = (CURVES[curve], ECDSA[digest])
-    fields = record["Msg"], point(record, length), even(record["R"]), even(record["S"])
+    fields = record["Msg"], point(record, length), pad_hex(record["R"]), pad_hex(record["S"])
     out.add(context, f"SigVer:{number}", verdict, *fields)
 out.close()
 
 # EC keys, CAVP: key pairs, and public key validation (PKV).
-out = File("ec-keys-cavp.txt", "@ curve | name verdict scalar x y; the scalar may be missing")
+out = VectorFile("ec-keys-cavp.txt", "@ curve | name verdict scalar x y; the scalar may be missing")
 for name in ["KeyPair", "PKV"]:
     path = cavp / f"asymmetric/ECDSA/FIPS_186-3/{name}.rsp"
-    for number, (curve, record) in enumerate(sections(path)):
+    for number, (curve, record) in enumerate(records(path)):
         if "Qx" not in record:
             continue
         length = 2 * ((int(curve[2:]) + 7) // 8)
         verdict = "-" if record.get("Result", "P")[0] == "F" else "+"
-        fields = even(record.get("d", "")), point(record, length)
+        fields = pad_hex(record.get("d", "")), point(record, length)
         out.add((CURVES[curve],), f"{name}:{number}", verdict, *fields)
 out.close()
 
 # DSA keys, CAVP.
-out = File("dsa-keys-cavp.txt", "@ p q g | name verdict x y")
+out = VectorFile("dsa-keys-cavp.txt", "@ p q g | name verdict x y")
 domain, counts = None, {}
-for number, (section, record) in enumerate(sections(cavp / "asymmetric/DSA/FIPS_186-3/KeyPair.rsp")):
+for number, (section, record) in enumerate(records(cavp / "asymmetric/DSA/FIPS_186-3/KeyPair.rsp")):
     if "P" in record:
         domain = (record["P"], record["Q"], record["G"])
     if "X" in record:
@@ -154,15 +154,15 @@ for number, (section, record) in enumerate(sections(cavp / "asymmetric/DSA/FIPS_
 out.close()
 
 # RSA signatures. The mechanisms 0 to 4 are PKCS#1 v1.5, 5 to 9 PSS.
-out = File("rsa-signatures.txt", "@ mechanism modulus exponent | name verdict message signature")
+out = VectorFile("rsa-signatures.txt", "@ mechanism modulus exponent | name verdict message signature")
 modulus, taken = None, {}
-for number, (section, record) in enumerate(sections(cavp / "asymmetric/RSA/FIPS_186-2/SigVer15_186-3.rsp")):
+for number, (section, record) in enumerate(records(cavp / "asymmetric/RSA/FIPS_186-2/SigVer15_186-3.rsp")):
     modulus = record.get("n", modulus)
     size = section.split()[-1]
     if "Result" not in record or size not in ["1024", "2048"]:
         continue
     digest = record["SHAAlg"].replace("SHA", "SHA-")
-    exponent = even(record["e"].lstrip("0"))
+    exponent = pad_hex(record["e"].lstrip("0"))
     kind = (size, digest, record["Result"])
     taken[kind] = taken.get(kind, 0) + 1
     if taken[kind] == 1 and (size == "1024" or digest == "SHA-1"):
@@ -171,28 +171,28 @@ for number, (section, record) in enumerate(sections(cavp / "asymmetric/RSA/FIPS_
         out.add(context, f"SigVer15:{number}", verdict, record["Msg"], record["S"])
 for name in ["2048_sha224", "2048_sha256", "2048_sha384", "2048_sha512", "3072_sha256",
              "3072_sha384", "3072_sha512", "4096_sha256", "4096_sha384", "4096_sha512"]:
-    for group, test in few(f"rsa_signature_{name}", 24 if name[0] == "2" else 10):
+    for group, test in sample(f"rsa_signature_{name}", 24 if name[0] == "2" else 10):
         key = group["publicKey"]
-        context = (HASHES.index(group["sha"]), key["modulus"], even(key["publicExponent"]))
+        context = (HASHES.index(group["sha"]), key["modulus"], pad_hex(key["publicExponent"]))
         label = f"rsa_signature_{name}:{test['tcId']}"
         out.add(context, label, VERDICTS[test["result"]], test["msg"], test["sig"])
 for name in ["2048_sha1_mgf1_20", "2048_sha256_mgf1_32", "2048_sha384_mgf1_48",
              "3072_sha256_mgf1_32", "4096_sha384_mgf1_48", "4096_sha512_mgf1_64",
              "2048_sha256_mgf1_0", "2048_sha256_mgf1sha1_20", "misc"]:
     # The last three files cover other salt lengths and MGF1 hashes.
-    for group, test in few(f"rsa_pss_{name}", 15):
+    for group, test in sample(f"rsa_pss_{name}", 15):
         digest = group["sha"]
         # The mechanism uses one hash for the message and MGF1, and a salt as long as the hash.
         length = {"SHA-1": 20}.get(digest) or int(digest[4:]) // 8
-        fits = group["mgfSha"] == digest and group["sLen"] == length
+        supported = group["mgfSha"] == digest and group["sLen"] == length
         key = group["publicKey"]
-        context = (5 + HASHES.index(digest), key["modulus"], even(key["publicExponent"]))
-        verdict = VERDICTS[test["result"]] if fits else "-"
+        context = (5 + HASHES.index(digest), key["modulus"], pad_hex(key["publicExponent"]))
+        verdict = VERDICTS[test["result"]] if supported else "-"
         out.add(context, f"rsa_pss_{name}:{test['tcId']}", verdict, test["msg"], test["sig"])
 out.close()
 
 # RSA decryption: wrapping mechanisms 8 (OAEP) and 12 (PKCS#1 v1.5).
-out = File("rsa-decryption.txt", "@ mechanism hash key | name verdict plaintext blob")
+out = VectorFile("rsa-decryption.txt", "@ mechanism hash key | name verdict plaintext blob")
 for name in ["2048_sha1_mgf1sha1", "2048_sha224_mgf1sha224", "2048_sha256_mgf1sha256",
              "2048_sha384_mgf1sha384", "2048_sha512_mgf1sha512", "3072_sha256_mgf1sha256",
              "3072_sha512_mgf1sha512", "4096_sha256_mgf1sha256", "2048_sha256_mgf1sha1"]:
@@ -200,8 +200,8 @@ for name in ["2048_sha1_mgf1sha1", "2048_sha224_mgf1sha224", "2048_sha256_mgf1sh
         context = (8, OAEP[group["sha"]], group["privateKeyPkcs8"])
         for test in tests:
             # The mechanism takes no label, and uses one hash for OAEP and MGF1.
-            fits = not test["label"] and group["mgfSha"] == group["sha"]
-            verdict = VERDICTS[test["result"]] if fits else "-"
+            supported = not test["label"] and group["mgfSha"] == group["sha"]
+            verdict = VERDICTS[test["result"]] if supported else "-"
             out.add(context, f"rsa_oaep_{name}:{test['tcId']}", verdict, test["msg"], test["ct"])
 for index, (group, tests) in enumerate(groups("rsa_pkcs1_2048")):
     context = (12, 2, group["privateKeyPkcs8"])
@@ -210,7 +210,7 @@ for index, (group, tests) in enumerate(groups("rsa_pkcs1_2048")):
 out.close()
 
 # Key wrap: mechanisms 5, 6 and 9.
-out = File("key-wrap.txt", "@ mechanism | name verdict key plaintext blob")
+out = VectorFile("key-wrap.txt", "@ mechanism | name verdict key plaintext blob")
 for mechanism, name in [(5, "aes_wrap"), (6, "aes_kwp")]:
     for _, tests in groups(name):
         for test in tests:
@@ -218,7 +218,7 @@ for mechanism, name in [(5, "aes_wrap"), (6, "aes_kwp")]:
             out.add((mechanism,), f"{name}:{test['tcId']}", VERDICTS[test["result"]], *fields)
 for name in ["TKW_AD", "TKW_AE", "TKW_AD_inv", "TKW_AE_inv"]:
     counts = {}
-    for number, (section, record) in enumerate(sections(cavp / f"keywrap/kwtestvectors/{name}.txt")):
+    for number, (section, record) in enumerate(records(cavp / f"keywrap/kwtestvectors/{name}.txt")):
         if "K" not in record or name == "TKW_AE_inv":
             # The `_inv` files use the inverse cipher function, which mechanism 9 doesn't.
             continue
@@ -230,7 +230,7 @@ for name in ["TKW_AD", "TKW_AE", "TKW_AD_inv", "TKW_AE_inv"]:
 out.close()
 
 # AES-GCM: mechanism 10, whose IV is 12 or 16 bytes long.
-out = File("aes-gcm.txt", "@ | name verdict key vector additional-data plaintext blob")
+out = VectorFile("aes-gcm.txt", "@ | name verdict key vector additional-data plaintext blob")
 for group, tests in groups("aes_gcm"):
     if group["ivSize"] in (96, 128):
         for test in tests:
