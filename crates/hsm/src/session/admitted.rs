@@ -14,8 +14,8 @@ use crate::types::{
     UserType,
 };
 
-/// A request that the cluster has accepted. All operations on the cluster are methods of this type,
-/// and only [`Session::begin`] creates it, so that no request can skip its fault.
+/// A request that has begun. Operations on the cluster are methods of this type, and only
+/// [`Session::begin`] and its variants create it, so that no request skips its fault by accident.
 ///
 /// Several operations on one value are one request, with one fault.
 pub struct Admitted<'s> {

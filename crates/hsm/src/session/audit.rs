@@ -3,7 +3,7 @@
 //! - An operation announces its event when it starts ([`Admitted::announce`]), whether or not
 //!   logging is enabled.
 //! - The event is committed in the same transaction as the change, so the log matches what
-//!   happened. In tests, changing a key or user without an event panics.
+//!   happened. In debug builds, changing a key or user without an event panics.
 //! - If the request was rejected or changed nothing, [`Admitted::answer`] writes the event instead.
 //!   That write isn't synced to disk and never fails the request.
 //!
@@ -213,6 +213,7 @@ impl Session {
             numbers: [type_number(LoginType::of(login.user_type())), 0],
             name: printable(login.name()),
         };
+        // The session ends whether or not the log can be written.
         let _ = self.state().add_event_autocommit(self.clock().now(), &event.encode());
     }
 }

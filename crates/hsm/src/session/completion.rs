@@ -20,8 +20,8 @@ pub struct CompletionData {
 }
 
 impl Session {
-    /// The keys that the user may see, and all users. Without a login, there are no keys.
-    /// Unreadable rows are left out.
+    /// The keys that the user may see, and all users. There are keys only if a crypto user is
+    /// logged in. A list that can't be read is empty, because these are only suggestions.
     #[must_use]
     pub fn completion_data(&self) -> CompletionData {
         let visible = |user| KeyFilter {
@@ -45,8 +45,8 @@ impl Session {
         users.into_iter().map(|user| (user.id, user.name)).collect()
     }
 
-    /// The ids and names of the users with whom a key can be shared: the crypto users other than
-    /// the one who is logged in.
+    /// The IDs and names of the users with whom a key can be shared: the crypto users other than
+    /// the one who is logged in. Empty if they can't be read.
     #[must_use]
     pub fn other_crypto_users(&self) -> Vec<(UserId, String)> {
         let current = self.login.as_ref().map(|login| login.user);

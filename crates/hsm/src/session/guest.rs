@@ -28,8 +28,8 @@ impl Session {
 
 impl Cluster {
     /// Begins a session for session keys without a login. They are in memory, sealed under a random
-    /// key. Of the cluster's token keys, the session sees only public keys that aren't private, and it
-    /// can't change them.
+    /// key. Of the cluster's token keys, the session sees only public keys that aren't private, and
+    /// it can't change them.
     ///
     /// # Errors
     /// As [`Cluster::session`].

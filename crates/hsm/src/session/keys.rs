@@ -14,7 +14,7 @@ use crate::types::{Class, Handle, Key, KeyId, OpenKey, Outcome, ReturnCode, User
 /// The encryption context for key records.
 const CONTEXT: &[u8] = b"kmu key 1";
 
-/// The context for deriving the key that hides check values from the cluster key.
+/// The context in which the key that hides check values is derived from the cluster key.
 const CHECK_VALUE_CONTEXT: &[u8] = b"kmu check values 1";
 
 /// The length of a hidden check value in bytes.
@@ -115,8 +115,8 @@ impl Session {
         if let Some(login) = &mut self.login {
             lost.iter().for_each(|handle| login.signing_keys.forget(Handle(*handle)));
         }
-        // This store is in memory, so failure is unlikely. Any leftover keys are inaccessible,
-        // because no node holds them.
+        // Errors are ignored here and above: leftover keys are inaccessible, because no node holds
+        // them, and the next request tries again.
         if let Ok(change) = self.stores.session_keys_mut().change()
             && lost.into_iter().all(|handle| change.delete_key(handle).is_ok())
         {

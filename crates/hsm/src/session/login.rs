@@ -142,7 +142,8 @@ impl Session {
         Ok((login, users))
     }
 
-    /// Checks a password. A wrong one counts toward lockout, unless it can't be a real guess.
+    /// Checks a password. A wrong one counts toward lockout, unless it is repeated from another
+    /// node or can't be a real guess.
     fn check_password(
         &mut self,
         login_type: LoginType,

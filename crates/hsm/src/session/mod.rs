@@ -262,7 +262,8 @@ impl Session {
     }
 
     /// Records that the user existed on `node` in the transaction that was just committed. This
-    /// saves the next request a query, unless the state changes first.
+    /// saves the next request a query, unless the state changes first. After an error, that request
+    /// just makes the query.
     pub(crate) fn remember_login_check(&self, node: NodeId) {
         if let Some(login) = &self.login
             && let Some(state) = self.state().committed_version()
@@ -295,7 +296,7 @@ impl Session {
         self.migrate_public_keys();
     }
 
-    /// Ends the login and deletes its session keys and tokens.
+    /// Ends the login, and deletes its session keys and the tokens that end with it.
     pub(crate) fn end_login(&mut self) -> Result<(), store::Error> {
         let tokens_ended = self.end_login_tokens();
         self.login = None;
@@ -315,7 +316,7 @@ impl Drop for Session {
         // A token that can't be deleted expires by itself.
         let _ = self.end_session_tokens();
         self.log_end();
-        // Errors are ignored here. Callers that need them use Session::sync before.
+        // `drop` can't report errors. Callers that need them call `sync` first.
         let _ = self.sync();
     }
 }

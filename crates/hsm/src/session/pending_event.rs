@@ -28,7 +28,8 @@ impl PendingEvent {
         Ok(())
     }
 
-    /// Sets the handles of new keys. A pair has the public key first.
+    /// Sets the handles of new keys, each given with whether it is a token key. A pair has the
+    /// public key first.
     pub fn name_keys(&self, keys: &[(Handle, bool)]) {
         if let Some(event) = &mut *self.event.borrow_mut() {
             let number = |(handle, token): &(Handle, bool)| if *token { handle.0 } else { 0 };
@@ -40,7 +41,7 @@ impl PendingEvent {
         }
     }
 
-    /// Discards the event. Used for requests on session keys, which aren't logged.
+    /// Discards the event of a request that isn't logged, such as one on a session key.
     pub fn withdraw(&self) {
         self.event.take();
     }

@@ -38,8 +38,8 @@ impl Session {
         if is_cancelled { Err(cancelled()) } else { Ok(()) }
     }
 
-    /// Runs a computation that may take seconds, in its own thread. If the hook cancels it, the
-    /// thread still runs to its end, and its result is dropped.
+    /// Runs a computation that may take seconds, in its own thread if there is a hook. If the hook
+    /// cancels it, the thread still runs to its end, and its result is dropped.
     pub(crate) fn compute<T: Send + 'static>(
         &self,
         what: &str,

@@ -5,8 +5,8 @@
 //!
 //! A copy starts with a digest of itself and the sealed record, and is valid only beside that exact
 //! record. Versions of kmu that don't know about copies can therefore share the state: when they
-//! change or delete a key, its copy becomes invalid. The digest also detects damage, but not forgery,
-//! because a guest has no secret to check it with.
+//! change or delete a key, its copy becomes invalid. The digest also detects damage, but not
+//! forgery, because a guest has no secret to check it with.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,5 @@
-//! Caches parsed private keys until logout, because parsing an RSA key takes half as long as
-//! signing with it.
+//! Caches a login's parsed private keys, because parsing an RSA key takes half as long as signing
+//! with it.
 
 use std::collections::HashMap;
 

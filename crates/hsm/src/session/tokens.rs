@@ -87,7 +87,8 @@ pub(crate) fn approvals_context(record: &[u8]) -> Vec<u8> {
 
 impl Session {
     /// Deletes the session's tokens if it belongs to `cloudhsm_mgmt_util`, where tokens end with
-    /// the session. Other tokens outlive it, so that each step of a script can be a separate process.
+    /// the session. Other tokens outlive it, so that each step of a script can be a separate
+    /// process.
     pub(crate) fn end_session_tokens(&mut self) -> Result<(), store::Error> {
         let is_mgmt_util = self.is_pinned && self.client == ClientSdk::Three;
         let session = self.login.as_ref().and_then(|login| login.session);

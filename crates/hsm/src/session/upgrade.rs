@@ -10,9 +10,9 @@ use crate::types::{Outcome, format_1};
 use zeroize::Zeroizing;
 
 impl Session {
-    /// Converts keys, certificates and the handle plan to the current format in one transaction.
-    /// After an error, nothing has changed, and the next login tries again. A damaged key doesn't
-    /// affect the others.
+    /// Converts the keys, the identity keys and the handle plan to the current format in one
+    /// transaction. After an error, nothing has changed, and the next login tries again. A damaged
+    /// key doesn't affect the others.
     pub(super) fn upgrade(&mut self, cluster_key: &SealingKey) -> Outcome<()> {
         let Some(change) = self.stores.state_mut().begin_upgrade()? else { return Ok(()) };
         // With a seed, the next keys must be the same whether or not the state was converted.
@@ -41,7 +41,7 @@ fn open_identities(change: &Change<'_>, cluster_key: &SealingKey) -> Result<(), 
     Ok(())
 }
 
-/// Decrypts a certificate's key, which format 1 stores encrypted. If decryption fails, the key is
+/// Decrypts an identity key, which format 1 stores encrypted. If decryption fails, the key is
 /// assumed to be plaintext.
 pub(crate) fn open_identity(
     name: &str,

@@ -3,7 +3,7 @@
 use super::value::Row;
 use super::{Endpoint, Error, Store, keys, users};
 
-/// All tables with their columns.
+/// The tables to copy, with their columns. The audit log isn't copied.
 const TABLES: [(&str, &str); 5] = [
     ("settings", "name, value"),
     ("blobs", "name, value"),
@@ -16,9 +16,9 @@ impl Store {
     /// Copies the state to an empty one, holding the source's write lock throughout.
     ///
     /// # Errors
-    /// [`Error::NotEmpty`] if the other state has any content, and the errors of
-    /// [`Store::check_upgraded`] if the other state is in PostgreSQL. After an error, nothing was
-    /// copied.
+    /// [`Error::NotEmpty`] if the other state has a cluster, and the errors of
+    /// [`Store::check_upgraded`] if the other state is in PostgreSQL. The rows are copied in one
+    /// transaction, so the copy is never partial.
     pub fn copy_to(&mut self, target: &mut Self) -> Result<(), Error> {
         // A read-only state needs no lock.
         let is_locked = self.is_writable();

@@ -4,8 +4,9 @@ use std::io;
 use std::path::{Component, Path, PathBuf};
 
 /// Checks that creating or replacing a file, along with any missing parent directories, wouldn't
-/// change an entry of `/dev` itself. Root can write there, so a missing device would silently become
-/// a regular file that keeps whatever is written to it. Subdirectories such as `/dev/shm` are allowed.
+/// change an entry of `/dev` itself. Root can write there, so a missing device would silently
+/// become a regular file that keeps whatever is written to it. Subdirectories such as `/dev/shm`
+/// are allowed.
 ///
 /// # Errors
 /// If it would.
@@ -16,6 +17,8 @@ pub fn check_outside_dev(path: &Path) -> io::Result<()> {
     }
     let dev = Path::new("/dev").canonicalize().unwrap_or_else(|_| PathBuf::from("/dev"));
     let mut resolved = PathBuf::new();
+    // This fails only for an empty path or a missing working directory. Any error is left to the
+    // caller's own attempt to create the file.
     for component in std::path::absolute(path).unwrap_or_default().components() {
         if component == Component::ParentDir {
             resolved.pop();

@@ -129,7 +129,7 @@ fn count(file: &Path) -> Result<Contents, Error> {
     if format == 0 {
         return Err(Error::UnknownFormat(format));
     }
-    // Only a state has both tables. Later formats surely have them, too.
+    // These two tables identify a state. Later formats are expected to keep them.
     let counts = "SELECT (SELECT count(sealed) FROM users), (SELECT count(sealed) FROM keys)";
     let counts = connection
         .query_row(counts, [], |row| Ok(Contents { users: row.get(0)?, keys: row.get(1)? }))?;

@@ -17,7 +17,7 @@ fn advice(cause: &std::io::Error) -> &'static str {
 /// The reasons why a state can't be used.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// The directory can't be created or read.
+    /// The directory, or a file in it, can't be created, accessed or deleted.
     #[error("the cluster's state {} cannot be used: {cause}{}", path.display(), advice(cause))]
     Directory {
         /// The directory.

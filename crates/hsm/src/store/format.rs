@@ -1,7 +1,7 @@
 //! Creates the SQLite schema in an empty database, and migrates format 1.
 //!
-//! The migration has two steps, because decrypting keys takes a password. Opening the state migrates
-//! the users, and the first login migrates the keys in one transaction (`old_keys.rs`).
+//! The migration has two steps, because decrypting keys takes a password. Opening the state
+//! migrates the users, and the first login migrates the keys in one transaction (`old_keys.rs`).
 
 use rusqlite::{Connection, TransactionBehavior};
 
@@ -66,6 +66,7 @@ fn has_old_keys(connection: &Connection) -> Result<bool, Error> {
 /// transaction, because its queries must see a consistent state.
 fn next_step(connection: &Connection) -> Result<Option<(&[&str], i64)>, Error> {
     let count = |sql| connection.query_row(sql, [], |row| row.get::<_, i64>(0));
+    // If this fails, the state isn't migrated, and `prepare` rejects its format.
     let has_keys = || connection.prepare(&format!("SELECT {} FROM keys", keys::COLUMNS)).is_ok();
     let step: (&[&str], _) = match number(connection)? {
         0 if count("SELECT count(*) FROM sqlite_schema")? > 0 => return Err(Error::OtherProgram),

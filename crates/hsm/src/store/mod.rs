@@ -1,5 +1,5 @@
-//! Storage for a cluster's state: SQLite in a directory or in memory, or PostgreSQL for a cluster that
-//! several machines share. The store reads and writes rows without interpreting them.
+//! Storage for a cluster's state: SQLite in a directory or in memory, or PostgreSQL for a cluster
+//! that several machines share. The store reads and writes rows without interpreting them.
 
 mod backend;
 mod cluster_name;

@@ -84,7 +84,7 @@ impl Change<'_> {
         self.backend.execute(&sql, &[handle.into()])
     }
 
-    /// The names and values of the blobs that hold the certificates' keys in format 1.
+    /// The names and values of the blobs that hold the identity keys in format 1.
     pub(crate) fn old_identities(&self) -> Result<Vec<(String, Vec<u8>)>, Error> {
         let sql =
             "SELECT name, value FROM blobs WHERE name LIKE '%_key' OR name = 'cluster_key_pair'";

@@ -1,6 +1,6 @@
-//! Checks the permissions of the state directory. Only its owner may have write access, because anyone
-//! who can write to it could roll the state back. Root may use any state, and leaves its files owned
-//! by the same user, because web servers start as root and then drop their privileges.
+//! Checks the permissions of the state directory. Only its owner may have write access, because
+//! anyone who can write to it could roll the state back. Root may use any state, and leaves its
+//! files owned by the same user, because web servers start as root and then drop their privileges.
 
 use std::fs::Metadata;
 use std::io;

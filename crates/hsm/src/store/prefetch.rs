@@ -19,7 +19,8 @@ pub(crate) enum Query<'a> {
 }
 
 impl Query<'_> {
-    /// Passes the query to a backend that only queues it, so there is neither a result nor an error.
+    /// Passes the query to a backend that only queues it, so there is neither a result nor an
+    /// error.
     fn queue(self, view: &View<'_>) {
         match self {
             Self::Users => drop(view.users()),

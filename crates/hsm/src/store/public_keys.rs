@@ -76,8 +76,8 @@ fn name(handle: u64) -> String {
     format!("{PREFIX}{handle}")
 }
 
-/// Returns `None` for a key without a copy, and for a damaged row, so that it doesn't hide the other
-/// keys.
+/// Returns `None` for a key without a copy, and for a damaged row, so that it doesn't hide the
+/// other keys.
 fn row_with_copy(Row(columns): Row) -> Option<(KeyRow, Vec<u8>)> {
     let mut columns = columns.into_iter();
     let copy = Row::next(&mut columns).ok()?;

@@ -447,8 +447,8 @@ mod tests {
         assert!(setting.unwrap());
     }
 
-    /// A program may have used up its file descriptors. If the change succeeded and the sync failed,
-    /// the program would get an error for a key that exists.
+    /// A program may have used up its file descriptors. If the change succeeded and the sync
+    /// failed, the program would get an error for a key that exists.
     #[test]
     fn begin_fails_if_directory_cannot_be_opened_for_sync() {
         let directory = tempfile::tempdir().unwrap();

@@ -36,8 +36,8 @@ pub struct UserRow {
 }
 
 impl UserRow {
-    /// Whether the password is printed in the documentation, so that it was hashed at the lowest
-    /// cost.
+    /// Whether the password was hashed at the lowest cost. In a persistent state, that means that
+    /// it is printed in the documentation.
     #[must_use]
     pub fn has_published_password(&self) -> bool {
         !self.sealed.is_empty() && self.memory == Cost::LOWEST.memory
@@ -169,7 +169,7 @@ impl View<'_> {
         self.first("SELECT value FROM settings WHERE name = ?1", &[name.into()])
     }
 
-    /// A sealed record of the cluster.
+    /// The value of a named binary record. Callers seal the records that are secret.
     ///
     /// # Errors
     /// When the state cannot be read.
@@ -220,7 +220,7 @@ impl Change<'_> {
         self.backend.execute(sql, &[user.into(), node.into()])
     }
 
-    /// Writes a sealed record of the cluster, replacing an earlier one with the same name.
+    /// Writes a binary record, replacing an earlier one with the same name.
     ///
     /// # Errors
     /// When the state cannot be written.
@@ -230,7 +230,7 @@ impl Change<'_> {
         self.backend.execute(sql, &[name.into(), value.into()])
     }
 
-    /// Deletes a sealed record of the cluster.
+    /// Deletes a binary record, if it exists.
     pub(crate) fn delete_blob(&self, name: &str) -> Result<(), Error> {
         self.backend.execute("DELETE FROM blobs WHERE name = ?1", &[name.into()])
     }

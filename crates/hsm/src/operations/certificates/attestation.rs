@@ -21,13 +21,15 @@ impl Admitted<'_> {
     /// Verifies the attestation of a new key pair. Returns `None` if the response has no pair.
     pub fn attest_key_pair(&mut self, answer: &Answer<KeyPair>) -> Option<bool> {
         answer.value.as_ref()?;
-        // Failure to produce an attestation counts as failed verification.
+        // Without an attestation, the response is unverified, so any error counts as a failed
+        // check.
         Some(self.attest(&answer.attested_bytes()).unwrap_or(false))
     }
 
     /// Verifies the attestation of a new key. Returns `None` if the response has no key.
     pub fn attest_key(&mut self, answer: &Answer<Handle>) -> Option<bool> {
         let handle = answer.value?;
+        // Any error counts as a failed check, as in `attest_key_pair`.
         Some(self.attest(&handle.0.to_be_bytes()).unwrap_or(false))
     }
 
@@ -37,6 +39,7 @@ impl Admitted<'_> {
         let value = dump.attested_bytes();
         let mut verdicts = Vec::new();
         for answer in [&value.len().to_be_bytes()[..], &value] {
+            // Any error counts as a failed check, as in `attest_key_pair`.
             let passed = self.attest(answer).unwrap_or(false);
             verdicts.push(passed);
             if !passed {
@@ -64,7 +67,8 @@ impl Admitted<'_> {
 }
 
 /// The client side: checks that the last certificate's key signed the response with the genuine
-/// firmware's measurement, and that the chain starts at the manufacturer's root.
+/// firmware's measurement, and that each certificate is signed by the one before it. The first one
+/// is trusted.
 fn passes(chain: &[Vec<u8>], answer: &[u8], signature: &[u8]) -> bool {
     let certificates: Vec<&[u8]> = chain.iter().map(Vec::as_slice).collect();
     let key = chain.last().and_then(|last| certificate::public_key(last).ok());

@@ -148,7 +148,8 @@ impl Admitted<'_> {
     }
 
     /// Whether the cluster is new: its first officer isn't activated, and the customer hasn't
-    /// stored a certificate.
+    /// stored the cluster's certificate. False if the state can't be read, which the next request
+    /// reports.
     #[must_use]
     pub fn is_new(&self) -> bool {
         let view = self.session.state().read();

@@ -65,7 +65,7 @@ impl ClientCertificate {
         if certified == key.public { Ok(Self(chain)) } else { Err(Error::Mismatch) }
     }
 
-    /// Whether the chain ends at a trust anchor.
+    /// Whether the chain leads to `anchor`. An anchor that can't be parsed admits nobody.
     fn leads_to(&self, anchor: &TrustAnchor) -> bool {
         let Ok(anchors) = pem::read_certificates(anchor.certificate.as_bytes()) else {
             return false;
@@ -175,8 +175,8 @@ impl Admitted<'_> {
         Answer::local(mutual.map(|mutual| mutual.is_enforced))
     }
 
-    /// Sets whether the HSMs refuse clients without mutual TLS. Only the first officer, `admin`,
-    /// may do this, and only with the certificate of the requesting `client`.
+    /// Sets whether the HSMs refuse clients without mutual TLS. Only the officer named `admin` may
+    /// do this, and only from a `client` whose certificate chains to a trust anchor.
     ///
     /// 0xdb for other users, and kmu's code if the request isn't made over mutual TLS.
     pub fn enforce_mutual_tls(
@@ -200,7 +200,7 @@ impl Admitted<'_> {
         self.answer_everywhere(outcome)
     }
 
-    /// Checks that the HSMs are not hsm1.medium.
+    /// Checks that the state records the HSM type hsm2m.medium.
     pub(crate) fn check_hsm2m(&self) -> Outcome<()> {
         self.check()?;
         match self.session.hsm_type()? {

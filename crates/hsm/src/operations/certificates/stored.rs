@@ -25,7 +25,7 @@ pub const MAX_CERTIFICATES: usize = 60;
 /// The attribute that stores the handle. Callers can't set it.
 const HANDLE: AttributeNumber = 1 << 31;
 
-/// The bit that marks the handle of a certificate. Handles of keys don't have it.
+/// The bit that marks the handle of a certificate or private object. Handles of keys don't have it.
 const MARK: u64 = 1 << 48;
 
 /// The additional bit that marks a private object's handle. The owner's ID is in bits 32 to 47.
@@ -119,7 +119,7 @@ pub struct StoredCertificate {
 }
 
 impl StoredCertificate {
-    /// Whether a handle belongs to a certificate.
+    /// Whether a handle belongs to a certificate or private object, and not to a key.
     #[must_use]
     pub fn has(handle: Handle) -> bool {
         handle.0 & MARK != 0
@@ -216,7 +216,7 @@ impl Admitted<'_> {
 
     /// Stores a certificate.
     ///
-    /// 0xac if there are already [`MAX_CERTIFICATES`].
+    /// 0xac if there are already [`MAX_CERTIFICATES`], and 0x82 on hsm1.medium.
     pub fn add_certificate(&mut self, attributes: &[(AttributeNumber, &[u8])]) -> Answer<Handle> {
         let collection = match hsm_type::is_hsm1(&self.session.state().read()) {
             Ok(true) => Err(Reason::FirstType.into()),

@@ -14,11 +14,11 @@ use crate::types::{
 const OWNERS: [Attribute; 2] = [Attribute::Destroyable, Attribute::WrapWithTrusted];
 
 impl Admitted<'_> {
-    /// Shares a key with a crypto user, or stops sharing it.
+    /// Shares a token key with a crypto user, or stops sharing it.
     ///
     /// 0xa8 if the user may not see the key, 0xc6 if they don't own it; 0xce if the other user
-    /// doesn't exist, 0xdb if they aren't a crypto user; 0x84 for a public key, and for more users
-    /// than a key can have.
+    /// doesn't exist, 0xdb if they aren't a crypto user, 0xb6 if they are the owner; 0x84 for a
+    /// public key, for more users than a key can have, and if too few would remain for its quorum.
     pub fn share_key(&mut self, handle: Handle, user: UserId, shared: bool) -> Answer<()> {
         self.announce(Action::Share, [handle, Handle(0)]);
         self.answering(|hsm| {

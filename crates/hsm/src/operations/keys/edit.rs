@@ -1,5 +1,5 @@
-//! The read-modify-write cycle behind every key update: the key is written back only if nobody else has
-//! changed it in the meantime.
+//! The read-modify-write cycle behind every key update: the key is written back only if nobody else
+//! has changed it in the meantime.
 
 use zeroize::Zeroizing;
 

@@ -9,7 +9,8 @@ use crate::types::{
     Answer, Attribute, Booleans, Handle, Key, KeyTemplate, NodeStatus, Outcome, ReturnCode, Status,
 };
 
-/// The boolean attributes that only the HSM sets.
+/// The boolean attributes that a template can't change: only an officer sets TRUSTED, and the HSM
+/// sets the others.
 const HISTORY: [Attribute; 4] =
     [Attribute::Local, Attribute::Trusted, Attribute::AlwaysSensitive, Attribute::NeverExtractable];
 

@@ -76,8 +76,8 @@ pub struct GeneratePasswordBasedKey {
 impl Admitted<'_> {
     /// Generates a key pair and stores it on the cluster. Each key has its own template.
     ///
-    /// 0xb3 if FIPS mode forbids the curve or the length, 0x33 for an RSA exponent that is even or
-    /// below 65537, and the codes for an invalid [`KeyTemplate`].
+    /// 0xb3 for an unsupported length and for a key that FIPS mode forbids, 0x33 for an RSA
+    /// exponent that is even or below 65537, and the codes for an invalid [`KeyTemplate`].
     pub fn generate_key_pair(
         &mut self,
         kind: PairKind,
@@ -90,7 +90,7 @@ impl Admitted<'_> {
 
     /// Generates a secret key with `length` bytes and stores it on the cluster.
     ///
-    /// 0xb3 for RC4 in FIPS mode, 0x33 if the type isn't one of secret keys or doesn't allow the
+    /// 0xb3 if FIPS mode forbids the type, 0x33 if the type isn't symmetric or doesn't allow the
     /// length, and the codes for an invalid [`KeyTemplate`].
     pub fn generate_key(
         &mut self,

@@ -1,4 +1,5 @@
-//! Importing and exporting keys. Public keys are transferred in the clear, and all others are wrapped.
+//! Importing and exporting keys. `import_key` and `export_key` wrap private and secret keys for
+//! transport; `create_object` and `export_public_key` transfer keys in the clear.
 
 use zeroize::Zeroizing;
 

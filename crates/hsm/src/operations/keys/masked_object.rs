@@ -34,10 +34,11 @@ impl Admitted<'_> {
         })
     }
 
-    /// Stores the key of a masked object with a new handle. The key keeps its owner, attributes,
-    /// sharing and quorum.
+    /// Stores the key of a masked object with a new handle. The key keeps its owner, sharing,
+    /// quorum and attributes, except for TRUSTED.
     ///
-    /// 0xbe if the object wasn't masked by this cluster, kmu's code if the key's id is taken.
+    /// 0xbe if the object wasn't masked by this cluster, 0xc6 if another user owns the key, 0xb4 if
+    /// the key's ID is taken.
     pub fn insert_masked_object(&mut self, masked: &[u8], minimum_servers: u8) -> Answer<Handle> {
         self.announce_new(Action::Insert, true);
         self.creating(minimum_servers, |hsm| {

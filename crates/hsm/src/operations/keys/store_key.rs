@@ -223,7 +223,8 @@ impl Admitted<'_> {
         self.create_key_if(new, &|_| Ok(()))
     }
 
-    /// Stores a new key if the state still passes a check when it is locked.
+    /// Stores a new key if `check` passes on the locked state. A session key may be stored without
+    /// the lock, and then without the check.
     pub(crate) fn create_key_if(
         &mut self,
         new: OpenKey,

@@ -133,8 +133,8 @@ impl Admitted<'_> {
         self.answer_locally(wrapped)
     }
 
-    /// Like [`Admitted::wrap_key_with_cipher`], but with any scheme. If the scheme needs whole blocks
-    /// and has no padding, the key is padded with zeros, as PKCS#11 specifies.
+    /// Like [`Admitted::wrap_key_with_cipher`], but with any scheme. If the scheme needs whole
+    /// blocks and has no padding, the key is padded with zeros, as PKCS#11 specifies.
     pub fn wrap_padded_key(
         &mut self,
         key: Handle,
@@ -178,8 +178,8 @@ impl Admitted<'_> {
         Ok((open, wrapping))
     }
 
-    /// Opens a key for wrapping or unwrapping. RSA public keys and DES3 keys that the HSM generated
-    /// without WRAP or UNWRAP need ENCRYPT or DECRYPT instead.
+    /// Opens a key for wrapping or unwrapping. For RSA public keys and DES3 keys, ENCRYPT can stand
+    /// in for WRAP. For DES3 keys, DECRYPT can stand in for UNWRAP.
     pub(crate) fn wrapping_key(
         &self,
         handle: Handle,

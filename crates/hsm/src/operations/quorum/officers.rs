@@ -47,10 +47,10 @@ pub(crate) struct Quorum {
 }
 
 impl Admitted<'_> {
-    /// Sets the number of officers who must approve changes of a service. Lowering it needs as many
-    /// approvals as the old number.
+    /// Sets the number of officers who must approve changes of a service. Lowering it needs at
+    /// least as many approvals as the old number.
     ///
-    /// 0x84 for a number outside 2 to 20 (1 to 8 for later clients), and for services other than 3
+    /// 0x84 for a number outside 2 to 20 (1 to 8 with Client SDK 5), and for services other than 3
     /// and 4; 0xbf if fewer officers have a registered key.
     pub fn set_m_value(&mut self, service: Service, m_value: u8) -> Answer<()> {
         self.announce_current_user(Action::SetQuorum);
@@ -68,7 +68,8 @@ impl Admitted<'_> {
         self.answer_everywhere(outcome)
     }
 
-    /// The M values for user management, quorum management and mutual TLS. No login is needed.
+    /// The M values for user management, quorum management and mutual TLS. No login is needed,
+    /// unless an older version of kmu was the last to change them.
     #[must_use]
     pub fn list_m_values(&self) -> Answer<[u8; 3]> {
         let view = self.session.state().read();
@@ -165,7 +166,8 @@ impl Admitted<'_> {
     }
 
     /// Checks that enough officers remain to approve changes to users and quorums. Otherwise, the
-    /// users could never be managed again. For all other changes, new officers can be created.
+    /// users could never be managed again. The quorum for mutual TLS is exempt, because officers
+    /// can still be added to reach it.
     pub(crate) fn check_quorums(change: &Change<'_>, cluster_key: &SealingKey) -> Outcome<()> {
         let values = m_values(&change.read(), cluster_key)?;
         let highest =

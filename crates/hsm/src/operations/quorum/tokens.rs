@@ -82,8 +82,8 @@ fn tokens_of(records: &[u8], cluster_key: &SealingKey) -> Outcome<Vec<Token>> {
 }
 
 impl Admitted<'_> {
-    /// Creates a token for the use of a key that the user owns or shares. A session can have one
-    /// token per key and service at a time.
+    /// Creates a token for a key that the user owns or shares, or for a change by an officer. A
+    /// session can have one token per key and service at a time.
     ///
     /// 0x9d and 0xc6 if the request names another user, 0xa8 if the user may not see such a key,
     /// 0xbb if there is an earlier token; kmu's codes if that one has timed out, and for a key that
@@ -234,8 +234,8 @@ impl Admitted<'_> {
                     }
                 }
                 DeleteTokens::AllOfUser => {
-                    // Damaged tokens don't belong to any user and only take up space, so delete them,
-                    // too.
+                    // Damaged tokens don't belong to any user and only take up space, so delete
+                    // them, too.
                     for row in change.read().tokens()? {
                         let whole = Token::decode(&row.record, cluster_key).filter(|_| {
                             let context = approvals_context(&row.record);
@@ -252,8 +252,8 @@ impl Admitted<'_> {
         })
     }
 
-    /// The tokens for keys that the user may see, in the order of their creation. Timed-out tokens
-    /// of other sessions are left out.
+    /// The tokens for keys that the user may see, or an officer's own tokens, oldest first.
+    /// Timed-out tokens of other sessions are left out.
     pub fn list_tokens(&mut self) -> Answer<Vec<TokenInfo>> {
         self.answering_everywhere(|hsm| {
             let is_officer = hsm.check_approver()?;
@@ -291,9 +291,8 @@ impl Admitted<'_> {
         })
     }
 
-    /// Checks that the user may use tokens, and returns whether they do so as an officer. Officers
-    /// approve each other's changes node by node, crypto users the use of keys in the whole
-    /// cluster.
+    /// Checks that the user may use tokens, and returns whether they do so as an officer. A session
+    /// that is pinned to a node needs an officer, and any other a crypto user.
     fn check_approver(&self) -> Outcome<bool> {
         let is_officer = self.session.is_pinned();
         if is_officer { self.officer().map(|_| true) } else { self.user().map(|_| false) }

@@ -30,8 +30,8 @@ pub struct FindKey {
     pub label: Option<String>,
     /// The complete id.
     pub id: Option<Vec<u8>>,
-    /// Crypto users who can all use the key: as its owner, because it is shared with them, or because
-    /// it is a public key. The ID of anybody else matches no key.
+    /// Crypto users who can all use the key: as its owner, because it is shared with them, or
+    /// because it is a public key. The ID of anybody else matches no key.
     pub shared_with: Vec<UserId>,
     /// The modulus or point, big endian, without leading zero bytes.
     pub modulus: Option<Vec<u8>>,
@@ -96,10 +96,10 @@ impl Admitted<'_> {
         self.answer_everywhere(find())
     }
 
-    /// Checks that a token key exists and belongs to the user. Officers can check the keys of all
-    /// users.
+    /// Checks that a key exists and belongs to the user. Officers can check the keys of all users.
     ///
-    /// 0xa8 if the session's node doesn't hold such a key.
+    /// 0xa8 if the user may not see such a key or no responding node holds it, 0xc6 if another user
+    /// owns it.
     #[must_use]
     pub fn find_any_key(&self, handle: Handle) -> Answer<()> {
         let found = match self.officer() {

@@ -16,8 +16,8 @@ impl Admitted<'_> {
         self.export(handle, is_open)
     }
 
-    /// The bytes of a secret key, or the PKCS#8 of a private one, even if it is sensitive. AWS's Java
-    /// provider unwraps such keys outside the HSM.
+    /// The bytes of a secret key, or the PKCS#8 of a private one, even if it is sensitive. AWS's
+    /// Java provider unwraps such keys outside the HSM.
     ///
     /// 0xb8 if the key is not extractable, or if only a trusted key may wrap it.
     pub fn extract_key(&mut self, handle: Handle) -> Answer<Zeroizing<Vec<u8>>> {

@@ -26,21 +26,21 @@ impl Admitted<'_> {
     /// Refuses what FIPS mode has forbidden since 2024 ([`Admitted::refuses_legacy`]).
     ///
     /// # Errors
-    /// 0xb3 if FIPS mode is on.
+    /// 0xb3 if this session is subject to those rules.
     pub(crate) fn check_legacy(&self, what: &str) -> Outcome<()> {
         if self.refuses_legacy() { Err(Reason::fips_mode(what).into()) } else { Ok(()) }
     }
 
-    /// Whether FIPS mode refuses Triple DES and wrapping with PKCS#1 v1.5 padding, as on AWS since
-    /// 2024. Clients of older clusters may still use them.
+    /// Whether FIPS mode refuses Triple DES, and PKCS#1 v1.5 padding for encryption and wrapping,
+    /// as on AWS since 2024. Client SDK 3 may still use them with the earlier firmware.
     pub(crate) fn refuses_legacy(&self) -> bool {
         let is_current = self.session.client() == ClientSdk::Five
             || self.nodes.settings().firmware == Firmware::Later;
         self.fips_mode() && is_current
     }
 
-    /// Opens a key that the user owns or shares, for a use that it allows. The required approvals
-    /// are added to the permit, which must be redeemed before the use.
+    /// Opens a key that the user may see, for a use that it allows. The required approvals are
+    /// added to the permit, which must be redeemed before the use.
     pub(crate) fn key_for(
         &self,
         handle: Handle,

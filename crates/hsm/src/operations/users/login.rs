@@ -38,7 +38,8 @@ impl Admitted<'_> {
         self.answer_everywhere(outcome.map(drop))
     }
 
-    /// Logs the user out. This deletes the session keys and the session's tokens.
+    /// Logs the user out. This deletes the session keys and, except in `key_mgmt_util`, the quorum
+    /// tokens that were requested during the login.
     ///
     /// 0xa0 if nobody is logged in.
     pub fn log_out(&mut self) -> Answer<()> {

@@ -16,7 +16,7 @@ use crate::types::{
     ReturnCode, UserId, UserType,
 };
 
-/// When a change to a user needs approvals, if officers approve each other's changes.
+/// When a change to a user needs the approvals of the officers' quorum.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ApprovalRule {
     /// Never, because users change their own accounts.
@@ -81,11 +81,12 @@ impl Session {
 }
 
 impl Admitted<'_> {
-    /// Creates a user on the session's node. The HSM stores the name in lower case. If the user
-    /// exists on another node, number and name are the same.
+    /// Creates a user on the session's node. The HSM stores the name in lower case. A user who
+    /// exists on another node with the same type keeps the ID and name.
     ///
     /// 0x9e if the node already has a user with this name, 0xdb for a type that can't be created,
-    /// 0x84 for a name with characters other than letters, digits and `_`.
+    /// 0x84 for a name that is empty, too long, or has characters other than letters, digits and
+    /// `_`.
     pub fn create_user(
         &mut self,
         user_type: UserType,
@@ -146,8 +147,8 @@ impl Admitted<'_> {
             let activates = login.user_type() == UserType::PrecryptoOfficer;
             let current = login.user;
             let rows = hsm.session.state().read().users_on(node)?;
-            // The first officer's change applies to all nodes at once, so the other nodes already have
-            // it.
+            // The first officer's change applies to all nodes at once, so the other nodes already
+            // have it.
             let is_done = |row: &UserRow| {
                 row.name.eq_ignore_ascii_case(name) && credentials.password.is_of(row)
             };
@@ -193,7 +194,8 @@ impl Admitted<'_> {
     /// Deletes a user from the session's node.
     ///
     /// 0xce if the node doesn't know a user with this type and name, 0x9c if the user owns keys,
-    /// 0x82 if officers try to delete themselves.
+    /// 0xb5 if a shared key could no longer reach its quorum, 0x82 if officers try to delete
+    /// themselves.
     pub fn delete_user(&mut self, login_type: LoginType, name: &str) -> Answer<()> {
         self.announce_user(Action::DeleteUser, login_type, name);
         self.answering_everywhere(|hsm| {

@@ -17,8 +17,9 @@ impl Admitted<'_> {
     /// officers. If the user already exists there with the same role and public key, only the
     /// password and lockout state are updated.
     ///
-    /// 0xce if there is no such user, 0x9e if the number is taken there, and kmu's code if the user
-    /// isn't the same on all HSMs of this cluster, or has another role or key there.
+    /// 0xce if there is no such user, 0x9e if the user's ID is taken there or the user has another
+    /// one, and kmu's code if the user isn't the same on all HSMs of this cluster, or has another
+    /// role or key there.
     pub fn replicate_user(
         &mut self,
         login_type: LoginType,

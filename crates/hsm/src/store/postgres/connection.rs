@@ -255,6 +255,7 @@ impl Drop for PgConnection {
         let Socket { client, running, runtime, .. } = open;
         drop(client);
         let closed = async { timeout(CLOSE_TIMEOUT, running).await };
+        // After a timeout, dropping the runtime closes the socket anyway.
         let _ = forks::waiting(|| runtime.block_on(closed));
     }
 }

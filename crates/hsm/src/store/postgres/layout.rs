@@ -66,7 +66,8 @@ pub fn read_identity(row: Option<Row>) -> Result<String, PgError> {
     }
 }
 
-/// Creates the tables if they don't exist, and stores the cluster's identity.
+/// Returns the cluster's identity. If there is no cluster, creates its tables, with the identity
+/// `new`.
 pub fn prepare(connection: &mut PgConnection, url: &Url, new: &str) -> Result<String, PgError> {
     let mut failure = None;
     for _ in 0..ATTEMPTS {

@@ -1,7 +1,8 @@
 //! The PostgreSQL backend, for a cluster that several machines share. Each cluster is a schema.
 //!
-//! Round trips can be slow, so writes are sent with the commit, and prefetched queries with the next
-//! request. The connection can break at any time, so a transaction records its statements for replay.
+//! Round trips can be slow, so writes are sent with the commit, and prefetched queries with the
+//! next request. The connection can break at any time, so a transaction records its statements for
+//! replay.
 
 mod connection;
 mod indexes;

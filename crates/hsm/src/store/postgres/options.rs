@@ -39,7 +39,7 @@ const VARIABLES: [(&str, &str); 30] = [
     ("PGLOADBALANCEHOSTS", "load_balance_hosts"),
 ];
 
-/// The options that have no variable.
+/// The supported options that have no variable.
 const MORE_OPTIONS: [&str; 7] = [
     "cluster",
     "fallback_application_name",
@@ -50,8 +50,8 @@ const MORE_OPTIONS: [&str; 7] = [
     "tcp_user_timeout",
 ];
 
-/// The options that kmu doesn't implement, with the values that ask for nothing beyond what it does.
-/// Any other value is an error, because ignoring it could drop a security check.
+/// The options that kmu doesn't implement, with the values that ask for nothing beyond what it
+/// does. Any other value is an error, because ignoring it could drop a security check.
 const UNSUPPORTED: [(&str, &[&str]); 12] = [
     ("client_encoding", &["auto", "UTF8"]),
     ("gssdelegation", &["0"]),
@@ -67,8 +67,8 @@ const UNSUPPORTED: [(&str, &[&str]); 12] = [
     ("sslpassword", &[]),
 ];
 
-/// The options that count as unset if they are empty, as URL templates leave them. As in `psql`, the
-/// empty value still overrides the option's variable.
+/// The options that count as unset if they are empty, as URL templates leave them. As in `psql`,
+/// the empty value still overrides the option's variable.
 const UNSET_IF_EMPTY: [&str; 13] = [
     "client_encoding",
     "gssdelegation",
@@ -131,6 +131,7 @@ pub fn complete(
     let requires_tls = variable("PGREQUIRESSL").is_some_and(|value| value.starts_with('1'));
     fill("sslmode", requires_tls.then(|| String::from("require")));
     fill("application_name", fallback_name);
+    // A process may have no user name. The URL or `PGUSER` must then supply one.
     fill("user", whoami::username().ok());
     for (option, value) in DEFAULTS {
         fill(option, Some(value.to_owned()));

@@ -43,6 +43,7 @@ impl Tls {
             .map_err(|error| error.to_string())?;
         let builder = if options.mode == TlsMode::VerifyFull {
             let mut store = RootCertStore::empty();
+            // Unreadable system certificates are skipped, which can only make verification fail.
             let of_system = || rustls_native_certs::load_native_certs().certs;
             store.add_parsable_certificates(roots.clone().unwrap_or_else(of_system));
             match roots {
@@ -115,7 +116,8 @@ fn default_file(name: &str) -> Option<PathBuf> {
     Some(std::env::home_dir()?.join(".postgresql").join(name)).filter(|file| file.exists())
 }
 
-/// The file with the trusted certificates. If there is one, every `sslmode` verifies the server.
+/// The file with the trusted certificates. If there is one, every TLS handshake verifies the
+/// server.
 fn root_file(options: &TlsOptions) -> Result<Option<PathBuf>, String> {
     let file = match &options.roots {
         Roots::Default => default_file("root.crt"),

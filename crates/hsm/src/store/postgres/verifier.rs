@@ -139,9 +139,9 @@ impl ServerCertVerifier for AnyName {
     }
 }
 
-/// The verifier for `verify-full` with a file of roots. It is rustls's own, except that it also accepts
-/// a root itself as the server's certificate: `openssl req -x509` marks a self-signed certificate as an
-/// authority, which webpki rejects.
+/// The verifier for `verify-full` with a file of roots. It is rustls's own, except that it also
+/// accepts a root itself as the server's certificate: `openssl req -x509` marks a self-signed
+/// certificate as an authority, which webpki rejects.
 #[derive(Debug)]
 pub struct SameName {
     roots: Vec<CertificateDer<'static>>,

@@ -16,8 +16,9 @@ use crate::forks;
 /// The open connections.
 static OPEN: Mutex<List> = Mutex::new(List { process: 0, connections: Vec::new() });
 
-/// How often [`close_inherited`] has closed all connections. The process ID alone can't tell whether
-/// a connection is still open, because a descendant may be given the ID of an ancestor that exited.
+/// How often [`close_inherited`] has closed all connections. The process ID alone can't tell
+/// whether a connection is still open, because a descendant may be given the ID of an ancestor that
+/// exited.
 static GENERATION: AtomicU64 = AtomicU64::new(0);
 
 struct List {
@@ -114,9 +115,9 @@ pub fn close_inherited() -> Result<(), Error> {
     open.process = process;
     GENERATION.fetch_add(1, Ordering::Relaxed);
     for (RawHandle(connection), _) in open.connections.drain(..) {
-        // SAFETY: the process has forked while no thread was inside SQLite (`forks`), so the child's
-        // copy of the connection is whole. The child has none of the threads that used it, and
-        // `Registered` neither hands out nor drops a `Connection` of an earlier generation.
+        // SAFETY: the process has forked while no thread was inside SQLite (`forks`), so the
+        // child's copy of the connection is whole. The child has none of the threads that used it,
+        // and `Registered` neither hands out nor drops a `Connection` of an earlier generation.
         unsafe {
             // The last connection would checkpoint and delete the WAL, but the parent still uses
             // it.

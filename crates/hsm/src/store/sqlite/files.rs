@@ -10,7 +10,8 @@ use super::wal::wal_path;
 use crate::store::{Error, permissions};
 
 /// The page size of a new database. Storing a key changes a page of each index, and each one is
-/// copied to the log as a whole. Larger pages take longer to write, and smaller ones longer to search.
+/// copied to the log as a whole. Larger pages take longer to write, and smaller ones longer to
+/// search.
 const PAGE_SIZE: u32 = 2048;
 
 /// Opens a database that other connections use at the same time.

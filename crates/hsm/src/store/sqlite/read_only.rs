@@ -1,5 +1,6 @@
-//! The backend for a read-only state without a WAL. SQLite treats the file as immutable, but its owner
-//! can still modify it. When that happens, this backend reopens the file and repeats the query.
+//! The backend for a read-only state without a WAL. SQLite treats the file as immutable, but its
+//! owner can still modify it. When that happens, this backend reopens the file and repeats the
+//! query.
 
 use std::cell::RefCell;
 use std::path::Path;

@@ -68,7 +68,8 @@ impl Wal {
             return Err(Error::Closed);
         }
         self.checked.set(Some(Instant::now()));
-        // SQLite would write to the deleted file, and the data would be lost when this process exits.
+        // SQLite would write to the deleted file, and the data would be lost when this process
+        // exits.
         if is_deleted {
             return Err(Error::Deleted(self.directory.display().to_string()));
         }

@@ -39,6 +39,7 @@ pub fn header(connection: &Connection) -> Option<Header> {
         let methods = file.as_ref()?.pMethods.as_ref()?;
         // `xShmMap` exists only in version 2 and later of `sqlite3_io_methods`.
         let map = methods.xShmMap.filter(|_| methods.iVersion >= 2)?;
+        // After an error, `region` is still null.
         map(file, 0, REGION, 0, &raw mut region);
         let words = region.cast::<[AtomicU32; 12]>().as_ref()?;
         Some(words.each_ref().map(|word| word.load(Ordering::Acquire)))
