@@ -24,7 +24,7 @@ pub struct Admitted<'s> {
     /// Why the request was rejected, if a fault or unreachable nodes caused that.
     refusal: Option<Refusal>,
     /// The code that a fault returns after the request has taken effect.
-    lost_answer: Option<ReturnCode>,
+    fault_after: Option<ReturnCode>,
     /// True once the node has confirmed that the user still exists.
     is_known: Cell<bool>,
     pub(crate) announced: PendingEvent,
@@ -113,7 +113,7 @@ impl Session {
 
     fn admit(&mut self, nodes: Nodes, operation: Operation, waited: Outcome<()>) -> Admitted<'_> {
         let fault = nodes.fault_refusal(operation);
-        let (refusal, lost_answer) = match fault {
+        let (refusal, fault_after) = match fault {
             _ if waited.is_err() => (waited.err(), None),
             _ if !nodes.any_responds() => (Some(ReturnCode::DAEMON_UNREACHABLE.into()), None),
             Some((code, Stop::Before)) => (Some(code.into()), None),
@@ -124,7 +124,7 @@ impl Session {
             session: self,
             nodes,
             refusal,
-            lost_answer,
+            fault_after,
             is_known: Cell::new(false),
             announced: PendingEvent::default(),
         }
@@ -137,7 +137,7 @@ impl Session {
         let nodes = self.nodes();
         self.node = nodes.session_node();
         self.forget_lost_keys(&nodes);
-        self.shorten_log();
+        self.trim_log();
         // Other sessions may have changed the rows that were prefetched for the last request.
         self.state().forget();
         nodes
@@ -203,7 +203,7 @@ impl Admitted<'_> {
             Ok((_, nodes)) => nodes.clone(),
             Err(refusal) => self.nodes.refused_on(refusal.code),
         });
-        let outcome = match self.lost_answer {
+        let outcome = match self.fault_after {
             Some(code) if outcome.is_ok() => Err(code.into()),
             _ => outcome,
         };

@@ -24,7 +24,7 @@ use crate::types::{Answer, Handle, LoginType, NodeStatus, Outcome, ReturnCode};
 const LIMIT: u32 = 100_000;
 
 /// How many requests a process logs between checks of the limit.
-const BLOCK: u32 = 1000;
+const TRIM_INTERVAL: u32 = 1000;
 
 impl Cluster {
     /// Enables the audit log, unless the state is read-only. Call this before the first session
@@ -46,15 +46,16 @@ impl Cluster {
         }
         self.log.is_kept.store(true, Ordering::Relaxed);
         // This can fail while another process is writing. A later process then trims the log.
-        let _ = shorten(state, LIMIT);
+        let _ = trim(state, LIMIT);
         Ok(())
     }
 }
 
 /// Removes the oldest events once the log is well over `limit`. One summary row replaces them, so
 /// that the remaining events keep their sequence numbers.
-fn shorten(state: &mut Store, limit: u32) -> Result<(), store::Error> {
-    let is_long = |(first, last): (i64, i64)| last - first > i64::from(limit) + i64::from(BLOCK);
+fn trim(state: &mut Store, limit: u32) -> Result<(), store::Error> {
+    let is_long =
+        |(first, last): (i64, i64)| last - first > i64::from(limit) + i64::from(TRIM_INTERVAL);
     if !is_long(state.read().range_of_events()?) {
         return Ok(());
     }
@@ -167,7 +168,7 @@ impl Admitted<'_> {
         codes.dedup();
         // If key creation succeeded without a transaction, the key already existed: don't log it.
         let is_event = |code: ReturnCode| !(code.is_success() && event.action.makes_keys());
-        for code in codes.into_iter().filter(|code| is_answer(*code) && is_event(*code)) {
+        for code in codes.into_iter().filter(|code| is_logged_by_hsm(*code) && is_event(*code)) {
             // The log must not make a request fail.
             let event = event.answered(code, &nodes).encode();
             let _ = self.session.state().add_event_autocommit(self.nodes.now(), &event);
@@ -183,18 +184,18 @@ fn printable(name: &str) -> String {
 }
 
 /// Whether `code` comes from an HSM that was able to write to its log.
-fn is_answer(code: ReturnCode) -> bool {
+fn is_logged_by_hsm(code: ReturnCode) -> bool {
     code.is_success() || (0x80..=0xff).contains(&code.0) && code != ReturnCode::STORAGE_FAILURE
 }
 
 impl Session {
-    /// Trims the log once every `BLOCK` requests.
-    pub(super) fn shorten_log(&mut self) {
+    /// Trims the log once every `TRIM_INTERVAL` requests.
+    pub(super) fn trim_log(&mut self) {
         let log = &self.cluster.log;
-        if self.audit.number.is_some() && log.written.load(Ordering::Relaxed) >= BLOCK {
+        if self.audit.number.is_some() && log.written.load(Ordering::Relaxed) >= TRIM_INTERVAL {
             log.written.store(0, Ordering::Relaxed);
             // A failure is harmless: the log just stays longer.
-            let _ = shorten(self.stores.state_mut(), LIMIT);
+            let _ = trim(self.stores.state_mut(), LIMIT);
         }
     }
 
@@ -249,16 +250,16 @@ mod tests {
             }
             change.commit().unwrap();
         };
-        add(&mut state, u64::from(BLOCK));
+        add(&mut state, u64::from(TRIM_INTERVAL));
         let all = read(&state);
-        shorten(&mut state, 10).unwrap();
+        trim(&mut state, 10).unwrap();
         assert_eq!(read(&state), all);
         // Generated and extracted on one node, inserted in the other.
-        assert_eq!(all.len(), 3 * BLOCK as usize);
+        assert_eq!(all.len(), 3 * TRIM_INTERVAL as usize);
         for _ in 0..2 {
-            add(&mut state, u64::from(BLOCK) + 1);
+            add(&mut state, u64::from(TRIM_INTERVAL) + 1);
             let all = read(&state);
-            shorten(&mut state, 10).unwrap();
+            trim(&mut state, 10).unwrap();
             let left = read(&state);
             assert_eq!(left.len(), 30);
             assert_eq!(left, all[all.len() - 30..]);

@@ -20,8 +20,8 @@ impl Session {
         handle_plan::upgrade(&change)?;
         open_identities(&change, cluster_key)?;
         let mut damaged = Vec::new();
-        for handle in change.begin_keys()? {
-            if let Some(row) = renewed(&change, handle, cluster_key, random)? {
+        for handle in change.replace_keys_table()? {
+            if let Some(row) = converted_row(&change, handle, cluster_key, random)? {
                 change.insert_key(&row)?;
             } else {
                 change.keep_damaged_key(handle)?;
@@ -53,7 +53,7 @@ pub(crate) fn open_identity(
 }
 
 /// A key's row in the current format, or `None` if it is damaged.
-fn renewed(
+fn converted_row(
     change: &Change<'_>,
     handle: i64,
     cluster_key: &SealingKey,

@@ -47,7 +47,7 @@ impl Store {
             return Err(Error::NotEmpty);
         }
         let old_keys = match self.backend.is_upgrading()? {
-            true => Some(change.make_old_keys(&self.read())?),
+            true => Some(change.create_old_keys_table(&self.read())?),
             false => None,
         };
         let bulk_load = change.backend.around_bulk_load();
@@ -57,7 +57,7 @@ impl Store {
         for (table, columns) in TABLES {
             let columns = old_keys.as_deref().filter(|_| table == "keys").unwrap_or(columns);
             let count = columns.split(',').count();
-            let places: Vec<_> = (1..=count).map(|endpoint| format!("?{endpoint}")).collect();
+            let places: Vec<_> = (1..=count).map(|number| format!("?{number}")).collect();
             let insert = format!("INSERT INTO {table} ({columns}) VALUES ({})", places.join(", "));
             for Row(values) in self.backend.query(&format!("SELECT {columns} FROM {table}"), &[])? {
                 change.backend.execute(&insert, &values)?;

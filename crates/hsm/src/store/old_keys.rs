@@ -34,7 +34,7 @@ impl Store {
 impl Change<'_> {
     /// Recreates the `keys` table with the format 1 schema of `source`, and returns its column
     /// list.
-    pub(super) fn make_old_keys(&self, source: &View<'_>) -> Result<String, Error> {
+    pub(super) fn create_old_keys_table(&self, source: &View<'_>) -> Result<String, Error> {
         self.backend.execute("DROP TABLE keys", &[])?;
         let sql = "SELECT sql FROM sqlite_schema WHERE tbl_name = 'keys' AND type IN ('table', 'index') AND sql IS NOT NULL
                    ORDER BY rowid";
@@ -48,7 +48,7 @@ impl Change<'_> {
 
     /// Renames the table with the keys of format 1, and creates the current one. Returns the old
     /// keys' handles.
-    pub(crate) fn begin_keys(&self) -> Result<Vec<i64>, Error> {
+    pub(crate) fn replace_keys_table(&self) -> Result<Vec<i64>, Error> {
         // Some development versions wrote keys in the current form, but with format number 1.
         if self.read().first(HAS_OLD_KEYS, &[])? == Some(0u8) {
             return Ok(Vec::new());

@@ -10,12 +10,12 @@ use std::sync::OnceLock;
 use super::Error;
 
 /// The user and group for whom root runs this process.
-static CLIENT: OnceLock<(u32, Option<u32>)> = OnceLock::new();
+static STATE_OWNER: OnceLock<(u32, Option<u32>)> = OnceLock::new();
 
 /// Makes `user` the owner of any state that this process creates. Requires root.
 pub fn work_for(user: u32, group: Option<u32>) {
     // Only the first call has an effect, because a process runs for one user.
-    let _ = CLIENT.set((user, group));
+    let _ = STATE_OWNER.set((user, group));
 }
 
 /// Creates the directory (0700) and the file (0600) if they don't exist.
@@ -26,7 +26,7 @@ pub fn make(directory: &Path, file: &Path) -> std::io::Result<()> {
         let is_missing = |it: &&Path| !it.as_os_str().is_empty() && !it.exists();
         let missing: Vec<_> = directory.ancestors().take_while(is_missing).collect();
         std::fs::DirBuilder::new().recursive(true).mode(0o700).create(directory)?;
-        if let Some((user, group)) = CLIENT.get() {
+        if let Some((user, group)) = STATE_OWNER.get() {
             missing.iter().try_for_each(|created| lchown(created, Some(*user), *group))?;
         }
         // SQLite syncs the entries in the directory, but not the directory's own entry in its
@@ -38,7 +38,7 @@ pub fn make(directory: &Path, file: &Path) -> std::io::Result<()> {
     }
     // SQLite creates its journal files with the permissions and the owner of the database.
     match std::fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(file) {
-        Ok(created) => match CLIENT.get() {
+        Ok(created) => match STATE_OWNER.get() {
             Some((user, group)) => fchown(created, Some(*user), *group),
             None if rustix::process::geteuid().is_root() => {
                 let owner = directory.metadata()?;

@@ -11,7 +11,7 @@ use crate::types::{
 };
 
 /// The boolean attributes that a key's owner may change, besides the permitted uses.
-const OWNERS: [Attribute; 2] = [Attribute::Destroyable, Attribute::WrapWithTrusted];
+const SET_BY_OWNER: [Attribute; 2] = [Attribute::Destroyable, Attribute::WrapWithTrusted];
 
 impl Admitted<'_> {
     /// Shares a token key with a crypto user, or stops sharing it.
@@ -71,7 +71,7 @@ impl Admitted<'_> {
                     Ok(())
                 });
             }
-            let is_owners = USES.contains(&attribute) || OWNERS.contains(&attribute);
+            let is_owners = USES.contains(&attribute) || SET_BY_OWNER.contains(&attribute);
             if attribute != Attribute::Trusted && !is_owners {
                 return Err(ReturnCode::ATTRIBUTE_READ_ONLY.into());
             }
@@ -85,7 +85,7 @@ impl Admitted<'_> {
                 _ => Self::open_own_key,
             };
             let derives = attribute == Attribute::Derive && value;
-            let allowed = if derives { hsm.check_chosen_type() } else { Ok(()) };
+            let allowed = if derives { hsm.check_not_hsm1() } else { Ok(()) };
             hsm.change_key(Action::Modify, handle, open, |key| {
                 check_modifiable(key)?;
                 if key.key_type == KeyType::Rsa {
@@ -107,7 +107,7 @@ impl Admitted<'_> {
     /// Fails with a kmu-specific code on hsm1.medium, and with 0xaa if the key isn't modifiable.
     pub fn change_id(&mut self, handle: Handle, id: &KeyId) -> Answer<()> {
         self.announce(Action::Modify, [handle, Handle(0)]);
-        let outcome = self.check_chosen_type().and_then(|()| {
+        let outcome = self.check_not_hsm1().and_then(|()| {
             self.change_key(Action::Modify, handle, Self::open_own_key, |key| {
                 check_modifiable(key)?;
                 key.id = id.clone();
@@ -127,7 +127,7 @@ impl Admitted<'_> {
     }
 
     /// Fails if the cluster's type was explicitly set to hsm1.medium.
-    fn check_chosen_type(&self) -> Outcome<()> {
+    fn check_not_hsm1(&self) -> Outcome<()> {
         let is_first = hsm_type::is_hsm1(&self.session.state().read())?;
         if is_first { Err(Reason::FirstType.into()) } else { Ok(()) }
     }

@@ -11,7 +11,7 @@ use crate::types::{
 
 /// The boolean attributes that a template can't change: only an officer sets TRUSTED, and the HSM
 /// sets the others.
-const HISTORY: [Attribute; 4] =
+const READ_ONLY: [Attribute; 4] =
     [Attribute::Local, Attribute::Trusted, Attribute::AlwaysSensitive, Attribute::NeverExtractable];
 
 impl Admitted<'_> {
@@ -91,7 +91,7 @@ fn apply(key: &mut Key, template: &KeyTemplate) -> Outcome<()> {
         return Err(ReturnCode::ATTRIBUTE_READ_ONLY.into());
     }
     let kept = |booleans: Booleans, attribute| booleans.with(attribute, had(attribute));
-    key.booleans = HISTORY.into_iter().fold(template.booleans, kept);
+    key.booleans = READ_ONLY.into_iter().fold(template.booleans, kept);
     key.label = template.label.clone();
     key.id = template.id.clone();
     if !template.modifiable {

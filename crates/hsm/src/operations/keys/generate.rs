@@ -84,7 +84,7 @@ impl Admitted<'_> {
         public: &KeyTemplate,
         private: &KeyTemplate,
     ) -> Answer<KeyPair> {
-        let outcome = self.make_pair(kind, public, private);
+        let outcome = self.generate_and_store_pair(kind, public, private);
         self.answer(outcome)
     }
 
@@ -98,7 +98,7 @@ impl Admitted<'_> {
         length: u32,
         template: &KeyTemplate,
     ) -> Answer<Handle> {
-        let outcome = self.make_secret(key_type, length, template);
+        let outcome = self.generate_and_store_secret(key_type, length, template);
         self.answer(outcome)
     }
 
@@ -126,7 +126,7 @@ impl Admitted<'_> {
         })
     }
 
-    pub(crate) fn make_pair(
+    pub(crate) fn generate_and_store_pair(
         &mut self,
         kind: PairKind,
         public: &KeyTemplate,
@@ -189,7 +189,7 @@ impl Admitted<'_> {
         self.create_pair(public, private)
     }
 
-    pub(crate) fn make_secret(
+    pub(crate) fn generate_and_store_secret(
         &mut self,
         key_type: KeyType,
         length: u32,

@@ -31,7 +31,7 @@ impl Admitted<'_> {
 
     /// Reads the key to replicate, with its user IDs mapped to those in the destination cluster.
     fn key_for_copy(&self, key: Handle, destination: &Admitted<'_>) -> Outcome<OpenKey> {
-        self.check_relation(destination)?;
+        self.check_same_cluster_key(destination)?;
         let mut open = self.open_for_copy(key)?;
         if !open.key.token {
             return Err(Refusal::arguments("a session key can't be replicated"));
@@ -85,7 +85,7 @@ impl Admitted<'_> {
             // The values that this request has already read may be outdated.
             self.session.state().forget();
             let alike = self.session.state().read().find_keys(&filter)?;
-            if let Some(copy) = self.copy_of(original, &alike)? {
+            if let Some(copy) = self.find_replica(original, &alike)? {
                 return Ok((copy.handle, self.nodes.stored_on(&copy)));
             }
             let is_outdated = Cell::new(false);
@@ -103,7 +103,7 @@ impl Admitted<'_> {
 
     /// Finds an existing replica of `original`: a key with the same material, and either the same
     /// handle or one of the handles in `alike`.
-    fn copy_of(&self, original: &OpenKey, alike: &[u64]) -> Outcome<Option<Key>> {
+    fn find_replica(&self, original: &OpenKey, alike: &[u64]) -> Outcome<Option<Key>> {
         let key = &original.key;
         for handle in std::iter::once(key.handle).chain(alike.iter().copied().map(Handle)) {
             let Ok(open) = self.open_for_copy(handle) else { continue };

@@ -88,7 +88,7 @@ impl Admitted<'_> {
         let outcome = match secret_type(key_type) {
             Ok(key_type) => {
                 let template = self.template(options, Class::Secret, key_type);
-                self.make_secret(key_type, length, &template)
+                self.generate_and_store_secret(key_type, length, &template)
             }
             Err(refusal) => self.check_crypto_user().and(Err(refusal)),
         };
@@ -105,7 +105,7 @@ impl Admitted<'_> {
     fn generate_pair_with(&mut self, kind: PairKind, options: &KeyOptions) -> Answer<KeyPair> {
         let public = self.template(options, Class::Public, kind.key_type());
         let private = self.template(options, Class::Private, kind.key_type());
-        let outcome = self.make_pair(kind, &public, &private);
+        let outcome = self.generate_and_store_pair(kind, &public, &private);
         self.answer_created(outcome, options.minimum_servers)
     }
 

@@ -49,12 +49,12 @@ impl NewKeys {
     fn check(request: &Admitted<'_>, keys: Vec<OpenKey>) -> Outcome<Self> {
         let (session, nodes) = (&*request.session, &request.nodes);
         nodes.check_writable()?;
-        let is_first_type = || hsm_type::is_hsm1(&session.state().read());
+        let is_hsm1 = || hsm_type::is_hsm1(&session.state().read());
         // With Client SDK 5, only hsm1.medium rejects duplicate key IDs.
         let has_id = keys.iter().any(|new| new.key.id != KeyId::default());
-        let needs_unique_ids = !session.allows_same_ids() || has_id && is_first_type()?;
+        let needs_unique_ids = !session.allows_same_ids() || has_id && is_hsm1()?;
         session.login()?;
-        if keys.iter().any(|new| needs_hsm2m(&new.key)) && is_first_type()? {
+        if keys.iter().any(|new| needs_hsm2m(&new.key)) && is_hsm1()? {
             return Err(Reason::FirstType.into());
         }
         let (node, now, max_keys) = (nodes.session_node(), nodes.now(), nodes.settings().max_keys);

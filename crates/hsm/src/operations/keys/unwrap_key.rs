@@ -9,7 +9,7 @@ use crate::crypto::cipher::{CipherScheme, Direction};
 use crate::crypto::wrap::{self, Mechanism};
 use crate::operations::keys::import::ImportStep;
 use crate::operations::keys::new_key::secret_type;
-use crate::operations::keys::unwrap_with_size::cut;
+use crate::operations::keys::unwrap_with_size::strip_zero_padding;
 use crate::operations::keys::wrap_header::WrapHeader;
 use crate::operations::keys::wrap_key::{WrapMechanism, WrappingSecret};
 use crate::session::Admitted;
@@ -158,7 +158,7 @@ impl Admitted<'_> {
         if let Some(length) = template.value_length
             && bytes.len() != length as usize
         {
-            let cut = is_filled.then(|| cut(bytes, Some(length)).ok()).flatten();
+            let cut = is_filled.then(|| strip_zero_padding(bytes, Some(length)).ok()).flatten();
             bytes = cut.ok_or(Reason::OtherLength)?;
         }
         let mut template = template.clone();

@@ -62,7 +62,7 @@ impl Admitted<'_> {
                 &request.wrapped,
                 hsm.session.random(),
             )?;
-            let bytes = cut(bytes, request.size)?;
+            let bytes = strip_zero_padding(bytes, request.size)?;
             let class = match key_type {
                 KeyType::Rsa | KeyType::Dsa | KeyType::Ec => Class::Private,
                 _ => Class::Secret,
@@ -84,7 +84,10 @@ impl Admitted<'_> {
 }
 
 /// Truncates the key to `size`. Fails unless the excess is less than one block of zeros.
-pub(super) fn cut(mut bytes: Zeroizing<Vec<u8>>, size: Option<u32>) -> Outcome<Zeroizing<Vec<u8>>> {
+pub(super) fn strip_zero_padding(
+    mut bytes: Zeroizing<Vec<u8>>,
+    size: Option<u32>,
+) -> Outcome<Zeroizing<Vec<u8>>> {
     let Some(size) = size else { return Ok(bytes) };
     let size = usize::try_from(size).unwrap_or(usize::MAX);
     let other = || Refusal::arguments("the key has another size");
@@ -101,15 +104,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn cut_removes_only_zero_padding_in_last_block() {
-        let cut = |bytes: &[u8], size| {
-            super::cut(Zeroizing::new(bytes.to_vec()), Some(size)).map(|key| key.to_vec()).ok()
+    fn only_zero_padding_in_last_block_is_stripped() {
+        let strip_zero_padding = |bytes: &[u8], size| {
+            super::strip_zero_padding(Zeroizing::new(bytes.to_vec()), Some(size))
+                .map(|key| key.to_vec())
+                .ok()
         };
-        assert_eq!(cut(&[1, 2, 3, 0], 3), Some(vec![1, 2, 3]));
-        assert_eq!(cut(&[1, 2, 3, 0], 4), Some(vec![1, 2, 3, 0]));
-        assert_eq!(cut(&[1, 2, 3, 4], 3), None);
-        assert_eq!(cut(&[1, 2, 3, 4], 5), None);
-        assert_eq!(cut(&[0; 16], 8), None);
-        assert_eq!(cut(&[0; 16], u32::MAX), None);
+        assert_eq!(strip_zero_padding(&[1, 2, 3, 0], 3), Some(vec![1, 2, 3]));
+        assert_eq!(strip_zero_padding(&[1, 2, 3, 0], 4), Some(vec![1, 2, 3, 0]));
+        assert_eq!(strip_zero_padding(&[1, 2, 3, 4], 3), None);
+        assert_eq!(strip_zero_padding(&[1, 2, 3, 4], 5), None);
+        assert_eq!(strip_zero_padding(&[0; 16], 8), None);
+        assert_eq!(strip_zero_padding(&[0; 16], u32::MAX), None);
     }
 }

@@ -22,7 +22,7 @@ impl Admitted<'_> {
             Ok(open) => open.key,
             Err(refusal) => return Answer::local(Err(refusal)),
         };
-        match self.export(handle, is_open) {
+        match self.export(handle, is_readable) {
             Answer { value: Some(der), .. } => Answer::local(numbers(&key, &der)),
             Answer { status, .. } => Answer { status, value: None },
         }
@@ -34,7 +34,7 @@ impl Admitted<'_> {
     pub fn number_lengths(&self, handle: Handle) -> Answer<Vec<(AttributeNumber, usize)>> {
         Answer::of(|| {
             let open = self.open_own_key(handle)?;
-            if !(is_open(&open.key) && open.key.can_leave_in_clear()) {
+            if !(is_readable(&open.key) && open.key.can_leave_in_clear()) {
                 return Err(ReturnCode::USE_NOT_PERMITTED.into());
             }
             let numbers = numbers(&open.key, &open.material)?.into_iter();
@@ -43,7 +43,7 @@ impl Admitted<'_> {
     }
 }
 
-fn is_open(key: &Key) -> bool {
+fn is_readable(key: &Key) -> bool {
     key.class == Class::Private && !key.booleans.has(Attribute::Sensitive)
 }
 

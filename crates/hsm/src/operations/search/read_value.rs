@@ -11,9 +11,9 @@ impl Admitted<'_> {
     ///
     /// 0xb8 if the key is sensitive or not extractable, or if only a trusted key may wrap it.
     pub fn read_value(&mut self, handle: Handle) -> Answer<Zeroizing<Vec<u8>>> {
-        let is_open =
+        let is_readable =
             |key: &Key| key.class == Class::Secret && !key.booleans.has(Attribute::Sensitive);
-        self.export(handle, is_open)
+        self.export(handle, is_readable)
     }
 
     /// The bytes of a secret key, or the PKCS#8 of a private one, even if it is sensitive. AWS's
@@ -24,11 +24,11 @@ impl Admitted<'_> {
         self.export(handle, |key| key.class != Class::Public)
     }
 
-    /// Returns a key's material in plaintext if `is_open` allows it. Audited as a key wrap.
+    /// Returns a key's material in plaintext if `is_readable` allows it. Audited as a key wrap.
     pub(super) fn export(
         &mut self,
         handle: Handle,
-        is_open: impl Fn(&Key) -> bool,
+        is_readable: impl Fn(&Key) -> bool,
     ) -> Answer<Zeroizing<Vec<u8>>> {
         self.announce(Action::Wrap, [handle, Handle(0)]);
         self.answering_locally(|hsm| {
@@ -36,7 +36,7 @@ impl Admitted<'_> {
             if !open.key.token {
                 hsm.announced.withdraw();
             }
-            if !(is_open(&open.key) && open.key.can_leave_in_clear()) {
+            if !(is_readable(&open.key) && open.key.can_leave_in_clear()) {
                 return Err(ReturnCode::USE_NOT_PERMITTED.into());
             }
             let mut permit = hsm.permit();

@@ -22,8 +22,8 @@ impl Admitted<'_> {
     ) -> Answer<Vec<u8>> {
         let mut answer = self.answering(|hsm| {
             let open = hsm.open_key(handle)?;
-            let mechanism = fitting(mechanism, &open.key, Class::Private)?;
-            hsm.make_signature(
+            let mechanism = compatible_mechanism(mechanism, &open.key, Class::Private)?;
+            hsm.sign_with_permit(
                 handle,
                 |_| Ok(()),
                 |session, open| {
@@ -52,7 +52,7 @@ impl Admitted<'_> {
     ) -> Answer<Verdict> {
         let mut answer = Answer::of(|| {
             let open = self.open_key(handle)?;
-            let mechanism = fitting(mechanism, &open.key, Class::Public)?;
+            let mechanism = compatible_mechanism(mechanism, &open.key, Class::Public)?;
             // All users can use public keys, so no token is needed.
             let open = self.key_for(handle, Attribute::Verify, &mut self.permit())?;
             Ok(signature::verify(&open.material, mechanism, message, signature)?)
@@ -74,7 +74,7 @@ impl Admitted<'_> {
     ) -> Answer<Vec<u8>> {
         self.answering(|hsm| {
             let check = |key: &Key| scheme.check(key, Class::Private);
-            hsm.make_signature(key, check, |session, open| scheme.sign(session, open, data))
+            hsm.sign_with_permit(key, check, |session, open| scheme.sign(session, open, data))
         })
     }
 
@@ -101,7 +101,7 @@ impl Admitted<'_> {
     }
 
     /// Signs with a key. `check` runs before approvals are used up.
-    fn make_signature(
+    fn sign_with_permit(
         &mut self,
         handle: Handle,
         check: impl FnOnce(&Key) -> Outcome<()>,
@@ -117,7 +117,7 @@ impl Admitted<'_> {
 }
 
 /// The mechanism, if it suits the key's type and class.
-fn fitting(
+fn compatible_mechanism(
     mechanism: Option<&'static Mechanism>,
     key: &Key,
     class: Class,

@@ -28,12 +28,12 @@ impl Admitted<'_> {
     ) -> Answer<()> {
         destination.announce_new_user(login_type, name);
         let user = self.user_for_copy(login_type, name, destination);
-        let copied = user.and_then(|user| destination.take_user(login_type, &user));
+        let copied = user.and_then(|user| destination.store_replica(login_type, &user));
         destination.answer_everywhere(copied)
     }
 
     /// Stores a copy of another cluster's user, unless all nodes have the same one already.
-    fn take_user(&mut self, login_type: LoginType, user: &UserRow) -> Outcome<()> {
+    fn store_replica(&mut self, login_type: LoginType, user: &UserRow) -> Outcome<()> {
         let login_failures = if is_locked(user) { user.login_failures } else { 0 };
         let copy = UserRow { node: None, login_failures, ..user.clone() };
         loop {
@@ -90,11 +90,11 @@ impl Admitted<'_> {
             ));
         }
         let mut versions = rows.iter().filter(|row| row.id == copy.id);
-        Ok(versions.all(|row| access_of(row) == access_of(copy)))
+        Ok(versions.all(|row| password_and_lockout(row) == password_and_lockout(copy)))
     }
 
     /// Checks that the two clusters are clones, that is, that they share a cluster key.
-    pub(crate) fn check_relation(&self, destination: &Admitted<'_>) -> Outcome<()> {
+    pub(crate) fn check_same_cluster_key(&self, destination: &Admitted<'_>) -> Outcome<()> {
         let is_same = self.login()?.cluster_key == destination.login()?.cluster_key;
         if is_same { Ok(()) } else { Err(Reason::UnrelatedCluster.into()) }
     }
@@ -108,7 +108,7 @@ impl Admitted<'_> {
     ) -> Outcome<UserRow> {
         self.officer()?;
         destination.officer()?;
-        self.check_relation(destination)?;
+        self.check_same_cluster_key(destination)?;
         if hsm_type::is_hsm1(&destination.session.state().read())?
             && self.session.hsm_type()? == HsmType::Hsm2m
         {
@@ -125,7 +125,8 @@ impl Admitted<'_> {
         let account = account_of(user, cluster_key)?;
         for version in &versions {
             let version = version.as_ref().ok_or(Reason::NotEverywhere)?;
-            if account_of(version, cluster_key)? != account || access_of(version) != access_of(user)
+            if account_of(version, cluster_key)? != account
+                || password_and_lockout(version) != password_and_lockout(user)
             {
                 return Err(Reason::NotEverywhere.into());
             }
@@ -149,7 +150,7 @@ fn account_of(user: &UserRow, cluster_key: &SealingKey) -> Outcome<(u8, Option<Q
 }
 
 /// The password, identified by its unique salt, and the lockout state.
-fn access_of(user: &UserRow) -> (&[u8], bool) {
+fn password_and_lockout(user: &UserRow) -> (&[u8], bool) {
     (&user.salt, is_locked(user))
 }
 

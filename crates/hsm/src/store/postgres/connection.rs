@@ -216,7 +216,7 @@ impl PgConnection {
     fn failure(&self, error: &tokio_postgres::Error) -> PgError {
         match error.code().map(SqlState::code) {
             None => PgError::Lost(describe(error)),
-            Some(code) if is_end(code) => PgError::Lost(describe(error)),
+            Some(code) if is_disconnect(code) => PgError::Lost(describe(error)),
             // A serialization failure, a deadlock, or a canceled query.
             Some("40001" | "40P01" | "57014") => PgError::RolledBack,
             Some("55P03") => PgError::Fatal(Error::Locked),
@@ -238,7 +238,7 @@ fn in_connection_order(hosts: &[Config]) -> Vec<&Config> {
 
 /// Whether an error means that a new connection is needed: the server is stopping or starting, has
 /// ended the connection, or has become read-only.
-fn is_end(code: &str) -> bool {
+fn is_disconnect(code: &str) -> bool {
     code.starts_with("08")
         || code.starts_with("57P")
         || ["25006", "25P03", "25P04", "40003"].contains(&code)
@@ -264,9 +264,9 @@ type QueryResult = Result<Vec<Row>, tokio_postgres::Error>;
 
 /// Sends all statements without waiting for responses, then collects the results in order.
 async fn pipeline(client: &Client, statements: &[Statement]) -> Vec<QueryResult> {
-    let run_queries =
-        |statement| Box::pin(run_queries(client, statement)) as Pin<Box<dyn Future<Output = _>>>;
-    let mut sent: Vec<_> = statements.iter().map(run_queries).collect();
+    let run_statement =
+        |statement| Box::pin(run_statement(client, statement)) as Pin<Box<dyn Future<Output = _>>>;
+    let mut sent: Vec<_> = statements.iter().map(run_statement).collect();
     // A statement is sent when its future is first polled, so poll them in order.
     let first = |context: &mut Context<'_>| {
         Poll::Ready(sent.iter_mut().map(|future| future.as_mut().poll(context)).collect())
@@ -282,7 +282,7 @@ async fn pipeline(client: &Client, statements: &[Statement]) -> Vec<QueryResult>
     results
 }
 
-async fn run_queries(client: &Client, statement: &Statement) -> QueryResult {
+async fn run_statement(client: &Client, statement: &Statement) -> QueryResult {
     if statement.sql.contains(';') {
         return client.batch_execute(&statement.sql).await.map(|()| Vec::new());
     }
@@ -338,10 +338,10 @@ mod tests {
         // From the manual's table of error codes: connections, shutdowns, and the timeouts of
         // sessions and transactions.
         for code in ["08006", "08P01", "57P01", "57P02", "57P03", "57P05", "25P03", "25P04"] {
-            assert!(is_end(code), "{code}");
+            assert!(is_disconnect(code), "{code}");
         }
         for code in ["23505", "25P02", "42P01", "55P03", "57014"] {
-            assert!(!is_end(code), "{code}");
+            assert!(!is_disconnect(code), "{code}");
         }
     }
 }

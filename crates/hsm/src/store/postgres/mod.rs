@@ -262,7 +262,7 @@ impl Backend for Postgres {
         Ok(())
     }
 
-    fn commit(&self, _lasts: bool) -> Result<(), Error> {
+    fn commit(&self, _is_durable: bool) -> Result<(), Error> {
         self.prefetched.replace(Prefetch::default());
         let Some(mut transaction) = self.transaction.take() else { return Ok(()) };
         let outcome = self.retry(|| {

@@ -89,7 +89,7 @@ impl Backend for ReadOnly {
         Err(refused())
     }
 
-    fn commit(&self, _lasts: bool) -> Result<(), Error> {
+    fn commit(&self, _is_durable: bool) -> Result<(), Error> {
         Err(refused())
     }
 

@@ -11,7 +11,7 @@ use crate::store::{Error, permissions};
 
 /// How long a check of the WAL's file descriptor stays valid for cached reads. A system call on
 /// every read would take as long as encrypting a block.
-const CHECKED: Duration = Duration::from_millis(1);
+const RECHECK_INTERVAL: Duration = Duration::from_millis(1);
 
 /// SQLite's write-ahead log. SQLite creates the file when it first reads the database, and keeps it
 /// while any process has the database open.
@@ -22,12 +22,12 @@ pub struct Wal {
     /// When the file was last found open.
     checked: Cell<Option<Instant>>,
     pub directory: PathBuf,
-    name: Cell<Name>,
+    name: Cell<DirectoryEntry>,
 }
 
 /// Whether the log's directory entry is on disk.
 #[derive(Default)]
-enum Name {
+enum DirectoryEntry {
     /// The entry may not have been synced yet.
     New,
     /// Like `New`, but with the directory opened for syncing. It is opened before the commit, so
@@ -44,7 +44,13 @@ impl Wal {
         let file = File::open(wal_path(database))
             .map_err(|cause| Error::Directory { path: directory.clone(), cause })?;
         let identity = permissions::identity(file.metadata());
-        Ok(Self { file, identity, checked: Cell::default(), directory, name: Cell::new(Name::New) })
+        Ok(Self {
+            file,
+            identity,
+            checked: Cell::default(),
+            directory,
+            name: Cell::new(DirectoryEntry::New),
+        })
     }
 
     /// Whether the file is still open.
@@ -54,9 +60,9 @@ impl Wal {
         is_open
     }
 
-    /// Like `is_open`, but reuses a successful check for up to `CHECKED`.
+    /// Like `is_open`, but reuses a successful check for up to `RECHECK_INTERVAL`.
     pub fn was_open(&self) -> bool {
-        self.checked.get().is_some_and(|last| last.elapsed() <= CHECKED) || self.is_open()
+        self.checked.get().is_some_and(|last| last.elapsed() <= RECHECK_INTERVAL) || self.is_open()
     }
 
     /// Checks that the WAL is still open and hasn't been deleted, and prepares to sync it.
@@ -79,10 +85,10 @@ impl Wal {
     /// Opens the directory if [`Wal::sync`] will have to sync it.
     pub fn prepare_sync(&self) -> Result<(), Error> {
         self.name.set(match self.name.take() {
-            Name::New => match File::open(&self.directory) {
-                Ok(directory) => Name::Opened(directory),
+            DirectoryEntry::New => match File::open(&self.directory) {
+                Ok(directory) => DirectoryEntry::Opened(directory),
                 Err(cause) => {
-                    self.name.set(Name::New);
+                    self.name.set(DirectoryEntry::New);
                     return Err(Error::Directory { path: self.directory.clone(), cause });
                 }
             },
@@ -93,8 +99,9 @@ impl Wal {
 
     pub fn sync(&self) -> io::Result<()> {
         self.file.sync_data()?;
-        if let Name::Opened(directory) = self.name.take() {
-            permissions::sync_directory(&directory).inspect_err(|_| self.name.set(Name::New))?;
+        if let DirectoryEntry::Opened(directory) = self.name.take() {
+            permissions::sync_directory(&directory)
+                .inspect_err(|_| self.name.set(DirectoryEntry::New))?;
         }
         Ok(())
     }
