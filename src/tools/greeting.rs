@@ -58,7 +58,14 @@ impl LoginSyntax {
     /// Tells a user who isn't logged in what to do first.
     pub fn first_step(&self, opened: &Opened) -> Result<Hint, StartError> {
         let mut session = opened.cluster.session()?;
-        let users = session.begin_without_fault().list_users().value.unwrap_or_default();
+        let Some(users) = session.begin_without_fault().list_users().value else {
+            // The login will report why the users can't be read.
+            let Self { command, without_password, .. } = self;
+            return Ok(Hint::with_command(
+                "log in with",
+                format!("{command} NAME{without_password}"),
+            ));
+        };
         if users.iter().any(|user| user.user_type == UserType::PrecryptoOfficer) {
             return Ok(Hint::with_command(
                 "this cluster is new; activate it first",

@@ -164,6 +164,13 @@ fn endless_input_files_are_rejected() {
 }
 
 #[test]
+fn key_file_that_cannot_be_opened_is_reported_with_the_cause() {
+    let finished = Scratch::new().run(&["--ephemeral"], "IsValidKeyHandlefile -f missing.pem\n");
+    assert!(finished.stdout().contains("error in opening file missing.pem"));
+    assert!(finished.stderr().contains("missing.pem: No such file"), "{}", finished.stderr());
+}
+
+#[test]
 fn large_files_are_signed_in_full_or_rejected() {
     let scratch = Scratch::new();
     let mut image = vec![7; (1 << 24) + 2];

@@ -96,7 +96,18 @@ fn typos_get_a_suggestion() {
     // When piped, the suggestion goes to stderr so that stdout still matches the real tool.
     let finished = scratch.run(&["--ephemeral"], "genEccKeypair\n");
     assert!(finished.stderr().contains("did you mean genECCKeyPair?"));
-    assert!(!finished.stdout().contains("meant"));
+    assert!(!finished.stdout().contains("did you mean"));
+}
+
+#[test]
+fn login_advice_does_not_deny_that_users_exist_when_they_cannot_be_read() {
+    let scratch = Scratch::new();
+    assert_eq!(scratch.run(&["--state", "s"], "").status(), 0);
+    let database = rusqlite::Connection::open(scratch.path("s/cluster.sqlite")).unwrap();
+    database.execute("UPDATE users SET user_type = 99 WHERE id = 2", []).unwrap();
+    let mut pty = scratch.on_plain_terminal("xterm", &["--state", "s"]);
+    pty.expect("loginHSM -u CU -s NAME -hpswd");
+    pty.enter("findKey").expect("log in first with loginHSM").exit();
 }
 
 #[test]

@@ -27,7 +27,10 @@ pub struct Hints {
 impl Hints {
     /// The advice for a command that needs a login. It ends with a command to paste.
     pub fn login(&self, session: &mut Session) -> Hint {
-        let users = session.begin_without_fault().list_users().value.unwrap_or_default();
+        let Some(users) = session.begin_without_fault().list_users().value else {
+            // The login will report why the users can't be read.
+            return Hint::from("start kmu with --login, or log in first with loginHSM");
+        };
         match LOGIN.example(&users, &self.documented) {
             Some(command) => Hint::with_command("start kmu with --login, or log in first", command),
             None => Hint::with_command(

@@ -248,7 +248,9 @@ impl Reply {
         match self {
             Self::Usage(_, usage) => !usage.help_requested,
             Self::FakePemWritten(result) => !matches!(result, FakePem::Written(_)),
-            Self::HandleFileExamined(_, handle) => !matches!(handle, ValidHandle::Known(_)),
+            Self::HandleFileExamined(_, handle) => {
+                !matches!(handle, ValidHandle::Known(_) | ValidHandle::RealKey)
+            }
             Self::UnknownCommand(_)
             | Self::PartitionQueryFailed(..)
             | Self::Rejected(_)

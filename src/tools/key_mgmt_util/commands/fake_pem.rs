@@ -137,8 +137,12 @@ fn is_valid(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCo
 
 fn verdict(context: &mut Context<'_>, file: &Path) -> (ReturnCode, ValidHandle) {
     // A file that opens but can't be read yields empty text, so no key is found in it.
-    let Ok(text) = read::key_text(file) else {
-        return (ReturnCode::OPEN_FILE, ValidHandle::NotOpened);
+    let text = match read::key_text(file) {
+        Ok(text) => text,
+        Err(reason) => {
+            context.show(&Reply::Hints(vec![format!("{}: {reason}", file.display())]));
+            return (ReturnCode::OPEN_FILE, ValidHandle::NotOpened);
+        }
     };
     match fake_pem::examine(&text) {
         Err(_) => {
