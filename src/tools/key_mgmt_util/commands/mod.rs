@@ -233,8 +233,8 @@ fn unknown_values(session: &mut Session, arguments: &Arguments, code: ReturnCode
             ));
         }
     }
+    let Some(m_value) = arguments.get(&new_key_flags::M_VALUE) else { return unknown };
     let users = arguments.get(&new_key_flags::USERS).map_or(0, |users| users.len()) + 1;
-    let m_value = arguments.get(&new_key_flags::M_VALUE).unwrap_or(0);
     if usize::from(m_value) > users && code != ReturnCode::M_VALUE_TOO_LARGE {
         unknown.push(format!(
             "-m_value {m_value}: must be at most {users} (the owner plus the users in -u)"

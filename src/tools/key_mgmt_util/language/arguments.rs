@@ -58,7 +58,11 @@ impl Usage {
 impl Arguments {
     /// The value of a flag, if it was given.
     pub fn get<T: Clone + 'static>(&self, flag: &Flag<T>) -> Option<T> {
-        self.value(flag.declaration.name)?.downcast_ref().cloned()
+        let name = flag.declaration.name;
+        let value = self.value(name)?;
+        // Otherwise, a handler that reads another command's flag of this name would ignore it.
+        debug_assert!(value.is::<T>(), "the command declares {name} with another type");
+        value.downcast_ref().cloned()
     }
 
     pub fn required<T: Clone + 'static>(&self, flag: &Flag<T>) -> Result<T, Usage> {
