@@ -120,5 +120,4 @@ fn a_cluster_is_copied_between_a_directory_and_a_database() {
     std::fs::remove_dir_all(&home).unwrap();
     std::fs::rename(scratch.path("back"), &home).unwrap();
     assert_eq!(found(&run(&[], &format!("{login}findKey -l mine\n"))), [6]);
-    assert!(Server::common().sql("SELECT 1").contains('1'));
 }

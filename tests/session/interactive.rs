@@ -172,7 +172,7 @@ fn a_password_is_never_shown_and_the_terminal_echoes_after_it() {
             .expect("canceled");
         pty.enter(HIDDEN_LOGIN).expect("Enter password: ").send("secret\x15examplf\x7fe_pwd\r");
         let text = pty.expect("Cfm3LoginHSM returned: 0x00").exit();
-        for part in ["secret", "exampl_", "e_pwd"] {
+        for part in ["secret", "examplf", "e_pwd"] {
             assert!(!after_greeting(&text).contains(part), "{text}");
         }
         assert!(pty.is_cooked());
