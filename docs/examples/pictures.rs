@@ -70,6 +70,10 @@ fn run(kmu: &Path, script: &str) -> io::Result<Vec<u8>> {
         .env("HOME", directory.path())
         .env("KMU", kmu)
         .output()?;
+    if !output.status.success() || !output.stderr.is_empty() {
+        let errors = String::from_utf8_lossy(&output.stderr);
+        return Err(io::Error::other(format!("expect failed ({}): {errors}", output.status)));
+    }
     Ok(output.stdout)
 }
 
