@@ -5,7 +5,6 @@ use std::path::Path;
 
 use super::roles::Roles;
 use super::step::ReplayStep;
-use crate::recording::prompt;
 use crate::shell::input::secrets::{MASK, SHORT_MASK};
 use crate::shell::input::words::{self, Word};
 use crate::shell::inspect::Inspection;
@@ -64,7 +63,11 @@ impl CommandInput {
             words[at] = password;
         }
         let line = joined(&words);
-        // The shell must split the line into the words that were checked.
+        // The shell would take the text after a line break as an answer or as another command.
+        if line.contains(['\r', '\n']) {
+            return Err(String::from("can't replay a password that contains a line break"));
+        }
+        // The shell must split the line into the same words.
         if words::split(&line).as_ref() != Ok(&words) {
             return Err(String::from(
                 "can't replay an argument that contains both kinds of quotes",
@@ -86,8 +89,6 @@ pub fn typed(
     users: &[InitialUser],
     roles: &mut Roles,
 ) -> Result<CommandInput, String> {
-    // The shell drops a prompt that was pasted along with the command.
-    check_paths(prompt::after_key_mgmt_util(line).unwrap_or(line))?;
     // Leave it to the shell to report a line that isn't a command.
     let Some(parsed) = Parsed::of(line) else { return Ok(CommandInput::unchanged(line)) };
     let mut words = parsed.words.clone();
@@ -234,14 +235,13 @@ pub fn handle(recorded: &str, roles: &mut Roles) -> String {
     run
 }
 
-/// Checks every file that a command or a `$` line names. A line that can't be split passes, because
-/// the shell won't run it.
-fn check_paths(line: &str) -> Result<(), String> {
-    let words = words::split(line).unwrap_or_default();
-    if let Some(Inspection::Files(inspection)) = Inspection::parse(&words) {
+/// Checks every file that a command or a `$` line names.
+pub fn check_paths(words: &[Word]) -> Result<(), String> {
+    if let Some(Inspection::Files(inspection)) = Inspection::parse(words) {
         return inspection.files().into_iter().try_for_each(check_path);
     }
-    let Some(parsed) = Parsed::of(line) else { return Ok(()) };
+    let Some(command) = words.first().and_then(|name| commands::find(name)) else { return Ok(()) };
+    let parsed = Parsed { command, words: words.to_vec() };
     for (at, declaration) in parsed.values().filter(|(_, flag)| flag.hint == ValueHint::File) {
         check_path(&words[at])?;
         for file in (declaration.files_in)(Path::new(words[at].as_str())) {
@@ -308,12 +308,12 @@ mod tests {
 
     #[test]
     fn paths_outside_the_scratch_directory_are_rejected() {
+        let checked = |line: &str| check_paths(&words::split(line).unwrap());
         for name in ["/tmp/x", "../x", "a/../../x"] {
-            let refused =
-                |command: &str| line(&format!("{command} {name}"), "", &mut Roles::default());
-            assert!(refused("getAttribute -o 6 -a 512 -out").is_err(), "{name}");
-            assert!(refused("imSymKey -t 31 -l x -w 6 -f").is_err(), "{name}");
+            for command in ["getAttribute -o 6 -a 512 -out", "imSymKey -t 31 -l x -w 6 -f"] {
+                assert!(checked(&format!("{command} {name}")).is_err(), "{command} {name}");
+            }
         }
-        assert!(line("genSymKey -t 31 -s 32 -l /x", "", &mut Roles::default()).is_ok());
+        assert!(checked("genSymKey -t 31 -s 32 -l /x").is_ok());
     }
 }

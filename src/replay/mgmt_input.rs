@@ -1,11 +1,14 @@
 //! Converts a recorded `cloudhsm_mgmt_util` command into input for this run: maps its handles,
-//! restores masked passwords, and extracts the answers to its prompts.
+//! restores masked passwords, extracts the answers to its prompts, and checks its paths.
+
+use std::path::Path;
 
 use super::input::{CommandInput, RecordedLogin, WRONG_PASSWORD, check_path, handle, word};
 use super::roles::Roles;
 use super::step::ReplayStep;
 use crate::shell::input::secrets::{MASK, SHORT_MASK};
 use crate::shell::input::words::{self, Word};
+use crate::tools::approvals;
 use crate::tools::cloudhsm_mgmt_util::commands::{Lookup, find};
 use crate::tools::cloudhsm_mgmt_util::wording::{
     NO_PASSWORD, PASSWORDS_DIFFER, QUESTION, RETRY_PROMPT,
@@ -49,9 +52,6 @@ impl Passwords {
         let Some(Lookup::Command(command)) = recorded.first().map(|name| find(name)) else {
             return Ok(CommandInput::unchanged(line));
         };
-        for word in recorded.iter().skip(1).filter(|word| word.contains('/')) {
-            check_path(word)?;
-        }
         let mut words = recorded.clone();
         if let Some((at, recorded)) = handle_in(&recorded) {
             words[at] = Word::new(handle(&recorded, roles));
@@ -98,6 +98,27 @@ fn prompted(step: &ReplayStep, password: &Word) -> Vec<Word> {
     } else {
         vec![password.clone(); 2]
     }
+}
+
+/// Checks every file that a command may use. Arguments have no declared types, so any that contains
+/// a slash counts as a path, unless it is known to be a password or an attribute's value.
+pub fn check_paths(words: &[Word], answers: &str) -> Result<(), String> {
+    let Some((name, arguments)) = words.split_first() else { return Ok(()) };
+    let Lookup::Command(command) = find(name) else { return Ok(()) };
+    let is_text = |at| command.password == Some(at) || command.name == "setAttribute";
+    let others = arguments.iter().enumerate().filter(|(at, _)| !is_text(*at));
+    let mut paths: Vec<&str> = others.map(|(_, word)| word.as_str()).collect();
+    if let Some([_, file]) = arguments.windows(2).find(|pair| pair[0].as_str() == "-2fa") {
+        // The command also asks for a file, and any of the answers may reach that question.
+        paths.push(file);
+        paths.extend(answers.lines());
+    }
+    paths.into_iter().filter(|path| path.contains('/')).try_for_each(check_path)?;
+    if let ("approveToken", [template]) = (command.name, arguments) {
+        let files = approvals::files_in(Path::new(template.as_str()));
+        files.iter().try_for_each(|file| check_path(&file.to_string_lossy()))?;
+    }
+    Ok(())
 }
 
 /// The key handles that a line uses.

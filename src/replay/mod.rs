@@ -5,6 +5,7 @@
 mod bless;
 mod cleanup;
 mod compare;
+mod confined;
 mod corrections;
 mod diff;
 mod discovery;

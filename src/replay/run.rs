@@ -1,9 +1,11 @@
 //! Runs the steps of a recording in order on a fresh in-memory cluster.
 
 use std::path::Path;
+use std::rc::Rc;
 
 use super::Diagnostic;
 use super::compare::{Hunk, compare_step, differ};
+use super::confined::{Confined, Confinement};
 use super::faults::FaultUse;
 use super::input::{self, CommandInput};
 use super::match_mode::MatchMode;
@@ -167,6 +169,7 @@ struct Run {
     /// The shell of the inactive tool, if the recording needs `cloudhsm_mgmt_util`.
     other_shell: Option<Shell>,
     memory: MemoryIo,
+    confinement: Rc<Confinement>,
     output: OutputFormat,
     roles: Roles,
     prepared: PreparedKeys,
@@ -183,7 +186,14 @@ impl Run {
         let memory = MemoryIo::default();
         let presentation = shell::Presentation::of_replay();
         let options = shell::ShellOptions { presentation, ..shell::ShellOptions::default() };
-        let shell = Shell::in_memory(KeyMgmtUtil::new(session, output), options, &memory);
+        let confinement = Rc::new(Confinement::default());
+        let tool = Confined {
+            tool: KeyMgmtUtil::new(session, output),
+            // No question of this tool asks for a file.
+            check: |words, _| input::check_paths(words),
+            confinement: Rc::clone(&confinement),
+        };
+        let shell = Shell::in_memory(tool, options, &memory);
         let mut other_shell = None;
         if plan.mgmt_util.is_some()
             || plan.values_of("before").any(|it| it.1.starts_with(MGMT_UTIL))
@@ -191,7 +201,11 @@ impl Run {
             let wording = plan.mgmt_util.unwrap_or(Wording::Aws);
             let wording = wording.of(settings.firmware, settings.vendor);
             let servers = Servers::connect_to(&cluster, wording, servers, None);
-            let tool = CloudhsmMgmtUtil::new(servers.map_err(|error| not_started(&error))?);
+            let tool = Confined {
+                tool: CloudhsmMgmtUtil::new(servers.map_err(|error| not_started(&error))?),
+                check: mgmt_input::check_paths,
+                confinement: Rc::clone(&confinement),
+            };
             other_shell = Some(Shell::in_memory(tool, options, &memory));
         }
         let mut roles = Roles::default();
@@ -204,6 +218,7 @@ impl Run {
             shell,
             other_shell,
             memory,
+            confinement,
             output,
             roles,
             prepared: PreparedKeys::default(),
@@ -353,7 +368,11 @@ impl Run {
         let lines = format!("{}\n{answers}", *typed.line);
         self.memory.feed(&lines, typed.passwords.clone());
         let prompt = self.shell.prompt();
+        self.confinement.answers.replace(answers.to_owned());
         let ran = self.shell.run_next();
+        if let Some(reason) = self.confinement.refusal.take() {
+            return Err(Diagnostic::at(line, reason));
+        }
         let printed = String::from_utf8_lossy(&self.memory.take_output()).into_owned();
         if self.memory.overflowed() {
             let reason = format!("the command prints more than {MAX_OUTPUT_LENGTH} bytes");

@@ -3,6 +3,7 @@
 mod bless;
 mod ci_reports;
 mod completeness;
+mod confinement;
 mod edited;
 mod inspections;
 mod properties;

@@ -1,0 +1,107 @@
+//! A replay uses no files outside its own directory. `REPLAY_SEED` sets the seed of the random
+//! recordings.
+
+use crate::support::rng::{Rng, repetitions};
+use crate::support::{Finished, LOGIN, Scratch};
+
+const OUTSIDE: &str = "is outside the replay's directory";
+
+/// A tool, and the ways in which a line can reach it.
+struct Tool {
+    /// What comes before a command in a recording.
+    beginnings: &'static [&'static str],
+    /// The prompts that the shell strips from a pasted line.
+    pasted: &'static [&'static str],
+    /// Commands that write the file `FILE`.
+    commands: &'static [&'static str],
+    /// The line that ends a recording.
+    end: &'static str,
+}
+
+const TOOLS: [Tool; 2] = [
+    Tool {
+        beginnings: &["# before: ", "Command:  ", "\tCommand: "],
+        pasted: &["", "Command: ", " Command:\t", "Command:   ", "\tCommand: "],
+        commands: &["getAttribute -o 6 -a 3 -out FILE", "getCert -f FILE -s 4"],
+        end: "Command:  exit",
+    },
+    Tool {
+        beginnings: &["# before: cloudhsm_mgmt_util ", "aws-cloudhsm>", "server0>"],
+        pasted: &["", "aws-cloudhsm>", " aws-cloudhsm > ", "cloudmgmt>", "server 1>"],
+        commands: &["getAttribute 6 3 FILE", "getAttr 6 3 FILE", "getKeyInfo 6 FILE"],
+        end: "aws-cloudhsm>quit",
+    },
+];
+
+/// Replays `lines` with a key and a login in both tools. The replay's directory is in `tmp`, so the
+/// paths that leave it stay in the test's scratch directory.
+fn replay(scratch: &Scratch, lines: &str) -> Finished {
+    let setup = format!(
+        "# before: {LOGIN}\n# before: genSymKey -t 31 -s 32 -l key\n\
+         # before: cloudhsm_mgmt_util loginHSM CU example_user example_pwd\n"
+    );
+    scratch.write("s.txt", setup + lines + "\n");
+    std::fs::create_dir_all(scratch.path("tmp")).unwrap();
+    let mut command = scratch.command(&["replay", "s.txt"]);
+    Finished(command.env("TMPDIR", scratch.path("tmp")).output().unwrap())
+}
+
+#[test]
+fn no_line_writes_outside_the_directory_however_it_reaches_the_tool() {
+    let scratch = Scratch::new();
+    let mut rng = Rng::from_environment("REPLAY_SEED", 1);
+    let absolute = scratch.path("outside").display().to_string();
+    let mut cases = 0;
+    for _ in 0..repetitions(1) {
+        for tool in &TOOLS {
+            for beginning in tool.beginnings {
+                for pasted in tool.pasted {
+                    let path = *rng.pick(&[&absolute, "../../outside", "./../../outside"]);
+                    let quote = rng.pick(&["", "'", "\""]);
+                    let file = format!("{quote}{path}{quote}");
+                    let command = rng.pick(tool.commands).replace("FILE", &file);
+                    let lines = format!("{beginning}{pasted}{command}\n{}", tool.end);
+                    let finished = replay(&scratch, &lines);
+                    assert!(!scratch.path("outside").exists(), "{lines}");
+                    let errors = finished.stderr();
+                    assert!(
+                        finished.status() == 2 && errors.contains(OUTSIDE),
+                        "{lines}: {errors}"
+                    );
+                    cases += 1;
+                }
+            }
+        }
+    }
+    assert!(cases >= 30, "{cases}");
+}
+
+#[test]
+fn mgmt_util_reads_no_outside_file_that_a_template_or_an_answer_names() {
+    let scratch = Scratch::new();
+    for lines in [
+        "# file: t Token File Path = ../../outside;\naws-cloudhsm>approveToken t",
+        "aws-cloudhsm>loginHSM CO admin admin_pwd -2fa f\nEnter filename:../../outside",
+        "aws-cloudhsm>loginHSM CO -2fa ../../outside",
+    ] {
+        let errors = replay(&scratch, &format!("{lines}\naws-cloudhsm>quit")).stderr();
+        assert!(errors.contains(OUTSIDE), "{lines}: {errors}");
+    }
+}
+
+#[test]
+fn password_with_a_line_break_is_rejected() {
+    let lines = "# cluster: [[user]]\n# cluster: name = 'example_user'\n# cluster: type = 'CU'\n\
+                 # cluster: password = \"example\\rpwd\"\n\
+                 Command:  loginHSM -u CU -s example_user -p ********\nCommand:  exit\n";
+    let (status, _, errors) = super::replayed(&Scratch::new(), lines);
+    assert!(status == 2 && errors.contains("line break"), "{errors}");
+}
+
+#[test]
+fn labels_and_passwords_are_not_taken_for_paths() {
+    let lines = "# before: cloudhsm_mgmt_util setAttribute 6 3 /label\n\
+                 # before: cloudhsm_mgmt_util changePswd CU example_user /password\n\
+                 Command:  exit";
+    replay(&Scratch::new(), lines).succeeded();
+}
