@@ -1,13 +1,14 @@
-//! Deletes a replay's scratch directory on a fatal signal, because it may contain exported keys.
+//! Deletes a replay's scratch directory, even on a fatal signal, because it may contain exported
+//! keys.
 
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use signal_hook::consts::SIGINT;
 use signal_hook::low_level;
 
-use crate::shell::output::messages::report_error;
+use crate::shell::output::messages::{report_error, warn};
 use crate::shell::signals;
 
 /// How many times to try the deletion, because the session may still be creating files.
@@ -36,10 +37,24 @@ impl Cleanup {
     }
 }
 
+/// Deletes a scratch directory, or warns that it is left behind.
+pub fn delete(directory: &Path) {
+    let attempt = || match std::fs::remove_dir_all(directory) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        deleted => deleted,
+    };
+    if let Err(error) = (1..ATTEMPTS).fold(attempt(), |deleted, _| deleted.or_else(|_| attempt())) {
+        warn(&format_args!(
+            "can't delete {}: {error}; delete it yourself, because it may contain exported keys",
+            directory.display()
+        ));
+    }
+}
+
 fn clean_up(signal: i32) {
     let cleanup = lock();
     if let Some(directory) = &cleanup.directory {
-        let _ = (0..ATTEMPTS).find(|_| std::fs::remove_dir_all(directory).is_ok());
+        delete(directory);
     }
     // The lock is never released, so that no other replay begins.
     std::mem::forget(cleanup);

@@ -129,7 +129,7 @@ impl Drop for ScratchDir {
         let mut cleanup = cleanup::lock();
         // `drop` can't return an error. If this fails, the next use of a relative path reports one.
         let _ = std::env::set_current_dir(&self.start_dir);
-        let _ = std::fs::remove_dir_all(self.directory.path());
+        cleanup::delete(self.directory.path());
         self.directory.disable_cleanup(true);
         cleanup.directory = None;
     }

@@ -222,3 +222,16 @@ fn a_recording_that_may_test_nothing_gets_a_warning() {
     assert!(warnings("replay,--faults,none,good.txt").contains("none does not exist"));
     assert!(warnings("replay,--bless,--fault,node 1 down,good.txt").contains("`# fault:`"));
 }
+
+#[test]
+fn directory_that_cannot_be_deleted_is_reported() {
+    let scratch = Scratch::new();
+    // Even root can't delete a regular file as a directory.
+    let script = "#!/bin/sh\nd=$(pwd); cd ..; /bin/mv \"$d\" moved; : > \"$d\"\n";
+    scratch.write_script("openssl", script);
+    scratch.write("s.txt", "Command:  exit\n$ openssl version\n");
+    let mut command = scratch.command(&["replay", "--allow-shell", "s.txt"]);
+    command.env("TMPDIR", scratch.path("")).env("PATH", scratch.path(""));
+    let errors = String::from_utf8(command.output().unwrap().stderr).unwrap();
+    assert!(errors.contains("can't delete") && errors.contains(".kmu-replay-"), "{errors}");
+}
