@@ -6,8 +6,8 @@ use super::word::ShellWord;
 use crate::tools::cloudhsm_cli::attributes::{self, BOOLEANS};
 use kmu_hsm::attribute::{ALL_ATTRIBUTES, Attribute};
 
-/// Raises the limit of `key list`, 10 by default, above the 3,300 keys that hsm1.medium can hold.
-pub const EVERY_KEY: &str = "--max-items 4000";
+/// Raises the limit of `key list`, 10 by default, above the 16,666 keys that hsm2m.medium can hold.
+pub const EVERY_KEY: &str = "--max-items 20000";
 
 const CLASSES: [(&str, &str); 3] = [("2", "public-key"), ("3", "private-key"), ("4", "secret-key")];
 

@@ -138,7 +138,7 @@ pub fn cancelled(name: &str) -> String {
 pub fn translate_line(script: &mut ScriptWriter<'_>, line: &str) {
     let line = line.trim();
     if line.is_empty() || line.starts_with('#') {
-        return script.write(line);
+        return script.write(&prose::masked(line));
     }
     let command = new_command(script, line);
     script.write_command(&command);

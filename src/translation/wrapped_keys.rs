@@ -55,7 +55,7 @@ pub fn wrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, Stri
 pub fn unwrap(script: &mut ScriptWriter<'_>, flags: &Flags) -> Result<String, String> {
     let (mechanism, mut options) = mechanism(flags)?;
     if mechanism == "aes-gcm" {
-        options += &format!(" --iv $(xxd -p {})", flags.written("-iv_file")?);
+        options += &format!(" --iv {}", hexadecimal_of(&flags.written("-iv_file")?));
     }
     let wrapping = flags.get("-w").map(|key| script.key(key)).unwrap_or_default();
     if !flags.has("-noheader") {
@@ -97,8 +97,14 @@ fn mechanism(flags: &Flags) -> Result<(&'static str, String), String> {
         let bits = 8 * u32::from(bytes);
         options = format!(" --tag-length-bits {bits}");
         if let Some(file) = flags.get("-aad") {
-            options += &format!(" --aad $(xxd -p {} | tr -d '\\n')", file.written);
+            options += &format!(" --aad {}", hexadecimal_of(&file.written));
         }
     }
     Ok((name, options))
+}
+
+/// A shell expression for a file's content as one hexadecimal word. `xxd` starts a new line every
+/// 30 bytes.
+fn hexadecimal_of(file: &str) -> String {
+    format!("$(xxd -p {file} | tr -d '\\n')")
 }

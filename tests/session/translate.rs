@@ -631,3 +631,33 @@ fn translated_find_key_lists_more_than_ten_keys() {
     let printed = clusters.run(&translation.stdout());
     assert!(printed.contains("\"returned_key_count\": 12"), "{printed}");
 }
+
+#[test]
+fn passwords_in_the_comments_of_a_command_list_are_masked() {
+    let lines = "# loginHSM -u CU -s bob -p hunter2_a\n  #createUser CU eve hunter2_b\nlistUsers\n";
+    let translation = Clusters::new().translate(lines).stdout();
+    assert!(translation.contains("# loginHSM -u CU -s bob -p ********\n"), "{translation}");
+    assert!(!translation.contains("hunter2"), "{translation}");
+}
+
+#[test]
+fn translated_find_key_lists_as_many_keys_as_any_hsm_holds() {
+    let translation = Clusters::new().translate("findKey\n").stdout();
+    let (_, rest) = translation.split_once("--max-items ").unwrap();
+    let limit: u64 = rest.split_whitespace().next().unwrap().parse().unwrap();
+    assert!(limit >= kmu_hsm::HsmType::Hsm2m.room_for_keys().0, "{translation}");
+}
+
+#[test]
+#[ignore = "needs xxd"]
+fn long_iv_is_passed_as_one_word() {
+    let clusters = Clusters::new();
+    clusters.write("iv", &"a".repeat(64));
+    let line = "unWrapKey -f wrapped -w 7 -noheader -kc 4 -kt 31 -l x -m 10 -iv_file iv\n";
+    let translation = clusters.translate(line).stdout();
+    std::fs::remove_file(clusters.new.path("bin/cloudhsm-cli")).unwrap();
+    clusters.new.write_script("bin/cloudhsm-cli", "#!/bin/sh\necho \"$@\"\n");
+    let arguments =
+        clusters.run(&format!("CLOUDHSM_ROLE=unused CLOUDHSM_PIN=unused\n{translation}"));
+    assert!(arguments.contains(&"61".repeat(64)), "{arguments}");
+}
