@@ -4,7 +4,7 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 use super::file::pretty;
 use super::{configure_client, manifest};
@@ -131,13 +131,14 @@ fn set_client_certificate(
         let path = std::path::absolute(file).unwrap_or_else(|_| file.to_owned());
         Value::from(path.to_string_lossy())
     };
-    let files = json!({ "certificate": path(certificate), "pkey": path(private_key) });
-    let mut servers = read(management)?["servers"].take();
-    for server in servers.as_array_mut().into_iter().flatten() {
-        server["certificate"] = files["certificate"].clone();
-        server["pkey"] = files["pkey"].clone();
+    let files = [("certificate", certificate), ("pkey", private_key)];
+    let files = Map::from_iter(files.map(|(field, file)| (field.to_owned(), path(file))));
+    let malformed = || format!("{}: \"servers\" must be an array of objects", management.display());
+    let mut servers = read(management)?.get("servers").cloned().ok_or_else(malformed)?;
+    for server in servers.as_array_mut().ok_or_else(malformed)? {
+        server.as_object_mut().ok_or_else(malformed)?.extend(files.clone());
     }
-    change(client, "", "ssl", files)?;
+    change(client, "", "ssl", files.into())?;
     change(management, "", "servers", servers)
 }
 

@@ -1,11 +1,15 @@
 //! The directories and files in each vendor's package.
 
+use std::error::Error;
+use std::io;
+
 use serde_json::{Value, json};
 
 use super::Package;
 use super::configure::server;
 use super::configure_client::TOOLS;
 use super::file::{File, PROGRAM, pretty};
+use crate::tools::error_hints;
 use kmu_hsm::crypto::pem;
 use kmu_hsm::settings::Settings;
 use kmu_hsm::store::Store;
@@ -155,7 +159,7 @@ impl Layout {
     }
 
     /// Returns all files except the library, with their paths. `kmu` is the content of this binary.
-    pub fn files(&self, kmu: &[u8]) -> Vec<(String, File)> {
+    pub fn files(&self, kmu: &[u8]) -> io::Result<Vec<(String, File)>> {
         let (programs, texts) = match self.package {
             Package::Aws => (
                 &[
@@ -165,7 +169,7 @@ impl Layout {
                 vec![
                     ("etc/cloudhsm_client.cfg", pretty(&client("10.0.0.1"))),
                     ("etc/cloudhsm_mgmt_util.cfg", pretty(&management())),
-                    ("etc/customerCA.crt", customer_root()),
+                    ("etc/customerCA.crt", customer_root()?),
                     ("include/pkcs11/cloudhsm_pkcs11_vendor_defs.h", VENDOR_HEADER.to_owned()),
                 ],
             ),
@@ -177,7 +181,7 @@ impl Layout {
                         ("bin/azcloudhsm_client.cfg", pretty(&client("10.0.0.1"))),
                         ("bin/azcloudhsm_mgmt_util.cfg", pretty(&management())),
                         ("bin/azcloudhsm_resource.cfg", pretty(&resource)),
-                        ("cert/PO.crt", customer_root()),
+                        ("cert/PO.crt", customer_root()?),
                     ]
                     .into_iter()
                     .chain(AZURE_TEXTS.map(|(name, text)| (name, text.to_owned())))
@@ -198,7 +202,7 @@ impl Layout {
             tools.iter().map(|tool| (tool.file(), File::text(pretty(&tool.template()))));
         let classes = classes.iter().map(|(name, jar)| ((*name).to_owned(), File::data(jar)));
         let programs = program.chain(links).chain(infos.iter().map(info));
-        programs.chain(texts).chain(configurations).chain(classes).collect()
+        Ok(programs.chain(texts).chain(configurations).chain(classes).collect())
     }
 }
 
@@ -227,13 +231,14 @@ fn management() -> Value {
 }
 
 /// Returns the customer root certificate in PEM format, as `getCert` would.
-fn customer_root() -> String {
-    let certificate = || {
-        let store = Store::in_memory().ok()?;
-        let cluster = Cluster::open(Settings::default(), store, Clock::System, None).ok()?;
-        let mut session = cluster.session_on(0).ok()?;
-        let certificate = session.begin_without_fault().get_certificate(4).value?;
-        pem::write("CERTIFICATE", &certificate).ok()
+fn customer_root() -> io::Result<String> {
+    let certificate = || -> Result<String, Box<dyn Error>> {
+        let cluster = Cluster::open(Settings::default(), Store::in_memory()?, Clock::System, None)?;
+        let answer = cluster.session_on(0)?.begin_without_fault().get_certificate(4);
+        let certificate = answer.into_result().map_err(|status| error_hints::text(&status))?;
+        Ok(pem::write("CERTIFICATE", &certificate)?)
     };
-    certificate().unwrap_or_default()
+    certificate().map_err(|error| {
+        io::Error::other(format!("can't create the customer root certificate: {error}"))
+    })
 }

@@ -34,9 +34,12 @@ pub fn lock(directory: &Path) -> Result<std::fs::File, String> {
 /// user hasn't modified it, the manifest is updated so that kmu can still remove it.
 pub fn configure(file: &Path, content: &[u8]) -> io::Result<()> {
     let installed = file.ancestors().nth(2).and_then(|prefix| {
-        let (name, manifest) = (file.strip_prefix(prefix).ok()?.to_str()?, Manifest::read(prefix)?);
-        let is_own =
-            [FileState::Unchanged, FileState::Configured].contains(&manifest.state(prefix, name));
+        let name = file.strip_prefix(prefix).ok()?.to_str()?;
+        // A manifest that can't be read mustn't block the change. The file then counts as changed
+        // by the user and is kept.
+        let manifest = Manifest::read(prefix).ok()??;
+        let state = manifest.state(prefix, name);
+        let is_own = matches!(state, Ok(FileState::Unchanged | FileState::Configured));
         is_own.then_some((prefix, name, manifest))
     });
     write_file(file, content, Readers::Anybody)?;
@@ -64,18 +67,20 @@ pub enum FileState {
 }
 
 impl Manifest {
-    /// Reads the manifest in `prefix`. Returns `None` if it is missing, unreadable, not a regular
-    /// file, or without valid entries.
-    pub fn read(prefix: &Path) -> Option<Self> {
+    /// Reads the manifest in `prefix`. Returns `None` if it is missing, not a regular file, not
+    /// text, or without valid entries.
+    pub fn read(prefix: &Path) -> io::Result<Option<Self>> {
         let file = prefix.join(NAME);
         // Reading a pipe would wait for its writer.
-        let is_plain = file.symlink_metadata().ok()?.is_file();
-        let text = is_plain.then(|| std::fs::read_to_string(file).ok())??;
+        if !metadata(&file)?.is_some_and(|found| found.is_file()) {
+            return Ok(None);
+        }
+        let Ok(text) = String::from_utf8(std::fs::read(file)?) else { return Ok(None) };
         let mut manifest = Self::default();
         for (name, fingerprint) in text.lines().filter_map(parse) {
             manifest.add(name, fingerprint.to_owned());
         }
-        (!manifest.0.is_empty()).then_some(manifest)
+        Ok((!manifest.0.is_empty()).then_some(manifest))
     }
 
     /// Adds a file that kmu is about to create.
@@ -88,17 +93,17 @@ impl Manifest {
     }
 
     /// Compares a file on disk with the manifest.
-    pub fn state(&self, prefix: &Path, name: &str) -> FileState {
+    pub fn state(&self, prefix: &Path, name: &str) -> io::Result<FileState> {
         let path = prefix.join(name);
-        if path.symlink_metadata().is_err() {
-            return FileState::Missing;
+        if metadata(&path)?.is_none() {
+            return Ok(FileState::Missing);
         }
-        let Some(known) = self.0.get(name) else { return FileState::Foreign };
-        match fingerprint(&path) {
+        let Some(known) = self.0.get(name) else { return Ok(FileState::Foreign) };
+        Ok(match fingerprint(&path) {
             Some(found) if known.contains(&found) => FileState::Unchanged,
             Some(found) if known.contains(&format!("{CONFIGURED}{found}")) => FileState::Configured,
             _ => FileState::Changed,
-        }
+        })
     }
 
     /// Serializes the manifest.
@@ -107,6 +112,15 @@ impl Manifest {
             fingerprints.iter().map(move |fingerprint| format!("{fingerprint} {name}\n"))
         });
         File::text(lines.collect())
+    }
+}
+
+/// The metadata of a file or link, or `None` if there is none at `path`.
+fn metadata(path: &Path) -> io::Result<Option<std::fs::Metadata>> {
+    use io::ErrorKind::{NotADirectory, NotFound};
+    match path.symlink_metadata() {
+        Err(error) if matches!(error.kind(), NotFound | NotADirectory) => Ok(None),
+        found => found.map(Some),
     }
 }
 

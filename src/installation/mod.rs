@@ -62,7 +62,7 @@ pub enum Error {
     #[error("kmu is not installed in {}; use the same --vendor and --root that you installed it \
         with", .0.display())]
     NotInstalled(PathBuf),
-    /// A file can't be written or deleted.
+    /// A file can't be read, written or deleted.
     #[error("{}: {cause}{}", path.display(), advice(cause))]
     File {
         path: PathBuf,
@@ -113,7 +113,8 @@ pub fn install(package: Package, only: Option<Sdk>, root: &Path) -> Result<Strin
     let layout = Layout::of(package);
     let prefix = root.join(layout.prefix);
     let program = std::env::current_exe().map_err(failed(Path::new("kmu")))?;
-    let mut files = layout.files(&fs::read(&program).map_err(failed(&program))?);
+    let content = fs::read(&program).map_err(failed(&program))?;
+    let mut files = layout.files(&content).map_err(failed(&prefix))?;
     let library = library::find(&program);
     if let Ok(library) = &library {
         files.extend(layout.library_files(&fs::read(library).map_err(failed(library))?));
@@ -122,7 +123,7 @@ pub fn install(package: Package, only: Option<Sdk>, root: &Path) -> Result<Strin
     let names = files.iter().map(|(name, _)| name.as_str());
     refuse_links(root, &layout, names.chain(unwanted.iter().copied()))?;
     let list = prefix.join(manifest::NAME);
-    let mut manifest = match Manifest::read(&prefix) {
+    let mut manifest = match Manifest::read(&prefix).map_err(failed(&list))? {
         Some(manifest) => manifest,
         None if list.symlink_metadata().is_ok() => return Err(Error::Exists(list)),
         None => Manifest::default(),
@@ -131,7 +132,7 @@ pub fn install(package: Package, only: Option<Sdk>, root: &Path) -> Result<Strin
     let mut created = Vec::new();
     for (name, file) in files {
         let path = prefix.join(&name);
-        match manifest.state(&prefix, &name) {
+        match manifest.state(&prefix, &name).map_err(failed(&path))? {
             FileState::Foreign => return Err(Error::Exists(path)),
             FileState::Changed | FileState::Configured => report += &kept(&path),
             FileState::Missing | FileState::Unchanged => {
@@ -198,7 +199,9 @@ pub fn remove(package: Package, root: &Path) -> Result<String, Error> {
     let layout = Layout::of(package);
     let prefix = root.join(layout.prefix);
     refuse_links(root, &layout, [manifest::NAME].into_iter())?;
-    let manifest = Manifest::read(&prefix).ok_or_else(|| Error::NotInstalled(prefix.clone()))?;
+    let list = prefix.join(manifest::NAME);
+    let manifest = Manifest::read(&prefix).map_err(failed(&list))?;
+    let manifest = manifest.ok_or_else(|| Error::NotInstalled(prefix.clone()))?;
     refuse_links(root, &layout, manifest.names())?;
     let mut report = String::new();
     let is_empty = remove_files(&prefix, &manifest, manifest.names(), &mut report)?;
@@ -209,7 +212,6 @@ pub fn remove(package: Package, root: &Path) -> Result<String, Error> {
             let _ = writeln!(report, "removed {}", link.path.display());
         }
     }
-    let list = prefix.join(manifest::NAME);
     if is_empty {
         fs::remove_file(&list).map_err(failed(&list))?;
     } else {
@@ -237,7 +239,7 @@ fn remove_files<'a>(
     let mut are_gone = true;
     for name in names {
         let path = prefix.join(name);
-        match manifest.state(prefix, name) {
+        match manifest.state(prefix, name).map_err(failed(&path))? {
             FileState::Missing => {}
             FileState::Unchanged | FileState::Configured => {
                 fs::remove_file(&path).map_err(failed(&path))?;

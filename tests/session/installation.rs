@@ -462,3 +462,42 @@ fn the_start_script_of_a_container_runs_unchanged() {
     assert!(output.status.success(), "{errors}{}", scratch.read("users.log"));
     crate::support::openssl(&scratch.path(""), &["pkey", "-pubin", "-in", "signing.pem", "-noout"]);
 }
+
+#[test]
+#[ignore = "needs openssl"]
+fn configure_ssl_rejects_a_malformed_server_list_and_changes_nothing() {
+    let scratch = Scratch::new();
+    install(&scratch, &[]).succeeded();
+    let make =
+        "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=client -keyout ssl.key -out ssl.crt";
+    assert!(scratch.shell(make).status.success());
+    let [client, management] =
+        ["client", "mgmt_util"].map(|name| format!("root/opt/cloudhsm/etc/cloudhsm_{name}.cfg"));
+    let before = scratch.read(&client);
+    for content in [r#"{"servers": ["10.0.0.1"]}"#, r#"{"servers": 7}"#, "{}", "[]", "7"] {
+        scratch.write(&management, content);
+        let line = "root/opt/cloudhsm/bin/configure --ssl --pkey ssl.key --cert ssl.crt";
+        let refused = Finished(scratch.shell(line));
+        let errors = refused.stderr();
+        assert!(
+            refused.status() == 1 && errors.contains("array of objects"),
+            "{content}: {errors}"
+        );
+        assert_eq!(scratch.read(&management), content);
+        assert_eq!(scratch.read(&client), before);
+    }
+}
+
+#[test]
+fn remove_reports_a_file_that_it_cannot_examine() {
+    let scratch = Scratch::new();
+    // Unlike a lack of permission, a name that is too long also stops root.
+    let long = "x".repeat(300);
+    let errors = scratch.run(&["install", "--remove", "--root", &long], "").stderr();
+    assert!(errors.contains(".installed-by-kmu: File name too long"), "{errors}");
+    std::fs::create_dir_all(scratch.path("root/opt/cloudhsm")).unwrap();
+    let manifest = scratch.write("root/opt/cloudhsm/.installed-by-kmu", format!("00 {long}\n"));
+    let refused = install(&scratch, &["--remove"]);
+    assert!(refused.status() == 1 && refused.stderr().contains("File name too long"));
+    assert!(manifest.exists());
+}
