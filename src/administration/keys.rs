@@ -4,12 +4,16 @@
 use serde_json::json;
 
 use super::{ActionOutput, Error};
-use crate::shell::Presentation;
+use crate::shell::{Presentation, warn};
 use crate::tools::environment_login;
+use crate::tools::error_hints;
 use crate::tools::greeting::DocumentedPasswords;
 use crate::tools::key_table::{KeyTable, Layout};
 use kmu_cluster_setup::Options;
+use kmu_hsm::Session;
+use kmu_hsm::key::Key;
 use kmu_hsm::names::Handle;
+use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::store::{KeyFilter, Store};
 
 /// Lists the keys. `login` is the `--login` flag; without it, kmu logs in only if `KMU_USER` is
@@ -36,12 +40,27 @@ pub fn list(
     for handle in view.find_keys(&KeyFilter::default())? {
         // Another process may have deleted it.
         let Some(row) = view.key(handle)? else { continue };
-        // If the user can't open the key, the table shows only its unencrypted attributes.
         let key = match session.user() {
-            Some(_) => session.begin_without_fault().describe_key(Handle(handle)).value,
+            Some(_) => opened_key(&mut session, Handle(handle))?,
             None => None,
         };
         table.add(&row.index, key.as_ref());
     }
     Ok(ActionOutput { text: table.to_text(), result: Some(json!({ "keys": table.to_json() })) })
+}
+
+/// Decrypts a key. Returns `None` if the user can't open it, so that the table shows only its
+/// unencrypted attributes.
+fn opened_key(session: &mut Session, handle: Handle) -> Result<Option<Key>, Error> {
+    let status = match session.begin_without_fault().describe_key(handle).into_result() {
+        Ok(key) => return Ok(Some(key)),
+        Err(status) => status,
+    };
+    match status.code {
+        ReturnCode::INVALID_HANDLE | ReturnCode::INVALID_USER_TYPE => {}
+        // The list is how users find a damaged key, so it must not fail because of one.
+        ReturnCode::RECORD_DAMAGED => warn(&format_args!("key {handle} is damaged")),
+        _ => return Err(Error::Refused(error_hints::text(&status))),
+    }
+    Ok(None)
 }

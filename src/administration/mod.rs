@@ -263,6 +263,8 @@ fn register_key(options: Options, name: &str, file: &Path) -> Result<String, Err
     let mut session = kmu_cluster_setup::open(options)?.cluster.session()?;
     let password = ask_password(name)?;
     let status = session.begin_without_fault().register_quorum_key(name, &password, &key).status;
+    // A wrong password is a change too, because it counts as a failed login.
+    session.sync()?;
     if !status.code.is_success() {
         return Err(Error::Refused(error_hints::text(&status)));
     }

@@ -472,3 +472,28 @@ fn empty_password_does_not_count_as_a_failed_login() {
     assert!(refused.stderr().contains("the password is empty"), "{}", refused.stderr());
     assert_eq!(scratch.run(&["cluster", "show"], "").stdout(), before);
 }
+
+#[test]
+#[ignore = "needs strace"]
+fn register_key_fails_if_the_change_cannot_be_synced() {
+    let scratch = Scratch::new();
+    with_keys(&scratch);
+    public_key(&scratch, "rsa.pub");
+    let password = std::fs::File::open(scratch.write("password", "example_pwd\n")).unwrap();
+    let strace = ["-f", "-o", "trace", "-e", "inject=fdatasync:error=EIO"];
+    let register = ["cluster", "register-key", "alice", "key.pem", "--state", "s"];
+    let finished = Finished(scratch.traced(&strace, &register).stdin(password).output().unwrap());
+    assert!(expect_failure(&finished).contains("Input/output error"), "{}", finished.stderr());
+}
+
+#[test]
+fn keys_warns_of_a_damaged_key_and_still_lists_it() {
+    let scratch = Scratch::new();
+    scratch.run(&["--state", "s"], format!("{LOGIN}\ngenSymKey -t 31 -s 32 -l mine\n")).succeeded();
+    let database = rusqlite::Connection::open(scratch.path("s/cluster.sqlite")).unwrap();
+    database.execute("UPDATE keys SET sealed = x'00'", []).unwrap();
+    drop(database);
+    let finished = cluster(&scratch, &["keys", "--login"], "");
+    assert!(finished.stderr().contains("key 6 is damaged"), "{}", finished.stderr());
+    assert!(finished.status() == 0 && finished.stdout().contains("mine"));
+}
