@@ -164,12 +164,12 @@ impl Context<'_> {
         };
         let mut found = Matches { handles, total, has_more: page.end < total };
         if filter.reference.is_some() || !filter.attributes.is_empty() {
-            let request = self.connection.session().begin_without_fault();
-            let before = found.handles.len();
-            found.handles.retain(|handle| {
-                request.describe_key(*handle).value.is_some_and(|key| filter.matches(&key))
-            });
-            found.total -= before - found.handles.len();
+            for handle in std::mem::take(&mut found.handles) {
+                match self.is_match(filter, handle)? {
+                    true => found.handles.push(handle),
+                    false => found.total -= 1,
+                }
+            }
         }
         if !is_exact {
             found.has_more = page.end < found.total;
@@ -179,6 +179,23 @@ impl Context<'_> {
             self.console.warn("the filter has an unclosed quote");
         }
         Ok(found)
+    }
+
+    /// Whether a key exists, is visible to the user, and has the filter's attributes.
+    fn is_match(&mut self, filter: &Filter, handle: Handle) -> Result<bool, Failure> {
+        let answer = self.connection.session().begin_without_fault().describe_key(handle);
+        match answer.into_result() {
+            Ok(key) => Ok(filter.matches(&key)),
+            Err(status) if status.code == ReturnCode::INVALID_HANDLE => Ok(false),
+            // One damaged key must not block every search that has it as a candidate.
+            Err(status)
+                if status.code == ReturnCode::RECORD_DAMAGED && filter.reference.is_none() =>
+            {
+                self.console.warn(&format!("skipped key {}, which is damaged", reference(handle)));
+                Ok(false)
+            }
+            Err(status) => Err(status.into()),
+        }
     }
 
     /// Finds the only key that matches a filter.

@@ -1,9 +1,7 @@
 //! Implements the shell's [`Tool`] trait for `cloudhsm-cli`.
 
 use std::ffi::OsString;
-use std::io;
-
-use clap::error::ErrorKind;
+use std::io::{self, Write};
 
 use super::clusters::ClusterConnections;
 use super::commands::{Command, command_of, prompt_commands};
@@ -12,7 +10,9 @@ use super::{completion, invalid_values, secrecy, usage_errors};
 use crate::shell::completion::Completer;
 use crate::shell::input::secrets::Secrecy;
 use crate::shell::input::words::{self, Word};
+use crate::shell::output::messages::without_passwords;
 use crate::shell::output::progress::ProgressHook;
+use crate::shell::output::workflow_commands::defused;
 use crate::shell::tool::{AfterPrompt, Console, Outcome, Tool};
 use crate::tools::comments;
 use crate::tools::completion_source::CompletionSource;
@@ -85,6 +85,18 @@ fn parse(words: &[Word], client: &Client) -> Result<ParsedLine, clap::Error> {
     })
 }
 
+/// Prints clap's help on the console, or its usage error on standard error.
+fn print_help_or_error(error: &clap::Error, console: &mut dyn Console) -> Outcome {
+    let text = error.to_string();
+    if !error.use_stderr() {
+        console.print(&text);
+        return Outcome::Helped;
+    }
+    // There is nowhere left to report a failed write to standard error.
+    let _ = io::stderr().write_all(defused(&without_passwords(&text)).as_bytes());
+    Outcome::Refused
+}
+
 /// Whether a word at the end of a line continues the command on the next line.
 fn is_continuation(word: &Word) -> bool {
     word.as_str() == "\\"
@@ -152,13 +164,7 @@ impl Tool for CloudhsmCli {
             match parse(&words, &self.clusters.current().client) {
                 Ok(ParsedLine { command: (Command::Quit, _), .. }) => return Outcome::Exit,
                 Ok(parsed) => parsed,
-                Err(error) => {
-                    let is_help =
-                        matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion);
-                    // clap prints help to standard output and errors to standard error.
-                    let _ = error.print();
-                    return if is_help { Outcome::Helped } else { Outcome::Refused };
-                }
+                Err(error) => return print_help_or_error(&error, console),
             };
         if let Some(failure) = invalid_values {
             failure.print(console);

@@ -105,3 +105,29 @@ fn startup_failure_is_reported_as_json() {
     let json = ["--output", "json", "--cluster", "none", "cloudhsm-cli", "key", "list"];
     assert_eq!(cluster.scratch.run(&json, "").stdout(), output.stdout());
 }
+
+#[test]
+fn usage_error_at_the_prompt_masks_the_password_in_a_url() {
+    let line = "key list postgres://me:hunter2@host/db\n";
+    let errors = Cluster::new().scratch.run(&["cloudhsm-cli", "interactive"], line).stderr();
+    assert!(
+        errors.contains("postgres://me:***@host/db") && !errors.contains("hunter2"),
+        "{errors}"
+    );
+}
+
+#[test]
+fn key_that_cannot_be_read_is_not_reported_as_missing() {
+    let cluster = Cluster::new();
+    let key = cluster.aes_key("mine", "sign=true");
+    let file = cluster.scratch.path(".local/share/kmu/cluster.sqlite");
+    let damage = "UPDATE keys SET sealed = x'00'";
+    rusqlite::Connection::open(file).unwrap().execute(damage, []).unwrap();
+    for command in ["key list", "key delete"] {
+        let error = cluster.fail(Some(OWNER), &format!("{command} --filter key-reference={key}"));
+        assert!(!error.contains("matched 0 keys"), "{error}");
+    }
+    let searched = cluster.run(Some(OWNER), "key list --filter attr.label=mine");
+    assert_eq!(searched.status(), 0);
+    assert!(searched.stderr().contains(&format!("skipped key {key}")), "{}", searched.stderr());
+}
