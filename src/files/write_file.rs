@@ -39,8 +39,8 @@ pub enum NewFile {
     /// A new or replaced regular file: the temporary file, its target, and a copy of the content in
     /// case it must be written in place after all.
     Replacement(TempFile, PathBuf, Readers, Zeroizing<Vec<u8>>),
-    /// A regular file that can't be replaced, and its new content.
-    InPlace(File, Zeroizing<Vec<u8>>),
+    /// A regular file that can't be replaced, its path, and its new content.
+    InPlace(File, PathBuf, Readers, Zeroizing<Vec<u8>>),
     /// A device, a pipe or an open descriptor.
     Stream(File),
 }
@@ -71,7 +71,8 @@ impl NewFile {
         let mode = if readers == Readers::Owner { 0o600 } else { 0o666 };
         let mut file = match TempFile::create(directory(&target), mode).map_err(without_path) {
             Err(error) if existing.is_some() && is_irreplaceable(&error) => {
-                return Ok(Self::InPlace(open_in_place(&target, readers)?, Zeroizing::default()));
+                let file = open_in_place(&target, readers)?;
+                return Ok(Self::InPlace(file, target, readers, Zeroizing::default()));
             }
             created => created.inspect_err(journal::note_error)?,
         };
@@ -93,7 +94,7 @@ impl NewFile {
                 // A file that is reported as written must survive a crash.
                 file.file().sync_all()
             }
-            Self::InPlace(_, new) => {
+            Self::InPlace(.., new) => {
                 new.extend_from_slice(content);
                 Ok(())
             }
@@ -108,7 +109,8 @@ impl NewFile {
             Self::Replacement(file, target, readers, content) => {
                 match file.persist(&target, readers).map_err(without_path) {
                     Err(error) if target.is_file() && is_irreplaceable(&error) => {
-                        Self::InPlace(open_in_place(&target, readers)?, content).commit()
+                        let file = open_in_place(&target, readers)?;
+                        Self::InPlace(file, target, readers, content).commit()
                     }
                     done => {
                         done.inspect_err(journal::note_error)?;
@@ -118,10 +120,13 @@ impl NewFile {
                     }
                 }
             }
-            Self::InPlace(mut file, content) => {
+            Self::InPlace(mut file, target, readers, content) => {
                 let written = file.write_all(&content);
                 let cut = written.and_then(|()| file.set_len(content.len() as u64));
-                cut.and_then(|()| file.sync_all()).map_err(incomplete)
+                let synced = cut.and_then(|()| file.sync_all());
+                synced.inspect_err(journal::note_error).map_err(incomplete)?;
+                journal::note_written(&target, readers);
+                Ok(())
             }
             Self::Stream(_) => Ok(()),
         }
@@ -272,6 +277,22 @@ mod tests {
         drop(given_up);
         assert_eq!(std::fs::read(&path).unwrap(), b"short");
         assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 1);
+    }
+
+    #[test]
+    fn overwriting_in_place_is_noted_in_the_journal() {
+        let existing = tempfile::NamedTempFile::new().unwrap();
+        let path = existing.path().to_owned();
+        let commit = |file| {
+            journal::start();
+            let new = NewFile::InPlace(file, path.clone(), Readers::Owner, vec![1].into());
+            (new.commit().is_ok(), journal::finish())
+        };
+        let (is_written, noted) = commit(existing.reopen().unwrap());
+        assert!(is_written && noted.system_error.is_none());
+        assert_eq!(noted.written, [(path.clone(), Readers::Owner)]);
+        let (is_written, noted) = commit(File::open(&path).unwrap());
+        assert!(!is_written && noted.written.is_empty() && noted.system_error.is_some());
     }
 
     #[test]
