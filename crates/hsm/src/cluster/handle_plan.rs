@@ -114,11 +114,13 @@ pub fn contradicts_first_handles(state: &View<'_>, first: &[Handle]) -> bool {
 /// record.
 pub fn upgrade(change: &Change<'_>) -> Result<(), store::Error> {
     let view = change.read();
-    // Without a complete plan, existing keys can be used, but none can be created.
-    match (view.blob(RECORD_NAME), view.setting(RECORD_NAME)) {
-        (Ok(Some(tag)), Ok(Some(text))) if tag.len() == MAC_LENGTH => {
+    let tag = store::unless_damaged(view.blob(RECORD_NAME))?.flatten();
+    let text = store::unless_damaged(view.setting(RECORD_NAME))?.flatten();
+    match (tag, text) {
+        (Some(tag), Some(text)) if tag.len() == MAC_LENGTH => {
             change.set_blob(RECORD_NAME, &[&tag, text.as_bytes()].concat())
         }
+        // If the plan is missing or damaged, existing keys can be used, but none can be created.
         _ => Ok(()),
     }
 }
@@ -130,6 +132,7 @@ fn mac_input(text: &[u8]) -> Vec<u8> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::store::{Store, races};
 
     #[test]
     fn planned_handles_are_assigned_first_then_serials_continue() {
@@ -160,5 +163,17 @@ mod tests {
         for text in ["", "6", "x ", "6 7,x", "-6 ", "18446744073709551615 "] {
             assert_eq!(HandlePlan::parse(text), None, "{text}");
         }
+    }
+
+    #[test]
+    fn upgrade_fails_if_the_plan_cannot_be_read() {
+        let mut store = Store::in_memory().unwrap();
+        let change = store.change().unwrap();
+        for table in ["FROM blobs", "FROM settings"] {
+            races::fail_query(table, 0);
+            assert!(matches!(upgrade(&change), Err(store::Error::Database(_))), "{table}");
+        }
+        // A missing plan isn't an error.
+        upgrade(&change).unwrap();
     }
 }

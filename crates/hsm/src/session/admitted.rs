@@ -183,12 +183,17 @@ impl Admitted<'_> {
         Ok(login.as_crypto_user())
     }
 
+    /// Whether the user who is logged in is a crypto officer.
+    pub(crate) fn is_officer(&self) -> Outcome<bool> {
+        Ok(LoginType::of(self.login()?.user_type()) == LoginType::CryptoOfficer)
+    }
+
     /// The crypto officer who is logged in.
     pub(crate) fn officer(&self) -> Outcome<Officer<'_>> {
-        let login = self.login()?;
-        if LoginType::of(login.user_type()) != LoginType::CryptoOfficer {
+        if !self.is_officer()? {
             return Err(ReturnCode::INVALID_USER_TYPE.into());
         }
+        let login = self.session.login()?;
         Ok(Officer { id: login.user, cluster_key: &login.cluster_key })
     }
 

@@ -31,8 +31,7 @@ impl Session {
     fn with_login(&self, mut session: Self) -> Result<Self, StartError> {
         if let Some(login) = &self.login {
             // A read-only state must be converted again for each connection.
-            let failed = |_| StartError::Damaged("its keys can't be converted");
-            session.upgrade(&login.cluster_key).map_err(failed)?;
+            session.upgrade(&login.cluster_key)?;
         }
         session.login = self.login.as_ref().map(Login::duplicate);
         session.losses = self.losses.clone();

@@ -193,6 +193,15 @@ impl Admitted<'_> {
         }
     }
 
+    /// Decrypts any key for a crypto officer, and only their own keys for other users.
+    pub(crate) fn open_as_owner_or_officer(&self, handle: Handle) -> Outcome<OpenKey> {
+        if self.is_officer()? {
+            self.open_key_as_officer(handle)
+        } else {
+            self.open_own_key(handle)
+        }
+    }
+
     /// Filters out the keys that no responding node holds.
     pub(crate) fn held(&self, mut handles: Vec<u64>) -> Outcome<Vec<u64>> {
         if self.nodes.hold_everything() {

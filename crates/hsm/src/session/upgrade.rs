@@ -6,14 +6,14 @@ use crate::crypto::random::{self, Random};
 use crate::crypto::seal::{self, SealingKey};
 use crate::session::{Session, keys};
 use crate::store::{self, Change, KeyRow};
-use crate::types::{Outcome, format_1};
+use crate::types::format_1;
 use zeroize::Zeroizing;
 
 impl Session {
     /// Converts the keys, the identity keys and the handle plan to the current format in one
     /// transaction. After an error, nothing has changed, and the next login tries again. A damaged
     /// key doesn't affect the others.
-    pub(super) fn upgrade(&mut self, cluster_key: &SealingKey) -> Outcome<()> {
+    pub(super) fn upgrade(&mut self, cluster_key: &SealingKey) -> Result<(), store::Error> {
         let Some(change) = self.stores.state_mut().begin_upgrade()? else { return Ok(()) };
         // With a seed, the next keys must be the same whether or not the state was converted.
         let random = &mut random::beside(&self.random);
@@ -29,13 +29,13 @@ impl Session {
             }
         }
         change.end_upgrade(&damaged)?;
-        Ok(change.commit()?)
+        change.commit()
     }
 }
 
 fn open_identities(change: &Change<'_>, cluster_key: &SealingKey) -> Result<(), store::Error> {
     // A damaged record must not prevent the login. `identity_key` can also read sealed keys.
-    for (name, stored) in change.old_identities().unwrap_or_default() {
+    for (name, stored) in store::unless_damaged(change.old_identities())?.unwrap_or_default() {
         change.set_blob(&name, &open_identity(&name, stored, cluster_key))?;
     }
     Ok(())
@@ -58,10 +58,28 @@ fn converted_row(
     handle: i64,
     cluster_key: &SealingKey,
     random: &mut Random,
-) -> Outcome<Option<KeyRow>> {
+) -> Result<Option<KeyRow>, store::Error> {
     let Some((key, sealed)) = change.old_key(handle)? else { return Ok(None) };
-    match seal::unseal(cluster_key, &sealed, &format_1::seal_context(&key)) {
-        Ok(material) => keys::to_row(&key, &material, cluster_key, random).map(Some),
-        Err(_) => Ok(None),
+    let Ok(material) = seal::unseal(cluster_key, &sealed, &format_1::seal_context(&key)) else {
+        return Ok(None);
+    };
+    let row = keys::to_row(&key, &material, cluster_key, random).map_err(|refusal| {
+        let reason = refusal.detail.unwrap_or_else(|| refusal.code.text());
+        store::Error::Database(format!("key {handle} can't be converted: {reason}"))
+    })?;
+    Ok(Some(row))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::store::{Store, races};
+
+    #[test]
+    fn upgrade_fails_if_the_identity_keys_cannot_be_read() {
+        let mut store = Store::in_memory().unwrap();
+        races::fail_query("FROM blobs", 0);
+        let opened = open_identities(&store.change().unwrap(), &Zeroizing::new([1; 32]));
+        assert!(matches!(opened, Err(store::Error::Database(_))));
     }
 }

@@ -86,7 +86,8 @@ impl Store {
     ///
     /// # Errors
     /// [`Error::NotAFile`] and [`Error::NotAState`] if the directory doesn't have the state of a
-    /// cluster, and [`Error::Directory`] if it can't be written.
+    /// cluster, [`Error::Directory`] if it can't be written, and [`Error::Locked`] if it stays
+    /// locked.
     pub fn examine(directory: &Path) -> Result<Contents, Error> {
         let file = directory.join(FILE_NAME);
         // Deleting a link would leave the state behind.
@@ -97,8 +98,11 @@ impl Store {
             let cause = std::io::ErrorKind::PermissionDenied.into();
             return Err(Error::Directory { path: file, cause });
         }
-        let contents = count(&file);
-        contents.map_err(|_| Error::NotAState(directory.to_owned()))
+        count(&file).map_err(|error| match error {
+            Error::Locked => error,
+            // SQLite has various errors for other files and for other programs' databases.
+            _ => Error::NotAState(directory.to_owned()),
+        })
     }
 
     /// Deletes the state's files in a directory. Processes that try to open the state meanwhile
@@ -152,5 +156,19 @@ fn claim(file: &Path) -> Result<Connection, Error> {
             Err(Error::InUse)
         }
         Err(error) => Err(error.into()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn examining_a_locked_state_reports_the_lock() {
+        let scratch = tempfile::tempdir().unwrap();
+        let directory = scratch.path().join("state");
+        drop(Store::open(&directory, Duration::from_secs(1)).unwrap());
+        let _claimed = claim(&directory.join(FILE_NAME)).unwrap();
+        assert!(matches!(Store::examine(&directory), Err(Error::Locked)));
     }
 }

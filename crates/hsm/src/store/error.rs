@@ -89,6 +89,14 @@ impl Error {
     }
 }
 
+/// Turns the error for a damaged record into `None`, and passes on all other errors.
+pub(crate) fn unless_damaged<T>(read: Result<T, Error>) -> Result<Option<T>, Error> {
+    match read {
+        Err(Error::Record) => Ok(None),
+        read => read.map(Some),
+    }
+}
+
 impl From<rusqlite::Error> for Error {
     fn from(error: rusqlite::Error) -> Self {
         use rusqlite::ErrorCode::{DatabaseBusy, DatabaseCorrupt, DatabaseLocked};

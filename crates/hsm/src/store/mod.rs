@@ -36,6 +36,7 @@ use backend::Backend;
 pub use dev::check_outside_dev;
 pub use directory::{CLI_HISTORY_NAME, HISTORY_NAME, MGMT_HISTORY_NAME};
 pub use error::Error;
+pub(crate) use error::unless_damaged;
 pub use key_search::KeyFilter;
 pub(crate) use key_search::KeySearch;
 pub use keys::{KeyIndex, KeyRow};

@@ -3,7 +3,7 @@
 use super::format::HAS_OLD_KEYS;
 use super::schema::{self, FORMAT, KEYS, UPGRADING};
 use super::value::{Row, Value};
-use super::{Change, Error, KeyRow, Store, View, keys};
+use super::{Change, Error, KeyRow, Store, View, keys, unless_damaged};
 use crate::types::{Booleans, Class, Handle, Key, KeyId, KeyType, Label};
 
 /// The columns that only format 1 has.
@@ -67,11 +67,8 @@ impl Change<'_> {
     pub(crate) fn old_key(&self, handle: i64) -> Result<Option<(Key, Vec<u8>)>, Error> {
         let sql =
             format!("SELECT {}, {OLD_COLUMNS} FROM damaged_keys WHERE handle = ?1", keys::COLUMNS);
-        match self.backend.query(&sql, &[handle.into()]) {
-            Ok(rows) => Ok(rows.into_iter().find_map(|Row(row)| old_key(&mut row.into_iter()))),
-            Err(Error::Record) => Ok(None),
-            Err(error) => Err(error),
-        }
+        let rows = unless_damaged(self.backend.query(&sql, &[handle.into()]))?;
+        Ok(rows.into_iter().flatten().find_map(|Row(row)| old_key(&mut row.into_iter())))
     }
 
     /// Copies a damaged key without changes, so that it is still reported as damaged.

@@ -1,8 +1,9 @@
-//! Test hooks that let another session interfere at the point where a race would cause harm.
+//! Test hooks that let another session interfere at the point where a race would cause harm, and
+//! that make a query fail.
 
 use std::cell::Cell;
 
-use super::watch_changes;
+use super::{Error, watch_changes};
 
 /// When the hook runs.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -17,6 +18,7 @@ type Interference = Box<dyn FnOnce()>;
 
 thread_local! {
     static NEXT: Cell<Option<(Hook, Interference)>> = const { Cell::new(None) };
+    static FAILING: Cell<Option<(&'static str, usize)>> = const { Cell::new(None) };
 }
 
 /// Runs `action` at `moment` in this thread's next transaction on a persistent state.
@@ -29,4 +31,19 @@ pub(crate) fn interrupt(moment: Hook, action: impl FnOnce() + 'static) {
         }
     });
     NEXT.set(Some((moment, Box::new(action))));
+}
+
+/// Makes one of this thread's SQLite queries fail: the one that contains `fragment`, after
+/// `skipped` others that do.
+pub(crate) fn fail_query(fragment: &'static str, skipped: usize) {
+    FAILING.set(Some((fragment, skipped)));
+}
+
+/// Fails if `sql` is the query that `fail_query` selected.
+pub(super) fn check_query(sql: &str) -> Result<(), Error> {
+    let Some((fragment, skipped)) = FAILING.get().filter(|(it, _)| sql.contains(it)) else {
+        return Ok(());
+    };
+    FAILING.set(skipped.checked_sub(1).map(|skipped| (fragment, skipped)));
+    if skipped == 0 { Err(Error::Database(String::from("disk I/O error"))) } else { Ok(()) }
 }

@@ -216,6 +216,8 @@ impl Sqlite {
 
 impl Backend for Sqlite {
     fn query(&self, sql: &str, values: &[Value]) -> Result<Vec<Row>, Error> {
+        #[cfg(test)]
+        super::races::check_query(sql)?;
         let connection = self.check_open()?;
         let mut statement = connection.prepare_cached(sql)?;
         let columns = statement.column_count();

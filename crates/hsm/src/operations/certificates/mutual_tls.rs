@@ -186,7 +186,7 @@ impl Admitted<'_> {
     ) -> Answer<()> {
         let outcome = self.login().map(|login| login.name().eq_ignore_ascii_case("admin"));
         let outcome = outcome.and_then(|is_first| {
-            if !is_first || self.officer().is_err() {
+            if !is_first || !self.is_officer()? {
                 return Err(Reason::OtherOfficer.into());
             }
             self.change_mutual_tls(|mutual| {

@@ -2,7 +2,7 @@
 
 use crate::session::logged_in::LoggedIn;
 use crate::session::{Admitted, tokens};
-use crate::store::{Change, Query, Store};
+use crate::store::{Change, Query, Store, View, unless_damaged};
 use crate::types::event::Action;
 use crate::types::{Answer, Attribute, Handle, NodeStatus, OpenKey, Outcome, Reason, ReturnCode};
 
@@ -30,9 +30,11 @@ impl Admitted<'_> {
         self.session.state().prefetch(&[Query::Key(handle.0)]);
         self.user()?;
         // A damaged row can't be read, but its owner may delete it.
-        let seen = [self.session.session_keys(), self.session.state()]
-            .map(|store| store.read().key(handle.0).ok());
+        let read = |view: View<'_>| unless_damaged(view.key(handle.0));
+        let [session_row, token_row] =
+            [self.session.session_keys(), self.session.state()].map(|store| read(store.read()));
         let token = self.check_deletion(handle)?;
+        let seen = if token { token_row? } else { session_row? };
         if !token {
             self.announced.withdraw();
         }
@@ -45,8 +47,7 @@ impl Admitted<'_> {
         let delete = |in_cluster: Option<Change<'_>>, session_keys: &mut Store| -> Outcome<bool> {
             let in_session = (!token).then(|| session_keys.change()).transpose()?;
             let holder = in_session.as_ref().or(in_cluster.as_ref());
-            let row = holder.and_then(|change| change.read().key(handle.0).ok());
-            if row != seen[usize::from(token)] {
+            if holder.map(|change| read(change.read())).transpose()?.flatten() != seen {
                 return Ok(false);
             }
             if let Some(change) = in_cluster {
@@ -116,5 +117,24 @@ mod tests {
         let refused = request.delete_key(key).into_result().unwrap_err();
         assert_eq!(refused.reason(), Some(Reason::NotDestroyable));
         request.describe_key(key).into_result().unwrap();
+    }
+
+    #[test]
+    fn delete_fails_if_the_key_cannot_be_read() {
+        let (_directory, cluster) = on_disk(None);
+        let mut session = logged_in(&cluster, "alice");
+        let mut request = session.begin(Operation::Delete);
+        let template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
+        // The key is read before and under the lock. Its check reads both stores in between.
+        for skipped in [1, 4] {
+            let key = request.generate_key(KeyType::Aes, 32, &template).into_result().unwrap();
+            races::fail_query("FROM keys WHERE handle", skipped);
+            assert_eq!(
+                request.delete_key(key).status.code,
+                ReturnCode::STORAGE_FAILURE,
+                "{skipped}"
+            );
+            request.describe_key(key).into_result().unwrap();
+        }
     }
 }

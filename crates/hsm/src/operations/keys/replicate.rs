@@ -11,6 +11,10 @@ use crate::types::{
     UserId,
 };
 
+/// The codes for a key that is missing, another user's or damaged, and so can't serve as a replica.
+const NO_REPLICA: [ReturnCode; 3] =
+    [ReturnCode::INVALID_HANDLE, ReturnCode::ACCESS_DENIED, ReturnCode::RECORD_DAMAGED];
+
 impl Admitted<'_> {
     /// Copies a token key to another cluster, with its attributes, owner and sharing. The copy
     /// isn't trusted until an officer sets TRUSTED there. Only the key's owner and officers may do
@@ -32,7 +36,7 @@ impl Admitted<'_> {
     /// Reads the key to replicate, with its user IDs mapped to those in the destination cluster.
     fn key_for_copy(&self, key: Handle, destination: &Admitted<'_>) -> Outcome<OpenKey> {
         self.check_same_cluster_key(destination)?;
-        let mut open = self.open_for_copy(key)?;
+        let mut open = self.open_as_owner_or_officer(key)?;
         if !open.key.token {
             return Err(Refusal::arguments("a session key can't be replicated"));
         }
@@ -57,16 +61,10 @@ impl Admitted<'_> {
         let shared_with = open.key.shared_with.iter().map(|id| same(*id));
         open.key.shared_with = shared_with.collect::<Outcome<_>>()?;
         open.key.shared_with.sort_unstable();
-        if destination.officer().is_err() && destination.user()?.id != open.key.owner {
+        if !destination.is_officer()? && destination.user()?.id != open.key.owner {
             return Err(ReturnCode::ACCESS_DENIED.into());
         }
         Ok(open)
-    }
-
-    /// Opens a key as its owner or as an officer.
-    fn open_for_copy(&self, key: Handle) -> Outcome<OpenKey> {
-        let is_officer = self.officer().is_ok();
-        if is_officer { self.open_key_as_officer(key) } else { self.open_own_key(key) }
     }
 
     /// Stores a copy of another cluster's key, unless this cluster has one already.
@@ -106,7 +104,10 @@ impl Admitted<'_> {
     fn find_replica(&self, original: &OpenKey, alike: &[u64]) -> Outcome<Option<Key>> {
         let key = &original.key;
         for handle in std::iter::once(key.handle).chain(alike.iter().copied().map(Handle)) {
-            let Ok(open) = self.open_for_copy(handle) else { continue };
+            let open = match self.open_as_owner_or_officer(handle) {
+                Err(refusal) if NO_REPLICA.contains(&refusal.code) => continue,
+                open => open?,
+            };
             if open.key.class != key.class || open.material != original.material {
                 continue;
             }
@@ -136,7 +137,7 @@ mod tests {
     use crate::store::Store;
     use crate::store::races::{self, Hook};
     use crate::test_support::{cluster, copy_of, logged_in};
-    use crate::types::{Class, KeyTemplate, KeyType};
+    use crate::types::{Class, KeyTemplate, KeyType, ReturnCode};
 
     #[test]
     fn concurrent_replication_creates_one_copy() {
@@ -158,5 +159,20 @@ mod tests {
         let copied = source.replicate_key(key, &mut destination).into_result().unwrap();
         let found = destination.find_key(&FindKey::default()).into_result().unwrap();
         assert_eq!(found, [copied]);
+    }
+
+    #[test]
+    fn replication_fails_if_an_existing_replica_cannot_be_read() {
+        let original = cluster();
+        let mut here = logged_in(&original, "alice");
+        let template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
+        let mut source = here.begin(Operation::Create);
+        let key = source.generate_key(KeyType::Aes, 32, &template).into_result().unwrap();
+        let mut there = logged_in(&copy_of(&original, Store::in_memory().unwrap()), "alice");
+        // Cache the original, so that only the destination reads a key.
+        source.describe_key(key).into_result().unwrap();
+        races::fail_query("FROM keys WHERE handle", 0);
+        let copied = source.replicate_key(key, &mut there.begin(Operation::Create));
+        assert_eq!(copied.status.code, ReturnCode::STORAGE_FAILURE);
     }
 }

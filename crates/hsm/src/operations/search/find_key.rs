@@ -102,11 +102,7 @@ impl Admitted<'_> {
     /// owns it.
     #[must_use]
     pub fn find_any_key(&self, handle: Handle) -> Answer<()> {
-        let found = match self.officer() {
-            Ok(_) => self.open_key_as_officer(handle),
-            Err(_) => self.open_own_key(handle),
-        };
-        self.answer_everywhere(found.map(|_| ()))
+        self.answer_everywhere(self.open_as_owner_or_officer(handle).map(|_| ()))
     }
 
     /// The handles of all matching keys that the user may see, ascending by serial number, if a
@@ -160,9 +156,9 @@ impl Admitted<'_> {
     #[must_use]
     pub fn describe_key(&self, handle: Handle) -> Answer<Key> {
         let describe = || {
-            let open = match self.officer() {
-                Ok(_) => self.open_key_as_officer(handle),
-                Err(_) => self.open_key(handle),
+            let open = match self.is_officer()? {
+                true => self.open_key_as_officer(handle),
+                false => self.open_key(handle),
             };
             let key = open?.key;
             let nodes = self.nodes.held_on(&key, ReturnCode::NOT_SYNCHRONIZED);
@@ -233,7 +229,7 @@ impl Admitted<'_> {
         if wants_token_keys {
             self.session.state().prefetch(&[Query::FindMatches(&search, limit)]);
         }
-        if !(allows_officers && self.officer().is_ok()) {
+        if !(allows_officers && self.is_officer()?) {
             self.user()?;
         }
         if !self.are_crypto_users(&request.shared_with)? {
@@ -323,5 +319,27 @@ impl Admitted<'_> {
             user.and_then(users::user_type) == Some(UserType::CryptoUser)
         };
         Ok(ids.iter().all(is_crypto_user))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cluster::fault::Operation;
+    use crate::store::races;
+    use crate::test_support::{cluster, logged_in};
+
+    #[test]
+    fn officer_gets_the_store_error_if_the_login_cannot_be_checked() {
+        let requests: [fn(&Admitted<'_>) -> ReturnCode; 3] = [
+            |request| request.find_any_key(Handle(6)).status.code,
+            |request| request.describe_key(Handle(6)).status.code,
+            |request| request.find_key_page(&FindKey::default(), 0..1).status.code,
+        ];
+        for request in requests {
+            let mut officer = logged_in(&cluster(), "admin");
+            races::fail_query("FROM users", 0);
+            assert_eq!(request(&officer.begin(Operation::Find)), ReturnCode::STORAGE_FAILURE);
+        }
     }
 }

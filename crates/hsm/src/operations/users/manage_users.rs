@@ -8,7 +8,7 @@ use crate::operations::certificates::stored as certificates;
 use crate::operations::quorum::officers::{Quorum, USERS, officers_quorum};
 use crate::session::logged_in::UserChange;
 use crate::session::{Admitted, Session, keys, tokens};
-use crate::store::{Change, KeyFilter, KeySearch, UserRow, View, known_to};
+use crate::store::{Change, KeyFilter, KeySearch, UserRow, View, known_to, unless_damaged};
 use crate::types::event::Action;
 use crate::types::user::{MAX_NAME_LENGTH, PASSWORD_LENGTH};
 use crate::types::{
@@ -352,7 +352,7 @@ fn check_keys(view: &View<'_>, user: UserId, cluster_key: &SealingKey) -> Outcom
     let shared = KeyFilter { shared_with: vec![user], ..KeyFilter::default() };
     for handle in view.find_keys(&shared)? {
         // A damaged key can't be used anyway.
-        let Ok(Some(row)) = view.key(handle) else { continue };
+        let Some(row) = unless_damaged(view.key(handle))?.flatten() else { continue };
         let Ok(OpenKey { key, .. }) = keys::open_row(&row, true, cluster_key) else { continue };
         let (left, m_value) = (tokens::count_approvers(&key, &users), key.highest_m_value());
         if m_value > 1 && left < usize::from(m_value) {

@@ -309,3 +309,17 @@ fn self_deletion_and_unreachable_quorum_are_rejected() {
     assert_eq!(quorum, ReturnCode::TOO_FEW_OFFICERS);
     assert_eq!(request.get_m_value(Service::ManageUsers).value, Some(1));
 }
+
+#[test]
+fn user_deletion_fails_if_a_shared_key_cannot_be_read() {
+    let (cluster, mut officer) = officer();
+    let mut alice = session(&cluster, LoginType::CryptoUser, "alice");
+    let mut template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
+    (template.m_value, template.shared_with) = (2, vec![5]);
+    let mut request = alice.begin(Operation::Create);
+    request.generate_key(KeyType::Aes, 32, &template).into_result().unwrap();
+    let mut request = officer[0].begin(Operation::Delete);
+    races::fail_query("FROM keys WHERE handle", 0);
+    let deleted = request.delete_user(LoginType::CryptoUser, "bob").status.code;
+    assert_eq!(deleted, ReturnCode::STORAGE_FAILURE);
+}
