@@ -33,7 +33,12 @@ pub(super) const P521: AwsLcCurve = AwsLcCurve { group: EC_group_p521, length: 6
 struct OwnedPtr<T>(NonNull<T>, unsafe extern "C" fn(*mut T));
 
 impl<T> OwnedPtr<T> {
-    fn new(value: *mut T, free: unsafe extern "C" fn(*mut T)) -> Option<Self> {
+    /// Takes ownership of `value`. Returns `None` if it is null.
+    ///
+    /// # Safety
+    /// `value` must be null, or point to a live object that `free` releases. Nothing else may free
+    /// the object, unless the result is forgotten.
+    unsafe fn new(value: *mut T, free: unsafe extern "C" fn(*mut T)) -> Option<Self> {
         NonNull::new(value).map(|value| Self(value, free))
     }
 
@@ -44,8 +49,7 @@ impl<T> OwnedPtr<T> {
 
 impl<T> Drop for OwnedPtr<T> {
     fn drop(&mut self) {
-        // SAFETY: every caller of `new` passes a fresh allocation with its matching free function,
-        // and forgets this value if AWS-LC takes ownership.
+        // SAFETY: by the contract of `new`, this value owns the object, and the function frees it.
         unsafe { (self.1)(self.get()) };
     }
 }
@@ -60,8 +64,9 @@ fn succeeded(returned: c_int) -> Option<()> {
 }
 
 fn number(bytes: &[u8]) -> Option<OwnedPtr<BIGNUM>> {
-    // SAFETY: the pointer and length come from the same slice, and AWS-LC allocates the result.
-    OwnedPtr::new(unsafe { BN_bin2bn(bytes.as_ptr(), bytes.len(), ptr::null_mut()) }, BN_free)
+    // SAFETY: the pointer and length come from the same slice, and the result is null or newly
+    // allocated.
+    unsafe { OwnedPtr::new(BN_bin2bn(bytes.as_ptr(), bytes.len(), ptr::null_mut()), BN_free) }
 }
 
 impl AwsLcCurve {
@@ -72,7 +77,7 @@ impl AwsLcCurve {
 
     /// Allocates an empty key on this curve.
     fn key(self) -> Option<OwnedPtr<EC_KEY>> {
-        // SAFETY: the key is newly allocated and non-null, and the group is static.
+        // SAFETY: `EC_KEY_new` returns null or a newly allocated key, and the group is static.
         unsafe {
             let key = OwnedPtr::new(EC_KEY_new(), EC_KEY_free)?;
             succeeded(EC_KEY_set_group(key.get(), self.group()))?;
@@ -126,8 +131,8 @@ impl AwsLcCurve {
         let (group, no_context) = (self.group(), ptr::null_mut());
         let mut bytes = vec![0; 1 + 2 * self.length];
         let form = point_conversion_form_t::POINT_CONVERSION_UNCOMPRESSED;
-        // SAFETY: the group, point and scalar are valid, and the buffer is passed with its own
-        // length.
+        // SAFETY: the point is newly allocated, the group and scalar are valid, and the buffer is
+        // passed with its own length.
         let written = unsafe {
             let point = OwnedPtr::new(EC_POINT_new(group), EC_POINT_free)?;
             let (whole, none) = (point.get(), ptr::null());
@@ -142,7 +147,8 @@ impl AwsLcCurve {
         let (key, point) = (self.key()?, self.point(point)?);
         let (r, s) = (number(r)?, number(s)?);
         // SAFETY: all pointers are valid, and `hash` is passed with its own length. The key copies
-        // the point. The signature takes ownership of `r` and `s`, which are then forgotten.
+        // the point. The signature is newly allocated, and takes ownership of `r` and `s`, which
+        // are then forgotten.
         unsafe {
             succeeded(EC_KEY_set_public_key(key.get(), point.get()))?;
             let signature = OwnedPtr::new(ECDSA_SIG_new(), ECDSA_SIG_free)?;
@@ -166,20 +172,17 @@ impl EcKey {
     /// Signs a hash. Returns r and s, each as long as the order.
     pub fn sign(&self, hash: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
         let (mut r, mut s) = (ptr::null(), ptr::null());
-        let number = |number| {
-            let mut bytes = vec![0; self.curve.length];
-            // SAFETY: `number` points into the live signature, and the buffer is passed with its
-            // own length.
-            succeeded(unsafe { BN_bn2bin_padded(bytes.as_mut_ptr(), bytes.len(), number) })?;
-            Some(bytes)
-        };
-        // SAFETY: the key is valid, and `hash` is passed with its own length.
+        let (mut r_bytes, mut s_bytes) = (vec![0; self.curve.length], vec![0; self.curve.length]);
+        // SAFETY: the key is valid, and each buffer is passed with its own length. The signature is
+        // null or newly allocated. `r` and `s` point into it, and are read before it is dropped.
         unsafe {
             let signature = ECDSA_do_sign(hash.as_ptr(), hash.len(), self.key.get());
             let signature = OwnedPtr::new(signature, ECDSA_SIG_free)?;
             ECDSA_SIG_get0(signature.get(), &mut r, &mut s);
-            Some((number(r)?, number(s)?))
+            succeeded(BN_bn2bin_padded(r_bytes.as_mut_ptr(), r_bytes.len(), r))?;
+            succeeded(BN_bn2bin_padded(s_bytes.as_mut_ptr(), s_bytes.len(), s))?;
         }
+        Some((r_bytes, s_bytes))
     }
 
     /// Computes the ECDH shared secret (the x-coordinate) with a peer's uncompressed point.
