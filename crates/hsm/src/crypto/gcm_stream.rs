@@ -7,8 +7,7 @@ use super::Error;
 use super::cipher::{CipherScheme, Direction, convert};
 use super::wrap::WrappingKey;
 
-/// The maximum number of bytes that `update` accepts in total. The whole message is buffered in
-/// memory.
+/// The maximum length of a multi-part message, which is buffered in memory as a whole.
 const MAX_LENGTH: usize = 1 << 30;
 
 /// A multi-part AES-GCM operation. Encryption returns each part's ciphertext immediately.
@@ -48,11 +47,9 @@ impl GcmStream {
         part: &[u8],
         random: &mut dyn CryptoRng,
     ) -> Result<Zeroizing<Vec<u8>>, Error> {
-        let (start, end) = (self.data.len(), self.data.len() + part.len());
-        if end > MAX_LENGTH {
-            return Err(Error::PlaintextLength);
-        }
-        self.data.extend_from_slice(part);
+        let start = self.data.len();
+        self.append(part)?;
+        let end = self.data.len();
         if self.direction == Direction::Decrypt {
             return Ok(Zeroizing::default());
         }
@@ -75,14 +72,44 @@ impl GcmStream {
         random: &mut dyn CryptoRng,
     ) -> Result<Zeroizing<Vec<u8>>, Error> {
         let before = self.data.len();
+        // A single part needs no buffer, so the limit doesn't apply.
         if before == 0 {
             return convert(&self.scheme, key, self.direction, part, random);
         }
-        self.data.extend_from_slice(part);
+        self.append(part)?;
         let mut output = convert(&self.scheme, key, self.direction, &self.data, random)?;
         if self.direction == Direction::Encrypt {
             output.drain(..before);
         }
         Ok(output)
+    }
+
+    fn append(&mut self, part: &[u8]) -> Result<(), Error> {
+        if self.data.len() + part.len() > MAX_LENGTH {
+            return Err(Error::PlaintextLength);
+        }
+        self.data.extend_from_slice(part);
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::crypto::random;
+
+    #[test]
+    fn any_part_that_exceeds_the_total_limit_is_rejected() {
+        let scheme =
+            CipherScheme::Gcm { vector: vec![0; 12], additional_data: Vec::new(), tag_length: 16 };
+        let (key, random) = (|| WrappingKey::Aes(&[7; 16]), &mut random::from_seed(1, 0));
+        // These pages are never touched, so they take no memory.
+        let long = vec![0; MAX_LENGTH];
+        for direction in [Direction::Encrypt, Direction::Decrypt] {
+            let mut stream = GcmStream::new(&scheme, direction).unwrap();
+            stream.update(key(), &[0], random).unwrap();
+            assert_eq!(stream.update(key(), &long, random).err(), Some(Error::PlaintextLength));
+            assert_eq!(stream.finish(key(), &long, random).err(), Some(Error::PlaintextLength));
+        }
     }
 }
