@@ -84,13 +84,11 @@ pub(crate) struct AuditSession {
 
 impl AuditSession {
     /// Assigns a session ID if the cluster has an audit log.
-    pub fn new(cluster: &Cluster) -> Self {
-        let mut bytes = [0; 4];
+    pub fn new(cluster: &Cluster) -> Result<Self, getrandom::Error> {
         let is_kept = cluster.log.is_kept.load(Ordering::Relaxed);
         // Session IDs aren't secret, and are independent of any seed.
-        let number = is_kept && getrandom::fill(&mut bytes).is_ok();
-        let number = number.then(|| u32::from_le_bytes(bytes) >> 4);
-        Self { number, is_companion: false }
+        let number = is_kept.then(getrandom::u32).transpose()?.map(|bits| bits >> 4);
+        Ok(Self { number, is_companion: false })
     }
 }
 

@@ -35,8 +35,8 @@ use crate::crypto::engine::Engine;
 use crate::crypto::random::{self, Random};
 use crate::store::{self, Store};
 use crate::types::{
-    Answer, ClientSdk, Clock, FipsState, HsmType, Milliseconds, NodeId, ReturnCode, Status,
-    UserType,
+    Answer, ClientSdk, Clock, FipsState, HsmType, Key, KeyId, Milliseconds, NodeId, ReturnCode,
+    Status, UserType,
 };
 use audit::AuditSession;
 use cache::ReadCache;
@@ -65,7 +65,7 @@ pub struct Session {
     is_pinned: bool,
     /// The client SDK, on which some validation rules depend.
     client: ClientSdk,
-    /// Whether a new key may have the ID of another one.
+    /// Whether the client allows duplicate key IDs. The HSM type may still forbid them.
     allows_same_ids: bool,
     reserve: Reserve,
     /// How long the client keeps retrying a busy HSM.
@@ -97,7 +97,7 @@ impl Cluster {
         node: NodeId,
         is_pinned: bool,
     ) -> Result<Session, StartError> {
-        let audit = AuditSession::new(self);
+        let audit = AuditSession::new(self)?;
         let mut state = self.connect()?;
         state.is_logged = audit.number.is_some();
         Ok(Session {
@@ -241,8 +241,15 @@ impl Session {
         self.client
     }
 
-    pub(crate) fn allows_same_ids(&self) -> bool {
-        self.allows_same_ids
+    /// Whether the IDs of `keys` must be unused when the keys are created or become token keys.
+    /// Client SDK 3 always requires that, and Client SDK 5 only on hsm1.medium.
+    pub(crate) fn needs_unique_ids<'k>(
+        &self,
+        keys: impl IntoIterator<Item = &'k Key>,
+    ) -> Result<bool, store::Error> {
+        // Keys without an ID can't conflict, which saves the query for the HSM type.
+        let has_id = keys.into_iter().any(|key| key.id != KeyId::default());
+        Ok(!self.allows_same_ids || has_id && hsm_type::is_hsm1(&self.state().read())?)
     }
 
     pub(crate) fn set_allows_same_ids(&mut self, is_allowed: bool) {

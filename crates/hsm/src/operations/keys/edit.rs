@@ -82,7 +82,7 @@ impl Admitted<'_> {
         check: impl Fn(&View<'_>, &Key) -> Outcome<()>,
     ) -> Outcome<bool> {
         let (handle, node, now) = (before.handle, self.nodes.session_node(), self.nodes.now());
-        let is_unique = !self.session.allows_same_ids();
+        let needs_unique_id = key.token && !before.token && self.session.needs_unique_ids([key])?;
         let mut permit = self.permit();
         permit.require(before, Service::ManageKey);
         let LoggedIn { login, stores, random } = self.session.logged_in()?;
@@ -103,8 +103,8 @@ impl Admitted<'_> {
                         std::iter::once(key),
                         self.nodes.settings().max_keys,
                     )?;
-                    // Another process may have taken the id meanwhile.
-                    if is_unique && keys::id_is_taken(&state, key)? {
+                    // Another process may have taken the ID meanwhile.
+                    if needs_unique_id && keys::id_is_taken(&state, key)? {
                         return Err(ReturnCode::DUPLICATE_KEY_ID.into());
                     }
                     // Listing the handle twice tells the log reader that the key is copied to other

@@ -9,7 +9,8 @@ impl Admitted<'_> {
     /// Sets TOKEN: a session key becomes a token key, keeps its handle and is copied to the other
     /// nodes. A token key can't become a session key again.
     ///
-    /// 0xa8 if the user may not see such a key, 0xc6 if another user owns it.
+    /// 0xa8 if the user may not see such a key, 0xc6 if another user owns it, 0xb4 if a token key
+    /// has its ID and duplicates aren't allowed.
     pub fn set_token(&mut self, handle: Handle, token: bool) -> Answer<()> {
         self.set_token_if(handle, token, |_, _| Ok(()))
     }
@@ -58,8 +59,8 @@ mod tests {
     use crate::cluster::settings::Settings;
     use crate::operations::search::find_key::FindKey;
     use crate::session::Session;
-    use crate::test_support::{cluster_with, with_client_5};
-    use crate::types::{KeyTemplate, KeyType, Label};
+    use crate::test_support::{cluster, cluster_with, with_client_5};
+    use crate::types::{HsmType, KeyId, KeyTemplate, KeyType, Label};
 
     fn make(session: &mut Session) -> Handle {
         let mut template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
@@ -129,6 +130,24 @@ mod tests {
                 let key = request.describe_key(key).into_result().unwrap();
                 assert!(key.token && (round % 3 == 2 || key.label.as_str() == "new"), "{round}");
             }
+        }
+    }
+
+    #[test]
+    fn client_5_cannot_persist_a_key_with_a_duplicate_id_on_hsm1() {
+        for (hsm_type, code) in
+            [(HsmType::Hsm1, ReturnCode::DUPLICATE_KEY_ID), (HsmType::Hsm2m, ReturnCode::SUCCESS)]
+        {
+            let cluster = cluster();
+            cluster.set_hsm_type(hsm_type).unwrap();
+            let mut sessions = [(); 2].map(|()| with_client_5(&cluster));
+            let mut template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
+            (template.token, template.id) = (false, KeyId::new("same").unwrap());
+            let [mut first, mut second] = sessions.each_mut().map(|it| it.begin(Operation::Create));
+            let keys = [&mut first, &mut second]
+                .map(|it| it.generate_key(KeyType::Aes, 32, &template).into_result().unwrap());
+            first.set_token(keys[0], true).into_result().unwrap();
+            assert_eq!(second.set_token(keys[1], true).status.code, code, "{hsm_type:?}");
         }
     }
 }

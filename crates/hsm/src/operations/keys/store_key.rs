@@ -11,7 +11,7 @@ use crate::session::login::Login;
 use crate::session::{Admitted, keys, public_keys, tokens};
 use crate::store::{self, Change, KeyRow, Query, Store, View};
 use crate::types::{
-    Attribute, ClientSdk, Handle, Key, KeyId, KeyPair, KeyTemplate, MAX_KEYS_OF_TYPE, Milliseconds,
+    Attribute, ClientSdk, Handle, Key, KeyPair, KeyTemplate, MAX_KEYS_OF_TYPE, Milliseconds,
     NodeId, NodeStatus, OpenKey, Outcome, Reason, Refusal, ReturnCode, UserId, UserType,
 };
 
@@ -49,12 +49,11 @@ impl NewKeys {
     fn check(request: &Admitted<'_>, keys: Vec<OpenKey>) -> Outcome<Self> {
         let (session, nodes) = (&*request.session, &request.nodes);
         nodes.check_writable()?;
-        let is_hsm1 = || hsm_type::is_hsm1(&session.state().read());
-        // With Client SDK 5, only hsm1.medium rejects duplicate key IDs.
-        let has_id = keys.iter().any(|new| new.key.id != KeyId::default());
-        let needs_unique_ids = !session.allows_same_ids() || has_id && is_hsm1()?;
+        let needs_unique_ids = session.needs_unique_ids(keys.iter().map(|new| &new.key))?;
         session.login()?;
-        if keys.iter().any(|new| needs_hsm2m(&new.key)) && is_hsm1()? {
+        if keys.iter().any(|new| needs_hsm2m(&new.key))
+            && hsm_type::is_hsm1(&session.state().read())?
+        {
             return Err(Reason::FirstType.into());
         }
         let (node, now, max_keys) = (nodes.session_node(), nodes.now(), nodes.settings().max_keys);
@@ -326,7 +325,7 @@ mod tests {
     use crate::cluster::settings::Settings;
     use crate::session::Session;
     use crate::test_support::{cluster_with, logged_in};
-    use crate::types::{Class, KeyType};
+    use crate::types::{Class, KeyId, KeyType};
 
     /// Four threads create session keys with the same ID, or more keys than fit.
     #[test]
