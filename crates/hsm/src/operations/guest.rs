@@ -1,33 +1,43 @@
-//! Moves a guest's session keys to the user who logs in.
+//! Moves session keys between a guest and the user who logs in or out.
 
-use crate::operations::search::find_key::FindKey;
 use crate::session::logged_in::LoggedIn;
 use crate::session::{Session, keys};
+use crate::store::KeySearch;
 use crate::types::{Answer, Attribute, OpenKey};
 
 impl Session {
     /// Takes over the session keys of another session that aren't private. They keep their handles.
+    /// After an error, `other` still has them. The sessions must not share their session keys, as
+    /// those from [`Session::another`] do.
     ///
     /// 0xa0 if nobody is logged in to this session.
     pub fn take_public_keys(&mut self, other: &mut Self) -> Answer<()> {
-        let mut take = || {
-            let request = other.begin_without_fault();
-            let wanted = FindKey { session: Some(true), ..FindKey::default() };
-            let handles = request.find_key(&wanted).value.unwrap_or_default();
-            let mut taken: Vec<OpenKey> =
-                handles.into_iter().filter_map(|handle| request.open_key(handle).ok()).collect();
-            taken.retain(|open| !open.key.booleans.has(Attribute::Private));
-            other.end_session_keys(&taken.iter().map(|open| open.key.handle).collect::<Vec<_>>());
-
-            let LoggedIn { login, stores, random } = self.logged_in()?;
-            let change = stores.session_keys_mut().change()?;
-            for OpenKey { mut key, material } in taken {
-                key.owner = login.user;
-                change.insert_key(&keys::to_row(&key, &material, &login.cluster_key, random)?)?;
+        Answer::of(|| {
+            let to = self.logged_in()?;
+            // Session keys end with their login. If the cluster can't confirm the login, they are
+            // moved anyway: they are in memory, and a logout would destroy them.
+            let has_ended = other.begin_without_fault().login_status().value == Some(None);
+            if has_ended || other.user().is_none() {
+                return Ok(());
             }
-            Ok(change.commit()?)
-        };
-        Answer::local(take())
+            let LoggedIn { login, stores, .. } = other.logged_in()?;
+            let source = stores.session_keys_mut().change()?;
+            let target = to.stores.session_keys_mut().change()?;
+            for row in source.read().rows_of_keys(&KeySearch::default())? {
+                let OpenKey { mut key, material } =
+                    keys::open_row(&row, false, &login.cluster_key)?;
+                if !key.booleans.has(Attribute::Private) {
+                    key.owner = to.login.user;
+                    target.insert_key(&keys::to_row(
+                        &key, &material, &to.login.cluster_key, to.random,
+                    )?)?;
+                    source.delete_key(key.handle.0)?;
+                    login.signing_keys.forget(key.handle);
+                }
+            }
+            target.commit()?;
+            Ok(source.commit()?)
+        })
     }
 }
 
@@ -35,9 +45,23 @@ impl Session {
 mod tests {
     use super::*;
     use crate::cluster::fault::Operation;
+    use crate::operations::search::find_key::FindKey;
     use crate::session::login::GUEST;
-    use crate::test_support::cluster;
-    use crate::types::{Class, ClientSdk, KeyTemplate, KeyType, LoginType};
+    use crate::store::races;
+    use crate::test_support::{cluster, logged_in};
+    use crate::types::{Class, ClientSdk, Handle, KeyTemplate, KeyType, LoginType, ReturnCode};
+
+    fn generate(session: &mut Session, private: bool) -> Handle {
+        let mut template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
+        template.token = false;
+        template.booleans = template.booleans.with(Attribute::Private, private);
+        let mut request = session.begin(Operation::Create);
+        request.generate_key(KeyType::Aes, 16, &template).into_result().unwrap()
+    }
+
+    fn all(session: &mut Session) -> Vec<Handle> {
+        session.begin(Operation::Find).find_key(&FindKey::default()).into_result().unwrap()
+    }
 
     #[test]
     fn public_session_keys_outlive_logins() {
@@ -46,23 +70,12 @@ mod tests {
         let mut user = cluster.session().unwrap();
         guest.set_client(ClientSdk::Five);
         user.set_client(ClientSdk::Five);
-        let make = |session: &mut Session, private| {
-            let mut template = KeyTemplate::initial(Class::Secret, KeyType::Aes);
-            template.token = false;
-            template.booleans = template.booleans.with(Attribute::Private, private);
-            let mut request = session.begin(Operation::Create);
-            request.generate_key(KeyType::Aes, 16, &template).into_result().unwrap()
-        };
-        let all = |session: &mut Session| {
-            let request = session.begin(Operation::Find);
-            request.find_key(&FindKey::default()).into_result().unwrap()
-        };
-        let first = make(&mut guest, false);
+        let first = generate(&mut guest, false);
         let mut request = user.begin(Operation::Login);
         request.log_in(LoginType::CryptoUser, "alice", "example_pwd").into_result().unwrap();
         user.take_public_keys(&mut guest).into_result().unwrap();
         assert_eq!(all(&mut guest), []);
-        let (second, private) = (make(&mut user, false), make(&mut user, true));
+        let (second, private) = (generate(&mut user, false), generate(&mut user, true));
         assert_eq!(all(&mut user), [second, private, first]);
 
         guest.take_public_keys(&mut user).into_result().unwrap();
@@ -70,5 +83,42 @@ mod tests {
         assert_eq!(all(&mut guest), [second, first]);
         let own = guest.begin(Operation::Read).describe_key(first).into_result().unwrap();
         assert_eq!((own.owner, own.value_length), (GUEST, 16));
+    }
+
+    #[test]
+    fn keys_stay_with_the_guest_if_they_cannot_be_moved() {
+        let cluster = cluster();
+        let mut guest = cluster.guest_session().unwrap();
+        let key = generate(&mut guest, false);
+        let taken = cluster.session().unwrap().take_public_keys(&mut guest);
+        assert_eq!(taken.status.code, ReturnCode::NOT_LOGGED_IN);
+        assert_eq!(all(&mut guest), [key]);
+
+        let mut user = logged_in(&cluster, "alice");
+        races::fail_query("JOIN keys", 0);
+        assert_eq!(user.take_public_keys(&mut guest).status.code, ReturnCode::STORAGE_FAILURE);
+        assert_eq!((all(&mut guest), all(&mut user)), (vec![key], vec![]));
+    }
+
+    #[test]
+    fn keys_are_moved_even_if_the_state_cannot_be_read() {
+        let cluster = cluster();
+        let (mut guest, mut user) =
+            (cluster.guest_session().unwrap(), logged_in(&cluster, "alice"));
+        let key = generate(&mut user, false);
+        // Another user's key outdates the cached login check.
+        generate(&mut logged_in(&cluster, "bob"), false);
+        races::fail_query("FROM users", 0);
+        guest.take_public_keys(&mut user).into_result().unwrap();
+        assert_eq!(all(&mut guest), [key]);
+    }
+
+    #[test]
+    fn taking_keys_from_an_officer_or_without_a_login_does_nothing() {
+        let cluster = cluster();
+        let mut guest = cluster.guest_session().unwrap();
+        for mut other in [cluster.session().unwrap(), logged_in(&cluster, "admin")] {
+            guest.take_public_keys(&mut other).into_result().unwrap();
+        }
     }
 }
