@@ -21,8 +21,8 @@
 //! | write the `Cfm3…` text (`key_pair`) | [`src/tools/key_mgmt_util/output/keys.rs`](tools::key_mgmt_util::output) |
 //!
 //! Imports point one way: [`replay`] and [`installation`] use [`tools`], which use [`shell`], which
-//! uses [`files`] and [`recording`]. The one exception is that the shell uses `tools::hexadecimal`.
-//! Any module may use the cluster and [`kmu_cluster_setup`], which opens it.
+//! uses [`files`] and [`recording`]. Any module may use the cluster and [`kmu_cluster_setup`], which
+//! opens it.
 
 #![deny(unsafe_code)]
 // Only the program uses these items, so they are documented only where the name isn't enough.
@@ -34,6 +34,7 @@ pub mod cli;
 pub mod exit;
 pub mod files;
 mod help;
+mod hexadecimal;
 mod hints;
 pub mod installation;
 pub mod manual;

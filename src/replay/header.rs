@@ -7,13 +7,13 @@ use toml::{Table, Value};
 use zeroize::Zeroizing;
 
 use super::tokenize::{created_handles, has_varying_values};
+use crate::hexadecimal;
 use crate::recording::line::setting;
 use crate::session_options::{ClockChoice, SessionOptions};
 use crate::shell::input::secrets::MASK;
 use crate::shell::output::messages::warn_of_replay;
 use crate::shell::recorder::Header;
 use crate::shell::recorder::recorded_inspections::Replay;
-use crate::tools::hexadecimal;
 use kmu_cluster_setup::key_file::read_public_key;
 use kmu_cluster_setup::read_whole::read_text;
 use kmu_cluster_setup::{DIALECTS, Options, PROFILES, Word, own, read_settings};

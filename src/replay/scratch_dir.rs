@@ -10,10 +10,10 @@ use tempfile::TempDir;
 
 use super::cleanup;
 use super::input::check_path;
+use crate::hexadecimal;
 use crate::shell::input::words;
 use crate::shell::inspect::{self, Inspection};
 use crate::shell::tool::Outcome;
-use crate::tools::hexadecimal;
 
 /// A private temporary directory. It is the current directory until it is dropped.
 pub struct ScratchDir {

@@ -7,6 +7,7 @@ use zeroize::Zeroizing;
 
 use super::input::words::Word;
 use crate::files::MAX_FILE_LENGTH;
+use crate::hexadecimal;
 use kmu_cluster_setup::own;
 use kmu_cluster_setup::read_whole::read_whole;
 
@@ -115,9 +116,7 @@ pub fn output(result: &Result<Found, Failure>) -> Zeroizing<String> {
         Ok(Found::Text(text)) if text.is_empty() || text.ends_with('\n') => text.to_string(),
         Ok(Found::Text(text)) => format!("{}\n", **text),
         Ok(Found::Bytes(bytes)) => {
-            let digits = |bytes: &[u8]| bytes.iter().map(|it| format!("{it:02x}")).collect();
-            let line = |bytes| -> String { [digits(bytes), String::from("\n")].concat() };
-            bytes.chunks(BYTES_PER_HEX_LINE).map(line).collect()
+            bytes.chunks(BYTES_PER_HEX_LINE).map(|line| hexadecimal::encode(line) + "\n").collect()
         }
         Ok(Found::SameContents) => String::new(),
         Ok(Found::Names(names)) => names.iter().map(|name| format!("{name}\n")).collect(),

@@ -13,7 +13,6 @@ pub mod environment_login;
 pub mod error_hints;
 mod existence;
 pub mod greeting;
-pub mod hexadecimal;
 pub mod key_mgmt_util;
 pub mod key_table;
 pub mod start;

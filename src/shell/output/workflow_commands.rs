@@ -7,7 +7,7 @@
 
 use sha2::{Digest, Sha256};
 
-use crate::tools::hexadecimal;
+use crate::hexadecimal;
 
 /// Starts a command anywhere in a line.
 pub const LEGACY_PREFIX: &str = "##[";

@@ -4,7 +4,7 @@ use serde::ser::{Serialize, SerializeMap, Serializer};
 use serde_json::Value;
 
 use super::response::Failure;
-use crate::tools::hexadecimal;
+use crate::hexadecimal;
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::curve;
 use kmu_hsm::crypto::ml_dsa::ParameterSet;

@@ -4,10 +4,11 @@ use serde_json::json;
 
 use super::hints::Hints;
 use super::output::json;
+use crate::hexadecimal;
 use crate::shell::inspect::{self, FileInspection, Found, Inspection};
 use crate::shell::tool::{Console, Outcome};
+use crate::tools::error_hints;
 use crate::tools::key_table::{KeyTable, Layout};
-use crate::tools::{error_hints, hexadecimal};
 use kmu_hsm::Session;
 use kmu_hsm::return_code::ReturnCode;
 

@@ -1,7 +1,7 @@
 //! The `findAllKeys` command.
 
 use super::prelude::*;
-use crate::tools::hexadecimal;
+use crate::hexadecimal;
 use kmu_hsm::names::UserId;
 use kmu_hsm::{Admitted, Answer};
 

@@ -1,9 +1,9 @@
 //! The `getAttribute` and `listAttributes` commands.
 
 use super::prelude::*;
+use crate::hexadecimal;
 use crate::shell::output::escape::escape_controls;
 use crate::tools::cloudhsm_mgmt_util::wording::Wording;
-use crate::tools::hexadecimal;
 use kmu_hsm::AttributeDump;
 use kmu_hsm::attribute::{ALL_ATTRIBUTES, ATTRIBUTES, Attribute, AttributeValue};
 

@@ -1,6 +1,6 @@
 //! The file format of `getAttribute -out`: one line for each name, followed by one for its value.
 
-use crate::tools::hexadecimal;
+use crate::hexadecimal;
 use kmu_hsm::AttributeDump;
 use kmu_hsm::attribute::{Attribute, AttributeValue};
 

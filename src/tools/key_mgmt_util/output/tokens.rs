@@ -1,6 +1,6 @@
 //! The output for quorum tokens.
 
-use crate::tools::hexadecimal;
+use crate::hexadecimal;
 use kmu_hsm::TokenInfo;
 
 /// Renders a token's properties, one per line.

@@ -6,7 +6,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::{Code, RequestResult};
-use crate::tools::hexadecimal;
+use crate::hexadecimal;
 use crate::tools::key_mgmt_util::commands::COMMANDS;
 use crate::tools::key_mgmt_util::language::Command;
 use kmu_hsm::attribute::{Attribute, AttributeValue};
