@@ -14,7 +14,7 @@
 //! | build the request | `src/tools/key_mgmt_util/commands/generate_ecc_key_pair.rs` |
 //! | apply any fault, choose a node (`Session::begin`) | [`crates/hsm/src/session/admitted.rs`](kmu_hsm::Admitted) |
 //! | build the key templates | [`crates/hsm/src/operations/keys/requests.rs`](kmu_hsm::GenerateEccKeyPair) |
-//! | check the policy, generate the pair (`make_pair`) | [`crates/hsm/src/operations/keys/generate.rs`](kmu_hsm::PairKind) |
+//! | check the policy, generate the pair (`generate_and_store_pair`) | [`crates/hsm/src/operations/keys/generate.rs`](kmu_hsm::PairKind) |
 //! | assign handles, seal the keys (`create_keys`) | `crates/hsm/src/operations/keys/store_key.rs` |
 //! | insert their rows (`insert_keys`) | [`crates/hsm/src/store/keys.rs`](kmu_hsm::store) |
 //! | build a typed reply | `src/tools/key_mgmt_util/commands/finish.rs` |
