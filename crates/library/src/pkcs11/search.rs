@@ -6,6 +6,7 @@ use kmu_client::lock;
 use kmu_hsm::fault::Operation;
 use kmu_hsm::key::KeyType;
 use kmu_hsm::names::Handle;
+use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Admitted, FindKey};
 
 use super::call::Call;
@@ -81,7 +82,11 @@ fn find_keys(
                 let is_known = entry.number().is_ok_and(KeyKind::has_type);
                 filter.key_type = Some(number().filter(|_| is_known).unwrap_or(u32::MAX));
             }
-            CKA_TOKEN => filter.session = Some(!entry.boolean().unwrap_or(true)),
+            CKA_TOKEN => match entry.boolean() {
+                Ok(token) => filter.session = Some(!token),
+                // As with the other attributes, a malformed value matches no key.
+                Err(_) => return Ok(Vec::new()),
+            },
             CKA_ID => filter.id = Some(entry.value.to_vec()),
             CKA_LABEL if entry.value.is_empty() && !rules.finds_empty_labels => {
                 let reason =
@@ -114,17 +119,24 @@ fn find_keys(
     }
     // Exclude unsupported key types, because programs stop at an object whose attributes they can't
     // read.
-    let mut found = request.find_other_keys(&filter, &HIDDEN_KEY_TYPES).into_result()?;
-    if !others.is_empty() {
-        found.retain(|handle| {
-            let key = request.describe_key(*handle).value;
-            key.is_some_and(|key| {
-                others.iter().all(|entry| match objects::read(rules, &key, entry.attribute) {
-                    Ok(AttributeData::Known(value)) => value == entry.value,
-                    _ => false,
-                })
-            })
-        });
+    let candidates = request.find_other_keys(&filter, &HIDDEN_KEY_TYPES).into_result()?;
+    if others.is_empty() {
+        return Ok(candidates);
+    }
+    let mut found = Vec::new();
+    for handle in candidates {
+        let key = match request.describe_key(handle).into_result() {
+            // The key was deleted or unshared during the search.
+            Err(status) if status.code == ReturnCode::INVALID_HANDLE => continue,
+            key => key?,
+        };
+        let is_match =
+            others.iter().all(|entry| match objects::read(rules, &key, entry.attribute) {
+                Ok(AttributeData::Known(value)) => value == entry.value,
+                // The key lacks the attribute, or doesn't reveal it.
+                _ => false,
+            });
+        found.extend(is_match.then_some(handle));
     }
     Ok(found)
 }
