@@ -34,15 +34,16 @@ pub fn read(
             return Err(Error::CKR_KEY_HANDLE_INVALID);
         }
         let mut secrets = SecretValues::of(&key);
-        let mut read =
-            |(attribute, capacity): &_| match objects::read(call.token.rules, &key, *attribute)? {
-                AttributeData::Secret => {
-                    let value = secrets.read(request, *attribute, *capacity);
+        let read = |&(attribute, capacity): &_| {
+            Ok(match objects::read(call.token.rules, &key, attribute) {
+                Ok(AttributeData::Secret) => {
+                    let value = secrets.read(request, attribute, capacity)?;
                     value.map(AttributeData::Known).ok_or(CKR_ATTRIBUTE_SENSITIVE)
                 }
-                known => Ok(known),
-            };
-        Ok(attributes.iter().map(&mut read).collect())
+                other => other,
+            })
+        };
+        attributes.iter().map(read).collect()
     })
 }
 

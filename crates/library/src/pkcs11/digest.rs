@@ -8,6 +8,7 @@ use kmu_hsm::key::Class;
 use super::call::{Call, check_order};
 use super::error::{Error, Result};
 use super::parameter::RequestedMechanism;
+use super::secret_values::revealed;
 
 /// An active digest operation.
 pub struct DigestOperation {
@@ -38,7 +39,7 @@ impl DigestOperation {
             if key.class != Class::Secret {
                 return Err(Error::CKR_KEY_INDIGESTIBLE);
             }
-            request.read_value(handle).into_result().map_err(|_| Error::CKR_KEY_INDIGESTIBLE)
+            revealed(request.read_value(handle))?.ok_or(Error::CKR_KEY_INDIGESTIBLE)
         })?;
         self.update(&value);
         Ok(())

@@ -1,9 +1,12 @@
 //! Reads the value of a secret key, or the components of a private key, if the key isn't sensitive.
 
 use cryptoki_sys::*;
-use kmu_hsm::Admitted;
 use kmu_hsm::key::{Class, Key};
+use kmu_hsm::return_code::ReturnCode;
+use kmu_hsm::{Admitted, Answer};
 use zeroize::Zeroizing;
+
+use super::error::Result;
 
 /// Caches a key's secret values for one call. The key is exported from the HSM at most once, and
 /// not at all if the program asks only for lengths.
@@ -17,31 +20,42 @@ impl<'k> SecretValues<'k> {
         Self { key, values: None }
     }
 
-    /// The value of an attribute. If it exceeds `capacity`, only its length is correct.
+    /// The value of an attribute, or `None` if the key doesn't reveal it. If the value exceeds
+    /// `capacity`, only its length is correct.
     pub fn read(
         &mut self,
         request: &mut Admitted<'_>,
         attribute: CK_ATTRIBUTE_TYPE,
         capacity: CK_ULONG,
-    ) -> Option<Vec<u8>> {
+    ) -> Result<Option<Vec<u8>>> {
         let is_match = |number: u32| CK_ATTRIBUTE_TYPE::from(number) == attribute;
         let Key { handle, class, value_length, .. } = *self.key;
         let length = match class {
-            Class::Secret => value_length as usize,
-            _ => request.number_lengths(handle).value?.into_iter().find(|it| is_match(it.0))?.1,
+            Class::Secret => Some(value_length as usize),
+            _ => revealed(request.number_lengths(handle))?
+                .and_then(|lengths| Some(lengths.into_iter().find(|it| is_match(it.0))?.1)),
         };
+        let Some(length) = length else { return Ok(None) };
         if self.key.can_leave_in_clear() && capacity < length as CK_ULONG {
-            return Some(vec![0; length]);
+            return Ok(Some(vec![0; length]));
         }
         if self.values.is_none() {
             self.values = match class {
-                Class::Secret => {
-                    let value = request.read_value(handle).into_result().ok()?;
-                    Some(vec![(CKA_VALUE as u32, value)])
-                }
-                _ => request.read_numbers(handle).into_result().ok(),
+                Class::Secret => revealed(request.read_value(handle))?
+                    .map(|value| vec![(CKA_VALUE as u32, value)]),
+                _ => revealed(request.read_numbers(handle))?,
             };
         }
-        self.values.as_ref()?.iter().find(|it| is_match(it.0)).map(|(_, value)| value.to_vec())
+        let found = self.values.iter().flatten().find(|it| is_match(it.0));
+        Ok(found.map(|(_, value)| value.to_vec()))
+    }
+}
+
+/// The result of an export, or `None` if the key's attributes forbid it or the user doesn't own the
+/// key.
+pub fn revealed<T>(answer: Answer<T>) -> Result<Option<T>> {
+    match answer.status.code {
+        ReturnCode::USE_NOT_PERMITTED | ReturnCode::ACCESS_DENIED => Ok(None),
+        _ => Ok(Some(answer.into_result()?)),
     }
 }
