@@ -160,15 +160,15 @@ impl Slot {
         lock(&self.token.objects).clear();
         let ended =
             if self.token.role().is_some() { self.end_login(Some(function)) } else { Ok(()) };
-        self.token.end_guests();
+        let guests_ended = self.token.end_guests();
         if self.token.role().is_some() {
             // The logout failed, and the program has no session left to retry it in.
             self.token.client.abandon_login()?;
         }
         match ended {
             // The user was deleted.
-            Err(error) if error.code == CKR_USER_NOT_LOGGED_IN => Ok(()),
-            ended => ended,
+            Err(error) if error.code == CKR_USER_NOT_LOGGED_IN => guests_ended,
+            ended => ended.and(guests_ended),
         }
     }
 
@@ -222,8 +222,9 @@ impl Slot {
             lock(&self.token.certificates).end(number);
         }
         lock(&self.token.objects).clear();
-        self.token.end_guests();
-        Ok(self.token.client.abandon_login()?)
+        let guests_ended = self.token.end_guests();
+        self.token.client.abandon_login()?;
+        guests_ended
     }
 
     /// Ends the login of a user who was deleted.

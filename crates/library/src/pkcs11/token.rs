@@ -53,12 +53,7 @@ impl Token {
         let client = client.map_err(|error| failed(error.to_string()))?;
         let (settings, rules) = (client.rules, Rules::of(client.emulated));
         let id = client.cluster_id.as_deref().unwrap_or("kmu");
-        let guests = rules.is_standard.then(|| client.cluster.guest_session()).transpose();
-        let mut guests = guests.map_err(|error| failed(error.to_string()))?;
-        if let Some(guests) = &mut guests {
-            guests.set_client(client.sdk());
-            guests.join(&client.login());
-        }
+        let guests = rules.is_standard.then(|| open_guests(&client)).transpose()?;
         let mapped = (settings.key_wrap_mapping == Some(true)).then_some(SDK_3_KEY_WRAPS);
         let has_azure_storage = || rules.is_azure && azure::has_certificate_storage();
         Ok(Self {
@@ -119,11 +114,15 @@ impl Token {
     }
 
     /// Destroys the guest session's keys.
-    pub fn end_guests(&self) {
-        if let Some(mut guests) = self.guests() {
-            let keys = guests.begin_without_fault().find_key(&FindKey::default());
-            guests.end_session_keys(&keys.value.unwrap_or_default());
+    pub fn end_guests(&self) -> Result<()> {
+        let Some(mut guests) = self.guests() else { return Ok(()) };
+        let session_keys = FindKey { session: Some(true), ..FindKey::default() };
+        match guests.begin_without_fault().find_key(&session_keys).value {
+            Some(keys) => guests.end_session_keys(&keys),
+            // Searches fail during an outage. Dropping the session destroys its keys too.
+            None => *guests = open_guests(&self.client)?,
         }
+        Ok(())
     }
 
     /// The role of the user who is logged in.
@@ -261,6 +260,15 @@ impl Token {
         }
         Ok(session.sync().map_err(kmu_client::Error::from)?)
     }
+}
+
+/// Opens a guest session, which is lost together with the client's other sessions.
+fn open_guests(client: &Client) -> Result<Session> {
+    let guests = client.cluster.guest_session();
+    let mut guests = guests.map_err(|error| Error::new(CKR_GENERAL_ERROR, error.to_string()))?;
+    guests.set_client(client.sdk());
+    guests.join(&client.login());
+    Ok(guests)
 }
 
 /// Whether the user of a session was deleted.
