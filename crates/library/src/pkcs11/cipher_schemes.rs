@@ -144,7 +144,7 @@ fn gcm_with_iv(
     let Parameter::Gcm { iv, additional_data, tag_bits } = &mechanism.parameter else {
         return Err(invalid("the parameter must be a CK_GCM_PARAMS"));
     };
-    let mut iv = iv.unwrap_or_default().to_vec();
+    let mut iv = iv.clone().unwrap_or_default();
     if direction == Direction::Encrypt && !token.rules.accepts_ivs {
         if iv != [0; GCM_IV_LENGTH] {
             return Err(invalid(
@@ -156,7 +156,7 @@ fn gcm_with_iv(
             Ok(())
         })?;
     }
-    Ok((iv, additional_data.to_vec(), tag_length(*tag_bits)?))
+    Ok((iv, additional_data.clone(), tag_length(*tag_bits)?))
 }
 
 /// The additional data and the length of the tag for CloudHSM's own AES-GCM.
@@ -167,7 +167,7 @@ fn cloudhsm_gcm(mechanism: &RequestedMechanism<'_>) -> Result<(Vec<u8>, usize)> 
     if iv.is_some() {
         return Err(invalid("pIv must be NULL: the IV is prepended to the ciphertext"));
     }
-    Ok((additional_data.to_vec(), tag_length(*tag_bits)?))
+    Ok((additional_data.clone(), tag_length(*tag_bits)?))
 }
 
 fn tag_length(bits: CK_ULONG) -> Result<usize> {

@@ -20,12 +20,13 @@ pub struct RequestedMechanism<'a> {
 pub enum Parameter<'a> {
     /// An IV, a structure without pointers, or nothing.
     Bytes(&'a [u8]),
-    /// `CK_GCM_PARAMS`.
+    /// `CK_GCM_PARAMS`. The fields are copies, because the HSM's IV overwrites the caller's buffer,
+    /// which may also hold the additional data.
     Gcm {
         /// The IV, or `None` for a NULL pointer.
-        iv: Option<&'a [u8]>,
+        iv: Option<Vec<u8>>,
         /// The additional authenticated data (AAD).
-        additional_data: &'a [u8],
+        additional_data: Vec<u8>,
         /// The tag length in bits.
         tag_bits: CK_ULONG,
     },

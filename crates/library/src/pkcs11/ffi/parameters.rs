@@ -2,6 +2,7 @@
 
 use std::ffi::c_void;
 use std::ops::Deref;
+use std::ptr::null_mut;
 
 use cryptoki_sys::*;
 
@@ -28,7 +29,8 @@ struct CounterParameters {
 /// A mechanism with its parameter.
 pub struct MechanismArgument<'a> {
     requested: RequestedMechanism<'a>,
-    raw: &'a CK_MECHANISM,
+    /// The caller's `pIv` for AES-GCM, or else NULL.
+    iv_buffer: *mut u8,
 }
 
 impl Argument for MechanismArgument<'_> {
@@ -40,7 +42,7 @@ impl Argument for MechanismArgument<'_> {
         // SAFETY: the trait requires one readable mechanism at `raw`.
         let raw = unsafe { slice(raw, 1, FIELD) }?.first().ok_or(Error::CKR_ARGUMENTS_BAD)?;
         // SAFETY: the trait's conditions include the parameter and its pointers.
-        Ok(MechanismArgument { requested: unsafe { requested(raw) }?, raw })
+        unsafe { read_mechanism(raw) }
     }
 }
 
@@ -57,15 +59,12 @@ impl MechanismArgument<'_> {
     pub fn put_iv(&self, generated_iv: Option<Vec<u8>>) -> Result<()> {
         let Some(generated_iv) = generated_iv else { return Ok(()) };
         let length = generated_iv.len();
-        if !matches!(self.parameter, Parameter::Gcm { iv: Some(iv), .. } if iv.len() == length) {
+        if !matches!(&self.parameter, Parameter::Gcm { iv: Some(iv), .. } if iv.len() == length) {
             return Err(invalid("pIv has no room for the IV that the HSM generated"));
         }
-        // SAFETY: the parameter is a `CK_GCM_PARAMS` with an IV of this length, which CloudHSM
-        // requires to be writable. The old IV isn't read again.
-        unsafe {
-            let raw: CK_GCM_PARAMS = structure(self.raw.pParameter, self.raw.ulParameterLen)?;
-            raw.pIv.copy_from(generated_iv.as_ptr(), length);
-        }
+        // SAFETY: the buffer holds an IV of this length, which CloudHSM requires to be writable.
+        // Nothing borrows it, because `Parameter::Gcm` holds copies.
+        unsafe { self.iv_buffer.copy_from_nonoverlapping(generated_iv.as_ptr(), length) };
         Ok(())
     }
 }
@@ -73,15 +72,21 @@ impl MechanismArgument<'_> {
 /// # Safety
 /// `raw.pParameter` must be NULL or valid for reads of `raw.ulParameterLen` bytes. If the
 /// mechanism's parameter is a structure, each pointer in it must be NULL, or aligned and valid for
-/// reads of its length. None of that memory may change while `raw` is borrowed.
-unsafe fn requested(raw: &CK_MECHANISM) -> Result<RequestedMechanism<'_>> {
+/// reads of its length. None of that memory may change while `raw` is borrowed, except that
+/// `put_iv` writes to the IV of AES-GCM, which must then be writable.
+unsafe fn read_mechanism(raw: &CK_MECHANISM) -> Result<MechanismArgument<'_>> {
     // SAFETY: the caller guarantees that the parameter and its pointers are valid. Each structure
     // is the one that the standard specifies for the mechanism.
     unsafe {
         let (pointer, length) = (raw.pParameter, raw.ulParameterLen);
         let row = mechanisms::find(raw.mechanism);
+        let mut iv_buffer = null_mut();
         let parameter = match row.map_or(ParameterType::Bytes, |row| row.parameter) {
-            ParameterType::Gcm => gcm(structure(pointer, length)?)?,
+            ParameterType::Gcm => {
+                let raw: CK_GCM_PARAMS = structure(pointer, length)?;
+                iv_buffer = raw.pIv;
+                gcm(raw)?
+            }
             ParameterType::Oaep => Parameter::Oaep(oaep(structure(pointer, length)?)?),
             ParameterType::RsaAes => {
                 let CK_RSA_AES_KEY_WRAP_PARAMS { ulAESKeyBits, pOAEPParams } =
@@ -108,7 +113,8 @@ unsafe fn requested(raw: &CK_MECHANISM) -> Result<RequestedMechanism<'_>> {
             }
             ParameterType::Bytes => Parameter::Bytes(slice(pointer.cast::<u8>(), length, FIELD)?),
         };
-        Ok(RequestedMechanism { number: raw.mechanism, row, parameter })
+        let requested = RequestedMechanism { number: raw.mechanism, row, parameter };
+        Ok(MechanismArgument { requested, iv_buffer })
     }
 }
 
@@ -126,14 +132,14 @@ unsafe fn structure<T>(pointer: *const c_void, length: CK_ULONG) -> Result<T> {
 }
 
 /// # Safety
-/// `pIv` and `pAAD` must each be NULL or valid for reads of their lengths during `'a`.
-unsafe fn gcm<'a>(raw: CK_GCM_PARAMS) -> Result<Parameter<'a>> {
+/// `pIv` and `pAAD` must each be NULL or valid for reads of their lengths.
+unsafe fn gcm(raw: CK_GCM_PARAMS) -> Result<Parameter<'static>> {
     // SAFETY: guaranteed by the caller.
     unsafe {
         let iv = slice(raw.pIv, raw.ulIvLen, FIELD)?;
         Ok(Parameter::Gcm {
-            iv: (!raw.pIv.is_null()).then_some(iv),
-            additional_data: slice(raw.pAAD, raw.ulAADLen, FIELD)?,
+            iv: (!raw.pIv.is_null()).then(|| iv.to_vec()),
+            additional_data: slice(raw.pAAD, raw.ulAADLen, FIELD)?.to_vec(),
             tag_bits: raw.ulTagBits,
         })
     }
@@ -170,5 +176,28 @@ mod tests {
             assert_eq!(argument.put_iv(Some(vec![7; 12])).is_ok(), is_written);
             assert_eq!(iv, if is_written { [7; 12] } else { [0; 12] });
         }
+    }
+
+    #[test]
+    fn writing_the_generated_iv_leaves_the_parsed_parameter_unchanged() {
+        let mut buffer = [0; 12];
+        let shared = buffer.as_mut_ptr();
+        let mut gcm = CK_GCM_PARAMS {
+            pIv: shared,
+            ulIvLen: 12,
+            pAAD: shared,
+            ulAADLen: 12,
+            ..CK_GCM_PARAMS::default()
+        };
+        let mut raw = CK_MECHANISM {
+            mechanism: CKM_AES_GCM,
+            pParameter: (&raw mut gcm).cast(),
+            ulParameterLen: size_of::<CK_GCM_PARAMS>() as CK_ULONG,
+        };
+        // SAFETY: all pointers refer to the variables above, which outlive the argument.
+        let argument = unsafe { MechanismArgument::read(&raw mut raw, ()) }.unwrap();
+        let before = format!("{:?}", argument.parameter);
+        argument.put_iv(Some(vec![7; 12])).unwrap();
+        assert_eq!((format!("{:?}", argument.parameter), buffer), (before, [7; 12]));
     }
 }
