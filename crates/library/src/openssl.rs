@@ -16,6 +16,7 @@ mod methods;
 mod provider;
 
 use std::env;
+use std::ffi::c_int;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use cryptoki_sys::*;
@@ -39,6 +40,7 @@ use zeroize::Zeroizing;
 
 use crate::pkcs11::error::{Error, Result};
 use crate::pkcs11::ffi::library_path;
+use libcrypto::LoadError;
 
 /// One of the emulated OpenSSL engines or providers.
 struct Product {
@@ -121,6 +123,19 @@ fn load(product: &'static Product) {
         // programs would continue without the library and sign with the reference PEM's fake key.
         loaded().frontend.log.write(Level::Error, &error.reason);
     }
+}
+
+/// Converts the result of loading to the value that OpenSSL expects. A failure goes to the log, or
+/// else to standard error, because libcrypto's error functions may be among the missing ones.
+fn report_loading(result: Result<(), LoadError>) -> c_int {
+    let Err(error) = result else { return 1 };
+    let log = &loaded().frontend.log;
+    if log.is_enabled(Level::Error) {
+        log.write(Level::Error, &error);
+    } else {
+        log.warn(&error);
+    }
+    0
 }
 
 /// Returns the cluster configuration, reading it on first use.
@@ -290,13 +305,18 @@ enum Padding {
 
 /// Signs with an RSA key.
 fn sign_rsa(key: &KeyReference, padding: Padding, data: &[u8]) -> Result<Vec<u8>, String> {
+    let scheme = match padding {
+        Padding::Pkcs1 => SignatureScheme::Hash(HashScheme::Pkcs1),
+        Padding::Raw => SignatureScheme::Block,
+        Padding::Oaep => {
+            return Err(
+                "OAEP padding is only for encryption: sign with PKCS #1 v1.5 or PSS".to_owned()
+            );
+        }
+    };
     run("C_Sign", |client| {
         client.send(request("C_Sign", Operation::Use), |admitted| {
             key.check(client, admitted)?;
-            let scheme = match padding {
-                Padding::Raw => SignatureScheme::Block,
-                _ => SignatureScheme::Hash(HashScheme::Pkcs1),
-            };
             Ok(admitted.sign_with(key.handle, scheme, data).into_result()?)
         })
     })
@@ -353,4 +373,16 @@ fn generate_rsa(modulus_bits: u32, exponent: &[u8]) -> Result<KeyReference, Stri
             Ok::<_, Error>(KeyReference { handle: pair.private, public: key.modulus })
         })
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn signing_with_oaep_padding_is_rejected() {
+        let key = KeyReference { handle: Handle(6), public: Vec::new() };
+        let reason = sign_rsa(&key, Padding::Oaep, &[7; 32]).unwrap_err();
+        assert!(reason.contains("OAEP padding is only for encryption"), "{reason}");
+    }
 }

@@ -6,7 +6,7 @@ use std::ffi::{CStr, c_int, c_void};
 use std::ptr::null;
 use std::sync::OnceLock;
 
-use super::libcrypto::{BuiltinFunctions, Engine, SharedObject};
+use super::libcrypto::{BuiltinFunctions, Engine, LoadError, SharedObject};
 
 /// The digests, as OpenSSL NID and name.
 const DIGESTS: [(c_int, &CStr); 5] =
@@ -25,30 +25,30 @@ unsafe impl Send for Builtin {}
 // SAFETY: as above.
 unsafe impl Sync for Builtin {}
 
-static BUILTIN: OnceLock<Option<Builtin>> = OnceLock::new();
+static BUILTIN: OnceLock<Result<Builtin, LoadError>> = OnceLock::new();
 
-/// Registers the built-in digests and key methods with `engine`. Returns true on success.
+/// Registers the built-in digests and key methods with `engine`.
 ///
 /// # Safety
 /// `library` must be libcrypto, and `engine` must be a live `ENGINE` that it created.
-pub unsafe fn offer(library: &SharedObject, engine: *mut Engine) -> bool {
+pub unsafe fn offer(library: &SharedObject, engine: *mut Engine) -> Result<(), LoadError> {
     // SAFETY: the caller guarantees that `library` is libcrypto and that `engine` belongs to it.
     unsafe {
-        let Some(Builtin { functions, .. }) = BUILTIN.get_or_init(|| load(library)) else {
-            return false;
-        };
-        (functions.ENGINE_set_digests)(engine, digest) == 1
-            && (functions.ENGINE_set_pkey_meths)(engine, key_method) == 1
+        let builtin = BUILTIN.get_or_init(|| load(library));
+        let functions = &builtin.as_ref().map_err(|error| *error)?.functions;
+        let is_set = (functions.ENGINE_set_digests)(engine, digest) == 1
+            && (functions.ENGINE_set_pkey_meths)(engine, key_method) == 1;
+        if is_set { Ok(()) } else { Err(LoadError::Failed) }
     }
 }
 
 /// # Safety
 /// The library must be libcrypto.
-unsafe fn load(library: &SharedObject) -> Option<Builtin> {
+unsafe fn load(library: &SharedObject) -> Result<Builtin, LoadError> {
     // SAFETY: the caller guarantees that `library` is libcrypto, and each pointer is checked before
     // it is used.
     unsafe {
-        let functions = BuiltinFunctions::find(library).ok()?;
+        let functions = BuiltinFunctions::find(library)?;
         // OpenSSL 3 allocates no state for its own digests if an engine returns them, so use
         // copies.
         let copy = |(number, name): (c_int, &CStr)| {
@@ -58,8 +58,9 @@ unsafe fn load(library: &SharedObject) -> Option<Builtin> {
                 !copy.is_null() && (functions.EVP_MD_meth_set_app_datasize)(copy, STATE_SIZE) == 1;
             is_ready.then_some((number, copy.cast_const()))
         };
+        // If a digest is unavailable, OpenSSL reports that when a program requests it.
         let digests = DIGESTS.into_iter().filter_map(copy).collect();
-        Some(Builtin { functions, digests })
+        Ok(Builtin { functions, digests })
     }
 }
 
@@ -105,7 +106,7 @@ unsafe fn look_up(
         unsafe { list.write(null()) };
         return 0;
     }
-    let found = BUILTIN.get().and_then(Option::as_ref).map_or(null(), find);
+    let found = BUILTIN.get().and_then(|builtin| builtin.as_ref().ok()).map_or(null(), find);
     // SAFETY: guaranteed by the caller.
     unsafe { out.write(found) };
     c_int::from(!found.is_null())

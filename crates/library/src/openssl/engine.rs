@@ -2,7 +2,7 @@
 
 use std::ffi::{CStr, c_char, c_int, c_ulong, c_void};
 
-use super::libcrypto::{Engine, EngineFunctions, SharedObject};
+use super::libcrypto::{Engine, EngineFunctions, LoadError, SharedObject};
 use super::{builtin, methods};
 use crate::pkcs11::ffi::library_path;
 
@@ -45,18 +45,23 @@ unsafe extern "C" fn bind_engine(
             true => Some(if kmu_client::is_azure(library_path().as_deref()) { AZURE } else { AWS }),
             false => [AWS, AZURE].into_iter().find(|(known, _)| *known == CStr::from_ptr(id)),
         };
-        let library = SharedObject::of((*host).state);
-        let functions = EngineFunctions::find(&library);
-        let (Some((id, name)), Ok(functions)) = (known, functions) else { return 0 };
+        // OpenSSL asked for another engine.
+        let Some((id, name)) = known else { return 0 };
         let is_azure = id == AZURE.0;
         super::load(if is_azure { &super::AZURE_ENGINE } else { &super::ENGINE });
-        let Some(methods) = methods::load(&library, true) else { return 0 };
-        c_int::from(
-            (functions.ENGINE_set_id)(engine, id.as_ptr()) == 1
+        let library = SharedObject::of((*host).state);
+        let bind = || {
+            let functions = EngineFunctions::find(&library)?;
+            let methods = methods::load(&library, true)?;
+            let is_set = (functions.ENGINE_set_id)(engine, id.as_ptr()) == 1
                 && (functions.ENGINE_set_name)(engine, name.as_ptr()) == 1
                 && (functions.ENGINE_set_RSA)(engine, methods.rsa) == 1
-                && (functions.ENGINE_set_EC)(engine, methods.ec) == 1
-                && (!is_azure || builtin::offer(&library, engine)),
-        )
+                && (functions.ENGINE_set_EC)(engine, methods.ec) == 1;
+            if !is_set {
+                return Err(LoadError::Failed);
+            }
+            if is_azure { builtin::offer(&library, engine) } else { Ok(()) }
+        };
+        super::report_loading(bind())
     }
 }

@@ -2,6 +2,7 @@
 //! one build works with OpenSSL 1.1.1 and later, even when OpenSSL is linked into the program.
 
 use std::ffi::{CStr, CString, c_char, c_int, c_ulong, c_void};
+use std::fmt;
 use std::ptr::null;
 use std::sync::OnceLock;
 
@@ -26,6 +27,31 @@ pub type SignHash = unsafe extern "C" fn(
     *mut EcKey,
 ) -> *mut EcdsaSig;
 
+/// Why the engine or the provider can't be loaded.
+#[derive(Clone, Copy)]
+pub enum LoadError {
+    /// libcrypto lacks the function with this name.
+    Missing(&'static str),
+    /// A libcrypto function failed.
+    Failed,
+}
+
+impl fmt::Display for LoadError {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("the OpenSSL engine or provider can't be loaded: ")?;
+        match self {
+            Self::Missing(name) => write!(
+                formatter,
+                "libcrypto has no function {name}. Use an OpenSSL build that exports it, including \
+                 deprecated functions: 1.1.1 or 3 for the engine, or 3 or later for the provider"
+            ),
+            Self::Failed => formatter.write_str(
+                "libcrypto couldn't set up the key methods. Check that the program has enough memory",
+            ),
+        }
+    }
+}
+
 /// Declares a struct of function pointers and its loader. `; ...` marks a variadic function.
 macro_rules! functions {
     (
@@ -40,17 +66,17 @@ macro_rules! functions {
         }
 
         impl $group {
-            /// Resolves the functions. The error is the name of the first missing one.
+            /// Resolves the functions. The error names the first missing one.
             ///
             /// # Safety
             /// The library must be libcrypto.
-            pub unsafe fn find(library: &SharedObject) -> Result<Self, &'static str> {
+            pub unsafe fn find(library: &SharedObject) -> Result<Self, LoadError> {
                 Ok(Self {
                     // SAFETY: libcrypto has functions of these types under these names since
                     // version 1.1.1, and doesn't change them.
                     $($name: unsafe {
                         let found = library.find(concat!(stringify!($name), "\0"));
-                        let found = found.ok_or(stringify!($name))?;
+                        let found = found.ok_or(LoadError::Missing(stringify!($name)))?;
                         std::mem::transmute::<
                             *mut c_void,
                             unsafe extern "C" fn($($argument,)* $($more)?) $(-> $result)?,
@@ -201,14 +227,14 @@ pub struct Libcrypto {
 }
 
 /// The first libcrypto that loaded this library.
-static LIBCRYPTO: OnceLock<Result<Libcrypto, &'static str>> = OnceLock::new();
+static LIBCRYPTO: OnceLock<Result<Libcrypto, LoadError>> = OnceLock::new();
 
 impl Libcrypto {
     /// Resolves the functions and registers kmu's error strings, once per process.
     ///
     /// # Safety
     /// The library must be libcrypto.
-    pub unsafe fn load(library: &SharedObject) -> Result<&'static Self, &'static str> {
+    pub unsafe fn load(library: &SharedObject) -> Result<&'static Self, LoadError> {
         let find = || {
             // SAFETY: the caller guarantees that `library` is libcrypto. It modifies and keeps the
             // error string tables, so they are leaked.
@@ -232,7 +258,7 @@ impl Libcrypto {
                 Ok(Self { functions, errors, number })
             }
         };
-        LIBCRYPTO.get_or_init(find).as_ref().map_err(|missing| *missing)
+        LIBCRYPTO.get_or_init(find).as_ref().map_err(|error| *error)
     }
 
     /// Returns the instance that `load` created, if any.

@@ -10,8 +10,8 @@ use kmu_hsm::names::Handle;
 use zeroize::Zeroizing;
 
 use super::libcrypto::{
-    BigNum, Callback, EcKey, EcMethod, EcdsaSig, Functions, Generate, Libcrypto, Rsa, RsaMethod,
-    SharedObject, SignHash, Transform,
+    BigNum, Callback, EcKey, EcMethod, EcdsaSig, Functions, Generate, Libcrypto, LoadError, Rsa,
+    RsaMethod, SharedObject, SignHash, Transform,
 };
 use super::{KeyReference, Padding};
 
@@ -30,25 +30,27 @@ unsafe impl Send for Methods {}
 // SAFETY: as above.
 unsafe impl Sync for Methods {}
 
-static METHODS: OnceLock<Option<Methods>> = OnceLock::new();
+static METHODS: OnceLock<Result<Methods, LoadError>> = OnceLock::new();
 
 /// Copies OpenSSL's built-in methods and overrides their private-key operations. Later calls return
-/// the same methods, whatever `generates_keys` is. Returns `None` if libcrypto lacks a required
-/// function or runs out of memory.
+/// the same methods, whatever `generates_keys` is.
 ///
 /// # Safety
 /// The library must be libcrypto.
-pub unsafe fn load(library: &SharedObject, generates_keys: bool) -> Option<&'static Methods> {
+pub unsafe fn load(
+    library: &SharedObject,
+    generates_keys: bool,
+) -> Result<&'static Methods, LoadError> {
     // SAFETY: the caller guarantees that `library` is libcrypto, whose signatures the `libcrypto`
     // module declares.
     let make = || unsafe {
-        let functions = &Libcrypto::load(library).ok()?.functions;
+        let functions = &Libcrypto::load(library)?.functions;
         let builtin = (functions.RSA_PKCS1_OpenSSL)();
         let rsa = (functions.RSA_meth_dup)(builtin);
         let builtin_ec = (functions.EC_KEY_OpenSSL)();
         let ec = (functions.EC_KEY_METHOD_new)(builtin_ec);
         if rsa.is_null() || ec.is_null() {
-            return None;
+            return Err(LoadError::Failed);
         }
         (functions.RSA_meth_set_priv_enc)(rsa, sign_rsa);
         (functions.RSA_meth_set_priv_dec)(rsa, decrypt_rsa);
@@ -58,20 +60,20 @@ pub unsafe fn load(library: &SharedObject, generates_keys: bool) -> Option<&'sta
         let (mut sign, mut prepare, mut sign_hash) = (null_mut(), null_mut(), None);
         (functions.EC_KEY_METHOD_get_sign)(builtin_ec, &mut sign, &mut prepare, &mut sign_hash);
         (functions.EC_KEY_METHOD_set_sign)(ec, sign, prepare, sign_ec);
-        Some(Methods {
+        Ok(Methods {
             rsa,
             ec,
-            sign_rsa: (functions.RSA_meth_get_priv_enc)(builtin)?,
-            decrypt_rsa: (functions.RSA_meth_get_priv_dec)(builtin)?,
-            sign_ec: sign_hash?,
+            sign_rsa: (functions.RSA_meth_get_priv_enc)(builtin).ok_or(LoadError::Failed)?,
+            decrypt_rsa: (functions.RSA_meth_get_priv_dec)(builtin).ok_or(LoadError::Failed)?,
+            sign_ec: sign_hash.ok_or(LoadError::Failed)?,
         })
     };
-    METHODS.get_or_init(make).as_ref()
+    METHODS.get_or_init(make).as_ref().map_err(|error| *error)
 }
 
 /// Returns the state that `load` set up. OpenSSL calls the callbacks below only after that.
 fn loaded() -> Option<(&'static Libcrypto, &'static Methods)> {
-    Some((Libcrypto::get()?, METHODS.get()?.as_ref()?))
+    Some((Libcrypto::get()?, METHODS.get()?.as_ref().ok()?))
 }
 
 /// Converts an input buffer from OpenSSL to a slice. The pointer may be NULL if it is empty.

@@ -36,7 +36,7 @@ const PROVIDER_INFO: [(&CStr, &CStr); 3] = [
     (c"buildinfo", c"5.18.1"),
 ];
 
-static FUNCTIONS: OnceLock<Option<ProviderFunctions>> = OnceLock::new();
+static FUNCTIONS: OnceLock<ProviderFunctions> = OnceLock::new();
 
 /// Initializes the provider.
 ///
@@ -54,18 +54,19 @@ unsafe extern "C" fn OSSL_provider_init(
     // that loaded this library. The methods are never freed.
     unsafe {
         let library = SharedObject::of((*core_table).function);
-        let functions = FUNCTIONS.get_or_init(|| ProviderFunctions::find(&library).ok());
         super::load(&super::PROVIDER);
-        let methods = methods::load(&library, false);
-        let (Some(_), Some(methods), Some(libcrypto)) = (functions, methods, Libcrypto::get())
-        else {
-            return 0;
+        let start = || {
+            let found = ProviderFunctions::find(&library)?;
+            FUNCTIONS.get_or_init(|| found);
+            let methods = methods::load(&library, false)?;
+            let functions = &Libcrypto::load(&library)?.functions;
+            (functions.RSA_set_default_method)(methods.rsa);
+            (functions.EC_KEY_set_default_method)(methods.ec);
+            provider_table.write(DISPATCH_TABLE.0.as_ptr());
+            state.write(core);
+            Ok(())
         };
-        (libcrypto.functions.RSA_set_default_method)(methods.rsa);
-        (libcrypto.functions.EC_KEY_set_default_method)(methods.ec);
-        provider_table.write(DISPATCH_TABLE.0.as_ptr());
-        state.write(core);
-        1
+        super::report_loading(start())
     }
 }
 
@@ -74,7 +75,7 @@ unsafe extern "C" fn OSSL_provider_init(
 /// # Safety
 /// `wanted` must be NULL or a terminated, writable array of `OSSL_PARAM`.
 unsafe extern "C" fn describe(_: *mut c_void, wanted: *mut OsslParam) -> c_int {
-    let Some(Some(functions)) = FUNCTIONS.get() else { return 0 };
+    let Some(functions) = FUNCTIONS.get() else { return 0 };
     // SAFETY: the array comes from OpenSSL, and only OpenSSL's functions access it.
     unsafe {
         for (name, text) in PROVIDER_INFO {
