@@ -6,14 +6,14 @@ use kmu_hsm::return_code::ReturnCode;
 const PREFIX: &str = "C_";
 
 /// The functions that a fault line can target. Each can send a request to the cluster.
-pub(crate) const FUNCTIONS: [&str; 33] = [
+pub(crate) const FUNCTIONS: [&str; 34] = [
     "C_CloseAllSessions", "C_CloseSession", "C_CopyObject", "C_CreateObject", "C_Decrypt",
     "C_DecryptFinal", "C_DecryptInit", "C_DecryptUpdate", "C_DeriveKey", "C_DestroyObject",
-    "C_Encrypt", "C_EncryptFinal", "C_EncryptInit", "C_EncryptUpdate", "C_FindObjectsInit",
-    "C_GenerateKey", "C_GenerateKeyPair", "C_GenerateRandom", "C_GetAttributeValue", "C_InitPIN",
-    "C_Login", "C_Logout", "C_OpenSession", "C_SetAttributeValue", "C_SetPIN", "C_Sign",
-    "C_SignFinal", "C_SignInit", "C_UnwrapKey", "C_Verify", "C_VerifyFinal", "C_VerifyInit",
-    "C_WrapKey",
+    "C_DigestKey", "C_Encrypt", "C_EncryptFinal", "C_EncryptInit", "C_EncryptUpdate",
+    "C_FindObjectsInit", "C_GenerateKey", "C_GenerateKeyPair", "C_GenerateRandom",
+    "C_GetAttributeValue", "C_InitPIN", "C_Login", "C_Logout", "C_OpenSession",
+    "C_SetAttributeValue", "C_SetPIN", "C_Sign", "C_SignFinal", "C_SignInit", "C_UnwrapKey",
+    "C_Verify", "C_VerifyFinal", "C_VerifyInit", "C_WrapKey",
 ];
 
 /// Tags a PKCS#11 return code so that it can be carried in a `ReturnCode`. No HSM return code has
