@@ -7,6 +7,7 @@ use kmu_hsm::crypto::ml_dsa::PARAMETER_SETS;
 use kmu_hsm::fault::Operation;
 use kmu_hsm::key::{Class, Key, KeyType, ML_DSA};
 use kmu_hsm::names::{Handle, Label};
+use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Admitted, FindKey, KeyMaterial, KeyTemplate, PairKind};
 
 use super::clusters::{OpenCluster, client, request};
@@ -107,11 +108,31 @@ pub fn list_labels(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> 
     Ok(())
 }
 
+/// Reads the flag that makes a key optional. If it is set, an error with one of the `expected`
+/// return codes becomes an empty response, which Java turns into null or false.
+fn allow_absence(
+    input: &mut Decoder<'_>,
+    expected: &[ReturnCode],
+    result: Result<()>,
+) -> Result<()> {
+    // Requests that need the key omit the flag.
+    let is_optional = input.flag().unwrap_or(false);
+    match result {
+        Err(Error { code: Some(code), ends_session: false, .. })
+            if is_optional && expected.contains(&code) =>
+        {
+            Ok(())
+        }
+        result => result,
+    }
+}
+
 /// Describes a key.
 pub fn describe(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
-    search(&client, |admitted| write_new(&client, admitted, handle, output))
+    let described = search(&client, |admitted| write_new(&client, admitted, handle, output));
+    allow_absence(input, &[ReturnCode::INVALID_HANDLE], described)
 }
 
 /// Checks that a key may be used, and is on enough HSMs.
@@ -310,12 +331,16 @@ pub fn extract(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
              --enable-clear-key-extraction-in-software",
         ));
     }
-    client.send(request("KeyStore", Operation::Use), |admitted| {
+    let extracted = client.send(request("KeyStore", Operation::Use), |admitted| {
         let key = admitted.extract_key(handle).into_result()?;
         output.bytes(&key);
         output.bytes(&PrivateKey::scalar(&key).map(|(_, number)| number).unwrap_or_default());
         Ok(())
-    })
+    });
+    // The key was deleted, was made non-extractable, or belongs to another user.
+    let withheld =
+        [ReturnCode::INVALID_HANDLE, ReturnCode::USE_NOT_PERMITTED, ReturnCode::ACCESS_DENIED];
+    allow_absence(input, &withheld, extracted)
 }
 
 /// Deletes a key.

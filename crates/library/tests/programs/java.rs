@@ -345,6 +345,26 @@ fn extractable_keys_are_readable_with_clear_key_extraction_enabled() {
 
 #[test]
 #[ignore = "needs java"]
+fn fault_is_not_reported_as_a_missing_or_non_extractable_key() {
+    let home = Home::new();
+    std::fs::write(home.path("faults"), "").unwrap();
+    let mut java = home.java_with(CLIENT_3, "Refusals");
+    java.env("KMU_FAULTS", home.path("faults")).env("HSM_PARTITION", "PARTITION_1");
+    let options = r#"{"options": {"enable_clear_key_extraction_in_software": true}}"#;
+    assert_eq!(succeed(home.configure(&mut java, options)), "done\n");
+}
+
+#[test]
+#[ignore = "needs java"]
+fn public_key_has_the_hash_code_of_the_equal_jdk_key() {
+    for machine in jvms() {
+        let output = succeed(&mut Home::new().java_of(&machine, CLIENT_5, "HashCodes"));
+        assert_eq!(output, "done\n", "{machine:?}");
+    }
+}
+
+#[test]
+#[ignore = "needs java"]
 fn class_loaders_and_pkcs11_share_one_library_and_a_copy_is_refused() {
     let home = Home::new();
     let (library, copy) = (home.path("lib/libcloudhsm_pkcs11.so"), home.path("copy.so"));

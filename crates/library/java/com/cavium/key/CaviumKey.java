@@ -6,6 +6,7 @@ import com.amazonaws.cloudhsm.jce.jni.Answer;
 import com.amazonaws.cloudhsm.jce.jni.Dialect;
 import com.amazonaws.cloudhsm.jce.jni.Operation;
 import com.amazonaws.cloudhsm.jce.jni.Refusal;
+import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import com.amazonaws.cloudhsm.jce.provider.HsmKey;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 
@@ -73,11 +74,11 @@ public class CaviumKey extends HsmKey {
             return true;
         }
         try {
-            Answer answer = request(Operation.DESCRIBE).send();
-            return new CaviumKeyAttributes(answer).description.isToken;
-        } catch (Refusal deleted) {
-            // Treated as a deleted session key. The log has the reason.
-            return false;
+            // The flag requests an empty response if the session key was deleted.
+            Answer answer = request(Operation.DESCRIBE).add(true).send();
+            return answer.rest().length > 0 && new CaviumKeyAttributes(answer).description.isToken;
+        } catch (Refusal refusal) {
+            throw new InternalException(refusal.getMessage(), refusal);
         }
     }
 

@@ -1,8 +1,6 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
 import com.amazonaws.cloudhsm.jce.jni.Answer;
-import com.amazonaws.cloudhsm.jce.jni.Operation;
-import com.amazonaws.cloudhsm.jce.jni.Refusal;
 import java.math.BigInteger;
 import java.security.interfaces.ECPrivateKey;
 import java.util.Arrays;
@@ -27,13 +25,11 @@ final class HsmFullEcPrivateKey extends HsmEcPrivateKey implements ECPrivateKey 
             }
             return null;
         }
-        try {
-            Answer answer = request(Operation.EXTRACT).send();
-            Arrays.fill(answer.readBytes(), (byte) 0);
-            return new BigInteger(1, answer.readBytes());
-        } catch (Refusal refusal) {
-            // The key may have been deleted or made non-extractable. The log has the reason.
+        Answer answer = extract();
+        if (answer == null) {
             return null;
         }
+        Arrays.fill(answer.readBytes(), (byte) 0);
+        return new BigInteger(1, answer.readBytes());
     }
 }

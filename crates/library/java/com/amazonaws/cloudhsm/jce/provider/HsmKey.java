@@ -5,6 +5,7 @@ import com.amazonaws.cloudhsm.jce.jni.Dialect;
 import com.amazonaws.cloudhsm.jce.jni.Operation;
 import com.amazonaws.cloudhsm.jce.jni.Refusal;
 import com.amazonaws.cloudhsm.jce.jni.Request;
+import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import java.io.NotSerializableException;
 import java.io.ObjectOutputStream;
 import java.math.BigInteger;
@@ -37,6 +38,8 @@ public abstract class HsmKey implements Key, Destroyable {
     private final transient Lease lease;
 
     private transient volatile boolean isDestroyed;
+    /** The hash code of a public key, or 0 until it is needed. */
+    private transient volatile int publicHashCode;
 
     /** Constructs a key in the given cluster. */
     protected HsmKey(int cluster, Description description) {
@@ -120,11 +123,23 @@ public abstract class HsmKey implements Key, Destroyable {
         if (description.encoded.length > 0) {
             return description.encoded.clone();
         }
+        Answer answer = description.isExtracted ? extract() : null;
+        return answer == null ? null : answer.readBytes();
+    }
+
+    /**
+     * Exports the key. Returns null if the key was deleted, was made non-extractable or belongs to
+     * another user.
+     */
+    final Answer extract() {
         try {
-            return description.isExtracted ? request(Operation.EXTRACT).send().readBytes() : null;
+            // The flag requests an empty response in those cases.
+            Answer answer = request(Operation.EXTRACT).add(true).send();
+            byte[] copy = answer.rest();
+            Arrays.fill(copy, (byte) 0);
+            return copy.length == 0 ? null : answer;
         } catch (Refusal refusal) {
-            // The key may have been deleted or made non-extractable. The log has the reason.
-            return null;
+            throw new InternalException(refusal.getMessage(), refusal);
         }
     }
 
@@ -152,18 +167,37 @@ public abstract class HsmKey implements Key, Destroyable {
 
     @Override
     public boolean equals(Object other) {
-        if (other instanceof HsmKey && isSame((HsmKey) other)) {
-            return true;
+        if (other instanceof HsmKey) {
+            // Don't call getEncoded, which would export a secret or private key.
+            return isSame((HsmKey) other) || hasEncoding(((HsmKey) other).description.encoded);
         }
-        return description.encoded.length > 0 && other instanceof Key
-                && Arrays.equals(description.encoded, ((Key) other).getEncoded());
+        return description.isPublic() && other instanceof Key
+                && hasEncoding(((Key) other).getEncoded());
     }
 
+    private boolean hasEncoding(byte[] encoded) {
+        return description.isPublic() && Arrays.equals(description.encoded, encoded);
+    }
+
+    /**
+     * Returns a hash code. A public key equals any key with the same encoding, so it has the hash
+     * code of the JDK's own key. Third-party providers use formulas that differ from the JDK's.
+     */
     @Override
     public int hashCode() {
-        // Don't hash the handle: public keys with the same encoding are equal whatever their
-        // handles.
-        return Arrays.hashCode(description.modulus);
+        if (!description.isPublic()) {
+            return Arrays.hashCode(description.modulus);
+        }
+        if (publicHashCode == 0) {
+            try {
+                publicHashCode = SoftwareProviders.jdkPublicKey(getAlgorithm(), description.encoded)
+                                         .hashCode();
+            } catch (GeneralSecurityException unsupported) {
+                // The JDK has no key that could equal this one.
+                publicHashCode = Arrays.hashCode(description.encoded);
+            }
+        }
+        return publicHashCode;
     }
 
     @Override

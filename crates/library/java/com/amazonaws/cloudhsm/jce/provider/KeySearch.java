@@ -60,11 +60,12 @@ final class KeySearch {
         if (wanted instanceof KeyReferenceSpec) {
             long reference = ((KeyReferenceSpec) wanted).getKeyReference();
             try {
-                Request request = new Request(Operation.DESCRIBE, cluster).add(reference);
-                return HsmKey.read(cluster, request.send());
-            } catch (Refusal none) {
-                // Treated as an unknown key reference. The log has the reason.
-                return null;
+                // The flag requests an empty response if there is no such key.
+                Request request = new Request(Operation.DESCRIBE, cluster).add(reference).add(true);
+                Answer answer = request.send();
+                return answer.rest().length == 0 ? null : HsmKey.read(cluster, answer);
+            } catch (Refusal refusal) {
+                throw new KeyStoreException(refusal.getMessage(), refusal);
             }
         }
         if (!(wanted instanceof KeyAttributesMap)) {

@@ -69,7 +69,7 @@ public final class KeyStoreWithAttributes extends KeyStore {
     /**
      * Returns the only key with the given attributes or key reference, or null if there is none.
      *
-     * @throws KeyStoreException if several keys match
+     * @throws KeyStoreException if several keys match, or if the HSM rejects the request
      * @throws InvalidKeySpecException if the spec isn't a valid search
      */
     public Key getKey(KeySpec wanted) throws KeyStoreException, InvalidKeySpecException {

@@ -8,8 +8,10 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.Provider;
+import java.security.PublicKey;
 import java.security.Security;
 import java.security.spec.PKCS8EncodedKeySpec;
+import java.security.spec.X509EncodedKeySpec;
 
 /** Gets software implementations from other providers, regardless of provider order. */
 final class SoftwareProviders {
@@ -30,6 +32,15 @@ final class SoftwareProviders {
     static PrivateKey privateKey(String algorithm, byte[] encoded) throws GeneralSecurityException {
         KeyFactory factory = KeyFactory.getInstance(algorithm, provider("KeyFactory", algorithm));
         return factory.generatePrivate(new PKCS8EncodedKeySpec(encoded));
+    }
+
+    /** Decodes a public key with the JDK's own provider, even if another one is preferred. */
+    static PublicKey jdkPublicKey(String algorithm, byte[] encoded)
+            throws GeneralSecurityException {
+        String other = algorithm.equals("ML-DSA") ? "SUN" : "SunEC";
+        String provider = algorithm.equals("RSA") ? "SunRsaSign" : other;
+        KeyFactory factory = KeyFactory.getInstance(algorithm, provider);
+        return factory.generatePublic(new X509EncodedKeySpec(encoded));
     }
 
     /** Returns the first provider of a service, skipping the CloudHSM providers. */
