@@ -26,7 +26,7 @@ fn run_with_each_library(program: impl Fn() + Copy) {
     }
 }
 
-fn add_fault(line: &str) {
+pub fn add_fault(line: &str) {
     let file = std::fs::File::options().append(true).open(std::env::var("KMU_FAULTS").unwrap());
     writeln!(file.unwrap(), "{line}").unwrap();
 }

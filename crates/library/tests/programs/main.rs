@@ -6,6 +6,7 @@ mod azure;
 mod behavior;
 mod buffers;
 mod clusters;
+mod failures;
 mod host_process;
 #[cfg(feature = "java")]
 mod java;
@@ -36,6 +37,7 @@ fn child_processes_report_output_and_failures() {
         behavior::PROGRAMS,
         buffers::PROGRAMS,
         clusters::PROGRAMS,
+        failures::PROGRAMS,
         host_process::PROGRAMS,
         keys::PROGRAMS,
         log_hints::PROGRAMS,

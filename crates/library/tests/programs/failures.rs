@@ -1,0 +1,194 @@
+//! A failure must be reported as such, not as a missing key, a sensitive key or a success.
+
+use std::ffi::{CStr, c_int, c_void};
+use std::ptr::{null, null_mut};
+
+use cryptoki_sys::*;
+use kmu_cluster_setup::Options;
+use kmu_hsm::attribute::Attribute;
+use kmu_hsm::fault::Operation;
+use kmu_hsm::key::{Class, KeyType};
+use kmu_hsm::user::LoginType;
+use kmu_hsm::{KeyTemplate, PairKind};
+
+use crate::child::{command_in, run};
+use crate::library::{Library, attributes, call, mechanism};
+use crate::lost_sessions::add_fault;
+use crate::plain_attributes::{NO, READABLE, Token, YES, home};
+
+crate::child::programs![
+    store_a_key,
+    search_a_damaged_key,
+    search_with_a_long_boolean,
+    store_keys_with_a_quorum,
+    read_without_approval,
+    digest_under_a_fault,
+    close_during_an_outage,
+    load_without_libcrypto
+];
+
+/// Runs a program on a plain token with an empty faults file.
+fn run_with_faults(program: impl Fn()) {
+    let home = home();
+    std::fs::write(home.path().join("faults"), "").unwrap();
+    assert_eq!(run(program, home.path(), "standard"), "done");
+}
+
+#[test]
+fn search_that_must_read_a_damaged_key_fails() {
+    let home = home();
+    assert_eq!(run(store_a_key, home.path(), "aws-5"), "done");
+    let database = rusqlite::Connection::open(home.path().join(".local/share/kmu/cluster.sqlite"));
+    assert_eq!(database.unwrap().execute("UPDATE keys SET sealed = zeroblob(200)", []), Ok(1));
+    assert_eq!(run(search_a_damaged_key, home.path(), "aws-5"), "done");
+}
+
+fn store_a_key() {
+    Token::begin().aes(&[(CKA_TOKEN, YES), (CKA_ENCRYPT, YES)]).unwrap();
+}
+
+fn search_a_damaged_key() {
+    let token = Token::begin();
+    let mut wanted = attributes(&[(CKA_ENCRYPT, YES)]);
+    let code = call!(token.library, C_FindObjectsInit(token.session, wanted.as_mut_ptr(), 1));
+    assert_eq!(code, CKR_FUNCTION_FAILED);
+}
+
+#[test]
+fn search_with_a_malformed_token_attribute_finds_nothing() {
+    run_with_faults(search_with_a_long_boolean);
+}
+
+fn search_with_a_long_boolean() {
+    let token = Token::begin();
+    let keys = [YES, NO].map(|value| token.aes(&[(CKA_TOKEN, value)]).unwrap());
+    assert_eq!([YES, NO].map(|value| token.find(&[(CKA_TOKEN, value)])), keys.map(|key| [key]));
+    for value in [&[][..], &[0; 4], &[1, 0, 0, 0]] {
+        assert!(token.find(&[(CKA_TOKEN, value)]).is_empty(), "{value:?}");
+    }
+}
+
+#[test]
+fn missing_approval_is_not_reported_as_a_sensitive_or_indigestible_key() {
+    let home = home();
+    let users = ["example_user", "bob"]
+        .map(|name| format!("[[user]]\nname = '{name}'\ntype = 'CU'\npassword = 'example_pwd'\n"));
+    std::fs::write(home.path().join("cluster.toml"), users.concat()).unwrap();
+    assert_eq!(run(store_keys_with_a_quorum, home.path(), "standard"), "done");
+    assert_eq!(run(read_without_approval, home.path(), "standard"), "done");
+}
+
+fn store_keys_with_a_quorum() {
+    let opened = kmu_cluster_setup::open(Options::from_environment().unwrap()).unwrap();
+    let mut session = opened.cluster.session().unwrap();
+    let login = session.begin(Operation::Login).log_in(
+        LoginType::CryptoUser,
+        "example_user",
+        "example_pwd",
+    );
+    login.into_result().unwrap();
+    let bob = session.begin(Operation::Read).find_user("bob").into_result().unwrap().id;
+    let readable = |class, key_type| {
+        let mut template = KeyTemplate::initial(class, key_type);
+        template.booleans = template.booleans.with(Attribute::Sensitive, false);
+        (template.m_value, template.manage_m_value, template.shared_with) = (2, 2, vec![bob]);
+        template
+    };
+    let secret = readable(Class::Secret, KeyType::Aes);
+    session.begin(Operation::Create).generate_key(KeyType::Aes, 16, &secret).into_result().unwrap();
+    let kind = PairKind::Ec(kmu_hsm::crypto::curve::by_id(2).unwrap());
+    let public = KeyTemplate::initial(Class::Public, KeyType::Ec);
+    let private = readable(Class::Private, KeyType::Ec);
+    session
+        .begin(Operation::Create)
+        .generate_key_pair(kind, &public, &private)
+        .into_result()
+        .unwrap();
+    println!("\nhost: done");
+}
+
+fn read_without_approval() {
+    let token = Token::begin();
+    let find = |class: CK_OBJECT_CLASS| token.find(&[(CKA_CLASS, &class.to_ne_bytes())])[0];
+    let (secret, private) = (find(CKO_SECRET_KEY), find(CKO_PRIVATE_KEY));
+    assert_eq!(token.get(secret, CKA_VALUE), Err(CKR_FUNCTION_FAILED));
+    assert_eq!(token.get(private, CKA_VALUE), Err(CKR_FUNCTION_FAILED));
+    assert_eq!(digest(&token, secret), CKR_FUNCTION_FAILED);
+    let hidden = token.aes(&[(CKA_SENSITIVE, NO), (CKA_EXTRACTABLE, NO)]).unwrap();
+    assert_eq!(token.get(hidden, CKA_VALUE), Err(CKR_ATTRIBUTE_SENSITIVE));
+    assert_eq!(digest(&token, hidden), CKR_KEY_INDIGESTIBLE);
+}
+
+/// Starts a digest, and returns the result of `C_DigestKey`.
+fn digest(token: &Token, key: CK_OBJECT_HANDLE) -> CK_RV {
+    let mut sha_256 = mechanism(CKM_SHA256, &mut [0_u8; 0]);
+    assert_eq!(call!(token.library, C_DigestInit(token.session, &mut sha_256)), CKR_OK);
+    call!(token.library, C_DigestKey(token.session, key))
+}
+
+#[test]
+fn fault_can_target_digest_key() {
+    let home = home();
+    std::fs::write(home.path().join("faults"), "C_DigestKey: code CKR_DEVICE_ERROR").unwrap();
+    assert_eq!(run(digest_under_a_fault, home.path(), "standard"), "done");
+}
+
+fn digest_under_a_fault() {
+    let token = Token::begin();
+    let key = token.aes(READABLE).unwrap();
+    assert_eq!([digest(&token, key), digest(&token, key)], [CKR_DEVICE_ERROR, CKR_OK]);
+}
+
+#[test]
+fn closing_the_last_session_during_an_outage_destroys_keys_that_need_no_login() {
+    run_with_faults(close_during_an_outage);
+}
+
+fn close_during_an_outage() {
+    let token = Token::anonymous();
+    let library = token.library;
+    // The response is lost, so the key exists although no session lists it.
+    add_fault("C_CreateObject: stop after");
+    assert_eq!(token.aes(&[(CKA_TOKEN, NO), (CKA_PRIVATE, NO)]), Err(CKR_DEVICE_ERROR));
+    assert_eq!(library.count(token.session), 1);
+    add_fault("unreachable");
+    assert_eq!(call!(library, C_CloseSession(token.session)), CKR_OK);
+    add_fault("reachable");
+    assert_eq!(library.count(library.open_session()), 0);
+}
+
+#[test]
+fn engine_and_provider_name_the_function_that_libcrypto_lacks() {
+    let home = home();
+    let mut command = command_in(load_without_libcrypto, home.path(), "");
+    let output = command.env_remove("KMU_OPENSSL_LOG").output().unwrap();
+    let errors = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success(), "{errors}");
+    for function in ["ENGINE_set_id", "OSSL_PARAM_locate"] {
+        assert!(errors.contains(&format!("libcrypto has no function {function}")), "{errors}");
+    }
+}
+
+/// Loads the engine and the provider with the C library in place of libcrypto.
+fn load_without_libcrypto() {
+    type Pointer = *const c_void;
+    type Bind = unsafe extern "C" fn(Pointer, Pointer, *const Pointer) -> c_int;
+    type Start = unsafe extern "C" fn(Pointer, *const Pointer, *mut Pointer, *mut Pointer) -> c_int;
+    let library = Library::load();
+    let find = |name: &CStr| {
+        // SAFETY: the library stays loaded.
+        let symbol = unsafe { libc::dlsym(library.handle, name.as_ptr()) };
+        assert!(!symbol.is_null(), "{name:?}");
+        symbol
+    };
+    // The engine takes libcrypto's address from the first field, and the provider from the second.
+    let host = [libc::getpid as Pointer; 4];
+    // SAFETY: the functions have these signatures. They use the NULL pointers only after they have
+    // found libcrypto's functions.
+    unsafe {
+        let bind = std::mem::transmute::<*mut c_void, Bind>(find(c"bind_engine"));
+        assert_eq!(bind(null(), null(), host.as_ptr()), 0);
+        let start = std::mem::transmute::<*mut c_void, Start>(find(c"OSSL_provider_init"));
+        assert_eq!(start(null(), host.as_ptr(), null_mut(), null_mut()), 0);
+    }
+}
