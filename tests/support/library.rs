@@ -1,4 +1,7 @@
 //! Loads the PKCS#11 library, and wraps the calls that many tests make.
+//!
+//! For brevity, these helpers aren't marked `unsafe`, although they trust the raw pointers in a
+//! `CK_MECHANISM` and in the arguments of [`call!`]. The test must keep those pointers valid.
 
 use std::ffi::c_void;
 use std::path::Path;
@@ -83,6 +86,7 @@ impl Library {
             let handle = libc::dlopen(name.as_ptr(), libc::RTLD_NOW);
             assert!(!handle.is_null(), "{}", file.display());
             let symbol = libc::dlsym(handle, c"C_GetFunctionList".as_ptr());
+            assert!(!symbol.is_null(), "{} doesn't export C_GetFunctionList", file.display());
             type GetFunctionList = unsafe extern "C" fn(*mut *mut CK_FUNCTION_LIST) -> CK_RV;
             let get = std::mem::transmute::<*mut c_void, GetFunctionList>(symbol);
             assert_eq!(get(&mut functions), CKR_OK);

@@ -438,6 +438,7 @@ fn fork(child: impl FnOnce()) -> libc::pid_t {
     // SAFETY: the child only runs the closure, and then calls `_exit` without returning.
     unsafe {
         let process = libc::fork();
+        assert_ne!(process, -1, "fork failed: {}", std::io::Error::last_os_error());
         if process == 0 {
             let done = std::panic::catch_unwind(std::panic::AssertUnwindSafe(child));
             libc::_exit(i32::from(done.is_err()));
