@@ -1,6 +1,6 @@
 //! Handlers that find, generate, import, export, modify and delete keys.
 
-use kmu_client::{Client, curve_of, curve_oid, strip_leading_zeros};
+use kmu_client::{Client, curve_of, curve_oid, is_withheld, strip_leading_zeros};
 use kmu_hsm::attribute::Attribute;
 use kmu_hsm::crypto::asymmetric::{Algorithm, PrivateKey, PublicKey};
 use kmu_hsm::crypto::ml_dsa::PARAMETER_SETS;
@@ -108,18 +108,18 @@ pub fn list_labels(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> 
     Ok(())
 }
 
-/// Reads the flag that makes a key optional. If it is set, an error with one of the `expected`
-/// return codes becomes an empty response, which Java turns into null or false.
+/// Reads the flag that makes a key optional. If it is set, an error whose return code
+/// `is_expected` becomes an empty response, which Java turns into null or false.
 fn allow_absence(
     input: &mut Decoder<'_>,
-    expected: &[ReturnCode],
+    is_expected: fn(ReturnCode) -> bool,
     result: Result<()>,
 ) -> Result<()> {
     // Requests that need the key omit the flag.
     let is_optional = input.flag().unwrap_or(false);
     match result {
         Err(Error { code: Some(code), ends_session: false, .. })
-            if is_optional && expected.contains(&code) =>
+            if is_optional && is_expected(code) =>
         {
             Ok(())
         }
@@ -132,7 +132,7 @@ pub fn describe(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
     let described = search(&client, |admitted| write_new(&client, admitted, handle, output));
-    allow_absence(input, &[ReturnCode::INVALID_HANDLE], described)
+    allow_absence(input, |code| code == ReturnCode::INVALID_HANDLE, described)
 }
 
 /// Checks that a key may be used, and is on enough HSMs.
@@ -337,10 +337,7 @@ pub fn extract(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
         output.bytes(&PrivateKey::scalar(&key).map(|(_, number)| number).unwrap_or_default());
         Ok(())
     });
-    // The key was deleted, was made non-extractable, or belongs to another user.
-    let withheld =
-        [ReturnCode::INVALID_HANDLE, ReturnCode::USE_NOT_PERMITTED, ReturnCode::ACCESS_DENIED];
-    allow_absence(input, &withheld, extracted)
+    allow_absence(input, |code| code == ReturnCode::INVALID_HANDLE || is_withheld(code), extracted)
 }
 
 /// Deletes a key.

@@ -12,6 +12,7 @@ use kmu_hsm::{Admitted, FindKey};
 use super::call::Call;
 use super::error::{Error, Result};
 use super::key_kind::KeyKind;
+use super::log::FRONTEND;
 use super::objects::{self, AttributeData};
 use super::rules::Rules;
 use super::template::{self, TemplateAttribute};
@@ -82,11 +83,8 @@ fn find_keys(
                 let is_known = entry.number().is_ok_and(KeyKind::has_type);
                 filter.key_type = Some(number().filter(|_| is_known).unwrap_or(u32::MAX));
             }
-            CKA_TOKEN => match entry.boolean() {
-                Ok(token) => filter.session = Some(!token),
-                // As with the other attributes, a malformed value matches no key.
-                Err(_) => return Ok(Vec::new()),
-            },
+            // Accept any size, because some programs pass an `int` for a `CK_BBOOL`.
+            CKA_TOKEN => filter.session = Some(entry.value.iter().all(|byte| *byte == 0)),
             CKA_ID => filter.id = Some(entry.value.to_vec()),
             CKA_LABEL if entry.value.is_empty() && !rules.finds_empty_labels => {
                 let reason =
@@ -128,6 +126,11 @@ fn find_keys(
         let key = match request.describe_key(handle).into_result() {
             // The key was deleted or unshared during the search.
             Err(status) if status.code == ReturnCode::INVALID_HANDLE => continue,
+            // One damaged key must not hide the others.
+            Err(status) if status.code == ReturnCode::RECORD_DAMAGED => {
+                FRONTEND.log.warn(&format!("the search skipped key {handle}, which is damaged"));
+                continue;
+            }
             key => key?,
         };
         let is_match =

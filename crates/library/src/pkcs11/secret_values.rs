@@ -1,8 +1,8 @@
 //! Reads the value of a secret key, or the components of a private key, if the key isn't sensitive.
 
 use cryptoki_sys::*;
+use kmu_client::is_withheld;
 use kmu_hsm::key::{Class, Key};
-use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Admitted, Answer};
 use zeroize::Zeroizing;
 
@@ -51,11 +51,25 @@ impl<'k> SecretValues<'k> {
     }
 }
 
-/// The result of an export, or `None` if the key's attributes forbid it or the user doesn't own the
-/// key.
+/// The result of an export, or `None` if the HSM withholds the key.
 pub fn revealed<T>(answer: Answer<T>) -> Result<Option<T>> {
-    match answer.status.code {
-        ReturnCode::USE_NOT_PERMITTED | ReturnCode::ACCESS_DENIED => Ok(None),
-        _ => Ok(Some(answer.into_result()?)),
+    if is_withheld(answer.status.code) { Ok(None) } else { Ok(Some(answer.into_result()?)) }
+}
+
+#[cfg(test)]
+mod tests {
+    use kmu_hsm::Status;
+    use kmu_hsm::return_code::ReturnCode;
+
+    use super::*;
+
+    #[test]
+    fn storage_failure_is_an_error_rather_than_a_sensitive_key() {
+        let export = |code| {
+            let status = Status { code, nodes: None, detail: None };
+            revealed(Answer::<()> { status, value: None })
+        };
+        assert!(matches!(export(ReturnCode::USE_NOT_PERMITTED), Ok(None)));
+        assert!(export(ReturnCode::STORAGE_FAILURE).is_err());
     }
 }

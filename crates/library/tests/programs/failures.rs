@@ -12,7 +12,7 @@ use kmu_hsm::user::LoginType;
 use kmu_hsm::{KeyTemplate, PairKind};
 
 use crate::child::{command_in, run};
-use crate::library::{Library, attributes, call, mechanism};
+use crate::library::{Library, call, mechanism};
 use crate::lost_sessions::add_fault;
 use crate::plain_attributes::{NO, READABLE, Token, YES, home};
 
@@ -35,12 +35,15 @@ fn run_with_faults(program: impl Fn()) {
 }
 
 #[test]
-fn search_that_must_read_a_damaged_key_fails() {
+fn search_skips_a_damaged_key_with_a_warning() {
     let home = home();
     assert_eq!(run(store_a_key, home.path(), "aws-5"), "done");
     let database = rusqlite::Connection::open(home.path().join(".local/share/kmu/cluster.sqlite"));
     assert_eq!(database.unwrap().execute("UPDATE keys SET sealed = zeroblob(200)", []), Ok(1));
-    assert_eq!(run(search_a_damaged_key, home.path(), "aws-5"), "done");
+    let output = command_in(search_a_damaged_key, home.path(), "aws-5").output().unwrap();
+    let log = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success(), "{log}");
+    assert!(log.contains("the search skipped key 6, which is damaged"), "{log}");
 }
 
 fn store_a_key() {
@@ -49,13 +52,12 @@ fn store_a_key() {
 
 fn search_a_damaged_key() {
     let token = Token::begin();
-    let mut wanted = attributes(&[(CKA_ENCRYPT, YES)]);
-    let code = call!(token.library, C_FindObjectsInit(token.session, wanted.as_mut_ptr(), 1));
-    assert_eq!(code, CKR_FUNCTION_FAILED);
+    let intact = token.aes(&[(CKA_ENCRYPT, YES)]).unwrap();
+    assert_eq!(token.find(&[(CKA_ENCRYPT, YES)]), [intact]);
 }
 
 #[test]
-fn search_with_a_malformed_token_attribute_finds_nothing() {
+fn search_accepts_an_int_for_cka_token() {
     run_with_faults(search_with_a_long_boolean);
 }
 
@@ -63,13 +65,12 @@ fn search_with_a_long_boolean() {
     let token = Token::begin();
     let keys = [YES, NO].map(|value| token.aes(&[(CKA_TOKEN, value)]).unwrap());
     assert_eq!([YES, NO].map(|value| token.find(&[(CKA_TOKEN, value)])), keys.map(|key| [key]));
-    for value in [&[][..], &[0; 4], &[1, 0, 0, 0]] {
-        assert!(token.find(&[(CKA_TOKEN, value)]).is_empty(), "{value:?}");
-    }
+    let found = [1_i32, 0].map(|value| token.find(&[(CKA_TOKEN, &value.to_ne_bytes())]));
+    assert_eq!(found, keys.map(|key| [key]));
 }
 
 #[test]
-fn missing_approval_is_not_reported_as_a_sensitive_or_indigestible_key() {
+fn key_without_quorum_approval_is_sensitive_and_indigestible() {
     let home = home();
     let users = ["example_user", "bob"]
         .map(|name| format!("[[user]]\nname = '{name}'\ntype = 'CU'\npassword = 'example_pwd'\n"));
@@ -111,9 +112,9 @@ fn read_without_approval() {
     let token = Token::begin();
     let find = |class: CK_OBJECT_CLASS| token.find(&[(CKA_CLASS, &class.to_ne_bytes())])[0];
     let (secret, private) = (find(CKO_SECRET_KEY), find(CKO_PRIVATE_KEY));
-    assert_eq!(token.get(secret, CKA_VALUE), Err(CKR_FUNCTION_FAILED));
-    assert_eq!(token.get(private, CKA_VALUE), Err(CKR_FUNCTION_FAILED));
-    assert_eq!(digest(&token, secret), CKR_FUNCTION_FAILED);
+    assert_eq!(token.get(secret, CKA_VALUE), Err(CKR_ATTRIBUTE_SENSITIVE));
+    assert_eq!(token.get(private, CKA_VALUE), Err(CKR_ATTRIBUTE_SENSITIVE));
+    assert_eq!(digest(&token, secret), CKR_KEY_INDIGESTIBLE);
     let hidden = token.aes(&[(CKA_SENSITIVE, NO), (CKA_EXTRACTABLE, NO)]).unwrap();
     assert_eq!(token.get(hidden, CKA_VALUE), Err(CKR_ATTRIBUTE_SENSITIVE));
     assert_eq!(digest(&token, hidden), CKR_KEY_INDIGESTIBLE);

@@ -128,8 +128,8 @@ public abstract class HsmKey implements Key, Destroyable {
     }
 
     /**
-     * Exports the key. Returns null if the key was deleted, was made non-extractable or belongs to
-     * another user.
+     * Exports the key. Returns null if the key was deleted, was made non-extractable, belongs to
+     * another user or lacks quorum approval.
      */
     final Answer extract() {
         try {
