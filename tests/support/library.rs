@@ -19,7 +19,7 @@ pub struct Library {
 // SAFETY: the library can be used from all threads.
 unsafe impl Send for Library {}
 
-/// Attributes with their values.
+/// A PKCS#11 template, as `(attribute type, value)` pairs.
 pub type Template<'a> = &'a [(CK_ATTRIBUTE_TYPE, &'a [u8])];
 
 /// Converts a template to `CK_ATTRIBUTE`s, which point into its values.
@@ -32,7 +32,7 @@ pub fn attributes(template: Template<'_>) -> Vec<CK_ATTRIBUTE> {
     template.iter().map(attribute).collect()
 }
 
-/// Calls a function of a [`Library`].
+/// Calls a PKCS#11 function through a [`Library`]'s function list.
 #[macro_export]
 macro_rules! call {
     ($library:expr, $name:ident($($argument:expr),*)) => {
@@ -190,7 +190,7 @@ impl Library {
         signature
     }
 
-    /// The SubjectPublicKeyInfo of the P-256 key with this id.
+    /// Returns the SubjectPublicKeyInfo of the P-256 public key with this `CKA_ID`.
     pub fn public_key(self, session: CK_SESSION_HANDLE, id: &[u8]) -> Vec<u8> {
         let class = CKO_PUBLIC_KEY.to_ne_bytes();
         let mut wanted = attributes(&[(CKA_CLASS, &class), (CKA_ID, id)]);
@@ -218,7 +218,7 @@ impl Library {
         Ok(key)
     }
 
-    /// Single-part encryption.
+    /// Encrypts `data` with `C_EncryptInit` and `C_Encrypt`.
     pub fn encrypt(
         self,
         session: CK_SESSION_HANDLE,
@@ -231,7 +231,7 @@ impl Library {
         written(|out, size| call!(self, C_Encrypt(session, data, length, out, size)))
     }
 
-    /// Single-part decryption.
+    /// Decrypts `data` with `C_DecryptInit` and `C_Decrypt`.
     pub fn decrypt(
         self,
         session: CK_SESSION_HANDLE,
@@ -244,7 +244,7 @@ impl Library {
         written(|out, size| call!(self, C_Decrypt(session, data, length, out, size)))
     }
 
-    /// Single-part signing.
+    /// Signs `data` with `C_SignInit` and `C_Sign`.
     pub fn sign_data(
         self,
         session: CK_SESSION_HANDLE,
@@ -257,7 +257,7 @@ impl Library {
         written(|out, size| call!(self, C_Sign(session, data, length, out, size)))
     }
 
-    /// Single-part verification.
+    /// Returns the result of `C_Verify`. Panics if `C_VerifyInit` fails.
     pub fn verify(
         self,
         session: CK_SESSION_HANDLE,

@@ -1,9 +1,10 @@
-//! Tells a refusal to export a key from a failure.
+//! Distinguishes a denied key export from a failed one.
 
 use kmu_hsm::return_code::ReturnCode;
 
-/// Whether `code` means that the HSM won't reveal a key: its attributes forbid it, another user owns
-/// it, or its quorum hasn't approved. Programs expect such a key to look sensitive.
+/// Whether `code` means that the HSM denied a key export: the key's attributes forbid it, another
+/// user owns the key, or quorum approval is missing. Programs expect such a key to be reported as
+/// sensitive.
 #[must_use]
 pub fn is_withheld(code: ReturnCode) -> bool {
     matches!(

@@ -36,7 +36,7 @@ pub use open_clusters::reset_faults;
 pub use process::{PerProcess, call, lock, read_lock, write_lock};
 pub use rules::MIN_HSMS;
 
-/// The maximum input for AES-GCM, Ed25519 and ML-DSA in Client SDK 5, in bytes.
+/// The maximum input length in bytes that Client SDK 5 accepts for AES-GCM, Ed25519 and ML-DSA.
 pub const MAX_SINGLE_PART: usize = 16_000;
 
 /// Splits `user:password` at the first colon, so a password can contain colons.

@@ -1,11 +1,11 @@
-//! The PKCS#11 function names and return codes that fault lines can use.
+//! The PKCS#11 function names and return codes that are available for fault injection.
 
 use kmu_hsm::return_code::ReturnCode;
 
-/// The prefix of every PKCS#11 function name. No tool command starts with it.
+/// The prefix of every PKCS#11 function name. No command of the command-line tools starts with it.
 const PREFIX: &str = "C_";
 
-/// The functions that a fault line can target. Each can send a request to the cluster.
+/// The functions that support fault injection. Each one can send a request to the cluster.
 pub(crate) const FUNCTIONS: [&str; 34] = [
     "C_CloseAllSessions", "C_CloseSession", "C_CopyObject", "C_CreateObject", "C_Decrypt",
     "C_DecryptFinal", "C_DecryptInit", "C_DecryptUpdate", "C_DeriveKey", "C_DestroyObject",
@@ -20,7 +20,7 @@ pub(crate) const FUNCTIONS: [&str; 34] = [
 /// this bit set.
 const PKCS11_TAG: u32 = 0x0800_0000;
 
-/// Pairs the names of return codes with their numbers.
+/// Builds an array of `(name, value)` pairs from `CKR_*` constants.
 macro_rules! codes {
     ($($name:ident),*) => { [$((stringify!($name), cryptoki_sys::$name as u32)),*] };
 }
@@ -62,19 +62,19 @@ pub fn is_function(word: &str) -> bool {
     word.starts_with(PREFIX)
 }
 
-/// Looks up `word` among the functions that a fault line can target.
+/// Returns the static name of the function `word`, if it supports fault injection.
 #[must_use]
 pub fn function(word: &str) -> Option<&'static str> {
     FUNCTIONS.into_iter().find(|name| *name == word)
 }
 
-/// The name of a return code.
+/// Returns the `CKR_*` name of a PKCS#11 return code, if kmu knows it.
 #[must_use]
 pub fn code_name(number: u32) -> Option<&'static str> {
     CODES.iter().find(|(_, known)| *known == number).map(|(name, _)| *name)
 }
 
-/// Converts a PKCS#11 error in a fault line, given by name or number, to a tagged `ReturnCode`.
+/// Converts an injected PKCS#11 error, specified by name or number, to a tagged `ReturnCode`.
 pub(crate) fn fault_code(word: &str, number: Option<u32>) -> Option<ReturnCode> {
     let named = CODES.iter().find(|(name, _)| *name == word).map(|(_, number)| *number);
     named.or(number).filter(|number| *number != 0).map(|number| ReturnCode(number | PKCS11_TAG))

@@ -24,7 +24,7 @@ use wire::{Decoder, Encoder};
 /// Reads the rest of a request and writes its response.
 type Handler = fn(&mut Decoder<'_>, &mut Encoder) -> Result<()>;
 
-/// The operations in the order of the Java class `Operation`, with their names in the log.
+/// The log name and handler of each operation, in the same order as the Java enum `Operation`.
 const OPERATIONS: [(&str, Handler); 27] = [
     ("open", clusters::open),
     ("login", clusters::log_in),
@@ -55,8 +55,9 @@ const OPERATIONS: [(&str, Handler); 27] = [
     ("check size", keys::check_size),
 ];
 
-/// Handles a request. The response is 0 followed by the result, or else the error's kind, its
-/// reason, the HSM's return code and the message for Client SDK 3.
+/// Handles one request from Java. On success, the response is a zero byte followed by the result.
+/// On failure, it holds the error kind, the reason, the HSM's return code and the Client SDK 3
+/// message.
 fn handle(request: &[u8]) -> Vec<u8> {
     let mut input = Decoder::new(request);
     let mut name = "a request";
@@ -92,7 +93,8 @@ mod tests {
     use super::error::ErrorKind;
     use super::*;
 
-    /// The numbers and lowercase names of `ErrorKind`. The match doesn't compile if one is missing.
+    /// Lists each `ErrorKind` variant's number and lowercase name. Fails to compile if a variant is
+    /// omitted.
     macro_rules! variants {
         ($($name:ident)*) => {{
             let number = |kind| match kind { $(ErrorKind::$name)|* => kind as u8 };
@@ -100,7 +102,7 @@ mod tests {
         }};
     }
 
-    /// The constants of a Java enum, in lower case without underscores.
+    /// Extracts the constant names from a Java enum's source, lowercased and without underscores.
     fn constants(source: &str) -> Vec<String> {
         let (_, body) = source.split_once("enum ").unwrap();
         let names = body.lines().skip(1).take_while(|line| line.trim() != "}").map(str::trim);

@@ -47,7 +47,7 @@ struct Product {
     frontend: Frontend,
     /// The supported curves, as OpenSSL NID and name.
     curves: [(u32, &'static str); 3],
-    /// The client whose rules it follows.
+    /// The client library whose rules this product follows.
     library: Library,
     /// The environment variable that the vendor documents for the PIN.
     pin: &'static str,
@@ -81,11 +81,11 @@ static PROVIDER: Product = Product {
     pin: PINS[0],
 };
 
-/// The environment variables that can hold `user:password`: Client SDK 5's, the older SDKs' and
-/// Azure's.
+/// The environment variables that can hold `user:password`, for Client SDK 5, older SDKs and Azure.
 const PINS: [&str; 3] = ["CLOUDHSM_PIN", "n3fips_password", "azcloudhsm_password"];
 
-/// The product that was loaded first. The engine and the provider share their key methods.
+/// The engine or provider that was loaded first. There is only one, because they share their key
+/// methods.
 static LOADED: OnceLock<&Product> = OnceLock::new();
 
 /// The cluster configuration, captured at load time because the environment may be cleared later,
@@ -97,7 +97,7 @@ static CLUSTER: Mutex<Option<ClusterConfig>> = Mutex::new(None);
 #[derive(Default)]
 struct ProcessLogin {
     client: Option<Arc<Client>>,
-    /// The error of a login with a wrong password. Retrying would only lock the user out.
+    /// The cached error from a login with a wrong password. Retrying would only lock the user out.
     rejected: Option<Error>,
 }
 
@@ -125,8 +125,8 @@ fn load(product: &'static Product) {
     }
 }
 
-/// Converts the result of loading to the value that OpenSSL expects. A failure goes to the log, or
-/// else to standard error, because libcrypto's error functions may be among the missing ones.
+/// Converts a load result to OpenSSL's 1 or 0. Errors go to the log, or to standard error if
+/// logging is off, because libcrypto's own error functions may be missing.
 fn report_loading(result: Result<(), LoadError>) -> c_int {
     let Err(error) = result else { return 1 };
     let log = &loaded().frontend.log;
@@ -159,13 +159,13 @@ fn cluster() -> Result<ClusterConfig> {
     Ok(lock_cluster().get_or_insert(first).clone())
 }
 
-/// Locks [`CLUSTER`]. This avoids `lock`, which allows a `fork` while the mutex is being acquired
-/// and could leave it locked forever in the child.
+/// Locks [`CLUSTER`]. Doesn't use `kmu_client::lock`, which lets another thread fork while the
+/// mutex is being acquired and could leave it locked forever in the child.
 fn lock_cluster() -> MutexGuard<'static, Option<ClusterConfig>> {
     CLUSTER.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Ends the login, and forgets the configuration.
+/// Drops this process's login and discards the cached configuration.
 pub fn reset() {
     let mut login = lock(LOGIN.get());
     *login = ProcessLogin::default();
@@ -226,7 +226,7 @@ fn log_in() -> Result<Arc<Client>> {
     })?;
     let configure = loaded().frontend.configure();
     let mut client = Client::open_as(&cluster()?, &configure, |_| loaded().library)?;
-    // Unlike Azure's PKCS#11 library, its engine generates no short keys.
+    // Azure's engine doesn't generate short RSA keys, although its PKCS#11 library does.
     client.has_short_rsa = false;
     let answer = client.login().log_in("C_Login", LoginType::CryptoUser, name, password);
     if let Err(status) = answer {
@@ -260,7 +260,8 @@ struct KeyReference {
 }
 
 impl KeyReference {
-    /// Checks that the key exists, matches the reference PEM's public key and is on enough HSMs.
+    /// Checks that the key exists, matches the reference PEM's public key and passes the key
+    /// availability check.
     fn check(&self, client: &Client, admitted: &Admitted<'_>) -> Result<Key> {
         let answer = admitted.describe_key(self.handle);
         let status = answer.status.clone();
@@ -299,11 +300,10 @@ enum Padding {
     Pkcs1,
     /// OAEP with SHA-1.
     Oaep,
-    /// None: OpenSSL handles the padding itself.
+    /// No padding, because OpenSSL handles it.
     Raw,
 }
 
-/// Signs with an RSA key.
 fn sign_rsa(key: &KeyReference, padding: Padding, data: &[u8]) -> Result<Vec<u8>, String> {
     let scheme = match padding {
         Padding::Pkcs1 => SignatureScheme::Hash(HashScheme::Pkcs1),
@@ -322,7 +322,6 @@ fn sign_rsa(key: &KeyReference, padding: Padding, data: &[u8]) -> Result<Vec<u8>
     })
 }
 
-/// Decrypts with an RSA key.
 fn decrypt_rsa(
     key: &KeyReference,
     padding: Padding,

@@ -2,8 +2,8 @@
 
 use std::ffi::c_int;
 
-/// Drops all sessions and logins, closes all clusters, and forgets the configuration. The next call
-/// that needs a cluster reads the environment again. Returns 0 on success.
+/// Drops all sessions and logins, closes all clusters, and discards the cached configuration. The
+/// next call that needs a cluster reads the environment again. Returns 0 on success.
 #[unsafe(no_mangle)]
 extern "C" fn kmu_reset() -> c_int {
     let done = kmu_client::call(|| {

@@ -51,7 +51,7 @@ fn scheme(input: &mut Decoder<'_>, direction: Direction) -> Result<CipherScheme>
     })
 }
 
-/// Encrypts or decrypts whole blocks, or a whole message.
+/// Encrypts or decrypts a complete message, or a run of complete blocks.
 pub fn cipher(input: &mut Decoder<'_>, output: &mut Encoder, direction: Direction) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
@@ -59,7 +59,7 @@ pub fn cipher(input: &mut Decoder<'_>, output: &mut Encoder, direction: Directio
     let data = input.bytes()?;
     let is_limited =
         matches!(scheme, CipherScheme::Gcm { .. } | CipherScheme::GcmWithVector { .. });
-    // The limit doesn't include the tag.
+    // When decrypting, allow 16 extra bytes for the GCM tag.
     if is_limited
         && data.len() > MAX_SINGLE_PART + if direction == Direction::Decrypt { 16 } else { 0 }
     {
@@ -95,8 +95,8 @@ pub fn cipher(input: &mut Decoder<'_>, output: &mut Encoder, direction: Directio
     Ok(())
 }
 
-/// Reads a wrap mechanism, numbered as in the Java class `WrapMode`. If a cipher is also returned,
-/// it is used instead of the mechanism.
+/// Reads a wrap mechanism, numbered as in the Java class `WrapMode`. Modes that wrap with an
+/// ordinary cipher also return that cipher, which takes precedence over the mechanism.
 fn wrapping(input: &mut Decoder<'_>) -> Result<(WrapMechanism, Option<CipherScheme>)> {
     use wrap::Mechanism::{
         AesGcm, AesKeyWrapPadPkcs5, CloudHsmAesGcm, NistAesWrapNoPad, NistAesWrapPad, RsaAes,
@@ -152,7 +152,7 @@ pub fn wrap(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     Ok(())
 }
 
-/// Unwraps a key.
+/// Unwraps a key into the cluster, and responds with its properties.
 pub fn unwrap(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let unwrapping_key = input.handle()?;
@@ -180,7 +180,8 @@ pub fn unwrap(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     })
 }
 
-/// Derives a secret key: with ECDH if there is a hash function, else with AES-CMAC in counter mode.
+/// Derives a secret key. Uses ECDH if the request specifies a hash function, and otherwise the
+/// AES-CMAC counter KDF.
 pub fn derive(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let base = input.handle()?;
@@ -188,9 +189,9 @@ pub fn derive(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let width = input.length()?;
     let (first, second) = (input.bytes()?.to_vec(), input.bytes()?.to_vec());
     let derivation = match hash {
-        // The peer's public point and the KDF's shared info.
+        // `first` is the peer's public point, and `second` is the KDF's shared info.
         Some(hash) => Derivation::Ecdh { point: first, hash: Some(hash), shared_info: second },
-        // The fixed input before and after the counter, which is `width` bits wide.
+        // `first` and `second` are the fixed input before and after the `width`-bit counter.
         None => Derivation::Counter {
             function: MacScheme::Cmac,
             input: vec![
@@ -227,7 +228,8 @@ pub fn agree(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     template.token = false;
     client.send(request("KeyAgreement", Operation::Use), |admitted| {
         let key = admitted.describe_key(base).into_result()?;
-        // The secret is one coordinate, and `modulus` holds both coordinates of the point.
+        // The secret is as long as one coordinate, and `modulus` holds both of the public point's
+        // coordinates.
         let length = key.modulus.len() / 2;
         // The HSM can only export keys, so derive a temporary key and extract it.
         let kind = KeyType::GenericSecret;

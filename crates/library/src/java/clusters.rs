@@ -26,16 +26,17 @@ use crate::pkcs11::ffi::library_path;
 /// The provider's configuration and log.
 pub static FRONTEND: Frontend = Frontend::new("jce", Logger::new("cloudhsm_jce", JAVA_LOG));
 
-/// An open cluster.
+/// A cluster that one or more Java providers are connected to.
 pub struct OpenCluster {
     client: Client,
     config: ClusterConfig,
     /// True if the cluster comes from the configuration file rather than from the program.
     is_default: bool,
-    /// Identifies the database file, if any, to detect that the cluster was deleted.
+    /// The database file's identity, if there is a file. Used to detect that the cluster was
+    /// deleted.
     file: Option<(u64, u64)>,
-    /// Increases whenever a cluster is opened. Keys record it, because a recreated cluster assigns
-    /// their handles to other keys.
+    /// A counter that increases each time a cluster is opened. Java key objects record it, because
+    /// a recreated cluster reuses handles for different keys.
     pub generation: u32,
     implicit: Mutex<Option<ImplicitLogin>>,
 }
@@ -45,7 +46,7 @@ pub struct OpenCluster {
 struct ImplicitLogin {
     name: String,
     password: Zeroizing<String>,
-    /// The number of lost sessions before the last login.
+    /// How many times the session had been lost at the time of the last login.
     losses: u64,
 }
 
@@ -61,14 +62,14 @@ static CLUSTERS: PerProcess<Mutex<OpenClusters>> = PerProcess::new();
 /// The size of the provider's session pool. Each running operation takes one session.
 const SESSIONS: usize = 1000;
 
-/// The name of logins and logouts in fault lines.
+/// The command name that injected faults use to target logins and logouts.
 const LOGIN: &str = "AuthProvider";
 
 /// The maximum number of random bytes per request.
 const MAX_RANDOM: usize = 1 << 20;
 
-/// Reads a request's cluster ID and generation, and returns that cluster, after repeating its
-/// implicit login if necessary.
+/// Reads a request's cluster ID and generation, and returns that cluster. If a lost session ended
+/// an implicit login, logs in again first.
 pub fn client(input: &mut Decoder<'_>) -> Result<Arc<OpenCluster>> {
     let (number, generation) = (input.number()?, input.number()?);
     let open = lock(CLUSTERS.get()).get(number)?;
@@ -80,8 +81,8 @@ pub fn client(input: &mut Decoder<'_>) -> Result<Arc<OpenCluster>> {
     Ok(open)
 }
 
-/// Runs a request. If it fails while another thread loses the session, it reports the lost
-/// connection rather than a consequence such as the missing login.
+/// Runs a request. If another thread loses the session meanwhile and the request fails, reports the
+/// lost connection rather than a side effect such as "not logged in".
 pub fn reporting_loss(
     input: &mut Decoder<'_>,
     run: impl FnOnce(&mut Decoder<'_>) -> Result<()>,
@@ -135,7 +136,7 @@ pub fn close(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     Ok(())
 }
 
-/// Closes all providers, and forgets the configuration.
+/// Closes every provider's cluster and discards the cached configuration.
 pub fn reset() {
     lock(CLUSTERS.get()).open.clear();
     FRONTEND.reset();
@@ -146,8 +147,7 @@ impl OpenClusters {
         self.open.get(&number).cloned().ok_or_else(|| Error::other("the provider is closed"))
     }
 
-    /// Opens the cluster that replaced a deleted one. The cluster ID that providers hold stays
-    /// valid.
+    /// Reopens a cluster that was deleted and recreated. Providers keep using the same cluster ID.
     fn reopen(&mut self, number: u32) -> Result<()> {
         let old = self.get(number)?;
         let new = self.next(old.config.clone(), old.sdk(), old.is_default)?;

@@ -20,7 +20,7 @@ pub enum ErrorKind {
     Internal = 5,
     /// The connection to the HSMs was lost.
     Lost = 6,
-    /// Attributes are missing.
+    /// The template lacks a required attribute.
     Incomplete = 7,
     /// Any other error. The Java classes choose an exception that suits the call.
     Other = 8,
@@ -43,11 +43,11 @@ pub struct Error {
     pub reason: String,
     /// The HSM's return code, if the HSM rejected the request.
     pub code: Option<ReturnCode>,
-    /// True if `reason` uses Client SDK 5's wording, so Client SDK 3 must report the text of the
-    /// HSM's return code instead.
+    /// True if `reason` uses Client SDK 5's wording. Client SDK 3 then reports the HSM's own
+    /// message instead.
     pub is_reworded: bool,
-    /// Whether this request triggered a `session lost` fault with an explicit return code, which
-    /// must not be replaced by the error for a lost connection.
+    /// True if this request triggered a `session lost` fault that specifies a return code. That
+    /// code must not be replaced with the generic lost-connection error.
     pub ends_session: bool,
 }
 
@@ -56,7 +56,7 @@ impl Error {
         Self { kind, reason: reason.into(), code: None, is_reworded: false, ends_session: false }
     }
 
-    /// An error of kind [`ErrorKind::Other`].
+    /// Creates an [`ErrorKind::Other`] error, for which Java chooses the exception type.
     pub fn other(reason: impl Into<String>) -> Self {
         Self::new(ErrorKind::Other, reason)
     }
@@ -66,12 +66,14 @@ impl Error {
         Status::local(ReturnCode::DAEMON_UNREACHABLE).into()
     }
 
-    /// Adds the HSM's return code, whose text Client SDK 3 reports instead of `reason`.
+    /// Attaches the HSM's return code. Client SDK 3 reports that code's message instead of
+    /// `reason`.
     pub fn with_code(self, code: ReturnCode) -> Self {
         Self { code: Some(code), is_reworded: true, ..self }
     }
 
-    /// Adapts the error to a search. Without a login, Client SDK 5 reports a lost connection.
+    /// Adjusts an error from a key search: Client SDK 5 reports a missing login as a lost
+    /// connection.
     pub fn for_search(self, sdk: ClientSdk) -> Self {
         if (self.kind, sdk) != (ErrorKind::Unauthenticated, ClientSdk::Five) {
             return self;
@@ -82,7 +84,7 @@ impl Error {
 
     /// The error for a template that lacks a required attribute.
     pub fn incomplete(missing: &str) -> Self {
-        // Keep this prefix as it is, because users search for it.
+        // Don't reword this prefix: users search for it.
         let text = "Attributes being specified are incomplete: Incomplete template";
         Self::new(ErrorKind::Incomplete, format!("{text}: {missing} is missing"))
     }
@@ -105,7 +107,7 @@ const KINDS: [(ReturnCode, ErrorKind); 10] = [
 impl From<Status> for Error {
     fn from(status: Status) -> Self {
         let ends_session = status.reason() == Some(Reason::SessionLost);
-        // Both SDKs report this only as a broken connection.
+        // Both SDKs report a lost session as a lost connection.
         if ends_session && status.code == ReturnCode::INVALID_SESSION {
             return Self::lost();
         }

@@ -24,7 +24,7 @@ fn key_type(number: u8) -> Result<KeyType> {
     KeyType::from_number(number).ok_or_else(malformed)
 }
 
-/// Writes the properties of a key.
+/// Serializes a key's properties for Java. Only a public key includes its encoding.
 fn write(
     client: &OpenCluster,
     admitted: &Admitted<'_>,
@@ -51,7 +51,7 @@ fn write(
     Ok(())
 }
 
-/// Writes the properties of the key with this handle.
+/// Looks up the key with this handle and serializes its properties for Java.
 pub fn write_new(
     client: &OpenCluster,
     admitted: &Admitted<'_>,
@@ -68,7 +68,7 @@ fn search<T>(client: &Client, run: impl FnOnce(&mut Admitted<'_>) -> Result<T>) 
     found.map_err(|error| error.for_search(client.sdk()))
 }
 
-/// Finds keys by their attributes.
+/// Responds with the properties of every key that matches the requested attributes.
 pub fn find(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let attributes = AttributeList::read(input)?;
@@ -108,14 +108,14 @@ pub fn list_labels(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> 
     Ok(())
 }
 
-/// Reads the flag that makes a key optional. If it is set, an error whose return code
-/// `is_expected` becomes an empty response, which Java turns into null or false.
+/// Reads the request's "optional" flag. If the flag is set and `is_expected` accepts the error's
+/// return code, the error becomes an empty response, which Java maps to null or false.
 fn allow_absence(
     input: &mut Decoder<'_>,
     is_expected: fn(ReturnCode) -> bool,
     result: Result<()>,
 ) -> Result<()> {
-    // Requests that need the key omit the flag.
+    // Requests that require the key to exist omit the flag.
     let is_optional = input.flag().unwrap_or(false);
     match result {
         Err(Error { code: Some(code), ends_session: false, .. })
@@ -127,7 +127,7 @@ fn allow_absence(
     }
 }
 
-/// Describes a key.
+/// Responds with the properties of one key, identified by its handle.
 pub fn describe(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
@@ -135,7 +135,8 @@ pub fn describe(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     allow_absence(input, |code| code == ReturnCode::INVALID_HANDLE, described)
 }
 
-/// Checks that a key may be used, and is on enough HSMs.
+/// Checks that a key's attributes permit the requested use, and that it passes the key availability
+/// check.
 pub fn check(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
@@ -156,7 +157,7 @@ pub fn check(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     })
 }
 
-/// Generates a key pair.
+/// Generates an RSA, EC or ML-DSA key pair. Responds with the public key, then the private key.
 pub fn generate_pair(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let number = input.byte()?;
@@ -190,7 +191,7 @@ pub fn generate_pair(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()
     })
 }
 
-/// Generates a secret key.
+/// Generates a secret key and responds with its properties.
 pub fn generate(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let key_type = key_type(input.byte()?)?;
@@ -220,7 +221,7 @@ pub fn check_size(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     }
 }
 
-/// The length of a new secret key in bytes. Java specifies it in bits.
+/// Returns a new secret key's length in bytes, converted from the bit size that Java sends.
 pub fn secret_length(
     client: &Client,
     attributes: &AttributeList<'_>,
@@ -268,7 +269,7 @@ pub fn import(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     })
 }
 
-/// Checks that an encoded key has the type that the program wants.
+/// Checks that an encoded key has the requested type and, for EC, a supported curve.
 fn check_algorithm(client: &Client, key: &PublicKey, key_type: KeyType) -> Result<()> {
     if let Some(curve) = key.curve() {
         client.check_curve(curve)?;
@@ -291,7 +292,7 @@ fn current_template(key: &Key) -> KeyTemplate {
     template
 }
 
-/// Sets a key's label.
+/// Changes a key's label and leaves its other attributes unchanged.
 pub fn label(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;
@@ -305,8 +306,8 @@ pub fn label(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     })
 }
 
-/// Converts a session key to a token key. If the request says so, this fails when a token key that
-/// the user can see has the same label.
+/// Converts a session key to a token key. If the request asks for a unique label, fails when the
+/// user can already see a token key with that label.
 pub fn keep(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let (handle, is_unique) = (input.handle()?, input.flag()?);
@@ -340,7 +341,7 @@ pub fn extract(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     allow_absence(input, |code| code == ReturnCode::INVALID_HANDLE || is_withheld(code), extracted)
 }
 
-/// Deletes a key.
+/// Deletes the key with the requested handle from the cluster.
 pub fn delete(input: &mut Decoder<'_>, _: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let handle = input.handle()?;

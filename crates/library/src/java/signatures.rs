@@ -14,7 +14,7 @@ use super::error::{Error, Result};
 use super::wire::{Decoder, Encoder, malformed};
 use crate::pkcs11::mechanisms::{MECHANISMS, Mechanism, Signs};
 
-/// The hash functions in the order of the Java class `Hash`.
+/// The hash functions, in the same order as the Java class `Hash`.
 const HASHES: [Hash; 5] = [Hash::Sha1, Hash::Sha224, Hash::Sha256, Hash::Sha384, Hash::Sha512];
 
 /// Reads a hash function by its number, where 0 means none.
@@ -82,7 +82,7 @@ pub fn sign(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     Ok(())
 }
 
-/// Verifies a signature.
+/// Verifies a signature and responds with a boolean. A malformed ECDSA signature counts as invalid.
 pub fn verify(input: &mut Decoder<'_>, output: &mut Encoder) -> Result<()> {
     let client = client(input)?;
     let SignatureCall { key, scheme, data, .. } = read(input)?;

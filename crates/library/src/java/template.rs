@@ -20,7 +20,7 @@ pub const EC_POINT: AttributeNumber = 385;
 /// The attribute for the ML-DSA parameter set. Only the Java classes use this number.
 pub const PARAMETER_SET: AttributeNumber = 1 << 30;
 
-/// The attributes of a request.
+/// The key attributes in a request, as `(type, value)` pairs.
 pub struct AttributeList<'a>(Vec<(AttributeNumber, &'a [u8])>);
 
 impl<'a> AttributeList<'a> {
@@ -30,18 +30,18 @@ impl<'a> AttributeList<'a> {
         (0..count).map(attribute).collect::<Result<_>>().map(Self)
     }
 
-    /// The value of an attribute.
+    /// Returns an attribute's raw value, or `None` if the request omits it.
     pub fn get(&self, number: AttributeNumber) -> Option<&'a [u8]> {
         self.0.iter().find(|(known, _)| *known == number).map(|(_, value)| *value)
     }
 
-    /// The value of an integer attribute.
+    /// Returns an attribute's value as a 32-bit big-endian integer.
     pub fn number(&self, attribute: Attribute) -> Option<u32> {
         let value = self.get(attribute.number())?;
         value.try_into().ok().map(u32::from_be_bytes)
     }
 
-    /// The value of a required attribute. `name` is for the error message.
+    /// Returns a required attribute's value, or an error that reports `name` as missing.
     pub fn required(&self, number: AttributeNumber, name: &str) -> Result<&'a [u8]> {
         self.get(number).ok_or_else(|| Error::incomplete(name))
     }
@@ -49,7 +49,7 @@ impl<'a> AttributeList<'a> {
     /// Checks that the template for a generated key contains no key material.
     ///
     /// # Errors
-    /// If it contains any.
+    /// Fails if the template has a key value, private exponent, prime or EC point.
     pub fn check_new(&self) -> Result<()> {
         let secrets = [VALUE, PRIVATE_EXPONENT].into_iter().chain(PRIMES);
         if secrets.chain([EC_POINT]).any(|number| self.get(number).is_some()) {
@@ -61,7 +61,7 @@ impl<'a> AttributeList<'a> {
         Ok(())
     }
 
-    /// Checks that any class or key type in the attributes matches the key.
+    /// Checks that the class and key type attributes, if present, match the key.
     fn check_kind(&self, class: Class, key_type: KeyType) -> Result<()> {
         let is = |attribute: Attribute, numbers: &[u8]| {
             self.get(attribute.number())
@@ -75,7 +75,7 @@ impl<'a> AttributeList<'a> {
         Err(Error::other("OBJECT_CLASS or KEY_TYPE doesn't match the key"))
     }
 
-    /// The template of a new key of this class and type.
+    /// Builds the template for a new key by applying these attributes to the provider's defaults.
     pub fn template(
         &self,
         client: &Client,
@@ -119,7 +119,7 @@ impl<'a> AttributeList<'a> {
     /// Whether a key has all these attributes.
     ///
     /// # Errors
-    /// If one of the attributes isn't searchable.
+    /// Fails if one of the attributes isn't searchable.
     pub fn matches(&self, key: &Key) -> Result<bool> {
         for (number, value) in &self.0 {
             let has = match (Attribute::from_number(*number), *number) {
@@ -184,7 +184,7 @@ fn parameter_set_index(set: ParameterSet) -> Option<u8> {
     PARAMETER_SETS.iter().position(|known| *known == set).and_then(|index| index.try_into().ok())
 }
 
-/// The length of a key in bits.
+/// Returns the key size in bits: the value length, curve size or modulus size.
 pub fn size(key: &Key) -> u32 {
     match (key.class, curve_of(key)) {
         (Class::Secret, _) => key.value_length.saturating_mul(8),

@@ -8,11 +8,11 @@ use std::sync::OnceLock;
 
 use super::libcrypto::{BuiltinFunctions, Engine, LoadError, SharedObject};
 
-/// The digests, as OpenSSL NID and name.
+/// The digests that the engine offers, as `(NID, name)` pairs.
 const DIGESTS: [(c_int, &CStr); 5] =
     [(64, c"SHA1"), (675, c"SHA224"), (672, c"SHA256"), (673, c"SHA384"), (674, c"SHA512")];
 
-/// Enough room for the state of each digest, in bytes. SHA-512 needs 216.
+/// A state size in bytes that is large enough for every digest. SHA-512 needs 216.
 const STATE_SIZE: c_int = 512;
 
 struct Builtin {
@@ -20,7 +20,7 @@ struct Builtin {
     digests: Vec<(c_int, *const c_void)>,
 }
 
-// SAFETY: nobody changes or frees the digests after they are created.
+// SAFETY: the digests are never modified or freed after they are created.
 unsafe impl Send for Builtin {}
 // SAFETY: as above.
 unsafe impl Sync for Builtin {}
@@ -92,7 +92,8 @@ unsafe extern "C" fn key_method(
     unsafe { look_up(out, list, |builtin| (builtin.functions.EVP_PKEY_meth_find)(number)) }
 }
 
-/// Writes the algorithm that `find` returns, or an empty list if OpenSSL asks for the list.
+/// Writes the algorithm that `find` returns to `out`. If OpenSSL asks for the list of algorithms
+/// instead, returns an empty list.
 ///
 /// # Safety
 /// `out` must be writable, or else be NULL while `list` is writable.

@@ -9,14 +9,14 @@ use crate::pkcs11::ffi::library_path;
 /// The version of OpenSSL's dynamic engine interface.
 const VERSION: c_ulong = 0x30000;
 
-/// The IDs of the vendors' engines, and their names.
+/// The ID and display name of each vendor's engine.
 const AWS: (&CStr, &CStr) = (c"cloudhsm", c"CloudHSM OpenSSL Engine");
 const AZURE: (&CStr, &CStr) = (c"azcloudhsm_openssl", c"CloudHSM hardware engine support");
 
 /// The start of OpenSSL's `dynamic_fns`, which it passes to `bind_engine`.
 #[repr(C)]
 struct LoaderInfo {
-    /// An address inside of libcrypto.
+    /// An address inside libcrypto, used to locate that library.
     state: *const c_void,
     _memory: [*const c_void; 3],
 }

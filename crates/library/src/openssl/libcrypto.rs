@@ -27,7 +27,7 @@ pub type SignHash = unsafe extern "C" fn(
     *mut EcKey,
 ) -> *mut EcdsaSig;
 
-/// Why the engine or the provider can't be loaded.
+/// An error that prevents the engine or provider from loading.
 #[derive(Clone, Copy)]
 pub enum LoadError {
     /// libcrypto lacks the function with this name.
@@ -133,8 +133,8 @@ functions! {
     ENGINE_set_EC(*mut Engine, *const EcMethod) -> c_int;
 }
 
-/// Looks up an engine's algorithm by its number. If the output pointer is NULL, it lists the
-/// numbers instead and returns their count.
+/// An engine callback that looks up an algorithm by NID. If the output pointer is NULL, it lists
+/// the supported NIDs instead and returns their count.
 pub type Lookup =
     unsafe extern "C" fn(*mut Engine, *mut *const c_void, *mut *const c_int, c_int) -> c_int;
 

@@ -1,4 +1,4 @@
-//! The RSA and EC key methods. Only the private-key operations are replaced, and in the engine also
+//! The RSA and EC key methods. They override only the private-key operations and, in the engine,
 //! RSA key generation.
 
 use std::ffi::c_int;
@@ -19,7 +19,7 @@ use super::{KeyReference, Padding};
 pub struct Methods {
     pub rsa: *const RsaMethod,
     pub ec: *const EcMethod,
-    /// OpenSSL's built-in functions, for keys that aren't references.
+    /// OpenSSL's built-in functions, for ordinary keys that don't come from a reference PEM.
     sign_rsa: Transform,
     decrypt_rsa: Transform,
     sign_ec: SignHash,
@@ -142,7 +142,7 @@ unsafe fn ec_reference(functions: &Functions, key: *const EcKey) -> Option<KeyRe
         let group = (functions.EC_KEY_get0_group)(key);
         let point = (functions.EC_KEY_get0_public_key)(key);
         if group.is_null() || point.is_null() {
-            // OpenSSL would dereference them. Without a point, the reference matches no key.
+            // Don't pass NULL to OpenSSL, which would crash. An empty point matches no key.
             return Some(KeyReference { handle: Handle(handle), public: Vec::new() });
         }
         let mut public = vec![0; 256];
@@ -181,7 +181,8 @@ unsafe fn transform<T: AsRef<[u8]>>(
         };
         let data = input(from, length);
         let result = match padding {
-            // 8 is PKCS #1 v1.5 without implicit rejection, as in older versions of OpenSSL.
+            // Padding mode 8 is PKCS #1 v1.5 without implicit rejection, as in older OpenSSL
+            // versions.
             1 | 8 => run(&reference, Padding::Pkcs1, data),
             3 => run(&reference, Padding::Raw, data),
             4 => run(&reference, Padding::Oaep, data),
@@ -251,7 +252,8 @@ unsafe extern "C" fn generate_rsa(
         let exponent = bytes(functions, exponent);
         match super::generate_rsa(u32::try_from(bits).unwrap_or(0), &exponent) {
             Ok(KeyReference { handle, public }) => {
-                // This fails only for a modulus too short for a handle, which no HSM key has.
+                // This fails only if the modulus is too short to embed a handle, and no HSM key is
+                // that short.
                 let secret = fake_pem::rsa_number(public.len(), handle.0).unwrap_or_default();
                 let new = |bytes| number(functions, bytes);
                 // The key can't be written to a file without its primes and CRT parameters.

@@ -18,7 +18,7 @@ struct Dispatch {
 
 struct DispatchTable([Dispatch; 2]);
 
-// SAFETY: nobody writes to the list.
+// SAFETY: the table is never modified.
 unsafe impl Sync for DispatchTable {}
 
 /// OpenSSL's `OSSL_FUNC_PROVIDER_GET_PARAMS`.
@@ -29,7 +29,7 @@ static DISPATCH_TABLE: DispatchTable = DispatchTable([
     Dispatch { number: 0, function: null() },
 ]);
 
-/// What `openssl list -providers` shows.
+/// The provider details that `openssl list -providers` prints.
 const PROVIDER_INFO: [(&CStr, &CStr); 3] = [
     (c"name", c"AWS CloudHSM OpenSSL Provider"),
     (c"version", c"5.18.1"),

@@ -4,7 +4,7 @@ use cryptoki_sys::*;
 
 use super::vendor::PARAMETER_SET as CKA_CLOUDHSM_PARAMETER_SET;
 
-/// The name of an attribute, or its number if neither PKCS#11 nor CloudHSM defines it.
+/// Returns an attribute's `CKA_*` name, or its number if neither PKCS#11 nor CloudHSM defines it.
 pub fn name(attribute: CK_ATTRIBUTE_TYPE) -> String {
     let known = NAMES.iter().find(|(number, _)| *number == attribute);
     known.map_or_else(|| format!("attribute {attribute:#x}"), |(_, name)| (*name).to_owned())

@@ -27,7 +27,7 @@ pub enum Access {
     Read,
 }
 
-/// An attribute and its symbols.
+/// One table row: an attribute's symbols, indexed by access and then by key kind.
 pub struct KeyAttributeRow {
     pub attribute: CK_ATTRIBUTE_TYPE,
     pub symbols: [&'static [u8; 9]; 5],
@@ -42,8 +42,9 @@ macro_rules! rows {
     };
 }
 
-/// The base table of all libraries. Their other tables take precedence. The kinds are: EC private
-/// and public, RSA private and public, AES, Triple DES, generic secret, ML-DSA private and public.
+/// The base table, which each library's own tables override. Within a column, the symbols are for
+/// EC private and public, RSA private and public, AES, Triple DES, generic secret, and ML-DSA
+/// private and public keys.
 #[rustfmt::skip]
 pub const COMMON: &[KeyAttributeRow] = rows! {
     //                    generate     create       unwrap       derive       read
@@ -72,7 +73,7 @@ pub const COMMON: &[KeyAttributeRow] = rows! {
     CKA_UNWRAP_TEMPLATE   b"+-+-++---" b"+-+-++---" b"---------" b"----++---" b"v-v-vv---"
 };
 
-/// The remaining attributes of Client SDK 5, which Client SDK 3 and Azure's library inherit.
+/// Client SDK 5's additions to the base table. Client SDK 3 and Azure's library inherit them.
 #[rustfmt::skip]
 pub const AWS: &[KeyAttributeRow] = rows! {
     //                    generate     create       unwrap       derive       read
@@ -96,7 +97,7 @@ pub const AWS: &[KeyAttributeRow] = rows! {
     CKA_CHECK_VALUE       b"rrrrrrr--" b"rrrrrrr--" b"---------" b"----rrr--" b"vvvvvv---"
 };
 
-/// The attributes that differ in AWS's Client SDK 3 and in Azure's library.
+/// Overrides shared by Client SDK 3 and Azure's library.
 #[rustfmt::skip]
 pub const SDK_3_AND_AZURE: &[KeyAttributeRow] = rows! {
     //                 generate     create       unwrap       derive       read
@@ -106,7 +107,7 @@ pub const SDK_3_AND_AZURE: &[KeyAttributeRow] = rows! {
     CKA_VERIFY_RECOVER b"---+-----" b"---+-----" b"---------" b"---------" b"---v-----"
 };
 
-/// The attributes that differ only in AWS's Client SDK 3.
+/// Overrides for Client SDK 3 only.
 #[rustfmt::skip]
 pub const SDK_3: &[KeyAttributeRow] = rows! {
     //                    generate     create       unwrap       derive       read
@@ -127,7 +128,7 @@ pub const ANY_MODIFIABLE: &[KeyAttributeRow] = rows! {
     CKA_MODIFIABLE     b"iiiiiii++" b"iiiiiii--" b"i-i-iii--" b"----iii--" b"vvvvvvvvv"
 };
 
-/// The attributes that differ only in Azure's library, which doesn't store all of them.
+/// Overrides for Azure's library only, which doesn't store all of these attributes.
 #[rustfmt::skip]
 pub const AZURE_ONLY: &[KeyAttributeRow] = rows! {
     //                 generate     create       unwrap       derive       read
@@ -140,7 +141,8 @@ pub const AZURE_ONLY: &[KeyAttributeRow] = rows! {
     CKA_COEFFICIENT    b"---------" b"--+------" b"---------" b"---------" b"---------"
 };
 
-/// The attributes that a plain token treats as the standard does, for the same kinds.
+/// Overrides for the plain token (`KMU_PKCS11=standard`), which handles these attributes as PKCS#11
+/// specifies.
 #[rustfmt::skip]
 pub const PLAIN: &[KeyAttributeRow] = rows! {
     //                      generate     create       unwrap       derive       read

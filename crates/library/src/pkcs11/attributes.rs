@@ -72,7 +72,7 @@ pub fn set(
     })
 }
 
-/// Sets `CKA_TRUSTED` on a token key as the logged-in officer.
+/// Sets `CKA_TRUSTED` on a token key as the logged-in crypto officer.
 fn set_trust(call: Call<'_>, key: Handle, is_trusted: bool) -> Result<()> {
     let value = if is_trusted { "1" } else { "0" };
     call.on_cluster(Operation::Set, |request| {

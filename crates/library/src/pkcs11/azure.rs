@@ -9,7 +9,7 @@ use kmu_hsm::key::Key;
 use super::error::{Error, Result};
 use super::rules::Rules;
 
-/// The configuration file that each program needs its own copy of.
+/// Azure's per-application configuration file.
 const APPLICATION_FILE: &str = "azcloudhsm_application.cfg";
 
 /// OpenSSL's NIDs for P-256 and P-384.
@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_url_enables_certificate_storage() {
+    fn certificate_storage_requires_a_nonempty_certstorage_url() {
         for content in ["CERTSTORAGE_URL=https://a/b", "\u{feff}CERTSTORAGE_URL = a\r\nB=\r\n"] {
             assert!(has_storage_url(content), "{content}");
         }

@@ -18,9 +18,9 @@ use super::token::Token;
 pub struct Call<'a> {
     /// The function's name, such as `C_Sign`.
     pub function: &'static str,
-    /// The token of the session.
+    /// The token that the session is open on.
     pub token: &'a Token,
-    /// The session handle.
+    /// The `hSession` argument that the program passed.
     pub session: CK_SESSION_HANDLE,
     /// Whether the session was opened with `CKF_RW_SESSION`.
     pub is_writable: bool,
@@ -45,8 +45,8 @@ impl Call<'_> {
         self.token.with(|session| update(session, request(self.function, operation), run))
     }
 
-    /// Like [`Call::update`], but never in a plain token's guest session. This is for certificates
-    /// and data objects, and for an officer's requests.
+    /// Like [`Call::update`], but never uses the guest session, which serves keys that need no
+    /// login. Used for certificates, data objects and a crypto officer's requests.
     pub fn on_cluster<T>(
         self,
         operation: Operation,
@@ -120,7 +120,7 @@ pub fn begin<T>(operation: &mut Option<T>, new: impl FnOnce() -> Result<T>) -> R
     Ok(())
 }
 
-/// Returns the active operation.
+/// Returns the active operation, or fails with `CKR_OPERATION_NOT_INITIALIZED`.
 pub fn running<T>(operation: &mut Option<T>) -> Result<&mut T> {
     operation.as_mut().ok_or(Error::CKR_OPERATION_NOT_INITIALIZED)
 }

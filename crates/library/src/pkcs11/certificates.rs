@@ -11,12 +11,12 @@ use super::objects::AttributeData;
 use super::rules::Rules;
 use super::template::{self, TemplateAttribute};
 
-/// An attribute, its symbol as in `attribute_tables`, and the maximum length of its value.
+/// An attribute type, its rule symbol (see `attribute_tables`) and its maximum length in bytes.
 pub type ObjectAttributeRow = (CK_ATTRIBUTE_TYPE, u8, usize);
 
-/// The attributes of a certificate. On a plain token, booleans and the category can have any value;
-/// in Azure's library, all of them except `CKA_PRIVATE` can. If one of them isn't stored, it has
-/// the value that its symbol specifies.
+/// The certificate attributes. The plain token (`KMU_PKCS11=standard`) accepts any value for the
+/// booleans and the category, and so does Azure's library, except for `CKA_PRIVATE`. If one of them
+/// isn't stored, its symbol gives its value.
 const CERTIFICATE: [ObjectAttributeRow; 19] = [
     (CKA_CLASS, b'!', 8),
     (CKA_CERTIFICATE_TYPE, b'!', 8),
@@ -53,7 +53,7 @@ const DATA: [ObjectAttributeRow; 10] = [
     (CKA_VALUE, b'+', 1 << 20),
 ];
 
-/// Marks the handles of session objects.
+/// The handle bits that identify a session object.
 const SESSION_FLAG: u64 = 0b11 << 48;
 
 /// Certificates and data objects that are destroyed when their session closes.
@@ -64,7 +64,7 @@ pub struct SessionObjects {
 }
 
 impl SessionObjects {
-    /// Destroys the private objects, for a logout.
+    /// Destroys the objects that have `CKA_PRIVATE` set. Called on logout.
     pub fn end_private(&mut self) {
         self.all.retain(|(_, object)| !is_set(object, CKA_PRIVATE));
     }
@@ -94,20 +94,20 @@ impl SessionObjects {
         Ok(&self.all[self.index(handle)?].1)
     }
 
-    /// Changes an object's attributes.
+    /// Sets the given attributes on an object and keeps its others.
     pub fn edit(&mut self, handle: Handle, attributes: &[(u32, &[u8])]) -> Result<()> {
         let index = self.index(handle)?;
         self.all[index].1.edit(attributes);
         Ok(())
     }
 
-    /// Deletes an object.
+    /// Deletes an object, or fails with `CKR_KEY_HANDLE_INVALID` if there is none.
     pub fn delete(&mut self, handle: Handle) -> Result<()> {
         self.all.remove(self.index(handle)?);
         Ok(())
     }
 
-    /// The index of an object. Objects are sorted by handle.
+    /// Finds an object's index by binary search, since objects are sorted by handle.
     fn index(&self, handle: Handle) -> Result<usize> {
         let index = self.all.binary_search_by_key(&handle.0, |(_, object)| object.handle.0);
         index.map_err(|_| Error::CKR_KEY_HANDLE_INVALID)
@@ -131,7 +131,7 @@ pub fn rows(class: CK_OBJECT_CLASS) -> &'static [ObjectAttributeRow] {
     if class == CKO_DATA { &DATA } else { &CERTIFICATE }
 }
 
-/// The value that an object has stored for an attribute.
+/// Returns an attribute's stored value, without falling back to a default.
 pub fn stored(certificate: &StoredCertificate, attribute: CK_ATTRIBUTE_TYPE) -> Option<&[u8]> {
     let is_match = |(number, _): &&(u32, _)| CK_ATTRIBUTE_TYPE::from(*number) == attribute;
     certificate.attributes.iter().find(is_match).map(|(_, value)| value.as_slice())
@@ -147,7 +147,7 @@ pub fn is_set(certificate: &StoredCertificate, attribute: CK_ATTRIBUTE_TYPE) -> 
     matches!(read(certificate, attribute), Ok(AttributeData::Known(value)) if value == [CK_TRUE])
 }
 
-/// The value of an attribute.
+/// Returns an attribute as the program sees it, including default and computed values.
 pub fn read(
     certificate: &StoredCertificate,
     attribute: CK_ATTRIBUTE_TYPE,
@@ -196,7 +196,7 @@ pub fn attributes_to_store<'a>(
         let takes_any = rules.is_standard || rules.is_azure && *attribute != CKA_PRIVATE;
         let is_free =
             takes_any && matches!(symbol, b'0' | b'1') && entry.value.len() == *max_length;
-        // Azure stores certificates outside the HSM, and its sample has an ID of 256 bytes.
+        // Azure stores certificates outside the HSM, and its sample code uses a 256-byte ID.
         let is_long = rules.is_azure && matches!(*attribute, CKA_ID | CKA_LABEL);
         let max_length = if is_long { &(32 << 10) } else { max_length };
         let is_boolean = *max_length == 1;

@@ -134,8 +134,8 @@ pub fn without_parameters(mechanism: Wrapping) -> WrapMechanism {
     }
 }
 
-/// The IV, additional data and tag length for AES-GCM. The HSM generates the IV for encryption,
-/// unless the library accepts the caller's IV.
+/// Returns the IV, additional data and tag length for AES-GCM. When encrypting, the HSM generates
+/// the IV unless the library accepts one from the caller.
 fn gcm_with_iv(
     token: &Token,
     mechanism: &RequestedMechanism<'_>,
@@ -159,7 +159,7 @@ fn gcm_with_iv(
     Ok((iv, additional_data.clone(), tag_length(*tag_bits)?))
 }
 
-/// The additional data and the length of the tag for CloudHSM's own AES-GCM.
+/// Returns the additional data and tag length for CloudHSM's vendor-defined AES-GCM mechanism.
 fn cloudhsm_gcm(mechanism: &RequestedMechanism<'_>) -> Result<(Vec<u8>, usize)> {
     let Parameter::Gcm { iv, additional_data, tag_bits } = &mechanism.parameter else {
         return Err(invalid("the parameter must be a CK_GCM_PARAMS"));
@@ -175,7 +175,8 @@ fn tag_length(bits: CK_ULONG) -> Result<usize> {
     length.map(|bits| bits / 8).ok_or_else(|| invalid("ulTagBits must be a multiple of 8"))
 }
 
-/// Returns the OAEP hash function. Rejects a label, except on a plain token.
+/// Returns the OAEP hash function. Rejects a label, except on the plain token
+/// (`KMU_PKCS11=standard`).
 fn oaep_hash(rules: &Rules, oaep: &OaepParameters<'_>) -> Result<Hash> {
     if oaep.label.is_some() && !rules.is_standard {
         let reason =

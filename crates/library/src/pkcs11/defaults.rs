@@ -9,7 +9,7 @@ use cryptoki_sys::*;
 
 use super::attribute_tables::Access;
 
-/// The defaults of a library.
+/// One library's default values for boolean attributes.
 pub struct Defaults(&'static [&'static [DefaultsRow]]);
 
 type DefaultsRow = (CK_ATTRIBUTE_TYPE, &'static [u8; 5]);
@@ -27,8 +27,8 @@ pub const STANDARD: Defaults = Defaults(&[&[
     (CKA_COPYABLE,    b"11111"),
     (CKA_DESTROYABLE, b"11111"),
     (CKA_DERIVE,      b"000--"),
-    // The standard leaves these to the token, except that a secret key isn't sensitive, and that an
-    // unwrapped key is extractable.
+    // PKCS#11 leaves these defaults to the token, except that secret keys default to non-sensitive
+    // and unwrapped keys to extractable.
     (CKA_SENSITIVE,   b"-10--"),
     (CKA_EXTRACTABLE, b"1uu--"),
     (CKA_PRIVATE,     b"01100"),
@@ -60,8 +60,8 @@ const CLOUDHSM_KEYS: &[DefaultsRow] = &[
 ];
 
 impl Defaults {
-    /// The default attributes of a new object. `can_have` decides the value where the symbol is
-    /// `+`.
+    /// Returns a new object's default attributes. `can_have` supplies the value of attributes
+    /// marked `+`.
     pub fn of(
         &self,
         class: CK_OBJECT_CLASS,

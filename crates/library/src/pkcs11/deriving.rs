@@ -24,7 +24,7 @@ use super::template::{self, TemplateAttribute};
 use super::token::Token;
 use super::vendor;
 
-/// Derives a key.
+/// Implements `C_DeriveKey`. Only secret keys can be derived.
 pub fn derive_key(
     call: Call<'_>,
     keys: &mut Vec<Handle>,
@@ -129,8 +129,8 @@ fn derivation(token: &Token, mechanism: &RequestedMechanism<'_>) -> Result<Deriv
     }
 }
 
-/// Parses the input of the counter KDF. Older headers use different type constants and imply a
-/// fixed order.
+/// Parses the counter KDF's data parameters. Older CloudHSM headers use different type constants
+/// and imply a fixed order.
 fn counter_input(parts: &[(CK_ULONG, &[u8])]) -> Result<Vec<CounterInput>> {
     let counter = |value: &[u8]| Ok::<_, Error>(CounterInput::Counter(width(value)?));
     let length = |value: &[u8]| match parameter::split_number(value) {

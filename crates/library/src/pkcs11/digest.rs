@@ -31,7 +31,7 @@ impl DigestOperation {
         self.hasher.update(part);
     }
 
-    /// Implements `C_DigestKey`, which only a plain token supports.
+    /// Implements `C_DigestKey`, which only the plain token (`KMU_PKCS11=standard`) supports.
     pub fn add_key(&mut self, call: Call<'_>, key: CK_OBJECT_HANDLE) -> Result<()> {
         let handle = call.object(key)?;
         let value = call.send(Operation::Use, |request| {
@@ -51,7 +51,8 @@ impl DigestOperation {
         Ok(self.hash.length())
     }
 
-    /// Returns the digest of `all` for a single-part call, or else of the parts so far.
+    /// Returns the digest. A single-part call passes its input as `all`; otherwise the digest
+    /// covers the parts added so far.
     pub fn finish(mut self, call: Call<'_>, all: Option<&[u8]>) -> Result<Vec<u8>> {
         if let Some(data) = all {
             call.token.rules.check_single_part(self.hash, data)?;

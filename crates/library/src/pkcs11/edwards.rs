@@ -18,7 +18,7 @@ use super::template_attribute::{TemplateAttribute, find};
 /// The curve's name as a DER PrintableString, which programs may pass instead of its OID.
 const NAME: &[u8] = b"\x13\x0cedwards25519";
 
-/// The length of a private and of a public key, in bytes.
+/// The length of an Ed25519 private or public key, in bytes.
 const LENGTH: usize = 32;
 
 /// Whether the key was created as `CKK_EC_EDWARDS`.

@@ -17,7 +17,7 @@ use super::key_check;
 use super::mechanisms::{Encrypts, MAX_DATA, Mechanism};
 use super::parameter::RequestedMechanism;
 
-/// The input of one call.
+/// The data passed to one encrypt or decrypt call.
 #[derive(Clone, Copy)]
 pub enum Chunk<'a> {
     /// The whole input of a single-part call.
@@ -37,13 +37,13 @@ impl<'a> Chunk<'a> {
     }
 }
 
-/// The result for a program's buffer.
+/// The result of a call that writes to the program's output buffer.
 pub enum BufferOutput {
     /// Output that fits the buffer.
     Data(Vec<u8>),
     /// Like `Data`, but for plaintext, which is wiped on drop.
     Secret(Zeroizing<Vec<u8>>),
-    /// The number of bytes that the buffer must have.
+    /// The buffer size in bytes that the caller must provide.
     RequiredLength(usize),
 }
 
@@ -53,7 +53,7 @@ pub struct CipherOperation {
     /// `None` once the last input has been processed.
     cipher: Option<kmu_hsm::Encryption>,
     key: Handle,
-    /// The mechanism, and the attribute of the key that allows the operation.
+    /// The mechanism, and the key attribute that must permit the operation.
     usage: (&'static Mechanism, Attribute),
     /// Output that didn't fit the caller's buffer, and a digest of its input to recognize the
     /// retry.
@@ -114,7 +114,7 @@ impl CipherOperation {
         Ok((begun, generated_iv))
     }
 
-    /// The number of bytes that the buffer for the result must have.
+    /// Returns the output buffer size that `data` requires, in bytes.
     fn max_output(&self, data: Chunk<'_>) -> usize {
         let is_last = !matches!(data, Chunk::Part(_));
         let max_output =
@@ -125,7 +125,7 @@ impl CipherOperation {
     }
 }
 
-/// Encrypts or decrypts data. Without `capacity`, only returns the size that the buffer must have.
+/// Encrypts or decrypts data. If `capacity` is `None`, only returns the required buffer size.
 pub fn run(
     call: Call<'_>,
     operation: &mut Option<CipherOperation>,
@@ -137,8 +137,8 @@ pub fn run(
     check_order(running.has_parts && matches!(data, Chunk::All(_)))?;
     let max_output = running.max_output(data);
     let Some(capacity) = capacity else {
-        // Some programs allocate no buffer for 0 bytes. Their next call would look like another
-        // length query, and the part would be lost.
+        // The plain token reports at least 1 byte, because some programs pass NULL for a 0-byte
+        // buffer. That would look like another length query, and the input would be lost.
         let needs_buffer = call.token.rules.is_standard && matches!(data, Chunk::Part([_, ..]));
         return Ok(BufferOutput::RequiredLength(max_output.max(needs_buffer.into())));
     };
@@ -146,8 +146,8 @@ pub fn run(
     if running.pending.is_none() && is_known && capacity < max_output {
         return Ok(BufferOutput::RequiredLength(max_output));
     }
-    // Otherwise the length is known only after decryption, so output that doesn't fit is kept until
-    // the caller retries with a larger buffer.
+    // The final plaintext length is known only after decryption, so output that doesn't fit is kept
+    // until the caller retries with a larger buffer.
     let digest = || signature::Hash::Sha256.of(data.bytes());
     let mut pending = match running.pending.take() {
         Some((pending, of)) if !matches!(data, Chunk::Part(_)) && of == digest() => {

@@ -13,14 +13,14 @@ pub struct Error {
     pub code: CK_RV,
     /// The cause and how to fix it, for the log.
     pub reason: Cow<'static, str>,
-    /// Whether a fault chose the PKCS#11 code or ended the session. False for a fault that injects
-    /// an HSM return code.
+    /// True if an injected fault specified this PKCS#11 code or ended the session. False if the
+    /// fault specified an HSM return code.
     pub is_injected: bool,
     /// The HSM's own return code, if it rejected the request.
     pub hsm_code: Option<ReturnCode>,
 }
 
-/// The result of a call.
+/// A result whose error defaults to a PKCS#11 return code with a reason.
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
 impl Error {
@@ -38,8 +38,8 @@ impl Error {
         Self { code: if self.code == from { to } else { self.code }, ..self }
     }
 
-    /// Replaces `CKR_ATTRIBUTE_VALUE_INVALID` with `code`, where the invalid value is a parameter
-    /// or data rather than an attribute.
+    /// Replaces `CKR_ATTRIBUTE_VALUE_INVALID` with `code`. Use this when the invalid value is a
+    /// mechanism parameter or input data rather than an attribute.
     pub fn for_invalid_value(self, code: CK_RV) -> Self {
         self.map_code(CKR_ATTRIBUTE_VALUE_INVALID, code)
     }

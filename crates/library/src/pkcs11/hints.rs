@@ -1,4 +1,5 @@
-//! The advice in the log that depends on the library, because each comes with different tools.
+//! Troubleshooting hints for the log. They vary by library, because each ships with different
+//! tools.
 
 /// Library-specific advice to include in the reason for an error.
 pub struct Hints {

@@ -1,5 +1,5 @@
-//! Attributes that follow from a key's value: `CKA_VALUE_LEN` and `CKA_PUBLIC_KEY_INFO`. A plain
-//! token accepts them in a template only if they match the key.
+//! Attributes that are derived from the key material: `CKA_VALUE_LEN` and `CKA_PUBLIC_KEY_INFO`.
+//! The plain token (`KMU_PKCS11=standard`) accepts them in a template only if they match the key.
 
 use cryptoki_sys::*;
 use kmu_hsm::KeyMaterial;
@@ -10,13 +10,13 @@ use super::attribute_names;
 use super::error::{Error, Result};
 use super::template_attribute::{TemplateAttribute, find};
 
-/// The `CKA_VALUE_LEN` of a template.
+/// Returns the template's `CKA_VALUE_LEN`, if present, saturating at `u32::MAX`.
 pub fn value_length(template: &[TemplateAttribute<'_>]) -> Result<Option<u32>> {
     let length = find(template, CKA_VALUE_LEN).map(TemplateAttribute::number).transpose()?;
     Ok(length.map(|length| u32::try_from(length).unwrap_or(u32::MAX)))
 }
 
-/// The key in the `CKA_PUBLIC_KEY_INFO` of a template, unless that is empty.
+/// Decodes the template's `CKA_PUBLIC_KEY_INFO`. Returns `None` if it is missing or empty.
 pub fn public_key(template: &[TemplateAttribute<'_>]) -> Result<Option<PublicKey>> {
     let entry = find(template, CKA_PUBLIC_KEY_INFO).filter(|entry| !entry.value.is_empty());
     let decode = |entry: &TemplateAttribute<'_>| {
@@ -40,12 +40,12 @@ pub fn check_import(template: &[TemplateAttribute<'_>], material: &KeyMaterial) 
     })
 }
 
-/// Checks the template of a key that doesn't exist yet, so that no public key can match it.
+/// Rejects a non-empty `CKA_PUBLIC_KEY_INFO`, which can't match a key that has yet to be generated.
 pub fn check_generation(template: &[TemplateAttribute<'_>]) -> Result<()> {
     check_public_key(template, |_| false)
 }
 
-/// Checks a template that changes or copies a key.
+/// Checks that any `CKA_PUBLIC_KEY_INFO` in a modify or copy template matches the key.
 pub fn check_change(template: &[TemplateAttribute<'_>], key: &Key) -> Result<()> {
     // For an EC key, `modulus` is the point, and `modulus_bits` identifies the curve.
     check_public_key(template, |public| {

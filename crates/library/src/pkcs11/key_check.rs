@@ -13,7 +13,8 @@ use super::template::boolean_type;
 use super::token::Token;
 use super::{attribute_names, extra_attributes};
 
-/// Checks that the caller can use keys. A plain token allows some without a login.
+/// Checks that the caller can use keys. This requires a crypto user's login, except on the plain
+/// token (`KMU_PKCS11=standard`).
 pub fn check_login(token: &Token) -> Result<()> {
     if token.has_guests() { Ok(()) } else { check_user(token) }
 }
@@ -26,8 +27,8 @@ pub fn check_user(token: &Token) -> Result<()> {
     }
 }
 
-/// Returns the key if it is on enough HSMs, suits the mechanism, and has attributes that permit the
-/// operation.
+/// Returns the key if it passes the key availability check, is valid for the mechanism, and has
+/// attributes that permit the operation.
 pub fn check_key(
     token: &Token,
     request: &Admitted<'_>,
@@ -37,7 +38,7 @@ pub fn check_key(
     check_key_with(token, request, handle, (row, ability), |key| row.accepts(key, ability))
 }
 
-/// Like [`check_key`], for mechanisms whose parameter determines which keys suit them.
+/// Like [`check_key`], for mechanisms whose valid key types depend on their parameter.
 pub fn check_key_with(
     token: &Token,
     request: &Admitted<'_>,

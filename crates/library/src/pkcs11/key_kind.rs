@@ -5,8 +5,8 @@ use kmu_hsm::key::{Class, Key, KeyType};
 
 use super::vendor;
 
-/// The kinds of keys, in the order of the symbols in `attribute_tables`. The Edwards kinds use the
-/// EC symbols.
+/// A supported combination of key class and type. The order matches the symbols in
+/// `attribute_tables`, where the Edwards kinds share the EC symbols.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeyKind {
     EcPrivate,
@@ -68,7 +68,7 @@ impl KeyKind {
         types.contains(&number)
     }
 
-    /// The kind of a stored key as CloudHSM shows it, so an Ed25519 key has an EC kind.
+    /// Classifies a stored key as CloudHSM does, so Ed25519 keys count as EC.
     pub fn of_key(key: &Key) -> Option<Self> {
         match (key.parameter_set(), key.class) {
             (Some(_), Class::Private) => Some(Self::MlPrivate),

@@ -9,7 +9,7 @@ use kmu_cluster_setup::{cryptoki, environment};
 pub static FRONTEND: Frontend =
     Frontend::new("pkcs11", Logger::new("cloudhsm_pkcs11", environment::PKCS11_LOG));
 
-/// Writes the result of a call.
+/// Logs a call's return code and reason, at a level that depends on the code.
 pub fn write_result(function: &str, code: CK_RV, reason: &str) {
     let level = match code {
         CKR_OK => Level::Debug,

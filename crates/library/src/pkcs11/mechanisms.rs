@@ -15,7 +15,7 @@ use kmu_hsm::{MessageScheme, SignatureScheme};
 use super::key_kind::KeyKind;
 use super::vendor;
 
-/// The default limit on the input of one call, in bytes.
+/// The default maximum input length per call, in bytes.
 pub const MAX_DATA: usize = 1 << 30;
 
 /// The kinds and sizes of keys that a mechanism works with.
@@ -61,7 +61,7 @@ pub enum Signs {
     Data(SignatureScheme),
     /// RSA-PSS, with the salt length in the parameter. With `None`, the input is already a hash.
     Pss(Option<Hash>),
-    /// Ed25519, or Ed25519ph if the parameter says so.
+    /// Ed25519, or Ed25519ph if the parameter sets `phFlag`.
     Edwards,
 }
 
@@ -87,9 +87,9 @@ pub enum Encrypts {
 #[derive(Clone, Copy)]
 pub enum Wraps {
     With(Wrapping),
-    /// With the mechanism at this index of `Token::key_wraps`.
+    /// Uses the wrap mechanism at this index in `Token::key_wraps`.
     Mapped(usize),
-    /// With the cipher that the mechanism encrypts data with. FIPS mode allows only unwrapping.
+    /// Uses the mechanism's data encryption cipher. FIPS mode allows only unwrapping.
     Cipher,
 }
 
@@ -123,8 +123,8 @@ pub struct Mechanism {
     pub signs: Option<Signs>,
     pub encrypts: Option<Encrypts>,
     pub wraps: Option<Wraps>,
-    /// The vendors' limit on the data that one call sends to the HSM, in bytes. A plain token
-    /// ignores it.
+    /// The maximum input length per call in the vendors' libraries, in bytes. The plain token
+    /// (`KMU_PKCS11=standard`) ignores it.
     pub limit: usize,
     /// Whether only a plain token supports the mechanism.
     pub is_only_standard: bool,
@@ -210,7 +210,7 @@ impl Mechanism {
         self.info.flags & flag != 0
     }
 
-    /// Whether `key` has the right kind for this operation with the mechanism.
+    /// Whether `key` has the class and type that the mechanism requires for this operation.
     pub fn accepts(&self, key: &Key, ability: Attribute) -> bool {
         let is_public = matches!(ability, Attribute::Encrypt | Attribute::Verify | Attribute::Wrap);
         let kind = if is_public { self.keys.public } else { self.keys.private };
@@ -224,7 +224,7 @@ pub fn find(number: CK_MECHANISM_TYPE) -> Option<&'static Mechanism> {
     MECHANISMS.iter().find(|row| row.number == number)
 }
 
-/// The mechanism that generates keys of a kind.
+/// Returns the first mechanism that generates this kind of key.
 pub fn generator(kind: KeyKind) -> Option<CK_MECHANISM_TYPE> {
     let generates = |row: &&Mechanism| {
         row.info.flags & (CKF_GENERATE | CKF_GENERATE_KEY_PAIR) != 0
@@ -307,7 +307,7 @@ pub static MECHANISMS: &[Mechanism] = &[
     row(CKM_SHA512_HMAC, GENERIC).signs(Data(Mac(Hmac(Sha512)))).up_to(16_224),
 ];
 
-/// The mechanisms that have other key sizes in Client SDK 3.
+/// The mechanisms whose key sizes differ in Client SDK 3.
 pub const SDK_3_ONLY: &[Mechanism] =
     &[row(CKM_GENERIC_SECRET_KEY_GEN, secret(KeyKind::Generic, 1, 64)).generates()];
 

@@ -22,8 +22,8 @@ use super::token::Token;
 use super::vendor;
 use super::{certificates, edwards, implied_attributes, stored_objects};
 
-/// Checks the key type, then the mechanism. CloudHSM checks them in that order, and some programs
-/// fall back to another key type only on its exact return code.
+/// Checks the key type and then the mechanism. The order matches CloudHSM, because some programs
+/// fall back to another key type only if they get CloudHSM's exact return code.
 fn check_generator(
     rules: &Rules,
     mechanism: &RequestedMechanism<'_>,
@@ -157,7 +157,7 @@ pub fn copy(
     object: CK_OBJECT_HANDLE,
     template: &[TemplateAttribute<'_>],
 ) -> Result<CK_OBJECT_HANDLE> {
-    // An invalid handle is reported below, because an unsupported function takes precedence.
+    // Ignore an invalid handle for now, because `CKR_FUNCTION_NOT_SUPPORTED` takes precedence.
     if let Some(handle) = call.object(object).ok().filter(|it| StoredCertificate::has(*it)) {
         return stored_objects::copy(call, handle, template);
     }
@@ -205,7 +205,7 @@ pub fn check_edits(call: Call<'_>) -> Result<()> {
         "CloudHSM doesn't support {function} for keys: set all attributes in the template when \
          you create the key, or change them with {how}"
     );
-    // With certificate storage, C_SetAttributeValue exists but rejects keys.
+    // If certificate storage is enabled, `C_SetAttributeValue` is supported but rejects keys.
     let exists = call.token.stores_certificates && !is_copy;
     let code = if exists { CKR_ATTRIBUTE_READ_ONLY } else { CKR_FUNCTION_NOT_SUPPORTED };
     Err(Error::new(code, reason))
@@ -220,7 +220,7 @@ fn cannot_generate(what: &str) -> Error {
     Error::new(CKR_MECHANISM_INVALID, reason)
 }
 
-/// The kind of the key that a template describes.
+/// Determines the key kind from a template's `CKA_CLASS` and `CKA_KEY_TYPE`.
 pub fn kind_of(rules: &Rules, template: &[TemplateAttribute<'_>]) -> Result<KeyKind> {
     let code = |attribute| {
         let hint = if rules.is_standard { "" } else { ": CloudHSM supports only key objects" };

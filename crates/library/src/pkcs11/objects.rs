@@ -18,8 +18,8 @@ use super::mechanisms;
 use super::rules::Rules;
 use super::template::{boolean_attribute, boolean_type};
 
-/// Maps PKCS#11 object handles to the cluster's keys and certificates. Handles of keys last until
-/// logout, except for a plain token's keys with `CKA_PRIVATE` false.
+/// Maps PKCS#11 object handles to the cluster's keys and certificates. Logout invalidates key
+/// handles, except that the plain token (`KMU_PKCS11=standard`) keeps those of non-private keys.
 pub struct ObjectHandles {
     handles: HashMap<CK_OBJECT_HANDLE, Handle>,
     numbers: HashMap<Handle, CK_OBJECT_HANDLE>,
@@ -81,7 +81,7 @@ impl ObjectHandles {
     }
 }
 
-/// The value of an attribute.
+/// The result of reading an attribute.
 pub enum AttributeData {
     /// The encoded value.
     Known(Vec<u8>),
@@ -92,7 +92,7 @@ pub enum AttributeData {
 }
 
 impl AttributeData {
-    /// The value of a boolean attribute.
+    /// Encodes a boolean as a `CK_BBOOL` value.
     pub fn of(value: bool) -> Self {
         Self::Known(vec![CK_BBOOL::from(value)])
     }
@@ -107,7 +107,8 @@ pub fn read(
     let kind = rules.kind_of(key).ok_or(CKR_ATTRIBUTE_TYPE_INVALID)?;
     let stored = || extra_attributes::get(key, attribute).filter(|_| rules.is_standard);
     match rules.symbol(Access::Read, kind, attribute) {
-        // A public key created by a tool that doesn't know `CKA_PRIVATE` may have stored false.
+        // Always report true, because tools that don't support `CKA_PRIVATE` may have stored false
+        // for a public key.
         b'v' if attribute == CKA_PRIVATE && rules.forces_private => {
             Ok(AttributeData::Known(vec![CK_TRUE]))
         }
@@ -127,8 +128,8 @@ fn template(key: &Key, which: Attribute) -> AttributeData {
     AttributeData::Template(key.template(which).attributes().filter_map(number).collect())
 }
 
-/// Encodes an attribute from the key's standard fields, or the default of an extra attribute that
-/// isn't stored.
+/// Encodes an attribute from the key's built-in fields. For an attribute in `extra_attributes`,
+/// returns its default.
 fn bytes(key: &Key, kind: KeyKind, attribute: CK_ATTRIBUTE_TYPE) -> Vec<u8> {
     let number = |number: u32| CK_ULONG::from(number).to_ne_bytes().to_vec();
     let boolean = |value: bool| vec![CK_BBOOL::from(value)];
@@ -167,7 +168,7 @@ fn generator(key: &Key, kind: KeyKind) -> CK_MECHANISM_TYPE {
     kind.and_then(mechanisms::generator).unwrap_or(CK_UNAVAILABLE_INFORMATION)
 }
 
-/// A point as a DER OCTET STRING. No point is longer than 255 bytes.
+/// Wraps an EC point in a DER OCTET STRING. Points are never longer than 255 bytes.
 fn octet_string(point: &[u8]) -> Vec<u8> {
     let length = u8::try_from(point.len()).unwrap_or(u8::MAX);
     let header = if length < 0x80 { &[0x04, length][..] } else { &[0x04, 0x81, length] };

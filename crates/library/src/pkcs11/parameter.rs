@@ -79,7 +79,7 @@ pub fn common_hash(functions: (CK_MECHANISM_TYPE, CK_RSA_PKCS_MGF_TYPE)) -> Resu
 }
 
 impl<'a> RequestedMechanism<'a> {
-    /// The parameter of a mechanism that takes bytes.
+    /// Returns the parameter as raw bytes, for mechanisms whose parameter contains no pointers.
     pub fn bytes(&self) -> Result<&'a [u8]> {
         match self.parameter {
             Parameter::Bytes(bytes) => Ok(bytes),

@@ -35,17 +35,17 @@ pub struct Rules {
     is_measured: bool,
     /// The version that the library reports.
     pub version: CK_VERSION,
-    /// The flags in `CK_TOKEN_INFO`.
+    /// The `flags` that `C_GetTokenInfo` reports.
     pub flags: CK_FLAGS,
     /// Whether a search can specify an empty `CKA_LABEL`.
     pub finds_empty_labels: bool,
-    /// The ID of the first slot.
+    /// The slot ID of the first configured cluster. Further clusters count up from it.
     pub first_slot: CK_SLOT_ID,
-    /// The label of the token.
+    /// The `label` that `C_GetTokenInfo` reports.
     pub label: &'static str,
     /// Whether a key has the same handle in every program.
     pub uses_hsm_handles: bool,
-    /// The code for a wrong password.
+    /// The return code for a wrong password.
     pub wrong_pin: CK_RV,
     /// The return code for a PIN without the `user:` prefix.
     pub pin_without_name: CK_RV,
@@ -58,36 +58,37 @@ pub struct Rules {
     pub immutable: &'static [CK_ATTRIBUTE_TYPE],
     /// Whether keys can be copied.
     pub copies_keys: bool,
-    /// Whether officers can log in and users can change their passwords.
+    /// Whether crypto officers can log in and users can change their passwords.
     pub has_officers: bool,
     /// Whether `CKA_PRIVATE` is always true, even for public keys.
     pub forces_private: bool,
-    /// The values of the attributes that a template omits.
+    /// The default values for boolean attributes that a template omits.
     pub defaults: Defaults,
-    /// Whether each mechanism's limit on the input of one call applies.
+    /// Whether to enforce each mechanism's maximum input length per call.
     pub limits_data: bool,
-    /// The maximum input of a single-part call in bytes, for the hash functions that have a limit.
+    /// The maximum single-part input length in bytes, for each hash function that has one.
     single_part_limits: &'static [(Hash, usize)],
-    /// The sizes of the curves that ECDH rejects, in bits.
+    /// The curve sizes in bits that ECDH rejects.
     pub curves_without_ecdh: &'static [u16],
-    /// The sizes of further curves that ECDH rejects in FIPS mode.
+    /// Additional curve sizes that ECDH rejects in FIPS mode.
     pub curves_without_fips_ecdh: &'static [u16],
     /// Whether `C_OpenSession` fails if the cluster is unreachable.
     pub opens_sessions_on_hsm: bool,
     /// The HSM's return codes that this library reports differently from the others.
     codes: &'static [(ReturnCode, CK_RV)],
-    /// Advice that names the library's own tools.
+    /// Troubleshooting hints that refer to this library's tools.
     pub hints: Hints,
     /// Whether the caller can choose the IV for `CKM_AES_KEY_WRAP`.
     pub accepts_key_wrap_ivs: bool,
     /// Whether the caller can choose the IV for AES-GCM.
     pub accepts_ivs: bool,
-    /// The mechanisms behind `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`, if they are supported.
+    /// The wrap algorithms that implement `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`, if
+    /// supported.
     pub key_wraps: Option<[Wrapping; 2]>,
-    /// Whether this is a plain token, which follows the standard where CloudHSM is more
-    /// restrictive.
+    /// Whether this is the plain token (`KMU_PKCS11=standard`), which follows PKCS#11 without
+    /// CloudHSM's restrictions.
     pub is_standard: bool,
-    /// Whether it is Azure's library.
+    /// Whether this emulates Azure Cloud HSM's PKCS#11 library.
     pub is_azure: bool,
 }
 
@@ -229,7 +230,8 @@ const STANDARD: Rules = Rules {
 };
 
 impl Rules {
-    /// The rules of a library.
+    /// Returns the rules for `library`. Client SDK 3's also depend on
+    /// `CLOUDHSM_IGNORE_CKA_MODIFIABLE_FALSE`.
     pub fn of(library: Library) -> &'static Self {
         let is_for_oracle = std::env::var("CLOUDHSM_IGNORE_CKA_MODIFIABLE_FALSE")
             .is_ok_and(|value| value.eq_ignore_ascii_case("true"));
@@ -242,7 +244,7 @@ impl Rules {
         }
     }
 
-    /// Whether it is one of AWS's libraries.
+    /// Whether this emulates Client SDK 3 or Client SDK 5.
     pub fn is_aws(&self) -> bool {
         !self.is_standard && !self.is_azure
     }
@@ -281,7 +283,7 @@ impl Rules {
         }
     }
 
-    /// The kind of a key, as the library shows it.
+    /// Classifies a key as this library reports it. Only the plain token uses the Edwards kinds.
     pub fn kind_of(&self, key: &Key) -> Option<KeyKind> {
         let is_edwards = self.is_standard && edwards::has_standard_form(key);
         KeyKind::of_key(key).map(|kind| if is_edwards { kind.edwards() } else { kind })
@@ -292,13 +294,14 @@ impl Rules {
         (self.is_standard || !row.is_only_standard) && !self.without.contains(&row.number)
     }
 
-    /// The library's own row for a mechanism, if it offers the mechanism.
+    /// Returns a mechanism's table row with this library's overrides, or `None` if it is
+    /// unsupported.
     pub fn row(&self, common: Option<&'static Mechanism>) -> Option<&'static Mechanism> {
         let common = common.filter(|row| self.has(row))?;
         Some(self.overrides.iter().find(|row| row.number == common.number).unwrap_or(common))
     }
 
-    /// The mechanisms that the library lists.
+    /// The mechanisms that `C_GetMechanismList` returns.
     pub fn listed(&self, fips_mode: bool) -> impl Iterator<Item = &'static Mechanism> {
         let is_listed = move |number| !fips_mode || !self.unlisted.contains(&number);
         MECHANISMS.iter().filter(move |row| self.has(row) && is_listed(row.number))
@@ -332,7 +335,7 @@ impl Rules {
         self.tables.iter().copied().flatten()
     }
 
-    /// The symbol for an attribute in this library's tables.
+    /// Looks up an attribute's rule symbol (see `attribute_tables`). Unlisted attributes get `-`.
     pub fn symbol(&self, access: Access, kind: KeyKind, attribute: CK_ATTRIBUTE_TYPE) -> u8 {
         let row = self.rows().find(|row| row.attribute == attribute);
         row.map_or(b'-', |row| row.symbols[access as usize][kind.column()])

@@ -18,15 +18,15 @@ use super::rules::Rules;
 use super::template::{self, TemplateAttribute};
 use super::{certificates, key_check, stored_objects, vendor};
 
-/// The types of keys that the SDK 3 tools create and that PKCS#11 programs can't see.
+/// Key types that the SDK 3 tools can create but that are hidden from PKCS#11 programs.
 const HIDDEN_KEY_TYPES: [KeyType; 2] = [KeyType::Dsa, KeyType::Rc4];
 
 /// Finds keys, certificates and data objects. The results are in reverse order, so that `next` can
 /// take them from the end.
 pub fn find(call: Call<'_>, template: &[TemplateAttribute<'_>]) -> Result<Vec<CK_OBJECT_HANDLE>> {
     let token = call.token;
-    // Keys need a login, except on a plain token. Without one, the search still succeeds, and finds
-    // the certificates that aren't private.
+    // Finding keys requires a login, except on the plain token (`KMU_PKCS11=standard`). Without a
+    // login, the search still succeeds and finds non-private certificates.
     let sees_keys = key_check::check_login(token).is_ok();
     let is_class = |class| certificates::is_class(token.rules, class);
     let wants_certificates =
@@ -50,7 +50,7 @@ pub fn next(found: &mut Vec<CK_OBJECT_HANDLE>, max_count: usize) -> Vec<CK_OBJEC
     found.split_off(rest).into_iter().rev().collect()
 }
 
-/// The keys that have all attributes of a template.
+/// Returns the keys that match every attribute in `template`.
 fn find_keys(
     rules: &Rules,
     request: &mut Admitted<'_>,
@@ -59,7 +59,7 @@ fn find_keys(
     let mut filter = FindKey::default();
     let mut others = Vec::new();
     for (at, entry) in template.iter().enumerate() {
-        // No key has two values for one attribute.
+        // A template with two different values for one attribute can't match any key.
         let other = |before: &TemplateAttribute<'_>| {
             before.attribute == entry.attribute && before.value != entry.value
         };
@@ -93,7 +93,7 @@ fn find_keys(
             }
             CKA_LABEL => match std::str::from_utf8(entry.value) {
                 Ok(label) => filter.label = Some(label.to_owned()),
-                // No key has such a label.
+                // Labels are always UTF-8, so nothing can match.
                 Err(_) => return Ok(Vec::new()),
             },
             // The cluster's filter narrows the search, but the attribute must still be compared,
@@ -136,7 +136,7 @@ fn find_keys(
         let is_match =
             others.iter().all(|entry| match objects::read(rules, &key, entry.attribute) {
                 Ok(AttributeData::Known(value)) => value == entry.value,
-                // The key lacks the attribute, or doesn't reveal it.
+                // The key lacks the attribute, or its value isn't readable.
                 _ => false,
             });
         found.extend(is_match.then_some(handle));

@@ -20,8 +20,8 @@ impl<'k> SecretValues<'k> {
         Self { key, values: None }
     }
 
-    /// The value of an attribute, or `None` if the key doesn't reveal it. If the value exceeds
-    /// `capacity`, only its length is correct.
+    /// Returns an attribute's value, or `None` if it can't be read. If the value is longer than
+    /// `capacity`, only the length of the result is meaningful.
     pub fn read(
         &mut self,
         request: &mut Admitted<'_>,
@@ -51,7 +51,7 @@ impl<'k> SecretValues<'k> {
     }
 }
 
-/// The result of an export, or `None` if the HSM withholds the key.
+/// Returns the exported value, or `None` if the HSM denied the export. Other failures are errors.
 pub fn revealed<T>(answer: Answer<T>) -> Result<Option<T>> {
     if is_withheld(answer.status.code) { Ok(None) } else { Ok(Some(answer.into_result()?)) }
 }

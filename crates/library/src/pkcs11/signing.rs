@@ -149,7 +149,7 @@ impl SignOperation {
         Ok(())
     }
 
-    /// Takes the whole message of a single-part call.
+    /// Accepts the entire message for a single-part call.
     fn set_message(&mut self, call: Call<'_>, message: &[u8]) -> Result<()> {
         if let Some((hash, _)) = self.hasher {
             call.token.rules.check_single_part(hash, message)?;
@@ -167,7 +167,8 @@ impl SignOperation {
         }
     }
 
-    /// Signs `all` for a single-part call, or else the parts so far.
+    /// Computes the signature. A single-part call passes its input as `all`; otherwise the
+    /// signature covers the parts added so far.
     pub fn sign(mut self, call: Call<'_>, all: Option<&[u8]>) -> Result<Vec<u8>> {
         self.context_login.check()?;
         if let Some(data) = all {
@@ -180,7 +181,8 @@ impl SignOperation {
         })
     }
 
-    /// Verifies a signature over `all` for a single-part call, or else over the parts so far.
+    /// Verifies a signature. A single-part call passes its input as `all`; otherwise the signature
+    /// must cover the parts added so far.
     pub fn verify(mut self, call: Call<'_>, all: Option<&[u8]>, signature: &[u8]) -> Result<()> {
         if let Some(data) = all {
             check_order(self.has_parts)?;

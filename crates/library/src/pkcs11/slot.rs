@@ -20,7 +20,7 @@ use super::token::Token;
 /// A session's state, or `None` once the session is closed.
 pub type OpenSession = Mutex<Option<SessionState>>;
 
-/// The open sessions by handle, each with whether it is read/write.
+/// Maps each open session's handle to its read/write flag and its state.
 type Sessions = HashMap<CK_SESSION_HANDLE, (bool, Arc<OpenSession>)>;
 
 /// The functions that change objects or users.
@@ -31,13 +31,13 @@ const MUTATING_FUNCTIONS: [&str; 10] = [
 
 /// A slot with its sessions.
 pub struct Slot {
-    /// The slot ID.
+    /// The ID that `C_GetSlotList` reports.
     pub id: CK_SLOT_ID,
-    /// The cluster.
+    /// The token in this slot, which is backed by one cluster.
     pub token: Token,
     sessions: Mutex<Sessions>,
     last_session: AtomicU64,
-    /// The number of times that a fault has closed all sessions.
+    /// The number of times that an injected fault has closed all sessions.
     losses: AtomicU64,
     /// Running calls hold this for reading, so that the login can't change under them. Login and
     /// logout hold it for writing, and take it before any other lock.
@@ -63,7 +63,7 @@ impl Slot {
         self.last_session.load(Ordering::Relaxed)
     }
 
-    /// Leaves this many session handles unused.
+    /// Skips `count` session handles so that they are never assigned.
     pub fn skip_sessions(&self, count: CK_ULONG) {
         self.last_session.fetch_add(count, Ordering::Relaxed);
     }
@@ -147,7 +147,7 @@ impl Slot {
         ended.map_or(Ok(()), |session| self.destroy_session_keys(&session.keys))
     }
 
-    /// Ends the login if no session is left.
+    /// Logs out if the last session has been closed.
     fn end_unused_login(&self, function: &'static str) -> Result<()> {
         if !lock(&self.sessions).is_empty() {
             return Ok(());
@@ -162,11 +162,12 @@ impl Slot {
             if self.token.role().is_some() { self.end_login(Some(function)) } else { Ok(()) };
         let guests_ended = self.token.end_guests();
         if self.token.role().is_some() {
-            // The logout failed, and the program has no session left to retry it in.
+            // The logout failed and the program has no session left to retry with, so drop the
+            // login.
             self.token.client.abandon_login()?;
         }
         match ended {
-            // The user was deleted.
+            // The user was deleted, so this logout error is expected.
             Err(error) if error.code == CKR_USER_NOT_LOGGED_IN => guests_ended,
             ended => ended.and(guests_ended),
         }
@@ -177,9 +178,10 @@ impl Slot {
         self.end_login(Some(call.function))
     }
 
-    /// Runs a call in a session. If a fault closes the sessions meanwhile, the call fails,
-    /// whichever thread triggered the fault: without the login, even a successful search would be
-    /// wrong. The exception is a change that the cluster has already made, which must be reported.
+    /// Runs a call in a session. If any thread triggers a fault that closes the sessions meanwhile,
+    /// the call fails, because without the login even a successful search would be wrong. The
+    /// exception is a change that the cluster has already applied, which must be reported as a
+    /// success.
     pub fn run(
         &self,
         function: &'static str,
@@ -254,8 +256,8 @@ impl Slot {
         })
     }
 
-    /// The keys whose handles stay valid after logout: those of a plain token with `CKA_PRIVATE`
-    /// false.
+    /// Returns the keys whose handles stay valid after logout. Only the plain token
+    /// (`KMU_PKCS11=standard`) has any: those with `CKA_PRIVATE` false.
     fn public_keys(&self) -> Vec<Handle> {
         if !self.token.has_guests() {
             return Vec::new();
@@ -282,7 +284,7 @@ impl Slot {
         })
     }
 
-    /// The state and the flags of a session.
+    /// Returns the `state` and `flags` that `C_GetSessionInfo` reports.
     pub fn session_info(&self, call: Call<'_>) -> (CK_STATE, CK_FLAGS) {
         let state = match (call.is_writable, self.token.role()) {
             (_, Some(LoginType::CryptoOfficer)) => CKS_RW_SO_FUNCTIONS,
@@ -348,7 +350,7 @@ impl Slot {
         })
     }
 
-    /// Implements `C_InitPIN`: an officer sets a crypto user's password.
+    /// Implements `C_InitPIN`, with which a crypto officer sets a crypto user's password.
     pub fn set_user_pin(&self, call: Call<'_>, pin: &[u8]) -> Result<()> {
         self.check_pin_changes_supported()?;
         let _login = self.hold_login();

@@ -16,7 +16,7 @@ pub struct Slots {
 }
 
 impl Slots {
-    /// Opens the clusters.
+    /// Opens one slot per cluster, each with its own range of handles.
     pub fn open(clusters: Vec<ClusterConfig>) -> Result<Self> {
         let open = |(index, config)| Slot::new(index, index * HANDLES_PER_SLOT, config);
         Ok(Self { slots: (0..).zip(clusters).map(open).collect::<Result<_>>()? })

@@ -1,5 +1,6 @@
 //! Creates, finds, modifies and destroys certificates, which are readable without a login unless
-//! they are private. A plain token also supports data objects and session certificates.
+//! they are private. The plain token (`KMU_PKCS11=standard`) also supports data objects and session
+//! certificates.
 
 use cryptoki_sys::*;
 use kmu_client::lock;
@@ -42,7 +43,7 @@ fn is_visible(token: &Token, object: &StoredCertificate, is_logged_in: bool) -> 
     has_class && (is_logged_in || !is_set(object, CKA_PRIVATE))
 }
 
-/// The certificates and data objects that have all attributes of a template.
+/// Returns the certificates and data objects that match every attribute in `template`.
 pub fn find(
     token: &Token,
     request: &Admitted<'_>,
@@ -69,7 +70,7 @@ fn find_object(token: &Token, request: &Admitted<'_>, handle: Handle) -> Result<
     if is_available { Ok(found) } else { Err(Error::CKR_KEY_HANDLE_INVALID) }
 }
 
-/// Reads the certificate or data object with a handle.
+/// Fetches a certificate or data object by handle.
 pub fn read(call: Call<'_>, handle: Handle) -> Result<StoredCertificate> {
     let read = |request: &mut Admitted<'_>| find_object(call.token, request, handle);
     let certificate = call.on_cluster(Operation::Read, read)?;
@@ -133,7 +134,7 @@ fn is_true(attributes: &[(u32, &[u8])], attribute: CK_ATTRIBUTE_TYPE) -> bool {
     u32::try_from(attribute).is_ok_and(|number| attributes.contains(&(number, &[CK_TRUE])))
 }
 
-/// Checks that only an officer creates or changes a trusted certificate.
+/// Checks that only a crypto officer creates or changes a trusted certificate.
 fn check_trust(token: &Token, is_trusted: bool) -> Result<()> {
     if is_trusted && !token.is_officer() {
         let reason = "only CKU_SO can create, copy or modify a certificate with CKA_TRUSTED";
@@ -203,7 +204,8 @@ fn check_change(token: &Token, object: &StoredCertificate, new: &[(u32, &[u8])])
     for (attribute, value) in new {
         let (attribute, is_true) = (CK_ATTRIBUTE_TYPE::from(*attribute), *value == [CK_TRUE]);
         let reason = match attribute {
-            // Microsoft's sample sets it to false on a stored certificate, which remains stored.
+            // Microsoft's sample code sets `CKA_TOKEN` to false on a stored certificate, and the
+            // certificate stays stored.
             CKA_TOKEN if token.rules.is_azure && !is_session_object(object.handle) => continue,
             CKA_TOKEN | CKA_PRIVATE if is_true != is_set(object, attribute) => {
                 "can be set only when an object is created or copied"

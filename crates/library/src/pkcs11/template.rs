@@ -39,19 +39,20 @@ const BOOLEANS: [(CK_ATTRIBUTE_TYPE, Attribute); 16] = [
 /// The position of the first attribute in [`BOOLEANS`] that only the HSM sets.
 const FIRST_READ_ONLY: usize = 13;
 
-/// The PKCS#11 type of one of the cluster's boolean attributes.
+/// Converts one of the HSM's boolean attributes to its `CKA_*` type.
 pub fn boolean_type(attribute: Attribute) -> Option<CK_ATTRIBUTE_TYPE> {
     BOOLEANS.iter().find(|(_, known)| *known == attribute).map(|(number, _)| *number)
 }
 
-/// The cluster's boolean attribute for a PKCS#11 type.
+/// Converts a `CKA_*` type to the HSM's boolean attribute, if there is one.
 pub fn boolean_attribute(number: CK_ATTRIBUTE_TYPE) -> Option<Attribute> {
     BOOLEANS.iter().find(|(known, _)| *known == number).map(|(_, attribute)| *attribute)
 }
 
 impl TemplateAttribute<'_> {
-    /// Whether this is the value that a key without the attribute effectively has: false, except
-    /// that a public key is always extractable.
+    /// Whether this entry only restates the effective value of an attribute that the key lacks.
+    /// That value is false, except for `CKA_EXTRACTABLE`, because public keys are always
+    /// extractable.
     fn is_implied(&self) -> bool {
         let is_use = BOOLEANS[..FIRST_READ_ONLY].iter().any(|(known, _)| *known == self.attribute)
             || matches!(self.attribute, CKA_SIGN_RECOVER | CKA_VERIFY_RECOVER);
@@ -108,7 +109,7 @@ pub fn change(
     template: &[TemplateAttribute<'_>],
     is_copy: bool,
 ) -> Result<KeyTemplate> {
-    // A copy can have another `CKA_TOKEN` and `CKA_PRIVATE`.
+    // A copy may differ from the original in `CKA_TOKEN` and `CKA_PRIVATE`.
     let immutable = if is_copy { &[CKA_CLASS, CKA_KEY_TYPE] } else { rules.immutable };
     let kind = rules.kind_of(key).ok_or(Error::CKR_ATTRIBUTE_READ_ONLY)?;
     let is_immutable = |attribute| {
@@ -148,7 +149,7 @@ pub fn change(
     Ok(changed)
 }
 
-/// Whether an attribute can be modified. The others describe the key's value or its history.
+/// Whether an attribute can be modified. Those that describe the key material or its history can't.
 fn can_change(attribute: CK_ATTRIBUTE_TYPE) -> bool {
     BOOLEANS[..FIRST_READ_ONLY].iter().any(|(known, _)| *known == attribute)
         || extra_attributes::ALL.contains(&attribute)
@@ -230,8 +231,8 @@ pub fn check_against(
     Ok(())
 }
 
-/// Rejects a duplicate attribute. A plain token allows one if the values are equal, as the standard
-/// does.
+/// Rejects a duplicate attribute. The plain token (`KMU_PKCS11=standard`) allows duplicates with
+/// equal values, as PKCS#11 does.
 pub fn check_repetition(
     rules: &Rules,
     before: &[TemplateAttribute<'_>],

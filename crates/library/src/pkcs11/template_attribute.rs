@@ -8,7 +8,7 @@ use super::error::{Error, Result};
 /// One `CK_ATTRIBUTE` from the caller's template.
 #[derive(Clone)]
 pub struct TemplateAttribute<'a> {
-    /// The attribute type.
+    /// The `CKA_*` constant from the `type` field.
     pub attribute: CK_ATTRIBUTE_TYPE,
     /// The raw value. Empty for a nested template.
     pub value: &'a [u8],
@@ -17,18 +17,19 @@ pub struct TemplateAttribute<'a> {
 }
 
 impl TemplateAttribute<'_> {
-    /// A boolean attribute with its value.
+    /// Creates an entry for a boolean attribute.
     pub fn of((attribute, value): (CK_ATTRIBUTE_TYPE, bool)) -> Self {
         Self { attribute, value: boolean(value), inner: Vec::new() }
     }
 
-    /// The error for an invalid value.
+    /// Returns `CKR_ATTRIBUTE_VALUE_INVALID`, with a reason saying that the value must be
+    /// `expected`.
     pub fn invalid(&self, expected: &str) -> Error {
         let name = attribute_names::name(self.attribute);
         Error::new(CKR_ATTRIBUTE_VALUE_INVALID, format!("{name} must be {expected}"))
     }
 
-    /// The value as a boolean.
+    /// Parses the value as a `CK_BBOOL`. Any nonzero byte is true.
     pub fn boolean(&self) -> Result<bool> {
         match self.value {
             [value] => Ok(*value != CK_FALSE),
@@ -50,7 +51,7 @@ impl TemplateAttribute<'_> {
             && inner.all(|(one, other)| one.attribute == other.attribute && one.agrees_with(other))
     }
 
-    /// The value as a number.
+    /// Parses the value as a `CK_ULONG`.
     pub fn number(&self) -> Result<CK_ULONG> {
         let bytes = self.value.try_into().map_err(|_| self.invalid("a CK_ULONG"))?;
         Ok(CK_ULONG::from_ne_bytes(bytes))

@@ -29,17 +29,18 @@ pub struct Token {
     pub reveals_shared_secrets: bool,
     /// Whether programs can store certificates.
     pub stores_certificates: bool,
-    /// The mechanisms behind `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`, if they are supported.
+    /// The wrap algorithms that implement `CKM_AES_KEY_WRAP` and `CKM_AES_KEY_WRAP_PAD`, if
+    /// supported.
     pub key_wraps: Option<[Mechanism; 2]>,
     /// Maps PKCS#11 object handles to the cluster's keys and certificates.
     pub objects: Mutex<ObjectHandles>,
     /// The certificates and data objects that are session objects.
     pub certificates: Mutex<SessionObjects>,
-    /// The login and its connections.
+    /// The cluster client, which holds the login and the connection pool.
     pub client: Client,
-    /// On a plain token, the HSM session for keys that need no login. They have `CKA_PRIVATE`
-    /// false, and are either session keys or token keys of class `CKO_PUBLIC_KEY`. To lock both,
-    /// lock this session before the login.
+    /// The guest session: an HSM session for keys that are usable without a login. Only the plain
+    /// token (`KMU_PKCS11=standard`) has one. Its keys have `CKA_PRIVATE` false, and are either
+    /// session keys or token keys of class `CKO_PUBLIC_KEY`. Lock this session before the login.
     guests: Option<Mutex<Session>>,
 }
 
@@ -78,7 +79,7 @@ impl Token {
         if matches!(row.wraps, Some(Wraps::Cipher)) && self.client.fips_mode {
             info.flags &= !CKF_WRAP;
         }
-        // Only RSA mechanisms have a minimum of 2048. Keys below 1024 bits can't encrypt.
+        // A minimum of 2048 identifies the RSA mechanisms. Keys under 1024 bits can't encrypt.
         if info.ulMinKeySize == 2048 && self.client.has_short_rsa && !self.client.fips_mode {
             let encrypts = info.flags & (CKF_ENCRYPT | CKF_WRAP) != 0;
             info.ulMinKeySize = if encrypts || self.rules.is_azure { 1024 } else { 512 };
@@ -86,8 +87,9 @@ impl Token {
         Ok(info)
     }
 
-    /// Contacts the cluster for a new session. Libraries that open sessions without the HSM do so
-    /// only if a fault names the function, which would otherwise be ignored.
+    /// Contacts the cluster for `C_OpenSession`. Libraries that normally open sessions locally do
+    /// this only if an injected fault targets that function, because the fault would otherwise
+    /// never trigger.
     pub fn request_session(&self) -> Result<()> {
         const FUNCTION: &str = "C_OpenSession";
         if self.rules.opens_sessions_on_hsm {
@@ -99,11 +101,11 @@ impl Token {
         {
             return Ok(());
         }
-        // Not on the login's session, where a delay would block other threads.
+        // Use a pooled connection, because a delay on the login session would block other threads.
         self.client.with(|session| Ok(session.ping(FUNCTION).into_result()?))
     }
 
-    /// Locks the guest session, which only a plain token has.
+    /// Locks the session for keys that need no login. Returns `None` except on the plain token.
     fn guests(&self) -> Option<MutexGuard<'_, Session>> {
         self.guests.as_ref().map(lock)
     }
@@ -113,7 +115,7 @@ impl Token {
         self.guests.is_some()
     }
 
-    /// Destroys the guest session's keys.
+    /// Destroys the session keys held by the guest session, which serves keys that need no login.
     pub fn end_guests(&self) -> Result<()> {
         let Some(mut guests) = self.guests() else { return Ok(()) };
         let session_keys = FindKey { session: Some(true), ..FindKey::default() };
@@ -125,22 +127,22 @@ impl Token {
         Ok(())
     }
 
-    /// The role of the user who is logged in.
+    /// The logged-in user's role, or `None` if nobody is logged in.
     pub fn role(&self) -> Option<LoginType> {
         self.client.role()
     }
 
-    /// Whether an officer is logged in.
+    /// Whether a crypto officer (`CKU_SO`) is logged in.
     pub fn is_officer(&self) -> bool {
         self.role() == Some(LoginType::CryptoOfficer)
     }
 
-    /// Whether the user who is logged in was deleted.
+    /// Whether the logged-in user has since been deleted.
     pub fn has_deleted_user(&self) -> bool {
         is_deleted(&mut self.client.login())
     }
 
-    /// Logs a user in.
+    /// Logs a user in. `function` is the PKCS#11 function name that injected faults match against.
     pub fn log_in(
         &self,
         function: &'static str,
@@ -170,8 +172,8 @@ impl Token {
         })
     }
 
-    /// Logs the user out, which destroys session keys. If `function` is `None`, only a deleted user
-    /// is logged out. `forget` runs before anyone else can log in.
+    /// Logs the user out, which destroys session keys. If `function` is `None`, does so only if the
+    /// user was deleted. Calls `forget` before anyone else can log in.
     pub fn log_out(&self, function: Option<&'static str>, forget: impl FnOnce()) -> Result<()> {
         let mut guests = self.guests();
         let mut login = self.client.login();
@@ -200,8 +202,8 @@ impl Token {
         if function.is_some() { Ok(answer.into_result()?) } else { Ok(()) }
     }
 
-    /// Runs `work` with exclusive use of a connection. A plain token uses the guest session unless
-    /// a crypto user is logged in.
+    /// Runs `work` with exclusive use of a connection. Unless a crypto user is logged in, the plain
+    /// token uses its guest session, which can access only keys that need no login.
     pub fn with<T>(&self, work: impl FnOnce(&mut Session) -> Result<T>) -> Result<T> {
         match &self.guests {
             Some(guests) if self.role() != Some(LoginType::CryptoUser) => work(&mut lock(guests))
@@ -262,7 +264,8 @@ impl Token {
     }
 }
 
-/// Opens a guest session, which is lost together with the client's other sessions.
+/// Opens the session for keys that need no login. A session loss affects it along with the client's
+/// other sessions.
 fn open_guests(client: &Client) -> Result<Session> {
     let guests = client.cluster.guest_session();
     let mut guests = guests.map_err(|error| Error::new(CKR_GENERAL_ERROR, error.to_string()))?;
@@ -271,13 +274,13 @@ fn open_guests(client: &Client) -> Result<Session> {
     Ok(guests)
 }
 
-/// Whether the user of a session was deleted.
+/// Whether the session's logged-in user has been deleted.
 fn is_deleted(session: &mut Session) -> bool {
     session.user().is_some() && session.begin_without_fault().login_status().value == Some(None)
 }
 
-/// Moves the session keys with `CKA_PRIVATE` false from `from` to `to`, if `to` is the guest
-/// session or has a crypto user's login.
+/// Moves non-private session keys from `from` to `to`. Does nothing unless `to` is the guest
+/// session or is logged in as a crypto user.
 fn take_public_keys(to: &mut Session, from: &mut Session) -> Result<()> {
     match to.user() {
         Some((UserType::CryptoUser, _)) => Ok(to.take_public_keys(from).into_result()?),

@@ -24,7 +24,7 @@ use super::template::{self, TemplateAttribute};
 use super::token::Token;
 use super::{implied_attributes, key_check};
 
-/// The length of the IV for AES-CBC, in bytes.
+/// The AES-CBC IV length in bytes.
 const CBC_IV_LENGTH: usize = 16;
 
 /// A wrapped key that is kept until the caller passes a large enough buffer.
@@ -34,7 +34,7 @@ pub struct PendingWrap {
     key: Vec<u8>,
     /// The IV, if the HSM generated it.
     iv: Option<Vec<u8>>,
-    /// The wrapping key and the wrapped key at the time of the wrap, to detect later changes.
+    /// Snapshots of the wrapping key and the wrapped key, used to detect later changes.
     keys: [Key; 2],
 }
 
@@ -70,7 +70,7 @@ fn are_unchanged(token: &Token, keys: &[Key]) -> bool {
         session.begin_without_fault().describe_key(key.handle).value.as_ref() == Some(key)
     };
     let all = token.with(|session| Ok(keys.iter().all(|key| is_same(session, key))));
-    // After an error, the key is wrapped again, which reports the error if it persists.
+    // On error, treat the keys as changed. The caller wraps again and reports any persistent error.
     all.unwrap_or(false)
 }
 
@@ -116,7 +116,7 @@ fn wrap_in_cluster(
     })
 }
 
-/// Unwraps a key.
+/// Implements `C_UnwrapKey`, enforcing the unwrapping key's `CKA_UNWRAP_TEMPLATE`.
 pub fn unwrap_key(
     call: Call<'_>,
     keys: &mut Vec<Handle>,
@@ -161,8 +161,8 @@ pub fn unwrap_key(
     Ok(call.created(keys, handle, key.token))
 }
 
-/// Resolves a mechanism to its table row and wrap parameters, plus a cipher if that does the
-/// wrapping instead.
+/// Resolves a mechanism to its table row and wrap parameters. If a cipher is returned too, wrapping
+/// uses the cipher instead of those parameters.
 fn resolve_mechanism(
     token: &Token,
     mechanism: &RequestedMechanism<'_>,

@@ -1,4 +1,4 @@
-//! A failure must be reported as such, not as a missing key, a sensitive key or a success.
+//! Tests that failures are reported as errors, not as a missing key, a sensitive key or a success.
 
 use std::ffi::{CStr, c_int, c_void};
 use std::ptr::{null, null_mut};
@@ -27,7 +27,7 @@ crate::child::programs![
     load_without_libcrypto
 ];
 
-/// Runs a program on a plain token with an empty faults file.
+/// Runs a test program with `KMU_PKCS11=standard` and an empty faults file.
 fn run_with_faults(program: impl Fn()) {
     let home = home();
     std::fs::write(home.path().join("faults"), "").unwrap();
@@ -70,7 +70,7 @@ fn search_with_a_long_boolean() {
 }
 
 #[test]
-fn key_without_quorum_approval_is_sensitive_and_indigestible() {
+fn key_without_quorum_approval_cannot_be_read_or_digested() {
     let home = home();
     let users = ["example_user", "bob"]
         .map(|name| format!("[[user]]\nname = '{name}'\ntype = 'CU'\npassword = 'example_pwd'\n"));
@@ -128,7 +128,7 @@ fn digest(token: &Token, key: CK_OBJECT_HANDLE) -> CK_RV {
 }
 
 #[test]
-fn fault_can_target_digest_key() {
+fn fault_can_be_injected_into_c_digest_key() {
     let home = home();
     std::fs::write(home.path().join("faults"), "C_DigestKey: code CKR_DEVICE_ERROR").unwrap();
     assert_eq!(run(digest_under_a_fault, home.path(), "standard"), "done");
@@ -148,7 +148,7 @@ fn closing_the_last_session_during_an_outage_destroys_keys_that_need_no_login() 
 fn close_during_an_outage() {
     let token = Token::anonymous();
     let library = token.library;
-    // The response is lost, so the key exists although no session lists it.
+    // The response is lost, so the key is created but no PKCS#11 session tracks it.
     add_fault("C_CreateObject: stop after");
     assert_eq!(token.aes(&[(CKA_TOKEN, NO), (CKA_PRIVATE, NO)]), Err(CKR_DEVICE_ERROR));
     assert_eq!(library.count(token.session), 1);
@@ -159,7 +159,7 @@ fn close_during_an_outage() {
 }
 
 #[test]
-fn engine_and_provider_name_the_function_that_libcrypto_lacks() {
+fn engine_and_provider_report_the_missing_libcrypto_function() {
     let home = home();
     let mut command = command_in(load_without_libcrypto, home.path(), "");
     let output = command.env_remove("KMU_OPENSSL_LOG").output().unwrap();
@@ -182,7 +182,8 @@ fn load_without_libcrypto() {
         assert!(!symbol.is_null(), "{name:?}");
         symbol
     };
-    // The engine takes libcrypto's address from the first field, and the provider from the second.
+    // `bind_engine` locates libcrypto through the first field, and `OSSL_provider_init` through the
+    // second.
     let host = [libc::getpid as Pointer; 4];
     // SAFETY: the functions have these signatures. They use the NULL pointers only after they have
     // found libcrypto's functions.

@@ -172,7 +172,7 @@ impl<T: 'static> Argument for Buffer<T> {
 
 impl<T: Copy> Buffer<T> {
     /// Writes the `needed` elements that `make` returns. If the buffer is NULL or too small,
-    /// reports their number instead, without calling `make`.
+    /// reports the required length instead, without calling `make`.
     pub fn put(&self, needed: usize, make: impl FnOnce() -> Result<Vec<T>>) -> Result<()> {
         match self.capacity() {
             Some(capacity) if capacity >= needed => self.fill(&make()?),
@@ -213,8 +213,9 @@ impl Buffer<u8> {
     }
 }
 
-/// Fails if `elements` would overflow a buffer, which means that kmu mispredicted their number. The
-/// operation has ended by then, so `CKR_BUFFER_TOO_SMALL` would invite a retry that can't work.
+/// Fails if `elements` would overflow the buffer, which means that kmu miscalculated the output
+/// length. The operation has already ended, so `CKR_BUFFER_TOO_SMALL` would prompt a retry that
+/// can't succeed.
 fn check_fit<T>(elements: &[T], capacity: Option<usize>) -> Result<()> {
     if capacity.is_some_and(|capacity| elements.len() <= capacity) {
         return Ok(());

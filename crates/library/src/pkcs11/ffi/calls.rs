@@ -19,7 +19,7 @@ pub fn call(name: &str, run: impl FnOnce(()) -> Result<()>) -> CK_RV {
     error.code
 }
 
-/// Runs a function that needs the slots.
+/// Runs a function that needs the slot list, and so requires `C_Initialize`.
 pub fn with_slots(name: &str, run: impl FnOnce(&Slots) -> Result<()>) -> CK_RV {
     call(name, |()| run(&*slots()?))
 }
@@ -65,13 +65,13 @@ pub fn with_session(
     find_session(name, number, |slot, call, session| {
         let _login = slot.hold_login();
         let mut session = lock(session);
-        // Another thread may have closed it while this one waited.
+        // Another thread may have closed the session while this thread waited for the lock.
         run((call, session.as_mut().ok_or(Error::CKR_SESSION_HANDLE_INVALID)?))
     })
 }
 
-/// Runs a function that continues an operation. A failure ends the operation, unless only the
-/// buffer was too small.
+/// Runs a function that continues an operation. Any error except `CKR_BUFFER_TOO_SMALL` ends the
+/// operation.
 pub fn with_operation(
     name: &'static str,
     number: CK_SESSION_HANDLE,

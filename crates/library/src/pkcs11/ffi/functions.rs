@@ -126,12 +126,12 @@ macro_rules! functions {
 
 struct FunctionList(CK_FUNCTION_LIST);
 
-// SAFETY: it only has pointers to functions, and nobody writes to it.
+// SAFETY: the list holds only a version and function pointers, and is never modified.
 unsafe impl Sync for FunctionList {}
 
 function! {
     C_GetFunctionList(; list: OutPointer<*mut CK_FUNCTION_LIST>) call() () => {
-        // Programs only read the list.
+        // The cast to `*mut` is harmless because programs only read the list.
         list.put(std::ptr::from_ref(&FUNCTIONS.0).cast_mut())
     }
 }
@@ -246,7 +246,7 @@ functions! {
         }
         C_Login(slot, call; user: CK_USER_TYPE, pin: *mut u8, length: CK_ULONG) {
             if slot.token.rules.is_standard {
-                // NULL requests a PIN pad, which kmu doesn't have.
+                // A NULL PIN requests entry on a PIN pad, which kmu doesn't have.
                 required(pin)?;
             }
             // SAFETY: PKCS#11 requires `length` readable bytes at `pin`.
@@ -384,7 +384,7 @@ functions! {
             key.put(deriving::derive_key(call, keys, &mechanism, base, &template)?)
         }
         C_SeedRandom(call; seed: *mut u8, _length: CK_ULONG) {
-            // The system's generator needs no seed. Only AWS's libraries reject one.
+            // The system RNG doesn't need a seed. Only AWS's libraries reject the call.
             let is_accepted = !call.token.rules.is_aws();
             if is_accepted { required(seed) } else { Err(Error::CKR_RANDOM_SEED_NOT_SUPPORTED) }
         }

@@ -13,7 +13,6 @@ use crate::pkcs11::error::{Error, Result};
 use crate::pkcs11::log::FRONTEND;
 use crate::pkcs11::slots::Slots;
 
-/// The state of the library.
 #[derive(Default)]
 enum LibraryState {
     #[default]
@@ -37,7 +36,7 @@ pub fn slots() -> Result<Arc<Slots>> {
     }
 }
 
-/// The slots, unless a [`reset`] has closed them.
+/// Returns the slots, or `None` if a [`reset`] has closed them.
 pub fn open_slots() -> Result<Option<Arc<Slots>>> {
     match &*lock(STATE.get()) {
         LibraryState::Uninitialized => Err(uninitialized()),
@@ -110,8 +109,8 @@ fn open(state: &mut LibraryState, sessions: CK_ULONG) -> Result<Arc<Slots>> {
     Ok(slots)
 }
 
-/// The library that the environment, the cluster file or the file name selects, if any. Errors are
-/// ignored, because this only chooses the wording of another error.
+/// Returns the emulated library that the environment, the cluster file or this library's file name
+/// selects. Errors are ignored, because the result only affects the wording of another error.
 fn configured_library() -> Option<Library> {
     let options = options_of(library_path().as_deref()).ok()?;
     let in_cluster_file = || read_description(&options).ok()?.clients.library;
@@ -130,7 +129,7 @@ pub fn finalize() -> Result<()> {
     Ok(())
 }
 
-/// Closes the slots without a request to their clusters, and forgets the configuration.
+/// Closes the slots without contacting their clusters, and discards the cached configuration.
 pub fn reset() {
     let mut state = lock(STATE.get());
     if let LibraryState::Open(slots) = &*state {

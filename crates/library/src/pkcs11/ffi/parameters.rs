@@ -159,7 +159,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn generated_iv_is_written_only_to_a_gcm_iv_of_its_length() {
+    fn put_iv_writes_only_to_a_gcm_iv_buffer_of_matching_length() {
         for (mechanism, length, is_written) in
             [(CKM_AES_GCM, 12, true), (CKM_AES_GCM, 8, false), (CKM_AES_CBC, 12, false)]
         {
