@@ -159,8 +159,10 @@ fn the_default_root_certificate_is_honored_as_by_psql() {
     }
     compare(&server, "kmu?sslmode=verify-ca", "", &[], "needs sslrootcert");
 
+    // Newer versions of OpenSSL reject `-days -1`, so wait for the certificate to expire.
     let expire =
-        "openssl x509 -req -in server.csr -days -1 -CA root.crt -CAkey root.key -out server.crt";
+        "openssl x509 -req -in server.csr -days 0 -CA root.crt -CAkey root.key -out server.crt
+         sleep 2";
     let root = server.encrypt(expire).join("root.crt");
     compare(&server, "kmu?sslmode=require", "", &[("root.crt", &root)], "root.crt");
 }
@@ -214,7 +216,8 @@ fn verify_full_accepts_a_self_signed_ca_only_if_trusted_and_the_name_matches() {
 
     let expired = "printf 'subjectAltName=DNS:localhost\\nbasicConstraints=CA:TRUE' > extensions
          openssl req -new -key server.key -subj /CN=db |
-             openssl x509 -req -key server.key -days -1 -extfile extensions -out server.crt";
+             openssl x509 -req -key server.key -days 0 -extfile extensions -out server.crt
+         sleep 2";
     let root = server.encrypt(expired).join("server.crt");
     compare(&server, "kmu?sslmode=verify-full", "", &[("root.crt", &root)], "root.crt");
 }
