@@ -14,7 +14,7 @@ const MAX_PATH: usize = 255;
 #[derive(Debug)]
 struct TemplateField {
     name: &'static str,
-    /// The maximum length of a text, in bytes; `None` for a number.
+    /// The maximum length in bytes of a text value; `None` for a numeric field.
     max_length: Option<usize>,
 }
 
@@ -40,15 +40,15 @@ static APPROVAL: [TemplateField; 3] = [
 
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct ApprovalTemplate {
-    /// The path of a file with one token, or empty.
+    /// The header's `Token File Path`, which names a file with a single token. Empty if not set.
     pub token_file: PathBuf,
-    /// The path of a file with one or several tokens, or empty.
+    /// The header's `Multi Token File Path`, for one or more tokens. Empty if not set.
     pub multi_token_file: PathBuf,
     /// The header's `Number of Approvals`.
     pub claimed: usize,
     /// The approvals that were found, up to `Number of Approvals` and at most `MAX_APPROVALS`.
     pub approvals: Vec<ApproverEntry>,
-    /// The fields with invalid values: their names, and the lengths of the values in bytes.
+    /// The name of each field whose value is invalid, and that value's length in bytes.
     pub incompatible: Vec<(&'static str, usize)>,
     /// Describes the first typographic character, such as a curly quote, as a possible cause of
     /// errors.
@@ -63,8 +63,8 @@ pub struct ApproverEntry {
 }
 
 impl ApprovalTemplate {
-    /// Reads a template line by line: three valid fields of the header, then three for each
-    /// approval. Other lines, and indentation, are ignored.
+    /// Parses a template line by line. Expects three valid header fields, then three for each
+    /// approval. Ignores indentation and all other lines.
     pub fn parse(content: &str) -> Self {
         let mut template = Self { typography: typography::in_text(content), ..Self::default() };
         let mut lines = content.lines().map(str::trim_start);
@@ -118,7 +118,7 @@ fn read_fields<'a>(
     (values, true)
 }
 
-/// Parses a decimal number, or a hexadecimal one after `0x`.
+/// Parses a decimal number, or a hexadecimal one with a `0x` prefix.
 fn to_number(value: &str) -> Option<u32> {
     match value.split_once("0x") {
         Some((_, digits)) => u32::from_str_radix(digits, 16).ok(),

@@ -33,24 +33,24 @@ pub enum ApprovalError {
     /// A file that the template references can't be read. Holds its path and the cause.
     #[error("failed to open {}", .0.display())]
     NotOpened(PathBuf, String),
-    /// The token file does not hold one token.
+    /// The token file isn't the size of exactly one token.
     #[error("failed to read token from {}", .0.display())]
     TokenNotRead(PathBuf),
     /// The multi-token file's size in bytes is zero or not a multiple of the token length.
     #[error("approveToken(): Invalid Token Size: {0}")]
     TokenSize(usize),
-    /// The template claims more than 20 approvals.
+    /// `Number of Approvals` exceeds `MAX_APPROVALS`.
     #[error(" number of approvals in the file is more than {MAX_APPROVALS}")]
     TooManyApprovals,
-    /// There are more than 32 tokens.
+    /// The multi-token file holds more than `MAX_TOKENS` tokens.
     #[error(" number of tokens in the file is more than {MAX_TOKENS}")]
     TooManyTokens,
-    /// The template has fewer approvals than it claims.
+    /// The template lists fewer approvals than its header declares.
     #[error("Failed to read Approver Details\nCould only read {found}/{expected} approvers info")]
     TooFewApprovers {
-        /// The number of approvals it has.
+        /// The number of complete approvals in the template.
         found: usize,
-        /// The number it claims.
+        /// The header's `Number of Approvals`.
         expected: usize,
     },
     /// The approver type is invalid. Holds the type number and the approver's name.
@@ -62,7 +62,7 @@ pub enum ApprovalError {
 }
 
 impl ApprovalError {
-    /// The cause that the real tool's message leaves out.
+    /// Returns the underlying cause, which the real tool's message omits.
     pub fn detail(&self) -> Option<String> {
         match self {
             Self::NotOpened(file, _) if file.as_os_str().is_empty() => Some(String::from(
@@ -78,7 +78,7 @@ impl ApprovalError {
 
 /// The tokens and their approvals, to be sent to the HSM.
 pub struct Approvals {
-    /// The tokens, as the users signed them.
+    /// The concatenated tokens that the approvers signed.
     pub tokens: Vec<u8>,
     pub approvals: Vec<Approval>,
 }

@@ -7,9 +7,9 @@ use kmu_hsm::{CompletionData, Session};
 
 #[derive(Default)]
 pub struct CompletionSource {
-    /// The newest keys that the user may see, with their classes and labels.
+    /// The newest keys visible to the user, with their classes and labels.
     pub keys: Vec<(Handle, Class, String)>,
-    /// The newest keys that `@LABEL` can name. Empty unless the tool accepts such names.
+    /// The newest keys that `@LABEL` can select. Empty unless the tool supports `@LABEL`.
     pub own_keys: Vec<(Handle, Class, String)>,
     pub users: Vec<(UserId, String)>,
     /// The users with whom a key can be shared.

@@ -21,7 +21,7 @@ use kmu_hsm::{Session, Status};
 /// The user that `--login` logs in as if `KMU_USER` isn't set.
 const DEFAULT_USER: &str = "example_user";
 
-/// A login that succeeded.
+/// The credentials and status of a successful login.
 pub struct CompletedLogin {
     pub name: Word,
     pub password: Word,
@@ -43,8 +43,8 @@ pub fn user_name() -> Result<Word, String> {
     Ok(variable(environment::USER)?.unwrap_or_else(|| Word::new(DEFAULT_USER.to_owned())))
 }
 
-/// Logs in for `--login`. Takes the password from the environment, or else tries the user's
-/// documented default, or else prompts for it.
+/// Performs the `--login` login. Uses the password from the environment if there is one. Otherwise
+/// tries the user's documented default password, and prompts if there is none or it's rejected.
 pub fn log_in_by_option(
     session: &mut Session,
     documented: &DocumentedPasswords,

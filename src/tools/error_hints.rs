@@ -48,7 +48,7 @@ pub fn fips_mode(refusal: &str) -> Hint {
     )
 }
 
-/// The text of the return code, with the explanation in parentheses.
+/// Formats the return code's message, followed by any explanation in parentheses.
 pub fn text(status: &Status) -> String {
     let detail = explanation(status).map(|hint| hint.to_string());
     Status { detail, ..status.clone() }.to_string()

@@ -6,15 +6,15 @@ use kmu_hsm::StartError;
 use kmu_hsm::settings::Settings;
 use kmu_hsm::user::{LoginType, User, UserType};
 
-/// A tool's command for logging in.
+/// The syntax of a tool's login command, used to build example logins for hints.
 pub struct LoginSyntax {
     /// The type of user that this tool logs in.
     pub login_type: LoginType,
-    /// The command, up to the user's name.
+    /// The part of the command before the user name.
     pub command: &'static str,
-    /// The words between the name and the password.
+    /// The text between the user name and the password.
     pub before_password: &'static str,
-    /// The words after the name that make the tool ask for the password.
+    /// The text after the user name that makes the tool prompt for the password.
     pub without_password: &'static str,
     /// The command or instructions for activating a new cluster.
     pub activation: &'static str,
@@ -42,8 +42,8 @@ impl DocumentedPasswords {
 }
 
 impl LoginSyntax {
-    /// A command that logs in one of `users`, preferably with a documented password. `None` if none
-    /// of them has a type that this tool logs in.
+    /// Builds an example login command for one of `users`, preferring a user with a documented
+    /// password. Returns `None` if none of them can log in to this tool.
     pub fn example(&self, users: &[User], documented: &DocumentedPasswords) -> Option<String> {
         let Self { login_type, command, before_password, without_password, .. } = self;
         let mut eligible = users.iter().filter(|user| login_type.admits(user.user_type));
@@ -59,7 +59,7 @@ impl LoginSyntax {
     pub fn first_step(&self, opened: &Opened) -> Result<Hint, StartError> {
         let mut session = opened.cluster.session()?;
         let Some(users) = session.begin_without_fault().list_users().value else {
-            // The login will report why the users can't be read.
+            // Fall back to a generic hint. The login itself will report the underlying error.
             let Self { command, without_password, .. } = self;
             return Ok(Hint::with_command(
                 "log in with",

@@ -159,7 +159,7 @@ fn size(index: &KeyIndex, key: Option<&Key>) -> Option<Value> {
         return Some(curve?.openssl_name.into());
     }
     if index.key_type == ML_DSA {
-        // The lengths of the public keys in FIPS 204.
+        // Identify the parameter set by its public key length in bytes, from FIPS 204.
         let sets = [(1312, "ML-DSA-44"), (1952, "ML-DSA-65"), (2592, "ML-DSA-87")];
         return sets.into_iter().find(|set| set.0 == public.len()).map(|set| set.1.into());
     }

@@ -20,7 +20,7 @@ mod value_names;
 
 pub use start::configuration_directory;
 
-/// Resolves the command name in a fault line to the canonical name that its requests carry.
+/// Resolves a command name in a fault to the canonical name used for fault matching.
 pub fn find_command(name: &str) -> Option<&'static str> {
     let command = key_mgmt_util::commands::find(name).map(|command| command.name());
     command

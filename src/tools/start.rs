@@ -88,7 +88,7 @@ impl Start {
     }
 }
 
-/// The indexes of the fault lines that no request has triggered, in ascending order.
+/// Returns the indexes in `lines` of the faults that were never triggered, in ascending order.
 pub fn unused_faults(lines: &[String], cluster: &Cluster) -> Vec<usize> {
     let mut unused = cluster.unused_faults();
     let is_unused = |index: &usize| {

@@ -55,7 +55,7 @@ const SYNONYMS: [(&str, &[&str]); 25] = [
     ("RSA_OAEP", &["CKM_RSA_PKCS_OAEP"]),
 ];
 
-/// The curves of a vendor's HSMs.
+/// Returns a choice, with its aliases, for each curve that `vendor` supports.
 pub fn curves(vendor: Vendor) -> Vec<Choice> {
     let choices = vendor.curves().map(|curve| {
         let row = CURVES.iter().find(|(id, ..)| *id == curve.id);
@@ -69,7 +69,7 @@ pub fn curves(vendor: Vendor) -> Vec<Choice> {
     choices.collect()
 }
 
-/// The attributes of keys, and the number that stands for all of them.
+/// Returns a choice for each key attribute, plus `OBJ_ATTR_ALL`.
 pub fn attributes() -> Vec<Choice> {
     let attributes = ATTRIBUTES.iter().map(|(it, _)| named(it.number(), it.name()));
     attributes.chain([named(ALL_ATTRIBUTES, "OBJ_ATTR_ALL")]).collect()

@@ -135,14 +135,14 @@ pub fn check_name(name: &str) -> Result<(), Failure> {
     Err(Failure::new(format!("{name:?} is not a key attribute. The key attributes are {names}.")))
 }
 
-/// The values of `class`, with their numbers.
+/// Maps each `class` value to its numeric code.
 const CLASSES: [(&str, u8); 3] = [
     ("public-key", Class::Public as u8),
     ("private-key", Class::Private as u8),
     ("secret-key", Class::Secret as u8),
 ];
 
-/// The values of `key-type`, with their numbers.
+/// Maps each `key-type` value to its numeric code.
 const KEY_TYPES: [(&str, u8); 8] = [
     ("aes", KeyType::Aes as u8),
     ("des3", KeyType::Des3 as u8),
@@ -158,7 +158,7 @@ fn name_of(values: &[(&'static str, u8)], number: u8) -> &'static str {
     values.iter().find(|(_, known)| *known == number).map_or("", |(name, _)| name)
 }
 
-/// The values of an attribute, if it is an enumeration.
+/// Returns the allowed values of an enumerated attribute. Empty for any other attribute.
 fn values_of(name: &str) -> &'static [(&'static str, u8)] {
     match name {
         "class" => &CLASSES,
@@ -167,7 +167,7 @@ fn values_of(name: &str) -> &'static [(&'static str, u8)] {
     }
 }
 
-/// The number for a value of `class` or `key-type`.
+/// Looks up the numeric code for a `class` or `key-type` value, ignoring case.
 pub fn number(name: &str, value: &str) -> Option<u32> {
     let found = values_of(name).iter().find(|(known, _)| known.eq_ignore_ascii_case(value));
     found.map(|(_, number)| u32::from(*number))
@@ -188,7 +188,7 @@ pub fn boolean(name: &str, word: &str) -> Result<bool, Failure> {
     })
 }
 
-/// Formats bytes as hexadecimal digits after `0x`.
+/// Formats bytes as hex with a `0x` prefix.
 pub fn hexadecimal(bytes: &[u8]) -> String {
     String::from("0x") + &hexadecimal::encode(bytes)
 }

@@ -16,9 +16,9 @@ use crate::shell::tool::Console;
 pub struct ClusterConnections {
     /// The process's options, before the configuration file selects a cluster.
     options: Options,
-    /// Never empty.
+    /// The open connections. There is always at least one.
     all: Vec<Connection>,
-    /// The index of the cluster for the next command.
+    /// The index in `all` of the connection that the next command uses.
     pub current: usize,
 }
 
@@ -54,8 +54,8 @@ impl ClusterConnections {
         }
     }
 
-    /// Runs a command and prints its response. First calls `log_in` with the result of
-    /// `Command::is_public`. Returns true if both succeeded.
+    /// Calls `log_in`, then runs the command and prints its response. `log_in` receives the result
+    /// of `Command::is_public`. Returns true if both the login and the command succeeded.
     pub fn execute(
         &mut self,
         console: &mut dyn Console,

@@ -10,14 +10,14 @@ use kmu_cluster_setup::client_file::ClientFile;
 
 pub const NAME: &str = "cloudhsm-cli.cfg";
 
-/// The tool that edits the file.
+/// The tool that edits the configuration file.
 pub const TOOL: &str = "configure-cli";
 
 /// The real tool's error when several clusters are configured and none is selected.
 const AMBIGUOUS_CLUSTER: &str =
     "multiple clusters provided in configuration file. Please specify `cluster-id`";
 
-/// The path of the file, if the program's directory is known.
+/// Returns the configuration file's path, or `None` if the executable can't be located.
 pub fn file() -> Option<PathBuf> {
     configuration_directory().map(|directory| directory.join(NAME))
 }
@@ -44,9 +44,9 @@ pub fn cluster(options: Options, id: Option<&str>) -> Result<ClusterConfig, Stri
     }
 }
 
-/// Like [`cluster`], but fails if the cluster is stored under an ID and doesn't exist yet.
-/// Replication needs a clone of the other cluster, and a newly created one would get in the way of
-/// cloning it.
+/// Like [`cluster`], but fails if the cluster is stored by ID and doesn't exist yet. Replication
+/// requires one cluster to be a clone of the other, and creating a new cluster here would get in
+/// the way of cloning it later.
 pub fn related_cluster(options: Options, id: &str) -> Result<ClusterConfig, String> {
     let found = cluster(options, Some(id))?;
     let Options { cluster_id, ephemeral, lock_timeout, .. } = &found.options;

@@ -13,12 +13,12 @@ use kmu_hsm::{Admitted, Answer, Attempt, Session, Status};
 pub struct Connection {
     /// The client, whose session handles key requests.
     pub client: Client,
-    /// One session per node, opened on first use. User requests go to every node, because nodes
-    /// don't synchronize users.
+    /// One session per node, opened on first use. User management requests go to every node,
+    /// because nodes don't synchronize users.
     nodes: Vec<Session>,
-    /// The name that fault lines use for the running command's requests.
+    /// The running command's name for fault matching (see `fault_names`).
     pub command: &'static str,
-    /// The nodes that missed a change that succeeded on others.
+    /// The nodes on which a change failed even though it succeeded on others.
     pub missed: Vec<NodeId>,
 }
 
@@ -36,7 +36,7 @@ impl Connection {
         Ok(Self { client: opened?, nodes: Vec::new(), command: "", missed: Vec::new() })
     }
 
-    /// The session for requests about keys.
+    /// Returns the main session, which handles key operations.
     pub fn session(&mut self) -> &mut Session {
         self.client.session()
     }
@@ -59,7 +59,7 @@ impl Connection {
         self.log_in_with(role, name, password, &[])
     }
 
-    /// Logs a user in. For MFA, `factors` has one message and its signature per HSM.
+    /// Logs a user in. For MFA, `factors` holds one (message, signature) pair per HSM.
     pub fn log_in_with(
         &mut self,
         role: LoginType,
@@ -104,8 +104,8 @@ impl Connection {
         Ok(&mut self.nodes)
     }
 
-    /// Sends the command's request to each node, and returns the values of the nodes that succeed.
-    /// Fails if no node succeeds, a quorum approval is missing, or the logged-in user was deleted.
+    /// Sends the running command's request to each node, and returns the successful results. Fails
+    /// if no node succeeds, a quorum approval is missing, or the logged-in user was deleted.
     pub fn on_each_node<T>(
         &mut self,
         operation: Operation,
@@ -114,8 +114,8 @@ impl Connection {
         self.on_nodes(Some(request(self.command, operation)), send)
     }
 
-    /// Like [`Connection::on_each_node`], but sends `request` instead of the running command's.
-    /// With `None`, no fault is triggered.
+    /// Like [`Connection::on_each_node`], but matches faults against `request` instead of the
+    /// running command. With `None`, no fault is triggered.
     pub fn on_nodes<T>(
         &mut self,
         request: Option<RequestInfo<'_>>,

@@ -30,8 +30,8 @@ pub struct Context<'a> {
 }
 
 impl Context<'_> {
-    /// Runs a command, prints its response and returns whether it succeeded. `name` is what fault
-    /// lines call its requests.
+    /// Runs a command, prints its response and returns whether it succeeded. Injected faults are
+    /// matched against `name`.
     pub fn execute(
         &mut self,
         name: &'static str,
@@ -56,8 +56,8 @@ impl Context<'_> {
         succeeded
     }
 
-    /// Combines the results for two options. If both are errors, returns the first, as the real
-    /// tool does. The second is then printed as a warning, provided that a user is logged in.
+    /// Combines the results of validating two options. If both failed, returns the first error, as
+    /// the real tool does, and prints the second as a warning if a user is logged in.
     pub fn combine<A, B>(
         &mut self,
         first: Result<A, Failure>,
@@ -100,7 +100,7 @@ impl Context<'_> {
         Ok(password)
     }
 
-    /// Lists the users that the session's node knows.
+    /// Lists the users on the main session's node.
     pub fn users(&mut self) -> Result<Vec<User>, Failure> {
         Ok(self.connection.session().begin_without_fault().list_users().into_result()?)
     }
@@ -133,13 +133,14 @@ impl Context<'_> {
         read(path, MAX_FILE_LENGTH)
     }
 
-    /// Reads the public key of a PEM file.
+    /// Reads a public key from a PEM file.
     pub fn read_public_key(&self, path: &Path) -> Result<PublicKey, Failure> {
         key_file::read_public_key(path, &self.read(path)?)
             .map_err(|error| Failure::new(format!("{}: {error}", path.display())))
     }
 
-    /// Reads data from a file, or from an option in Base64.
+    /// Reads the file at `path` if there is one, or else decodes `text` as Base64. `option` is the
+    /// option name for the error message.
     pub fn read_either(
         &self,
         path: Option<&Path>,
@@ -158,7 +159,7 @@ impl Context<'_> {
             .map_err(|error| Failure::new(format!("{} can't be written: {error}", path.display())))
     }
 
-    /// Begins the running command's request on the session for keys.
+    /// Begins the running command's request on the connection's main session.
     pub fn begin(&mut self, operation: Operation) -> kmu_hsm::Admitted<'_> {
         let request = request(self.connection.command, operation);
         self.connection.session().begin(request)

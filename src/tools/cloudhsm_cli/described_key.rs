@@ -20,7 +20,7 @@ pub struct DescribedKey {
     attributes: Attributes,
 }
 
-/// The users of a key, the approvals it needs, and its presence on the nodes.
+/// A key's owners, shared users, quorum values and cluster coverage.
 #[derive(Serialize)]
 #[serde(rename_all = "kebab-case")]
 struct KeyAccess {
@@ -44,7 +44,7 @@ struct KeyQuorumValues {
     use_key_quorum_value: u8,
 }
 
-/// The data of a response that contains a single key.
+/// The `data` field of a response that returns a single key.
 #[derive(Serialize)]
 pub struct OneKey {
     pub key: DescribedKey,

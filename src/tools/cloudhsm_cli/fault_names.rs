@@ -1,11 +1,11 @@
-//! Maps each command to the name that fault lines use for its requests.
+//! Maps each command to its request name, which injected faults are matched against.
 
 use clap::ArgMatches;
 use kmu_hsm::fault::{Operation, RequestInfo};
 
-/// The commands that send requests to the cluster, except `login`, and the name of each one's
-/// requests. The names are those of the equivalent SDK 3 commands, so that one fault line works for
-/// all tools. Commands without an equivalent keep their own name.
+/// The request name for each command that contacts the cluster, except `login`. Commands use the
+/// name of their SDK 3 equivalent, if they have one, so that the same `--fault` works for all
+/// tools. The rest keep their own name.
 pub const NAMES: [(&str, &str); 32] = [
     ("cluster activate", "changePswd"),
     ("cluster hsm-info", "getHSMInfo"),
@@ -62,7 +62,7 @@ pub fn of(mut matches: &ArgMatches) -> &'static str {
     NAMES.iter().find(|(command, _)| begins(command)).map_or("", |(_, name)| name)
 }
 
-/// The request name of a command as written in a fault line, such as `crypto sign`.
+/// Returns the request name for a command as it's written in a fault, such as `crypto sign`.
 pub fn find(text: &str) -> Option<&'static str> {
     let words = || text.split_whitespace();
     NAMES.iter().find(|(command, _)| command.split(' ').eq(words())).map(|(_, name)| *name)

@@ -35,7 +35,7 @@ pub struct Matches {
 }
 
 impl Filter {
-    /// Parses the words of a filter. Without words, it matches every key.
+    /// Parses a list of conditions. An empty list matches every key.
     pub fn parse(words: &[String]) -> Result<Self, Failure> {
         let mut filter = Self::default();
         for word in words {
@@ -61,8 +61,8 @@ impl Filter {
         Ok(filter)
     }
 
-    /// Returns a search for a superset of the matching keys, and whether it is exact. The cluster
-    /// serves it from its indexes, whereas checking any other condition means decrypting the key.
+    /// Builds an indexed search that finds at least the matching keys, and returns whether it finds
+    /// only those. Conditions that aren't indexed can be checked only by decrypting each key.
     fn request(&self) -> (FindKey, bool) {
         /// Sets a criterion, and returns false if it was already set.
         fn set<T>(criterion: &mut Option<T>, value: T) -> bool {
@@ -120,7 +120,8 @@ impl Filter {
     }
 }
 
-/// A search that matches nothing, used to get the status of the HSMs.
+/// A search that matches no keys. It's used to get the HSMs' status, and for filters that can't
+/// match.
 fn no_key() -> FindKey {
     FindKey { session: Some(true), class: Some(u32::MAX), ..FindKey::default() }
 }

@@ -14,7 +14,7 @@ const SETTABLE: [&str; 14] = [
     "extractable", "destroyable", "wrap-with-trusted", "modifiable", "id",
 ];
 
-/// Builds the template of a new key of this class, with attributes in the form `NAME=VALUE`.
+/// Builds the template for a new key of `class`. `words` are attributes in the form `NAME=VALUE`.
 pub fn template(class: Class, label: &str, words: &[String]) -> Result<KeyTemplate, Failure> {
     let mut template = KeyTemplate::new(defaults(class));
     let label = Label::new(label).ok().filter(|label| !label.as_str().contains('\0'));

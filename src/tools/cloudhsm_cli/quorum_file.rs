@@ -144,7 +144,7 @@ impl Context<'_> {
         self.connection.on_nodes(Some(APPROVAL), approve).map(|_| ())
     }
 
-    /// Reads the token and the approvals of a file.
+    /// Reads the token and its approvals from a signed quorum file.
     fn approvals(&self, file: &Path) -> Result<(Vec<u8>, Vec<Approval>), Failure> {
         // A registration file is valid, but has no approvals. Parse errors are reported below.
         let is_unsigned = self.read_token::<RegistrationFile>(file).is_ok();

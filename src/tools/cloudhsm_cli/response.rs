@@ -114,7 +114,8 @@ const REASONS: [(ReturnCode, &str); 24] = [
     (ReturnCode::DAEMON_UNREACHABLE, "No HSM of the cluster can be reached."),
 ];
 
-/// Hints that accompany the error messages for these return codes, unless the status has a detail.
+/// Hints printed after the error message for these return codes, unless the status already includes
+/// an explanation.
 const ADVICE: [(ReturnCode, &str); 5] = [
     (ReturnCode::POLICY_VIOLATION, FIPS_ADVICE),
     (
@@ -152,7 +153,7 @@ impl From<Status> for Failure {
         let reason = REASONS.iter().find(|(known, _)| *known == code).map(|(_, reason)| *reason);
         let is_explained = detail.is_some();
         let reason = match (reason, detail) {
-            // This code has a detail only when an approval's signature is invalid.
+            // This code comes with an explanation only when an approval's signature is invalid.
             (_, Some(detail)) if code == ReturnCode::BAD_PKCS_DATA => {
                 format!("InvalidQuorumSignature: {detail}")
             }

@@ -90,7 +90,8 @@ pub fn run(start: &Start, arguments: RawArguments) -> io::Result<Ended> {
     Ok(start.end(ended, &opened.cluster))
 }
 
-/// Runs a single command. Unless the command is public, first logs in from the environment.
+/// Runs a single command, first logging in from environment variables unless the command is exempt
+/// (`Command::is_public`).
 fn run_command(
     mut clusters: ClusterConnections,
     command: Command,

@@ -27,7 +27,7 @@ pub struct CloudhsmCli {
     clusters: ClusterConnections,
     /// Whether the prompt shows the user and cluster, as it does after a login with `--cluster-id`.
     shows_cluster: bool,
-    /// The words read so far of a command that is continued with a backslash.
+    /// The words so far of a multi-line command whose last line ended with a backslash.
     pending: Vec<Word>,
 }
 
@@ -36,8 +36,8 @@ impl CloudhsmCli {
         Self { clusters, shows_cluster: false, pending: Vec::new() }
     }
 
-    /// Runs a command on the cluster `id`, or else on the current one, which changes only with a
-    /// successful login. Returns whether the command succeeded.
+    /// Runs a command on cluster `id`, or on the current cluster if `id` is `None`. Only a
+    /// successful login changes the current cluster. Returns whether the command succeeded.
     fn execute(
         &mut self,
         (command, name): (Command, &'static str),
@@ -69,7 +69,7 @@ struct ParsedLine {
     invalid_values: Option<Failure>,
 }
 
-/// Parses a command, without the name of the program.
+/// Parses a command typed at the prompt. `words` doesn't include the program name.
 fn parse(words: &[Word], client: &Client) -> Result<ParsedLine, clap::Error> {
     let mut words = joined(words);
     if words.pop_if(|word| word == "?").is_some() {

@@ -100,7 +100,7 @@ pub fn invalid_values(command: &Command, words: &[Word], servers: usize) -> Vec<
 /// Returns a message for each key or user in `words` that doesn't exist.
 pub fn unknown(command: &Command, words: &[Word], session: &mut Session) -> Vec<String> {
     let unknown = |(parameter, word): (&str, &Word)| match parameter {
-        // 0 stands for all users.
+        // User ID 0 means all users.
         "user id" if is_unknown_user(session, word.parse().ok().filter(|id| *id != 0)?) => {
             Some(format!("{parameter} {}: there is no such user", **word))
         }

@@ -46,7 +46,7 @@ impl Command {
         Self { name, syntax, words, mode, needs_no_certificate, operation, password: None, run }
     }
 
-    /// The name and the syntax of the arguments.
+    /// Returns the usage line: the command name followed by its argument syntax.
     pub fn usage(&self) -> String {
         format!("{} {}", self.name, self.syntax).trim_end().to_owned()
     }

@@ -11,8 +11,8 @@ use kmu_cluster_setup::typography;
 /// The configuration file's name in AWS's package.
 pub const NAME: &str = "cloudhsm_mgmt_util.cfg";
 
-/// The maximum number of opening brackets in a file. The parser recurses at each, and too many
-/// would overflow the stack.
+/// The maximum number of opening brackets in a file. The parser is recursive, so deeply nested
+/// input would overflow the stack.
 const MAX_BRACKETS: usize = 1000;
 
 /// The default server port.

@@ -16,10 +16,9 @@ use kmu_hsm::{Admitted, Answer, Reason, Status};
 
 pub struct Context<'a> {
     pub servers: &'a mut Servers,
-    /// The name of the command.
     pub name: &'static str,
     pub operation: Operation,
-    /// The name and the syntax of the command's arguments.
+    /// The command's usage line: its name followed by its argument syntax.
     pub usage: String,
     /// The user who is logging in, for matching per-user faults.
     pub user: Option<String>,
@@ -130,7 +129,8 @@ impl Context<'_> {
                 code = answer.status.code;
                 let is_lost = answer.status.reason() == Some(Reason::SessionLost);
                 match self.fail(number, &answer.status) {
-                    // The earlier servers lost the new login too, so start over.
+                    // The lost session also undid this login on the preceding servers, so start
+                    // over.
                     Recovery::Retry if is_lost && operation == Operation::Login => {
                         return self.each_with(send, show);
                     }
@@ -168,7 +168,7 @@ impl Context<'_> {
         }
     }
 
-    /// The line that reports the success of a server.
+    /// Formats the success message for server `number`.
     pub fn success(&self, number: usize) -> String {
         let name = self.name;
         match self.servers.selected {

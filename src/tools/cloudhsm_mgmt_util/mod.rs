@@ -21,7 +21,7 @@ pub mod wording;
 
 use wording::Wording;
 
-/// The vendors' names of the tool, and the wording that belongs to each.
+/// Maps each vendor's name for this tool to the message wording that it uses.
 pub const NAMES: [(&str, Wording); 4] = [
     ("cloudhsm_mgmt_util", Wording::Aws),
     ("azcloudhsm_mgmt_util", Wording::Azure),

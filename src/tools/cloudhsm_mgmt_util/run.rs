@@ -22,7 +22,8 @@ const LOGIN: LoginSyntax = LoginSyntax {
     activation: "log in with loginHSM PRECO, then set a new password with changePswd PRECO",
 };
 
-/// Runs the tool with the wording of a vendor and the servers of a configuration file.
+/// Runs the tool. `wording` selects the vendor's messages, and `file` is the configuration file
+/// that lists the servers.
 pub fn run(start: &Start, wording: Wording, file: Option<&Path>) -> io::Result<Ended> {
     if start.shell.presentation.is_json() {
         report_error(&"cloudhsm_mgmt_util only prints text; it doesn't support --output json");

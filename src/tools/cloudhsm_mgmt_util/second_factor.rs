@@ -23,15 +23,15 @@ const SIGNED_FILE_PROMPT: &str = "Generate Base64-encoded signatures for SHA256 
     public keyinto the authentication data file and provide the file path below.\n\
     Leave this field blank to use the path initially provided.\nEnter filename:";
 
-/// A signature by a user's second factor.
+/// A challenge signed with the user's 2FA key.
 pub struct SignedChallenge {
-    /// The message whose digest was in the file.
+    /// The challenge. The user is given only its digest.
     pub message: [u8; 32],
     pub signature: Vec<u8>,
     public_key: String,
 }
 
-/// The file that follows `-2fa`.
+/// Returns the file name passed with `-2fa`, if any.
 pub fn file(words: &[Word]) -> Option<&Word> {
     let flag = words.iter().position(|word| word.as_str() == "-2fa")?;
     words.get(flag + 1)

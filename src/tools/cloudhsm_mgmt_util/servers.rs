@@ -12,7 +12,7 @@ use kmu_hsm::settings::Vendor;
 use kmu_hsm::{Cluster, Session, StartError};
 
 pub struct Server {
-    /// Its entry in the configuration file, or the default one.
+    /// The server's entry in the configuration file, or a default entry if it has none.
     pub entry: ServerEntry,
     pub node: NodeId,
     /// Whether the server appears in the output. In global mode, unlisted servers still get
@@ -24,8 +24,8 @@ pub struct Server {
 /// Printed when a required server is unreachable.
 const CONNECTION_FAILED: &str = "Connection to one of servers failed, exiting...\n";
 
-/// Reads the server list from a configuration file. An empty list means all nodes, and is returned
-/// without a file, or with a warning if the file is unusable.
+/// Reads the server list from a configuration file. Returns an empty list, meaning all nodes, if
+/// there is no file. If the file is unusable, prints a warning and does the same.
 fn entries(file: Option<&Path>, presentation: Presentation) -> Vec<ServerEntry> {
     let read = |file: &Path| {
         config_file::read(file).unwrap_or_else(|reason| {
@@ -41,24 +41,24 @@ pub fn is_unencrypted(session: &mut Session) -> bool {
     session.vendor() == Vendor::Azure && session.begin_without_fault().is_new()
 }
 
-/// All servers, and the one that is selected.
+/// The servers that the tool connects to, and the current selection.
 pub struct Servers {
     /// A server's number is its index in this list.
     pub list: Vec<Server>,
-    /// The servers of the configuration file.
+    /// The servers listed in the configuration file.
     pub entries: Vec<ServerEntry>,
     /// The selected server in server mode; `None` in global mode.
     pub selected: Option<usize>,
     pub wording: Wording,
     pub start: String,
-    /// Whether the tool has reached the servers that it needs.
+    /// Whether enough servers are reachable: all of them for AWS's tool, at least one for Azure's.
     pub is_connected: bool,
     /// The path of the cluster owner's certificate, if it's missing. Most commands need it.
     pub missing_certificate: Option<PathBuf>,
 }
 
 impl Servers {
-    /// Connects to the nodes of a cluster. The n-th server of the file is the n-th node.
+    /// Connects to a cluster's nodes. Servers in the configuration file map to nodes by position.
     pub fn connect(
         cluster: &Arc<Cluster>,
         wording: Wording,

@@ -32,7 +32,8 @@ impl CloudhsmMgmtUtil {
         Self { servers }
     }
 
-    /// Checks that a command can be used now and has the right number of arguments.
+    /// Checks that the command is allowed in the current mode, has the owner certificate if it
+    /// needs one, and has the right number of arguments.
     fn check(&self, command: &Command, words: &[Word]) -> Result<(), String> {
         let in_server_mode = self.servers.selected.is_some();
         match command.mode {
@@ -64,7 +65,7 @@ impl CloudhsmMgmtUtil {
         }
     }
 
-    /// The syntax of a command, or the names of all commands.
+    /// Returns the syntax of the command `word`, or lists the command names if there is no `word`.
     fn help(&self, word: Option<&Word>) -> String {
         let Some(word) = word.filter(|it| !matches!(commands::find(it), Lookup::Help)) else {
             let names = commands::names(self.servers.wording, self.servers.selected.is_some());

@@ -9,9 +9,9 @@ use kmu_hsm::settings::{Firmware, Vendor};
 /// The vendor whose messages the tool prints.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Wording {
-    /// AWS, until about 2019.
+    /// AWS's tool until about 2019.
     FirstAws,
-    /// AWS, later.
+    /// Later versions of AWS's tool.
     Aws,
     /// Azure, Alibaba and Oracle.
     Azure,
@@ -39,7 +39,7 @@ pub const PASSWORDS_DIFFER: &str = "The passwords differ";
 pub const FAREWELL: &str = "\ndisconnecting from servers, please wait...\n";
 
 impl Wording {
-    /// The wording for a cluster. AWS's tool adapts to the cluster's firmware and vendor.
+    /// Adjusts the wording to match the cluster's firmware and vendor. Only `Aws` is adjusted.
     pub fn of(self, firmware: Firmware, vendor: Vendor) -> Self {
         match self {
             Self::Aws if vendor == Vendor::Azure => Self::Azure,
@@ -81,7 +81,7 @@ impl Wording {
         )
     }
 
-    /// The messages while the tool connects to the servers.
+    /// Builds the startup messages printed while connecting to the servers.
     pub fn start(
         self,
         servers: &[(&ServerEntry, ConnectionState)],
@@ -178,7 +178,7 @@ fn azure_connection(number: usize, entry: &ServerEntry, connection: ConnectionSt
     text
 }
 
-/// Recognizes a vendor by the prompt that begins a line.
+/// Identifies the vendor from the prompt at the start of `line`.
 pub fn of_prompt(line: &str) -> Option<Wording> {
     [Wording::Aws, Wording::Azure].into_iter().find(|wording| line.starts_with(wording.prompt()))
 }

@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn key_names_and_dollar_lines_are_completed() {
+    fn key_labels_and_inspection_commands_are_completed() {
         assert_eq!(replacements("sign -k @mi"), ["sign -k @mine "]);
         assert_eq!(replacements("deleteKey -k private@a"), ["deleteKey -k 'private@a b' "]);
         assert_eq!(replacements("$ ke"), ["$ keys "]);

@@ -55,10 +55,10 @@ impl Context<'_> {
         self.console.ask_hidden(&self.presenter.question(&Reply::AskPassword))
     }
 
-    /// Writes all reported changes to disk before waiting for the user.
+    /// Flushes all acknowledged changes to disk. Called before waiting for user input.
     fn sync(&mut self) {
-        // The shell syncs again before it next waits for a command or exits, and reports a failure
-        // then.
+        // Ignore errors here. The shell syncs again before it waits for the next command or exits,
+        // and reports them then.
         let _ = self.session.sync();
     }
 

@@ -16,7 +16,7 @@ pub const LOGIN: LoginSyntax = LoginSyntax {
     activation: "kmu cloudhsm-cli cluster activate",
 };
 
-/// What the hints know about the cluster.
+/// The cluster details needed to build hints.
 #[derive(Default)]
 pub struct Hints {
     pub documented: DocumentedPasswords,
@@ -25,10 +25,10 @@ pub struct Hints {
 }
 
 impl Hints {
-    /// The advice for a command that needs a login. It ends with a command to paste.
+    /// Builds the hint for a command that requires a login, with a command to paste if possible.
     pub fn login(&self, session: &mut Session) -> Hint {
         let Some(users) = session.begin_without_fault().list_users().value else {
-            // The login will report why the users can't be read.
+            // Fall back to a generic hint. The login itself will report the underlying error.
             return Hint::from("start kmu with --login, or log in first with loginHSM");
         };
         match LOGIN.example(&users, &self.documented) {

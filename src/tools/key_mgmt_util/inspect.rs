@@ -1,4 +1,5 @@
-//! Runs a `$` line, and prints its result as text or JSON.
+//! Runs the commands that start with `$`, which inspect keys and files, and prints their results as
+//! text or JSON.
 
 use serde_json::json;
 
@@ -19,7 +20,7 @@ pub struct Inspector<'a> {
 }
 
 impl Inspector<'_> {
-    /// `name` is the word after the `$`.
+    /// Runs an inspection command. `name` is the word after the `$`, such as `keys`.
     pub fn run(self, name: &str, inspection: Inspection<'_>) -> Outcome {
         let command = format!("{} {name}", inspect::PREFIX);
         self.console.end_prompt_line();

@@ -31,7 +31,8 @@ pub enum Reply {
     Hints(Vec<String>),
     /// What to do about a failure that the client itself reported.
     Advice(Hint),
-    /// Why a line was rejected without running. In text output, it follows `Error: `.
+    /// The reason why a command line was rejected without being run. Text output prefixes it with
+    /// `Error: `.
     Rejected(String),
     /// An error message template and its values: `{i}` is the indent, and each `{}` is the next
     /// value. In JSON, it appears in `messages`.
@@ -52,19 +53,19 @@ pub enum Reply {
     LoginStatusFailed(Status),
     Users(Answer<Vec<User>>),
 
-    /// The result of generating a pair, with the verdict of its attestation if one was requested.
+    /// The result of key pair generation, and whether attestation passed, if it was requested.
     KeyPairGenerated(Answer<KeyPair>, Option<bool>, PairAlgorithm),
     /// Repeats a key pair's handles after it has replicated to enough nodes.
     KeyPairHandles(KeyPair),
     KeyCreated(KeyCreated),
-    /// The result of an import, its last step, and whether the client itself wrapped the key.
+    /// The result of an import, the last step reached, and whether the key was wrapped locally.
     KeyImported(KeyCreated, ImportStep, bool),
     /// The result of `unWrapKey` for a key without a header, and the last step reached.
     BareKeyUnwrapped(KeyCreated, ImportStep),
     /// The length of an imported private key in PKCS#8, in bytes.
     BerLength(usize),
     KeyExported(Exported),
-    /// The result of exporting a public key, and its file.
+    /// The result of `exportPubKey`, and its output file.
     PublicKeyExported(Status, PathBuf),
     UnreadablePublicKey(UnreadableKey),
     /// `importPrivateKey` was given a fake PEM file, which holds this handle instead of a key.
@@ -121,13 +122,13 @@ pub enum Reply {
 
 pub struct KeyCreated {
     pub origin: KeyOrigin,
-    /// The key's handle, if there is one.
+    /// The request's status, and the new key's handle if one was created.
     pub answer: Answer<Handle>,
-    /// The verdict of its attestation, if one was requested.
+    /// Whether attestation passed, if it was requested.
     pub attested: Option<bool>,
 }
 
-/// A file that doesn't contain a key that the HSM accepts.
+/// A key file that contains no key that the HSM accepts, and the reason.
 pub struct UnreadableKey {
     pub file: PathBuf,
     pub reason: Unusable,
@@ -161,7 +162,7 @@ pub enum FakePem {
     Written(PathBuf),
     /// The file can't be written. Holds the reason.
     NotOpened(String),
-    /// An attribute of the key cannot be read.
+    /// One of the key's attributes can't be read.
     NoAttribute,
     /// The key isn't an RSA or EC private key.
     WrongKey,
@@ -175,7 +176,7 @@ pub enum ValidHandle {
     NotOpened,
     /// The file holds no RSA private key.
     NotRead,
-    /// The file holds a real key.
+    /// The file holds actual key material rather than a handle.
     RealKey,
     /// The file holds the handle of a private key that is visible to the user.
     Known(u32),
@@ -209,7 +210,7 @@ pub enum KeyOrigin {
 pub struct Exported {
     pub class: Class,
     pub step: ExportStep,
-    /// Whether the client itself unwrapped the key.
+    /// Whether the key was unwrapped locally rather than in the HSM.
     pub on_host: bool,
     /// Also reflects a failure to write the output file.
     pub status: Status,
@@ -320,7 +321,7 @@ impl Reply {
         }
     }
 
-    /// The status of the request that the reply is about.
+    /// Returns the request status that this reply reports, if any.
     pub fn status(&self) -> Option<&Status> {
         Some(match self {
             Self::Returned(_, status)

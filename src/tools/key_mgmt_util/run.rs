@@ -25,7 +25,7 @@ use kmu_hsm::store::HISTORY_NAME;
 
 #[derive(Debug, PartialEq, Eq)]
 pub enum InputMode {
-    /// A prompt, or standard input.
+    /// Reads commands from an interactive prompt or standard input.
     Lines,
     Single(RawArguments),
     Script(PathBuf),

@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mistyped_command_is_kept_without_its_password() {
+    fn mistyped_command_is_kept_in_history_without_its_password() {
         for (line, expected) in [
             ("genEccKeypair -i 2 -l 'a b'", Some("genEccKeypair -i 2 -l 'a b'")),
             ("LoginHSM -u CU -s x -p secret", Some("LoginHSM -u CU -s x -p")),

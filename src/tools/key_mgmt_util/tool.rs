@@ -98,7 +98,8 @@ impl Tool for KeyMgmtUtil {
         printer.finish(None, Outcome::Refused, console);
     }
 
-    /// Returns the number of words in a leading `loginHSM`, or 0 unless another command follows it.
+    /// Returns the number of words in a leading `loginHSM` that is followed by another command, or
+    /// 0 if there is no such login.
     fn login_length(&self, words: &[Word]) -> usize {
         let command = words.first().and_then(|name| commands::find(name));
         let Some(login) = command.filter(|it| it.operation == Operation::Login) else { return 0 };

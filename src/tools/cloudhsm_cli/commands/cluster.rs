@@ -35,7 +35,8 @@ impl ClusterCommand {
     }
 }
 
-/// Sets the PRECO's password, which makes it the new cluster's admin.
+/// Activates a new cluster by setting the password of its precrypto officer (PRECO), who then
+/// becomes the admin.
 fn activate(context: &mut Context<'_>, password: Option<String>) -> CommandResult {
     // Prompt before any check can fail, or a password typed ahead would run as the next command.
     let password = context.password(password, true)?;

@@ -83,7 +83,7 @@ pub enum VerifyCommand {
     },
 }
 
-/// The key and the data.
+/// The options for signing a digest, or data that is hashed first. Verification reuses them.
 #[derive(Args)]
 pub struct SignArgs {
     /// Key reference (e.g. key-reference=0xabc) or space separated list of key attributes in the form of attr.KEY_ATTRIBUTE_NAME=KEY_ATTRIBUTE_VALUE to select a matching key
@@ -106,7 +106,7 @@ pub struct SignArgs {
     approval: Option<PathBuf>,
 }
 
-/// The key, the data and the signature.
+/// The signing options, plus the signature to verify.
 #[derive(Args)]
 pub struct VerifyArgs {
     #[command(flatten)]
@@ -116,7 +116,7 @@ pub struct VerifyArgs {
     signature: SignatureArgs,
 }
 
-/// The options of RSA-PSS.
+/// The additional options for RSA-PSS.
 #[derive(Args)]
 pub struct PssArgs {
     /// The mask generation function
@@ -128,7 +128,7 @@ pub struct PssArgs {
     salt_length: u16,
 }
 
-/// Whether the data was hashed before.
+/// Whether the input is the raw message or a precomputed digest.
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum DataType {
     Raw,

@@ -14,7 +14,7 @@ pub enum HashFunction {
     Sha512,
 }
 
-/// The hash functions of masks.
+/// The mask generation function: MGF1 with one of the supported hash functions.
 #[derive(Clone, Copy, ValueEnum)]
 pub enum Mgf {
     #[value(name = "mgf1-sha1")]

@@ -25,7 +25,7 @@ struct Strategy {
 const INCONSISTENT: &str = "inconsistent";
 
 impl ListedUser {
-    /// A user who is the same on all HSMs.
+    /// Describes a user whose record is identical on every HSM.
     pub fn new(user: &User) -> Self {
         Self::of_versions(user, &[], true)
     }

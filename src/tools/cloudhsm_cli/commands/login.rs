@@ -55,8 +55,8 @@ pub fn log_out(context: &mut Context<'_>) -> CommandResult {
     success("Logout successful")
 }
 
-/// Logs in with `CLOUDHSM_ROLE` and `CLOUDHSM_PIN`, if they are set. The destination of a
-/// replication has its own variables, which are required.
+/// Logs in with `CLOUDHSM_ROLE` and `CLOUDHSM_PIN`, if they are set. Replication also requires
+/// `DESTINATION_CLOUDHSM_ROLE` and `DESTINATION_CLOUDHSM_PIN` for the destination cluster.
 pub fn log_in_from_environment(context: &mut Context<'_>) -> Result<(), Failure> {
     let presentation = context.console.presentation();
     log_in_with_variables(context.connection, "CLOUDHSM_ROLE", "CLOUDHSM_PIN", presentation)?;

@@ -31,7 +31,7 @@ use kmu_hsm::user::LoginType;
 #[derive(Parser)]
 #[command(name = super::NAME, version = VERSION, max_term_width = 100, color = ColorChoice::Never)]
 pub struct CommandLine {
-    // Read from the matches: when the tool starts, and for each command at the prompt.
+    // Callers read this value from `ArgMatches`, at startup and for each interactive command.
     /// Unique Id to choose which of the clusters in the config file to run the operation against. If not provided, will fall back to the value provided when interactive mode was started, or error
     #[arg(long, global = true, value_name = "CLUSTER_ID")]
     cluster_id: Option<String>,
@@ -43,7 +43,7 @@ pub struct CommandLine {
 /// The version of the emulated tool, followed by kmu's own.
 const VERSION: &str = concat!("5.18.1 (kmu ", env!("CARGO_PKG_VERSION"), ")");
 
-/// Returns the command, and the name that fault lines use for its requests.
+/// Returns the parsed command and the name that injected faults are matched against.
 pub fn command_of(matches: &ArgMatches) -> Result<(Command, &'static str), clap::Error> {
     let line = CommandLine::from_arg_matches(matches)?;
     Ok((line.command, fault_names::of(matches)))
@@ -83,7 +83,8 @@ pub enum Command {
 }
 
 impl Command {
-    /// Whether the command skips the login from the environment when it runs as a single command.
+    /// Whether the command skips the automatic login from environment variables in single-command
+    /// mode.
     pub fn is_public(&self) -> bool {
         match self {
             Self::User(command) => command.is_public(),
@@ -93,7 +94,7 @@ impl Command {
         }
     }
 
-    /// The source and the destination, if the command replicates.
+    /// Returns the source and destination cluster IDs for `key replicate` and `user replicate`.
     pub fn replication(&self) -> Option<&replicate::ClusterIds> {
         match self {
             Self::Key(key::KeyCommand::Replicate(command)) => Some(&command.clusters),
@@ -116,7 +117,6 @@ impl Command {
     }
 }
 
-/// The role of a user.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 pub enum Role {
     /// A CryptoUser has the ability to manage and use keys

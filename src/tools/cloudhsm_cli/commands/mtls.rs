@@ -142,7 +142,8 @@ fn register(context: &mut Context<'_>, chain: &str) -> CommandResult {
         return Err(Failure::new("Invalid Certificate: Trust anchor already exists."));
     }
     if count < nodes.len() {
-        // The real tool fails, too, after it has registered the anchor on the other nodes.
+        // Some nodes already had the anchor. Like the real tool, fail even though it has now been
+        // registered on the rest.
         return Err(Failure::new(
             "Certificate error received from Hsm. Trust anchor is already installed in Hsm.",
         ));

@@ -8,7 +8,7 @@ use crate::tools::cloudhsm_cli::described_key::DescribedKey;
 use kmu_client::request;
 use kmu_hsm::{Reason, Status};
 
-/// The clusters between which a command copies.
+/// The options shared by `key replicate` and `user replicate`.
 #[derive(Args)]
 pub struct ClusterIds {
     /// Source cluster ID

@@ -77,7 +77,7 @@ impl SignatureRequest {
         }
     }
 
-    /// Checks that a key has this class, and the type that the scheme needs.
+    /// Checks that `key` is of `class` and that its type matches the signature scheme.
     fn check_key(&self, key: &Key, class: Class) -> Result<(), Failure> {
         let (matches, name) = match self.scheme {
             SignatureScheme::Hash(HashScheme::Ecdsa) => {

@@ -92,7 +92,7 @@ impl UserCommand {
 impl CredentialArgs {
     fn create(self, context: &mut Context<'_>) -> CommandResult {
         let Self { account: Account { username, role, approval }, password } = self;
-        // List the users first, to detect another admin creating this one during the prompt.
+        // List the users before prompting, to detect if another admin creates this user meanwhile.
         let known = context.connection.on_nodes(None, |request| request.list_users());
         // Prompt before any check can fail, or a password typed ahead would run as the next
         // command.
@@ -123,8 +123,8 @@ impl CredentialArgs {
     }
 }
 
-/// The role that the user already has on each node, if any. Fails unless the name is valid, the
-/// user is missing from at least one node, and they have the requested role on all the others.
+/// Returns the user's existing role on each node, if any. Fails if the name is invalid, the user
+/// already exists on every node, or any node has the user with a different role.
 fn known_roles(
     known: Result<Vec<Vec<User>>, Failure>,
     name: &str,

@@ -8,7 +8,7 @@ use kmu_hsm::{MessageScheme, SignatureScheme};
 /// The length of an external mu, in bytes.
 const MU_LENGTH: usize = 64;
 
-/// The key and the data.
+/// The options that select the key and supply the message.
 #[derive(Args)]
 pub struct WholeMessage {
     /// Key reference (e.g. key-reference=0xabc) or space separated list of key attributes in the form of attr.KEY_ATTRIBUTE_NAME=KEY_ATTRIBUTE_VALUE to select a matching key
@@ -26,7 +26,7 @@ pub struct ApprovalArgs {
     approval: Option<PathBuf>,
 }
 
-/// The options of ML-DSA. Both are needed, though there is one hash function only.
+/// The ML-DSA options. Both are required, even though SHAKE256 is the only hash function.
 #[derive(Args)]
 pub struct MlDsaOptions {
     /// Hash function

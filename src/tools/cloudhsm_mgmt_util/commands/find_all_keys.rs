@@ -45,7 +45,7 @@ pub static COMMAND: Command = Command {
     )
 };
 
-/// The keys, each with whether the user owns it, and the hash.
+/// A (handle, is owner) pair for each key, and the key hash if it was requested.
 type Found = (Vec<(Handle, bool)>, Option<[u8; 32]>);
 
 /// Computes the hash only if requested, because that requires reading every key.

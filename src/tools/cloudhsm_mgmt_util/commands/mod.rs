@@ -25,7 +25,7 @@ use super::command::{Command, CommandMode};
 use super::wording::Wording;
 use crate::shell::tool::asks_for_help;
 
-/// Every command, in the order of the help.
+/// Every command, in the order that `help` lists them.
 pub static COMMANDS: &[&Command] = &[
     &tokens::APPROVE,
     &users::CHANGE_PASSWORD,
@@ -111,7 +111,7 @@ const UNSUPPORTED: [&str; 42] = [
 pub enum Lookup {
     Command(&'static Command),
     Help,
-    /// A command of the real tool that kmu doesn't have.
+    /// A command that the real tool has but kmu doesn't implement.
     Unsupported(&'static str),
     Ambiguous(Vec<&'static str>),
     Nothing,

@@ -50,7 +50,7 @@ pub static GET_M_VALUE: Command =
         )
     });
 
-/// Parses the number of a service whose tokens officers approve.
+/// Parses a quorum service number. Accepts only the services that crypto officers approve.
 pub fn service(word: &Word) -> Option<Service> {
     Service::from_number(word.parse().ok()?).filter(|service| service.is_officers())
 }

@@ -36,7 +36,7 @@ pub static USER: Command = Command {
     })
 };
 
-/// Finds the node of the server with this number.
+/// Parses a server number and returns that server's node. `None` if no such server is listed.
 fn target(context: &Context<'_>, word: &Word) -> Option<NodeId> {
     let number: usize = word.parse().ok()?;
     let server = context.servers.list.get(number).filter(|server| server.is_listed)?;

@@ -15,7 +15,7 @@ pub static GET: Command = Command {
         let Some(service) = service(&words[0]) else { return context.show_usage() };
         let request =
             GetToken { service, key: Handle(0), user_name: words[1].to_string(), recreate: true };
-        // Without its file, a token can't be approved, so the file is opened first.
+        // Open the output file first, because a token that wasn't saved can't be approved.
         let file = words[2].as_str();
         let mut new = match NewFile::open(Path::new(file), Readers::Anybody) {
             Ok(new) => new,

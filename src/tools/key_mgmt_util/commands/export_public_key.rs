@@ -42,7 +42,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
     context.end(&Reply::PublicKeyExported(status, file))
 }
 
-/// Writes the file. Failures to open it and to write it have different codes.
+/// Writes the public key as PEM. Open errors and write errors have different return codes.
 fn write(file: &Path, der: &[u8]) -> Result<(), (ReturnCode, String)> {
     let named = |error: std::io::Error| format!("{}: {error}", file.display());
     let text = pem::write_public_key(der)

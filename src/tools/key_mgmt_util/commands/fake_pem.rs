@@ -15,7 +15,7 @@ use kmu_hsm::crypto::fake_pem::{self, Examined};
 use kmu_hsm::key::{Class, KeyType};
 use kmu_hsm::{AttributeDump, FindKey};
 
-/// The handle is a number in C's notation.
+/// Accepts the handle in C notation: decimal, hexadecimal or octal.
 static KEY: Flag<Handle> = key_flags::KEY
     .explained(&["Handle of an RSA or EC private key"])
     .read_by(|word| read::c_number(word).map(Handle).ok_or(Rejection::CountsAsMissing))
@@ -153,7 +153,7 @@ fn verdict(context: &mut Context<'_>, file: &Path) -> (ReturnCode, ValidHandle) 
         }
         Ok(Examined::RealKey) => (ReturnCode::SUCCESS, ValidHandle::RealKey),
         Ok(Examined::Handle(handle)) => {
-            // The client compares only the lower 32 bits.
+            // The real client compares only the lower 32 bits.
             let handle = handle as u32;
             let request = context.begin();
             // If a private key has exactly this handle, filter by its modulus to avoid listing

@@ -2,7 +2,7 @@
 
 use super::prelude::*;
 
-/// Required, but if it is missing, the help is shown without a message.
+/// Omitting this required flag prints the help without an error message.
 static KEY: Flag<Handle> =
     Flag::required("-k", "<key handle>", "", &["Handle of the key"], read::handle);
 

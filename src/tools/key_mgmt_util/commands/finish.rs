@@ -52,14 +52,14 @@ pub fn key(
         Some(false) => return ReturnCode::ATTESTATION_CHECK,
         _ => {}
     }
-    // The client shows the handle of a PBE key only once.
+    // The real client prints a PBE key's handle only once.
     let repeats = origin != KeyOrigin::GeneratePasswordBased;
     let again = repeats.then_some(Reply::KeyHandle(origin, handle));
     wait(context, arguments, &status, &Created::Key(handle), again)
 }
 
-/// Caps a wait in simulated time, in seconds, unless the cluster needs longer to settle. Once it
-/// has settled, further waiting can't change the result.
+/// The longest wait in simulated time, in seconds, unless the cluster needs longer to settle. Once
+/// the cluster has settled, further waiting can't change the result.
 const LONGEST_VIRTUAL_WAIT: u64 = 3600;
 
 enum Created {

@@ -61,7 +61,7 @@ fn run(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode, U
         _ => Vec::new(),
     };
     status.code = attested_code(status.code, &attestations);
-    // Attributes that fail the attestation are not written.
+    // Don't write the attributes if attestation failed.
     let dump = answer.value.filter(|_| status.code.is_success());
     if let Some(dump) = &dump {
         match write_file(&file, &context.presenter.attribute_file(dump), Readers::Anybody) {

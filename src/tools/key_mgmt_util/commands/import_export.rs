@@ -67,8 +67,8 @@ pub fn host_key(
     }
 }
 
-/// Imports a key and shows the result. If there is a `host_key`, the client wraps the key with it.
-/// Returns the code of the command.
+/// Imports a key and shows the result. If `host_key` is given, the key is wrapped locally with it.
+/// Returns the command's return code.
 pub fn import(
     context: &mut Context<'_>,
     arguments: &Arguments,
@@ -102,7 +102,7 @@ pub fn export(
         Ok(host_key) => host_key,
         Err(code) => return Ok(code),
     };
-    // If the class can't be read, the export itself reports that.
+    // Ignore a failure to read the class, because the export will report the error.
     let mut request = context.begin();
     let found = request.get_attribute(key, Attribute::Class.number()).value;
     if let Some(AttributeDump::One(_, AttributeValue::Byte(number))) = found

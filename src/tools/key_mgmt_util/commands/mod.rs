@@ -64,7 +64,7 @@ use kmu_hsm::settings::Vendor;
 use kmu_hsm::user::UserType;
 pub use unsupported::unsupported;
 
-/// Every command, in the order of the help table.
+/// Every command, in the order that the help table lists them.
 pub static COMMANDS: &[&Command] = &[
     &get_hsm_information::HSM,
     &get_hsm_information::PARTITION,
@@ -243,7 +243,7 @@ fn unknown_values(session: &mut Session, arguments: &Arguments, code: ReturnCode
     unknown
 }
 
-/// The reply to `help`, given the word after it. The real program ignores that word.
+/// Builds the reply to `help` or `help COMMAND`. The real tool ignores the argument.
 fn help_reply(word: Option<&str>, vendor: Vendor) -> Reply {
     match word {
         None => Reply::HelpTable,
@@ -318,7 +318,7 @@ const COMMON_GUESSES: [(&[&str], &str); 7] = [
     (&["createUser", "deleteUser", "changePswd", "shareKey"], "run it in kmu cloudhsm_mgmt_util"),
 ];
 
-/// The name of the command that was probably meant.
+/// Suggests the command that the user probably meant by `name`.
 pub fn nearest_name(name: &str) -> Option<&'static str> {
     let names = COMMANDS.iter().flat_map(|command| command.names).copied();
     by_meaning(name, names.chain(["exit", "help"]).map(|name| (name, Vec::new())))

@@ -39,7 +39,7 @@ pub static LABEL: Flag<Label> = Flag::required(
     read::label,
 );
 
-/// `-l` of the commands whose syntax has a space in `<label >`.
+/// `-l` for commands whose syntax line shows `<label >`, with a space.
 pub static LABEL_WITH_SPACE: Flag<Label> = LABEL.shown_as("<label >");
 
 pub static ID: Flag<KeyId> =
@@ -84,7 +84,7 @@ pub static M_VALUE: Flag<u8> = Flag::optional(
 pub static ATTEST: Flag<()> =
     Flag::switch("-attest", &["Checks the attestation of the HSM's answer"]);
 
-/// `-attest` of the commands that accept it only once.
+/// `-attest` for commands that don't allow it to be repeated.
 pub static ATTEST_ONCE: Flag<()> = ATTEST.once();
 
 /// `-m_value` for commands whose help doesn't describe it.
@@ -103,7 +103,7 @@ pub static MINIMUM_SERVERS: Flag<u8> = Flag::optional(
 .numbers(&[0..=32])
 .default("0");
 
-/// The last, empty string adds the blank line that follows this flag in the help.
+/// The trailing empty string adds a blank line after this flag in the help.
 pub static TIMEOUT: Flag<u32> = Flag::optional(
     "-timeout",
     "<number of seconds>",
@@ -137,12 +137,12 @@ pub fn incorrect_modulus(fips_mode: bool, is_allowed: impl Fn(bool) -> bool) -> 
     (!is_allowed(fips_mode)).then(|| message(text))
 }
 
-/// The options of a new key, from the shared flags.
+/// Builds a new key's options from the shared flags.
 pub fn options(arguments: &Arguments) -> Result<KeyOptions, Usage> {
     Ok(options_with_label(arguments, arguments.required(&LABEL)?))
 }
 
-/// The options of a new key, from the shared flags except the label.
+/// Like `options`, but uses `label` instead of reading `-l`.
 pub fn options_with_label(arguments: &Arguments, label: Label) -> KeyOptions {
     KeyOptions {
         label,

@@ -106,12 +106,12 @@ pub static LIST: Command = Command {
     ..Command::new(list)
 };
 
-/// Reads the name of a user. A name that is too long shows the help.
+/// Parses a user name. If it's too long, the help is printed.
 fn user_name(word: &str) -> Result<String, Rejection> {
     if word.len() > MAX_NAME_LENGTH { Err(Rejection::ShowHelp) } else { Ok(word.to_owned()) }
 }
 
-/// Accepts only the number 4. Any other number shows the help.
+/// Accepts only `ONLY_FLAG`. For any other number, the help is printed.
 fn only_flag(word: &str) -> Result<(), Rejection> {
     if read::integer(word)? == ONLY_FLAG { Ok(()) } else { Err(Rejection::ShowHelp) }
 }

@@ -59,7 +59,7 @@ static KEY_TYPE: Flag<u32> =
         .choices(KEY_TYPES, |value, name| listed(value, name, &["18"], "\n"))
         .default("the header's");
 
-/// Required only without a header.
+/// Required only if the wrapped key has no header to supply the label.
 static LABEL: Flag<kmu_hsm::names::Label> = Flag::optional(
     "-l",
     "<label>",
@@ -128,7 +128,7 @@ fn unwrap(context: &mut Context<'_>, arguments: &Arguments) -> Result<ReturnCode
         labelled: label.is_some(),
         options: new_key_flags::options_with_label(arguments, label.unwrap_or_default()),
     };
-    // With a header, the header determines the mechanism.
+    // Warn only for a key without a header, because a header overrides the mechanism.
     let ignored_flags = ignored_flags(arguments, request.how.mechanism).filter(|_| bare);
     let (step, mut answer) = context.begin().unwrap_key(&request);
     if answer.status.code.is_success() {

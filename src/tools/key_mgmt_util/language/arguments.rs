@@ -60,7 +60,8 @@ impl Arguments {
     pub fn get<T: Clone + 'static>(&self, flag: &Flag<T>) -> Option<T> {
         let name = flag.declaration.name;
         let value = self.value(name)?;
-        // Otherwise, a handler that reads another command's flag of this name would ignore it.
+        // Without this check, using another command's flag with the same name but a different type
+        // would silently return `None`.
         debug_assert!(value.is::<T>(), "the command declares {name} with another type");
         value.downcast_ref().cloned()
     }
@@ -102,7 +103,7 @@ impl Arguments {
         self.shows_help
     }
 
-    /// The flags that were given with a value of this type, and their values.
+    /// Returns the name and value of each flag that was given and has type `T`.
     pub fn all<T: 'static>(&self) -> impl Iterator<Item = (&'static str, &T)> {
         self.values.iter().filter_map(|(flag, value)| Some((*flag, value.downcast_ref()?)))
     }

@@ -9,7 +9,7 @@ use kmu_hsm::fault::Operation;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::settings::Vendor;
 
-/// A group of the help table, in the table's order.
+/// A section of the help table. The variants are in display order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Group {
     Administration,
@@ -46,7 +46,7 @@ pub enum Ending {
     Curves,
     TokenFlags,
     SettableAttributes,
-    /// A note on where to find the attributes that can be read.
+    /// A note that says where to find the list of readable attributes.
     AttributesNote,
 }
 
@@ -80,8 +80,8 @@ pub struct Command {
     pub flags: &'static [&'static dyn AnyFlag],
     /// The required flags, in the order in which missing ones are reported.
     pub required: &'static [&'static dyn AnyFlag],
-    /// The syntax lines of the help, with tabs for indentation. If empty, the command has the short
-    /// form of help.
+    /// The syntax lines in the help, indented with tabs. If empty, the command uses the short help
+    /// format.
     pub syntax: &'static [&'static str],
     /// The number of empty lines between the syntax and the flags.
     pub gap: usize,

@@ -3,7 +3,7 @@
 /// An example and its prerequisites. By default, it runs on a new cluster without a cluster file.
 #[derive(Debug)]
 pub struct Example {
-    /// A line that the cluster file must have; empty if it needs none.
+    /// A line that the example requires in the cluster file, or empty for none.
     pub cluster: &'static str,
     /// Describes what must exist before the last line runs. May be empty.
     pub needs: &'static str,

@@ -62,9 +62,9 @@ pub enum Rejection {
     /// A required flag is reported as missing. An optional flag is reported as having an invalid
     /// value.
     CountsAsMissing,
-    /// This message is shown (after `Error: `), and the flag counts as missing.
+    /// Prints this message with an `Error: ` prefix, and treats the flag as missing.
     ErrorAndMissing(String),
-    /// A file can't be read, which is reported.
+    /// The flag's file can't be read. Holds the error to report and what to do next.
     UnreadableFile(UnreadableFile, IfUnreadable),
     /// The command's help is shown without a message.
     ShowHelp,
@@ -82,9 +82,9 @@ impl Rejection {
     }
 }
 
-/// A flag whose value becomes a `T`. A flag without a value has `T = ()`.
+/// A flag whose value is parsed into a `T`. A flag that takes no value has `T = ()`.
 pub struct Flag<T: 'static> {
-    /// The part of the declaration that doesn't depend on the type.
+    /// The flag's metadata, which doesn't depend on `T`.
     pub declaration: Declaration,
     /// Parses the value. Called once per occurrence of the flag.
     pub read: fn(&str) -> Result<T, Rejection>,
@@ -99,28 +99,27 @@ impl<T> Clone for Flag<T> {
     }
 }
 
-/// The part of a flag's declaration that doesn't depend on its type.
+/// A flag's name, help text and other metadata that is independent of its value type.
 #[derive(Clone, Copy, Debug)]
 pub struct Declaration {
-    /// The flag, with its dash.
+    /// The flag's name, including the leading dash.
     pub name: &'static str,
-    /// The placeholder of the value in the syntax, with its angle brackets and spaces; empty for a
-    /// flag without a value.
+    /// The value's placeholder in the syntax line, including angle brackets and spaces. Empty if
+    /// the flag takes no value.
     pub placeholder: &'static str,
     pub optional: bool,
-    /// The message if the flag is required and missing. If it is empty, the help is shown without a
-    /// message.
+    /// The error message when a required flag is missing. If empty, only the help is printed.
     pub missing: &'static str,
     /// True to print `missing` without the `Error: ` prefix.
     pub missing_plainly: bool,
     /// Describes when a conditionally required flag is needed. The command itself enforces the
     /// rule.
     pub requirement: Option<&'static str>,
-    /// The lines of the explanation in the help, without the choices.
+    /// The flag's help text, line by line, excluding the list of choices.
     pub description: &'static [&'static str],
     /// Whether the help omits the flag.
     hidden: bool,
-    /// The values that the help and completion list, each with its name.
+    /// The (value, name) pairs listed in the help and offered by completion.
     pub choices: Choices,
     /// Formats one choice for the help text, including its leading separator.
     choice_text: fn(&str, &str) -> String,
@@ -138,7 +137,7 @@ pub struct Declaration {
     pub files_in: fn(&Path) -> Vec<PathBuf>,
     /// What completion offers in addition to `choices`.
     pub hint: ValueHint,
-    /// The classes of keys that can work with this flag. `@LABEL` and completion ignore the others.
+    /// The key classes that this flag is meant for. `@LABEL` and completion ignore other classes.
     pub classes: &'static [Class],
     /// The only vendor whose client has the flag; `None` if all have it.
     pub only_for: Option<Vendor>,
@@ -202,7 +201,6 @@ impl Declaration {
 
 /// A type-erased flag, so that flags with different value types can share a list.
 pub trait AnyFlag: Sync {
-    /// The part of the declaration that doesn't depend on the type.
     fn declaration(&self) -> &Declaration;
 
     fn read(&self, word: &str) -> Result<Box<dyn Any>, Rejection>;
@@ -231,7 +229,7 @@ impl<T: FlagValue> Flag<T> {
         flag
     }
 
-    /// A required flag, with the message for when it is missing.
+    /// Declares a required flag. `missing` is the error message if it's omitted.
     pub const fn required(
         name: &'static str,
         placeholder: &'static str,
@@ -389,7 +387,7 @@ impl Flag<()> {
         self
     }
 
-    /// A flag without a value; it may be repeated.
+    /// Declares a flag that takes no value. It may be repeated.
     pub const fn switch(name: &'static str, explanation: &'static [&'static str]) -> Self {
         let mut flag = Self::optional(name, "", explanation, |_| Ok(()));
         flag.declaration.repeats = true;

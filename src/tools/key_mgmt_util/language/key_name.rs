@@ -17,7 +17,7 @@ const MAX_CANDIDATES: usize = 10;
 /// example, no crypto user is logged in.
 pub type KeyLookup<'a> = &'a dyn Fn(&str) -> Result<Vec<(Handle, Class)>, Status>;
 
-/// `@LABEL` or `CLASS@LABEL`.
+/// A reference to a key by label, written as `@LABEL` or `CLASS@LABEL`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct KeyName<'a> {
     pub class: Option<Class>,
@@ -25,7 +25,7 @@ pub struct KeyName<'a> {
 }
 
 impl<'a> KeyName<'a> {
-    /// The first `@` ends the class, so the label may contain more of them.
+    /// Splits at the first `@`, so the label itself may contain `@`.
     pub fn parse(word: &'a str) -> Option<Self> {
         let (class, label) = word.split_once('@')?;
         let named = ALL_CLASSES.into_iter().find(|it| it.to_string() == class);

@@ -14,7 +14,7 @@ use kmu_cluster_setup::typography::is_dash;
 use kmu_hsm::names::Handle;
 use kmu_hsm::settings::Vendor;
 
-/// No key has this handle.
+/// A placeholder handle that never refers to a key.
 const NO_KEY: Handle = Handle(0);
 
 /// Parses a command's arguments. On failure, the [`Usage`] says what to print instead of running
@@ -197,7 +197,7 @@ impl Parser<'_> {
         }
     }
 
-    /// Looks up the key that a value names. Returns `None` if the value isn't a key name.
+    /// Resolves `@LABEL` to a handle. Returns `None` if `word` isn't such a reference.
     fn resolve(&mut self, flag: &Declaration, word: &str) -> Option<Result<Handle, String>> {
         let (keys, name) = self.keys.zip(flag.key_name(word))?;
         let explained = |reason| format!("{} {}: {reason}", flag.name, quoted(word));

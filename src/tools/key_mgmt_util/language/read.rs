@@ -21,12 +21,12 @@ use kmu_hsm::names::{
 };
 use kmu_hsm::settings::Vendor;
 
-/// A decimal number of up to 32 bits; anything else counts as missing.
+/// Parses a 32-bit decimal number. Anything else is treated as a missing value.
 pub fn integer(word: &str) -> Result<u32, Rejection> {
     digits(word).ok_or(Rejection::CountsAsMissing)
 }
 
-/// A handle: a decimal number of up to 64 bits; anything else counts as missing.
+/// Parses a key handle, a 64-bit decimal number. Anything else is treated as a missing value.
 pub fn handle(word: &str) -> Result<Handle, Rejection> {
     digits(word).map(Handle).ok_or(Rejection::CountsAsMissing)
 }
@@ -66,7 +66,7 @@ pub fn azure_curve(word: &str) -> Result<&'static Curve, Rejection> {
     curve.ok_or(Rejection::UnknownCurve)
 }
 
-/// 0 or 1.
+/// Parses `0` as false and `1` as true.
 pub fn boolean(word: &str) -> Result<bool, Rejection> {
     match word {
         "0" => Ok(false),
@@ -75,7 +75,7 @@ pub fn boolean(word: &str) -> Result<bool, Rejection> {
     }
 }
 
-/// A comma-separated list of user ids. The result is sorted, without duplicates or empty items.
+/// Parses a comma-separated list of user IDs. Sorts them, and drops duplicates and empty items.
 pub fn users(word: &str) -> Result<Vec<UserId>, Rejection> {
     let items = word.split(',').filter(|item| !item.is_empty());
     let users: Option<BTreeSet<UserId>> = items.map(digits).collect();
@@ -88,12 +88,12 @@ pub fn users(word: &str) -> Result<Vec<UserId>, Rejection> {
     }
 }
 
-/// `-m_value`: 0 to 8; a greater number shows the help.
+/// Parses `-m_value`, from 0 to 8. For a larger number, the help is printed.
 pub fn m_value(word: &str) -> Result<u8, Rejection> {
     at_most(MAX_USERS_SHARED as u8, word, "-m_value")
 }
 
-/// `-min_srv`: up to the maximum size of a cluster; a greater number shows the help.
+/// Parses `-min_srv`, up to the maximum cluster size. For a larger number, the help is printed.
 pub fn minimum_servers(word: &str) -> Result<u8, Rejection> {
     at_most(MAX_CLUSTER_SIZE, word, "-min_srv")
 }
@@ -103,7 +103,7 @@ fn at_most(maximum: u8, word: &str, flag: &str) -> Result<u8, Rejection> {
     u8::try_from(value).ok().filter(|value| *value <= maximum).ok_or(Rejection::ShowHelp)
 }
 
-/// `-timeout`: seconds, 32 bits.
+/// Parses `-timeout`, a 32-bit number of seconds.
 pub fn timeout(word: &str) -> Result<u32, Rejection> {
     digits(word).ok_or_else(|| Rejection::error("Invalid value for -timeout."))
 }
@@ -180,7 +180,7 @@ pub fn key_text(path: &Path) -> Result<Zeroizing<Vec<u8>>, String> {
     Ok(text)
 }
 
-/// Parses a number in C's notation: decimal, hexadecimal after `0x`, or octal after 0.
+/// Parses a number in C notation: decimal, hex with a `0x` prefix, or octal with a leading zero.
 pub fn c_number(word: &str) -> Option<u64> {
     let lower = word.to_ascii_lowercase();
     let (digits, radix) = match lower.strip_prefix("0x") {
@@ -192,7 +192,7 @@ pub fn c_number(word: &str) -> Option<u64> {
     number.then(|| u64::from_str_radix(digits, radix).ok()).flatten()
 }
 
-/// Parses a decimal number of digits only: no sign, no spaces.
+/// Parses a decimal number, rejecting signs and whitespace.
 fn digits<T: std::str::FromStr>(word: &str) -> Option<T> {
     let decimal = !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_digit());
     decimal.then(|| word.parse().ok()).flatten()

@@ -20,7 +20,7 @@ pub enum ValueHint {
     Handle,
     Label,
     UserId,
-    /// The id of a user with whom a key can be shared.
+    /// The ID of a user with whom a key can be shared.
     OtherCryptoUser,
     UserName,
     Curve,

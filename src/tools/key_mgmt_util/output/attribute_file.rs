@@ -7,14 +7,14 @@ use kmu_hsm::attribute::{Attribute, AttributeValue};
 /// The parts of the attribute file format that vary by dialect.
 #[derive(Debug)]
 pub struct AttributeFormat {
-    /// The text before a dump of all attributes (512).
+    /// The text that precedes a full attribute dump (`-a 512`).
     pub dump_prefix: &'static str,
     /// Whether to include the attributes that only newer clients support.
     pub has_newer_attributes: bool,
     /// The fixed number of bytes that the HSM reports for the label and ID together, whatever their
     /// values.
     pub label_and_id_size: usize,
-    /// The prefix of moduli and points.
+    /// The prefix printed before an RSA modulus or EC point.
     pub bytes_prefix: &'static str,
 }
 

@@ -34,7 +34,7 @@ pub const TEMPLATES: Templates = Templates {
         wrap: "Cfm2WrapKey returned",
         unwrap: "Cfm3UnWrapKey returned",
         find_single_key: "Cfm3FindKey returned",
-        // The client looks the key up first, and that call fails.
+        // The real client looks up the key first, so the lookup is the call that fails.
         delete_unknown_key: "Cfm3FindKey returned",
     },
     unwrapped: "\n{i}Key Unwrapped.  Key Handle: {}\n",

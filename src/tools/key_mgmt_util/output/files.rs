@@ -11,7 +11,7 @@ use kmu_hsm::crypto::signature::Verdict;
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{HostWrap, Status};
 
-/// The error for an unsupported key algorithm. The client has no type number for it, hence -1.
+/// The error for an unsupported key algorithm. The real client has no type number for it, hence -1.
 pub const INVALID_KEY_TYPE: &str = "Invalid Key Type -1";
 
 /// Prefixes of the messages that report an unreadable file.
@@ -117,12 +117,12 @@ pub fn certificate_read(i: &str, status: &Status, file: &Path) -> String {
         ReturnCode::WRITE_OUTPUT_FILE => {
             got(ReturnCode::SUCCESS) + &format!("\n{i}Error: Empty file: {}\n", file.display())
         }
-        // The client misspells this word, too.
+        // "erro" is the real client's typo.
         code => format!("\n{i}Cfm3GetCert() failed with erro code {} :{}\n", code.0, code.text()),
     }
 }
 
-/// The message about a file on the command line that can't be read.
+/// Renders the warning for a file argument that can't be read.
 pub fn unreadable_file(i: &str, file: &UnreadableFile) -> String {
     let name = file.path.display();
     let empty =

@@ -10,7 +10,7 @@ const LABEL: &str = "kmu";
 const MODEL: &str = "EMULATED-HSM";
 const BUILD: &str = "01";
 
-/// The number of a FIPS state, and its description.
+/// Formats a FIPS state as its number followed by a description in brackets.
 fn fips(state: FipsState) -> String {
     let words = match state {
         FipsState::Off => "non-FIPS mode with single factor authentication",

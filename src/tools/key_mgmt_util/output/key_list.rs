@@ -6,7 +6,7 @@ use super::templates::{Style, Templates};
 use kmu_hsm::Answer;
 use kmu_hsm::names::Handle;
 
-/// A multiple of the handles per line in the v3 dialect.
+/// Chosen to be a multiple of the number of handles per line in the v3 dialect.
 const HANDLES_PER_CHUNK: usize = 1500;
 
 pub fn parts(s: Style, answer: &Answer<Vec<Handle>>) -> impl Iterator<Item = String> {

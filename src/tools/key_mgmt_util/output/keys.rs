@@ -44,7 +44,7 @@ pub fn key_imported(s: Style, created: &KeyCreated, reached: ImportStep, on_host
     let [wrap, template, unwrap] = calls;
     let steps =
         [(ImportStep::Wrap, wrap), (ImportStep::Template, template), (ImportStep::Unwrap, unwrap)];
-    // If the client itself wraps the key, that step has a line only if it fails.
+    // When the key is wrapped locally, the wrap step is printed only if it fails.
     let (silent, shown) = steps.split_at(usize::from(on_host));
     let host_failed = silent.iter().any(|(step, _)| *step == reached);
     let host = if host_failed { "AES_wrap_key failed\n" } else { "" };
@@ -101,7 +101,7 @@ pub fn key_exported(s: Style, exported: &Exported) -> String {
     text + &match (exported.class, exported.written) {
         (Class::Private, true) => format!("\nPEM formatted private key is written to {file}\n"),
         (Class::Private, false) if !exported.opened => String::from("failed to open file bio\n\n"),
-        // The client prints both messages.
+        // The real client prints both messages.
         (Class::Private, false) => {
             format!("failed to write to file\n\n\nPEM formatted private key is written to {file}\n")
         }
@@ -153,8 +153,8 @@ pub fn key_created(s: Style, created: &KeyCreated) -> String {
     }
 }
 
-/// Renders the handle line only if the request fully succeeded. A key that is still replicating
-/// gets its line after the wait.
+/// Renders the handle line only if the request fully succeeded. If the key is still replicating,
+/// the line is printed after the `-min_srv` wait instead.
 fn handle_when_complete(s: Style, created: &KeyCreated) -> String {
     if created.answer.status.code.is_success() { handle_line(s, created) } else { String::new() }
 }
@@ -173,8 +173,8 @@ pub fn attested(i: &str, passed: bool) -> String {
     format!("\n{i}Attestation Check : [{}]\n", if passed { "PASS" } else { "FAIL" })
 }
 
-/// The owner of a key, the users who share it, the number of approvals that its use needs, and a
-/// warning if there are fewer users than that.
+/// Renders `getKeyInfo`: the key's owner, the users it's shared with, its quorum size, and a
+/// warning if the key has too few users to reach that quorum.
 pub fn key_info(s: Style, info: &KeyInfo) -> String {
     let i = s.indent;
     let mut text = s.fill(s.templates.owner, &[&info.owner]);

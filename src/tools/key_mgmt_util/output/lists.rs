@@ -106,10 +106,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_brief_help_has_every_command_and_fits_on_a_screen() {
+    fn brief_help_lists_every_command_and_fits_in_80_by_24() {
         let help = brief_help(Vendor::Azure, usize::MAX);
         assert!(COMMANDS.iter().all(|command| help.contains(command.name())), "{help}");
-        // One line is left for the next prompt.
+        // Leave one line of a 24-line screen for the next prompt.
         assert!(help.lines().count() < 24 && help.lines().all(|line| line.len() < 80), "{help}");
     }
 }

@@ -67,7 +67,8 @@ pub struct OutputFormat {
     is_brief: bool,
     /// True for Alibaba's client, which doesn't have the "verifition" typo.
     is_alibaba: bool,
-    /// Whether `@LABEL` and `$` lines are accepted. Under a real tool's name, they aren't.
+    /// Whether kmu's extensions, `@LABEL` and `$` commands, are accepted. False when kmu runs under
+    /// a real tool's name.
     is_extended: bool,
 }
 
@@ -95,7 +96,7 @@ impl OutputFormat {
         Self { is_brief, ..self }
     }
 
-    /// Imitates the real tool that has this name. `None` stands for the name `kmu`.
+    /// Imitates the real tool called `name`. Pass `None` when running as `kmu`.
     pub fn with_program(self, name: Option<&OsStr>) -> Self {
         let stem = name.and_then(|name| Path::new(name).file_stem());
         let is_alibaba = stem.is_some_and(|stem| stem == ALIBABA_NAME);
@@ -114,7 +115,7 @@ impl OutputFormat {
         self.is_extended
     }
 
-    /// Adds a reply to the record of its command.
+    /// Adds a reply to its command's JSON record.
     pub fn collect(self, record: &mut json::JsonRecord, reply: &Reply) {
         record.add(self.style(), reply);
     }
@@ -202,7 +203,7 @@ impl OutputFormat {
             }
             Notice::ScriptLine(line) => return format!("Command String: {line} \n"),
             Notice::ScriptComment(line) => return format!("Comment: {line} \n"),
-            // The client prints nothing.
+            // The real client prints nothing in this case.
             Notice::NoCommand if format == Format::Text => return String::new(),
             Notice::NoCommand => String::from("singlecmd needs a command"),
             Notice::ScriptMissing(file) => {

@@ -32,7 +32,7 @@ pub struct Templates {
     pub node: &'static str,
     /// Whether the highest node comes first, except for `loginHSM` and `logoutHSM`.
     pub highest_node_first: bool,
-    /// The names of the calls in result lines.
+    /// The API call names printed in result lines.
     pub calls: Calls,
     /// The success line of `unWrapKey`. Takes the new handle.
     pub unwrapped: &'static str,
@@ -59,7 +59,7 @@ pub struct Templates {
     pub handles_per_line: usize,
     /// The owner line of `getKeyInfo`. Takes the user ID.
     pub owner: &'static str,
-    /// The heading above the users who share a key, in `getKeyInfo`. Takes their number.
+    /// The `getKeyInfo` heading above the users that a key is shared with. Takes the user count.
     pub shared: &'static str,
     /// The summary of `getAttribute -a 512`. Takes the total size and the number of attributes.
     pub attribute_summary: &'static str,
@@ -150,7 +150,7 @@ impl Style {
         self.fill(self.templates.cluster, &[]) + &lines.concat()
     }
 
-    /// The line with the handle of a new key.
+    /// Renders the line that reports a new key's handle.
     pub fn new_handle(self, origin: KeyOrigin, handle: Handle) -> String {
         let template = match origin {
             KeyOrigin::GenerateSymmetric => "\n{i}Symmetric Key Created.  Key Handle: {}\n",
@@ -180,7 +180,7 @@ mod tests {
             let files = files.map(|entry| entry.unwrap().path());
             let files = files.filter(|file| file.extension().is_some_and(|it| it == "txt"));
             let recorded: String = files.map(|it| std::fs::read_to_string(it).unwrap()).collect();
-            // Debug output has one string per line, and escapes both sides in the same way.
+            // `Debug` prints one template per line, and escapes templates and transcripts alike.
             let (recorded, fields) = (format!("{recorded:?}"), format!("{templates:#?}"));
             let texts = fields.lines().filter_map(|it| it.split_once('"')?.1.strip_suffix("\","));
             let lines = texts.flat_map(|text| text.split("\\n"));

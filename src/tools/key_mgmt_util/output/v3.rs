@@ -26,7 +26,7 @@ pub const TEMPLATES: Templates = Templates {
             "Cfm3CreateUnwrapTemplate returned",
             "Cfm3ImportUnWrapKey returned",
         ],
-        // The real client also omits "returned" after the last name.
+        // The last entry lacks "returned", as it does in the real client.
         import_private: [
             "Cfm3ImportWrapKey returned",
             "Cfm3CreateUnwrapTemplate2 returned",
@@ -82,7 +82,7 @@ fn verified(s: Style, answer: &Answer<Verdict>) -> String {
     let (i, status) = (s.indent, &answer.status);
     let line = |words: &str| format!("\n{i}{words}\n");
     let (message, code) = match answer.value {
-        // AWS's client misspells this word, too.
+        // "verifition" is a typo in AWS's client.
         Some(Verdict::Valid) => {
             let word = if s.is_alibaba { "verification" } else { "verifition" };
             (line(&format!("Signature {word} successful")), status.code)

@@ -8,7 +8,7 @@ use kmu_hsm::return_code::ReturnCode;
 pub enum Item {
     Handles,
     CheckValues,
-    /// Moduli and points.
+    /// RSA moduli and EC points.
     Moduli,
     /// Quorum token nonces.
     Tokens,
@@ -21,9 +21,9 @@ pub enum Item {
     Machine,
     /// The client's application ID and session handle.
     Sessions,
-    /// The order of the nodes in a cluster block.
+    /// The order of the nodes in a cluster status block.
     NodeOrder,
-    /// The number of nodes in a cluster block, and their ids.
+    /// The number of nodes in a cluster status block, and their IDs.
     NodeCount,
     /// Leading and trailing spaces, the number of spaces between words, and empty lines.
     Layout,
@@ -87,7 +87,7 @@ pub fn is_bytes(row: &str) -> bool {
     !row.trim().is_empty() && row.split_ascii_whitespace().all(byte)
 }
 
-/// The output of a command, with [`KEY_MATERIAL`] in place of the bytes of its result.
+/// Returns `text` with the hex dump after `RESULT_DATA` replaced by [`KEY_MATERIAL`].
 pub fn without_key_material(text: &str) -> String {
     let mut masked = String::new();
     let mut lines = text.split_inclusive('\n').peekable();

@@ -61,7 +61,7 @@ pub enum MlDsaAlgorithm {
     MlDsa87,
 }
 
-/// The options of all commands for new key pairs.
+/// The options shared by all `key generate-asymmetric-pair` subcommands.
 #[derive(Args)]
 pub struct NewPair {
     /// Label for the public key
@@ -135,7 +135,7 @@ impl GeneratePair {
 }
 
 impl NewPair {
-    /// The templates of the public and the private key.
+    /// Builds the public and private key templates, in that order.
     fn templates(&self, context: &mut Context<'_>) -> Result<[KeyTemplate; 2], Failure> {
         let mut public = template(Class::Public, &self.public_label, &self.public_attributes)?;
         let mut private = template(Class::Private, &self.private_label, &self.private_attributes)?;

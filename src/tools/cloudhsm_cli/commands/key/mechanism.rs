@@ -8,7 +8,7 @@ use crate::tools::cloudhsm_cli::response::Failure;
 use kmu_hsm::WrapMechanism;
 use kmu_hsm::crypto::wrap::{Hash, Mechanism};
 
-/// The options of AES-GCM.
+/// The additional options for AES-GCM.
 #[derive(Args)]
 pub struct GcmArgs {
     /// Aes GCM tag length in bits
@@ -20,7 +20,7 @@ pub struct GcmArgs {
     aad: Option<String>,
 }
 
-/// The options of RSA-OAEP.
+/// The additional options for RSA-OAEP.
 #[derive(Args)]
 pub struct OaepArgs {
     /// Hash function

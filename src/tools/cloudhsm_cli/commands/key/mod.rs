@@ -70,7 +70,7 @@ impl KeyCommand {
     }
 }
 
-/// The key that a command works with.
+/// The options that select a key and supply quorum approval for the operation on it.
 #[derive(Args)]
 pub struct Selection {
     /// Key reference (e.g. key-reference=0xabc) or space separated list of key attributes in the form of attr.KEY_ATTRIBUTE_NAME=KEY_ATTRIBUTE_VALUE to select a matching key
@@ -82,7 +82,8 @@ pub struct Selection {
     approval: Option<PathBuf>,
 }
 
-/// The options of all commands for new secret keys. The help has the order of the real one.
+/// The options shared by the commands that create secret keys, in the order that the real tool's
+/// help lists them.
 #[derive(Args)]
 pub struct NewSecretKey {
     /// Label for the key

@@ -51,7 +51,8 @@ pub enum Unwrap {
     RsaPkcs(UnwrapArgs),
 }
 
-/// The wrapped key, the key that opens it, and what the new key is to be.
+/// The options shared by all unwrap mechanisms: the unwrapping key, the wrapped data and the new
+/// key's properties.
 #[derive(Args)]
 pub struct UnwrapArgs {
     #[command(flatten)]

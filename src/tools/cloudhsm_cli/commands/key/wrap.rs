@@ -49,7 +49,8 @@ pub enum Wrap {
     RsaPkcs(WrapArgs),
 }
 
-/// The keys, and where the result goes.
+/// The options shared by all wrap mechanisms: the payload and wrapping keys, their approvals and
+/// the output file.
 #[derive(Args)]
 pub struct WrapArgs {
     /// Key reference (e.g. key-reference=0xabc) or space separated list of key attributes in the form of attr.KEY_ATTRIBUTE_NAME=KEY_ATTRIBUTE_VALUE to select a payload key

@@ -6,7 +6,7 @@ use super::*;
 use crate::tools::key_mgmt_util::language::{AnyFlag, Valid, ValueHint};
 
 #[test]
-fn every_declared_flag_is_explained_and_every_used_flag_is_declared() {
+fn declared_flags_match_the_syntax_and_have_help_text() {
     for command in COMMANDS {
         let name = |flag: &&dyn AnyFlag| flag.declaration().name;
         let flags: Vec<_> = command.flags.iter().map(name).collect();
@@ -35,7 +35,7 @@ fn every_declared_flag_is_explained_and_every_used_flag_is_declared() {
 }
 
 #[test]
-fn names_are_unique() {
+fn command_names_and_aliases_are_unique() {
     let names: Vec<_> = COMMANDS.iter().flat_map(|command| command.names).collect();
     for (index, name) in names.iter().enumerate() {
         assert!(!names[..index].contains(name), "{name}");

@@ -16,19 +16,20 @@ use kmu_hsm::crypto::{Error::UnknownAlgorithm, signature::Verdict};
 use kmu_hsm::return_code::ReturnCode;
 use kmu_hsm::{Answer, ExportStep, ImportStep, KeyPair, Status};
 
-/// The steps of an import, in their order.
+/// The JSON name of each import step, in execution order.
 const IMPORT_STEPS: [(ImportStep, &str); 3] = [
     (ImportStep::Wrap, "wrap"),
     (ImportStep::Template, "template"),
     (ImportStep::Unwrap, "unwrap"),
 ];
 
-/// The steps of an export, in their order.
+/// The JSON name of each export step, in execution order.
 const EXPORT_STEPS: [(ExportStep, &str); 2] =
     [(ExportStep::Wrap, "wrap"), (ExportStep::Unwrap, "unwrap")];
 
 impl JsonRecord {
-    /// Adds a reply. One that has no structured data becomes a message, rendered with `style`.
+    /// Adds a reply to the record. A reply without structured data is rendered with `style` and
+    /// added as a message.
     pub fn add(&mut self, style: Style, reply: &Reply) {
         match reply {
             Reply::ExtendedHelp(name) => {
@@ -190,8 +191,8 @@ impl JsonRecord {
             }
             Reply::CurveList => self.set("curves", values::curves(style.vendor)),
 
-            // These are prompts, repeat earlier data, or are already covered by `code` or
-            // `details`.
+            // Nothing to add: these replies are prompts, repeat earlier data, or are already
+            // covered by `code` or `details`.
             Reply::KeyPairHandles(_)
             | Reply::KeyHandle(..)
             | Reply::AskBoolean
@@ -223,7 +224,7 @@ impl JsonRecord {
         self.add_lines(&replies::render(style, reply));
     }
 
-    /// Adds a message for each line of a text.
+    /// Adds each non-blank line of `text` as a message.
     fn add_lines(&mut self, text: &str) {
         self.messages
             .extend(text.lines().map(str::trim).filter(|it| !it.is_empty()).map(Into::into));

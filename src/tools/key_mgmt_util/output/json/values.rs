@@ -112,13 +112,13 @@ pub(super) fn partition(information: &PartitionInformation) -> Value {
     })
 }
 
-/// The commands with their descriptions in the help table.
+/// Lists each command with its summary from the help table.
 pub(super) fn commands() -> Value {
     let row = |command: &&Command| json!({ "name": command.name(), "text": command.summary.join(" ").trim() });
     COMMANDS.iter().map(row).collect()
 }
 
-/// The flags of a command, in the order of its help.
+/// Lists a command's flags in the order that its help shows them.
 pub(super) fn flags(vendor: Vendor, command: &Command) -> Value {
     let row = |flag: &dyn crate::tools::key_mgmt_util::language::AnyFlag| {
         let declaration = flag.declaration();
@@ -138,7 +138,7 @@ pub(super) fn curves(vendor: Vendor) -> Value {
     vendor.curves().map(|curve| json!({ "id": curve.id, "name": curve.name })).collect()
 }
 
-/// The attributes that can be read, with their numbers.
+/// Lists the name and number of each attribute in `listed`.
 pub(super) fn attribute_numbers(listed: impl Iterator<Item = Attribute>) -> Value {
     let row =
         |attribute: Attribute| json!({ "name": attribute.name(), "number": attribute.number() });
